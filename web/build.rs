@@ -11,7 +11,7 @@ fn main() {
     println!("cargo::rerun-if-changed=build.rs");
     let dist = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").expect("set by cargo")).join("dist");
     let mut files = BTreeSet::new();
-    find(&dist, "", &mut files);
+    collect_files(&dist, "", &mut files);
     let mut table = "&[\n".to_owned();
     for name in files.iter().filter(|name| !is_compressed(name, &files)) {
         let bytes = fs::read(dist.join(name)).expect("a file of dist can be read");
@@ -19,8 +19,8 @@ fn main() {
         let include = |name: &str| {
             format!("include_bytes!(concat!(env!(\"CARGO_MANIFEST_DIR\"), {:?}))", format!("/dist/{name}"))
         };
-        let beside = |ending: &str| {
-            let name = format!("{name}.{ending}");
+        let compressed_variant = |extension: &str| {
+            let name = format!("{name}.{extension}");
             if files.contains(&name) { format!("Some({})", include(&name)) } else { "None".to_owned() }
         };
         // Writing into a string cannot fail.
@@ -29,8 +29,8 @@ fn main() {
             "    File {{ name: {name:?}, tag: \"{:032x}\", plain: {}, brotli: {}, gzip: {} }},",
             digest(&bytes),
             include(name),
-            beside("br"),
-            beside("gz"),
+            compressed_variant("br"),
+            compressed_variant("gz"),
         );
     }
     table.push(']');
@@ -39,16 +39,16 @@ fn main() {
 }
 
 /// Recursively adds the non-hidden files in `folder`, as paths relative to `dist`.
-fn find(folder: &Path, above: &str, files: &mut BTreeSet<String>) {
+fn collect_files(folder: &Path, prefix: &str, files: &mut BTreeSet<String>) {
     for entry in fs::read_dir(folder).into_iter().flatten() {
         let entry = entry.expect("a folder of dist can be read");
         let name = entry.file_name().into_string().expect("names in dist are UTF-8");
         if name.starts_with('.') {
             continue;
         }
-        let path = format!("{above}{name}");
+        let path = format!("{prefix}{name}");
         if entry.path().is_dir() {
-            find(&entry.path(), &format!("{path}/"), files);
+            collect_files(&entry.path(), &format!("{path}/"), files);
         } else {
             files.insert(path);
         }
@@ -57,7 +57,7 @@ fn find(folder: &Path, above: &str, files: &mut BTreeSet<String>) {
 
 /// Whether `name` is the compressed variant of another file.
 fn is_compressed(name: &str, files: &BTreeSet<String>) -> bool {
-    [".br", ".gz"].iter().any(|ending| name.strip_suffix(ending).is_some_and(|plain| files.contains(plain)))
+    [".br", ".gz"].iter().any(|extension| name.strip_suffix(extension).is_some_and(|plain| files.contains(plain)))
 }
 
 /// 128-bit FNV-1a. It distinguishes versions of a file and is reproducible across builds. It need not resist attacks.

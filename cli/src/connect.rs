@@ -14,7 +14,7 @@ use crate::output::Output;
 use crate::output::waiting::waiting_for;
 
 /// How long a command retries a router that refuses connections. This is long enough for a router to restart.
-const ABSENT: Duration = Duration::from_secs(1);
+const ROUTER_ABSENT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The `--help` heading for the options that all commands share. A command's own options are listed first.
 const CONNECTION: &str = "Common options";
@@ -41,14 +41,14 @@ pub(crate) struct ConnectArgs {
 
 /// The option for safely retrying a command that changes state.
 #[derive(Debug, Clone, Args)]
-pub(crate) struct RepeatArgs {
+pub(crate) struct RetryArgs {
     /// Retry a command whose outcome was unknown, using the request id that it printed. The command takes effect at
     /// most once, and prints the result. Read-only commands do not need it.
     #[arg(long, value_name = "ID", global = true, help_heading = CONNECTION)]
     pub(crate) request_id: Option<RequestId>,
 }
 
-impl RepeatArgs {
+impl RetryArgs {
     /// Gives the client the request id from the command line, if there is one.
     pub(crate) fn with(&self, client: Client) -> Client {
         self.request_id.map_or(client.clone(), |id| client.with_request_id(id))
@@ -67,7 +67,7 @@ impl ConnectArgs {
         }
         let token = match (&self.token, &self.token_file) {
             (Some(token), _) => Token::Fixed(token.trim().to_owned()),
-            (None, Some(file)) => kept_in(file)?,
+            (None, Some(file)) => token_from_file(file)?,
             (None, None) => {
                 return Err(Failure::usage(
                     "no token specified; set HANSARD_TOKEN or pass --token (with `hansard dev`: eval \"$(hansard dev \
@@ -91,18 +91,18 @@ impl ConnectArgs {
     pub(crate) async fn connect(&self) -> Result<Client> {
         let mut config = self.config()?;
         config.connect_deadline = Duration::from_secs(30);
-        config.absent_deadline = Some(ABSENT);
-        let what = format!(
+        config.absent_deadline = Some(ROUTER_ABSENT_TIMEOUT);
+        let awaited = format!(
             "a session at {}: the routers are not responding, or cannot reach the cluster",
             config.routers.join(", ")
         );
-        Ok(waiting_for(&what, Client::connect(config)).await?)
+        Ok(waiting_for(&awaited, Client::connect(config)).await?)
     }
 }
 
 /// Returns a token provider that reads the file again for each new session, so that a long-running command picks up a
 /// refreshed token.
-fn kept_in(file: &Path) -> Result<Token> {
+fn token_from_file(file: &Path) -> Result<Token> {
     read_token(file)?;
     let file = file.to_owned();
     let read = move || {

@@ -38,7 +38,7 @@ pub(crate) enum Exit {
     /// The outcome is unknown: the operation may have succeeded.
     Unknown = 4,
     /// The token is missing, invalid, expired or revoked.
-    NotAdmitted = 5,
+    Unauthenticated = 5,
     /// The room, user, node or shard does not exist.
     NotFound = 6,
     /// No router is reachable.
@@ -54,7 +54,7 @@ impl Exit {
             return failure.exit;
         }
         match error.downcast_ref::<RecordError>() {
-            Some(RecordError::Refused { .. } | RecordError::Restored { .. } | RecordError::Rescued { .. }) => {
+            Some(RecordError::Refused { .. } | RecordError::Restored { .. } | RecordError::FailedOver { .. }) => {
                 return Self::Refused;
             }
             Some(RecordError::Unreachable { .. }) => return Self::Unreachable,
@@ -69,7 +69,7 @@ impl Exit {
             Some(ClientError::Refused(detail)) if detail.code == NOT_FOUND => Self::NotFound,
             Some(ClientError::Refused(_)) => Self::Refused,
             Some(ClientError::Unknown { .. }) => Self::Unknown,
-            Some(ClientError::Unauthenticated(_)) => Self::NotAdmitted,
+            Some(ClientError::Unauthenticated(_)) => Self::Unauthenticated,
             Some(ClientError::Unreachable(_)) => Self::Unreachable,
             Some(ClientError::Invalid(_)) => Self::Usage,
             _ => Self::Error,

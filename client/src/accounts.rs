@@ -17,7 +17,7 @@ use hansard_proto::v1::{
 use prost_types::Timestamp;
 use sha2::{Digest, Sha256};
 
-use crate::{Client, ClientError, dice, rooms::required};
+use crate::{Client, ClientError, rng, rooms::required};
 
 /// A newly issued credential and its secret, which only the caller knows.
 #[derive(Debug, Clone)]
@@ -29,12 +29,12 @@ pub struct Issued {
 }
 
 /// Generates a secret of 32 random bytes. Returns its text form and its SHA-256 hash.
-fn draw() -> (String, Vec<u8>) {
-    let secret: [u8; 32] = dice::random();
+fn generate_secret() -> (String, Vec<u8>) {
+    let secret: [u8; 32] = rng::random();
     (format!("hansard_{}", BASE64URL_NOPAD.encode(&secret)), Sha256::digest(secret).to_vec())
 }
 
-pub(crate) fn in_time(life: Duration) -> Option<prost_types::Timestamp> {
+pub(crate) fn expiry_after(life: Duration) -> Option<prost_types::Timestamp> {
     Some((SystemTime::now() + life).into())
 }
 
@@ -58,9 +58,9 @@ impl Client {
     /// Sets whether and when the current user receives digest e-mails. `None` restores the company's default.
     pub async fn set_digest(&self, digest: Option<DigestSettings>) -> Result<(), ClientError> {
         let request = SetDigestRequest { request_id: self.request_id().to_string(), digest };
-        let done: Result<SetDigestResponse, _> =
+        let response: Result<SetDigestResponse, _> =
             self.call("hansard.v1.AccountService/SetDigest", &request, Some(&request.request_id)).await;
-        done.map(drop)
+        response.map(drop)
     }
 
     /// Finds users by word prefixes of their names, user names and addresses. `page_token` is empty for the first page.
@@ -134,12 +134,12 @@ impl Client {
         life: Duration,
         person: &str,
     ) -> Result<Issued, ClientError> {
-        let (secret, hash) = draw();
+        let (secret, hash) = generate_secret();
         let request = CreateTokenRequest {
             request_id: self.request_id().to_string(),
             secret_hash: hash.into(),
             label: label.to_owned(),
-            expires: in_time(life),
+            expires: expiry_after(life),
             scopes: scopes.to_vec(),
             person: person.to_owned(),
         };
@@ -181,9 +181,10 @@ impl Client {
         guest: CreateInvitationRequest,
         life: Duration,
     ) -> Result<Issued, ClientError> {
-        let (secret, hash) = draw();
+        let (secret, hash) = generate_secret();
         let request_id = self.request_id().to_string();
-        let request = CreateInvitationRequest { request_id, secret_hash: hash.into(), expires: in_time(life), ..guest };
+        let request =
+            CreateInvitationRequest { request_id, secret_hash: hash.into(), expires: expiry_after(life), ..guest };
         let response: CreateInvitationResponse =
             self.call("hansard.v1.AccountService/CreateInvitation", &request, Some(&request.request_id)).await?;
         Ok(Issued { secret, credential: required(response.credential, "credential")? })
@@ -196,12 +197,12 @@ impl Client {
         life: Duration,
         account_ends: Timestamp,
     ) -> Result<Issued, ClientError> {
-        let (secret, hash) = draw();
+        let (secret, hash) = generate_secret();
         let id = self.request_id().to_string();
         let invitation = CreateInvitationRequest {
             request_id: id.clone(),
             secret_hash: hash.into(),
-            expires: in_time(life),
+            expires: expiry_after(life),
             ..guest
         };
         let request = InviteGuestRequest { invitation: Some(invitation), account_ends: Some(account_ends) };

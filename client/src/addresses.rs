@@ -4,10 +4,10 @@ use std::collections::HashMap;
 
 use hansard_proto::v1::Welcome;
 
-use crate::dice;
+use crate::rng;
 
 /// The maximum number of remembered routers. Configured routers are always kept.
-const MOST: usize = 64;
+const MAX_ROUTERS: usize = 64;
 
 /// The configured routers, and the routers learned from their welcome frames.
 #[derive(Debug)]
@@ -26,8 +26,8 @@ pub(crate) struct Addresses {
 impl Addresses {
     /// Starts at a random position in the list, so that clients spread over the routers.
     pub(crate) fn new(routers: &[String]) -> Self {
-        let all: Vec<_> = routers.iter().filter_map(|router| normal(router)).collect();
-        let next = if all.is_empty() { 0 } else { dice::index(all.len()) };
+        let all: Vec<_> = routers.iter().filter_map(|router| normalize(router)).collect();
+        let next = if all.is_empty() { 0 } else { rng::index(all.len()) };
         Self { all, next, hint: None, sites: HashMap::new(), ranking: Vec::new(), tried: Vec::new() }
     }
 
@@ -44,8 +44,8 @@ impl Addresses {
         if let Some(hint) = self.hint.take() {
             return hint;
         }
-        let in_turn = (0..self.all.len()).map(|step| (self.next + step) % self.all.len());
-        let untried = in_turn.filter(|index| !self.tried.contains(&self.all[*index]));
+        let round_robin = (0..self.all.len()).map(|step| (self.next + step) % self.all.len());
+        let untried = round_robin.filter(|index| !self.tried.contains(&self.all[*index]));
         let Some(index) = untried.min_by_key(|index| self.rank(&self.all[*index])) else {
             self.tried.clear();
             return self.next();
@@ -75,13 +75,13 @@ impl Addresses {
     /// Remembers the routers and sites that a welcome frame lists. Ignores URLs with an unsupported scheme.
     pub(crate) fn learn(&mut self, welcome: &Welcome) {
         let urls = welcome.alternates.iter().chain(welcome.routers.iter().map(|router| &router.url));
-        for address in urls.filter_map(|address| normal(address)) {
-            if self.all.len() < MOST && !self.all.contains(&address) {
+        for address in urls.filter_map(|address| normalize(address)) {
+            if self.all.len() < MAX_ROUTERS && !self.all.contains(&address) {
                 self.all.push(address);
             }
         }
         for router in &welcome.routers {
-            if let Some(address) = normal(&router.url).filter(|address| self.all.contains(address)) {
+            if let Some(address) = normalize(&router.url).filter(|address| self.all.contains(address)) {
                 self.sites.insert(address, router.site.clone());
             }
         }
@@ -92,12 +92,12 @@ impl Addresses {
 
     /// Tries this router next.
     pub(crate) fn hint(&mut self, address: &str) {
-        self.hint = normal(address);
+        self.hint = normalize(address);
     }
 }
 
 /// Normalises an address to an HTTP(S) URL without a trailing slash. A bare `host:port` means plaintext.
-pub(crate) fn normal(address: &str) -> Option<String> {
+pub(crate) fn normalize(address: &str) -> Option<String> {
     let address = address.trim().trim_end_matches('/');
     match address.split_once("://") {
         Some(("http" | "https", rest)) if !rest.is_empty() => Some(address.to_owned()),
@@ -143,6 +143,6 @@ mod tests {
         let mut addresses = Addresses::new(&["http://a:1".into()]);
         let many: Vec<_> = (0..1_000).map(|port| format!("http://b:{port}")).collect();
         addresses.learn(&Welcome { alternates: many, ..Welcome::default() });
-        assert_eq!(addresses.all.len(), MOST);
+        assert_eq!(addresses.all.len(), MAX_ROUTERS);
     }
 }

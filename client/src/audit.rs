@@ -78,19 +78,19 @@ changes! {
 impl Client {
     /// For records officers: requests a scope that covers only the review queue. A second person must approve.
     pub async fn ask_review_scope(&self, request: AskScopeRequest) -> Result<AskScopeResponse, ClientError> {
-        self.ask_scope_alone(request, true).await
+        self.request_limited_scope(request, true).await
     }
 
     /// For records officers: requests a scope that lets a user see anonymous usage statistics. A second person must
     /// approve.
     pub async fn ask_figures_scope(&self, request: AskScopeRequest) -> Result<AskScopeResponse, ClientError> {
-        self.ask_scope_alone(request, false).await
+        self.request_limited_scope(request, false).await
     }
 
-    async fn ask_scope_alone(
+    async fn request_limited_scope(
         &self,
         request: AskScopeRequest,
-        reviews_alone: bool,
+        reviews_only: bool,
     ) -> Result<AskScopeResponse, ClientError> {
         let AskScopeRequest { case, auditor, extent, ends, .. } = request;
         let request = full::AskScopeRequest {
@@ -100,8 +100,8 @@ impl Client {
             extent,
             ends,
             exports_direct: false,
-            reviews_alone,
-            figures_alone: !reviews_alone,
+            reviews_alone: reviews_only,
+            figures_alone: !reviews_only,
         };
         self.call("hansard.v1.AuditService/AskScope", &request, Some(&request.request_id)).await
     }

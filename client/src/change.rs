@@ -24,7 +24,7 @@ pub(crate) enum Change {
 
 impl Change {
     /// Reads an encoded `send` frame.
-    pub(crate) fn of_frame(frame: &[u8]) -> Option<Self> {
+    pub(crate) fn from_frame(frame: &[u8]) -> Option<Self> {
         let Frame::Send(send) = ConnectRequest::decode(frame).ok()?.frame? else { return None };
         let Send { request_id, room, text, thread_seq, mentions, mention_all, mention_groups, automatic, confirmed } =
             send;
@@ -34,7 +34,7 @@ impl Change {
     }
 
     /// Reads the body of a call. Returns `None` for all other methods.
-    pub(crate) fn of_call(method: &str, body: &Any) -> Option<Self> {
+    pub(crate) fn from_call(method: &str, body: &Any) -> Option<Self> {
         match method {
             SendMessageRequest::PATH => any::unpack(body).ok().map(Self::Send),
             EditMessageRequest::PATH => any::unpack(body).ok().map(Self::Edit),

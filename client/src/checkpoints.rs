@@ -22,7 +22,7 @@ pub enum HistoryError {
 
 /// The number of attempts before an older checkpoint counts as an error. A new leader may serve an older checkpoint,
 /// but signs a new one within a second.
-const ROUNDS: u32 = 5;
+const MAX_ATTEMPTS: u32 = 5;
 
 impl Client {
     /// Verifies the cluster's checkpoints against `history`, and updates `history`. Returns the number of new entries.
@@ -31,7 +31,7 @@ impl Client {
     /// was rewritten, truncated or omitted since the last call.
     pub async fn check_history(&self, history: &mut History) -> Result<u64, HistoryError> {
         let mut grown = 0;
-        for left in (0..ROUNDS).rev() {
+        for left in (0..MAX_ATTEMPTS).rev() {
             let (by, older) = self.compare_history(history).await?;
             grown += by;
             match older {
@@ -49,31 +49,35 @@ impl Client {
         let known =
             before.iter().map(|known| KnownCheckpoint { shard: known.origin.shard.to_string(), size: known.size });
         let request = GetCheckpointsRequest { known: known.collect() };
-        let told: GetCheckpointsResponse =
+        let response: GetCheckpointsResponse =
             self.call("hansard.v1.ClusterService/GetCheckpoints", &request, None).await?;
         let (mut grown, mut older, mut shown) = (0, None, BTreeSet::new());
-        for told in told.checkpoints {
-            let voters: Vec<Verifier> = told.voters.iter().filter_map(|voter| voter.parse().ok()).collect();
-            let proof: Vec<_> = told.consistency.iter().filter_map(|hash| hash[..].try_into().ok()).collect();
-            match history.accept(&told.note, &voters, &proof) {
+        for response in response.checkpoints {
+            let voters: Vec<Verifier> = response.voters.iter().filter_map(|voter| voter.parse().ok()).collect();
+            let proof: Vec<_> = response.consistency.iter().filter_map(|hash| hash[..].try_into().ok()).collect();
+            match history.accept(&response.note, &voters, &proof) {
                 Ok(Accepted::First) => {}
                 Ok(Accepted::Grown(by)) => grown += by,
                 Err(refused @ Refused::Older { .. }) => older = Some(refused),
                 Err(error) => return Err(error.into()),
             }
             // Take the shard from the signed note, because the unsigned field beside it could name a different shard.
-            let note = Note::parse(&told.note).map_err(Refused::from)?;
+            let note = Note::parse(&response.note).map_err(Refused::from)?;
             shown.insert(Checkpoint::parse(&note.text).map_err(Refused::from)?.origin);
         }
-        Ok((grown, older.or_else(|| left_out(&before, &shown))))
+        Ok((grown, older.or_else(|| find_omitted(&before, &shown))))
     }
 }
 
 /// Finds a known audit log that the server omitted, which would be the easiest way to hide a rewrite.
-fn left_out(before: &[Checkpoint], shown: &BTreeSet<Origin>) -> Option<Refused> {
+fn find_omitted(before: &[Checkpoint], shown: &BTreeSet<Origin>) -> Option<Refused> {
     // Skip checkpoints of other clusters, such as the cluster before a restore: this cluster does not have their logs.
-    let is_here =
+    let is_same_cluster =
         |known: &&Checkpoint| shown.is_empty() || shown.iter().any(|origin| origin.cluster == known.origin.cluster);
-    let lacks = before.iter().filter(is_here).find(|known| !shown.contains(&known.origin))?;
-    Some(Refused::Older { log: format!("the audit log of shard {}", lacks.origin.shard), size: 0, known: lacks.size })
+    let missing = before.iter().filter(is_same_cluster).find(|known| !shown.contains(&known.origin))?;
+    Some(Refused::Older {
+        log: format!("the audit log of shard {}", missing.origin.shard),
+        size: 0,
+        known: missing.size,
+    })
 }

@@ -23,7 +23,7 @@ use crate::{
     driver::Driver,
     error::Detail,
     id,
-    requests::{Answer, Key, Outcome},
+    requests::{Key, Outcome, ServerResponse},
     rooms::required,
 };
 
@@ -91,12 +91,12 @@ pub struct Client {
 }
 
 /// Removes a pending request when its caller's future is dropped.
-struct Wanted<'a> {
+struct RequestGuard<'a> {
     core: &'a Core,
     key: Key,
 }
 
-impl Drop for Wanted<'_> {
+impl Drop for RequestGuard<'_> {
     fn drop(&mut self) {
         self.core.forget(self.key);
     }
@@ -107,26 +107,26 @@ impl Client {
     /// `config.connect_deadline`.
     pub async fn connect(config: Config) -> Result<Self, ClientError> {
         let core = Core::new(&config);
-        let (connected, standing) = oneshot::channel();
+        let (connected, established) = oneshot::channel();
         let last_error = Arc::new(Mutex::new("no router responded".to_owned()));
         let deadline = config.connect_deadline;
         let client = Self { handle: Handle::new(&core, &config), request: None };
         // The task has its own handle, so that the session still ends when the program drops its last clone.
-        let keeper = Self { handle: Handle::new(&core, &config), request: None };
+        let background = Self { handle: Handle::new(&core, &config), request: None };
         tokio::spawn(async move {
             tokio::select! {
                 biased;
-                () = keeper.core().keep_deadlines() => {}
-                () = keeper.settle_provisional() => {}
+                () = background.core().enforce_deadlines() => {}
+                () = background.settle_provisional() => {}
             }
         });
         tokio::spawn(Driver::new(core.clone(), config, connected, last_error.clone()).run());
-        match tokio::time::timeout(deadline, standing).await {
+        match tokio::time::timeout(deadline, established).await {
             Ok(Ok(())) => Ok(client),
             Ok(Err(_)) => Err(core.ended().unwrap_or(ClientError::Closed)),
             Err(_) => {
-                let why = last_error.lock().unwrap_or_else(PoisonError::into_inner).clone();
-                Err(ClientError::Unreachable(why))
+                let reason = last_error.lock().unwrap_or_else(PoisonError::into_inner).clone();
+                Err(ClientError::Unreachable(reason))
             }
         }
     }
@@ -190,15 +190,17 @@ impl Client {
 
     async fn send_frame(&self, id: RequestId, frame: Bytes, deadline: Instant) -> Result<Receipt, ClientError> {
         let submit = |core: &Core| core.submit(id, frame.clone(), deadline);
-        let (answer, attempts) = self.settle(&self.core().sends, deadline, submit).await?;
-        match answer {
-            Answer::Ack { room, seq, time, provisional } => {
-                if provisional && let Some(change) = Change::of_frame(&frame) {
+        let (response, attempts) = self.settle(&self.core().sends, deadline, submit).await?;
+        match response {
+            ServerResponse::Ack { room, seq, time, provisional } => {
+                if provisional && let Some(change) = Change::from_frame(&frame) {
                     self.core().provisional.keep(&room, seq, change);
                 }
                 Ok(Receipt { request_id: id, room, seq, time, attempts })
             }
-            Answer::Reply(_) => Err(ClientError::Protocol("expected an ack for a send, but received a reply".into())),
+            ServerResponse::Reply(_) => {
+                Err(ClientError::Protocol("expected an ack for a send, but received a reply".into()))
+            }
         }
     }
 
@@ -228,21 +230,21 @@ impl Client {
         request_id: Option<&str>,
     ) -> Result<Any, ClientError> {
         let deadline = Instant::now() + self.handle.deadline;
-        let change = Change::of_call(method, &body);
+        let change = Change::from_call(method, &body);
         let (method, body) = (method.to_owned(), Some(body));
         let frame = |id| connect_request::Frame::Call(Call { id, method, body });
         let is_new = request_id.is_none_or(|id| self.unused().is_some_and(|unused| unused.to_string() == id));
         let request_id = request_id.map(str::to_owned);
         let submit = |core: &Core| core.submit_call(request_id.clone(), frame, deadline);
-        let answer = match self.settle(&self.core().calls, deadline, submit).await {
+        let response = match self.settle(&self.core().calls, deadline, submit).await {
             // An isolated office cannot know the outcome of the caller's earlier attempts.
             Err(ClientError::Refused(detail)) if detail.reason == hansard_proto::reason::OFFICE_ALONE && !is_new => {
                 Err(ClientError::Unknown { detail, request_id })
             }
-            answer => answer,
+            response => response,
         };
-        match answer?.0 {
-            Answer::Reply(body) => {
+        match response?.0 {
+            ServerResponse::Reply(body) => {
                 if let Some(change) = change
                     && let Some(commit) = Change::commit_in(&body).filter(|commit| commit.provisional)
                 {
@@ -250,7 +252,9 @@ impl Client {
                 }
                 Ok(body)
             }
-            Answer::Ack { .. } => Err(ClientError::Protocol("expected a reply to a call, but received an ack".into())),
+            ServerResponse::Ack { .. } => {
+                Err(ClientError::Protocol("expected a reply to a call, but received an ack".into()))
+            }
         }
     }
 
@@ -268,15 +272,15 @@ impl Client {
             Err(_) => match timeout_at(deadline, slots.acquire()).await {
                 Ok(Ok(slot)) => slot,
                 Ok(Err(_)) => return Err(core.ended().unwrap_or(ClientError::Closed)),
-                Err(_) => return Err(too_many()),
+                Err(_) => return Err(too_many_in_flight()),
             },
         };
-        let (key, answer) = submit(core)?;
-        let wanted = Wanted { core, key };
-        match answer.await {
+        let (key, response) = submit(core)?;
+        let guard = RequestGuard { core, key };
+        match response.await {
             Ok(outcome) => {
                 // The core has already removed a settled request.
-                std::mem::forget(wanted);
+                std::mem::forget(guard);
                 outcome
             }
             Err(_) => Err(core.ended().unwrap_or(ClientError::Closed)),
@@ -310,7 +314,7 @@ impl Client {
     /// Returns the client's counters.
     pub fn stats(&self) -> Stats {
         let (sessions, counts, in_flight) = self.core().stats();
-        Stats { sessions, doubles: counts.doubles, holes: counts.holes, pauses: counts.pauses, in_flight }
+        Stats { sessions, doubles: counts.duplicates, holes: counts.holes, pauses: counts.pauses, in_flight }
     }
 
     /// Returns the reason why the client ended, such as an expired token, or `None` if it is still running.
@@ -332,7 +336,7 @@ impl Client {
     }
 }
 
-fn too_many() -> ClientError {
+fn too_many_in_flight() -> ClientError {
     let message = "timed out because too many requests are in flight; nothing was sent";
     ClientError::Refused(Box::new(Detail::local("TOO_MANY_IN_FLIGHT", message)))
 }

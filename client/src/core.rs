@@ -25,15 +25,15 @@ use crate::{
     follow::Shared,
     follows::{Counts, Ended, Follows},
     provisional::Provisional,
-    requests::{Answer, Key, Outcome, Requests},
+    requests::{Key, Outcome, Requests, ServerResponse},
 };
 
 /// The maximum outbox length at which typing and presence frames are still queued. They are of little use if late.
 const SOFT_FRAMES: usize = 256;
 /// The number of signals buffered for a slow receiver before the oldest are dropped.
-const SIGNALS: usize = 256;
+const SIGNAL_BUFFER: usize = 256;
 
-enum Out {
+enum Outbound {
     Request(Key),
     Frame(connect_request::Frame),
 }
@@ -49,7 +49,7 @@ pub(crate) enum Control {
     /// The server asked the client to reconnect.
     Reconnect(Reconnect),
     /// The frame violated the protocol.
-    Broken(&'static str),
+    ProtocolViolation(&'static str),
 }
 
 #[derive(Default)]
@@ -62,7 +62,7 @@ struct State {
     ended: Option<ClientError>,
     person: String,
     /// Bounded by the number of requests in flight, the number of follows, and [`SOFT_FRAMES`].
-    outbox: VecDeque<Out>,
+    outbox: VecDeque<Outbound>,
     waker: Option<Waker>,
     requests: Requests,
     follows: Follows,
@@ -79,7 +79,7 @@ pub(crate) struct Core {
     /// Limits the calls in flight.
     pub(crate) calls: Semaphore,
     /// Wakes the driver when the client is closed, and when it should watch the session closely.
-    pub(crate) attention: Notify,
+    pub(crate) wake_driver: Notify,
     /// Wakes [`Self::enforce_deadlines`] when the client is closed, or when a new request has an earlier deadline.
     deadlines: Notify,
     pub(crate) signals: broadcast::Sender<connect_response::Frame>,
@@ -96,9 +96,9 @@ impl Core {
             state: Mutex::default(),
             sends: Semaphore::new(config.max_sends.max(1)),
             calls: Semaphore::new(config.max_calls.max(1)),
-            attention: Notify::new(),
+            wake_driver: Notify::new(),
             deadlines: Notify::new(),
-            signals: broadcast::channel(SIGNALS).0,
+            signals: broadcast::channel(SIGNAL_BUFFER).0,
             pongs: watch::Sender::default(),
             provisional: Provisional::new(),
             max_follows: config.max_follows,
@@ -119,7 +119,7 @@ impl Core {
     ) -> Result<(Key, oneshot::Receiver<Outcome>), ClientError> {
         let state = self.lock();
         state.check_open()?;
-        self.ask(state, Key::Frame(id), frame, None, deadline)
+        self.enqueue(state, Key::Frame(id), frame, None, deadline)
     }
 
     /// Submits a call. `frame` builds the frame from the call's number.
@@ -134,10 +134,10 @@ impl Core {
         state.calls_made += 1;
         let key = Key::Call(state.calls_made);
         let frame = encode(frame(state.calls_made));
-        self.ask(state, key, frame, request_id, deadline)
+        self.enqueue(state, key, frame, request_id, deadline)
     }
 
-    fn ask(
+    fn enqueue(
         &self,
         mut state: MutexGuard<'_, State>,
         key: Key,
@@ -145,19 +145,19 @@ impl Core {
         request_id: Option<String>,
         deadline: Instant,
     ) -> Result<(Key, oneshot::Receiver<Outcome>), ClientError> {
-        let answer = state.requests.insert(key, frame, request_id, deadline)?;
-        state.send(Out::Request(key));
+        let response = state.requests.insert(key, frame, request_id, deadline)?;
+        state.send(Outbound::Request(key));
         self.watch(&mut state);
-        let sooner = state.requests.is_sooner(deadline);
+        let sooner = state.requests.register_deadline(deadline);
         drop(state);
         if sooner {
             self.deadlines.notify_one();
         }
-        Ok((key, answer))
+        Ok((key, response))
     }
 
     /// Fails requests as their deadlines pass, until the client ends.
-    pub(crate) async fn keep_deadlines(&self) {
+    pub(crate) async fn enforce_deadlines(&self) {
         loop {
             let due = {
                 let mut state = self.lock();
@@ -187,7 +187,7 @@ impl Core {
     pub(crate) fn send_soft(&self, frame: connect_request::Frame) {
         let mut state = self.lock();
         if state.outbox.len() < SOFT_FRAMES {
-            state.send(Out::Frame(frame));
+            state.send(Outbound::Frame(frame));
         }
     }
 
@@ -200,7 +200,7 @@ impl Core {
         state.check_open()?;
         let (id, items, shared) = state.follows.add(room, start, self.follow_buffer, self.max_follows)?;
         if state.online {
-            let frame = state.follows.ask(room);
+            let frame = state.follows.request(room);
             state.send_frame(frame);
         }
         Ok((id, items, shared, self.follow_buffer))
@@ -231,7 +231,7 @@ impl Core {
         drop(state);
         self.sends.close();
         self.calls.close();
-        self.attention.notify_one();
+        self.wake_driver.notify_one();
         self.deadlines.notify_one();
     }
 
@@ -239,7 +239,7 @@ impl Core {
     fn watch(&self, state: &mut State) {
         if !state.watched {
             state.watched = true;
-            self.attention.notify_one();
+            self.wake_driver.notify_one();
         }
     }
 
@@ -253,7 +253,7 @@ impl Core {
     /// Returns when the client has ended.
     pub(crate) async fn closed(&self) {
         while self.ended().is_none() {
-            self.attention.notified().await;
+            self.wake_driver.notified().await;
         }
     }
 
@@ -288,11 +288,11 @@ impl Core {
         state.sessions += 1;
         state.person.clone_from(&welcome.person);
         state.retries.clear();
-        for frame in state.follows.ask_rest() {
-            state.outbox.push_back(Out::Frame(frame));
+        for frame in state.follows.request_remaining() {
+            state.outbox.push_back(Outbound::Frame(frame));
         }
         for key in state.requests.keys_in_order() {
-            state.outbox.push_back(Out::Request(key));
+            state.outbox.push_back(Outbound::Request(key));
         }
         state.wake();
     }
@@ -317,9 +317,9 @@ impl Core {
                 break;
             }
             match first.remove() {
-                Retry::Request(key) => state.send(Out::Request(key)),
+                Retry::Request(key) => state.send(Outbound::Request(key)),
                 Retry::Follow(room) => {
-                    let frame = state.follows.ask(&room);
+                    let frame = state.follows.request(&room);
                     state.send_frame(frame);
                 }
             }
@@ -334,8 +334,8 @@ impl Core {
         }
         while let Some(out) = state.outbox.pop_front() {
             let frame = match out {
-                Out::Frame(frame) => Some(encode(frame)),
-                Out::Request(key) => state.requests.render(key),
+                Outbound::Frame(frame) => Some(encode(frame)),
+                Outbound::Request(key) => state.requests.next_attempt(key),
             };
             if frame.is_some() {
                 return Poll::Ready(frame);
@@ -350,9 +350,9 @@ impl Core {
     /// Handles an ack from the server.
     pub(crate) fn acked(&self, ack: &AckFrame<'_>) {
         let AckFrame { request, room, seq, time } = *ack;
-        let key = Key::Frame(RequestId::of_bytes(request.as_bytes()));
-        let answer = Answer::Ack { room: room.to_owned(), seq, time: Some(time), provisional: false };
-        self.lock().requests.settle(key, answer);
+        let key = Key::Frame(RequestId::from_bytes(request.as_bytes()));
+        let response = ServerResponse::Ack { room: room.to_owned(), seq, time: Some(time), provisional: false };
+        self.lock().requests.settle(key, response);
     }
 
     /// Handles a frame from the server.
@@ -361,8 +361,8 @@ impl Core {
         let mut state = self.lock();
         match frame {
             Frame::Ack(Ack { request_id, room, seq, time, provisional, .. }) => match request_id.parse::<RequestId>() {
-                Ok(id) => state.requests.settle(Key::Frame(id), Answer::Ack { room, seq, time, provisional }),
-                Err(_) => return Some(Control::Broken("received an ack without a request id")),
+                Ok(id) => state.requests.settle(Key::Frame(id), ServerResponse::Ack { room, seq, time, provisional }),
+                Err(_) => return Some(Control::ProtocolViolation("received an ack without a request id")),
             },
             Frame::Refusal(refusal) => {
                 let status = refusal.status.unwrap_or_else(no_reason);
@@ -383,7 +383,7 @@ impl Core {
             Frame::Followed(followed) => state.follows.followed(&followed),
             Frame::Unfollowed(ended) => state.follow_ended(&ended.room, ended.status.as_ref()),
             Frame::Reconnect(reconnect) => return Some(Control::Reconnect(reconnect)),
-            Frame::Welcome(_) => return Some(Control::Broken("received a second welcome frame")),
+            Frame::Welcome(_) => return Some(Control::ProtocolViolation("received a second welcome frame")),
             Frame::Pong(pong) => self.pongs.send_modify(|nonce| *nonce = pong.nonce),
             signal @ (Frame::Typing(_) | Frame::Presence(_) | Frame::ReadMark(_) | Frame::OwnChange(_)) => {
                 drop(state);
@@ -400,7 +400,7 @@ impl State {
         self.ended.clone().map_or(Ok(()), Err)
     }
 
-    fn send(&mut self, out: Out) {
+    fn send(&mut self, out: Outbound) {
         if self.online {
             self.outbox.push_back(out);
             self.wake();
@@ -409,7 +409,7 @@ impl State {
 
     fn send_frame(&mut self, frame: Option<connect_request::Frame>) {
         if let Some(frame) = frame {
-            self.send(Out::Frame(frame));
+            self.send(Outbound::Frame(frame));
         }
     }
 
@@ -445,16 +445,16 @@ impl State {
     fn reply(&mut self, id: u64, outcome: Option<reply::Outcome>) {
         let key = Key::Call(id);
         match outcome {
-            Some(reply::Outcome::Body(body)) => self.requests.settle(key, Answer::Reply(body)),
+            Some(reply::Outcome::Body(body)) => self.requests.settle(key, ServerResponse::Reply(body)),
             Some(reply::Outcome::Status(status)) => self.fail(key, status),
             None => self.requests.reject(key, ClientError::Protocol("received a reply without an outcome".into())),
         }
     }
 
-    fn follow_ended(&mut self, room: &str, why: Option<&Status>) {
-        match self.follows.unfollowed(room, why) {
+    fn follow_ended(&mut self, room: &str, status: Option<&Status>) {
+        match self.follows.unfollowed(room, status) {
             Ended::Settled => {}
-            Ended::Ask(frame) => self.send(Out::Frame(frame)),
+            Ended::Request(frame) => self.send(Outbound::Frame(frame)),
             Ended::Later(delay) => self.retry_in(delay, Retry::Follow(room.to_owned())),
         }
     }

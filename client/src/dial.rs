@@ -28,7 +28,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 /// responds.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 /// The text of rustls's error for an untrusted certificate.
-const DISTRUST: &str = "invalid peer certificate";
+const UNTRUSTED_CERTIFICATE: &str = "invalid peer certificate";
 /// The timeout from hello to welcome. The router may have to look up the user in the cluster.
 const WELCOME_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -46,7 +46,7 @@ pub(crate) enum DialError {
     /// The router is overloaded, and specifies how long to wait.
     Busy(String, Duration),
     /// The router's office is isolated, and cannot admit this user until the WAN link is restored.
-    OfficeAlone(Status),
+    OfficeIsolated(Status),
     /// The address has no listener, or its certificate is not trusted.
     Absent(String),
     /// The token was rejected.
@@ -82,17 +82,16 @@ pub(crate) async fn dial(
     address: &str,
     last: &mut LastRouter,
 ) -> Result<Session, DialError> {
-    let token = config
-        .token
-        .get()
-        .await
-        .map_err(|why| DialError::Unauthenticated(status::new(Code::Unauthenticated, "TOKEN_MISSING", why)))?;
+    let token =
+        config.token.get().await.map_err(|reason| {
+            DialError::Unauthenticated(status::new(Code::Unauthenticated, "TOKEN_MISSING", reason))
+        })?;
     let channel = last.connect(config, address).await?;
     let opening = tokio::time::timeout(WELCOME_TIMEOUT, open(core, config, channel, token));
     match opening.await {
         Ok(session) => session.map_err(|error| match error {
-            DialError::Lost(why) => DialError::Lost(format!("{address}: {why}")),
-            DialError::Busy(why, after) => DialError::Busy(format!("{address}: {why}"), after),
+            DialError::Lost(reason) => DialError::Lost(format!("{address}: {reason}")),
+            DialError::Busy(reason, after) => DialError::Busy(format!("{address}: {reason}"), after),
             other => other,
         }),
         Err(_) => Err(DialError::Lost(format!("{address}: no welcome frame within {WELCOME_TIMEOUT:?}"))),
@@ -122,15 +121,15 @@ async fn connect_to(endpoint: &Endpoint, config: &Config, address: &str) -> Resu
     };
     // The endpoint's own timeout covers only the TCP connection.
     let connected = tokio::time::timeout(CONNECT_TIMEOUT + HANDSHAKE_TIMEOUT, connecting).await;
-    let late = |_| DialError::Lost(format!("{address}: the TLS handshake timed out after {HANDSHAKE_TIMEOUT:?}"));
-    connected.map_err(late)?.map_err(|error| {
-        let why = format!("{address}: {}", causes(&error));
-        match why {
-            why if why.contains(DISTRUST) => DialError::Absent(format!(
-                "{why}; if the router uses a private CA, specify its certificate file (--ca, `ca_pem`)"
+    let timed_out = |_| DialError::Lost(format!("{address}: the TLS handshake timed out after {HANDSHAKE_TIMEOUT:?}"));
+    connected.map_err(timed_out)?.map_err(|error| {
+        let reason = format!("{address}: {}", error_chain(&error));
+        match reason {
+            reason if reason.contains(UNTRUSTED_CERTIFICATE) => DialError::Absent(format!(
+                "{reason}; if the router uses a private CA, specify its certificate file (--ca, `ca_pem`)"
             )),
-            why if is_absence(&error) => DialError::Absent(why),
-            why => DialError::Lost(why),
+            reason if is_unreachable(&error) => DialError::Absent(reason),
+            reason => DialError::Lost(reason),
         }
     })
 }
@@ -147,7 +146,7 @@ fn service(
 }
 
 fn endpoint(config: &Config, address: &str) -> Result<Endpoint, DialError> {
-    let invalid = |why: &dyn std::fmt::Display| DialError::Lost(format!("{address}: {why}"));
+    let invalid = |reason: &dyn std::fmt::Display| DialError::Lost(format!("{address}: {reason}"));
     let endpoint = Endpoint::from_shared(address.to_owned())
         .map_err(|error| invalid(&error))?
         .connect_timeout(CONNECT_TIMEOUT)
@@ -159,7 +158,7 @@ fn endpoint(config: &Config, address: &str) -> Result<Endpoint, DialError> {
         Some(ca) => ClientTlsConfig::new().ca_certificate(Certificate::from_pem(ca)),
         None => ClientTlsConfig::new().with_native_roots(),
     };
-    endpoint.tls_config(tls).map_err(|error| invalid(&causes(&error)))
+    endpoint.tls_config(tls).map_err(|error| invalid(&error_chain(&error)))
 }
 
 async fn open(core: &Arc<Core>, config: &Config, channel: Channel, token: String) -> Result<Session, DialError> {
@@ -168,7 +167,7 @@ async fn open(core: &Arc<Core>, config: &Config, channel: Channel, token: String
     let hello = ConnectRequest { frame: Some(connect_request::Frame::Hello(hello)) };
     let outgoing = Outgoing::new(core.clone(), generation, &hello);
     let mut client = Grpc::new(channel);
-    client.ready().await.map_err(|error| DialError::Lost(causes(&error)))?;
+    client.ready().await.map_err(|error| DialError::Lost(error_chain(&error)))?;
     let session = client.streaming(outgoing.into_streaming_request(), CONNECT, BytesCodec);
     let mut frames = session.await.map_err(|error| ended(&error))?.into_inner();
     let first = frames.message().await.map_err(|error| ended(&error))?.map(ConnectResponse::decode);
@@ -189,10 +188,10 @@ fn ended(error: &tonic::Status) -> DialError {
 /// proxy's HTTP errors to codes, such as 403 and 404 during reconfiguration, but those are transient.
 fn refused(status: Status) -> DialError {
     match status::code_of(&status) {
-        code if !is_ours(&status) => {
+        code if !is_from_router(&status) => {
             DialError::Lost(format!("{code} (this error is not from a router): {}", status.message))
         }
-        _ if status::has_reason(&status, hansard_proto::reason::OFFICE_ALONE) => DialError::OfficeAlone(status),
+        _ if status::has_reason(&status, hansard_proto::reason::OFFICE_ALONE) => DialError::OfficeIsolated(status),
         Code::Unauthenticated => DialError::Unauthenticated(status),
         Code::InvalidArgument | Code::PermissionDenied | Code::Unimplemented | Code::FailedPrecondition => {
             DialError::Fatal(ClientError::from_status(&status, None))
@@ -205,12 +204,12 @@ fn refused(status: Status) -> DialError {
 }
 
 /// Returns whether the status comes from a router rather than from a proxy.
-pub(crate) fn is_ours(status: &Status) -> bool {
+pub(crate) fn is_from_router(status: &Status) -> bool {
     status::info_of(status).is_some()
 }
 
 /// Returns whether a connection failed because the address has no listener, is unreachable or does not resolve.
-fn is_absence(error: &(dyn std::error::Error + 'static)) -> bool {
+fn is_unreachable(error: &(dyn std::error::Error + 'static)) -> bool {
     use io::ErrorKind::{ConnectionRefused, HostUnreachable, NetworkUnreachable};
     let mut next = Some(error);
     while let Some(error) = next {
@@ -227,7 +226,7 @@ fn is_absence(error: &(dyn std::error::Error + 'static)) -> bool {
 }
 
 /// Formats an error with its causes, because the outermost error says only "transport error".
-pub(crate) fn causes(error: &dyn std::error::Error) -> String {
+pub(crate) fn error_chain(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut next = error.source();
     while let Some(cause) = next {
@@ -249,18 +248,18 @@ mod tests {
 
     #[tokio::test]
     async fn tls_resumes_at_the_same_router() {
-        let made = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
+        let certified = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
         // In TLS 1.2 the client can resume as soon as the handshake ends, so the test need not wait for a ticket.
         let server = ServerConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()));
         let server = server.with_protocol_versions(&[&TLS12]).unwrap().with_no_client_auth();
-        let key = made.signing_key.serialize_der().try_into().unwrap();
-        let mut server = server.with_single_cert(vec![made.cert.der().clone()], key).unwrap();
+        let key = certified.signing_key.serialize_der().try_into().unwrap();
+        let mut server = server.with_single_cert(vec![certified.cert.der().clone()], key).unwrap();
         server.alpn_protocols = vec![b"h2".to_vec()];
         let (acceptor, listener) =
             (TlsAcceptor::from(Arc::new(server)), TcpListener::bind("127.0.0.1:0").await.unwrap());
         let address = format!("https://{}", listener.local_addr().unwrap());
         let (mut config, mut last) = (Config::new([&address], "token"), LastRouter::default());
-        config.ca_pem = Some(made.cert.pem().into());
+        config.ca_pem = Some(certified.cert.pem().into());
         for expected in [HandshakeKind::Full, HandshakeKind::Resumed] {
             let accepting = async { acceptor.accept(listener.accept().await.unwrap().0).await.unwrap() };
             let (channel, stream) = tokio::join!(last.connect(&config, &address), accepting);

@@ -19,9 +19,9 @@ use crate::{
     addresses::Addresses,
     backoff::Backoff,
     core::{Control, Core},
-    dial::{DialError, LastRouter, Session, dial, is_ours},
-    dice, nearest,
-    pulse::{Beat, Pulse},
+    dial::{DialError, LastRouter, Session, dial, is_from_router},
+    heartbeat::{Action, Heartbeat},
+    nearest, rng,
 };
 
 /// The number of frames read in one batch before timers are checked.
@@ -29,7 +29,7 @@ const READ_BATCH: usize = 128;
 /// The number of consecutive rejected tokens from a provider after which the client gives up.
 const TOKEN_ATTEMPTS: u32 = 3;
 /// A session that lasts this long counts as a success. A shorter session increases the reconnect delay.
-const LASTING: Duration = Duration::from_secs(1);
+const STABLE_SESSION: Duration = Duration::from_secs(1);
 /// The longest wait that a server may ask for before a reconnect.
 const MAX_HINTED_WAIT: Duration = Duration::from_secs(60);
 
@@ -42,7 +42,7 @@ enum End {
     /// The server asked the client to reconnect, elsewhere or later.
     Moved(Reconnect),
     /// Another site has a much lower latency.
-    Outdone,
+    NearerSite,
     /// The token is no longer valid.
     Unauthenticated(hansard_proto::rpc::Status),
 }
@@ -53,11 +53,11 @@ pub(crate) struct Driver {
     addresses: Addresses,
     backoff: Backoff,
     rejected_tokens: u32,
-    begun: Instant,
+    started: Instant,
     /// The number of consecutive addresses that had no listener.
     absent: usize,
     /// The number of times an isolated office has refused this client.
-    turned_away: usize,
+    isolation_refusals: usize,
     /// The site that last ranked best, and when it was ranked.
     best_site: Option<(String, Instant)>,
     connected: Option<oneshot::Sender<()>>,
@@ -78,9 +78,9 @@ impl Driver {
             addresses,
             backoff: Backoff::default(),
             rejected_tokens: 0,
-            begun: Instant::now(),
+            started: Instant::now(),
             absent: 0,
-            turned_away: 0,
+            isolation_refusals: 0,
             best_site: None,
             connected: Some(connected),
             last_error,
@@ -90,8 +90,8 @@ impl Driver {
     /// Runs until the client is closed or fails permanently.
     pub(crate) async fn run(mut self) {
         if self.addresses.is_empty() {
-            let why = "no router is configured; specify at least one, such as http://127.0.0.1:7000";
-            self.core.end(ClientError::Invalid(why.into()));
+            let reason = "no router is configured; specify at least one, such as http://127.0.0.1:7000";
+            self.core.end(ClientError::Invalid(reason.into()));
         }
         let mut last = LastRouter::default();
         while self.core.ended().is_none() {
@@ -119,38 +119,38 @@ impl Driver {
 
     fn not_connected(&mut self, error: DialError) -> ControlFlow<(), Duration> {
         match error {
-            DialError::Lost(why) => {
-                tracing::debug!(%why, "failed to open a session");
+            DialError::Lost(reason) => {
+                tracing::debug!(why = %reason, "failed to open a session");
                 self.absent = 0;
-                self.remember(why);
+                self.record_error(reason);
                 ControlFlow::Continue(self.backoff.next())
             }
-            DialError::Busy(why, after) => {
-                tracing::debug!(%why, ?after, "router is busy; retrying");
+            DialError::Busy(reason, after) => {
+                tracing::debug!(why = %reason, ?after, "router is busy; retrying");
                 self.absent = 0;
-                self.remember(why);
+                self.record_error(reason);
                 ControlFlow::Continue(self.backoff.next().max(after.min(MAX_HINTED_WAIT)))
             }
-            DialError::OfficeAlone(status) => {
-                self.turned_away += 1;
+            DialError::OfficeIsolated(status) => {
+                self.isolation_refusals += 1;
                 // A partition may last for hours. Wait only if the client has had a session, and so may have unsent
                 // messages.
-                if self.connected.is_some() && self.turned_away >= self.addresses.len() {
-                    self.core.end(ClientError::Refused(Box::new(crate::error::Detail::of(&status))));
+                if self.connected.is_some() && self.isolation_refusals >= self.addresses.len() {
+                    self.core.end(ClientError::Refused(Box::new(crate::error::Detail::from_status(&status))));
                     return ControlFlow::Break(());
                 }
                 let after = status::retry_after(&status).unwrap_or_default();
                 self.not_connected(DialError::Busy(status.message, after))
             }
-            DialError::Absent(why) => {
-                tracing::debug!(%why, "router is unreachable");
+            DialError::Absent(reason) => {
+                tracing::debug!(why = %reason, "router is unreachable");
                 self.absent += 1;
-                let give_up = self.config.absent_deadline.is_some_and(|deadline| self.begun.elapsed() >= deadline);
+                let give_up = self.config.absent_deadline.is_some_and(|deadline| self.started.elapsed() >= deadline);
                 if give_up && self.connected.is_some() && self.absent >= self.addresses.len() {
-                    self.core.end(ClientError::Unreachable(why));
+                    self.core.end(ClientError::Unreachable(reason));
                     return ControlFlow::Break(());
                 }
-                self.remember(why);
+                self.record_error(reason);
                 ControlFlow::Continue(self.backoff.next())
             }
             DialError::Unauthenticated(status) => self.unauthenticated(&status),
@@ -163,8 +163,8 @@ impl Driver {
 
     fn unauthenticated(&mut self, status: &hansard_proto::rpc::Status) -> ControlFlow<(), Duration> {
         self.rejected_tokens += 1;
-        let hopeless = matches!(self.config.token, Token::Fixed(_)) || self.rejected_tokens >= TOKEN_ATTEMPTS;
-        if hopeless {
+        let give_up = matches!(self.config.token, Token::Fixed(_)) || self.rejected_tokens >= TOKEN_ATTEMPTS;
+        if give_up {
             self.core.end(ClientError::from_status(status, None));
             return ControlFlow::Break(());
         }
@@ -180,31 +180,31 @@ impl Driver {
         if let Some(connected) = self.connected.take() {
             let _ = connected.send(());
         }
-        let begun = Instant::now();
+        let started = Instant::now();
         let end = self.read_while_nearest(session).await;
         // Reset only after a stable session, so that a site whose sessions end immediately is not retried in a loop.
-        if begun.elapsed() > LASTING {
+        if started.elapsed() > STABLE_SESSION {
             self.addresses.rewind(matches!(end, End::Lost(_)).then_some(address));
             self.backoff.reset();
             self.rejected_tokens = 0;
         }
         match end {
             End::Closed => ControlFlow::Break(()),
-            End::Lost(why) => {
-                tracing::debug!(%why, "session lost");
-                self.remember(why);
+            End::Lost(reason) => {
+                tracing::debug!(why = %reason, "session lost");
+                self.record_error(reason);
                 ControlFlow::Continue(self.backoff.next())
             }
             End::Unauthenticated(status) => self.unauthenticated(&status),
             End::Moved(reconnect) => self.moved(&reconnect),
-            End::Outdone => ControlFlow::Continue(Duration::ZERO),
+            End::NearerSite => ControlFlow::Continue(Duration::ZERO),
         }
     }
 
     /// Reads a session until it ends, or until a nearer site is found.
     async fn read_while_nearest(&mut self, mut session: Session) -> End {
         let (site, routers) = (std::mem::take(&mut session.welcome.site), std::mem::take(&mut session.welcome.routers));
-        let is_best = |(best, found): &(String, Instant)| *best == site && found.elapsed() < nearest::RANKING_LASTS;
+        let is_best = |(best, found): &(String, Instant)| *best == site && found.elapsed() < nearest::RANKING_TTL;
         // A load test chooses the routers of its users, so their sessions never move.
         let stays =
             routers.is_empty() || session.welcome.for_load_tests || self.best_site.as_ref().is_some_and(is_best);
@@ -216,12 +216,12 @@ impl Driver {
                 end = &mut reading => return end,
                 ranking = Box::pin(nearest::rank(&self.core, &self.config, &site, &routers)) => ranking,
             };
-            let outdone = ranking.first() != Some(&site);
+            let found_nearer = ranking.first() != Some(&site);
             self.best_site = ranking.first().map(|best| (best.clone(), Instant::now()));
             self.addresses.prefer(ranking);
-            if outdone {
+            if found_nearer {
                 tracing::debug!(from = site, "moving the session to a nearer site");
-                return End::Outdone;
+                return End::NearerSite;
             }
         }
         reading.await
@@ -236,23 +236,23 @@ impl Driver {
         if !reconnect.address.is_empty() {
             self.addresses.hint(&reconnect.address);
         }
-        let asked = reconnect.after.and_then(|after| Duration::try_from(after).ok());
-        ControlFlow::Continue(asked.unwrap_or_else(|| self.backoff.next()).min(MAX_HINTED_WAIT))
+        let requested_delay = reconnect.after.and_then(|after| Duration::try_from(after).ok());
+        ControlFlow::Continue(requested_delay.unwrap_or_else(|| self.backoff.next()).min(MAX_HINTED_WAIT))
     }
 
-    fn remember(&self, why: String) {
-        *self.last_error.lock().unwrap_or_else(std::sync::PoisonError::into_inner) = why;
+    fn record_error(&self, reason: String) {
+        *self.last_error.lock().unwrap_or_else(std::sync::PoisonError::into_inner) = reason;
     }
 }
 
 /// Reads a session until it ends. Also sends pings and due retries.
 async fn read(core: &Core, mut session: Session) -> End {
-    let mut pulse = Pulse::new(&session);
-    let timer = sleep_until(pulse.ping_at);
+    let mut heartbeat = Heartbeat::new(&session);
+    let timer = sleep_until(heartbeat.ping_at);
     tokio::pin!(timer);
     loop {
         let (retry, watched) = core.timers();
-        let wake_at = pulse.wake_at(watched);
+        let wake_at = heartbeat.wake_at(watched);
         let wake_at = retry.map_or(wake_at, |retry| retry.min(wake_at));
         // Only move the timer earlier: an early wake-up is cheaper than resetting the timer for every frame.
         if wake_at < timer.deadline() || timer.is_elapsed() {
@@ -260,22 +260,22 @@ async fn read(core: &Core, mut session: Session) -> End {
         }
         tokio::select! {
             biased;
-            () = core.attention.notified() => if core.ended().is_some() {
+            () = core.wake_driver.notified() => if core.ended().is_some() {
                 return End::Closed;
             },
             message = session.frames.message() => {
-                pulse.heard = Instant::now();
-                if let ControlFlow::Break(end) = take_batch(core, &mut session, message) {
+                heartbeat.last_received = Instant::now();
+                if let ControlFlow::Break(end) = handle_batch(core, &mut session, message) {
                     return end;
                 }
             }
             () = &mut timer => {
                 let now = Instant::now();
                 core.retry_due(now);
-                match pulse.beat(now, || core.still_watched()) {
-                    Beat::Quiet => {}
-                    Beat::Ping => core.send_soft(connect_request::Frame::Ping(Ping { nonce: dice::random() })),
-                    Beat::Dead => return End::Lost(format!("received nothing from the router for {:?}", now - pulse.heard)),
+                match heartbeat.tick(now, || core.still_watched()) {
+                    Action::Wait => {}
+                    Action::Ping => core.send_soft(connect_request::Frame::Ping(Ping { nonce: rng::random() })),
+                    Action::Dead => return End::Lost(format!("received nothing from the router for {:?}", now - heartbeat.last_received)),
                 }
             }
         }
@@ -285,26 +285,26 @@ async fn read(core: &Core, mut session: Session) -> End {
 type Frame = Result<Option<Bytes>, tonic::Status>;
 
 /// Handles `first`, and the frames that have already arrived after it.
-fn take_batch(core: &Core, session: &mut Session, first: Frame) -> ControlFlow<End> {
+fn handle_batch(core: &Core, session: &mut Session, first: Frame) -> ControlFlow<End> {
     let mut message = first;
     for _ in 0..READ_BATCH {
-        take(core, message)?;
+        handle_frame(core, message)?;
         match session.frames.message().now_or_never() {
             Some(next) => message = next,
             None => return ControlFlow::Continue(()),
         }
     }
-    take(core, message)
+    handle_frame(core, message)
 }
 
-fn take(core: &Core, message: Frame) -> ControlFlow<End> {
+fn handle_frame(core: &Core, message: Frame) -> ControlFlow<End> {
     let frame = match message {
         Ok(Some(frame)) => frame,
         Ok(None) => return ControlFlow::Break(End::Lost("the router ended the session".into())),
         Err(status) => {
-            let ours = status::from_tonic(&status);
-            if status.code() == Code::Unauthenticated && is_ours(&ours) {
-                return ControlFlow::Break(End::Unauthenticated(ours));
+            let rpc_status = status::from_tonic(&status);
+            if status.code() == Code::Unauthenticated && is_from_router(&rpc_status) {
+                return ControlFlow::Break(End::Unauthenticated(rpc_status));
             }
             return ControlFlow::Break(End::Lost(format!("{}: {}", status.code(), status.message())));
         }
@@ -322,6 +322,8 @@ fn take(core: &Core, message: Frame) -> ControlFlow<End> {
     match core.receive(frame) {
         None => ControlFlow::Continue(()),
         Some(Control::Reconnect(reconnect)) => ControlFlow::Break(End::Moved(reconnect)),
-        Some(Control::Broken(what)) => ControlFlow::Break(End::Lost(format!("protocol error: {what}"))),
+        Some(Control::ProtocolViolation(violation)) => {
+            ControlFlow::Break(End::Lost(format!("protocol error: {violation}")))
+        }
     }
 }

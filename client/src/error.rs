@@ -64,7 +64,7 @@ impl ClientError {
 
     /// Converts a status to an error. `request_id` is the id with which an unknown outcome can be retried.
     pub(crate) fn from_status(status: &Status, request_id: Option<String>) -> Self {
-        let detail = Box::new(Detail::of(status));
+        let detail = Box::new(Detail::from_status(status));
         if status::code_of(status) == Code::Unauthenticated {
             Self::Unauthenticated(detail)
         } else if status::is_unknown_outcome(status) {
@@ -76,7 +76,7 @@ impl ClientError {
 }
 
 impl Detail {
-    pub(crate) fn of(status: &Status) -> Self {
+    pub(crate) fn from_status(status: &Status) -> Self {
         let info = status::info_of(status).unwrap_or_default();
         let code = status::code_of(status);
         let reason = if info.reason.is_empty() { code_name(code).to_owned() } else { info.reason };
@@ -150,7 +150,7 @@ mod tests {
     fn an_unknown_outcome_omits_the_verdict_on_the_last_attempt() {
         let nested = "goa is unreachable: nothing was done, try again: no quorum; try again on this or another node";
         assert_eq!(describe_unknown(nested, Some("ab")), "goa is unreachable: no quorum; request id ab");
-        let isolated = describe_unknown(&status::office_alone("goa").message, None);
+        let isolated = describe_unknown(&status::office_isolated("goa").message, None);
         assert_eq!(isolated, "the office goa is isolated, and this request needs another office");
     }
 

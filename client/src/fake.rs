@@ -32,7 +32,7 @@ pub(crate) struct Faults {
     /// Accept sends, but never respond.
     pub(crate) silent: bool,
     /// Send every event twice.
-    pub(crate) doubles: bool,
+    pub(crate) duplicates: bool,
     /// Omit the event with this seq.
     pub(crate) hole: Option<u64>,
     /// Send gaps instead of the events up to this seq.
@@ -44,24 +44,24 @@ pub(crate) struct Faults {
     /// Reject one session per code, last code first, with a bare status as a proxy would.
     pub(crate) proxy: Vec<Code>,
     /// Delay all responses by this long.
-    pub(crate) distance: Duration,
+    pub(crate) latency: Duration,
     /// This router's site and the list of all routers, for the welcome frame.
     pub(crate) sites: (String, Vec<RouterAddress>),
 }
 
 #[derive(Default)]
-struct World {
+struct State {
     rooms: HashMap<String, Vec<Event>>,
     done: HashMap<String, u64>,
     hellos: Vec<Hello>,
 }
 
 pub(crate) struct Fake {
-    world: Mutex<World>,
+    state: Mutex<State>,
     pub(crate) faults: Mutex<Faults>,
     changed: watch::Sender<u64>,
     /// Ends all sessions, after sending them the reconnect frame if there is one.
-    cut: watch::Sender<(u64, Option<Reconnect>)>,
+    disconnect: watch::Sender<(u64, Option<Reconnect>)>,
 }
 
 type Out = mpsc::Sender<Result<ConnectResponse, Status>>;
@@ -70,10 +70,10 @@ impl Fake {
     /// Starts a router on loopback, and returns it with its URL.
     pub(crate) async fn start() -> (Arc<Self>, String) {
         let fake = Arc::new(Self {
-            world: Mutex::default(),
+            state: Mutex::default(),
             faults: Mutex::default(),
             changed: watch::channel(0).0,
-            cut: watch::channel((0, None)).0,
+            disconnect: watch::channel((0, None)).0,
         });
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
@@ -83,33 +83,33 @@ impl Fake {
         (fake, url)
     }
 
-    fn world(&self) -> MutexGuard<'_, World> {
-        self.world.lock().unwrap()
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap()
     }
 
     pub(crate) fn events(&self, room: &str) -> Vec<Event> {
-        self.world().rooms.get(room).cloned().unwrap_or_default()
+        self.state().rooms.get(room).cloned().unwrap_or_default()
     }
 
     pub(crate) fn hellos(&self) -> Vec<Hello> {
-        self.world().hellos.clone()
+        self.state().hellos.clone()
     }
 
-    pub(crate) fn cut(&self, with: Option<Reconnect>) {
-        self.cut.send_modify(|cut| *cut = (cut.0 + 1, with));
+    pub(crate) fn disconnect(&self, with: Option<Reconnect>) {
+        self.disconnect.send_modify(|disconnect| *disconnect = (disconnect.0 + 1, with));
     }
 
     /// Commits a message, once per request id.
     pub(crate) fn commit(&self, request: &str, room: &str, text: &str) -> u64 {
-        let mut world = self.world();
-        if let Some(seq) = world.done.get(request) {
+        let mut state = self.state();
+        if let Some(seq) = state.done.get(request) {
             return *seq;
         }
-        let events = world.rooms.entry(room.to_owned()).or_default();
+        let events = state.rooms.entry(room.to_owned()).or_default();
         let seq = events.len() as u64 + 1;
         events.push(Event { room: room.into(), seq, kind: "message".into(), text: text.into(), ..Event::default() });
-        world.done.insert(request.to_owned(), seq);
-        drop(world);
+        state.done.insert(request.to_owned(), seq);
+        drop(state);
         self.changed.send_modify(|version| *version += 1);
         seq
     }
@@ -168,7 +168,7 @@ impl Fake {
             if faults.hole == Some(event.seq) {
                 continue;
             }
-            if faults.doubles {
+            if faults.duplicates {
                 frames.push(Frame::Event(event.clone()));
             }
             frames.push(Frame::Event(event));
@@ -182,20 +182,20 @@ impl Fake {
         out: Out,
         mut follows: HashMap<String, u64>,
     ) {
-        let (mut changed, mut cut) = (self.changed.subscribe(), self.cut.subscribe());
+        let (mut changed, mut disconnect) = (self.changed.subscribe(), self.disconnect.subscribe());
         changed.mark_changed();
         loop {
-            let answers = tokio::select! {
+            let responses = tokio::select! {
                 frame = frames.message() => match frame {
-                    Ok(Some(ConnectRequest { frame: Some(frame) })) => match self.answer(frame, &mut follows) {
-                        Some(answers) => answers,
+                    Ok(Some(ConnectRequest { frame: Some(frame) })) => match self.respond(frame, &mut follows) {
+                        Some(responses) => responses,
                         None => return,
                     },
                     _ => return,
                 },
                 _ = changed.changed() => Vec::new(),
-                _ = cut.changed() => {
-                    let last = cut.borrow_and_update().1.clone();
+                _ = disconnect.changed() => {
+                    let last = disconnect.borrow_and_update().1.clone();
                     if let Some(reconnect) = last {
                         let _ = out.send(Ok(frame(Frame::Reconnect(reconnect)))).await;
                         tokio::time::sleep(Duration::from_millis(50)).await;
@@ -203,36 +203,36 @@ impl Fake {
                     return;
                 }
             };
-            let distance = self.faults.lock().unwrap().distance;
-            if !distance.is_zero() {
-                tokio::time::sleep(distance).await;
+            let latency = self.faults.lock().unwrap().latency;
+            if !latency.is_zero() {
+                tokio::time::sleep(latency).await;
             }
-            let mut all = answers;
+            let mut all = responses;
             for (room, next) in &mut follows {
                 all.extend(self.pump(room, next));
             }
-            for answer in all {
-                if out.send(Ok(frame(answer))).await.is_err() {
+            for response in all {
+                if out.send(Ok(frame(response))).await.is_err() {
                     return;
                 }
             }
         }
     }
 
-    fn answer(&self, request: connect_request::Frame, follows: &mut HashMap<String, u64>) -> Option<Vec<Frame>> {
+    fn respond(&self, request: connect_request::Frame, follows: &mut HashMap<String, u64>) -> Option<Vec<Frame>> {
         use connect_request::Frame as Request;
         Some(match request {
             Request::Hello(hello) => {
-                self.world().hellos.push(hello.clone());
+                self.state().hellos.push(hello.clone());
                 let mute = self.faults.lock().unwrap().mute;
                 let ping_interval = mute.then_some(prost_types::Duration { seconds: 0, nanos: 100_000_000 });
                 let (site, routers) = self.faults.lock().unwrap().sites.clone();
                 let welcome = Welcome { person: "p".into(), ping_interval, site, routers, ..Welcome::default() };
-                let mut answers = vec![Frame::Welcome(welcome)];
+                let mut responses = vec![Frame::Welcome(welcome)];
                 for cursor in hello.cursors {
-                    answers.push(self.followed(&cursor.room, cursor.after_seq, follows));
+                    responses.push(self.followed(&cursor.room, cursor.after_seq, follows));
                 }
-                answers
+                responses
             }
             Request::Send(send) => return self.send(send),
             Request::Follow(follow) => {
@@ -284,17 +284,17 @@ impl SessionService for Service {
         let Some(ConnectRequest { frame: Some(connect_request::Frame::Hello(hello)) }) = frames.message().await? else {
             return Err(status::new(Code::InvalidArgument, "HELLO_MISSING", "the first frame must be hello").into());
         };
-        let good = self.0.faults.lock().unwrap().token.clone();
-        if good.is_some_and(|good| good != hello.token) {
+        let valid_token = self.0.faults.lock().unwrap().token.clone();
+        if valid_token.is_some_and(|valid_token| valid_token != hello.token) {
             return Err(status::new(Code::Unauthenticated, "TOKEN_EXPIRED", "the token has expired").into());
         }
         let (out, responses) = mpsc::channel(8);
         let fake = self.0.clone();
         let mut follows = HashMap::new();
-        let welcome = fake.answer(connect_request::Frame::Hello(hello), &mut follows).unwrap();
+        let welcome = fake.respond(connect_request::Frame::Hello(hello), &mut follows).unwrap();
         tokio::spawn(async move {
-            for answer in welcome {
-                let _ = out.send(Ok(frame(answer))).await;
+            for response in welcome {
+                let _ = out.send(Ok(frame(response))).await;
             }
             fake.session(frames, out, follows).await;
         });

@@ -20,7 +20,7 @@ use crate::error::{Detail, is_retryable};
 use crate::{Client, ClientError, Config};
 
 /// The size of an upload chunk in bytes, which is the most that a broken connection can lose.
-const PIECE: usize = 4 << 20;
+const CHUNK_BYTES: usize = 4 << 20;
 /// The path of the routers' file endpoint.
 const PATH: &str = "/v1/files";
 
@@ -47,42 +47,42 @@ impl Client {
     where
         R: AsyncRead + AsyncSeek + Unpin + Send,
     {
-        let bytes = file.seek(SeekFrom::End(0)).await.map_err(unreadable)?;
-        let mut line = Line::new(self);
-        let named = format!("filename {}", BASE64.encode(name.as_bytes()));
+        let bytes = file.seek(SeekFrom::End(0)).await.map_err(io_error)?;
+        let mut transfer = Transfer::new(self);
+        let metadata = format!("filename {}", BASE64.encode(name.as_bytes()));
         let begin = |request: Builder| {
-            request.method("POST").uri(PATH).header("upload-length", bytes).header("upload-metadata", &named)
+            request.method("POST").uri(PATH).header("upload-length", bytes).header("upload-metadata", &metadata)
         };
-        let begun = line.ask(begin, Bytes::new()).await?;
-        let url = text(&begun, "location")?;
-        let (mut offset, mut piece) = (0, Vec::new());
+        let created = transfer.request_with_retry(begin, Bytes::new()).await?;
+        let url = text(&created, "location")?;
+        let (mut offset, mut chunk) = (0, Vec::new());
         while offset < bytes {
-            file.seek(SeekFrom::Start(offset)).await.map_err(unreadable)?;
-            piece.clear();
-            (&mut *file).take(PIECE as u64).read_to_end(&mut piece).await.map_err(unreadable)?;
-            if piece.is_empty() {
+            file.seek(SeekFrom::Start(offset)).await.map_err(io_error)?;
+            chunk.clear();
+            (&mut *file).take(CHUNK_BYTES as u64).read_to_end(&mut chunk).await.map_err(io_error)?;
+            if chunk.is_empty() {
                 return Err(ClientError::Invalid(format!("{name} was truncated while it was being read")));
             }
-            let go_on = |request: Builder| {
+            let patch = |request: Builder| {
                 let kind = "application/offset+octet-stream";
                 request.method("PATCH").uri(&url).header(header::CONTENT_TYPE, kind).header("upload-offset", offset)
             };
             // A failed chunk may have been stored in part, so ask the server for the current offset.
-            let told = match line.try_once(go_on, piece.clone().into()).await {
-                Ok(told) => told,
-                Err(Lost::Refused(error)) if error.reason() != Some("UPLOAD_OFFSET") => return Err(error),
-                Err(lost) => {
-                    line.pause(lost).await?;
-                    line.ask(|request| request.method("HEAD").uri(&url), Bytes::new()).await?
+            let response = match transfer.try_once(patch, chunk.clone().into()).await {
+                Ok(response) => response,
+                Err(TransferError::Refused(error)) if error.reason() != Some("UPLOAD_OFFSET") => return Err(error),
+                Err(failure) => {
+                    transfer.back_off(failure).await?;
+                    transfer.request_with_retry(|request| request.method("HEAD").uri(&url), Bytes::new()).await?
                 }
             };
-            let now = text(&told, "upload-offset")?.parse();
-            let now =
-                now.map_err(|_| ClientError::Protocol("the upload offset in the response is not a number".into()))?;
-            if now > offset {
-                line.got_through();
+            let new_offset = text(&response, "upload-offset")?.parse();
+            let new_offset = new_offset
+                .map_err(|_| ClientError::Protocol("the upload offset in the response is not a number".into()))?;
+            if new_offset > offset {
+                transfer.record_progress();
             }
-            offset = now;
+            offset = new_offset;
         }
         Ok(Attachment(url.rsplit('/').next().unwrap_or_default().to_owned()))
     }
@@ -108,7 +108,8 @@ impl Client {
     where
         W: AsyncWrite + Unpin + Send,
     {
-        let (FilePlace { room, seq, file }, case, reason) = (place, encoded(&look.case), encoded(&look.reason));
+        let (FilePlace { room, seq, file }, case, reason) =
+            (place, percent_encode(&look.case), percent_encode(&look.reason));
         self.fetch(&format!("{PATH}/{room}/{seq}/{file}?case={case}&reason={reason}"), into).await
     }
 
@@ -116,9 +117,9 @@ impl Client {
     where
         W: AsyncWrite + Unpin + Send,
     {
-        let (mut line, mut written, mut tag) = (Line::new(self), 0, None);
+        let (mut transfer, mut written, mut tag) = (Transfer::new(self), 0, None);
         loop {
-            let ask = |request: Builder| {
+            let range_request = |request: Builder| {
                 let request = request.method("GET").uri(url);
                 match &tag {
                     Some(tag) if written > 0 => {
@@ -127,112 +128,128 @@ impl Client {
                     _ => request,
                 }
             };
-            let answer = line.ask(ask, Bytes::new()).await?;
-            tag = Some(text(&answer, "etag")?);
-            let mut body = answer.into_body();
-            let lost = loop {
+            let response = transfer.request_with_retry(range_request, Bytes::new()).await?;
+            tag = Some(text(&response, "etag")?);
+            let mut body = response.into_body();
+            let failure = loop {
                 match body.frame().await {
-                    None => return into.flush().await.map_err(unreadable).map(|()| written),
-                    Some(Err(error)) => break Lost::Line(error.to_string()),
+                    None => return into.flush().await.map_err(io_error).map(|()| written),
+                    Some(Err(error)) => break TransferError::Transient(error.to_string()),
                     Some(Ok(frame)) => {
-                        let piece = frame.into_data().unwrap_or_default();
-                        into.write_all(&piece).await.map_err(unreadable)?;
-                        written += piece.len() as u64;
-                        line.got_through();
+                        let chunk = frame.into_data().unwrap_or_default();
+                        into.write_all(&chunk).await.map_err(io_error)?;
+                        written += chunk.len() as u64;
+                        transfer.record_progress();
                     }
                 }
             };
-            line.pause(lost).await?;
+            transfer.back_off(failure).await?;
         }
     }
 }
 
 /// Percent-encodes text for use as a URL query value.
-fn encoded(text: &str) -> String {
-    let letter = |byte: u8| {
+fn percent_encode(text: &str) -> String {
+    let encode_byte = |byte: u8| {
         let plain = byte.is_ascii_alphanumeric() || b"-._~".contains(&byte);
         if plain { char::from(byte).to_string() } else { format!("%{byte:02X}") }
     };
-    text.bytes().map(letter).collect()
+    text.bytes().map(encode_byte).collect()
 }
 
-fn unreadable(error: std::io::Error) -> ClientError {
+fn io_error(error: std::io::Error) -> ClientError {
     ClientError::Invalid(format!("file I/O failed: {error}"))
 }
 
-fn text(answer: &Response<Body>, name: &str) -> Result<String, ClientError> {
-    let value = answer.headers().get(name).and_then(|value| value.to_str().ok());
+fn text(response: &Response<Body>, name: &str) -> Result<String, ClientError> {
+    let value = response.headers().get(name).and_then(|value| value.to_str().ok());
     value.map(str::to_owned).ok_or_else(|| ClientError::Protocol(format!("the response has no {name}")))
 }
 
 /// The reason why an HTTP request failed.
-enum Lost {
+enum TransferError {
     /// A retry may succeed.
-    Line(String),
+    Transient(String),
     /// A retry cannot succeed.
     Refused(ClientError),
 }
 
 /// An HTTP connection for one file transfer. It tries the routers in turn, until the deadline passes without progress.
-struct Line<'a> {
+struct Transfer<'a> {
     config: &'a Config,
     channel: Option<Channel>,
     /// The number of routers tried so far.
     tried: usize,
     backoff: Backoff,
-    until: Instant,
+    deadline: Instant,
 }
 
-impl<'a> Line<'a> {
+impl<'a> Transfer<'a> {
     fn new(client: &'a Client) -> Self {
         let config = client.config();
-        Self { config, channel: None, tried: 0, backoff: Backoff::default(), until: Instant::now() + config.deadline }
+        Self {
+            config,
+            channel: None,
+            tried: 0,
+            backoff: Backoff::default(),
+            deadline: Instant::now() + config.deadline,
+        }
     }
 
-    fn got_through(&mut self) {
+    fn record_progress(&mut self) {
         self.backoff.reset();
-        self.until = Instant::now() + self.config.deadline;
+        self.deadline = Instant::now() + self.config.deadline;
     }
 
     /// Retries the request until it succeeds, is refused, or the deadline passes.
-    async fn ask(&mut self, request: impl Fn(Builder) -> Builder, body: Bytes) -> Result<Response<Body>, ClientError> {
+    async fn request_with_retry(
+        &mut self,
+        request: impl Fn(Builder) -> Builder,
+        body: Bytes,
+    ) -> Result<Response<Body>, ClientError> {
         loop {
             match self.try_once(&request, body.clone()).await {
-                Ok(answer) => return Ok(answer),
-                Err(lost) => self.pause(lost).await?,
+                Ok(response) => return Ok(response),
+                Err(failure) => self.back_off(failure).await?,
             }
         }
     }
 
-    async fn pause(&mut self, lost: Lost) -> Result<(), ClientError> {
-        let why = match lost {
-            Lost::Refused(error) if error.reason() != Some("UPLOAD_OFFSET") => return Err(error),
-            Lost::Refused(error) => error.to_string(),
-            Lost::Line(why) => why,
+    async fn back_off(&mut self, failure: TransferError) -> Result<(), ClientError> {
+        let reason = match failure {
+            TransferError::Refused(error) if error.reason() != Some("UPLOAD_OFFSET") => return Err(error),
+            TransferError::Refused(error) => error.to_string(),
+            TransferError::Transient(reason) => reason,
         };
         let wait = self.backoff.next();
-        if Instant::now() + wait > self.until {
-            return Err(ClientError::Unreachable(why));
+        if Instant::now() + wait > self.deadline {
+            return Err(ClientError::Unreachable(reason));
         }
         (self.channel, self.tried) = (None, self.tried + 1);
         sleep(wait).await;
         Ok(())
     }
 
-    async fn try_once(&mut self, request: impl Fn(Builder) -> Builder, body: Bytes) -> Result<Response<Body>, Lost> {
+    async fn try_once(
+        &mut self,
+        request: impl Fn(Builder) -> Builder,
+        body: Bytes,
+    ) -> Result<Response<Body>, TransferError> {
         let token = self.config.token.get().await;
-        let token = token.map_err(|why| {
-            Lost::Refused(ClientError::Unauthenticated(Box::new(Detail::local("TOKEN_MISSING", why))))
+        let token = token.map_err(|reason| {
+            TransferError::Refused(ClientError::Unauthenticated(Box::new(Detail::local("TOKEN_MISSING", reason))))
         })?;
         let channel = match &mut self.channel {
             Some(channel) => channel,
             None => {
                 let address = &self.config.routers[self.tried % self.config.routers.len()];
                 let channel = connect(self.config, address).await.map_err(|error| match error {
-                    DialError::Fatal(error) => Lost::Refused(error),
-                    DialError::Lost(why) | DialError::Busy(why, _) | DialError::Absent(why) => Lost::Line(why),
-                    DialError::Unauthenticated(status) | DialError::OfficeAlone(status) => {
-                        Lost::Refused(ClientError::from_status(&status, None))
+                    DialError::Fatal(error) => TransferError::Refused(error),
+                    DialError::Lost(reason) | DialError::Busy(reason, _) | DialError::Absent(reason) => {
+                        TransferError::Transient(reason)
+                    }
+                    DialError::Unauthenticated(status) | DialError::OfficeIsolated(status) => {
+                        TransferError::Refused(ClientError::from_status(&status, None))
                     }
                 })?;
                 self.channel.insert(channel)
@@ -241,20 +258,20 @@ impl<'a> Line<'a> {
         let request = request(Request::builder().header("tus-resumable", "1.0.0"));
         let request = request.header(header::AUTHORIZATION, format!("Bearer {token}"));
         let request = request.body(Body::new(Full::new(body)));
-        let request = request.map_err(|error| Lost::Refused(ClientError::Invalid(error.to_string())))?;
-        let lost = |error: tonic::transport::Error| Lost::Line(error.to_string());
-        let answer = channel.ready().await.map_err(lost)?.call(request).await.map_err(lost)?;
-        if answer.status().is_success() {
-            return Ok(answer);
+        let request = request.map_err(|error| TransferError::Refused(ClientError::Invalid(error.to_string())))?;
+        let failure = |error: tonic::transport::Error| TransferError::Transient(error.to_string());
+        let response = channel.ready().await.map_err(failure)?.call(request).await.map_err(failure)?;
+        if response.status().is_success() {
+            return Ok(response);
         }
-        let code = answer.status();
-        let body = answer.into_body().collect().await.map(|body| body.to_bytes()).unwrap_or_default();
+        let code = response.status();
+        let body = response.into_body().collect().await.map(|body| body.to_bytes()).unwrap_or_default();
         let status: Option<Status> = std::str::from_utf8(&body).ok().and_then(|text| json::decode(text).ok());
         Err(match status.filter(|status| status.code != 0) {
-            Some(status) if is_retryable(&status) => Lost::Line(status.message),
-            Some(status) => Lost::Refused(ClientError::from_status(&status, None)),
+            Some(status) if is_retryable(&status) => TransferError::Transient(status.message),
+            Some(status) => TransferError::Refused(ClientError::from_status(&status, None)),
             // The error comes from a proxy, or has no details.
-            None => Lost::Line(format!("unexpected HTTP status {code}")),
+            None => TransferError::Transient(format!("unexpected HTTP status {code}")),
         })
     }
 }

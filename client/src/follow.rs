@@ -91,8 +91,8 @@ impl Follow {
 
     /// Waits for items, and appends up to `limit` of them to `items`. Returns how many were appended, which is 0 after
     /// the last item. Cancel-safe.
-    pub async fn next_many(&mut self, items: &mut Vec<Item>, most: usize) -> usize {
-        let count = self.items.recv_many(items, most).await;
+    pub async fn next_many(&mut self, items: &mut Vec<Item>, limit: usize) -> usize {
+        let count = self.items.recv_many(items, limit).await;
         self.resume_if_drained();
         if count > 0 {
             return count;

@@ -28,7 +28,7 @@ enum Phase {
     /// Not requested yet. The follow is requested at once if a session is open, and otherwise in the next session.
     Idle,
     /// Requested. Items that arrive before the `followed` frame belong to an earlier follow.
-    Asked,
+    Requested,
     /// The server is delivering items.
     Live,
     /// The reader is behind, and the server was asked to stop. Incoming items are dropped, and fetched again on resume.
@@ -52,8 +52,8 @@ impl Entry {
         self.items.capacity() >= self.items.max_capacity() / 2
     }
 
-    fn ask(&mut self, room: &str) -> Frame {
-        self.phase = Phase::Asked;
+    fn request(&mut self, room: &str) -> Frame {
+        self.phase = Phase::Requested;
         self.shared.paused.store(false, Ordering::Release);
         Frame::Follow(hansard_proto::v1::Follow {
             room: room.to_owned(),
@@ -68,9 +68,9 @@ impl Entry {
         let (Phase::Live, Some(tracker)) = (self.phase, self.tracker.as_mut()) else {
             return Admission::Drop;
         };
-        let verdict = tracker.judge(from, to);
-        if verdict == Verdict::Double {
-            counts.doubles += 1;
+        let verdict = tracker.classify(from, to);
+        if verdict == Verdict::Duplicate {
+            counts.duplicates += 1;
             return Admission::Drop;
         }
         if self.items.capacity() < 2 {
@@ -86,7 +86,7 @@ impl Entry {
                 self.push(Item::Hole { room: room.to_owned(), from_seq, to_seq });
                 Admission::Take { from_seq: from }
             }
-            Verdict::Double => Admission::Drop,
+            Verdict::Duplicate => Admission::Drop,
         }
     }
 
@@ -108,7 +108,7 @@ pub(crate) enum Ended {
     /// Nothing to do.
     Settled,
     /// Request the follow again now.
-    Ask(Frame),
+    Request(Frame),
     /// Request the follow again after this delay.
     Later(Duration),
 }
@@ -116,7 +116,7 @@ pub(crate) enum Ended {
 /// Counters for all follows over a client's lifetime.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Counts {
-    pub(crate) doubles: u64,
+    pub(crate) duplicates: u64,
     pub(crate) holes: u64,
     pub(crate) pauses: u64,
 }
@@ -125,7 +125,7 @@ pub(crate) struct Counts {
 #[derive(Default)]
 pub(crate) struct Follows {
     by_room: HashMap<String, Entry>,
-    made: u64,
+    last_id: u64,
     pub(crate) counts: Counts,
 }
 
@@ -136,13 +136,13 @@ impl Follows {
         room: &str,
         start: Start,
         buffer: usize,
-        most: usize,
+        max_follows: usize,
     ) -> Result<(u64, mpsc::Receiver<Item>, Arc<Shared>), ClientError> {
         if self.by_room.contains_key(room) {
             return Err(ClientError::Invalid(format!("this client already follows room {room}")));
         }
-        if self.by_room.len() >= most {
-            return Err(ClientError::Invalid(format!("a client can follow at most {most} rooms")));
+        if self.by_room.len() >= max_follows {
+            return Err(ClientError::Invalid(format!("a client can follow at most {max_follows} rooms")));
         }
         let (items, receiver) = mpsc::channel(buffer);
         let shared = Arc::new(Shared::default());
@@ -150,16 +150,16 @@ impl Follows {
             Start::After(seq) => Some(Tracker::new(seq)),
             Start::Now => None,
         };
-        self.made += 1;
-        let entry = Entry { id: self.made, items, shared: shared.clone(), tracker, phase: Phase::Idle, failures: 0 };
+        self.last_id += 1;
+        let entry = Entry { id: self.last_id, items, shared: shared.clone(), tracker, phase: Phase::Idle, failures: 0 };
         self.by_room.insert(room.to_owned(), entry);
-        Ok((self.made, receiver, shared))
+        Ok((self.last_id, receiver, shared))
     }
 
     /// Returns the frame that requests a follow, if the follow is idle.
-    pub(crate) fn ask(&mut self, room: &str) -> Option<Frame> {
+    pub(crate) fn request(&mut self, room: &str) -> Option<Frame> {
         let entry = self.by_room.get_mut(room)?;
-        (entry.phase == Phase::Idle).then(|| entry.ask(room))
+        (entry.phase == Phase::Idle).then(|| entry.request(room))
     }
 
     /// Resets all follows after the session is lost.
@@ -184,7 +184,7 @@ impl Follows {
             if cursors.len() == HELLO_CURSORS {
                 break;
             }
-            entry.phase = Phase::Asked;
+            entry.phase = Phase::Requested;
             entry.shared.paused.store(false, Ordering::Release);
             cursors.push(Cursor { room: room.clone(), after_seq: tracker.last() });
         }
@@ -192,9 +192,9 @@ impl Follows {
     }
 
     /// Returns the request frames for the follows that did not fit into the hello frame.
-    pub(crate) fn ask_rest(&mut self) -> Vec<Frame> {
+    pub(crate) fn request_remaining(&mut self) -> Vec<Frame> {
         let idle = self.by_room.iter_mut().filter(|(_, entry)| entry.phase == Phase::Idle);
-        idle.map(|(room, entry)| entry.ask(room)).collect()
+        idle.map(|(room, entry)| entry.request(room)).collect()
     }
 
     /// Handles the server's confirmation of a follow.
@@ -202,7 +202,7 @@ impl Follows {
         let Some(entry) = self.by_room.get_mut(&followed.room) else {
             return;
         };
-        if entry.phase != Phase::Asked {
+        if entry.phase != Phase::Requested {
             return;
         }
         entry.phase = Phase::Live;
@@ -236,16 +236,16 @@ impl Follows {
     }
 
     /// Handles a follow that the server ended or refused.
-    pub(crate) fn unfollowed(&mut self, room: &str, why: Option<&Status>) -> Ended {
+    pub(crate) fn unfollowed(&mut self, room: &str, error: Option<&Status>) -> Ended {
         let Some(entry) = self.by_room.get_mut(room) else {
             return Ended::Settled;
         };
-        match (why, entry.phase) {
-            (Some(why), _) if is_retryable(why) => {
+        match (error, entry.phase) {
+            (Some(error), _) if is_retryable(error) => {
                 entry.phase = Phase::Idle;
                 entry.failures += 1;
-                let least = status::retry_after(why).unwrap_or_default();
-                Ended::Later(backoff::retry_delay(entry.failures, least))
+                let min_delay = status::retry_after(error).unwrap_or_default();
+                Ended::Later(backoff::retry_delay(entry.failures, min_delay))
             }
             // Items were dropped since the reader fell behind, so do not end the follow yet. After it resumes, the
             // server resends those items and ends it again.
@@ -253,14 +253,14 @@ impl Follows {
                 entry.phase = Phase::Paused;
                 // Set the flag before checking the buffer, so that either the driver or the reader resumes the follow.
                 entry.shared.paused.store(true, Ordering::SeqCst);
-                if entry.has_room() { Ended::Ask(entry.ask(room)) } else { Ended::Settled }
+                if entry.has_room() { Ended::Request(entry.request(room)) } else { Ended::Settled }
             }
-            (Some(why), _) => {
-                entry.shared.end(ClientError::from_status(why, None));
+            (Some(error), _) => {
+                entry.shared.end(ClientError::from_status(error, None));
                 self.by_room.remove(room);
                 Ended::Settled
             }
-            (None, Phase::Live) => Ended::Ask(entry.ask(room)),
+            (None, Phase::Live) => Ended::Request(entry.request(room)),
             (None, _) => Ended::Settled,
         }
     }
@@ -273,7 +273,7 @@ impl Follows {
         }
         entry.shared.paused.store(false, Ordering::Release);
         entry.phase = Phase::Idle;
-        online.then(|| entry.ask(room))
+        online.then(|| entry.request(room))
     }
 
     /// Removes the follow of a dropped reader. Returns the unfollow frame for the server.
@@ -282,7 +282,7 @@ impl Follows {
             return None;
         }
         let entry = self.by_room.remove(room)?;
-        let served = matches!(entry.phase, Phase::Asked | Phase::Live);
+        let served = matches!(entry.phase, Phase::Requested | Phase::Live);
         served.then(|| Frame::Unfollow(Unfollow { room: room.to_owned() }))
     }
 
@@ -316,7 +316,7 @@ mod tests {
         items.filter_map(|item| if let Item::Event(event) = item { Some(event.seq) } else { None }).collect()
     }
 
-    fn asked_after(frame: &Frame) -> u64 {
+    fn requested_after(frame: &Frame) -> u64 {
         let Frame::Follow(follow) = frame else { panic!("{frame:?}") };
         follow.after_seq
     }
@@ -327,7 +327,7 @@ mod tests {
         let removed = status::new(Code::PermissionDenied, "MEMBERSHIP_ENDED", "removed");
         let mut follows = Follows::default();
         let (id, mut items, shared) = follows.add(ROOM, Start::After(0), BUFFER, 1).expect("the follow is new");
-        assert!(follows.ask(ROOM).is_some());
+        assert!(follows.request(ROOM).is_some());
         follows.followed(&followed(0));
         // The buffer holds `Followed` and the first two events, and always reserves a slot for a hole.
         let pauses: Vec<_> = (1..=6).map(|seq| follows.event(event(seq)).is_some()).collect();
@@ -337,8 +337,8 @@ mod tests {
         assert!(shared.paused.load(Ordering::SeqCst), "the reader must resume the follow");
         assert!(matches!(follows.unfollowed(ROOM, None), Ended::Settled));
         assert_eq!(read(&mut items), [1, 2]);
-        let again = follows.caught_up(ROOM, id, true).expect("the follow resumes");
-        assert_eq!(asked_after(&again), 2);
+        let request_frame = follows.caught_up(ROOM, id, true).expect("the follow resumes");
+        assert_eq!(requested_after(&request_frame), 2);
         follows.followed(&followed(2));
         assert!((3..=4).all(|seq| follows.event(event(seq)).is_none()));
         assert_eq!(read(&mut items), [3, 4]);
@@ -354,12 +354,14 @@ mod tests {
         let removed = status::new(Code::PermissionDenied, "MEMBERSHIP_ENDED", "removed");
         let mut follows = Follows::default();
         let (_, mut items, _) = follows.add(ROOM, Start::After(0), BUFFER, 1).expect("the follow is new");
-        assert!(follows.ask(ROOM).is_some());
+        assert!(follows.request(ROOM).is_some());
         follows.followed(&followed(0));
         assert!((1..=3).any(|seq| follows.event(event(seq)).is_some()));
         assert_eq!(read(&mut items), [1, 2]);
-        let Ended::Ask(again) = follows.unfollowed(ROOM, Some(&removed)) else { panic!("the follow resumes") };
-        assert_eq!(asked_after(&again), 2);
+        let Ended::Request(request_frame) = follows.unfollowed(ROOM, Some(&removed)) else {
+            panic!("the follow resumes")
+        };
+        assert_eq!(requested_after(&request_frame), 2);
         // The response to the unfollow frame, which the server reads before the new follow frame.
         assert!(matches!(follows.unfollowed(ROOM, None), Ended::Settled));
         follows.followed(&followed(2));

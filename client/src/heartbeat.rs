@@ -11,14 +11,14 @@ const INTERVAL: Duration = Duration::from_secs(10);
 /// The number of silent ping intervals after which a session is dead.
 const SILENT_INTERVALS: u32 = 3;
 /// While requests are pending, this much silence triggers a ping. The session is dead after the same time again.
-const IMPATIENCE: Duration = Duration::from_secs(3);
+const PENDING_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Tracks a session's liveness.
 #[derive(Debug)]
-pub(crate) struct Pulse {
+pub(crate) struct Heartbeat {
     interval: Duration,
     /// When the last frame was received.
-    pub(crate) heard: Instant,
+    pub(crate) last_received: Instant,
     /// When the next regular ping is due.
     pub(crate) ping_at: Instant,
     /// When the last ping was sent.
@@ -27,23 +27,23 @@ pub(crate) struct Pulse {
 
 /// The action that the driver should take now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Beat {
-    Quiet,
+pub(crate) enum Action {
+    Wait,
     Ping,
     Dead,
 }
 
-impl Pulse {
+impl Heartbeat {
     pub(crate) fn new(session: &Session) -> Self {
-        let asked = session.welcome.ping_interval;
-        let asked = asked.and_then(|interval| Duration::try_from(interval).ok());
-        let interval = asked.unwrap_or(INTERVAL);
-        Self::with(interval.clamp(Duration::from_millis(100), Duration::from_secs(300)))
+        let requested = session.welcome.ping_interval;
+        let requested = requested.and_then(|interval| Duration::try_from(interval).ok());
+        let interval = requested.unwrap_or(INTERVAL);
+        Self::with_interval(interval.clamp(Duration::from_millis(100), Duration::from_secs(300)))
     }
 
-    fn with(interval: Duration) -> Self {
+    fn with_interval(interval: Duration) -> Self {
         let now = Instant::now();
-        Self { interval, heard: now, ping_at: now + interval, pinged: None }
+        Self { interval, last_received: now, ping_at: now + interval, pinged: None }
     }
 
     /// Returns when to call [`Self::tick`] next. `watched` is true while requests are pending.
@@ -51,33 +51,33 @@ impl Pulse {
         if !watched {
             return self.ping_at;
         }
-        let since = self.pinged.map_or(self.heard, |pinged| pinged.max(self.heard));
-        self.ping_at.min(since + IMPATIENCE)
+        let since = self.pinged.map_or(self.last_received, |pinged| pinged.max(self.last_received));
+        self.ping_at.min(since + PENDING_TIMEOUT)
     }
 
     /// Returns the action to take now. Calls `watched` only if its result matters.
-    pub(crate) fn beat(&mut self, now: Instant, watched: impl FnOnce() -> bool) -> Beat {
-        let silence = now.saturating_duration_since(self.heard);
+    pub(crate) fn tick(&mut self, now: Instant, watched: impl FnOnce() -> bool) -> Action {
+        let silence = now.saturating_duration_since(self.last_received);
         if silence > self.interval * SILENT_INTERVALS {
-            return Beat::Dead;
+            return Action::Dead;
         }
         if now >= self.ping_at {
             return self.ping(now);
         }
-        if silence < IMPATIENCE || !watched() {
-            return Beat::Quiet;
+        if silence < PENDING_TIMEOUT || !watched() {
+            return Action::Wait;
         }
-        match self.pinged.filter(|pinged| *pinged > self.heard) {
-            Some(pinged) if now >= pinged + IMPATIENCE => Beat::Dead,
-            Some(_) => Beat::Quiet,
+        match self.pinged.filter(|pinged| *pinged > self.last_received) {
+            Some(pinged) if now >= pinged + PENDING_TIMEOUT => Action::Dead,
+            Some(_) => Action::Wait,
             None => self.ping(now),
         }
     }
 
-    fn ping(&mut self, now: Instant) -> Beat {
+    fn ping(&mut self, now: Instant) -> Action {
         self.ping_at = now + self.interval;
         self.pinged = Some(now);
-        Beat::Ping
+        Action::Ping
     }
 }
 
@@ -87,33 +87,33 @@ mod tests {
 
     #[test]
     fn idle_session_dies_after_three_silent_intervals() {
-        let mut pulse = Pulse::with(Duration::from_secs(10));
-        let start = pulse.heard;
-        assert_eq!(pulse.beat(start + Duration::from_secs(9), || false), Beat::Quiet);
-        assert_eq!(pulse.beat(start + Duration::from_secs(10), || false), Beat::Ping);
-        assert_eq!(pulse.beat(start + Duration::from_secs(20), || false), Beat::Ping);
-        assert_eq!(pulse.beat(start + Duration::from_secs(31), || false), Beat::Dead);
+        let mut heartbeat = Heartbeat::with_interval(Duration::from_secs(10));
+        let start = heartbeat.last_received;
+        assert_eq!(heartbeat.tick(start + Duration::from_secs(9), || false), Action::Wait);
+        assert_eq!(heartbeat.tick(start + Duration::from_secs(10), || false), Action::Ping);
+        assert_eq!(heartbeat.tick(start + Duration::from_secs(20), || false), Action::Ping);
+        assert_eq!(heartbeat.tick(start + Duration::from_secs(31), || false), Action::Dead);
     }
 
     #[test]
     fn silent_session_with_pending_requests_dies_early() {
-        let mut pulse = Pulse::with(Duration::from_secs(60));
-        let start = pulse.heard;
-        assert_eq!(pulse.wake_at(true), start + IMPATIENCE);
-        assert_eq!(pulse.beat(start + IMPATIENCE, || true), Beat::Ping);
-        let pinged = start + IMPATIENCE;
-        assert_eq!(pulse.wake_at(true), pinged + IMPATIENCE);
-        assert_eq!(pulse.beat(pinged + IMPATIENCE / 2, || true), Beat::Quiet);
-        assert_eq!(pulse.beat(pinged + IMPATIENCE, || true), Beat::Dead);
+        let mut heartbeat = Heartbeat::with_interval(Duration::from_secs(60));
+        let start = heartbeat.last_received;
+        assert_eq!(heartbeat.wake_at(true), start + PENDING_TIMEOUT);
+        assert_eq!(heartbeat.tick(start + PENDING_TIMEOUT, || true), Action::Ping);
+        let pinged = start + PENDING_TIMEOUT;
+        assert_eq!(heartbeat.wake_at(true), pinged + PENDING_TIMEOUT);
+        assert_eq!(heartbeat.tick(pinged + PENDING_TIMEOUT / 2, || true), Action::Wait);
+        assert_eq!(heartbeat.tick(pinged + PENDING_TIMEOUT, || true), Action::Dead);
     }
 
     #[test]
     fn received_frame_keeps_session_alive() {
-        let mut pulse = Pulse::with(Duration::from_secs(60));
-        let start = pulse.heard;
-        assert_eq!(pulse.beat(start + IMPATIENCE, || true), Beat::Ping);
-        pulse.heard = start + IMPATIENCE + Duration::from_millis(1);
-        assert_eq!(pulse.beat(pulse.heard + IMPATIENCE / 2, || true), Beat::Quiet);
-        assert_eq!(pulse.beat(pulse.heard + IMPATIENCE, || true), Beat::Ping);
+        let mut heartbeat = Heartbeat::with_interval(Duration::from_secs(60));
+        let start = heartbeat.last_received;
+        assert_eq!(heartbeat.tick(start + PENDING_TIMEOUT, || true), Action::Ping);
+        heartbeat.last_received = start + PENDING_TIMEOUT + Duration::from_millis(1);
+        assert_eq!(heartbeat.tick(heartbeat.last_received + PENDING_TIMEOUT / 2, || true), Action::Wait);
+        assert_eq!(heartbeat.tick(heartbeat.last_received + PENDING_TIMEOUT, || true), Action::Ping);
     }
 }

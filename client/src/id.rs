@@ -9,13 +9,13 @@ use std::{
     },
 };
 
-use crate::dice;
+use crate::rng;
 
 /// The number of low bits that hold a counter. The higher bits are random, and chosen once per process.
 const COUNTER_BITS: u32 = 48;
 
 /// The maximum number of characters of an invalid id that an error shows. It exceeds the length of any valid id.
-const SHOWN: usize = 48;
+const MAX_SHOWN_CHARS: usize = 48;
 
 /// The 128-bit idempotency key of a request. It is generated once, and sent unchanged with every retry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -32,7 +32,7 @@ impl RequestId {
     pub fn fresh() -> Self {
         static PROCESS: OnceLock<u128> = OnceLock::new();
         static COUNT: AtomicU64 = AtomicU64::new(0);
-        let process = PROCESS.get_or_init(|| dice::random::<u128>() >> COUNTER_BITS);
+        let process = PROCESS.get_or_init(|| rng::random::<u128>() >> COUNTER_BITS);
         let count = COUNT.fetch_add(1, Ordering::Relaxed);
         assert!(count >> COUNTER_BITS == 0, "a process never exhausts its request id counter");
         Self(process << COUNTER_BITS | u128::from(count))
@@ -43,7 +43,7 @@ impl RequestId {
         self.0.to_be_bytes()
     }
 
-    pub(crate) fn of_bytes(bytes: &[u8; 16]) -> Self {
+    pub(crate) fn from_bytes(bytes: &[u8; 16]) -> Self {
         Self(u128::from_be_bytes(*bytes))
     }
 }
@@ -66,7 +66,7 @@ impl FromStr for RequestId {
         canonical(text)
             .and_then(|digits| u128::from_str_radix(&digits, 16).ok())
             .map(Self)
-            .ok_or_else(|| BadId(text.chars().take(SHOWN).collect()))
+            .ok_or_else(|| BadId(text.chars().take(MAX_SHOWN_CHARS).collect()))
     }
 }
 
@@ -94,7 +94,7 @@ mod tests {
     fn id_round_trips_and_accepts_uuid_form() {
         let id = RequestId::fresh();
         assert_eq!(id.to_string().parse::<RequestId>().unwrap(), id);
-        assert_eq!(RequestId::of_bytes(&id.bytes()), id);
+        assert_eq!(RequestId::from_bytes(&id.bytes()), id);
         assert_eq!(RequestId(0x0a0b).to_string(), format!("{:032x}", 0x0a0b));
         let uuid = "0A0b0c0d-0000-1111-2222-333344445555";
         assert_eq!(canonical(uuid).unwrap(), "0a0b0c0d000011112222333344445555");

@@ -12,7 +12,7 @@ use hansard_proto::v1::{
 use crate::{Client, ClientError, Draft, rooms::required};
 
 /// The longest duration that protobuf can represent.
-const FOR_EVER: prost_types::Duration = prost_types::Duration { seconds: i64::MAX, nanos: 0 };
+const MAX_DURATION: prost_types::Duration = prost_types::Duration { seconds: i64::MAX, nanos: 0 };
 
 impl Client {
     /// Returns a page of a room's events and gaps: the newest below `before_seq` or, if that is 0, the oldest above
@@ -40,7 +40,7 @@ impl Client {
         page_size: i32,
     ) -> Result<ListHistoryResponse, ClientError> {
         // A duration that overflows the protobuf type is far above the server's limit anyway.
-        let max_staleness = Some(max_staleness.try_into().unwrap_or(FOR_EVER));
+        let max_staleness = Some(max_staleness.try_into().unwrap_or(MAX_DURATION));
         let request = ListHistoryRequest { room: room.to_owned(), after_seq, before_seq, page_size, max_staleness };
         self.list_history(&request).await
     }

@@ -83,17 +83,21 @@ impl Client {
     /// Lifts the spam throttle's block on a user.
     pub async fn release_sending(&self, person: &str) -> Result<(), ClientError> {
         let request = ReleaseSendingRequest { request_id: self.request_id().to_string(), person: person.to_owned() };
-        let done: Result<ReleaseSendingResponse, _> =
+        let response: Result<ReleaseSendingResponse, _> =
             self.call("hansard.v1.OperatorService/ReleaseSending", &request, Some(&request.request_id)).await;
-        done.map(drop)
+        response.map(drop)
     }
 
     /// Sets the number of conversations to which a user may send the same content within minutes. 0 restores the
     /// default.
-    pub async fn set_reach(&self, person: &str, talks: u32) -> Result<(), ClientError> {
-        let request = SetReachRequest { request_id: self.request_id().to_string(), person: person.to_owned(), talks };
-        let done: Result<SetReachResponse, _> =
+    pub async fn set_reach(&self, person: &str, max_conversations: u32) -> Result<(), ClientError> {
+        let request = SetReachRequest {
+            request_id: self.request_id().to_string(),
+            person: person.to_owned(),
+            talks: max_conversations,
+        };
+        let response: Result<SetReachResponse, _> =
             self.call("hansard.v1.OperatorService/SetReach", &request, Some(&request.request_id)).await;
-        done.map(drop)
+        response.map(drop)
     }
 }

@@ -17,15 +17,15 @@ impl Client {
 
     /// Returns the user with this subject, and assigns an id if the subject is new.
     pub async fn resolve_person(&self, subject: &str) -> Result<Person, ClientError> {
-        self.person_called(subject, false).await
+        self.person_by_subject(subject, false).await
     }
 
     /// Returns the user with this subject. Fails with `PERSON_UNKNOWN` if the subject is new.
     pub async fn find_person(&self, subject: &str) -> Result<Person, ClientError> {
-        self.person_called(subject, true).await
+        self.person_by_subject(subject, true).await
     }
 
-    async fn person_called(&self, subject: &str, only_known: bool) -> Result<Person, ClientError> {
+    async fn person_by_subject(&self, subject: &str, only_known: bool) -> Result<Person, ClientError> {
         // Always use a fresh id: a lookup made on the way to another request must not use up that request's id.
         let request_id = self.fresh_request_id().to_string();
         let request = ResolvePersonRequest { request_id, subject: subject.to_owned(), only_known };

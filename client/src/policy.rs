@@ -10,7 +10,7 @@ use hansard_proto::v1::{
     Zone,
 };
 
-use crate::accounts::in_time;
+use crate::accounts::expiry_after;
 use crate::{Client, ClientError, rooms::required};
 
 impl Client {
@@ -74,7 +74,7 @@ impl Client {
             request_id: self.request_id().to_string(),
             person: person.to_owned(),
             other: other.to_owned(),
-            until: life.and_then(in_time),
+            until: life.and_then(expiry_after),
             ask: ask.to_owned(),
             ..AllowContactRequest::default()
         };
@@ -90,7 +90,7 @@ impl Client {
             request_id: self.request_id().to_string(),
             person: person.to_owned(),
             room: room.to_owned(),
-            until: life.and_then(in_time),
+            until: life.and_then(expiry_after),
             ..AllowContactRequest::default()
         };
         let _: AllowContactResponse =

@@ -30,13 +30,13 @@ pub(crate) enum Key {
 
 /// A successful response from the server.
 #[derive(Debug)]
-pub(crate) enum Answer {
+pub(crate) enum ServerResponse {
     Ack { room: String, seq: u64, time: Option<Timestamp>, provisional: bool },
     Reply(Any),
 }
 
 /// A response with the number of attempts that it took, or an error.
-pub(crate) type Outcome = Result<(Answer, u32), ClientError>;
+pub(crate) type Outcome = Result<(ServerResponse, u32), ClientError>;
 
 struct Pending {
     /// The encoded frame, sent unchanged with every attempt.
@@ -47,16 +47,16 @@ struct Pending {
     deadline: Instant,
     /// The submission order, in which requests are resent after a reconnect.
     order: u64,
-    sent: u32,
+    attempts: u32,
     /// The number of responses still expected in this session: one for each attempt made in it.
     expected: u32,
-    last: Option<Status>,
+    last_error: Option<Status>,
 }
 
 /// A frame that no caller waits for any more, and the number of responses to it that are still expected.
-struct Owed {
+struct Abandoned {
     frame: Bytes,
-    answers: u32,
+    responses: u32,
 }
 
 /// All in-flight requests. Bounded by the client's semaphores.
@@ -66,8 +66,8 @@ pub(crate) struct Requests {
     /// Abandoned frames whose responses are still expected. A response carries only the request id, so a late one could
     /// be mistaken for the response to another request. The id stays reserved until all responses arrive or the session
     /// ends. Bounded by the router's in-flight limit per session.
-    owed: HashMap<Key, Owed>,
-    made: u64,
+    abandoned: HashMap<Key, Abandoned>,
+    next_order: u64,
     /// A lower bound on the deadlines of all pending requests.
     due: Option<Instant>,
 }
@@ -82,52 +82,61 @@ impl Requests {
         request_id: Option<String>,
         deadline: Instant,
     ) -> Result<oneshot::Receiver<Outcome>, ClientError> {
-        let Entry::Vacant(place) = self.pending.entry(key) else {
+        let Entry::Vacant(slot) = self.pending.entry(key) else {
             return Err(ClientError::Invalid("a request with this id is already in flight".into()));
         };
-        let expected = match self.owed.entry(key) {
+        let expected = match self.abandoned.entry(key) {
             Entry::Vacant(_) => 0,
-            Entry::Occupied(owed) if owed.get().frame == frame => owed.remove().answers,
+            Entry::Occupied(abandoned) if abandoned.get().frame == frame => abandoned.remove().responses,
             Entry::Occupied(_) => return Err(reused()),
         };
-        let (reply, answer) = oneshot::channel();
-        self.made += 1;
-        place.insert(Pending { frame, reply, request_id, deadline, order: self.made, sent: 0, expected, last: None });
-        Ok(answer)
+        let (reply, response) = oneshot::channel();
+        self.next_order += 1;
+        slot.insert(Pending {
+            frame,
+            reply,
+            request_id,
+            deadline,
+            order: self.next_order,
+            attempts: 0,
+            expected,
+            last_error: None,
+        });
+        Ok(response)
     }
 
     /// Stops expecting responses, because the session has ended.
     pub(crate) fn offline(&mut self) {
-        self.owed.clear();
+        self.abandoned.clear();
         self.pending.values_mut().for_each(|pending| pending.expected = 0);
     }
 
     /// Counts a response, and removes and returns the pending request that it settles, if any.
-    fn answered(&mut self, key: Key) -> Option<Pending> {
+    fn take_pending(&mut self, key: Key) -> Option<Pending> {
         if let Some(mut pending) = self.pending.remove(&key) {
             pending.expected = pending.expected.saturating_sub(1);
-            owe(&mut self.owed, key, &pending);
+            track_abandoned(&mut self.abandoned, key, &pending);
             return Some(pending);
         }
-        if let Entry::Occupied(mut owed) = self.owed.entry(key) {
-            owed.get_mut().answers -= 1;
-            if owed.get().answers == 0 {
-                owed.remove();
+        if let Entry::Occupied(mut abandoned) = self.abandoned.entry(key) {
+            abandoned.get_mut().responses -= 1;
+            if abandoned.get().responses == 0 {
+                abandoned.remove();
             }
         }
         None
     }
 
     /// Counts an attempt and returns the frame to send, if the request is still pending.
-    pub(crate) fn render(&mut self, key: Key) -> Option<Bytes> {
+    pub(crate) fn next_attempt(&mut self, key: Key) -> Option<Bytes> {
         let pending = self.pending.get_mut(&key)?;
-        pending.sent += 1;
+        pending.attempts += 1;
         pending.expected += 1;
         Some(pending.frame.clone())
     }
 
     /// Registers a new deadline. Returns whether it is now the earliest.
-    pub(crate) fn is_sooner(&mut self, deadline: Instant) -> bool {
+    pub(crate) fn register_deadline(&mut self, deadline: Instant) -> bool {
         let sooner = self.due.is_none_or(|due| deadline < due);
         if sooner {
             self.due = Some(deadline);
@@ -140,7 +149,7 @@ impl Requests {
     pub(crate) fn expire_due(&mut self, now: Instant) -> Option<Instant> {
         if self.due.is_some_and(|due| due <= now) {
             for (key, pending) in self.pending.extract_if(|_, pending| pending.deadline <= now) {
-                owe(&mut self.owed, key, &pending);
+                track_abandoned(&mut self.abandoned, key, &pending);
                 let (reply, error) = expired(key, pending);
                 let _ = reply.send(Err(error));
             }
@@ -150,36 +159,37 @@ impl Requests {
     }
 
     /// Completes a request with its response. Drops the response if the request was abandoned.
-    pub(crate) fn settle(&mut self, key: Key, answer: Answer) {
-        if let Some(pending) = self.answered(key) {
-            let _ = pending.reply.send(Ok((answer, pending.sent)));
+    pub(crate) fn settle(&mut self, key: Key, response: ServerResponse) {
+        if let Some(pending) = self.take_pending(key) {
+            let _ = pending.reply.send(Ok((response, pending.attempts)));
         }
     }
 
     /// Handles an error from the server. Returns the retry delay if the request should be retried.
     pub(crate) fn fail(&mut self, key: Key, error: Status) -> Option<Duration> {
         // A partition may last for hours. Sends wait for it to end, but a call fails at once on its first attempt.
-        let is_first_call = matches!(key, Key::Call(_)) && self.pending.get(&key).is_some_and(|call| call.sent == 1);
+        let is_first_call =
+            matches!(key, Key::Call(_)) && self.pending.get(&key).is_some_and(|call| call.attempts == 1);
         if is_first_call && status::has_reason(&error, reason::OFFICE_ALONE) {
-            self.reject(key, ClientError::Refused(Box::new(Detail::of(&error))));
+            self.reject(key, ClientError::Refused(Box::new(Detail::from_status(&error))));
             return None;
         }
         if is_retryable(&error)
             && let Some(pending) = self.pending.get_mut(&key)
         {
-            let least = status::retry_after(&error).unwrap_or_default();
+            let min_delay = status::retry_after(&error).unwrap_or_default();
             pending.expected = pending.expected.saturating_sub(1);
-            pending.last = Some(error);
-            return Some(backoff::retry_delay(pending.sent, least));
+            pending.last_error = Some(error);
+            return Some(backoff::retry_delay(pending.attempts, min_delay));
         }
-        let pending = self.answered(key)?;
+        let pending = self.take_pending(key)?;
         let _ = pending.reply.send(Err(ClientError::from_status(&error, request_id(key, pending.request_id))));
         None
     }
 
     /// Fails a request without retrying it.
     pub(crate) fn reject(&mut self, key: Key, error: ClientError) {
-        if let Some(pending) = self.answered(key) {
+        if let Some(pending) = self.take_pending(key) {
             let _ = pending.reply.send(Err(error));
         }
     }
@@ -187,7 +197,7 @@ impl Requests {
     /// Abandons a request because its caller has stopped waiting.
     pub(crate) fn forget(&mut self, key: Key) {
         if let Some(pending) = self.pending.remove(&key) {
-            owe(&mut self.owed, key, &pending);
+            track_abandoned(&mut self.abandoned, key, &pending);
         }
     }
 
@@ -202,7 +212,7 @@ impl Requests {
     /// outcome.
     pub(crate) fn end(&mut self, cause: &ClientError) {
         for (key, pending) in self.pending.drain() {
-            let error = match pending.sent {
+            let error = match pending.attempts {
                 0 => cause.clone(),
                 _ => unknown("SESSION_ENDED", &cause.to_string(), request_id(key, pending.request_id)),
             };
@@ -217,33 +227,35 @@ impl Requests {
 
 /// Records the responses still expected for an abandoned frame. Calls need no tracking, because their numbers are never
 /// reused.
-fn owe(owed: &mut HashMap<Key, Owed>, key: Key, pending: &Pending) {
+fn track_abandoned(abandoned: &mut HashMap<Key, Abandoned>, key: Key, pending: &Pending) {
     if let (Key::Frame(_), 1..) = (key, pending.expected) {
-        owed.insert(key, Owed { frame: pending.frame.clone(), answers: pending.expected });
+        abandoned.insert(key, Abandoned { frame: pending.frame.clone(), responses: pending.expected });
     }
 }
 
 /// Returns the same refusal that the server gives for a reused request id.
 fn reused() -> ClientError {
-    let why = "this request id was just used for a different request; nothing was sent, so use a new id";
-    ClientError::Refused(Box::new(Detail::local(REQUEST_REUSED, why)))
+    let message = "this request id was just used for a different request; nothing was sent, so use a new id";
+    ClientError::Refused(Box::new(Detail::local(REQUEST_REUSED, message)))
 }
 
 /// Returns the id with which the caller can retry the request.
-fn request_id(key: Key, said: Option<String>) -> Option<String> {
+fn request_id(key: Key, call_request_id: Option<String>) -> Option<String> {
     match key {
         Key::Frame(id) => Some(id.to_string()),
-        Key::Call(_) => said,
+        Key::Call(_) => call_request_id,
     }
 }
 
 /// Returns the caller's reply channel and the error for a request whose deadline has passed.
 fn expired(key: Key, pending: Pending) -> (oneshot::Sender<Outcome>, ClientError) {
     let request_id = request_id(key, pending.request_id);
-    let error = match pending.last {
+    let error = match pending.last_error {
         // Whatever the latest attempt returned, an earlier attempt may still be in progress.
-        Some(status) => ClientError::Unknown { detail: Box::new(Detail::of(&status)), request_id },
-        None if pending.sent == 0 => unknown("NOT_SENT", "no session was established before the deadline", request_id),
+        Some(status) => ClientError::Unknown { detail: Box::new(Detail::from_status(&status)), request_id },
+        None if pending.attempts == 0 => {
+            unknown("NOT_SENT", "no session was established before the deadline", request_id)
+        }
         None => unknown("DEADLINE_EXCEEDED", "no response before the deadline", request_id),
     };
     (pending.reply, error)
@@ -262,13 +274,13 @@ mod tests {
     #[tokio::test]
     async fn deadline_after_retryable_error_gives_unknown_outcome() {
         let (mut requests, key, now) = (Requests::default(), Key::Call(1), Instant::now());
-        let answer = requests.insert(key, Bytes::new(), Some("ab".to_owned()), now).expect("the id is unused");
-        assert!(requests.is_sooner(now));
-        requests.render(key);
+        let response = requests.insert(key, Bytes::new(), Some("ab".to_owned()), now).expect("the id is unused");
+        assert!(requests.register_deadline(now));
+        requests.next_attempt(key);
         let busy = status::retryable(Code::ResourceExhausted, "OVERLOADED", "busy", Duration::from_millis(1));
         assert!(requests.fail(key, busy).is_some());
         assert_eq!(requests.expire_due(now), None);
-        let expired = answer.await.expect("the caller is notified").expect_err("the deadline has passed");
+        let expired = response.await.expect("the caller is notified").expect_err("the deadline has passed");
         assert!(matches!(&expired, ClientError::Unknown { request_id: Some(id), .. } if id == "ab"), "{expired}");
     }
 
@@ -276,52 +288,53 @@ mod tests {
     #[tokio::test]
     async fn late_response_does_not_settle_another_request_with_same_id() {
         let (mut requests, id, now) = (Requests::default(), Key::Frame(RequestId::fresh()), Instant::now());
-        let ack = || Answer::Ack { room: "r".to_owned(), seq: 16, time: None, provisional: false };
-        let ask = |requests: &mut Requests, text: &'static str| {
-            let answer = requests.insert(id, Bytes::from_static(text.as_bytes()), None, now)?;
-            requests.render(id).expect("the request is pending");
-            Ok::<_, ClientError>(answer)
+        let ack = || ServerResponse::Ack { room: "r".to_owned(), seq: 16, time: None, provisional: false };
+        let submit = |requests: &mut Requests, text: &'static str| {
+            let response = requests.insert(id, Bytes::from_static(text.as_bytes()), None, now)?;
+            requests.next_attempt(id).expect("the request is pending");
+            Ok::<_, ClientError>(response)
         };
-        let given_up = ask(&mut requests, "one").expect("the id is unused");
-        requests.is_sooner(now);
+        let timed_out = submit(&mut requests, "one").expect("the id is unused");
+        requests.register_deadline(now);
         requests.expire_due(now);
-        assert!(given_up.await.expect("the caller is notified").is_err());
-        let again = ask(&mut requests, "one").expect("an identical request may be retried");
+        assert!(timed_out.await.expect("the caller is notified").is_err());
+        let again = submit(&mut requests, "one").expect("an identical request may be retried");
         requests.settle(id, ack());
         assert!(again.await.expect("the caller is notified").is_ok());
-        let refused = ask(&mut requests, "another").expect_err("a response is still expected");
+        let refused = submit(&mut requests, "another").expect_err("a response is still expected");
         assert_eq!(refused.reason(), Some(REQUEST_REUSED));
         requests.settle(id, ack());
-        let mut another = ask(&mut requests, "another").expect("all responses have arrived");
+        let mut another = submit(&mut requests, "another").expect("all responses have arrived");
         assert!(another.try_recv().is_err(), "no earlier response settled the new request");
         requests.forget(id);
-        assert!(ask(&mut requests, "a third").is_err());
+        assert!(submit(&mut requests, "a third").is_err());
         requests.offline();
-        assert!(ask(&mut requests, "a third").is_ok(), "a new session releases the id");
+        assert!(submit(&mut requests, "a third").is_ok(), "a new session releases the id");
     }
 
     #[tokio::test]
     async fn requests_expire_in_deadline_order() {
         let (mut requests, now) = (Requests::default(), Instant::now());
         let at = |seconds| now + Duration::from_secs(seconds);
-        let mut answers: Vec<_> = [5, 3, 9]
+        let mut responses: Vec<_> = [5, 3, 9]
             .into_iter()
             .map(|seconds| {
                 let id = RequestId::fresh();
-                let answer = requests.insert(Key::Frame(id), Bytes::new(), None, at(seconds)).expect("the id is unused");
-                (requests.is_sooner(at(seconds)), id, answer)
+                let response =
+                    requests.insert(Key::Frame(id), Bytes::new(), None, at(seconds)).expect("the id is unused");
+                (requests.register_deadline(at(seconds)), id, response)
             })
             .collect();
-        assert_eq!(answers.iter().map(|(sooner, ..)| *sooner).collect::<Vec<_>>(), [true, true, false]);
+        assert_eq!(responses.iter().map(|(sooner, ..)| *sooner).collect::<Vec<_>>(), [true, true, false]);
         assert_eq!(requests.expire_due(at(2)), Some(at(3)));
         assert_eq!(requests.expire_due(at(5)), Some(at(9)));
-        let (_, _, last) = answers.pop().expect("there are three requests");
-        for (_, id, answer) in answers {
-            let error = answer.await.expect("the caller is notified").expect_err("the deadline has passed");
+        let (_, _, last) = responses.pop().expect("there are three requests");
+        for (_, id, response) in responses {
+            let error = response.await.expect("the caller is notified").expect_err("the deadline has passed");
             let wanted = id.to_string();
             assert!(matches!(&error, ClientError::Unknown { request_id: Some(id), .. } if *id == wanted), "{error}");
         }
-        requests.settle(Key::Call(1), Answer::Reply(Any::default()));
+        requests.settle(Key::Call(1), ServerResponse::Reply(Any::default()));
         assert_eq!((requests.len(), requests.expire_due(at(9)), requests.len()), (1, None, 0));
         assert!(last.await.expect("the caller is notified").is_err());
     }

@@ -47,7 +47,7 @@ impl Client {
             held.event.clone().ok_or_else(erased)?;
         // The author already confirmed any content rule's warning when scheduling the message.
         let draft = Draft { thread_seq, mentions, mention_all, mention_groups, ..Draft::new(text).confirmed() };
-        let id = RequestId::of_bytes(&(CONFIRMATION | u128::from(held.seq)).to_be_bytes());
+        let id = RequestId::from_bytes(&(CONFIRMATION | u128::from(held.seq)).to_be_bytes());
         let commit = self.with_request_id(id).schedule(&held.room, &draft, held.send_at.unwrap_or_default()).await?;
         self.cancel_scheduled(&held.room, held.seq).await?;
         Ok(commit)

@@ -30,22 +30,22 @@ const GET_NOTICE: PathAndQuery = PathAndQuery::from_static("/hansard.v1.AuditSer
 const ACCEPT_NOTICE: PathAndQuery = PathAndQuery::from_static("/hansard.v1.AuditService/AcceptNotice");
 
 /// The timeout for a status call. The router first waits for a quorum, and then queries each node.
-const ANSWER: Duration = Duration::from_secs(10);
+const STATUS_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Returns the cluster status from the first router that responds, or `None` if none does. Connect a [`crate::Client`]
 /// to find out why.
 pub async fn look_at_cluster(config: &Config) -> Option<GetClusterStatusResponse> {
     let token: MetadataValue<Ascii> = format!("Bearer {}", config.token.get().await.ok()?).parse().ok()?;
     for router in &config.routers {
-        let answer = tokio::time::timeout(ANSWER, ask(config, router, token.clone())).await;
-        if let Ok(Some(status)) = answer {
+        let response = tokio::time::timeout(STATUS_TIMEOUT, get_status(config, router, token.clone())).await;
+        if let Ok(Some(status)) = response {
             return Some(status);
         }
     }
     None
 }
 
-async fn ask(config: &Config, router: &str, token: MetadataValue<Ascii>) -> Option<GetClusterStatusResponse> {
+async fn get_status(config: &Config, router: &str, token: MetadataValue<Ascii>) -> Option<GetClusterStatusResponse> {
     let channel = connect(config, router).await.ok()?;
     call(channel, STATUS, &GetClusterStatusRequest {}, token).await.ok()
 }
@@ -60,8 +60,8 @@ async fn call<Response: Message + Default>(
     client.ready().await.map_err(|error| tonic::Status::unavailable(error.to_string()))?;
     let mut request = Request::new(Bytes::from(request.encode_to_vec()));
     request.metadata_mut().insert("authorization", token);
-    let answer: Bytes = client.unary(request, path, BytesCodec).await?.into_inner();
-    Response::decode(answer).map_err(|error| tonic::Status::internal(error.to_string()))
+    let response: Bytes = client.unary(request, path, BytesCodec).await?.into_inner();
+    Response::decode(response).map_err(|error| tonic::Status::internal(error.to_string()))
 }
 
 /// Returns the notice, and whether the user has accepted it. A user cannot open a session before accepting it.
@@ -69,7 +69,7 @@ async fn call<Response: Message + Default>(
 /// # Errors
 /// Fails like any other call: see [`ClientError`].
 pub async fn read_notice(config: &Config) -> Result<GetNoticeResponse, ClientError> {
-    by_any(config, GET_NOTICE, &GetNoticeRequest {}, None).await
+    call_any_router(config, GET_NOTICE, &GetNoticeRequest {}, None).await
 }
 
 /// Accepts this version of the notice for the user and their bots. Reuse `id` when retrying.
@@ -78,12 +78,12 @@ pub async fn read_notice(config: &Config) -> Result<GetNoticeResponse, ClientErr
 /// Fails like any other call: see [`ClientError`].
 pub async fn accept_notice(config: &Config, version: u64, id: RequestId) -> Result<(), ClientError> {
     let request = AcceptNoticeRequest { request_id: id.to_string(), version };
-    let _: AcceptNoticeResponse = by_any(config, ACCEPT_NOTICE, &request, Some(id.to_string())).await?;
+    let _: AcceptNoticeResponse = call_any_router(config, ACCEPT_NOTICE, &request, Some(id.to_string())).await?;
     Ok(())
 }
 
 /// Makes a call at the first reachable router.
-async fn by_any<Response: Message + Default>(
+async fn call_any_router<Response: Message + Default>(
     config: &Config,
     path: PathAndQuery,
     request: &impl Message,
@@ -93,19 +93,21 @@ async fn by_any<Response: Message + Default>(
     let token: MetadataValue<Ascii> = format!("Bearer {token}")
         .parse()
         .map_err(|_| ClientError::Invalid("the token contains invalid characters".to_owned()))?;
-    let mut why = "no router is configured".to_owned();
+    let mut last_error = "no router is configured".to_owned();
     for router in &config.routers {
         match connect(config, router).await {
             Ok(channel) => {
-                let answer = call(channel, path.clone(), request, token.clone()).await;
-                return answer.map_err(|error| ClientError::from_status(&status::from_tonic(&error), id));
+                let response = call(channel, path.clone(), request, token.clone()).await;
+                return response.map_err(|error| ClientError::from_status(&status::from_tonic(&error), id));
             }
-            Err(DialError::Absent(said) | DialError::Lost(said) | DialError::Busy(said, _)) => why = said,
-            Err(DialError::Unauthenticated(status) | DialError::OfficeAlone(status)) => {
+            Err(DialError::Absent(reason) | DialError::Lost(reason) | DialError::Busy(reason, _)) => {
+                last_error = reason
+            }
+            Err(DialError::Unauthenticated(status) | DialError::OfficeIsolated(status)) => {
                 return Err(ClientError::from_status(&status, id));
             }
             Err(DialError::Fatal(error)) => return Err(error),
         }
     }
-    Err(ClientError::Unreachable(why))
+    Err(ClientError::Unreachable(last_error))
 }

@@ -113,10 +113,10 @@ async fn call_returns_response_or_refusal() {
 async fn connect_fails_fast_with_invalid_token() {
     let (fake, url) = Fake::start().await;
     fake.faults.lock().unwrap().token = Some("other".into());
-    let begun = Instant::now();
+    let started = Instant::now();
     let error = Client::connect(Config::new([url], "token")).await.err().unwrap();
     assert!(matches!(&error, ClientError::Unauthenticated(detail) if detail.reason == "TOKEN_EXPIRED"), "{error}");
-    assert!(begun.elapsed() < Duration::from_secs(5));
+    assert!(started.elapsed() < Duration::from_secs(5));
 }
 
 #[tokio::test]
@@ -124,7 +124,7 @@ async fn connect_without_listener_returns_unreachable() {
     let mut config = Config::new(["http://127.0.0.1:1"], "token");
     config.connect_deadline = Duration::from_millis(300);
     let error = Client::connect(config).await.err().unwrap();
-    assert!(matches!(&error, ClientError::Unreachable(why) if why.contains("127.0.0.1:1")), "{error}");
+    assert!(matches!(&error, ClientError::Unreachable(reason) if reason.contains("127.0.0.1:1")), "{error}");
     let error = Client::connect(Config::new(Vec::<String>::new(), "token")).await.err().unwrap();
     assert!(matches!(error, ClientError::Invalid(_)));
 }
@@ -135,10 +135,10 @@ async fn absent_deadline_makes_connect_fail_early() {
     let mut config = Config::new(["http://127.0.0.1:1", "http://127.0.0.1:2"], "token");
     config.connect_deadline = Duration::from_secs(60);
     config.absent_deadline = Some(Duration::from_millis(100));
-    let begun = Instant::now();
+    let started = Instant::now();
     let error = Client::connect(config).await.err().unwrap();
     assert!(matches!(&error, ClientError::Unreachable(_)), "{error}");
-    assert!(begun.elapsed() < Duration::from_secs(30), "{:?}", begun.elapsed());
+    assert!(started.elapsed() < Duration::from_secs(30), "{:?}", started.elapsed());
 }
 
 /// If a router's machine dies during the handshake, the client receives nothing more, not even a TCP reset.
@@ -149,7 +149,7 @@ async fn stalled_tls_handshake_times_out() {
     config.ca_pem = Some(Vec::new());
     config.connect_deadline = Duration::from_secs(60);
     let error = Client::connect(config).await.err().unwrap();
-    assert!(matches!(&error, ClientError::Unreachable(why) if why.contains("handshake timed out")), "{error}");
+    assert!(matches!(&error, ClientError::Unreachable(reason) if reason.contains("handshake timed out")), "{error}");
 }
 
 // Promise protocol-is-enough: A proxy's error is not final, and an address without a listener is reported quickly.
@@ -163,7 +163,7 @@ async fn proxy_errors_are_retried() {
         let client = Client::connect(Config::new([url], "token")).await.unwrap();
         // Inject the same errors when an established session reconnects.
         fake.faults.lock().unwrap().proxy = vec![code; 2];
-        fake.cut(None);
+        fake.disconnect(None);
         assert_eq!(client.send(ROOM, "hello").await.unwrap().seq, 1, "{code}");
         assert!(fake.faults.lock().unwrap().proxy.is_empty());
     }
@@ -173,8 +173,8 @@ async fn proxy_errors_are_retried() {
 async fn expired_token_ends_client_unless_provider_renews_it() {
     let (fake, url) = Fake::start().await;
     let fixed = Client::connect(Config::new([url.clone()], "t1")).await.unwrap();
-    let drawn = Arc::new(AtomicU32::new(0));
-    let counter = drawn.clone();
+    let tokens_issued = Arc::new(AtomicU32::new(0));
+    let counter = tokens_issued.clone();
     let provide = move || -> crate::TokenFuture {
         let number = counter.fetch_add(1, Ordering::SeqCst) + 1;
         Box::pin(async move { Ok(format!("t{number}")) })
@@ -184,9 +184,9 @@ async fn expired_token_ends_client_unless_provider_renews_it() {
     let renewed = Client::connect(config).await.unwrap();
     fake.faults.lock().unwrap().token = Some("t2".into());
     let status = Some(status::new(Code::Unauthenticated, "TOKEN_EXPIRED", "expired"));
-    fake.cut(Some(Reconnect { status, ..Reconnect::default() }));
+    fake.disconnect(Some(Reconnect { status, ..Reconnect::default() }));
     assert_eq!(renewed.send(ROOM, "still here").await.unwrap().seq, 1);
-    assert_eq!(drawn.load(Ordering::SeqCst), 2);
+    assert_eq!(tokens_issued.load(Ordering::SeqCst), 2);
     let error = fixed.send(ROOM, "gone").await.unwrap_err();
     assert!(matches!(error, ClientError::Unauthenticated(_) | ClientError::Unknown { .. }), "{error}");
     assert!(matches!(fixed.ended(), Some(ClientError::Unauthenticated(_))));
@@ -196,7 +196,7 @@ async fn expired_token_ends_client_unless_provider_renews_it() {
 async fn a_reconnect_hint_is_followed() {
     let (first, client) = start().await;
     let (second, address) = Fake::start().await;
-    first.cut(Some(Reconnect { address, ..Reconnect::default() }));
+    first.disconnect(Some(Reconnect { address, ..Reconnect::default() }));
     tokio::time::sleep(Duration::from_millis(200)).await;
     client.send(ROOM, "moved").await.unwrap();
     assert_eq!((first.events(ROOM).len(), second.events(ROOM).len()), (0, 1));
@@ -205,7 +205,7 @@ async fn a_reconnect_hint_is_followed() {
 #[tokio::test]
 async fn follow_delivers_once_despite_disconnects_and_duplicates() {
     let (fake, client) = start().await;
-    fake.faults.lock().unwrap().doubles = true;
+    fake.faults.lock().unwrap().duplicates = true;
     let mut follow = client.follow(ROOM, Start::After(0)).unwrap();
     let writer = tokio::spawn({
         let fake = fake.clone();
@@ -213,7 +213,7 @@ async fn follow_delivers_once_despite_disconnects_and_duplicates() {
             for n in 0..500 {
                 fake.commit(&format!("r{n}"), ROOM, "x");
                 if n % 100 == 50 {
-                    fake.cut(None);
+                    fake.disconnect(None);
                 }
                 tokio::time::sleep(Duration::from_millis(1)).await;
             }
@@ -269,7 +269,7 @@ async fn follow_from_now_keeps_cursor_across_reconnect() {
     fake.commit("r1", ROOM, "before");
     let mut follow = client.follow(ROOM, Start::Now).unwrap();
     assert!(matches!(next(&mut follow).await, Item::Followed { after_seq: 1, .. }));
-    fake.cut(None);
+    fake.disconnect(None);
     fake.commit("r2", ROOM, "after");
     assert_eq!(read_to(&mut follow, 2).await, [2]);
 }
@@ -290,7 +290,7 @@ async fn follows_beyond_hello_cursor_limit_are_resumed() {
     let rooms: Vec<_> = (0..1_500).map(|n| format!("{n:032x}")).collect();
     let mut follows: Vec<_> = rooms.iter().map(|room| client.follow(room, Start::After(0)).unwrap()).collect();
     assert!(matches!(client.follow(&rooms[0], Start::Now), Err(ClientError::Invalid(_))));
-    fake.cut(None);
+    fake.disconnect(None);
     for room in &rooms {
         fake.commit(&format!("r{room}"), room, "x");
     }
@@ -331,7 +331,7 @@ async fn a_session_moves_to_the_nearest_site_and_comes_back_to_it() {
     let ((far, far_url), (near, near_url)) = (Fake::start().await, Fake::start().await);
     let at = |site: &str, url: &str| RouterAddress { site: site.into(), url: url.into() };
     let routers = vec![at("far", &far_url), at("near", &near_url)];
-    far.faults.lock().unwrap().distance = Duration::from_millis(200);
+    far.faults.lock().unwrap().latency = Duration::from_millis(200);
     far.faults.lock().unwrap().sites = ("far".into(), routers.clone());
     near.faults.lock().unwrap().sites = ("near".into(), routers);
     let client = Client::connect(Config::new([far_url], "token")).await.unwrap();
@@ -346,7 +346,7 @@ async fn a_session_moves_to_the_nearest_site_and_comes_back_to_it() {
         near.events(ROOM).len() > before
     };
     assert!(is_near(2).await);
-    near.cut(None);
+    near.disconnect(None);
     assert!(is_near(4).await);
     assert_eq!(far.hellos().len(), 2, "the client reconnected through the far site");
 }

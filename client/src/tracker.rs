@@ -9,7 +9,7 @@ pub(crate) enum Verdict {
         from: u64,
     },
     /// All of the item's seqs were already covered.
-    Double,
+    Duplicate,
     /// Seqs are missing before the item.
     Hole {
         /// The first missing seq.
@@ -37,9 +37,9 @@ impl Tracker {
     }
 
     /// Classifies an item without moving the cursor.
-    pub(crate) fn judge(&self, from: u64, to: u64) -> Verdict {
+    pub(crate) fn classify(&self, from: u64, to: u64) -> Verdict {
         if to <= self.last {
-            Verdict::Double
+            Verdict::Duplicate
         } else if from > self.last + 1 {
             Verdict::Hole { from: self.last + 1, to: from - 1 }
         } else {
@@ -61,14 +61,14 @@ mod tests {
     #[test]
     fn detects_duplicates_and_holes() {
         let mut tracker = Tracker::new(0);
-        assert_eq!(tracker.judge(1, 1), Verdict::Next { from: 1 });
+        assert_eq!(tracker.classify(1, 1), Verdict::Next { from: 1 });
         tracker.advance(1);
-        assert_eq!(tracker.judge(1, 1), Verdict::Double);
-        assert_eq!(tracker.judge(3, 3), Verdict::Hole { from: 2, to: 2 });
-        assert_eq!(tracker.judge(2, 9), Verdict::Next { from: 2 });
+        assert_eq!(tracker.classify(1, 1), Verdict::Duplicate);
+        assert_eq!(tracker.classify(3, 3), Verdict::Hole { from: 2, to: 2 });
+        assert_eq!(tracker.classify(2, 9), Verdict::Next { from: 2 });
         tracker.advance(9);
-        assert_eq!(tracker.judge(5, 12), Verdict::Next { from: 10 });
-        assert_eq!(tracker.judge(11, 12), Verdict::Hole { from: 10, to: 10 });
+        assert_eq!(tracker.classify(5, 12), Verdict::Next { from: 10 });
+        assert_eq!(tracker.classify(11, 12), Verdict::Hole { from: 10, to: 10 });
         assert_eq!(tracker.last(), 9);
     }
 }

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use hansard_domain::{
-    Action, Batch, Command, Content, MemRows, PersonId, RequestId, RoomId, Salt, Sealed, Shard, ShardId, Visibility,
+    Action, Batch, Command, Content, Envelope, MemRows, PersonId, RequestId, RoomId, Salt, Shard, ShardId, Visibility,
 };
 
 /// The default batch sizes, which are typical for a shard under moderate and high load.
@@ -27,9 +27,9 @@ const PEOPLE: u64 = 64;
 const TEXT_BYTES: usize = 200;
 
 /// SplitMix64, a deterministic random number generator.
-struct Dice(u64);
+struct Rng(u64);
 
-impl Dice {
+impl Rng {
     fn next(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -50,8 +50,8 @@ impl Dice {
 }
 
 /// Generates the commands of users who post in rooms.
-struct Talk {
-    dice: Dice,
+struct Workload {
+    rng: Rng,
     rooms: Vec<RoomId>,
     people: Vec<PersonId>,
     /// Each client's request id, built as the SDK does: a random first half and a counter.
@@ -59,13 +59,13 @@ struct Talk {
     stamp_us: i64,
 }
 
-impl Talk {
+impl Workload {
     fn new() -> Self {
-        let mut dice = Dice(1);
-        let rooms = (0..ROOMS).map(|_| RoomId::from_bytes(dice.bytes())).collect();
-        let people = (0..PEOPLE).map(|_| PersonId::from_bytes(dice.bytes())).collect();
-        let requests = (0..PEOPLE).map(|_| (dice.next(), 0)).collect();
-        Self { dice, rooms, people, requests, stamp_us: 1_700_000_000_000_000 }
+        let mut rng = Rng(1);
+        let rooms = (0..ROOMS).map(|_| RoomId::from_bytes(rng.bytes())).collect();
+        let people = (0..PEOPLE).map(|_| PersonId::from_bytes(rng.bytes())).collect();
+        let requests = (0..PEOPLE).map(|_| (rng.next(), 0)).collect();
+        Self { rng, rooms, people, requests, stamp_us: 1_700_000_000_000_000 }
     }
 
     fn command(&mut self, person: usize, action: Action, content: &Content) -> Command {
@@ -79,9 +79,9 @@ impl Talk {
             stamp_us: self.stamp_us,
             level: 1,
             rule: 3,
-            book: 0,
-            salt: Salt(self.dice.bytes()),
-            content: Sealed::clear(content.encode()),
+            policy: 0,
+            salt: Salt(self.rng.bytes()),
+            content: Envelope::clear(content.encode()),
             action,
             mentioned: Vec::new(),
             review: None,
@@ -106,9 +106,9 @@ impl Talk {
     /// Returns an encoded batch of messages from random users to random rooms.
     fn sends(&mut self, commands: usize) -> Bytes {
         let mut send = || {
-            let (person, room) = (self.dice.next() % PEOPLE, self.dice.next() % ROOMS);
+            let (person, room) = (self.rng.next() % PEOPLE, self.rng.next() % ROOMS);
             let action = Action::SendMessage { room: self.rooms[room as usize] };
-            let text = Content::text(self.dice.text());
+            let text = Content::text(self.rng.text());
             self.command(person as usize, action, &text)
         };
         Batch { commands: (0..commands).map(|_| send()).collect() }.encode()
@@ -140,7 +140,7 @@ fn apply_all(shard: &mut Shard, payloads: &[Bytes]) -> (usize, usize) {
 
 /// Returns this thread's CPU time, which other processes do not distort. Falls back to the time elapsed since `since`
 /// if the kernel does not report it.
-fn ran(since: Instant) -> Duration {
+fn cpu_time(since: Instant) -> Duration {
     let counted = std::fs::read_to_string("/proc/thread-self/schedstat").ok();
     let nanoseconds = counted.and_then(|text| text.split(' ').next()?.parse().ok());
     nanoseconds.map_or_else(|| since.elapsed(), Duration::from_nanos)
@@ -148,22 +148,22 @@ fn ran(since: Instant) -> Duration {
 
 fn measure(commands: usize, batches: usize) {
     let Ok(mut shard) = Shard::load(ShardId::from_bytes([9; 16]), &MemRows::default());
-    let mut talk = Talk::new();
-    apply_all(&mut shard, &talk.rooms());
-    let warm_up: Vec<Bytes> = (0..WARM_UP).map(|_| talk.sends(commands)).collect();
+    let mut workload = Workload::new();
+    apply_all(&mut shard, &workload.rooms());
+    let warm_up: Vec<Bytes> = (0..WARM_UP).map(|_| workload.sends(commands)).collect();
     apply_all(&mut shard, &warm_up);
 
-    let payloads: Vec<Bytes> = (0..batches).map(|_| talk.sends(commands)).collect();
-    let begun = Instant::now();
-    let start = ran(begun);
+    let payloads: Vec<Bytes> = (0..batches).map(|_| workload.sends(commands)).collect();
+    let started = Instant::now();
+    let start = cpu_time(started);
     let sends = decode_all(&payloads);
-    let between = ran(begun);
+    let between = cpu_time(started);
     let (changes, bytes) = apply_all(&mut shard, &payloads);
-    let end = ran(begun);
+    let end = cpu_time(started);
 
-    let each = |time: Duration| time.as_secs_f64() * 1e6 / sends as f64;
+    let per_send_us = |time: Duration| time.as_secs_f64() * 1e6 / sends as f64;
     println!("{sends} sends of {TEXT_BYTES} bytes, {commands} to a batch, by {PEOPLE} people in {ROOMS} rooms");
-    let (decode, both) = (each(between - start), each(end - between));
+    let (decode, both) = (per_send_us(between - start), per_send_us(end - between));
     println!("  decode {decode:.2} us, apply {:.2} us per send", both - decode);
     let logged = payloads.iter().map(Bytes::len).sum::<usize>() / sends;
     let (changes, bytes) = (changes as f64 / sends as f64, bytes / sends);

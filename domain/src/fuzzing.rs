@@ -9,7 +9,7 @@ use crate::audit_log::event_block::{EventBlock, decode_events};
 use crate::audit_log::head::Head;
 use crate::audit_log::record_block::{RecordBlock, Recorded, decode_record};
 use crate::base::wire::CodecError;
-use crate::crypto::sealed::Body;
+use crate::crypto::envelope::Body;
 use crate::dedup::DedupRow;
 use crate::dedup::request_block::{RequestBlock, items};
 use crate::lookup::mark::Mark;
@@ -24,7 +24,7 @@ use crate::model::thread::Thread;
 use crate::model::{mentions, pins};
 use crate::proposal::review::ReviewItem;
 use crate::quota::DailyCounts;
-use crate::read::office::{Cut, OfficeState};
+use crate::read::office::{OfficeState, Partition};
 use crate::read::saved;
 use crate::store::keys;
 use crate::store::rows::Table;
@@ -41,15 +41,15 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
     Ok(match table {
         Table::Head => {
             let row = Head::decode(bytes)?;
-            written(|out| row.encode_to(out))
+            to_vec(|out| row.encode_to(out))
         }
         Table::Room => {
             let row = Room::decode(bytes)?;
-            written(|out| row.encode_to(out))
+            to_vec(|out| row.encode_to(out))
         }
         Table::Member => {
             let row = Member::decode(bytes)?;
-            written(|out| row.encode_to(out))
+            to_vec(|out| row.encode_to(out))
         }
         Table::Event => {
             let entries = decode_events(keys::last_seq(key), bytes)?;
@@ -68,20 +68,20 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
                         let place = *places.entry(room).or_insert_with(|| block.add_room(room));
                         block.push_in_room(place, seq);
                     }
-                    Recorded::Whole { header, body: Body::Kept { salt, content } } => {
-                        block.push_whole(&header, &salt, &content);
+                    Recorded::Inline { header, body: Body::Kept { salt, content } } => {
+                        block.push_inline(&header, &salt, &content);
                     }
-                    Recorded::Whole { header, body: Body::Erased(commitment) } => {
+                    Recorded::Inline { header, body: Body::Erased(commitment) } => {
                         block.push_withheld(&header, &commitment);
                     }
                 }
             }
-            written(|out| block.take(out))
+            to_vec(|out| block.take(out))
         }
         Table::Dedup => {
-            let answers = items(bytes)?.into_iter().map(|(id, row)| Ok((id, answer(&bytes.slice_ref(row))?)));
-            let answers = answers.collect::<Result<Vec<_>, CodecError>>()?;
-            let ((first, row), rest) = answers.split_first().expect("a block has a request");
+            let rows = items(bytes)?.into_iter().map(|(id, row)| Ok((id, dedup_row(&bytes.slice_ref(row))?)));
+            let rows = rows.collect::<Result<Vec<_>, CodecError>>()?;
+            let ((first, row), rest) = rows.split_first().expect("a block has a request");
             let mut block = RequestBlock::new(*first, row);
             rest.iter().for_each(|(id, row)| block.push(*id, row));
             assert_eq!(RequestBlock::decode(bytes)?, block, "both decoders must agree");
@@ -107,7 +107,7 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
         Table::AckQuota => AckQuota::decode(bytes)?.encode(),
         Table::Review => ReviewItem::decode(bytes)?.encode(),
         Table::OfficeState => OfficeState::decode(bytes)?.encode(),
-        Table::Cut => Cut::decode(bytes)?.encode(),
+        Table::Cut => Partition::decode(bytes)?.encode(),
         Table::Deferred => meta::deferred::Deferred::decode(bytes)?.encode(),
         Table::DeferredHead => meta::deferred::DeferredHead::decode(bytes)?.encode(),
         Table::PersonRoom
@@ -127,13 +127,13 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
         | Table::EverRevoked
         | Table::ContentKey => bytes.to_vec(),
         Table::Rescue | Table::RescuedShard | Table::RescueCount => meta::rescue::row(table, bytes)?,
-        Table::Stopped => meta::brake::Stop::decode(bytes)?.encode(),
+        Table::Stopped => meta::brake::SendBlock::decode(bytes)?.encode(),
         Table::Book | Table::Contact | Table::ContactAsk => meta::book::row(table, key, bytes)?,
         _ => meta::row(table, bytes)?,
     })
 }
 
-fn written(write: impl FnOnce(&mut Vec<u8>)) -> Vec<u8> {
+fn to_vec(write: impl FnOnce(&mut Vec<u8>)) -> Vec<u8> {
     let mut out = Vec::new();
     write(&mut out);
     out
@@ -143,7 +143,7 @@ fn written(write: impl FnOnce(&mut Vec<u8>)) -> Vec<u8> {
 ///
 /// # Errors
 /// Returns the decoder's error.
-pub fn answer(bytes: &Bytes) -> Result<Vec<u8>, CodecError> {
+pub fn dedup_row(bytes: &Bytes) -> Result<Vec<u8>, CodecError> {
     let row = DedupRow::decode(bytes)?;
     Ok(DedupRow::encode(row.action, &row.outcome, &row.fingerprint, |out| out.extend_from_slice(&row.fields)))
 }

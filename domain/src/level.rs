@@ -11,7 +11,7 @@ pub struct Level {
     /// The first release that supports the level.
     pub release: Release,
     /// A one-line summary of the new features, for operators.
-    pub brings: &'static str,
+    pub summary: &'static str,
 }
 
 /// A release's version, without the patch number.
@@ -29,15 +29,15 @@ impl std::fmt::Display for Release {
 
 /// All levels, starting with level 1.
 pub const LEVELS: &[Level] = &[
-    Level { release: Release { major: 0, minor: 1 }, brings: "the formats and rules of the first release" },
+    Level { release: Release { major: 0, minor: 1 }, summary: "the formats and rules of the first release" },
     Level {
         release: Release { major: 0, minor: 2 },
-        brings: "reactions; threads; mentions; pins; consent to rejoin a room; room closure by operators; daily limits; \
+        summary: "reactions; threads; mentions; pins; consent to rejoin a room; room closure by operators; daily limits; \
              accounts; files",
     },
     Level {
         release: Release { major: 0, minor: 3 },
-        brings: "read marks without stored request ids; trusted cluster time for retention; minimum retention periods; \
+        summary: "read marks without stored request ids; trusted cluster time for retention; minimum retention periods; \
              reuse of decommissioned nodes' slots; account entries that name the account holder; two-person approval \
              for access as another user and for closing a case; approved contacts in rooms; pinned leaders and \
              replicas; review-only and statistics-only scopes; account expiry; load-test clusters; isolated offices; \
@@ -46,7 +46,7 @@ pub const LEVELS: &[Level] = &[
     },
     Level {
         release: Release { major: 0, minor: 4 },
-        brings: "strict mode for offices; failovers that report their loss and hold scheduled messages; recovery from a lost office's disks; encrypted backups; token revocations that stop scheduled messages; profile histories; erasure of profiles, room names and topics",
+        summary: "strict mode for offices; failovers that report their loss and hold scheduled messages; recovery from a lost office's disks; encrypted backups; token revocations that stop scheduled messages; profile histories; erasure of profiles, room names and topics",
     },
     // The next level goes here. Its features either say `since 5` in their table, or check the current level.
 ];
@@ -55,16 +55,16 @@ pub const LEVELS: &[Level] = &[
 pub const FIRST: u64 = 1;
 
 /// The first level at which users can hide a DM, and must consent before they are added back to a room that they left.
-pub const OWN_WISH: u64 = 2;
+pub const REJOIN_CONSENT: u64 = 2;
 
 /// The first level with daily quotas on what a user creates.
-pub const DAILY_BOUNDS: u64 = 2;
+pub const DAILY_QUOTAS: u64 = 2;
 
 /// The first level with accounts, credentials, groups and approval requests.
 pub const ACCOUNTS: u64 = 2;
 
 /// The first level at which the audit log keeps only the commitment, not the content, of refusals and claims.
-pub const COMMITMENTS_ALONE: u64 = 2;
+pub const COMMITMENTS_ONLY: u64 = 2;
 
 /// The first level at which nodes sign checkpoints and store the subtree hashes for proofs.
 pub const PROOFS: u64 = 2;
@@ -73,16 +73,16 @@ pub const PROOFS: u64 = 2;
 pub const LIGHT_MARKS: u64 = 3;
 
 /// The first level at which the cluster records its trusted time.
-pub const BELIEVED_TIME: u64 = 3;
+pub const TRUSTED_TIME: u64 = 3;
 
 /// The first level with minimum retention periods.
-pub const LEAST_TIMES: u64 = 3;
+pub const MIN_RETENTION: u64 = 3;
 
 /// The first level at which a room records the seq up to which its content has expired.
 pub const EXPIRED_THROUGH: u64 = 3;
 
 /// The first level at which decommissioned nodes do not count towards the node limit.
-pub const GONE_NODES_MAKE_ROOM: u64 = 3;
+pub const NODE_SLOT_REUSE: u64 = 3;
 
 /// The first level at which an account's entry names the actual holder, instead of the id that was generated in case
 /// the user is new.
@@ -90,16 +90,16 @@ pub const ACCOUNTS_NAME_HOLDERS: u64 = 3;
 
 /// The first level at which a single operator can neither sign in as another user nor decide a matter that concerns
 /// themselves. From this level, users whom the policy separates also cannot read each other's messages in public rooms.
-pub const SECOND_PEOPLE: u64 = 3;
+pub const TWO_PERSON_RULE: u64 = 3;
 
 /// The first level at which leaders and replicas stay where operators have moved them.
 pub const PLACEMENT_ORDERS: u64 = 3;
 
 /// The first level at which a scope can be limited to reviews or to statistics.
-pub const REVIEWS_ALONE: u64 = 3;
+pub const LIMITED_SCOPES: u64 = 3;
 
 /// The first level at which an operator's lock-outs and zone changes are listed among the audit events.
-pub const OPERATORS_TOLD: u64 = 3;
+pub const OPERATOR_AUDIT: u64 = 3;
 
 /// The first level with Web Push subscriptions.
 pub const PUSH: u64 = 3;
@@ -108,7 +108,7 @@ pub const PUSH: u64 = 3;
 pub const SOCIAL: u64 = 3;
 
 /// The first level at which an account can expire.
-pub const ACCOUNTS_END: u64 = 3;
+pub const ACCOUNT_EXPIRY: u64 = 3;
 
 /// The first level at which a cluster can be bootstrapped for load tests.
 pub const LOAD_TESTS: u64 = 3;

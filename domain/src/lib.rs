@@ -28,7 +28,7 @@ mod store;
 // Public modules are re-exported at the root, so that other crates do not depend on this crate's folder layout.
 pub use audit_log::{record, restored};
 pub use base::{bug, ids, kind, matching, refusal, stored_text};
-pub use crypto::{sealed, tree};
+pub use crypto::{envelope, tree};
 pub use model::{content, entry, file, room};
 pub use proposal::{command, outcome};
 pub use read::office;
@@ -46,15 +46,15 @@ pub use base::ids::{
 pub use base::kind::Kind;
 pub use base::refusal::{Refusal, RefusalKind};
 pub use base::wire::CodecError;
-pub use crypto::sealed::{Body, Commitment, Salt, Sealed};
+pub use crypto::envelope::{Body, Commitment, Envelope, Salt};
 pub use model::content::Content;
 pub use model::cursor::Cursor;
 pub use model::entry::{Entry, Gap, GapReason, RoomEvent};
 pub use model::file::{File, FileKey, FileState, FileStates, Verdict};
 pub use model::member::{Interval, Member};
 pub use model::room::{Notify, Origin, Role, Room, RoomSettings, Visibility};
-pub use model::sight::Sight;
 pub use model::timer::{Task, Timer};
+pub use model::visible_ranges::VisibleRanges;
 pub use proposal::batch::Batch;
 pub use proposal::command::{Action, Command};
 pub use proposal::outcome::Outcome;
@@ -63,7 +63,7 @@ pub use rules::authorize::{Facts, LoadedFacts, Target, authorize};
 pub use rules::meeting::Meeting;
 pub use rules::rule_id::RuleId;
 pub use shard::{Applied, Shard};
-pub use stage::news::News;
+pub use stage::updates::RoomUpdates;
 pub use store::rows::{Change, Key, MemRows, Rows, Table};
 
 #[cfg(test)]

@@ -24,7 +24,7 @@ pub const MAX_PINS: usize = 100;
 /// Saved messages per user and room. They share one row, which every change rewrites.
 pub const MAX_SAVED: usize = 200;
 /// Members of a group DM. A longer list of names would not work as a title.
-pub const MAX_GROUP_TALK: u64 = 7;
+pub const MAX_GROUP_DM_MEMBERS: u64 = 7;
 /// Followers of a thread, besides its author. The most recent repliers and followers are kept. Each reply writes two
 /// rows per follower.
 pub const MAX_PARTICIPANTS: usize = 50;
@@ -79,7 +79,7 @@ pub const MAX_CONTENT_BYTES: usize = MAX_TEXT_BYTES
     + MAX_REACTION_BYTES
     + MAX_MENTIONS_BYTES
     + MAX_MENTION_GROUPS_BYTES
-    + MAX_GONE_BYTES
+    + MAX_ERASED_BYTES
     + MAX_FILES_BYTES
     + MAX_VERDICT_BYTES
     + MAX_TIME_BYTES
@@ -87,7 +87,7 @@ pub const MAX_CONTENT_BYTES: usize = MAX_TEXT_BYTES
     + MAX_FOUND_RULES_BYTES
     + 64;
 /// Bytes in encrypted content, including the cipher's overhead.
-pub const MAX_SEALED_BYTES: usize = MAX_CONTENT_BYTES + 64;
+pub const MAX_ENVELOPE_BYTES: usize = MAX_CONTENT_BYTES + 64;
 /// Bytes of a nonce: the longest of the AEADs in use (XChaCha20, AES-GCM-SIV).
 pub const MAX_NONCE_BYTES: usize = 24;
 /// Commands that the proposer puts in one Raft entry.
@@ -105,11 +105,11 @@ pub const DEFAULT_PAGE: usize = 100;
 /// Bytes of content in a page, which the last entry may exceed.
 pub const MAX_PAGE_BYTES: usize = 1_024 * 1_024;
 /// Search results per page: more than a user reads at once.
-pub const MAX_FOUND: usize = 100;
+pub const MAX_SEARCH_PAGE: usize = 100;
 /// The default number of search results per page.
-pub const DEFAULT_FOUND: usize = 20;
+pub const DEFAULT_SEARCH_PAGE: usize = 20;
 /// Bytes of content in a page of search results, which the last message may exceed.
-pub const MAX_FOUND_BYTES: usize = 64 * 1_024;
+pub const MAX_SEARCH_PAGE_BYTES: usize = 64 * 1_024;
 /// Bytes in a search query.
 pub const MAX_QUERY_BYTES: usize = 1_024;
 /// Milliseconds of staleness that a reader may allow. Older data is no longer a useful view of a live room.
@@ -172,7 +172,7 @@ pub const MAX_SUBSCRIBERS_AT_ONCE: usize = 100;
 /// Users scanned by one directory request, which sorts their names in memory.
 pub const MAX_DIRECTORY_SCAN: usize = 50_000;
 /// Pending approval requests: more than operators would work through.
-pub const MAX_OPEN_ACTS: usize = 100;
+pub const MAX_OPEN_APPROVALS: usize = 100;
 /// Operators appointed through approval requests.
 pub const MAX_OPERATORS: usize = 1_000;
 /// Microseconds for which the approval of a password reset is valid.
@@ -180,11 +180,11 @@ pub const RESET_LIFE_US: i64 = 24 * 3_600 * 1_000_000;
 /// Seconds for which an account must have had its e-mail address before a password reset link is sent to it.
 pub const EMAIL_SETTLED_S: i64 = 7 * 24 * 3_600;
 /// Seconds before an operator can revoke another operator's tokens again without approval.
-pub const END_TOKENS_AGAIN_S: i64 = 24 * 3_600;
+pub const REVOKE_COOLDOWN_S: i64 = 24 * 3_600;
 /// Microseconds until an approval request takes effect if there is no second approver. A day lets all users notice it.
-pub const ALONE_US: i64 = 24 * 3_600 * 1_000_000;
+pub const SOLO_APPROVAL_US: i64 = 24 * 3_600 * 1_000_000;
 /// Microseconds of uptime after a clock jump until the new time is trusted.
-pub const BELIEVED_AFTER_US: i64 = 24 * 3_600 * 1_000_000;
+pub const TRUSTED_AFTER_US: i64 = 24 * 3_600 * 1_000_000;
 /// Bytes in a case number, which is used in keys.
 pub const MAX_CASE_BYTES: usize = 40;
 /// Bytes in a case title, which should fit on one line.
@@ -214,9 +214,9 @@ pub const MAX_TAG_BYTES: usize = 64;
 /// The maximum lifetime of a scope in microseconds. A longer audit should be approved again.
 pub const SCOPE_LIFE_US: i64 = 400 * 24 * 3_600 * 1_000_000;
 /// Entries erased by one command, so that their seqs fit in its content.
-pub const MAX_GONE: usize = 500;
+pub const MAX_ERASED: usize = 500;
 /// Bytes in the encoded list of erased seqs.
-pub const MAX_GONE_BYTES: usize = 10 * MAX_GONE;
+pub const MAX_ERASED_BYTES: usize = 10 * MAX_ERASED;
 /// In an erasure's response, an entry that belongs to no room is identified by its audit log index plus this offset.
 /// The offset is above every seq, and exactly representable in JavaScript.
 pub const ENTRY_BASE: u64 = 1_000_000_000_000_000;
@@ -269,23 +269,23 @@ pub const REVOKED_TOKEN_LIFE_S: i64 = 400 * 24 * 3_600;
 /// Segments per policy. They fit in one bit mask, so two users are compared in one operation.
 pub const MAX_SEGMENTS: usize = 128;
 /// Rules per policy: more than operators could keep track of.
-pub const MAX_BOOK_RULES: usize = 1_000;
+pub const MAX_POLICY_RULES: usize = 1_000;
 /// Groups named in a policy. Sized for a large company's directory.
-pub const MAX_BOOK_GROUPS: usize = 10_000;
+pub const MAX_POLICY_GROUPS: usize = 10_000;
 /// Users named individually in a policy. Larger sets should be groups.
-pub const MAX_BOOK_PEOPLE: usize = 1_000;
+pub const MAX_POLICY_PEOPLE: usize = 1_000;
 /// Rooms that a policy opens to all users.
 pub const MAX_COMMON_ROOMS: usize = 100;
 /// Bytes in a policy, so that it fits in a `meta` command.
-pub const MAX_BOOK_BYTES: usize = 240 * 1_024;
+pub const MAX_POLICY_BYTES: usize = 240 * 1_024;
 /// Content rules per policy. Every text is checked against all of them.
 pub const MAX_CONTENT_RULES: usize = 200;
 /// Review sampling rules per policy.
-pub const MAX_SHARES: usize = 100;
+pub const MAX_SAMPLING_RULES: usize = 100;
 /// Words, patterns and number types per content rule.
-pub const MAX_SOUGHT: usize = 10_000;
+pub const MAX_RULE_TERMS: usize = 10_000;
 /// Bytes of a word or a pattern.
-pub const MAX_SOUGHT_BYTES: usize = 1_000;
+pub const MAX_RULE_TERM_BYTES: usize = 1_000;
 /// Bytes in the names of the content rules that matched one text. Names that do not fit are omitted.
 pub const MAX_FOUND_RULES_BYTES: usize = 2_048;
 /// Bytes of a time in content: the digits of microseconds, and a sign.
@@ -295,7 +295,7 @@ pub const MAX_RULE_NAME_BYTES: usize = 128;
 /// Bytes in a rule's note for users: about a paragraph.
 pub const MAX_RULE_NOTE_BYTES: usize = 512;
 /// Policy versions kept as rows. Earlier versions remain in the audit log.
-pub const MAX_BOOKS_KEPT: u64 = 50;
+pub const MAX_POLICIES_KEPT: u64 = 50;
 /// Bytes in a link's host name: the DNS limit.
 pub const MAX_HOST_BYTES: usize = 255;
 /// Accounts blocked by the spam throttle: more than operators would review.
@@ -305,4 +305,4 @@ pub const STOP_LIFE_US: i64 = 24 * 3_600 * 1_000_000;
 /// Old contacts that one command indexes.
 pub const CONTACTS_AT_ONCE: usize = 5_000;
 /// Pending contact requests: more than approvers would work through.
-pub const MAX_OPEN_ASKS: u64 = 10_000;
+pub const MAX_CONTACT_REQUESTS: u64 = 10_000;

@@ -4,7 +4,7 @@
 use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
 use crate::base::wire::{CodecError, Reader, Write};
-use crate::level::DAILY_BOUNDS;
+use crate::level::DAILY_QUOTAS;
 use crate::limits::{MAX_HELD_A_DAY, MAX_INVITATIONS_A_DAY, MAX_PEOPLE_A_DAY, MAX_ROOMS_A_DAY};
 use crate::stage::Stage;
 use crate::store::dyn_rows::ReadFailed;
@@ -59,7 +59,7 @@ pub(crate) fn count(
     quota: Quota,
     stamp_us: i64,
 ) -> Result<Result<(), Refusal>, ReadFailed> {
-    if stage.warm.head.level < DAILY_BOUNDS {
+    if stage.warm.head.level < DAILY_QUOTAS {
         return Ok(Ok(()));
     }
     let number = stage.warm.head.next_time(stamp_us).div_euclid(DAY_US);
@@ -117,10 +117,10 @@ mod tests {
         let full = DailyCounts { number, counts: [0, MAX_INVITATIONS_A_DAY, 0, 0] };
         let key = Key::new(ANN.as_bytes());
         world.rows.commit(&[Change { table: Table::Made, key, value: Some(full.encode().into()) }]);
-        let talk = RoomId::from_bytes([9; 16]);
+        let dm = RoomId::from_bytes([9; 16]);
         for action in [
             Action::Invite { room: ROOM, person: CID, role: Role::Member },
-            Action::CreateRoom { room: talk, visibility: Visibility::Direct, peer: Some(CID) },
+            Action::CreateRoom { room: dm, visibility: Visibility::Direct, peer: Some(CID) },
         ] {
             assert_eq!(world.run_at(2, ANN, action, &Content::default()), Err(Refusal::TooManyToday), "{action:?}");
         }

@@ -17,7 +17,7 @@ use crate::proposal::outcome::Outcome;
 use crate::rules::authorize::{Facts, authorize};
 use crate::rules::meeting::Meeting;
 use crate::rules::rule_id::RuleId;
-use crate::stage::news::News;
+use crate::stage::updates::RoomUpdates;
 use crate::stage::{Stage, WarmState};
 use crate::store::dyn_rows::{DynRows, ErrorTrap, ReadFailed};
 use crate::store::overlay::Overlay;
@@ -28,7 +28,7 @@ pub struct Shard {
     id: ShardId,
     warm: WarmState,
     /// Whether a batch failed half-way, so that the memory may be ahead of the rows.
-    torn: bool,
+    poisoned: bool,
 }
 
 /// The result of applying batches.
@@ -39,7 +39,7 @@ pub struct Applied {
     /// One change per row. They must be committed atomically before anything else is applied.
     pub changes: Vec<Change>,
     /// The new entries. Only a serving replica sends them to followers, after the changes are committed.
-    pub news: News,
+    pub updates: RoomUpdates,
     /// The rows from which content was erased. Their old versions, and the log up to this point, must be removed from
     /// disk within the deadline.
     pub erased: Vec<(Table, Key)>,
@@ -55,9 +55,9 @@ impl Shard {
     pub fn load_with_caches<R: Rows>(id: ShardId, rows: &R, rooms: usize, members: usize) -> Result<Self, R::Error> {
         let (head, tail) = load_head(id, rows)?;
         let mut warm = WarmState::new(head, tail, rooms, members);
-        warm.book = book::version_of_shard(rows)?;
+        warm.policy = book::version_of_shard(rows)?;
         warm.has_time_index = rows.get(Table::TimeIndex, time_index::PROGRESS)?.is_some();
-        Ok(Self { id, warm, torn: false })
+        Ok(Self { id, warm, poisoned: false })
     }
 
     pub fn id(&self) -> ShardId {
@@ -97,8 +97,8 @@ impl Shard {
     ///
     /// After an error, a further call panics: call [`Shard::load`] again.
     pub fn apply<R: Rows>(&mut self, rows: &R, batches: &[&Batch]) -> Result<Applied, R::Error> {
-        assert!(!self.torn, "a batch failed half-way: load the shard again");
-        self.torn = true;
+        assert!(!self.poisoned, "a batch failed half-way: load the shard again");
+        self.poisoned = true;
         let guard = ErrorTrap::new(rows);
         let forgets = |batch: &&Batch| batch.commands.iter().any(|c| matches!(c.action, Action::ForgetMarks {}));
         let applied = match batches {
@@ -106,7 +106,7 @@ impl Shard {
             _ => self.apply_together(DynRows::new(&guard), batches, 0),
         };
         let applied = guard.release(applied)?;
-        self.torn = false;
+        self.poisoned = false;
         Ok(applied)
     }
 
@@ -118,7 +118,7 @@ impl Shard {
             let applied = self.apply_together(overlay.as_dyn(), &[batch], number)?;
             overlay.add(applied.changes);
             all.outcomes.extend(applied.outcomes);
-            all.news.append(applied.news);
+            all.updates.append(applied.updates);
             all.erased.extend(applied.erased);
         }
         Ok(Applied { changes: overlay.finish(), ..all })
@@ -140,8 +140,8 @@ impl Shard {
                 outcomes.push(apply_one(&mut stage, command)?);
             }
         }
-        let (changes, news, erased) = stage.finish();
-        Ok(Applied { outcomes, changes, news, erased })
+        let (changes, updates, erased) = stage.finish();
+        Ok(Applied { outcomes, changes, updates, erased })
     }
 
     /// Erases the content at `seq` without a command, for tests of erasure's cleanup. Real replicas erase only by
@@ -153,8 +153,8 @@ impl Shard {
             let mut stage = Stage::new(self.id, DynRows::new(&guard), &mut self.warm, 1);
             let room = stage.load_room(room)?;
             erase_contents::entries(&mut stage, room, &[seq], 0, ContentState::Redacted)?;
-            let (changes, news, erased) = stage.finish();
-            Ok(Applied { outcomes: Vec::new(), changes, news, erased })
+            let (changes, updates, erased) = stage.finish();
+            Ok(Applied { outcomes: Vec::new(), changes, updates, erased })
         };
         let applied = erase();
         guard.release(applied)
@@ -163,8 +163,8 @@ impl Shard {
 
 fn apply_one(stage: &mut Stage<'_>, command: &Command) -> Result<Outcome, ReadFailed> {
     let owner = requests::owner(command);
-    if let Some(row) = stage.first_answer(&owner, command.request)? {
-        let outcome = row.settle(command, |seq| match command.action.place() {
+    if let Some(row) = stage.stored_outcome(&owner, command.request)? {
+        let outcome = row.resolve_retry(command, |seq| match command.action.place() {
             Some(room) => {
                 let room = stage.load_room(room)?;
                 stage.event(room, seq)
@@ -182,12 +182,12 @@ fn apply_one(stage: &mut Stage<'_>, command: &Command) -> Result<Outcome, ReadFa
         stage.warm.head.level = command.level;
         commands::time_index::start_if_empty(stage);
     }
-    if command.book > stage.warm.book {
-        stage.take_book(command.book);
+    if command.policy > stage.warm.policy {
+        stage.set_policy(command.policy);
     }
     let loaded = load(stage, command)?;
-    let done = match decide(stage, command, loaded)? {
-        Ok(rule) => match commands::review::stop(stage, command)? {
+    let done = match reauthorize(stage, command, loaded)? {
+        Ok(rule) => match commands::review::check(stage, command)? {
             None => commands::apply(stage, &Allowed { command, rule: rule.number() }, loaded)?,
             Some(refusal) => Done::Refused(refusal),
         },
@@ -205,8 +205,8 @@ fn apply_one(stage: &mut Stage<'_>, command: &Command) -> Result<Outcome, ReadFa
         }
     };
     commands::review::note(stage, command, &outcome)?;
-    stage.keep_answer(&owner, command.request, |out| {
-        let action = crate::dedup::asked(&command.action);
+    stage.store_outcome(&owner, command.request, |out| {
+        let action = crate::dedup::canonical_action(&command.action);
         DedupRow::encode_to(out, action.number(), &outcome, &fingerprint, |out| action.encode_fields(out));
     })?;
     Ok(outcome)
@@ -225,20 +225,24 @@ fn load(stage: &mut Stage<'_>, command: &Command) -> Result<Option<Loaded>, Read
 }
 
 /// Authorises the command again, since the state may have changed after the permit. Returns the rule that allows it.
-fn decide(stage: &Stage<'_>, command: &Command, loaded: Option<Loaded>) -> Result<Result<RuleId, Refusal>, ReadFailed> {
+fn reauthorize(
+    stage: &Stage<'_>,
+    command: &Command,
+    loaded: Option<Loaded>,
+) -> Result<Result<RuleId, Refusal>, ReadFailed> {
     let level = stage.warm.head.level;
     let Some(Loaded { room, actor, subject }) = loaded else {
         return Ok(authorize(command.actor, &command.action, &Facts { level, ..Facts::default() }));
     };
     // The policy does not apply to the cluster itself, its workers, or the actions of records officers and reviewers.
-    let judged = || {
-        let keeps_record = matches!(
+    let policy_applies = || {
+        let is_compliance = matches!(
             command.action,
             Action::Erase { .. } | Action::JudgeFile { .. } | Action::ReleaseFile { .. } | Action::Review { .. }
         );
-        command.actor != PersonId::SYSTEM && !keeps_record
+        command.actor != PersonId::SYSTEM && !is_compliance
     };
-    if command.book < stage.warm.book && judged() {
+    if command.policy < stage.warm.policy && policy_applies() {
         return Ok(Err(Refusal::PolicyChanged));
     }
     let target = match command.action.target() {
@@ -254,14 +258,14 @@ fn decide(stage: &Stage<'_>, command: &Command, loaded: Option<Loaded>) -> Resul
         subject: subject.and_then(|subject| stage.member(subject)),
         target,
         // Replicas do not know users' groups either. The rule carries the policy's verdict.
-        meeting: Meeting::of_rule(command.rule),
-        book: command.book,
+        meeting: Meeting::from_rule(command.rule),
+        policy: command.policy,
         redacts: command.rule == RuleId::OperatorsRedact.number(),
     };
     Ok(match authorize(command.actor, &command.action, &facts) {
         // The proposer refused this command without consulting the policy. If the room's rules now allow it, it must be
         // retried so that the policy is consulted.
-        Ok(_) if command.rule == 0 && command.book > 0 => Err(Refusal::PolicyChanged),
+        Ok(_) if command.rule == 0 && command.policy > 0 => Err(Refusal::PolicyChanged),
         // Replicas cannot evaluate the spam throttle or the file rules, so the rule carries those refusals.
         Ok(rule) => RuleId::refuses(command.rule).map_or(Ok(rule), Err),
         refused => refused,

@@ -4,7 +4,7 @@ use crate::audit_log::event::{ContentState, EventRow};
 use crate::base::ids::{PersonId, RequestId, RoomId, ShardId};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::crypto::sealed::{Body, Salt, Sealed};
+use crate::crypto::envelope::{Body, Envelope, Salt};
 use crate::model::content::Content;
 use crate::model::entry::{Entry, RoomEvent};
 use crate::model::file::FileStates;
@@ -27,25 +27,25 @@ pub(crate) struct World {
     pub(crate) shard: Shard,
     pub(crate) rows: MemRows,
     pub(crate) events: Vec<RoomEvent>,
-    drawn: u64,
+    counter: u64,
 }
 
 /// Builds a command whose request id, salt and timestamp are derived from `number`.
-pub(crate) fn command(drawn: u64, actor: PersonId, action: Action, content: &Content) -> Command {
+pub(crate) fn command(number: u64, actor: PersonId, action: Action, content: &Content) -> Command {
     let mut request = [0; 16];
-    request[8..].copy_from_slice(&drawn.to_be_bytes());
+    request[8..].copy_from_slice(&number.to_be_bytes());
     let mut salt = [7; 32];
-    salt[..8].copy_from_slice(&drawn.to_be_bytes());
+    salt[..8].copy_from_slice(&number.to_be_bytes());
     let operators = matches!(action, Action::Close { .. } | Action::NameOwner { .. });
     Command {
         request: RequestId::from_bytes(request),
         actor,
-        stamp_us: 1_700_000_000_000_000 + drawn as i64 * 10,
+        stamp_us: 1_700_000_000_000_000 + number as i64 * 10,
         level: 1,
         rule: if operators { RuleId::OperatorsOperate.number() } else { 0 },
-        book: 0,
+        policy: 0,
         salt: Salt(salt),
-        content: Sealed::clear(content.encode()),
+        content: Envelope::clear(content.encode()),
         action,
         mentioned: Vec::new(),
         review: None,
@@ -70,7 +70,7 @@ pub(crate) fn row(content: &Content) -> EventRow {
         changed_by: 0,
         state: ContentState::Shown,
         files: FileStates::default(),
-        body: Body::Kept { salt: Salt([7; 32]), content: Sealed::clear(content.encode()) },
+        body: Body::Kept { salt: Salt([7; 32]), content: Envelope::clear(content.encode()) },
     }
 }
 
@@ -82,7 +82,7 @@ impl World {
     pub(crate) fn empty() -> Self {
         let rows = MemRows::default();
         let Ok(shard) = Shard::load(SHARD, &rows);
-        Self { shard, rows, events: Vec::new(), drawn: 0 }
+        Self { shard, rows, events: Vec::new(), counter: 0 }
     }
 
     /// Creates a shard with `ROOM`, owned by Ann.
@@ -104,7 +104,7 @@ impl World {
         let batch = Batch { commands };
         let Ok(applied) = self.shard.apply(&self.rows, &[&batch]);
         self.rows.commit(&applied.changes);
-        self.events.extend(applied.news.events(&[batch]));
+        self.events.extend(applied.updates.events(&[batch]));
         applied.outcomes
     }
 
@@ -121,11 +121,14 @@ impl World {
         action: Action,
         content: &Content,
     ) -> Result<u64, Refusal> {
-        self.drawn += 1;
-        let outcome = self.apply(vec![Command { level, ..command(self.drawn, actor, action, content) }])[0];
+        self.counter += 1;
+        let outcome = self.apply(vec![Command { level, ..command(self.counter, actor, action, content) }])[0];
         match outcome {
             Outcome::Committed { seq, repeated, .. } => {
-                assert!(!repeated || matches!(action, Action::CreateRoom { .. }), "a new request is not reported as a retry");
+                assert!(
+                    !repeated || matches!(action, Action::CreateRoom { .. }),
+                    "a new request is not reported as a retry"
+                );
                 Ok(seq)
             }
             Outcome::Refused(refusal) => Err(refusal),
@@ -133,14 +136,14 @@ impl World {
     }
 
     /// Like [`Self::run`], at feature level 3 and without content.
-    pub(crate) fn act_third(&mut self, actor: PersonId, action: Action) -> Result<u64, Refusal> {
+    pub(crate) fn act_at_level_3(&mut self, actor: PersonId, action: Action) -> Result<u64, Refusal> {
         self.run_at(3, actor, action, &Content::default())
     }
 
     /// Advances the timestamps of later commands, and returns the new time.
     pub(crate) fn pass_hours(&mut self, hours: u64) -> i64 {
-        self.drawn += hours * 360_000_000;
-        command(self.drawn, ANN, Action::ForgetMarks {}, &Content::default()).stamp_us
+        self.counter += hours * 360_000_000;
+        command(self.counter, ANN, Action::ForgetMarks {}, &Content::default()).stamp_us
     }
 
     pub(crate) fn act(&mut self, actor: PersonId, action: Action) -> Result<u64, Refusal> {

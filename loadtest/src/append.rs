@@ -17,7 +17,7 @@ use crate::{
     args::AppendArgs,
     latency::Latencies,
     ledger::{Findings, Ledger},
-    payload::{Stamp, Writer},
+    payload::{Stamp, TextGenerator},
     preload,
     readback::read_room,
     readers::Readers,
@@ -43,7 +43,7 @@ struct Tally {
 
 /// The state that all publishers share.
 struct Load {
-    begun: Instant,
+    started: Instant,
     measure_from: Instant,
     until: Instant,
     /// The interval between a publisher's messages. `None` means a closed loop.
@@ -64,7 +64,7 @@ struct Publisher {
 
 struct State {
     ledger: Ledger,
-    writer: Writer,
+    writer: TextGenerator,
     due: u64,
 }
 
@@ -86,12 +86,12 @@ async fn measure(args: &AppendArgs, target: &Target) -> Result<Report> {
     let readers = Readers::start(target, &clients[0], args.readers, &rooms).await?;
     let publishers = publishers(args, clients, &rooms, interval);
 
-    let begun = Instant::now();
-    let measure_from = begun + Duration::from_secs(args.common.warmup);
+    let started = Instant::now();
+    let measure_from = started + Duration::from_secs(args.common.warmup);
     let until = measure_from + Duration::from_secs(args.common.seconds);
     let bytes = args.bytes as usize;
     let (latencies, tally) = (Mutex::new(Latencies::new()), Mutex::default());
-    let load = Arc::new(Load { begun, measure_from, until, interval, bytes, latencies, tally });
+    let load = Arc::new(Load { started, measure_from, until, interval, bytes, latencies, tally });
     let mut workers = JoinSet::new();
     for publisher in &publishers {
         for _ in 0..args.inflight {
@@ -125,12 +125,12 @@ async fn measure(args: &AppendArgs, target: &Target) -> Result<Report> {
     report.add_latencies("ack", lock(&load.latencies).percentiles());
     report.add_costs("message", acked, costs);
     report.add_rounded("read_back_seconds", reading.elapsed().as_secs_f64());
-    judge(&mut report, &lock(&load.tally), findings);
+    report_findings(&mut report, &lock(&load.tally), findings);
     report.check(&args.common, "rate", "ack_p99_ms", "server_cpu_us_per_message");
     Ok(report)
 }
 
-fn judge(report: &mut Report, tally: &Tally, findings: Findings) {
+fn report_findings(report: &mut Report, tally: &Tally, findings: Findings) {
     report.add("acked", tally.acked);
     report.add("lost", findings.lost);
     report.add("duplicated", findings.duplicated);
@@ -143,7 +143,7 @@ fn judge(report: &mut Report, tally: &Tally, findings: Findings) {
     report.add("overtaken", findings.overtaken);
     report.add("foreign", tally.foreign);
     report.add("first_error", &tally.first_error);
-    if findings.broken() {
+    if findings.has_violations() {
         report.fail(format!("acked messages are missing or out of place: {findings:?}"));
     }
     if tally.refused > 0 {
@@ -179,8 +179,11 @@ fn publishers(
         let own = rooms_of(number, args.publishers, args.rooms);
         let rooms: Vec<_> = own.iter().map(|room| rooms[*room as usize].clone()).collect();
         let phase = interval.unwrap_or_default().mul_f64(f64::from(number) / f64::from(args.publishers));
-        let state =
-            State { ledger: Ledger::new(rooms.len()), writer: Writer::new(args.common.seed, number.into()), due: 0 };
+        let state = State {
+            ledger: Ledger::new(rooms.len()),
+            writer: TextGenerator::new(args.common.seed, number.into()),
+            due: 0,
+        };
         Arc::new(Publisher { number, client, rooms, phase, state: Mutex::new(state) })
     });
     publishers.collect()
@@ -189,10 +192,10 @@ fn publishers(
 async fn create_rooms(clients: &[Client], count: u32) -> Result<Vec<String>> {
     let mut rooms = Vec::new();
     while rooms.len() < count as usize {
-        let some = ROOMS_AT_ONCE.min(count as usize - rooms.len());
+        let batch_size = ROOMS_AT_ONCE.min(count as usize - rooms.len());
         let first = rooms.len();
-        let mut numbers = first..first + some;
-        let created = crate::connect::all(some, || {
+        let mut numbers = first..first + batch_size;
+        let created = crate::connect::try_join_n(batch_size, || {
             let number = numbers.next().unwrap_or_default();
             let client = clients[number % clients.len()].clone();
             async move {
@@ -214,7 +217,7 @@ async fn publish(publisher: Arc<Publisher>, load: Arc<Load>) {
                 let mut state = lock(&publisher.state);
                 let due = state.due;
                 state.due += 1;
-                load.begun + publisher.phase + interval.mul_f64(due as f64)
+                load.started + publisher.phase + interval.mul_f64(due as f64)
             }
         };
         if intended >= load.until {
@@ -234,7 +237,7 @@ async fn publish_one(publisher: &Publisher, load: &Load, intended: Instant) -> b
     let (ticket, text) = {
         let mut state = lock(&publisher.state);
         let ticket = state.ledger.send();
-        let intended_us = intended.duration_since(load.begun).as_micros() as u64;
+        let intended_us = intended.duration_since(load.started).as_micros() as u64;
         let stamp = Stamp { publisher: publisher.number, counter: ticket.counter, intended_us };
         (ticket, state.writer.text(stamp, load.bytes))
     };
@@ -263,17 +266,17 @@ async fn publish_one(publisher: &Publisher, load: &Load, intended: Instant) -> b
 }
 
 async fn read_back(publishers: &[Arc<Publisher>], rooms: &[String], load: &Arc<Load>) -> Result<Findings> {
-    let at_once = Arc::new(Semaphore::new(ROOMS_AT_ONCE));
+    let semaphore = Arc::new(Semaphore::new(ROOMS_AT_ONCE));
     let publishers: Arc<[_]> = publishers.into();
     let count = rooms.len();
     let mut readers = JoinSet::new();
     for (number, room) in rooms.iter().cloned().enumerate() {
-        let (at_once, publishers, load) = (at_once.clone(), publishers.clone(), load.clone());
+        let (semaphore, publishers, load) = (semaphore.clone(), publishers.clone(), load.clone());
         readers.spawn(async move {
-            let _place = at_once.acquire().await?;
+            let _permit = semaphore.acquire().await?;
             let client = publishers[number % publishers.len()].client.clone();
             // The room's index in its publishers' own room lists.
-            let own = if count <= publishers.len() { 0 } else { number / publishers.len() };
+            let local_index = if count <= publishers.len() { 0 } else { number / publishers.len() };
             read_room(&client, &room, |event| {
                 if event.kind != "message" {
                     return;
@@ -281,8 +284,8 @@ async fn read_back(publishers: &[Arc<Publisher>], rooms: &[String], load: &Arc<L
                 let stamp = Stamp::read(&event.text);
                 let publisher = stamp.and_then(|stamp| publishers.get(stamp.publisher as usize));
                 let known = publisher.zip(stamp).is_some_and(|(publisher, stamp)| {
-                    let is_here = publisher.rooms.get(own).is_some_and(|expected| *expected == room);
-                    is_here && lock(&publisher.state).ledger.seen(own, stamp.counter, event.seq)
+                    let is_here = publisher.rooms.get(local_index).is_some_and(|expected| *expected == room);
+                    is_here && lock(&publisher.state).ledger.seen(local_index, stamp.counter, event.seq)
                 });
                 lock(&load.tally).foreign += u64::from(!known);
             })

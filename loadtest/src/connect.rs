@@ -17,7 +17,7 @@ use crate::{
 const OTHER_FILES: u64 = 64;
 
 /// Runs `count` futures concurrently and collects their results in order. Stops at the first error.
-pub(crate) async fn all<T, F>(count: usize, mut start: impl FnMut() -> F) -> Result<Vec<T>>
+pub(crate) async fn try_join_n<T, F>(count: usize, mut start: impl FnMut() -> F) -> Result<Vec<T>>
 where
     F: Future<Output = Result<T>>,
 {
@@ -57,14 +57,14 @@ async fn measure(args: &ConnectArgs, target: &Target) -> Result<Report> {
     let first = target.connect().await?;
     let mut latencies = Latencies::new();
     let empty = target.meter.sample().await;
-    let begun = Instant::now();
+    let started = Instant::now();
     let mut sessions = Vec::with_capacity(args.sessions as usize);
     while sessions.len() < args.sessions as usize {
-        let some = (args.at_once as usize).min(args.sessions as usize - sessions.len());
-        let opened = all(some, || async {
-            let begun = Instant::now();
+        let batch_size = (args.at_once as usize).min(args.sessions as usize - sessions.len());
+        let opened = try_join_n(batch_size, || async {
+            let started = Instant::now();
             let client = target.connect().await?;
-            Ok((client, begun.elapsed()))
+            Ok((client, started.elapsed()))
         });
         for (client, latency) in
             opened.await.with_context(|| format!("connecting failed after {} sessions", sessions.len()))?
@@ -73,7 +73,7 @@ async fn measure(args: &ConnectArgs, target: &Target) -> Result<Report> {
             sessions.push(client);
         }
     }
-    let connecting = begun.elapsed();
+    let connecting = started.elapsed();
     let full = target.meter.sample().await;
     sleep(Duration::from_secs(args.common.seconds)).await;
     let idle = target.meter.sample().await.since(&full);
@@ -110,7 +110,7 @@ mod tests {
     #[tokio::test]
     async fn join_collects_results_in_order_or_returns_first_error() {
         let mut number = 0;
-        let found = all(5, || {
+        let found = try_join_n(5, || {
             number += 1;
             let number = number;
             async move {
@@ -119,8 +119,8 @@ mod tests {
             }
         });
         assert_eq!(found.await.unwrap(), [1, 2, 3, 4, 5]);
-        let failing: Result<Vec<()>> = all(3, || async { anyhow::bail!("no") }).await;
+        let failing: Result<Vec<()>> = try_join_n(3, || async { anyhow::bail!("no") }).await;
         assert_eq!(failing.unwrap_err().to_string(), "no");
-        assert!(all(0, || async { Ok(1) }).await.unwrap().is_empty());
+        assert!(try_join_n(0, || async { Ok(1) }).await.unwrap().is_empty());
     }
 }

@@ -12,8 +12,8 @@ use tokio::process::{Child, Command};
 
 use crate::disk;
 
-const START: Duration = Duration::from_secs(120);
-pub(crate) const STOP: Duration = Duration::from_secs(60);
+const START_TIMEOUT: Duration = Duration::from_secs(120);
+pub(crate) const STOP_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The name of the ready file in the cluster's directory.
 const READY: &str = "ready.json";
@@ -98,21 +98,21 @@ impl Dev {
     pub(crate) async fn control(&self, verb: &str, name: &str) -> Result<()> {
         let mut command = Command::new(std::env::current_exe()?);
         command.args(["dev", verb, name, "--data"]).arg(self.data());
-        let said = command.stdin(Stdio::null()).output().await?;
-        ensure!(said.status.success(), "cannot {verb} {name}: {}", String::from_utf8_lossy(&said.stderr).trim());
+        let output = command.stdin(Stdio::null()).output().await?;
+        ensure!(output.status.success(), "cannot {verb} {name}: {}", String::from_utf8_lossy(&output.stderr).trim());
         Ok(())
     }
 
     async fn wait_until_ready(&mut self, ready: &Path) -> Result<()> {
-        let begun = Instant::now();
+        let started_at = Instant::now();
         while !ready.exists() {
             if let Some(status) = self.child.try_wait()? {
                 let log = std::fs::read_to_string(self.directory.join("dev.log")).unwrap_or_default();
                 let tail: Vec<_> = log.lines().rev().take(5).collect();
                 bail!("`hansard dev` exited ({status}): {}", tail.into_iter().rev().collect::<Vec<_>>().join(" | "));
             }
-            if begun.elapsed() > START {
-                bail!("the cluster was not ready within {START:?}");
+            if started_at.elapsed() > START_TIMEOUT {
+                bail!("the cluster was not ready within {START_TIMEOUT:?}");
             }
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
@@ -123,8 +123,8 @@ impl Dev {
         let pid = self.child.id().and_then(|pid| Pid::from_raw(pid as i32));
         // Ignore the error if the process has already exited.
         let _ = pid.map(|pid| kill_process(pid, Signal::TERM));
-        if tokio::time::timeout(STOP, self.child.wait()).await.is_err() {
-            eprintln!("hansard: the cluster did not stop within {STOP:?}; killing it");
+        if tokio::time::timeout(STOP_TIMEOUT, self.child.wait()).await.is_err() {
+            eprintln!("hansard: the cluster did not stop within {STOP_TIMEOUT:?}; killing it");
             // The cluster's servers exit with their parent.
             let _ = self.child.kill().await;
         }

@@ -28,7 +28,7 @@ use tokio::{
 use crate::{
     args::FanoutArgs,
     latency::Latencies,
-    payload::{Stamp, Writer},
+    payload::{Stamp, TextGenerator},
     process,
     report::Report,
     target::{Target, with_target},
@@ -45,25 +45,25 @@ const CONNECTING: u32 = 32;
 
 /// The state that all followers share.
 struct Room {
-    begun: Instant,
+    started: Instant,
     measure_from: Instant,
     latencies: Mutex<Latencies>,
     ack_latencies: Mutex<Latencies>,
     deliveries: AtomicU64,
     /// Sequence gaps on WebSockets. Over gRPC, the SDK counts them.
     holes: AtomicU64,
-    wrong: Mutex<Vec<String>>,
+    errors: Mutex<Vec<String>>,
 }
 
 impl Room {
     /// Checks the order of a follower's event, and counts and times it if it is a test message.
     fn receive(&self, last_seq: &mut u64, seq: u64, text: &str, now: Instant) {
         if seq <= *last_seq {
-            lock(&self.wrong).push(format!("seq {seq} after {last_seq}"));
+            lock(&self.errors).push(format!("seq {seq} after {last_seq}"));
         }
         *last_seq = seq;
         let Some(stamp) = Stamp::read(text) else { return };
-        let intended = self.begun + Duration::from_micros(stamp.intended_us);
+        let intended = self.started + Duration::from_micros(stamp.intended_us);
         if intended >= self.measure_from {
             lock(&self.latencies).record(now.saturating_duration_since(intended));
         }
@@ -113,17 +113,17 @@ async fn measure(args: &FanoutArgs, target: &Target, runtime: &Handle) -> Result
     let (clients, websockets) = within(runtime, connecting).await.context("cannot connect the followers")?;
     let follows = follow_all(&clients, &room).await?;
 
-    let begun = Instant::now();
-    let measure_from = begun + Duration::from_secs(args.common.warmup);
+    let started = Instant::now();
+    let measure_from = started + Duration::from_secs(args.common.warmup);
     let until = measure_from + Duration::from_secs(args.common.seconds);
     let shared = Arc::new(Room {
-        begun,
+        started,
         measure_from,
         latencies: Mutex::new(Latencies::new()),
         ack_latencies: Mutex::new(Latencies::new()),
         deliveries: AtomicU64::new(0),
         holes: AtomicU64::new(0),
-        wrong: Mutex::default(),
+        errors: Mutex::default(),
     });
     let mut readers = JoinSet::new();
     for follow in follows {
@@ -135,7 +135,7 @@ async fn measure(args: &FanoutArgs, target: &Target, runtime: &Handle) -> Result
     let publishing = tokio::spawn(publish_all(
         publisher,
         room,
-        Arc::new(Clock { begun, until, rate: args.rate }),
+        Arc::new(Schedule { started, until, rate: args.rate }),
         args.bytes,
         args.common.seed,
         shared.clone(),
@@ -163,18 +163,18 @@ async fn measure(args: &FanoutArgs, target: &Target, runtime: &Handle) -> Result
     report.add_latencies("delivery", lock(&shared.latencies).percentiles());
     report.add_latencies("ack", lock(&shared.ack_latencies).percentiles());
     report.add_costs("delivery", deliveries, costs);
-    let doubles: u64 = clients.iter().map(|client| client.stats().doubles).sum();
+    let duplicates: u64 = clients.iter().map(|client| client.stats().doubles).sum();
     let holes = shared.holes.load(Ordering::Relaxed) + clients.iter().map(|client| client.stats().holes).sum::<u64>();
     report.add("lost", expected.saturating_sub(all));
     report.add("duplicated", all.saturating_sub(expected));
-    report.add("reordered", lock(&shared.wrong).len());
-    report.add("doubles_dropped", doubles);
+    report.add("reordered", lock(&shared.errors).len());
+    report.add("doubles_dropped", duplicates);
     report.add("holes", holes);
     report.add("pauses", clients.iter().map(|client| client.stats().pauses).sum::<u64>());
     if all != expected || holes > 0 {
         report.fail(format!("received {all} of {expected} deliveries, with {holes} sequence gaps"));
     }
-    if let Some(first) = lock(&shared.wrong).first() {
+    if let Some(first) = lock(&shared.errors).first() {
         report.fail(format!("a follower failed: {first}"));
     }
     report.check(&args.common, "rate", "delivery_p99_ms", "server_cpu_us_per_delivery");
@@ -203,7 +203,7 @@ async fn read(mut follow: Follow, room: Arc<Room>) {
             match item {
                 Item::Event(event) => room.receive(&mut last_seq, event.seq, &event.text, now),
                 Item::Followed { .. } => {}
-                other => lock(&room.wrong).push(format!("{other:?}")),
+                other => lock(&room.errors).push(format!("{other:?}")),
             }
         }
     }
@@ -243,7 +243,7 @@ async fn read_websockets(mut events: Events, followers: u32, room: Arc<Room>) {
         let now = Instant::now();
         for (number, event) in batch.drain(..) {
             let Event::Frame(frame) = &event else {
-                lock(&room.wrong).push(format!("{event:?}"));
+                lock(&room.errors).push(format!("{event:?}"));
                 continue;
             };
             let View::Event(event) = frame.view() else { continue };
@@ -257,15 +257,15 @@ async fn read_websockets(mut events: Events, followers: u32, room: Arc<Room>) {
 }
 
 /// The schedule on which messages are due.
-struct Clock {
-    begun: Instant,
+struct Schedule {
+    started: Instant,
     until: Instant,
     rate: u32,
 }
 
-impl Clock {
+impl Schedule {
     fn due(&self, number: u64) -> Instant {
-        self.begun + Duration::from_secs_f64(number as f64 / f64::from(self.rate))
+        self.started + Duration::from_secs_f64(number as f64 / f64::from(self.rate))
     }
 }
 
@@ -273,27 +273,27 @@ impl Clock {
 async fn publish_all(
     client: Client,
     room: String,
-    clock: Arc<Clock>,
+    schedule: Arc<Schedule>,
     bytes: u32,
     seed: u64,
     shared: Arc<Room>,
 ) -> Result<u64> {
-    let next = Arc::new(Mutex::new((0, Writer::new(seed, 0))));
+    let next = Arc::new(Mutex::new((0, TextGenerator::new(seed, 0))));
     let mut workers: JoinSet<Result<u64, ClientError>> = JoinSet::new();
     for _ in 0..IN_FLIGHT {
-        let (client, room, clock, next) = (client.clone(), room.clone(), clock.clone(), next.clone());
+        let (client, room, schedule, next) = (client.clone(), room.clone(), schedule.clone(), next.clone());
         let shared = shared.clone();
         workers.spawn(async move {
             let mut acked = 0;
             loop {
                 let (due, text) = {
                     let mut next = lock(&next);
-                    let (counter, due) = (next.0, clock.due(next.0));
-                    if due >= clock.until {
+                    let (counter, due) = (next.0, schedule.due(next.0));
+                    if due >= schedule.until {
                         return Ok(acked);
                     }
                     next.0 += 1;
-                    let intended_us = due.duration_since(clock.begun).as_micros() as u64;
+                    let intended_us = due.duration_since(schedule.started).as_micros() as u64;
                     (due, next.1.text(Stamp { publisher: 0, counter, intended_us }, bytes as usize))
                 };
                 sleep_until(due).await;

@@ -13,7 +13,7 @@ use crate::transcript::{Texts, Transcript};
 
 /// The number of concurrent calls while rooms are created and filled: enough to fill Raft entries, but not to overflow
 /// the servers' queues.
-const UNDER_WAY: usize = 1_024;
+const IN_FLIGHT: usize = 1_024;
 
 /// A room, the client that reads and writes it, and the messages sent to it.
 pub(crate) struct Room {
@@ -25,29 +25,29 @@ pub(crate) struct Room {
 /// Creates `count` rooms, distributed among the clients.
 pub(crate) async fn rooms(clients: &[Client], count: u32, texts: Texts) -> Result<Vec<Arc<Room>>> {
     let next = Arc::new(AtomicU32::new(0));
-    let mut makers = JoinSet::new();
-    for maker in 0..UNDER_WAY.min(count as usize) {
-        let (client, next) = (clients[maker % clients.len()].clone(), next.clone());
-        makers.spawn(async move {
-            let mut made = Vec::new();
+    let mut creators = JoinSet::new();
+    for creator in 0..IN_FLIGHT.min(count as usize) {
+        let (client, next) = (clients[creator % clients.len()].clone(), next.clone());
+        creators.spawn(async move {
+            let mut created = Vec::new();
             loop {
                 let number = next.fetch_add(1, Ordering::Relaxed);
                 if number >= count {
-                    return Ok::<_, anyhow::Error>(made);
+                    return Ok::<_, anyhow::Error>(created);
                 }
                 let room = client.create_room(&format!("filled {number}"), "", Visibility::Private).await;
                 let id = room.with_context(|| format!("cannot create room {number} of {count}"))?.id;
                 let transcript = Transcript::new(Texts { room: texts.room + number, ..texts });
-                made.push(Arc::new(Room { client: client.clone(), id, transcript }));
+                created.push(Arc::new(Room { client: client.clone(), id, transcript }));
             }
         });
     }
-    let mut made = Vec::with_capacity(count as usize);
-    while let Some(some) = makers.join_next().await {
-        made.extend(some??);
+    let mut created = Vec::with_capacity(count as usize);
+    while let Some(batch) = creators.join_next().await {
+        created.extend(batch??);
     }
-    made.sort_unstable_by_key(|room| room.transcript.texts.room);
-    Ok(made)
+    created.sort_unstable_by_key(|room| room.transcript.texts.room);
+    Ok(created)
 }
 
 /// Sends `each` messages to every room.
@@ -55,7 +55,7 @@ pub(crate) async fn fill(rooms: &[Arc<Room>], each: u64) -> Result<()> {
     let (rooms, next): (Arc<[Arc<Room>]>, _) = (rooms.into(), Arc::new(AtomicU64::new(0)));
     let (count, all) = (rooms.len() as u64, rooms.len() as u64 * each);
     let mut senders = JoinSet::new();
-    for _ in 0..UNDER_WAY {
+    for _ in 0..IN_FLIGHT {
         let (rooms, next) = (rooms.clone(), next.clone());
         senders.spawn(async move {
             // Go round-robin over the rooms, so that all shards are always busy.

@@ -17,7 +17,7 @@ use crate::{
     fill::{self, Room},
     latency::Latencies,
     meter::Costs,
-    payload::Writer,
+    payload::TextGenerator,
     readback::{check, read_room},
     report::Report,
     target::{Target, with_target},
@@ -73,8 +73,8 @@ async fn measure(args: &HistoryArgs, target: &Target) -> Result<Report> {
     let load = Arc::new(Load { rooms, page: args.page.into(), measure_from, until, tally: Mutex::new(tally) });
     let mut readers = JoinSet::new();
     for (client, number) in clients.into_iter().zip(0..) {
-        let dice = Writer::new(args.common.seed, u64::MAX - number);
-        readers.spawn(read(client, dice, load.clone()));
+        let rng = TextGenerator::new(args.common.seed, u64::MAX - number);
+        readers.spawn(read(client, rng, load.clone()));
     }
     sleep_until(measure_from).await;
     let before = target.meter.sample().await;
@@ -91,11 +91,11 @@ async fn measure(args: &HistoryArgs, target: &Target) -> Result<Report> {
     report.add("page", args.page);
     report.add_rounded("fill_rate", fill::acked(&load.rooms) as f64 / filling.as_secs_f64());
     load.tally().report(&mut report, costs);
-    let found = read_whole(&load.rooms).await?;
+    let found = verify_rooms(&load.rooms).await?;
     report.add("lost", found.lost);
     report.add("duplicated", found.doubled);
     report.add("misplaced", found.wrong);
-    if found.broken() {
+    if found.has_violations() {
         report.fail(format!("acked messages are missing or out of place: {found:?}"));
     }
     report.check(&args.common, "messages_per_second", "forwards_p99_ms", "server_cpu_us_per_message");
@@ -126,18 +126,18 @@ impl Tally {
 }
 
 /// Reads every room completely, and compares it with the messages sent.
-pub(crate) async fn read_whole(rooms: &[Arc<Room>]) -> Result<ReadbackErrors> {
+pub(crate) async fn verify_rooms(rooms: &[Arc<Room>]) -> Result<ReadbackErrors> {
     const AT_ONCE: usize = 8;
     let mut found = ReadbackErrors::default();
-    for some in rooms.chunks(AT_ONCE) {
-        let mut some = some.iter();
-        let reading = crate::connect::all(some.len(), || {
-            let room = some.next().cloned();
+    for chunk in rooms.chunks(AT_ONCE) {
+        let mut chunk = chunk.iter();
+        let reading = crate::connect::try_join_n(chunk.len(), || {
+            let room = chunk.next().cloned();
             async move {
                 let room = room.context("each task has a room")?;
-                let mut reading = room.transcript.reading();
-                read_room(&room.client, &room.id, |event| reading.see(event)).await?;
-                Ok(reading.found())
+                let mut reading = room.transcript.readback();
+                read_room(&room.client, &room.id, |event| reading.check_event(event)).await?;
+                Ok(reading.finish())
             }
         });
         reading.await?.into_iter().for_each(|one| found.add(one));
@@ -146,23 +146,23 @@ pub(crate) async fn read_whole(rooms: &[Arc<Room>]) -> Result<ReadbackErrors> {
 }
 
 /// Runs one reader, which repeatedly reads a page from a random position of a random room, in a random direction.
-async fn read(client: Client, mut dice: Writer, load: Arc<Load>) -> Result<()> {
+async fn read(client: Client, mut rng: TextGenerator, load: Arc<Load>) -> Result<()> {
     loop {
-        let begun = Instant::now();
-        if begun >= load.until {
+        let started = Instant::now();
+        if started >= load.until {
             return Ok(());
         }
-        let room = &load.rooms[dice.below(load.rooms.len() as u64) as usize];
+        let room = &load.rooms[rng.below(load.rooms.len() as u64) as usize];
         // One entry for the room's creation, plus its messages.
         let head = room.transcript.count() + 1;
-        let backwards = dice.below(2) == 1;
-        let cursor = dice.below(head);
+        let backwards = rng.below(2) == 1;
+        let cursor = rng.below(head);
         let (after, before) = if backwards { (0, cursor + 2) } else { (cursor, 0) };
         let page = client.history(&room.id, after, before, i32::try_from(load.page)?).await?;
-        if begun < load.measure_from {
+        if started < load.measure_from {
             continue;
         }
-        let took = begun.elapsed();
+        let took = started.elapsed();
         let checked = check_page(&page, (after, before), head, load.page).and_then(|()| check_texts(&page, room));
         let mut tally = load.tally();
         tally.pages += 1;

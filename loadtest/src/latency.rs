@@ -6,7 +6,7 @@ use hdrhistogram::Histogram;
 use serde::Serialize;
 
 /// The highest latency that the histogram distinguishes, in microseconds. Higher values are clamped.
-const MOST_US: u64 = 120_000_000;
+const MAX_US: u64 = 120_000_000;
 
 pub(crate) struct Latencies {
     histogram: Histogram<u64>,
@@ -26,16 +26,16 @@ pub(crate) struct Percentiles {
 
 impl Latencies {
     pub(crate) fn new() -> Self {
-        Self { histogram: Histogram::new_with_bounds(1, MOST_US, 3).expect("the bounds are in order") }
+        Self { histogram: Histogram::new_with_bounds(1, MAX_US, 3).expect("the bounds are in order") }
     }
 
     pub(crate) fn record(&mut self, latency: Duration) {
-        self.histogram.saturating_record(latency.as_micros().clamp(1, u128::from(MOST_US)) as u64);
+        self.histogram.saturating_record(latency.as_micros().clamp(1, u128::from(MAX_US)) as u64);
     }
 
     /// Returns the latency at a quantile, in milliseconds.
-    pub(crate) fn at_ms(&self, part: f64) -> f64 {
-        self.histogram.value_at_quantile(part) as f64 / 1_000.0
+    pub(crate) fn at_ms(&self, quantile: f64) -> f64 {
+        self.histogram.value_at_quantile(quantile) as f64 / 1_000.0
     }
 
     pub(crate) fn percentiles(&self) -> Percentiles {

@@ -10,7 +10,7 @@ pub(crate) struct Ticket {
     /// The destination, as an index into the publisher's rooms.
     pub(crate) room: usize,
     /// The highest seq acked to this publisher in the room before this message was sent.
-    floor: u64,
+    prior_acked_seq: u64,
 }
 
 /// The known state of one message.
@@ -27,8 +27,8 @@ struct Slot {
 pub(crate) struct Ledger {
     slots: Vec<Slot>,
     /// For each of the publisher's rooms: the highest acked seq, and the highest counter read back.
-    floors: Vec<u64>,
-    read: Vec<Option<u64>>,
+    highest_acked: Vec<u64>,
+    highest_read: Vec<Option<u64>>,
     reordered: u64,
     duplicated: u64,
     misplaced: u64,
@@ -55,7 +55,7 @@ pub(crate) struct Findings {
 
 impl Findings {
     /// Returns whether any guarantee was violated.
-    pub(crate) fn broken(&self) -> bool {
+    pub(crate) fn has_violations(&self) -> bool {
         self.lost + self.duplicated + self.reordered + self.misplaced > 0
     }
 
@@ -72,23 +72,23 @@ impl Findings {
 impl Ledger {
     /// Creates a ledger for a publisher that sends round-robin to this many rooms.
     pub(crate) fn new(rooms: usize) -> Self {
-        Self { floors: vec![0; rooms], read: vec![None; rooms], ..Self::default() }
+        Self { highest_acked: vec![0; rooms], highest_read: vec![None; rooms], ..Self::default() }
     }
 
     /// Registers a message that is about to be sent.
     pub(crate) fn send(&mut self) -> Ticket {
         let counter = self.slots.len() as u64;
-        let room = self.slots.len() % self.floors.len();
+        let room = self.slots.len() % self.highest_acked.len();
         self.slots.push(Slot::default());
-        Ticket { counter, room, floor: self.floors[room] }
+        Ticket { counter, room, prior_acked_seq: self.highest_acked[room] }
     }
 
     /// Records a message's ack.
     pub(crate) fn acked(&mut self, ticket: Ticket, seq: u64) {
-        self.reordered += u64::from(seq <= ticket.floor);
+        self.reordered += u64::from(seq <= ticket.prior_acked_seq);
         self.slots[ticket.counter as usize].acked = seq;
-        let floor = &mut self.floors[ticket.room];
-        *floor = seq.max(*floor);
+        let highest = &mut self.highest_acked[ticket.room];
+        *highest = seq.max(*highest);
     }
 
     /// Records a message that was read back from one of the publisher's rooms. Each room must be read in order. Returns
@@ -97,14 +97,14 @@ impl Ledger {
         let Some(slot) = self.slots.get_mut(counter as usize) else {
             return false;
         };
-        let elsewhere = counter as usize % self.floors.len() != room;
+        let wrong_room = counter as usize % self.highest_acked.len() != room;
         if slot.seen != 0 {
             self.duplicated += 1;
             return true;
         }
         slot.seen = seq;
-        self.misplaced += u64::from(elsewhere || slot.acked != 0 && slot.acked != seq);
-        let last = &mut self.read[room];
+        self.misplaced += u64::from(wrong_room || slot.acked != 0 && slot.acked != seq);
+        let last = &mut self.highest_read[room];
         self.overtaken += u64::from(last.is_some_and(|last| last > counter));
         *last = Some(last.map_or(counter, |last| last.max(counter)));
         true
@@ -129,7 +129,7 @@ mod tests {
     use super::*;
 
     /// Returns a ledger with four messages to one room, acked sequentially at seqs 2 to 5.
-    fn whole() -> (Ledger, Vec<Ticket>) {
+    fn four_acked_messages() -> (Ledger, Vec<Ticket>) {
         let mut ledger = Ledger::new(1);
         let tickets = (2..=5).map(|seq| {
             let ticket = ledger.send();
@@ -149,28 +149,28 @@ mod tests {
 
     #[test]
     fn correct_read_back_has_no_findings() {
-        let (mut ledger, _) = whole();
+        let (mut ledger, _) = four_acked_messages();
         assert_eq!(read(&mut ledger, &[(0, 2), (1, 3), (2, 4), (3, 5)]), Findings::default());
         assert!(!ledger.seen(0, 99, 6), "a message that was never sent is foreign");
     }
 
     #[test]
     fn lost_message_is_detected() {
-        let (mut ledger, _) = whole();
+        let (mut ledger, _) = four_acked_messages();
         let found = read(&mut ledger, &[(0, 2), (2, 4), (3, 5)]);
-        assert!(found.broken() && found == Findings { lost: 1, ..Findings::default() }, "{found:?}");
+        assert!(found.has_violations() && found == Findings { lost: 1, ..Findings::default() }, "{found:?}");
     }
 
     #[test]
     fn duplicated_message_is_detected() {
-        let (mut ledger, _) = whole();
+        let (mut ledger, _) = four_acked_messages();
         let found = read(&mut ledger, &[(0, 2), (1, 3), (2, 4), (3, 5), (1, 6)]);
-        assert!(found.broken() && found == Findings { duplicated: 1, ..Findings::default() }, "{found:?}");
+        assert!(found.has_violations() && found == Findings { duplicated: 1, ..Findings::default() }, "{found:?}");
     }
 
     #[test]
     fn message_at_wrong_seq_is_misplaced() {
-        let (mut ledger, _) = whole();
+        let (mut ledger, _) = four_acked_messages();
         let found = read(&mut ledger, &[(0, 2), (1, 3), (2, 5), (3, 6)]);
         assert_eq!(found, Findings { misplaced: 2, ..Findings::default() });
     }
@@ -183,7 +183,7 @@ mod tests {
         let second = ledger.send();
         ledger.acked(second, 6);
         let found = read(&mut ledger, &[(1, 6), (0, 7)]);
-        assert!(found.broken());
+        assert!(found.has_violations());
         assert_eq!(found, Findings { reordered: 1, overtaken: 1, ..Findings::default() });
     }
 
@@ -194,7 +194,7 @@ mod tests {
         ledger.acked(first, 7);
         ledger.acked(second, 6);
         let found = read(&mut ledger, &[(1, 6), (0, 7)]);
-        assert!(!found.broken());
+        assert!(!found.has_violations());
         assert_eq!(found.overtaken, 1);
     }
 
@@ -215,7 +215,7 @@ mod tests {
         ledger.send();
         ledger.send();
         let found = read(&mut ledger, &[(0, 2)]);
-        assert!(!found.broken());
+        assert!(!found.has_violations());
         assert_eq!(found.unknown_committed, 1);
         assert!(ledger.seen(0, 0, 3));
         assert_eq!(ledger.findings().duplicated, 1);

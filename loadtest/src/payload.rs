@@ -25,11 +25,11 @@ impl Stamp {
 
 /// A cheap generator of random text. It uses SplitMix64 and six bits per character, so the text compresses to no less
 /// than 75%.
-pub(crate) struct Writer {
+pub(crate) struct TextGenerator {
     state: u64,
 }
 
-impl Writer {
+impl TextGenerator {
     pub(crate) fn new(seed: u64, stream: u64) -> Self {
         Self { state: seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) ^ stream.wrapping_mul(0xd1b5_4a32_d192_ed03) }
     }
@@ -73,12 +73,12 @@ mod tests {
     #[test]
     fn text_contains_stamp_and_seeded_random_body() {
         let stamp = Stamp { publisher: 7, counter: 123_456, intended_us: 9_876_543 };
-        let mut writer = Writer::new(1, 2);
+        let mut writer = TextGenerator::new(1, 2);
         let (one, two) = (writer.text(stamp, 200), writer.text(stamp, 200));
         assert_eq!((one.len(), Stamp::read(&one)), (200, Some(stamp)));
         assert_eq!(Stamp::read(&two), Some(stamp));
         assert_ne!(one, two);
-        assert_eq!(Writer::new(1, 2).text(stamp, 200), one, "a seed makes it repeatable");
+        assert_eq!(TextGenerator::new(1, 2).text(stamp, 200), one, "a seed makes it repeatable");
         let distinct: std::collections::HashSet<_> = one.as_bytes()[HEADER..].windows(3).collect();
         assert!(distinct.len() > 160, "{}", distinct.len());
     }

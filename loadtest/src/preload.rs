@@ -10,19 +10,19 @@ use tokio::time::{Instant, sleep};
 use crate::{
     args::AppendArgs,
     fill,
-    history::read_whole,
+    history::verify_rooms,
     report::Report,
     transcript::{ReadbackErrors, Texts},
 };
 
 /// The number of rooms if only `--preload-messages` is given.
-const ROOMS: u32 = 64;
+const DEFAULT_ROOMS: u32 = 64;
 /// The first number for preloaded rooms, far above the numbers that publishers use.
-const FIRST: u32 = 1 << 24;
+const FIRST_ROOM_NUMBER: u32 = 1 << 24;
 /// The maximum number of rooms that are sampled and read back completely.
-const READ: usize = 64;
+const SAMPLED_ROOMS: usize = 64;
 /// The pause after preloading, so that compaction of that data does not count towards the test's cost.
-const REST: Duration = Duration::from_secs(5);
+const COMPACTION_PAUSE: Duration = Duration::from_secs(5);
 
 /// A summary of the preloaded data.
 #[derive(Default)]
@@ -36,22 +36,22 @@ pub(crate) struct Preloaded {
 
 /// Stores the requested rooms and messages, and verifies a sample of the rooms.
 pub(crate) async fn store(args: &AppendArgs, clients: &[Client]) -> Result<Preloaded> {
-    let count = if args.preload_rooms == 0 && args.preload_messages > 0 { ROOMS } else { args.preload_rooms };
+    let count = if args.preload_rooms == 0 && args.preload_messages > 0 { DEFAULT_ROOMS } else { args.preload_rooms };
     if count == 0 {
         return Ok(Preloaded::default());
     }
-    let begun = Instant::now();
-    let texts = Texts { seed: args.common.seed, room: FIRST, bytes: args.bytes as usize };
+    let started = Instant::now();
+    let texts = Texts { seed: args.common.seed, room: FIRST_ROOM_NUMBER, bytes: args.bytes as usize };
     let rooms = fill::rooms(clients, count, texts).await?;
-    let (rooms_took, begun) = (begun.elapsed(), Instant::now());
+    let (rooms_took, started) = (started.elapsed(), Instant::now());
     let each = args.preload_messages.div_ceil(count.into());
     if each > 0 {
         fill::fill(&rooms, each).await.context("cannot preload the messages")?;
     }
-    let messages_took = begun.elapsed();
-    let some: Vec<_> = rooms.iter().step_by(rooms.len().div_ceil(READ)).cloned().collect();
-    let found = read_whole(&some).await.context("cannot read the preloaded messages")?;
-    sleep(REST).await;
+    let messages_took = started.elapsed();
+    let sample: Vec<_> = rooms.iter().step_by(rooms.len().div_ceil(SAMPLED_ROOMS)).cloned().collect();
+    let found = verify_rooms(&sample).await.context("cannot read the preloaded messages")?;
+    sleep(COMPACTION_PAUSE).await;
     Ok(Preloaded { rooms: rooms.len(), messages: fill::acked(&rooms), rooms_took, messages_took, found })
 }
 
@@ -65,7 +65,7 @@ impl Preloaded {
         report.add_rounded("preload_rooms_seconds", self.rooms_took.as_secs_f64());
         report.add("preloaded_messages", self.messages);
         report.add_rounded("preload_messages_seconds", self.messages_took.as_secs_f64());
-        if self.found.broken() {
+        if self.found.has_violations() {
             report.fail(format!("preloaded messages are missing or out of place: {:?}", self.found));
         }
     }

@@ -7,7 +7,7 @@ use hansard_client::{
 };
 
 /// Calls `visit` for every event of a room, in order. Fails if the pages leave a hole.
-pub(crate) async fn read_room(client: &Client, room: &str, mut see: impl FnMut(&Event)) -> Result<()> {
+pub(crate) async fn read_room(client: &Client, room: &str, mut visit: impl FnMut(&Event)) -> Result<()> {
     let mut after = 0;
     loop {
         let page = client.history(room, after, 0, 1_000).await?;
@@ -15,7 +15,7 @@ pub(crate) async fn read_room(client: &Client, room: &str, mut see: impl FnMut(&
             return Ok(());
         }
         check(&page, after)?;
-        page.events.iter().for_each(&mut see);
+        page.events.iter().for_each(&mut visit);
         after = page.to_seq;
         if after >= page.head_seq {
             return Ok(());

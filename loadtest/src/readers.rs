@@ -16,9 +16,9 @@ use crate::{append::ROOMS_AT_ONCE, connect, report::Report, target::Target};
 
 /// The nominal number of members per room, of whom a percentage reads. The others would cost nothing, and are not
 /// created.
-const IN_A_ROOM: u32 = 10;
+const MEMBERS_PER_ROOM: u32 = 10;
 /// The lifetime of the readers' tokens, which is longer than any test.
-const LIFE: Duration = Duration::from_secs(24 * 3_600);
+const TOKEN_LIFETIME: Duration = Duration::from_secs(24 * 3_600);
 /// The number of items that a reader receives at once and covers with one read mark.
 const BATCH: usize = 256;
 
@@ -32,16 +32,16 @@ pub(crate) struct Readers {
 
 impl Readers {
     /// Starts readers that follow every room from now on. `percent` is the share of each room's members who read.
-    pub(crate) async fn start(target: &Target, owner: &Client, share: u32, rooms: &[String]) -> Result<Self> {
-        let mut readers = Self { people: (IN_A_ROOM * share).div_ceil(100), ..Self::default() };
+    pub(crate) async fn start(target: &Target, owner: &Client, percent: u32, rooms: &[String]) -> Result<Self> {
+        let mut readers = Self { people: (MEMBERS_PER_ROOM * percent).div_ceil(100), ..Self::default() };
         for number in 0..readers.people {
             let bot = owner.create_bot(&format!("reader {number}")).await?;
-            let token = owner.create_token("load", &["chat".to_owned()], LIFE, &bot.id).await?;
+            let token = owner.create_token("load", &["chat".to_owned()], TOKEN_LIFETIME, &bot.id).await?;
             let client = target.connect_as(&token.secret).await?;
-            for some in rooms.chunks(ROOMS_AT_ONCE) {
-                let mut some = some.iter();
-                let follows = connect::all(some.len(), || {
-                    let (client, room) = (client.clone(), some.next().cloned().unwrap_or_default());
+            for chunk in rooms.chunks(ROOMS_AT_ONCE) {
+                let mut chunk = chunk.iter();
+                let follows = connect::try_join_n(chunk.len(), || {
+                    let (client, room) = (client.clone(), chunk.next().cloned().unwrap_or_default());
                     async move {
                         client.join(&room).await?;
                         Ok(client.follow(&room, Start::Now)?)

@@ -19,7 +19,7 @@ use tokio::{
 use crate::{
     args::RecoveryArgs,
     fill::{self, Room},
-    history::read_whole,
+    history::verify_rooms,
     latency::Latencies,
     meter::Costs,
     report::Report,
@@ -29,20 +29,20 @@ use crate::{
 };
 
 /// The metric for the number of entries in a shard's audit log. Nearly all entries are messages.
-const RECORD: &str = "hansard_node_shard_record_entries";
+const ENTRIES_METRIC: &str = "hansard_node_shard_record_entries";
 /// The interval at which the new node's progress is polled.
-const LOOK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// The timeout for one step of the replacement procedure.
-const STEP: Duration = Duration::from_secs(60);
-const CATCH_UP: Duration = Duration::from_secs(900);
+const STEP_TIMEOUT: Duration = Duration::from_secs(60);
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(900);
 /// The maximum number of messages in flight per room, which is reached when acks are slow.
-const UNDER_WAY: usize = 32;
+const IN_FLIGHT: usize = 32;
 /// The phases for ack latency: before the failure, while a node is missing, during the catch-up, and afterwards.
 const PHASES: [&str; 4] = ["before", "missing", "during", "after"];
 
 /// The shared state of the senders, which each send to their own room at a fixed rate.
-struct Talk {
-    begun: Instant,
+struct Traffic {
+    started: Instant,
     interval: Duration,
     phase: AtomicUsize,
     stop: AtomicBool,
@@ -75,8 +75,8 @@ async fn measure(args: &RecoveryArgs, target: &Target) -> Result<Report> {
     let filled = fill::acked(&rooms);
 
     let interval = Duration::from_secs_f64(f64::from(args.rooms) / f64::from(args.rate));
-    let talk = Arc::new(Talk {
-        begun: Instant::now(),
+    let traffic = Arc::new(Traffic {
+        started: Instant::now(),
         interval,
         phase: AtomicUsize::new(0),
         stop: AtomicBool::new(false),
@@ -85,24 +85,24 @@ async fn measure(args: &RecoveryArgs, target: &Target) -> Result<Report> {
     let mut senders = JoinSet::new();
     for room in &rooms {
         let due = Arc::new(AtomicU64::new(0));
-        for _ in 0..UNDER_WAY {
-            senders.spawn(send(room.clone(), due.clone(), talk.clone()));
+        for _ in 0..IN_FLIGHT {
+            senders.spawn(send(room.clone(), due.clone(), traffic.clone()));
         }
     }
     sleep(Duration::from_secs(args.common.warmup)).await;
-    *talk.latencies() = std::array::from_fn(|_| Latencies::new());
+    *traffic.latencies() = std::array::from_fn(|_| Latencies::new());
     sleep(Duration::from_secs(args.common.seconds)).await;
-    let recovered = replace(args, target, &talk).await?;
-    talk.phase.store(3, Ordering::Relaxed);
+    let recovered = replace(args, target, &traffic).await?;
+    traffic.phase.store(3, Ordering::Relaxed);
     sleep(Duration::from_secs(args.common.seconds)).await;
-    talk.stop.store(true, Ordering::Relaxed);
+    traffic.stop.store(true, Ordering::Relaxed);
     while let Some(sender) = senders.join_next().await {
         sender?.context("a sender stopped unexpectedly")?;
     }
     let stopped = Instant::now();
-    let entries = equal(target).await?;
+    let entries = wait_until_replicas_match(target).await?;
     let equal_after = stopped.elapsed();
-    let found = read_whole(&rooms).await.context("cannot read the rooms back")?;
+    let found = verify_rooms(&rooms).await.context("cannot read the rooms back")?;
 
     let mut report = Report::new("recovery", &args.common);
     report.add("rooms", args.rooms);
@@ -112,7 +112,7 @@ async fn measure(args: &RecoveryArgs, target: &Target) -> Result<Report> {
     report.add("caught_up_messages", recovered.entries);
     report.add_rounded("caught_up_seconds", recovered.caught_up.as_secs_f64());
     report.add_rounded("rate", recovered.entries as f64 / recovered.caught_up.as_secs_f64());
-    let percentiles = talk.latencies().each_ref().map(Latencies::percentiles);
+    let percentiles = traffic.latencies().each_ref().map(Latencies::percentiles);
     for (phase, found) in PHASES.into_iter().zip(percentiles) {
         report.add_latencies(&format!("{phase}_ack"), found);
     }
@@ -124,7 +124,7 @@ async fn measure(args: &RecoveryArgs, target: &Target) -> Result<Report> {
     report.add("lost", found.lost);
     report.add("duplicated", found.doubled);
     report.add("misplaced", found.wrong);
-    if found.broken() {
+    if found.has_violations() {
         report.fail(format!("acked messages are missing or out of place: {found:?}"));
     }
     if recovered.entries < filled {
@@ -137,97 +137,102 @@ async fn measure(args: &RecoveryArgs, target: &Target) -> Result<Report> {
     Ok(report)
 }
 
-impl Talk {
+impl Traffic {
     fn latencies(&self) -> MutexGuard<'_, [Latencies; PHASES.len()]> {
         self.latencies.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 /// Drives one in-flight slot of a room's sender. A message counts towards the phase in which it was due.
-async fn send(room: Arc<Room>, due: Arc<AtomicU64>, talk: Arc<Talk>) -> Result<()> {
+async fn send(room: Arc<Room>, due: Arc<AtomicU64>, traffic: Arc<Traffic>) -> Result<()> {
     // Stagger the rooms, so that they do not send in lockstep.
-    let offset = talk.interval.mul_f64(f64::from(room.transcript.texts.room % 64) / 64.0);
-    while !talk.stop.load(Ordering::Relaxed) {
+    let offset = traffic.interval.mul_f64(f64::from(room.transcript.texts.room % 64) / 64.0);
+    while !traffic.stop.load(Ordering::Relaxed) {
         let turn = due.fetch_add(1, Ordering::Relaxed);
-        let intended = talk.begun + offset + talk.interval.mul_f64(turn as f64);
+        let intended = traffic.started + offset + traffic.interval.mul_f64(turn as f64);
         sleep_until(intended).await;
-        let phase = talk.phase.load(Ordering::Relaxed);
+        let phase = traffic.phase.load(Ordering::Relaxed);
         room.send_next().await?;
-        talk.latencies()[phase].record(intended.elapsed());
+        traffic.latencies()[phase].record(intended.elapsed());
     }
     Ok(())
 }
 
 /// Kills a node, wipes its disk, and replaces it as described in docs/operate/install-kubernetes.md.
-async fn replace(args: &RecoveryArgs, target: &Target, talk: &Talk) -> Result<Recovered> {
+async fn replace(args: &RecoveryArgs, target: &Target, traffic: &Traffic) -> Result<Recovered> {
     let operator = target.connect().await?;
     let index = usize::from(args.common.nodes) - 1;
     let old = target.node(index)?;
-    talk.phase.store(1, Ordering::Relaxed);
-    old.end(false)?;
+    traffic.phase.store(1, Ordering::Relaxed);
+    old.stop(false)?;
     target.wipe(&old).await?;
     target.restart(&old.name).await?;
-    let new = standby(&operator, &old.name).await?;
-    talk.phase.store(2, Ordering::Relaxed);
-    let (begun, before) = (Instant::now(), target.meter.sample().await);
+    let new = wait_for_standby(&operator, &old.name).await?;
+    traffic.phase.store(2, Ordering::Relaxed);
+    let (started, before) = (Instant::now(), target.meter.sample().await);
     operator.join_node(new).await?;
     operator.decommission_node(old.id).await?;
     let urls = &target.meter.metrics;
-    let mut least = BTreeMap::new();
+    let mut required = BTreeMap::new();
     loop {
-        ensure!(begun.elapsed() < CATCH_UP, "the new node did not catch up within {CATCH_UP:?}");
-        let here = scrape::by_label(&urls[index], RECORD).await.unwrap_or_default();
-        let has_all = |shard: &String, least: &u64| here.get(shard).is_some_and(|here| here >= least);
-        if !least.is_empty() && least.iter().all(|(shard, least)| has_all(shard, least)) {
+        ensure!(started.elapsed() < CATCH_UP_TIMEOUT, "the new node did not catch up within {CATCH_UP_TIMEOUT:?}");
+        let replicated = scrape::by_label(&urls[index], ENTRIES_METRIC).await.unwrap_or_default();
+        let has_all =
+            |shard: &String, required: &u64| replicated.get(shard).is_some_and(|replicated| replicated >= required);
+        if !required.is_empty() && required.iter().all(|(shard, required)| has_all(shard, required)) {
             let status = operator.cluster_status().await?;
             if status.shards.iter().all(|shard| shard.voters.contains(&new) && shard.learners.is_empty()) {
                 let costs = target.meter.sample().await.since(&before);
-                return Ok(Recovered { caught_up: begun.elapsed(), entries: here.values().sum(), costs });
+                return Ok(Recovered { caught_up: started.elapsed(), entries: replicated.values().sum(), costs });
             }
         }
         // At the next poll, the new node must have at least as many entries as any other node has now.
-        least = BTreeMap::new();
+        required = BTreeMap::new();
         for url in urls.iter().take(index) {
-            for (shard, entries) in scrape::by_label(url, RECORD).await.unwrap_or_default() {
-                let known = least.entry(shard).or_insert(entries);
+            for (shard, entries) in scrape::by_label(url, ENTRIES_METRIC).await.unwrap_or_default() {
+                let known = required.entry(shard).or_insert(entries);
                 *known = entries.max(*known);
             }
         }
-        sleep(LOOK).await;
+        sleep(POLL_INTERVAL).await;
     }
 }
 
 /// Waits for the wiped node to rejoin as a standby, and returns its id. While the old node is still registered, the new
 /// node's name is the old name with a suffix.
-async fn standby(operator: &Client, name: &str) -> Result<u64> {
-    let (begun, after) = (Instant::now(), format!("{name}-"));
+async fn wait_for_standby(operator: &Client, name: &str) -> Result<u64> {
+    let (started, prefix) = (Instant::now(), format!("{name}-"));
     loop {
         let status = operator.cluster_status().await?;
-        let mut news =
-            status.nodes.iter().filter(|node| node.name.starts_with(&after) && node.state() == NodeState::Standby);
-        if let Some(node) = news.find(|node| node.reachable) {
+        let mut candidates =
+            status.nodes.iter().filter(|node| node.name.starts_with(&prefix) && node.state() == NodeState::Standby);
+        if let Some(node) = candidates.find(|node| node.reachable) {
             return Ok(node.id);
         }
-        ensure!(begun.elapsed() < STEP, "{name} did not rejoin as a standby node: {status:?}");
-        sleep(LOOK).await;
+        ensure!(started.elapsed() < STEP_TIMEOUT, "{name} did not rejoin as a standby node: {status:?}");
+        sleep(POLL_INTERVAL).await;
     }
 }
 
 /// Waits until all replicas of each shard have the same number of entries. Returns the total over all shards.
-async fn equal(target: &Target) -> Result<u64> {
-    let begun = Instant::now();
+async fn wait_until_replicas_match(target: &Target) -> Result<u64> {
+    let started = Instant::now();
     loop {
         let mut shards: BTreeMap<String, Vec<u64>> = BTreeMap::new();
         for url in &target.meter.metrics {
-            for (shard, entries) in scrape::by_label(url, RECORD).await.context("cannot read a node's metrics")? {
+            for (shard, entries) in
+                scrape::by_label(url, ENTRIES_METRIC).await.context("cannot read a node's metrics")?
+            {
                 shards.entry(shard).or_default().push(entries);
             }
         }
         let differs = shards.iter().find(|(_, replicas)| replicas.iter().any(|entries| *entries != replicas[0]));
         match differs {
             None => return Ok(shards.values().map(|replicas| replicas[0]).sum()),
-            Some(differs) if begun.elapsed() > STEP => bail!("replicas still differ after {STEP:?}: {differs:?}"),
-            Some(_) => sleep(LOOK).await,
+            Some(differs) if started.elapsed() > STEP_TIMEOUT => {
+                bail!("replicas still differ after {STEP_TIMEOUT:?}: {differs:?}")
+            }
+            Some(_) => sleep(POLL_INTERVAL).await,
         }
     }
 }

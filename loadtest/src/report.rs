@@ -96,17 +96,17 @@ impl Report {
         let figure =
             |key: &str| self.figures.iter().find(|(found, _)| found == key).and_then(|(_, value)| value.as_f64());
         let mut failures = Vec::new();
-        for (key, most) in [(p99, common.max_p99_ms), (cpu, common.max_server_cpu_us)] {
-            match (figure(key), most) {
-                (Some(found), Some(most)) if found > most => failures.push(format!("{key} is {found}, above {most}")),
+        for (key, max) in [(p99, common.max_p99_ms), (cpu, common.max_server_cpu_us)] {
+            match (figure(key), max) {
+                (Some(found), Some(max)) if found > max => failures.push(format!("{key} is {found}, above {max}")),
                 (None, Some(_)) => failures.push(format!("{key} was not measured, so its threshold cannot be checked")),
                 _ => {}
             }
         }
-        if let Some(least) = common.min_rate
-            && figure(rate).is_none_or(|found| found < least)
+        if let Some(min) = common.min_rate
+            && figure(rate).is_none_or(|found| found < min)
         {
-            failures.push(format!("{rate} is {}, below {least}", figure(rate).unwrap_or(0.0)));
+            failures.push(format!("{rate} is {}, below {min}", figure(rate).unwrap_or(0.0)));
         }
         self.failures.extend(failures);
     }

@@ -12,9 +12,9 @@ use tokio::{
 pub(crate) const FSYNCS: &str = "hansard_node_fsyncs_total";
 
 /// The timeout for scraping one listener.
-const PATIENCE: Duration = Duration::from_secs(3);
+const SCRAPE_TIMEOUT: Duration = Duration::from_secs(3);
 /// The maximum number of bytes read from one page.
-const MOST: u64 = 8 << 20;
+const MAX_PAGE_BYTES: u64 = 8 << 20;
 
 /// Sums a counter over all these listeners. Returns `None` if any of them does not report it.
 pub(crate) async fn sum(urls: &[String], counter: &str) -> Option<u64> {
@@ -23,7 +23,7 @@ pub(crate) async fn sum(urls: &[String], counter: &str) -> Option<u64> {
     }
     let mut sum = 0;
     for url in urls {
-        let page = timeout(PATIENCE, metrics_page(url)).await.ok()?.ok()?;
+        let page = timeout(SCRAPE_TIMEOUT, metrics_page(url)).await.ok()?.ok()?;
         sum += read(&page, counter)?;
     }
     Some(sum)
@@ -31,7 +31,7 @@ pub(crate) async fn sum(urls: &[String], counter: &str) -> Option<u64> {
 
 /// Returns a metric's values, keyed by the value of its first label. Returns `None` if the scrape fails.
 pub(crate) async fn by_label(url: &str, metric: &str) -> Option<BTreeMap<String, u64>> {
-    let page = timeout(PATIENCE, metrics_page(url)).await.ok()?.ok()?;
+    let page = timeout(SCRAPE_TIMEOUT, metrics_page(url)).await.ok()?.ok()?;
     let values = page.lines().filter_map(|line| {
         let (labels, value) = line.strip_prefix(metric)?.strip_prefix('{')?.rsplit_once("} ")?;
         Some((labels.split('"').nth(1)?.to_owned(), value.split_whitespace().next()?.parse::<f64>().ok()? as u64))
@@ -41,8 +41,8 @@ pub(crate) async fn by_label(url: &str, metric: &str) -> Option<BTreeMap<String,
 
 /// Returns these metrics from one listener, each summed over its labels. Returns `None` if the scrape fails.
 pub(crate) async fn values<const N: usize>(url: &str, metrics: [&str; N]) -> Option<[Option<f64>; N]> {
-    let page = timeout(PATIENCE, metrics_page(url)).await.ok()?.ok()?;
-    Some(metrics.map(|metric| read_exactly(&page, metric)))
+    let page = timeout(SCRAPE_TIMEOUT, metrics_page(url)).await.ok()?.ok()?;
+    Some(metrics.map(|metric| read_float(&page, metric)))
 }
 
 /// Fetches a metrics page. It uses HTTP/1.0, so the body is not chunked.
@@ -52,17 +52,17 @@ pub async fn metrics_page(url: &str) -> std::io::Result<String> {
     let mut stream = TcpStream::connect(host).await?;
     stream.write_all(format!("GET /{path} HTTP/1.0\r\nhost: {host}\r\n\r\n").as_bytes()).await?;
     let mut page = Vec::new();
-    stream.take(MOST).read_to_end(&mut page).await?;
+    stream.take(MAX_PAGE_BYTES).read_to_end(&mut page).await?;
     Ok(String::from_utf8_lossy(&page).into_owned())
 }
 
 /// Sums a counter over its labels, truncated to an integer.
 fn read(page: &str, counter: &str) -> Option<u64> {
-    read_exactly(page, counter).map(|sum| sum as u64)
+    read_float(page, counter).map(|sum| sum as u64)
 }
 
 /// Sums a metric over its labels.
-fn read_exactly(page: &str, counter: &str) -> Option<f64> {
+fn read_float(page: &str, counter: &str) -> Option<f64> {
     let values = page.lines().filter_map(|line| {
         let rest = line.strip_prefix(counter)?;
         let value = match rest.strip_prefix('{') {

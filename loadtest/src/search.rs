@@ -20,26 +20,26 @@ use crate::{
     args::SearchArgs,
     fill,
     latency::Latencies,
-    payload::Writer,
+    payload::TextGenerator,
     report::Report,
     target::{Target, with_target},
     transcript::Texts,
 };
 
 /// The number of messages in flight while the rooms are filled.
-const UNDER_WAY: usize = 1_024;
+const IN_FLIGHT: usize = 1_024;
 
 /// The vocabulary size. A word's frequency falls with its rank, as in natural language.
 const WORDS: f64 = 100_000.0;
 
 /// The number of distinct Han characters.
-const LETTERS: f64 = 3_000.0;
+const HAN_CHARACTERS: f64 = 3_000.0;
 
 /// How long the index may take to catch up.
-const CATCHING_UP: Duration = Duration::from_secs(1_800);
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(1_800);
 
 /// The number of rooms in a search that is restricted to rooms.
-const SOME: usize = 200;
+const ROOM_FILTER_SIZE: usize = 200;
 
 /// Runs the test; returns whether it passed.
 pub(crate) async fn run(mut args: SearchArgs) -> Result<bool> {
@@ -53,19 +53,19 @@ async fn measure(args: &SearchArgs, target: &Target) -> Result<Report> {
     let texts = Texts { seed: args.common.seed, room: 0, bytes: 32 };
     let rooms = fill::rooms(&clients, args.rooms, texts).await?;
     let rooms: Arc<[String]> = rooms.iter().map(|room| room.id.clone()).collect();
-    let begun = Instant::now();
-    say(&clients, &rooms, args).await.context("cannot fill the rooms")?;
-    let filled = begun.elapsed();
-    let begun = Instant::now();
+    let started = Instant::now();
+    send_messages(&clients, &rooms, args).await.context("cannot fill the rooms")?;
+    let filled = started.elapsed();
+    let started = Instant::now();
     catch_up(&clients[0]).await?;
-    let caught_up = begun.elapsed();
+    let caught_up = started.elapsed();
 
     let until = Instant::now() + Duration::from_secs(args.common.seconds);
     let before = target.meter.sample().await;
     let mut searchers = JoinSet::new();
     for (client, number) in clients.into_iter().take(args.searchers as usize).zip(0..) {
-        let dice = Writer::new(args.common.seed, u64::MAX - number);
-        searchers.spawn(search(client, dice, rooms.clone(), until));
+        let rng = TextGenerator::new(args.common.seed, u64::MAX - number);
+        searchers.spawn(search(client, rng, rooms.clone(), until));
     }
     let (mut all, mut frequent, mut empty) = (Latencies::new(), Latencies::new(), 0);
     while let Some(found) = searchers.join_next().await {
@@ -74,7 +74,7 @@ async fn measure(args: &SearchArgs, target: &Target) -> Result<Report> {
             if kind == Kind::Frequent {
                 frequent.record(took);
             }
-            empty += u64::from(hits == 0 && kind != Kind::Rare && kind != Kind::Two);
+            empty += u64::from(hits == 0 && kind != Kind::Rare && kind != Kind::TwoWords);
         }
     }
     let costs = target.meter.sample().await.since(&before);
@@ -103,10 +103,10 @@ async fn measure(args: &SearchArgs, target: &Target) -> Result<Report> {
 }
 
 /// Sends all messages, round-robin over the rooms.
-async fn say(clients: &[Client], rooms: &Arc<[String]>, args: &SearchArgs) -> Result<()> {
+async fn send_messages(clients: &[Client], rooms: &Arc<[String]>, args: &SearchArgs) -> Result<()> {
     let (next, all, seed) = (Arc::new(AtomicU64::new(0)), u64::from(args.messages), args.common.seed);
     let mut senders = JoinSet::new();
-    for sender in 0..UNDER_WAY {
+    for sender in 0..IN_FLIGHT {
         let (client, rooms, next) = (clients[sender % clients.len()].clone(), rooms.clone(), next.clone());
         senders.spawn(async move {
             loop {
@@ -127,11 +127,13 @@ async fn say(clients: &[Client], rooms: &Arc<[String]>, args: &SearchArgs) -> Re
 /// Waits until the index contains all messages sent so far.
 async fn catch_up(client: &Client) -> Result<()> {
     let now_s = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH)?.as_secs() as i64;
-    let (begun, request) = (Instant::now(), asked("w1"));
+    let (started, request) = (Instant::now(), query("w1"));
     loop {
         match client.search(&request).await {
             Ok(found) if found.searched_until.is_some_and(|until| until.seconds > now_s) => return Ok(()),
-            answer if begun.elapsed() > CATCHING_UP => bail!("the search index did not catch up: {answer:?}"),
+            response if started.elapsed() > CATCH_UP_TIMEOUT => {
+                bail!("the search index did not catch up: {response:?}")
+            }
             _ => sleep(Duration::from_millis(200)).await,
         }
     }
@@ -139,22 +141,22 @@ async fn catch_up(client: &Client) -> Result<()> {
 
 /// Draws a log-uniform rank from 1 to `end`. Half of the ranks are below its square root, so a few words are very
 /// frequent.
-fn rank(dice: &mut Writer, end: f64) -> u32 {
-    let even = dice.below(1 << 24) as f64 / f64::from(1 << 24);
-    (end.ln() * even).exp() as u32
+fn rank(rng: &mut TextGenerator, end: f64) -> u32 {
+    let uniform = rng.below(1 << 24) as f64 / f64::from(1 << 24);
+    (end.ln() * uniform).exp() as u32
 }
 
 /// Generates a message. Four in five consist of 14 words, and the others of 40 Han characters.
 fn text(seed: u64, number: u64) -> String {
-    let mut dice = Writer::new(seed, number);
+    let mut rng = TextGenerator::new(seed, number);
     if !number.is_multiple_of(5) {
-        return (0..14).map(|_| format!("w{} ", rank(&mut dice, WORDS))).collect();
+        return (0..14).map(|_| format!("w{} ", rank(&mut rng, WORDS))).collect();
     }
-    let letters = (0..40).filter_map(|_| char::from_u32(0x4e00 + rank(&mut dice, LETTERS)));
+    let letters = (0..40).filter_map(|_| char::from_u32(0x4e00 + rank(&mut rng, HAN_CHARACTERS)));
     letters.collect::<String>() + if number.is_multiple_of(35) { "会議" } else { "" }
 }
 
-fn asked(text: &str) -> SearchMessagesRequest {
+fn query(text: &str) -> SearchMessagesRequest {
     SearchMessagesRequest { text: text.to_owned(), ..SearchMessagesRequest::default() }
 }
 
@@ -162,40 +164,42 @@ fn asked(text: &str) -> SearchMessagesRequest {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Kind {
     Rare,
-    Two,
+    TwoWords,
     /// A word that occurs in one message in twenty.
     Common,
     /// Two Han characters that occur in one message in thirty-five.
-    Letters,
+    Han,
     /// The most frequent word, in a subset of the rooms.
     InRooms,
     /// The most frequent word, in all rooms.
     Frequent,
 }
 
-const KINDS: [Kind; 6] = [Kind::Rare, Kind::Two, Kind::Common, Kind::Letters, Kind::InRooms, Kind::Frequent];
+const KINDS: [Kind; 6] = [Kind::Rare, Kind::TwoWords, Kind::Common, Kind::Han, Kind::InRooms, Kind::Frequent];
 
 /// Runs searches sequentially until `until`. Returns the kind, latency and number of hits of each.
 async fn search(
     client: Client,
-    mut dice: Writer,
+    mut rng: TextGenerator,
     rooms: Arc<[String]>,
     until: Instant,
 ) -> Result<Vec<(Kind, Duration, usize)>> {
     let mut found = Vec::new();
     while Instant::now() < until {
-        let kind = KINDS[dice.below(KINDS.len() as u64) as usize];
+        let kind = KINDS[rng.below(KINDS.len() as u64) as usize];
         let request = match kind {
-            Kind::Rare => asked(&format!("w{}", 50_000 + dice.below(50_000))),
-            Kind::Two => asked(&format!("w{} w{}", 10 + dice.below(100), 10 + dice.below(100))),
-            Kind::Common => asked("w20"),
-            Kind::Letters => asked("会議"),
-            Kind::InRooms => SearchMessagesRequest { rooms: rooms.iter().take(SOME).cloned().collect(), ..asked("w1") },
-            Kind::Frequent => asked("w1"),
+            Kind::Rare => query(&format!("w{}", 50_000 + rng.below(50_000))),
+            Kind::TwoWords => query(&format!("w{} w{}", 10 + rng.below(100), 10 + rng.below(100))),
+            Kind::Common => query("w20"),
+            Kind::Han => query("会議"),
+            Kind::InRooms => {
+                SearchMessagesRequest { rooms: rooms.iter().take(ROOM_FILTER_SIZE).cloned().collect(), ..query("w1") }
+            }
+            Kind::Frequent => query("w1"),
         };
-        let begun = Instant::now();
+        let started = Instant::now();
         let page = client.search(&request).await?;
-        found.push((kind, begun.elapsed(), page.hits.len()));
+        found.push((kind, started.elapsed(), page.hits.len()));
     }
     Ok(found)
 }
@@ -208,7 +212,7 @@ mod tests {
     fn generated_words_have_expected_frequencies() {
         let all: Vec<String> = (0..20_000).map(|number| text(1, number)).collect();
         let share = |word: &str| {
-            let has = all.iter().filter(|text| text.split(' ').any(|said| said == word) || text.ends_with(word));
+            let has = all.iter().filter(|text| text.split(' ').any(|token| token == word) || text.ends_with(word));
             has.count() as f64 / all.len() as f64
         };
         assert!((0.3..0.8).contains(&share("w1")), "{}", share("w1"));

@@ -19,7 +19,7 @@ use tokio::signal::unix::{SignalKind, signal};
 
 use crate::{
     args::Common,
-    dev::{Dev, STOP, Size},
+    dev::{Dev, STOP_TIMEOUT, Size},
     meter::Meter,
     process,
 };
@@ -47,9 +47,9 @@ pub(crate) struct DevNode {
 
 impl DevNode {
     /// Stops the node's process, with SIGTERM if `graceful` and otherwise with SIGKILL.
-    pub(crate) fn end(&self, in_order: bool) -> Result<()> {
+    pub(crate) fn stop(&self, graceful: bool) -> Result<()> {
         let pid = i32::try_from(self.pid).ok().and_then(Pid::from_raw).context("the node is down")?;
-        Ok(kill_process(pid, if in_order { Signal::TERM } else { Signal::KILL })?)
+        Ok(kill_process(pid, if graceful { Signal::TERM } else { Signal::KILL })?)
     }
 }
 
@@ -163,8 +163,8 @@ impl Target {
         const AT_ONCE: usize = 32;
         let mut clients = Vec::with_capacity(count as usize);
         while clients.len() < count as usize {
-            let some = AT_ONCE.min(count as usize - clients.len());
-            clients.extend(crate::connect::all(some, || self.connect()).await?);
+            let batch_size = AT_ONCE.min(count as usize - clients.len());
+            clients.extend(crate::connect::try_join_n(batch_size, || self.connect()).await?);
         }
         Ok(clients)
     }
@@ -196,9 +196,9 @@ impl Target {
 
     /// Waits for a node of the `--dev` cluster to exit, and removes its data.
     pub(crate) async fn wipe(&self, node: &DevNode) -> Result<()> {
-        let begun = Instant::now();
+        let started = Instant::now();
         while process::usage(node.pid).is_some_and(|usage| usage.rss_bytes > 0) {
-            ensure!(begun.elapsed() < STOP, "{} did not exit", node.name);
+            ensure!(started.elapsed() < STOP_TIMEOUT, "{} did not exit", node.name);
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
         let data = self.dev()?.data().join(&node.name);

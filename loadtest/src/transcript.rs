@@ -6,7 +6,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use hansard_client::v1::Event;
 
-use crate::payload::{Stamp, Writer};
+use crate::payload::{Stamp, TextGenerator};
 
 /// Determines the texts that are sent to a room.
 #[derive(Clone, Copy, Debug)]
@@ -21,7 +21,7 @@ impl Texts {
     /// Returns the text of message number `counter`.
     pub(crate) fn of(self, counter: u64) -> String {
         let stamp = Stamp { publisher: self.room, counter, intended_us: 0 };
-        Writer::new(self.seed, u64::from(self.room) << 40 | counter).text(stamp, self.bytes)
+        TextGenerator::new(self.seed, u64::from(self.room) << 40 | counter).text(stamp, self.bytes)
     }
 }
 
@@ -67,7 +67,7 @@ impl Transcript {
     }
 
     /// Starts a comparison with the whole room.
-    pub(crate) fn reading(&self) -> Readback<'_> {
+    pub(crate) fn readback(&self) -> Readback<'_> {
         Readback { transcript: self, seen: vec![false; self.acks().len()], wrong: 0, doubled: 0 }
     }
 }
@@ -106,14 +106,14 @@ impl ReadbackErrors {
         self.wrong += other.wrong;
     }
 
-    pub(crate) fn broken(self) -> bool {
+    pub(crate) fn has_violations(self) -> bool {
         self != ReadbackErrors::default()
     }
 }
 
 impl Readback<'_> {
     /// Checks one of the room's events.
-    pub(crate) fn see(&mut self, event: &Event) {
+    pub(crate) fn check_event(&mut self, event: &Event) {
         if event.kind != "message" {
             return;
         }
@@ -124,7 +124,7 @@ impl Readback<'_> {
     }
 
     /// Returns the errors, once the whole room has been read.
-    pub(crate) fn found(self) -> ReadbackErrors {
+    pub(crate) fn finish(self) -> ReadbackErrors {
         let acks = self.transcript.acks();
         let lost = acks.iter().zip(&self.seen).filter(|(acked, seen)| **acked != 0 && !**seen).count() as u64;
         ReadbackErrors { lost, doubled: self.doubled, wrong: self.wrong }
@@ -146,18 +146,18 @@ mod tests {
             transcript.acked(transcript.next(), seq);
         }
         assert_eq!((transcript.next(), transcript.count()), (3, 3));
-        let mut whole = transcript.reading();
-        (0..4).for_each(|number| whole.see(&event(number + 2, transcript.texts.of(number))));
-        assert_eq!(whole.found(), ReadbackErrors::default(), "an unacked message may be stored");
-        let mut bad = transcript.reading();
-        bad.see(&event(2, transcript.texts.of(0)));
-        bad.see(&event(2, transcript.texts.of(0)));
-        bad.see(&event(9, transcript.texts.of(1)));
-        bad.see(&event(3, transcript.texts.of(1).replace('a', "b").replace('c', "d")));
-        bad.see(&event(5, "what is this?".into()));
-        bad.see(&event(5, Texts { room: 8, ..transcript.texts }.of(0)));
-        let found = bad.found();
+        let mut complete = transcript.readback();
+        (0..4).for_each(|number| complete.check_event(&event(number + 2, transcript.texts.of(number))));
+        assert_eq!(complete.finish(), ReadbackErrors::default(), "an unacked message may be stored");
+        let mut bad = transcript.readback();
+        bad.check_event(&event(2, transcript.texts.of(0)));
+        bad.check_event(&event(2, transcript.texts.of(0)));
+        bad.check_event(&event(9, transcript.texts.of(1)));
+        bad.check_event(&event(3, transcript.texts.of(1).replace('a', "b").replace('c', "d")));
+        bad.check_event(&event(5, "what is this?".into()));
+        bad.check_event(&event(5, Texts { room: 8, ..transcript.texts }.of(0)));
+        let found = bad.finish();
         assert_eq!(found, ReadbackErrors { lost: 2, doubled: 1, wrong: 4 });
-        assert!(found.broken());
+        assert!(found.has_violations());
     }
 }

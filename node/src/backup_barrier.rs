@@ -18,11 +18,11 @@ use crate::{
 
 /// The maximum length of a pause, even if the caller disappears. It allows for two round trips between distant offices,
 /// and a commit.
-const MOST: Duration = Duration::from_secs(1);
+const MAX_PAUSE: Duration = Duration::from_secs(1);
 
 /// The cooldown after a pause, as a multiple of the pause's length. It prevents repeated pauses from stalling the
 /// cluster.
-const GO_ON: u32 = 3;
+const COOLDOWN_FACTOR: u32 = 3;
 
 /// Allows one pause at a time, and enforces a cooldown between pauses.
 #[derive(Default)]
@@ -64,33 +64,33 @@ impl BackupBarrier {
     #[expect(clippy::disallowed_methods, reason = "ends at its deadline")]
     pub(crate) async fn hold(self: &Arc<Self>, host: &ShardHost, id: u64) -> Result<Vec<ShardPosition>, String> {
         let since = Instant::now();
-        let until = since + MOST;
+        let until = since + MAX_PAUSE;
         {
             let mut state = self.0.lock();
             if state.not_before.is_some_and(|at| at > since) {
                 return Err("the shards were paused too recently".to_owned());
             }
             // Waiting for a shard already delays its writes, so set the cooldown now in case the call is cancelled.
-            state.not_before = Some(until + MOST * GO_ON);
+            state.not_before = Some(until + MAX_PAUSE * COOLDOWN_FACTOR);
         }
         let led = host.shards().into_iter().filter_map(|shard| host.replica(shard));
         let led = led.filter(|replica| replica.leadership().borrow().serving);
         let held = timeout_at(until, try_join_all(led.map(hold))).await;
         let held = held.unwrap_or_else(|_| Err("timed out waiting for in-flight writes".to_owned()));
-        let shards = held.inspect_err(|_| self.0.lock().go_on(since))?;
-        let stands = shards.iter().map(|held| {
+        let shards = held.inspect_err(|_| self.0.lock().start_cooldown(since))?;
+        let positions = shards.iter().map(|held| {
             let (term, index) = *held.replica.progress().applied().borrow();
             ShardPosition { shard: held.replica.id(), term, index, record: held.replica.progress().record() }
         });
-        let stands = stands.collect();
+        let positions = positions.collect();
         self.0.lock().holding = Some(Pause { id, since, shards });
-        tokio::spawn(end(Arc::downgrade(self), id, until));
-        Ok(stands)
+        tokio::spawn(expire_pause(Arc::downgrade(self), id, until));
+        Ok(positions)
     }
 
     /// Resumes the shards. Returns whether they stayed paused until now, with no other node leading them meanwhile.
     pub(crate) async fn release(&self, id: u64) -> bool {
-        let Some(shards) = self.let_go(id) else { return false };
+        let Some(shards) = self.end_pause(id) else { return false };
         // If a quorum still confirms this term, no leader of a later term can have existed during the pause.
         let led = shards.into_iter().map(|(replica, term)| async move {
             let confirmed = replica.read_index().await.is_ok();
@@ -101,19 +101,19 @@ impl BackupBarrier {
     }
 
     /// Ends the pause with this id and returns its shards with their terms, or `None` if they have already resumed.
-    fn let_go(&self, id: u64) -> Option<Vec<(Replica, u64)>> {
+    fn end_pause(&self, id: u64) -> Option<Vec<(Replica, u64)>> {
         let mut state = self.0.lock();
         let holding = state.holding.take_if(|holding| holding.id == id)?;
-        state.go_on(holding.since);
+        state.start_cooldown(holding.since);
         Some(holding.shards.into_iter().map(|held| (held.replica, held.term)).collect())
     }
 }
 
 impl State {
     /// Starts the cooldown after a pause that began at `since`.
-    fn go_on(&mut self, since: Instant) {
+    fn start_cooldown(&mut self, since: Instant) {
         let now = Instant::now();
-        self.not_before = Some(now + (now - since) * GO_ON);
+        self.not_before = Some(now + (now - since) * COOLDOWN_FACTOR);
     }
 }
 
@@ -139,16 +139,16 @@ pub(crate) fn check_offices(node: &ClusterMember) -> Result<(), String> {
 
 async fn hold(replica: Replica) -> Result<PausedShard, String> {
     let term = replica.leadership().borrow().term;
-    let gate = replica.stand_still().await;
+    let gate = replica.quiesce().await;
     // The read index confirms that this node is still the leader and has applied every committed entry.
     replica.read_index().await.map_err(|error| error.to_string())?;
     Ok(PausedShard { replica, term, _gate: gate })
 }
 
-async fn end(barrier: Weak<BackupBarrier>, id: u64, at: Instant) {
+async fn expire_pause(barrier: Weak<BackupBarrier>, id: u64, at: Instant) {
     sleep_until(at).await;
     if let Some(barrier) = barrier.upgrade()
-        && barrier.let_go(id).is_some()
+        && barrier.end_pause(id).is_some()
     {
         tracing::warn!("backup barrier was not released in time; resuming writes");
     }

@@ -25,16 +25,16 @@ pub const MAX_SHARDS: usize = 256;
 const FORGET_WITHIN: Duration = Duration::from_secs(3_600);
 
 /// The minimum for `forget_within`, since followers and the disk need some time.
-const LEAST_FORGET_WITHIN: Duration = Duration::from_secs(2);
+const MIN_FORGET_WITHIN: Duration = Duration::from_secs(2);
 
 /// The default for `keep_moved`.
 const KEEP_MOVED: Duration = Duration::from_secs(60);
 /// The minimum snapshot rate: 1 MiB per second.
-const LEAST_SNAPSHOT_RATE: u64 = 1 << 20;
+const MIN_SNAPSHOT_RATE: u64 = 1 << 20;
 
 /// The maximum for `drain_wait`. Together with the drain itself, it fits the 120 s that the Kubernetes manifests and
 /// systemd units allow.
-const MOST_DRAIN_WAIT: Duration = Duration::from_secs(90);
+const MAX_DRAIN_WAIT: Duration = Duration::from_secs(90);
 
 /// A node's configuration.
 #[derive(Clone, Debug)]
@@ -205,10 +205,10 @@ impl NodeConfig {
         if self.election < self.heartbeat * 3 {
             return refuse("the election timeout must be at least three heartbeats".to_owned());
         }
-        if self.drain_wait > MOST_DRAIN_WAIT {
+        if self.drain_wait > MAX_DRAIN_WAIT {
             return refuse(format!(
                 "drain-wait-s must be at most {}: a node that waits longer is killed before it has drained",
-                MOST_DRAIN_WAIT.as_secs()
+                MAX_DRAIN_WAIT.as_secs()
             ));
         }
         if self.snapshot_entries < 10 {
@@ -216,24 +216,24 @@ impl NodeConfig {
                 "snapshot-entries must be at least 10, because each snapshot flushes the state to disk".to_owned(),
             );
         }
-        if self.snapshot_bytes_per_second < LEAST_SNAPSHOT_RATE {
+        if self.snapshot_bytes_per_second < MIN_SNAPSHOT_RATE {
             return refuse(format!(
-                "snapshot-bytes-per-second must be at least {LEAST_SNAPSHOT_RATE}: at a lower rate a node cannot \
+                "snapshot-bytes-per-second must be at least {MIN_SNAPSHOT_RATE}: at a lower rate a node cannot \
                  catch up"
             ));
         }
-        if self.forget_within < LEAST_FORGET_WITHIN {
-            return refuse(format!("forget-within-s must be at least {}", LEAST_FORGET_WITHIN.as_secs()));
+        if self.forget_within < MIN_FORGET_WITHIN {
+            return refuse(format!("forget-within-s must be at least {}", MIN_FORGET_WITHIN.as_secs()));
         }
-        for (name, given, least) in [
+        for (name, given, min) in [
             ("block-cache-bytes", self.memory.block_cache, 8 << 20),
             ("write-buffer-bytes", self.memory.write_buffers, 12 << 20),
             ("log-cache-bytes", self.memory.log_cache, 1 << 20),
             ("shard-cache-bytes", self.memory.shard_cache, 64 << 10),
         ] {
-            if given < least {
+            if given < min {
                 return refuse(format!(
-                    "{name} must be at least {least}, not {given}: a lower value stalls the node on disk I/O"
+                    "{name} must be at least {min}, not {given}: a lower value stalls the node on disk I/O"
                 ));
             }
         }

@@ -16,15 +16,17 @@ use hansard_proto::{cluster::v1 as wire, convert::bytes};
 use tokio::time::{sleep, timeout};
 use tonic::Code;
 
-use crate::{discovery::readiness::BEHIND, member::ClusterMember, raft::NodeInfo, shard::Replica, sync::Mutex};
+use crate::{
+    discovery::readiness::MAX_LAG_ENTRIES, member::ClusterMember, raft::NodeInfo, shard::Replica, sync::Mutex,
+};
 
 /// How long an unreachable node delays the other nodes. After that it is considered broken rather than restarting, and
 /// waiting does not help.
-const TURN: Duration = Duration::from_secs(300);
+const MAX_TURN: Duration = Duration::from_secs(300);
 /// The timeout for an `AskTurn` call.
-const ANSWER: Duration = Duration::from_secs(2);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 /// The interval between rounds of `AskTurn` calls.
-const PAUSE: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// This node's position in the queue of nodes that are waiting to stop.
 #[derive(Default)]
@@ -47,19 +49,19 @@ impl Tickets {
 
     /// Records another node's ticket and returns this node's ticket. If this node has no ticket yet, any ticket that it
     /// draws later is higher.
-    fn exchange(&self, shown: u64) -> Option<u64> {
+    fn exchange(&self, peer_ticket: u64) -> Option<u64> {
         let mut numbers = self.0.lock();
-        numbers.highest = numbers.highest.max(shown);
+        numbers.highest = numbers.highest.max(peer_ticket);
         numbers.own
     }
 }
 
 /// The state of another voter.
-enum Standing {
+enum VoterState {
     /// The voter responds.
     Running { ticket: Option<u64>, caught_up: BTreeSet<ShardId> },
     /// The voter is unreachable, but may still be restarting.
-    Away,
+    Unreachable,
     /// The voter has been unreachable for longer than `MAX_TURN`.
     Broken,
 }
@@ -80,14 +82,14 @@ pub(crate) async fn wait(node: &ClusterMember, tickets: &Tickets) {
             let groups = groups(node);
             let others = groups.values().flatten().map(|voter| voter.id).filter(|id| *id != node.local.id);
             let others: BTreeSet<NodeId> = others.collect();
-            let standings = join_all(others.iter().map(|id| ask(node, *id, ticket, &groups))).await;
-            let standings = others.into_iter().zip(standings).collect();
-            let Some(why) = obstacle((ticket, node.local.id), &groups, &standings) else { return };
+            let states = join_all(others.iter().map(|id| poll_voter(node, *id, ticket, &groups))).await;
+            let states = others.into_iter().zip(states).collect();
+            let Some(why) = blocker((ticket, node.local.id), &groups, &states) else { return };
             if why != logged {
                 tracing::info!(why, "waiting for this node's turn to stop");
                 logged = why;
             }
-            sleep(PAUSE).await;
+            sleep(POLL_INTERVAL).await;
         }
     };
     if timeout(node.config.drain_wait, turn).await.is_err() {
@@ -96,11 +98,12 @@ pub(crate) async fn wait(node: &ClusterMember, tickets: &Tickets) {
 }
 
 /// Handles an `AskTurn` request from a node that is waiting to stop.
-pub(crate) fn answer(node: &ClusterMember, tickets: &Tickets, shown: u64) -> wire::AskTurnResponse {
-    let follows = |replica: &Replica| replica.leadership().borrow().leader.is_some() && !replica.is_behind(BEHIND);
+pub(crate) fn handle_request(node: &ClusterMember, tickets: &Tickets, peer_ticket: u64) -> wire::AskTurnResponse {
+    let follows =
+        |replica: &Replica| replica.leadership().borrow().leader.is_some() && !replica.is_behind(MAX_LAG_ENTRIES);
     wire::AskTurnResponse {
         node: node.local.id,
-        ticket: tickets.exchange(shown),
+        ticket: tickets.exchange(peer_ticket),
         caught_up: replicas(node).filter(follows).map(|replica| bytes(replica.id())).collect(),
     }
 }
@@ -114,20 +117,21 @@ fn groups(node: &ClusterMember) -> Groups {
     groups.filter(|(_, voters)| voters.iter().any(|voter| voter.id == node.local.id)).collect()
 }
 
-async fn ask(node: &ClusterMember, other: NodeId, ticket: u64, groups: &Groups) -> Standing {
-    let silent = || if node.registry.heard_within(other, TURN) { Standing::Away } else { Standing::Broken };
+async fn poll_voter(node: &ClusterMember, other: NodeId, ticket: u64, groups: &Groups) -> VoterState {
+    let silent =
+        || if node.registry.seen_within(other, MAX_TURN) { VoterState::Unreachable } else { VoterState::Broken };
     let client = node.lookup(other).and_then(|info| node.peer_clients.client(&info.address).ok());
     let Some(mut client) = client else { return silent() };
     let request = wire::AskTurnRequest { cluster: node.binding.to_wire(), ticket };
-    match timeout(ANSWER, client.ask_turn(request)).await {
-        Ok(Ok(answer)) if answer.get_ref().node == other => {
-            let answer = answer.into_inner();
-            let caught_up = answer.caught_up.iter().filter_map(|shard| ShardId::from_slice(shard).ok()).collect();
-            Standing::Running { ticket: answer.ticket, caught_up }
+    match timeout(RESPONSE_TIMEOUT, client.ask_turn(request)).await {
+        Ok(Ok(response)) if response.get_ref().node == other => {
+            let response = response.into_inner();
+            let caught_up = response.caught_up.iter().filter_map(|shard| ShardId::from_slice(shard).ok()).collect();
+            VoterState::Running { ticket: response.ticket, caught_up }
         }
         // A node with an earlier release reports nothing, so assume that it has caught up.
         Ok(Err(status)) if status.code() == Code::Unimplemented => {
-            Standing::Running { ticket: None, caught_up: groups.keys().copied().collect() }
+            VoterState::Running { ticket: None, caught_up: groups.keys().copied().collect() }
         }
         _ => silent(),
     }
@@ -135,20 +139,21 @@ async fn ask(node: &ClusterMember, other: NodeId, ticket: u64, groups: &Groups) 
 
 /// Returns the reason why the node with this ticket and id must not stop now, if any. For equal tickets, the lower id
 /// goes first.
-fn obstacle(own: (u64, NodeId), groups: &Groups, others: &BTreeMap<NodeId, Standing>) -> Option<String> {
-    if all_stop(groups, others) {
+fn blocker(own: (u64, NodeId), groups: &Groups, others: &BTreeMap<NodeId, VoterState>) -> Option<String> {
+    if is_cluster_stopping(groups, others) {
         return None;
     }
-    let runs = |voter: &&NodeInfo| others.get(&voter.id).is_none_or(|other| matches!(other, Standing::Running { .. }));
+    let runs =
+        |voter: &&NodeInfo| others.get(&voter.id).is_none_or(|other| matches!(other, VoterState::Running { .. }));
     // Skip groups that have already lost their quorum, since stopping cannot harm them.
     let mut working = groups.iter().filter(|(_, voters)| voters.iter().filter(runs).count() > voters.len() / 2);
     working.find_map(|(shard, voters)| {
         voters.iter().find_map(|voter| {
             let what = match others.get(&voter.id)? {
-                Standing::Running { ticket: Some(ticket), .. } if (*ticket, voter.id) < own => "stops first",
-                Standing::Running { caught_up, .. } if !caught_up.contains(shard) => "has not caught up",
-                Standing::Away => "is unreachable",
-                Standing::Running { .. } | Standing::Broken => return None,
+                VoterState::Running { ticket: Some(ticket), .. } if (*ticket, voter.id) < own => "stops first",
+                VoterState::Running { caught_up, .. } if !caught_up.contains(shard) => "has not caught up",
+                VoterState::Unreachable => "is unreachable",
+                VoterState::Running { .. } | VoterState::Broken => return None,
             };
             Some(format!("{} {what}", voter.name))
         })
@@ -157,26 +162,26 @@ fn obstacle(own: (u64, NodeId), groups: &Groups, others: &BTreeMap<NodeId, Stand
 
 /// Whether the whole cluster is being stopped. Returns `false` if each site has only one node, since rolling restarts
 /// that begin at all sites at once look the same.
-fn all_stop(groups: &Groups, others: &BTreeMap<NodeId, Standing>) -> bool {
-    let is_broken = |id| matches!(others.get(id), Some(Standing::Broken));
+fn is_cluster_stopping(groups: &Groups, others: &BTreeMap<NodeId, VoterState>) -> bool {
+    let is_broken = |id| matches!(others.get(id), Some(VoterState::Broken));
     let voters = groups.values().flatten().filter(|voter| !is_broken(&voter.id));
     let sites: BTreeMap<NodeId, &str> = voters.map(|voter| (voter.id, voter.site.as_str())).collect();
     let shares_a_site = sites.values().collect::<BTreeSet<_>>().len() < sites.len();
-    shares_a_site && !others.values().any(|other| matches!(other, Standing::Running { ticket: None, .. }))
+    shares_a_site && !others.values().any(|other| matches!(other, VoterState::Running { ticket: None, .. }))
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Standing::*, *};
+    use super::{VoterState::*, *};
 
     const SHARD: ShardId = ShardId::META;
 
-    fn running(ticket: Option<u64>) -> Standing {
+    fn running(ticket: Option<u64>) -> VoterState {
         Running { ticket, caught_up: [SHARD].into() }
     }
 
     /// Returns the reason why node 2, which has ticket 5 and votes with nodes 1 and 3, must wait.
-    fn held_by(sites: [&str; 3], first: Standing, third: Standing) -> Option<String> {
+    fn held_by(sites: [&str; 3], first: VoterState, third: VoterState) -> Option<String> {
         let voter = |(id, site): (u64, &str)| NodeInfo {
             id,
             name: format!("n{id}"),
@@ -184,7 +189,7 @@ mod tests {
             address: String::new(),
         };
         let groups = [(SHARD, (1..).zip(sites).map(voter).collect())].into();
-        obstacle((5, 2), &groups, &[(1, first), (3, third)].into())
+        blocker((5, 2), &groups, &[(1, first), (3, third)].into())
     }
 
     #[test]
@@ -194,7 +199,7 @@ mod tests {
         assert_eq!(held(running(Some(6)), running(Some(5))), None);
         assert_eq!(held(running(Some(5)), running(None)).unwrap(), "n1 stops first");
         assert_eq!(held(running(Some(6)), running(Some(4))).unwrap(), "n3 stops first");
-        assert_eq!(held(Away, running(Some(6))).unwrap(), "n1 is unreachable");
+        assert_eq!(held(Unreachable, running(Some(6))).unwrap(), "n1 is unreachable");
         let lagging = Running { ticket: None, caught_up: BTreeSet::new() };
         assert_eq!(held(running(None), lagging).unwrap(), "n3 has not caught up");
     }
@@ -202,9 +207,9 @@ mod tests {
     #[test]
     fn node_does_not_wait_when_waiting_cannot_help() {
         assert_eq!(held_by(["a", "b", "c"], Broken, running(None)), None, "the voter is broken");
-        assert_eq!(held_by(["a", "b", "c"], Away, Away), None, "there is no quorum");
-        assert_eq!(held_by(["a", "a", "c"], Away, running(Some(1))), None, "all nodes are stopping");
-        assert!(held_by(["a", "a", "c"], Away, running(None)).is_some(), "one node keeps running");
+        assert_eq!(held_by(["a", "b", "c"], Unreachable, Unreachable), None, "there is no quorum");
+        assert_eq!(held_by(["a", "a", "c"], Unreachable, running(Some(1))), None, "all nodes are stopping");
+        assert!(held_by(["a", "a", "c"], Unreachable, running(None)).is_some(), "one node keeps running");
     }
 
     #[test]

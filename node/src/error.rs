@@ -22,16 +22,13 @@ pub enum RunError {
     Tls(#[from] TlsError),
     /// The node cannot listen on an address.
     #[error("cannot listen on {address}: {source}; is another process using the port?")]
-    Listen {
-        address: String,
-        source: io::Error,
-    },
+    Listen { address: String, source: io::Error },
     /// A restore or recovery into this data directory did not finish.
     #[error(
         "a restore or recovery into {} did not finish, and starting a node there would bootstrap an empty cluster. \
          Run the same restore or recover command again. To join a running cluster instead, empty the directory first", .0.display()
     )]
-    HalfMade(PathBuf),
+    UnfinishedRestore(PathBuf),
     /// The data directory and the seeds belong to different clusters.
     #[error(
         "this data directory belongs to cluster {ours}, but seed {seed} belongs to another cluster, {theirs}. \
@@ -105,38 +102,26 @@ pub enum RunError {
 pub(crate) enum HandshakeError {
     /// The peer belongs to another cluster.
     #[error("this node belongs to cluster {ours}, not to {theirs}: check the seeds and data directories")]
-    ForeignCluster {
-        ours: ClusterId,
-        theirs: ClusterId,
-    },
+    ForeignCluster { ours: ClusterId, theirs: ClusterId },
     /// This node belongs to no cluster yet.
     #[error("this node has not joined a cluster yet, and has not been invited to cluster {theirs}")]
-    Unbound {
-        theirs: ClusterId,
-    },
+    Unbound { theirs: ClusterId },
     /// This node belongs to no cluster yet, so it cannot serve a router.
     #[error("this node has not joined a cluster yet: try again, or use another node")]
-    Homeless,
+    NotJoined,
     #[error("the peer sent no cluster id")]
     NoCluster,
     #[error("the peer sent no node id")]
     NoSender,
     /// The peer was decommissioned.
     #[error("node {node} was decommissioned, and its id cannot be reused: start it with an empty data directory")]
-    Retired {
-        node: u64,
-    },
+    Retired { node: u64 },
     /// The peer meant to reach another node.
     #[error("this is node {ours}, not {wanted}: the address has been reassigned")]
-    WrongNode {
-        ours: u64,
-        wanted: u64,
-    },
+    WrongNode { ours: u64, wanted: u64 },
     /// The peer's certificate does not have the required role.
     #[error("a {wanted} certificate is required")]
-    WrongRole {
-        wanted: hansard_runtime::net::Role,
-    },
+    WrongRole { wanted: hansard_runtime::net::Role },
     /// The peer's certificate was issued for another office than the site that the peer reports.
     #[error("{0}")]
     WrongSite(String),
@@ -149,7 +134,7 @@ impl From<HandshakeError> for tonic::Status {
     fn from(error: HandshakeError) -> Self {
         let (code, reason) = match &error {
             HandshakeError::ForeignCluster { .. } => (Code::FailedPrecondition, "FOREIGN_CLUSTER"),
-            HandshakeError::Unbound { .. } | HandshakeError::Homeless => (Code::Unavailable, "NO_CLUSTER"),
+            HandshakeError::Unbound { .. } | HandshakeError::NotJoined => (Code::Unavailable, "NO_CLUSTER"),
             HandshakeError::NoCluster | HandshakeError::NoSender => (Code::InvalidArgument, reason::INVALID_ARGUMENT),
             HandshakeError::WrongNode { .. } => (Code::FailedPrecondition, "WRONG_NODE"),
             HandshakeError::Retired { .. } => (Code::FailedPrecondition, Refusal::NodeRetired.reason()),
@@ -183,6 +168,6 @@ pub(crate) enum MetaError {
 }
 
 /// Returns an `INVALID_ARGUMENT` status with this message.
-pub(crate) fn invalid(what: impl Into<String>) -> rpc::Status {
-    status::new(Code::InvalidArgument, reason::INVALID_ARGUMENT, what)
+pub(crate) fn invalid(message: impl Into<String>) -> rpc::Status {
+    status::new(Code::InvalidArgument, reason::INVALID_ARGUMENT, message)
 }

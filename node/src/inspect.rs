@@ -22,7 +22,7 @@ pub struct NodeReport {
     pub name: String,
     pub site: String,
     /// The reason why the node is not ready, or `None` if it is ready.
-    pub lacks: Option<String>,
+    pub not_ready_reason: Option<String>,
     /// The free space on the node's disk.
     pub free_bytes: u64,
     /// The total size of the node's disk.
@@ -43,7 +43,7 @@ impl Inspector {
             id: node.member.local.id,
             name: node.member.local.name.clone(),
             site: node.member.local.site.clone(),
-            lacks: node.member.lifecycle.health.lacks(),
+            not_ready_reason: node.member.lifecycle.health.unready_reason(),
             free_bytes: node.member.store.pressure().free_bytes,
             disk_bytes: disk_bytes(&node.member.config.data).unwrap_or(0),
             cluster: known_status(&node),

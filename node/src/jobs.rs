@@ -20,9 +20,9 @@ use crate::{
     member::leader_contact,
     meta::{expiry, lease, levels, profile_expiry, time},
     office,
-    placement::{balance, controller, hosting, replica_reports, rescue},
+    placement::{balance, controller, failover, hosting, replica_reports},
     raft::{Tuning, abandoned_snapshots, detector},
-    shard::{SWEEP_PERIOD, cuts, disk_scrub, log_bound},
+    shard::{SWEEP_PERIOD, disk_scrub, log_bound, partitions},
     state::Node,
     timers,
 };
@@ -113,8 +113,10 @@ const TABLE: &[Row] = &[
     Row {
         name: "rescue",
         purpose: "times the waiting period of a forced failover, and selects surviving replicas while this node leads meta",
-        period: |_| Some(rescue::PERIOD),
-        start: Start::Spawn(|node| Box::pin(async move { rescue::run(&node.member, &node.placement.rescues).await })),
+        period: |_| Some(failover::PERIOD),
+        start: Start::Spawn(|node| {
+            Box::pin(async move { failover::run(&node.member, &node.placement.failovers).await })
+        }),
     },
     Row {
         name: "leader-balance",
@@ -126,7 +128,7 @@ const TABLE: &[Row] = &[
         name: "feature-level",
         purpose: "raises the feature level once all nodes support it, while this node leads meta",
         period: |_| Some(levels::PERIOD),
-        start: Start::Spawn(|node| Box::pin(async move { levels::rise(&node.member).await })),
+        start: Start::Spawn(|node| Box::pin(async move { levels::raise_when_ready(&node.member).await })),
     },
     Row {
         name: "expiry",
@@ -174,13 +176,17 @@ const TABLE: &[Row] = &[
         name: "leader-updates",
         purpose: "notifies connected routers when a shard's leader changes",
         period: |_| None,
-        start: Start::Spawn(|node| Box::pin(async move { directory::tell_leaders(&node.routers.directory).await })),
+        start: Start::Spawn(|node| {
+            Box::pin(async move { directory::broadcast_leaders(&node.routers.directory).await })
+        }),
     },
     Row {
         name: "directory-updates",
         purpose: "sends meta's changes to connected routers and, while leading meta, confirms that they are current",
         period: |_| Some(directory::HEARTBEAT),
-        start: Start::Spawn(|node| Box::pin(async move { directory::tell_meta(&node.member, &node.routers).await })),
+        start: Start::Spawn(|node| {
+            Box::pin(async move { directory::broadcast_meta(&node.member, &node.routers).await })
+        }),
     },
     Row {
         name: "leader-contact",
@@ -199,7 +205,7 @@ const TABLE: &[Row] = &[
         purpose: "notifies an office's routers of its isolation and local revocations, while leading its first shard",
         period: |_| Some(directory::HEARTBEAT),
         start: Start::Spawn(|node| {
-            Box::pin(async move { office::news::run(&node.member, &node.deferrals, &node.routers.directory).await })
+            Box::pin(async move { office::updates::run(&node.member, &node.deferrals, &node.routers.directory).await })
         }),
     },
     Row {
@@ -218,7 +224,9 @@ const TABLE: &[Row] = &[
         name: "disk-scrub",
         purpose: "removes erased data from the files on this disk",
         period: |config| Some(disk_scrub::period(config.forget_within)),
-        start: Start::Spawn(|node| Box::pin(node.member.host.clone().forget(node.member.config.forget_within))),
+        start: Start::Spawn(|node| {
+            Box::pin(node.member.host.clone().scrub_erased_data(node.member.config.forget_within))
+        }),
     },
     Row {
         name: "abandoned-snapshots",
@@ -265,7 +273,7 @@ const TABLE: &[Row] = &[
     Row {
         name: "cuts",
         purpose: "records the start and end of network partitions, in each office shard that this node leads",
-        period: |_| Some(cuts::PERIOD),
+        period: |_| Some(partitions::PERIOD),
         // Started by `ShardHandle::start`, once for each replica.
         start: Start::ByOwner,
     },

@@ -42,9 +42,9 @@ pub mod rebuild;
 pub mod shard;
 
 pub use applied::AppliedPositions;
-pub use clocks::{Clocks, DoubtedTime, WrongClock};
+pub use clocks::{Clocks, UntrustedTime, WrongClock};
 pub use config::{DEFAULT_SHARDS, MAX_SHARDS, Memory, NodeConfig, OpenStore, Seams};
 pub use error::RunError;
 pub use inspect::{Inspector, NodeReport};
 pub use run::{NodeHandle, run};
-pub use shard::Standing;
+pub use shard::LeaseState;

@@ -25,7 +25,7 @@ use hansard_runtime::{
     net::{Listener, Relayed, Tls},
     serve_health,
 };
-use hansard_storage::{FreshIdentity, Options, RocksOptions, SealedWith, Store, set_aside};
+use hansard_storage::{EncryptionStatus, FreshIdentity, Options, RocksOptions, Store, set_aside};
 use tokio::{task::JoinHandle, time::Instant};
 
 use crate::{
@@ -56,10 +56,10 @@ use crate::{
 const LINGER: Duration = Duration::from_secs(2);
 
 /// How long to wait for queued messages to reach the routers before their connections are closed.
-const FAREWELL: Duration = Duration::from_millis(200);
+const ROUTER_FLUSH_DELAY: Duration = Duration::from_millis(200);
 
 /// A peer that is silent for this long plus an election timeout counts as unreachable.
-const OUT_OF_REACH: Duration = Duration::from_secs(2);
+const UNREACHABLE_AFTER: Duration = Duration::from_secs(2);
 
 /// A running node.
 pub struct NodeHandle {
@@ -126,10 +126,10 @@ impl NodeHandle {
         for link in self.node.routers.links.all() {
             link.outbox.close();
         }
-        tokio::time::sleep(FAREWELL).await;
+        tokio::time::sleep(ROUTER_FLUSH_DELAY).await;
         let store = self.node.member.store.clone();
         let id = self.id;
-        self.part().await;
+        self.disconnect().await;
         if let Err(error) = blocking(|| store.close()) {
             tracing::error!(%error, "the store did not close cleanly; the next start replays its log");
         }
@@ -138,7 +138,7 @@ impl NodeHandle {
     }
 
     /// Closes all connections, and waits briefly until no task references the node, which releases its data directory.
-    async fn part(mut self) {
+    async fn disconnect(mut self) {
         self.serving.start();
         self.node.member.peers.close();
         if tokio::time::timeout(LINGER, &mut self.server).await.is_err() {
@@ -165,15 +165,15 @@ impl NodeHandle {
             link.outbox.abandon();
         }
         let store = self.node.member.store.clone();
-        self.part().await;
+        self.disconnect().await;
         release(store).await;
     }
 
     /// Waits for a fatal error, such as finding another cluster's data, and returns the reason. The caller should then
     /// shut the node down.
-    pub async fn misplaced(&self) -> String {
-        let mut misplaced = self.node.member.lifecycle.fatal_error.subscribe();
-        match misplaced.wait_for(Option::is_some).await {
+    pub async fn fatal_error(&self) -> String {
+        let mut fatal_error = self.node.member.lifecycle.fatal_error.subscribe();
+        match fatal_error.wait_for(Option::is_some).await {
             Ok(why) => why.as_ref().map(ToString::to_string).unwrap_or_default(),
             Err(_) => std::future::pending().await,
         }
@@ -205,16 +205,16 @@ async fn start(config: NodeConfig, seams: Seams) -> Result<NodeHandle, RunError>
     config.check()?;
     let tls = config.tls.as_ref().map(Tls::load).transpose()?;
     config.tls.as_ref().map(|tls| tls.check_site(&config.site)).transpose()?;
-    rebuild::refuse_a_half(&config.data)?;
+    rebuild::refuse_unfinished(&config.data)?;
     put_aside(&config)?;
     let relays = Relayed::new(seams.transport.clone(), tls.clone());
     let calls = PeerClients::new(relays.clone(), tls.clone());
-    incarnations::ask_before_opening(&config, &calls).await?;
+    incarnations::check_before_opening(&config, &calls).await?;
     let store = open(&config, &seams)?;
     let listener = listen(&seams, &config.listen).await?;
     let addr = listener.local_addr();
     let metrics = Metrics::new();
-    metrics.introduce("node", &config.name, &config.site);
+    metrics.register_build_info("node", &config.name, &config.site);
     if let Some(tls) = &tls {
         metrics.watch_certificates("internal", tls);
     }
@@ -236,7 +236,7 @@ async fn start(config: NodeConfig, seams: Seams) -> Result<NodeHandle, RunError>
     if node.member.binding.cluster().is_some() {
         // This directory may be an older copy that lacks votes or acks that other nodes remember, so hold its replicas
         // until they are admitted.
-        node.member.host.hold();
+        node.member.host.suspend();
     }
     node.member.host.start_stored().await.map_err(|error| RunError::Host(error.to_string()))?;
     node.member.lifecycle.health.set_started();
@@ -309,7 +309,7 @@ fn open(config: &NodeConfig, seams: &Seams) -> Result<Store, RunError> {
         None => Store::open_real(options, rocks),
     });
     let store = opened?;
-    if let Some(SealedWith { newest, older, clear }) = store.sealed_with() {
+    if let Some(EncryptionStatus { newest, older, has_plaintext: clear }) = store.encryption_status() {
         tracing::info!(key = %newest, ?older, clear, "encryption at rest is enabled; any data that is unencrypted or uses an older key will be rewritten");
     }
     Ok(store)
@@ -363,11 +363,11 @@ fn assemble(
     .map_err(|error| RunError::Config(error.to_string()))?;
     let incarnations = Ledger::new(store.clone());
     let binding = Binding::new(store.clone(), handshake);
-    let registry = NodeRegistry::new(config.election + OUT_OF_REACH);
+    let registry = NodeRegistry::new(config.election + UNREACHABLE_AFTER);
     let checkpoints = Checkpoints::new(Keys::new(store.clone(), &*seams.entropy)?);
     let placement = Placement {
         hosting: Hosting::new(config.keep_moved),
-        rescues: Default::default(),
+        failovers: Default::default(),
         move_lock: tokio::sync::Mutex::default(),
     };
     let counters = metrics::register_counters(metrics);

@@ -28,15 +28,15 @@ use tonic::Code;
 use crate::sync::Mutex;
 
 /// The maximum number of connected workers. One per site is enough.
-const MOST: usize = 32;
+const MAX_WORKERS: usize = 32;
 
 /// The maximum number of searches in flight from this node to one worker. A worker handles a few at a time, each within
 /// milliseconds.
-const UNDER_WAY: usize = 64;
+const MAX_IN_FLIGHT: usize = 64;
 
 /// The maximum number of workers whose progress is remembered. Disconnected workers are kept, so that their indexing
 /// lag stays visible.
-const REMEMBERED: usize = 64;
+const MAX_REMEMBERED: usize = 64;
 
 type SearchResult = Result<Found, Status>;
 
@@ -60,8 +60,8 @@ pub(crate) struct SearchWorker {
     name: String,
     site: String,
     searched_us: AtomicI64,
-    questions: mpsc::Sender<AnswerSearchesResponse>,
-    asked: AtomicU64,
+    queries: mpsc::Sender<AnswerSearchesResponse>,
+    last_query_id: AtomicU64,
     waiting: Mutex<HashMap<u64, oneshot::Sender<SearchResult>>>,
 }
 
@@ -72,24 +72,24 @@ impl SearchWorkers {
         &self,
         hello: &AnswerSearchesRequest,
     ) -> Option<(Arc<SearchWorker>, mpsc::Receiver<AnswerSearchesResponse>)> {
-        let (questions, asked) = mpsc::channel(UNDER_WAY);
+        let (queries, receiver) = mpsc::channel(MAX_IN_FLIGHT);
         let searcher = Arc::new(SearchWorker {
             id: self.last.fetch_add(1, Ordering::Relaxed),
             name: hello.worker.clone(),
             site: hello.site.clone(),
             searched_us: AtomicI64::new(0),
-            questions,
-            asked: AtomicU64::new(0),
+            queries,
+            last_query_id: AtomicU64::new(0),
             waiting: Mutex::default(),
         });
         {
             let mut state = self.state.lock();
-            if state.present.len() >= MOST {
+            if state.present.len() >= MAX_WORKERS {
                 return None;
             }
             state.present.insert(searcher.id, searcher.clone());
         }
-        Some((searcher, asked))
+        Some((searcher, receiver))
     }
 
     /// Removes a worker, and fails the searches that are waiting for it.
@@ -99,22 +99,22 @@ impl SearchWorkers {
     }
 
     /// Handles a message from a worker: a progress report, a search result, or both.
-    pub(crate) fn told(&self, searcher: &SearchWorker, message: AnswerSearchesRequest) {
+    pub(crate) fn handle_message(&self, searcher: &SearchWorker, message: AnswerSearchesRequest) {
         if message.searched_us > 0 {
             searcher.searched_us.store(message.searched_us, Ordering::Relaxed);
             let mut state = self.state.lock();
-            if state.searched_us.len() < REMEMBERED || state.searched_us.contains_key(&searcher.name) {
+            if state.searched_us.len() < MAX_REMEMBERED || state.searched_us.contains_key(&searcher.name) {
                 state.searched_us.insert(searcher.name.clone(), message.searched_us);
             }
         }
         let Some(waiting) = searcher.waiting.lock().remove(&message.id) else { return };
-        let answer = match message.answer {
+        let response = match message.answer {
             Some(WorkerAnswer::Found(found)) => Ok(found),
             Some(WorkerAnswer::Refused(why)) => Err(why),
             None => Err(unavailable()),
         };
         // The caller may have stopped waiting.
-        let _ = waiting.send(answer);
+        let _ = waiting.send(response);
     }
 
     /// Returns the time up to which each worker has indexed, in microseconds UTC.
@@ -124,24 +124,24 @@ impl SearchWorkers {
 
     /// Runs a search on the first worker that responds. Workers at this site are tried first, starting with the most up
     /// to date. `looking` is set for an auditor's search within their scopes.
-    pub(crate) async fn ask(
+    pub(crate) async fn search(
         &self,
         site: &str,
         person: &Bytes,
         search: &Search,
         looking: Option<Looking>,
-        within: Duration,
+        timeout: Duration,
     ) -> SearchResult {
-        let until = Instant::now() + within;
+        let until = Instant::now() + timeout;
         let mut present: Vec<_> = self.state.lock().present.values().cloned().collect();
         present.sort_by_key(|one| (one.site != site, -one.searched_us.load(Ordering::Relaxed)));
         let mut refused = unavailable();
         for searcher in present {
-            match searcher.ask(person, search, &looking, until).await {
+            match searcher.search(person, search, &looking, until).await {
                 // This worker does not support scopes and has searched the auditor's own rooms, so discard its result.
                 Some(Ok(found)) if looking.is_some() && !found.in_scope => {}
                 Some(Err(why)) if status::code_of(&why) == Code::Unavailable => refused = why,
-                Some(answer) => return answer,
+                Some(response) => return response,
                 None => {}
             }
         }
@@ -151,40 +151,40 @@ impl SearchWorkers {
 
 impl SearchWorker {
     /// Sends a search to this worker. Returns `None` if the worker is disconnected, overloaded or too slow.
-    async fn ask(
+    async fn search(
         &self,
         person: &Bytes,
         search: &Search,
         looking: &Option<Looking>,
         until: Instant,
     ) -> Option<SearchResult> {
-        let id = self.asked.fetch_add(1, Ordering::Relaxed) + 1;
+        let id = self.last_query_id.fetch_add(1, Ordering::Relaxed) + 1;
         let left = until.saturating_duration_since(Instant::now());
-        let question = AnswerSearchesResponse {
+        let query = AnswerSearchesResponse {
             id,
             person: person.clone(),
             search: Some(search.clone()),
             deadline_ms: u32::try_from(left.as_millis()).unwrap_or(u32::MAX),
             looking: looking.clone(),
         };
-        let (answer, answered) = oneshot::channel();
+        let (response, receiver) = oneshot::channel();
         {
             let mut waiting = self.waiting.lock();
-            if waiting.len() >= UNDER_WAY {
+            if waiting.len() >= MAX_IN_FLIGHT {
                 return None;
             }
-            waiting.insert(id, answer);
+            waiting.insert(id, response);
         }
-        let _forget = Forget(self, id);
-        self.questions.try_send(question).ok()?;
-        tokio::time::timeout_at(until, answered).await.ok()?.ok()
+        let _guard = PendingGuard(self, id);
+        self.queries.try_send(query).ok()?;
+        tokio::time::timeout_at(until, receiver).await.ok()?.ok()
     }
 }
 
 /// Removes a pending search when dropped, in case its caller has stopped waiting.
-struct Forget<'a>(&'a SearchWorker, u64);
+struct PendingGuard<'a>(&'a SearchWorker, u64);
 
-impl Drop for Forget<'_> {
+impl Drop for PendingGuard<'_> {
     fn drop(&mut self) {
         self.0.waiting.lock().remove(&self.1);
     }
@@ -207,21 +207,21 @@ mod tests {
     async fn search_tries_local_site_first_then_falls_back() {
         let searchers = SearchWorkers::default();
         let (person, search) = (Bytes::from_static(&[7; 16]), Search::default());
-        let ask = || searchers.ask("denver", &person, &search, None, Duration::from_secs(60));
-        assert!(status::has_reason(&ask().await.unwrap_err(), reason::SEARCH_UNAVAILABLE));
+        let run_search = || searchers.search("denver", &person, &search, None, Duration::from_secs(60));
+        assert!(status::has_reason(&run_search().await.unwrap_err(), reason::SEARCH_UNAVAILABLE));
         let (far, mut of_far) = searchers.open(&hello("a", "boston")).unwrap();
         let (near, mut of_near) = searchers.open(&hello("b", "denver")).unwrap();
-        let answer = async {
+        let respond = async {
             // The nearby worker disconnects without responding.
-            let asked = of_near.recv().await.unwrap();
-            assert_eq!(asked.person, person);
+            let query = of_near.recv().await.unwrap();
+            assert_eq!(query.person, person);
             searchers.close(&near);
             let id = of_far.recv().await.unwrap().id;
             let found = Found { searched_us: 9, ..Found::default() };
-            let told = AnswerSearchesRequest { id, answer: Some(WorkerAnswer::Found(found)), ..hello("", "") };
-            searchers.told(&far, told);
+            let message = AnswerSearchesRequest { id, answer: Some(WorkerAnswer::Found(found)), ..hello("", "") };
+            searchers.handle_message(&far, message);
         };
-        let (found, ()) = tokio::join!(ask(), answer);
+        let (found, ()) = tokio::join!(run_search(), respond);
         assert_eq!(found.unwrap().searched_us, 9);
         assert!(far.waiting.lock().is_empty() && near.waiting.lock().is_empty());
     }

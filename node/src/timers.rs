@@ -8,21 +8,21 @@ use std::time::Duration;
 use futures_util::stream::{self, FuturesUnordered, StreamExt, TryStreamExt};
 use hansard_domain::meta::deferred::LOCKED_OUT;
 use hansard_domain::meta::{revoked_token, was_revoked};
-use hansard_domain::read::scheduled::{Sending, due_timers, sending};
+use hansard_domain::read::scheduled::{SendRequest, due_timers, send_request};
 use hansard_domain::{Outcome, PersonId, Refusal, RoomId, ShardId, Task, Timer, TokenHash};
 use hansard_proto::cluster::v1::{OwnNews, Signal, own_news::What};
 use hansard_proto::{convert::bytes, v1::OwnState};
 
 use crate::shard::{ProposeError, ProposeRequest, ShardHandle, unreadable};
 use crate::state::Node;
-use crate::throttles::brake;
+use crate::throttles::spam;
 
 /// The interval between checks for due timers.
 pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 /// The maximum number of timers per shard and round.
-const PER_ROUND: usize = 512;
+const MAX_PER_ROUND: usize = 512;
 /// The maximum number of rooms per shard whose timers run concurrently. The timers of one room run in order.
-const ROOMS_AT_ONCE: usize = 64;
+const ROOM_CONCURRENCY: usize = 64;
 
 /// Runs due timers until the node stops. A shard that cannot commit does not delay the other shards.
 pub(crate) async fn run(node: &Node) {
@@ -45,12 +45,12 @@ pub(crate) async fn run(node: &Node) {
 
 async fn round(node: &Node, shard: ShardHandle) -> ShardId {
     let mut rooms: BTreeMap<RoomId, Vec<Timer>> = BTreeMap::new();
-    for timer in due_timers(&shard.rows(), node.member.seams.clock.now_us(), PER_ROUND).unwrap_or_default() {
+    for timer in due_timers(&shard.rows(), node.member.seams.clock.now_us(), MAX_PER_ROUND).unwrap_or_default() {
         rooms.entry(timer.room).or_default().push(timer);
     }
     let work = stream::iter(rooms.into_values())
         .map(Ok)
-        .try_for_each_concurrent(ROOMS_AT_ONCE, |timers| fire(node, &shard, timers));
+        .try_for_each_concurrent(ROOM_CONCURRENCY, |timers| fire(node, &shard, timers));
     if let Err(error) = work.await {
         tracing::debug!(shard = %shard.id(), %error, "failed to run timers; retrying");
     }
@@ -61,29 +61,29 @@ async fn round(node: &Node, shard: ShardHandle) -> ShardId {
 async fn fire(node: &Node, shard: &ShardHandle, timers: Vec<Timer>) -> Result<(), ProposeError> {
     for timer in timers {
         if timer.task == Task::Remind {
-            shard.remind_to_acknowledge(timer, |person| tell(node, person, timer.room, OwnState::Saved)).await?;
+            shard.remind_to_acknowledge(timer, |person| notify(node, person, timer.room, OwnState::Saved)).await?;
             continue;
         }
-        let Some(message) = sending(&shard.rows(), timer.room, timer.seq).map_err(unreadable)? else { continue };
+        let Some(message) = send_request(&shard.rows(), timer.room, timer.seq).map_err(unreadable)? else { continue };
         let author = message.author;
         let refusal = match send(node, shard, message).await {
             Ok(Outcome::Committed { .. }) => None,
             Ok(Outcome::Refused(Refusal::PolicyChanged | Refusal::RoomClosed)) => break,
-            Ok(Outcome::Refused(refusal)) | Err(ProposeError::Told { refusal, .. }) => Some(refusal),
+            Ok(Outcome::Refused(refusal)) | Err(ProposeError::RefusedWithNote { refusal, .. }) => Some(refusal),
             Err(error) => return Err(error),
         };
         shard.settle_scheduled(timer, author, refusal).await?;
-        tell(node, author, timer.room, OwnState::Scheduled);
+        notify(node, author, timer.room, OwnState::Scheduled);
     }
     Ok(())
 }
 
 /// Sends a scheduled message as if its author sent it now, so that revocations, the spam throttle and the policy apply.
-async fn send(node: &Node, shard: &ShardHandle, message: Sending) -> Result<Outcome, ProposeError> {
-    let Sending { author, written_us, token, request, action, content } = message;
+async fn send(node: &Node, shard: &ShardHandle, message: SendRequest) -> Result<Outcome, ProposeError> {
+    let SendRequest { author, written_us, token, request, action, content } = message;
     let view = node.member.view().ok_or(ProposeError::NotLeader { leader: None })?;
     let (revoked, deferred) = (view.epoch_of(author), node.deferrals.waiting().epoch_of(author));
-    if deferred == LOCKED_OUT || shard.people().has_gone(author).map_err(unreadable)? {
+    if deferred == LOCKED_OUT || shard.people().is_deactivated(author).map_err(unreadable)? {
         return Ok(Outcome::Refused(Refusal::PersonInactive));
     }
     if deferred > revoked.epoch || written_us / 1_000_000 < revoked.not_before_s {
@@ -96,8 +96,8 @@ async fn send(node: &Node, shard: &ShardHandle, message: Sending) -> Result<Outc
     }
     let Some(content) = content else { return Ok(Outcome::Refused(Refusal::ScheduleErased)) };
     let request = ProposeRequest { actor: author, operator: false, request, action, content: content.encode() };
-    let brake = &node.throttles.brake;
-    match brake::check(&node.member, brake, &view, brake.now_s(), &request) {
+    let throttle = &node.throttles.spam;
+    match spam::check(&node.member, throttle, &view, throttle.now_s(), &request) {
         Some(held) => held.submit(shard, request).await,
         None => shard.submit(request).await,
     }
@@ -114,7 +114,7 @@ fn is_revoked(node: &Node, token: TokenHash) -> Result<bool, ProposeError> {
 }
 
 /// Notifies a user's devices that they should reload part of the user's own state.
-fn tell(node: &Node, person: PersonId, room: RoomId, state: OwnState) {
+fn notify(node: &Node, person: PersonId, room: RoomId, state: OwnState) {
     let own = OwnNews { person: bytes(person), room: bytes(room), what: Some(What::Changed(state.into())) };
     for link in node.routers.links.all() {
         link.outbox.signal(Signal { own: Some(own.clone()), ..Signal::default() });

@@ -16,35 +16,35 @@ mod router;
 mod accounts;
 #[path = "cluster/addresses.rs"]
 mod addresses;
+#[path = "cluster/audited_access.rs"]
+mod audited_access;
+#[path = "cluster/bootstrap.rs"]
+mod bootstrap;
 #[path = "cluster/clocks.rs"]
 mod clocks;
-#[path = "cluster/cut_off.rs"]
-mod cut_off;
 #[path = "cluster/drain_turns.rs"]
 mod drain_turns;
+#[path = "cluster/failover.rs"]
+mod failover;
 #[path = "cluster/feeds.rs"]
 mod feeds;
-#[path = "cluster/founding.rs"]
-mod founding;
 #[path = "cluster/homes.rs"]
 mod homes;
+#[path = "cluster/incarnations.rs"]
+mod incarnations;
+#[path = "cluster/isolated_office.rs"]
+mod isolated_office;
 #[path = "cluster/keys.rs"]
 mod keys;
 #[path = "cluster/lists.rs"]
 mod lists;
-#[path = "cluster/lives.rs"]
-mod lives;
-#[path = "cluster/looks.rs"]
-mod looks;
+#[path = "cluster/mentions_and_absence.rs"]
+mod mentions_and_absence;
 #[path = "cluster/people.rs"]
 mod people;
 #[path = "cluster/placement.rs"]
 mod placement;
-#[path = "cluster/rescue.rs"]
-mod rescue;
 #[path = "cluster/roles.rs"]
 mod roles;
 #[path = "cluster/status.rs"]
 mod status;
-#[path = "cluster/talk.rs"]
-mod talk;

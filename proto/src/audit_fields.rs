@@ -17,16 +17,18 @@ pub fn time_us(name: &str, at: Option<prost_types::Timestamp>) -> Checked<i64> {
 }
 
 /// Validates the case number and the reason of an audited access. Both are required.
-pub fn look(access: Option<v1::Look>) -> Checked<v1::Look> {
+pub fn audited_access(access: Option<v1::Look>) -> Checked<v1::Look> {
     let access = access.unwrap_or_default();
-    for (name, value, what) in [("look.case", &access.case, "a case number"), ("look.reason", &access.reason, "a reason")] {
+    for (name, value, description) in
+        [("look.case", &access.case, "a case number"), ("look.reason", &access.reason, "a reason")]
+    {
         if value.trim().is_empty() {
-            let text = format!("`{name}` is missing: every audited access requires {what}");
+            let text = format!("`{name}` is missing: every audited access requires {description}");
             return Err(field(reason::INVALID_ARGUMENT, name, text));
         }
     }
     fields::line("look.case", &access.case, MAX_CASE_BYTES)?;
-    fields::why(&access.reason)?;
+    fields::stated_reason(&access.reason)?;
     Ok(access)
 }
 
@@ -53,15 +55,16 @@ pub fn known_checkpoints(known: &[v1::KnownCheckpoint]) -> Checked<Vec<(ShardId,
 }
 
 /// Converts a request to list audit events into a filter.
-pub fn deeds(asked: &v1::ListDeedsRequest) -> Checked<RecordFilter> {
+pub fn audit_event_filter(request: &v1::ListDeedsRequest) -> Checked<RecordFilter> {
     let kind = |name: &str| {
-        let acts = [Kind::ActAsked, Kind::ActConfirmed, Kind::ActRefused, Kind::ResetMailed];
-        let found = AuditAction::EXAMPLES.iter().map(AuditAction::kind).chain(acts).find(|kind| kind.name() == name);
+        let approval_kinds = [Kind::ActAsked, Kind::ActConfirmed, Kind::ActRefused, Kind::ResetMailed];
+        let found =
+            AuditAction::EXAMPLES.iter().map(AuditAction::kind).chain(approval_kinds).find(|kind| kind.name() == name);
         found.ok_or_else(|| field(reason::INVALID_ARGUMENT, "kind", "`kind` is not a supported audit event kind"))
     };
-    let kind = (!asked.kind.is_empty()).then(|| kind(&asked.kind)).transpose()?;
-    let person = (!asked.person.is_empty()).then(|| fields::person("person", &asked.person)).transpose()?;
-    Ok(RecordFilter { case: asked.case.clone(), person, kind, ..RecordFilter::default() })
+    let kind = (!request.kind.is_empty()).then(|| kind(&request.kind)).transpose()?;
+    let person = (!request.person.is_empty()).then(|| fields::person("person", &request.person)).transpose()?;
+    Ok(RecordFilter { case: request.case.clone(), person, kind, ..RecordFilter::default() })
 }
 
 /// Parses a page token that encodes a row key. An empty key means the first page.

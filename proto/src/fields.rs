@@ -113,9 +113,9 @@ pub fn query(text: &str) -> Checked<&str> {
 /// Parses a request id, which every mutating call requires.
 pub fn request(text: &str) -> Checked<RequestId> {
     text.parse().map_err(|_| {
-        let wanted =
+        let message =
             "`request_id` must be 32 hexadecimal digits or a UUID; generate 128 random bits once per operation";
-        field(reason::BAD_REQUEST_ID, "request_id", wanted)
+        field(reason::BAD_REQUEST_ID, "request_id", message)
     })
 }
 
@@ -168,9 +168,9 @@ pub fn text(text: &str) -> Checked<&str> {
 /// Validates a room's name.
 pub fn name(text: &str) -> Checked<&str> {
     if !is_visible(text) {
-        let wanted = "`name` must be 1 to 128 bytes without control characters, and must not start or end with a space or an \
+        let message = "`name` must be 1 to 128 bytes without control characters, and must not start or end with a space or an \
              invisible character";
-        return Err(field(reason::BAD_NAME, "name", wanted));
+        return Err(field(reason::BAD_NAME, "name", message));
     }
     bounded(reason::BAD_NAME, "name", text, MAX_NAME_BYTES)
 }
@@ -181,16 +181,16 @@ pub fn topic(text: &str) -> Checked<&str> {
 }
 
 /// Validates a stated reason, which may be empty.
-pub fn why(text: &str) -> Checked<&str> {
+pub fn stated_reason(text: &str) -> Checked<&str> {
     bounded(reason::REASON_TOO_LONG, "reason", text, MAX_REASON_BYTES)
 }
 
 /// Validates a reaction.
 pub fn reaction(text: &str) -> Checked<&str> {
     if !is_visible(text) || text.len() > MAX_REACTION_BYTES {
-        let wanted = "`reaction` must be an emoji or a word of 1 to 40 bytes without control characters, and must not start \
+        let message = "`reaction` must be an emoji or a word of 1 to 40 bytes without control characters, and must not start \
              or end with an invisible character";
-        return Err(field(reason::BAD_REACTION, "reaction", wanted));
+        return Err(field(reason::BAD_REACTION, "reaction", message));
     }
     Ok(text)
 }
@@ -198,8 +198,8 @@ pub fn reaction(text: &str) -> Checked<&str> {
 /// Validates a single line of text, such as a title. It may be empty.
 pub fn line<'a>(name: &str, text: &'a str, limit: usize) -> Checked<&'a str> {
     if !text.is_empty() && !is_visible(text) {
-        let wanted = format!("`{name}` must be one line without control characters or leading or trailing blanks");
-        return Err(field(reason::BAD_NAME, name, wanted));
+        let message = format!("`{name}` must be one line without control characters or leading or trailing blanks");
+        return Err(field(reason::BAD_NAME, name, message));
     }
     bounded(reason::TEXT_TOO_LONG, name, text, limit)
 }
@@ -219,7 +219,7 @@ pub fn settings(text: &str) -> Checked<&str> {
 }
 
 /// Validates an optional expiry time, and returns it in seconds since 1970.
-pub fn end(name: &str, at: Option<prost_types::Timestamp>) -> Checked<Option<i64>> {
+pub fn expiry(name: &str, at: Option<prost_types::Timestamp>) -> Checked<Option<i64>> {
     match at.map(|at| at.seconds) {
         Some(seconds) if seconds <= 0 => Err(field(reason::INVALID_ARGUMENT, name, format!("`{name}` is in the past"))),
         seconds => Ok(seconds),
@@ -238,9 +238,9 @@ pub fn subject(text: &str) -> Checked<&str> {
 /// character.
 pub fn new_subject(text: &str) -> Checked<&str> {
     if !is_visible(text) {
-        let wanted = "no user has this `subject`, and a new subject must not contain control characters \
+        let message = "no user has this `subject`, and a new subject must not contain control characters \
                       or start or end with a space or an invisible character";
-        return Err(field(reason::BAD_SUBJECT, "subject", wanted));
+        return Err(field(reason::BAD_SUBJECT, "subject", message));
     }
     subject(text)
 }
@@ -255,13 +255,13 @@ pub fn seq(name: &str, seq: u64) -> Checked<u64> {
 
 /// Validates a role to assign. Returns `default` if the role is unspecified, and fails if that is `None` too.
 pub fn role(number: i32, default: Option<Role>) -> Checked<Role> {
-    let wanted = || field(reason::BAD_ROLE, "role", "`role` must be ROLE_OWNER, ROLE_MEMBER or ROLE_GUEST");
+    let invalid = || field(reason::BAD_ROLE, "role", "`role` must be ROLE_OWNER, ROLE_MEMBER or ROLE_GUEST");
     match v1::Role::try_from(number) {
-        Ok(v1::Role::Unspecified) => default.ok_or_else(wanted),
+        Ok(v1::Role::Unspecified) => default.ok_or_else(invalid),
         Ok(v1::Role::Owner) => Ok(Role::Owner),
         Ok(v1::Role::Member) => Ok(Role::Member),
         Ok(v1::Role::Guest) => Ok(Role::Guest),
-        Err(_) => Err(wanted()),
+        Err(_) => Err(invalid()),
     }
 }
 
@@ -275,15 +275,15 @@ pub fn page_size(size: i32) -> Checked<u32> {
 }
 
 /// Validates a read's maximum staleness, and returns it in milliseconds, rounded down; 0 if none is allowed.
-pub fn max_staleness(asked: Option<Duration>) -> Checked<u32> {
-    let Some(asked) = asked else { return Ok(0) };
+pub fn max_staleness(staleness: Option<Duration>) -> Checked<u32> {
+    let Some(staleness) = staleness else { return Ok(0) };
     let milliseconds =
-        std::time::Duration::try_from(asked).ok().and_then(|asked| u32::try_from(asked.as_millis()).ok());
+        std::time::Duration::try_from(staleness).ok().and_then(|staleness| u32::try_from(staleness.as_millis()).ok());
     let bad = || {
-        let most = MAX_STALENESS_MS / 1_000;
-        field(reason::BAD_PAGE, "max_staleness", format!("`max_staleness` must be 0 to {most} s"))
+        let max = MAX_STALENESS_MS / 1_000;
+        field(reason::BAD_PAGE, "max_staleness", format!("`max_staleness` must be 0 to {max} s"))
     };
-    milliseconds.filter(|asked| *asked <= MAX_STALENESS_MS).ok_or_else(bad)
+    milliseconds.filter(|staleness| *staleness <= MAX_STALENESS_MS).ok_or_else(bad)
 }
 
 /// Parses a list of user ids.
@@ -293,7 +293,7 @@ pub fn people(name: &str, texts: &[String]) -> Checked<Vec<PersonId>> {
 }
 
 /// Checks that a page is requested in only one direction.
-pub fn one_way(after_seq: u64, before_seq: u64) -> Checked<()> {
+pub fn single_direction(after_seq: u64, before_seq: u64) -> Checked<()> {
     match after_seq != 0 && before_seq != 0 {
         true => Err(field(reason::BAD_PAGE, "before_seq", "set either `after_seq` or `before_seq`, not both")),
         false => Ok(()),
@@ -301,18 +301,18 @@ pub fn one_way(after_seq: u64, before_seq: u64) -> Checked<()> {
 }
 
 /// Validates ids and concatenates them without duplicates, as content stores them; `None` for an empty list.
-pub fn ids(name: &str, texts: &[String], most: usize) -> Checked<Option<String>> {
-    if texts.len() > most {
-        return Err(too_long(reason::TOO_MANY_ITEMS, name, texts.len(), most, "items"));
+pub fn ids(name: &str, texts: &[String], max: usize) -> Checked<Option<String>> {
+    if texts.len() > max {
+        return Err(too_long(reason::TOO_MANY_ITEMS, name, texts.len(), max, "items"));
     }
-    let mut found: Vec<PersonId> = Vec::with_capacity(texts.len());
+    let mut unique: Vec<PersonId> = Vec::with_capacity(texts.len());
     for text in texts {
         let id = person(name, text)?;
-        if !found.contains(&id) {
-            found.push(id);
+        if !unique.contains(&id) {
+            unique.push(id);
         }
     }
-    Ok((!found.is_empty()).then(|| found.iter().map(PersonId::to_string).collect()))
+    Ok((!unique.is_empty()).then(|| unique.iter().map(PersonId::to_string).collect()))
 }
 
 /// Parses a list of room ids.
@@ -341,7 +341,7 @@ mod tests {
     use super::*;
 
     #[track_caller]
-    fn refused<T: std::fmt::Debug>(result: Checked<T>, reason: &str, name: &str) {
+    fn assert_invalid<T: std::fmt::Debug>(result: Checked<T>, reason: &str, name: &str) {
         let status = Status::from(result.unwrap_err());
         let info = status::info_of(&status).unwrap();
         assert_eq!((info.reason.as_str(), info.metadata["field"].as_str()), (reason, name));
@@ -351,31 +351,31 @@ mod tests {
     #[test]
     fn fields_are_rejected_just_past_their_limits() {
         assert!(text(&"x".repeat(MAX_TEXT_BYTES)).is_ok());
-        refused(text(&"x".repeat(MAX_TEXT_BYTES + 1)), "TEXT_TOO_LONG", "text");
-        refused(text(""), "TEXT_EMPTY", "text");
+        assert_invalid(text(&"x".repeat(MAX_TEXT_BYTES + 1)), "TEXT_TOO_LONG", "text");
+        assert_invalid(text(""), "TEXT_EMPTY", "text");
         assert!(name(&"n".repeat(MAX_NAME_BYTES)).is_ok());
-        refused(name(&"n".repeat(MAX_NAME_BYTES + 1)), "BAD_NAME", "name");
-        refused(name("a\nb"), "BAD_NAME", "name");
-        refused(name("ops\u{200b}"), "BAD_NAME", "name");
-        refused(new_subject("alice "), "BAD_SUBJECT", "subject");
+        assert_invalid(name(&"n".repeat(MAX_NAME_BYTES + 1)), "BAD_NAME", "name");
+        assert_invalid(name("a\nb"), "BAD_NAME", "name");
+        assert_invalid(name("ops\u{200b}"), "BAD_NAME", "name");
+        assert_invalid(new_subject("alice "), "BAD_SUBJECT", "subject");
         assert!(subject("alice ").is_ok(), "an identity provider may have issued this subject");
-        refused(topic(&"t".repeat(MAX_TOPIC_BYTES + 1)), "TOPIC_TOO_LONG", "topic");
-        refused(why(&"w".repeat(MAX_REASON_BYTES + 1)), "REASON_TOO_LONG", "reason");
-        refused(page_size(-1), "BAD_PAGE", "page_size");
-        refused(page_size(1_001), "BAD_PAGE", "page_size");
+        assert_invalid(topic(&"t".repeat(MAX_TOPIC_BYTES + 1)), "TOPIC_TOO_LONG", "topic");
+        assert_invalid(stated_reason(&"w".repeat(MAX_REASON_BYTES + 1)), "REASON_TOO_LONG", "reason");
+        assert_invalid(page_size(-1), "BAD_PAGE", "page_size");
+        assert_invalid(page_size(1_001), "BAD_PAGE", "page_size");
         assert_eq!(page_size(0).unwrap(), 100);
         let age = |seconds, nanos| max_staleness(Some(Duration { seconds, nanos }));
         for bad in [age(-1, 0), age(0, -1), age(60, 1_000_000), age(i64::MAX, 0), age(i64::MIN, i32::MIN)] {
-            refused(bad, "BAD_PAGE", "max_staleness");
+            assert_invalid(bad, "BAD_PAGE", "max_staleness");
         }
         assert_eq!([age(0, 999_999), age(0, 500_000_000), age(60, 999_999)].map(Result::unwrap), [0, 500, 60_000]);
         assert_eq!(max_staleness(None).unwrap(), 0);
         let twice = ["1".repeat(32), "2".repeat(32), "1".repeat(32)];
         assert_eq!(ids("mentions", &twice, 3).unwrap(), Some(twice[..2].concat()));
         assert_eq!(ids("mentions", &[], 3).unwrap(), None);
-        refused(ids("mentions", &twice, 2), "TOO_MANY_ITEMS", "mentions");
-        refused(ids("mentions", &["bob".to_owned()], 2), "BAD_ID", "mentions");
-        refused(people("ids", &vec!["00".repeat(16); 1_001]), "TOO_MANY_ITEMS", "ids");
+        assert_invalid(ids("mentions", &twice, 2), "TOO_MANY_ITEMS", "mentions");
+        assert_invalid(ids("mentions", &["bob".to_owned()], 2), "BAD_ID", "mentions");
+        assert_invalid(people("ids", &vec!["00".repeat(16); 1_001]), "TOO_MANY_ITEMS", "ids");
     }
 
     #[test]
@@ -384,18 +384,18 @@ mod tests {
         assert_eq!(page_token(&position.to_string()), Ok(Some(position)));
         assert_eq!(page_token::<TimePosition>(""), Ok(None));
         for bad in ["x", "1", "1.x", ".", "-"] {
-            refused(page_token::<TimePosition>(bad), "BAD_PAGE", "page_token");
+            assert_invalid(page_token::<TimePosition>(bad), "BAD_PAGE", "page_token");
         }
     }
 
     #[test]
     fn malformed_ids_seqs_and_roles_are_rejected() {
-        refused(room("lobby"), "BAD_ID", "room");
-        refused(person("person", ""), "BAD_ID", "person");
-        refused(request("1"), "BAD_REQUEST_ID", "request_id");
+        assert_invalid(room("lobby"), "BAD_ID", "room");
+        assert_invalid(person("person", ""), "BAD_ID", "person");
+        assert_invalid(request("1"), "BAD_REQUEST_ID", "request_id");
         assert!(request("30313233-3435-3637-3839-616263646566").is_ok());
-        refused(seq("target_seq", 0), "BAD_SEQ", "target_seq");
-        refused(role(0, None), "BAD_ROLE", "role");
-        refused(role(9, Some(Role::Member)), "BAD_ROLE", "role");
+        assert_invalid(seq("target_seq", 0), "BAD_SEQ", "target_seq");
+        assert_invalid(role(0, None), "BAD_ROLE", "role");
+        assert_invalid(role(9, Some(Role::Member)), "BAD_ROLE", "role");
     }
 }

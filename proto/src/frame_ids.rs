@@ -26,7 +26,7 @@ impl FrameIds {
     pub fn of_json(text: &str) -> Self {
         let mut ids = Self::default();
         // Ids found before an error are kept.
-        let _ = InFrame(&mut ids).deserialize(&mut Deserializer::from_str(text));
+        let _ = FrameVisitor(&mut ids).deserialize(&mut Deserializer::from_str(text));
         ids
     }
 
@@ -36,8 +36,8 @@ impl FrameIds {
         // Ids found before an error are kept.
         let _ = frame.merge(bytes);
         let mut ids = Self::default();
-        if let Some(asked) = frame.send.or(frame.read_mark) {
-            (ids.request_id, ids.room) = (text_of(asked.request_id), text_of(asked.room));
+        if let Some(request) = frame.send.or(frame.read_mark) {
+            (ids.request_id, ids.room) = (text_of(request.request_id), text_of(request.room));
         }
         if let Some(of_room) = frame.follow.or(frame.unfollow).or(frame.typing) {
             ids.room = text_of(of_room.room);
@@ -46,34 +46,34 @@ impl FrameIds {
         ids
     }
 
-    fn found(&mut self, call: bool, field: &str, value: &Value) {
+    fn set_field(&mut self, call: bool, field: &str, value: &Value) {
         let text = || value.as_str().map(str::to_owned).unwrap_or_else(|| value.to_string());
         match field {
             "id" if call => {
                 self.call = value.as_u64().or_else(|| value.as_str()?.parse().ok());
                 if self.call.is_none() {
-                    self.request_id = short(text());
+                    self.request_id = empty_if_too_long(text());
                 }
             }
-            "room" if !call => self.room = short(text()),
-            _ if !call => self.request_id = short(text()),
+            "room" if !call => self.room = empty_if_too_long(text()),
+            _ if !call => self.request_id = empty_if_too_long(text()),
             _ => {}
         }
     }
 }
 
-fn short(text: String) -> String {
+fn empty_if_too_long(text: String) -> String {
     if text.len() <= MAX_ID_BYTES { text } else { String::new() }
 }
 
 fn text_of(bytes: Vec<u8>) -> String {
-    String::from_utf8(bytes).map(short).unwrap_or_default()
+    String::from_utf8(bytes).map(empty_if_too_long).unwrap_or_default()
 }
 
 /// Visits a frame's outer object, whose only key is the frame's kind.
-struct InFrame<'a>(&'a mut FrameIds);
+struct FrameVisitor<'a>(&'a mut FrameIds);
 
-impl<'de> DeserializeSeed<'de> for InFrame<'_> {
+impl<'de> DeserializeSeed<'de> for FrameVisitor<'_> {
     type Value = ();
 
     fn deserialize<D: serde::Deserializer<'de>>(self, from: D) -> Result<(), D::Error> {
@@ -81,7 +81,7 @@ impl<'de> DeserializeSeed<'de> for InFrame<'_> {
     }
 }
 
-impl<'de> Visitor<'de> for InFrame<'_> {
+impl<'de> Visitor<'de> for FrameVisitor<'_> {
     type Value = ();
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -90,19 +90,19 @@ impl<'de> Visitor<'de> for InFrame<'_> {
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<(), A::Error> {
         while let Some(kind) = map.next_key::<String>()? {
-            map.next_value_seed(InBody { ids: &mut *self.0, call: kind == "call" })?;
+            map.next_value_seed(BodyVisitor { ids: &mut *self.0, call: kind == "call" })?;
         }
         Ok(())
     }
 }
 
 /// Visits the fields of a frame's body.
-struct InBody<'a> {
+struct BodyVisitor<'a> {
     ids: &'a mut FrameIds,
     call: bool,
 }
 
-impl<'de> DeserializeSeed<'de> for InBody<'_> {
+impl<'de> DeserializeSeed<'de> for BodyVisitor<'_> {
     type Value = ();
 
     fn deserialize<D: serde::Deserializer<'de>>(self, from: D) -> Result<(), D::Error> {
@@ -110,7 +110,7 @@ impl<'de> DeserializeSeed<'de> for InBody<'_> {
     }
 }
 
-impl<'de> Visitor<'de> for InBody<'_> {
+impl<'de> Visitor<'de> for BodyVisitor<'_> {
     type Value = ();
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -120,7 +120,7 @@ impl<'de> Visitor<'de> for InBody<'_> {
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<(), A::Error> {
         while let Some(field) = map.next_key::<String>()? {
             match field.as_str() {
-                "requestId" | "request_id" | "room" | "id" => self.ids.found(self.call, &field, &map.next_value()?),
+                "requestId" | "request_id" | "room" | "id" => self.ids.set_field(self.call, &field, &map.next_value()?),
                 // Skip without decoding, because the string may contain an unpaired surrogate.
                 _ => drop(map.next_value::<IgnoredAny>()?),
             }
@@ -133,21 +133,21 @@ impl<'de> Visitor<'de> for InBody<'_> {
 #[derive(Clone, PartialEq, Message)]
 struct OnlyIds {
     #[prost(message, optional, tag = "2")]
-    send: Option<OfRequest>,
+    send: Option<RequestFields>,
     #[prost(message, optional, tag = "3")]
-    follow: Option<OfRoom>,
+    follow: Option<RoomFields>,
     #[prost(message, optional, tag = "4")]
-    unfollow: Option<OfRoom>,
+    unfollow: Option<RoomFields>,
     #[prost(message, optional, tag = "5")]
-    typing: Option<OfRoom>,
+    typing: Option<RoomFields>,
     #[prost(message, optional, tag = "7")]
-    read_mark: Option<OfRequest>,
+    read_mark: Option<RequestFields>,
     #[prost(message, optional, tag = "9")]
-    call: Option<OfCall>,
+    call: Option<CallFields>,
 }
 
 #[derive(Clone, PartialEq, Message)]
-struct OfRequest {
+struct RequestFields {
     #[prost(bytes = "vec", tag = "1")]
     request_id: Vec<u8>,
     #[prost(bytes = "vec", tag = "2")]
@@ -155,13 +155,13 @@ struct OfRequest {
 }
 
 #[derive(Clone, PartialEq, Message)]
-struct OfRoom {
+struct RoomFields {
     #[prost(bytes = "vec", tag = "1")]
     room: Vec<u8>,
 }
 
 #[derive(Clone, PartialEq, Message)]
-struct OfCall {
+struct CallFields {
     #[prost(uint64, tag = "1")]
     id: u64,
 }
@@ -178,7 +178,7 @@ mod tests {
     // Promise protocol-is-enough.
     #[test]
     fn ids_are_recovered_from_malformed_json_frame() {
-        for (text, wanted) in [
+        for (text, expected) in [
             (r#"{"send":{"requestId":"a","room":"b","text":"half of a character: \ud83d"}}"#, ids("a", "b", None)),
             (r#"{"send":{"text":"\udc4d","room":"b","request_id":"a"}}"#, ids("a", "b", None)),
             (r#"{"readMark":{"requestId":"a","room":"b","seq":"x"}}"#, ids("a", "b", None)),
@@ -191,7 +191,7 @@ mod tests {
             (r#"{"send":"hello"}"#, ids("", "", None)),
             ("hello", ids("", "", None)),
         ] {
-            assert_eq!(FrameIds::of_json(text), wanted, "{text}");
+            assert_eq!(FrameIds::of_json(text), expected, "{text}");
         }
         let long = format!(r#"{{"send":{{"requestId":"{}"}}}}"#, "a".repeat(MAX_ID_BYTES + 1));
         assert_eq!(FrameIds::of_json(&long), FrameIds::default());
@@ -202,16 +202,16 @@ mod tests {
     fn ids_are_recovered_from_malformed_binary_frame() {
         let bytes = |frame| ConnectRequest { frame: Some(frame) }.encode_to_vec();
         let (request_id, room) = ("a".to_owned(), "b".to_owned());
-        let mut cut = bytes(Frame::Send(Send {
+        let mut truncated = bytes(Frame::Send(Send {
             request_id: request_id.clone(),
             room: room.clone(),
             text: "👍".into(),
             ..Send::default()
         }));
         // Simulates a text that was truncated in the middle of a UTF-8 character.
-        *cut.last_mut().unwrap() = b'x';
-        assert!(ConnectRequest::decode(&cut[..]).is_err());
-        assert_eq!(FrameIds::of_proto(&cut), ids("a", "b", None));
+        *truncated.last_mut().unwrap() = b'x';
+        assert!(ConnectRequest::decode(&truncated[..]).is_err());
+        assert_eq!(FrameIds::of_proto(&truncated), ids("a", "b", None));
         let mark = bytes(Frame::ReadMark(SetReadMark { request_id, room: room.clone(), seq: 1 }));
         assert_eq!(FrameIds::of_proto(&mark), ids("a", "b", None));
         let follow = bytes(Frame::Follow(Follow { room, ..Follow::default() }));

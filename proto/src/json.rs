@@ -77,14 +77,14 @@ pub fn decode_dynamic(full_name: &str, text: &str) -> Result<DynamicMessage, Jso
     let mut reader = serde_json::Deserializer::from_str(text);
     DynamicMessage::deserialize_with_options(descriptor, &mut reader, &DeserializeOptions::new())
         .and_then(|message| reader.end().map(|()| message))
-        .map_err(|source| match is_of_surrogates(&source) {
+        .map_err(|source| match is_surrogate_error(&source) {
             true => JsonError::HalfCharacter(source),
             false => JsonError::Text { message: full_name.to_owned(), source },
         })
 }
 
 /// Returns whether the error is about an unpaired surrogate. serde_json reveals that only in the error's text.
-fn is_of_surrogates(error: &serde_json::Error) -> bool {
+fn is_surrogate_error(error: &serde_json::Error) -> bool {
     let text = error.to_string();
     text.contains("surrogate") || text.contains("end of hex escape")
 }
@@ -138,12 +138,12 @@ fn check_value(value: &Value, depth: usize) -> Result<(), JsonError> {
 }
 
 fn check_any(message: &DynamicMessage, depth: usize) -> Result<(), JsonError> {
-    let held: prost_types::Any =
+    let packed: prost_types::Any =
         message.transcode_to().map_err(|source| binary("google.protobuf.Any".into(), source))?;
-    let name = any::type_name(&held);
+    let name = any::type_name(&packed);
     let unreadable = || JsonError::Any(name.to_owned());
     let descriptor = pool::message(name).ok_or_else(unreadable)?;
-    let inner = DynamicMessage::decode(descriptor, held.value.as_slice()).map_err(|_| unreadable())?;
+    let inner = DynamicMessage::decode(descriptor, packed.value.as_slice()).map_err(|_| unreadable())?;
     check_message(&inner, depth + 1)
 }
 

@@ -311,7 +311,7 @@ impl Method {
     }
 
     /// Returns the maximum size of a request in bytes.
-    pub const fn request_bytes(&self) -> usize {
+    pub const fn max_request_bytes(&self) -> usize {
         if self.flags.policy || self.flags.picture { LARGE_REQUEST_BYTES } else { MAX_FRAME_BYTES }
     }
 }

@@ -168,7 +168,7 @@ impl From<tonic::Status> for Status {
 }
 
 /// Builds the status for a call that an isolated office cannot serve. An earlier attempt may still have taken effect.
-pub fn office_alone(site: &str) -> Status {
+pub fn office_isolated(site: &str) -> Status {
     let text = format!(
         "the office {site} is isolated, and this request needs another office; this attempt had no effect, so try \
          again when the WAN link is restored"
@@ -177,7 +177,7 @@ pub fn office_alone(site: &str) -> Status {
 }
 
 /// Builds the status for a sign-in at an office that has been isolated for longer than its sign-in period.
-pub fn sign_in_over() -> Status {
+pub fn sign_in_period_over() -> Status {
     let text = "sign-in is unavailable because this office has been isolated for too long; \
                 try again when the WAN link is restored";
     retryable(Code::Unavailable, crate::reason::OFFICE_ALONE, text, Duration::from_secs(5))

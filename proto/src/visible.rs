@@ -8,12 +8,12 @@ const ENDS_OF_EMOJI: [char; 2] = ['\u{fe0f}', '\u{e007f}'];
 
 /// Returns whether a text has no control characters, and begins and ends with a visible character.
 pub fn is_visible(text: &str) -> bool {
-    let ends = text.chars().next().is_some_and(is_seen)
-        && text.chars().next_back().is_some_and(|last| is_seen(last) || ENDS_OF_EMOJI.contains(&last));
+    let ends = text.chars().next().is_some_and(is_visible_char)
+        && text.chars().next_back().is_some_and(|last| is_visible_char(last) || ENDS_OF_EMOJI.contains(&last));
     ends && !text.chars().any(char::is_control)
 }
 
-fn is_seen(character: char) -> bool {
+fn is_visible_char(character: char) -> bool {
     !is_invisible(character) && !character.is_whitespace()
 }
 

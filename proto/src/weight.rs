@@ -1,13 +1,13 @@
 //! Estimates the maximum size of a node's response to each call. Nodes limit the total per link, and routers limit it
 //! per user.
 
-use hansard_domain::limits::{MAX_FOUND_BYTES, MAX_NOTES_BYTES, MAX_PAGE_BYTES};
+use hansard_domain::limits::{MAX_NOTES_BYTES, MAX_PAGE_BYTES, MAX_SEARCH_PAGE_BYTES};
 
 use crate::cluster::v1::node_call::Call;
 use crate::methods::Method;
 
 /// The largest estimate for any response, in KiB: a page of the maximum size.
-pub const MAX_ANSWER_KIB: u32 = 2_112;
+pub const MAX_RESPONSE_KIB: u32 = 2_112;
 
 /// The estimate for a list, in KiB: 1,000 rooms with their names.
 const LISTING_KIB: u32 = 256;
@@ -38,20 +38,20 @@ impl Weight {
             Self::List => LISTING_KIB,
             Self::LongList => PEOPLE_KIB,
             Self::Page => page_kib(MAX_PAGE_BYTES),
-            Self::Search => page_kib(MAX_FOUND_BYTES),
+            Self::Search => page_kib(MAX_SEARCH_PAGE_BYTES),
         }
     }
 }
 
 /// Returns the estimated maximum size of the response to a call in KiB, or 0 if it is only a few rows. The match is
 /// exhaustive, so that a new call cannot be forgotten.
-pub fn answer_kib(call: &Call) -> u32 {
+pub fn response_kib(call: &Call) -> u32 {
     match call {
         Call::Read(read) => Method::find(&read.method).map_or(0, |method| method.weight.kib()),
         Call::ReadShards(read) => Method::find(&read.method).map_or(0, |method| method.weight.kib()).max(LISTING_KIB),
-        Call::ReadHistory(wanted) => match wanted.limit_bytes {
+        Call::ReadHistory(request) => match request.limit_bytes {
             0 => page_kib(MAX_PAGE_BYTES),
-            asked => page_kib(MAX_PAGE_BYTES.min(asked as usize)),
+            limit => page_kib(MAX_PAGE_BYTES.min(limit as usize)),
         },
         Call::ReadThread(_)
         | Call::ReadPins(_)
@@ -59,15 +59,15 @@ pub fn answer_kib(call: &Call) -> u32 {
         | Call::LookAtShard(_)
         | Call::ExportMessages(_)
         | Call::AskReview(_) => page_kib(MAX_PAGE_BYTES),
-        Call::Search(_) | Call::SearchRecord(_) => page_kib(MAX_FOUND_BYTES),
+        Call::Search(_) | Call::SearchRecord(_) => page_kib(MAX_SEARCH_PAGE_BYTES),
         Call::ScanPeople(_) | Call::ReadPeople(_) | Call::FindAccounts(_) | Call::ScanKeeping(_) => PEOPLE_KIB,
         // These responses contain up to a thousand reasons and notes.
         Call::Quarantine(_) | Call::LookAtSent(_) | Call::CheckRooms(_) | Call::ReadPolicy(_) => PEOPLE_KIB,
         Call::RehearseRooms(_) => PEOPLE_KIB,
         // Routers at the second feature level request a thousand users at once.
-        Call::ReadNotes(wanted) => {
-            let all = u32::try_from(wanted.people.len() * MAX_NOTES_BYTES / 1_024 + 1).unwrap_or(u32::MAX);
-            all.min(MAX_ANSWER_KIB)
+        Call::ReadNotes(request) => {
+            let all = u32::try_from(request.people.len() * MAX_NOTES_BYTES / 1_024 + 1).unwrap_or(u32::MAX);
+            all.min(MAX_RESPONSE_KIB)
         }
         Call::ScanRooms(_)
         | Call::ScanMembers(_)
@@ -118,12 +118,13 @@ mod tests {
 
     #[test]
     fn read_notes_estimate_grows_with_users_up_to_cap() {
-        let of = |people| answer_kib(&Call::ReadNotes(ReadNotes { people: vec![vec![1; 16].into(); people], kind: 1 }));
-        assert_eq!((of(1), of(128), of(1_000)), (9, 1_025, MAX_ANSWER_KIB));
+        let of =
+            |people| response_kib(&Call::ReadNotes(ReadNotes { people: vec![vec![1; 16].into(); people], kind: 1 }));
+        assert_eq!((of(1), of(128), of(1_000)), (9, 1_025, MAX_RESPONSE_KIB));
     }
 
     #[test]
     fn history_page_estimate_is_within_maximum() {
-        assert!(answer_kib(&Call::ReadHistory(ReadHistory::default())) <= MAX_ANSWER_KIB);
+        assert!(response_kib(&Call::ReadHistory(ReadHistory::default())) <= MAX_RESPONSE_KIB);
     }
 }

@@ -65,12 +65,12 @@ fn generated_code_is_up_to_date() {
     }
     fs::write(fresh.path().join("descriptors.bin"), bare.encode_to_vec()).unwrap();
 
-    let kept = root.join("src/gen");
+    let committed = root.join("src/gen");
     let write = std::env::var_os("HANSARD_GEN").is_some();
     for entry in fs::read_dir(fresh.path()).unwrap() {
         let entry = entry.unwrap();
         let new = fs::read(entry.path()).unwrap();
-        let old = kept.join(entry.file_name());
+        let old = committed.join(entry.file_name());
         if write {
             fs::write(&old, &new).unwrap();
         }

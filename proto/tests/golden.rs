@@ -27,19 +27,19 @@ fn check<M: Message + Name + Default + PartialEq + Debug>(name: &str, message: &
         fs::write(&binary, message.encode_to_vec()).unwrap();
         fs::write(&text, &line).unwrap();
     }
-    let kept = fs::read(&binary).unwrap();
-    assert_eq!(&M::decode(kept.as_slice()).unwrap(), message, "{name}.bin is read");
-    assert_eq!(message.encode_to_vec(), kept, "{name}.bin is written");
-    let kept = fs::read_to_string(&text).unwrap();
-    assert_eq!(&json::decode::<M>(&kept).unwrap(), message, "{name}.json is read");
-    assert_eq!(line, kept, "{name}.json is written");
+    let golden = fs::read(&binary).unwrap();
+    assert_eq!(&M::decode(golden.as_slice()).unwrap(), message, "{name}.bin is read");
+    assert_eq!(message.encode_to_vec(), golden, "{name}.bin is written");
+    let golden = fs::read_to_string(&text).unwrap();
+    assert_eq!(&json::decode::<M>(&golden).unwrap(), message, "{name}.json is read");
+    assert_eq!(line, golden, "{name}.json is written");
 }
 
-fn up(frame: v1::connect_request::Frame) -> v1::ConnectRequest {
+fn client_frame(frame: v1::connect_request::Frame) -> v1::ConnectRequest {
     v1::ConnectRequest { frame: Some(frame) }
 }
 
-fn down(frame: v1::connect_response::Frame) -> v1::ConnectResponse {
+fn server_frame(frame: v1::connect_response::Frame) -> v1::ConnectResponse {
     v1::ConnectResponse { frame: Some(frame) }
 }
 
@@ -47,7 +47,7 @@ fn down(frame: v1::connect_response::Frame) -> v1::ConnectResponse {
 fn send_frame_matches_golden_files() {
     let (request_id, room, text) = (REQUEST.into(), ROOM.into(), "Grüße, \"Denver\" ✓\n".into());
     let send = v1::Send { request_id, room, text, ..v1::Send::default() };
-    check("send", &up(v1::connect_request::Frame::Send(send)));
+    check("send", &client_frame(v1::connect_request::Frame::Send(send)));
 }
 
 #[test]
@@ -61,7 +61,7 @@ fn event_frames_match_golden_files() {
         text: "hello".into(),
         ..v1::Event::default()
     };
-    check("event", &down(v1::connect_response::Frame::Event(event)));
+    check("event", &server_frame(v1::connect_response::Frame::Event(event)));
     let invited = v1::Event {
         room: ROOM.into(),
         seq: 2,
@@ -72,13 +72,13 @@ fn event_frames_match_golden_files() {
         role: v1::Role::Guest as i32,
         ..v1::Event::default()
     };
-    check("event_invited", &down(v1::connect_response::Frame::Event(invited)));
+    check("event_invited", &server_frame(v1::connect_response::Frame::Event(invited)));
 }
 
 #[test]
 fn gap_frame_matches_golden_files() {
     let gap = v1::Gap { room: ROOM.into(), from_seq: 1, to_seq: 41, reason: v1::GapReason::BeforeMembership as i32 };
-    check("gap", &down(v1::connect_response::Frame::Gap(gap)));
+    check("gap", &server_frame(v1::connect_response::Frame::Gap(gap)));
 }
 
 #[test]
@@ -91,14 +91,14 @@ fn refusal_frames_match_golden_files() {
     );
     let (request_id, room) = (REQUEST.into(), ROOM.into());
     let refusal = v1::Refusal { request_id, room, status: Some(refused), ..v1::Refusal::default() };
-    check("refusal", &down(v1::connect_response::Frame::Refusal(refusal)));
+    check("refusal", &server_frame(v1::connect_response::Frame::Refusal(refusal)));
     let unknown = v1::Refusal {
         request_id: REQUEST.into(),
         room: ROOM.into(),
         status: Some(status::unknown_outcome("the leader went away; send again with the same id")),
         ..v1::Refusal::default()
     };
-    check("refusal_unknown", &down(v1::connect_response::Frame::Refusal(unknown)));
+    check("refusal_unknown", &server_frame(v1::connect_response::Frame::Refusal(unknown)));
 }
 
 #[test]
@@ -110,7 +110,7 @@ fn call_and_reply_frames_match_golden_files() {
         ..v1::CreateRoomRequest::default()
     };
     let call = v1::Call { id: 7, method: "hansard.v1.RoomService/CreateRoom".into(), body: Some(any::pack(&create)) };
-    check("call", &up(v1::connect_request::Frame::Call(call)));
+    check("call", &client_frame(v1::connect_request::Frame::Call(call)));
     let failed = v1::Reply {
         id: 7,
         outcome: Some(v1::reply::Outcome::Status(status::new(
@@ -119,10 +119,10 @@ fn call_and_reply_frames_match_golden_files() {
             "no such method",
         ))),
     };
-    check("reply_status", &down(v1::connect_response::Frame::Reply(failed)));
+    check("reply_status", &server_frame(v1::connect_response::Frame::Reply(failed)));
     let done =
         v1::Reply { id: 7, outcome: Some(v1::reply::Outcome::Body(any::pack(&v1::MarkReadResponse { seq: 3 }))) };
-    check("reply_body", &down(v1::connect_response::Frame::Reply(done)));
+    check("reply_body", &server_frame(v1::connect_response::Frame::Reply(done)));
 }
 
 #[test]

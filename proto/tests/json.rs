@@ -88,7 +88,7 @@ fn encode_all_fields_includes_default_values() {
 }
 
 /// Concatenates fragments of frames, so that random input gets past the parser's first byte.
-fn soup() -> impl Strategy<Value = String> {
+fn frame_fragments() -> impl Strategy<Value = String> {
     let piece = prop::sample::select(vec![
         "{",
         "}",
@@ -150,5 +150,5 @@ proptest! {
 }
 
 fn any_text() -> impl Strategy<Value = String> {
-    prop_oneof![soup(), ".*"]
+    prop_oneof![frame_fragments(), ".*"]
 }

@@ -82,7 +82,7 @@ fn method_and_refusal_tables_match_the_code() {
         let listed = format!("`{name}`{}", if method.flags.before_notice { "†" } else { "" });
         groups.entry((service, method.scope)).or_default()[usize::from(operators.contains(name))].push(listed);
     }
-    let methods = groups.into_iter().map(|((service, scope), [all, theirs])| {
+    let methods = groups.into_iter().map(|((service, scope), [all, operator_only])| {
         let scope = match scope {
             Scope::Any => "any",
             Scope::Chat => "`chat`",
@@ -90,9 +90,13 @@ fn method_and_refusal_tables_match_the_code() {
             Scope::Operate => "`operate`",
             Scope::Unrestricted => "unrestricted",
         };
-        let also = if theirs.is_empty() { String::new() } else { format!("; operators only: {}", theirs.join(" ")) };
-        let said = format!("{}{also}", all.join(" "));
-        format!("| `{service}` | {scope} | {} |", said.trim_start_matches("; "))
+        let also = if operator_only.is_empty() {
+            String::new()
+        } else {
+            format!("; operators only: {}", operator_only.join(" "))
+        };
+        let names = format!("{}{also}", all.join(" "));
+        format!("| `{service}` | {scope} | {} |", names.trim_start_matches("; "))
     });
     let refusals = Refusal::ALL.iter().map(|refusal| {
         let status = status::from_refusal(*refusal);

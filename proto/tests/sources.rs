@@ -22,14 +22,14 @@ fn exported_protos_compile_and_match_served_descriptors() {
     }
     let files = SOURCES.iter().map(|(path, _)| path);
     let mut compiled = protox::compile(files, [folder.path()]).unwrap().file;
-    let mut spoken = FileDescriptorSet::decode(&pool::public()[..]).unwrap().file;
+    let mut served = FileDescriptorSet::decode(&pool::public()[..]).unwrap().file;
     let name = |file: &FileDescriptorProto| file.name().to_owned();
-    for files in [&mut compiled, &mut spoken] {
+    for files in [&mut compiled, &mut served] {
         files.sort_by_key(name);
         files.iter_mut().for_each(|file| file.source_code_info = None);
     }
-    assert_eq!(compiled.iter().map(name).collect::<Vec<_>>(), spoken.iter().map(name).collect::<Vec<_>>());
-    for (compiled, spoken) in compiled.iter().zip(&spoken) {
-        assert_eq!(compiled, spoken, "{}", spoken.name());
+    assert_eq!(compiled.iter().map(name).collect::<Vec<_>>(), served.iter().map(name).collect::<Vec<_>>());
+    for (compiled, served) in compiled.iter().zip(&served) {
+        assert_eq!(compiled, served, "{}", served.name());
     }
 }

@@ -23,15 +23,15 @@ use tracing::Span;
 #[derive(Debug)]
 pub(crate) struct CallSlots {
     all: Arc<Semaphore>,
-    of_people: Shares<PersonId>,
+    per_person: Shares<PersonId>,
     /// Limits how many collection archives are being built or sent at once.
     archives: Arc<Semaphore>,
 }
 
 impl Default for CallSlots {
     fn default() -> Self {
-        let [all, archives] = [UNARY_CALLS, ARCHIVES].map(|most| Arc::new(Semaphore::new(most)));
-        Self { all, of_people: Shares::new(UNARY_CALLS_PER_PERSON), archives }
+        let [all, archives] = [UNARY_CALLS, ARCHIVES].map(|limit| Arc::new(Semaphore::new(limit)));
+        Self { all, per_person: Shares::new(UNARY_CALLS_PER_PERSON), archives }
     }
 }
 
@@ -52,9 +52,9 @@ impl CallSlots {
         self.all.clone().try_acquire_owned().map_err(full)
     }
 
-    fn take_of(&self, person: PersonId) -> Result<Share, Status> {
+    fn take_for_person(&self, person: PersonId) -> Result<Share, Status> {
         let full = || refuse::overloaded("unary calls per user", UNARY_CALLS_PER_PERSON);
-        self.of_people.take(person).ok_or_else(full)
+        self.per_person.take(person).ok_or_else(full)
     }
 }
 
@@ -71,8 +71,8 @@ pub(crate) async fn admit(
     let missing =
         || refuse::unauthenticated(reason::TOKEN_MISSING, "a token is required: send `authorization: Bearer TOKEN`");
     let (token, host) = (bearer(headers).ok_or_else(missing)?, peer.map(PeerInfo::host).unwrap_or_default());
-    let (place, who) = if wants_status && identity.directory.check_fresh().is_err() {
-        let who = identity.auth.onlooker(token, &host).await?;
+    let (router_slot, who) = if wants_status && identity.directory.check_fresh().is_err() {
+        let who = identity.auth.admit_stale_operator(token, &host).await?;
         (slots.take()?, who)
     } else {
         let checked = identity.auth.check(token, &host).await?;
@@ -83,9 +83,9 @@ pub(crate) async fn admit(
     }
     let rate = identity.sessions.rate(who.person);
     let taken = rate.lock().unwrap_or_else(PoisonError::into_inner).take(1, Instant::now());
-    let taken = taken.map_err(refuse::rate_limited).and_then(|()| slots.take_of(who.person));
-    let of_person = taken.inspect_err(|status| identity.refusals.add(&who, status))?;
-    Ok((who, [place, of_person]))
+    let taken = taken.map_err(refuse::rate_limited).and_then(|()| slots.take_for_person(who.person));
+    let person_slot = taken.inspect_err(|status| identity.refusals.add(&who, status))?;
+    Ok((who, [router_slot, person_slot]))
 }
 
 /// Authenticates the opener of a trunk. The checks are those of a unary call, but the slots are released immediately.

@@ -11,28 +11,28 @@ use tonic::Code;
 use crate::edge::Edge;
 
 /// Time between two bursts of reconnect orders.
-const PACE: Duration = Duration::from_millis(50);
+const BURST_INTERVAL: Duration = Duration::from_millis(50);
 /// The minimum number of reconnect orders in a burst.
-const BURST: usize = 50;
+const MIN_BURST: usize = 50;
 /// The maximum reconnect delay given to a client, in addition to its wait for the order. The clients of a burst
 /// reconnect at about one per millisecond. They cannot send while they wait, so small bursts get a short delay.
 const JITTER_MS: usize = 1_000;
 /// How long connections have to send their final frame after the last reconnect order.
-const FAREWELL: Duration = Duration::from_secs(3);
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Tells all sessions to reconnect elsewhere, then waits until they have closed and all calls are answered, or until
 /// `time` has passed.
 pub(crate) async fn drain(edge: &Edge, time: Duration) {
     let inboxes = edge.sessions.inboxes();
     // Use half of the time to send the orders, and leave the rest for clients to disconnect.
-    let bursts = usize::try_from((time / 2).as_millis() / PACE.as_millis()).unwrap_or(1).max(1);
-    let burst = inboxes.len().div_ceil(bursts).max(BURST);
-    for (number, some) in inboxes.chunks(burst).enumerate() {
+    let bursts = usize::try_from((time / 2).as_millis() / BURST_INTERVAL.as_millis()).unwrap_or(1).max(1);
+    let burst = inboxes.len().div_ceil(bursts).max(MIN_BURST);
+    for (number, batch) in inboxes.chunks(burst).enumerate() {
         if number > 0 {
-            tokio::time::sleep(PACE).await;
+            tokio::time::sleep(BURST_INTERVAL).await;
         }
-        let jitter_ms = some.len().min(JITTER_MS) as u64;
-        for inbox in some {
+        let jitter_ms = batch.len().min(JITTER_MS) as u64;
+        for inbox in batch {
             let after = Duration::from_millis(edge.entropy.below(jitter_ms));
             let status = status::retryable(
                 Code::Unavailable,
@@ -43,8 +43,8 @@ pub(crate) async fn drain(edge: &Edge, time: Duration) {
             inbox.order(CloseOrder { status, after: Some(after) });
         }
     }
-    let until = Instant::now() + FAREWELL.min(time);
+    let until = Instant::now() + CLOSE_TIMEOUT.min(time);
     while !(edge.sessions.is_empty() && edge.call_slots.are_free()) && Instant::now() < until {
-        tokio::time::sleep(PACE).await;
+        tokio::time::sleep(BURST_INTERVAL).await;
     }
 }

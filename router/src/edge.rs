@@ -11,7 +11,7 @@ use hansard_router_base::config::CallConfig;
 use hansard_router_base::directory::{Directory, Target};
 use hansard_router_base::inbox::{CloseOrder, SoftEvent, Sweep};
 use hansard_router_base::metrics::Metrics;
-use hansard_router_base::own_news::OwnNews;
+use hansard_router_base::own_update::OwnUpdate;
 use hansard_router_base::pace::{self, Pace};
 use hansard_router_base::principal::Principal;
 use hansard_router_base::reason;
@@ -78,10 +78,10 @@ impl Edge {
 
     /// Counts a typed message against the user's rate limit. Returns the delay to apply if the user is over the limit.
     pub(crate) fn paced(&self, who: &Principal, pace: &Mutex<Pace>, action: &Action) -> Option<Duration> {
-        if !pace::is_typed(action) {
+        if !pace::is_message_write(action) {
             return None;
         }
-        let paced = pace.lock().unwrap_or_else(PoisonError::into_inner).write(who.program, Instant::now());
+        let paced = pace.lock().unwrap_or_else(PoisonError::into_inner).charge_message(who.program, Instant::now());
         if paced.is_flood {
             self.metrics.flood_messages.inc();
         }
@@ -90,33 +90,33 @@ impl Edge {
 
     /// Publishes a local user's typing signal to the room's followers on all routers.
     pub(crate) fn typing(&self, room: RoomId, person: PersonId) {
-        if self.heard_typing(room, person) {
+        if self.deliver_typing(room, person) {
             let signal = Signal { person: bytes(person), room: bytes(room), ..Signal::default() };
             self.upstream.signal(Target::Room(room), signal);
         }
     }
 
     /// Notifies a user's sessions on all routers of a change to the user's own state, except the session that made it.
-    pub(crate) fn tell_own(&self, person: PersonId, but: Option<u64>, news: OwnNews) {
-        self.sessions.tell(person, but, &SoftEvent::Own(news));
+    pub(crate) fn notify_own_sessions(&self, person: PersonId, except: Option<u64>, update: OwnUpdate) {
+        self.sessions.notify(person, except, &SoftEvent::Own(update));
         // Send all of a user's updates through the same node, so that they stay in order.
-        self.upstream.signal(Target::Home(person), news.to_signal(person));
+        self.upstream.signal(Target::Home(person), update.to_signal(person));
     }
 
     /// Forwards a typing signal to a room's followers on this router. Returns whether it was forwarded.
-    pub(crate) fn heard_typing(&self, room: RoomId, person: PersonId) -> bool {
+    pub(crate) fn deliver_typing(&self, room: RoomId, person: PersonId) -> bool {
         self.hubs.typing(room, person, Instant::now())
     }
 
     /// Returns the isolation status to report to clients, or `None` if the office is not isolated.
-    pub(crate) fn office_alone(&self) -> Option<v1::OfficeAlone> {
-        let alone = self.directory.alone()?;
-        let until_us = self.clock.now_us().saturating_add(i64::try_from(alone.left.as_micros()).ok()?);
-        Some(v1::OfficeAlone { since: Some(timestamp(alone.since_us)), until: Some(timestamp(until_us)) })
+    pub(crate) fn office_isolation(&self) -> Option<v1::OfficeAlone> {
+        let isolation = self.directory.isolation()?;
+        let until_us = self.clock.now_us().saturating_add(i64::try_from(isolation.lease_left.as_micros()).ok()?);
+        Some(v1::OfficeAlone { since: Some(timestamp(isolation.since_us)), until: Some(timestamp(until_us)) })
     }
 
     /// Closes all sessions when the directory has been stale for too long.
-    pub(crate) fn check_dead(&self) {
+    pub(crate) fn close_sessions_if_stale(&self) {
         if self.directory.is_dead() {
             let text = "this router has received no revocation updates for 30 s; connect to another router";
             let order = CloseOrder {

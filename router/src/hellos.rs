@@ -8,17 +8,17 @@ use hansard_proto::rpc::Status;
 use hansard_proto::status;
 use hansard_router_base::reason;
 use hansard_runtime::Entropy;
-use hansard_runtime::net::MAX_STRANGERS_PER_ADDRESS;
+use hansard_runtime::net::MAX_UNADMITTED_PER_ADDRESS;
 use hansard_runtime::shares::Shares;
 use hansard_runtime::turnstile::Turnstile;
 use tonic::Code;
 
 /// The maximum number of waiting hellos. It is more than a router can verify within [`WAIT_TIMEOUT`].
-const PLACES: usize = 65_536;
+const MAX_WAITING: usize = 65_536;
 /// The maximum number of waiting hellos per client address: one for each unauthenticated connection that it may have.
-const PLACES_PER_ADDRESS: usize = MAX_STRANGERS_PER_ADDRESS;
+const MAX_WAITING_PER_ADDRESS: usize = MAX_UNADMITTED_PER_ADDRESS;
 /// How long a hello may wait. Clients wait twice as long for their `welcome`, so they receive the refusal.
-const PATIENCE: Duration = Duration::from_secs(5);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(5);
 /// The range of retry delays for refused clients, in milliseconds. It is wide, so that they do not all return at once.
 const RETRY_MS: Range<u64> = 1_000..10_000;
 
@@ -26,19 +26,19 @@ const RETRY_MS: Range<u64> = 1_000..10_000;
 #[derive(Debug)]
 pub(crate) struct HelloQueue {
     turnstile: Turnstile,
-    of_addresses: Shares<String>,
+    per_address: Shares<String>,
 }
 
 impl HelloQueue {
     pub(crate) fn new() -> Self {
-        Self { turnstile: Turnstile::new(PLACES), of_addresses: Shares::new(PLACES_PER_ADDRESS) }
+        Self { turnstile: Turnstile::new(MAX_WAITING), per_address: Shares::new(MAX_WAITING_PER_ADDRESS) }
     }
 
     /// Waits until the token of a hello from `host` may be verified. Fails with a retry delay if the router is
     /// overloaded.
-    pub(crate) async fn turn(&self, host: &str, entropy: &dyn Entropy) -> Result<(), Status> {
-        if let Some(_place) = self.of_addresses.take(host.to_owned())
-            && tokio::time::timeout(PATIENCE, self.turnstile.pass()).await == Ok(true)
+    pub(crate) async fn wait_for_turn(&self, host: &str, entropy: &dyn Entropy) -> Result<(), Status> {
+        if let Some(_slot) = self.per_address.take(host.to_owned())
+            && tokio::time::timeout(WAIT_TIMEOUT, self.turnstile.pass()).await == Ok(true)
         {
             return Ok(());
         }
@@ -59,13 +59,14 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn address_over_limit_is_refused_without_blocking_others() {
         let queue = HelloQueue::new();
-        let mut crowd: Vec<_> = (0..PLACES_PER_ADDRESS).map(|_| Box::pin(queue.turn("a", &OsEntropy))).collect();
+        let mut crowd: Vec<_> =
+            (0..MAX_WAITING_PER_ADDRESS).map(|_| Box::pin(queue.wait_for_turn("a", &OsEntropy))).collect();
         assert!(crowd.iter_mut().all(|hello| hello.now_or_never().is_none()));
-        let refusal = queue.turn("a", &OsEntropy).await.unwrap_err();
+        let refusal = queue.wait_for_turn("a", &OsEntropy).await.unwrap_err();
         assert!(status::has_reason(&refusal, reason::OVERLOADED));
         assert!(RETRY_MS.contains(&(status::retry_after(&refusal).unwrap().as_millis() as u64)));
-        queue.turn("b", &OsEntropy).await.unwrap();
+        queue.wait_for_turn("b", &OsEntropy).await.unwrap();
         assert!(join_all(crowd).await.iter().all(Result::is_ok));
-        queue.turn("a", &OsEntropy).await.unwrap();
+        queue.wait_for_turn("a", &OsEntropy).await.unwrap();
     }
 }

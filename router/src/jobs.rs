@@ -181,8 +181,8 @@ async fn watch(edge: Arc<Edge>, health: Health) {
     loop {
         let keys = edge.identity.auth.check_settled();
         health.set_ready(edge.directory.check_fresh().map_err(|stale| stale.message).and(keys));
-        health.set_remark(edge.office_alone().and_then(remark).unwrap_or_default());
-        edge.check_dead();
+        health.set_remark(edge.office_isolation().and_then(remark).unwrap_or_default());
+        edge.close_sessions_if_stale();
         edge.sessions.expire(edge.clock.now_us().div_euclid(1_000_000));
         edge.sweep.run(Instant::now());
         edge.upstream.expire_calls(Instant::now());
@@ -192,23 +192,23 @@ async fn watch(edge: Arc<Edge>, health: Health) {
         edge.metrics.links.set(links as i64);
         edge.metrics.link_calls.set(calls as i64);
         edge.metrics.hubs.set(edge.hubs.count() as i64);
-        edge.metrics.rings_bytes.set(edge.hubs.kept() as i64);
+        edge.metrics.rings_bytes.set(edge.hubs.used_bytes() as i64);
         edge.metrics.directory_age.set(edge.directory.age_s());
         edge.metrics.directory_revision.set(edge.directory.revision() as i64);
         if let Some(store) = &edge.store {
-            let counted = &edge.metrics.file_store_troubles;
-            counted.inc_by(store.troubles() - counted.get());
+            let counted = &edge.metrics.file_store_failures;
+            counted.inc_by(store.error_count() - counted.get());
         }
         tokio::time::sleep(WATCH_INTERVAL).await;
     }
 }
 
 /// Formats the remark that `/readyz` shows while the office is isolated.
-fn remark(alone: OfficeAlone) -> Option<String> {
-    let whole = |time: Timestamp| Timestamp { nanos: 0, ..time };
+fn remark(isolation: OfficeAlone) -> Option<String> {
+    let round_down = |time: Timestamp| Timestamp { nanos: 0, ..time };
     Some(format!(
         "this office has been isolated since {}; its lease expires at {}",
-        whole(alone.since?),
-        whole(alone.until?)
+        round_down(isolation.since?),
+        round_down(isolation.until?)
     ))
 }

@@ -22,10 +22,10 @@ use tonic::Code;
 /// # Errors
 /// Returns `NOTICE_NOT_ACCEPTED`, with the address at which the user can accept the notice.
 pub(crate) async fn check(directory: &Directory, upstream: &Upstream, who: &Principal) -> Result<(), Status> {
-    let NoticeStanding::Refused(notice) = directory.judge(who) else { return Ok(()) };
+    let NoticeStanding::Refused(notice) = directory.notice_standing(who) else { return Ok(()) };
     let call = Call::ReadPeople(ReadPeople { people: vec![bytes(who.person)], ..ReadPeople::default() });
     let Outcome::People(page) = upstream.call(Some(who), Target::Meta, call).await? else {
-        return Err(refuse::wrong_answer().into_status());
+        return Err(refuse::unexpected_response().into_status());
     };
     let accepted = page.people.first().map_or(0, |person| person.notice);
     if accepted < notice.version {
@@ -36,8 +36,8 @@ pub(crate) async fn check(directory: &Directory, upstream: &Upstream, who: &Prin
 }
 
 /// Re-checks all open sessions against a newly published notice, and closes those that it affects.
-pub(crate) fn published(directory: &Directory, sessions: &Sessions) {
-    let judge = |who: &Principal| match directory.judge(who) {
+pub(crate) fn on_published(directory: &Directory, sessions: &Sessions) {
+    let judge = |who: &Principal| match directory.notice_standing(who) {
         NoticeStanding::Free => None,
         NoticeStanding::Refused(notice) => Some(CloseOrder { status: unaccepted(&notice), after: None }),
         NoticeStanding::Until(_) => {
@@ -47,7 +47,7 @@ pub(crate) fn published(directory: &Directory, sessions: &Sessions) {
             Some(CloseOrder { status, after: Some(std::time::Duration::ZERO) })
         }
     };
-    sessions.order_some(judge);
+    sessions.close_matching(judge);
 }
 
 fn unaccepted(notice: &NoticeHead) -> Status {

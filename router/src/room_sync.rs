@@ -11,7 +11,7 @@ use hansard_proto::convert::bytes;
 use hansard_router_base::conn_id::ConnId;
 use hansard_router_base::directory::Target;
 use hansard_router_base::inbox::{Inbox, SoftEvent};
-use hansard_router_base::own_news::OwnNews;
+use hansard_router_base::own_update::OwnUpdate;
 use hansard_router_base::sessions::Sessions;
 use hansard_router_base::upstream::Upstream;
 use tokio::time::Instant;
@@ -64,7 +64,7 @@ impl RoomSync {
     /// here batches a busy shard's changes. It sends nothing while the cluster is idle.
     pub(crate) fn tick(&self, upstream: &Upstream, sessions: &Sessions, now: Instant) {
         let directory = upstream.directory();
-        let (has_homes, is_isolated) = (directory.has_homes(), directory.alone().is_some());
+        let (has_homes, is_isolated) = (directory.has_homes(), directory.isolation().is_some());
         let mut state = self.lock();
         let mut needs_resync = std::mem::take(&mut state.needs_resync);
         for target in (0..directory.shards()).map(Target::Ordinal) {
@@ -78,7 +78,7 @@ impl RoomSync {
             }
             watch.unlinked_since = link.is_none().then_some(watch.unlinked_since.unwrap_or(now));
             let condition = Condition {
-                failovers: directory.rescues(target),
+                failovers: directory.failover_count(target),
                 home: directory.home_site(target),
                 // Clients show rooms as unreachable only in clusters with home offices.
                 is_unreachable: has_homes && watch.unlinked_since.is_some_and(|since| now >= since + UNREACHABLE_AFTER),
@@ -105,8 +105,8 @@ impl RoomSync {
         watch.position = (response.term, response.index);
         state.needs_resync |= response.lost;
         drop(state);
-        for (person, news) in response.changes.iter().filter_map(OwnNews::from_wire) {
-            sessions.tell_syncing(person, &SoftEvent::Own(news));
+        for (person, update) in response.changes.iter().filter_map(OwnUpdate::from_wire) {
+            sessions.notify_syncing(person, &SoftEvent::Own(update));
         }
     }
 
@@ -133,7 +133,7 @@ impl Resyncs {
     fn send_due(&mut self, now: Instant) {
         let due = self.queue.iter().take(RESYNCS_PER_TICK).take_while(|(due, _)| *due <= now).count();
         for (_, inbox) in self.queue.drain(..due) {
-            inbox.soft(SoftEvent::Own(OwnNews::RESYNC));
+            inbox.soft(SoftEvent::Own(OwnUpdate::RESYNC));
         }
     }
 }

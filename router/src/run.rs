@@ -85,18 +85,18 @@ async fn start(config: RouterConfig, seams: Seams) -> Result<RouterHandle, Route
     config.check()?;
     let (registry, health) = (Registry::new(), Health::new());
     let metrics = Arc::new(Metrics::new(&registry));
-    registry.introduce("router", &config.name, &config.site);
+    registry.register_build_info("router", &config.name, &config.site);
     let tls = config.tls.as_ref().map(Tls::load).transpose()?;
     config.tls.as_ref().map(|tls| tls.check_site(&config.site)).transpose()?;
     if let Some(tls) = &tls {
         registry.watch_certificates("internal", tls);
     }
-    let grpc_tls = client_tls(&config, Http::Two)?;
+    let grpc_tls = client_tls(&config, Http::Http2)?;
     if let Some(tls) = &grpc_tls {
         registry.watch_certificates("clients", tls);
     }
     let grpc_listener = listen(&seams, &config.grpc_listen, grpc_tls).await?;
-    let ws_listener = listen(&seams, &config.ws_listen, client_tls(&config, Http::One)?).await?;
+    let ws_listener = listen(&seams, &config.ws_listen, client_tls(&config, Http::Http1)?).await?;
     let (grpc_addr, ws_addr) = (grpc_listener.local_addr().to_owned(), ws_listener.local_addr().to_owned());
     registry.register(|to| {
         let to = to.sub_registry_with_prefix("router");
@@ -201,7 +201,7 @@ pub(crate) async fn build(
         page_starts: Default::default(),
         public_url: config.sign_in.public_url.clone(),
         advertise_ws: advertise_ws.clone(),
-        most_leavers: config.sign_in.ldap.most_leavers,
+        max_deprovisioned: config.sign_in.ldap.most_leavers,
         metrics: metrics.clone(),
         clock: clock.clone(),
         entropy: entropy.clone(),
@@ -239,9 +239,9 @@ pub(crate) async fn build(
 
 /// Returns the address to advertise to clients: the configured one, or else the listener's. A wildcard address is not
 /// advertised, because each client would take it for a different machine.
-fn advertised(said: &Option<String>, listens: &str, url: impl FnOnce() -> String) -> String {
-    let for_all = listens.parse::<SocketAddr>().is_ok_and(|address| address.ip().is_unspecified());
-    said.clone().unwrap_or_else(|| if for_all { String::new() } else { url() })
+fn advertised(configured: &Option<String>, listen_addr: &str, url: impl FnOnce() -> String) -> String {
+    let is_wildcard = listen_addr.parse::<SocketAddr>().is_ok_and(|address| address.ip().is_unspecified());
+    configured.clone().unwrap_or_else(|| if is_wildcard { String::new() } else { url() })
 }
 
 #[cfg(test)]
@@ -251,10 +251,10 @@ mod tests {
     // Promise protocol-is-enough.
     #[test]
     fn wildcard_listen_address_is_not_advertised() {
-        let url = |listens: &str| advertised(&None, listens, || format!("ws://{listens}/v1/connect"));
+        let url = |listen_addr: &str| advertised(&None, listen_addr, || format!("ws://{listen_addr}/v1/connect"));
         assert_eq!(url("10.0.0.1:7501"), "ws://10.0.0.1:7501/v1/connect");
         assert_eq!((url("0.0.0.0:7501"), url("[::]:7501")), (String::new(), String::new()));
-        let said = "wss://chat.example/v1/connect".to_owned();
-        assert_eq!(advertised(&Some(said.clone()), "0.0.0.0:7501", String::new), said);
+        let configured = "wss://chat.example/v1/connect".to_owned();
+        assert_eq!(advertised(&Some(configured.clone()), "0.0.0.0:7501", String::new), configured);
     }
 }

@@ -7,11 +7,11 @@ use std::path::{Path, PathBuf};
 use crate::disk::{Disk, RealDisk, create_private_dir};
 use crate::error::OpenError;
 use crate::identity::{self, Identity};
-use crate::{lives, seal, seeds};
+use crate::{encryption, incarnations, seeds};
 
 /// The files and directories that hold a node's data. `IDENTITY` is moved last, so that an interrupted move can be
 /// retried.
-const FILES: [&str; 6] = ["log", "state", seal::FILE, lives::FILE, seeds::FILE, identity::FILE];
+const FILES: [&str; 6] = ["log", "state", encryption::FILE, incarnations::FILE, seeds::FILE, identity::FILE];
 
 /// Moves the data of `node` into a subdirectory of `dir`, so that the next start creates a new node. Returns that
 /// subdirectory, or `None` if `dir` is empty or belongs to another node.
@@ -26,7 +26,7 @@ pub fn set_aside(dir: &Path, node: u64) -> Result<Option<PathBuf>, OpenError> {
     let lock = disk.lock("LOCK").map_err(OpenError::io("locking the data directory"))?;
     let _lock = lock.ok_or_else(|| OpenError::Locked(dir.to_owned()))?;
     let aside = dir.join(format!("kept-{node}"));
-    let put = || -> io::Result<()> {
+    let move_files = || -> io::Result<()> {
         create_private_dir(&aside)?;
         for name in FILES {
             match fs::rename(dir.join(name), aside.join(name)) {
@@ -39,7 +39,7 @@ pub fn set_aside(dir: &Path, node: u64) -> Result<Option<PathBuf>, OpenError> {
         }
         Ok(())
     };
-    put().map_err(OpenError::io(format!("moving the data of node {node} aside")))?;
+    move_files().map_err(OpenError::io(format!("moving the data of node {node} aside")))?;
     Ok(Some(aside))
 }
 
@@ -49,12 +49,12 @@ pub fn set_aside(dir: &Path, node: u64) -> Result<Option<PathBuf>, OpenError> {
 ///
 /// # Errors
 /// Fails if `dir` is in use or the file system fails.
-pub fn put_in_place(made: &Path, dir: &Path) -> Result<(), OpenError> {
+pub fn put_in_place(staging: &Path, dir: &Path) -> Result<(), OpenError> {
     let lock = RealDisk::new(dir).lock("LOCK").map_err(OpenError::io("locking the data directory"))?;
     let _lock = lock.ok_or_else(|| OpenError::Locked(dir.to_owned()))?;
-    let put = || -> io::Result<()> {
+    let move_files = || -> io::Result<()> {
         for name in FILES {
-            match fs::rename(made.join(name), dir.join(name)) {
+            match fs::rename(staging.join(name), dir.join(name)) {
                 // The other files are optional: a node creates them when it needs them.
                 Err(error)
                     if error.kind() == io::ErrorKind::NotFound && !["log", "state", identity::FILE].contains(&name) => {
@@ -63,9 +63,9 @@ pub fn put_in_place(made: &Path, dir: &Path) -> Result<(), OpenError> {
             }
             File::open(dir)?.sync_all()?;
         }
-        fs::remove_dir_all(made)
+        fs::remove_dir_all(staging)
     };
-    put().map_err(OpenError::io(format!("moving the rebuilt data into {}", dir.display())))
+    move_files().map_err(OpenError::io(format!("moving the rebuilt data into {}", dir.display())))
 }
 
 #[cfg(test)]
@@ -81,9 +81,9 @@ mod tests {
         fs::create_dir(dir.path().join("log")).unwrap();
         fs::write(dir.path().join("log/entry"), "the last copy").unwrap();
         assert_eq!(set_aside(dir.path(), 8).unwrap(), None);
-        let held = disk.lock("LOCK").unwrap();
+        let lock = disk.lock("LOCK").unwrap();
         assert!(matches!(set_aside(dir.path(), 7), Err(OpenError::Locked(_))));
-        drop(held);
+        drop(lock);
         let aside = set_aside(dir.path(), 7).unwrap().expect("the directory belongs to node 7");
         assert_eq!(fs::read_to_string(aside.join("log/entry")).unwrap(), "the last copy");
         assert_eq!(Identity::read(&disk).unwrap(), None);

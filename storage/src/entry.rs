@@ -9,13 +9,13 @@ pub const MAX_ENTRY_BYTES: usize = 1 << 20;
 
 const VERSION: u8 = 1;
 /// The version of a frame with an encrypted payload. Such frames exist only in the log's files.
-const SEALED_VERSION: u8 = 2;
+const ENCRYPTED_VERSION: u8 = 2;
 /// The size of the version, term, index and payload length.
 const HEADER: usize = 1 + 8 + 8 + 4;
 const CRC: usize = 4;
 
 /// The maximum number of bytes that encryption adds to a payload.
-const SEAL_BYTES: usize = 32;
+const MAX_ENCRYPTION_OVERHEAD: usize = 32;
 
 /// An error from decoding a frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -25,7 +25,7 @@ pub enum EntryError {
     Codec(#[from] CodecError),
     /// The payload cannot be decrypted with any available key.
     #[error("cannot decrypt the log entry: it is damaged, or encrypted with another key")]
-    Closed,
+    Undecryptable,
 }
 
 /// A log entry: its position, its payload, and the frame that encodes both.
@@ -67,16 +67,16 @@ impl LogEntry {
     }
 
     /// Builds the frame for an already encrypted payload.
-    pub(crate) fn sealed_frame(term: u64, index: u64, payload: &[u8]) -> Bytes {
-        frame(SEALED_VERSION, term, index, payload)
+    pub(crate) fn encrypted_frame(term: u64, index: u64, payload: &[u8]) -> Bytes {
+        frame(ENCRYPTED_VERSION, term, index, payload)
     }
 
     /// Returns the term, index and encrypted payload of a frame, or `None` if the frame is not encrypted.
-    pub(crate) fn read_sealed(frame: &Bytes) -> Result<Option<(u64, u64, Bytes)>, EntryError> {
-        if frame.first() != Some(&SEALED_VERSION) {
+    pub(crate) fn read_encrypted(frame: &Bytes) -> Result<Option<(u64, u64, Bytes)>, EntryError> {
+        if frame.first() != Some(&ENCRYPTED_VERSION) {
             return Ok(None);
         }
-        let Self { term, index, payload, .. } = Self::read(frame.clone(), SEALED_VERSION, true)?;
+        let Self { term, index, payload, .. } = Self::read(frame.clone(), ENCRYPTED_VERSION, true)?;
         Ok(Some((term, index, payload)))
     }
 
@@ -94,7 +94,7 @@ impl LogEntry {
     pub(crate) fn peek(frame: &[u8]) -> Result<(u64, u64), EntryError> {
         let mut cursor = Cursor::new(frame);
         match cursor.u8()? {
-            VERSION | SEALED_VERSION => Ok((cursor.u64()?, cursor.u64()?)),
+            VERSION | ENCRYPTED_VERSION => Ok((cursor.u64()?, cursor.u64()?)),
             other => Err(CodecError::Version(other).into()),
         }
     }
@@ -119,7 +119,7 @@ impl LogEntry {
         let term = cursor.u64()?;
         let index = cursor.u64()?;
         let len = cursor.u32()? as usize;
-        if len > MAX_ENTRY_BYTES + SEAL_BYTES {
+        if len > MAX_ENTRY_BYTES + MAX_ENCRYPTION_OVERHEAD {
             return Err(CodecError::Range.into());
         }
         cursor.take(len)?;

@@ -7,8 +7,8 @@ use hansard_domain::ClusterId;
 use hansard_domain::level::{self, Release};
 
 use crate::codec::CodecError;
+use crate::encryption::KeyId;
 use crate::engine::EngineError;
-use crate::seal::KeyId;
 
 /// An error from opening a data directory. The directory is unchanged, except after an `Io` error in a new directory.
 #[derive(Debug, thiserror::Error)]
@@ -171,7 +171,7 @@ pub enum SnapshotError {
     Incomplete,
     /// The stored partial snapshot is missing, or is not at the position from which the caller wants to resume.
     #[error("cannot resume the snapshot at this position: query the transfer's progress again")]
-    NotKept,
+    CannotResume,
     /// The shard has already applied entries after the end of the snapshot.
     #[error("the snapshot is not needed: it ends at {offered}, and the shard has already applied {applied}")]
     Old {

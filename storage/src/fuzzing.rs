@@ -8,7 +8,7 @@ use bytes::Bytes;
 use crate::codec::CodecError;
 use crate::entry::LogEntry;
 use crate::identity::Identity;
-use crate::lives::Lives;
+use crate::incarnations::Incarnations;
 use crate::log::format::{RecordHeader, RecordKey, SegmentHeader, find_records, put_record, read_record};
 use crate::log::record::Record;
 use crate::mark::AppliedMark;
@@ -24,7 +24,7 @@ pub fn identity(bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
 
 /// Round-trips the `LIVES` file.
 pub fn lives(bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
-    Lives::decode(bytes).map(|lives| lives.encode())
+    Incarnations::decode(bytes).map(|lives| lives.encode())
 }
 
 /// Round-trips an applied mark, as snapshots encode it.
@@ -59,8 +59,8 @@ pub fn directory_former_row(bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
 
 /// Round-trips a header slot of a log segment, without its zero padding.
 pub fn segment_header(bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
-    let whole = SegmentHeader::decode(bytes)?.encode();
-    Ok(whole[..SegmentHeader::BYTES].to_vec())
+    let slot = SegmentHeader::decode(bytes)?.encode();
+    Ok(slot[..SegmentHeader::BYTES].to_vec())
 }
 
 /// The store id used for log records here and in the golden file.
@@ -96,7 +96,7 @@ pub fn records_after_a_break(bytes: &[u8]) -> usize {
 pub fn snapshot_chunk(bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
     let chunk = Chunk::decode(bytes)?;
     let mut builder = ChunkBuilder::new(chunk.number, chunk.mark.as_ref(), CHUNK_BYTES);
-    let taken = chunk.rows.iter().all(|(row, value)| builder.add(row, value));
+    let fits = chunk.rows.iter().all(|(row, value)| builder.add(row, value));
     // The builder's size limit is slightly lower than the decoder's, so a valid chunk may not fit.
-    Ok(if taken { builder.finish(chunk.total).to_vec() } else { bytes.to_vec() })
+    Ok(if fits { builder.finish(chunk.total).to_vec() } else { bytes.to_vec() })
 }

@@ -9,9 +9,9 @@ use hansard_failpoint::{self as failpoint, Point};
 
 use crate::codec::{CodecError, Cursor};
 use crate::disk::Disk;
+use crate::encryption::{self, Encryptor};
 use crate::error::{OpenError, StoreError};
 use crate::options::FatalHook;
-use crate::seal::{self, Sealer};
 
 /// The file's name in the data directory.
 pub(crate) const FILE: &str = "IDENTITY";
@@ -119,19 +119,24 @@ impl Identity {
 pub(crate) struct IdentityFile {
     disk: Arc<dyn Disk>,
     fatal: FatalHook,
-    known: Mutex<Identity>,
+    current: Mutex<Identity>,
     /// A lock-free copy of the current level, which is read for every command.
     level: AtomicU64,
-    sealer: Option<Arc<Sealer>>,
+    encryptor: Option<Arc<Encryptor>>,
 }
 
 impl IdentityFile {
-    pub(crate) fn new(disk: Arc<dyn Disk>, fatal: FatalHook, identity: Identity, sealer: Option<Arc<Sealer>>) -> Self {
-        Self { disk, fatal, level: AtomicU64::new(identity.level), known: Mutex::new(identity), sealer }
+    pub(crate) fn new(
+        disk: Arc<dyn Disk>,
+        fatal: FatalHook,
+        identity: Identity,
+        encryptor: Option<Arc<Encryptor>>,
+    ) -> Self {
+        Self { disk, fatal, level: AtomicU64::new(identity.level), current: Mutex::new(identity), encryptor }
     }
 
     pub(crate) fn lock(&self) -> MutexGuard<'_, Identity> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+        self.current.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn level(&self) -> u64 {
@@ -155,15 +160,17 @@ impl IdentityFile {
         if level <= self.level() {
             return Ok(());
         }
-        let mut known = self.lock();
-        if level > known.level {
+        let mut current = self.lock();
+        if level > current.level {
             let release = level::release_of(level).unwrap_or_default();
-            let raised = Identity { level, release, ..*known };
+            let raised = Identity { level, release, ..*current };
             self.write(&raised)?;
-            if let Some(sealer) = self.sealer.as_ref().filter(|_| level >= seal::LEVEL) {
-                sealer.activate().map_err(|error| self.failed(&format!("`SEALED` could not be written: {error}")))?;
+            if let Some(encryptor) = self.encryptor.as_ref().filter(|_| level >= encryption::LEVEL) {
+                encryptor
+                    .activate()
+                    .map_err(|error| self.failed(&format!("`SEALED` could not be written: {error}")))?;
             }
-            *known = raised;
+            *current = raised;
             self.level.store(level, Ordering::Relaxed);
         }
         Ok(())

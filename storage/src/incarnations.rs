@@ -18,7 +18,7 @@ const VERSION: u8 = 1;
 
 /// One run of a node's process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub struct Life {
+pub struct Incarnation {
     /// Starts at 1, and increases by one with each start.
     pub number: u64,
     /// A random id. It distinguishes two incarnations that started from copies of the same directory, and so have the
@@ -28,8 +28,8 @@ pub struct Life {
 
 /// The latest known incarnation of another node.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Noted {
-    pub life: Life,
+pub struct PeerIncarnation {
+    pub incarnation: Incarnation,
     /// The sequence number of the last log record that the peer reported as synced.
     pub synced: u64,
     /// The address at which the peer was reached.
@@ -38,37 +38,37 @@ pub struct Noted {
 
 /// This node's own incarnations, and those that it has recorded for its peers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Lives {
+pub struct Incarnations {
     /// The last incarnation of this node that enough peers are known to have recorded, followed by all later ones.
-    pub own: Vec<Life>,
+    pub own: Vec<Incarnation>,
     /// The peers' incarnations, by node id.
-    pub noted: BTreeMap<u64, Noted>,
+    pub peers: BTreeMap<u64, PeerIncarnation>,
 }
 
-fn put_life(out: &mut Vec<u8>, life: Life) {
-    out.extend_from_slice(&life.number.to_be_bytes());
-    out.extend_from_slice(&life.id.to_be_bytes());
+fn put_incarnation(out: &mut Vec<u8>, incarnation: Incarnation) {
+    out.extend_from_slice(&incarnation.number.to_be_bytes());
+    out.extend_from_slice(&incarnation.id.to_be_bytes());
 }
 
-fn life(cursor: &mut Cursor<'_>) -> Result<Life, CodecError> {
-    Ok(Life { number: cursor.u64()?, id: cursor.u64()? })
+fn read_incarnation(cursor: &mut Cursor<'_>) -> Result<Incarnation, CodecError> {
+    Ok(Incarnation { number: cursor.u64()?, id: cursor.u64()? })
 }
 
-impl Lives {
+impl Incarnations {
     /// Encodes `magic ‖ version ‖ count ‖ own incarnations ‖ count ‖ peers ‖ CRC32C`. Each peer is `node ‖ incarnation
     /// ‖ synced ‖ length ‖ address`, in ascending order of node id.
     pub(crate) fn encode(&self) -> Vec<u8> {
         let mut out = MAGIC.to_vec();
         out.push(VERSION);
         put_varint(&mut out, self.own.len() as u64);
-        self.own.iter().for_each(|life| put_life(&mut out, *life));
-        put_varint(&mut out, self.noted.len() as u64);
-        for (node, noted) in &self.noted {
+        self.own.iter().for_each(|incarnation| put_incarnation(&mut out, *incarnation));
+        put_varint(&mut out, self.peers.len() as u64);
+        for (node, peer) in &self.peers {
             out.extend_from_slice(&node.to_be_bytes());
-            put_life(&mut out, noted.life);
-            out.extend_from_slice(&noted.synced.to_be_bytes());
-            put_varint(&mut out, noted.address.len() as u64);
-            out.extend_from_slice(noted.address.as_bytes());
+            put_incarnation(&mut out, peer.incarnation);
+            out.extend_from_slice(&peer.synced.to_be_bytes());
+            put_varint(&mut out, peer.address.len() as u64);
+            out.extend_from_slice(peer.address.as_bytes());
         }
         let crc = crc32c::crc32c(&out);
         out.extend_from_slice(&crc.to_be_bytes());
@@ -82,25 +82,25 @@ impl Lives {
             return Err(CodecError::Range);
         }
         cursor.version(VERSION)?;
-        let mut lives = Self::default();
+        let mut incarnations = Self::default();
         for _ in 0..cursor.varint()? {
-            lives.own.push(life(&mut cursor)?);
+            incarnations.own.push(read_incarnation(&mut cursor)?);
         }
         for _ in 0..cursor.varint()? {
             let node = cursor.u64()?;
-            if lives.noted.last_key_value().is_some_and(|(last, _)| *last >= node) {
+            if incarnations.peers.last_key_value().is_some_and(|(last, _)| *last >= node) {
                 return Err(CodecError::Range);
             }
-            let (incarnation, synced) = (life(&mut cursor)?, cursor.u64()?);
+            let (incarnation, synced) = (read_incarnation(&mut cursor)?, cursor.u64()?);
             let address = String::from_utf8(cursor.prefixed()?.to_vec()).map_err(|_| CodecError::Range)?;
-            lives.noted.insert(node, Noted { life: incarnation, synced, address });
+            incarnations.peers.insert(node, PeerIncarnation { incarnation, synced, address });
         }
         let crc = cursor.u32()?;
         cursor.finish()?;
         if crc != crc32c::crc32c(&bytes[..bytes.len() - 4]) {
             return Err(CodecError::Checksum);
         }
-        Ok(lives)
+        Ok(incarnations)
     }
 
     /// Reads the file. Returns no incarnations if it is missing, as in a new directory or one written by an older
@@ -110,7 +110,7 @@ impl Lives {
             return Ok(Self::default());
         };
         match Self::decode(&bytes) {
-            Ok(lives) => Ok(lives),
+            Ok(incarnations) => Ok(incarnations),
             Err(CodecError::Version(found)) if found > VERSION => {
                 Err(OpenError::NewerFormat { what: FILE, found, known: VERSION })
             }
@@ -128,20 +128,23 @@ impl Lives {
 mod tests {
     use super::*;
 
-    fn sample() -> Lives {
-        let noted =
-            |number, address: &str| Noted { life: Life { number, id: 9 }, synced: 700, address: address.into() };
-        Lives {
-            own: vec![Life { number: 4, id: 0x0102 }, Life { number: 5, id: 0x0304 }],
-            noted: BTreeMap::from([(7, noted(1, "node-1:7400")), (8, noted(2, ""))]),
+    fn sample() -> Incarnations {
+        let peer = |number, address: &str| PeerIncarnation {
+            incarnation: Incarnation { number, id: 9 },
+            synced: 700,
+            address: address.into(),
+        };
+        Incarnations {
+            own: vec![Incarnation { number: 4, id: 0x0102 }, Incarnation { number: 5, id: 0x0304 }],
+            peers: BTreeMap::from([(7, peer(1, "node-1:7400")), (8, peer(2, ""))]),
         }
     }
 
     #[test]
     fn incarnations_encoding_matches_golden_file() {
         crate::golden::check("lives", &sample().encode());
-        assert_eq!(Lives::decode(&sample().encode()), Ok(sample()));
-        assert_eq!(Lives::decode(&Lives::default().encode()), Ok(Lives::default()));
+        assert_eq!(Incarnations::decode(&sample().encode()), Ok(sample()));
+        assert_eq!(Incarnations::decode(&Incarnations::default().encode()), Ok(Incarnations::default()));
     }
 
     #[test]
@@ -150,7 +153,7 @@ mod tests {
         for bit in 0..bytes.len() * 8 {
             let mut damaged = bytes.clone();
             damaged[bit / 8] ^= 1 << (bit % 8);
-            assert!(Lives::decode(&damaged).is_err(), "bit {bit}");
+            assert!(Incarnations::decode(&damaged).is_err(), "bit {bit}");
         }
     }
 }

@@ -14,20 +14,20 @@
 mod aside;
 mod codec;
 mod durations;
+mod encryption;
 mod entry;
 mod error;
-mod forget;
 #[cfg(test)]
 mod golden;
 mod identity;
-mod lives;
+mod incarnations;
 mod mark;
 mod offline;
 mod open;
 mod options;
 mod pressure;
 mod preview;
-mod seal;
+mod scrub;
 mod seeds;
 mod shard;
 mod stats;
@@ -44,26 +44,27 @@ mod state;
 pub use aside::{put_in_place, set_aside};
 pub use codec::CodecError;
 pub use disk::{Disk, DiskFile, RealDisk, SimDisk, disk_bytes};
-pub use durations::Durations;
+pub use durations::DurationHistogram;
+pub use encryption::{
+    BackupKey, ClusterKey, EncryptionStatus, KEY_BYTES, KeyError, KeyFile, KeyId, KeySource, Keyring, keys_needed,
+};
 pub use engine::{Engine, EngineError, RocksEngine, RocksOptions, SimEngine, View, WriteBatch, WriteOp};
 pub use entry::{EntryError, LogEntry, MAX_ENTRY_BYTES};
 pub use error::{OpenError, SnapshotError, StoreError};
-pub use forget::Forgetting;
 pub use identity::Identity;
-pub use lives::{Life, Lives, Noted};
+pub use incarnations::{Incarnation, Incarnations, PeerIncarnation};
 pub use log::Done;
 pub use mark::{AppliedMark, LogBounds, LogPosition, Vote};
 pub use offline::{OfflineRows, OfflineStore};
 pub use options::{CheckState, FatalHook, FreshIdentity, OpenEngine, Options, Seams, WriterMode};
 pub use pressure::StorePressure;
 pub use preview::Preview;
-pub use seal::{
-    BackupKey, ClusterKey, KEY_BYTES, KeyError, KeyFile, KeyId, KeySource, Keyring, SealedWith, keys_needed,
-};
+pub use scrub::Scrub;
 pub use seeds::Seeds;
 pub use shard::{Durable, ShardLog, ShardStore};
 pub use snapshot::{
-    CHUNK_BYTES, ChunkHead, ChunkPrint, Partial, SnapshotProgress, SnapshotReader, SnapshotSource, SnapshotWriter,
+    CHUNK_BYTES, ChunkFingerprint, ChunkHead, PartialSnapshot, SnapshotProgress, SnapshotReader, SnapshotSource,
+    SnapshotWriter,
 };
 pub use state::{RowsView, ShardRows};
 pub use stats::{Stats, StatsView};

@@ -9,10 +9,10 @@ use bytes::Bytes;
 use hansard_domain::{Rows, ShardId, Table};
 
 use crate::disk::{Disk, DiskLock, RealDisk};
+use crate::encryption::{Encryptor, Keyring, decrypt_value};
 use crate::engine::{RocksEngine, RocksOptions, View};
 use crate::error::{OpenError, StoreError};
 use crate::identity::Identity;
-use crate::seal::{Keyring, Sealer, opened};
 use crate::state::directory::{self, Keyspace, PREFIX, row_key};
 
 /// A data directory that is open read-only. No node can start on it while this value exists.
@@ -27,7 +27,7 @@ pub struct OfflineStore {
 pub struct OfflineRows {
     view: Arc<dyn View>,
     keyspace: Keyspace,
-    sealer: Option<Arc<Sealer>>,
+    encryptor: Option<Arc<Encryptor>>,
 }
 
 impl OfflineStore {
@@ -44,14 +44,14 @@ impl OfflineStore {
             Err(error) if matches!(error.kind(), ErrorKind::ReadOnlyFilesystem | ErrorKind::PermissionDenied) => None,
             lock => lock.map_err(OpenError::io("locking the data directory"))?,
         };
-        let sealer = Sealer::open(&disk, keys)?;
+        let encryptor = Encryptor::open(&disk, keys)?;
         let mut shards = BTreeMap::new();
-        if let Some(view) = RocksEngine::look(&dir.join("state"), &RocksOptions::default())? {
+        if let Some(view) = RocksEngine::open_read_only(&dir.join("state"), &RocksOptions::default())? {
             let listed = directory::list(&*view).map_err(|error| OpenError::damaged(error.to_string(), "state/"))?;
             for (id, listed) in listed.into_iter().filter(|(_, listed)| !listed.row.removed) {
                 shards.insert(
                     id,
-                    OfflineRows { view: view.clone(), keyspace: listed.row.keyspace, sealer: sealer.clone() },
+                    OfflineRows { view: view.clone(), keyspace: listed.row.keyspace, encryptor: encryptor.clone() },
                 );
             }
         }
@@ -73,7 +73,7 @@ impl Rows for OfflineRows {
 
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
         let row = self.view.get(&row_key(self.keyspace, table as u8, key))?;
-        Ok(opened(self.sealer.as_deref(), &*self.view, self.keyspace, (table as u8, key), row)?)
+        Ok(decrypt_value(self.encryptor.as_deref(), &*self.view, self.keyspace, (table as u8, key), row)?)
     }
 
     fn scan(
@@ -87,10 +87,13 @@ impl Rows for OfflineRows {
         let (from, to) = (row_key(self.keyspace, table as u8, from), row_key(self.keyspace, table as u8, to));
         let mut failed = None;
         self.view.scan(&from, &to, reverse, &mut |key, row| {
-            let place = (table as u8, &key[PREFIX..]);
-            let clear = self.sealer.as_ref().map(|sealer| sealer.open_row(&*self.view, self.keyspace, place, row));
-            match clear.transpose() {
-                Ok(clear) => visit(place.1, clear.flatten().as_deref().unwrap_or(row)),
+            let table_and_key = (table as u8, &key[PREFIX..]);
+            let decrypted = self
+                .encryptor
+                .as_ref()
+                .map(|encryptor| encryptor.decrypt_row(&*self.view, self.keyspace, table_and_key, row));
+            match decrypted.transpose() {
+                Ok(decrypted) => visit(table_and_key.1, decrypted.flatten().as_deref().unwrap_or(row)),
                 Err(error) => {
                     failed = Some(error);
                     false

@@ -8,15 +8,15 @@ use hansard_domain::ShardId;
 use hansard_failpoint::{self as failpoint, Point};
 
 use crate::disk::{Disk, DiskLock};
+use crate::encryption::{self, Encryptor};
 use crate::engine::{View, WriteOp};
 use crate::error::{OpenError, StoreError};
 use crate::identity::{Identity, IdentityFile};
-use crate::lives::Lives;
+use crate::incarnations::Incarnations;
 use crate::log::{self, Front, Ledger, LogConfig, NodeLog};
 use crate::mark::{AppliedMark, LogPosition};
 use crate::options::{Options, Seams};
 use crate::pressure::SpaceMonitor;
-use crate::seal::{self, Sealer};
 use crate::shard::{Durable, ShardStore};
 use crate::state::ShardRows;
 use crate::state::directory::{self, ListedShard};
@@ -45,57 +45,63 @@ pub(crate) fn open(options: &Options, seams: Seams) -> Result<OpenedDirectory, O
     check(options)?;
     let disk = seams.disk;
     let lock = take_lock(disk.as_ref(), options)?;
-    let known = Identity::read(disk.as_ref())?;
-    if let (Some(Identity { cluster: Some(found), .. }), Some(expected)) = (known, options.cluster)
+    let stored = Identity::read(disk.as_ref())?;
+    if let (Some(Identity { cluster: Some(found), .. }), Some(expected)) = (stored, options.cluster)
         && found != expected
     {
         return Err(OpenError::ForeignCluster { found, expected });
     }
     let fresh = Identity::new(options.fresh.store, options.fresh.node);
-    let identity = known.unwrap_or(fresh);
+    let identity = stored.unwrap_or(fresh);
     let stats = Arc::new(Stats::default());
     let space = Arc::new(SpaceMonitor::new(Arc::clone(&disk), options, Arc::clone(&stats)));
     space.check()?;
 
-    let sealer = Sealer::open(&disk, options.keys.as_deref())?;
-    if let Some(sealer) = sealer.as_ref().filter(|_| identity.level >= seal::LEVEL) {
-        sealer.activate().map_err(OpenError::io("writing `SEALED`"))?;
+    let encryptor = Encryptor::open(&disk, options.keys.as_deref())?;
+    if let Some(encryptor) = encryptor.as_ref().filter(|_| identity.level >= encryption::LEVEL) {
+        encryptor.activate().map_err(OpenError::io("writing `SEALED`"))?;
     }
-    let room = Arc::clone(&space);
+    let monitor = Arc::clone(&space);
     let scanned = log::scan(LogConfig {
         disk: Arc::clone(&disk),
         store: identity.store,
-        fresh: known.is_none(),
+        fresh: stored.is_none(),
         options,
         mode: seams.writer,
         fatal: Arc::clone(&seams.fatal),
         stats: Arc::clone(&stats),
-        make_room: Box::new(move || room.free_ballast()),
-        sealer: sealer.clone(),
+        free_space: Box::new(move || monitor.free_ballast()),
+        encryptor: encryptor.clone(),
     })?;
-    let lives = if known.is_some() { Lives::read(disk.as_ref())? } else { Lives::default() };
-    let (mut listed, mut formers, mut repairs) = (Vec::new(), BTreeMap::new(), BTreeMap::new());
+    let incarnations = if stored.is_some() { Incarnations::read(disk.as_ref())? } else { Incarnations::default() };
+    let (mut listed, mut former_replicas, mut repairs) = (Vec::new(), BTreeMap::new(), BTreeMap::new());
     let engine = (seams.engine)(&mut |state| {
-        listed = match known {
+        listed = match stored {
             Some(identity) => read_directory(state, &identity)?,
             None => expect_unused(state)?,
         };
-        formers = directory::formers(state).map_err(unreadable)?;
-        repairs = compare(scanned.ledger(), &listed, &formers)?;
+        former_replicas = directory::former_replicas(state).map_err(unreadable)?;
+        repairs = compare(scanned.ledger(), &listed, &former_replicas)?;
         Ok(())
     })?;
     let log = Arc::new(scanned.start()?);
     let last_lsn = log.synced();
     let next = directory::next_keyspace(engine.as_ref()).map_err(unreadable)?;
-    let forgetting = directory::forgetting(engine.as_ref()).map_err(unreadable)?;
-    let tables =
-        Arc::new(Tables::new(engine, next, forgetting, sealer.clone(), Arc::clone(&seams.fatal), Arc::clone(&stats)));
+    let pending_erasures = directory::pending_erasures(engine.as_ref()).map_err(unreadable)?;
+    let tables = Arc::new(Tables::new(
+        engine,
+        next,
+        pending_erasures,
+        encryptor.clone(),
+        Arc::clone(&seams.fatal),
+        Arc::clone(&stats),
+    ));
     let row = directory::store_row(identity.store, identity.cluster);
     tables.write(vec![WriteOp::Put(directory::store_key().into(), row.into())]).map_err(unreadable)?;
-    let file = Arc::new(IdentityFile::new(Arc::clone(&disk), Arc::clone(&seams.fatal), identity, sealer.clone()));
-    let shards = assemble(&log, &tables, &file, listed, &formers, &repairs).map_err(unreadable)?;
+    let file = Arc::new(IdentityFile::new(Arc::clone(&disk), Arc::clone(&seams.fatal), identity, encryptor.clone()));
+    let shards = assemble(&log, &tables, &file, listed, &former_replicas, &repairs).map_err(unreadable)?;
     tables.sweep().map_err(unreadable)?;
-    if known.is_none() {
+    if stored.is_none() {
         tables.flush().map_err(unreadable)?;
         // Write `IDENTITY` last: once it exists, a missing log counts as damage.
         identity.write(disk.as_ref()).map_err(OpenError::io("writing IDENTITY"))?;
@@ -103,8 +109,8 @@ pub(crate) fn open(options: &Options, seams: Seams) -> Result<OpenedDirectory, O
     }
     let inner = Inner {
         identity: file,
-        lives,
-        found: last_lsn,
+        incarnations,
+        last_lsn_at_open: last_lsn,
         disk,
         log,
         tables,
@@ -115,8 +121,8 @@ pub(crate) fn open(options: &Options, seams: Seams) -> Result<OpenedDirectory, O
         flush_after_bytes: options.flush_after_bytes,
         flush_after_log_bytes: options.flush_after_log_bytes,
         flushed_at: Mutex::new(0),
-        sealer,
-        sealing: Mutex::new(None),
+        encryptor,
+        reencryptor: Mutex::new(None),
         background: Mutex::new(None),
         _lock: lock,
     };
@@ -180,7 +186,7 @@ fn expect_unused(state: &dyn View) -> Result<Vec<(ShardId, ListedShard)>, OpenEr
 fn compare(
     ledger: &Ledger,
     listed: &[(ShardId, ListedShard)],
-    formers: &BTreeMap<ShardId, FormerReplica>,
+    former_replicas: &BTreeMap<ShardId, FormerReplica>,
 ) -> Result<BTreeMap<ShardId, Repair>, OpenError> {
     let mut repairs = BTreeMap::new();
     let state: BTreeMap<_, _> = listed.iter().map(|(id, listed)| (*id, listed)).collect();
@@ -190,8 +196,8 @@ fn compare(
         if listed.is_some_and(|l| l.row.removed) {
             // An older release did not flush after a removal, so the `removed` flag may be stale and the log may belong
             // to the next replica. That is impossible if the log was purged, because a purge follows a flush.
-            let is_it = formers.get(&id).is_some_and(|former| former.number == shard.state.number);
-            let gone = is_it || shard.state.purged.is_some();
+            let is_same_replica = former_replicas.get(&id).is_some_and(|former| former.number == shard.state.number);
+            let gone = is_same_replica || shard.state.purged.is_some();
             repairs.insert(id, if gone { Repair::Remove } else { Repair::Replay });
             continue;
         }
@@ -248,13 +254,13 @@ fn assemble(
     tables: &Arc<Tables>,
     identity: &Arc<IdentityFile>,
     listed: Vec<(ShardId, ListedShard)>,
-    formers: &BTreeMap<ShardId, FormerReplica>,
+    former_replicas: &BTreeMap<ShardId, FormerReplica>,
     repairs: &BTreeMap<ShardId, Repair>,
 ) -> Result<BTreeMap<ShardId, ShardStore>, StoreError> {
     let fronts: BTreeMap<ShardId, Arc<Front>> = log.fronts().into_iter().map(|f| (f.id, f)).collect();
     for front in fronts.values() {
-        let former = formers.get(&front.id).filter(|former| former.number != front.number);
-        if let Some(vote) = former.and_then(|former| front.follows(former)) {
+        let former = former_replicas.get(&front.id).filter(|former| former.number != front.number);
+        if let Some(vote) = former.and_then(|former| front.inherit_from(former)) {
             // The shard's creation reached the log, but the inherited vote that follows it did not.
             let (done, saved) = Durable::new(log);
             log.save_vote(front, vote, done);
@@ -266,8 +272,8 @@ fn assemble(
         match repairs.get(&id) {
             Some(Repair::Remove) => {
                 if let Some(front) = fronts.get(&id) {
-                    if formers.get(&id).is_none_or(|former| former.number != front.number) {
-                        tables.keep_former(id, &FormerReplica::of(front))?;
+                    if former_replicas.get(&id).is_none_or(|former| former.number != front.number) {
+                        tables.save_former(id, &FormerReplica::of(front))?;
                     }
                     let (done, removed) = Durable::new(log);
                     log.remove(front, done);
@@ -298,8 +304,8 @@ fn assemble(
             Some(shard) => shard,
             None => tables.create(id)?,
         };
-        let front = fronts.get(&id).map_or_else(|| log.create(id, formers.get(&id)), Arc::clone);
-        shard.has_former.store(formers.contains_key(&id), Ordering::Relaxed);
+        let front = fronts.get(&id).map_or_else(|| log.create(id, former_replicas.get(&id)), Arc::clone);
+        shard.has_former.store(former_replicas.contains_key(&id), Ordering::Relaxed);
         let rows = ShardRows { tables: Arc::clone(tables), shard, front };
         let store = ShardStore { log: Arc::clone(log), rows, identity: Arc::clone(identity) };
         if let Some(Repair::Reset(position)) = repairs.get(&id) {

@@ -7,9 +7,9 @@ use std::time::Duration;
 use hansard_domain::ClusterId;
 
 use crate::disk::{Disk, RealDisk};
+use crate::encryption::Keyring;
 use crate::engine::{Engine, RocksEngine, RocksOptions, View};
 use crate::error::OpenError;
-use crate::seal::Keyring;
 
 /// Called with a description of the error when a write or sync fails. In production, it logs the error and aborts.
 pub type FatalHook = Arc<dyn Fn(&str) + Send + Sync>;
@@ -82,7 +82,7 @@ pub struct Options {
     pub free_ballast_below: u64,
     /// With fewer free bytes than this, the node exits and refuses to start. It exceeds what can be written between two
     /// checks: the state's buffered rows and the next log segment.
-    pub end_below: u64,
+    pub exit_below: u64,
 }
 
 impl Options {
@@ -107,7 +107,7 @@ impl Options {
             ballast_bytes: 64 * MIB,
             stop_accepting_below: 512 * MIB,
             free_ballast_below: 192 * MIB,
-            end_below: 160 * MIB,
+            exit_below: 160 * MIB,
         }
     }
 
@@ -123,7 +123,7 @@ impl Options {
             ballast_bytes: 0,
             stop_accepting_below: 0,
             free_ballast_below: 0,
-            end_below: 0,
+            exit_below: 0,
             ..Self::new(dir, fresh)
         }
     }

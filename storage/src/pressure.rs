@@ -19,7 +19,7 @@ const BALLAST: &str = "BALLAST";
 
 /// Deferrable work runs only while the free space is at least this multiple of the threshold for accepting proposals.
 /// The rest is reserved for proposals and compactions.
-const AMPLE: u64 = 4;
+const AMPLE_FACTOR: u64 = 4;
 
 /// The state of the disk at the last probe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,9 +37,9 @@ pub(crate) struct SpaceMonitor {
     ballast_bytes: u64,
     stop_below: u64,
     free_ballast_below: u64,
-    end_below: u64,
-    now: Mutex<StorePressure>,
-    ended: AtomicBool,
+    exit_below: u64,
+    latest: Mutex<StorePressure>,
+    exiting: AtomicBool,
     stats: Arc<Stats>,
 }
 
@@ -51,27 +51,27 @@ impl SpaceMonitor {
             ballast_bytes: options.ballast_bytes,
             stop_below: options.stop_accepting_below,
             free_ballast_below: options.free_ballast_below,
-            end_below: options.end_below,
-            now: Mutex::new(StorePressure { free_bytes: u64::MAX, accepting: true, ballast }),
-            ended: AtomicBool::new(false),
+            exit_below: options.exit_below,
+            latest: Mutex::new(StorePressure { free_bytes: u64::MAX, accepting: true, ballast }),
+            exiting: AtomicBool::new(false),
             stats,
         }
     }
 
     pub(crate) fn pressure(&self) -> StorePressure {
-        *self.now.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.latest.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Returns whether there is enough space for deferrable work, which uses extra space until compactions reclaim it.
     pub(crate) fn is_ample(&self) -> bool {
-        self.pressure().free_bytes >= self.stop_below.saturating_mul(AMPLE)
+        self.pressure().free_bytes >= self.stop_below.saturating_mul(AMPLE_FACTOR)
     }
 
     /// Checks that there is enough space to start. The writes during a start happen before the monitoring thread runs.
     pub(crate) fn check(&self) -> Result<(), OpenError> {
         self.probe();
         match self.pressure().free_bytes {
-            free if free < self.end_below => Err(OpenError::Full { free, needed: self.end_below }),
+            free if free < self.exit_below => Err(OpenError::Full { free, needed: self.exit_below }),
             _ => Ok(()),
         }
     }
@@ -80,8 +80,8 @@ impl SpaceMonitor {
     pub(crate) fn watch(&self, fatal: &FatalHook) {
         self.probe();
         let free = self.pressure().free_bytes;
-        if free < self.end_below && !self.ended.swap(true, Ordering::Relaxed) {
-            let needed = self.end_below;
+        if free < self.exit_below && !self.exiting.swap(true, Ordering::Relaxed) {
+            let needed = self.exit_below;
             fatal(&format!("the disk is full: {free} bytes are free, but a node needs {needed}; free up space"));
         }
     }
@@ -95,19 +95,19 @@ impl SpaceMonitor {
     pub(crate) fn probe(&self) {
         let Some(mut free) = self.free() else { return };
         let had_ballast = self.pressure().ballast;
-        let roomy = free > self.stop_below.saturating_add(2 * self.ballast_bytes);
+        let has_space = free > self.stop_below.saturating_add(2 * self.ballast_bytes);
         if had_ballast && free < self.free_ballast_below {
             self.free_ballast();
             free = self.free().unwrap_or(free);
-        } else if !had_ballast && self.ballast_bytes > 0 && roomy {
+        } else if !had_ballast && self.ballast_bytes > 0 && has_space {
             self.make_ballast();
         }
-        let mut now = self.now.lock().unwrap_or_else(PoisonError::into_inner);
-        let accepting = free >= self.stop_below && (now.ballast || self.ballast_bytes == 0);
-        if accepting != now.accepting {
+        let mut latest = self.latest.lock().unwrap_or_else(PoisonError::into_inner);
+        let accepting = free >= self.stop_below && (latest.ballast || self.ballast_bytes == 0);
+        if accepting != latest.accepting {
             tracing::warn!(free_bytes = free, accepting, "writes paused or resumed because free disk space changed");
         }
-        (now.free_bytes, now.accepting) = (free, accepting);
+        (latest.free_bytes, latest.accepting) = (free, accepting);
         Stats::set(&self.stats.free_bytes, free);
     }
 
@@ -115,7 +115,7 @@ impl SpaceMonitor {
         let made =
             failpoint::io(Point::BallastMake).and_then(|()| self.disk.create(BALLAST, self.ballast_bytes, &|_| ()));
         match made {
-            Ok(_) => self.now.lock().unwrap_or_else(PoisonError::into_inner).ballast = true,
+            Ok(_) => self.latest.lock().unwrap_or_else(PoisonError::into_inner).ballast = true,
             Err(error) => {
                 let _ = self.disk.remove(BALLAST);
                 tracing::warn!(%error, "failed to create the ballast file");
@@ -126,9 +126,9 @@ impl SpaceMonitor {
     /// Deletes the ballast file, so that votes, tail marks and the next segment still fit. Returns whether that freed
     /// space.
     pub(crate) fn free_ballast(&self) -> bool {
-        let mut now = self.now.lock().unwrap_or_else(PoisonError::into_inner);
-        now.accepting = false;
-        if !std::mem::take(&mut now.ballast) {
+        let mut latest = self.latest.lock().unwrap_or_else(PoisonError::into_inner);
+        latest.accepting = false;
+        if !std::mem::take(&mut latest.ballast) {
             return false;
         }
         failpoint::pass(Point::BallastFree);

@@ -3,7 +3,7 @@
 use crate::disk::Disk;
 use crate::error::OpenError;
 use crate::identity::Identity;
-use crate::lives::Lives;
+use crate::incarnations::Incarnations;
 use crate::log;
 
 /// The information that can be read from a data directory without opening or modifying it.
@@ -11,9 +11,9 @@ use crate::log;
 pub struct Preview {
     pub identity: Identity,
     /// The node's own incarnations, and those that it has recorded for its peers.
-    pub lives: Lives,
+    pub incarnations: Incarnations,
     /// The sequence number of the log's last record.
-    pub found: u64,
+    pub last_lsn: u64,
 }
 
 impl Preview {
@@ -26,6 +26,10 @@ impl Preview {
         let Some(_lock) = disk.lock("LOCK").map_err(OpenError::io("locking the data directory"))? else {
             return Ok(None);
         };
-        Ok(Some(Self { identity, lives: Lives::read(disk)?, found: log::last_record(disk, identity.store)? }))
+        Ok(Some(Self {
+            identity,
+            incarnations: Incarnations::read(disk)?,
+            last_lsn: log::last_record(disk, identity.store)?,
+        }))
     }
 }

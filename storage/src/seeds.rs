@@ -15,7 +15,7 @@ pub struct Seeds {
     /// The seed of the newest key.
     pub newest: [u8; 32],
     /// The seed of the previous key, with which the node proves to others that the newest key is its own.
-    pub before: Option<[u8; 32]>,
+    pub previous: Option<[u8; 32]>,
 }
 
 impl std::fmt::Debug for Seeds {
@@ -30,8 +30,8 @@ impl Seeds {
         let mut out = MAGIC.to_vec();
         out.push(VERSION);
         out.extend_from_slice(&self.newest);
-        out.push(u8::from(self.before.is_some()));
-        out.extend(self.before.iter().flatten());
+        out.push(u8::from(self.previous.is_some()));
+        out.extend(self.previous.iter().flatten());
         let crc = crc32c::crc32c(&out);
         out.extend_from_slice(&crc.to_be_bytes());
         out
@@ -44,13 +44,13 @@ impl Seeds {
         }
         cursor.version(VERSION)?;
         let newest = cursor.array()?;
-        let before = if cursor.flag()? { Some(cursor.array()?) } else { None };
+        let previous = if cursor.flag()? { Some(cursor.array()?) } else { None };
         let crc = cursor.u32()?;
         cursor.finish()?;
         if crc != crc32c::crc32c(&bytes[..bytes.len() - 4]) {
             Err(CodecError::Checksum)
         } else {
-            Ok(Self { newest, before })
+            Ok(Self { newest, previous })
         }
     }
 
@@ -76,9 +76,9 @@ mod tests {
 
     #[test]
     fn seeds_encoding_matches_golden_file() {
-        let one = Seeds { newest: [0x11; 32], before: None };
-        crate::golden::check("seeds", &Seeds { before: Some([0x22; 32]), ..one }.encode());
-        for seeds in [one, Seeds { before: Some([0x22; 32]), ..one }] {
+        let one = Seeds { newest: [0x11; 32], previous: None };
+        crate::golden::check("seeds", &Seeds { previous: Some([0x22; 32]), ..one }.encode());
+        for seeds in [one, Seeds { previous: Some([0x22; 32]), ..one }] {
             let bytes = seeds.encode();
             assert_eq!(Seeds::decode(&bytes), Ok(seeds));
             for bit in 0..bytes.len() * 8 {

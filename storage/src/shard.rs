@@ -17,7 +17,9 @@ use crate::error::{SnapshotError, StoreError};
 use crate::identity::IdentityFile;
 use crate::log::{Done, Front, NodeLog};
 use crate::mark::{LogBounds, LogPosition, Vote};
-use crate::snapshot::{self, CHUNK_BYTES, ChunkPrint, Partial, SnapshotReader, SnapshotSource, SnapshotWriter};
+use crate::snapshot::{
+    self, CHUNK_BYTES, ChunkFingerprint, PartialSnapshot, SnapshotReader, SnapshotSource, SnapshotWriter,
+};
 use crate::state::ShardRows;
 
 /// A handle to a shard. Clones refer to the same shard.
@@ -69,13 +71,13 @@ impl ShardStore {
     ///
     /// # Errors
     /// Fails if no entry has been applied yet, or if the engine fails.
-    pub fn snapshot_in(&self, chunk_bytes: usize) -> Result<Arc<SnapshotSource>, SnapshotError> {
+    pub fn snapshot_with_chunk_size(&self, chunk_bytes: usize) -> Result<Arc<SnapshotSource>, SnapshotError> {
         SnapshotSource::new(self.rows.view()?, chunk_bytes)
     }
 
     /// Returns the table-prefixed key up to which this node has rows that may match a snapshot's chunks. Empty if it
     /// has no such rows.
-    pub fn comparable(&self) -> Vec<u8> {
+    pub fn last_comparable_key(&self) -> Vec<u8> {
         match self.rows.applied() {
             Some(_) => vec![u8::MAX],
             None => self.rows.shard.unfinished.all().map(|row| row.last_key).max().unwrap_or_default(),
@@ -87,8 +89,8 @@ impl ShardStore {
     ///
     /// # Errors
     /// Fails if the engine fails, after calling the fatal hook.
-    pub fn same_chunk(&self, print: &ChunkPrint) -> Result<Option<Bytes>, StoreError> {
-        snapshot::same_chunk(self, print)
+    pub fn rebuild_chunk(&self, fingerprint: &ChunkFingerprint) -> Result<Option<Bytes>, StoreError> {
+        snapshot::rebuild_chunk(self, fingerprint)
     }
 
     /// Returns whether the log may keep growing for a replica that is catching up, which holds while the log is no
@@ -108,7 +110,7 @@ impl ShardStore {
     }
 
     /// Returns the partly received snapshot, if any. Its flushed chunks survive a crash.
-    pub fn partial(&self) -> Option<Partial> {
+    pub fn partial(&self) -> Option<PartialSnapshot> {
         self.rows.shard.unfinished.partial().map(|row| row.partial())
     }
 
@@ -116,7 +118,7 @@ impl ShardStore {
     ///
     /// # Errors
     /// Fails if `partial` does not match the stored snapshot, or if a snapshot is already being received.
-    pub fn resume(&self, partial: Partial) -> Result<SnapshotWriter, SnapshotError> {
+    pub fn resume(&self, partial: PartialSnapshot) -> Result<SnapshotWriter, SnapshotError> {
         SnapshotWriter::resume(self.clone(), partial)
     }
 
@@ -124,7 +126,7 @@ impl ShardStore {
     ///
     /// # Errors
     /// Fails if the engine fails, after calling the fatal hook.
-    pub fn abandon(&self, partial: Partial) -> Result<(), SnapshotError> {
+    pub fn abandon(&self, partial: PartialSnapshot) -> Result<(), SnapshotError> {
         snapshot::abandon(self, partial)
     }
 }
@@ -210,8 +212,8 @@ impl ShardLog {
     /// Returns the last log position of this shard's previous replica on this node, until this replica has caught up to
     /// it. Entries up to there may have been committed with this node's ack, so it must not vote for a candidate that
     /// lacks them.
-    pub fn floor(&self) -> Option<LogPosition> {
-        self.front().floor()
+    pub fn former_log_end(&self) -> Option<LogPosition> {
+        self.front().former_log_end()
     }
 
     /// Appends entries, which are readable as soon as this returns. `done` is called on the writer's thread once they

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use crate::durations::Durations;
+use crate::durations::DurationHistogram;
 
 macro_rules! stats {
     ($($(#[$doc:meta])* $name:ident),* $(,)?) => {
@@ -11,7 +11,7 @@ macro_rules! stats {
         pub struct Stats {
             $($(#[$doc])* pub $name: AtomicU64,)*
             /// The durations of log file syncs.
-            pub sync_durations: Durations,
+            pub sync_durations: DurationHistogram,
         }
 
         /// A copy of the counters and gauges.

@@ -11,18 +11,18 @@ use hansard_domain::{ClusterId, ShardId};
 use hansard_failpoint::{self as failpoint, Point};
 
 use crate::disk::{Disk, DiskLock};
+use crate::encryption::{Encryptor, Reencryptor};
 use crate::engine::{RocksOptions, WriteOp};
 use crate::error::{OpenError, SnapshotError, StoreError};
 use crate::identity::{Identity, IdentityFile};
-use crate::lives::Lives;
+use crate::incarnations::Incarnations;
 use crate::log::NodeLog;
 use crate::open::{self, OpenedDirectory};
 use crate::options::{FatalHook, Options, Seams, WriterMode};
 use crate::pressure::{SpaceMonitor, StorePressure};
-use crate::seal::{Resealer, Sealer};
 use crate::seeds::Seeds;
 use crate::shard::{Durable, ShardStore};
-use crate::snapshot::Partial;
+use crate::snapshot::PartialSnapshot;
 use crate::state::ShardRows;
 use crate::state::directory;
 use crate::state::former_replica::FormerReplica;
@@ -33,14 +33,14 @@ use crate::stats::Stats;
 const TICK: Duration = Duration::from_millis(500);
 
 /// The number of ticks between attempts to reclaim the space of deleted rows.
-const TIDY_EVERY: u32 = 60;
+const RECLAIM_EVERY_TICKS: u32 = 60;
 
 pub(crate) struct Inner {
     pub(crate) identity: Arc<IdentityFile>,
     /// The incarnations at the time the store was opened.
-    pub(crate) lives: Lives,
+    pub(crate) incarnations: Incarnations,
     /// The sequence number of the log's last record at the time the store was opened.
-    pub(crate) found: u64,
+    pub(crate) last_lsn_at_open: u64,
     pub(crate) disk: Arc<dyn Disk>,
     pub(crate) log: Arc<NodeLog>,
     pub(crate) tables: Arc<Tables>,
@@ -53,9 +53,9 @@ pub(crate) struct Inner {
     /// The value of `log_bytes_written` at the last flush.
     pub(crate) flushed_at: Mutex<u64>,
     pub(crate) background: Mutex<Option<Background>>,
-    pub(crate) sealer: Option<Arc<Sealer>>,
+    pub(crate) encryptor: Option<Arc<Encryptor>>,
     /// The thread that re-encrypts rows that are unencrypted or use an older key.
-    pub(crate) sealing: Mutex<Option<Resealer>>,
+    pub(crate) reencryptor: Mutex<Option<Reencryptor>>,
     /// Declared last, so that the lock is released after everything else is dropped.
     pub(crate) _lock: Box<dyn DiskLock>,
 }
@@ -90,9 +90,10 @@ impl Store {
         if mode == WriterMode::Thread {
             let background = Background::start(&inner).map_err(OpenError::io("starting the flush thread"))?;
             *locked(&inner.background) = Some(background);
-            if let Some(sealer) = &inner.sealer {
-                let again = Resealer::start(&inner.tables, Arc::clone(sealer), Arc::clone(&inner.space));
-                *locked(&inner.sealing) = Some(again.map_err(OpenError::io("starting the re-encryption thread"))?);
+            if let Some(encryptor) = &inner.encryptor {
+                let started = Reencryptor::start(&inner.tables, Arc::clone(encryptor), Arc::clone(&inner.space));
+                *locked(&inner.reencryptor) =
+                    Some(started.map_err(OpenError::io("starting the re-encryption thread"))?);
             }
         }
         Ok(Self { inner })
@@ -143,16 +144,16 @@ impl Store {
     }
 
     /// Returns the incarnations of this node and its peers, as of the time the store was opened.
-    pub fn lives(&self) -> &Lives {
-        &self.inner.lives
+    pub fn incarnations(&self) -> &Incarnations {
+        &self.inner.incarnations
     }
 
     /// Durably replaces the stored incarnations. Blocks.
     ///
     /// # Errors
     /// Fails if storage fails, after calling the fatal hook.
-    pub fn set_lives(&self, lives: &Lives) -> Result<(), StoreError> {
-        lives.write(self.inner.disk.as_ref()).map_err(|error| {
+    pub fn set_incarnations(&self, incarnations: &Incarnations) -> Result<(), StoreError> {
+        incarnations.write(self.inner.disk.as_ref()).map_err(|error| {
             let what = format!("LIVES could not be written: {error}");
             (self.inner.fatal)(&what);
             StoreError::Log(what)
@@ -177,8 +178,8 @@ impl Store {
 
     /// Returns the sequence number of the log's last record at the time the store was opened. These numbers only
     /// increase over the lifetime of a directory, even across purges and truncations.
-    pub fn found(&self) -> u64 {
-        self.inner.found
+    pub fn last_lsn_at_open(&self) -> u64 {
+        self.inner.last_lsn_at_open
     }
 
     /// Returns the sequence number of the log's last durable record.
@@ -236,7 +237,7 @@ impl Store {
     }
 
     /// Returns each shard's partly received snapshot, if it has one.
-    pub fn partials(&self) -> BTreeMap<ShardId, Partial> {
+    pub fn partials(&self) -> BTreeMap<ShardId, PartialSnapshot> {
         let shards = locked(&self.inner.shards);
         shards
             .iter()
@@ -248,7 +249,7 @@ impl Store {
     ///
     /// # Errors
     /// Fails if the engine fails, after calling the fatal hook.
-    pub fn abandon(&self, id: ShardId, partial: Partial) -> Result<(), SnapshotError> {
+    pub fn abandon(&self, id: ShardId, partial: PartialSnapshot) -> Result<(), SnapshotError> {
         let shard = locked(&self.inner.shards).get(&id).cloned();
         shard.map_or(Ok(()), |shard| shard.abandon(partial))
     }
@@ -305,13 +306,13 @@ impl Store {
 
     /// Returns the shards whose old entries keep the log larger than `bytes`, counted in whole segments. Purging each
     /// shard up to the returned index brings the log within that size.
-    pub fn log_beyond(&self, bytes: u64) -> Vec<(ShardId, u64)> {
-        self.inner.log.beyond(bytes)
+    pub fn entries_exceeding(&self, bytes: u64) -> Vec<(ShardId, u64)> {
+        self.inner.log.entries_exceeding(bytes)
     }
 
     /// Returns the store's counters, after refreshing the queue gauges.
     pub fn stats(&self) -> Arc<Stats> {
-        self.inner.log.observe();
+        self.inner.log.update_queue_stats();
         Arc::clone(&self.inner.stats)
     }
 
@@ -353,8 +354,8 @@ impl Inner {
     }
 
     fn stop_background(&self) {
-        let sealing = locked(&self.sealing).take();
-        drop(sealing);
+        let reencryptor = locked(&self.reencryptor).take();
+        drop(reencryptor);
         let Some(background) = locked(&self.background).take() else {
             return;
         };
@@ -377,23 +378,23 @@ impl Drop for Inner {
 impl Background {
     fn start(inner: &Arc<Inner>) -> std::io::Result<Self> {
         let stop = Arc::new((Mutex::new(false), Condvar::new()));
-        let (theirs, weak) = (Arc::clone(&stop), Arc::downgrade(inner));
+        let (thread_stop, weak) = (Arc::clone(&stop), Arc::downgrade(inner));
         let thread = std::thread::Builder::new().name("store-flush".into()).spawn(move || {
-            for look in 0_u32.. {
-                let stopped = locked(&theirs.0);
-                let (stopped, _) = theirs.1.wait_timeout(stopped, TICK).unwrap_or_else(PoisonError::into_inner);
+            for tick in 0_u32.. {
+                let stopped = locked(&thread_stop.0);
+                let (stopped, _) = thread_stop.1.wait_timeout(stopped, TICK).unwrap_or_else(PoisonError::into_inner);
                 if *stopped {
                     return;
                 }
                 drop(stopped);
                 let Some(inner) = weak.upgrade() else { return };
                 inner.space.watch(&inner.fatal);
-                inner.log.observe();
+                inner.log.update_queue_stats();
                 inner.log.sync_witness();
                 // A failure has already called the fatal hook.
-                if inner.tables.watch().is_err()
+                if inner.tables.check_health().is_err()
                     || inner.flush_if_due().is_err()
-                    || look % TIDY_EVERY == 0 && inner.tables.tidy().is_err()
+                    || tick % RECLAIM_EVERY_TICKS == 0 && inner.tables.reclaim_space().is_err()
                 {
                     return;
                 }

@@ -33,7 +33,7 @@ fn find(rig: &Rig, needle: &str) -> usize {
     at
 }
 
-fn refused(rig: &Rig) -> String {
+fn assert_damaged(rig: &Rig) -> String {
     let files: Vec<String> = rig.disk.names();
     let error = rig.try_open().err().expect("the store refuses");
     assert!(matches!(error, OpenError::Damaged { .. }), "{error}");
@@ -57,7 +57,7 @@ fn flipped_bit_in_acked_entry_is_detected() {
         let at = find(&rig, text);
         rig.disk.kill();
         rig.disk.flip_bit(CURRENT, at, 3);
-        refused(&rig);
+        assert_damaged(&rig);
         rig.disk.flip_bit(CURRENT, at, 3);
     }
     rig.disk.kill();
@@ -74,7 +74,7 @@ fn later_batch_reveals_flipped_bit_without_tail_mark() {
     rig.disk.crash();
     let at = find(&rig, "entry 1.5");
     rig.disk.flip_bit(CURRENT, at, 0);
-    assert!(refused(&rig).contains("later batch"));
+    assert!(assert_damaged(&rig).contains("later batch"));
 }
 
 #[test]
@@ -84,7 +84,7 @@ fn log_zeroed_from_record_boundary_is_detected() {
     // Zero everything from the start of the last record, as if it had never been written.
     let at = find(&rig, "entry 1.30") - 21 - 32;
     rig.disk.edit(CURRENT, |bytes| bytes[at..].fill(0));
-    assert!(refused(&rig).contains("synced up to"));
+    assert!(assert_damaged(&rig).contains("synced up to"));
 }
 
 #[test]
@@ -93,7 +93,7 @@ fn truncated_segment_is_detected() {
     rig.disk.kill();
     let at = find(&rig, "entry 1.22");
     rig.disk.edit(CURRENT, |bytes| bytes.truncate(at));
-    refused(&rig);
+    assert_damaged(&rig);
 }
 
 #[test]
@@ -102,11 +102,11 @@ fn segment_without_valid_header_slot_is_refused() {
     rig.disk.kill();
     rig.disk.edit(CURRENT, |bytes| bytes[4096..4200].fill(0));
     rig.disk.edit(CURRENT, |bytes| bytes[..100].fill(0));
-    refused(&rig);
+    assert_damaged(&rig);
 }
 
 /// Creates a store whose log has several segments.
-fn long() -> Rig {
+fn with_many_segments() -> Rig {
     let rig = Rig::new(WriterMode::Inline);
     let store = rig.open();
     let shard = store.shard(id(1)).unwrap();
@@ -122,26 +122,26 @@ fn long() -> Rig {
 
 #[test]
 fn any_deleted_segment_is_detected() {
-    let segments: Vec<String> = long().disk.names().into_iter().filter(|n| n.ends_with(".seg")).collect();
+    let segments: Vec<String> = with_many_segments().disk.names().into_iter().filter(|n| n.ends_with(".seg")).collect();
     for segment in &segments {
-        let rig = long();
+        let rig = with_many_segments();
         hansard_storage::Disk::remove(&rig.disk, segment).unwrap();
-        assert!(refused(&rig).contains("missing"));
+        assert!(assert_damaged(&rig).contains("missing"));
     }
 }
 
 #[test]
 fn store_without_log_segments_is_refused() {
-    let rig = long();
+    let rig = with_many_segments();
     for name in rig.disk.names().into_iter().filter(|n| n.starts_with("log/")) {
         hansard_storage::Disk::remove(&rig.disk, &name).unwrap();
     }
-    assert!(refused(&rig).contains("all log segments are missing"));
+    assert!(assert_damaged(&rig).contains("all log segments are missing"));
 }
 
 #[test]
 fn flipped_bit_in_full_segment_is_detected_or_harmless() {
-    let rig = long();
+    let rig = with_many_segments();
     let before = indexes(&rig.open().shard(id(1)).unwrap());
     rig.disk.kill();
     let name = "log/0000000000000002.seg";
@@ -168,7 +168,7 @@ fn state_deleted_after_log_purge_is_refused() {
     shard.log().purge((1, 10)).wait().unwrap();
     rig.disk.kill();
     rig.engine = SimEngine::new();
-    assert!(refused(&rig).contains("rows are missing"));
+    assert!(assert_damaged(&rig).contains("rows are missing"));
 }
 
 #[test]
@@ -194,10 +194,10 @@ fn stale_log_copy_is_detected_by_witness_or_state() {
     apply_to(&shard, 1, 40);
     rig.disk.kill();
     rig.disk.edit(CURRENT, |bytes| *bytes = old);
-    assert!(refused(&rig).contains("synced up to"));
+    assert!(assert_damaged(&rig).contains("synced up to"));
     // Without the witness file, the state still reveals the missing entries.
     hansard_storage::Disk::remove(&rig.disk, WITNESS).unwrap();
-    assert!(refused(&rig).contains("but previously contained entry 40"));
+    assert!(assert_damaged(&rig).contains("but previously contained entry 40"));
 }
 
 // Promise damage-is-never-served.
@@ -210,7 +210,7 @@ fn stale_log_copy_is_detected_by_witness_file() {
     append(&rig.open().shard(id(1)).unwrap(), &entries(1, 31, 41));
     rig.disk.kill();
     rig.disk.edit(CURRENT, |bytes| *bytes = old);
-    assert!(refused(&rig).contains("synced up to"));
+    assert!(assert_damaged(&rig).contains("synced up to"));
 }
 
 /// Creates a store whose last batch is synced, but not covered by the segment's tail mark.
@@ -229,7 +229,7 @@ fn witness_file_covers_last_batch_after_kill() {
     let rig = unmarked();
     let at = find(&rig, "entry 1.31");
     rig.disk.flip_bit(CURRENT, at, 0);
-    assert!(refused(&rig).contains("synced up to"));
+    assert!(assert_damaged(&rig).contains("synced up to"));
     rig.disk.flip_bit(CURRENT, at, 0);
     assert_eq!(indexes(&rig.open().shard(id(1)).unwrap()).len(), 31);
 }
@@ -255,7 +255,7 @@ fn open_makes_existing_witness_file_name_durable() {
     hansard_storage::Disk::remove(&rig.disk, WITNESS).unwrap();
     hansard_storage::Disk::create(&rig.disk, WITNESS, 8192, &|_| ()).unwrap();
     drop(rig.open());
-    rig.power_cut(0);
+    rig.power_failure(0);
     assert!(hansard_storage::Disk::len(&rig.disk, WITNESS).unwrap().is_some());
 }
 
@@ -269,7 +269,7 @@ fn state_ahead_of_unsynced_log_is_accepted() {
     // A quorum of other nodes committed entry 8 before this node synced it.
     shard.log().append(&entries(1, 5, 9), Box::new(|_| {}));
     apply_to(&shard, 1, 8);
-    rig.power_cut(0);
+    rig.power_failure(0);
     let shard = rig.open().shard(id(1)).unwrap();
     assert_eq!(shard.log().bounds().last, Some((1, 8)));
     assert_eq!(shard.log().bounds().purged, Some((1, 8)));
@@ -283,20 +283,20 @@ fn corrupt_foreign_or_missing_identity_is_refused() {
     let mut kept = Vec::new();
     rig.disk.edit("IDENTITY", |bytes| kept = bytes.clone());
     rig.disk.flip_bit("IDENTITY", 20, 1);
-    refused(&rig);
+    assert_damaged(&rig);
     rig.disk.kill();
 
     let mut other = Rig::new(WriterMode::Inline);
     other.options.fresh.store = [8; 16];
     drop(other.open());
-    let mut theirs = Vec::new();
-    other.disk.edit("IDENTITY", |bytes| theirs = bytes.clone());
-    rig.disk.edit("IDENTITY", |bytes| *bytes = theirs);
-    assert!(refused(&rig).contains("store id does not match"));
+    let mut foreign = Vec::new();
+    other.disk.edit("IDENTITY", |bytes| foreign = bytes.clone());
+    rig.disk.edit("IDENTITY", |bytes| *bytes = foreign);
+    assert!(assert_damaged(&rig).contains("store id does not match"));
     rig.disk.kill();
 
     hansard_storage::Disk::remove(&rig.disk, "IDENTITY").unwrap();
-    assert!(refused(&rig).contains("IDENTITY is missing"));
+    assert!(assert_damaged(&rig).contains("IDENTITY is missing"));
 }
 
 #[test]
@@ -320,7 +320,7 @@ fn missing_identity_is_refused_after_joining_cluster() {
     store.set_cluster(ClusterId::from_bytes([1; 16])).unwrap();
     drop(store);
     hansard_storage::Disk::remove(&rig.disk, "IDENTITY").unwrap();
-    assert!(refused(&rig).contains("IDENTITY is missing"));
+    assert!(assert_damaged(&rig).contains("IDENTITY is missing"));
 }
 
 #[test]
@@ -332,7 +332,7 @@ fn identity_from_before_joining_cluster_is_refused() {
     rig.open().set_cluster(ClusterId::from_bytes([5; 16])).unwrap();
     rig.disk.kill();
     rig.disk.edit("IDENTITY", |bytes| *bytes = old);
-    assert!(refused(&rig).contains("IDENTITY is older"));
+    assert!(assert_damaged(&rig).contains("IDENTITY is older"));
 }
 
 // Promise stale-nodes-stay-out.
@@ -340,12 +340,12 @@ fn identity_from_before_joining_cluster_is_refused() {
 fn directory_of_another_cluster_is_refused() {
     let mut rig = filled();
     rig.disk.kill();
-    let (ours, theirs) = (ClusterId::from_bytes([5; 16]), ClusterId::from_bytes([6; 16]));
+    let (ours, foreign) = (ClusterId::from_bytes([5; 16]), ClusterId::from_bytes([6; 16]));
     rig.open().set_cluster(ours).unwrap();
     rig.disk.kill();
-    rig.options.cluster = Some(theirs);
+    rig.options.cluster = Some(foreign);
     let error = rig.try_open().err().unwrap();
-    assert!(matches!(error, OpenError::ForeignCluster { found, expected } if (found, expected) == (ours, theirs)));
+    assert!(matches!(error, OpenError::ForeignCluster { found, expected } if (found, expected) == (ours, foreign)));
     rig.disk.kill();
     rig.options.cluster = Some(ours);
     assert_eq!(rig.open().identity().cluster, Some(ours));
@@ -378,7 +378,7 @@ fn forged_record_is_ignored_without_correct_store_id() {
     for guess in [[0; 16], *b"HR\0\0\0\0 no more..", [8; 16]] {
         assert_eq!(indexes(&left_over(&later_record(guess)).open().shard(id(1)).unwrap()).len(), 30);
     }
-    assert!(refused(&left_over(&later_record(FRESH.store))).contains("later batch"));
+    assert!(assert_damaged(&left_over(&later_record(FRESH.store))).contains("later batch"));
 }
 
 // Promise rolling-upgrades.
@@ -397,12 +397,12 @@ fn unsupported_format_version_is_refused() {
             bytes[4096 + 4] = version;
         });
         let error = rig.try_open().err().unwrap();
-        let told = match error {
+        let reported = match error {
             OpenError::NewerFormat { found, .. } => (found, true),
             OpenError::OlderFormat { found, .. } => (found, false),
             _ => panic!("{error}"),
         };
-        assert_eq!(told, (version, newer));
+        assert_eq!(reported, (version, newer));
         rig.disk.kill();
     }
 }
@@ -433,14 +433,14 @@ fn torn_unacked_last_batch_is_truncated() {
         rig.disk.set_faults(hansard_storage::disk::SimDiskFaults { sync_error_after: Some(0), ..Default::default() });
         store.pump();
         assert_eq!(rig.fatals(), 1);
-        for life in 0..3 {
-            rig.power_cut(seed);
+        for restart in 0..3 {
+            rig.power_failure(seed);
             let store = rig.open();
             let shard = store.shard(id(1)).unwrap();
             let last = shard.log().bounds().last.unwrap().1;
             assert!(last >= 10, "seed {seed}");
             assert_eq!(indexes(&shard).len() as u64, last);
-            shard.log().append(&entries(2 + life, last + 1, last + 40), ignore());
+            shard.log().append(&entries(2 + restart, last + 1, last + 40), ignore());
             store.pump();
         }
     }

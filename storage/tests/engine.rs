@@ -67,7 +67,7 @@ fn in_keyspace(keyspace: u16, key: &[u8]) -> Vec<u8> {
 }
 
 /// Returns the key of the row that stores a table's keyspace.
-fn place(table: u8) -> Vec<u8> {
+fn keyspace_row(table: u8) -> Vec<u8> {
     in_keyspace(0, &[table])
 }
 
@@ -94,7 +94,7 @@ impl Model {
                 let old = std::mem::replace(&mut self.keyspaces[usize::from(table)], next);
                 let (from, to) = (in_keyspace(old, &[]), in_keyspace(old + 1, &[]));
                 self.rows.retain(|key, _| *key < from || *key >= to);
-                let moved = WriteOp::Put(place(table).into(), next.to_be_bytes().to_vec().into());
+                let moved = WriteOp::Put(keyspace_row(table).into(), next.to_be_bytes().to_vec().into());
                 vec![WriteOp::DeleteRange(from.into(), to.into()), moved]
             }
         }
@@ -104,8 +104,8 @@ impl Model {
     fn of(view: &dyn View) -> Self {
         let mut model = Self::default();
         for table in 0..2 {
-            let place = view.get(&place(table)).unwrap();
-            let keyspace = place.map(|place| u16::from_be_bytes(place[..].try_into().unwrap()));
+            let keyspace_row = view.get(&keyspace_row(table)).unwrap();
+            let keyspace = keyspace_row.map(|keyspace_row| u16::from_be_bytes(keyspace_row[..].try_into().unwrap()));
             let keyspace = keyspace.unwrap_or(model.keyspaces[usize::from(table)]);
             model.keyspaces[usize::from(table)] = keyspace;
             let (from, to) = (in_keyspace(keyspace, &[]), in_keyspace(keyspace + 1, &[]));
@@ -134,7 +134,7 @@ fn check_scan(view: &dyn View, rows: &Rows, from: &[u8], to: &[u8], reverse: boo
 
 /// Copies a directory, and returns `false` if it changed meanwhile. A compaction may finish a file after it was copied,
 /// and then list it in the manifest.
-fn copied(from: &Path, to: &Path) -> bool {
+fn try_copy(from: &Path, to: &Path) -> bool {
     let lengths = || -> BTreeMap<_, _> {
         let files = std::fs::read_dir(from).unwrap().map(Result::unwrap);
         files.map(|file| (file.file_name(), file.metadata().ok().map(|metadata| metadata.len()))).collect()
@@ -163,12 +163,12 @@ fn run(mut engine: Arc<dyn Engine>, steps: Vec<Step>, mut crash: impl FnMut(Arc<
                 engine.flush().unwrap();
                 history = vec![now];
             }
-            Step::Crash(dice) => {
+            Step::Crash(seed) => {
                 pins.clear();
-                engine = crash(engine, dice);
-                let left = Model::of(engine.as_ref());
-                assert!(history.contains(&left), "a crash invented data or lost flushed data");
-                history = vec![left];
+                engine = crash(engine, seed);
+                let recovered = Model::of(engine.as_ref());
+                assert!(history.contains(&recovered), "a crash invented data or lost flushed data");
+                history = vec![recovered];
             }
             Step::Scan(table, from, to, reverse, limit) => {
                 let (from, to) = (now.key(table, &from), now.key(table, &to));
@@ -192,8 +192,8 @@ proptest! {
     fn simulated_engine_matches_model(steps in prop::collection::vec(step(), 1..60)) {
         let engine = SimEngine::new();
         let handle = std::cell::RefCell::new(engine.clone());
-        run(Arc::new(engine), steps, |_, dice| {
-            let next = handle.borrow().crash(dice);
+        run(Arc::new(engine), steps, |_, seed| {
+            let next = handle.borrow().crash(seed);
             *handle.borrow_mut() = next.clone();
             Arc::new(next)
         });
@@ -201,26 +201,26 @@ proptest! {
 }
 
 /// Runs a sixth of the usual number of cases, because each case opens a database many times.
-fn few() -> ProptestConfig {
+fn fewer_cases() -> ProptestConfig {
     let usual = ProptestConfig::default();
     ProptestConfig { cases: usual.cases.div_ceil(6), ..usual }
 }
 
 proptest! {
-    #![proptest_config(few())]
+    #![proptest_config(fewer_cases())]
 
     #[test]
     fn rocksdb_engine_matches_model(steps in prop::collection::vec(step(), 1..40)) {
         let dir = tempfile::tempdir().unwrap();
         let options = RocksOptions { write_buffer_bytes: 1 << 20, block_cache_bytes: 1 << 20, ..RocksOptions::default() };
         let open = |path: &Path| Arc::new(RocksEngine::open(path, &options).unwrap());
-        let mut life = 0;
+        let mut restarts = 0;
         run(open(&dir.path().join("0")), steps, |engine, _| {
             // Copying a running engine's files simulates a kill, since nothing is closed or flushed.
-            let from = dir.path().join(life.to_string());
-            life += 1;
-            let to = dir.path().join(life.to_string());
-            while !copied(&from, &to) {}
+            let from = dir.path().join(restarts.to_string());
+            restarts += 1;
+            let to = dir.path().join(restarts.to_string());
+            while !try_copy(&from, &to) {}
             drop(engine);
             open(&to)
         });
@@ -239,13 +239,13 @@ fn filled(engine: &dyn Engine) -> Rows {
 /// Returns whether any row is unreadable. Asserts that reads never return a wrong value or a false absence, and that an
 /// incomplete scan fails.
 fn is_damaged(engine: &dyn Engine, rows: &Rows) -> bool {
-    let (mut refused, view) = (false, engine.view());
+    let (mut failed, view) = (false, engine.view());
     for (key, value) in rows {
         match (engine.get(key), view.get(key)) {
             (Ok(found), Ok(pinned)) => {
                 assert_eq!((found.as_deref(), pinned.as_deref()), (Some(&value[..]), Some(&value[..])))
             }
-            _ => refused = true,
+            _ => failed = true,
         }
     }
     for reverse in [false, true] {
@@ -259,9 +259,9 @@ fn is_damaged(engine: &dyn Engine, rows: &Rows) -> bool {
             true
         });
         assert_eq!(scanned.is_ok(), seen == rows.len(), "an incomplete scan must fail");
-        refused |= scanned.is_err();
+        failed |= scanned.is_err();
     }
-    refused
+    failed
 }
 
 // Promise damage-is-never-served.

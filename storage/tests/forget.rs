@@ -10,7 +10,7 @@ use hansard_domain::{Change, Key, Rows, Table};
 use hansard_storage::{LogEntry, ShardStore, Store};
 
 /// A generous timeout.
-const LONG: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Returns the files under `dir` that contain `text`.
 fn files_with(dir: &Path, text: &str) -> Vec<PathBuf> {
@@ -30,7 +30,7 @@ fn files_with(dir: &Path, text: &str) -> Vec<PathBuf> {
 }
 
 /// Stores a message as a log entry and as a row.
-fn say(shard: &ShardStore, index: u64, text: &str) {
+fn send(shard: &ShardStore, index: u64, text: &str) {
     append(shard, &[LogEntry::new(1, index, text.as_bytes())]);
     shard.rows().commit(vec![put(&format!("{index:08}"), text)], mark(1, index)).unwrap();
 }
@@ -43,11 +43,11 @@ fn erase(shard: &ShardStore, index: u64, row: u64) {
     shard.rows().commit_erasing(vec![change], mark(1, index), &[(Table::Event, key)]).unwrap();
 }
 
-fn forget(store: &Store) {
-    let (begun, until) = (store.begin_forgetting().unwrap(), Instant::now() + LONG);
-    while !store.has_forgotten(&begun).unwrap() {
+fn run_scrub(store: &Store) {
+    let (scrub, until) = (store.begin_scrub().unwrap(), Instant::now() + TIMEOUT);
+    while !store.poll_scrub(&scrub).unwrap() {
         assert!(Instant::now() < until, "the scrub did not finish");
-        for (id, index) in store.log_before(&begun) {
+        for (id, index) in store.entries_blocking_scrub(&scrub) {
             let shard = store.shard(id).unwrap();
             shard.rows().flush().unwrap();
             shard.log().purge((1, index)).wait().unwrap();
@@ -65,13 +65,13 @@ fn scrub_removes_erased_text_from_all_files() {
     let (one, other) = (store.shard(id(1)).unwrap(), store.shard(id(2)).unwrap());
     // A short value is stored in a table file, and a long value in a shared blob file.
     let long = format!("a long secret {}", "x".repeat(5_000));
-    say(&one, 1, "a short secret");
-    say(&one, 2, &long);
-    say(&other, 1, &"kept ".repeat(1_000));
+    send(&one, 1, "a short secret");
+    send(&one, 2, &long);
+    send(&other, 1, &"kept ".repeat(1_000));
     store.flush().unwrap();
     // Write and purge enough that segments are recycled as spares.
     for index in 3..900 {
-        say(&one, index, &"y".repeat(4_000));
+        send(&one, index, &"y".repeat(4_000));
         if index % 100 == 0 {
             one.rows().flush().unwrap();
             one.log().purge((1, index - 1)).wait().unwrap();
@@ -79,12 +79,12 @@ fn scrub_removes_erased_text_from_all_files() {
     }
     assert!(!files_with(dir.path(), "a short secret").is_empty());
     assert!(!files_with(dir.path(), "a long secret").is_empty());
-    assert!(!store.has_to_forget());
+    assert!(!store.needs_scrub());
     erase(&one, 900, 1);
     erase(&one, 901, 2);
-    assert!(store.has_to_forget());
-    forget(&store);
-    assert!(!store.has_to_forget());
+    assert!(store.needs_scrub());
+    run_scrub(&store);
+    assert!(!store.needs_scrub());
     for text in ["a short secret", "a long secret"] {
         assert_eq!(files_with(dir.path(), text), Vec::<PathBuf>::new(), "{text}");
     }
@@ -104,14 +104,14 @@ fn pending_scrub_survives_restart() {
     let dir = tempfile::tempdir().unwrap();
     let store = open_real(dir.path()).unwrap();
     let shard = store.shard(id(1)).unwrap();
-    say(&shard, 1, "a secret");
+    send(&shard, 1, "a secret");
     store.flush().unwrap();
     erase(&shard, 2, 1);
     store.flush().unwrap();
     drop((shard, store));
     let store = open_real(dir.path()).unwrap();
-    assert!(store.has_to_forget() && !files_with(dir.path(), "a secret").is_empty());
-    forget(&store);
+    assert!(store.needs_scrub() && !files_with(dir.path(), "a secret").is_empty());
+    run_scrub(&store);
     assert_eq!(files_with(dir.path(), "a secret"), Vec::<PathBuf>::new());
 }
 
@@ -120,19 +120,19 @@ fn erasure_during_scrub_schedules_another_scrub() {
     let dir = tempfile::tempdir().unwrap();
     let store = open_real(dir.path()).unwrap();
     let shard = store.shard(id(1)).unwrap();
-    (1..4).for_each(|index| say(&shard, index, &format!("secret {index}")));
+    (1..4).for_each(|index| send(&shard, index, &format!("secret {index}")));
     store.flush().unwrap();
     erase(&shard, 4, 1);
     // An open view of the old rows prevents the state's scrub from finishing.
     let view = shard.rows().view().unwrap();
     erase(&shard, 5, 3);
-    let begun = store.begin_forgetting().unwrap();
+    let scrub = store.begin_scrub().unwrap();
     // Erase a row whose key lies between the two already erased rows.
     erase(&shard, 6, 2);
-    let until = Instant::now() + LONG;
+    let until = Instant::now() + TIMEOUT;
     let log = dir.path().join("log");
     let purge = || {
-        assert!(!store.has_forgotten(&begun).unwrap() && Instant::now() < until);
+        assert!(!store.poll_scrub(&scrub).unwrap() && Instant::now() < until);
         let (_, last) = shard.log().bounds().last.unwrap();
         shard.rows().flush().unwrap();
         shard.log().purge((1, last)).wait().unwrap();
@@ -149,17 +149,17 @@ fn erasure_during_scrub_schedules_another_scrub() {
     let mut next = 7;
     while spares() < 2 {
         // Fill several segments at a time.
-        (next..next + 400).for_each(|index| say(&shard, index, &"y".repeat(10_000)));
+        (next..next + 400).for_each(|index| send(&shard, index, &"y".repeat(10_000)));
         next += 400;
         purge();
     }
     drop(view);
-    while !store.has_forgotten(&begun).unwrap() {
+    while !store.poll_scrub(&scrub).unwrap() {
         assert!(Instant::now() < until, "the scrub did not finish");
         std::thread::sleep(Duration::from_millis(10));
     }
-    assert!(store.has_to_forget(), "more was erased since");
-    forget(&store);
+    assert!(store.needs_scrub(), "more was erased since");
+    run_scrub(&store);
     assert_eq!(files_with(dir.path(), "secret"), Vec::<PathBuf>::new());
 }
 
@@ -168,22 +168,26 @@ fn removed_replica_is_scrubbed_only_when_scheduled() {
     let dir = tempfile::tempdir().unwrap();
     let store = open_real(dir.path()).unwrap();
     let secret = format!("a long secret {}", "x".repeat(5_000));
-    say(&store.shard(id(1)).unwrap(), 1, &secret);
-    say(&store.shard(id(2)).unwrap(), 1, &"kept ".repeat(1_000));
+    send(&store.shard(id(1)).unwrap(), 1, &secret);
+    send(&store.shard(id(2)).unwrap(), 1, &"kept ".repeat(1_000));
     store.flush().unwrap();
-    assert_eq!(store.left().unwrap(), None);
+    assert_eq!(store.leftovers_since().unwrap(), None);
     store.remove_shard(id(1)).unwrap();
-    assert_eq!((store.has_to_forget(), store.left().unwrap()), (false, Some(0)));
-    store.date_left(7).unwrap();
+    assert_eq!((store.needs_scrub(), store.leftovers_since().unwrap()), (false, Some(0)));
+    store.set_leftovers_since(7).unwrap();
     store.shard(id(3)).unwrap();
     store.remove_shard(id(3)).unwrap();
     store.flush().unwrap();
     drop(store);
     let store = open_real(dir.path()).unwrap();
-    assert_eq!((store.has_to_forget(), store.left().unwrap()), (false, Some(7)), "the time of the first removal is kept");
-    store.forget_left().unwrap();
-    assert_eq!((store.has_to_forget(), store.left().unwrap()), (true, None));
-    forget(&store);
+    assert_eq!(
+        (store.needs_scrub(), store.leftovers_since().unwrap()),
+        (false, Some(7)),
+        "the time of the first removal is kept"
+    );
+    store.schedule_leftover_scrub().unwrap();
+    assert_eq!((store.needs_scrub(), store.leftovers_since().unwrap()), (true, None));
+    run_scrub(&store);
     assert_eq!(files_with(dir.path(), "a long secret"), Vec::<PathBuf>::new());
     assert!(!files_with(dir.path(), "kept kept").is_empty());
 }
@@ -207,12 +211,12 @@ fn snapshot_install_needs_scrub_only_after_erasure() {
         }
         writer.finish().unwrap();
     };
-    say(&from, 1, "a secret");
+    send(&from, 1, "a secret");
     copy();
-    say(&from, 2, "more");
+    send(&from, 2, "more");
     copy();
-    assert!(!behind.has_to_forget(), "the replica missed no erasure");
+    assert!(!behind.needs_scrub(), "the replica missed no erasure");
     from.rows().commit(vec![erasures("one")], mark(1, 3)).unwrap();
     copy();
-    assert!(behind.has_to_forget());
+    assert!(behind.needs_scrub());
 }

@@ -17,7 +17,7 @@ fn open(dir: &Path) -> Result<Store, OpenError> {
         ballast_bytes: 4 * MIB,
         stop_accepting_below: 40 * MIB,
         free_ballast_below: 32 * MIB,
-        end_below: 24 * MIB,
+        exit_below: 24 * MIB,
         ..Options::small(dir, FRESH)
     };
     let rocks = RocksOptions { write_buffer_bytes: MIB as usize, reserve_bytes: 28 * MIB, ..RocksOptions::default() };
@@ -25,7 +25,7 @@ fn open(dir: &Path) -> Result<Store, OpenError> {
 }
 
 /// Commits rows until the process exits, as a follower does even when it no longer accepts proposals.
-fn write_on(dir: &Path) {
+fn write_until_exit(dir: &Path) {
     let store = open(dir).unwrap();
     let shard = store.shard(id(1)).unwrap();
     for index in 1.. {
@@ -43,19 +43,22 @@ fn node_exits_before_disk_is_full_and_restarts_with_space() {
     if let Some(dir) = std::env::var_os("HANSARD_TEST_DIR") {
         let dir = Path::new(&dir).join("node");
         if std::env::var_os("HANSARD_TEST_WRITES").is_some() {
-            return write_on(&dir);
+            return write_until_exit(&dir);
         }
         let error = open(&dir).err().expect("the start fails without free space");
         assert!(matches!(error, OpenError::Full { .. }), "{error}");
         std::fs::remove_file(dir.with_file_name("filler")).unwrap();
         let store = open(&dir).unwrap();
         assert!(store.accepting());
-        assert!(store.shard(id(1)).unwrap().rows().applied().is_some_and(|mark| mark.index > 100), "the flushed rows survived");
+        assert!(
+            store.shard(id(1)).unwrap().rows().applied().is_some_and(|mark| mark.index > 100),
+            "the flushed rows survived"
+        );
         return;
     }
-    let apart = ["--user", "--map-root-user", "--mount"];
-    let may = Command::new("unshare").args(apart).args(["mount", "-t", "tmpfs", "tmpfs", "/mnt"]).output();
-    if !may.is_ok_and(|tried| tried.status.success()) {
+    let namespace_args = ["--user", "--map-root-user", "--mount"];
+    let probe = Command::new("unshare").args(namespace_args).args(["mount", "-t", "tmpfs", "tmpfs", "/mnt"]).output();
+    if !probe.is_ok_and(|tried| tried.status.success()) {
         println!("SKIPPED: this user cannot mount a disk (unshare --user --map-root-user --mount); run as root");
         return;
     }
@@ -66,9 +69,9 @@ fn node_exits_before_disk_is_full_and_restarts_with_space() {
         exec "$0" --exact "$1" --nocapture"#;
     let dir = tempfile::tempdir().unwrap();
     let mut test = Command::new("unshare");
-    test.args(apart).args(["sh", "-ec", script]).arg(std::env::current_exe().unwrap()).arg(NAME);
+    test.args(namespace_args).args(["sh", "-ec", script]).arg(std::env::current_exe().unwrap()).arg(NAME);
     let output = test.env("HANSARD_TEST_DIR", dir.path()).output().unwrap();
-    let told = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{told}\n{}", String::from_utf8_lossy(&output.stdout));
-    assert!(told.contains("the disk is full") && !told.contains("No space left"), "{told}");
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success(), "{stderr}\n{}", String::from_utf8_lossy(&output.stdout));
+    assert!(stderr.contains("the disk is full") && !stderr.contains("No space left"), "{stderr}");
 }

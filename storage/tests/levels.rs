@@ -14,7 +14,7 @@ use hansard_storage::{
 };
 
 /// Ways to break a file while the engine runs.
-const HARMS: [fn(&Path); 4] = [
+const FAULTS: [fn(&Path); 4] = [
     // Remove the footer, so that the file cannot be opened.
     |file| fs::File::options().write(true).open(file).unwrap().set_len(100).unwrap(),
     // Corrupt the first block, so that the file can be opened but not read.
@@ -42,7 +42,7 @@ fn few_open() -> RocksOptions {
 }
 
 /// Compacts the database in `dir` into many last-level files, and returns the middle file in key order.
-fn levelled(dir: &Path) -> PathBuf {
+fn compact_into_many_files(dir: &Path) -> PathBuf {
     let mut options = rocksdb::Options::default();
     options.set_compression_type(rocksdb::DBCompressionType::None);
     options.set_target_file_size_base(64 << 10);
@@ -58,7 +58,7 @@ fn levelled(dir: &Path) -> PathBuf {
 }
 
 /// Scans all keys, and returns the number of rows.
-fn scanned(view: &dyn View, reverse: bool) -> Result<usize, String> {
+fn count_rows(view: &dyn View, reverse: bool) -> Result<usize, String> {
     let mut rows = 0;
     let visit = &mut |_: &[u8], _: &[u8]| {
         rows += 1;
@@ -71,20 +71,20 @@ fn scanned(view: &dyn View, reverse: bool) -> Result<usize, String> {
 #[test]
 fn scan_fails_if_lower_level_file_is_unreadable() {
     const ROWS: u32 = 20_000;
-    for harm in HARMS {
+    for break_file in FAULTS {
         for reverse in [false, true] {
             let dir = tempfile::tempdir().unwrap();
             let engine = RocksEngine::open(dir.path(), &few_open()).unwrap();
             let row = |n: u32| WriteOp::Put(n.to_be_bytes().to_vec().into(), vec![n as u8; 100].into());
             engine.write(WriteBatch { ops: (0..ROWS).map(row).collect() }).unwrap();
             drop(engine);
-            let file = levelled(dir.path());
+            let file = compact_into_many_files(dir.path());
             let engine = RocksEngine::open(dir.path(), &few_open()).unwrap();
             // Add a newer row, so that the scan merges several levels as in production.
             engine.write(WriteBatch { ops: vec![row(7)] }).unwrap();
             let view = engine.view();
-            harm(&file);
-            for found in [scanned(&engine, reverse), scanned(view.as_ref(), reverse)] {
+            break_file(&file);
+            for found in [count_rows(&engine, reverse), count_rows(view.as_ref(), reverse)] {
                 assert!(found.is_err(), "{found:?} of {ROWS} rows were found");
             }
         }
@@ -106,7 +106,7 @@ fn open(dir: &Path, fatal: &Arc<Mutex<Vec<String>>>) -> Store {
 // Promise damage-is-never-served.
 #[test]
 fn snapshot_fails_if_table_file_is_unreadable() {
-    for harm in HARMS {
+    for break_file in FAULTS {
         let (dir, fatal) = (tempfile::tempdir().unwrap(), Arc::default());
         let store = open(dir.path(), &fatal);
         let shard = store.shard(id(1)).unwrap();
@@ -114,10 +114,10 @@ fn snapshot_fails_if_table_file_is_unreadable() {
         shard.rows().commit(rows, mark(1, 1)).unwrap();
         store.close().unwrap();
         drop((shard, store));
-        let file = levelled(&dir.path().join("state"));
+        let file = compact_into_many_files(&dir.path().join("state"));
         let store = open(dir.path(), &fatal);
         let shard = store.shard(id(1)).unwrap();
-        harm(&file);
+        break_file(&file);
         let mut snapshot = shard.snapshot().unwrap();
         let read = loop {
             match snapshot.next_chunk() {

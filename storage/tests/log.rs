@@ -17,8 +17,8 @@ fn append_is_readable_at_once_but_acked_after_sync() {
     let store = rig.open();
     let shard = store.shard(id(1)).unwrap();
     let done = Arc::new(Mutex::new(false));
-    let theirs = Arc::clone(&done);
-    shard.log().append(&entries(1, 1, 4), Box::new(move |o| *theirs.lock().unwrap() = o.is_ok()));
+    let done_in_callback = Arc::clone(&done);
+    shard.log().append(&entries(1, 1, 4), Box::new(move |o| *done_in_callback.lock().unwrap() = o.is_ok()));
     assert_eq!(indexes(&shard), [(1, 1), (1, 2), (1, 3)]);
     assert_eq!(shard.log().bounds(), LogBounds { purged: None, last: Some((1, 3)) });
     assert!(!*done.lock().unwrap());
@@ -66,7 +66,7 @@ fn votes_and_appends_are_never_reordered_by_a_crash() {
         // Fail the sync of the single batch, so that its sectors are kept or lost at random.
         rig.disk.set_faults(SimDiskFaults { sync_error_after: Some(0), ..Default::default() });
         store.pump();
-        rig.power_cut(seed);
+        rig.power_failure(seed);
         let store = rig.open();
         let log = store.shard(id(1)).unwrap().log();
         let last = log.bounds().last.map_or(0, |(_, index)| index);
@@ -89,7 +89,7 @@ fn acked_operations_survive_power_failure() {
     let expected = indexes(&shard);
     assert_eq!(expected.first(), Some(&(1, 5)));
     assert_eq!(expected.last(), Some(&(3, 14)));
-    rig.power_cut(0);
+    rig.power_failure(0);
     let store = rig.open();
     let shard = store.shard(id(1)).unwrap();
     assert_eq!(indexes(&shard), expected);
@@ -112,7 +112,7 @@ fn restart_persists_records_left_in_page_cache() {
             rig.disk.set_faults(fails);
             for index in 1.. {
                 shard.log().append(&[LogEntry::new(1, index, &[7; 6_000])], Box::new(|_| {}));
-                if rig.disk.struck() > 0 {
+                if rig.disk.injected_errors() > 0 {
                     break;
                 }
             }
@@ -123,7 +123,7 @@ fn restart_persists_records_left_in_page_cache() {
             let last = indexes(&shard).last().map_or(0, |(_, index)| *index);
             append(&shard, &entries(1, last + 1, last + 4));
             drop((shard, store));
-            rig.power_cut(0);
+            rig.power_failure(0);
             let store = rig.try_open().unwrap_or_else(|error| panic!("{fails:?}: {error}"));
             let shard = store.shard(id(1)).unwrap();
             assert_eq!(indexes(&shard).last(), Some(&(1, last + 3)), "{fails:?}");
@@ -191,22 +191,22 @@ fn purging_reported_entries_shrinks_log_to_limit() {
     let (quiet, busy) = (store.shard(id(1)).unwrap(), store.shard(id(2)).unwrap());
     append(&quiet, &entries(1, 1, 3));
     let segment = rig.options.segment_bytes;
-    assert_eq!(store.log_beyond(0), [], "the segment that is written to is kept");
+    assert_eq!(store.entries_exceeding(0), [], "the segment that is written to is kept");
     for index in 1..=50 {
         append(&busy, &[LogEntry::new(1, index, &[7; 9_000])]);
     }
     let length = store.stats().view().log_bytes;
     assert!(length >= 6 * segment, "{length}");
-    assert_eq!(store.log_beyond(length), []);
-    let beyond = store.log_beyond(2 * segment);
-    let [(first, 2), (second, kept)] = beyond[..] else { panic!("{beyond:?}") };
+    assert_eq!(store.entries_exceeding(length), []);
+    let excess = store.entries_exceeding(2 * segment);
+    let [(first, 2), (second, kept)] = excess[..] else { panic!("{excess:?}") };
     assert_eq!((first, second), (id(1), id(2)));
     assert!((20..50).contains(&kept), "{kept}");
     for (shard, index) in [(&quiet, 2), (&busy, kept)] {
         apply_to(shard, 1, index);
         shard.log().purge((1, index)).wait().unwrap();
     }
-    assert_eq!(store.log_beyond(2 * segment), []);
+    assert_eq!(store.entries_exceeding(2 * segment), []);
     assert_eq!(store.stats().view().log_bytes, 2 * segment);
     assert_eq!(busy.log().bounds().purged, Some((1, kept)));
 }

@@ -25,8 +25,8 @@ enum Step {
     Flush,
     Mark,
     Remove { shard: u8 },
-    Again { shard: u8 },
-    Cut { tear: bool, dice: u64 },
+    Recreate { shard: u8 },
+    PowerFailure { tear: bool, fault_seed: u64 },
 }
 
 fn step() -> impl Strategy<Value = Step> {
@@ -38,12 +38,12 @@ fn step() -> impl Strategy<Value = Step> {
         1 => (shard.clone(), 1u64..6).prop_map(|(shard, back)| Step::Truncate { shard, back }),
         4 => (shard.clone(), 1u64..9).prop_map(|(shard, count)| Step::Apply { shard, count }),
         1 => shard.clone().prop_map(|shard| Step::Remove { shard }),
-        3 => shard.clone().prop_map(|shard| Step::Again { shard }),
+        3 => shard.clone().prop_map(|shard| Step::Recreate { shard }),
         3 => (shard, 0u64..5).prop_map(|(shard, keep)| Step::Purge { shard, keep }),
         8 => Just(Step::Pump),
         2 => Just(Step::Flush),
         1 => Just(Step::Mark),
-        2 => (any::<bool>(), any::<u64>()).prop_map(|(tear, dice)| Step::Cut { tear, dice }),
+        2 => (any::<bool>(), any::<u64>()).prop_map(|(tear, fault_seed)| Step::PowerFailure { tear, fault_seed }),
     ]
 }
 
@@ -72,9 +72,9 @@ struct Model {
     truncated: usize,
     term: u64,
     /// Whether the shard was removed and has not been created again.
-    gone: bool,
+    removed: bool,
     /// The last log position of the shard's previous replica.
-    promised: Option<(u64, u64)>,
+    former_log_end: Option<(u64, u64)>,
 }
 
 impl Model {
@@ -92,9 +92,9 @@ impl Model {
     }
 
     /// Resets the model to the initial state of the shard's next replica.
-    fn remove(&mut self, promised: Option<(u64, u64)>) {
+    fn remove(&mut self, former_log_end: Option<(u64, u64)>) {
         let log = Log { vote: self.now().vote, ..Log::default() };
-        *self = Self { states: vec![log], term: self.term, gone: true, promised, ..Self::default() };
+        *self = Self { states: vec![log], term: self.term, removed: true, former_log_end, ..Self::default() };
     }
 
     fn push(&mut self, log: Log) -> hansard_storage::Done {
@@ -161,10 +161,10 @@ fn submit(store: &Store, models: &mut BTreeMap<u8, Model>, step: &Step) {
                 return;
             }
             let mut log = model.now().clone();
-            if log.position() >= model.promised {
+            if log.position() >= model.former_log_end {
                 // The replica had caught up with its predecessor, so a leader of a later term may truncate below that
                 // position.
-                model.promised = None;
+                model.former_log_end = None;
             }
             log.entries.split_off(&(keep + 1));
             model.truncated = model.states.len();
@@ -198,8 +198,8 @@ fn run(steps: Vec<Step>, seed: u64) {
     models.keys().for_each(|n| drop(store.shard(id(*n)).unwrap()));
     for step in steps {
         match step {
-            Step::Again { shard } => {
-                models.get_mut(&shard).unwrap().gone = false;
+            Step::Recreate { shard } => {
+                models.get_mut(&shard).unwrap().removed = false;
                 drop(store.shard(id(shard)).unwrap());
             }
             Step::Append { shard, .. }
@@ -208,14 +208,14 @@ fn run(steps: Vec<Step>, seed: u64) {
             | Step::Apply { shard, .. }
             | Step::Purge { shard, .. }
             | Step::Remove { shard }
-                if models[&shard].gone => {}
+                if models[&shard].removed => {}
             Step::Remove { shard } => {
                 let log = store.shard(id(shard)).unwrap().log();
-                let promised = log.bounds().last.max(log.floor());
+                let former_log_end = log.bounds().last.max(log.former_log_end());
                 store.remove_shard(id(shard)).unwrap();
                 // The removal waits for all submitted operations.
                 models.values().for_each(|m| *m.acked.lock().unwrap() = m.states.len() - 1);
-                models.get_mut(&shard).unwrap().remove(promised);
+                models.get_mut(&shard).unwrap().remove(former_log_end);
             }
             Step::Pump => {
                 store.pump();
@@ -239,25 +239,31 @@ fn run(steps: Vec<Step>, seed: u64) {
                 }
                 model.applied = upto;
             }
-            Step::Cut { tear, dice } => {
+            Step::PowerFailure { tear, fault_seed } => {
                 if tear {
-                    let faults =
-                        hansard_storage::disk::SimDiskFaults { sync_error_after: Some(dice % 5), ..Default::default() };
+                    let faults = hansard_storage::disk::SimDiskFaults {
+                        sync_error_after: Some(fault_seed % 5),
+                        ..Default::default()
+                    };
                     rig.disk.set_faults(faults);
                     store.pump();
                 }
-                rig.power_cut(dice);
+                rig.power_failure(fault_seed);
                 drop(store);
                 store = rig.open();
                 check(&store, &mut models);
             }
             other => submit(&store, &mut models, &other),
         }
-        for (shard, model) in models.iter().filter(|(_, model)| !model.gone) {
+        for (shard, model) in models.iter().filter(|(_, model)| !model.removed) {
             assert_eq!(&read(&store, *shard), model.now(), "submitted operations are readable");
-            let floor = store.shard(id(*shard)).unwrap().log().floor();
-            let kept = model.now().position().max(floor);
-            assert!(kept >= model.promised, "shard {shard}: {kept:?} is less than {:?}, which it had", model.promised);
+            let inherited = store.shard(id(*shard)).unwrap().log().former_log_end();
+            let kept = model.now().position().max(inherited);
+            assert!(
+                kept >= model.former_log_end,
+                "shard {shard}: {kept:?} is less than {:?}, which it had",
+                model.former_log_end
+            );
         }
     }
 }
@@ -267,7 +273,7 @@ fn run(steps: Vec<Step>, seed: u64) {
 fn check(store: &Store, models: &mut BTreeMap<u8, Model>) {
     let shards = store.shards();
     for (shard, model) in models.iter_mut() {
-        if model.gone {
+        if model.removed {
             assert!(!shards.contains(&id(*shard)), "shard {shard} reappeared without being created again");
             continue;
         }
@@ -282,8 +288,8 @@ fn check(store: &Store, models: &mut BTreeMap<u8, Model>) {
         assert!(known || reset, "shard {shard}: {log:?} is none of {:?}", &model.states[acked..]);
         let votes: Vec<_> = model.states[acked..].iter().map(|s| s.vote).collect();
         assert!(votes.contains(&log.vote));
-        let (term, promised) = (model.term, model.promised);
-        *model = Model { states: vec![log], applied, term, promised, ..Model::default() };
+        let (term, former_log_end) = (model.term, model.former_log_end);
+        *model = Model { states: vec![log], applied, term, former_log_end, ..Model::default() };
     }
 }
 
@@ -291,10 +297,10 @@ fn check(store: &Store, models: &mut BTreeMap<u8, Model>) {
 fn power_failure_during_rotation_keeps_a_log_without_live_entries() {
     // Votes fill segments without leaving live entries. One of these lengths ends at a rotation.
     for votes in 0..40 {
-        for dice in 0..10 {
+        for fault_seed in 0..10 {
             let mut steps: Vec<Step> = (0..votes).flat_map(|_| [Step::Vote { shard: 1 }, Step::Pump]).collect();
-            steps.extend([Step::Vote { shard: 1 }, Step::Cut { tear: true, dice }]);
-            run(steps, dice);
+            steps.extend([Step::Vote { shard: 1 }, Step::PowerFailure { tear: true, fault_seed }]);
+            run(steps, fault_seed);
         }
     }
 }

@@ -12,56 +12,56 @@ use hansard_domain::{Rows, Table};
 use hansard_storage::{ShardRows, Store, StoreError, WriterMode};
 
 /// A generous timeout for operations that are not blocked.
-const LONG: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 /// Long enough for an operation that is not blocked to finish.
-const MOMENT: Duration = Duration::from_millis(200);
+const SHORT_WAIT: Duration = Duration::from_millis(200);
 
 /// A scan on its own thread that pauses at the first row. It resumes when this value is finished or dropped.
 struct Scan {
-    go_on: Sender<()>,
+    resume: Sender<()>,
     found: Receiver<Vec<String>>,
 }
 
 impl Scan {
     /// Starts the scan, and returns once it has paused.
     fn start(rows: ShardRows) -> Scan {
-        let ((go_on, may), (tell, found), (begin, begun)) = (mpsc::channel(), mpsc::channel(), mpsc::channel());
+        let ((resume, resumed), (sender, found), (begin, begun)) = (mpsc::channel(), mpsc::channel(), mpsc::channel());
         thread::spawn(move || {
             let mut keys = Vec::new();
             rows.scan(Table::Event, &[], &[0xff; 8], false, &mut |key, _| {
                 keys.push(String::from_utf8(key.to_vec()).unwrap());
                 if keys.len() == 1 {
                     begin.send(()).unwrap();
-                    let _ = may.recv();
+                    let _ = resumed.recv();
                 }
                 true
             })
             .unwrap();
-            let _ = tell.send(keys);
+            let _ = sender.send(keys);
         });
-        begun.recv_timeout(LONG).unwrap();
-        Scan { go_on, found }
+        begun.recv_timeout(TIMEOUT).unwrap();
+        Scan { resume, found }
     }
 
     /// Resumes the scan, and returns all keys that it visited.
     fn end(self) -> Vec<String> {
-        drop(self.go_on);
-        self.found.recv_timeout(LONG).unwrap()
+        drop(self.resume);
+        self.found.recv_timeout(TIMEOUT).unwrap()
     }
 }
 
 /// Runs a function on another thread, and returns a channel for its result.
-fn beside<T: Send + 'static>(run: impl FnOnce() -> T + Send + 'static) -> Receiver<T> {
-    let (tell, told) = mpsc::channel();
+fn in_background<T: Send + 'static>(run: impl FnOnce() -> T + Send + 'static) -> Receiver<T> {
+    let (sender, receiver) = mpsc::channel();
     thread::spawn(move || {
-        let _ = tell.send(run());
+        let _ = sender.send(run());
     });
-    told
+    receiver
 }
 
 /// Returns whether an operation is still blocked after a short wait.
-fn waits<T>(result: &Receiver<T>) -> bool {
-    matches!(result.recv_timeout(MOMENT), Err(RecvTimeoutError::Timeout))
+fn is_blocked<T>(result: &Receiver<T>) -> bool {
+    matches!(result.recv_timeout(SHORT_WAIT), Err(RecvTimeoutError::Timeout))
 }
 
 fn keys(rows: &ShardRows) -> Vec<String> {
@@ -74,7 +74,7 @@ fn keys(rows: &ShardRows) -> Vec<String> {
     keys
 }
 
-fn a_commit_waits_for_no_scan(store: &Store) {
+fn assert_scan_does_not_block_commit(store: &Store) {
     let shard = store.shard(id(3)).unwrap();
     append(&shard, &entries(1, 1, 4));
     let rows = shard.rows();
@@ -82,7 +82,7 @@ fn a_commit_waits_for_no_scan(store: &Store) {
     let scan = Scan::start(rows.clone());
     let written = {
         let rows = rows.clone();
-        beside(move || {
+        in_background(move || {
             rows.commit(vec![put("c", "1")], mark(1, 2)).unwrap();
             // A second commit checks that nothing queues up behind the first.
             rows.commit(vec![put("d", "1")], mark(1, 3)).unwrap();
@@ -91,7 +91,7 @@ fn a_commit_waits_for_no_scan(store: &Store) {
             (read, rows.durable())
         })
     };
-    let (read, durable) = written.recv_timeout(LONG).expect("the scan does not block commits, reads or flushes");
+    let (read, durable) = written.recv_timeout(TIMEOUT).expect("the scan does not block commits, reads or flushes");
     assert_eq!(read, (["a", "b", "c", "d"].map(str::to_owned).to_vec(), Some(mark(1, 3))));
     assert_eq!(durable, Some((1, 3)));
     assert_eq!(scan.end(), ["a", "b"], "a scan sees one point in time");
@@ -101,7 +101,7 @@ fn a_commit_waits_for_no_scan(store: &Store) {
 #[test]
 fn scan_does_not_block_commit_in_simulated_engine() {
     let rig = Rig::new(WriterMode::Inline);
-    a_commit_waits_for_no_scan(&rig.open());
+    assert_scan_does_not_block_commit(&rig.open());
     assert_eq!(rig.fatals(), 0);
 }
 
@@ -110,7 +110,7 @@ fn scan_does_not_block_commit_in_simulated_engine() {
 #[test]
 fn scan_does_not_block_commit_in_rocksdb() {
     let dir = tempfile::tempdir().unwrap();
-    a_commit_waits_for_no_scan(&open_real(dir.path()).unwrap());
+    assert_scan_does_not_block_commit(&open_real(dir.path()).unwrap());
 }
 
 // Promise clients-are-isolated.
@@ -129,11 +129,11 @@ fn snapshot_install_waits_for_running_scan() {
         writer.write(&chunk).unwrap();
     }
     let scan = Scan::start(shard.rows());
-    let installed = beside(move || writer.finish().unwrap());
-    assert!(waits(&installed), "rows would be dropped under a reader");
+    let installed = in_background(move || writer.finish().unwrap());
+    assert!(is_blocked(&installed), "rows would be dropped under a reader");
     assert_eq!(shard.rows().applied(), Some(mark(1, 2)), "the applied mark matches the old rows");
     assert_eq!(scan.end(), ["a", "b"]);
-    assert_eq!(installed.recv_timeout(LONG).unwrap(), mark(1, 5));
+    assert_eq!(installed.recv_timeout(TIMEOUT).unwrap(), mark(1, 5));
     assert_eq!((keys(&shard.rows()), shard.rows().applied()), (vec!["x".into(), "y".into()], Some(mark(1, 5))));
 }
 
@@ -148,11 +148,11 @@ fn shard_removal_waits_for_running_scan() {
     let scan = Scan::start(shard.rows());
     let removed = {
         let store = store.clone();
-        beside(move || store.remove_shard(id(3)).unwrap())
+        in_background(move || store.remove_shard(id(3)).unwrap())
     };
-    assert!(waits(&removed), "rows would be dropped under a reader");
+    assert!(is_blocked(&removed), "rows would be dropped under a reader");
     assert_eq!(scan.end(), ["a", "b"]);
-    removed.recv_timeout(LONG).unwrap();
+    removed.recv_timeout(TIMEOUT).unwrap();
     assert!(matches!(shard.rows().get(Table::Event, b"a"), Err(StoreError::ShardGone)));
     assert!(matches!(shard.rows().commit(vec![], mark(1, 2)), Err(StoreError::ShardGone)));
 }

@@ -122,15 +122,15 @@ fn busy_writer_groups_appends_into_few_syncs() {
     let big = |index| LogEntry::new(1, index, &vec![b'x'; 64 << 10]);
     append(&shard, &entries(1, 1, 2));
     let (before, from) = (synced(), std::time::Instant::now());
-    let (told, hears) = channel();
+    let (sender, receiver) = channel();
     for index in 2..102 {
-        let told = told.clone();
-        shard.log().append(&[big(index)], Box::new(move |outcome| told.send(outcome).unwrap()));
+        let sender = sender.clone();
+        shard.log().append(&[big(index)], Box::new(move |outcome| sender.send(outcome).unwrap()));
     }
-    (2..102).for_each(|_| hears.recv().unwrap().unwrap());
+    (2..102).for_each(|_| receiver.recv().unwrap().unwrap());
     // Each of these entries earns the maximum delay of 8 ms, which limits the number of writes in the elapsed time.
-    let most = from.elapsed().as_millis() as u64 / 8 + 2;
-    assert!(synced() - before <= most, "{} writes, at most {most} were expected", synced() - before);
+    let max_writes = from.elapsed().as_millis() as u64 / 8 + 2;
+    assert!(synced() - before <= max_writes, "{} writes, at most {max_writes} were expected", synced() - before);
 }
 
 /// Reads RocksDB's files, except its diagnostic `LOG` files.
@@ -167,13 +167,13 @@ fn stale_manifest_is_refused_after_log_purge() {
     let dir = tempfile::tempdir().unwrap();
     let length = flushed_twice(dir.path(), true);
     let state = dir.path().join("state");
-    let whole = std::fs::read(manifest(&state)).unwrap();
-    std::fs::write(manifest(&state), &whole[..length as usize]).unwrap();
+    let original = std::fs::read(manifest(&state)).unwrap();
+    std::fs::write(manifest(&state), &original[..length as usize]).unwrap();
     let before = state_files(&state);
     let error = open_real(dir.path()).err().unwrap();
     assert!(matches!(error, OpenError::Damaged { .. }) && error.to_string().contains("rows are missing"), "{error}");
     assert_eq!(state_files(&state).keys().collect::<Vec<_>>(), before.keys().collect::<Vec<_>>());
-    std::fs::write(manifest(&state), whole).unwrap();
+    std::fs::write(manifest(&state), original).unwrap();
     assert_eq!(open_real(dir.path()).unwrap().shard(id(1)).unwrap().rows().applied(), Some(mark(1, 90)));
 }
 

@@ -9,7 +9,7 @@ use common::*;
 use hansard_storage::{Engine, Options, RocksEngine, RocksOptions, Store, View, WriteBatch, WriteOp};
 
 /// A generous timeout.
-const LONG: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 fn files(dir: &Path, ending: &str) -> Vec<PathBuf> {
     let files = std::fs::read_dir(dir).unwrap().map(|file| file.unwrap().path());
@@ -21,7 +21,7 @@ fn blob_bytes(dir: &Path) -> u64 {
 }
 
 /// Returns large rows of two keyspaces, interleaved so that both share every blob file.
-fn shared(round: u8) -> Vec<WriteOp> {
+fn interleaved_rows(round: u8) -> Vec<WriteOp> {
     (0..40).map(|n| WriteOp::Put(vec![n % 2, round, n].into(), vec![n; 8_000].into())).collect()
 }
 
@@ -35,17 +35,17 @@ fn blob_files_are_rewritten_only_with_much_garbage() {
     let flushed = |ops| {
         engine.write(WriteBatch { ops }).unwrap();
         engine.flush().unwrap();
-        engine.tidy().unwrap();
+        engine.reclaim_space().unwrap();
     };
     // Compactions run every few flushes, but rewrite no blob file while nothing is deleted.
-    flushed(shared(0));
+    flushed(interleaved_rows(0));
     let oldest = files(dir.path(), "blob");
-    (1..25).for_each(|round| flushed(shared(round)));
+    (1..25).for_each(|round| flushed(interleaved_rows(round)));
     let (all, taken) = (25 * 40 * 8_000, blob_bytes(dir.path()));
     assert!(taken >= all && taken < all + all / 10, "{taken} bytes are taken by rows of {all}");
     assert!(!oldest.is_empty() && oldest.iter().all(|file| file.exists()));
     flushed(vec![WriteOp::DeleteRange(vec![0].into(), vec![1].into())]);
-    let until = Instant::now() + LONG;
+    let until = Instant::now() + TIMEOUT;
     // Write small rows, which add no blob files, to trigger compactions.
     for n in 0_u32.. {
         if blob_bytes(dir.path()) <= taken * 3 / 4 {
@@ -65,7 +65,7 @@ fn blob_files_are_rewritten_only_with_much_garbage() {
 }
 
 /// Writes rows of four keyspaces that share all blob files, and returns the size of those files.
-fn four(engine: &RocksEngine, dir: &Path) -> u64 {
+fn write_four_keyspaces(engine: &RocksEngine, dir: &Path) -> u64 {
     for round in 0..25 {
         let rows = (0..40).map(|n| WriteOp::Put(vec![n % 4, round, n].into(), vec![n; 8_000].into())).collect();
         engine.write(WriteBatch { ops: rows }).unwrap();
@@ -75,11 +75,11 @@ fn four(engine: &RocksEngine, dir: &Path) -> u64 {
 }
 
 /// Lets the engine reclaim space, without further writes, until the blob files use at most `bytes`.
-fn shrinks(engine: &RocksEngine, dir: &Path, bytes: u64) {
-    let until = Instant::now() + LONG;
+fn wait_until_shrunk(engine: &RocksEngine, dir: &Path, bytes: u64) {
+    let until = Instant::now() + TIMEOUT;
     while blob_bytes(dir) > bytes {
         assert!(Instant::now() < until, "{} bytes are taken, {bytes} were expected", blob_bytes(dir));
-        engine.tidy().unwrap();
+        engine.reclaim_space().unwrap();
         std::thread::sleep(Duration::from_millis(10));
     }
 }
@@ -104,9 +104,9 @@ fn small() -> RocksOptions {
 fn dropped_range_is_reclaimed_without_further_writes() {
     let dir = tempfile::tempdir().unwrap();
     let engine = RocksEngine::open(dir.path(), &small()).unwrap();
-    let taken = four(&engine, dir.path());
+    let taken = write_four_keyspaces(&engine, dir.path());
     engine.write(WriteBatch { ops: vec![WriteOp::DeleteRange(vec![1].into(), vec![2].into())] }).unwrap();
-    shrinks(&engine, dir.path(), taken * 4 / 5);
+    wait_until_shrunk(&engine, dir.path(), taken * 4 / 5);
     assert_eq!([0, 1, 2, 3].map(|keyspace| rows(&engine, keyspace)), [250, 0, 250, 250]);
 }
 
@@ -115,16 +115,16 @@ fn dropped_range_is_reclaimed_without_further_writes() {
 fn older_view_delays_reclaiming_dropped_range() {
     let dir = tempfile::tempdir().unwrap();
     let engine = RocksEngine::open(dir.path(), &small()).unwrap();
-    let taken = four(&engine, dir.path());
+    let taken = write_four_keyspaces(&engine, dir.path());
     let view = engine.view();
     let drop_two = (1..3).map(|keyspace| WriteOp::DeleteRange(vec![keyspace].into(), vec![keyspace + 1].into()));
     engine.write(WriteBatch { ops: drop_two.collect() }).unwrap();
     for _ in 0..50 {
-        engine.tidy().unwrap();
+        engine.reclaim_space().unwrap();
         assert_eq!([1, 2].map(|keyspace| rows(view.as_ref(), keyspace)), [250, 250]);
     }
     drop(view);
-    shrinks(&engine, dir.path(), taken * 3 / 5);
+    wait_until_shrunk(&engine, dir.path(), taken * 3 / 5);
 }
 
 // Promise resources-are-bounded.
@@ -146,7 +146,7 @@ fn reclaiming_removed_shard_resumes_after_restart() {
     store.close().unwrap();
     drop(store);
     let store = open();
-    let until = Instant::now() + LONG;
+    let until = Instant::now() + TIMEOUT;
     while blob_bytes(&state) > taken * 4 / 5 {
         assert!(Instant::now() < until, "{} of {taken} bytes are taken", blob_bytes(&state));
         std::thread::sleep(Duration::from_millis(10));
@@ -160,13 +160,13 @@ fn compactions_pause_while_disk_space_is_low() {
     let dir = tempfile::tempdir().unwrap();
     let options = RocksOptions { reserve_bytes: u64::MAX, ..small() };
     let engine = RocksEngine::open(dir.path(), &options).unwrap();
-    engine.watch().unwrap();
+    engine.check_health().unwrap();
     // Compactions would normally run every eight flushes.
     for n in 0..30 {
         engine.write(WriteBatch { ops: vec![WriteOp::Put(vec![n].into(), vec![n].into())] }).unwrap();
         engine.flush().unwrap();
-        engine.watch().unwrap();
-        engine.tidy().unwrap();
+        engine.check_health().unwrap();
+        engine.reclaim_space().unwrap();
     }
     assert_eq!(files(dir.path(), "sst").len(), 30);
 }

@@ -7,12 +7,13 @@ use common::*;
 use hansard_domain::{Change, Key, Rows, Table};
 use hansard_storage::disk::SimDiskFaults;
 use hansard_storage::{
-    CHUNK_BYTES, ChunkPrint, LogBounds, Partial, ShardStore, SnapshotError, SnapshotProgress, Store, View, WriterMode,
+    CHUNK_BYTES, ChunkFingerprint, LogBounds, PartialSnapshot, ShardStore, SnapshotError, SnapshotProgress, Store,
+    View, WriterMode,
 };
 
 /// The number of directory rows with one shard: the store's ids, the next keyspace, the shard's row and its applied
 /// mark.
-const DIRECTORY: usize = 4;
+const DIRECTORY_ROWS: usize = 4;
 
 fn rows(shard: &ShardStore) -> Vec<(Vec<u8>, Vec<u8>)> {
     let mut all = Vec::new();
@@ -60,14 +61,14 @@ fn install(store: &Store, chunks: &[Bytes]) -> Result<(), SnapshotError> {
 
 /// Installs the remaining chunks of a partial snapshot, if there is one. Returns the number of chunks that were already
 /// stored.
-fn go_on(shard: &ShardStore, chunks: &[Bytes]) -> Result<usize, SnapshotError> {
+fn resume_install(shard: &ShardStore, chunks: &[Bytes]) -> Result<usize, SnapshotError> {
     let Some(partial) = shard.partial() else { return Ok(0) };
     let mut writer = shard.resume(partial)?;
-    let here = partial.taken.chunks as usize;
-    for chunk in &chunks[here..] {
+    let stored = partial.progress.chunks as usize;
+    for chunk in &chunks[stored..] {
         writer.write(chunk)?;
     }
-    writer.finish().map(|_| here)
+    writer.finish().map(|_| stored)
 }
 
 /// Counts the engine's keys, across all shards, generations and the directory.
@@ -84,7 +85,7 @@ fn keys(rig: &Rig) -> usize {
 
 /// Creates a source shard with 3 MB of rows, its snapshot's chunks, and a target store with different rows in the same
 /// shard.
-fn two() -> (Rig, Store, Vec<Bytes>, Rig, Store) {
+fn source_and_target() -> (Rig, Store, Vec<Bytes>, Rig, Store) {
     let (from, to) = (Rig::new(WriterMode::Inline), Rig::new(WriterMode::Inline));
     let (source, target) = (from.open(), to.open());
     let shard = source.shard(id(9)).unwrap();
@@ -99,7 +100,7 @@ fn two() -> (Rig, Store, Vec<Bytes>, Rig, Store) {
 
 #[test]
 fn installed_snapshot_matches_source_and_survives_crash() {
-    let (_from, source, chunks, to, target) = two();
+    let (_from, source, chunks, to, target) = source_and_target();
     install(&target, &chunks).unwrap();
     let (a, b) = (source.shard(id(9)).unwrap(), target.shard(id(9)).unwrap());
     assert_eq!(rows(&a), rows(&b));
@@ -108,9 +109,9 @@ fn installed_snapshot_matches_source_and_survives_crash() {
     assert_eq!(b.log().bounds(), LogBounds { purged: Some((1, 300)), last: Some((1, 300)) });
     append(&b, &entries(2, 301, 303));
     to.disk.crash();
-    let mut again = Rig::new(WriterMode::Inline);
-    (again.disk, again.engine) = (to.disk.clone(), to.engine.crash(0));
-    let store = again.open();
+    let mut restarted = Rig::new(WriterMode::Inline);
+    (restarted.disk, restarted.engine) = (to.disk.clone(), to.engine.crash(0));
+    let store = restarted.open();
     let b = store.shard(id(9)).unwrap();
     assert_eq!(rows(&a), rows(&b));
     assert_eq!(b.log().bounds(), LogBounds { purged: Some((1, 300)), last: Some((2, 302)) });
@@ -118,7 +119,7 @@ fn installed_snapshot_matches_source_and_survives_crash() {
 
 #[test]
 fn install_keeps_later_entries_if_log_matches() {
-    let (_from, source, _, _to, _) = two();
+    let (_from, source, _, _to, _) = source_and_target();
     let shard = source.shard(id(9)).unwrap();
     let chunks = chunks(&shard);
     append(&shard, &entries(1, 301, 311));
@@ -129,7 +130,7 @@ fn install_keeps_later_entries_if_log_matches() {
 
 #[test]
 fn corrupt_missing_or_reordered_chunks_are_rejected() {
-    let (_from, _source, chunks, _to, target) = two();
+    let (_from, _source, chunks, _to, target) = source_and_target();
     let before = rows(&target.shard(id(9)).unwrap());
     let mut bad = chunks.clone();
     let mut bytes = bad[1].to_vec();
@@ -154,10 +155,10 @@ fn corrupt_missing_or_reordered_chunks_are_rejected() {
 /// Simulates a power failure at every step, with every possible prefix of the unflushed state surviving.
 #[test]
 fn interrupted_install_leaves_old_or_new_rows() {
-    let (mut olds, mut news, mut resumed) = (0, 0, 0);
+    let (mut old_count, mut new_count, mut resumed) = (0, 0, 0);
     for stop in 0..8 {
-        for dice in 0..7 {
-            let (_from, source, chunks, mut to, target) = two();
+        for seed in 0..7 {
+            let (_from, source, chunks, mut to, target) = source_and_target();
             let old = rows(&target.shard(id(9)).unwrap());
             let new = rows(&source.shard(id(9)).unwrap());
             let mut writer = target.shard(id(9)).unwrap().install().unwrap();
@@ -176,47 +177,47 @@ fn interrupted_install_leaves_old_or_new_rows() {
             } else {
                 std::mem::forget(writer);
             }
-            to.power_cut(dice);
+            to.power_failure(seed);
             let store = to.open();
             let shard = store.shard(id(9)).unwrap();
             let left = rows(&shard);
             let bounds = shard.log().bounds();
             if left == old {
-                olds += 1;
+                old_count += 1;
                 assert_eq!(bounds.last, Some((1, 5)));
                 assert_eq!(shard.rows().applied(), Some(mark(1, 5)));
             } else {
-                news += 1;
+                new_count += 1;
                 assert!(left == new, "neither old nor new");
                 assert_eq!(bounds, LogBounds { purged: Some((1, 300)), last: Some((1, 300)) });
                 assert_eq!(shard.rows().applied(), Some(mark(1, 300)));
             }
             // Resume from the chunks that survived. Afterwards no row of the old generation remains.
-            let here = go_on(&shard, &chunks).unwrap();
-            assert!(here <= stop, "{here} of {stop} chunks are stored");
-            resumed += usize::from(here > 0);
-            if here == 0 {
+            let stored = resume_install(&shard, &chunks).unwrap();
+            assert!(stored <= stop, "{stored} of {stop} chunks are stored");
+            resumed += usize::from(stored > 0);
+            if stored == 0 {
                 install(&store, &chunks).unwrap();
             }
             assert_eq!(rows(&shard), new);
             assert_eq!(shard.partial(), None);
-            let left = usize::from(store.left().unwrap().is_some());
-            assert_eq!(keys(&to), new.len() + DIRECTORY + left, "rows of one generation");
+            let left = usize::from(store.leftovers_since().unwrap().is_some());
+            assert_eq!(keys(&to), new.len() + DIRECTORY_ROWS + left, "rows of one generation");
         }
     }
-    assert!(olds > 10 && news > 10 && resumed > 10, "{olds} old, {news} new, {resumed} resumed");
+    assert!(old_count > 10 && new_count > 10 && resumed > 10, "{old_count} old, {new_count} new, {resumed} resumed");
 }
 
 /// Receives the given chunks without finishing, and returns the partial snapshot.
-fn begin(shard: &ShardStore, chunks: &[Bytes]) -> Partial {
+fn receive_partly(shard: &ShardStore, chunks: &[Bytes]) -> PartialSnapshot {
     let mut writer = shard.install().unwrap();
     for chunk in chunks {
         writer.write(chunk).unwrap();
     }
-    let taken = writer.taken();
+    let taken = writer.progress();
     drop(writer);
     let partial = shard.partial().expect("the partial snapshot is kept");
-    assert_eq!((partial.last, partial.taken), ((1, 300), taken));
+    assert_eq!((partial.last, partial.progress), ((1, 300), taken));
     partial
 }
 
@@ -224,24 +225,24 @@ fn begin(shard: &ShardStore, chunks: &[Bytes]) -> Partial {
 // entries after it are kept.
 #[test]
 fn interrupted_snapshot_resumes_at_next_chunk() {
-    let (_from, source, chunks, _to, target) = two();
+    let (_from, source, chunks, _to, target) = source_and_target();
     let (from, to) = (source.shard(id(9)).unwrap(), target.shard(id(9)).unwrap());
     let mut reader = from.snapshot().unwrap();
     while reader.next_chunk().unwrap().is_some() {}
     let snapshot = reader.source();
-    for here in 1..=chunks.len() {
-        let partial = begin(&to, &chunks[..here]);
-        let mut rest = snapshot.reader_after(partial.taken);
-        assert_eq!(rest.taken(), partial.taken);
+    for stored in 1..=chunks.len() {
+        let partial = receive_partly(&to, &chunks[..stored]);
+        let mut rest = snapshot.reader_after(partial.progress);
+        assert_eq!(rest.progress(), partial.progress);
         let mut writer = to.resume(partial).unwrap();
         let mut sent = 0;
         while let Some(chunk) = rest.next_chunk().unwrap() {
-            assert_eq!(chunk, chunks[here + sent]);
+            assert_eq!(chunk, chunks[stored + sent]);
             writer.write(&chunk).unwrap();
             sent += 1;
         }
-        assert_eq!((here + sent, writer.taken()), (chunks.len(), rest.taken()));
-        if here == chunks.len() {
+        assert_eq!((stored + sent, writer.progress()), (chunks.len(), rest.progress()));
+        if stored == chunks.len() {
             writer.finish().unwrap();
         }
     }
@@ -250,35 +251,35 @@ fn interrupted_snapshot_resumes_at_next_chunk() {
     // If the receiver's progress does not match chunks that this source has read, the transfer restarts at the first
     // chunk.
     let first = SnapshotProgress::default();
-    assert_eq!(snapshot.reader_after(SnapshotProgress { chunks: 1, crc: 7 }).taken(), first);
-    assert_eq!(snapshot.reader_after(SnapshotProgress { chunks: 4, crc: 7 }).taken(), first);
-    assert_eq!(snapshot.reader_after(first).taken(), first);
+    assert_eq!(snapshot.reader_after(SnapshotProgress { chunks: 1, crc: 7 }).progress(), first);
+    assert_eq!(snapshot.reader_after(SnapshotProgress { chunks: 4, crc: 7 }).progress(), first);
+    assert_eq!(snapshot.reader_after(first).progress(), first);
     let other = from.snapshot().unwrap();
-    assert_eq!(other.source().reader_after(reader.taken()).taken(), first);
+    assert_eq!(other.source().reader_after(reader.progress()).progress(), first);
 }
 
 // Promise heals-itself.
 #[test]
 fn partial_snapshot_is_deleted_when_no_longer_useful() {
-    let (_from, _source, chunks, to, target) = two();
+    let (_from, _source, chunks, to, target) = source_and_target();
     let shard = target.shard(id(9)).unwrap();
     let empty = keys(&to);
-    let partial = begin(&shard, &chunks[..2]);
+    let partial = receive_partly(&shard, &chunks[..2]);
     assert!(keys(&to) > empty);
     // Abandoning does nothing while the snapshot is being received, or if its progress differs from the caller's.
     let writer = shard.resume(partial).unwrap();
     shard.abandon(partial).unwrap();
     drop(writer);
-    shard.abandon(Partial { taken: SnapshotProgress::default(), ..partial }).unwrap();
+    shard.abandon(PartialSnapshot { progress: SnapshotProgress::default(), ..partial }).unwrap();
     assert_eq!(target.partials(), [(id(9), partial)].into());
-    let strange = Partial { last: (1, 299), ..partial };
-    assert!(matches!(shard.resume(strange), Err(SnapshotError::NotKept)));
+    let mismatched = PartialSnapshot { last: (1, 299), ..partial };
+    assert!(matches!(shard.resume(mismatched), Err(SnapshotError::CannotResume)));
     target.abandon(id(9), partial).unwrap();
     assert_eq!((keys(&to), target.partials().len()), (empty, 0));
     // A restarted transfer keeps one earlier partial snapshot as its base: whichever got further.
-    begin(&shard, &chunks[..2]);
+    receive_partly(&shard, &chunks[..2]);
     for _ in 0..2 {
-        begin(&shard, &chunks[..1]);
+        receive_partly(&shard, &chunks[..1]);
         assert!(keys(&to) < empty + 320, "three chunks' rows");
     }
     // A corrupt chunk loses only that chunk, but discarding the snapshot loses all of them.
@@ -286,79 +287,76 @@ fn partial_snapshot_is_deleted_when_no_longer_useful() {
     assert!(matches!(writer.write(&chunks[1][1..]), Err(SnapshotError::Chunk { number: 1, .. })));
     drop(writer);
     let one = shard.partial().unwrap();
-    assert_eq!(one.taken.chunks, 1);
-    shard.resume(one).unwrap().give_up();
+    assert_eq!(one.progress.chunks, 1);
+    shard.resume(one).unwrap().discard();
     assert_eq!((shard.partial(), target.partials()), (None, [(id(9), partial)].into()));
     target.abandon(id(9), partial).unwrap();
     assert_eq!((keys(&to), target.partials().len()), (empty, 0));
     // Removing the shard drops its partial snapshot. So does a restart, if the rows have caught up with the snapshot.
-    begin(&shard, &chunks);
+    receive_partly(&shard, &chunks);
     target.remove_shard(id(9)).unwrap();
-    assert_eq!(
-        keys(&to),
-        4,
-        "only these rows remain: store ids, next keyspace, former replica and leftovers"
-    );
+    assert_eq!(keys(&to), 4, "only these rows remain: store ids, next keyspace, former replica and leftovers");
     let shard = target.shard(id(9)).unwrap();
-    begin(&shard, &chunks[..2]);
+    receive_partly(&shard, &chunks[..2]);
     fill(&shard, 300, 1);
     target.flush().unwrap();
     drop((shard, target));
-    let mut again = Rig::new(WriterMode::Inline);
-    (again.disk, again.engine) = (to.disk.clone(), to.engine.crash(0));
-    let store = again.open();
+    let mut restarted = Rig::new(WriterMode::Inline);
+    (restarted.disk, restarted.engine) = (to.disk.clone(), to.engine.crash(0));
+    let store = restarted.open();
     assert_eq!(store.partials().len(), 0);
-    assert_eq!(keys(&again), 300 + 4 + usize::from(store.left().unwrap().is_some()));
+    assert_eq!(keys(&restarted), 300 + 4 + usize::from(store.leftovers_since().unwrap().is_some()));
 }
 
 /// Transfers up to `max_chunks` chunks of a snapshot, reusing the receiver's rows. Returns how many had to be sent.
-fn take(from: &ShardStore, to: &ShardStore, most: u32) -> u32 {
-    let mut reader = from.snapshot_in(100_000).unwrap().reader();
-    let (mut writer, mut came) = (to.install().unwrap(), 0);
+fn transfer(from: &ShardStore, to: &ShardStore, max_chunks: u32) -> u32 {
+    let mut reader = from.snapshot_with_chunk_size(100_000).unwrap().reader();
+    let (mut writer, mut sent) = (to.install().unwrap(), 0);
     while let Some(chunk) = reader.next_chunk().unwrap() {
-        let same = ChunkPrint::of(&chunk).unwrap().and_then(|print| to.same_chunk(&print).unwrap());
-        assert!(same.as_ref().is_none_or(|same| *same == chunk));
-        came += u32::from(same.is_none());
-        writer.write(&same.unwrap_or(chunk)).unwrap();
-        if reader.taken().chunks == most {
-            return came;
+        let rebuilt =
+            ChunkFingerprint::of(&chunk).unwrap().and_then(|fingerprint| to.rebuild_chunk(&fingerprint).unwrap());
+        assert!(rebuilt.as_ref().is_none_or(|rebuilt| *rebuilt == chunk));
+        sent += u32::from(rebuilt.is_none());
+        writer.write(&rebuilt.unwrap_or(chunk)).unwrap();
+        if reader.progress().chunks == max_chunks {
+            return sent;
         }
     }
     writer.finish().unwrap();
     assert_eq!(rows(from), rows(to));
-    came
+    sent
 }
 
 // Promise heals-itself.
 #[test]
 fn chunks_matching_local_rows_are_not_sent() {
-    let (_from, source, _, _, _) = two();
+    let (_from, source, _, _, _) = source_and_target();
     let from = source.shard(id(9)).unwrap();
     let to = Rig::new(WriterMode::Inline);
     let store = to.open();
     let shard = store.shard(id(9)).unwrap();
-    assert!(shard.comparable().is_empty(), "the new shard has no rows");
-    assert_eq!(take(&from, &shard, 20), 20);
+    assert!(shard.last_comparable_key().is_empty(), "the new shard has no rows");
+    assert_eq!(transfer(&from, &shard, 20), 20);
     // A later snapshot, as from another leader: one row is changed, one is deleted, and one is added.
     let gone = Change { table: Table::Event, key: Key::new(b"00000100"), value: None };
     append(&from, &entries(1, 301, 302));
     from.rows().commit(vec![put("00000015", "y"), gone, put("00000999", "z")], mark(1, 301)).unwrap();
     store.flush().unwrap();
-    let mut again = Rig::new(WriterMode::Inline);
-    (again.disk, again.engine) = (to.disk.clone(), to.engine.crash(0));
+    let mut restarted = Rig::new(WriterMode::Inline);
+    (restarted.disk, restarted.engine) = (to.disk.clone(), to.engine.crash(0));
     drop((shard, store));
-    let store = again.open();
+    let store = restarted.open();
     let shard = store.shard(id(9)).unwrap();
-    assert!(!shard.comparable().is_empty());
+    assert!(!shard.last_comparable_key().is_empty());
     // Of 34 chunks, only the first, the two changed ones, and those that were never received must be sent.
-    let came = take(&from, &shard, u32::MAX);
-    assert!((10..20).contains(&came), "{came} chunks were sent");
+    let sent = transfer(&from, &shard, u32::MAX);
+    assert!((10..20).contains(&sent), "{sent} chunks were sent");
     assert_eq!(store.partials().len(), 0);
     // Now the receiver has all rows, so a small change needs few chunks.
     append(&from, &entries(1, 302, 303));
     from.rows().commit(vec![put("00000200", "y")], mark(1, 302)).unwrap();
-    let came = take(&from, &shard, u32::MAX);
-    assert!(came <= 3, "{came} chunks were sent");
-    let left = usize::from(store.left().unwrap().is_some());
-    assert_eq!(keys(&again), rows(&shard).len() + DIRECTORY + left, "only the current generation remains");
+    let sent = transfer(&from, &shard, u32::MAX);
+    assert!(sent <= 3, "{sent} chunks were sent");
+    let left = usize::from(store.leftovers_since().unwrap().is_some());
+    assert_eq!(keys(&restarted), rows(&shard).len() + DIRECTORY_ROWS + left, "only the current generation remains");
 }

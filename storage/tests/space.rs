@@ -11,8 +11,8 @@ use hansard_storage::{LogEntry, OpenError, Vote, WriterMode};
 
 fn outcome() -> (Arc<Mutex<Option<bool>>>, hansard_storage::Done) {
     let seen = Arc::new(Mutex::new(None));
-    let theirs = Arc::clone(&seen);
-    (seen, Box::new(move |outcome| *theirs.lock().unwrap() = Some(outcome.is_ok())))
+    let seen_in_callback = Arc::clone(&seen);
+    (seen, Box::new(move |outcome| *seen_in_callback.lock().unwrap() = Some(outcome.is_ok())))
 }
 
 // Promise damage-is-never-served: A failed fsync is never retried, terminates the process, and loses nothing that was
@@ -65,13 +65,13 @@ fn restart_rewrites_records_after_failed_sync() {
         let last = shard.log().bounds().last.map_or(0, |(_, index)| index);
         shard.log().append(&entries(2, last + 1, last + 11), ignore());
         store.pump();
-        rig.power_cut(seed);
+        rig.power_failure(seed);
         assert_eq!(indexes(&rig.open().shard(id(1)).unwrap()).len() as u64, last + 10, "seed {seed}");
     }
 }
 
 /// Creates a disk with space for the ballast file and a few segments.
-fn tight() -> Rig {
+fn small_disk() -> Rig {
     let mut rig = Rig::new(WriterMode::Inline);
     rig.options.ballast_bytes = 256 << 10;
     rig.options.free_ballast_below = 128 << 10;
@@ -84,7 +84,7 @@ fn tight() -> Rig {
 // Promise full-disk-loses-nothing.
 #[test]
 fn filling_disk_stops_proposals_before_freeing_ballast() {
-    let rig = tight();
+    let rig = small_disk();
     let store = rig.open();
     assert!(store.accepting() && store.pressure().ballast);
     let shard = store.shard(id(1)).unwrap();
@@ -118,8 +118,8 @@ fn filling_disk_stops_proposals_before_freeing_ballast() {
 // Promise full-disk-loses-nothing.
 #[test]
 fn nearly_full_disk_causes_exit_and_prevents_start() {
-    let mut rig = tight();
-    rig.options.end_below = 64 << 10;
+    let mut rig = small_disk();
+    rig.options.exit_below = 64 << 10;
     let store = rig.open();
     let leave = |bytes| {
         let capacity = Some(rig.disk.used_bytes() + bytes);
@@ -143,7 +143,7 @@ fn nearly_full_disk_causes_exit_and_prevents_start() {
 // Promise full-disk-loses-nothing.
 #[test]
 fn full_disk_is_fatal_but_keeps_acked_entries() {
-    let mut rig = tight();
+    let mut rig = small_disk();
     let store = rig.open();
     let shard = store.shard(id(1)).unwrap();
     let mut acked = 0;
@@ -158,7 +158,7 @@ fn full_disk_is_fatal_but_keeps_acked_entries() {
     assert!(acked > 20 && acked < 999);
     assert_eq!(rig.fatals(), 1);
     assert!(!store.accepting());
-    rig.power_cut(3);
+    rig.power_failure(3);
     rig.disk.set_faults(SimDiskFaults::default());
     let store = rig.open();
     assert_eq!(indexes(&store.shard(id(1)).unwrap()).len() as u64, acked);
@@ -172,7 +172,7 @@ fn reading_corrupt_state_or_log_is_fatal() {
     let store = rig.open();
     let shard = store.shard(id(1)).unwrap();
     apply_to(&shard, 1, 1);
-    (0..64).for_each(|dice| assert!(rig.engine.damage(dice)));
+    (0..64).for_each(|seed| assert!(rig.engine.damage(seed)));
     assert!(shard.rows().scan(hansard_domain::Table::Event, &[], &[0xff; 9], false, &mut |_, _| true).is_err());
     assert_eq!(rig.fatals(), 1);
 

@@ -10,26 +10,26 @@ pub struct Finding {
     /// The line number from 1, or 0 if the finding concerns the whole file.
     pub line: usize,
     /// The problem and how to fix it.
-    pub what: String,
+    pub message: String,
 }
 
 impl Finding {
     /// Creates a finding about a whole file.
-    pub fn file(path: &str, what: impl Into<String>) -> Finding {
-        Finding::at(path, 0, what)
+    pub fn file(path: &str, message: impl Into<String>) -> Finding {
+        Finding::at(path, 0, message)
     }
 
     /// Creates a finding about a line, counted from 1.
-    pub fn at(path: &str, line: usize, what: impl Into<String>) -> Finding {
-        Finding { path: path.to_owned(), line, what: what.into() }
+    pub fn at(path: &str, line: usize, message: impl Into<String>) -> Finding {
+        Finding { path: path.to_owned(), line, message: message.into() }
     }
 }
 
 impl fmt::Display for Finding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.line {
-            0 => write!(f, "{}: {}", self.path, self.what),
-            line => write!(f, "{}:{line}: {}", self.path, self.what),
+            0 => write!(f, "{}: {}", self.path, self.message),
+            line => write!(f, "{}:{line}: {}", self.path, self.message),
         }
     }
 }

@@ -8,12 +8,12 @@ use hansard_client::v1::Look;
 use hansard_export::production;
 use prost_types::Timestamp;
 
-use super::cuts::CutsArgs;
 use super::forget::ForgetArgs;
+use super::partitions::PartitionsArgs;
 use super::quarantine::{QuarantineArgs, ReleaseArgs};
 use super::queue::Queue;
 use super::retention::Retention;
-use crate::connect::{ConnectArgs, RepeatArgs};
+use crate::connect::{ConnectArgs, RetryArgs};
 use crate::export::format::FormatName;
 use crate::parse::duration;
 use crate::parse::timestamp::time;
@@ -22,71 +22,71 @@ use crate::parse::timestamp::time;
 #[derive(Debug, Subcommand)]
 pub(crate) enum ComplianceCommand {
     /// Add or remove records officers, who manage cases, legal holds and retention.
-    Officer(With<OfficerCommand>),
+    Officer(WithConnection<OfficerCommand>),
     /// Open, close and list cases.
-    Case(With<CaseCommand>),
+    Case(WithConnection<CaseCommand>),
     /// Manage scopes, which give an auditor temporary read access for a case.
-    Scope(With<ScopeCommand>),
+    Scope(WithConnection<ScopeCommand>),
     /// Approve a request made by another records officer or operator.
-    Confirm(With<ActArgs>),
+    Confirm(WithConnection<ApprovalArgs>),
     /// List the rooms that your scopes cover (auditors).
-    Rooms(With<RoomsArgs>),
+    Rooms(WithConnection<RoomsArgs>),
     /// Read a conversation as its members saw it at a given time (auditors).
-    Read(With<ReadArgs>),
+    Read(WithConnection<ReadArgs>),
     /// Show every version of a message, including edits and its deletion (auditors).
-    Versions(With<MessageArgs>),
+    Versions(WithConnection<MessageArgs>),
     /// Show which members have confirmed reading a message, and when (auditors).
-    Confirmations(With<MessageArgs>),
+    Confirmations(WithConnection<MessageArgs>),
     /// Search all versions of the messages that your scopes cover (auditors).
-    Search(With<SearchArgs>),
+    Search(WithConnection<SearchArgs>),
     /// Collect messages for a case, with notes and tags (auditors).
-    Collection(With<CollectionCommand>),
+    Collection(WithConnection<CollectionCommand>),
     /// Export a collection to a directory, with proofs for `hansard audit verify` (auditors).
-    Export(With<ExportArgs>),
+    Export(WithConnection<ExportArgs>),
     /// Write a proof that one message is in the audit log (auditors).
     ///
     /// The proof file uses the C2SP tlog-proof format. The command also prints the message's entry.
-    Proof(With<ProofArgs>),
+    Proof(WithConnection<ProofArgs>),
     /// Review held, flagged and randomly sampled messages (reviewers).
-    Queue(With<QueueCommand>),
+    Queue(WithConnection<QueueCommand>),
     /// List audit events, such as auditor access, exports, legal holds and erasures, newest first.
-    Log(With<LogArgs>),
+    Log(WithConnection<LogArgs>),
     /// Manage legal holds, which protect messages from erasure and expiry.
-    Hold(With<HoldCommand>),
+    Hold(WithConnection<HoldCommand>),
     /// Manage how long messages are retained.
-    Retention(With<RetentionCommand>),
+    Retention(WithConnection<RetentionCommand>),
     /// Permanently erase messages on a legal ground.
     ///
     /// WARNING: the content of every version of these messages is destroyed and cannot be recovered.
     ///
     /// Each entry's position, author and hash remain, so the audit log still verifies. Existing exports are not
     /// changed. Messages under a legal hold are listed and not erased; the command then exits with status 3.
-    Erase(With<EraseArgs>),
+    Erase(WithConnection<EraseArgs>),
     /// Permanently erase all of a user's messages, in all rooms, on a legal ground.
     ///
     /// WARNING: the messages, the user's other content and their bots' profiles are destroyed and cannot be recovered.
     ///
     /// The command lists what it keeps by design, such as the account and the messages of the user's bots. If a legal
     /// hold or a minimum retention period protects some messages, it lists them and exits with status 3.
-    Forget(With<ForgetArgs>),
+    Forget(WithConnection<ForgetArgs>),
     /// List files that are blocked because they are infected or cannot be scanned.
-    Quarantine(With<QuarantineArgs>),
+    Quarantine(WithConnection<QuarantineArgs>),
     /// Allow users to open a file that cannot be scanned. Infected files cannot be released.
-    Release(With<ReleaseArgs>),
+    Release(WithConnection<ReleaseArgs>),
     /// List the periods in which an office was isolated, and the entries written during each.
     #[command(name = "partitions", alias = "cuts")]
-    Cuts(With<CutsArgs>),
+    Cuts(WithConnection<PartitionsArgs>),
     /// Manage the notice that informs users that their conversations are recorded.
-    Notice(With<NoticeCommand>),
+    Notice(WithConnection<NoticeCommand>),
 }
 
 /// A command's own arguments, together with the connection options and the request id.
 #[derive(Debug, Args)]
-pub(crate) struct With<T: Args> {
+pub(crate) struct WithConnection<T: Args> {
     #[command(flatten)]
     pub(crate) options: ConnectArgs,
     #[command(flatten)]
-    pub(crate) repeat: RepeatArgs,
+    pub(crate) repeat: RetryArgs,
     #[command(flatten)]
     pub(crate) what: T,
 }
@@ -211,7 +211,7 @@ pub(crate) enum Scope {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct ActArgs {
+pub(crate) struct ApprovalArgs {
     /// The number of the approval request, as shown by `hansard operator acts`.
     #[arg(value_name = "REQUEST")]
     pub(crate) act: String,
@@ -219,7 +219,7 @@ pub(crate) struct ActArgs {
 
 /// The case and reason for an audited access. Both are recorded in the audit log before any content is shown.
 #[derive(Debug, Args)]
-pub(crate) struct LookArgs {
+pub(crate) struct AuditedAccessArgs {
     /// The case number.
     #[arg(long, default_value = "")]
     case: String,
@@ -228,8 +228,8 @@ pub(crate) struct LookArgs {
     reason: String,
 }
 
-impl LookArgs {
-    pub(crate) fn look(&self) -> Option<Look> {
+impl AuditedAccessArgs {
+    pub(crate) fn to_proto(&self) -> Option<Look> {
         Some(Look { case: self.case.clone(), reason: self.reason.clone() })
     }
 }
@@ -237,13 +237,13 @@ impl LookArgs {
 #[derive(Debug, Args)]
 pub(crate) struct RoomsArgs {
     #[command(flatten)]
-    pub(crate) look: LookArgs,
+    pub(crate) look: AuditedAccessArgs,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct ReadArgs {
     #[command(flatten)]
-    pub(crate) look: LookArgs,
+    pub(crate) look: AuditedAccessArgs,
     /// The room's id.
     pub(crate) room: String,
     /// Show the conversation as it was at this time, such as "2026-03-01 12:30".
@@ -270,7 +270,7 @@ pub(crate) struct ReadArgs {
 #[derive(Debug, Args)]
 pub(crate) struct MessageArgs {
     #[command(flatten)]
-    pub(crate) look: LookArgs,
+    pub(crate) look: AuditedAccessArgs,
     /// The room's id.
     pub(crate) room: String,
     /// The message's sequence number (seq) in the room.
@@ -280,7 +280,7 @@ pub(crate) struct MessageArgs {
 #[derive(Debug, Args)]
 pub(crate) struct SearchArgs {
     #[command(flatten)]
-    pub(crate) look: LookArgs,
+    pub(crate) look: AuditedAccessArgs,
     /// The query, in the syntax of `hansard search`: words, "an exact phrase", from:ann, in:ROOM_ID.
     #[arg(required_unless_present_any = ["person", "room", "from", "until"])]
     pub(crate) words: Vec<String>,
@@ -339,7 +339,7 @@ pub(crate) enum Collection {
     /// List the messages in a collection.
     Show {
         #[command(flatten)]
-        look: LookArgs,
+        look: AuditedAccessArgs,
         /// The collection's name.
         name: String,
     },
@@ -349,7 +349,7 @@ pub(crate) enum Collection {
 #[derive(Debug, Args)]
 pub(crate) struct MessagesArgs {
     #[command(flatten)]
-    pub(crate) look: LookArgs,
+    pub(crate) look: AuditedAccessArgs,
     /// The collection's name.
     pub(crate) name: String,
     /// The room's id.
@@ -362,7 +362,7 @@ pub(crate) struct MessagesArgs {
 #[derive(Debug, Args)]
 pub(crate) struct ExportArgs {
     #[command(flatten)]
-    pub(crate) look: LookArgs,
+    pub(crate) look: AuditedAccessArgs,
     /// The collection's name.
     #[arg(long, value_name = "NAME")]
     pub(crate) collection: String,
@@ -393,7 +393,7 @@ pub(crate) struct ExportArgs {
 #[derive(Debug, Args)]
 pub(crate) struct ProofArgs {
     #[command(flatten)]
-    pub(crate) look: LookArgs,
+    pub(crate) look: AuditedAccessArgs,
     /// The room's id.
     pub(crate) room: String,
     /// The message's sequence number (seq) in the room.

@@ -13,22 +13,22 @@ use hansard_client::{Client, RequestId, accept_notice, read_notice};
 use prost_types::Timestamp;
 
 use super::args::{Case, ComplianceCommand, ExtentArgs, Hold, Notice, Officer, Scope};
-use super::show::{self, Show};
-use super::{collect, confirmations, cuts, exports, forget, quarantine, queue, retention};
-use crate::connect::{ConnectArgs, RepeatArgs};
+use super::show::{self, Printer};
+use super::{collect, confirmations, exports, forget, partitions, quarantine, queue, retention};
+use crate::connect::{ConnectArgs, RetryArgs};
 use crate::exit::{Exit, Failure};
-use crate::lookup::offices::warn_of_unreached;
+use crate::lookup::offices::warn_about_unreached_offices;
 use crate::lookup::people::{person_id, person_id_to_restrict};
 
 /// The number of items to request per page.
-pub(super) const PAGE: i32 = 1_000;
+pub(super) const PAGE_SIZE: i32 = 1_000;
 
 /// Collects all pages of a list.
 macro_rules! pages {
     ($client:ident . $call:ident ( $request:ident { $($field:ident: $value:expr),* $(,)? } ) . $items:ident) => {{
         let (mut all, mut page_token) = (Vec::new(), String::new());
         loop {
-            let request = $request { $($field: $value,)* page_token, page_size: PAGE };
+            let request = $request { $($field: $value,)* page_token, page_size: PAGE_SIZE };
             let page = $client.$call(&request).await?;
             all.extend(page.$items);
             page_token = page.next_page_token;
@@ -49,14 +49,14 @@ pub(crate) async fn run(command: ComplianceCommand) -> Result<Exit> {
                 Officer::Add { person } => (person, true),
                 Officer::Remove { person } => (person, false),
             };
-            let act = client.ask_officer(&person_id_to_restrict(&client, &person).await?, officer).await?;
-            Show::new(&client, &with.options).act(Some(act))?;
+            let approval = client.ask_officer(&person_id_to_restrict(&client, &person).await?, officer).await?;
+            Printer::new(&client, &with.options).approval(Some(approval))?;
         }
         ComplianceCommand::Confirm(with) => {
             let client = with.repeat.with(with.options.connect().await?);
-            let act = client.confirm_act(&with.what.act).await?;
-            warn_of_unreached(&client).await;
-            Show::new(&client, &with.options).act(Some(act))?;
+            let approval = client.confirm_act(&with.what.act).await?;
+            warn_about_unreached_offices(&client).await;
+            Printer::new(&client, &with.options).approval(Some(approval))?;
         }
         ComplianceCommand::Case(with) => {
             let client = with.repeat.with(with.options.connect().await?);
@@ -69,22 +69,22 @@ pub(crate) async fn run(command: ComplianceCommand) -> Result<Exit> {
                     save_case(&client, number, title, true).await?
                 }
             };
-            Show::new(&client, &with.options).cases(cases).await?;
+            Printer::new(&client, &with.options).cases(cases).await?;
         }
         ComplianceCommand::Scope(with) => {
             let client = with.repeat.with(with.options.connect().await?);
-            scope(&client, Show::new(&client, &with.options), with.what.command).await?;
+            scope(&client, Printer::new(&client, &with.options), with.what.command).await?;
         }
         ComplianceCommand::Rooms(with) => {
             let client = with.options.connect().await?;
             let look = with.what.look;
-            let rooms = pages!(client.scoped_rooms(ListScopedRoomsRequest { look: look.look() }).rooms);
-            Show::new(&client, &with.options).rooms(rooms).await?;
+            let rooms = pages!(client.scoped_rooms(ListScopedRoomsRequest { look: look.to_proto() }).rooms);
+            Printer::new(&client, &with.options).rooms(rooms).await?;
         }
         ComplianceCommand::Read(with) => {
             let (client, args) = (with.options.connect().await?, with.what);
             let request = ListTalkRequest {
-                look: args.look.look(),
+                look: args.look.to_proto(),
                 room: args.room,
                 after_seq: args.after.unwrap_or(0),
                 before_seq: args.before.unwrap_or(if args.after.is_some() { 0 } else { u64::MAX }),
@@ -94,22 +94,22 @@ pub(crate) async fn run(command: ComplianceCommand) -> Result<Exit> {
                 with_people: args.people,
             };
             let page = client.talk(&request).await?;
-            Show::new(&client, &with.options).talk(page).await?;
+            Printer::new(&client, &with.options).conversation(page).await?;
         }
         ComplianceCommand::Versions(with) => {
             let (client, args) = (with.options.connect().await?, with.what);
-            let request = ListVersionsRequest { look: args.look.look(), room: args.room, seq: args.seq };
+            let request = ListVersionsRequest { look: args.look.to_proto(), room: args.room, seq: args.seq };
             let versions = client.versions(&request).await?;
-            Show::new(&client, &with.options).entries(&versions.entries).await?;
+            Printer::new(&client, &with.options).entries(&versions.entries).await?;
         }
         ComplianceCommand::Confirmations(with) => confirmations::list(&with.options, with.what).await?,
         ComplianceCommand::Search(with) => {
             let client = with.options.connect().await?;
-            collect::search(&client, Show::new(&client, &with.options), with.what).await?;
+            collect::search(&client, Printer::new(&client, &with.options), with.what).await?;
         }
         ComplianceCommand::Collection(with) => {
             let client = with.repeat.with(with.options.connect().await?);
-            collect::run(&client, Show::new(&client, &with.options), with.what.command).await?;
+            collect::run(&client, Printer::new(&client, &with.options), with.what.command).await?;
         }
         ComplianceCommand::Export(with) => {
             exports::collection(&with.options.connect().await?, &with.what).await?;
@@ -124,7 +124,7 @@ pub(crate) async fn run(command: ComplianceCommand) -> Result<Exit> {
             let person = if args.person.is_empty() { String::new() } else { person_id(&client, &args.person).await? };
             let (mut all, mut page_token, limit) = (Vec::new(), String::new(), args.limit as usize);
             while all.len() < limit {
-                let page_size = (limit - all.len()).min(PAGE as usize) as i32;
+                let page_size = (limit - all.len()).min(PAGE_SIZE as usize) as i32;
                 let (case, person, kind) = (args.case.clone(), person.clone(), args.kind.clone());
                 let page = client.record_deeds(&ListDeedsRequest { case, person, kind, page_size, page_token }).await?;
                 all.extend(page.deeds);
@@ -133,15 +133,15 @@ pub(crate) async fn run(command: ComplianceCommand) -> Result<Exit> {
                     break;
                 }
             }
-            Show::new(&client, &with.options).deeds(all).await?;
+            Printer::new(&client, &with.options).audit_events(all).await?;
         }
         ComplianceCommand::Hold(with) => {
             let client = with.repeat.with(with.options.connect().await?);
-            hold(&client, Show::new(&client, &with.options), with.what.command).await?;
+            hold(&client, Printer::new(&client, &with.options), with.what.command).await?;
         }
         ComplianceCommand::Retention(with) => {
             let client = with.repeat.with(with.options.connect().await?);
-            return retention::run(&client, &Show::new(&client, &with.options), with.what.command).await;
+            return retention::run(&client, &Printer::new(&client, &with.options), with.what.command).await;
         }
         ComplianceCommand::Erase(with) => {
             let client = with.repeat.with(with.options.connect().await?);
@@ -158,29 +158,29 @@ pub(crate) async fn run(command: ComplianceCommand) -> Result<Exit> {
                 case: args.case,
                 ..Default::default()
             };
-            let mut done = client.erase_messages(request.clone()).await?;
-            while done.next_seq > 0 {
-                let after_seq = done.next_seq;
+            let mut result = client.erase_messages(request.clone()).await?;
+            while result.next_seq > 0 {
+                let after_seq = result.next_seq;
                 let next = client.erase_messages(EraseMessagesRequest { after_seq, ..request.clone() }).await?;
-                done.erased += next.erased;
-                done.held_seqs.extend(next.held_seqs);
-                done.early_seqs.extend(next.early_seqs);
-                done.locked_seqs.extend(next.locked_seqs);
-                done.act = done.act.or(next.act);
-                done.next_seq = next.next_seq;
+                result.erased += next.erased;
+                result.held_seqs.extend(next.held_seqs);
+                result.early_seqs.extend(next.early_seqs);
+                result.locked_seqs.extend(next.locked_seqs);
+                result.act = result.act.or(next.act);
+                result.next_seq = next.next_seq;
             }
             // For compatibility with older clients, the server also includes the other two lists in `held_seqs`.
-            let retained: BTreeSet<u64> = done.early_seqs.iter().chain(&done.locked_seqs).copied().collect();
-            done.held_seqs.retain(|seq| !retained.contains(seq));
-            Show::new(&client, &with.options).erased(&done)?;
-            if !(done.held_seqs.is_empty() && done.early_seqs.is_empty() && done.locked_seqs.is_empty()) {
+            let retained: BTreeSet<u64> = result.early_seqs.iter().chain(&result.locked_seqs).copied().collect();
+            result.held_seqs.retain(|seq| !retained.contains(seq));
+            Printer::new(&client, &with.options).erased(&result)?;
+            if !(result.held_seqs.is_empty() && result.early_seqs.is_empty() && result.locked_seqs.is_empty()) {
                 return Ok(Exit::Refused);
             }
         }
         ComplianceCommand::Forget(with) => return forget::run(&with.options, &with.repeat, with.what).await,
         ComplianceCommand::Quarantine(with) => quarantine::list(&with.options).await?,
         ComplianceCommand::Release(with) => quarantine::release(&with.options, &with.repeat, with.what).await?,
-        ComplianceCommand::Cuts(with) => cuts::list(&with.options, with.what).await?,
+        ComplianceCommand::Cuts(with) => partitions::list(&with.options, with.what).await?,
         ComplianceCommand::Notice(with) => notice(&with.options, &with.repeat, with.what.command).await?,
     }
     Ok(Exit::Ok)
@@ -210,7 +210,7 @@ async fn extent(client: &Client, args: ExtentArgs) -> Result<Extent> {
     Ok(Extent { people, rooms: args.room, from: args.from, until: args.until, ..Default::default() })
 }
 
-async fn scope(client: &Client, show: Show<'_>, command: Scope) -> Result<()> {
+async fn scope(client: &Client, show: Printer<'_>, command: Scope) -> Result<()> {
     match command {
         Scope::Give {
             auditor,
@@ -230,14 +230,14 @@ async fn scope(client: &Client, show: Show<'_>, command: Scope) -> Result<()> {
                 exports_direct,
                 ..Default::default()
             };
-            let asked = if reviews_alone {
+            let response = if reviews_alone {
                 client.ask_review_scope(request).await?
             } else if figures_alone {
                 client.ask_figures_scope(request).await?
             } else {
                 client.ask_scope(request).await?
             };
-            show.act(asked.act)
+            show.approval(response.act)
         }
         Scope::End { id } => {
             client.end_scope(EndScopeRequest { id, ..Default::default() }).await?;
@@ -249,7 +249,7 @@ async fn scope(client: &Client, show: Show<'_>, command: Scope) -> Result<()> {
     }
 }
 
-async fn hold(client: &Client, show: Show<'_>, command: Hold) -> Result<()> {
+async fn hold(client: &Client, show: Printer<'_>, command: Hold) -> Result<()> {
     match command {
         Hold::Place { case, reason, extent: args, word: words } => {
             let extent = Some(Extent { words, ..extent(client, args).await? });
@@ -257,24 +257,24 @@ async fn hold(client: &Client, show: Show<'_>, command: Hold) -> Result<()> {
             show.holds(placed.hold.into_iter().collect()).await
         }
         Hold::Lift { id } => {
-            let act = client.lift_hold(LiftHoldRequest { id, ..Default::default() }).await?.act;
-            show.act(act)
+            let approval = client.lift_hold(LiftHoldRequest { id, ..Default::default() }).await?.act;
+            show.approval(approval)
         }
         Hold::List { lifted } => show.holds(pages!(client.holds(ListHoldsRequest { lifted: lifted }).holds)).await,
     }
 }
 
-async fn notice(options: &ConnectArgs, repeat: &RepeatArgs, command: Notice) -> Result<()> {
+async fn notice(options: &ConnectArgs, repeat: &RetryArgs, command: Notice) -> Result<()> {
     let accepts = matches!(command, Notice::Accept);
     match command {
         // A user cannot open a session before accepting the notice, so these calls work without a session.
         Notice::Show | Notice::Accept => {
             let config = options.config()?;
-            let found = read_notice(&config).await?;
-            if let Some(notice) = found.notice.as_ref().filter(|_| accepts) {
+            let response = read_notice(&config).await?;
+            if let Some(notice) = response.notice.as_ref().filter(|_| accepts) {
                 accept_notice(&config, notice.version, repeat.request_id.unwrap_or_else(RequestId::fresh)).await?;
             }
-            show::notice(options, found.notice, Some(found.accepted || accepts))
+            show::notice(options, response.notice, Some(response.accepted || accepts))
         }
         Notice::Publish { text, address, programs_until } => {
             let client = repeat.with(options.connect().await?);
@@ -284,7 +284,7 @@ async fn notice(options: &ConnectArgs, repeat: &RepeatArgs, command: Notice) -> 
         Notice::Accepted => {
             let client = options.connect().await?;
             let all = pages!(client.acceptances(ListAcceptancesRequest {}).acceptances);
-            Show::new(&client, options).acceptances(all).await
+            Printer::new(&client, options).acceptances(all).await
         }
     }
 }

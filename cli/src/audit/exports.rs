@@ -25,9 +25,9 @@ use crate::output::print;
 use crate::verify::proof_extra;
 
 /// Implements [`Cluster`] with an SDK client that is connected to a router.
-struct ByClient<'a>(&'a Client);
+struct RouterCluster<'a>(&'a Client);
 
-impl Cluster for ByClient<'_> {
+impl Cluster for RouterCluster<'_> {
     type Error = anyhow::Error;
 
     async fn call<Request: Message + Name, Response: Message + Name + Default>(
@@ -80,21 +80,21 @@ impl<W: Write + Unpin> AsyncWrite for Blocking<W> {
 
 /// Exports a collection to a directory that `hansard audit verify` can check.
 pub(super) async fn collection(client: &Client, args: &ExportArgs) -> Result<()> {
-    let table = |path: &PathBuf| {
+    let read_mask_file = |path: &PathBuf| {
         let reading = || format!("cannot read {}", path.display());
         anyhow::Ok((hansard_runtime::text::read(path).with_context(reading)?, path.display().to_string()))
     };
     let options = Options {
-        look: args.look.look().unwrap_or_default(),
+        look: args.look.to_proto().unwrap_or_default(),
         collection: args.collection.clone(),
         formats: formats(&args.format),
         files: args.files,
         numbers: args.numbers.clone().map(|prefix| Numbers { prefix, first: args.first_number }),
         notes: !args.without_notes,
-        blacken: args.blacken.as_ref().map(table).transpose()?,
+        mask_table: args.blacken.as_ref().map(read_mask_file).transpose()?,
     };
-    let Written { manifest, left_out, elsewhere } =
-        collection::write(&ByClient(client), Folder::Disk(&args.folder), &options).await?;
+    let Written { manifest, omitted: left_out, unmasked_occurrences: elsewhere } =
+        collection::write(&RouterCluster(client), Folder::Disk(&args.folder), &options).await?;
     left_out.iter().for_each(|file| eprintln!("note: {file}"));
     let (count, rooms) = (manifest.shards.values().map(|part| part.lines).sum::<u64>(), manifest.last_seqs.len());
     print::line(&format!("exported {count} entries from {rooms} rooms to {}", args.folder.display()))?;
@@ -109,7 +109,7 @@ pub(super) async fn collection(client: &Client, args: &ExportArgs) -> Result<()>
 
 /// Writes the inclusion proof of one entry to a file, and prints the entry.
 pub(super) async fn proof(client: &Client, args: ProofArgs) -> Result<()> {
-    let (cluster, look, room, seq) = (&ByClient(client), args.look.look(), args.room, args.seq);
+    let (cluster, look, room, seq) = (&RouterCluster(client), args.look.to_proto(), args.room, args.seq);
     let wanted = vec![MessagePlace { room: room.clone(), seq }];
     let entries = messages(cluster, ExportMessagesRequest { look, messages: wanted, ..Default::default() }).await?;
     let Signed { mut ends, ledger, .. } = signed(cluster, &entries).await?;
@@ -120,12 +120,12 @@ pub(super) async fn proof(client: &Client, args: ProofArgs) -> Result<()> {
     let End { checkpoint, note } = ends.remove(&shard).context("the message's shard has no checkpoint")?;
     let ranges = inclusion(index, checkpoint.size);
     let subtrees: Vec<Subtree> = ranges.iter().cloned().flat_map(cover).collect();
-    let told = hashes(cluster, shard, &subtrees).await?;
-    let known = |at: Subtree| {
+    let subtree_hashes = hashes(cluster, shard, &subtrees).await?;
+    let hash_of = |at: Subtree| {
         let place = subtrees.iter().position(|other| *other == at);
-        place.map(|place| told[place]).context("the server did not return a hash that the proof needs")
+        place.map(|place| subtree_hashes[place]).context("the server did not return a hash that the proof needs")
     };
-    let proof = ranges.into_iter().map(|range| range_hash(range, known)).collect::<Result<Vec<Hash>>>()?;
+    let proof = ranges.into_iter().map(|range| range_hash(range, hash_of)).collect::<Result<Vec<Hash>>>()?;
     let leaf = leaf_hashes([(entry.header, &entry.body)].into_iter());
     if !leaf.iter().all(|leaf| includes(&checkpoint.root, checkpoint.size, index, leaf, &proof)) {
         return Err(Failure::refused("the message is not in the audit log that the nodes signed").into());

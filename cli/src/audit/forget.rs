@@ -10,7 +10,7 @@ use hansard_domain::RoomId;
 use serde_json::json;
 
 use super::show::seqs;
-use crate::connect::{ConnectArgs, RepeatArgs};
+use crate::connect::{ConnectArgs, RetryArgs};
 use crate::exit::Exit;
 use crate::lookup::people::person_id;
 use crate::output::{Output, print};
@@ -37,7 +37,7 @@ pub(crate) struct ForgetArgs {
 }
 
 /// Erases all of the user's content, except content that must be retained.
-pub(super) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, args: ForgetArgs) -> Result<Exit> {
+pub(super) async fn run(options: &ConnectArgs, repeat: &RetryArgs, args: ForgetArgs) -> Result<Exit> {
     let ForgetArgs { person, ground, case } = args;
     let client = options.connect().await?;
     let person = person_id(&client, &person).await?;
@@ -46,10 +46,12 @@ pub(super) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, args: Forget
     let mut request = ErasePersonRequest { person, ground, case, ..ErasePersonRequest::default() };
     let mut rooms: BTreeMap<String, EraseMessagesResponse> = BTreeMap::new();
     let mut bots = BTreeSet::new();
-    let face_held = loop {
+    let avatar_held = loop {
         let step = client.erase_person(request.clone()).await?;
-        if let Some(done) = step.done.filter(|done| step.bot.is_empty() || done.erased > 0 || has_remainder(done)) {
-            add(rooms.entry(step.room).or_default(), done);
+        if let Some(result) =
+            step.done.filter(|result| step.bot.is_empty() || result.erased > 0 || has_retained_messages(result))
+        {
+            accumulate(rooms.entry(step.room).or_default(), result);
         }
         if !step.bot.is_empty() {
             bots.insert(step.bot);
@@ -62,18 +64,18 @@ pub(super) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, args: Forget
     let person = request.person.parse()?;
     let is_internal =
         |room: RoomId| [RoomId::of_profile(person), RoomId::of_first_level(person, room.slot())].contains(&room);
-    rooms.retain(|room, done| !room.parse().is_ok_and(is_internal) || *done != EraseMessagesResponse::default());
-    for (room, done) in &rooms {
+    rooms.retain(|room, result| !room.parse().is_ok_and(is_internal) || *result != EraseMessagesResponse::default());
+    for (room, result) in &rooms {
         if options.output == Output::Json {
-            let act = done.act.as_ref().map(|act| &act.id);
-            let (held, early, locked) = (&done.held_seqs, &done.early_seqs, &done.locked_seqs);
-            let told = json!({ "room": room, "erased": done.erased, "held": held, "early": early, "locked": locked, "act": act });
-            print::line(&told.to_string())?;
+            let approval = result.act.as_ref().map(|approval| &approval.id);
+            let (held, early, locked) = (&result.held_seqs, &result.early_seqs, &result.locked_seqs);
+            let line = json!({ "room": room, "erased": result.erased, "held": held, "early": early, "locked": locked, "act": approval });
+            print::line(&line.to_string())?;
         } else {
-            tell(room, done)?;
+            print_retained(room, result)?;
         }
     }
-    if face_held {
+    if avatar_held {
         print::line(if options.output == Output::Json {
             r#"{"faceHeld":true}"#
         } else {
@@ -81,7 +83,7 @@ pub(super) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, args: Forget
         })?;
     }
     if options.output != Output::Json {
-        let erased = || rooms.values().map(|done| done.erased).filter(|erased| *erased > 0);
+        let erased = || rooms.values().map(|result| result.erased).filter(|erased| *erased > 0);
         print::line(&format!("erased {} messages in {} rooms", erased().sum::<u64>(), erased().count()))?;
         print::line(
             "Unless listed above, the user's reactions, topics, room names, profile, client settings and token labels \
@@ -89,11 +91,11 @@ pub(super) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, args: Forget
         )?;
     }
     print_kept(options.output, &bots)?;
-    Ok(if face_held || rooms.values().any(has_remainder) { Exit::Refused } else { Exit::Ok })
+    Ok(if avatar_held || rooms.values().any(has_retained_messages) { Exit::Refused } else { Exit::Ok })
 }
 
-fn has_remainder(done: &EraseMessagesResponse) -> bool {
-    [&done.held_seqs, &done.early_seqs, &done.locked_seqs].iter().any(|kept| !kept.is_empty())
+fn has_retained_messages(result: &EraseMessagesResponse) -> bool {
+    [&result.held_seqs, &result.early_seqs, &result.locked_seqs].iter().any(|kept| !kept.is_empty())
 }
 
 /// Prints the data that is kept by design, including the messages of the user's bots.
@@ -112,29 +114,33 @@ fn print_kept(output: Output, bots: &BTreeSet<String>) -> Result<()> {
 }
 
 /// Adds the result of one step to the totals for its room.
-fn add(done: &mut EraseMessagesResponse, step: EraseMessagesResponse) {
-    done.erased += step.erased;
-    done.held_seqs.extend(step.held_seqs);
-    done.early_seqs.extend(step.early_seqs);
-    done.locked_seqs.extend(step.locked_seqs);
-    done.act = done.act.take().or(step.act);
+fn accumulate(result: &mut EraseMessagesResponse, step: EraseMessagesResponse) {
+    result.erased += step.erased;
+    result.held_seqs.extend(step.held_seqs);
+    result.early_seqs.extend(step.early_seqs);
+    result.locked_seqs.extend(step.locked_seqs);
+    result.act = result.act.take().or(step.act);
 }
 
 /// Prints the messages of a room that were not erased, with the reason.
-fn tell(room: &str, done: &EraseMessagesResponse) -> Result<()> {
-    let act = done.act.as_ref().map_or_else(String::new, |act| {
+fn print_retained(room: &str, result: &EraseMessagesResponse) -> Result<()> {
+    let approval_hint = result.act.as_ref().map_or_else(String::new, |approval_hint| {
         format!(
             "; repeat this command after another records officer or operator has run: hansard audit confirm {}",
-            act.id
+            approval_hint.id
         )
     });
-    for (kept, why, act) in [
-        (&done.held_seqs, "not erased because of a legal hold:", ""),
-        (&done.locked_seqs, "not erased because of a strict minimum retention period, or a feature level below 4:", ""),
-        (&done.early_seqs, "early erasure requires approval:", &act),
+    for (kept, reason, approval_hint) in [
+        (&result.held_seqs, "not erased because of a legal hold:", ""),
+        (
+            &result.locked_seqs,
+            "not erased because of a strict minimum retention period, or a feature level below 4:",
+            "",
+        ),
+        (&result.early_seqs, "early erasure requires approval:", &approval_hint),
     ] {
         if !kept.is_empty() {
-            print::line(&format!("room {room}: {why} {}{act}", seqs(kept)))?;
+            print::line(&format!("room {room}: {reason} {}{approval_hint}", seqs(kept)))?;
         }
     }
     Ok(())

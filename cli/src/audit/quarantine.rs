@@ -4,9 +4,9 @@ use anyhow::Result;
 use clap::Args;
 use hansard_client::v1::{FileState, ListQuarantineRequest, QuarantinedFile, ReleaseFileRequest};
 
-use super::compliance::PAGE;
-use super::show::{Show, time};
-use crate::connect::{ConnectArgs, RepeatArgs};
+use super::compliance::PAGE_SIZE;
+use super::show::{Printer, time};
+use crate::connect::{ConnectArgs, RetryArgs};
 use crate::lookup::people::NameCache;
 
 #[derive(Debug, Args)]
@@ -31,28 +31,38 @@ pub(super) async fn list(options: &ConnectArgs) -> Result<()> {
     let client = options.connect().await?;
     let (mut files, mut page_token) = (Vec::new(), String::new());
     loop {
-        let page = client.quarantine(&ListQuarantineRequest { page_size: PAGE, page_token }).await?;
+        let page = client.quarantine(&ListQuarantineRequest { page_size: PAGE_SIZE, page_token }).await?;
         files.extend(page.files);
         page_token = page.next_page_token;
         if page_token.is_empty() {
             break;
         }
     }
-    let row = |of: &QuarantinedFile, names: &NameCache| {
-        let (what, verdict) = (of.what.clone().unwrap_or_default(), of.verdict.clone().unwrap_or_default());
+    let row = |item: &QuarantinedFile, names: &NameCache| {
+        let (attachment, verdict) = (item.what.clone().unwrap_or_default(), item.verdict.clone().unwrap_or_default());
         let state = if verdict.state() == FileState::Infected { "infected" } else { "unscannable" };
-        let (room, seq, file) = (of.room.clone(), of.seq.to_string(), of.file.to_string());
-        let (sender, sent) = (names.show(&of.sender).to_owned(), time(of.sent.as_ref()));
-        vec![room, seq, file, what.name, what.bytes.to_string(), state.to_owned(), verdict.found, sender, sent]
+        let (room, seq, file) = (item.room.clone(), item.seq.to_string(), item.file.to_string());
+        let (sender, sent) = (names.show(&item.sender).to_owned(), time(item.sent.as_ref()));
+        vec![
+            room,
+            seq,
+            file,
+            attachment.name,
+            attachment.bytes.to_string(),
+            state.to_owned(),
+            verdict.found,
+            sender,
+            sent,
+        ]
     };
     let headers = ["room", "seq", "file", "name", "bytes", "state", "found", "sender", "sent"];
-    Show::new(&client, options).list(files, &headers, |of| vec![of.sender.clone()], row).await
+    Printer::new(&client, options).list(files, &headers, |item| vec![item.sender.clone()], row).await
 }
 
 /// Releases a file that cannot be scanned, so that users can open it.
-pub(super) async fn release(options: &ConnectArgs, repeat: &RepeatArgs, args: ReleaseArgs) -> Result<()> {
+pub(super) async fn release(options: &ConnectArgs, repeat: &RetryArgs, args: ReleaseArgs) -> Result<()> {
     let client = repeat.with(options.connect().await?);
     let ReleaseArgs { room, seq, file, reason } = args;
     client.release_file(ReleaseFileRequest { room, seq, file, reason, ..Default::default() }).await?;
-    Show::new(&client, options).act(None)
+    Printer::new(&client, options).approval(None)
 }

@@ -5,21 +5,21 @@ use clap::{Args, Subcommand};
 use hansard_client::Client;
 use hansard_client::v1::{DecideReviewRequest, ListReviewsRequest, ReviewDecision, ReviewItem, ReviewReason};
 
-use super::args::LookArgs;
+use super::args::AuditedAccessArgs;
 use super::report::{self, ReportArgs};
-use super::show::{Show, time};
+use super::show::{Printer, time};
 use crate::connect::ConnectArgs;
 use crate::lookup::people::NameCache;
 
 /// The maximum number of items to request per page.
-const PAGE: usize = 1_000;
+const PAGE_SIZE: usize = 1_000;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Queue {
     /// List the messages awaiting review, oldest first: held, flagged by a content rule, or randomly sampled.
     List {
         #[command(flatten)]
-        look: LookArgs,
+        look: AuditedAccessArgs,
         /// List completed reviews instead, newest first.
         #[arg(long)]
         decided: bool,
@@ -51,11 +51,16 @@ pub(crate) struct DecideArgs {
 }
 
 /// Fetches up to `limit` pending reviews, or completed reviews if `decided` is set.
-pub(super) async fn all(client: &Client, look: &LookArgs, decided: bool, limit: usize) -> Result<Vec<ReviewItem>> {
+pub(super) async fn fetch_reviews(
+    client: &Client,
+    look: &AuditedAccessArgs,
+    decided: bool,
+    limit: usize,
+) -> Result<Vec<ReviewItem>> {
     let (mut items, mut page_token) = (Vec::new(), String::new());
     while items.len() < limit {
-        let page_size = i32::try_from((limit - items.len()).min(PAGE))?;
-        let request = ListReviewsRequest { look: look.look(), decided, page_size, page_token };
+        let page_size = i32::try_from((limit - items.len()).min(PAGE_SIZE))?;
+        let request = ListReviewsRequest { look: look.to_proto(), decided, page_size, page_token };
         let page = client.reviews(&request).await?;
         items.extend(page.items);
         page_token = page.next_page_token;
@@ -67,7 +72,7 @@ pub(super) async fn all(client: &Client, look: &LookArgs, decided: bool, limit: 
 }
 
 /// Returns the label for the reason why a message is in the review queue.
-pub(super) fn why(reason: ReviewReason) -> &'static str {
+pub(super) fn reason_label(reason: ReviewReason) -> &'static str {
     match reason {
         ReviewReason::Held => "held",
         ReviewReason::Found => "found",
@@ -77,11 +82,11 @@ pub(super) fn why(reason: ReviewReason) -> &'static str {
 }
 
 pub(super) async fn run(client: &Client, options: &ConnectArgs, command: Queue) -> Result<()> {
-    let show = Show::new(client, options);
+    let show = Printer::new(client, options);
     let (args, decision) = match command {
         Queue::Report(args) => return report::run(client, options, args).await,
         Queue::List { look, decided, limit } => {
-            let items = all(client, &look, decided, limit as usize).await?;
+            let items = fetch_reviews(client, &look, decided, limit as usize).await?;
             let headers = ["id", "why", "rules", "writer", "written", "kind", "text", "decided", "to"];
             let people = |item: &ReviewItem| vec![item.writer.clone(), item.decided_by.clone(), item.peer.clone()];
             return show.list(items, &headers, people, row).await;
@@ -92,16 +97,16 @@ pub(super) async fn run(client: &Client, options: &ConnectArgs, command: Queue) 
     };
     let DecideArgs { id, case, note } = args;
     let request = DecideReviewRequest { id, case, note, decision: decision.into(), ..Default::default() };
-    let done = client.decide_review(request).await?;
-    show.decided(&done)
+    let response = client.decide_review(request).await?;
+    show.decided(&response)
 }
 
 fn row(item: &ReviewItem, names: &NameCache) -> Vec<String> {
     let decided = match item.decision() {
         ReviewDecision::Unspecified => String::new(),
         decision => {
-            let what = format!("{decision:?}").to_lowercase();
-            format!("{what} by {} at {}: {}", names.show(&item.decided_by), time(item.decided.as_ref()), item.note)
+            let outcome = format!("{decision:?}").to_lowercase();
+            format!("{outcome} by {} at {}: {}", names.show(&item.decided_by), time(item.decided.as_ref()), item.note)
         }
     };
     let files = item.files.iter().map(|file| format!("[{}]", file.name));
@@ -110,7 +115,7 @@ fn row(item: &ReviewItem, names: &NameCache) -> Vec<String> {
     let (writer, written) = (names.show(&item.writer).to_owned(), time(item.written.as_ref()));
     vec![
         item.id.clone(),
-        why(item.reason()).to_owned(),
+        reason_label(item.reason()).to_owned(),
         item.rules.join(", "),
         writer,
         written,

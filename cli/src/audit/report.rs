@@ -11,8 +11,8 @@ use hansard_export::line;
 use prost_types::Timestamp;
 use serde_json::{Value, json};
 
-use super::args::LookArgs;
-use super::queue::{all, why};
+use super::args::AuditedAccessArgs;
+use super::queue::{fetch_reviews, reason_label};
 use crate::connect::ConnectArgs;
 use crate::lookup::people::NameCache;
 use crate::output::csv::cell;
@@ -26,7 +26,7 @@ const COLUMNS: [&str; 12] =
 #[derive(Debug, Args)]
 pub(crate) struct ReportArgs {
     #[command(flatten)]
-    look: LookArgs,
+    look: AuditedAccessArgs,
     /// Limit to messages written at or after this time.
     #[arg(long, value_name = "TIME", value_parser = time)]
     from: Option<Timestamp>,
@@ -43,7 +43,7 @@ pub(crate) struct ReportArgs {
 
 /// Statistics for the reviews that share one review reason.
 #[derive(Debug, Default, PartialEq, Eq)]
-struct Counted {
+struct ReviewStats {
     all: u64,
     reviewed: u64,
     late: u64,
@@ -51,8 +51,8 @@ struct Counted {
 }
 
 pub(super) async fn run(client: &Client, options: &ConnectArgs, args: ReportArgs) -> Result<()> {
-    let mut items = all(client, &args.look, true, usize::MAX).await?;
-    items.extend(all(client, &args.look, false, usize::MAX).await?);
+    let mut items = fetch_reviews(client, &args.look, true, usize::MAX).await?;
+    items.extend(fetch_reviews(client, &args.look, false, usize::MAX).await?);
     let written = |item: &ReviewItem| item.written.as_ref().map_or(0, |at| at.seconds);
     items.retain(|item| {
         let (from, until) = (args.from.as_ref(), args.until.as_ref());
@@ -61,14 +61,14 @@ pub(super) async fn run(client: &Client, options: &ConnectArgs, args: ReportArgs
     items.sort_by_cached_key(|item| (written(item), item.id.clone()));
     let mut names = NameCache::default();
     let people = items.iter().flat_map(|item| [&*item.writer, &*item.decided_by]);
-    names.learn(client, people.filter(|id| !id.is_empty())).await;
+    names.fetch(client, people.filter(|id| !id.is_empty())).await;
 
     let now_s = chrono::Utc::now().timestamp();
     let rows: Vec<[String; 12]> = items.iter().map(|item| row(item, &names, now_s)).collect();
     let within_s = args.within.map(|within| i64::try_from(within.as_secs()).unwrap_or(i64::MAX));
-    let counted = [ReviewReason::Drawn, ReviewReason::Found, ReviewReason::Held].map(|reason| {
-        let counted = count(items.iter().filter(|item| item.reason() == reason), now_s, within_s);
-        (why(reason), counted)
+    let stats = [ReviewReason::Drawn, ReviewReason::Found, ReviewReason::Held].map(|reason| {
+        let stats = count(items.iter().filter(|item| item.reason() == reason), now_s, within_s);
+        (reason_label(reason), stats)
     });
     if args.csv {
         let lines = [COLUMNS.map(str::to_owned)].into_iter().chain(rows);
@@ -81,8 +81,8 @@ pub(super) async fn run(client: &Client, options: &ConnectArgs, args: ReportArgs
             line["waited"] = waited_s(item, now_s).into();
             line
         });
-        let summary = counted.iter().map(|(label, of)| {
-            json!({ "why": label, "all": of.all, "reviewed": of.reviewed, "late": within_s.map(|_| of.late), "longest": of.longest_s })
+        let summary = stats.iter().map(|(label, totals)| {
+            json!({ "why": label, "all": totals.all, "reviewed": totals.reviewed, "late": within_s.map(|_| totals.late), "longest": totals.longest_s })
         });
         let report = json!({ "summary": summary.collect::<Vec<_>>(), "items": items.collect::<Vec<_>>() });
         return print::line(&report.to_string());
@@ -96,16 +96,16 @@ pub(super) async fn run(client: &Client, options: &ConnectArgs, args: ReportArgs
     });
     render::table(&COLUMNS, shown)?;
     print::line("")?;
-    let late = |of: &Counted| within_s.map_or_else(String::new, |_| of.late.to_string());
-    let summary = counted.iter().map(|(label, of)| {
-        let waits = of.all - of.reviewed;
+    let late = |totals: &ReviewStats| within_s.map_or_else(String::new, |_| totals.late.to_string());
+    let summary = stats.iter().map(|(label, totals)| {
+        let pending = totals.all - totals.reviewed;
         vec![
             (*label).to_owned(),
-            of.all.to_string(),
-            of.reviewed.to_string(),
-            waits.to_string(),
-            late(of),
-            span(of.longest_s),
+            totals.all.to_string(),
+            totals.reviewed.to_string(),
+            pending.to_string(),
+            late(totals),
+            format_duration(totals.longest_s),
         ]
     });
     render::table(&["why", "all", "reviewed", "waiting", "late", "longest wait"], summary)
@@ -117,16 +117,16 @@ fn waited_s(item: &ReviewItem, now_s: i64) -> i64 {
     (until - item.written.as_ref().map_or(until, |at| at.seconds)).max(0)
 }
 
-fn count<'a>(items: impl Iterator<Item = &'a ReviewItem>, now_s: i64, within_s: Option<i64>) -> Counted {
-    let mut counted = Counted::default();
+fn count<'a>(items: impl Iterator<Item = &'a ReviewItem>, now_s: i64, within_s: Option<i64>) -> ReviewStats {
+    let mut stats = ReviewStats::default();
     for item in items {
         let waited_s = waited_s(item, now_s);
-        counted.all += 1;
-        counted.reviewed += u64::from(item.decided.is_some());
-        counted.late += u64::from(within_s.is_some_and(|within_s| waited_s > within_s));
-        counted.longest_s = counted.longest_s.max(waited_s);
+        stats.all += 1;
+        stats.reviewed += u64::from(item.decided.is_some());
+        stats.late += u64::from(within_s.is_some_and(|within_s| waited_s > within_s));
+        stats.longest_s = stats.longest_s.max(waited_s);
     }
-    counted
+    stats
 }
 
 fn row(item: &ReviewItem, names: &NameCache, now_s: i64) -> [String; 12] {
@@ -138,7 +138,7 @@ fn row(item: &ReviewItem, names: &NameCache, now_s: i64) -> [String; 12] {
     let reviewer = if item.decided_by.is_empty() { "" } else { names.show(&item.decided_by) };
     [
         item.id.clone(),
-        why(item.reason()).to_owned(),
+        reason_label(item.reason()).to_owned(),
         item.rules.join(", "),
         names.show(&item.writer).to_owned(),
         at(item.written.as_ref()),
@@ -147,13 +147,13 @@ fn row(item: &ReviewItem, names: &NameCache, now_s: i64) -> [String; 12] {
         decision,
         reviewer.to_owned(),
         at(item.decided.as_ref()),
-        span(waited_s(item, now_s)),
+        format_duration(waited_s(item, now_s)),
         item.note.clone(),
     ]
 }
 
 /// Formats a duration in at most two units, such as `2 h 1 min`.
-fn span(seconds: i64) -> String {
+fn format_duration(seconds: i64) -> String {
     let (days, hours, minutes) = (seconds / 86_400, seconds / 3_600 % 24, seconds / 60 % 60);
     match (days, hours) {
         (0, 0) => format!("{minutes} min"),
@@ -180,9 +180,9 @@ mod tests {
     #[test]
     fn pending_review_past_deadline_counts_as_late() {
         let items = [item(0, Some(3_600)), item(0, Some(90_000)), item(3_600, None)];
-        let counted = count(items.iter(), 200_000, Some(86_400));
-        assert_eq!(counted, Counted { all: 3, reviewed: 2, late: 2, longest_s: 196_400 });
-        assert_eq!([59, 7_260, 196_400].map(span), ["0 min", "2 h 1 min", "2 d 6 h"]);
+        let stats = count(items.iter(), 200_000, Some(86_400));
+        assert_eq!(stats, ReviewStats { all: 3, reviewed: 2, late: 2, longest_s: 196_400 });
+        assert_eq!([59, 7_260, 196_400].map(format_duration), ["0 min", "2 h 1 min", "2 d 6 h"]);
     }
 
     #[test]

@@ -9,8 +9,8 @@ use hansard_client::v1::{
 };
 use prost_types::Duration;
 
-use super::compliance::PAGE;
-use super::show::Show;
+use super::compliance::PAGE_SIZE;
+use super::show::Printer;
 use crate::exit::{Exit, Failure};
 use crate::parse::duration;
 
@@ -63,11 +63,11 @@ pub(crate) enum Retention {
     List,
 }
 
-pub(super) async fn run(client: &Client, show: &Show<'_>, command: Retention) -> Result<Exit> {
-    let act = match command {
+pub(super) async fn run(client: &Client, show: &Printer<'_>, command: Retention) -> Result<Exit> {
+    let approval = match command {
         Retention::List => return list(client, show).await,
         Retention::Set { keep, room, group } => {
-            let retention = Some(rule(room, group, span(&keep)?));
+            let retention = Some(rule(room, group, parse_period(&keep)?));
             client.set_retention(SetRetentionRequest { retention, ..Default::default() }).await?.act
         }
         Retention::Clear { room, group } => {
@@ -76,21 +76,21 @@ pub(super) async fn run(client: &Client, show: &Show<'_>, command: Retention) ->
         }
         Retention::AtLeast { keep, room, group, strict } => {
             let clear = keep == "none";
-            let keep = if clear { None } else { Some(least_span(&keep)?) };
-            let of = room.map(LeastOf::Room).or(group.map(LeastOf::Group));
-            let least = Some(LeastTime { of, keep, strict });
-            client.set_least_time(SetLeastTimeRequest { least, clear, ..Default::default() }).await?.act
+            let keep = if clear { None } else { Some(parse_min_period(&keep)?) };
+            let target = room.map(LeastOf::Room).or(group.map(LeastOf::Group));
+            let minimum = Some(LeastTime { of: target, keep, strict });
+            client.set_least_time(SetLeastTimeRequest { least: minimum, clear, ..Default::default() }).await?.act
         }
     };
-    show.act(act)?;
+    show.approval(approval)?;
     Ok(Exit::Ok)
 }
 
 /// Prints all retention rules. The minimum retention periods arrive with the last page.
-async fn list(client: &Client, show: &Show<'_>) -> Result<Exit> {
+async fn list(client: &Client, show: &Printer<'_>) -> Result<Exit> {
     let (mut rules, mut page_token) = (Vec::new(), String::new());
     loop {
-        let page = client.retention(&ListRetentionRequest { page_size: PAGE, page_token }).await?;
+        let page = client.retention(&ListRetentionRequest { page_size: PAGE_SIZE, page_token }).await?;
         rules.extend(page.retention);
         page_token = page.next_page_token;
         if page_token.is_empty() {
@@ -100,20 +100,20 @@ async fn list(client: &Client, show: &Show<'_>) -> Result<Exit> {
 }
 
 fn rule(room: Option<String>, group: Option<String>, keep: Option<Duration>) -> Rule {
-    let of = room.map(Of::Room).or(group.map(Of::Group)).unwrap_or(Of::Everything(true));
-    Rule { of: Some(of), keep }
+    let target = room.map(Of::Room).or(group.map(Of::Group)).unwrap_or(Of::Everything(true));
+    Rule { of: Some(target), keep }
 }
 
-fn least_span(text: &str) -> Result<Duration> {
-    let keep = duration::parse(text).map_err(|why| Failure::usage(format!("{why}, or none")))?;
+fn parse_min_period(text: &str) -> Result<Duration> {
+    let keep = duration::parse(text).map_err(|error| Failure::usage(format!("{error}, or none")))?;
     Ok(Duration { seconds: i64::try_from(keep.as_secs())?, nanos: 0 })
 }
 
 /// Parses a retention period. Returns `None` for `for-ever`.
-fn span(text: &str) -> Result<Option<Duration>> {
+fn parse_period(text: &str) -> Result<Option<Duration>> {
     if text == "for-ever" {
         return Ok(None);
     }
-    let keep = duration::parse(text).map_err(|why| Failure::usage(format!("{why}, or for-ever")))?;
+    let keep = duration::parse(text).map_err(|error| Failure::usage(format!("{error}, or for-ever")))?;
     Ok(Some(Duration { seconds: i64::try_from(keep.as_secs())?, nanos: 0 }))
 }

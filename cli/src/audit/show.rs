@@ -16,10 +16,10 @@ use crate::lookup::people::{NameCache, is_id};
 use crate::output::{Output, print, render};
 
 /// Identical audit events within this many seconds count as one audited access, which each shard recorded separately.
-const TOGETHER_S: u64 = 10;
+const SAME_ACCESS_WINDOW_S: u64 = 10;
 
 /// Prints results as human-readable text or as JSON.
-pub(super) struct Show<'a> {
+pub(super) struct Printer<'a> {
     client: &'a Client,
     json: bool,
 }
@@ -28,7 +28,7 @@ pub(super) fn time(at: Option<&Timestamp>) -> String {
     at.map_or_else(String::new, |at| render::zoned_time(at.seconds))
 }
 
-fn span(keep: Option<&Duration>) -> String {
+fn format_period(keep: Option<&Duration>) -> String {
     match keep.map_or(0, |keep| keep.seconds) {
         0 => "indefinitely".to_owned(),
         seconds if seconds % 86_400 == 0 => format!("{} days", seconds / 86_400),
@@ -37,26 +37,29 @@ fn span(keep: Option<&Duration>) -> String {
 }
 
 /// Describes an approval request to shorten a retention period.
-pub(crate) fn keep_less(less: &KeepLess) -> String {
-    let of = match (less.of.as_str(), less.group) {
+pub(crate) fn describe_keep_less(request: &KeepLess) -> String {
+    let target = match (request.of.as_str(), request.group) {
         ("", _) => "everything".to_owned(),
         (room, false) => format!("room {room}"),
         (group, true) => format!("group {group}"),
     };
     format!(
-        "{of}, {}",
-        less.keep.as_ref().map_or_else(|| "the next matching rule applies".to_owned(), |keep| span(Some(keep)))
+        "{target}, {}",
+        request
+            .keep
+            .as_ref()
+            .map_or_else(|| "the next matching rule applies".to_owned(), |keep| format_period(Some(keep)))
     )
 }
 
 /// Describes an approval request to change a minimum retention period.
-pub(crate) fn at_least(least: &KeepAtLeast) -> String {
-    let of = if least.group { "group" } else { "room" };
-    let strict = if least.strict { ", strict (irreversible)" } else { "" };
+pub(crate) fn describe_keep_at_least(request: &KeepAtLeast) -> String {
+    let target = if request.group { "group" } else { "room" };
+    let strict = if request.strict { ", strict (irreversible)" } else { "" };
     format!(
-        "{of} {}, {}{strict}",
-        least.of,
-        least.keep.as_ref().map_or_else(|| "no rule".to_owned(), |keep| span(Some(keep)))
+        "{target} {}, {}{strict}",
+        request.of,
+        request.keep.as_ref().map_or_else(|| "no rule".to_owned(), |keep| format_period(Some(keep)))
     )
 }
 
@@ -87,7 +90,7 @@ fn author(event: &Event) -> &str {
 }
 
 /// Joins all user-written text in an entry.
-fn written(event: &Event) -> String {
+fn user_text(event: &Event) -> String {
     let texts = [&event.text, &event.name, &event.topic, &event.reason, &event.reaction];
     texts.into_iter().map(String::as_str).filter(|text| !text.is_empty()).collect::<Vec<_>>().join(" · ")
 }
@@ -97,7 +100,7 @@ fn labelled(event: &Event, text: String) -> String {
     if event.text.is_empty() { format!("[{}] {text}", event.kind) } else { text }
 }
 
-impl<'a> Show<'a> {
+impl<'a> Printer<'a> {
     pub(super) fn new(client: &'a Client, options: &ConnectArgs) -> Self {
         Self { client, json: options.output == Output::Json }
     }
@@ -116,19 +119,21 @@ impl<'a> Show<'a> {
         }
         let mut names = NameCache::default();
         let ids: Vec<String> = items.iter().flat_map(people).collect();
-        names.learn(self.client, ids.iter().map(String::as_str)).await;
+        names.fetch(self.client, ids.iter().map(String::as_str)).await;
         render::table(headers, items.iter().map(|item| row(item, &names)))
     }
 
     /// Prints the state of an approval request, or `done` if the change needed no approval.
-    pub(super) fn act(&self, act: Option<Act>) -> Result<()> {
-        match act {
-            Some(act) if self.json => render::message(&act),
-            Some(act) if act.ended.is_some() => print::line(&format!("request {} has taken effect", act.id)),
-            Some(act) => print::line(&format!(
+    pub(super) fn approval(&self, approval: Option<Act>) -> Result<()> {
+        match approval {
+            Some(approval) if self.json => render::message(&approval),
+            Some(approval) if approval.ended.is_some() => {
+                print::line(&format!("request {} has taken effect", approval.id))
+            }
+            Some(approval) => print::line(&format!(
                 "request {0} is awaiting approval. Another records officer or operator must run: hansard audit \
                  confirm {0}",
-                act.id
+                approval.id
             )),
             None if self.json => print::line("{}"),
             None => print::line("done"),
@@ -153,15 +158,15 @@ impl<'a> Show<'a> {
                 ScopeState::Ended => "ended",
                 ScopeState::Unspecified => "",
             };
-            let extent = scope.extent.as_ref().map(|extent| words(extent, names)).unwrap_or_default();
+            let extent = scope.extent.as_ref().map(|extent| describe_extent(extent, names)).unwrap_or_default();
             let (auditor, ends) = (names.show(&scope.auditor).to_owned(), time(scope.ends.as_ref()));
-            let good_for = match (scope.reviews_alone, scope.exports_direct) {
+            let purpose = match (scope.reviews_alone, scope.exports_direct) {
                 _ if scope.figures_alone => "anonymous statistics",
                 (true, _) => "review queue only",
                 (false, true) => "reading, export of direct messages",
                 (false, false) => "reading",
             };
-            vec![scope.id.clone(), scope.case.clone(), auditor, extent, ends, state.to_owned(), good_for.to_owned()]
+            vec![scope.id.clone(), scope.case.clone(), auditor, extent, ends, state.to_owned(), purpose.to_owned()]
         };
         let people = |scope: &AuditScope| {
             let named = scope.extent.iter().flat_map(|extent| extent.people.clone());
@@ -172,7 +177,7 @@ impl<'a> Show<'a> {
 
     pub(super) async fn holds(&self, holds: Vec<Hold>) -> Result<()> {
         let row = |hold: &Hold, names: &NameCache| {
-            let extent = hold.extent.as_ref().map(|extent| words(extent, names)).unwrap_or_default();
+            let extent = hold.extent.as_ref().map(|extent| describe_extent(extent, names)).unwrap_or_default();
             let (placed, lifted) = (time(hold.placed.as_ref()), time(hold.lifted.as_ref()));
             vec![hold.id.clone(), hold.case.clone(), hold.reason.clone(), extent, placed, lifted]
         };
@@ -197,19 +202,19 @@ impl<'a> Show<'a> {
         self.list(rooms, &headers, |room| room.pair.clone(), row).await
     }
 
-    pub(super) async fn talk(&self, page: ListTalkResponse) -> Result<()> {
+    pub(super) async fn conversation(&self, page: ListTalkResponse) -> Result<()> {
         if self.json {
             return render::message(&page);
         }
         self.entries(&page.entries).await?;
         for gap in &page.gaps {
-            let why = format!("{:?}", gap.reason()).to_lowercase();
-            print::line(&format!("({} to {} are not shown: {why})", gap.from_seq, gap.to_seq))?;
+            let reason = format!("{:?}", gap.reason()).to_lowercase();
+            print::line(&format!("({} to {} are not shown: {reason})", gap.from_seq, gap.to_seq))?;
         }
         if page.people_count > 0 {
             let mut names = NameCache::default();
-            names.learn(self.client, page.people.iter().map(|one| one.person.as_str())).await;
-            let people = page.people.iter().map(|one| names.show(&one.person)).collect::<Vec<_>>().join(", ");
+            names.fetch(self.client, page.people.iter().map(|member| member.person.as_str())).await;
+            let people = page.people.iter().map(|member| names.show(&member.person)).collect::<Vec<_>>().join(", ");
             print::line(&format!("in the room ({}): {}", page.people_count, render::printable(&people)))?;
         }
         Ok(())
@@ -221,7 +226,7 @@ impl<'a> Show<'a> {
         }
         let events: Vec<_> = entries.iter().filter_map(|entry| entry.event.clone()).collect();
         let mut names = NameCache::default();
-        names.learn_events(self.client, &events).await;
+        names.fetch_for_events(self.client, &events).await;
         for (entry, event) in entries.iter().zip(&events) {
             let (sender, person) = (names.show(&event.sender), names.show(&event.person));
             let line = entry_line(event, entry.state(), sender, person);
@@ -235,26 +240,34 @@ impl<'a> Show<'a> {
     }
 
     pub(super) async fn collections(&self, collections: Vec<Collection>) -> Result<()> {
-        let row = |of: &Collection, names: &NameCache| {
-            let (made_by, messages) = (names.show(&of.made_by).to_owned(), of.messages.to_string());
-            vec![of.name.clone(), of.case.clone(), messages, made_by, time(of.made.as_ref()), of.note.clone()]
+        let row = |collection: &Collection, names: &NameCache| {
+            let (made_by, messages) = (names.show(&collection.made_by).to_owned(), collection.messages.to_string());
+            vec![
+                collection.name.clone(),
+                collection.case.clone(),
+                messages,
+                made_by,
+                time(collection.made.as_ref()),
+                collection.note.clone(),
+            ]
         };
         let headers = ["collection", "case", "messages", "created by", "created", "description"];
-        self.list(collections, &headers, |of| vec![of.made_by.clone()], row).await
+        self.list(collections, &headers, |collection| vec![collection.made_by.clone()], row).await
     }
 
     pub(super) async fn collected(&self, messages: Vec<CollectedMessage>) -> Result<()> {
-        let event = |of: &CollectedMessage| of.entry.as_ref().and_then(|entry| entry.event.clone());
-        let row = |of: &CollectedMessage, names: &NameCache| {
-            let place = of.place.clone().unwrap_or_default();
-            let said = event(of).map_or_else(
+        let event = |message: &CollectedMessage| message.entry.as_ref().and_then(|entry| entry.event.clone());
+        let row = |message: &CollectedMessage, names: &NameCache| {
+            let place = message.place.clone().unwrap_or_default();
+            let text = event(message).map_or_else(
                 || "(not in your scopes, or erased)".to_owned(),
-                |event| labelled(&event, written(&event)),
+                |event| labelled(&event, user_text(&event)),
             );
-            let sender = event(of).map_or_else(String::new, |event| names.show(author(&event)).to_owned());
-            vec![place.room, place.seq.to_string(), sender, said, of.tags.join(", "), of.note.clone()]
+            let sender = event(message).map_or_else(String::new, |event| names.show(author(&event)).to_owned());
+            vec![place.room, place.seq.to_string(), sender, text, message.tags.join(", "), message.note.clone()]
         };
-        let sender = |of: &CollectedMessage| event(of).into_iter().map(|event| author(&event).to_owned()).collect();
+        let sender =
+            |message: &CollectedMessage| event(message).into_iter().map(|event| author(&event).to_owned()).collect();
         self.list(messages, &["room", "seq", "from", "text", "tags", "note"], sender, row).await
     }
 
@@ -264,7 +277,7 @@ impl<'a> Show<'a> {
         let row = |hit: &RecordHit, names: &NameCache| {
             let event = event(hit);
             let text = match hit.excerpt.is_empty() {
-                true => written(&event),
+                true => user_text(&event),
                 false => hit.excerpt.iter().map(|piece| &*piece.text).collect(),
             };
             let text = labelled(&event, text);
@@ -286,142 +299,154 @@ impl<'a> Show<'a> {
         .await
     }
 
-    pub(super) async fn deeds(&self, mut deeds: Vec<RecordDeed>) -> Result<()> {
+    pub(super) async fn audit_events(&self, mut audit_events: Vec<RecordDeed>) -> Result<()> {
         if !self.json {
             // An audited access to all rooms is recorded once per shard. Show it only once.
-            deeds.dedup_by(|one, newer| is_one_look(one, newer));
+            audit_events.dedup_by(|event, newer| is_same_access(event, newer));
         }
-        let row = |deed: &RecordDeed, names: &NameCache| {
-            let what = [in_words(&deed.what, names), deed.room.clone()].join(" ").trim().to_owned();
-            let (at, who) = (time(deed.time.as_ref()), names.show(&deed.person).to_owned());
+        let row = |audit_event: &RecordDeed, names: &NameCache| {
+            let details =
+                [describe_details(&audit_event.what, names), audit_event.room.clone()].join(" ").trim().to_owned();
+            let (at, user) = (time(audit_event.time.as_ref()), names.show(&audit_event.person).to_owned());
             // Show `erasure` rather than `erased`, because legal holds may have protected some messages. Only the
             // room's own entries show which messages were erased.
-            let kind = match deed.kind.as_str() {
+            let kind = match audit_event.kind.as_str() {
                 "erased" => "erasure",
-                "auditor_read" if deed.what.ends_with(" of the review queue") => "reviewed",
-                "auditor_read" if deed.what.starts_with("export of ") => "export",
+                "auditor_read" if audit_event.what.ends_with(" of the review queue") => "reviewed",
+                "auditor_read" if audit_event.what.starts_with("export of ") => "export",
                 kind => kind,
             };
             let kind = kind.to_owned();
-            vec![at, kind, who, deed.case.clone(), deed.reason.clone(), what]
+            vec![at, kind, user, audit_event.case.clone(), audit_event.reason.clone(), details]
         };
         let headers = ["time", "event", "user", "case", "reason", "details"];
-        let people = |deed: &RecordDeed| {
-            let named = deed.what.split(' ').filter(|word| is_id(word)).map(str::to_owned);
-            named.chain([deed.person.clone()]).collect()
+        let people = |audit_event: &RecordDeed| {
+            let named = audit_event.what.split(' ').filter(|word| is_id(word)).map(str::to_owned);
+            named.chain([audit_event.person.clone()]).collect()
         };
-        self.list(deeds, &headers, people, row).await
+        self.list(audit_events, &headers, people, row).await
     }
 
-    pub(super) fn rules(&self, rules: Vec<Retention>, least: Vec<LeastTime>) -> Result<Exit> {
+    pub(super) fn rules(&self, rules: Vec<Retention>, minimums: Vec<LeastTime>) -> Result<Exit> {
         if self.json {
             rules.iter().try_for_each(render::message)?;
-            least.iter().try_for_each(render::message)?;
+            minimums.iter().try_for_each(render::message)?;
             return Ok(Exit::Ok);
         }
         let rows = rules.iter().map(|rule| {
-            let (of, id) = match &rule.of {
+            let (target, id) = match &rule.of {
                 Some(Of::Room(room)) => ("room", room.clone()),
                 Some(Of::Group(group)) => ("group", group.clone()),
                 _ => ("everything", String::new()),
             };
-            vec![of.to_owned(), span(rule.keep.as_ref()), id]
+            vec![target.to_owned(), format_period(rule.keep.as_ref()), id]
         });
-        let least = least.iter().map(|rule| {
-            let (of, id) = match &rule.of {
+        let minimums = minimums.iter().map(|rule| {
+            let (target, id) = match &rule.of {
                 Some(LeastOf::Room(room)) => ("room", room.clone()),
                 Some(LeastOf::Group(group)) => ("group", group.clone()),
                 None => ("", String::new()),
             };
             let strict = if rule.strict { ", strict" } else { "" };
-            vec![of.to_owned(), format!("at least {}{strict}", span(rule.keep.as_ref())), id]
+            vec![target.to_owned(), format!("at least {}{strict}", format_period(rule.keep.as_ref())), id]
         });
-        let rows = rows.chain(least);
+        let rows = rows.chain(minimums);
         render::table(&["applies to", "retention", "id"], rows)?;
         Ok(Exit::Ok)
     }
 
-    pub(super) fn erased(&self, done: &EraseMessagesResponse) -> Result<()> {
+    pub(super) fn erased(&self, response: &EraseMessagesResponse) -> Result<()> {
         if self.json {
-            return render::message(done);
+            return render::message(response);
         }
-        print::line(&format!("erased {} messages", done.erased))?;
-        if !done.held_seqs.is_empty() {
-            print::line(&format!("not erased because of a legal hold: {}", seqs(&done.held_seqs)))?;
+        print::line(&format!("erased {} messages", response.erased))?;
+        if !response.held_seqs.is_empty() {
+            print::line(&format!("not erased because of a legal hold: {}", seqs(&response.held_seqs)))?;
         }
-        if !done.locked_seqs.is_empty() {
+        if !response.locked_seqs.is_empty() {
             print::line(&format!(
                 "not erased because of a strict minimum retention period, or a feature level below 4: {}",
-                seqs(&done.locked_seqs)
+                seqs(&response.locked_seqs)
             ))?;
         }
-        if !done.early_seqs.is_empty() {
-            let act = done.act.as_ref().map_or_else(String::new, |act| format!(" (hansard audit confirm {})", act.id));
-            let early = seqs(&done.early_seqs);
+        if !response.early_seqs.is_empty() {
+            let approval = response
+                .act
+                .as_ref()
+                .map_or_else(String::new, |approval| format!(" (hansard audit confirm {})", approval.id));
+            let early = seqs(&response.early_seqs);
             print::line(&format!(
                 "not erased because of a minimum retention period: {early}. Another records officer or operator must \
-                 approve{act}; then repeat this command"
+                 approve{approval}; then repeat this command"
             ))?;
         }
         Ok(())
     }
 
-    pub(super) fn decided(&self, done: &DecideReviewResponse) -> Result<()> {
-        match &done.commit {
-            _ if self.json => render::message(done),
+    pub(super) fn decided(&self, response: &DecideReviewResponse) -> Result<()> {
+        match &response.commit {
+            _ if self.json => render::message(response),
             Some(commit) => print::line(&format!("posted as message {} in room {}", commit.seq, commit.room)),
             None => print::line("done"),
         }
     }
 
     pub(super) async fn acceptances(&self, acceptances: Vec<Acceptance>) -> Result<()> {
-        let row = |one: &Acceptance, names: &NameCache| {
+        let row = |acceptance: &Acceptance, names: &NameCache| {
             vec![
-                names.show(&one.person).to_owned(),
-                one.version.to_string(),
-                time(one.time.as_ref()),
-                one.person.clone(),
+                names.show(&acceptance.person).to_owned(),
+                acceptance.version.to_string(),
+                time(acceptance.time.as_ref()),
+                acceptance.person.clone(),
             ]
         };
-        self.list(acceptances, &["person", "notice", "accepted", "id"], |one| vec![one.person.clone()], row).await
+        self.list(
+            acceptances,
+            &["person", "notice", "accepted", "id"],
+            |acceptance| vec![acceptance.person.clone()],
+            row,
+        )
+        .await
     }
 }
 
 /// Returns whether two audit events record the same audited access, on different shards.
-fn is_one_look(one: &RecordDeed, other: &RecordDeed) -> bool {
-    let at = |deed: &RecordDeed| deed.time.as_ref().map_or(0, |at| at.seconds);
-    let said = |deed: &RecordDeed| {
-        let RecordDeed { kind, person, case, reason, what, room, .. } = deed.clone();
+fn is_same_access(first: &RecordDeed, second: &RecordDeed) -> bool {
+    let at = |audit_event: &RecordDeed| audit_event.time.as_ref().map_or(0, |at| at.seconds);
+    let fields = |audit_event: &RecordDeed| {
+        let RecordDeed { kind, person, case, reason, what, room, .. } = audit_event.clone();
         (kind, person, case, reason, what, room)
     };
-    one.kind == "auditor_read" && at(one).abs_diff(at(other)) <= TOGETHER_S && said(one) == said(other)
+    first.kind == "auditor_read"
+        && at(first).abs_diff(at(second)) <= SAME_ACCESS_WINDOW_S
+        && fields(first) == fields(second)
 }
 
 /// Formats the details of an audit event, replacing user ids with names and seconds with whole days.
-fn in_words(what: &str, names: &NameCache) -> String {
-    let parts = what.split(' ').map(|word| names.get(word).unwrap_or(word));
-    let said = parts.collect::<Vec<_>>().join(" ");
-    let seconds = |said: &str| said.strip_suffix(" s")?.rsplit(' ').next()?.parse::<i64>().ok();
-    match seconds(&said).filter(|seconds| *seconds > 0 && seconds % 86_400 == 0) {
-        Some(seconds) => said.replace(&format!("{seconds} s"), &format!("{} days", seconds / 86_400)),
-        None => said,
+fn describe_details(details: &str, names: &NameCache) -> String {
+    let parts = details.split(' ').map(|word| names.get(word).unwrap_or(word));
+    let text = parts.collect::<Vec<_>>().join(" ");
+    let seconds = |text: &str| text.strip_suffix(" s")?.rsplit(' ').next()?.parse::<i64>().ok();
+    match seconds(&text).filter(|seconds| *seconds > 0 && seconds % 86_400 == 0) {
+        Some(seconds) => text.replace(&format!("{seconds} s"), &format!("{} days", seconds / 86_400)),
+        None => text,
     }
 }
 
 /// Formats an extent for a table cell.
-fn words(extent: &Extent, names: &NameCache) -> String {
+fn describe_extent(extent: &Extent, names: &NameCache) -> String {
     let mut parts = Vec::new();
-    let mut say = |what: &str, of: Vec<String>| {
-        if !of.is_empty() {
-            parts.push(format!("{what} {}", of.join(", ")));
+    let mut add_part = |label: &str, values: Vec<String>| {
+        if !values.is_empty() {
+            parts.push(format!("{label} {}", values.join(", ")));
         }
     };
-    say("users", extent.people.iter().map(|id| names.show(id).to_owned()).collect());
-    say("groups", extent.groups.clone());
-    say("rooms", extent.rooms.clone());
-    say("any of the words", extent.words.clone());
-    say("from", extent.from.iter().map(|at| time(Some(at))).collect());
-    say("until", extent.until.iter().map(|at| time(Some(at))).collect());
+    add_part("users", extent.people.iter().map(|id| names.show(id).to_owned()).collect());
+    add_part("groups", extent.groups.clone());
+    add_part("rooms", extent.rooms.clone());
+    add_part("any of the words", extent.words.clone());
+    add_part("from", extent.from.iter().map(|at| time(Some(at))).collect());
+    add_part("until", extent.until.iter().map(|at| time(Some(at))).collect());
     parts.join("; ")
 }
 

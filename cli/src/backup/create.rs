@@ -14,7 +14,7 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use hansard_domain::ShardId;
 use hansard_node::rebuild::takes_backups;
 use hansard_objects::ObjectsError;
-use hansard_record::{Cut, Record, RecordError, ShardRows};
+use hansard_record::{ConsistentPoint, Record, RecordError, ShardRows};
 use hansard_storage::{BackupKey, ChunkHead, LogEntry};
 use tokio::sync::{Mutex, watch};
 
@@ -25,22 +25,22 @@ use super::{erasures, keys};
 use crate::exit::Failure;
 
 /// The number of shards whose rows are copied concurrently, so that a slow shard does not delay the others.
-const AT_ONCE: usize = 4;
+const ROW_CONCURRENCY: usize = 4;
 
 /// The number of shards whose logs are copied concurrently.
-const LOGS_AT_ONCE: usize = 4;
+const LOG_CONCURRENCY: usize = 4;
 
 /// The interval at which new log entries are fetched while rows are being copied.
-const FOLLOWING: Duration = Duration::from_secs(5);
+const LOG_POLL_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The maximum number of attempts to copy a shard's rows, from different replicas.
-const TRIES: usize = 5;
+const MAX_ATTEMPTS: usize = 5;
 
 /// Takes backups of one cluster into one repository.
 pub(super) struct BackupJob<'a> {
     pub(super) record: &'a Record,
     pub(super) repository: &'a Repository,
-    pub(super) pace: Throttle,
+    pub(super) throttle: Throttle,
     /// The age of a chain after which the next backup is a full backup.
     pub(super) full_every: Duration,
 }
@@ -49,7 +49,7 @@ pub(super) struct BackupJob<'a> {
 struct BackupRun<'a> {
     record: &'a Record,
     repository: &'a Repository,
-    pace: &'a Throttle,
+    throttle: &'a Throttle,
     key: Option<BackupKey>,
 }
 
@@ -72,7 +72,7 @@ struct ShardCopy {
     log: PackWriter,
 }
 
-const RESCUED: &str = "a shard was failed over during this backup; run the backup again";
+const FAILED_OVER: &str = "a shard was failed over during this backup; run the backup again";
 
 impl BackupJob<'_> {
     /// Takes an incremental backup, or a full backup if one is requested, is due, or is the only option.
@@ -81,7 +81,7 @@ impl BackupJob<'_> {
     /// there are many backups.
     pub(super) async fn take(&self, full: bool, last: Option<Manifest>) -> Result<Manifest> {
         let cluster = self.record.cluster().await?;
-        let is_whole = last.is_some();
+        let is_intact = last.is_some();
         let newest = match last {
             Some(last) => Some(last),
             None => match self.repository.newest().await {
@@ -106,7 +106,7 @@ impl BackupJob<'_> {
             return Err(Failure::refused(format!("{what}: {advice}")).into());
         }
         let run = self.start(newest.cluster_key.as_deref()).await?;
-        if run.is_before_rescue(&newest).await? {
+        if run.predates_failover(&newest).await? {
             return run.full(cluster, &ErasureBaseline::Unknown, None).await;
         }
         let baseline = ErasureBaseline::Until(&newest);
@@ -114,7 +114,7 @@ impl BackupJob<'_> {
         if full || run.cluster_key() != newest.cluster_key {
             return run.full(cluster, &baseline, Some(&newest)).await;
         }
-        if !is_whole {
+        if !is_intact {
             // An incremental backup could not be restored if its chain has a missing object.
             let lost = match self.repository.first_missing_object(&newest).await {
                 Err(error) if !error.is::<ObjectsError>() => Some(format!("{error:#}")),
@@ -129,7 +129,7 @@ impl BackupJob<'_> {
                 return run.full(cluster, &baseline, None).await;
             }
         }
-        let cut = self.record.cut().await?;
+        let cut = self.record.consistent_point().await?;
         let first = self.repository.read(&newest.chain, &newest.chain).await;
         // The chain's age is measured by the nodes' clocks. If they were ahead when the chain began, the age is
         // negative and a new chain starts.
@@ -149,13 +149,13 @@ impl BackupJob<'_> {
     /// Deletes backups older than `keep`, and returns their number.
     pub(super) async fn prune(&self, keep: Duration, newest: &Manifest) -> Result<usize> {
         // Nodes of earlier releases do not report the trusted cluster time, so use the newest backup's time.
-        let surely_us = self.record.surely_us().await?.unwrap_or(newest.until_us);
-        self.repository.prune(keep, surely_us).await
+        let trusted_now_us = self.record.trusted_time_us().await?.unwrap_or(newest.until_us);
+        self.repository.prune(keep, trusted_now_us).await
     }
 
     async fn start(&self, previous_key: Option<&str>) -> Result<BackupRun<'_>> {
         let key = keys::fetch(self.record, previous_key).await?;
-        Ok(BackupRun { record: self.record, repository: self.repository, pace: &self.pace, key })
+        Ok(BackupRun { record: self.record, repository: self.repository, throttle: &self.throttle, key })
     }
 }
 
@@ -169,32 +169,33 @@ impl BackupRun<'_> {
     }
 
     /// Whether `backup` may contain entries that a later forced failover discarded. Such a backup cannot be continued.
-    async fn is_before_rescue(&self, backup: &Manifest) -> Result<bool> {
+    async fn predates_failover(&self, backup: &Manifest) -> Result<bool> {
         let is_before = |(shard, term): (&ShardId, &u64)| backup.shard(*shard).is_ok_and(|copy| copy.term < *term);
-        Ok(self.record.rescued().await?.iter().any(is_before))
+        Ok(self.record.failovers().await?.iter().any(is_before))
     }
 
     /// Takes an incremental backup: the log from `previous` up to the backup point.
-    async fn increment(&self, before: &Manifest, cut: &Cut) -> Result<Manifest> {
-        if self.is_before_rescue(before).await? {
-            bail!(RESCUED);
+    async fn increment(&self, previous: &Manifest, cut: &ConsistentPoint) -> Result<Manifest> {
+        if self.predates_failover(previous).await? {
+            bail!(FAILED_OVER);
         }
-        let id = self.repository.next_id(Some(&before.chain)).await?;
-        let mut manifest = Manifest::new((&before.chain, &id), Some(before.id.clone()), before.cluster.clone(), cut);
+        let id = self.repository.next_id(Some(&previous.chain)).await?;
+        let mut manifest =
+            Manifest::new((&previous.chain, &id), Some(previous.id.clone()), previous.cluster.clone(), cut);
         manifest.cluster_key = self.cluster_key();
-        let shards = stream::iter(before.ids()?).map(|shard| {
-            let place = format!("{}/{id}", before.chain);
+        let shards = stream::iter(previous.shard_ids()?).map(|shard| {
+            let prefix = format!("{}/{id}", previous.chain);
             async move {
-                let (rows, index) = (Vec::new(), before.shard(shard)?.index);
-                let mut copying = ShardCopy { shard, rows, index, log: self.log(&place, shard) };
-                let stand = cut.shards.get(&shard).with_context(|| format!("shard {shard} no longer exists"))?;
-                self.follow(&mut copying, stand.index).await?;
-                anyhow::Ok(copying)
+                let (rows, index) = (Vec::new(), previous.shard(shard)?.index);
+                let mut copy = ShardCopy { shard, rows, index, log: self.log(&prefix, shard) };
+                let position = cut.shards.get(&shard).with_context(|| format!("shard {shard} no longer exists"))?;
+                self.follow(&mut copy, position.index).await?;
+                anyhow::Ok(copy)
             }
         });
-        let shards: Vec<ShardCopy> = shards.buffer_unordered(LOGS_AT_ONCE).try_collect().await?;
-        for copying in shards {
-            let (shard, copied) = self.end(copying, cut, &ErasureBaseline::Until(before)).await?;
+        let shards: Vec<ShardCopy> = shards.buffer_unordered(LOG_CONCURRENCY).try_collect().await?;
+        for copy in shards {
+            let (shard, copied) = self.finish_shard(copy, cut, &ErasureBaseline::Until(previous)).await?;
             manifest.shards.insert(shard, copied);
         }
         self.repository.write(&manifest).await?;
@@ -202,25 +203,25 @@ impl BackupRun<'_> {
     }
 
     /// Copies the rows of all shards, and their logs up to now.
-    async fn all_rows(&self, id: &str) -> Result<Vec<ShardCopy>> {
+    async fn copy_all_rows(&self, id: &str) -> Result<Vec<ShardCopy>> {
         let shards = self.record.shards().await?;
         let (all, (ended, mut is_ended)) = (Mutex::new(Vec::<ShardCopy>::new()), watch::channel(false));
         let copied = &all;
         let rows = async {
             let each = stream::iter(shards).map(|shard| async move {
-                let copying = self.rows(id, shard, 0).await?;
-                copied.lock().await.push(copying);
+                let copy = self.rows(id, shard, 0).await?;
+                copied.lock().await.push(copy);
                 anyhow::Ok(())
             });
-            let done = each.buffer_unordered(self.pace.at_once(AT_ONCE)).try_collect::<()>().await;
+            let done = each.buffer_unordered(self.throttle.concurrency(ROW_CONCURRENCY)).try_collect::<()>().await;
             ended.send_replace(true);
             done
         };
         // This loop is never cancelled, since stopping within a batch would leave a hole in the copied log.
         let logs = async {
-            while tokio::time::timeout(FOLLOWING, is_ended.wait_for(|ended| *ended)).await.is_err() {
-                for copying in copied.lock().await.iter_mut() {
-                    self.follow_or_begin_anew(id, copying).await?;
+            while tokio::time::timeout(LOG_POLL_INTERVAL, is_ended.wait_for(|ended| *ended)).await.is_err() {
+                for copy in copied.lock().await.iter_mut() {
+                    self.follow_or_restart(id, copy).await?;
                 }
             }
             anyhow::Ok(())
@@ -228,8 +229,8 @@ impl BackupRun<'_> {
         let (rows, logs) = tokio::join!(rows, logs);
         rows.and(logs)?;
         let mut copied = all.into_inner();
-        for copying in &mut copied {
-            self.follow_or_begin_anew(id, copying).await?;
+        for copy in &mut copied {
+            self.follow_or_restart(id, copy).await?;
         }
         Ok(copied)
     }
@@ -240,58 +241,58 @@ impl BackupRun<'_> {
         &self,
         cluster: String,
         baseline: &ErasureBaseline<'_>,
-        before: Option<&Manifest>,
+        previous: Option<&Manifest>,
     ) -> Result<Manifest> {
         let id = self.repository.next_id(None).await?;
-        let rescued = self.record.rescued().await?;
-        let copied = self.all_rows(&id).await?;
-        let cut = self.record.cut().await?;
-        if self.record.rescued().await? != rescued {
-            bail!(RESCUED);
+        let failovers = self.record.failovers().await?;
+        let copied = self.copy_all_rows(&id).await?;
+        let cut = self.record.consistent_point().await?;
+        if self.record.failovers().await? != failovers {
+            bail!(FAILED_OVER);
         }
         let mut manifest = Manifest::new((&id, &id), None, cluster, &cut);
         manifest.cluster_key = self.cluster_key();
-        for mut copying in copied {
-            let stand =
-                cut.shards.get(&copying.shard).with_context(|| format!("shard {} no longer exists", copying.shard))?;
-            self.follow(&mut copying, stand.index).await?;
-            let (shard, copied) = self.end(copying, &cut, baseline).await?;
+        for mut copy in copied {
+            let position =
+                cut.shards.get(&copy.shard).with_context(|| format!("shard {} no longer exists", copy.shard))?;
+            self.follow(&mut copy, position.index).await?;
+            let (shard, copied) = self.finish_shard(copy, &cut, baseline).await?;
             manifest.shards.insert(shard, copied);
         }
         self.repository.write(&manifest).await?;
-        if let Some(before) = before
-            && let Err(error) = self.increment(before, &cut).await
+        if let Some(previous) = previous
+            && let Err(error) = self.increment(previous, &cut).await
         {
             tracing::info!(%error, "point-in-time restore is not possible between the last two backups");
         }
         Ok(manifest)
     }
 
-    fn log(&self, place: &str, shard: ShardId) -> PackWriter {
-        self.writer(format!("{place}/{shard}-log"))
+    fn log(&self, prefix: &str, shard: ShardId) -> PackWriter {
+        self.writer(format!("{prefix}/{shard}-log"))
     }
 
-    async fn follow_or_begin_anew(&self, id: &str, copying: &mut ShardCopy) -> Result<()> {
-        for anew in 1..TRIES {
-            match self.follow(copying, 0).await {
-                Err(error) if is_purged(&error) => *copying = self.rows(id, copying.shard, anew).await?,
+    async fn follow_or_restart(&self, id: &str, copy: &mut ShardCopy) -> Result<()> {
+        for restarts in 1..MAX_ATTEMPTS {
+            match self.follow(copy, 0).await {
+                Err(error) if is_purged(&error) => *copy = self.rows(id, copy.shard, restarts).await?,
                 done => return done,
             }
         }
         bail!(
             "the log of shard {} is purged faster than it can be copied; omit --pace, or run the backup when traffic \
              is low",
-            copying.shard
+            copy.shard
         )
     }
 
     /// Copies a shard's rows, and the log entries written meanwhile. `restarts` is the number of earlier copies that
     /// had to be discarded.
-    async fn rows(&self, id: &str, shard: ShardId, anew: usize) -> Result<ShardCopy> {
+    async fn rows(&self, id: &str, shard: ShardId, restarts: usize) -> Result<ShardCopy> {
         let mut tries = 0;
         loop {
-            match self.rows_once(id, shard, (anew, tries)).await {
-                Err(error) if (is_transient(&error) || is_purged(&error)) && tries + 1 < TRIES => {
+            match self.try_copy_rows(id, shard, (restarts, tries)).await {
+                Err(error) if (is_transient(&error) || is_purged(&error)) && tries + 1 < MAX_ATTEMPTS => {
                     tracing::info!(%shard, error = format!("{error:#}"), "retrying the shard copy from another replica");
                     tries += 1;
                 }
@@ -300,36 +301,36 @@ impl BackupRun<'_> {
         }
     }
 
-    async fn rows_once(&self, id: &str, shard: ShardId, (anew, tries): (usize, usize)) -> Result<ShardCopy> {
-        let packing = |what: &str| self.writer(format!("{id}/{id}/{shard}-{what}-{anew}{tries}"));
+    async fn try_copy_rows(&self, id: &str, shard: ShardId, (restarts, tries): (usize, usize)) -> Result<ShardCopy> {
+        let writer = |what: &str| self.writer(format!("{id}/{id}/{shard}-{what}-{restarts}{tries}"));
         let mut rows = self.record.rows(shard, tries).await?;
         let first = rows.next().await?.with_context(|| format!("shard {shard} has no rows"))?;
         let mark =
             head(shard, &first)?.mark.with_context(|| format!("the rows of shard {shard} arrived out of order"))?;
-        let mut copying = ShardCopy { shard, rows: Vec::new(), index: mark.index, log: packing("log") };
+        let mut copy = ShardCopy { shard, rows: Vec::new(), index: mark.index, log: writer("log") };
         let (ended, mut is_ended) = watch::channel(false);
         let rows = async {
-            let parts = self.all_chunks(shard, first, rows, packing("rows")).await?;
+            let parts = self.pack_chunks(shard, first, rows, writer("rows")).await?;
             ended.send_replace(true);
             anyhow::Ok(parts)
         };
         let log = async {
-            while tokio::time::timeout(FOLLOWING, is_ended.wait_for(|ended| *ended)).await.is_err() {
-                self.follow(&mut copying, 0).await?;
+            while tokio::time::timeout(LOG_POLL_INTERVAL, is_ended.wait_for(|ended| *ended)).await.is_err() {
+                self.follow(&mut copy, 0).await?;
             }
             anyhow::Ok(())
         };
         let (parts, ()) = tokio::try_join!(rows, log)?;
-        copying.rows = parts;
-        Ok(copying)
+        copy.rows = parts;
+        Ok(copy)
     }
 
-    async fn all_chunks(
+    async fn pack_chunks(
         &self,
         shard: ShardId,
         first: Bytes,
         mut rows: ShardRows,
-        mut packing: PackWriter,
+        mut writer: PackWriter,
     ) -> Result<Vec<Part>> {
         let (mut chunk, mut number) = (first, 0);
         loop {
@@ -337,11 +338,11 @@ impl BackupRun<'_> {
             if head.number != number {
                 bail!("the rows of shard {shard} arrived out of order");
             }
-            packing.add(&chunk, self.pace).await?;
+            writer.add(&chunk, self.throttle).await?;
             let next = rows.next().await?;
             match next {
                 Some(_) if head.last => bail!("the rows of shard {shard} arrived out of order"),
-                None if head.last => return packing.finish().await,
+                None if head.last => return writer.finish().await,
                 None => {
                     let why = format!("the transfer of shard {shard} ended early");
                     bail!(RecordError::Unreachable { waited_s: 0, why });
@@ -352,52 +353,70 @@ impl BackupRun<'_> {
     }
 
     /// Copies a shard's log up to index `to`, or up to the newest entry if `to` is 0.
-    async fn follow(&self, copying: &mut ShardCopy, to: u64) -> Result<()> {
-        if to != 0 && to <= copying.index {
+    async fn follow(&self, copy: &mut ShardCopy, to: u64) -> Result<()> {
+        if to != 0 && to <= copy.index {
             return Ok(());
         }
-        let mut log = self.record.log(copying.shard, copying.index, to);
+        let mut log = self.record.log(copy.shard, copy.index, to);
         while let Some(entries) = log.next().await? {
             for frame in entries {
                 let entry = LogEntry::decode(frame.clone()).context("received a corrupt log entry")?;
-                if entry.index != copying.index + 1 {
+                if entry.index != copy.index + 1 {
                     bail!(
                         "received entry {} of shard {}, but expected entry {}",
                         entry.index,
-                        copying.shard,
-                        copying.index + 1
+                        copy.shard,
+                        copy.index + 1
                     );
                 }
-                copying.log.add(&frame, self.pace).await?;
-                copying.index = entry.index;
+                copy.log.add(&frame, self.throttle).await?;
+                copy.index = entry.index;
             }
         }
         Ok(())
     }
 
     /// Makes a shard's copy durable, and returns its part of the manifest.
-    async fn end(&self, copying: ShardCopy, cut: &Cut, baseline: &ErasureBaseline<'_>) -> Result<(String, Shard)> {
-        let ShardCopy { shard, rows, index, log } = copying;
-        let stand = &cut.shards[&shard];
-        if index < stand.index {
+    async fn finish_shard(
+        &self,
+        copy: ShardCopy,
+        cut: &ConsistentPoint,
+        baseline: &ErasureBaseline<'_>,
+    ) -> Result<(String, Shard)> {
+        let ShardCopy { shard, rows, index, log } = copy;
+        let position = &cut.shards[&shard];
+        if index < position.index {
             bail!("the log of shard {shard} ended at entry {index}, before the backup point");
         }
-        let (term, size) = (stand.term, stand.size);
+        let (term, size) = (position.term, position.size);
         let from = self.baseline_size(baseline, shard, size).await?;
-        let (gone, unsaid) = erasures::between(self.record, shard, from, size).await?;
-        let faces = erasures::faces_between(self.record, shard, from, size).await?;
-        let (root, log) = (HEXLOWER.encode(&stand.root), log.finish().await?);
-        Ok((shard.to_string(), Shard { term, index: stand.index, size, root, gone, unsaid, faces, rows, log }))
+        let (erased, held_texts) = erasures::between(self.record, shard, from, size).await?;
+        let avatars = erasures::avatars_between(self.record, shard, from, size).await?;
+        let (root, log) = (HEXLOWER.encode(&position.root), log.finish().await?);
+        Ok((
+            shard.to_string(),
+            Shard {
+                term,
+                index: position.index,
+                size,
+                root,
+                gone: erased,
+                unsaid: held_texts,
+                faces: avatars,
+                rows,
+                log,
+            },
+        ))
     }
 
     /// Returns the audit log size up to which earlier backups list erasures.
-    async fn baseline_size(&self, baseline: &ErasureBaseline<'_>, shard: ShardId, now: u64) -> Result<u64> {
+    async fn baseline_size(&self, baseline: &ErasureBaseline<'_>, shard: ShardId, current_size: u64) -> Result<u64> {
         Ok(match baseline {
             // Backups in another repository may list erasures, if the cluster was restored or the backups were moved.
             ErasureBaseline::Nothing => {
                 let cursors = self.record.cursors().await?.into_iter();
                 let reached = cursors.filter(|cursor| cursor.shard == shard && takes_backups(&cursor.worker));
-                reached.map(|cursor| cursor.index).min().unwrap_or(now)
+                reached.map(|cursor| cursor.index).min().unwrap_or(current_size)
             }
             ErasureBaseline::Until(newest) => newest.shard(shard).map_or(0, |shard| shard.size),
             ErasureBaseline::Unknown => 0,

@@ -16,13 +16,13 @@ use hansard_record::{Record, Run};
 use serde::{Deserialize, Serialize};
 
 use super::manifest::{Manifest, Shard, format_time};
-use super::repository::{Repository, begun_s};
+use super::repository::{Repository, start_time_s};
 
 /// The number of manifests read concurrently. There may be one for each minute of a month.
-const AT_ONCE: usize = 32;
+const READ_CONCURRENCY: usize = 32;
 
 /// An upper bound on the time from a backup's start, which is in its id, to its backup point.
-const LONGEST: Duration = Duration::from_secs(7 * 86_400);
+const MAX_BACKUP_DURATION: Duration = Duration::from_secs(7 * 86_400);
 
 /// Messages of one room that were erased or expired by a single audit log entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -56,9 +56,9 @@ pub(super) async fn between(
     from: u64,
     to: u64,
 ) -> Result<(Vec<ErasedMessages>, Vec<ErasedHeldTexts>)> {
-    let (mut gone, mut unsaid) = (Vec::new(), Vec::new());
+    let (mut messages, mut held_texts) = (Vec::new(), Vec::new());
     if from >= to {
-        return Ok((gone, unsaid));
+        return Ok((messages, held_texts));
     }
     let (mut follow, mut next) = (record.follow(shard, from), from);
     while next < to {
@@ -72,7 +72,7 @@ pub(super) async fn between(
                 && let AccountAction::Social(SocialAction::EraseProfile { index, ground, .. }) = action
                 && !ground.is_empty()
             {
-                unsaid.push(ErasedHeldTexts {
+                held_texts.push(ErasedHeldTexts {
                     items: leaves(record, shard, &index.to_string()).await?,
                     ground: Some(ground),
                 });
@@ -84,25 +84,25 @@ pub(super) async fn between(
             let target = entry.header.target.map(|index| index.to_string());
             let (Some(seqs), ground) = (content.gone.or(target), content.reason) else { continue };
             match entry.header.room {
-                Some(room) => gone.push(ErasedMessages { room: room.to_string(), seqs, ground }),
-                None => unsaid.push(ErasedHeldTexts { items: leaves(record, shard, &seqs).await?, ground }),
+                Some(room) => messages.push(ErasedMessages { room: room.to_string(), seqs, ground }),
+                None => held_texts.push(ErasedHeldTexts { items: leaves(record, shard, &seqs).await?, ground }),
             }
         }
     }
-    Ok((gone, unsaid))
+    Ok((messages, held_texts))
 }
 
 /// Returns the users whose avatars were erased in entries `from..to` of a shard's audit log, each with the legal
 /// ground.
-pub(super) async fn faces_between(
+pub(super) async fn avatars_between(
     record: &Record,
     shard: ShardId,
     from: u64,
     to: u64,
 ) -> Result<BTreeMap<String, String>> {
-    let mut faces = BTreeMap::new();
+    let mut avatars = BTreeMap::new();
     if shard != ShardId::META {
-        return Ok(faces);
+        return Ok(avatars);
     }
     let (mut follow, mut next) = (record.follow(shard, from), from);
     while next < to {
@@ -113,11 +113,11 @@ pub(super) async fn faces_between(
                 && let Some(MetaAction::Account(action)) = MetaCommand::of_entry(&entry).map(|command| command.action)
                 && let AccountAction::Social(SocialAction::EraseFace { person, ground, .. }) = action
             {
-                faces.insert(person.to_string(), ground);
+                avatars.insert(person.to_string(), ground);
             }
         }
     }
-    Ok(faces)
+    Ok(avatars)
 }
 
 /// Fetches the leaf hashes of the entries listed in `items`, such as `3,7-12`.
@@ -138,16 +138,16 @@ pub(super) async fn since(
     restored: &Manifest,
     moment_us: i64,
 ) -> Result<Vec<rebuild::Erasure>> {
-    let begun_before_s = begun_s(&restored.id).unwrap_or(i64::MAX);
-    let from_s = begun_before_s.min(moment_us / 1_000_000) - LONGEST.as_secs() as i64;
+    let begun_before_s = start_time_s(&restored.id).unwrap_or(i64::MAX);
+    let from_s = begun_before_s.min(moment_us / 1_000_000) - MAX_BACKUP_DURATION.as_secs() as i64;
     let mut backups = Vec::new();
     for chain in repository.newest_first().await? {
         let mut late = repository.objects.folders(&chain).await?;
-        late.retain(|id| begun_s(id).is_some_and(|begun_s| begun_s > from_s));
+        late.retain(|id| start_time_s(id).is_some_and(|begun_s| begun_s > from_s));
         backups.extend(late.into_iter().map(|id| (chain.clone(), id)));
     }
-    let read = backups.iter().map(|(chain, id)| async move { (id, repository.read_if_whole(chain, id).await) });
-    let mut read = stream::iter(read.collect::<Vec<_>>()).buffered(AT_ONCE);
+    let read = backups.iter().map(|(chain, id)| async move { (id, repository.read_if_complete(chain, id).await) });
+    let mut read = stream::iter(read.collect::<Vec<_>>()).buffered(READ_CONCURRENCY);
     let mut found = Vec::new();
     while let Some((id, manifest)) = read.next().await {
         let manifest = match manifest {
@@ -161,36 +161,37 @@ pub(super) async fn since(
                 continue;
             }
         };
-        let has_come_further = manifest.cluster == restored.cluster && manifest.progress() > restored.progress();
-        if manifest.until_us <= moment_us && !has_come_further {
+        let is_further_advanced = manifest.cluster == restored.cluster && manifest.progress() > restored.progress();
+        if manifest.until_us <= moment_us && !is_further_advanced {
             continue;
         }
-        for (shard, told) in manifest.shards {
-            let gone = gone_of(&shard, told).with_context(|| {
+        for (shard, listed) in manifest.shards {
+            let erasures = parse_erasures(&shard, listed).with_context(|| {
                 format!("backup {id}, taken at {}, has an invalid list of erasures", format_time(manifest.until_us))
             })?;
-            found.extend(gone);
+            found.extend(erasures);
         }
     }
     Ok(found)
 }
 
 /// Parses the erasures that a manifest lists for a shard. Returns `None` if the list is malformed.
-fn gone_of(shard: &str, told: Shard) -> Option<Vec<rebuild::Erasure>> {
+fn parse_erasures(shard: &str, listed: Shard) -> Option<Vec<rebuild::Erasure>> {
     let shard: ShardId = shard.parse().ok()?;
-    let gone = told.gone.into_iter().filter_map(|ErasedMessages { room, seqs, ground }| Some((room, seqs, ground?)));
-    let gone = gone.map(|(room, seqs, ground)| {
-        let contents = Contents::Said(room.parse().ok()?, content::seqs(&seqs)?);
+    let messages =
+        listed.gone.into_iter().filter_map(|ErasedMessages { room, seqs, ground }| Some((room, seqs, ground?)));
+    let messages = messages.map(|(room, seqs, ground)| {
+        let contents = Contents::Posted(room.parse().ok()?, content::seqs(&seqs)?);
         Some(rebuild::Erasure { contents, ground })
     });
-    let unsaid = told.unsaid.into_iter().filter_map(|ErasedHeldTexts { items, ground }| Some((items, ground?)));
-    let unsaid = unsaid.map(|(items, ground)| {
+    let held_texts = listed.unsaid.into_iter().filter_map(|ErasedHeldTexts { items, ground }| Some((items, ground?)));
+    let held_texts = held_texts.map(|(items, ground)| {
         let leaf = |hex: &str| -> Option<Hash> { HEXLOWER.decode(hex.as_bytes()).ok()?.try_into().ok() };
         let items = items.into_iter().map(|(item, hex)| Some((item, leaf(&hex)?)));
-        Some(rebuild::Erasure { contents: Contents::Unsaid(shard, items.collect::<Option<_>>()?), ground })
+        Some(rebuild::Erasure { contents: Contents::Unposted(shard, items.collect::<Option<_>>()?), ground })
     });
-    let face = |(person, ground): (String, _)| {
-        Some(rebuild::Erasure { contents: Contents::Face(person.parse().ok()?), ground })
+    let avatar = |(person, ground): (String, _)| {
+        Some(rebuild::Erasure { contents: Contents::Avatar(person.parse().ok()?), ground })
     };
-    gone.chain(unsaid).chain(told.faces.into_iter().map(face)).collect()
+    messages.chain(held_texts).chain(listed.faces.into_iter().map(avatar)).collect()
 }

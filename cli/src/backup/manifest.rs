@@ -69,7 +69,12 @@ impl Manifest {
     pub(super) const NAME: &'static str = "manifest.json";
 
     /// Creates a manifest without shards. `place` is the chain's id and the backup's id.
-    pub(super) fn new(place: (&str, &str), after: Option<String>, cluster: String, cut: &hansard_record::Cut) -> Self {
+    pub(super) fn new(
+        place: (&str, &str),
+        after: Option<String>,
+        cluster: String,
+        cut: &hansard_record::ConsistentPoint,
+    ) -> Self {
         Self {
             version: VERSION,
             id: place.1.to_owned(),
@@ -136,7 +141,7 @@ impl Manifest {
         self.shards.values().map(|shard| u128::from(shard.index)).sum()
     }
 
-    pub(super) fn ids(&self) -> Result<Vec<ShardId>> {
+    pub(super) fn shard_ids(&self) -> Result<Vec<ShardId>> {
         self.shards.keys().map(|id| id.parse().with_context(|| format!("invalid shard id {id:?}"))).collect()
     }
 }

@@ -148,9 +148,11 @@ pub(crate) struct Operators {
 }
 
 impl Operators {
-    fn both(&self) -> Result<[String; 2]> {
+    fn names(&self) -> Result<[String; 2]> {
         match &self.by[..] {
-            [one, other] if one.trim() != other.trim() && restored::fits(one) && restored::fits(other) => {
+            [one, other]
+                if one.trim() != other.trim() && restored::is_valid_text(one) && restored::is_valid_text(other) =>
+            {
                 Ok([one.trim().to_owned(), other.trim().to_owned()])
             }
             _ => Err(Failure::usage(
@@ -160,7 +162,7 @@ impl Operators {
         }
     }
 
-    fn end_tokens(&self) -> bool {
+    fn revokes_tokens(&self) -> bool {
         !self.keep_tokens
     }
 }
@@ -186,8 +188,12 @@ async fn create(args: CreateArgs) -> Result<Exit> {
     let (record, telemetry) = args.common.connect()?;
     let _telemetry = telemetry::init(&telemetry, "hansard-worker", "backup")?;
     let repository = Repository::open(&args.place.store)?;
-    let job =
-        BackupJob { record: &record, repository: &repository, pace: Throttle::new(args.pace), full_every: FULL_EVERY };
+    let job = BackupJob {
+        record: &record,
+        repository: &repository,
+        throttle: Throttle::new(args.pace),
+        full_every: FULL_EVERY,
+    };
     let taken = job.take(args.full, None).await?;
     print::line(&format!("{} contains all changes acknowledged up to {}", taken.id, taken.until))?;
     if let Some(keep) = args.keep {
@@ -200,7 +206,7 @@ async fn list(repository: &Repository, output: Output) -> Result<Exit> {
     let chains = repository.chains().await?;
     let mut rows = Vec::new();
     for (chain, backups) in &chains {
-        for (id, listed) in backups.iter().filter(|(_, listed)| listed.whole) {
+        for (id, listed) in backups.iter().filter(|(_, listed)| listed.is_complete) {
             let kind = if id == chain { "full" } else { "increment" };
             let mut json = serde_json::json!({"id": id, "kind": kind, "chain": chain, "bytes": listed.bytes});
             let mut key = String::new();
@@ -249,7 +255,7 @@ async fn verify(args: VerifyArgs) -> Result<Exit> {
 /// Checks an encrypted backup and the backups it depends on, as far as possible without the key.
 async fn verify_checksums(repository: &Repository, target: Manifest) -> Result<Exit> {
     let mut parts = Vec::new();
-    for backup in repository.line(target.clone()).await? {
+    for backup in repository.lineage(target.clone()).await? {
         parts.extend(backup.shards.into_values().flat_map(|shard| shard.rows.into_iter().chain(shard.log)));
     }
     for part in &parts {
@@ -266,23 +272,31 @@ async fn verify_checksums(repository: &Repository, target: Manifest) -> Result<E
 }
 
 async fn restore(args: RestoreArgs) -> Result<Exit> {
-    let by = args.by.both()?;
+    let by = args.by.names()?;
     let config = args.node.config()?;
     let repository = Arc::new(Repository::open(&args.place.store)?);
     let target = repository.find(args.id.as_deref(), args.moment).await?;
     let until_us = args.moment.unwrap_or(target.until_us);
     let moment = args.moment.filter(|moment_us| *moment_us < target.until_us);
     warn_if_in_future(until_us);
-    let mut gone = erasures::since(&repository, &target, until_us).await?;
+    let mut erased = erasures::since(&repository, &target, until_us).await?;
     for place in &args.erased_in {
-        gone.extend(erasures::since(&Repository::open(place)?, &target, until_us).await?);
+        erased.extend(erasures::since(&Repository::open(place)?, &target, until_us).await?);
     }
     let source = format!("backup {}", target.id);
-    let end_tokens = args.by.end_tokens();
+    let end_tokens = args.by.revokes_tokens();
     // Decisions made since the backup are lost, and even the newest backup may be a day old.
     let lacks_decisions = true;
-    let told = RestoreOptions { source, by, until_us: Some(until_us), now_us: 0, end_tokens, gone, lacks_decisions };
-    let restored = restore::restore(repository, target, moment, &config, Some(told)).await?;
+    let options = RestoreOptions {
+        source,
+        by,
+        until_us: Some(until_us),
+        now_us: 0,
+        revoke_tokens: end_tokens,
+        erasures: erased,
+        lacks_decisions,
+    };
+    let restored = restore::restore(repository, target, moment, &config, Some(options)).await?;
     print::line(&format!("restored {} audit log entries, up to {}", restored.entries, format_time(until_us)))?;
     print_next_steps(&restored.cluster.unwrap_or_default(), &config)?;
     Ok(Exit::Ok)

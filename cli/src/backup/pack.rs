@@ -19,14 +19,14 @@ use tokio::time::Instant;
 const MAGIC: &[u8; 8] = b"HANSARDB";
 const VERSION: u8 = 1;
 const ENCRYPTED_VERSION: u8 = 2;
-const HEAD: usize = MAGIC.len() + 1;
+const HEADER_LEN: usize = MAGIC.len() + 1;
 
 /// The size at which an object is finished; its last frame may exceed it. Large enough to keep the store's overhead
 /// low, and small enough to hold several objects in memory.
-const FULL: usize = 8 << 20;
+const TARGET_OBJECT_BYTES: usize = 8 << 20;
 
 /// The maximum number of concurrent uploads, not counting the object being filled.
-const UNDER_WAY: usize = 2;
+const MAX_UPLOADS: usize = 2;
 
 /// An object of a backup.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -36,17 +36,17 @@ pub(super) struct Part {
     pub(super) crc32c: u32,
 }
 
-fn damage(part: &Part, what: &str) -> String {
+fn damage_message(part: &Part, what: &str) -> String {
     format!("{} is {what}; use another backup, and check the disk or bucket", part.name)
 }
 
 /// Checks an object's size, checksum and format version. This needs no key.
 pub(super) fn check(part: &Part, bytes: &[u8]) -> Result<()> {
-    let damaged = |what: &str| damage(part, what);
+    let damaged = |what: &str| damage_message(part, what);
     if bytes.len() as u64 != part.bytes || crc32c::crc32c(bytes) != part.crc32c {
         bail!(damaged(if bytes.len() as u64 == part.bytes { "damaged" } else { "truncated" }));
     }
-    if bytes.len() < HEAD || &bytes[..MAGIC.len()] != MAGIC {
+    if bytes.len() < HEADER_LEN || &bytes[..MAGIC.len()] != MAGIC {
         bail!(damaged("not a backup file"));
     }
     if bytes[MAGIC.len()] > ENCRYPTED_VERSION {
@@ -58,14 +58,14 @@ pub(super) fn check(part: &Part, bytes: &[u8]) -> Result<()> {
 /// Verifies an object against its manifest entry, decrypts it if necessary, and returns its frames.
 pub(super) fn open(part: &Part, bytes: &Bytes, keys: Option<&Keyring>) -> Result<Vec<Bytes>> {
     check(part, bytes)?;
-    let damaged = |what: &str| damage(part, what);
+    let damaged = |what: &str| damage_message(part, what);
     let bytes = if bytes[MAGIC.len()] == ENCRYPTED_VERSION {
-        let clear = keys.and_then(|keys| BackupKey::decrypt(keys, &part.name, &bytes[HEAD..]));
-        Bytes::from(clear.with_context(|| damaged("damaged, or encrypted with another key"))?)
+        let plaintext = keys.and_then(|keys| BackupKey::decrypt(keys, &part.name, &bytes[HEADER_LEN..]));
+        Bytes::from(plaintext.with_context(|| damaged("damaged, or encrypted with another key"))?)
     } else {
         bytes.clone()
     };
-    let (mut frames, mut at) = (Vec::new(), HEAD);
+    let (mut frames, mut at) = (Vec::new(), HEADER_LEN);
     while at < bytes.len() {
         let length = bytes.get(at..at + 4).and_then(|length| length.try_into().ok()).map(u32::from_be_bytes);
         let end = length.and_then(|length| (at + 4).checked_add(length as usize)).filter(|end| *end <= bytes.len());
@@ -93,12 +93,12 @@ impl Throttle {
 
     /// Returns how many shards to read concurrently: fewer at a low rate, since nodes do not wait for a very slow
     /// reader.
-    pub(super) fn at_once(&self, most: usize) -> usize {
+    pub(super) fn concurrency(&self, max: usize) -> usize {
         let mib = self.bytes_per_second.map_or(u64::MAX, |bytes| bytes >> 20);
-        usize::try_from(mib / 2).unwrap_or(most).clamp(1, most)
+        usize::try_from(mib / 2).unwrap_or(max).clamp(1, max)
     }
 
-    async fn pass(&self, bytes: usize) {
+    async fn acquire(&self, bytes: usize) {
         let Some(rate) = self.bytes_per_second else { return };
         let at = {
             let mut due = self.due.lock().await;
@@ -115,49 +115,49 @@ pub(super) struct PackWriter {
     name: String,
     key: Option<BackupKey>,
     parts: Vec<Part>,
-    filling: Vec<u8>,
-    under_way: Vec<JoinHandle<Result<()>>>,
+    buffer: Vec<u8>,
+    uploads: Vec<JoinHandle<Result<()>>>,
 }
 
 impl PackWriter {
     pub(super) fn new(objects: &Objects, name: String, key: Option<BackupKey>) -> Self {
-        Self { objects: objects.clone(), name, key, parts: Vec::new(), filling: Vec::new(), under_way: Vec::new() }
+        Self { objects: objects.clone(), name, key, parts: Vec::new(), buffer: Vec::new(), uploads: Vec::new() }
     }
 
-    pub(super) async fn add(&mut self, frame: &[u8], pace: &Throttle) -> Result<()> {
-        pace.pass(frame.len()).await;
-        if self.filling.is_empty() {
-            self.filling.reserve(FULL + frame.len());
-            self.filling.extend_from_slice(MAGIC);
-            self.filling.push(VERSION);
+    pub(super) async fn add(&mut self, frame: &[u8], throttle: &Throttle) -> Result<()> {
+        throttle.acquire(frame.len()).await;
+        if self.buffer.is_empty() {
+            self.buffer.reserve(TARGET_OBJECT_BYTES + frame.len());
+            self.buffer.extend_from_slice(MAGIC);
+            self.buffer.push(VERSION);
         }
-        self.filling.extend_from_slice(&u32::try_from(frame.len())?.to_be_bytes());
-        self.filling.extend_from_slice(frame);
-        if self.filling.len() >= FULL { self.write().await } else { Ok(()) }
+        self.buffer.extend_from_slice(&u32::try_from(frame.len())?.to_be_bytes());
+        self.buffer.extend_from_slice(frame);
+        if self.buffer.len() >= TARGET_OBJECT_BYTES { self.write().await } else { Ok(()) }
     }
 
     async fn write(&mut self) -> Result<()> {
-        let clear = std::mem::take(&mut self.filling);
+        let plaintext = std::mem::take(&mut self.buffer);
         let name = format!("{}-{:06}", self.name, self.parts.len() + 1);
         let bytes = Bytes::from(match &self.key {
-            Some(key) => [&MAGIC[..], &[ENCRYPTED_VERSION][..], &key.encrypt(&name, &clear)[..]].concat(),
-            None => clear,
+            Some(key) => [&MAGIC[..], &[ENCRYPTED_VERSION][..], &key.encrypt(&name, &plaintext)[..]].concat(),
+            None => plaintext,
         });
         self.parts.push(Part { name: name.clone(), bytes: bytes.len() as u64, crc32c: crc32c::crc32c(&bytes) });
-        if self.under_way.len() >= UNDER_WAY {
-            self.under_way.remove(0).await??;
+        if self.uploads.len() >= MAX_UPLOADS {
+            self.uploads.remove(0).await??;
         }
         let objects = self.objects.clone();
-        self.under_way.push(tokio::spawn(async move { create(&objects, &name, bytes).await }));
+        self.uploads.push(tokio::spawn(async move { create(&objects, &name, bytes).await }));
         Ok(())
     }
 
     /// Writes the last object, waits until all objects are durable, and returns them.
     pub(super) async fn finish(mut self) -> Result<Vec<Part>> {
-        if !self.filling.is_empty() {
+        if !self.buffer.is_empty() {
             self.write().await?;
         }
-        for written in self.under_way {
+        for written in self.uploads {
             written.await??;
         }
         Ok(self.parts)
@@ -182,21 +182,21 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let place = folder.path().to_str().unwrap().parse().unwrap();
         let objects = Objects::open(&place, || panic!("no credentials")).unwrap();
-        let mut packing = PackWriter::new(&objects, "b/rows".to_owned(), None);
+        let mut writer = PackWriter::new(&objects, "b/rows".to_owned(), None);
         let frames: Vec<Vec<u8>> = (0..20_u8).map(|n| vec![n; 1 << 20]).collect();
         for frame in &frames {
-            packing.add(frame, &Throttle::new(None)).await.unwrap();
+            writer.add(frame, &Throttle::new(None)).await.unwrap();
         }
-        let parts = packing.finish().await.unwrap();
+        let parts = writer.finish().await.unwrap();
         let mut found = Vec::new();
         for part in &parts {
             found.extend(open(part, &objects.read(&part.name).await.unwrap(), None).unwrap());
         }
         assert!(parts.len() == 3 && found == frames);
-        let whole = objects.read(&parts[0].name).await.unwrap();
+        let intact = objects.read(&parts[0].name).await.unwrap();
         let why = |bytes: &[u8]| open(&parts[0], &Bytes::copy_from_slice(bytes), None).unwrap_err().to_string();
-        assert!(why(&whole[1..]).contains("b/rows-000001 is truncated"));
-        let mut damaged = whole.to_vec();
+        assert!(why(&intact[1..]).contains("b/rows-000001 is truncated"));
+        let mut damaged = intact.to_vec();
         damaged[4_000_000] ^= 1;
         assert!(why(&damaged).contains("b/rows-000001 is damaged"));
     }

@@ -9,12 +9,12 @@ use chrono::Utc;
 use clap::Args;
 use hansard_domain::ShardId;
 use hansard_domain::meta::{MetaView, NodeState};
-use hansard_node::rebuild::{Left, Rebuild, Remains, RestoreOptions};
+use hansard_node::rebuild::{Rebuild, RestoreOptions, SurvivingCopy, SurvivingData};
 use hansard_runtime::OsEntropy;
 use tokio::task::block_in_place;
 
 use super::manifest::format_time;
-use super::restore::give_up;
+use super::restore::discard;
 use super::{Operators, print_next_steps, warn_if_in_future};
 use crate::exit::{Exit, Failure};
 use crate::os::descriptors;
@@ -39,7 +39,7 @@ pub(crate) struct RecoverArgs {
 
 /// Prints the surviving data and the expected loss. Recovers only if `--accept` has the matching confirmation code.
 pub(crate) async fn run(args: RecoverArgs) -> Result<Exit> {
-    let by = args.by.both()?;
+    let by = args.by.names()?;
     let config = args.node.config()?;
     config.check()?;
     let left: BTreeSet<PathBuf> =
@@ -49,7 +49,7 @@ pub(crate) async fn run(args: RecoverArgs) -> Result<Exit> {
     }
     // Each open data directory can use half of the default file descriptor limit of many systems.
     descriptors::raise();
-    let remains = block_in_place(|| Remains::open(&args.left, config.keys.as_ref()))?;
+    let remains = block_in_place(|| SurvivingData::open(&args.left, config.keys.as_ref()))?;
     let lost = lost(&remains);
     print_remains(&remains, &args.left)?;
     if !lost.is_empty() {
@@ -61,8 +61,8 @@ pub(crate) async fn run(args: RecoverArgs) -> Result<Exit> {
     }
     warn_if_in_future(remains.shards.values().filter_map(|left| left.newest_us).max().unwrap_or_default());
     let bytes = remains.bytes()?;
-    let word = word(&remains);
-    if args.accept.as_deref() != Some(&word) {
+    let confirmation_code = confirmation_code(&remains);
+    if args.accept.as_deref() != Some(&confirmation_code) {
         if let Err(obstacle) = Rebuild::check(&config, bytes) {
             print::line(&format!("\nRecovery cannot start yet: {obstacle}"))?;
         }
@@ -72,7 +72,7 @@ pub(crate) async fn run(args: RecoverArgs) -> Result<Exit> {
         };
         print::line(&format!(
             "\n{how} If you can still start a majority of the old nodes, do that instead, and no data is lost.\n\
-             Otherwise, shut them down permanently, and run this command again with --accept {word}"
+             Otherwise, shut them down permanently, and run this command again with --accept {confirmation_code}"
         ))?;
         return Ok(Exit::Refused);
     }
@@ -82,7 +82,7 @@ pub(crate) async fn run(args: RecoverArgs) -> Result<Exit> {
         .map(|left| left.at)
         .collect::<BTreeSet<_>>()
         .into_iter()
-        .map(|at| name(&remains, at))
+        .map(|at| node_name(&remains, at))
         .collect();
     let mut source = format!("nodes {}", names.join(", "));
     source.truncate(source.floor_char_boundary(hansard_domain::restored::MAX_STATEMENT_TEXT_BYTES));
@@ -95,20 +95,28 @@ pub(crate) async fn run(args: RecoverArgs) -> Result<Exit> {
             remains.copy(*shard, &rebuild)
         };
         if let Err(error) = remains.shards.keys().enumerate().try_for_each(copy) {
-            give_up(rebuild);
+            discard(rebuild);
             return Err(error);
         }
         let now_us = Utc::now().timestamp_micros();
-        let lacks_decisions = remains.shards.get(&ShardId::META).is_none_or(|left| !left.whole);
-        let end_tokens = args.by.end_tokens();
-        let told = RestoreOptions { source, by, until_us: None, now_us, end_tokens, gone: Vec::new(), lacks_decisions };
-        rebuild.finish(&told, &OsEntropy)
+        let lacks_decisions = remains.shards.get(&ShardId::META).is_none_or(|left| !left.has_quorum);
+        let end_tokens = args.by.revokes_tokens();
+        let options = RestoreOptions {
+            source,
+            by,
+            until_us: None,
+            now_us,
+            revoke_tokens: end_tokens,
+            erasures: Vec::new(),
+            lacks_decisions,
+        };
+        rebuild.finish(&options, &OsEntropy)
     })?;
     print_next_steps(&cluster.to_string(), &config)?;
     Ok(Exit::Ok)
 }
 
-fn name(remains: &Remains, at: usize) -> String {
+fn node_name(remains: &SurvivingData, at: usize) -> String {
     let node = remains.node(at);
     remains.view.nodes.get(&node).map_or_else(|| node.to_string(), |row| row.info.name.clone())
 }
@@ -121,13 +129,13 @@ fn shard_name(view: &MetaView, shard: ShardId) -> String {
 }
 
 /// Returns the names of the shards that have no surviving replica.
-fn lost(remains: &Remains) -> Vec<String> {
+fn lost(remains: &SurvivingData) -> Vec<String> {
     let places = remains.view.places().map(|place| place.shard);
     places.filter(|shard| !remains.shards.contains_key(shard)).map(|shard| shard_name(&remains.view, shard)).collect()
 }
 
-fn print_remains(remains: &Remains, folders: &[PathBuf]) -> Result<()> {
-    let missing = |left: &Left| match left.whole {
+fn print_remains(remains: &SurvivingData, folders: &[PathBuf]) -> Result<()> {
+    let missing = |left: &SurvivingCopy| match left.has_quorum {
         true => "nothing".to_owned(),
         false => match left.newest_us {
             Some(newest_us) => format!("any changes acknowledged after {}", format_time(newest_us)),
@@ -135,24 +143,24 @@ fn print_remains(remains: &Remains, folders: &[PathBuf]) -> Result<()> {
         },
     };
     let rows = remains.shards.iter().map(|(shard, left)| {
-        let here = format!("{} of {}", left.here.len(), left.voters.len());
+        let here = format!("{} of {}", left.available_voters.len(), left.voters.len());
         vec![shard_name(&remains.view, *shard), here, folders[left.at].display().to_string(), missing(left)]
     });
     render::table(&["what", "replicas found", "latest copy", "missing"], rows)?;
-    let gone = remains.view.nodes.values().filter(|row| row.state == NodeState::Active);
-    let gone = gone.filter(|row| !(0..folders.len()).any(|at| remains.node(at) == row.info.id));
-    let gone: Vec<&str> = gone.map(|row| row.info.name.as_str()).collect();
-    if !gone.is_empty() {
-        print::line(&format!("missing nodes: {}", gone.join(", ")))?;
+    let missing_nodes = remains.view.nodes.values().filter(|row| row.state == NodeState::Active);
+    let missing_nodes = missing_nodes.filter(|row| !(0..folders.len()).any(|at| remains.node(at) == row.info.id));
+    let missing_nodes: Vec<&str> = missing_nodes.map(|row| row.info.name.as_str()).collect();
+    if !missing_nodes.is_empty() {
+        print::line(&format!("missing nodes: {}", missing_nodes.join(", ")))?;
     }
     Ok(())
 }
 
 /// Returns a checksum of the surviving data, so that `--accept` confirms exactly the state that the operator was shown.
-fn word(remains: &Remains) -> String {
+fn confirmation_code(remains: &SurvivingData) -> String {
     let mut seen = format!("{:?}", remains.view.cluster);
     for (shard, left) in &remains.shards {
-        seen.push_str(&format!("{shard}{:?}{}", left.newest, left.whole));
+        seen.push_str(&format!("{shard}{:?}{}", left.newest, left.has_quorum));
     }
     format!("{:08x}", crc32c::crc32c(seen.as_bytes()))
 }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::{Context, Result};
 use clap::Args;
-use hansard_node::rebuild::{LostChange, OfficeRecovery, Remains};
+use hansard_node::rebuild::{LostChange, OfficeRecovery, SurvivingData};
 use hansard_runtime::net::Tls;
 use tokio::task::block_in_place;
 
@@ -26,7 +26,7 @@ pub(crate) struct RecoverOfficeArgs {
 pub(crate) async fn run(args: RecoverOfficeArgs) -> Result<Exit> {
     let config = args.node.config()?;
     descriptors::raise();
-    let remains = block_in_place(|| Remains::open(&args.directories, config.keys.as_ref()))?;
+    let remains = block_in_place(|| SurvivingData::open(&args.directories, config.keys.as_ref()))?;
     let nodes = [config.advertise.unwrap_or(config.listen)].into_iter().chain(config.seeds).collect();
     let tls = config.tls.as_ref().map(Tls::load).transpose()?;
     let (mut replayed, mut present, mut skipped) = (0_u64, 0_u64, 0_u64);

@@ -17,14 +17,14 @@ use super::pack::create;
 use crate::exit::Failure;
 
 /// The format of the timestamp in a backup's id.
-const TIME: &str = "%Y%m%dT%H%M%S%.3fZ";
+const ID_TIME_FORMAT: &str = "%Y%m%dT%H%M%S%.3fZ";
 
 /// A backup that still has no manifest after this time is considered abandoned.
-const GIVEN_UP: Duration = Duration::from_secs(86_400);
+const ABANDONED_AFTER: Duration = Duration::from_secs(86_400);
 
 /// The number of objects deleted concurrently. A day of backups has tens of thousands, and no backup is taken during
 /// pruning.
-const DELETED_AT_ONCE: usize = 32;
+const DELETE_CONCURRENCY: usize = 32;
 
 /// Lists, finds, reads and prunes the backups in one store.
 pub(crate) struct Repository {
@@ -35,7 +35,7 @@ pub(crate) struct Repository {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct ListedBackup {
     pub(super) bytes: u64,
-    pub(super) whole: bool,
+    pub(super) is_complete: bool,
     /// When the backup's last object was written, in Unix seconds by the store's clock.
     pub(super) written_s: i64,
 }
@@ -44,26 +44,26 @@ pub(super) struct ListedBackup {
 pub(super) type Chains = BTreeMap<String, BTreeMap<String, ListedBackup>>;
 
 /// The number of manifests read concurrently.
-const READ_AT_ONCE: usize = 32;
+const READ_CONCURRENCY: usize = 32;
 
 /// Returns a new id that sorts after `newest`. Its timestamp is `now`, unless that is too early.
 fn id_after(newest: Option<&str>, now: DateTime<Utc>) -> String {
-    let next = newest.and_then(begun).map(|begun| begun + TimeDelta::milliseconds(1));
-    format!("{}-{:08x}", next.map_or(now, |next| next.max(now)).format(TIME), OsEntropy.next_u64() >> 32)
+    let next = newest.and_then(start_time).map(|start_time| start_time + TimeDelta::milliseconds(1));
+    format!("{}-{:08x}", next.map_or(now, |next| next.max(now)).format(ID_TIME_FORMAT), OsEntropy.next_u64() >> 32)
 }
 
-fn begun(id: &str) -> Option<DateTime<Utc>> {
-    Some(NaiveDateTime::parse_from_str(id.split_once('-')?.0, TIME).ok()?.and_utc())
+fn start_time(id: &str) -> Option<DateTime<Utc>> {
+    Some(NaiveDateTime::parse_from_str(id.split_once('-')?.0, ID_TIME_FORMAT).ok()?.and_utc())
 }
 
 /// Returns the start time in a backup's id, in Unix seconds.
-pub(super) fn begun_s(id: &str) -> Option<i64> {
-    begun(id).map(|begun| begun.timestamp())
+pub(super) fn start_time_s(id: &str) -> Option<i64> {
+    start_time(id).map(|begun| begun.timestamp())
 }
 
 /// Whether the id's timestamp is in the future. Releases before 0.3 could follow such an id with lower ids.
-fn is_ahead(id: &str) -> bool {
-    begun(id).is_some_and(|begun| begun > Utc::now() + TimeDelta::minutes(1))
+fn is_in_future(id: &str) -> bool {
+    start_time(id).is_some_and(|begun| begun > Utc::now() + TimeDelta::minutes(1))
 }
 
 fn chains(found: Vec<ObjectInfo>) -> Chains {
@@ -71,13 +71,13 @@ fn chains(found: Vec<ObjectInfo>) -> Chains {
     for object in found {
         let mut parts = object.name.splitn(3, '/');
         let (Some(chain), Some(id), Some(name)) = (parts.next(), parts.next(), parts.next()) else { continue };
-        if begun_s(chain).is_none() || begun_s(id).is_none() {
+        if start_time_s(chain).is_none() || start_time_s(id).is_none() {
             continue;
         }
         let listed = chains.entry(chain.to_owned()).or_default().entry(id.to_owned()).or_default();
         listed.bytes += object.bytes;
         listed.written_s = listed.written_s.max(object.written_s);
-        listed.whole |= name == Manifest::NAME;
+        listed.is_complete |= name == Manifest::NAME;
     }
     chains
 }
@@ -96,19 +96,19 @@ impl Repository {
     /// Lists only the chain ids, in descending order.
     pub(super) async fn newest_first(&self) -> Result<Vec<String>> {
         let mut ids = self.objects.folders("").await?;
-        ids.retain(|id| begun_s(id).is_some());
+        ids.retain(|id| start_time_s(id).is_some());
         ids.reverse();
         Ok(ids)
     }
 
     /// Lists the ids of a chain's complete backups, in ascending order.
-    async fn whole(&self, chain: &str) -> Result<Vec<String>> {
+    async fn complete_backups(&self, chain: &str) -> Result<Vec<String>> {
         let backups = chains(self.objects.list(chain).await?).remove(chain).unwrap_or_default();
-        Ok(backups.into_iter().filter(|(_, listed)| listed.whole).map(|(id, _)| id).collect())
+        Ok(backups.into_iter().filter(|(_, listed)| listed.is_complete).map(|(id, _)| id).collect())
     }
 
     /// Reads a backup's manifest, or returns `None` if the backup is absent or incomplete.
-    pub(super) async fn read_if_whole(&self, chain: &str, id: &str) -> Result<Option<Manifest>> {
+    pub(super) async fn read_if_complete(&self, chain: &str, id: &str) -> Result<Option<Manifest>> {
         match self.read(chain, id).await {
             Err(error) if matches!(error.downcast_ref(), Some(ObjectsError::Missing(_))) => Ok(None),
             read => read.map(Some),
@@ -130,38 +130,38 @@ impl Repository {
     pub(super) async fn next_id(&self, chain: Option<&str>) -> Result<String> {
         let mut ids = self.objects.folders(chain.unwrap_or_default()).await?;
         ids.extend(chain.map(str::to_owned));
-        ids.retain(|id| begun(id).is_some());
+        ids.retain(|id| start_time(id).is_some());
         Ok(id_after(ids.iter().max().map(String::as_str), Utc::now()))
     }
 
     /// Lists the chain ids, newest first. If an id is dated in the future, orders the chains by their contents instead.
     async fn newest_chains(&self) -> Result<Vec<String>> {
         let chains = self.newest_first().await?;
-        if !chains.first().is_some_and(|newest| is_ahead(newest)) {
+        if !chains.first().is_some_and(|newest| is_in_future(newest)) {
             return Ok(chains);
         }
         let fulls = stream::iter(chains.into_iter().map(|chain| async move {
-            let full = self.read_if_whole(&chain, &chain).await?;
+            let full = self.read_if_complete(&chain, &chain).await?;
             anyhow::Ok((full.map(|full| full.progress()), chain))
         }));
-        let mut chains: Vec<_> = fulls.buffered(READ_AT_ONCE).try_collect().await?;
+        let mut chains: Vec<_> = fulls.buffered(READ_CONCURRENCY).try_collect().await?;
         chains.sort();
         Ok(chains.into_iter().rev().map(|(_, chain)| chain).collect())
     }
 
     /// Reads the manifests of a chain's complete backups, ordered by log progress.
     async fn in_order(&self, chain: &str) -> Result<Vec<Manifest>> {
-        let ids = self.whole(chain).await?;
+        let ids = self.complete_backups(chain).await?;
         let read = stream::iter(ids.iter().map(|id| self.read(chain, id)));
-        let mut found: Vec<Manifest> = read.buffered(READ_AT_ONCE).try_collect().await?;
+        let mut found: Vec<Manifest> = read.buffered(READ_CONCURRENCY).try_collect().await?;
         found.sort_by_key(Manifest::progress);
         Ok(found)
     }
 
     pub(super) async fn newest(&self) -> Result<Option<Manifest>> {
         for chain in self.newest_chains().await? {
-            match self.whole(&chain).await?.last() {
-                Some(id) if is_ahead(id) => return Ok(self.in_order(&chain).await?.pop()),
+            match self.complete_backups(&chain).await?.last() {
+                Some(id) if is_in_future(id) => return Ok(self.in_order(&chain).await?.pop()),
                 Some(id) => return self.read(&chain, id).await.map(Some),
                 None => {}
             }
@@ -171,14 +171,14 @@ impl Repository {
 
     /// Returns the name of an object that is missing from `newest` or from a backup it depends on, if any.
     pub(super) async fn first_missing_object(&self, newest: &Manifest) -> Result<Option<String>> {
-        let there: HashMap<String, u64> =
+        let sizes: HashMap<String, u64> =
             self.objects.list(&newest.chain).await?.into_iter().map(|found| (found.name, found.bytes)).collect();
         let chain = self.in_order(&newest.chain).await?;
         let chain: HashMap<&str, &Manifest> = chain.iter().map(|manifest| (&*manifest.id, manifest)).collect();
         let mut next = Some(&*newest.id);
         while let Some(id) = next {
             let Some(manifest) = chain.get(id) else { return Ok(Some(Manifest::path(&newest.chain, id))) };
-            let lost = manifest.parts().find(|part| there.get(&part.name) != Some(&part.bytes));
+            let lost = manifest.parts().find(|part| sizes.get(&part.name) != Some(&part.bytes));
             if let Some(lost) = lost {
                 return Ok(Some(lost.name.clone()));
             }
@@ -188,27 +188,27 @@ impl Repository {
     }
 
     /// Returns `target` and the backups it depends on, starting with the full backup.
-    pub(super) async fn line(&self, target: Manifest) -> Result<Vec<Manifest>> {
-        let mut line = vec![target];
-        while let Some(after) = &line[0].after {
-            if line.iter().any(|manifest| manifest.id == *after) {
-                bail!("backup {} depends on itself, so its manifest is damaged; use another backup", line[0].id);
+    pub(super) async fn lineage(&self, target: Manifest) -> Result<Vec<Manifest>> {
+        let mut lineage = vec![target];
+        while let Some(after) = &lineage[0].after {
+            if lineage.iter().any(|manifest| manifest.id == *after) {
+                bail!("backup {} depends on itself, so its manifest is damaged; use another backup", lineage[0].id);
             }
-            let before = self.read(&line[0].chain, after).await;
+            let before = self.read(&lineage[0].chain, after).await;
             let before =
-                before.with_context(|| format!("backup {} depends on {after}, which is missing", line[0].id))?;
-            line.insert(0, before);
+                before.with_context(|| format!("backup {} depends on {after}, which is missing", lineage[0].id))?;
+            lineage.insert(0, before);
         }
-        Ok(line)
+        Ok(lineage)
     }
 
     /// Finds the backup to restore: the one with `id`, the one that covers `moment_us`, or else the newest.
     pub(super) async fn find(&self, id: Option<&str>, moment_us: Option<i64>) -> Result<Manifest> {
         if let Some(id) = id {
             // A chain gets one more backup after the next chain has begun, so earlier chains are searched too.
-            let chains = if begun_s(id).is_some() { self.newest_first().await? } else { Vec::new() };
+            let chains = if start_time_s(id).is_some() { self.newest_first().await? } else { Vec::new() };
             for chain in chains.iter().filter(|chain| chain.as_str() <= id) {
-                if let Some(found) = self.read_if_whole(chain, id).await? {
+                if let Some(found) = self.read_if_complete(chain, id).await? {
                     return Ok(found);
                 }
             }
@@ -219,9 +219,9 @@ impl Repository {
         let Some(moment_us) = moment_us else { return Ok(self.newest().await?.ok_or_else(none)?) };
         let mut next: Option<Manifest> = None;
         for chain in self.newest_chains().await? {
-            let Some(full) = self.read_if_whole(&chain, &chain).await? else { continue };
+            let Some(full) = self.read_if_complete(&chain, &chain).await? else { continue };
             // The full backup may be dated by a clock that was ahead, so use the earliest time of several backups.
-            let (ids, mut begins_us) = (self.whole(&chain).await?, full.until_us);
+            let (ids, mut begins_us) = (self.complete_backups(&chain).await?, full.until_us);
             for id in [ids.get(1), ids.last()].into_iter().flatten() {
                 begins_us = begins_us.min(self.read(&chain, id).await?.until_us);
             }
@@ -230,7 +230,7 @@ impl Repository {
                 continue;
             }
             let all = self.in_order(&chain).await?;
-            if let Some(found) = leads_to(&all, moment_us) {
+            if let Some(found) = first_covering(&all, moment_us) {
                 return Ok(found.clone());
             }
             let end = all.last().unwrap_or(&full);
@@ -251,14 +251,14 @@ impl Repository {
     /// Deletes abandoned backups, and chains whose newest backup is older than `keep`, but never the newest chain.
     /// Returns the number of backups deleted. `trusted_now_us` is the trusted cluster time, a lower bound on the
     /// current time.
-    pub(super) async fn prune(&self, keep: Duration, surely_us: i64) -> Result<usize> {
+    pub(super) async fn prune(&self, keep: Duration, trusted_now_us: i64) -> Result<usize> {
         let found = self.objects.list("").await?;
         // A fast local clock must not cause deletions. It also dates the files of a directory store, so the trusted
         // cluster time is needed as well.
         let newest_s = found.iter().map(|object| object.written_s).max().unwrap_or_default();
-        let now_s = Utc::now().timestamp().min(newest_s).min(surely_us / 1_000_000);
-        let gone = too_old(&chains(found.clone()), now_s, keep);
-        let belongs = |name: &str| name.match_indices('/').any(|(end, _)| gone.contains(&name[..end]));
+        let now_s = Utc::now().timestamp().min(newest_s).min(trusted_now_us / 1_000_000);
+        let expired = expired_prefixes(&chains(found.clone()), now_s, keep);
+        let belongs = |name: &str| name.match_indices('/').any(|(end, _)| expired.contains(&name[..end]));
         // Delete manifests first, so that a partly deleted backup is never taken for a complete one.
         let (manifests, others): (Vec<_>, Vec<_>) = found
             .iter()
@@ -267,7 +267,7 @@ impl Repository {
         let count = manifests.len();
         for objects in [manifests, others] {
             let deleted = stream::iter(objects).map(|object| self.objects.delete(&object.name));
-            if let Err(error) = deleted.buffer_unordered(DELETED_AT_ONCE).try_collect::<()>().await {
+            if let Err(error) = deleted.buffer_unordered(DELETE_CONCURRENCY).try_collect::<()>().await {
                 tracing::warn!(%error, "cannot delete an expired backup; an object lock may protect it");
                 break;
             }
@@ -278,7 +278,7 @@ impl Repository {
 
 /// Returns the chain's first backup that covers `moment_us`. Ignores a backup that is dated after its successor, since
 /// its clock was ahead.
-fn leads_to(chain: &[Manifest], moment_us: i64) -> Option<&Manifest> {
+fn first_covering(chain: &[Manifest], moment_us: i64) -> Option<&Manifest> {
     let (mut found, mut later_us) = (None, i64::MAX);
     for manifest in chain.iter().rev().take_while(|manifest| manifest.until_us >= moment_us) {
         if manifest.until_us <= later_us {
@@ -289,26 +289,26 @@ fn leads_to(chain: &[Manifest], moment_us: i64) -> Option<&Manifest> {
 }
 
 /// Returns the directories to delete, each as `CHAIN` or `CHAIN/ID`.
-fn too_old(chains: &Chains, now_s: i64, keep: Duration) -> BTreeSet<String> {
+fn expired_prefixes(chains: &Chains, now_s: i64, keep: Duration) -> BTreeSet<String> {
     let older = |backup: &ListedBackup, than: Duration| backup.written_s + (than.as_secs() as i64) < now_s;
-    let newest = chains.iter().rev().find(|(chain, backups)| backups.get(*chain).is_some_and(|full| full.whole));
+    let newest = chains.iter().rev().find(|(chain, backups)| backups.get(*chain).is_some_and(|full| full.is_complete));
     let newest = newest.map(|(chain, _)| chain);
-    let mut gone = BTreeSet::new();
+    let mut expired = BTreeSet::new();
     for (chain, backups) in chains {
         if Some(chain) != newest && backups.values().all(|backup| older(backup, keep)) {
-            gone.insert(chain.clone());
+            expired.insert(chain.clone());
         }
-        let given_up = backups.iter().filter(|(_, backup)| !backup.whole && older(backup, GIVEN_UP));
-        gone.extend(given_up.map(|(id, _)| format!("{chain}/{id}")));
+        let abandoned = backups.iter().filter(|(_, backup)| !backup.is_complete && older(backup, ABANDONED_AFTER));
+        expired.extend(abandoned.map(|(id, _)| format!("{chain}/{id}")));
     }
-    gone
+    expired
 }
 
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
     use hansard_domain::{RoomId, ShardId};
-    use hansard_record::Cut;
+    use hansard_record::ConsistentPoint;
 
     use super::*;
     use crate::backup::erasures::{self, ErasedMessages};
@@ -323,7 +323,7 @@ mod tests {
         let object = |chain: u32, day: u32, name: &str| ObjectInfo {
             name: format!("{}/{}/{name}", id(chain), id(day)),
             bytes: 1,
-            written_s: begun_s(&id(day)).unwrap(),
+            written_s: start_time_s(&id(day)).unwrap(),
         };
         let found = vec![
             object(1, 1, "manifest.json"),
@@ -335,13 +335,13 @@ mod tests {
         ];
         let chains = chains(found);
         assert_eq!(chains.len(), 3);
-        let now_s = begun_s(&id(9)).unwrap();
+        let now_s = start_time_s(&id(9)).unwrap();
         let days = |days: u64| Duration::from_secs(days * 86_400);
-        let gone = |keep| too_old(&chains, now_s, days(keep)).into_iter().collect::<Vec<_>>();
-        let given_up = [format!("{}/{}", id(5), id(6)), format!("{}/{}", id(7), id(7))];
-        assert_eq!(gone(7), given_up);
-        assert_eq!(gone(4), [&[id(1)][..], &given_up].concat());
-        assert_eq!(gone(1)[..3], [id(1), given_up[0].clone(), id(7)], "the newest complete chain is always kept");
+        let expired = |keep| expired_prefixes(&chains, now_s, days(keep)).into_iter().collect::<Vec<_>>();
+        let abandoned = [format!("{}/{}", id(5), id(6)), format!("{}/{}", id(7), id(7))];
+        assert_eq!(expired(7), abandoned);
+        assert_eq!(expired(4), [&[id(1)][..], &abandoned].concat());
+        assert_eq!(expired(1)[..3], [id(1), abandoned[0].clone(), id(7)], "the newest complete chain is always kept");
     }
 
     #[tokio::test]
@@ -349,9 +349,9 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let repository = Repository::open(folder.path().to_str().unwrap()).unwrap();
         let id = |day: i64| format!("202612{day:02}T000000.000Z-00000001");
-        let us = |day: i64| begun_s(&id(day)).unwrap() * 1_000_000;
+        let us = |day: i64| start_time_s(&id(day)).unwrap() * 1_000_000;
         for (chain, day) in [(1, 1), (1, 2), (3, 3), (3, 4), (3, 5)] {
-            let cut = Cut { at_us: us(day), level: 2, shards: BTreeMap::new() };
+            let cut = ConsistentPoint { at_us: us(day), level: 2, shards: BTreeMap::new() };
             let after = (chain != day).then(|| id(day - 1));
             repository.write(&Manifest::new((&id(chain), &id(day)), after, "c".to_owned(), &cut)).await.unwrap();
         }
@@ -373,12 +373,12 @@ mod tests {
 
     /// Creates a repository from `(chain, id, backup point, log index)` tuples. The ids need not agree with the backup
     /// points.
-    async fn place(backups: &[(&str, &str, i64, u64)]) -> (tempfile::TempDir, Repository) {
+    async fn repository_with(backups: &[(&str, &str, i64, u64)]) -> (tempfile::TempDir, Repository) {
         let folder = tempfile::tempdir().unwrap();
         let repository = Repository::open(folder.path().to_str().unwrap()).unwrap();
         let mut before: Option<String> = None;
         for (chain, id, at_us, index) in backups {
-            let cut = Cut { at_us: *at_us, level: 2, shards: BTreeMap::new() };
+            let cut = ConsistentPoint { at_us: *at_us, level: 2, shards: BTreeMap::new() };
             let after = before.take().filter(|_| chain != id);
             let mut manifest = Manifest::new((chain, id), after, "c".to_owned(), &cut);
             let (part, bytes) = (format!("{chain}/{id}/log-000001"), Bytes::from_static(b"abc"));
@@ -405,7 +405,7 @@ mod tests {
     #[tokio::test]
     async fn newest_backup_is_chosen_by_progress_despite_wrong_clocks() {
         let now = Utc::now();
-        let id = |days: i64| format!("{}-00000001", (now + TimeDelta::days(days)).format(TIME));
+        let id = |days: i64| format!("{}-00000001", (now + TimeDelta::days(days)).format(ID_TIME_FORMAT));
         let us = |hours: i64| (now + TimeDelta::hours(hours)).timestamp_micros();
         // Ids as releases before 0.3 could leave them: the first backup and one in the next chain are dated in the
         // future.
@@ -418,19 +418,20 @@ mod tests {
             (&full, &wrong, us(700), 50),
             (&full, &three, us(-4), 60),
         ];
-        let (_folder, repository) = place(&backups).await;
+        let (_folder, repository) = repository_with(&backups).await;
         assert_eq!(repository.newest().await.unwrap().unwrap().id, three);
         let next = repository.next_id(None).await.unwrap();
         assert!(next > ahead && next[..8] == ahead[..8], "the next chain's id sorts last: {next}");
-        for (hours, leads) in [(-9, &ahead), (-8, &one), (-7, &full), (-6, &two), (-5, &three), (-4, &three)] {
-            assert_eq!(repository.find(None, Some(us(hours))).await.unwrap().id, *leads, "{hours}");
+        for (hours, expected) in [(-9, &ahead), (-8, &one), (-7, &full), (-6, &two), (-5, &three), (-4, &three)] {
+            assert_eq!(repository.find(None, Some(us(hours))).await.unwrap().id, *expected, "{hours}");
         }
     }
 
     #[tokio::test]
     async fn missing_object_in_chain_is_detected() {
         let (one, two, three) = (id_after(None, Utc::now()), id_after(None, Utc::now()), id_after(None, Utc::now()));
-        let (folder, repository) = place(&[(&one, &one, 1, 1), (&one, &two, 2, 2), (&one, &three, 3, 3)]).await;
+        let (folder, repository) =
+            repository_with(&[(&one, &one, 1, 1), (&one, &two, 2, 2), (&one, &three, 3, 3)]).await;
         let newest = repository.read(&one, &three).await.unwrap();
         assert_eq!(repository.first_missing_object(&newest).await.unwrap(), None);
         let lost = format!("{one}/{two}/log-000001");
@@ -446,11 +447,15 @@ mod tests {
         let (now, day) = (Utc::now(), Duration::from_secs(86_400));
         let (then, keep) = (now - 10 * day, 5 * day);
         let (old, new) = (id_after(None, then), id_after(None, now));
-        let (folder, repository) = place(&[(&old, &old, 1, 1), (&new, &new, 2, 2)]).await;
+        let (folder, repository) = repository_with(&[(&old, &old, 1, 1), (&new, &new, 2, 2)]).await;
         for object in std::fs::read_dir(folder.path().join(&old).join(&old)).unwrap() {
             std::fs::File::open(object.unwrap().path()).unwrap().set_modified(then.into()).unwrap();
         }
-        assert_eq!(repository.prune(keep, then.timestamp_micros()).await.unwrap(), 0, "only the local clock has advanced");
+        assert_eq!(
+            repository.prune(keep, then.timestamp_micros()).await.unwrap(),
+            0,
+            "only the local clock has advanced"
+        );
         assert_eq!(repository.prune(keep, now.timestamp_micros()).await.unwrap(), 1);
     }
 
@@ -458,7 +463,7 @@ mod tests {
     async fn later_erasures_are_found_for_future_dated_backup() {
         let (now, year_us) = (Utc::now(), 365 * 86_400 * 1_000_000);
         let first = id_after(None, now);
-        let (_folder, repository) = place(&[(&first, &first, now.timestamp_micros() + year_us, 1)]).await;
+        let (_folder, repository) = repository_with(&[(&first, &first, now.timestamp_micros() + year_us, 1)]).await;
         let ahead = repository.read(&first, &first).await.unwrap();
         let (room, ground) = (RoomId::from_bytes([1; 16]).to_string(), Some("law".to_owned()));
         let erased = Shard {
@@ -466,7 +471,7 @@ mod tests {
             gone: vec![ErasedMessages { room, seqs: "3".into(), ground }],
             ..ahead.shard(SHARD).unwrap().clone()
         };
-        let cut = Cut { at_us: now.timestamp_micros(), level: 2, shards: BTreeMap::new() };
+        let cut = ConsistentPoint { at_us: now.timestamp_micros(), level: 2, shards: BTreeMap::new() };
         let mut later = Manifest::new((&first, &id_after(Some(&first), now)), Some(first.clone()), "c".into(), &cut);
         later.shards.insert(SHARD.to_string(), erased);
         repository.write(&later).await.unwrap();

@@ -22,10 +22,10 @@ use crate::exit::Failure;
 use crate::output::progress::with_progress;
 
 /// The number of shards restored concurrently. Each needs a thread to apply its log.
-const AT_ONCE: usize = 2;
+const SHARD_CONCURRENCY: usize = 2;
 
 /// The number of objects read ahead for each shard.
-const AHEAD: usize = 3;
+const READ_AHEAD: usize = 3;
 
 /// The result of a restore.
 pub(super) struct Restored {
@@ -42,39 +42,39 @@ pub(super) async fn restore(
     target: Manifest,
     moment_us: Option<i64>,
     config: &NodeConfig,
-    told: Option<RestoreOptions>,
+    options: Option<RestoreOptions>,
 ) -> Result<Restored> {
-    let line = repository.line(target).await?;
-    line.iter().try_for_each(|backup| keys::require(backup, config.keys.as_deref()))?;
-    let shards = line[line.len() - 1].ids()?;
-    let bytes = line.iter().map(Manifest::bytes).fold(0, u64::saturating_add);
-    let line: Arc<[Manifest]> = line.into();
+    let lineage = repository.lineage(target).await?;
+    lineage.iter().try_for_each(|backup| keys::require(backup, config.keys.as_deref()))?;
+    let shards = lineage[lineage.len() - 1].shard_ids()?;
+    let bytes = lineage.iter().map(Manifest::bytes).fold(0, u64::saturating_add);
+    let lineage: Arc<[Manifest]> = lineage.into();
     let rebuild = Arc::new(block_in_place(|| Rebuild::begin(config, bytes, &OsEntropy))?);
     let (done, count) = (AtomicUsize::new(0), shards.len());
-    let made = restore_shards(&repository, &line, &rebuild, config.keys.as_ref(), shards, moment_us, &done);
-    let made = with_progress(made, || format!("restored {} of {count} shards", done.load(Ordering::Relaxed))).await;
+    let result = restore_shards(&repository, &lineage, &rebuild, config.keys.as_ref(), shards, moment_us, &done);
+    let result = with_progress(result, || format!("restored {} of {count} shards", done.load(Ordering::Relaxed))).await;
     let rebuild = Arc::into_inner(rebuild).context("a shard is still being restored")?;
-    let entries = match made {
+    let entries = match result {
         Ok(entries) => entries,
         Err(error) => {
-            give_up(rebuild);
+            discard(rebuild);
             return Err(error);
         }
     };
-    let cluster = block_in_place(|| match told {
-        Some(told) => {
-            let told = RestoreOptions { now_us: Utc::now().timestamp_micros(), ..told };
-            rebuild.finish(&told, &OsEntropy).map(|cluster| Some(cluster.to_string()))
+    let cluster = block_in_place(|| match options {
+        Some(options) => {
+            let options = RestoreOptions { now_us: Utc::now().timestamp_micros(), ..options };
+            rebuild.finish(&options, &OsEntropy).map(|cluster| Some(cluster.to_string()))
         }
-        None => rebuild.give_up().map(|()| None),
+        None => rebuild.abandon().map(|()| None),
     })?;
     Ok(Restored { entries, cluster })
 }
 
 /// Deletes an unfinished rebuild, since it takes up space and may be unencrypted.
-pub(super) fn give_up(rebuild: Rebuild) {
-    if let Err(left) = block_in_place(|| rebuild.give_up()) {
-        eprintln!("note: some partial data remains, and the next attempt will remove it: {left}");
+pub(super) fn discard(rebuild: Rebuild) {
+    if let Err(error) = block_in_place(|| rebuild.abandon()) {
+        eprintln!("note: some partial data remains, and the next attempt will remove it: {error}");
     }
 }
 
@@ -82,35 +82,35 @@ pub(super) fn give_up(rebuild: Rebuild) {
 /// into a directory that is being emptied would abort the process before the error is printed.
 async fn restore_shards(
     repository: &Arc<Repository>,
-    line: &Arc<[Manifest]>,
+    lineage: &Arc<[Manifest]>,
     rebuild: &Arc<Rebuild>,
     ring: Option<&Arc<Keyring>>,
     shards: Vec<ShardId>,
     moment_us: Option<i64>,
     done: &AtomicUsize,
 ) -> Result<u64> {
-    let (mut waiting, mut making, mut entries) = (shards.into_iter(), JoinSet::new(), 0);
+    let (mut waiting, mut tasks, mut entries) = (shards.into_iter(), JoinSet::new(), 0);
     loop {
-        while making.len() < AT_ONCE
+        while tasks.len() < SHARD_CONCURRENCY
             && let Some(shard) = waiting.next()
         {
-            making.spawn(restore_shard(
+            tasks.spawn(restore_shard(
                 repository.clone(),
-                line.clone(),
+                lineage.clone(),
                 rebuild.clone(),
                 ring.cloned(),
                 shard,
                 moment_us,
             ));
         }
-        match making.join_next().await {
+        match tasks.join_next().await {
             None => return Ok(entries),
-            Some(Ok(Ok(made))) => {
-                entries += made;
+            Some(Ok(Ok(size))) => {
+                entries += size;
                 done.fetch_add(1, Ordering::Relaxed);
             }
             Some(failed) => {
-                making.shutdown().await;
+                tasks.shutdown().await;
                 return failed?;
             }
         }
@@ -120,15 +120,15 @@ async fn restore_shards(
 /// Restores one shard, and returns the size of its audit log.
 async fn restore_shard(
     repository: Arc<Repository>,
-    line: Arc<[Manifest]>,
+    lineage: Arc<[Manifest]>,
     rebuild: Arc<Rebuild>,
     ring: Option<Arc<Keyring>>,
     shard: ShardId,
     moment_us: Option<i64>,
 ) -> Result<u64> {
-    let first = line[0].shard(shard)?;
+    let first = lineage[0].shard(shard)?;
     if first.rows.is_empty() {
-        bail!("backup {} is damaged: it has no rows for shard {shard}", line[0].id);
+        bail!("backup {} is damaged: it has no rows for shard {shard}", lineage[0].id);
     }
     let mut rows = block_in_place(|| rebuild.rows(shard))?;
     let mut parts = read(&repository, ring.clone(), first.rows.clone());
@@ -138,24 +138,24 @@ async fn restore_shard(
     }
     let mut replay = block_in_place(|| rows.end(moment_us))?;
     loop {
-        for manifest in line.iter() {
+        for manifest in lineage.iter() {
             let mut parts = read(&repository, ring.clone(), manifest.shard(shard)?.log.clone());
             while let Some(frames) = parts.next().await {
                 let frames = frames?;
                 block_in_place(|| frames.into_iter().try_for_each(|entry| replay.take(entry)))?;
             }
         }
-        if !replay.goes_on() {
+        if !replay.needs_another_pass() {
             break;
         }
     }
     let record = block_in_place(|| replay.end())?;
-    let wanted = line[line.len() - 1].shard(shard)?;
-    let same = (record.size, HEXLOWER.encode(&record.root)) == (wanted.size, wanted.root.clone());
+    let expected = lineage[lineage.len() - 1].shard(shard)?;
+    let same = (record.size, HEXLOWER.encode(&record.root)) == (expected.size, expected.root.clone());
     if !same && moment_us.is_none() {
         let what = format!(
             "the audit log of shard {shard} does not match the state recorded in backup {}",
-            line[line.len() - 1].id
+            lineage[lineage.len() - 1].id
         );
         return Err(
             Failure::refused(format!("{what}: nothing was restored; use another backup, and report this")).into()
@@ -175,5 +175,5 @@ fn read(
         let (repository, ring) = (repository.clone(), ring.clone());
         async move { open(&part, &repository.objects.read(&part.name).await?, ring.as_deref()) }
     });
-    Box::pin(read.buffered(AHEAD))
+    Box::pin(read.buffered(READ_AHEAD))
 }

@@ -52,14 +52,14 @@ fn schedule_name(text: &str) -> Result<String, String> {
 }
 
 /// Returns the worker name under which a schedule's cursors record its progress.
-fn worker_of(name: Option<&str>, store: &str) -> String {
+fn worker_name(name: Option<&str>, store: &str) -> String {
     let bucket = || store.strip_prefix("s3://")?.split(['/', '?']).next();
     name.or_else(bucket).map_or_else(|| BACKUPS.to_owned(), |name| format!("{BACKUPS}-{name}"))
 }
 
 /// Creates a new schedule's cursors, so that an alert fires if it never takes a backup. Takes over the position of the
 /// cursor that all schedules shared before they had names.
-async fn begin(record: &Record, worker: &str) -> Result<(), RecordError> {
+async fn register_cursors(record: &Record, worker: &str) -> Result<(), RecordError> {
     for shard in record.shards().await? {
         if record.cursor(worker, shard).await?.is_some() {
             continue;
@@ -78,40 +78,40 @@ async fn begin(record: &Record, worker: &str) -> Result<(), RecordError> {
 }
 
 /// After this many backups the chain is checked for missing objects, which reads all of its manifests.
-const UNCHECKED_BACKUPS: u32 = 10;
+const MAX_UNCHECKED_BACKUPS: u32 = 10;
 
 /// The maximum time between checks for missing objects, for schedules that take few backups.
-const UNCHECKED: Duration = Duration::from_secs(600);
+const MAX_CHECK_INTERVAL: Duration = Duration::from_secs(600);
 
 /// Takes backups until a stop signal arrives. A failed backup is logged and retried.
 pub(crate) async fn run(args: ScheduleArgs) -> Result<Exit> {
     let (record, telemetry) = args.common.connect()?;
-    let worker = worker_of(args.name.as_deref(), &args.place.store);
+    let worker = worker_name(args.name.as_deref(), &args.place.store);
     let _telemetry = telemetry::init(&telemetry, "hansard-worker", &worker)?;
-    let introduce = async || {
-        let begun = begin(&record, &worker).await;
-        begun
+    let register = async || {
+        let result = register_cursors(&record, &worker).await;
+        result
             .inspect_err(|error| tracing::warn!(%error, "cannot register the backup schedule with the cluster yet"))
             .is_ok()
     };
-    let mut is_introduced = introduce().await;
+    let mut is_registered = register().await;
     let repository = Repository::open(&args.place.store)?;
     let job = BackupJob {
         record: &record,
         repository: &repository,
-        pace: Throttle::new(args.pace),
+        throttle: Throttle::new(args.pace),
         full_every: args.full_every,
     };
-    let mut rounds = tokio::time::interval(args.every);
-    rounds.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
-    let checking = args.every.saturating_mul(UNCHECKED_BACKUPS).min(UNCHECKED);
+    let mut ticks = tokio::time::interval(args.every);
+    ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+    let check_interval = args.every.saturating_mul(MAX_UNCHECKED_BACKUPS).min(MAX_CHECK_INTERVAL);
     let work = async {
         let (mut last, mut checked) = (None, Instant::now());
         loop {
-            rounds.tick().await;
+            ticks.tick().await;
             // The nodes may have been unreachable at startup, for example after a power failure.
-            is_introduced = is_introduced || introduce().await;
-            if checked.elapsed() > checking {
+            is_registered = is_registered || register().await;
+            if checked.elapsed() > check_interval {
                 (last, checked) = (None, Instant::now());
             }
             last = match take_and_prune(&job, &worker, args.keep, last).await {
@@ -145,7 +145,7 @@ async fn take_and_prune(job: &BackupJob<'_>, worker: &str, keep: Duration, last:
     // Only entire chains are deleted, so it is enough to prune when a chain begins.
     if taken.after.is_none() {
         match job.prune(keep, &taken).await {
-            Ok(gone) => tracing::info!(gone, "deleted expired backups"),
+            Ok(deleted) => tracing::info!(gone = deleted, "deleted expired backups"),
             Err(error) => tracing::error!(
                 error = format!("{error:#}"),
                 "cannot delete expired backups; will retry after the next full backup"
@@ -157,7 +157,7 @@ async fn take_and_prune(job: &BackupJob<'_>, worker: &str, keep: Duration, last:
 
 /// Advances the schedule's cursors. An alert fires if they stop advancing.
 async fn move_cursors(record: &Record, worker: &str, taken: &Manifest) -> Result<()> {
-    for shard in taken.ids()? {
+    for shard in taken.shard_ids()? {
         match record.move_cursor(worker, shard, taken.shard(shard)?.size).await {
             // The cluster's feature level has no cursors yet.
             Err(RecordError::Refused { .. }) => return Ok(()),
@@ -174,9 +174,9 @@ mod tests {
     #[test]
     fn worker_name_derives_from_schedule_name_or_bucket() {
         let bucket = "s3://acme-chat/backup?region=eu-central-1";
-        assert_eq!(worker_of(None, "/srv/backup"), "backup");
-        assert_eq!(worker_of(None, bucket), "backup-acme-chat");
-        assert_eq!(worker_of(Some("night"), bucket), "backup-night");
+        assert_eq!(worker_name(None, "/srv/backup"), "backup");
+        assert_eq!(worker_name(None, bucket), "backup-acme-chat");
+        assert_eq!(worker_name(Some("night"), bucket), "backup-night");
         let names = ["backup", "backup-night", "backups", "export"].map(hansard_node::rebuild::takes_backups);
         assert_eq!(names, [true, true, false, false]);
         assert!(schedule_name("a b").is_err() && schedule_name("").is_err());

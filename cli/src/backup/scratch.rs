@@ -20,8 +20,8 @@ pub(super) fn folder(dir: &Path) -> Result<PathBuf> {
     private.mode(0o700).recursive(true).create(dir).with_context(unusable)?;
     match private.recursive(false).create(&folder) {
         Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
-        made => {
-            made.with_context(unusable)?;
+        created => {
+            created.with_context(unusable)?;
             return Ok(folder);
         }
     }
@@ -44,11 +44,11 @@ mod tests {
     fn scratch_directory_is_reused_but_symlink_is_refused() {
         let dir = tempfile::tempdir().unwrap();
         let scratch = dir.path().join("not/there");
-        let made = folder(&scratch).unwrap();
-        assert_eq!(fs::metadata(&made).unwrap().permissions().mode() & 0o777, 0o700);
-        assert_eq!(folder(&scratch).unwrap(), made);
-        fs::remove_dir(&made).unwrap();
-        symlink(dir.path(), &made).unwrap();
+        let created = folder(&scratch).unwrap();
+        assert_eq!(fs::metadata(&created).unwrap().permissions().mode() & 0o777, 0o700);
+        assert_eq!(folder(&scratch).unwrap(), created);
+        fs::remove_dir(&created).unwrap();
+        symlink(dir.path(), &created).unwrap();
         assert!(folder(&scratch).unwrap_err().is::<Failure>(), "a symlink is refused");
     }
 }

@@ -7,8 +7,8 @@ use hansard_client::Client;
 use hansard_client::v1::SentInRoom;
 
 use super::busiest::{self, BusiestArgs};
-use crate::connect::{ConnectArgs, RepeatArgs};
-use crate::lookup::offices::warn_of_unreached;
+use crate::connect::{ConnectArgs, RetryArgs};
+use crate::lookup::offices::warn_about_unreached_offices;
 use crate::lookup::people::{NameCache, person_id_to_restrict};
 use crate::output::{Output, print, render};
 use crate::parse::duration;
@@ -25,7 +25,7 @@ pub(crate) enum AbuseCommand {
     /// the suspension only when it reconnects. Use `hansard operator readmit` to lift it.
     Cut {
         #[command(flatten)]
-        who: WhoArgs,
+        who: AccountArgs,
         /// The reason, recorded in the audit log.
         #[arg(long)]
         reason: String,
@@ -36,11 +36,11 @@ pub(crate) enum AbuseCommand {
         redact: bool,
     },
     /// Lift a suspension. Earlier tokens and sessions remain revoked.
-    Readmit(WhoArgs),
+    Readmit(AccountArgs),
     /// List the rooms, sequence numbers and audience sizes of a user's recent messages, without their content.
     Sent {
         #[command(flatten)]
-        who: WhoArgs,
+        who: AccountArgs,
         /// The reason, recorded in the audit log.
         #[arg(long, default_value = "", hide_default_value = true)]
         reason: String,
@@ -54,7 +54,7 @@ pub(crate) enum AbuseCommand {
     /// WARNING: this cannot be undone. Each room sees the deletions and the reason. Auditors can still read the text.
     Redact {
         #[command(flatten)]
-        who: WhoArgs,
+        who: AccountArgs,
         /// The reason, shown in the rooms and recorded in the audit log.
         #[arg(long)]
         reason: String,
@@ -67,14 +67,14 @@ pub(crate) enum AbuseCommand {
         options: ConnectArgs,
     },
     /// Lift an account's spam throttle block, or allow a paused mass deactivation from LDAP or SCIM.
-    Release(WhoArgs),
+    Release(AccountArgs),
     /// Set an account's spam throttle limit, for example for an announcement bot.
     ///
     /// For the LDAP or SCIM account shown by `hansard operator stopped`, this sets the number of users that it may
     /// deactivate per hour.
     Reach {
         #[command(flatten)]
-        who: WhoArgs,
+        who: AccountArgs,
         /// The number of conversations to which the account may send identical content within minutes; 0 restores the
         /// default.
         #[arg(value_parser = clap::value_parser!(u32).range(0..=100_000), value_name = "LIMIT")]
@@ -84,11 +84,11 @@ pub(crate) enum AbuseCommand {
 
 /// The account that a command applies to, and the connection options.
 #[derive(Debug, Args)]
-pub(crate) struct WhoArgs {
+pub(crate) struct AccountArgs {
     #[command(flatten)]
     options: ConnectArgs,
     #[command(flatten)]
-    repeat: RepeatArgs,
+    repeat: RetryArgs,
     /// The user: an id, a user name or a token subject.
     person: String,
 }
@@ -107,8 +107,8 @@ impl SinceArgs {
     }
 }
 
-impl WhoArgs {
-    async fn find(&self) -> anyhow::Result<(Client, String)> {
+impl AccountArgs {
+    async fn resolve(&self) -> anyhow::Result<(Client, String)> {
         let client = self.repeat.with(self.options.connect().await?);
         let person = person_id_to_restrict(&client, &self.person).await?;
         Ok((client, person))
@@ -117,17 +117,17 @@ impl WhoArgs {
 
 pub(crate) async fn run(command: AbuseCommand) -> anyhow::Result<()> {
     match command {
-        AbuseCommand::Cut { who, reason, since, redact } => {
-            let (client, person) = who.find().await?;
+        AbuseCommand::Cut { who: account, reason, since, redact } => {
+            let (client, person) = account.resolve().await?;
             client.cut_person(&person, &reason).await?;
-            eprintln!("{} is suspended. To lift the suspension, run `hansard operator readmit`.", who.person);
-            warn_of_unreached(&client).await;
-            warn_of_bots(&client, &person).await?;
+            eprintln!("{} is suspended. To lift the suspension, run `hansard operator readmit`.", account.person);
+            warn_about_unreached_offices(&client).await;
+            warn_about_bots(&client, &person).await?;
             let action = if redact { SentAction::Redact(&reason) } else { SentAction::List(&reason) };
-            match show(&client, &who.options, &person, since.time(), action).await {
+            match list_or_delete_sent(&client, &account.options, &person, since.time(), action).await {
                 // The suspension has taken effect. Listing the messages failed only because that access must be
                 // recorded in the audit log of `meta`, which is unreachable.
-                Err(error) if !redact && is_office_alone(&error) => {
+                Err(error) if !redact && is_office_isolated(&error) => {
                     eprintln!(
                         "This office is isolated. The suspension applies here now, and in other offices when the WAN \
                          link is restored. Run `hansard operator sent` then to list the user's messages."
@@ -137,48 +137,48 @@ pub(crate) async fn run(command: AbuseCommand) -> anyhow::Result<()> {
                 shown => shown,
             }
         }
-        AbuseCommand::Readmit(who) => {
-            let (client, person) = who.find().await?;
+        AbuseCommand::Readmit(account) => {
+            let (client, person) = account.resolve().await?;
             client.readmit_person(&person).await?;
-            print::line(&format!("{} is no longer suspended, and needs a new token or session.", who.person))
+            print::line(&format!("{} is no longer suspended, and needs a new token or session.", account.person))
         }
-        AbuseCommand::Sent { who, reason, since } => {
-            let (client, person) = who.find().await?;
+        AbuseCommand::Sent { who: account, reason, since } => {
+            let (client, person) = account.resolve().await?;
             if reason.is_empty() {
                 eprintln!("note: this access is recorded in the audit log; give a reason with --reason");
             }
-            show(&client, &who.options, &person, since.time(), SentAction::List(&reason)).await
+            list_or_delete_sent(&client, &account.options, &person, since.time(), SentAction::List(&reason)).await
         }
         AbuseCommand::Busiest(args) => busiest::run(&args).await,
-        AbuseCommand::Redact { who, reason, since } => {
-            let (client, person) = who.find().await?;
-            show(&client, &who.options, &person, since.time(), SentAction::Redact(&reason)).await
+        AbuseCommand::Redact { who: account, reason, since } => {
+            let (client, person) = account.resolve().await?;
+            list_or_delete_sent(&client, &account.options, &person, since.time(), SentAction::Redact(&reason)).await
         }
         AbuseCommand::Stopped { options } => stopped(&options).await,
-        AbuseCommand::Release(who) => {
-            let (client, person) = who.find().await?;
+        AbuseCommand::Release(account) => {
+            let (client, person) = account.resolve().await?;
             client.release_sending(&person).await?;
-            eprintln!("{} is no longer throttled.", who.person);
+            eprintln!("{} is no longer throttled.", account.person);
             Ok(())
         }
-        AbuseCommand::Reach { who, talks } => {
-            let (client, person) = who.find().await?;
-            client.set_reach(&person, talks).await?;
-            let limit = if talks == 0 { "the default".to_owned() } else { talks.to_string() };
-            eprintln!("The limit for {} is now {limit}.", who.person);
-            warn_of_unreached(&client).await;
+        AbuseCommand::Reach { who: account, talks: max_conversations } => {
+            let (client, person) = account.resolve().await?;
+            client.set_reach(&person, max_conversations).await?;
+            let limit = if max_conversations == 0 { "the default".to_owned() } else { max_conversations.to_string() };
+            eprintln!("The limit for {} is now {limit}.", account.person);
+            warn_about_unreached_offices(&client).await;
             Ok(())
         }
     }
 }
 
-fn is_office_alone(error: &anyhow::Error) -> bool {
+fn is_office_isolated(error: &anyhow::Error) -> bool {
     error.downcast_ref().and_then(hansard_client::ClientError::reason) == Some(hansard_proto::reason::OFFICE_ALONE)
 }
 
 /// Warns about the user's active bots. Bots keep working when their owner is suspended, and an attacker who controlled
 /// the account could have created tokens for them.
-async fn warn_of_bots(client: &Client, person: &str) -> anyhow::Result<()> {
+async fn warn_about_bots(client: &Client, person: &str) -> anyhow::Result<()> {
     let mut token = String::new();
     loop {
         let page = client.people(1_000, &token).await?;
@@ -205,7 +205,7 @@ enum SentAction<'a> {
 }
 
 /// Lists or deletes the messages that a user has sent since the given time.
-async fn show(
+async fn list_or_delete_sent(
     client: &Client,
     options: &ConnectArgs,
     person: &str,
@@ -237,16 +237,16 @@ async fn show(
         return Ok(());
     }
     let (messages, people) =
-        (all.iter().map(|it| it.seqs.len()).sum::<usize>(), all.iter().map(|it| it.people).sum::<u64>());
+        (all.iter().map(|sent| sent.seqs.len()).sum::<usize>(), all.iter().map(|sent| sent.people).sum::<u64>());
     let mut names = NameCache::default();
-    names.learn(client, all.iter().map(|it| it.peer.as_str())).await;
-    let rows = all.iter().map(|it| {
-        let peer = if it.peer.is_empty() { String::new() } else { names.show(&it.peer).to_owned() };
-        vec![it.room.clone(), it.people.to_string(), peer, seqs(&it.seqs)]
+    names.fetch(client, all.iter().map(|sent| sent.peer.as_str())).await;
+    let rows = all.iter().map(|sent| {
+        let peer = if sent.peer.is_empty() { String::new() } else { names.show(&sent.peer).to_owned() };
+        vec![sent.room.clone(), sent.people.to_string(), peer, seqs(&sent.seqs)]
     });
     render::table(&["room", "people", "DM with", "seqs"], rows)?;
-    let what = if matches!(action, SentAction::Redact(_)) { "deleted" } else { "sent" };
-    print::line(&format!("{messages} messages {what} in {} rooms, visible to at most {people} users.", all.len()))
+    let verb = if matches!(action, SentAction::Redact(_)) { "deleted" } else { "sent" };
+    print::line(&format!("{messages} messages {verb} in {} rooms, visible to at most {people} users.", all.len()))
 }
 
 /// Formats sequence numbers as ranges, such as `3, 7-12`.
@@ -277,9 +277,9 @@ async fn stopped(options: &ConnectArgs) -> anyhow::Result<()> {
         return all.iter().try_for_each(render::message);
     }
     let mut names = NameCache::default();
-    names.learn(&client, all.iter().map(|stopped| stopped.person.as_str())).await;
+    names.fetch(&client, all.iter().map(|stopped| stopped.person.as_str())).await;
     let rows = all.iter().map(|stopped| {
-        let what = match stopped.host.as_str() {
+        let content = match stopped.host.as_str() {
             _ if stopped.leavers => "mass deactivation from LDAP or SCIM".to_owned(),
             "" => "a message or a file".to_owned(),
             host => format!("a link to {host}"),
@@ -288,7 +288,14 @@ async fn stopped(options: &ConnectArgs) -> anyhow::Result<()> {
             at.as_ref().map_or_else(String::new, |at| render::local_time(at.seconds))
         };
         let name = names.show(&stopped.person).to_owned();
-        vec![stopped.person.clone(), name, what, stopped.talks.to_string(), time(&stopped.since), time(&stopped.until)]
+        vec![
+            stopped.person.clone(),
+            name,
+            content,
+            stopped.talks.to_string(),
+            time(&stopped.since),
+            time(&stopped.until),
+        ]
     });
     render::table(&["id", "person", "what", "count", "stopped", "until"], rows)
 }

@@ -26,13 +26,13 @@ pub(crate) fn advice(error: &anyhow::Error) -> Option<&'static str> {
             "retry the command with --request-id and this id; it takes effect at most once"
         }
         ClientError::Unknown { .. } => "it is safe to retry the command",
-        _ => of_reason(error.reason()?)?,
+        _ => for_reason(error.reason()?)?,
     })
 }
 
-fn of_reason(name: &str) -> Option<&'static str> {
+fn for_reason(name: &str) -> Option<&'static str> {
     if let Some(refusal) = Refusal::ALL.iter().find(|known| known.reason() == name) {
-        return of_refusal(*refusal);
+        return for_refusal(*refusal);
     }
     Some(match name {
         reason::TOKEN_EXPIRED | reason::TOKEN_REVOKED | reason::TOKEN_INVALID | reason::TOKEN_MISSING => {
@@ -46,7 +46,7 @@ fn of_reason(name: &str) -> Option<&'static str> {
     })
 }
 
-fn of_refusal(refusal: Refusal) -> Option<&'static str> {
+fn for_refusal(refusal: Refusal) -> Option<&'static str> {
     Some(match refusal {
         Refusal::RoomUnknown => {
             "see `hansard room list`; private rooms are visible only to members, so you may need an invitation"

@@ -12,8 +12,8 @@ use super::operator::OperatorArgs;
 use super::people::PeopleCommand;
 use super::policy::{ContactArgs, PolicyArgs};
 use super::room_args::RoomArgs;
-use super::schedule::LaterArgs;
-use crate::connect::{ConnectArgs, RepeatArgs};
+use super::schedule::SendAtArgs;
+use crate::connect::{ConnectArgs, RetryArgs};
 
 /// The commands that connect to a router.
 #[derive(Debug, Subcommand)]
@@ -97,7 +97,7 @@ pub(crate) enum ClientCommand {
     Directory(super::directory::DirectoryArgs),
     /// Set, download or remove an avatar.
     #[command(name = "avatar", alias = "face")]
-    Face(super::pictures::FaceArgs),
+    Face(super::pictures::AvatarArgs),
     /// Manage user groups for mentions.
     Group(super::groups::GroupArgs),
     /// Manage custom emoji.
@@ -132,11 +132,11 @@ pub(crate) struct MentionArgs {
 #[derive(Debug, Args)]
 pub(crate) struct ReplyArgs {
     #[command(flatten)]
-    pub(crate) later: LaterArgs,
+    pub(crate) later: SendAtArgs,
     #[command(flatten)]
     pub(crate) options: ConnectArgs,
     #[command(flatten)]
-    pub(crate) repeat: RepeatArgs,
+    pub(crate) repeat: RetryArgs,
     #[command(flatten)]
     pub(crate) mentions: MentionArgs,
     /// The room's id, or its name if that is unique among your rooms.
@@ -166,7 +166,7 @@ pub(crate) struct PinArgs {
     #[command(flatten)]
     pub(crate) options: ConnectArgs,
     #[command(flatten)]
-    pub(crate) repeat: RepeatArgs,
+    pub(crate) repeat: RetryArgs,
     /// The room's id, or its name if that is unique among your rooms.
     pub(crate) room: String,
     /// The message's sequence number (seq) in the room.
@@ -214,7 +214,7 @@ pub(crate) struct DmArgs {
     #[command(flatten)]
     pub(crate) options: ConnectArgs,
     #[command(flatten)]
-    pub(crate) repeat: RepeatArgs,
+    pub(crate) repeat: RetryArgs,
     /// The other users, each by id or token subject.
     #[arg(required = true, value_name = "PERSON")]
     pub(crate) people: Vec<String>,
@@ -223,11 +223,11 @@ pub(crate) struct DmArgs {
 #[derive(Debug, Args)]
 pub(crate) struct SendArgs {
     #[command(flatten)]
-    pub(crate) later: LaterArgs,
+    pub(crate) later: SendAtArgs,
     #[command(flatten)]
     pub(crate) options: ConnectArgs,
     #[command(flatten)]
-    pub(crate) repeat: RepeatArgs,
+    pub(crate) repeat: RetryArgs,
     #[command(flatten)]
     pub(crate) mentions: MentionArgs,
     /// The room's id, or its name if that is unique among your rooms.
@@ -307,7 +307,7 @@ pub(crate) struct EditArgs {
     #[command(flatten)]
     pub(crate) options: ConnectArgs,
     #[command(flatten)]
-    pub(crate) repeat: RepeatArgs,
+    pub(crate) repeat: RetryArgs,
     #[command(flatten)]
     pub(crate) mentions: MentionArgs,
     /// The room's id, or its name if that is unique among your rooms.
@@ -324,7 +324,7 @@ pub(crate) struct RedactArgs {
     #[command(flatten)]
     pub(crate) options: ConnectArgs,
     #[command(flatten)]
-    pub(crate) repeat: RepeatArgs,
+    pub(crate) repeat: RetryArgs,
     /// The room's id, or its name if that is unique among your rooms.
     pub(crate) room: String,
     /// The message's sequence number (seq) in the room.
@@ -339,7 +339,7 @@ pub(crate) struct ReactArgs {
     #[command(flatten)]
     pub(crate) options: ConnectArgs,
     #[command(flatten)]
-    pub(crate) repeat: RepeatArgs,
+    pub(crate) repeat: RetryArgs,
     /// The room's id, or its name if that is unique among your rooms.
     pub(crate) room: String,
     /// The message's sequence number (seq) in the room.
@@ -366,7 +366,7 @@ pub(crate) struct MarkUnreadArgs {
     #[command(flatten)]
     pub(crate) options: ConnectArgs,
     #[command(flatten)]
-    pub(crate) repeat: RepeatArgs,
+    pub(crate) repeat: RetryArgs,
     /// The room's id, or its name if that is unique among your rooms.
     pub(crate) room: String,
     /// The sequence number of the first message to mark as unread.
@@ -382,7 +382,7 @@ pub(crate) struct ReadArgs {
     #[command(flatten)]
     pub(crate) options: ConnectArgs,
     #[command(flatten)]
-    pub(crate) repeat: RepeatArgs,
+    pub(crate) repeat: RetryArgs,
     /// The room's id, or its name if that is unique among your rooms.
     pub(crate) room: String,
     /// The sequence number of the last message to mark as read.
@@ -402,7 +402,7 @@ pub(crate) struct PeopleArgs {
     #[command(flatten)]
     pub(crate) options: ConnectArgs,
     #[command(flatten)]
-    pub(crate) repeat: RepeatArgs,
+    pub(crate) repeat: RetryArgs,
     #[command(subcommand)]
     pub(crate) command: Option<PeopleCommand>,
 }
@@ -412,7 +412,7 @@ pub(crate) struct ClusterArgs {
     #[command(flatten)]
     pub(crate) options: ConnectArgs,
     #[command(flatten)]
-    pub(crate) repeat: RepeatArgs,
+    pub(crate) repeat: RetryArgs,
     #[command(subcommand)]
     pub(crate) command: ClusterCommand,
 }
@@ -470,7 +470,7 @@ pub(crate) enum ClusterCommand {
     /// Requires approval by a second operator. The failover then waits for the office's lease to expire, unless you
     /// pass --gone. Do not use this for a network partition: an isolated office recovers by itself when it reconnects.
     #[command(name = "failover", alias = "rescue")]
-    Rescue(super::rescue::RescueArgs),
+    Rescue(super::failover::FailoverArgs),
     /// Raise the feature level to the highest that all nodes support.
     ///
     /// WARNING: you lose the ability to roll back. Earlier releases can no longer start on this data.

@@ -26,13 +26,13 @@ pub(crate) struct BusiestArgs {
 pub(super) async fn run(args: &BusiestArgs) -> anyhow::Result<()> {
     let client = args.options.connect().await?;
     let since = SystemTime::now().checked_sub(args.since).unwrap_or(SystemTime::UNIX_EPOCH);
-    let found = client.busiest(since, args.most).await?;
+    let response = client.busiest(since, args.most).await?;
     let mut names = NameCache::default();
-    names.learn(&client, found.people.iter().map(|busy| busy.person.as_str())).await;
+    names.fetch(&client, response.people.iter().map(|busy| busy.person.as_str())).await;
     if args.options.output == Output::Json {
-        let mut all = render::object(&found)?;
-        let since = all.remove("since").unwrap_or_default();
-        return found.people.iter().try_for_each(|busy| {
+        let mut fields = render::object(&response)?;
+        let since = fields.remove("since").unwrap_or_default();
+        return response.people.iter().try_for_each(|busy| {
             let line = json!({
                 "person": busy.person,
                 "name": names.show(&busy.person),
@@ -40,17 +40,17 @@ pub(super) async fn run(args: &BusiestArgs) -> anyhow::Result<()> {
                 "others": busy.others.to_string(),
                 "bytes": busy.bytes.to_string(),
                 "since": since,
-                "estimated": found.estimated,
+                "estimated": response.estimated,
             });
             print::line(&line.to_string())
         });
     }
-    let rows = found.people.iter().map(|busy| {
+    let rows = response.people.iter().map(|busy| {
         let numbers = [busy.messages, busy.others, busy.bytes].map(|number| number.to_string());
         [vec![names.show(&busy.person).to_owned(), busy.person.clone()], numbers.to_vec()].concat()
     });
     render::table(&["person", "id", "messages", "other entries", "bytes"], rows)?;
-    let since = found.since.map_or_else(String::new, |since| render::local_time(since.seconds));
-    let how = if found.estimated { "(estimated from a sample because of the volume)" } else { "" };
-    print::line(&format!("Counted from the audit log since {since}{how}."))
+    let since = response.since.map_or_else(String::new, |since| render::local_time(since.seconds));
+    let estimate_note = if response.estimated { "(estimated from a sample because of the volume)" } else { "" };
+    print::line(&format!("Counted from the audit log since {since}{estimate_note}."))
 }

@@ -4,7 +4,7 @@ use anyhow::Result;
 use clap::{Args, Subcommand};
 
 use super::rooms::show_commit;
-use crate::connect::{ConnectArgs, RepeatArgs};
+use crate::connect::{ConnectArgs, RetryArgs};
 use crate::lookup::rooms::room_id;
 use crate::output::{Output, print, render};
 
@@ -13,7 +13,7 @@ pub(crate) struct CallArgs {
     #[command(flatten)]
     options: ConnectArgs,
     #[command(flatten)]
-    repeat: RepeatArgs,
+    repeat: RetryArgs,
     #[command(subcommand)]
     command: CallCommand,
 }

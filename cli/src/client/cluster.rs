@@ -10,11 +10,11 @@ use prost_types::Timestamp;
 
 use super::args::ClusterCommand;
 use super::{forecast, offices};
-use crate::connect::{ConnectArgs, RepeatArgs};
+use crate::connect::{ConnectArgs, RetryArgs};
 use crate::exit::Failure;
 use crate::output::{Output, print, render};
 
-pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: ClusterCommand) -> anyhow::Result<()> {
+pub(crate) async fn run(options: &ConnectArgs, repeat: &RetryArgs, command: ClusterCommand) -> anyhow::Result<()> {
     // Try without a session first. A session needs a quorum of `meta`, and the status matters most when that quorum is
     // lost.
     if matches!(command, ClusterCommand::Status)
@@ -23,7 +23,7 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: Clu
         return show(options.output, &status);
     }
     let client = repeat.with(options.connect().await?);
-    let done = match command {
+    let outcome = match command {
         ClusterCommand::Status => {
             let status = client.cluster_status().await?;
             return show(options.output, &status);
@@ -67,7 +67,7 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: Clu
         ClusterCommand::Rebalance { shard } => {
             let shards = match shard {
                 Some(shard) => vec![shard],
-                None => placed(&client.cluster_status().await?),
+                None => pinned_shards(&client.cluster_status().await?),
             };
             for shard in &shards {
                 client.rebalance_shard(shard).await?;
@@ -78,7 +78,7 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: Clu
             };
             (text, [("shards".to_owned(), shards.into())].into_iter().collect())
         }
-        ClusterCommand::Rescue(args) => return super::rescue::run(&client, options, args).await,
+        ClusterCommand::Rescue(args) => return super::failover::run(&client, options, args).await,
         ClusterCommand::Upgrade => {
             let response = client.upgrade_cluster().await?;
             let level = client.cluster_status().await?.level;
@@ -86,8 +86,8 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: Clu
         }
     };
     match options.output {
-        Output::Table => print::line(&done.0),
-        Output::Json => print::line(&serde_json::to_string(&done.1)?),
+        Output::Table => print::line(&outcome.0),
+        Output::Json => print::line(&serde_json::to_string(&outcome.1)?),
     }
 }
 
@@ -96,19 +96,19 @@ async fn node_id(client: &Client, node: &str) -> anyhow::Result<u64> {
     if let Ok(id) = node.parse() {
         return Ok(id);
     }
-    named(&client.cluster_status().await?, node)
+    find_node_by_name(&client.cluster_status().await?, node)
 }
 
 /// Returns the id of the only node with this name. Ignores decommissioned nodes, because a restored cluster still lists
 /// earlier nodes with the same names.
-fn named(status: &GetClusterStatusResponse, name: &str) -> anyhow::Result<u64> {
-    let is_gone = |node: &&Node| node.state() == NodeState::Decommissioned;
-    let living: Vec<&Node> = status.nodes.iter().filter(|node| !is_gone(node)).collect();
-    let found: Vec<&&Node> = living.iter().filter(|node| node.name == name).collect();
+fn find_node_by_name(status: &GetClusterStatusResponse, name: &str) -> anyhow::Result<u64> {
+    let is_decommissioned = |node: &&Node| node.state() == NodeState::Decommissioned;
+    let registered: Vec<&Node> = status.nodes.iter().filter(|node| !is_decommissioned(node)).collect();
+    let found: Vec<&&Node> = registered.iter().filter(|node| node.name == name).collect();
     match found[..] {
         [node] => Ok(node.id),
         [] => {
-            let names: Vec<_> = living.iter().map(|known| known.name.as_str()).collect();
+            let names: Vec<_> = registered.iter().map(|known| known.name.as_str()).collect();
             Err(Failure::not_found(format!("no node is named {name:?}; the nodes are {}", names.join(", "))).into())
         }
         _ => {
@@ -119,9 +119,9 @@ fn named(status: &GetClusterStatusResponse, name: &str) -> anyhow::Result<u64> {
 }
 
 /// Returns the shards whose leader or voters an operator has pinned.
-fn placed(status: &GetClusterStatusResponse) -> Vec<String> {
-    let is_placed = |shard: &&Shard| shard.ordered_leader != 0 || !shard.ordered_voters.is_empty();
-    status.shards.iter().filter(is_placed).map(|shard| shard.name.clone()).collect()
+fn pinned_shards(status: &GetClusterStatusResponse) -> Vec<String> {
+    let is_pinned = |shard: &&Shard| shard.ordered_leader != 0 || !shard.ordered_voters.is_empty();
+    status.shards.iter().filter(is_pinned).map(|shard| shard.name.clone()).collect()
 }
 
 /// Prints the cluster's status.
@@ -139,28 +139,28 @@ pub(crate) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow:
         )
     };
     // Only operators receive sizes and addresses. Other users get 0, which is shown as a dash.
-    let told = |size: u64| if size == 0 { "-".to_owned() } else { size.to_string() };
+    let format_size = |size: u64| if size == 0 { "-".to_owned() } else { size.to_string() };
     let names = |ids: &[u64]| ids.iter().map(|id| name(*id)).collect::<Vec<_>>().join(" ");
     print::line(&format!("cluster {}", status.cluster))?;
     if status.for_load_tests {
         print::line("LOAD-TEST CLUSTER: accepts simulated users; do not use it for production data")?;
     }
-    super::cut_off::lines(status).iter().try_for_each(|line| print::line(line))?;
+    super::isolation::lines(status).iter().try_for_each(|line| print::line(line))?;
     let since = status.level_since.as_ref().map_or_else(String::new, |since| format!(" since {since}"));
     print::line(&format!("feature level {}{since}", status.level))?;
     if !status.upgrade_waits_for.is_empty() {
         print::line(&format!("next feature level pending: {}", render::printable(&status.upgrade_waits_for)))?;
     }
-    status.rescues.iter().try_for_each(|rescue| print::line(&super::rescue::line(rescue)))?;
-    if let Some(doubted) = &status.doubted_time {
+    status.rescues.iter().try_for_each(|failover| print::line(&super::failover::status_line(failover)))?;
+    if let Some(untrusted) = &status.doubted_time {
         let time = |at: Option<&Timestamp>| at.map_or_else(String::new, ToString::to_string);
-        let hours = doubted.left.as_ref().map_or(0, |left| left.seconds / 3_600);
+        let hours = untrusted.left.as_ref().map_or(0, |left| left.seconds / 3_600);
         print::line(&format!(
             "CLOCKS NOT TRUSTED: the node clocks show {}, but the trusted cluster time is {}. The new time is \
              accepted in {hours} hours, or after `hansard operator trust-clocks`. Until then, message expiry and \
              automatic approvals follow the trusted time",
-            time(doubted.clocks.as_ref()),
-            time(doubted.believed.as_ref()),
+            time(untrusted.clocks.as_ref()),
+            time(untrusted.believed.as_ref()),
         ))?;
     }
     let nodes = status.nodes.iter().map(|node| {
@@ -183,29 +183,29 @@ pub(crate) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow:
             voters,
             leaders,
             if node.address.is_empty() { "-".to_owned() } else { node.address.clone() },
-            node.clock_ahead_ms.map_or_else(|| "-".to_owned(), ahead),
+            node.clock_ahead_ms.map_or_else(|| "-".to_owned(), format_clock_offset),
             if node.release.is_empty() { "-".to_owned() } else { node.release.clone() },
         ]
     });
     let headers = ["node", "id", "site", "state", "reachable", "voters", "leaders", "address", "clock", "release"];
     render::table(&headers, nodes)?;
-    let living = status.nodes.iter().filter(|node| node.state() != NodeState::Decommissioned).count();
-    if living >= CROWDED_NODES {
+    let registered = status.nodes.iter().filter(|node| node.state() != NodeState::Decommissioned).count();
+    if registered >= CROWDED_NODES {
         print::line(&format!(
-            "{living} of at most {MAX_NODES} nodes are registered. At the limit, no node can join or be replaced. \
+            "{registered} of at most {MAX_NODES} nodes are registered. At the limit, no node can join or be replaced. \
              Decommission nodes that no longer exist"
         ))?;
     }
     let shards = status.shards.iter().map(|shard| {
-        let (applied, record) = (told(shard.applied_index), told(shard.record_size));
-        let late = shard.replicas.iter().filter(|replica| replica.lacks > 0);
-        let late: Vec<String> = late.map(|replica| format!("{}:{}", name(replica.node), replica.lacks)).collect();
+        let (applied, record) = (format_size(shard.applied_index), format_size(shard.record_size));
+        let lagging = shard.replicas.iter().filter(|replica| replica.lacks > 0);
+        let lagging: Vec<String> = lagging.map(|replica| format!("{}:{}", name(replica.node), replica.lacks)).collect();
         let (voters, learners) = (names(&shard.voters), names(&shard.learners));
-        let late = if late.is_empty() { "-".to_owned() } else { late.join(" ") };
+        let lagging = if lagging.is_empty() { "-".to_owned() } else { lagging.join(" ") };
         let leader = Some(shard.ordered_leader).filter(|leader| *leader != 0).map(|id| format!("leader {}", name(id)));
         let replicas = shard.ordered_voters.iter().map(|id| format!("replica {}", name(*id)));
-        let ordered: Vec<String> = leader.into_iter().chain(replicas).collect();
-        let ordered = if ordered.is_empty() { "-".to_owned() } else { ordered.join(", ") };
+        let pinned: Vec<String> = leader.into_iter().chain(replicas).collect();
+        let pinned = if pinned.is_empty() { "-".to_owned() } else { pinned.join(", ") };
         vec![
             shard.name.clone(),
             name(shard.leader),
@@ -213,8 +213,8 @@ pub(crate) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow:
             learners,
             applied,
             record,
-            late,
-            ordered,
+            lagging,
+            pinned,
             offices::home(shard),
         ]
     });
@@ -226,7 +226,7 @@ pub(crate) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow:
 }
 
 /// Formats a clock offset, rounded to a tenth of a second. Zero is shown without a sign.
-fn ahead(ms: i64) -> String {
+fn format_clock_offset(ms: i64) -> String {
     match (ms + 50 * ms.signum()) / 100 {
         0 => "0.0 s".to_owned(),
         tenths => format!("{:+.1} s", tenths as f64 / 10.0),
@@ -253,8 +253,8 @@ mod tests {
             node(5, "c", NodeState::Decommissioned),
         ];
         let status = GetClusterStatusResponse { nodes, ..GetClusterStatusResponse::default() };
-        assert_eq!(named(&status, "a").unwrap(), 2);
-        assert!(named(&status, "b").unwrap_err().to_string().contains("these ids: 3"));
-        assert!(named(&status, "c").unwrap_err().to_string().contains("no node is named"));
+        assert_eq!(find_node_by_name(&status, "a").unwrap(), 2);
+        assert!(find_node_by_name(&status, "b").unwrap_err().to_string().contains("these ids: 3"));
+        assert!(find_node_by_name(&status, "c").unwrap_err().to_string().contains("no node is named"));
     }
 }

@@ -10,7 +10,7 @@ use prost_types::Timestamp;
 
 use super::pages;
 use super::rooms::show_commit;
-use crate::connect::{ConnectArgs, RepeatArgs};
+use crate::connect::{ConnectArgs, RetryArgs};
 use crate::lookup::people::NameCache;
 use crate::lookup::rooms::{room_id, rooms, titles};
 use crate::output::{Output, render};
@@ -21,7 +21,7 @@ pub(crate) struct ConfirmArgs {
     #[command(flatten)]
     options: ConnectArgs,
     #[command(flatten)]
-    repeat: RepeatArgs,
+    repeat: RetryArgs,
     /// The room's id, or its name if that is unique among your rooms.
     room: String,
     /// The message's sequence number (seq) in the room.
@@ -33,7 +33,7 @@ pub(crate) struct ConfirmationsArgs {
     #[command(flatten)]
     options: ConnectArgs,
     #[command(flatten)]
-    repeat: RepeatArgs,
+    repeat: RetryArgs,
     #[command(subcommand)]
     command: Option<ConfirmationsCommand>,
 }
@@ -86,11 +86,13 @@ pub(crate) async fn confirm(args: &ConfirmArgs) -> Result<()> {
 pub(crate) async fn run(args: &ConfirmationsArgs) -> Result<()> {
     let (client, output) = (args.repeat.with(args.options.connect().await?), args.options.output);
     match &args.command {
-        None => waiting(&client, output).await,
+        None => list_pending(&client, output).await,
         Some(ConfirmationsCommand::Ask { room, seq, until }) => {
             show_commit(&args.options, &client.ask_acknowledgement(&room_id(&client, room).await?, *seq, *until).await?)
         }
-        Some(ConfirmationsCommand::Who { room, seq, missing }) => who(&client, output, room, *seq, *missing).await,
+        Some(ConfirmationsCommand::Who { room, seq, missing }) => {
+            list_members(&client, output, room, *seq, *missing).await
+        }
         Some(ConfirmationsCommand::Remind { room, seq }) => {
             Ok(client.remind_unacknowledged(&room_id(&client, room).await?, *seq).await?)
         }
@@ -98,7 +100,7 @@ pub(crate) async fn run(args: &ConfirmationsArgs) -> Result<()> {
     }
 }
 
-async fn waiting(client: &Client, output: Output) -> Result<()> {
+async fn list_pending(client: &Client, output: Output) -> Result<()> {
     let requests = pages::all(async |size, token| {
         let page = client.unacknowledged(size, token).await?;
         render::note_incomplete(page.incomplete);
@@ -109,7 +111,7 @@ async fn waiting(client: &Client, output: Output) -> Result<()> {
         return requests.iter().try_for_each(render::message);
     }
     let mut names = NameCache::default();
-    names.learn(client, requests.iter().filter_map(|request| Some(request.event.as_ref()?.sender.as_str()))).await;
+    names.fetch(client, requests.iter().filter_map(|request| Some(request.event.as_ref()?.sender.as_str()))).await;
     let titles = titles(client, &rooms(client, RoomFilter::Joined).await?).await;
     let now_s = Timestamp::from(SystemTime::now()).seconds;
     let rows = requests.into_iter().map(|request| {
@@ -121,28 +123,28 @@ async fn waiting(client: &Client, output: Output) -> Result<()> {
     render::table(&["room", "seq", "until", "from", "text"], rows)
 }
 
-async fn who(client: &Client, output: Output, room: &str, seq: u64, only_missing: bool) -> Result<()> {
+async fn list_members(client: &Client, output: Output, room: &str, seq: u64, only_missing: bool) -> Result<()> {
     let room = room_id(client, room).await?;
     let mut people: Vec<Acknowledgement> = pages::all(async |size, token| {
         client.acknowledgements(&room, seq, size, token).await.map(|page| (page.people, page.next_page_token))
     })
     .await?;
-    people.retain(|one| !only_missing || one.time.is_none());
+    people.retain(|member| !only_missing || member.time.is_none());
     if output == Output::Json {
         return people.iter().try_for_each(render::message);
     }
     let mut names = NameCache::default();
-    names.learn(client, people.iter().map(|one| one.person.as_str())).await;
-    people.sort_by_cached_key(|one| (one.seq, names.show(&one.person).to_owned()));
-    let rows = people.iter().map(|one| vec![names.show(&one.person).to_owned(), confirmed(one)]);
+    names.fetch(client, people.iter().map(|member| member.person.as_str())).await;
+    people.sort_by_cached_key(|member| (member.seq, names.show(&member.person).to_owned()));
+    let rows = people.iter().map(|member| vec![names.show(&member.person).to_owned(), confirmation_cell(member)]);
     render::table(&["person", "confirmed"], rows)
 }
 
-fn confirmed(one: &Acknowledgement) -> String {
-    match (one.time, one.left) {
+fn confirmation_cell(member: &Acknowledgement) -> String {
+    match (member.time, member.left) {
         (Some(time), _) => render::local_time(time.seconds),
         (None, Some(left)) => format!("no, left {}", render::local_time(left.seconds)),
-        (None, None) if one.deactivated => "no, deactivated".to_owned(),
+        (None, None) if member.deactivated => "no, deactivated".to_owned(),
         (None, None) => "not yet".to_owned(),
     }
 }
@@ -157,8 +159,8 @@ async fn list(client: &Client, output: Output, room: &str) -> Result<()> {
         return requests.iter().try_for_each(render::message);
     }
     let rows = requests.iter().map(|request| {
-        let [asked, until, own] = [request.asked, request.due, request.acknowledged].map(render::time_cell);
-        vec![request.seq.to_string(), asked, until, request.acknowledgements.to_string(), own]
+        let [requested, until, own] = [request.asked, request.due, request.acknowledged].map(render::time_cell);
+        vec![request.seq.to_string(), requested, until, request.acknowledgements.to_string(), own]
     });
     render::table(&["seq", "asked", "until", "confirmed", "by you"], rows)
 }

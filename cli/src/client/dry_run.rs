@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use chrono::Utc;
 use hansard_domain::meta::accounts::{Attribute, find_group, person_by_user_name};
-use hansard_domain::meta::book::{Book, ContentAction, Segments, may_meet, may_share, standing, unreviewed};
+use hansard_domain::meta::book::{ContentAction, Policy, Segments, may_meet, may_share, segments_of, unreviewed};
 use hansard_domain::meta::{Replay, list_people, person};
 use hansard_domain::read::RecordEntry;
 use hansard_domain::{Content, GroupId, Kind, MemRows, PersonId, Role, RoomId, ShardId, Visibility};
-use hansard_policy::book::{Draft, Present, Screen, who_leaves};
+use hansard_policy::rules::{Draft, RoomMember, Screen, members_to_evict};
 use hansard_record::Record;
 
 use super::policy;
@@ -20,77 +20,77 @@ const DAY_US: i64 = 24 * 3_600 * 1_000_000;
 
 /// A room's state, reconstructed from the audit log.
 #[derive(Default)]
-struct Room {
+struct ReplayedRoom {
     name: String,
     direct: bool,
     people: BTreeMap<PersonId, (Role, u64)>,
     /// Users who left voluntarily. An invitation does not make them members again until they accept it.
     left: BTreeSet<PersonId>,
     /// The members whom the policy would have excluded. This cache is cleared when the membership changes.
-    parted: Option<BTreeSet<PersonId>>,
+    excluded: Option<BTreeSet<PersonId>>,
     /// All users who would have been excluded at some point in the tested period.
-    ever: BTreeSet<PersonId>,
+    ever_excluded: BTreeSet<PersonId>,
     /// The number of messages from excluded users, which would have been blocked.
-    stopped: u64,
+    blocked: u64,
     /// The number of messages from other members, which the excluded users would not have seen.
-    unread: u64,
+    hidden: u64,
 }
 
 /// Evaluates the draft policy against the users and groups that were replayed from the audit log of `meta`.
-struct Rules<'a> {
-    book: &'a Book,
+struct Evaluator<'a> {
+    policy: &'a Policy,
     rows: &'a MemRows,
-    known: HashMap<PersonId, Segments>,
+    segment_cache: HashMap<PersonId, Segments>,
     now_us: i64,
     screen: Option<Screen>,
     /// The action of each content rule and the number of messages that it matched, keyed by rule name.
-    finds: BTreeMap<String, (ContentAction, u64)>,
+    rule_matches: BTreeMap<String, (ContentAction, u64)>,
 }
 
-impl Rules<'_> {
-    fn of(&mut self, who: PersonId) -> Segments {
-        let Self { book, rows, known, .. } = self;
-        *known.entry(who).or_insert_with(|| {
-            let Ok(found) = standing(*rows, book, who);
+impl Evaluator<'_> {
+    fn segments_of(&mut self, user: PersonId) -> Segments {
+        let Self { policy, rows, segment_cache, .. } = self;
+        *segment_cache.entry(user).or_insert_with(|| {
+            let Ok(found) = segments_of(*rows, policy, user);
             found
         })
     }
 
     /// Checks a message or edit against the content rules, with the room's members as readers, and counts the matches.
-    fn look(&mut self, room: &Room, entry: &RecordEntry) {
+    fn check_content(&mut self, room: &ReplayedRoom, entry: &RecordEntry) {
         let Some(screen) = self.screen.take() else { return };
         let content = entry.content().and_then(|bytes| Content::decode(&bytes).ok()).unwrap_or_default();
         let found = screen.find(&content);
         if !found.is_empty() {
-            let writer = self.of(entry.header.actor);
-            let readers = room.people.keys().fold(Segments::NONE, |all, person| all.and(self.of(*person)));
+            let writer = self.segments_of(entry.header.actor);
+            let readers = room.people.keys().fold(Segments::NONE, |all, person| all.union(self.segments_of(*person)));
             // Evaluate each matching rule separately, because the report counts matches per rule.
-            for found in found.iter().filter_map(|rule| screen.judge(&[*rule], writer, readers)) {
-                self.finds.entry(found.rules).or_insert((found.answer, 0)).1 += 1;
+            for found in found.iter().filter_map(|rule| screen.evaluate(&[*rule], writer, readers)) {
+                self.rule_matches.entry(found.rules).or_insert((found.action, 0)).1 += 1;
             }
         }
         self.screen = Some(screen);
     }
 
     /// Returns the members whom the policy would exclude from the room.
-    fn parted(&mut self, id: RoomId, room: &Room) -> BTreeSet<PersonId> {
+    fn excluded_members(&mut self, id: RoomId, room: &ReplayedRoom) -> BTreeSet<PersonId> {
         let people: Vec<PersonId> = room.people.keys().copied().collect();
-        if let (true, [one, other]) = (room.direct, &people[..]) {
-            let Ok(verdict) = may_meet(self.rows, self.book, [*one, *other], self.now_us);
+        if let (true, [first, second]) = (room.direct, &people[..]) {
+            let Ok(verdict) = may_meet(self.rows, self.policy, [*first, *second], self.now_us);
             return if verdict.meeting.bars() { people.into_iter().collect() } else { BTreeSet::new() };
         }
-        if self.book.is_common(id) {
+        if self.policy.is_common(id) {
             return BTreeSet::new();
         }
-        let present = room.people.iter().map(|(person, (role, since))| Present {
+        let present = room.people.iter().map(|(person, (role, since))| RoomMember {
             person: *person,
             role: *role,
             since: *since,
-            segments: self.of(*person),
+            segments: self.segments_of(*person),
         });
         let present = present.collect();
-        let approved = |pair| may_share(self.rows, self.book, id, pair, self.now_us);
-        let Ok(leaving) = who_leaves(self.book, present, approved);
+        let approved = |pair| may_share(self.rows, self.policy, id, pair, self.now_us);
+        let Ok(leaving) = members_to_evict(self.policy, present, approved);
         leaving.into_iter().collect()
     }
 }
@@ -99,34 +99,41 @@ impl Rules<'_> {
 pub(super) async fn run(record: &Record, text: &str, days: u32, output: Output) -> anyhow::Result<()> {
     let draft = Draft::read(text).map_err(|error| Failure::refused(error.to_string()))?;
     let mut meta = Replay::default();
-    each(record, ShardId::META, |entry| meta.take(&entry)).await?;
+    for_each_entry(record, ShardId::META, |entry| meta.apply_entry(&entry)).await?;
     let rows = meta.rows();
-    let book = draft.book(|name| group(rows, name), |name| find_person(rows, name));
-    let book = book.map_err(|error| Failure::refused(error.to_string()))?.with_contacts_in_rooms();
-    let mut rooms: HashMap<RoomId, Room> = HashMap::new();
+    let policy = draft.resolve(|name| group(rows, name), |name| find_person(rows, name));
+    let policy = policy.map_err(|error| Failure::refused(error.to_string()))?.with_contacts_in_rooms();
+    let mut rooms: HashMap<RoomId, ReplayedRoom> = HashMap::new();
     let now_us = Utc::now().timestamp_micros();
     let from_us = now_us - i64::from(days) * DAY_US;
-    let screen = Screen::new(&book).map_err(|error| Failure::refused(error.to_string()))?;
-    let mut rules = Rules { book: &book, rows, known: HashMap::new(), now_us, screen, finds: BTreeMap::new() };
+    let screen = Screen::new(&policy).map_err(|error| Failure::refused(error.to_string()))?;
+    let mut rules = Evaluator {
+        policy: &policy,
+        rows,
+        segment_cache: HashMap::new(),
+        now_us,
+        screen,
+        rule_matches: BTreeMap::new(),
+    };
     for shard in record.shards().await?.into_iter().filter(|shard| *shard != ShardId::META) {
-        each(record, shard, |entry| {
+        for_each_entry(record, shard, |entry| {
             if let Some(room) = entry.header.room.filter(|_| entry.header.refused.is_none()) {
-                take(room, rooms.entry(room).or_default(), &entry, from_us, &mut rules);
+                apply_entry(room, rooms.entry(room).or_default(), &entry, from_us, &mut rules);
             }
         })
         .await?;
     }
-    let finds = rules.finds;
-    let Ok(held) = unreviewed(rows, &book, now_us);
-    for rule in held {
-        let some: Vec<String> = rule.some.iter().map(|who| display_name(rows, who)).collect();
-        eprintln!("{}", policy::unreviewed(&rule.rule, rule.people, some.iter().map(String::as_str)));
+    let rule_matches = rules.rule_matches;
+    let Ok(unreviewed_rules) = unreviewed(rows, &policy, now_us);
+    for rule in unreviewed_rules {
+        let examples: Vec<String> = rule.examples.iter().map(|user| display_name(rows, user)).collect();
+        eprintln!("{}", policy::unreviewed(&rule.rule, rule.people, examples.iter().map(String::as_str)));
     }
-    show(rows, rooms, &finds, output)
+    show(rows, rooms, &rule_matches, output)
 }
 
 /// Calls `visit` for each entry of a shard's audit log, up to its current end.
-async fn each(record: &Record, shard: ShardId, mut visit: impl FnMut(RecordEntry)) -> anyhow::Result<()> {
+async fn for_each_entry(record: &Record, shard: ShardId, mut visit: impl FnMut(RecordEntry)) -> anyhow::Result<()> {
     let end = record.size(shard).await?;
     let (mut follow, mut done) = (record.follow(shard, 0), 0);
     while done < end {
@@ -139,11 +146,11 @@ async fn each(record: &Record, shard: ShardId, mut visit: impl FnMut(RecordEntry
 }
 
 /// Applies an audit log entry to the room's state, and evaluates the entry if it is a message in the tested period.
-fn take(id: RoomId, room: &mut Room, entry: &RecordEntry, from_us: i64, rules: &mut Rules<'_>) {
+fn apply_entry(id: RoomId, room: &mut ReplayedRoom, entry: &RecordEntry, from_us: i64, rules: &mut Evaluator<'_>) {
     let header = &entry.header;
     let (role, since) = (header.role.unwrap_or(Role::Member), header.seq.unwrap_or_default());
     if header.time_us >= from_us && (header.kind.is_message() || header.kind == Kind::Edit) {
-        rules.look(room, entry);
+        rules.check_content(room, entry);
     }
     match header.kind {
         Kind::RoomCreated => {
@@ -151,7 +158,7 @@ fn take(id: RoomId, room: &mut Room, entry: &RecordEntry, from_us: i64, rules: &
             let content = entry.content().and_then(|bytes| Content::decode(&bytes).ok());
             room.name = content.and_then(|content| content.name).unwrap_or_default();
             room.people
-                .extend([Some(header.actor), header.person].into_iter().flatten().map(|who| (who, (role, since))));
+                .extend([Some(header.actor), header.person].into_iter().flatten().map(|user| (user, (role, since))));
         }
         Kind::Renamed => {
             if let Some(name) = entry.content().and_then(|bytes| Content::decode(&bytes).ok()?.name) {
@@ -163,45 +170,45 @@ fn take(id: RoomId, room: &mut Room, entry: &RecordEntry, from_us: i64, rules: &
         // An entry without a seq only hides or unhides the room for its author, and does not change the membership.
         Kind::Joined | Kind::Left if header.seq.is_none() => return,
         Kind::Joined => {
-            for who in [Some(header.actor), header.person].into_iter().flatten() {
-                room.left.remove(&who);
-                room.people.insert(who, (role, since));
+            for user in [Some(header.actor), header.person].into_iter().flatten() {
+                room.left.remove(&user);
+                room.people.insert(user, (role, since));
             }
         }
         Kind::Invited => {
-            let Some(who) = header.person.filter(|who| !room.left.contains(who)) else { return };
-            room.people.insert(who, (role, since));
+            let Some(user) = header.person.filter(|user| !room.left.contains(user)) else { return };
+            room.people.insert(user, (role, since));
         }
         Kind::Left => {
             room.people.remove(&header.actor);
             room.left.insert(header.actor);
         }
         Kind::Removed => {
-            let Some(who) = header.person else { return };
-            room.people.remove(&who);
-            room.left.remove(&who);
+            let Some(user) = header.person else { return };
+            room.people.remove(&user);
+            room.left.remove(&user);
         }
         Kind::Role | Kind::OwnerNamed => {
-            if let Some((known, _)) = header.person.and_then(|who| room.people.get_mut(&who)) {
-                *known = role;
+            if let Some((current_role, _)) = header.person.and_then(|user| room.people.get_mut(&user)) {
+                *current_role = role;
             }
         }
         kind if kind.is_message() && header.time_us >= from_us => {
-            if room.parted.is_none() {
-                room.parted = Some(rules.parted(id, room));
+            if room.excluded.is_none() {
+                room.excluded = Some(rules.excluded_members(id, room));
             }
-            let parted = room.parted.as_ref().expect("computed above");
-            if parted.contains(&header.actor) {
-                room.stopped += 1;
-            } else if !parted.is_empty() {
-                room.unread += 1;
+            let excluded = room.excluded.as_ref().expect("computed above");
+            if excluded.contains(&header.actor) {
+                room.blocked += 1;
+            } else if !excluded.is_empty() {
+                room.hidden += 1;
             }
-            room.ever.extend(parted);
+            room.ever_excluded.extend(excluded);
             return;
         }
         _ => return,
     }
-    room.parted = None;
+    room.excluded = None;
 }
 
 fn group(rows: &MemRows, name: &str) -> Option<GroupId> {
@@ -218,7 +225,7 @@ fn find_person(rows: &MemRows, name: &str) -> Option<PersonId> {
         loop {
             let Ok(page) = list_people(rows, after, 1_000);
             after = page.items.last().map(|last| last.person);
-            if let Some(found) = page.items.into_iter().find(|one| one.subject == name) {
+            if let Some(found) = page.items.into_iter().find(|candidate| candidate.subject == name) {
                 return Some(found.person);
             }
             if !page.more {
@@ -229,57 +236,59 @@ fn find_person(rows: &MemRows, name: &str) -> Option<PersonId> {
     named.map(|found| found.person).or_else(by_id).or_else(by_subject)
 }
 
-fn display_name(rows: &MemRows, who: &PersonId) -> String {
-    match person(rows, *who) {
+fn display_name(rows: &MemRows, user: &PersonId) -> String {
+    match person(rows, *user) {
         Ok(Some(found)) if found.account.attributes.has(Attribute::UserName) => {
             found.account.attributes.text(Attribute::UserName).to_owned()
         }
         Ok(Some(found)) => found.subject,
-        _ => who.to_string(),
+        _ => user.to_string(),
     }
 }
 
 fn show(
     rows: &MemRows,
-    rooms: HashMap<RoomId, Room>,
-    finds: &BTreeMap<String, (ContentAction, u64)>,
+    rooms: HashMap<RoomId, ReplayedRoom>,
+    rule_matches: &BTreeMap<String, (ContentAction, u64)>,
     output: Output,
 ) -> anyhow::Result<()> {
-    let mut touched: Vec<(RoomId, Room)> = rooms.into_iter().filter(|(_, room)| !room.ever.is_empty()).collect();
-    touched.sort_by_key(|(id, room)| (std::cmp::Reverse(room.stopped + room.unread), *id));
+    let mut affected: Vec<(RoomId, ReplayedRoom)> =
+        rooms.into_iter().filter(|(_, room)| !room.ever_excluded.is_empty()).collect();
+    affected.sort_by_key(|(id, room)| (std::cmp::Reverse(room.blocked + room.hidden), *id));
     if output == Output::Json {
-        touched.iter().try_for_each(|(id, room)| {
-            let people: Vec<String> = room.ever.iter().map(ToString::to_string).collect();
+        affected.iter().try_for_each(|(id, room)| {
+            let people: Vec<String> = room.ever_excluded.iter().map(ToString::to_string).collect();
             let line = serde_json::json!({"room": id.to_string(), "name": room.name, "direct": room.direct, "people": people,
-                "stopped": room.stopped, "unread": room.unread});
+                "stopped": room.blocked, "unread": room.hidden});
             print::line(&line.to_string())
         })?;
-        return finds.iter().try_for_each(|(rule, (answer, messages))| {
-            let line = serde_json::json!({"rule": rule, "answer": answer.name(), "messages": messages});
+        return rule_matches.iter().try_for_each(|(rule, (action, messages))| {
+            let line = serde_json::json!({"rule": rule, "answer": action.name(), "messages": messages});
             print::line(&line.to_string())
         });
     }
-    if !finds.is_empty() {
-        let lines =
-            finds.iter().map(|(rule, (answer, count))| vec![rule.clone(), answer.name().into(), count.to_string()]);
+    if !rule_matches.is_empty() {
+        let lines = rule_matches
+            .iter()
+            .map(|(rule, (action, count))| vec![rule.clone(), action.name().into(), count.to_string()]);
         render::table(&["content rule", "action", "messages"], lines)?;
     }
-    if touched.is_empty() {
-        let kept = if finds.is_empty() {
+    if affected.is_empty() {
+        let text = if rule_matches.is_empty() {
             "The policy would have blocked nothing."
         } else {
             "The policy would not have separated any users."
         };
-        return print::line(kept);
+        return print::line(text);
     }
-    let people: BTreeSet<&PersonId> = touched.iter().flat_map(|(_, room)| &room.ever).collect();
-    let stopped: u64 = touched.iter().map(|(_, room)| room.stopped).sum();
-    let (people, rooms) = (people.len(), touched.len());
-    let total = format!("Messages that would have been blocked: {stopped}. Users excluded: {people}. Rooms: {rooms}.");
-    let lines = touched.iter().map(|(id, room)| {
+    let people: BTreeSet<&PersonId> = affected.iter().flat_map(|(_, room)| &room.ever_excluded).collect();
+    let blocked: u64 = affected.iter().map(|(_, room)| room.blocked).sum();
+    let (people, rooms) = (people.len(), affected.len());
+    let total = format!("Messages that would have been blocked: {blocked}. Users excluded: {people}. Rooms: {rooms}.");
+    let lines = affected.iter().map(|(id, room)| {
         let name = if room.direct { "(direct message)" } else { room.name.as_str() };
-        let excluded: Vec<String> = room.ever.iter().map(|who| display_name(rows, who)).collect();
-        vec![id.to_string(), name.to_owned(), excluded.join(", "), room.stopped.to_string(), room.unread.to_string()]
+        let excluded: Vec<String> = room.ever_excluded.iter().map(|user| display_name(rows, user)).collect();
+        vec![id.to_string(), name.to_owned(), excluded.join(", "), room.blocked.to_string(), room.hidden.to_string()]
     });
     render::table(&["room", "name", "excluded users", "messages blocked", "hidden from them"], lines)?;
     print::line(&total)

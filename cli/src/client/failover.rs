@@ -9,10 +9,10 @@ use crate::connect::ConnectArgs;
 use crate::output::render;
 
 /// How long after approval a request is still shown with its data loss warning, in seconds.
-const JUST_CONFIRMED_S: i64 = 60;
+const RECENTLY_APPROVED_S: i64 = 60;
 
 #[derive(Debug, Args)]
-pub(crate) struct RescueArgs {
+pub(crate) struct FailoverArgs {
     /// The destroyed office: the `site` setting of its nodes.
     office: String,
     /// Do not wait for the office's lease to expire. Use this only if you know that its machines are destroyed or
@@ -21,52 +21,53 @@ pub(crate) struct RescueArgs {
     gone: bool,
 }
 
-pub(super) async fn run(client: &Client, options: &ConnectArgs, args: RescueArgs) -> anyhow::Result<()> {
-    let act = client.ask_to_rescue(&args.office, args.gone).await?;
-    operator::show(client, options, &[act]).await
+pub(super) async fn run(client: &Client, options: &ConnectArgs, args: FailoverArgs) -> anyhow::Result<()> {
+    let approval = client.ask_to_rescue(&args.office, args.gone).await?;
+    operator::show(client, options, &[approval]).await
 }
 
 /// Warns about the data that a forced failover or an office's ack mode can lose. Operators see the warning when they
 /// create, list or approve such a request.
-pub(super) async fn warn_of_loss(client: &Client, acts: &[Act]) {
+pub(super) async fn warn_of_loss(client: &Client, approvals: &[Act]) {
     let now_s = chrono::Utc::now().timestamp();
-    let is_current = |act: &&Act| match act.state() {
+    let is_current = |approval: &&Act| match approval.state() {
         ActState::Open => true,
-        ActState::Done => act.ended.is_some_and(|ended| now_s - ended.seconds < JUST_CONFIRMED_S),
+        ActState::Done => approval.ended.is_some_and(|ended| now_s - ended.seconds < RECENTLY_APPROVED_S),
         _ => false,
     };
-    for act in acts.iter().filter(is_current) {
-        if let Some(office) = act.set_office.as_ref().filter(|office| office.shards > 0) {
-            let strict = match act.strict {
+    for approval in approvals.iter().filter(is_current) {
+        if let Some(office) = approval.set_office.as_ref().filter(|office| office.shards > 0) {
+            let strict = match approval.strict {
                 Some(strict) => strict,
                 None => client.cluster_status().await.is_ok_and(|status| status.strict_offices.contains(&office.site)),
             };
-            eprintln!("Request {}: {}", act.id, offices::risks(office, strict));
+            eprintln!("Request {}: {}", approval.id, offices::risks(office, strict));
         }
-        let Some(rescue) = &act.rescue else { continue };
+        let Some(failover) = &approval.rescue else { continue };
         let nodes = client.cluster_status().await.map(|status| status.nodes).unwrap_or_default();
-        let heard = nodes.iter().filter(|node| node.site == rescue.office).filter_map(|node| node.last_heard);
-        let since = heard.map(|at| at.seconds).max().map_or("the failure of its link".to_owned(), render::zoned_time);
-        let until = if rescue.gone { render::zoned_time(now_s) } else { "the end of its lease".to_owned() };
+        let last_contacts = nodes.iter().filter(|node| node.site == failover.office).filter_map(|node| node.last_heard);
+        let since =
+            last_contacts.map(|at| at.seconds).max().map_or("the failure of its link".to_owned(), render::zoned_time);
+        let until = if failover.gone { render::zoned_time(now_s) } else { "the end of its lease".to_owned() };
         eprintln!(
             "warning: request {}: {}, and so may removals, deletions and revocations. Senders' devices resend what \
              they still have. If the office's disks survive, run `hansard recover-office` after the failover.",
-            act.id,
-            render::may_be_lost(&rescue.office, &since, &until)
+            approval.id,
+            render::may_be_lost(&failover.office, &since, &until)
         );
     }
 }
 
 /// Describes an approval request for a forced failover.
-pub(super) fn words(Rescue { office, gone }: &Rescue) -> String {
+pub(super) fn describe_request(Rescue { office, gone }: &Rescue) -> String {
     let when = if *gone { "IMMEDIATELY (--gone)" } else { "after its lease expires" };
     format!("permanently remove office {office}, and fail over its shards {when}")
 }
 
 /// Formats the progress of a failover for `hansard cluster status`.
-pub(super) fn line(status: &RescueStatus) -> String {
-    let office = status.rescue.as_ref().map_or("", |rescue| &rescue.office);
-    let left = match status.left.map_or(0, |left| left.seconds + i64::from(left.nanos > 0)) {
+pub(super) fn status_line(status: &RescueStatus) -> String {
+    let office = status.rescue.as_ref().map_or("", |failover| &failover.office);
+    let remaining = match status.left.map_or(0, |remaining| remaining.seconds + i64::from(remaining.nanos > 0)) {
         0 => String::new(),
         seconds @ ..120 => format!(", in {seconds} s at most"),
         seconds => {
@@ -75,5 +76,8 @@ pub(super) fn line(status: &RescueStatus) -> String {
         }
     };
     let shards = status.shards.join(", ");
-    render::printable(&format!("FAILOVER of {office}: waiting for {}{left} (shard ids: {shards})", status.waits_for))
+    render::printable(&format!(
+        "FAILOVER of {office}: waiting for {}{remaining} (shard ids: {shards})",
+        status.waits_for
+    ))
 }

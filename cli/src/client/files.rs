@@ -65,7 +65,7 @@ async fn list(client: &Client, output: Output, room: &str, limit: u32) -> Result
         return messages.iter().try_for_each(render::message);
     }
     let mut names = NameCache::default();
-    names.learn_events(client, &messages).await;
+    names.fetch_for_events(client, &messages).await;
     let mut rows = Vec::new();
     for message in &messages {
         for (file, number) in message.files.iter().zip(1..) {
@@ -88,7 +88,7 @@ async fn get(client: &Client, room: &str, seq: u64, number: usize, to: Option<&P
         ))
         .into());
     };
-    let to = to.map_or_else(|| own_name(file), Path::to_owned);
+    let to = to.map_or_else(|| safe_file_name(file), Path::to_owned);
     let shown = to.display();
     let mut out = tokio::fs::File::create_new(&to).await.with_context(|| format!("cannot write {shown} (--to)"))?;
     let place = FilePlace { room: &room, seq, file: number };
@@ -104,7 +104,7 @@ async fn get(client: &Client, room: &str, seq: u64, number: usize, to: Option<&P
 
 /// Returns the attachment's name, sanitised so that it stays in the current directory. The name is untrusted, because
 /// the sender chose it.
-fn own_name(file: &File) -> PathBuf {
+fn safe_file_name(file: &File) -> PathBuf {
     let name = file.name.trim_start_matches('.').replace(['/', '\\'], "_");
     if name.is_empty() { "file".into() } else { name.into() }
 }
@@ -126,7 +126,7 @@ mod tests {
 
     #[test]
     fn attachment_name_cannot_escape_current_directory() {
-        let named = |name: &str| own_name(&File { name: name.into(), ..File::default() });
+        let named = |name: &str| safe_file_name(&File { name: name.into(), ..File::default() });
         for (name, stored) in
             [("a b.txt", "a b.txt"), ("../../etc/passwd", "_.._etc_passwd"), (".bashrc", "bashrc"), ("..", "file")]
         {

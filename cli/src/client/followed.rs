@@ -6,7 +6,7 @@ use hansard_client::Client;
 use hansard_client::v1::{FollowedThread, RoomFilter};
 
 use super::pages;
-use crate::connect::{ConnectArgs, RepeatArgs};
+use crate::connect::{ConnectArgs, RetryArgs};
 use crate::lookup::rooms::{room_id, rooms, titles};
 use crate::output::{Output, render};
 
@@ -15,7 +15,7 @@ pub(crate) struct ThreadsArgs {
     #[command(flatten)]
     options: ConnectArgs,
     #[command(flatten)]
-    repeat: RepeatArgs,
+    repeat: RetryArgs,
     /// Maximum number of threads, counted from the one with the latest reply.
     #[arg(long, default_value_t = 50, value_name = "N")]
     limit: usize,

@@ -9,10 +9,10 @@ use serde_json::{Value, json};
 use crate::output::{Output, print, render};
 use crate::settings::worker::open_file_store;
 
-const YEAR: f64 = 365.0 * 86_400.0;
+const SECONDS_PER_YEAR: f64 = 365.0 * 86_400.0;
 
 /// A measurement period shorter than this many seconds is too short for a reliable yearly forecast.
-const LITTLE: u64 = 7 * 86_400;
+const MIN_RELIABLE_SECONDS: u64 = 7 * 86_400;
 
 /// The size of a search index per entry, in bytes. It was measured for messages; other entries have fewer words.
 const INDEX_BYTES: f64 = 108.0;
@@ -52,7 +52,7 @@ fn entry_bytes(shard: &ShardMeasures) -> f64 {
 
 /// Returns the number of entries added per year at the recent rate.
 fn year_entries(shard: &ShardMeasures) -> f64 {
-    shard.recent_entries as f64 / shard.recent_seconds.max(1) as f64 * YEAR
+    shard.recent_entries as f64 / shard.recent_seconds.max(1) as f64 * SECONDS_PER_YEAR
 }
 
 /// Returns the bytes added per year to each replica's disk at the recent rate.
@@ -62,7 +62,7 @@ fn year_bytes(shard: &ShardMeasures) -> f64 {
 
 /// The totals over all shards of the cluster.
 #[derive(Debug)]
-struct Sum {
+struct ClusterTotals {
     people: u64,
     rooms: u64,
     /// The size of one copy of all shards.
@@ -72,22 +72,22 @@ struct Sum {
     /// The yearly growth of all replicas together.
     year_bytes_on_disks: f64,
     measured_seconds: u64,
-    index: Part,
+    index: StorageUse,
 }
 
 /// The current size and yearly growth of one category of stored data, such as backups.
 #[derive(Clone, Copy, Debug, Default)]
-struct Part {
+struct StorageUse {
     bytes: f64,
     year_bytes: f64,
 }
 
-impl Part {
+impl StorageUse {
     fn times(self, copies: u32) -> Self {
         Self { bytes: self.bytes * f64::from(copies), year_bytes: self.year_bytes * f64::from(copies) }
     }
 
-    fn with(self, other: Self) -> Self {
+    fn plus(self, other: Self) -> Self {
         Self { bytes: self.bytes + other.bytes, year_bytes: self.year_bytes + other.year_bytes }
     }
 
@@ -102,13 +102,13 @@ impl Part {
 }
 
 /// Returns the stored data by category. `files` is the usage of the file store, if it was measured.
-fn parts(sum: &Sum, files: Option<Part>, args: &ForecastArgs) -> Vec<(&'static str, Part)> {
-    let (record, once) = (
-        Part { bytes: sum.bytes_on_disks, year_bytes: sum.year_bytes_on_disks },
-        Part { bytes: sum.bytes, year_bytes: sum.year_bytes },
+fn parts(sum: &ClusterTotals, files: Option<StorageUse>, args: &ForecastArgs) -> Vec<(&'static str, StorageUse)> {
+    let (record, one_copy) = (
+        StorageUse { bytes: sum.bytes_on_disks, year_bytes: sum.year_bytes_on_disks },
+        StorageUse { bytes: sum.bytes, year_bytes: sum.year_bytes },
     );
     // Backups do not contain attached files, so add a single copy of the file store.
-    let backups = once.times(args.backups).with(files.filter(|_| args.backups > 0).unwrap_or_default());
+    let backups = one_copy.times(args.backups).plus(files.filter(|_| args.backups > 0).unwrap_or_default());
     let mut parts = vec![("record", record), ("search", sum.index.times(args.indexes))];
     parts.extend(files.map(|files| ("files", files)));
     parts.push(("backups", backups));
@@ -116,16 +116,16 @@ fn parts(sum: &Sum, files: Option<Part>, args: &ForecastArgs) -> Vec<(&'static s
 }
 
 /// Measures the size of the file store, and extrapolates its yearly growth from the last `measured_seconds`.
-async fn measure_files(place: &str, measured_seconds: u64) -> anyhow::Result<Part> {
+async fn measure_files(location: &str, measured_seconds: u64) -> anyhow::Result<StorageUse> {
     let since_s = Utc::now().timestamp().saturating_sub_unsigned(measured_seconds);
-    let Size { bytes, recent_bytes } = open_file_store(place)?.size(since_s).await?;
-    let year_bytes = recent_bytes as f64 / measured_seconds.max(1) as f64 * YEAR;
-    Ok(Part { bytes: bytes as f64, year_bytes })
+    let Size { bytes, recent_bytes } = open_file_store(location)?.size(since_s).await?;
+    let year_bytes = recent_bytes as f64 / measured_seconds.max(1) as f64 * SECONDS_PER_YEAR;
+    Ok(StorageUse { bytes: bytes as f64, year_bytes })
 }
 
-fn sum(shards: &[ShardMeasures]) -> Sum {
-    let total = |of: &dyn Fn(&ShardMeasures) -> f64| shards.iter().map(of).sum();
-    Sum {
+fn sum(shards: &[ShardMeasures]) -> ClusterTotals {
+    let total = |value: &dyn Fn(&ShardMeasures) -> f64| shards.iter().map(value).sum();
+    ClusterTotals {
         people: shards.iter().map(|shard| shard.people).sum(),
         rooms: shards.iter().map(|shard| shard.rooms).sum(),
         bytes: total(&|shard| shard.bytes as f64),
@@ -133,7 +133,7 @@ fn sum(shards: &[ShardMeasures]) -> Sum {
         year_bytes: total(&year_bytes),
         year_bytes_on_disks: total(&|shard| year_bytes(shard) * f64::from(shard.replicas)),
         measured_seconds: shards.iter().map(|shard| shard.recent_seconds).max().unwrap_or(0),
-        index: Part {
+        index: StorageUse {
             bytes: total(&|shard| shard.entries as f64) * INDEX_BYTES,
             year_bytes: total(&year_entries) * INDEX_BYTES,
         },
@@ -144,13 +144,13 @@ fn sum(shards: &[ShardMeasures]) -> Sum {
 pub(super) async fn show(output: Output, shards: &[ShardMeasures], args: &ForecastArgs) -> anyhow::Result<()> {
     let sum = sum(shards);
     let files = match &args.files {
-        Some(place) => Some(measure_files(place, sum.measured_seconds).await?),
+        Some(location) => Some(measure_files(location, sum.measured_seconds).await?),
         None => None,
     };
     let parts = parts(&sum, files, args);
-    let all = parts.iter().fold(Part::default(), |all, (_, part)| all.with(*part));
-    let (years, cost) = (args.years, |part: Part| args.price.map(|price| part.cost(args.years, price)));
-    let each = |of: u64| sum.year_bytes / of.max(1) as f64;
+    let all = parts.iter().fold(StorageUse::default(), |all, (_, part)| all.plus(*part));
+    let (years, cost) = (args.years, |part: StorageUse| args.price.map(|price| part.cost(args.years, price)));
+    let yearly_bytes_per = |count: u64| sum.year_bytes / count.max(1) as f64;
     if output == Output::Json {
         let shards = shards.iter().map(|shard| {
             let ShardMeasures { name, rooms, entries, bytes, .. } = shard;
@@ -168,8 +168,8 @@ pub(super) async fn show(output: Output, shards: &[ShardMeasures], args: &Foreca
             "bytes": sum.bytes,
             "yearBytes": sum.year_bytes.round(),
             "yearBytesOnDisks": sum.year_bytes_on_disks.round(),
-            "yearBytesOfPerson": each(sum.people).round(),
-            "yearBytesOfRoom": each(sum.rooms).round(),
+            "yearBytesOfPerson": yearly_bytes_per(sum.people).round(),
+            "yearBytesOfRoom": yearly_bytes_per(sum.rooms).round(),
             "shards": shards.collect::<Vec<Value>>(),
             "years": years,
             "parts": parts.collect::<Vec<Value>>(),
@@ -179,7 +179,7 @@ pub(super) async fn show(output: Output, shards: &[ShardMeasures], args: &Foreca
         return print::line(&all.to_string());
     }
     let rows = shards.iter().map(|shard| {
-        let [taken, entry, year] = [shard.bytes as f64, entry_bytes(shard), year_bytes(shard)].map(size);
+        let [taken, entry, year] = [shard.bytes as f64, entry_bytes(shard), year_bytes(shard)].map(format_size);
         vec![shard.name.clone(), shard.rooms.to_string(), shard.entries.to_string(), taken, entry, year]
     });
     render::table(&["shard", "rooms", "entries", "size", "per entry", "yearly growth"], rows)?;
@@ -187,20 +187,20 @@ pub(super) async fn show(output: Output, shards: &[ShardMeasures], args: &Foreca
         "\nAt the rate of the last {:.1} days, one copy of all shards grows by {} a year, and all replicas together \
          by {}.",
         sum.measured_seconds as f64 / 86_400.0,
-        size(sum.year_bytes),
-        size(sum.year_bytes_on_disks)
+        format_size(sum.year_bytes),
+        format_size(sum.year_bytes_on_disks)
     ))?;
     print::line(&format!(
         "That is {} for each of {} users, and {} for each of {} rooms.",
-        size(each(sum.people)),
+        format_size(yearly_bytes_per(sum.people)),
         sum.people,
-        size(each(sum.rooms)),
+        format_size(yearly_bytes_per(sum.rooms)),
         sum.rooms
     ))?;
     print::line("")?;
-    let whole = ("all", all);
-    let rows = parts.iter().chain([&whole]).map(|(name, part)| {
-        let sizes = [part.bytes, part.year_bytes, part.bytes_after(years)].map(size);
+    let total_row = ("all", all);
+    let rows = parts.iter().chain([&total_row]).map(|(name, part)| {
+        let sizes = [part.bytes, part.year_bytes, part.bytes_after(years)].map(format_size);
         let cost = cost(*part).map(|cost| format!("{cost:.2}"));
         [(*name).to_owned()].into_iter().chain(sizes).chain(cost).collect()
     });
@@ -218,14 +218,14 @@ pub(super) async fn show(output: Output, shards: &[ShardMeasures], args: &Foreca
         print::line("Attached files, often the largest part, are not included. To measure them, pass --files.")?;
     }
     print::line("The forecast does not account for user growth, retention or stored exports.")?;
-    if sum.measured_seconds < LITTLE {
+    if sum.measured_seconds < MIN_RELIABLE_SECONDS {
         print::line("The forecast is more reliable with at least a week of data.")?;
     }
     Ok(())
 }
 
 /// Formats a byte count with a binary unit, such as `1.5 KiB`.
-fn size(bytes: f64) -> String {
+fn format_size(bytes: f64) -> String {
     let units = ["B", "KiB", "MiB", "GiB", "TiB"];
     let power = if bytes < 1_024.0 { 0 } else { (bytes.log2() / 10.0) as usize }.min(units.len() - 1);
     let digits = usize::from(power > 0);
@@ -252,7 +252,7 @@ mod tests {
         let year = 365 * 86_400;
         let shard = ShardMeasures { replicas: 3, entries: 1_000, bytes: 1_000_000_000, ..ShardMeasures::default() };
         let sum = sum(&[ShardMeasures { recent_entries: 1_000, recent_seconds: year, ..shard }]);
-        let files = Part { bytes: 5e9, year_bytes: 1e9 };
+        let files = StorageUse { bytes: 5e9, year_bytes: 1e9 };
         let args = ForecastArgs { years: 2, price: None, files: None, indexes: 2, backups: 10 };
         let after =
             |files| parts(&sum, files, &args).into_iter().map(|(name, part)| (name, part.bytes_after(2).round()));
@@ -266,7 +266,7 @@ mod tests {
 
     #[test]
     fn sizes_are_formatted_in_the_largest_fitting_unit() {
-        let told = [0.0, 1_023.0, 1_536.0, 5e9, 3e15].map(size);
-        assert_eq!(told, ["0 B", "1023 B", "1.5 KiB", "4.7 GiB", "2728.5 TiB"]);
+        let formatted = [0.0, 1_023.0, 1_536.0, 5e9, 3e15].map(format_size);
+        assert_eq!(formatted, ["0 B", "1023 B", "1.5 KiB", "4.7 GiB", "2728.5 TiB"]);
     }
 }

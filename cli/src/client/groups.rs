@@ -6,7 +6,7 @@ use hansard_client::Client;
 use hansard_client::v1::{CreateCustomGroupResponse, CustomGroup};
 
 use super::{directory, pages};
-use crate::connect::{ConnectArgs, RepeatArgs};
+use crate::connect::{ConnectArgs, RetryArgs};
 use crate::exit::Failure;
 use crate::lookup::people::{NameCache, is_id, person_id, person_ids};
 use crate::output::{Output, print, render};
@@ -16,7 +16,7 @@ pub(crate) struct GroupArgs {
     #[command(flatten)]
     options: ConnectArgs,
     #[command(flatten)]
-    repeat: RepeatArgs,
+    repeat: RetryArgs,
     #[command(subcommand)]
     command: GroupCommand,
 }
@@ -134,12 +134,12 @@ pub(super) async fn group_id(client: &Client, group: &str) -> Result<String> {
 
 async fn list(client: &Client, output: Output, member: &str) -> Result<()> {
     let mut groups = groups(client, member).await?;
-    groups.sort_by(|one, other| one.name.cmp(&other.name));
+    groups.sort_by(|a, b| a.name.cmp(&b.name));
     if output == Output::Json {
         return groups.iter().try_for_each(render::message);
     }
     let mut names = NameCache::default();
-    names.learn(client, groups.iter().map(|group| group.creator.as_str())).await;
+    names.fetch(client, groups.iter().map(|group| group.creator.as_str())).await;
     let rows = groups.into_iter().map(|group| {
         let state = match group {
             CustomGroup { shadowed: true, .. } => "name conflict",

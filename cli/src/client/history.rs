@@ -17,29 +17,29 @@ use crate::output::waiting::waiting_for;
 use crate::output::{Output, render};
 
 /// The maximum number of events in one page.
-const PAGE: usize = 1_000;
+const MAX_PAGE_SIZE: usize = 1_000;
 
 /// Prints a part of a room's history, oldest first, and the data's age if a stale read was allowed.
 ///
 /// Table output defaults to the newest events, applies edits to the messages, and shows the command for reading more.
 pub(crate) async fn run(args: &HistoryArgs) -> anyhow::Result<()> {
     let client = args.options.connect().await?;
-    let for_people = args.options.output == Output::Table;
+    let is_table = args.options.output == Output::Table;
     let room = room_id(&client, &args.room).await?;
     let (reactions, replies) = (HashMap::new(), HashMap::new());
     let mut reader = Reader { client: &client, room, args, age: Duration::ZERO, as_of_s: None, reactions, replies };
     let mut part = match (args.before, args.after) {
         (Some(before), _) => reader.backwards(before).await?,
-        (None, None) if for_people => reader.backwards(u64::MAX).await?,
+        (None, None) if is_table => reader.backwards(u64::MAX).await?,
         (None, after) => reader.forwards(after.unwrap_or(0)).await?,
     };
-    if for_people {
-        reader.put_edits(&mut part.events).await?;
+    if is_table {
+        reader.apply_edits(&mut part.events).await?;
     }
     let mut printer = Printer { output: args.options.output, names: NameCache::default() };
-    printer.names.learn_events(&client, &part.events).await;
-    if for_people && let Some(before) = part.older {
-        tell_more(args, "older", "--before", before);
+    printer.names.fetch_for_events(&client, &part.events).await;
+    if is_table && let Some(before) = part.older {
+        print_paging_hint(args, "older", "--before", before);
     }
     let mut gaps = part.gaps.iter().peekable();
     for event in &part.events {
@@ -47,13 +47,13 @@ pub(crate) async fn run(args: &HistoryArgs) -> anyhow::Result<()> {
             printer.gap(gap)?;
         }
         printer.event(event, reader.reactions.get(&event.seq).map_or(&[], Vec::as_slice))?;
-        if let Some(replies) = reader.replies.get(&event.seq).filter(|_| for_people) {
+        if let Some(replies) = reader.replies.get(&event.seq).filter(|_| is_table) {
             print::line(&render::replies(*replies))?;
         }
     }
     gaps.try_for_each(|gap| printer.gap(gap))?;
-    if for_people && let Some(after) = part.newer {
-        tell_more(args, "newer", "--after", after);
+    if is_table && let Some(after) = part.newer {
+        print_paging_hint(args, "newer", "--after", after);
     }
     if let Some(seconds) = reader.as_of_s {
         eprintln!(
@@ -69,13 +69,13 @@ pub(crate) async fn run(args: &HistoryArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn tell_more(args: &HistoryArgs, which: &str, flag: &str, seq: u64) {
+fn print_paging_hint(args: &HistoryArgs, which: &str, flag: &str, seq: u64) {
     eprintln!("({which} messages: hansard history {} {flag} {seq} --limit {})", shell_word(&args.room), args.limit);
 }
 
 /// The events and gaps that were read, oldest first.
 #[derive(Default)]
-struct Part {
+struct HistorySlice {
     events: Vec<Event>,
     gaps: Vec<Gap>,
     /// The `--before` value for reading older events, if there are any.
@@ -102,21 +102,21 @@ struct Reader<'a> {
 
 impl Reader<'_> {
     /// Fetches a page of at most `max_events` events.
-    async fn page(&mut self, most: usize, after: u64, before: u64) -> anyhow::Result<ListHistoryResponse> {
-        let size = most.min(PAGE) as i32;
+    async fn page(&mut self, max_events: usize, after: u64, before: u64) -> anyhow::Result<ListHistoryResponse> {
+        let size = max_events.min(MAX_PAGE_SIZE) as i32;
         let reading = async {
             match self.args.max_staleness {
                 Some(age) => self.client.history_within(age, &self.room, after, before, size).await,
                 None if self.args.as_of || self.args.options.output == Output::Table => {
-                    let found = self.client.history_as_of(&self.room, after, before, size).await?;
-                    self.as_of_s = self.as_of_s.into_iter().chain(found.as_of.map(|time| time.seconds)).min();
-                    Ok(found.answer)
+                    let response = self.client.history_as_of(&self.room, after, before, size).await?;
+                    self.as_of_s = self.as_of_s.into_iter().chain(response.as_of.map(|time| time.seconds)).min();
+                    Ok(response.answer)
                 }
                 None => self.client.history(&self.room, after, before, size).await,
             }
         };
         let mut page = waiting_for("the room's shard to return its history", reading).await?;
-        self.reactions.extend(page.reactions.drain(..).map(|of| (of.seq, of.counts)));
+        self.reactions.extend(page.reactions.drain(..).map(|reactions| (reactions.seq, reactions.counts)));
         self.replies.extend(page.threads.drain(..).map(|thread| (thread.seq, thread.replies)));
         let age = page
             .staleness
@@ -127,8 +127,8 @@ impl Reader<'_> {
         Ok(page)
     }
 
-    async fn forwards(&mut self, from: u64) -> anyhow::Result<Part> {
-        let (limit, mut part, mut after) = (self.args.limit as usize, Part::default(), from);
+    async fn forwards(&mut self, from: u64) -> anyhow::Result<HistorySlice> {
+        let (limit, mut part, mut after) = (self.args.limit as usize, HistorySlice::default(), from);
         while part.events.len() < limit {
             let page = self.page(limit - part.events.len(), after, 0).await?;
             part.events.extend(page.events);
@@ -140,8 +140,8 @@ impl Reader<'_> {
         Ok(part)
     }
 
-    async fn backwards(&mut self, from: u64) -> anyhow::Result<Part> {
-        let (limit, mut part, mut before) = (self.args.limit as usize, Part::default(), from);
+    async fn backwards(&mut self, from: u64) -> anyhow::Result<HistorySlice> {
+        let (limit, mut part, mut before) = (self.args.limit as usize, HistorySlice::default(), from);
         while part.events.len() < limit && before > 1 {
             let page = self.page(limit - part.events.len(), 0, before).await?;
             part.older = Some(page.from_seq).filter(|from| *from > 1 && *from < before);
@@ -156,16 +156,16 @@ impl Reader<'_> {
     }
 
     /// Replaces the text of each edited message with its latest version.
-    async fn put_edits(&mut self, events: &mut [Event]) -> anyhow::Result<()> {
+    async fn apply_edits(&mut self, events: &mut [Event]) -> anyhow::Result<()> {
         let edits = events.iter().filter(|event| event.kind == "edit");
         let mut texts: HashMap<u64, String> = edits.map(|edit| (edit.seq, edit.text.clone())).collect();
         for message in events.iter_mut().filter(|event| event.changed_by_seq > 0 && !event.text.is_empty()) {
-            let by = message.changed_by_seq;
-            if !texts.contains_key(&by) {
-                let page = self.page(1, by - 1, 0).await?;
+            let edit_seq = message.changed_by_seq;
+            if !texts.contains_key(&edit_seq) {
+                let page = self.page(1, edit_seq - 1, 0).await?;
                 texts.extend(page.events.into_iter().map(|edit| (edit.seq, edit.text)));
             }
-            if let Some(text) = texts.get(&by) {
+            if let Some(text) = texts.get(&edit_seq) {
                 message.text.clone_from(text);
             }
         }

@@ -6,10 +6,10 @@ use crate::output::render;
 
 /// Returns a warning if the status may be out of date, and one line for each isolated or unreachable office.
 pub(super) fn lines(status: &GetClusterStatusResponse) -> Vec<String> {
-    let old =
+    let stale_warning =
         "UNCONFIRMED: the meta shard has no reachable leader; this status comes from one node and may be out of date";
     let offices = status.cut_off.iter().map(|office| line(office, status.strict_offices.contains(&office.site)));
-    status.unconfirmed.then(|| old.to_owned()).into_iter().chain(offices).collect()
+    status.unconfirmed.then(|| stale_warning.to_owned()).into_iter().chain(offices).collect()
 }
 
 /// Returns the warning for an operator who changes the settings of an unreachable office.
@@ -29,13 +29,13 @@ fn line(office: &CutOffice, strict: bool) -> String {
         (true, Some(left @ 1..)) if strict => format!(
             "ISOLATED: {site} has had no contact with the meta shard{since}. In strict mode, its rooms are read-only \
              without an off-site replica. Its lease expires in {}",
-            span(left)
+            format_duration(left)
         ),
         (true, Some(left @ 1..)) => {
             format!(
                 "ISOLATED: {site} has had no contact with the meta shard{since}. Its rooms accept messages for \
                  another {}",
-                span(left)
+                format_duration(left)
             )
         }
         (true, _) => format!(
@@ -47,7 +47,7 @@ fn line(office: &CutOffice, strict: bool) -> String {
                 Some(left @ 1..) => format!(
                     ". An isolated office keeps the lease it had before the partition; by the current setting, it \
                      expires in about {}",
-                    span(left)
+                    format_duration(left)
                 ),
                 Some(_) => ". Its lease has expired".to_owned(),
                 None => String::new(),
@@ -57,7 +57,7 @@ fn line(office: &CutOffice, strict: bool) -> String {
     }
 }
 
-fn span(seconds: i64) -> String {
+fn format_duration(seconds: i64) -> String {
     match seconds {
         ..120 => format!("{seconds} s"),
         120..7_200 => format!("{} min", seconds / 60),
@@ -71,22 +71,23 @@ mod tests {
 
     #[test]
     fn status_distinguishes_isolated_unreachable_and_expired_offices() {
-        let said = |alone, seconds| {
+        let describe = |isolated, seconds| {
             let lease_left = Some(prost_types::Duration { seconds, nanos: 0 });
-            line(&CutOffice { site: "bangalore".into(), alone, since: None, lease_left }, false)
+            line(&CutOffice { site: "bangalore".into(), alone: isolated, since: None, lease_left }, false)
         };
         assert_eq!(
-            said(true, 28_500),
+            describe(true, 28_500),
             "ISOLATED: bangalore has had no contact with the meta shard. Its rooms accept messages for another 7 h 55 min"
         );
-        assert!(said(true, 0).starts_with("LEASE EXPIRED: bangalore"));
-        assert!(said(false, 90).starts_with("UNREACHABLE") && said(false, 90).ends_with("about 90 s"));
+        assert!(describe(true, 0).starts_with("LEASE EXPIRED: bangalore"));
+        assert!(describe(false, 90).starts_with("UNREACHABLE") && describe(false, 90).ends_with("about 90 s"));
     }
 
     #[test]
     fn stale_status_and_unreachable_office_produce_warnings() {
-        let unheard = CutOffice { site: "bangalore".into(), ..Default::default() };
-        let status = GetClusterStatusResponse { unconfirmed: true, cut_off: vec![unheard], ..Default::default() };
+        let unreachable_office = CutOffice { site: "bangalore".into(), ..Default::default() };
+        let status =
+            GetClusterStatusResponse { unconfirmed: true, cut_off: vec![unreachable_office], ..Default::default() };
         let output = lines(&status);
         assert!(output[0].starts_with("UNCONFIRMED") && output[1].starts_with("UNREACHABLE"), "{output:?}");
         assert!(warning(&status, "bangalore").is_some() && warning(&status, "boston").is_none());

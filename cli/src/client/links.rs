@@ -30,7 +30,10 @@ fn link(status: &GetClusterStatusResponse, from: &str, to: &str) -> String {
     for source in at(from).into_iter().filter(|node| node.reachable) {
         for target in at(to) {
             pairs += 1;
-            let failed = status.failed_links.iter().find(|it| (it.from_node, it.to_node) == (source.id, target.id));
+            let failed = status
+                .failed_links
+                .iter()
+                .find(|failure| (failure.from_node, failure.to_node) == (source.id, target.id));
             match failed.map(|failed| status.nodes.iter().find(|node| node.id == failed.relay_node)) {
                 Some(Some(relay)) => relays.extend([relay.site.as_str()]),
                 Some(None) => down += 1,

@@ -13,7 +13,7 @@ use super::rooms::show_commit;
 use super::{files, pages};
 use crate::connect::ConnectArgs;
 use crate::exit::Failure;
-use crate::lookup::offices::warn_of_unreached;
+use crate::lookup::offices::warn_about_unreached_offices;
 use crate::lookup::people::NameCache;
 use crate::lookup::rooms::{room_id, rooms, titles};
 use crate::output::print::{self, ReaderGone};
@@ -35,14 +35,14 @@ pub(crate) async fn send(args: &SendArgs) -> anyhow::Result<()> {
     let draft = files::attach(&client, draft, &args.file).await?;
     let send_at = args.later.time(&client).await?;
     if text != "-" {
-        return say(&client, &args.options, &room, &draft, send_at).await;
+        return send_or_schedule(&client, &args.options, &room, &draft, send_at).await;
     }
     let mut lines = BufReader::new(tokio::io::stdin()).lines();
     while let Some(line) = lines.next_line().await.context("cannot read standard input")? {
         if line.is_empty() {
             continue;
         }
-        match say(&client, &args.options, &room, &draft.clone().with_text(line), send_at).await {
+        match send_or_schedule(&client, &args.options, &room, &draft.clone().with_text(line), send_at).await {
             // Keep sending the remaining lines even if stdout was closed.
             Err(error) if error.is::<ReaderGone>() => {}
             sent => sent?,
@@ -52,7 +52,7 @@ pub(crate) async fn send(args: &SendArgs) -> anyhow::Result<()> {
 }
 
 /// Sends a message now or schedules it for `send_at`, and prints its room and seq.
-pub(super) async fn say(
+pub(super) async fn send_or_schedule(
     client: &Client,
     options: &ConnectArgs,
     room: &str,
@@ -67,8 +67,8 @@ pub(super) async fn say(
         let row = vec![commit.room, commit.seq.to_string(), render::zoned_time(send_at.seconds)];
         return render::table(&["room", "seq", "send at"], [row]);
     }
-    let what = "the room's shard to commit the message; retries cannot create a duplicate";
-    let receipt = waiting_for(what, client.send_draft(room, draft)).await?;
+    let awaited = "the room's shard to commit the message; retries cannot create a duplicate";
+    let receipt = waiting_for(awaited, client.send_draft(room, draft)).await?;
     let provisional = client.is_provisional(&receipt);
     show_commit(options, &Commit { room: receipt.room, seq: receipt.seq, time: receipt.time, provisional })?;
     if provisional {
@@ -89,7 +89,7 @@ pub(crate) async fn edit(args: &EditArgs) -> anyhow::Result<()> {
 pub(crate) async fn redact(args: &RedactArgs) -> anyhow::Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     let commit = client.redact(&room_id(&client, &args.room).await?, args.seq, &args.reason).await?;
-    warn_of_unreached(&client).await;
+    warn_about_unreached_offices(&client).await;
     show_commit(&args.options, &commit)
 }
 
@@ -112,9 +112,9 @@ pub(crate) async fn reactions(args: &ReactionsArgs) -> anyhow::Result<()> {
         return people.iter().try_for_each(render::message);
     }
     let mut names = NameCache::default();
-    names.learn(&client, people.iter().map(|one| one.person.as_str())).await;
+    names.fetch(&client, people.iter().map(|member| member.person.as_str())).await;
     let mut rows: Vec<_> =
-        people.iter().map(|one| vec![names.show(&one.person).to_owned(), one.reactions.join(" ")]).collect();
+        people.iter().map(|member| vec![names.show(&member.person).to_owned(), member.reactions.join(" ")]).collect();
     rows.sort();
     render::table(&["person", "reactions"], rows)
 }
@@ -137,7 +137,13 @@ pub(crate) async fn read(args: &ReadArgs) -> anyhow::Result<()> {
     let seq = client.mark_read(&room, args.seq).await?;
     // The CLI shows thread replies among the room's messages, so mark the replies as read too. Clusters that run
     // earlier releases report no unread replies.
-    if client.unread(std::slice::from_ref(&room), 1, "").await?.unread.iter().any(|it| !it.reply_seqs.is_empty()) {
+    if client
+        .unread(std::slice::from_ref(&room), 1, "")
+        .await?
+        .unread
+        .iter()
+        .any(|counts| !counts.reply_seqs.is_empty())
+    {
         client.mark_replies_read(&room, 0, seq).await?;
     }
     match args.options.output {

@@ -8,13 +8,15 @@ mod busiest;
 mod calls;
 mod cluster;
 mod confirmations;
-mod cut_off;
 mod directory;
+mod dry_run;
+mod failover;
 mod files;
 mod followed;
 mod forecast;
 mod groups;
 mod history;
+mod isolation;
 mod links;
 mod messages;
 mod offices;
@@ -24,8 +26,6 @@ mod people;
 mod pictures;
 mod policy;
 mod quote;
-mod rehearse;
-mod rescue;
 mod room_args;
 mod rooms;
 mod saved;
@@ -76,7 +76,7 @@ pub(crate) async fn run(command: ClientCommand) -> Result<Exit> {
         ClientCommand::Search(args) => search::run(&args).await,
         ClientCommand::People(args) => people::run(&args.options, &args.repeat, args.command).await,
         ClientCommand::Directory(args) => directory::run(&args).await,
-        ClientCommand::Face(args) => pictures::face(&args).await,
+        ClientCommand::Face(args) => pictures::avatar(&args).await,
         ClientCommand::Group(args) => groups::run(&args).await,
         ClientCommand::Emoji(args) => pictures::emoji(&args).await,
         ClientCommand::Policy(args) => policy::run(args).await,

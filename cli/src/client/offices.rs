@@ -7,13 +7,13 @@ use hansard_client::Client;
 use hansard_client::v1::{GetClusterStatusResponse, HomeForm, Office, Shard};
 use hansard_proto::convert::duration;
 
-use super::{cut_off, operator};
+use super::{isolation, operator};
 use crate::connect::ConnectArgs;
 use crate::exit::Failure;
 use crate::output::{Output, print, render};
 
 /// The default lease of a new office: one working day.
-const LEASE: Duration = Duration::from_secs(8 * 3_600);
+const DEFAULT_LEASE: Duration = Duration::from_secs(8 * 3_600);
 
 /// The subcommands of `hansard cluster office`.
 #[derive(Debug, Subcommand)]
@@ -71,26 +71,26 @@ enum FormName {
 pub(super) async fn run(client: &Client, options: &ConnectArgs, command: OfficeCommand) -> anyhow::Result<()> {
     let OfficeCommand::Set(args) = command;
     let status = client.cluster_status().await?;
-    if let Some(warning) = cut_off::warning(&status, &args.site) {
+    if let Some(warning) = isolation::warning(&status, &args.site) {
         eprintln!("warning: {warning}");
     }
-    let known = status.offices.into_iter().find(|office| office.site == args.site);
+    let existing = status.offices.into_iter().find(|office| office.site == args.site);
     let strict = args.strict;
-    let office = changed(known.unwrap_or_default(), args);
+    let office = apply_changes(existing.unwrap_or_default(), args);
     if office.ack_at_home && strict == Some(true) {
         return Err(
             Failure::usage("strict mode needs acks that wait for an off-site copy: use --offsite-ack true").into()
         );
     }
-    let act = client.set_office_with(office, strict).await?.act;
-    operator::show(client, options, act.as_slice()).await
+    let approval = client.set_office_with(office, strict).await?.act;
+    operator::show(client, options, approval.as_slice()).await
 }
 
 /// Describes the data that each ack mode puts at risk, and marks the requested mode.
 pub(super) fn risks(office: &Office, strict: bool) -> String {
     let [strict, standard, local] = [strict && !office.ack_at_home, !strict && !office.ack_at_home, office.ack_at_home]
         .map(|is_chosen| if is_chosen { '*' } else { ' ' });
-    let lease = span(office.alone);
+    let lease = format_duration(office.alone);
     format!(
         "Data at risk if this office is destroyed (* is the requested mode):\n\
          {strict} --strict true        No acknowledged message. Its rooms are read-only while it is isolated.\n\
@@ -100,29 +100,29 @@ pub(super) fn risks(office: &Office, strict: bool) -> String {
     )
 }
 
-fn changed(before: Office, args: SetArgs) -> Office {
+fn apply_changes(before: Office, args: SetArgs) -> Office {
     let form = args.form.map(|form| match form {
         FormName::Near => HomeForm::Near,
         FormName::Inside => HomeForm::Inside,
     });
-    let alone = args.alone.map(duration).or(before.alone).unwrap_or(duration(LEASE));
+    let lease = args.alone.map(duration).or(before.alone).unwrap_or(duration(DEFAULT_LEASE));
     // Keep the previous sign-in period only if it was shorter than the old lease and is shorter than the new lease.
     // Otherwise leave it unset, which means the entire lease.
-    let sign_in = before.sign_in.filter(|period| before.sign_in != before.alone && period.seconds < alone.seconds);
+    let sign_in = before.sign_in.filter(|period| before.sign_in != before.alone && period.seconds < lease.seconds);
     Office {
         site: args.site,
         shards: args.shards.unwrap_or(before.shards),
         form: form.map_or(before.form, i32::from),
-        alone: Some(alone),
+        alone: Some(lease),
         sign_in: args.sign_in.map(duration).or(sign_in),
-        ack_at_home: args.beyond.map_or(before.ack_at_home, |beyond| !beyond),
+        ack_at_home: args.beyond.map_or(before.ack_at_home, |offsite_ack| !offsite_ack),
         no_copies: args.copies.map_or(before.no_copies, |copies| !copies),
     }
 }
 
 /// Prints the offices.
 pub(super) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow::Result<()> {
-    for line in cut_off::lines(status) {
+    for line in isolation::lines(status) {
         eprintln!("{line}");
     }
     if output == Output::Json {
@@ -136,17 +136,17 @@ pub(super) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow:
         let own = || status.shards.iter().filter(|shard| shard.home == office.site);
         let names: Vec<&str> = own().map(|shard| shard.name.as_str()).collect();
         let settled = own().filter(|shard| is_at_home(status, shard)).count();
-        let said = |holds| if holds { "yes" } else { "no" }.to_owned();
+        let yes_no = |value| if value { "yes" } else { "no" }.to_owned();
         vec![
             office.site.clone(),
             if names.is_empty() { "-".to_owned() } else { names.join(" ") },
             form(office.form()).to_owned(),
             format!("{settled} of {}", names.len()),
-            span(office.alone),
-            span(office.sign_in),
-            said(!office.ack_at_home),
-            said(!office.no_copies),
-            said(status.strict_offices.contains(&office.site)),
+            format_duration(office.alone),
+            format_duration(office.sign_in),
+            yes_no(!office.ack_at_home),
+            yes_no(!office.no_copies),
+            yes_no(status.strict_offices.contains(&office.site)),
         ]
     });
     render::table(
@@ -158,10 +158,12 @@ pub(super) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow:
 /// Returns whether a shard has finished moving to its home office: the leader and the required number of voters are
 /// there, and it has an off-site replica.
 fn is_at_home(status: &GetClusterStatusResponse, shard: &Shard) -> bool {
-    let is_there = |id: &u64| status.nodes.iter().any(|node| node.id == *id && node.site == shard.home);
+    let is_in_home_office = |id: &u64| status.nodes.iter().any(|node| node.id == *id && node.site == shard.home);
     let wanted = if shard.form() == HomeForm::Inside { 3 } else { 2 };
-    let has_copy = !shard.voters.iter().chain(&shard.observers).all(is_there);
-    shard.voters.iter().filter(|id| is_there(id)).count() == wanted && is_there(&shard.leader) && has_copy
+    let has_offsite_replica = !shard.voters.iter().chain(&shard.observers).all(is_in_home_office);
+    shard.voters.iter().filter(|id| is_in_home_office(id)).count() == wanted
+        && is_in_home_office(&shard.leader)
+        && has_offsite_replica
 }
 
 /// Formats a shard's home office for a table cell.
@@ -170,9 +172,9 @@ pub(super) fn home(shard: &Shard) -> String {
 }
 
 /// Describes an approval request to change an office's settings.
-pub(super) fn words(office: &Office, strict: Option<bool>) -> String {
+pub(super) fn describe_request(office: &Office, strict: Option<bool>) -> String {
     let Office { site, shards, .. } = office;
-    let (form, alone, sign_in) = (form(office.form()), span(office.alone), span(office.sign_in));
+    let (form, lease, sign_in) = (form(office.form()), format_duration(office.alone), format_duration(office.sign_in));
     let acks = match strict {
         _ if office.ack_at_home => "acks do NOT wait for an off-site copy",
         Some(true) => "strict mode ON",
@@ -180,7 +182,7 @@ pub(super) fn words(office: &Office, strict: Option<bool>) -> String {
         None => "acks wait for an off-site copy",
     };
     let copies = if office.no_copies { "no copies of other shards" } else { "copies of all shards" };
-    format!("office {site}: {shards} home shards ({form}), lease {alone}, sign-in for {sign_in}, {acks}, {copies}")
+    format!("office {site}: {shards} home shards ({form}), lease {lease}, sign-in for {sign_in}, {acks}, {copies}")
 }
 
 fn form(form: HomeForm) -> &'static str {
@@ -192,9 +194,11 @@ fn form(form: HomeForm) -> &'static str {
 }
 
 /// Formats a duration in the largest unit that divides it evenly.
-fn span(duration: Option<prost_types::Duration>) -> String {
+fn format_duration(duration: Option<prost_types::Duration>) -> String {
     let seconds = duration.map_or(0, |duration| duration.seconds);
-    let whole = [(86_400, 'd'), (3_600, 'h'), (60, 'm')].into_iter().find(|(of, _)| seconds > 0 && seconds % of == 0);
-    let (of, unit) = whole.unwrap_or((1, 's'));
-    format!("{}{unit}", seconds / of)
+    let largest_unit = [(86_400, 'd'), (3_600, 'h'), (60, 'm')]
+        .into_iter()
+        .find(|(unit_seconds, _)| seconds > 0 && seconds % unit_seconds == 0);
+    let (unit_seconds, unit) = largest_unit.unwrap_or((1, 's'));
+    format!("{}{unit}", seconds / unit_seconds)
 }

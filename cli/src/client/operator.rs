@@ -9,10 +9,10 @@ use hansard_client::v1::{Act, ActState, deed::Deed};
 
 use super::abuse::{self, AbuseCommand};
 use crate::audit;
-use crate::connect::{ConnectArgs, RepeatArgs};
+use crate::connect::{ConnectArgs, RetryArgs};
 use crate::exit::Failure;
 use crate::local_node::requests;
-use crate::lookup::offices::warn_of_unreached;
+use crate::lookup::offices::warn_about_unreached_offices;
 use crate::lookup::people::{NameCache, person_id_to_restrict};
 use crate::output::{Output, print, render};
 
@@ -38,7 +38,7 @@ pub(crate) enum OperatorCommand {
         url: String,
     },
     /// List approval requests and their status.
-    Acts(ActsArgs),
+    Acts(ListApprovalsArgs),
     /// Make a user an operator. Requires approval by a second operator.
     ///
     /// If there is no second operator, the request takes effect after one day unless it is refused.
@@ -55,15 +55,15 @@ pub(crate) enum OperatorCommand {
     BelieveClocks(ClocksArgs),
     /// Approve another operator's request. Review it first with `hansard operator acts`.
     #[command(name = "approve", alias = "confirm")]
-    Confirm(ActArgs),
+    Confirm(ApprovalArgs),
     /// Reject an approval request, or withdraw your own.
-    Refuse(ActArgs),
+    Refuse(ApprovalArgs),
     #[command(flatten)]
     Abuse(AbuseCommand),
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct ActsArgs {
+pub(crate) struct ListApprovalsArgs {
     #[command(flatten)]
     options: ConnectArgs,
     /// List only pending requests.
@@ -77,7 +77,7 @@ pub(crate) struct PersonArgs {
     #[command(flatten)]
     options: ConnectArgs,
     #[command(flatten)]
-    repeat: RepeatArgs,
+    repeat: RetryArgs,
     /// The user: an id, a user name or a token subject.
     person: String,
 }
@@ -87,16 +87,16 @@ pub(crate) struct ClocksArgs {
     #[command(flatten)]
     options: ConnectArgs,
     #[command(flatten)]
-    repeat: RepeatArgs,
+    repeat: RetryArgs,
 }
 
 /// The arguments of `operator approve` and `operator refuse`.
 #[derive(Debug, Args)]
-pub(crate) struct ActArgs {
+pub(crate) struct ApprovalArgs {
     #[command(flatten)]
     options: ConnectArgs,
     #[command(flatten)]
-    repeat: RepeatArgs,
+    repeat: RetryArgs,
     /// The number of the approval request, as shown by `hansard operator acts`.
     #[arg(value_name = "REQUEST")]
     act: String,
@@ -107,57 +107,57 @@ pub(crate) async fn run(command: OperatorCommand) -> anyhow::Result<()> {
         OperatorCommand::Abuse(command) => return abuse::run(command).await,
         command => command,
     };
-    let (options, client, act) = match &command {
+    let (options, client, approval) = match &command {
         OperatorCommand::Abuse(_) => unreachable!("handled above"),
         OperatorCommand::Invite { data, url } => return invite(data.as_deref(), url).await,
         OperatorCommand::Acts(args) => return list_approvals(args).await,
         OperatorCommand::Add(args) | OperatorCommand::Remove(args) => {
             let client = args.repeat.with(args.options.connect().await?);
             let person = person_id_to_restrict(&client, &args.person).await?;
-            let act = client.ask_operator(&person, matches!(command, OperatorCommand::Add(_))).await?;
-            (&args.options, client, act)
+            let approval = client.ask_operator(&person, matches!(command, OperatorCommand::Add(_))).await?;
+            (&args.options, client, approval)
         }
         OperatorCommand::BelieveClocks(args) => {
             let client = args.repeat.with(args.options.connect().await?);
-            let doubted = client.cluster_status().await?.doubted_time;
-            let Some(time) = doubted.and_then(|doubted| doubted.clocks) else {
+            let untrusted = client.cluster_status().await?.doubted_time;
+            let Some(time) = untrusted.and_then(|untrusted| untrusted.clocks) else {
                 return Err(Failure::refused("the cluster already trusts its clocks; no request is needed").into());
             };
-            let act = client.ask_to_believe_clocks(time).await?;
-            (&args.options, client, act)
+            let approval = client.ask_to_believe_clocks(time).await?;
+            (&args.options, client, approval)
         }
         OperatorCommand::Confirm(args) | OperatorCommand::Refuse(args) => {
             let client = args.repeat.with(args.options.connect().await?);
-            let act = match command {
+            let approval = match command {
                 OperatorCommand::Confirm(_) => client.confirm_act(&args.act).await?,
                 _ => client.refuse_act(&args.act).await?,
             };
-            (&args.options, client, act)
+            (&args.options, client, approval)
         }
     };
-    if matches!(command, OperatorCommand::Confirm(_)) && act.rescue.is_none() && act.set_office.is_none() {
-        warn_of_unreached(&client).await;
+    if matches!(command, OperatorCommand::Confirm(_)) && approval.rescue.is_none() && approval.set_office.is_none() {
+        warn_about_unreached_offices(&client).await;
     }
-    show(&client, options, &[act]).await
+    show(&client, options, &[approval]).await
 }
 
 async fn invite(data: Option<&Path>, url: &str) -> anyhow::Result<()> {
-    let data = data.map_or_else(own_data, Path::to_owned);
+    let data = data.map_or_else(default_data_dir, Path::to_owned);
     let mut secret = [0; 32];
     rand::fill(&mut secret)?;
     let hash = digest::digest(&digest::SHA256, &secret);
     requests::invite_operator(&data, &HEXLOWER.encode(hash.as_ref())).await?;
-    render::warn_of_local_link(url);
+    render::warn_about_local_link(url);
     let url = url.trim_end_matches('/');
     print::line(&format!("{url}/join#hansard_{}", BASE64URL_NOPAD.encode(&secret)))
 }
 
-fn own_data() -> PathBuf {
-    let here = ["./data/node", "./data/node1"].map(PathBuf::from);
-    here.iter().find(|path| path.is_dir()).unwrap_or(&here[0]).clone()
+fn default_data_dir() -> PathBuf {
+    let candidates = ["./data/node", "./data/node1"].map(PathBuf::from);
+    candidates.iter().find(|path| path.is_dir()).unwrap_or(&candidates[0]).clone()
 }
 
-async fn list_approvals(args: &ActsArgs) -> anyhow::Result<()> {
+async fn list_approvals(args: &ListApprovalsArgs) -> anyhow::Result<()> {
     let client = args.options.connect().await?;
     let (mut all, mut token) = (Vec::new(), String::new());
     loop {
@@ -172,84 +172,106 @@ async fn list_approvals(args: &ActsArgs) -> anyhow::Result<()> {
 
 /// Returns whether a password reset was completed by e-mailing the link. Such a request ends without an approver, and
 /// before the one-day waiting period is over.
-fn went_by_mail(act: &Act) -> bool {
+fn was_completed_by_email(approval: &Act) -> bool {
     const DAY_S: i64 = 24 * 3_600;
-    let is_reset = matches!(act.what.as_ref().and_then(|what| what.deed.as_ref()), Some(Deed::ResetPassword(_)));
-    let took_s = act.asked.as_ref().zip(act.ended.as_ref()).map(|(asked, ended)| ended.seconds - asked.seconds);
-    is_reset && act.ended_by.is_empty() && took_s.is_some_and(|took_s| took_s < DAY_S)
+    let is_reset =
+        matches!(approval.what.as_ref().and_then(|action| action.deed.as_ref()), Some(Deed::ResetPassword(_)));
+    let took_s = approval
+        .asked
+        .as_ref()
+        .zip(approval.ended.as_ref())
+        .map(|(requested, ended)| ended.seconds - requested.seconds);
+    is_reset && approval.ended_by.is_empty() && took_s.is_some_and(|took_s| took_s < DAY_S)
 }
 
 /// Prints approval requests, and the next step for those that a second operator has to approve.
-pub(super) async fn show(client: &hansard_client::Client, options: &ConnectArgs, acts: &[Act]) -> anyhow::Result<()> {
-    list(client, options, acts).await?;
+pub(super) async fn show(
+    client: &hansard_client::Client,
+    options: &ConnectArgs,
+    approvals: &[Act],
+) -> anyhow::Result<()> {
+    list(client, options, approvals).await?;
     // Print to stderr, so that stdout keeps the format that scripts expect.
-    acts.iter().filter_map(next_step).for_each(|step| eprintln!("{step}"));
+    approvals.iter().filter_map(next_step).for_each(|step| eprintln!("{step}"));
     Ok(())
 }
 
-fn next_step(act: &Act) -> Option<String> {
-    let when = if act.alone_at.is_some() { " sooner" } else { "" };
-    (act.state() == ActState::Open).then(|| {
-        format!("Not in effect yet. To apply it{when}, a second operator must run: hansard operator approve {}", act.id)
+fn next_step(approval: &Act) -> Option<String> {
+    let when = if approval.alone_at.is_some() { " sooner" } else { "" };
+    (approval.state() == ActState::Open).then(|| {
+        format!(
+            "Not in effect yet. To apply it{when}, a second operator must run: hansard operator approve {}",
+            approval.id
+        )
     })
 }
 
-async fn list(client: &hansard_client::Client, options: &ConnectArgs, acts: &[Act]) -> anyhow::Result<()> {
-    super::rescue::warn_of_loss(client, acts).await;
+async fn list(client: &hansard_client::Client, options: &ConnectArgs, approvals: &[Act]) -> anyhow::Result<()> {
+    super::failover::warn_of_loss(client, approvals).await;
     if options.output == Output::Json {
-        return acts.iter().try_for_each(render::message);
+        return approvals.iter().try_for_each(render::message);
     }
-    let deed = |act: &Act| act.what.as_ref().and_then(|what| what.deed.clone());
-    let whom = |act: &Act| match deed(act) {
+    let change_of = |approval: &Act| approval.what.as_ref().and_then(|action| action.deed.clone());
+    let affected_user = |approval: &Act| match change_of(approval) {
         Some(Deed::SetOperator(set)) => Some(set.person),
         Some(Deed::SetOfficer(set)) => Some(set.person),
         Some(Deed::ResetPassword(person) | Deed::EndTokens(person) | Deed::LockOut(person)) => Some(person),
         _ => None,
     };
     let mut names = NameCache::default();
-    let about: Vec<String> = acts.iter().filter_map(whom).collect();
-    let by = acts.iter().flat_map(|act| [act.asked_by.as_str(), act.ended_by.as_str()]);
-    names.learn(client, about.iter().map(String::as_str).chain(by)).await;
-    let rows = acts.iter().map(|act| {
-        let verb = |holds| if holds { "add" } else { "remove" };
+    let affected_users: Vec<String> = approvals.iter().filter_map(affected_user).collect();
+    let actors = approvals.iter().flat_map(|approval| [approval.asked_by.as_str(), approval.ended_by.as_str()]);
+    names.fetch(client, affected_users.iter().map(String::as_str).chain(actors)).await;
+    let rows = approvals.iter().map(|approval| {
+        let verb = |grants| if grants { "add" } else { "remove" };
         let time = |seconds: Option<i64>| seconds.map_or_else(String::new, render::local_time);
-        let what = match deed(act) {
+        let action = match change_of(approval) {
             Some(Deed::SetOperator(set)) => format!("{} operator {}", verb(set.operator), names.show(&set.person)),
             Some(Deed::SetOfficer(set)) => {
                 format!("{} records officer {}", verb(set.officer), names.show(&set.person))
             }
             Some(Deed::GiveScope(id)) => format!("grant scope {id}"),
             Some(Deed::LiftHold(id)) => format!("lift legal hold {id}"),
-            Some(Deed::KeepLess(less)) => format!("shorten retention: {}", audit::keep_less(&less)),
-            Some(Deed::KeepAtLeast(least)) => format!("set minimum retention: {}", audit::at_least(&least)),
+            Some(Deed::KeepLess(request)) => format!("shorten retention: {}", audit::describe_keep_less(&request)),
+            Some(Deed::KeepAtLeast(minimum)) => {
+                format!("set minimum retention: {}", audit::describe_keep_at_least(&minimum))
+            }
             Some(Deed::EraseEarly(id)) => format!("allow early erasure {id}"),
             Some(Deed::ResetPassword(person)) => format!("reset the password of {}", names.show(&person)),
             Some(Deed::EndTokens(person)) => format!("revoke the tokens of operator {}", names.show(&person)),
             Some(Deed::LockOut(person)) => format!("deactivate {}, as requested by the directory", names.show(&person)),
             Some(Deed::ChangeSignIns(_)) => "allow the directory to change sign-in identities for one day".to_owned(),
-            Some(Deed::PutUpBook(book)) => format!("activate policy version {}", book.version),
+            Some(Deed::PutUpBook(policy)) => format!("activate policy version {}", policy.version),
             Some(Deed::BelieveTime(clocks)) => {
                 format!("trust the clocks, which showed {}", time(clocks.time.as_ref().map(|at| at.seconds)))
             }
-            None => match &act.rescue {
-                Some(rescue) => super::rescue::words(rescue),
-                None => {
-                    act.set_office.as_ref().map(|office| super::offices::words(office, act.strict)).unwrap_or_default()
-                }
+            None => match &approval.rescue {
+                Some(failover) => super::failover::describe_request(failover),
+                None => approval
+                    .set_office
+                    .as_ref()
+                    .map(|office| super::offices::describe_request(office, approval.strict))
+                    .unwrap_or_default(),
             },
         };
-        let (asked, alone_at) = (act.asked.as_ref(), act.alone_at.as_ref().map(|at| at.seconds));
-        let state = match act.state() {
-            ActState::Open if alone_at.is_some() => format!("takes effect {}", time(alone_at)),
+        let (requested, auto_approve_at) = (approval.asked.as_ref(), approval.alone_at.as_ref().map(|at| at.seconds));
+        let state = match approval.state() {
+            ActState::Open if auto_approve_at.is_some() => format!("takes effect {}", time(auto_approve_at)),
             ActState::Open => "awaiting approval".to_owned(),
-            ActState::Done if went_by_mail(act) => "link e-mailed to the user".to_owned(),
-            ActState::Done if act.ended_by.is_empty() => "took effect after one day".to_owned(),
-            ActState::Done => format!("approved by {}", names.show(&act.ended_by)),
-            ActState::Refused if act.ended_by.is_empty() => "refused by the cluster".to_owned(),
-            ActState::Refused => format!("refused by {}", names.show(&act.ended_by)),
+            ActState::Done if was_completed_by_email(approval) => "link e-mailed to the user".to_owned(),
+            ActState::Done if approval.ended_by.is_empty() => "took effect after one day".to_owned(),
+            ActState::Done => format!("approved by {}", names.show(&approval.ended_by)),
+            ActState::Refused if approval.ended_by.is_empty() => "refused by the cluster".to_owned(),
+            ActState::Refused => format!("refused by {}", names.show(&approval.ended_by)),
             ActState::Unspecified => String::new(),
         };
-        vec![act.id.clone(), what, names.show(&act.asked_by).to_owned(), time(asked.map(|at| at.seconds)), state]
+        vec![
+            approval.id.clone(),
+            action,
+            names.show(&approval.asked_by).to_owned(),
+            time(requested.map(|at| at.seconds)),
+            state,
+        ]
     });
     render::table(&["request", "action", "requested by", "requested", "state"], rows)
 }

@@ -3,7 +3,7 @@
 use hansard_client::ClientError;
 
 /// The maximum number of items in one page.
-const PAGE: usize = 1_000;
+const MAX_PAGE_SIZE: usize = 1_000;
 
 /// Fetches the first `limit` items of a list. `page` takes a page size and a page token, and returns the page's items
 /// and the next token.
@@ -13,7 +13,7 @@ pub(super) async fn first<T>(
 ) -> Result<Vec<T>, ClientError> {
     let (mut items, mut token) = (Vec::new(), String::new());
     loop {
-        let (more, next) = page(PAGE.min(limit - items.len()) as i32, &token).await?;
+        let (more, next) = page(MAX_PAGE_SIZE.min(limit - items.len()) as i32, &token).await?;
         items.extend(more);
         if next.is_empty() || items.len() >= limit {
             return Ok(items);

@@ -9,14 +9,14 @@ use hansard_client::{
 };
 use prost_types::Timestamp;
 
-use crate::connect::{ConnectArgs, RepeatArgs};
-use crate::lookup::offices::warn_of_unreached;
+use crate::connect::{ConnectArgs, RetryArgs};
+use crate::lookup::offices::warn_about_unreached_offices;
 use crate::lookup::people::{person_id, person_id_to_restrict};
 use crate::output::{Output, print, render};
 use crate::parse::timestamp::time;
 
 /// The number of users to request per page.
-const PAGE: i32 = 1_000;
+const PAGE_SIZE: i32 = 1_000;
 const DAY: Duration = Duration::from_secs(24 * 3_600);
 
 /// The subcommands of `hansard people`. Without a subcommand, all users are listed.
@@ -158,7 +158,7 @@ fn parse_quiet(text: &str) -> Result<(i32, i32), String> {
 /// Runs a subcommand. Without a subcommand, lists all users.
 pub(crate) async fn run(
     options: &ConnectArgs,
-    repeat: &RepeatArgs,
+    repeat: &RetryArgs,
     command: Option<PeopleCommand>,
 ) -> anyhow::Result<()> {
     let client = repeat.with(options.connect().await?);
@@ -173,21 +173,22 @@ pub(crate) async fn run(
     );
     let person = match command {
         None => {
-            let page =
-                async |token: String| client.people(PAGE, &token).await.map(|page| (page.people, page.next_page_token));
+            let page = async |token: String| {
+                client.people(PAGE_SIZE, &token).await.map(|page| (page.people, page.next_page_token))
+            };
             return list(options, page).await;
         }
         Some(PeopleCommand::Find { words }) => {
             let query = words.join(" ");
             let page = async |token: String| {
-                client.find_people(&query, PAGE, &token).await.map(|page| (page.people, page.next_page_token))
+                client.find_people(&query, PAGE_SIZE, &token).await.map(|page| (page.people, page.next_page_token))
             };
             return list(options, page).await;
         }
         Some(PeopleCommand::Invite { name, email, operator, zone, until, days, url }) => {
             let zone = Zone::from(zone).into();
-            let guest = CreateInvitationRequest { name, email, operator, zone, ..CreateInvitationRequest::default() };
-            invite(&client, options, (guest, until), DAY * days, &url).await?;
+            let request = CreateInvitationRequest { name, email, operator, zone, ..CreateInvitationRequest::default() };
+            invite(&client, options, (request, until), DAY * days, &url).await?;
             if operator {
                 eprintln!(
                     "The operator role needs approval. After the user has joined, a second operator must find the \
@@ -198,8 +199,8 @@ pub(crate) async fn run(
         }
         Some(PeopleCommand::Reset { person, url }) => {
             let person = person_id_to_restrict(&client, &person).await?;
-            let guest = CreateInvitationRequest { person, ..CreateInvitationRequest::default() };
-            return invite(&client, options, (guest, None), DAY, &url).await;
+            let request = CreateInvitationRequest { person, ..CreateInvitationRequest::default() };
+            return invite(&client, options, (request, None), DAY, &url).await;
         }
         Some(PeopleCommand::Lock { person }) => {
             let locked = client.set_person_active(&person_id_to_restrict(&client, &person).await?, false).await;
@@ -213,45 +214,45 @@ pub(crate) async fn run(
         }
         Some(PeopleCommand::Zone { person, zone }) => {
             let moved = client.move_person(&person_id_to_restrict(&client, &person).await?, zone.into()).await?;
-            for (rules, what) in [(&moved.ended_rules, "no longer"), (&moved.new_rules, "now")] {
+            for (rules, change) in [(&moved.ended_rules, "no longer"), (&moved.new_rules, "now")] {
                 if !rules.is_empty() {
                     let rules = rules.iter().map(|rule| format!("{rule:?}")).collect::<Vec<_>>().join(", ");
-                    eprintln!("{}", render::printable(&format!("These rules {what} apply to {person}: {rules}")));
+                    eprintln!("{}", render::printable(&format!("These rules {change} apply to {person}: {rules}")));
                 }
             }
             moved.person.unwrap_or_default()
         }
-        Some(PeopleCommand::Ownerless) => return ownerless(&client, options).await,
+        Some(PeopleCommand::Ownerless) => return list_ownerless_bots(&client, options).await,
         Some(PeopleCommand::Owner { bot, owner }) => {
             let (bot, owner) = (person_id(&client, &bot).await?, person_id(&client, &owner).await?);
             client.set_bot_owner(&bot, &owner).await?
         }
         Some(PeopleCommand::Digest { off, after, quiet }) => {
             let (quiet_from, quiet_until) = quiet.unwrap_or_default();
-            let wish = DigestSettings { off, after_hours: after.unwrap_or_default(), quiet_from, quiet_until };
-            return Ok(client.set_digest(Some(wish)).await?);
+            let settings = DigestSettings { off, after_hours: after.unwrap_or_default(), quiet_from, quiet_until };
+            return Ok(client.set_digest(Some(settings)).await?);
         }
         Some(PeopleCommand::Bot { name }) => client.create_bot(&name).await?,
     };
     if may_revoke {
-        warn_of_unreached(&client).await;
+        warn_about_unreached_offices(&client).await;
     }
     show(options, vec![person])
 }
 
 /// Lists active bots whose owner is deactivated.
-async fn ownerless(client: &Client, options: &ConnectArgs) -> anyhow::Result<()> {
-    let (mut bots, mut gone, mut token) = (Vec::new(), HashSet::new(), String::new());
+async fn list_ownerless_bots(client: &Client, options: &ConnectArgs) -> anyhow::Result<()> {
+    let (mut bots, mut deactivated, mut token) = (Vec::new(), HashSet::new(), String::new());
     loop {
-        let page = client.people(PAGE, &token).await?;
-        gone.extend(page.people.iter().filter(|person| person.inactive).map(|person| person.id.clone()));
+        let page = client.people(PAGE_SIZE, &token).await?;
+        deactivated.extend(page.people.iter().filter(|person| person.inactive).map(|person| person.id.clone()));
         bots.extend(page.people.into_iter().filter(|person| person.bot && !person.inactive));
         token = page.next_page_token;
         if token.is_empty() {
             break;
         }
     }
-    bots.retain(|bot| gone.contains(&bot.owner));
+    bots.retain(|bot| deactivated.contains(&bot.owner));
     show(options, bots)
 }
 
@@ -259,15 +260,15 @@ async fn ownerless(client: &Client, options: &ConnectArgs) -> anyhow::Result<()>
 async fn invite(
     client: &Client,
     options: &ConnectArgs,
-    (guest, account_ends): (CreateInvitationRequest, Option<Timestamp>),
-    life: Duration,
+    (request, account_ends): (CreateInvitationRequest, Option<Timestamp>),
+    lifetime: Duration,
     url: &str,
 ) -> anyhow::Result<()> {
     let issued = match account_ends {
-        Some(ends) => client.invite_guest(guest, life, ends).await?,
-        None => client.create_invitation(guest, life).await?,
+        Some(ends) => client.invite_guest(request, lifetime, ends).await?,
+        None => client.create_invitation(request, lifetime).await?,
     };
-    render::warn_of_local_link(url);
+    render::warn_about_local_link(url);
     let link = format!("{}/join#{}", url.trim_end_matches('/'), issued.secret);
     match options.output {
         Output::Table => print::line(&link),
@@ -309,7 +310,8 @@ fn show(options: &ConnectArgs, people: Vec<Person>) -> anyhow::Result<()> {
             (person.bot, "bot"),
             (person.operator, "operator"),
         ];
-        let state = state.into_iter().filter_map(|(holds, word)| holds.then_some(word)).collect::<Vec<_>>().join(", ");
+        let state =
+            state.into_iter().filter_map(|(applies, word)| applies.then_some(word)).collect::<Vec<_>>().join(", ");
         vec![person.id, person.subject, person.issuer, person.name, person.user_name, state]
     });
     render::table(&["id", "subject", "issuer", "name", "user name", "state"], rows)

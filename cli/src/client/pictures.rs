@@ -11,7 +11,7 @@ use hansard_client::v1::Picture;
 use hansard_files::Icon;
 
 use super::pages;
-use crate::connect::{ConnectArgs, RepeatArgs};
+use crate::connect::{ConnectArgs, RetryArgs};
 use crate::exit::Failure;
 use crate::lookup::people::{NameCache, person_id};
 use crate::output::{Output, print, render};
@@ -22,17 +22,17 @@ const MAX_FILE_BYTES: usize = 32 << 20;
 const MAX_SENT_BYTES: usize = 48 << 10;
 
 #[derive(Debug, Args)]
-pub(crate) struct FaceArgs {
+pub(crate) struct AvatarArgs {
     #[command(flatten)]
     options: ConnectArgs,
     #[command(flatten)]
-    repeat: RepeatArgs,
+    repeat: RetryArgs,
     #[command(subcommand)]
-    command: FaceCommand,
+    command: AvatarCommand,
 }
 
 #[derive(Debug, Subcommand)]
-enum FaceCommand {
+enum AvatarCommand {
     /// Set your avatar. The image is cropped to a centred square.
     Set {
         /// A PNG, JPEG, GIF or WebP file.
@@ -57,7 +57,7 @@ pub(crate) struct EmojiArgs {
     #[command(flatten)]
     options: ConnectArgs,
     #[command(flatten)]
-    repeat: RepeatArgs,
+    repeat: RetryArgs,
     #[command(subcommand)]
     command: EmojiCommand,
 }
@@ -88,13 +88,15 @@ enum EmojiCommand {
 }
 
 /// Runs a subcommand of `hansard avatar`.
-pub(crate) async fn face(args: &FaceArgs) -> Result<()> {
+pub(crate) async fn avatar(args: &AvatarArgs) -> Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     let person = match &args.command {
-        FaceCommand::Set { file } => client.set_face(shrunk(file, Icon::Face).await?).await?,
-        FaceCommand::Remove { person: None } => client.remove_face("").await?,
-        FaceCommand::Remove { person: Some(person) } => client.remove_face(&person_id(&client, person).await?).await?,
-        FaceCommand::Get { person, to } => {
+        AvatarCommand::Set { file } => client.set_face(read_and_shrink(file, Icon::Avatar).await?).await?,
+        AvatarCommand::Remove { person: None } => client.remove_face("").await?,
+        AvatarCommand::Remove { person: Some(person) } => {
+            client.remove_face(&person_id(&client, person).await?).await?
+        }
+        AvatarCommand::Get { person, to } => {
             return store(&client.pictures(&[person_id(&client, person).await?], &[]).await?, person, to);
         }
     };
@@ -106,7 +108,9 @@ pub(crate) async fn emoji(args: &EmojiArgs) -> Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     match &args.command {
         EmojiCommand::List => list_emoji(&client, args.options.output).await,
-        EmojiCommand::Add { name, file } => Ok(client.add_emoji(name, shrunk(file, Icon::Emoji).await?).await?),
+        EmojiCommand::Add { name, file } => {
+            Ok(client.add_emoji(name, read_and_shrink(file, Icon::Emoji).await?).await?)
+        }
         EmojiCommand::Get { name, to } => store(&client.pictures(&[], std::slice::from_ref(name)).await?, name, to),
         EmojiCommand::Remove { name } => Ok(client.remove_emoji(name).await?),
     }
@@ -116,12 +120,12 @@ async fn list_emoji(client: &Client, output: Output) -> Result<()> {
     let mut all =
         pages::all(async |size, token| client.emoji(size, token).await.map(|page| (page.emoji, page.next_page_token)))
             .await?;
-    all.sort_by(|one, other| one.name.cmp(&other.name));
+    all.sort_by(|a, b| a.name.cmp(&b.name));
     if output == Output::Json {
         return all.iter().try_for_each(render::message);
     }
     let mut names = NameCache::default();
-    names.learn(client, all.iter().map(|emoji| emoji.creator.as_str())).await;
+    names.fetch(client, all.iter().map(|emoji| emoji.creator.as_str())).await;
     render::table(
         &["name", "added by"],
         all.into_iter().map(|emoji| vec![emoji.name, names.show(&emoji.creator).to_owned()]),
@@ -129,7 +133,7 @@ async fn list_emoji(client: &Client, output: Output) -> Result<()> {
 }
 
 /// Reads an image file and shrinks it to at most `MAX_SENT_BYTES`.
-async fn shrunk(path: &Path, icon: Icon) -> Result<Vec<u8>> {
+async fn read_and_shrink(path: &Path, icon: Icon) -> Result<Vec<u8>> {
     let (shown, mut bytes) = (path.display(), Vec::new());
     let read = File::open(path).and_then(|file| file.take(MAX_FILE_BYTES as u64 + 1).read_to_end(&mut bytes));
     if read.with_context(|| format!("cannot read {shown}"))? <= MAX_FILE_BYTES
@@ -140,8 +144,8 @@ async fn shrunk(path: &Path, icon: Icon) -> Result<Vec<u8>> {
     Err(Failure::usage(format!("{shown} is too large or not an image; use a PNG, JPEG, GIF or WebP file")).into())
 }
 
-fn store(found: &[Picture], of: &str, to: &Path) -> Result<()> {
-    let picture = found.first().ok_or_else(|| Failure::not_found(format!("no image found for {of:?}")))?;
+fn store(pictures: &[Picture], name: &str, to: &Path) -> Result<()> {
+    let picture = pictures.first().ok_or_else(|| Failure::not_found(format!("no image found for {name:?}")))?;
     let written = File::create_new(to).and_then(|mut file| file.write_all(&picture.data));
     written.with_context(|| format!("cannot write {}", to.display()))?;
     print::line(&to.display().to_string())

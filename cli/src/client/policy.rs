@@ -9,10 +9,10 @@ use hansard_client::Client;
 use hansard_client::v1::{AskState, ContentRuleNote, EndingRule, Meeting};
 use hansard_runtime::text;
 
-use super::{operator, rehearse};
-use crate::connect::{ConnectArgs, RepeatArgs};
+use super::{dry_run, operator};
+use crate::connect::{ConnectArgs, RetryArgs};
 use crate::exit::Failure;
-use crate::lookup::offices::warn_of_unreached;
+use crate::lookup::offices::warn_about_unreached_offices;
 use crate::lookup::people::{NameCache, person_id};
 use crate::output::{Output, print, render};
 use crate::settings::worker::WorkerArgs;
@@ -24,7 +24,7 @@ pub(crate) struct PolicyArgs {
     #[command(flatten)]
     options: ConnectArgs,
     #[command(flatten)]
-    repeat: RepeatArgs,
+    repeat: RetryArgs,
     #[command(subcommand)]
     command: PolicyCommand,
 }
@@ -90,7 +90,7 @@ pub(crate) struct ContactArgs {
     #[command(flatten)]
     options: ConnectArgs,
     #[command(flatten)]
-    repeat: RepeatArgs,
+    repeat: RetryArgs,
     #[command(subcommand)]
     command: ContactCommand,
 }
@@ -154,14 +154,14 @@ fn parse_time(text: &str) -> Result<u64, String> {
 
 /// Reads a policy from a file, or from standard input if the path is `-`.
 pub(crate) fn read(path: &Path) -> anyhow::Result<String> {
-    let book = if path == Path::new("-") { text::read_from(std::io::stdin()) } else { text::read(path) };
-    book.with_context(|| format!("cannot read the policy from {}", path.display()))
+    let contents = if path == Path::new("-") { text::read_from(std::io::stdin()) } else { text::read(path) };
+    contents.with_context(|| format!("cannot read the policy from {}", path.display()))
 }
 
 pub(crate) async fn run(args: PolicyArgs) -> anyhow::Result<()> {
     let PolicyArgs { options, repeat, command } = args;
-    if let PolicyCommand::Rehearse { book, days, record } = &command {
-        return rehearse::run(&record.connect()?.0, &read(book)?, *days, options.output).await;
+    if let PolicyCommand::Rehearse { book: file, days, record } = &command {
+        return dry_run::run(&record.connect()?.0, &read(file)?, *days, options.output).await;
     }
     let client = repeat.with(options.connect().await?);
     match command {
@@ -179,17 +179,17 @@ pub(crate) async fn run(args: PolicyArgs) -> anyhow::Result<()> {
                 Output::Table => print::line(&format!("# Version {}\n{}", policy.version, policy.text.trim_end())),
             }
         }
-        PolicyCommand::Check { book } => {
-            check(&client, &options, &book.as_deref().map(read).transpose()?.unwrap_or_default()).await
+        PolicyCommand::Check { book: file } => {
+            check(&client, &options, &file.as_deref().map(read).transpose()?.unwrap_or_default()).await
         }
-        PolicyCommand::Propose { book } => {
-            let text = read(&book)?;
-            let act = client.propose_policy(&text).await?;
+        PolicyCommand::Propose { book: file } => {
+            let text = read(&file)?;
+            let approval = client.propose_policy(&text).await?;
             // The proposal has succeeded, so ignore a failure of the check that only produces warnings.
             if let Ok(page) = client.check_policy(&text, "").await {
-                warn_of_unreviewed(&client, &page.unreviewed).await;
+                warn_about_missing_reviewers(&client, &page.unreviewed).await;
             }
-            operator::show(&client, &options, &[act]).await
+            operator::show(&client, &options, &[approval]).await
         }
         PolicyCommand::Explain { person, other, at } => {
             let person = person_id(&client, &person).await?;
@@ -198,31 +198,32 @@ pub(crate) async fn run(args: PolicyArgs) -> anyhow::Result<()> {
                 None => String::new(),
             };
             let at = at.map(|seconds| UNIX_EPOCH + Duration::from_secs(seconds));
-            let said = client.explain_policy(&person, &other, at).await?;
+            let explanation = client.explain_policy(&person, &other, at).await?;
             if options.output == Output::Json {
-                return render::message(&said);
+                return render::message(&explanation);
             }
             let mut names = NameCache::default();
-            names.learn(&client, said.approvers.iter().map(String::as_str)).await;
-            let rule = if said.rule.is_empty() { String::new() } else { format!(" (rule {:?})", said.rule) };
-            let what = match said.meeting() {
+            names.fetch(&client, explanation.approvers.iter().map(String::as_str)).await;
+            let rule =
+                if explanation.rule.is_empty() { String::new() } else { format!(" (rule {:?})", explanation.rule) };
+            let verdict = match explanation.meeting() {
                 Meeting::Free | Meeting::Unspecified => "These users can communicate.",
                 Meeting::Contact => "These users can communicate as approved contacts.",
                 Meeting::Ask => "These users need approval to communicate. Request it with `hansard contact ask`.",
                 Meeting::Never => "These users cannot communicate.",
             };
-            print::line(&format!("{what}{}", render::printable(&rule)))?;
-            if !said.note.is_empty() {
-                print::line(&render::printable(&said.note))?;
+            print::line(&format!("{verdict}{}", render::printable(&rule)))?;
+            if !explanation.note.is_empty() {
+                print::line(&render::printable(&explanation.note))?;
             }
-            if said.meeting() == Meeting::Ask {
+            if explanation.meeting() == Meeting::Ask {
                 print::line(SHARED_ROOMS)?;
             }
-            if said.meeting() == Meeting::Ask && !said.approvers.is_empty() {
-                let whom: Vec<&str> = said.approvers.iter().map(|person| names.show(person)).collect();
-                print::line(&format!("Contacts are approved by {}.", whom.join(", ")))?;
+            if explanation.meeting() == Meeting::Ask && !explanation.approvers.is_empty() {
+                let approvers: Vec<&str> = explanation.approvers.iter().map(|person| names.show(person)).collect();
+                print::line(&format!("Contacts are approved by {}.", approvers.join(", ")))?;
             }
-            for ContentRuleNote { name, answer, note } in &said.content {
+            for ContentRuleNote { name, answer, note } in &explanation.content {
                 let note = if note.is_empty() { String::new() } else { format!(": {note}") };
                 let rule =
                     format!("Their messages are checked by content rule {name:?}, with the action {answer}{note}");
@@ -234,9 +235,9 @@ pub(crate) async fn run(args: PolicyArgs) -> anyhow::Result<()> {
 }
 
 /// Warns about content rules that hold messages for which no reviewer exists.
-async fn warn_of_unreviewed(client: &Client, rules: &[EndingRule]) {
+async fn warn_about_missing_reviewers(client: &Client, rules: &[EndingRule]) {
     let mut names = NameCache::default();
-    names.learn(client, rules.iter().flat_map(|rule| rule.some.iter().map(String::as_str))).await;
+    names.fetch(client, rules.iter().flat_map(|rule| rule.some.iter().map(String::as_str))).await;
     for EndingRule { rule, people, some } in rules {
         eprintln!("{}", unreviewed(rule, *people, some.iter().map(|person| names.show(person))));
     }
@@ -267,20 +268,20 @@ async fn check(client: &Client, options: &ConnectArgs, text: &str) -> anyhow::Re
         }
     }
     let mut names = NameCache::default();
-    names.learn(client, ending.iter().flat_map(|rule| rule.some.iter().map(String::as_str))).await;
+    names.fetch(client, ending.iter().flat_map(|rule| rule.some.iter().map(String::as_str))).await;
     for EndingRule { rule, people, some } in &ending {
         let some = some.iter().map(|person| names.show(person)).collect::<Vec<_>>().join(", ");
         let text = format!("Rule {rule:?} no longer applies to {people} users: {some}");
         eprintln!("{}", render::printable(&text));
     }
-    warn_of_unreviewed(client, &unreviewed).await;
+    warn_about_missing_reviewers(client, &unreviewed).await;
     if options.output == Output::Json {
         return Ok(());
     }
     if all.is_empty() {
         return print::line("The policy is valid, and removes no user from any room.");
     }
-    names.learn(client, all.iter().flat_map(|room| room.leaving.iter().map(String::as_str))).await;
+    names.fetch(client, all.iter().flat_map(|room| room.leaving.iter().map(String::as_str))).await;
     let rows = all.iter().map(|room| {
         let leaving: Vec<&str> = room.leaving.iter().map(|person| names.show(person)).collect();
         let name = if room.name.is_empty() { "(direct message)" } else { room.name.as_str() };
@@ -299,17 +300,17 @@ pub(crate) async fn contact(args: ContactArgs) -> anyhow::Result<()> {
             print::line("Contact requested. Check its status with `hansard contact list`.")
         }
         ContactCommand::List { all } => list(&client, &options, all).await,
-        ContactCommand::Allow { person, other, room, days, ask } => {
-            let (person, life) = (person_id(&client, &person).await?, days.map(|days| DAY * days));
+        ContactCommand::Allow { person, other, room, days, ask: request_id } => {
+            let (person, lifetime) = (person_id(&client, &person).await?, days.map(|days| DAY * days));
             match room {
-                Some(room) => Ok(client.allow_in_room(&person, &room, life).await?),
+                Some(room) => Ok(client.allow_in_room(&person, &room, lifetime).await?),
                 None => {
                     let other = person_id(&client, &other.unwrap_or_default()).await?;
-                    Ok(client.allow_contact(&person, &other, life, &ask).await?)
+                    Ok(client.allow_contact(&person, &other, lifetime, &request_id).await?)
                 }
             }
         }
-        ContactCommand::Refuse { ask } => Ok(client.refuse_contact(&ask).await?),
+        ContactCommand::Refuse { ask: request_id } => Ok(client.refuse_contact(&request_id).await?),
         ContactCommand::End { person, other, room } => {
             let person = person_id(&client, &person).await?;
             let other = match (other, room) {
@@ -318,18 +319,18 @@ pub(crate) async fn contact(args: ContactArgs) -> anyhow::Result<()> {
                 (None, None) => String::new(),
             };
             client.end_contact(&person, &other).await?;
-            warn_of_unreached(&client).await;
+            warn_about_unreached_offices(&client).await;
             Ok(())
         }
     }
 }
 
 async fn list(client: &Client, options: &ConnectArgs, all: bool) -> anyhow::Result<()> {
-    let (mut contacts, mut asks, mut token) = (Vec::new(), Vec::new(), String::new());
+    let (mut contacts, mut requests, mut token) = (Vec::new(), Vec::new(), String::new());
     loop {
         let page = client.contacts(all, &token).await?;
         contacts.extend(page.contacts);
-        asks.extend(page.asks);
+        requests.extend(page.asks);
         token = page.next_page_token;
         if token.is_empty() {
             break;
@@ -337,35 +338,42 @@ async fn list(client: &Client, options: &ConnectArgs, all: bool) -> anyhow::Resu
     }
     if options.output == Output::Json {
         contacts.iter().try_for_each(render::message)?;
-        return asks.iter().try_for_each(render::message);
+        return requests.iter().try_for_each(render::message);
     }
     let mut names = NameCache::default();
-    let people =
-        contacts.iter().flat_map(|it| [&it.person, &it.other, &it.by]).chain(asks.iter().map(|ask| &ask.asker));
-    names.learn(client, people.map(String::as_str)).await;
+    let people = contacts
+        .iter()
+        .flat_map(|contact| [&contact.person, &contact.other, &contact.by])
+        .chain(requests.iter().map(|request| &request.asker));
+    names.fetch(client, people.map(String::as_str)).await;
     let time = |seconds: Option<i64>| seconds.map_or_else(String::new, render::local_time);
-    let held = contacts.iter().map(|it| {
-        let until = it.until.as_ref().map_or_else(String::new, |at| format!("until {}", time(Some(at.seconds))));
-        let person = names.show(&it.person).to_owned();
-        let other = if it.room.is_empty() { names.show(&it.other).to_owned() } else { format!("room {}", it.room) };
+    let contact_rows = contacts.iter().map(|contact| {
+        let until = contact.until.as_ref().map_or_else(String::new, |at| format!("until {}", time(Some(at.seconds))));
+        let person = names.show(&contact.person).to_owned();
+        let other = if contact.room.is_empty() {
+            names.show(&contact.other).to_owned()
+        } else {
+            format!("room {}", contact.room)
+        };
         vec![
             String::new(),
             person,
             other,
-            time(it.since.as_ref().map(|at| at.seconds)),
-            format!("approved by {} {until}", names.show(&it.by)),
+            time(contact.since.as_ref().map(|at| at.seconds)),
+            format!("approved by {} {until}", names.show(&contact.by)),
         ]
     });
-    let request_rows = asks.iter().map(|ask| {
-        let state = match ask.state() {
-            AskState::Open if all && ask.person.is_empty() => "pending; no such user",
+    let request_rows = requests.iter().map(|request| {
+        let state = match request.state() {
+            AskState::Open if all && request.person.is_empty() => "pending; no such user",
             AskState::Open | AskState::Unspecified => "pending",
             AskState::Allowed => "approved",
             AskState::Refused => "refused",
         };
-        let why = if ask.reason.is_empty() { String::new() } else { format!(": {}", ask.reason) };
-        let (asker, asked) = (names.show(&ask.asker).to_owned(), time(ask.asked.as_ref().map(|at| at.seconds)));
-        vec![ask.id.clone(), asker, ask.name.clone(), asked, format!("{state}{why}")]
+        let reason = if request.reason.is_empty() { String::new() } else { format!(": {}", request.reason) };
+        let (requester, requested) =
+            (names.show(&request.asker).to_owned(), time(request.asked.as_ref().map(|at| at.seconds)));
+        vec![request.id.clone(), requester, request.name.clone(), requested, format!("{state}{reason}")]
     });
-    render::table(&["request", "person", "other", "since", "state"], held.chain(request_rows))
+    render::table(&["request", "person", "other", "since", "state"], contact_rows.chain(request_rows))
 }

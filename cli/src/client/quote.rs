@@ -8,8 +8,8 @@ use hansard_client::v1::Event;
 use hansard_domain::limits::MAX_TEXT_BYTES;
 
 use super::args::MentionArgs;
-use super::messages::say;
-use crate::connect::{ConnectArgs, RepeatArgs};
+use super::messages::send_or_schedule;
+use crate::connect::{ConnectArgs, RetryArgs};
 use crate::exit::Failure;
 use crate::lookup::rooms::room_id;
 use crate::output::render;
@@ -20,7 +20,7 @@ struct OriginalArgs {
     #[command(flatten)]
     options: ConnectArgs,
     #[command(flatten)]
-    repeat: RepeatArgs,
+    repeat: RetryArgs,
     #[command(flatten)]
     mentions: MentionArgs,
     /// The room's id, or its name if that is unique among your rooms.
@@ -64,7 +64,7 @@ pub(crate) async fn quote(args: &QuoteArgs) -> Result<()> {
 async fn send(args: &OriginalArgs, to: &str, comment: &str) -> Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     let room = room_id(&client, &args.room).await?;
-    let Some(message) = current(&client, &room, args.seq).await? else {
+    let Some(message) = fetch_latest_version(&client, &room, args.seq).await? else {
         return Err(Failure::not_found(format!(
             "message {} does not exist, or you cannot read it; see `hansard history`",
             args.seq
@@ -74,13 +74,13 @@ async fn send(args: &OriginalArgs, to: &str, comment: &str) -> Result<()> {
     let author = client.get_people(std::slice::from_ref(&message.sender)).await?.pop().unwrap_or_default();
     let author = [&author.name, &author.user_name, &author.subject].into_iter().find(|name| !name.is_empty());
     let link = format!("{}/rooms/{room}/{}", args.url.as_deref().unwrap_or_default().trim_end_matches('/'), args.seq);
-    let text = quoted(&message, author.unwrap_or(&message.sender), &link, comment);
+    let text = format_quote(&message, author.unwrap_or(&message.sender), &link, comment);
     let draft = args.mentions.draft(&client, &text).await?;
-    say(&client, &args.options, &room_id(&client, to).await?, &draft, None).await
+    send_or_schedule(&client, &args.options, &room_id(&client, to).await?, &draft, None).await
 }
 
 /// Fetches a message with its latest text. Returns `None` if the caller cannot read it.
-async fn current(client: &Client, room: &str, seq: u64) -> Result<Option<Event>> {
+async fn fetch_latest_version(client: &Client, room: &str, seq: u64) -> Result<Option<Event>> {
     let entry = async |seq: u64| {
         let page = client.history(room, seq.saturating_sub(1), 0, 1).await?;
         anyhow::Ok(page.events.into_iter().find(|event| event.seq == seq && !event.text.is_empty()))
@@ -95,7 +95,7 @@ async fn current(client: &Client, room: &str, seq: u64) -> Result<Option<Event>>
 }
 
 /// Formats a quote and a comment as Markdown. The quote is truncated if both would not fit into one message.
-fn quoted(message: &Event, author: &str, link: &str, comment: &str) -> String {
+fn format_quote(message: &Event, author: &str, link: &str, comment: &str) -> String {
     let mut quote = format!("> [{}]({link}):", author.replace(['[', ']'], ""));
     let head_bytes = quote.len();
     let text = if message.text == render::names(&message.files) { "" } else { &message.text };
@@ -124,7 +124,7 @@ mod tests {
     fn quote_is_formatted_and_truncated_to_message_limit() {
         let quote = |text: &str, comment: &str| {
             let files = vec![File { name: "plan.pdf".into(), ..File::default() }];
-            quoted(&Event { text: text.into(), files, ..Event::default() }, "Ann [IT]", "/l", comment)
+            format_quote(&Event { text: text.into(), files, ..Event::default() }, "Ann [IT]", "/l", comment)
         };
         assert_eq!(quote("one\n\ntwo", "see"), "> [Ann IT](/l):\n> one\n>\n> two\n> 📎 plan.pdf\n\nsee");
         assert_eq!(quote("plan.pdf", ""), "> [Ann IT](/l):\n> 📎 plan.pdf");

@@ -2,14 +2,14 @@
 
 use clap::{Args, Subcommand, ValueEnum};
 
-use crate::connect::{ConnectArgs, RepeatArgs};
+use crate::connect::{ConnectArgs, RetryArgs};
 
 #[derive(Debug, Args)]
 pub(crate) struct RoomArgs {
     #[command(flatten)]
     pub(crate) options: ConnectArgs,
     #[command(flatten)]
-    pub(crate) repeat: RepeatArgs,
+    pub(crate) repeat: RetryArgs,
     #[command(subcommand)]
     pub(crate) command: RoomCommand,
 }

@@ -12,14 +12,14 @@ use serde_json::Value;
 
 use super::args::DmArgs;
 use super::room_args::{NotifyName, RoleName, RoomCommand};
-use crate::connect::{ConnectArgs, RepeatArgs};
-use crate::lookup::offices::warn_of_unreached;
+use crate::connect::{ConnectArgs, RetryArgs};
+use crate::lookup::offices::warn_about_unreached_offices;
 use crate::lookup::people::{NameCache, new_person_id, person_id, person_id_to_restrict, person_ids};
 use crate::lookup::rooms::{public_room_id, room_id, rooms, titles};
 use crate::output::{Output, print, render};
 
 /// The number of members to request per page.
-const PAGE: i32 = 1_000;
+const PAGE_SIZE: i32 = 1_000;
 
 impl From<RoleName> for Role {
     fn from(name: RoleName) -> Self {
@@ -42,7 +42,7 @@ impl From<NotifyName> for RoomNotify {
     }
 }
 
-pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: RoomCommand) -> anyhow::Result<()> {
+pub(crate) async fn run(options: &ConnectArgs, repeat: &RetryArgs, command: RoomCommand) -> anyhow::Result<()> {
     let client = repeat.with(options.connect().await?);
     let may_revoke = matches!(
         command,
@@ -56,7 +56,7 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: Roo
             let visibility = if public { Visibility::Public } else { Visibility::Private };
             let home = if company { SiteName::COMPANY } else { office.as_deref().unwrap_or_default() };
             let room = client.create_room_at(home, &name, &topic, visibility).await?;
-            return show_made(&client, options, room).await;
+            return show_created(&client, options, room).await;
         }
         RoomCommand::List { public, invited } => {
             let filter = match (public, invited) {
@@ -69,13 +69,13 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: Roo
         RoomCommand::Branch { room, join } => {
             let room = room_id(&client, &room).await?;
             let branch = client.join_branch(&room, &join.unwrap_or_default()).await?;
-            return show_made(&client, options, branch).await;
+            return show_created(&client, options, branch).await;
         }
         RoomCommand::Members { room } => return members(&client, options, &room_id(&client, &room).await?).await,
         RoomCommand::Join { room } => client.join(&public_room_id(&client, &room).await?).await,
         RoomCommand::Leave { room } => client.leave(&room_id(&client, &room).await?).await,
-        RoomCommand::Notify { room, of } => {
-            return client.set_notify(&room_id(&client, &room).await?, of.into()).await.map_err(Into::into);
+        RoomCommand::Notify { room, of: level } => {
+            return client.set_notify(&room_id(&client, &room).await?, level.into()).await.map_err(Into::into);
         }
         RoomCommand::Rename { room, name, confirmed } => {
             client.rename_room(&room_id(&client, &room).await?, &name, confirmed).await
@@ -113,7 +113,7 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: Roo
         }
     };
     if may_revoke && commit.is_ok() {
-        warn_of_unreached(&client).await;
+        warn_about_unreached_offices(&client).await;
     }
     show_commit(options, &commit?)
 }
@@ -125,20 +125,21 @@ pub(crate) async fn dm(args: &DmArgs) -> anyhow::Result<()> {
     if let [person] = &people[..]
         && *person != client.person()
     {
-        return show_made(&client, &args.options, client.open_direct(person).await?).await;
+        return show_created(&client, &args.options, client.open_direct(person).await?).await;
     }
-    let talk = client.open_group_talk(&people).await?;
+    let group_dm = client.open_group_talk(&people).await?;
     for (id, name) in people.iter().zip(&args.people) {
-        if let Some(left_out) = talk.left_out.iter().find(|left_out| left_out.person == *id) {
+        if let Some(left_out) = group_dm.left_out.iter().find(|left_out| left_out.person == *id) {
             eprintln!("note: {name} was not added: {} ({})", render::printable(&left_out.message), left_out.reason);
         }
     }
-    show_made(&client, &args.options, talk.room.context("the response contains no room; please report this")?).await
+    show_created(&client, &args.options, group_dm.room.context("the response contains no room; please report this")?)
+        .await
 }
 
 /// Prints a room that was just created or opened. If table output goes to a pipe, prints only the id, so that a script
 /// can pass it to the next command.
-async fn show_made(client: &Client, options: &ConnectArgs, room: Room) -> anyhow::Result<()> {
+async fn show_created(client: &Client, options: &ConnectArgs, room: Room) -> anyhow::Result<()> {
     if options.output == Output::Table && !io::stdout().is_terminal() {
         return print::line(&room.id);
     }
@@ -185,13 +186,13 @@ async fn members(client: &Client, options: &ConnectArgs, room: &str) -> anyhow::
     let (mut all, mut token) = (Vec::<Member>::new(), String::new());
     loop {
         let page = match options.output {
-            Output::Json => client.members(room, PAGE, &token).await?,
+            Output::Json => client.members(room, PAGE_SIZE, &token).await?,
             _ => {
-                let found = client.members_as_of(room, PAGE, &token).await?;
-                if let Some(time) = found.as_of.filter(|_| token.is_empty()) {
+                let response = client.members_as_of(room, PAGE_SIZE, &token).await?;
+                if let Some(time) = response.as_of.filter(|_| token.is_empty()) {
                     eprintln!("({})", render::as_of(time.seconds));
                 }
-                found.answer
+                response.answer
             }
         };
         all.extend(page.members);
@@ -201,7 +202,7 @@ async fn members(client: &Client, options: &ConnectArgs, room: &str) -> anyhow::
         }
     }
     let mut names = NameCache::default();
-    names.learn(client, all.iter().map(|member| member.person.as_str())).await;
+    names.fetch(client, all.iter().map(|member| member.person.as_str())).await;
     if options.output == Output::Json {
         for member in &all {
             let mut object = render::object(member)?;

@@ -6,21 +6,21 @@ use clap::Args;
 use hansard_client::v1::{RoomFilter, SavedMessage};
 use prost_types::Timestamp;
 
-use crate::connect::{ConnectArgs, RepeatArgs};
+use crate::connect::{ConnectArgs, RetryArgs};
 use crate::lookup::people::NameCache;
 use crate::lookup::rooms::{room_id, rooms, titles};
 use crate::output::{Output, print, render};
 use crate::parse::timestamp;
 
 /// The maximum number of items in one page.
-const PAGE: i32 = 1_000;
+const MAX_PAGE_SIZE: i32 = 1_000;
 
 #[derive(Debug, Args)]
 pub(crate) struct SaveArgs {
     #[command(flatten)]
     options: ConnectArgs,
     #[command(flatten)]
-    repeat: RepeatArgs,
+    repeat: RetryArgs,
     /// The room's id, or its name if that is unique among your rooms.
     room: String,
     /// The message's sequence number (seq) in the room.
@@ -52,17 +52,17 @@ pub(crate) async fn save(args: &SaveArgs) -> anyhow::Result<()> {
 /// Prints the caller's saved messages.
 pub(crate) async fn list(options: &ConnectArgs) -> anyhow::Result<()> {
     let client = options.connect().await?;
-    let mut page = client.saved(PAGE, "").await?;
+    let mut page = client.saved(MAX_PAGE_SIZE, "").await?;
     let mut all = page.messages;
     while !page.next_page_token.is_empty() {
-        page = client.saved(PAGE, &page.next_page_token).await?;
+        page = client.saved(MAX_PAGE_SIZE, &page.next_page_token).await?;
         all.append(&mut page.messages);
     }
     if options.output == Output::Json {
         return all.iter().try_for_each(render::message);
     }
     let mut names = NameCache::default();
-    names.learn(&client, all.iter().filter_map(|saved| Some(saved.event.as_ref()?.sender.as_str()))).await;
+    names.fetch(&client, all.iter().filter_map(|saved| Some(saved.event.as_ref()?.sender.as_str()))).await;
     let titles = titles(&client, &rooms(&client, RoomFilter::Joined).await?).await;
     let now_s = Timestamp::from(SystemTime::now()).seconds;
     let rows = all.into_iter().map(|SavedMessage { room, seq, event, remind_at, .. }| {

@@ -10,7 +10,7 @@ use prost_types::Timestamp;
 
 use super::pages;
 use super::rooms::show_commit;
-use crate::connect::{ConnectArgs, RepeatArgs};
+use crate::connect::{ConnectArgs, RetryArgs};
 use crate::exit::Failure;
 use crate::lookup::people::person_id;
 use crate::lookup::rooms::{room_id, rooms, titles};
@@ -22,7 +22,7 @@ const MORNING_HOUR: u32 = 9;
 
 /// The options for scheduling a message.
 #[derive(Debug, Args)]
-pub(crate) struct LaterArgs {
+pub(crate) struct SendAtArgs {
     /// Schedule the message: a duration such as 2h, or a time such as "2027-03-01 09:00". The policy in effect at that
     /// time applies.
     #[arg(long, value_name = "WHEN", value_parser = timestamp::future)]
@@ -32,7 +32,7 @@ pub(crate) struct LaterArgs {
     morning_of: Option<String>,
 }
 
-impl LaterArgs {
+impl SendAtArgs {
     /// Returns the time for which the message is scheduled, or `None` to send it now.
     pub(super) async fn time(&self, client: &Client) -> Result<Option<Timestamp>> {
         let Some(name) = &self.morning_of else { return Ok(self.at) };
@@ -59,7 +59,7 @@ pub(crate) struct ScheduledArgs {
     #[command(flatten)]
     options: ConnectArgs,
     #[command(flatten)]
-    repeat: RepeatArgs,
+    repeat: RetryArgs,
     #[command(subcommand)]
     command: Option<ScheduledCommand>,
 }
@@ -96,7 +96,9 @@ pub(crate) async fn run(args: &ScheduledArgs) -> Result<()> {
     .await?;
     if let Some(ScheduledCommand::Confirm { room, seq }) = &args.command {
         let room = room_id(&client, room).await?;
-        let held = messages.iter().find(|it| it.room == room && it.seq == *seq && it.refusal == "SCHEDULE_UNCONFIRMED");
+        let held = messages.iter().find(|scheduled| {
+            scheduled.room == room && scheduled.seq == *seq && scheduled.refusal == "SCHEDULE_UNCONFIRMED"
+        });
         let unknown = || Failure::not_found("no such message is awaiting your confirmation; see `hansard scheduled`");
         return show_commit(&args.options, &client.confirm_scheduled(held.ok_or_else(unknown)?).await?);
     }

@@ -9,15 +9,15 @@ use crate::lookup::rooms::{rooms, titles};
 use crate::output::{Output, render};
 
 /// The maximum number of search results in one page.
-const PAGE: usize = 100;
+const MAX_PAGE_SIZE: usize = 100;
 
 /// The command prints a note if the search index lags by more than this many seconds.
-const FRESH_S: i64 = 10;
+const MAX_INDEX_LAG_S: i64 = 10;
 
 /// Runs the search and prints the results.
 pub(crate) async fn run(args: &SearchArgs) -> anyhow::Result<()> {
     let client = args.options.connect().await?;
-    let (mut hits, most) = (Vec::<SearchHit>::new(), args.limit as usize);
+    let (mut hits, limit) = (Vec::<SearchHit>::new(), args.limit as usize);
     let mut request = SearchMessagesRequest {
         text: args.words.join(" "),
         order: if args.best { SearchOrder::Best } else { SearchOrder::Newest }.into(),
@@ -25,27 +25,27 @@ pub(crate) async fn run(args: &SearchArgs) -> anyhow::Result<()> {
         ..SearchMessagesRequest::default()
     };
     let mut incomplete = false;
-    let searched = loop {
-        request.page_size = PAGE.min(most - hits.len()) as i32;
+    let indexed_until = loop {
+        request.page_size = MAX_PAGE_SIZE.min(limit - hits.len()) as i32;
         let page = client.search(&request).await?;
         incomplete |= page.incomplete;
         hits.extend(page.hits);
         request.page_token = page.next_page_token;
-        if request.page_token.is_empty() || hits.len() >= most {
+        if request.page_token.is_empty() || hits.len() >= limit {
             break page.searched_until;
         }
     };
     if incomplete {
         eprintln!("note: the results are incomplete, because some rooms are unreachable");
     }
-    if let Some(until) = searched.filter(|until| Local::now().timestamp() - until.seconds > FRESH_S) {
+    if let Some(until) = indexed_until.filter(|until| Local::now().timestamp() - until.seconds > MAX_INDEX_LAG_S) {
         eprintln!("note: some messages sent after {} are not indexed yet", render::local_time(until.seconds));
     }
     if args.options.output == Output::Json {
         return hits.iter().try_for_each(render::message);
     }
     let mut names = NameCache::default();
-    names.learn(&client, hits.iter().filter_map(|hit| Some(hit.event.as_ref()?.sender.as_str()))).await;
+    names.fetch(&client, hits.iter().filter_map(|hit| Some(hit.event.as_ref()?.sender.as_str()))).await;
     let titles = titles(&client, &rooms(&client, RoomFilter::Joined).await?).await;
     let rows = hits.into_iter().map(|SearchHit { event, excerpt }| {
         let event = event.unwrap_or_default();
@@ -56,7 +56,7 @@ pub(crate) async fn run(args: &SearchArgs) -> anyhow::Result<()> {
     });
     render::table(&["room", "seq", "time", "from", "text"], rows)?;
     if !request.page_token.is_empty() {
-        eprintln!("(there may be more results; try --limit {})", most.saturating_mul(5).min(10_000));
+        eprintln!("(there may be more results; try --limit {})", limit.saturating_mul(5).min(10_000));
     }
     Ok(())
 }

@@ -23,15 +23,15 @@ pub(crate) async fn run(args: &TailArgs) -> anyhow::Result<()> {
     };
     let mut follow = client.follow(&room_id(&client, &args.room).await?, start)?;
     let mut printer = Printer { output: args.options.output, names: NameCache::default() };
-    let mut left = args.count.unwrap_or(u64::MAX);
+    let mut remaining = args.count.unwrap_or(u64::MAX);
     let mut items = Vec::with_capacity(BATCH);
-    while left > 0 && follow.next_many(&mut items, BATCH).await > 0 {
-        printer.learn(&client, &items).await;
+    while remaining > 0 && follow.next_many(&mut items, BATCH).await > 0 {
+        printer.fetch_names(&client, &items).await;
         for item in items.drain(..) {
-            if left == 0 {
+            if remaining == 0 {
                 break;
             }
-            left -= u64::from(matches!(item, Item::Event(_)));
+            remaining -= u64::from(matches!(item, Item::Event(_)));
             printer.item(follow.room(), item)?;
         }
     }
@@ -45,12 +45,12 @@ pub(crate) struct Printer {
 }
 
 impl Printer {
-    async fn learn(&mut self, client: &Client, items: &[Item]) {
+    async fn fetch_names(&mut self, client: &Client, items: &[Item]) {
         let people = items.iter().filter_map(|item| match item {
             Item::Event(event) => Some([event.sender.as_str(), event.person.as_str()]),
             _ => None,
         });
-        self.names.learn(client, people.flatten()).await;
+        self.names.fetch(client, people.flatten()).await;
     }
 
     fn item(&self, room: &str, item: Item) -> anyhow::Result<()> {
@@ -92,7 +92,7 @@ impl Printer {
 
     pub(crate) fn gap(&self, gap: &Gap) -> anyhow::Result<()> {
         if self.output == Output::Table {
-            let why = match gap.reason() {
+            let reason = match gap.reason() {
                 GapReason::Withheld => "withheld",
                 GapReason::BeforeMembership => "before you were a member",
                 GapReason::Retention => "expired",
@@ -103,7 +103,7 @@ impl Printer {
                 }
                 GapReason::Unspecified => "not shown",
             };
-            return print::line(&format!("-- {} to {}: {why}", gap.from_seq, gap.to_seq));
+            return print::line(&format!("-- {} to {}: {reason}", gap.from_seq, gap.to_seq));
         }
         let mut object = render::object(gap)?;
         object.insert("kind".into(), "gap".into());

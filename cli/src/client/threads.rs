@@ -7,7 +7,7 @@ use hansard_client::{
 
 use super::args::{MentionArgs, MentionsArgs, PinArgs, PinsArgs, ReplyArgs, ThreadArgs};
 use super::groups::group_id;
-use super::messages::say;
+use super::messages::send_or_schedule;
 use super::pages;
 use super::rooms::show_commit;
 use super::tail::Printer;
@@ -17,13 +17,13 @@ use crate::lookup::rooms::{room_id, rooms, titles};
 use crate::output::{Output, render};
 
 /// The maximum number of events in one page.
-const PAGE: u32 = 1_000;
+const MAX_PAGE_SIZE: u32 = 1_000;
 
 impl MentionArgs {
     /// Builds a draft with the given mentions, resolving user and group names to ids, and applies `--confirmed`.
     pub(crate) async fn draft(&self, client: &Client, text: &str) -> anyhow::Result<Draft> {
-        let mentions_nobody = self.mention.is_empty() && self.mention_group.is_empty() && !self.mention_all;
-        if mentions_nobody && text.split_whitespace().any(|word| word.len() > 1 && word.starts_with('@')) {
+        let has_no_mentions = self.mention.is_empty() && self.mention_group.is_empty() && !self.mention_all;
+        if has_no_mentions && text.split_whitespace().any(|word| word.len() > 1 && word.starts_with('@')) {
             eprintln!(
                 "note: an @ in the text does not notify anyone; add --mention NAME, --mention-group or --mention-all"
             );
@@ -45,7 +45,7 @@ pub(crate) async fn reply(args: &ReplyArgs) -> anyhow::Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     let room = room_id(&client, &args.room).await?;
     let draft = args.mentions.draft(&client, &args.text).await?.in_reply_to(args.seq);
-    say(&client, &args.options, &room, &draft, args.later.time(&client).await?).await
+    send_or_schedule(&client, &args.options, &room, &draft, args.later.time(&client).await?).await
 }
 
 /// Prints a thread, oldest first, with the current text of each message.
@@ -56,7 +56,7 @@ pub(crate) async fn thread(args: &ThreadArgs) -> anyhow::Result<()> {
     let mut printer = Printer { output: args.options.output, names: NameCache::default() };
     let mut reactions = Vec::new();
     while events.len() < args.limit as usize {
-        let size = PAGE.min(args.limit - events.len() as u32).cast_signed();
+        let size = MAX_PAGE_SIZE.min(args.limit - events.len() as u32).cast_signed();
         let page = client.thread(&room, args.seq, 0, before, size).await?;
         events.splice(0..0, page.events);
         reactions.extend(page.reactions);
@@ -65,10 +65,10 @@ pub(crate) async fn thread(args: &ThreadArgs) -> anyhow::Result<()> {
         }
         before = page.from_seq;
     }
-    printer.names.learn_events(&client, &events).await;
+    printer.names.fetch_for_events(&client, &events).await;
     for event in &events {
-        let counts = reactions.iter().find(|of| of.seq == event.seq);
-        printer.event(event, counts.map_or(&[], |of| &of.counts))?;
+        let counts = reactions.iter().find(|message| message.seq == event.seq);
+        printer.event(event, counts.map_or(&[], |message| &message.counts))?;
     }
     Ok(())
 }
@@ -89,7 +89,7 @@ pub(crate) async fn pins(args: &PinsArgs) -> anyhow::Result<()> {
 
 async fn show(client: &Client, options: &ConnectArgs, events: &[Event]) -> anyhow::Result<()> {
     let mut printer = Printer { output: options.output, names: NameCache::default() };
-    printer.names.learn_events(client, events).await;
+    printer.names.fetch_for_events(client, events).await;
     events.iter().try_for_each(|event| printer.event(event, &[]))
 }
 
@@ -120,7 +120,7 @@ async fn show_mentions(client: &Client, options: &ConnectArgs, all: Vec<Mention>
         return all.iter().try_for_each(render::message);
     }
     let mut names = NameCache::default();
-    names.learn(client, all.iter().filter_map(|mention| Some(mention.event.as_ref()?.sender.as_str()))).await;
+    names.fetch(client, all.iter().filter_map(|mention| Some(mention.event.as_ref()?.sender.as_str()))).await;
     let titles = titles(client, &rooms(client, RoomFilter::Joined).await?).await;
     let rows = all.into_iter().map(|Mention { room, event, unread, reply, .. }| {
         let event = event.unwrap_or_default();

@@ -21,9 +21,9 @@ impl Ca {
         let (cert, key) = (layout.ca_cert(), layout.ca_key());
         if !cert.exists() || !key.exists() {
             let pair = KeyPair::generate()?;
-            let made = params()?.self_signed(&pair)?;
+            let certificate = params()?.self_signed(&pair)?;
             files::write_private(&key, pair.serialize_pem().as_bytes())?;
-            files::write(&cert, made.pem().as_bytes())?;
+            files::write(&cert, certificate.pem().as_bytes())?;
         }
         let pem = std::fs::read_to_string(&key).with_context(|| format!("cannot read {}", key.display()))?;
         let pair = KeyPair::from_pem(&pem).with_context(|| format!("{} is not a PEM private key", key.display()))?;
@@ -45,9 +45,9 @@ impl Ca {
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
         params.use_authority_key_identifier_extension = true;
         let pair = KeyPair::generate()?;
-        let made = params.signed_by(&pair, &self.issuer)?;
+        let certificate = params.signed_by(&pair, &self.issuer)?;
         files::write_private(&key, pair.serialize_pem().as_bytes())?;
-        files::write(&cert, made.pem().as_bytes())
+        files::write(&cert, certificate.pem().as_bytes())
     }
 }
 

@@ -17,9 +17,9 @@ use super::layout::Layout;
 use super::supervisor::{ChildStatus, ReplySender};
 
 /// The maximum size of a request or response, in bytes.
-const LINE_BYTES: u64 = 1 << 20;
+const MAX_LINE_BYTES: u64 = 1 << 20;
 /// How long to wait for a response. A restart has to drain the process, replay its log and wait until it is ready.
-const ANSWER_BOUND: Duration = Duration::from_secs(150);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(150);
 
 /// A request on the control socket.
 #[derive(Debug, Serialize, Deserialize)]
@@ -88,7 +88,7 @@ pub(super) fn listen(layout: &Layout) -> Result<mpsc::Receiver<ControlCommand>> 
 async fn serve_connection(mut stream: UnixStream, commands: mpsc::Sender<ControlCommand>) {
     let mut line = String::new();
     let (reader, mut writer) = stream.split();
-    if BufReader::new(reader.take(LINE_BYTES)).read_line(&mut line).await.is_err() {
+    if BufReader::new(reader.take(MAX_LINE_BYTES)).read_line(&mut line).await.is_err() {
         return;
     }
     let response = match serde_json::from_str(&line) {
@@ -104,20 +104,20 @@ async fn serve_connection(mut stream: UnixStream, commands: mpsc::Sender<Control
 }
 
 async fn respond(request: Request, commands: &mpsc::Sender<ControlCommand>) -> Option<Response> {
-    let (sender, answer) = oneshot::channel();
-    let question = match request {
+    let (sender, reply) = oneshot::channel();
+    let control_command = match request {
         Request::Restart(name) => ControlCommand::Restart(name, None, sender),
         Request::Rejoin(name, id) => ControlCommand::Restart(name, Some(id), sender),
         Request::Kill(name) => ControlCommand::Kill(name, sender),
         Request::Office(name, command) => ControlCommand::Office(name, command, sender),
         Request::Status => {
-            let (sender, answer) = oneshot::channel();
+            let (sender, reply) = oneshot::channel();
             commands.send(ControlCommand::Status(sender)).await.ok()?;
-            return Some(Response::Status(answer.await.ok()?));
+            return Some(Response::Status(reply.await.ok()?));
         }
     };
-    commands.send(question).await.ok()?;
-    Some(answer.await.ok()?.map_or_else(Response::Failed, Response::Done))
+    commands.send(control_command).await.ok()?;
+    Some(reply.await.ok()?.map_or_else(Response::Failed, Response::Done))
 }
 
 /// Restarts a process of the cluster that runs in `layout`. Returns the text to print.
@@ -141,23 +141,23 @@ pub(super) async fn office(layout: &Layout, name: String, command: OfficeCommand
 }
 
 async fn perform(layout: &Layout, request: &Request) -> Result<String> {
-    match ask(layout, request).await? {
+    match send_request(layout, request).await? {
         Response::Done(text) => Ok(text),
-        Response::Failed(why) => bail!("{why}"),
+        Response::Failed(error) => bail!("{error}"),
         Response::Status(_) => bail!("the running `hansard dev` is a different version"),
     }
 }
 
 /// Returns the status of each process of the cluster that runs in `layout`.
 pub(super) async fn status(layout: &Layout) -> Result<Vec<ChildStatus>> {
-    match ask(layout, &Request::Status).await? {
+    match send_request(layout, &Request::Status).await? {
         Response::Status(children) => Ok(children),
-        Response::Failed(why) => bail!("{why}"),
+        Response::Failed(error) => bail!("{error}"),
         Response::Done(_) => bail!("the running `hansard dev` is a different version"),
     }
 }
 
-async fn ask(layout: &Layout, request: &Request) -> Result<Response> {
+async fn send_request(layout: &Layout, request: &Request) -> Result<Response> {
     let absent =
         || format!("`hansard dev` is not running on {}; specify its directory with --data", layout.data().display());
     let (_directory, path) = socket(layout).with_context(absent)?;
@@ -166,8 +166,8 @@ async fn ask(layout: &Layout, request: &Request) -> Result<Response> {
     text.push(b'\n');
     stream.write_all(&text).await?;
     let mut line = String::new();
-    let mut reader = BufReader::new(stream.take(LINE_BYTES));
-    tokio::time::timeout(ANSWER_BOUND, reader.read_line(&mut line))
+    let mut reader = BufReader::new(stream.take(MAX_LINE_BYTES));
+    tokio::time::timeout(RESPONSE_TIMEOUT, reader.read_line(&mut line))
         .await
         .context("`hansard dev` is not responding")??;
     serde_json::from_str(&line).context("`hansard dev` exited before responding")
@@ -187,16 +187,16 @@ mod tests {
         files::private_directory(&layout.dev()).unwrap();
         let mut commands = listen(&layout).unwrap();
         tokio::spawn(async move {
-            while let Some(question) = commands.recv().await {
-                match question {
-                    ControlCommand::Restart(name, None, answer) if name == "node2" => {
-                        answer.send(Ok("it runs".into())).unwrap()
+            while let Some(control_command) = commands.recv().await {
+                match control_command {
+                    ControlCommand::Restart(name, None, reply) if name == "node2" => {
+                        reply.send(Ok("it runs".into())).unwrap()
                     }
-                    ControlCommand::Restart(_, Some(7), answer) => answer.send(Ok("it rejoined".into())).unwrap(),
-                    ControlCommand::Restart(_, _, answer) => answer.send(Err("there is none".into())).unwrap(),
-                    ControlCommand::Kill(name, answer) => answer.send(Ok(format!("{name} is dead"))).unwrap(),
-                    ControlCommand::Office(name, _, answer) => answer.send(Ok(format!("{name} is back"))).unwrap(),
-                    ControlCommand::Status(answer) => answer.send(Vec::new()).unwrap(),
+                    ControlCommand::Restart(_, Some(7), reply) => reply.send(Ok("it rejoined".into())).unwrap(),
+                    ControlCommand::Restart(_, _, reply) => reply.send(Err("there is none".into())).unwrap(),
+                    ControlCommand::Kill(name, reply) => reply.send(Ok(format!("{name} is dead"))).unwrap(),
+                    ControlCommand::Office(name, _, reply) => reply.send(Ok(format!("{name} is back"))).unwrap(),
+                    ControlCommand::Status(reply) => reply.send(Vec::new()).unwrap(),
                 }
             }
         });

@@ -21,13 +21,13 @@ use crate::signing::{AUDIENCE, DEV_ISSUER, Grant, SigningKey, check_subject, iss
 /// The users who get a token at every start, and whether each is an operator.
 const PEOPLE: [(&str, bool); 2] = [(OPERATOR, true), ("bob", false)];
 /// The demo users that the sign-in page offers to every visitor.
-pub(super) const DEMO: [&str; 5] = [OPERATOR, "bob", "carol", "dave", "erin"];
+pub(super) const DEMO_USERS: [&str; 5] = [OPERATOR, "bob", "carol", "dave", "erin"];
 /// The cluster's operator.
 const OPERATOR: &str = "alice";
 /// The lifetime of the issued tokens.
 const TTL: Duration = Duration::from_secs(30 * 86_400);
 /// The timeout for registering a new user with the cluster.
-const PATIENCE: Duration = Duration::from_secs(3);
+const REGISTER_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Issues new tokens for the default users, and stores them next to the signing key. Creates the key at the first
 /// start, and writes its JWKS.
@@ -80,14 +80,14 @@ pub(super) async fn environment(data: &Path, person: &str, office: Option<&str>)
         None => routers(&ports, names().position(|name| name == person).unwrap_or(0)),
     };
     // A name that contains a slash cannot be a token file's name.
-    let kept = if person.contains('/') { None } else { text::read(&layout.token(person)).ok() };
-    let token = match kept {
+    let stored = if person.contains('/') { None } else { text::read(&layout.token(person)).ok() };
+    let token = match stored {
         Some(token) => token,
-        None => admit(&layout, &routers, &normalized(person)).await?,
+        None => register_and_issue_token(&layout, &routers, &normalized(person)).await?,
     };
     let (urls, token) = (routers.join(","), token.trim());
     let mut lines = format!("export HANSARD_ROUTER={}\nexport HANSARD_TOKEN={}", shell_word(&urls), shell_word(token));
-    if let Some(directory) = unknown_directory() {
+    if let Some(directory) = directory_missing_from_path() {
         lines.push_str(&format!("\nexport PATH={}:\"$PATH\"", shell_word(&directory)));
     }
     Ok(lines)
@@ -95,11 +95,13 @@ pub(super) async fn environment(data: &Path, person: &str, office: Option<&str>)
 
 /// Returns the index of the user's office: the requested office, or else the user's own, or else the first. Operators
 /// get no office by default, so that they can still connect after an office is destroyed.
-fn office_of(layout: &Layout, person: &str, asked: Option<&str>) -> Result<Option<usize>> {
-    match (layout.offices().exists(), asked) {
+fn office_of(layout: &Layout, person: &str, requested: Option<&str>) -> Result<Option<usize>> {
+    match (layout.offices().exists(), requested) {
         (false, Some(_)) => Err(Failure::usage("this cluster was created without --offices").into()),
         (false, None) => Ok(None),
-        (true, Some(asked)) => setup::office(asked).map(|asked| OFFICES.iter().position(|office| *office == asked)),
+        (true, Some(requested)) => {
+            setup::office(requested).map(|requested| OFFICES.iter().position(|office| *office == requested))
+        }
         (true, None) if OPERATORS.contains(&person) => Ok(None),
         (true, None) => Ok(Some(setup::PEOPLE.iter().position(|people| people.contains(&person)).unwrap_or(0))),
     }
@@ -107,11 +109,12 @@ fn office_of(layout: &Layout, person: &str, asked: Option<&str>) -> Result<Optio
 
 /// Issues a token for a user who has no token file. If the cluster is running, the user is registered now, so that
 /// others can find them. Otherwise that happens at their first sign-in.
-async fn admit(layout: &Layout, routers: &[String], person: &str) -> Result<String> {
+async fn register_and_issue_token(layout: &Layout, routers: &[String], person: &str) -> Result<String> {
     check_subject(person)?;
     let key = SigningKey::load(&layout.signing_key())?;
     let mut config = Config::new(routers, text::read(&layout.token(OPERATOR))?.trim());
-    (config.connect_deadline, config.deadline, config.absent_deadline) = (PATIENCE, PATIENCE, Some(Duration::ZERO));
+    (config.connect_deadline, config.deadline, config.absent_deadline) =
+        (REGISTER_TIMEOUT, REGISTER_TIMEOUT, Some(Duration::ZERO));
     // With offices, a user must be registered by their own first sign-in, because that assigns them to the office.
     if !layout.offices().exists()
         && let Ok(client) = Client::connect(config).await
@@ -126,9 +129,9 @@ async fn admit(layout: &Layout, routers: &[String], person: &str) -> Result<Stri
 }
 
 fn routers(ports: &Ports, first: usize) -> Vec<String> {
-    let urls = ports.iter().filter(|(name, _)| name.starts_with("router")).filter_map(|(name, of)| {
+    let urls = ports.iter().filter(|(name, _)| name.starts_with("router")).filter_map(|(name, process_ports)| {
         let ordinal: u32 = name.trim_start_matches("router").parse().ok()?;
-        Some((ordinal, format!("http://127.0.0.1:{}", of.get("grpc")?)))
+        Some((ordinal, format!("http://127.0.0.1:{}", process_ports.get("grpc")?)))
     });
     let mut urls: Vec<(u32, String)> = urls.collect();
     urls.sort();
@@ -138,12 +141,12 @@ fn routers(ports: &Ports, first: usize) -> Vec<String> {
 }
 
 /// Returns the directory of this program, if it is not on `PATH`.
-pub(super) fn unknown_directory() -> Option<String> {
+pub(super) fn directory_missing_from_path() -> Option<String> {
     let program = std::env::current_exe().ok()?;
     let directory = program.parent()?;
     let path = std::env::var_os("PATH").unwrap_or_default();
-    let known = std::env::split_paths(&path).any(|entry| entry == directory);
-    (!known).then(|| directory.display().to_string())
+    let is_on_path = std::env::split_paths(&path).any(|entry| entry == directory);
+    (!is_on_path).then(|| directory.display().to_string())
 }
 
 #[cfg(test)]
@@ -160,16 +163,16 @@ mod tests {
         let ports = r#"{"node1":{"rpc":1},"router1":{"grpc":11},"router10":{"grpc":13},"router2":{"grpc":12}}"#;
         std::fs::write(layout.ports(), ports).unwrap();
         let lines = environment(directory.path(), "bob", None).await.unwrap();
-        let set = |lines: &str, name: &str| {
+        let value_of = |lines: &str, name: &str| {
             let words = shlex::split(lines).unwrap();
             words.into_iter().find_map(|shell_word| shell_word.strip_prefix(name).map(str::to_owned)).unwrap()
         };
-        assert_eq!(set(&lines, "HANSARD_ROUTER="), "http://127.0.0.1:12,http://127.0.0.1:13,http://127.0.0.1:11");
-        assert_eq!(set(&lines, "HANSARD_TOKEN="), tokens["bob"]);
+        assert_eq!(value_of(&lines, "HANSARD_ROUTER="), "http://127.0.0.1:12,http://127.0.0.1:13,http://127.0.0.1:11");
+        assert_eq!(value_of(&lines, "HANSARD_TOKEN="), tokens["bob"]);
         // Remove the routers, because otherwise the test would connect to them to register the new user.
         std::fs::write(layout.ports(), "{}").unwrap();
         let carol = environment(directory.path(), "carol", None).await.unwrap();
-        assert_eq!(set(&carol, "HANSARD_TOKEN=").split('.').count(), 3);
+        assert_eq!(value_of(&carol, "HANSARD_TOKEN=").split('.').count(), 3);
         assert!(environment(directory.path(), "carol ", None).await.is_err());
     }
 }

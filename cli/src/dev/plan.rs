@@ -10,7 +10,7 @@ use hansard_runtime::net::Role;
 
 use super::ca::Ca;
 use super::layout::Layout;
-use super::offices::Lines;
+use super::offices::WanLinks;
 use super::offices::setup::{OFFICES, PEOPLE};
 use super::{people, ports};
 use crate::os::files;
@@ -27,10 +27,10 @@ const ROUTER_PORTS: &[&str] = &["grpc", "ws", "metrics"];
 const DRAIN_SECONDS: u64 = 2;
 
 /// The router limits that are raised for load tests.
-const LOAD_TEST_BOUNDS: [&str; 4] = ["rates.sessions", "cached_people", "cached_tokens", "presences"];
+const LOAD_TEST_LIMIT_KEYS: [&str; 4] = ["rates.sessions", "cached_people", "cached_tokens", "presences"];
 /// The value of the raised limits. It is twice the target of a million users, because caches evict half of their
 /// entries at once, and because users reconnect before their old sessions have ended.
-const LOAD_TEST_BOUND: usize = 2_000_000;
+const LOAD_TEST_LIMIT: usize = 2_000_000;
 
 /// The settings that depend on the flags of `hansard dev`.
 pub(crate) struct Options {
@@ -98,7 +98,7 @@ impl Plan {
     }
 
     /// Plans a cluster with two nodes and one router in each office.
-    pub(crate) fn of_offices(layout: &Layout) -> Result<Self> {
+    pub(crate) fn with_offices(layout: &Layout) -> Result<Self> {
         Self::place(layout, 2 * OFFICES.len(), OFFICES.len(), &OFFICES)
     }
 
@@ -130,12 +130,12 @@ impl Plan {
 
     /// Writes the certificate and settings file of every process. The first node hosts the workers. In a cluster with
     /// offices, for which `links` is given, the first node of each office hosts them.
-    pub(super) fn write(&self, layout: &Layout, ca: &Ca, options: &Options, lines: Option<&Lines>) -> Result<()> {
+    pub(super) fn write(&self, layout: &Layout, ca: &Ca, options: &Options, links: Option<&WanLinks>) -> Result<()> {
         let nodes: Vec<String> = self.nodes.iter().map(|node| node.address("rpc")).collect();
         ca.ensure(layout, WORKER, Role::Worker, None)?;
         files::write(&layout.config(WORKER), worker_settings(layout, &nodes).as_bytes())?;
         for server in self.servers() {
-            let office = lines.map(|_| server.site);
+            let office = links.map(|_| server.site);
             ca.ensure(layout, &server.name, server.role, office)?;
             let mut text = match server.role {
                 Role::Node => node_settings(layout, server, &nodes, options),
@@ -145,20 +145,20 @@ impl Plan {
             if host.is_some_and(|host| host.name == server.name) {
                 host_workers(&mut text, layout, options, office);
             }
-            if let Some(more) = options.push.as_ref().filter(|_| server.name == self.nodes[0].name) {
-                write_push_settings(layout, more)?;
+            if let Some(extra) = options.push.as_ref().filter(|_| server.name == self.nodes[0].name) {
+                write_push_settings(layout, extra)?;
                 put(&mut text, "push_config", &path(&layout.config(PUSH)));
             }
-            if let Some(lines) = lines {
-                put(&mut text, "reach", lines.reach(server.site));
+            if let Some(links) = links {
+                put(&mut text, "reach", links.reach(server.site));
             }
             files::write(&layout.config(&server.name), text.as_bytes())?;
         }
-        let Some(lines) = lines else { return Ok(()) };
+        let Some(links) = links else { return Ok(()) };
         OFFICES.into_iter().try_for_each(|office| {
             let mut text = worker_settings(layout, &nodes);
             put(&mut text, "site", office);
-            put(&mut text, "reach", lines.reach(office));
+            put(&mut text, "reach", links.reach(office));
             files::write(&layout.config(&format!("{WORKER}-{office}")), text.as_bytes())
         })
     }
@@ -179,14 +179,14 @@ fn host_workers(text: &mut String, layout: &Layout, options: &Options, office: O
 /// The name of the push worker's key and settings file.
 const PUSH: &str = "push";
 
-fn write_push_settings(layout: &Layout, more: &str) -> Result<()> {
+fn write_push_settings(layout: &Layout, extra: &str) -> Result<()> {
     if !layout.key(PUSH).exists() {
         key::make_vapid(&layout.key(PUSH))?;
     }
     let mut text = "# Written by `hansard dev` at every start.\n".to_owned();
     put(&mut text, "vapid_key", &path(&layout.key(PUSH)));
     put(&mut text, "contact", "mailto:hansard-dev@example.com");
-    files::write(&layout.config(PUSH), (text + more).as_bytes())
+    files::write(&layout.config(PUSH), (text + extra).as_bytes())
 }
 
 /// The name of the workers' certificate and settings file.
@@ -232,7 +232,7 @@ fn router_settings(
     put(&mut text, "jwks", &path(&layout.jwks()));
     put(&mut text, "issuer", DEV_ISSUER);
     put(&mut text, "audience", AUDIENCE);
-    put(&mut text, "demo_people", &office.map_or_else(|| people::DEMO.to_vec(), |_| PEOPLE.concat()));
+    put(&mut text, "demo_people", &office.map_or_else(|| people::DEMO_USERS.to_vec(), |_| PEOPLE.concat()));
     if options.scan.is_some() {
         put(&mut text, "files", &path(&layout.files()));
     }
@@ -242,7 +242,7 @@ fn router_settings(
     put(&mut text, "drain_seconds", &DRAIN_SECONDS);
     text.extend(options.router_settings.iter().flat_map(|line| [line, "\n"]));
     if options.for_load_tests {
-        LOAD_TEST_BOUNDS.iter().for_each(|key| put(&mut text, key, &LOAD_TEST_BOUND));
+        LOAD_TEST_LIMIT_KEYS.iter().for_each(|key| put(&mut text, key, &LOAD_TEST_LIMIT));
     }
     text
 }
@@ -279,7 +279,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let layout = Layout::new(directory.path());
         files::private_directory(&layout.dev()).unwrap();
-        let _turn = ports::TEST_TURN.lock();
+        let _guard = ports::TEST_LOCK.lock();
         let plan = Plan::make(&layout, 4, 2).unwrap();
         let sites: Vec<&str> = plan.servers().map(|server| server.site).collect();
         assert_eq!(sites, ["boston", "denver", "bangalore", "boston", "boston", "denver"]);

@@ -20,11 +20,11 @@ pub(crate) struct Reservation {
 
 /// The start of the port range. The range lies below the kernel's ephemeral ports (32768 and up), so that no outgoing
 /// connection takes a port while its process is down.
-const FIRST: u16 = 20_000;
-const COUNT: u32 = 12_000;
+const FIRST_PORT: u16 = 20_000;
+const PORT_COUNT: u32 = 12_000;
 /// The distance between the first ports of clusters with consecutive process ids, so that each cluster gets a
 /// contiguous block.
-const APART: u32 = 24;
+const CLUSTER_STRIDE: u32 = 24;
 
 /// Assigns a free port to each wanted listener, reusing the port of the last run if it is free.
 pub(crate) fn pick(layout: &Layout, wanted: &[(String, &'static [&'static str])]) -> Result<(Ports, Vec<Reservation>)> {
@@ -34,12 +34,12 @@ pub(crate) fn pick(layout: &Layout, wanted: &[(String, &'static [&'static str])]
         Err(_) => Ports::new(),
     };
     let mut taken: BTreeSet<u16> = remembered.values().flat_map(BTreeMap::values).copied().collect();
-    let mut next = std::process::id().wrapping_mul(APART);
+    let mut next = std::process::id().wrapping_mul(CLUSTER_STRIDE);
     let mut reservations = Vec::new();
     let mut ports = remembered.clone();
     for (name, purposes) in wanted {
         for purpose in *purposes {
-            let last = remembered.get(name).and_then(|of| of.get(*purpose)).copied();
+            let last = remembered.get(name).and_then(|process_ports| process_ports.get(*purpose)).copied();
             let (port, reservation) = match last.and_then(|port| Some((port, reserve(port)?))) {
                 Some(kept) => kept,
                 None => pick_new(&mut next, &taken)?,
@@ -54,8 +54,8 @@ pub(crate) fn pick(layout: &Layout, wanted: &[(String, &'static [&'static str])]
 }
 
 fn pick_new(next: &mut u32, taken: &BTreeSet<u16>) -> Result<(u16, Reservation)> {
-    for _ in 0..COUNT {
-        let port = FIRST + u16::try_from(*next % COUNT).unwrap_or(0);
+    for _ in 0..PORT_COUNT {
+        let port = FIRST_PORT + u16::try_from(*next % PORT_COUNT).unwrap_or(0);
         *next = next.wrapping_add(1);
         if taken.contains(&port) {
             continue;
@@ -64,7 +64,7 @@ fn pick_new(next: &mut u32, taken: &BTreeSet<u16>) -> Result<(u16, Reservation)>
             return Ok((port, reservation));
         }
     }
-    bail!("no port from {FIRST} up is free on 127.0.0.1")
+    bail!("no port from {FIRST_PORT} up is free on 127.0.0.1")
 }
 
 fn reserve(port: u16) -> Option<Reservation> {
@@ -78,7 +78,7 @@ fn reserve(port: u16) -> Option<Reservation> {
 /// Serialises tests that pick ports. All tests in a process start at the same port, so one test could otherwise take a
 /// port that another has just released.
 #[cfg(test)]
-pub(super) static TEST_TURN: std::sync::Mutex<()> = std::sync::Mutex::new(());
+pub(super) static TEST_LOCK: std::sync::Mutex<()> = std::sync::Mutex::new(());
 
 #[cfg(test)]
 mod tests {
@@ -86,7 +86,7 @@ mod tests {
 
     #[test]
     fn previous_ports_are_reused_unless_taken() {
-        let _turn = TEST_TURN.lock();
+        let _guard = TEST_LOCK.lock();
         let directory = tempfile::tempdir().unwrap();
         let layout = Layout::new(directory.path());
         files::private_directory(&layout.dev()).unwrap();
@@ -97,7 +97,7 @@ mod tests {
         assert_eq!(all.len(), 3, "{first:?}");
         assert_eq!(pick(&layout, &wanted).unwrap().0, first);
 
-        let _stranger = TcpListener::bind((Ipv4Addr::LOCALHOST, first["node1"]["rpc"])).unwrap();
+        let _other_listener = TcpListener::bind((Ipv4Addr::LOCALHOST, first["node1"]["rpc"])).unwrap();
         let second = pick(&layout, &wanted).unwrap().0;
         assert_ne!(second["node1"]["rpc"], first["node1"]["rpc"]);
         assert_eq!(second["router1"], first["router1"]);
@@ -105,7 +105,7 @@ mod tests {
 
     #[test]
     fn reserved_ports_are_not_given_to_another_cluster() {
-        let _turn = TEST_TURN.lock();
+        let _guard = TEST_LOCK.lock();
         let wanted: [(String, &'static [&'static str]); 1] = [("node1".to_owned(), &["rpc", "metrics"])];
         // Both clusters start at the same port, as they would in two processes whose ids differ by 500.
         let [(first, _kept), (second, _also_kept)] = [(); 2].map(|()| {

@@ -12,7 +12,7 @@ use super::layout::Layout;
 use super::plan::Server;
 
 /// A log larger than this many bytes is rotated to `.log.1` when its process starts.
-const LOG_BYTES: u64 = 64 << 20;
+const MAX_LOG_BYTES: u64 = 64 << 20;
 
 /// A running child process. The child exits when this value is dropped, or when the parent exits for any reason.
 pub(super) struct Running {
@@ -25,7 +25,7 @@ pub(super) struct Running {
 /// caller wait for the exit.
 pub(super) fn spawn(layout: &Layout, server: &Server, rejoin: Option<u64>) -> Result<(Running, Child)> {
     let path = layout.log(&server.name);
-    if fs::metadata(&path).is_ok_and(|meta| meta.len() > LOG_BYTES) {
+    if fs::metadata(&path).is_ok_and(|meta| meta.len() > MAX_LOG_BYTES) {
         fs::rename(&path, path.with_extension("log.1"))?;
     }
     let log = OpenOptions::new()

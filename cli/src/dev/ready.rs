@@ -19,13 +19,13 @@ use crate::os::files;
 use crate::signing::{AUDIENCE, DEV_ISSUER};
 
 /// The interval between two probes.
-pub(super) const POLL: Duration = Duration::from_millis(50);
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The timeout for one probe.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Returns whether the health endpoint at `address` reports that its process is ready.
 pub(super) async fn is_ready(address: &str) -> bool {
-    tokio::time::timeout(PROBE_TIMEOUT, readyz(address)).await.is_ok_and(|answer| answer.unwrap_or(false))
+    tokio::time::timeout(PROBE_TIMEOUT, readyz(address)).await.is_ok_and(|result| result.unwrap_or(false))
 }
 
 async fn readyz(address: &str) -> std::io::Result<bool> {
@@ -54,24 +54,24 @@ pub(super) struct ClusterInfo {
 }
 
 /// Waits until every router can list the rooms of the user with `token`, and every shard has a leader.
-pub(super) async fn serving(plan: Plan, token: String) -> ClusterInfo {
+pub(super) async fn wait_until_serving(plan: Plan, token: String) -> ClusterInfo {
     for router in &plan.routers {
         while !is_ready(&router.address("metrics")).await {
-            tokio::time::sleep(POLL).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
     let mut last = ClusterInfo::default();
     for router in &plan.routers {
         loop {
             match probe(&router.grpc_url(), &token, plan.nodes.len()).await {
-                Ok(Some(found)) => {
-                    last = found;
+                Ok(Some(info)) => {
+                    last = info;
                     break;
                 }
                 Ok(None) => {}
                 Err(error) => tracing::debug!(router = router.name, %error, "router not ready yet"),
             }
-            tokio::time::sleep(POLL).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
     last
@@ -86,12 +86,12 @@ async fn probe(url: &str, token: &str, nodes: usize) -> Result<Option<ClusterInf
     let client = Client::connect(config).await?;
     let has_room = rooms(&client, RoomFilter::Joined).await?.iter().any(|room| room.name == ROOM);
     let status = client.cluster_status().await?;
-    let led = !status.shards.is_empty() && status.shards.iter().all(|shard| shard.leader != 0);
+    let all_have_leader = !status.shards.is_empty() && status.shards.iter().all(|shard| shard.leader != 0);
     let ids: BTreeMap<String, u64> = status.nodes.into_iter().map(|node| (node.name, node.id)).collect();
-    if !led || ids.len() < nodes {
+    if !all_have_leader || ids.len() < nodes {
         return Ok(None);
     }
-    for person in people::DEMO {
+    for person in people::DEMO_USERS {
         client.resolve_person(person).await?;
     }
     Ok(Some(ClusterInfo { ids, has_room, for_load_tests: status.for_load_tests, rooms: None }))
@@ -156,7 +156,7 @@ pub(super) fn write(
     path: &Path,
     layout: &Layout,
     plan: &Plan,
-    found: &ClusterInfo,
+    info: &ClusterInfo,
     tokens: &BTreeMap<String, String>,
     load_tests: Option<&LoadTestEntry>,
     pid: impl Fn(&str) -> u32,
@@ -172,7 +172,7 @@ pub(super) fn write(
         pid: pid(&router.name),
     });
     let nodes = plan.nodes.iter().map(|node| NodeEntry {
-        id: found.ids.get(&node.name).copied().unwrap_or(0).to_string(),
+        id: info.ids.get(&node.name).copied().unwrap_or(0).to_string(),
         name: node.name.clone(),
         site: node.site,
         rpc: node.address("rpc"),
@@ -187,7 +187,7 @@ pub(super) fn write(
         ca: layout.ca_cert(),
         for_load_tests: load_tests.is_some(),
         load_tests,
-        rooms: found.rooms.as_ref(),
+        rooms: info.rooms.as_ref(),
     };
     if let Some(parent) = path.parent().filter(|parent| !parent.as_os_str().is_empty()) {
         std::fs::create_dir_all(parent).with_context(|| format!("cannot create the directory {}", parent.display()))?;

@@ -23,9 +23,9 @@ use crate::os::{files, parent};
 use crate::tools::key;
 
 /// How long the cluster may take to become ready, including the replay of a long log.
-const START_BOUND: Duration = Duration::from_secs(300);
+const START_TIMEOUT: Duration = Duration::from_secs(300);
 /// How long to wait for the children of a killed `hansard dev` to exit.
-const LEFTOVER_BOUND: Duration = Duration::from_secs(20);
+const LEFTOVER_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Runs the cluster until a stop signal arrives, or until it fails to start.
 pub(super) async fn run(args: RunArgs) -> Result<()> {
@@ -36,8 +36,8 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
     files::private_directory(&layout.dev())?;
     files::private_directory(&layout.logs())?;
     let _lock = lock(&layout)?;
-    offices::settle(&layout, args.offices)?;
-    let burnt = if args.offices { offices::burnt(&layout)? } else { None };
+    offices::check_or_record_mode(&layout, args.offices)?;
+    let destroyed = if args.offices { offices::destroyed_office(&layout)? } else { None };
     wait_for_leftovers(&layout).await?;
     if let Some(path) = &args.ready_file {
         // The ready file of an earlier run is out of date.
@@ -46,7 +46,7 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
     let ca = Ca::load_or_create(&layout)?;
     let tokens = people::issue_tokens(&layout)?;
     let mut plan = match args.offices {
-        true => Plan::of_offices(&layout)?,
+        true => Plan::with_offices(&layout)?,
         false => Plan::make(&layout, args.nodes.into(), args.routers.into())?,
     };
     plan.routers.iter_mut().rev().take(args.dmz_routers.into()).for_each(|router| router.in_dmz = true);
@@ -64,7 +64,7 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
         scan: (!args.no_files).then_some(scan),
         push: (!args.no_push).then(|| args.push_setting.join("\n")),
     };
-    plan.write(&layout, &ca, &options, offices.as_ref().map(|offices| &offices.lines))?;
+    plan.write(&layout, &ca, &options, offices.as_ref().map(|offices| &offices.links))?;
     let commands = control::listen(&layout)?;
 
     let mut cluster = Cluster {
@@ -74,12 +74,12 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
         tokens,
         ready_file: args.ready_file,
         offices,
-        found: None,
+        info: None,
         load_tests: None,
     };
     screen::starting(&cluster.plan, &cluster.layout);
-    let served = match cluster.supervisor.start_all(burnt) {
-        Ok(()) => cluster.serve(commands, args.exit_with_parent, args.for_load_tests, burnt).await,
+    let served = match cluster.supervisor.start_all(destroyed) {
+        Ok(()) => cluster.serve(commands, args.exit_with_parent, args.for_load_tests, destroyed).await,
         Err(error) => Err(error),
     };
     screen::stopping();
@@ -95,7 +95,7 @@ struct Cluster {
     ready_file: Option<PathBuf>,
     offices: Option<Arc<Offices>>,
     /// Set once the cluster is ready.
-    found: Option<ClusterInfo>,
+    info: Option<ClusterInfo>,
     /// Set once the cluster is ready, if it was bootstrapped for load tests.
     load_tests: Option<LoadTestEntry>,
 }
@@ -106,34 +106,34 @@ impl Cluster {
         mut commands: tokio::sync::mpsc::Receiver<ControlCommand>,
         with_parent: bool,
         for_load_tests: bool,
-        burnt: Option<&str>,
+        destroyed: Option<&str>,
     ) -> Result<()> {
-        let began = Instant::now();
+        let started = Instant::now();
         let token = self.tokens.get("alice").cloned().unwrap_or_default();
         let (plan, offices) = (self.plan.clone(), self.offices.clone());
-        let mut serving = Box::pin(tokio::time::timeout(START_BOUND, async move {
+        let mut serving = Box::pin(tokio::time::timeout(START_TIMEOUT, async move {
             match offices {
-                Some(offices) => offices.setup.set_up(burnt).await,
-                None => Ok(ready::serving(plan, token).await),
+                Some(offices) => offices.setup.set_up(destroyed).await,
+                None => Ok(ready::wait_until_serving(plan, token).await),
             }
         }));
         let mut stop = Box::pin(stop_signal());
         let mut parent = with_parent.then(parent::exited);
         loop {
             tokio::select! {
-                found = &mut serving, if self.found.is_none() => {
-                    let late = || format!("the cluster is not ready after {} s; see {}", START_BOUND.as_secs(), self.layout.logs().display());
-                    let found = found.with_context(late)??;
-                    self.learn_purpose(for_load_tests, found.for_load_tests)?;
-                    let has_room = self.found.insert(found).has_room;
+                info = &mut serving, if self.info.is_none() => {
+                    let timed_out = || format!("the cluster is not ready after {} s; see {}", START_TIMEOUT.as_secs(), self.layout.logs().display());
+                    let info = info.with_context(timed_out)??;
+                    self.check_load_test_mode(for_load_tests, info.for_load_tests)?;
+                    let has_room = self.info.insert(info).has_room;
                     self.write_ready()?;
                     match self.offices {
-                        Some(_) => screen::offices_ready(&self.plan, &self.layout, burnt, began.elapsed()),
-                        None => screen::ready(&self.plan, &self.layout, has_room, began.elapsed()),
+                        Some(_) => screen::offices_ready(&self.plan, &self.layout, destroyed, started.elapsed()),
+                        None => screen::ready(&self.plan, &self.layout, has_room, started.elapsed()),
                     }
                 }
-                event = self.supervisor.event() => self.notice(event)?,
-                Some(question) = commands.recv() => self.handle_command(question),
+                event = self.supervisor.event() => self.handle_event(event)?,
+                Some(request) = commands.recv() => self.handle_command(request),
                 signal = &mut stop => {
                     signal.context("cannot install signal handlers")?;
                     return Ok(());
@@ -145,7 +145,7 @@ impl Cluster {
 
     /// Checks `--for-load-tests` against the cluster, and prepares the load test credentials. Only the running cluster
     /// knows whether it was bootstrapped for load tests, so this cannot be checked earlier.
-    fn learn_purpose(&mut self, wanted: bool, for_load_tests: bool) -> Result<()> {
+    fn check_load_test_mode(&mut self, wanted: bool, for_load_tests: bool) -> Result<()> {
         if wanted && !for_load_tests {
             bail!(
                 "the cluster in {} was not created for load tests, and cannot be converted; choose another directory \
@@ -157,22 +157,22 @@ impl Cluster {
         Ok(())
     }
 
-    fn notice(&mut self, event: Option<Event>) -> Result<()> {
+    fn handle_event(&mut self, event: Option<Event>) -> Result<()> {
         let Some(event) = event else { return Ok(()) };
         let ended = match &event {
-            Event::Ended { name, .. } => Some(name.clone()),
+            Event::Exited { name, .. } => Some(name.clone()),
             Event::Overdue { .. } => None,
         };
-        if let Some(news) = self.supervisor.handle(event) {
-            screen::news(&news);
-            if self.found.is_none() {
+        if let Some(message) = self.supervisor.handle(event) {
+            screen::announce(&message);
+            if self.info.is_none() {
                 let name = ended.unwrap_or_default();
-                screen::quote(&process::last_lines(&self.layout, &name, 6));
+                screen::print_dim(&process::last_lines(&self.layout, &name, 6));
                 self.check_start(&name)?;
             }
         }
         // Rewrite the ready file, because a restarted process has a new pid.
-        if self.found.is_some() { self.write_ready() } else { Ok(()) }
+        if self.info.is_some() { self.write_ready() } else { Ok(()) }
     }
 
     /// Handles the exit of a process during startup. Fails if it was a router or the nodes have lost their quorum,
@@ -185,64 +185,64 @@ impl Cluster {
         Ok(())
     }
 
-    fn handle_command(&mut self, question: ControlCommand) {
-        match question {
-            ControlCommand::Restart(name, rejoin, answer) => {
-                self.supervisor.restart(&name, rejoin, answer);
-                if self.found.is_some()
+    fn handle_command(&mut self, request: ControlCommand) {
+        match request {
+            ControlCommand::Restart(name, rejoin, reply) => {
+                self.supervisor.restart(&name, rejoin, reply);
+                if self.info.is_some()
                     && let Err(error) = self.write_ready()
                 {
-                    screen::news(&format!("{error:#}"));
+                    screen::announce(&format!("{error:#}"));
                 }
             }
-            ControlCommand::Kill(name, answer) => self.supervisor.kill(&name, answer),
-            ControlCommand::Office(name, command, answer) => self.change_office(name, command, answer),
-            ControlCommand::Status(answer) => {
+            ControlCommand::Kill(name, reply) => self.supervisor.kill(&name, reply),
+            ControlCommand::Office(name, command, reply) => self.change_office(name, command, reply),
+            ControlCommand::Status(reply) => {
                 let mut children = self.supervisor.status();
                 for child in &mut children {
-                    child.line = self.offices.as_ref().map(|offices| offices.lines.describe(&child.site));
+                    child.line = self.offices.as_ref().map(|offices| offices.links.describe(&child.site));
                 }
                 // The requesting command may have exited.
-                let _ = answer.send(children);
+                let _ = reply.send(children);
             }
         }
     }
 
     /// Runs an office command in a separate task, so that the supervisor's loop continues. Reports the result to the
     /// terminal and to the requesting command.
-    fn change_office(&mut self, name: String, command: OfficeCommand, answer: ReplySender) {
+    fn change_office(&mut self, name: String, command: OfficeCommand, reply: ReplySender) {
         let change = match (self.offices.clone(), command) {
             (None, _) => async { bail!("this cluster has no offices; start one with: hansard dev --offices") }.boxed(),
-            _ if self.found.is_none() => async { bail!("the cluster is not ready yet") }.boxed(),
-            (Some(offices), OfficeCommand::Cut { quiet }) => async move { offices.cut(&name, quiet).await }.boxed(),
+            _ if self.info.is_none() => async { bail!("the cluster is not ready yet") }.boxed(),
+            (Some(offices), OfficeCommand::Cut { quiet }) => async move { offices.isolate(&name, quiet).await }.boxed(),
             (Some(offices), OfficeCommand::CutLink { from, one_way, quiet }) => {
-                async move { offices.cut_link(&name, &from, one_way, quiet).await }.boxed()
+                async move { offices.block_link(&name, &from, one_way, quiet).await }.boxed()
             }
-            (Some(offices), OfficeCommand::Join) => async move { offices.join(&name).await }.boxed(),
+            (Some(offices), OfficeCommand::Join) => async move { offices.repair(&name).await }.boxed(),
             (Some(offices), OfficeCommand::Burn) => {
-                let burning = offices.burn(&name).map(|office| self.supervisor.burn(office));
-                let (written, told) = (self.write_ready(), screen::burnt(&name, &self.layout));
+                let deletion = offices.destroy(&name).map(|office| self.supervisor.destroy_office(office));
+                let (written, message) = (self.write_ready(), screen::destroyed_notice(&name, &self.layout));
                 async move {
-                    burning?.await?;
+                    deletion?.await?;
                     offices.setup.await_loss(&name).await;
-                    written.map(|()| told)
+                    written.map(|()| message)
                 }
                 .boxed()
             }
         };
         tokio::spawn(async move {
             let done = change.await.map_err(|error| format!("{error:#}"));
-            done.iter().for_each(|told| screen::news(told));
+            done.iter().for_each(|message| screen::announce(message));
             // The requesting command may have exited.
-            let _ = answer.send(done);
+            let _ = reply.send(done);
         });
     }
 
     fn write_ready(&self) -> Result<()> {
-        let (Some(path), Some(found)) = (&self.ready_file, &self.found) else {
+        let (Some(path), Some(info)) = (&self.ready_file, &self.info) else {
             return Ok(());
         };
-        ready::write(path, &self.layout, &self.plan, found, &self.tokens, self.load_tests.as_ref(), |name| {
+        ready::write(path, &self.layout, &self.plan, info, &self.tokens, self.load_tests.as_ref(), |name| {
             self.supervisor.pid(name)
         })
     }
@@ -269,10 +269,10 @@ async fn wait_for_leftovers(layout: &Layout) -> Result<()> {
         return Ok(());
     };
     let pids: BTreeMap<String, u32> = serde_json::from_slice(&text).unwrap_or_default();
-    let began = Instant::now();
+    let started = Instant::now();
     for (name, pid) in pids {
         while is_ours(pid, &layout.config(&name)) {
-            if began.elapsed() > LEFTOVER_BOUND {
+            if started.elapsed() > LEFTOVER_TIMEOUT {
                 bail!("{name} from an earlier run is still running; stop it with: kill -9 {pid}");
             }
             tokio::time::sleep(Duration::from_millis(20)).await;

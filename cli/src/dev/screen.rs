@@ -24,8 +24,8 @@ struct Styler {
 
 impl Styler {
     fn new() -> Self {
-        let refused = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
-        Self { on: std::io::stdout().is_terminal() && !refused }
+        let no_color = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
+        Self { on: std::io::stdout().is_terminal() && !no_color }
     }
 
     fn bold(&self, text: &str) -> String {
@@ -45,7 +45,7 @@ impl Styler {
     }
 }
 
-fn say(text: &str) {
+fn print_line(text: &str) {
     let mut out = std::io::stdout().lock();
     // Ignore errors, because a closed stdout is no reason to stop the cluster.
     let _ = writeln!(out, "{text}").and_then(|()| out.flush());
@@ -53,21 +53,21 @@ fn say(text: &str) {
 
 pub(super) fn starting(plan: &Plan, layout: &Layout) {
     let (nodes, routers) = (plan.nodes.len(), plan.routers.len());
-    say(&format!("Starting {nodes} nodes and {routers} routers on {} …", near(layout.data())));
+    print_line(&format!("Starting {nodes} nodes and {routers} routers on {} …", display_path(layout.data())));
 }
 
 pub(super) fn stopping() {
-    say("\nStopping. All data is kept.");
+    print_line("\nStopping. All data is kept.");
 }
 
 /// Prints an important event in bold.
-pub(super) fn news(text: &str) {
-    say(&Styler::new().bold(text));
+pub(super) fn announce(text: &str) {
+    print_line(&Styler::new().bold(text));
 }
 
 /// Prints secondary text, such as log lines, dimmed.
-pub(super) fn quote(text: &str) {
-    say(&Styler::new().dim(text));
+pub(super) fn print_dim(text: &str) {
+    print_line(&Styler::new().dim(text));
 }
 
 /// Prints the addresses of the ready cluster, and example commands.
@@ -76,10 +76,10 @@ pub(super) fn ready(plan: &Plan, layout: &Layout, has_room: bool, took: Duration
     let mut text =
         format!("\n{} after {:.1} s. Press Ctrl-C to stop.\n\n", styler.green("Hansard is ready"), took.as_secs_f64());
     for (number, router) in plan.routers.iter().enumerate() {
-        let what =
+        let hint =
             if number == 0 { "open in a browser and choose a demo user" } else { "open to sign in as another user" };
         let (url, site) = (styler.bold(&router.page_url()), router.site);
-        text.push_str(&format!("  {url}  {}\n", styler.dim(&format!("{site}: {what}"))));
+        text.push_str(&format!("  {url}  {}\n", styler.dim(&format!("{site}: {hint}"))));
     }
     text.push('\n');
     let mut table = Table::new();
@@ -95,13 +95,13 @@ pub(super) fn ready(plan: &Plan, layout: &Layout, has_room: bool, took: Duration
         column.set_padding((0, 2));
     }
     text.push_str(&table.to_string());
-    text.push_str(&how_to_talk(&styler, layout, has_room, plan.nodes.len() > 2));
-    text.push_str(&format!("\n  {}\n", styler.dim(&format!("Logs are in {}.", near(&layout.logs())))));
-    say(&text);
+    text.push_str(&example_commands(&styler, layout, has_room, plan.nodes.len() > 2));
+    text.push_str(&format!("\n  {}\n", styler.dim(&format!("Logs are in {}.", display_path(&layout.logs())))));
+    print_line(&text);
 }
 
 /// Returns the example commands. `survives` is whether the cluster tolerates the loss of one node.
-fn how_to_talk(styler: &Styler, layout: &Layout, has_room: bool, survives: bool) -> String {
+fn example_commands(styler: &Styler, layout: &Layout, has_room: bool, survives: bool) -> String {
     let make_room = match has_room {
         true => String::new(),
         false => format!("    hansard room create {ROOM}\n    hansard room invite {ROOM} bob\n"),
@@ -136,23 +136,23 @@ fn how_to_talk(styler: &Styler, layout: &Layout, has_room: bool, survives: bool)
 
 /// Returns the command that runs this program in a shell: `hansard`, or its full path if it is not on `PATH`.
 fn program() -> String {
-    let path = people::unknown_directory().map(|directory| format!("{directory}/hansard"));
+    let path = people::directory_missing_from_path().map(|directory| format!("{directory}/hansard"));
     path.map_or_else(|| "hansard".to_owned(), |path| shell_word(&path).to_string())
 }
 
 /// Prints each office's URL and users, and example commands, once a cluster with offices is ready.
-pub(super) fn offices_ready(plan: &Plan, layout: &Layout, burnt: Option<&str>, took: Duration) {
+pub(super) fn offices_ready(plan: &Plan, layout: &Layout, destroyed: Option<&str>, took: Duration) {
     let (styler, flag) = (Styler::new(), layout.flag());
     let mut text =
         format!("\n{} after {:.1} s. Press Ctrl-C to stop.\n\n", styler.green("Hansard is ready"), took.as_secs_f64());
-    for router in plan.routers.iter().filter(|router| Some(router.site) != burnt) {
-        let what = format!("{}: sign in as {}", router.site, people_of(router.site).join(" or "));
-        text.push_str(&format!("  {}  {}\n", styler.bold(&router.page_url()), styler.dim(&what)));
+    for router in plan.routers.iter().filter(|router| Some(router.site) != destroyed) {
+        let hint = format!("{}: sign in as {}", router.site, people_of(router.site).join(" or "));
+        text.push_str(&format!("  {}  {}\n", styler.bold(&router.page_url()), styler.dim(&hint)));
     }
     let round_trips = ROUND_TRIPS_MS.map(|(a, b, ms)| format!("{a}-{b} {ms} ms")).join(", ");
     text.push_str(&format!("\n  {}\n\n", styler.dim(&round_trips)));
-    match burnt {
-        Some(office) => text.push_str(&self::burnt(office, layout)),
+    match destroyed {
+        Some(office) => text.push_str(&self::destroyed_notice(office, layout)),
         None => text.push_str(&format!(
             "  {}\n\
              \x20   eval \"$({} dev env carol{flag})\"\n\
@@ -166,11 +166,11 @@ pub(super) fn offices_ready(plan: &Plan, layout: &Layout, burnt: Option<&str>, t
             styler.dim("# destroys it permanently"),
         )),
     }
-    say(&format!("{text}\n\n  {}\n", styler.dim(&format!("Logs are in {}.", near(&layout.logs())))));
+    print_line(&format!("{text}\n\n  {}\n", styler.dim(&format!("Logs are in {}.", display_path(&layout.logs())))));
 }
 
 /// Returns the notice for a destroyed office, with instructions for the failover.
-pub(super) fn burnt(office: &str, layout: &Layout) -> String {
+pub(super) fn destroyed_notice(office: &str, layout: &Layout) -> String {
     let [first, second] =
         OPERATORS.map(|person| format!("eval \"$({} dev env {person}{})\"", program(), layout.flag()));
     format!(
@@ -185,7 +185,7 @@ pub(super) fn burnt(office: &str, layout: &Layout) -> String {
 }
 
 /// Formats a path relative to the current directory, if it lies inside that directory.
-fn near(path: &Path) -> String {
+fn display_path(path: &Path) -> String {
     let here = std::env::current_dir().unwrap_or_default();
     match path.strip_prefix(&here) {
         Ok(rest) => format!("./{}", rest.display()),
@@ -197,7 +197,7 @@ fn near(path: &Path) -> String {
 pub(super) fn status(children: &[ChildStatus], output: Output) -> Result<()> {
     match output {
         Output::Json => children.iter().try_for_each(|child| {
-            say(&serde_json::to_string(child)?);
+            print_line(&serde_json::to_string(child)?);
             Ok(())
         }),
         Output::Table => {
@@ -210,7 +210,7 @@ pub(super) fn status(children: &[ChildStatus], output: Output) -> Result<()> {
                     [&child.name, &child.site, &pid, &child.address, &child.state].into_iter().chain(&child.line),
                 );
             }
-            say(&table.to_string());
+            print_line(&table.to_string());
             Ok(())
         }
     }

@@ -16,11 +16,11 @@ use super::ready;
 use crate::os::files;
 
 /// How long a child may drain before it is killed.
-const GRACE: Duration = Duration::from_secs(15);
+const GRACE_PERIOD: Duration = Duration::from_secs(15);
 /// How long a restarted child may take to become ready.
-const RESTART_BOUND: Duration = Duration::from_secs(90);
+const RESTART_TIMEOUT: Duration = Duration::from_secs(90);
 /// The capacity of the event channel. It exceeds the maximum number of children.
-const EVENTS: usize = 1_024;
+const EVENT_CAPACITY: usize = 1_024;
 
 /// Sends the result of a control request: the success or error text to print.
 pub(super) type ReplySender = oneshot::Sender<Result<String, String>>;
@@ -28,7 +28,7 @@ pub(super) type ReplySender = oneshot::Sender<Result<String, String>>;
 /// An event that concerns a child process.
 pub(super) enum Event {
     /// The process has exited.
-    Ended { name: String, pid: u32, status: Option<ExitStatus> },
+    Exited { name: String, pid: u32, status: Option<ExitStatus> },
     /// The process may still be running although its grace period is over.
     Overdue { name: String, pid: u32 },
 }
@@ -38,7 +38,7 @@ enum State {
     Up(Running),
     Down(String),
     /// The child's office was destroyed, so the child never starts again.
-    Burnt,
+    Destroyed,
 }
 
 /// One row of `hansard dev status`.
@@ -69,15 +69,15 @@ pub(super) struct Supervisor {
 
 impl Supervisor {
     pub(super) fn new(layout: Layout, plan: Plan) -> Self {
-        let (sender, events) = mpsc::channel(EVENTS);
+        let (sender, events) = mpsc::channel(EVENT_CAPACITY);
         Self { layout, plan, states: BTreeMap::new(), restarts: BTreeMap::new(), events, sender }
     }
 
     /// Starts all children, except those of the destroyed office.
-    pub(super) fn start_all(&mut self, burnt: Option<&str>) -> Result<()> {
+    pub(super) fn start_all(&mut self, destroyed: Option<&str>) -> Result<()> {
         for server in self.plan.clone().servers() {
-            match Some(server.site) == burnt {
-                true => drop(self.states.insert(server.name.clone(), State::Burnt)),
+            match Some(server.site) == destroyed {
+                true => drop(self.states.insert(server.name.clone(), State::Destroyed)),
                 false => self.start(&server.name, None)?,
             }
         }
@@ -92,12 +92,12 @@ impl Supervisor {
         tokio::spawn(async move {
             let status = child.wait().await.ok();
             // The receiver is gone once the cluster has stopped.
-            let _ = sender.send(Event::Ended { name, pid, status }).await;
+            let _ = sender.send(Event::Exited { name, pid, status }).await;
         });
-        self.remember()
+        self.save_pids()
     }
 
-    fn remember(&self) -> Result<()> {
+    fn save_pids(&self) -> Result<()> {
         let pids: BTreeMap<&str, u32> = self.states.keys().map(|name| (name.as_str(), self.pid(name))).collect();
         files::write(&self.layout.pids(), &serde_json::to_vec(&pids)?)
     }
@@ -129,77 +129,80 @@ impl Supervisor {
                 }
                 None
             }
-            Event::Ended { name, pid, status } => {
+            Event::Exited { name, pid, status } => {
                 if self.pid(&name) != pid {
                     return None;
                 }
-                let how = status.map_or_else(|| "ended".to_owned(), process::describe);
-                self.states.insert(name.clone(), State::Down(how.clone()));
+                let reason = status.map_or_else(|| "ended".to_owned(), process::describe);
+                self.states.insert(name.clone(), State::Down(reason.clone()));
                 match self.restarts.remove(&name) {
-                    Some((rejoin, answer)) => {
-                        self.start_and_answer(&name, rejoin, answer);
+                    Some((rejoin, reply)) => {
+                        self.start_and_reply(&name, rejoin, reply);
                         None
                     }
-                    None => {
-                        Some(format!("{name} {how}; restart it with: hansard dev restart {name}{}", self.layout.flag()))
-                    }
+                    None => Some(format!(
+                        "{name} {reason}; restart it with: hansard dev restart {name}{}",
+                        self.layout.flag()
+                    )),
                 }
             }
         }
     }
 
     /// Starts a child, stopping it first if it is running. Replies when the child is ready.
-    pub(super) fn restart(&mut self, name: &str, rejoin: Option<u64>, answer: ReplySender) {
+    pub(super) fn restart(&mut self, name: &str, rejoin: Option<u64>, reply: ReplySender) {
         if rejoin.is_some() && self.server(name).is_some_and(|server| server.role != Role::Node) {
             // The requesting command may have exited.
-            let _ = answer.send(Err(format!("{name} is not a node; --rejoin applies only to nodes")));
+            let _ = reply.send(Err(format!("{name} is not a node; --rejoin applies only to nodes")));
             return;
         }
         match self.states.get(name) {
             Some(State::Up(running)) => {
                 running.terminate();
-                self.watch(name.to_owned(), running.pid);
-                self.restarts.insert(name.to_owned(), (rejoin, answer));
+                self.kill_after_grace_period(name.to_owned(), running.pid);
+                self.restarts.insert(name.to_owned(), (rejoin, reply));
             }
-            Some(State::Down(_)) => self.start_and_answer(name, rejoin, answer),
+            Some(State::Down(_)) => self.start_and_reply(name, rejoin, reply),
             // The requesting command may have exited.
-            Some(State::Burnt) => drop(answer.send(Err(format!("{name} was permanently destroyed with its office")))),
-            None => drop(answer.send(Err(self.no_such(name)))),
+            Some(State::Destroyed) => {
+                drop(reply.send(Err(format!("{name} was permanently destroyed with its office"))))
+            }
+            None => drop(reply.send(Err(self.unknown_process_error(name)))),
         }
     }
 
     /// Kills a child, which stays down until it is restarted.
-    pub(super) fn kill(&self, name: &str, answer: ReplySender) {
+    pub(super) fn kill(&self, name: &str, reply: ReplySender) {
         let done = match self.states.get(name) {
             Some(State::Up(running)) => {
                 running.kill();
                 Ok(format!("{name} was killed; restart it with: hansard dev restart {name}{}", self.layout.flag()))
             }
-            Some(State::Down(how)) => Err(format!("{name} is down: it {how}")),
-            Some(State::Burnt) => Err(format!("{name} was destroyed with its office")),
-            None => Err(self.no_such(name)),
+            Some(State::Down(reason)) => Err(format!("{name} is down: it {reason}")),
+            Some(State::Destroyed) => Err(format!("{name} was destroyed with its office")),
+            None => Err(self.unknown_process_error(name)),
         };
         // The requesting command may have exited.
-        let _ = answer.send(done);
+        let _ = reply.send(done);
     }
 
     /// Permanently kills an office's children. The returned future waits for them to exit, and then deletes their data.
-    pub(super) fn burn(&mut self, office: &str) -> impl Future<Output = Result<()>> + use<> {
+    pub(super) fn destroy_office(&mut self, office: &str) -> impl Future<Output = Result<()>> + use<> {
         let (mut pids, mut folders) = (Vec::new(), vec![self.layout.search_of(office)]);
         for server in self.plan.servers().filter(|server| server.site == office) {
-            if let Some(State::Up(running)) = self.states.insert(server.name.clone(), State::Burnt) {
+            if let Some(State::Up(running)) = self.states.insert(server.name.clone(), State::Destroyed) {
                 running.kill();
                 pids.push(running.pid);
             }
-            if let Some((_, answer)) = self.restarts.remove(&server.name) {
+            if let Some((_, reply)) = self.restarts.remove(&server.name) {
                 // The requesting command may have exited.
-                let _ = answer.send(Err(format!("{} was destroyed with its office", server.name)));
+                let _ = reply.send(Err(format!("{} was destroyed with its office", server.name)));
             }
             folders.push(self.layout.node_data(&server.name));
         }
         async move {
             while pids.iter().any(|pid| process::exists(*pid)) {
-                tokio::time::sleep(ready::POLL).await;
+                tokio::time::sleep(ready::POLL_INTERVAL).await;
             }
             for folder in folders.iter().filter(|folder| folder.exists()) {
                 std::fs::remove_dir_all(folder).with_context(|| format!("cannot delete {}", folder.display()))?;
@@ -208,15 +211,15 @@ impl Supervisor {
         }
     }
 
-    fn no_such(&self, name: &str) -> String {
+    fn unknown_process_error(&self, name: &str) -> String {
         let names: Vec<&str> = self.plan.servers().map(|server| server.name.as_str()).collect();
         format!("unknown process {name:?}; the processes are {}", names.join(", "))
     }
 
-    fn start_and_answer(&mut self, name: &str, rejoin: Option<u64>, answer: ReplySender) {
+    fn start_and_reply(&mut self, name: &str, rejoin: Option<u64>, reply: ReplySender) {
         // Failed replies are ignored, because the requesting command may have exited.
         if let Err(error) = self.start(name, rejoin) {
-            let _ = answer.send(Err(format!("{error:#}")));
+            let _ = reply.send(Err(format!("{error:#}")));
             return;
         }
         let (pid, layout, name) = (self.pid(name), self.layout.clone(), name.to_owned());
@@ -224,29 +227,29 @@ impl Supervisor {
             return;
         };
         tokio::spawn(async move {
-            let deadline = Instant::now() + RESTART_BOUND;
+            let deadline = Instant::now() + RESTART_TIMEOUT;
             while Instant::now() < deadline {
                 if ready::is_ready(&address).await {
-                    let _ = answer.send(Ok(format!("{name} is running (pid {pid})")));
+                    let _ = reply.send(Ok(format!("{name} is running (pid {pid})")));
                     return;
                 }
                 if !process::exists(pid) {
-                    let said = process::last_lines(&layout, &name, 8);
-                    let _ = answer.send(Err(format!("{name} exited again; its last log lines are:\n{said}")));
+                    let log_tail = process::last_lines(&layout, &name, 8);
+                    let _ = reply.send(Err(format!("{name} exited again; its last log lines are:\n{log_tail}")));
                     return;
                 }
-                tokio::time::sleep(ready::POLL).await;
+                tokio::time::sleep(ready::POLL_INTERVAL).await;
             }
             let log = layout.log(&name);
             let _ =
-                answer.send(Err(format!("{name} is running (pid {pid}) but is not ready yet; see {}", log.display())));
+                reply.send(Err(format!("{name} is running (pid {pid}) but is not ready yet; see {}", log.display())));
         });
     }
 
-    fn watch(&self, name: String, pid: u32) {
+    fn kill_after_grace_period(&self, name: String, pid: u32) {
         let sender = self.sender.clone();
         tokio::spawn(async move {
-            tokio::time::sleep(GRACE).await;
+            tokio::time::sleep(GRACE_PERIOD).await;
             // The receiver is gone once the cluster has stopped.
             let _ = sender.send(Event::Overdue { name, pid }).await;
         });
@@ -254,13 +257,13 @@ impl Supervisor {
 
     /// Returns the status of every child.
     pub(super) fn status(&self) -> Vec<ChildStatus> {
-        let of = |server: &Server| ChildStatus {
+        let status_of = |server: &Server| ChildStatus {
             name: server.name.clone(),
             site: server.site.to_owned(),
             state: match self.states.get(&server.name) {
                 Some(State::Up(_)) => "up".to_owned(),
-                Some(State::Down(how)) => format!("down: {how}"),
-                Some(State::Burnt) => "down: burnt".to_owned(),
+                Some(State::Down(reason)) => format!("down: {reason}"),
+                Some(State::Destroyed) => "down: burnt".to_owned(),
                 None => "down: never started".to_owned(),
             },
             pid: self.pid(&server.name),
@@ -268,7 +271,7 @@ impl Supervisor {
             metrics: server.metrics_url(),
             line: None,
         };
-        self.plan.servers().map(of).collect()
+        self.plan.servers().map(status_of).collect()
     }
 
     /// Stops the routers and then the nodes. Kills processes that exceed the grace period.
@@ -288,17 +291,17 @@ impl Supervisor {
         for name in names {
             if let Some(State::Up(running)) = self.states.get(name) {
                 running.terminate();
-                self.watch(name.clone(), running.pid);
+                self.kill_after_grace_period(name.clone(), running.pid);
             }
         }
         while !all_down(&self.states) {
             match self.events.recv().await {
-                Some(Event::Ended { name, pid, status }) if self.pid(&name) == pid => {
-                    let how = status.map_or_else(|| "ended".to_owned(), process::describe);
-                    self.states.insert(name, State::Down(how));
+                Some(Event::Exited { name, pid, status }) if self.pid(&name) == pid => {
+                    let reason = status.map_or_else(|| "ended".to_owned(), process::describe);
+                    self.states.insert(name, State::Down(reason));
                 }
                 Some(event @ Event::Overdue { .. }) => drop(self.handle(event)),
-                Some(Event::Ended { .. }) => {}
+                Some(Event::Exited { .. }) => {}
                 None => return,
             }
         }

@@ -7,7 +7,7 @@ use hansard_loadtest::metrics_page;
 use hansard_node::AppliedPositions;
 use tokio::time::{Instant, sleep, timeout_at};
 
-use super::ready::POLL;
+use super::ready::POLL_INTERVAL;
 use super::supervisor::ChildStatus;
 
 /// Waits until every running process has caught up. Fails after `limit`, naming the process that is behind.
@@ -33,7 +33,7 @@ async fn poll(child: &ChildStatus, deadline: Instant, accept: impl Fn(&str) -> b
         loop {
             match metrics_page(&child.metrics).await {
                 Ok(page) if accept(&page) => return page,
-                _ => sleep(POLL).await,
+                _ => sleep(POLL_INTERVAL).await,
             }
         }
     };

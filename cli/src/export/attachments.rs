@@ -10,7 +10,7 @@ use anyhow::{Context, Result};
 use aws_lc_rs::digest;
 use futures_util::TryStreamExt;
 use hansard_domain::{Content, File, FileState, FileStates, Kind, ShardId, Verdict};
-use hansard_export::attached::{FOLDER, Message, Present, messages, place_of};
+use hansard_export::attached::{FOLDER, Message, Present, attachment_path, messages};
 use hansard_files::{Files, FilesError, Ticket};
 use hansard_record::Record;
 use tokio::io::AsyncWriteExt;
@@ -26,36 +26,36 @@ pub(crate) async fn write(
     written: &AtomicU64,
 ) -> Result<(Present, u64)> {
     let states = file_states(record, folder, (shard, end)).await?;
-    let (mut present, mut left_out) = (Present::new(), 0);
+    let (mut present, mut omitted) = (Present::new(), 0);
     // Files are fetched sequentially, so one temporary name is enough. No room has this name.
     let unfinished = folder.join(FOLDER).join("unfinished");
     for message in messages(folder.into(), shard)? {
         let message = message?;
         let Message { room, seq, .. } = &message;
         let states = states.get(&(room.clone(), *seq)).copied().unwrap_or_default();
-        for (file, place) in message.files() {
-            let to = folder.join(place_of(room, *seq, place, &file.name));
+        for (file, position) in message.files() {
+            let to = folder.join(attachment_path(room, *seq, position, &file.name));
             to.parent().map_or(Ok(()), fs::create_dir_all)?;
-            let lacks = match states.of(place) {
+            let omission_reason = match states.of(position) {
                 FileState::Clean if to.exists() => None,
                 FileState::Clean => fetch(store, &file, &unfinished).await?,
                 state => Some(format!("it cannot be opened because it is {}", state.name())),
             };
-            match lacks {
+            match omission_reason {
                 None => {
                     if unfinished.exists() {
                         fs::rename(&unfinished, &to)?;
                     }
                     written.fetch_add(1, Ordering::Relaxed);
-                    message.note(place, &mut present);
+                    message.mark_present(position, &mut present);
                 }
                 Some(why) => {
                     // An earlier run may have written all or part of the file.
                     for left in [&to, &unfinished].into_iter().filter(|left| left.exists()) {
                         fs::remove_file(left)?;
                     }
-                    left_out += 1;
-                    eprintln!("note: omitted file {place} of message {seq} in room {room}: {why}");
+                    omitted += 1;
+                    eprintln!("note: omitted file {position} of message {seq} in room {room}: {why}");
                 }
             }
         }
@@ -63,7 +63,7 @@ pub(crate) async fn write(
     if unfinished.exists() {
         fs::remove_file(&unfinished)?;
     }
-    Ok((present, left_out))
+    Ok((present, omitted))
 }
 
 /// Reads the scan verdicts of the exported attachments from the audit log, since a single user's export lacks some of
@@ -89,9 +89,9 @@ async fn file_states(
                 continue;
             };
             let content = entry.content().and_then(|content| Content::decode(&content).ok()).unwrap_or_default();
-            let said = content.verdict.as_deref().and_then(Verdict::read);
-            if let (Some(said), Some(known)) = (said, states.get_mut(&(room.to_string(), target))) {
-                *known = known.with(said.file, said.state);
+            let verdict = content.verdict.as_deref().and_then(Verdict::read);
+            if let (Some(verdict), Some(known)) = (verdict, states.get_mut(&(room.to_string(), target))) {
+                *known = known.with(verdict.file, verdict.state);
             }
         }
     }
@@ -111,16 +111,16 @@ async fn fetch(store: &Files, file: &File, to: &Path) -> Result<Option<String>> 
 async fn copy(store: &Files, file: &File, to: &Path) -> Result<()> {
     let ticket = Ticket { id: *file.id.as_bytes(), key: file.key.0 };
     let info = store.info(&ticket).await?;
-    let no_room = || format!("cannot write {} (check the free disk space and retry)", to.display());
-    let mut out = tokio::fs::File::create(to).await.with_context(no_room)?;
-    let mut pieces = pin!(store.opened(&ticket, &info).read(0..file.bytes));
+    let write_error = || format!("cannot write {} (check the free disk space and retry)", to.display());
+    let mut out = tokio::fs::File::create(to).await.with_context(write_error)?;
+    let mut pieces = pin!(store.reader(&ticket, &info).read(0..file.bytes));
     let mut hash = digest::Context::new(&digest::SHA256);
     while let Some(piece) = pieces.try_next().await? {
         hash.update(&piece);
-        out.write_all(&piece).await.with_context(no_room)?;
+        out.write_all(&piece).await.with_context(write_error)?;
     }
-    out.flush().await.with_context(no_room)?;
-    out.sync_all().await.with_context(no_room)?;
+    out.flush().await.with_context(write_error)?;
+    out.sync_all().await.with_context(write_error)?;
     // The hash in the exported line is covered by the proof, so a file with another hash is damaged.
     if hash.finish().as_ref() == file.sha256 { Ok(()) } else { Err(FilesError::Damaged.into()) }
 }

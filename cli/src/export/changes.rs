@@ -29,7 +29,7 @@ pub(crate) struct Mismatch {
     pub(crate) room: String,
     pub(crate) seq: u64,
     pub(crate) stated: EntryState,
-    pub(crate) due: Expected,
+    pub(crate) expected: Expected,
 }
 
 /// The expectation that a mismatched line violates.
@@ -37,7 +37,7 @@ pub(crate) struct Mismatch {
 pub(crate) enum Expected {
     /// The line should have the state `expected`. `is_outdated` is true if the stated state was correct at an earlier
     /// time.
-    State { due: EntryState, was_so: bool },
+    State { expected: EntryState, is_outdated: bool },
     /// The line should have its text, since no entry records an erasure.
     Text,
 }
@@ -92,7 +92,7 @@ struct Room {
 ///
 /// # Errors
 /// Fails if the file cannot be read.
-pub(crate) fn compare(path: &Path, whole: bool) -> Result<Vec<Mismatch>> {
+pub(crate) fn compare(path: &Path, has_whole_rooms: bool) -> Result<Vec<Mismatch>> {
     let mut rooms: BTreeMap<String, Room> = BTreeMap::new();
     let file = BufReader::new(File::open(path).with_context(|| format!("cannot open {}", path.display()))?);
     for line in file.lines() {
@@ -104,24 +104,24 @@ pub(crate) fn compare(path: &Path, whole: bool) -> Result<Vec<Mismatch>> {
             if !rooms.contains_key(room) {
                 rooms.insert(room.to_owned(), Room::default());
             }
-            rooms.get_mut(room).expect("inserted above").take(seq, kind, &line);
+            rooms.get_mut(room).expect("inserted above").add_line(seq, kind, &line);
         }
     }
-    let differs = |(room, found): (String, Room)| {
-        let differs = found.differs(whole).into_iter();
-        differs.map(move |(seq, stated, due)| Mismatch { room: room.clone(), seq, stated, due })
+    let mismatches = |(room, found): (String, Room)| {
+        let mismatches = found.mismatches(has_whole_rooms).into_iter();
+        mismatches.map(move |(seq, stated, expected)| Mismatch { room: room.clone(), seq, stated, expected })
     };
-    Ok(rooms.into_iter().flat_map(differs).collect())
+    Ok(rooms.into_iter().flat_map(mismatches).collect())
 }
 
 impl Room {
-    fn take(&mut self, seq: u64, kind: Kind, line: &Line<'_>) {
+    fn add_line(&mut self, seq: u64, kind: Kind, line: &Line<'_>) {
         match (kind, line.target_seq) {
             (Kind::Edit, Some(target)) => self.change(target, seq, Change::Edit),
             (Kind::Redaction, Some(target)) => self.change(target, seq, Change::Redaction),
             (Kind::Erased | Kind::Expired, _) => {
-                for gone in line.content.gone.as_deref().and_then(seqs).unwrap_or_default() {
-                    self.change(gone, seq, Change::Erasure);
+                for erased in line.content.gone.as_deref().and_then(seqs).unwrap_or_default() {
+                    self.change(erased, seq, Change::Erasure);
                 }
             }
             _ => {}
@@ -142,13 +142,13 @@ impl Room {
         }
     }
 
-    fn differs(mut self, whole: bool) -> Vec<(u64, EntryState, Expected)> {
+    fn mismatches(mut self, has_whole_rooms: bool) -> Vec<(u64, EntryState, Expected)> {
         let shown = || EntryState { state: "shown".to_owned(), changed_by: 0 };
         for target in
             self.changes.iter().filter(|(_, (_, change))| *change != Change::Erasure).map(|(target, _)| *target)
         {
             // Only messages are edited or redacted. In a partial export the target may be absent, so it is not checked.
-            if whole {
+            if has_whole_rooms {
                 let entry = || Entry { stated: shown(), edits: None, is_message: true, has_text: true };
                 self.entries.entry(target).or_insert_with(entry);
             }
@@ -168,7 +168,7 @@ impl Room {
                 // The text was exported before it was erased, so the line is kept as it is.
                 continue;
             }
-            let due = match (entry.has_text, change, of_message) {
+            let expected = match (entry.has_text, change, of_message) {
                 (false, Some((by, _)), _) if entry.is_message => {
                     EntryState { state: "erased".to_owned(), changed_by: by }
                 }
@@ -180,18 +180,19 @@ impl Room {
                 }
                 (true, None, _) => shown(),
             };
-            if due == entry.stated || !whole && self.is_borne_out(*seq, entry, change) {
+            if expected == entry.stated || !has_whole_rooms && self.is_plausible(*seq, entry, change) {
                 continue;
             }
             let is_edit = |by: u64| self.entries.get(&by).is_some_and(|edit| edit.edits == Some(*seq));
-            let was_so = entry.stated == shown() || entry.stated.state == "edited" && is_edit(entry.stated.changed_by);
-            found.push((*seq, entry.stated.clone(), Expected::State { due, was_so }));
+            let is_outdated =
+                entry.stated == shown() || entry.stated.state == "edited" && is_edit(entry.stated.changed_by);
+            found.push((*seq, entry.stated.clone(), Expected::State { expected, is_outdated }));
         }
         found
     }
 
     /// Whether the stated state is plausible in a partial export, which omits changes that other users made.
-    fn is_borne_out(&self, seq: u64, entry: &Entry, change: Option<(u64, Change)>) -> bool {
+    fn is_plausible(&self, seq: u64, entry: &Entry, change: Option<(u64, Change)>) -> bool {
         let by = entry.stated.changed_by;
         let is_later = by > change.map_or(seq, |(newest, _)| newest);
         let hidden_with_message = entry.edits.is_some() && entry.stated.state == "redacted";
@@ -200,7 +201,7 @@ impl Room {
 }
 
 /// Returns `line` with its state fields replaced.
-pub(crate) fn put_state(line: &str, stated: &EntryState) -> Option<String> {
+pub(crate) fn with_state(line: &str, stated: &EntryState) -> Option<String> {
     // Quotes within texts are escaped, so this pattern occurs only once in a line.
     let (before, rest) = line.split_once("\"state\":\"")?;
     let (_, mut rest) = rest.split_once('"')?;
@@ -217,31 +218,31 @@ pub(crate) fn put_state(line: &str, stated: &EntryState) -> Option<String> {
 ///
 /// # Errors
 /// Fails if the file cannot be read or rewritten.
-pub(crate) fn settle(path: &Path) -> Result<u64> {
-    let (mut due, mut gone): (HashMap<(String, u64), EntryState>, _) = (HashMap::new(), 0);
-    for differs in compare(path, true)? {
-        match differs.due {
-            Expected::State { due: stated, .. } => drop(due.insert((differs.room, differs.seq), stated)),
-            Expected::Text => gone += 1,
+pub(crate) fn update_states(path: &Path) -> Result<u64> {
+    let (mut expected, mut unexplained): (HashMap<(String, u64), EntryState>, _) = (HashMap::new(), 0);
+    for mismatch in compare(path, true)? {
+        match mismatch.expected {
+            Expected::State { expected: stated, .. } => drop(expected.insert((mismatch.room, mismatch.seq), stated)),
+            Expected::Text => unexplained += 1,
         }
     }
-    if due.is_empty() {
-        return Ok(gone);
+    if expected.is_empty() {
+        return Ok(unexplained);
     }
-    let fresh = path.with_extension("new");
-    let writing = || format!("cannot write {} (check the free disk space and retry)", fresh.display());
+    let temporary = path.with_extension("new");
+    let write_error = || format!("cannot write {} (check the free disk space and retry)", temporary.display());
     let from = BufReader::new(File::open(path).with_context(|| format!("cannot open {}", path.display()))?);
-    let mut to = BufWriter::new(File::create(&fresh).with_context(writing)?);
+    let mut to = BufWriter::new(File::create(&temporary).with_context(write_error)?);
     for line in from.lines() {
         let line = line.with_context(|| format!("cannot read {}", path.display()))?;
         let place = serde_json::from_str::<RoomSeq>(&line).ok().and_then(|RoomSeq { room, seq }| room.zip(seq));
-        let stated = place.and_then(|place| due.get(&place));
-        let line = stated.and_then(|stated| put_state(&line, stated)).unwrap_or(line);
-        writeln!(to, "{line}").with_context(writing)?;
+        let stated = place.and_then(|place| expected.get(&place));
+        let line = stated.and_then(|stated| with_state(&line, stated)).unwrap_or(line);
+        writeln!(to, "{line}").with_context(write_error)?;
     }
-    to.into_inner().map_err(|error| error.into_error()).and_then(|file| file.sync_all()).with_context(writing)?;
-    fs::rename(&fresh, path).with_context(writing)?;
-    Ok(gone)
+    to.into_inner().map_err(|error| error.into_error()).and_then(|file| file.sync_all()).with_context(write_error)?;
+    fs::rename(&temporary, path).with_context(write_error)?;
+    Ok(unexplained)
 }
 
 #[derive(Deserialize)]
@@ -274,10 +275,10 @@ mod tests {
             line(7, Kind::Redaction, Some(3), "\"state\":\"shown\""),
         ];
         std::fs::write(&path, lines.concat()).unwrap();
-        assert_eq!(settle(&path).unwrap(), 1, "the erasure entry is not exported yet");
+        assert_eq!(update_states(&path).unwrap(), 1, "the erasure entry is not exported yet");
         let erased = line(8, Kind::Erased, None, "\"state\":\"shown\",\"content\":{\"gone\":\"4\"}");
         std::fs::write(&path, lines.concat() + &erased).unwrap();
-        assert_eq!(settle(&path).unwrap(), 0);
+        assert_eq!(update_states(&path).unwrap(), 0);
         assert_eq!(compare(&path, true).unwrap(), []);
         let text = std::fs::read_to_string(&path).unwrap();
         let states: Vec<EntryState> = text

@@ -12,7 +12,7 @@ use hansard_record::{Record, RecordError};
 pub(crate) async fn write(record: &Record, folder: &Path, person: &BTreeSet<PersonId>) -> Result<()> {
     let mut items = Vec::new();
     for shard in record.shards().await?.into_iter().filter(|shard| *shard != ShardId::META) {
-        match record.unsaid(shard, person).await {
+        match record.held_messages(shard, person).await {
             Err(RecordError::Refused { why, .. }) => {
                 eprintln!(
                     "note: undelivered messages that were held for review are omitted, because the nodes run an \

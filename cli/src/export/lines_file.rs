@@ -8,7 +8,7 @@ use anyhow::{Context, Result, bail};
 use serde::Deserialize;
 
 /// An upper bound on a line's length. Each byte of the largest content can take six bytes in JSON.
-const LONGEST: u64 = 1 << 20;
+const MAX_LINE_BYTES: u64 = 1 << 20;
 
 pub(super) struct LinesFile {
     file: File,
@@ -28,22 +28,22 @@ impl LinesFile {
         let mut file = file.with_context(|| format!("cannot open {}", path.display()))?;
         let len = file.metadata()?.len();
         let mut tail = Vec::new();
-        file.seek(SeekFrom::Start(len.saturating_sub(LONGEST)))?;
+        file.seek(SeekFrom::Start(len.saturating_sub(MAX_LINE_BYTES)))?;
         file.read_to_end(&mut tail)?;
         let mut end = tail.len();
         // After a power failure, several lines at the end may be invalid.
         while let Some(newline) = tail[..end].iter().rposition(|byte| *byte == b'\n') {
             let begin = tail[..newline].iter().rposition(|byte| *byte == b'\n').map_or(0, |before| before + 1);
             if let Ok(LineIndex { index }) = serde_json::from_slice(&tail[begin..newline]) {
-                let whole = len - (tail.len() - newline - 1) as u64;
-                if whole < len {
-                    file.set_len(whole)?;
+                let valid_len = len - (tail.len() - newline - 1) as u64;
+                if valid_len < len {
+                    file.set_len(valid_len)?;
                 }
                 return Ok(Self { file, next: index + 1 });
             }
             end = newline;
         }
-        if len > LONGEST {
+        if len > MAX_LINE_BYTES {
             bail!("{} does not end with a valid export line; move the file away and retry", path.display());
         }
         file.set_len(0)?;

@@ -6,7 +6,7 @@ use anyhow::Result;
 use hansard_domain::read::labels::placeholder;
 use hansard_domain::{Body, Content, Kind, ShardId, Visibility};
 use hansard_export::line;
-use hansard_export::members::{Members, Spell, Step};
+use hansard_export::members::{Members, MembershipPeriod, Step};
 use hansard_export::production::Title;
 use hansard_record::Record;
 
@@ -16,7 +16,7 @@ pub(crate) async fn read(
     record: &Record,
     ends: &BTreeMap<ShardId, u64>,
     last_seqs: &BTreeMap<String, u64>,
-) -> Result<(BTreeMap<String, Vec<Spell>>, BTreeMap<String, Title>)> {
+) -> Result<(BTreeMap<String, Vec<MembershipPeriod>>, BTreeMap<String, Title>)> {
     let (mut found, mut titles) = (BTreeMap::<String, Members>::new(), BTreeMap::new());
     for (shard, end) in ends.iter().filter(|(shard, _)| **shard != ShardId::META) {
         let (mut follow, mut next) = (record.follow(*shard, 0), 0);
@@ -47,7 +47,7 @@ pub(crate) async fn read(
                     title.renamed.extend(name().map(|name| (seq, name)));
                 }
                 if !header.kind.is_message() {
-                    found.entry(room).or_default().take(&Step {
+                    found.entry(room).or_default().apply(&Step {
                         seq,
                         kind: header.kind.name().to_owned(),
                         time: line::time(header.time_us),
@@ -63,5 +63,5 @@ pub(crate) async fn read(
             }
         }
     }
-    Ok((found.into_iter().map(|(room, members)| (room, members.into_spells())).collect(), titles))
+    Ok((found.into_iter().map(|(room, members)| (room, members.into_periods())).collect(), titles))
 }

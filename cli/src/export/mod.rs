@@ -23,7 +23,7 @@ use std::sync::{Mutex, PoisonError};
 
 use hansard_domain::read::RecordEntry;
 use hansard_domain::{Kind, PersonId, RoomId, ShardId};
-use hansard_export::{file_of, line};
+use hansard_export::{line, shard_file_path};
 use hansard_record::{RecordError, Worker};
 use tokio::task::block_in_place;
 
@@ -60,7 +60,7 @@ impl Export {
         self.read.load(Ordering::Relaxed)
     }
 
-    fn wants(&self, entry: &RecordEntry) -> bool {
+    fn selects(&self, entry: &RecordEntry) -> bool {
         let header = &entry.header;
         // These entries identify no user, and show which of the selected entries were written while an office was
         // isolated.
@@ -85,8 +85,8 @@ impl Worker for Export {
         &self.name
     }
 
-    async fn begin(&self, shard: ShardId) -> Result<Option<u64>, RecordError> {
-        let path = file_of(&self.folder, shard);
+    async fn start_index(&self, shard: ShardId) -> Result<Option<u64>, RecordError> {
+        let path = shard_file_path(&self.folder, shard);
         let lines =
             block_in_place(|| LinesFile::open(&path)).map_err(|error| RecordError::Work(format!("{error:#}")))?;
         // A user's memberships depend on entries that the file may lack, so the shard is read from its start.
@@ -96,10 +96,10 @@ impl Worker for Export {
         Ok(Some(next))
     }
 
-    async fn take(&self, shard: ShardId, entries: Vec<RecordEntry>) -> Result<(), RecordError> {
+    async fn process(&self, shard: ShardId, entries: Vec<RecordEntry>) -> Result<(), RecordError> {
         let mut text = Vec::new();
         let next = self.files.lock().unwrap_or_else(PoisonError::into_inner).get(&shard).map_or(0, |lines| lines.next);
-        line::write_all(&entries, |entry| self.wants(entry) && entry.header.index >= next, &mut text)
+        line::write_all(&entries, |entry| self.selects(entry) && entry.header.index >= next, &mut text)
             .map_err(RecordError::Work)?;
         self.read.fetch_add(entries.len() as u64, Ordering::Relaxed);
         if text.is_empty() {

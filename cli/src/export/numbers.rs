@@ -7,7 +7,7 @@ use std::path::Path;
 use hansard_domain::meta::accounts::Attribute;
 use hansard_domain::{Action, Kind, Refusal};
 
-fn snake(name: &str) -> String {
+fn snake_case(name: &str) -> String {
     let letter = |(at, c): (usize, char)| {
         let begins = at > 0 && c.is_uppercase();
         format!("{}{}", if begins { "_" } else { "" }, c.to_ascii_lowercase())
@@ -23,14 +23,14 @@ fn list(rows: impl Iterator<Item = (u16, String)>) -> String {
 fn documented_entry_numbers_are_up_to_date() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().join("docs/comply/entry-format.md");
     let page = fs::read_to_string(&path).unwrap();
-    let variant = |action: &Action| snake(format!("{action:?}").split([' ', '{']).next().unwrap_or_default());
+    let variant = |action: &Action| snake_case(format!("{action:?}").split([' ', '{']).next().unwrap_or_default());
     let silent = Action::EXAMPLES.iter().filter(|action| action.kind().is_none());
     let silent = list(silent.map(|action| (action.number(), variant(action))));
     let lists = [
         ("kind_number`: ", list(Kind::ALL.iter().map(|kind| (kind.number(), kind.name().to_owned())))),
         ("reason_number`: ", list(Refusal::ALL.iter().map(|refusal| (refusal.number(), refusal.reason().to_owned())))),
         ("what would have been done, or ", silent),
-        ("credentials: ", list(Attribute::ALL.iter().map(|of| (*of as u16, snake(&format!("{of:?}")))))),
+        ("credentials: ", list(Attribute::ALL.iter().map(|of| (*of as u16, snake_case(&format!("{of:?}")))))),
     ];
     let line = |line: &str| {
         let list = lists.iter().find(|(head, _)| line.starts_with("- ") && line.contains(head));

@@ -11,8 +11,8 @@ use chrono::DateTime;
 use data_encoding::HEXLOWER;
 use hansard_domain::meta::MetaAction;
 use hansard_domain::{Kind, ShardId};
-use hansard_export::file_of;
 use hansard_export::people::Directory;
+use hansard_export::shard_file_path;
 use serde::Deserialize;
 
 #[derive(Deserialize)]
@@ -44,7 +44,7 @@ impl Line {
 
 /// Visits the lines that contain `word`, which avoids parsing the others.
 fn each_line(folder: &Path, shard: ShardId, word: &str, mut visit: impl FnMut(Line)) -> Result<()> {
-    let path = file_of(folder, shard);
+    let path = shard_file_path(folder, shard);
     let context = || format!("cannot read {}", path.display());
     for line in BufReader::new(File::open(&path).with_context(context)?).lines() {
         let line = line.with_context(context)?;

@@ -12,20 +12,20 @@ use futures_util::future::join_all;
 use hansard_domain::ShardId;
 use hansard_domain::read::RecordEntry;
 use hansard_evidence::{Checkpoint, Ledger, Note, gaps};
-use hansard_export::{file_of, line, proofs};
+use hansard_export::{line, proofs, shard_file_path};
 use hansard_record::{Record, Run};
 use serde::Deserialize;
 use tokio::time::{Instant, sleep};
 
 /// How long to wait for a checkpoint that covers the entries present at the export's start. Checkpoints are normally
 /// signed within a second.
-const PATIENCE: Duration = Duration::from_secs(15);
+const CHECKPOINT_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The interval between requests for a newer checkpoint.
-const POLL: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The size at which an export of a shard's audit log ends, and the signed checkpoint of that size.
-pub(crate) struct End {
+pub(crate) struct ShardEnd {
     pub(crate) size: u64,
     pub(crate) note: Option<String>,
 }
@@ -33,14 +33,14 @@ pub(crate) struct End {
 /// The data that [`ends`] reads from the nodes.
 pub(crate) trait Checkpoints {
     /// The latest checkpoint of each shard.
-    async fn latest(&self) -> Result<BTreeMap<ShardId, End>>;
+    async fn latest(&self) -> Result<BTreeMap<ShardId, ShardEnd>>;
 
     /// The entries of `meta` in this range that define keys and voters.
     async fn signers(&self, range: Range<u64>) -> Result<Vec<RecordEntry>>;
 }
 
 impl Checkpoints for Record {
-    async fn latest(&self) -> Result<BTreeMap<ShardId, End>> {
+    async fn latest(&self) -> Result<BTreeMap<ShardId, ShardEnd>> {
         latest_ends(self).await
     }
 
@@ -49,7 +49,7 @@ impl Checkpoints for Record {
         while next < range.end {
             for entry in follow.next().await? {
                 next = entry.header.index + 1;
-                if next <= range.end && Ledger::is_told_by(entry.header.kind) {
+                if next <= range.end && Ledger::is_affected_by(entry.header.kind) {
                     found.push(entry);
                 }
             }
@@ -60,7 +60,7 @@ impl Checkpoints for Record {
 
 /// Finds a checkpoint for each shard that covers everything acknowledged before the call, and whose signers match the
 /// checkpoint of `meta`.
-pub(crate) async fn ends(nodes: &impl Checkpoints) -> Result<BTreeMap<ShardId, End>> {
+pub(crate) async fn ends(nodes: &impl Checkpoints) -> Result<BTreeMap<ShardId, ShardEnd>> {
     let (mut ledger, mut next, mut deadline) = (Ledger::default(), 0, None);
     loop {
         let ends = nodes.latest().await?;
@@ -73,19 +73,19 @@ pub(crate) async fn ends(nodes: &impl Checkpoints) -> Result<BTreeMap<ShardId, E
         if ends.values().filter_map(|end| end.note.as_deref()).all(|note| proofs::is_accepted(&ledger, note)) {
             return Ok(ends);
         }
-        if Instant::now() > *deadline.get_or_insert_with(|| Instant::now() + PATIENCE) {
+        if Instant::now() > *deadline.get_or_insert_with(|| Instant::now() + CHECKPOINT_TIMEOUT) {
             eprintln!(
                 "note: this export will fail verification, because a checkpoint is not signed with the current keys \
                  of its voters; run it again with the same --folder"
             );
             return Ok(ends);
         }
-        sleep(POLL).await;
+        sleep(POLL_INTERVAL).await;
     }
 }
 
 /// Returns the latest checkpoints. Reads `meta` last, since it defines which nodes may sign the other shards.
-async fn latest_ends(record: &Record) -> Result<BTreeMap<ShardId, End>> {
+async fn latest_ends(record: &Record) -> Result<BTreeMap<ShardId, ShardEnd>> {
     let shards = record.shards().await?;
     let others = shards.iter().filter(|shard| **shard != ShardId::META);
     let mut ends = BTreeMap::new();
@@ -97,19 +97,19 @@ async fn latest_ends(record: &Record) -> Result<BTreeMap<ShardId, End>> {
     Ok(ends)
 }
 
-async fn end(record: &Record, shard: ShardId) -> Result<(ShardId, End)> {
-    let (least, until) = (record.size(shard).await?, Instant::now() + PATIENCE);
-    let mut end = End { size: least, note: None };
+async fn end(record: &Record, shard: ShardId) -> Result<(ShardId, ShardEnd)> {
+    let (min_size, deadline) = (record.size(shard).await?, Instant::now() + CHECKPOINT_TIMEOUT);
+    let mut end = ShardEnd { size: min_size, note: None };
     // An empty audit log needs no proof.
-    while end.note.is_none() && least > 0 && Instant::now() < until {
+    while end.note.is_none() && min_size > 0 && Instant::now() < deadline {
         if let Some(note) = record.checkpoint(shard).await? {
             let size = Checkpoint::parse(&Note::parse(&note)?.text)?.size;
-            if size >= least {
-                end = End { size, note: Some(note) };
+            if size >= min_size {
+                end = ShardEnd { size, note: Some(note) };
                 continue;
             }
         }
-        sleep(POLL).await;
+        sleep(POLL_INTERVAL).await;
     }
     Ok((shard, end))
 }
@@ -118,23 +118,23 @@ async fn end(record: &Record, shard: ShardId) -> Result<(ShardId, End)> {
 pub(crate) async fn write(
     record: &Record,
     folder: &Path,
-    ends: &BTreeMap<ShardId, End>,
-    partly: bool,
+    ends: &BTreeMap<ShardId, ShardEnd>,
+    is_partial: bool,
 ) -> Result<BTreeSet<ShardId>> {
     let mut proved = BTreeSet::new();
     for (shard, end) in ends {
         let Some(note) = &end.note else { continue };
         let mut hashes = None;
-        if partly {
+        if is_partial {
             let file = match *shard == ShardId::META {
                 true => write_ledger(record, folder, end.size).await?,
-                false => file_of(folder, *shard),
+                false => shard_file_path(folder, *shard),
             };
-            let there = indexes(&file)?;
-            if there.is_empty() {
+            let exported = indexes(&file)?;
+            if exported.is_empty() {
                 continue;
             }
-            let runs = gaps(there, end.size).into_iter();
+            let runs = gaps(exported, end.size).into_iter();
             let runs: Vec<Run> = runs.map(|at| Run { height: at.height, first: at.index, count: 1 }).collect();
             hashes = Some(record.tree(*shard, &runs).await?.concat());
         }
@@ -146,13 +146,14 @@ pub(crate) async fn write(
 
 async fn write_ledger(record: &Record, folder: &Path, size: u64) -> Result<PathBuf> {
     // The proof must also cover the entries of `meta` that the export selected.
-    let chosen: BTreeSet<u64> = indexes(&file_of(folder, ShardId::META))?.into_iter().collect();
+    let selected: BTreeSet<u64> = indexes(&shard_file_path(folder, ShardId::META))?.into_iter().collect();
     let (mut follow, mut next, mut text) = (record.follow(ShardId::META, 0), 0, Vec::new());
     while next < size {
         let mut entries = follow.next().await?;
         entries.truncate(usize::try_from(size - next).unwrap_or(usize::MAX));
         next += entries.len() as u64;
-        let wants = |entry: &RecordEntry| Ledger::is_told_by(entry.header.kind) || chosen.contains(&entry.header.index);
+        let wants =
+            |entry: &RecordEntry| Ledger::is_affected_by(entry.header.kind) || selected.contains(&entry.header.index);
         line::write_all(&entries, wants, &mut text).map_err(anyhow::Error::msg)?;
     }
     proofs::put_ledger(folder, &text)?;
@@ -167,6 +168,6 @@ fn indexes(path: &Path) -> Result<Vec<u64>> {
         index: u64,
     }
     let file = BufReader::new(File::open(path).with_context(|| format!("cannot open {}", path.display()))?);
-    let place = |line: std::io::Result<String>| Ok(serde_json::from_str::<LineIndex>(&line?)?.index);
-    file.lines().map(place).collect::<Result<_>>().with_context(|| format!("cannot read {}", path.display()))
+    let parse_index = |line: std::io::Result<String>| Ok(serde_json::from_str::<LineIndex>(&line?)?.index);
+    file.lines().map(parse_index).collect::<Result<_>>().with_context(|| format!("cannot read {}", path.display()))
 }

@@ -64,7 +64,7 @@ impl Group {
             _ => {}
         }
         // An edit, deletion or reaction is included only if its message is included.
-        let follows_target = header.kind.tells_of_target() || header.kind == Kind::Redaction;
+        let follows_target = header.kind.reveals_target() || header.kind == Kind::Redaction;
         let message = header.target.filter(|_| follows_target).unwrap_or(seq);
         self.converted.is_none_or(|converted| message <= converted)
             && self.since.is_some_and(|since| since <= message || self.earlier.iter().any(|it| it.contains(&message)))

@@ -18,27 +18,29 @@ const INVITATION: &str = "operator-invitation";
 /// The request file for a new signing key. It is empty.
 const KEY: &str = "next-key";
 /// How often the node polls for request files.
-const ROUND: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How long a command waits for the response: slightly longer than a leader election.
-const PATIENCE: Duration = Duration::from_secs(20);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Serves requests for as long as the node runs.
 pub(crate) async fn serve(node: &NodeHandle, data: &Path) -> Infallible {
     loop {
-        sleep(ROUND).await;
+        sleep(POLL_INTERVAL).await;
         for file_name in [INVITATION, KEY] {
-            let asked = data.join(file_name);
-            let Ok(text) = fs::read_to_string(&asked) else { continue };
-            let said = match (file_name, hash(text.trim())) {
+            let request_path = data.join(file_name);
+            let Ok(text) = fs::read_to_string(&request_path) else { continue };
+            let result = match (file_name, hash(text.trim())) {
                 (KEY, _) => node.renew_key(),
                 (_, Some(hash)) => node.invite_operator(hash).await,
                 (_, None) => Err("the request does not contain a valid hash".to_owned()),
             };
-            let written =
-                fs::remove_file(&asked).and_then(|()| write_whole(data, file_name, said.err().unwrap_or_default()));
+            let written = fs::remove_file(&request_path)
+                .and_then(|()| write_response(data, file_name, result.err().unwrap_or_default()));
             match written {
                 Ok(()) => tracing::info!(question = file_name, "handled a local admin request"),
-                Err(error) => tracing::warn!(%error, question = file_name, "cannot write the response to a local admin request"),
+                Err(error) => {
+                    tracing::warn!(%error, question = file_name, "cannot write the response to a local admin request")
+                }
             }
         }
     }
@@ -55,19 +57,19 @@ pub(crate) async fn invite_operator(data: &Path, hash: &str) -> Result<()> {
 }
 
 async fn submit(data: &Path, file_name: &str, text: &str) -> Result<()> {
-    let (asked, answered) = (data.join(file_name), data.join(answer_to(file_name)));
+    let (request_path, response_path) = (data.join(file_name), data.join(response_file_name(file_name)));
     let absent = || format!("{} is not a node data directory that you can write to", data.display());
-    let _ = fs::remove_file(&answered);
-    fs::write(&asked, text).with_context(absent)?;
-    let until = Instant::now() + PATIENCE;
-    while Instant::now() < until {
-        if let Ok(said) = fs::read_to_string(&answered) {
-            let _ = fs::remove_file(&answered);
-            return if said.is_empty() { Ok(()) } else { Err(Failure::usage(said).into()) };
+    let _ = fs::remove_file(&response_path);
+    fs::write(&request_path, text).with_context(absent)?;
+    let deadline = Instant::now() + RESPONSE_TIMEOUT;
+    while Instant::now() < deadline {
+        if let Ok(response) = fs::read_to_string(&response_path) {
+            let _ = fs::remove_file(&response_path);
+            return if response.is_empty() { Ok(()) } else { Err(Failure::usage(response).into()) };
         }
         sleep(Duration::from_millis(50)).await;
     }
-    let _ = fs::remove_file(&asked);
+    let _ = fs::remove_file(&request_path);
     Err(Failure::not_found(format!(
         "no response from the node at {}; check that it and a majority of the nodes are running",
         data.display()
@@ -76,15 +78,15 @@ async fn submit(data: &Path, file_name: &str, text: &str) -> Result<()> {
 }
 
 /// Returns the name of the response file. The file is empty on success, and otherwise contains the error.
-fn answer_to(file_name: &str) -> String {
+fn response_file_name(file_name: &str) -> String {
     format!("{file_name}.answer")
 }
 
 /// Writes the response file atomically.
-fn write_whole(data: &Path, file_name: &str, said: String) -> std::io::Result<()> {
-    let unfinished: PathBuf = data.join(format!("{file_name}.new"));
-    fs::write(&unfinished, said)?;
-    fs::rename(unfinished, data.join(answer_to(file_name)))
+fn write_response(data: &Path, file_name: &str, response: String) -> std::io::Result<()> {
+    let temp_path: PathBuf = data.join(format!("{file_name}.new"));
+    fs::write(&temp_path, response)?;
+    fs::rename(temp_path, data.join(response_file_name(file_name)))
 }
 
 fn hash(text: &str) -> Option<[u8; 32]> {

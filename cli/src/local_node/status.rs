@@ -22,7 +22,7 @@ use tokio::net::{UnixListener, UnixStream};
 const SOCKET: &str = "status.sock";
 
 /// How long either side waits for the other.
-const PATIENCE: Duration = Duration::from_secs(5);
+const SOCKET_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Returns the abstract socket address of the node that uses this data directory. An abstract socket has no file, which
 /// a killed node would leave behind and which would disturb programs that copy the directory.
@@ -39,8 +39,8 @@ fn address(data: &Path) -> io::Result<SocketAddr> {
 }
 
 /// Returns whether the peer is root, this process's user, or the owner of the directory.
-fn is_trusted(other: &UnixStream, data: &Path) -> io::Result<bool> {
-    let (uid, ours) = (other.peer_cred()?.uid(), UnixStream::pair()?.0.peer_cred()?.uid());
+fn is_trusted(peer: &UnixStream, data: &Path) -> io::Result<bool> {
+    let (uid, ours) = (peer.peer_cred()?.uid(), UnixStream::pair()?.0.peer_cred()?.uid());
     Ok(uid == 0 || uid == ours || uid == fs::metadata(data)?.uid())
 }
 
@@ -62,10 +62,10 @@ pub(crate) fn serve(data: &Path, inspector: Inspector, settings: String) -> io::
             if !is_trusted(&peer, &data).unwrap_or(false) {
                 continue;
             }
-            let Some(look) = inspector.report() else { return };
-            let text = status_json(look, &inspector, &settings).to_string();
+            let Some(report) = inspector.report() else { return };
+            let text = status_json(report, &inspector, &settings).to_string();
             // A peer that does not read in time gets no response.
-            let _ = tokio::time::timeout(PATIENCE, peer.write_all(text.as_bytes())).await;
+            let _ = tokio::time::timeout(SOCKET_TIMEOUT, peer.write_all(text.as_bytes())).await;
         }
     });
     Ok(())
@@ -81,19 +81,19 @@ async fn connect(data: &Path) -> io::Result<UnixStream> {
     if is_trusted(&stream, data)? { Ok(stream) } else { Err(io::ErrorKind::PermissionDenied.into()) }
 }
 
-fn status_json(look: NodeReport, inspector: &Inspector, settings: &str) -> Value {
-    let cluster = look.cluster.map(|status| hansard_router::shown_status(status, true));
+fn status_json(report: NodeReport, inspector: &Inspector, settings: &str) -> Value {
+    let cluster = report.cluster.map(|status| hansard_router::shown_status(status, true));
     let cluster = cluster.and_then(|status| json::encode_all_fields(&status).ok());
     json!({
         "node": {
-            "id": look.id.to_string(),
-            "name": look.name,
-            "site": look.site,
+            "id": report.id.to_string(),
+            "name": report.name,
+            "site": report.site,
             "release": env!("CARGO_PKG_VERSION"),
-            "ready": look.lacks.is_none(),
-            "lacks": look.lacks,
-            "freeBytes": look.free_bytes.to_string(),
-            "diskBytes": look.disk_bytes.to_string(),
+            "ready": report.not_ready_reason.is_none(),
+            "lacks": report.not_ready_reason,
+            "freeBytes": report.free_bytes.to_string(),
+            "diskBytes": report.disk_bytes.to_string(),
         },
         "cluster": cluster.and_then(|text| serde_json::from_str::<Value>(&text).ok()),
         "settings": settings,
@@ -117,19 +117,19 @@ pub(crate) async fn query(data: &Path) -> Result<Value> {
         connect(data).await?.read_to_string(&mut text).await?;
         io::Result::Ok(text)
     };
-    match tokio::time::timeout(PATIENCE, read).await {
+    match tokio::time::timeout(SOCKET_TIMEOUT, read).await {
         Ok(Ok(text)) => serde_json::from_str(&text).context("cannot parse the node's response"),
-        Ok(Err(_)) => bail!("{}", absent(data)?),
+        Ok(Err(_)) => bail!("{}", describe_idle_directory(data)?),
         Err(_) => bail!("the node running on {} is not responding; check its log", data.display()),
     }
 }
 
 /// Describes a data directory on which no node responds.
-fn absent(data: &Path) -> Result<String> {
+fn describe_idle_directory(data: &Path) -> Result<String> {
     let place = data.display();
     let disk = RealDisk::new(data);
     Ok(match Preview::of(&disk)? {
-        Some(Preview { identity, found, .. }) => {
+        Some(Preview { identity, last_lsn: found, .. }) => {
             let cluster = identity.cluster.map_or_else(|| "no cluster".to_owned(), |id| format!("cluster {id}"));
             format!(
                 "no node is running on {place}; the directory belongs to node {} of {cluster}, at feature level {}, \
@@ -145,6 +145,6 @@ fn absent(data: &Path) -> Result<String> {
 }
 
 /// Extracts the cluster status from a node's response, in the form that clients receive.
-pub(crate) fn cluster_of(answer: &Value) -> Option<GetClusterStatusResponse> {
-    json::decode(&answer.get("cluster").filter(|cluster| !cluster.is_null())?.to_string()).ok()
+pub(crate) fn cluster_of(response: &Value) -> Option<GetClusterStatusResponse> {
+    json::decode(&response.get("cluster").filter(|cluster| !cluster.is_null())?.to_string()).ok()
 }

@@ -8,7 +8,7 @@ use crate::output::render;
 
 /// Prints a warning for each office that has not received the change. The change is already committed, so no error here
 /// fails the command.
-pub(crate) async fn warn_of_unreached(client: &Client) {
+pub(crate) async fn warn_about_unreached_offices(client: &Client) {
     match client.unreached_offices().await {
         Ok(offices) => offices.iter().for_each(|office| eprintln!("warning: {}", warning(office))),
         // The caller has revoked their own token, or the cluster runs an earlier release.

@@ -17,9 +17,9 @@ use super::suggestions::Suggestions;
 use crate::exit::Failure;
 
 /// How long output waits for a name lookup before it shows ids instead.
-const PATIENCE: Duration = Duration::from_secs(3);
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(3);
 /// The maximum number of cached names.
-const MOST: usize = 100_000;
+const MAX_CACHED_NAMES: usize = 100_000;
 /// The maximum number of ids per call, and of users per page.
 const BATCH: usize = 1_000;
 
@@ -31,21 +31,21 @@ pub(crate) struct NameCache {
 
 impl NameCache {
     /// Fetches the names of all users that these events refer to.
-    pub(crate) async fn learn_events(&mut self, client: &Client, events: &[Event]) {
+    pub(crate) async fn fetch_for_events(&mut self, client: &Client, events: &[Event]) {
         let people = events.iter().flat_map(|event| [&event.sender, &event.person, &event.released_by]);
-        self.learn(client, people.map(String::as_str)).await;
+        self.fetch(client, people.map(String::as_str)).await;
     }
 
     /// Fetches the names that are not cached yet. Failures are ignored so that output can continue, and a later call
     /// retries the missing ids.
-    pub(crate) async fn learn(&mut self, client: &Client, ids: impl Iterator<Item = &str>) {
+    pub(crate) async fn fetch(&mut self, client: &Client, ids: impl Iterator<Item = &str>) {
         let new: HashSet<_> = ids.filter(|id| !id.is_empty() && !self.by_id.contains_key(*id)).collect();
         let new: Vec<String> = new.into_iter().map(str::to_owned).collect();
-        if self.by_id.len() + new.len() > MOST {
+        if self.by_id.len() + new.len() > MAX_CACHED_NAMES {
             self.by_id.clear();
         }
         for batch in new.chunks(BATCH) {
-            if let Ok(Ok(people)) = tokio::time::timeout(PATIENCE, client.get_people(batch)).await {
+            if let Ok(Ok(people)) = tokio::time::timeout(LOOKUP_TIMEOUT, client.get_people(batch)).await {
                 self.by_id.extend(people.into_iter().map(display_name));
             }
         }
@@ -95,8 +95,8 @@ pub(crate) fn is_id(text: &str) -> bool {
 /// Resolves an id or a token subject to a user id. An unknown subject is an error, so that a typo does not create a
 /// user.
 pub(crate) async fn person_id(client: &Client, person: &str) -> Result<String> {
-    find(client, person).await?.map_err(|near| {
-        Failure::not_found(format!("user {person:?} not found; see `hansard people`{}", near.question())).into()
+    find(client, person).await?.map_err(|suggestions| {
+        Failure::not_found(format!("user {person:?} not found; see `hansard people`{}", suggestions.hint())).into()
     })
 }
 
@@ -108,7 +108,8 @@ pub(crate) async fn person_id_to_restrict(client: &Client, person: &str) -> Resu
     let id = person_id(client, person).await?;
     // The warning is advisory: a slow or failed lookup must not prevent a suspension.
     if !is_id(person)
-        && let Ok(Ok(Some(warning))) = tokio::time::timeout(PATIENCE / 3, check_account(client, person, &id)).await
+        && let Ok(Ok(Some(warning))) =
+            tokio::time::timeout(LOOKUP_TIMEOUT / 3, check_account(client, person, &id)).await
     {
         eprintln!("{warning}");
     }
@@ -128,13 +129,13 @@ async fn check_account(client: &Client, name: &str, id: &str) -> Result<Option<S
 }
 
 fn wrong_account_warning(name: &str, id: &str, candidates: &[Person]) -> Option<String> {
-    let mut near = Suggestions::to(name);
+    let mut suggestions = Suggestions::to(name);
     for other in candidates.iter().filter(|other| other.id != id) {
-        near.consider(&other.subject);
-        near.consider(&other.user_name);
+        suggestions.consider(&other.subject);
+        suggestions.consider(&other.user_name);
     }
-    let question = near.question();
-    (!question.is_empty()).then(|| format!("warning: {name:?} has no profile and may never have signed in{question}"))
+    let hint = suggestions.hint();
+    (!hint.is_empty()).then(|| format!("warning: {name:?} has no profile and may never have signed in{hint}"))
 }
 
 /// Resolves several users to their ids, preserving the order.
@@ -148,16 +149,16 @@ pub(crate) async fn person_ids(client: &Client, people: &[String]) -> Result<Vec
 
 /// Like [`person_id`], but an unknown subject gets a new id, with a note on standard error.
 pub(crate) async fn new_person_id(client: &Client, person: &str) -> Result<String> {
-    let near = match find(client, person).await? {
+    let suggestions = match find(client, person).await? {
         Ok(id) => return Ok(id),
-        Err(near) => near,
+        Err(suggestions) => suggestions,
     };
-    let made = client.resolve_person(&normalized(person)).await?;
+    let created = client.resolve_person(&normalized(person)).await?;
     eprintln!(
         "note: {person:?} has never signed in; this will apply to the user who signs in with that name{}",
-        near.question()
+        suggestions.hint()
     );
-    Ok(made.id)
+    Ok(created.id)
 }
 
 /// Returns the id of an existing user, or else suggestions of similar names.
@@ -170,15 +171,15 @@ async fn find(client: &Client, person: &str) -> Result<Result<String, Suggestion
         Err(error) if error.reason() == Some(Refusal::PersonUnknown.reason()) => {}
         Err(error) => return Err(error.into()),
     }
-    let (wanted, mut near, mut same, mut token) =
+    let (wanted, mut suggestions, mut matching_ids, mut token) =
         (normalized(person), Suggestions::to(person), Vec::new(), String::new());
     loop {
         let page = client.people(BATCH as i32, &token).await?;
         for known in page.people {
-            near.consider(&known.subject);
-            near.consider(&known.user_name);
+            suggestions.consider(&known.subject);
+            suggestions.consider(&known.user_name);
             if normalized(&known.subject) == wanted {
-                same.push(known.id);
+                matching_ids.push(known.id);
             }
         }
         token = page.next_page_token;
@@ -186,13 +187,13 @@ async fn find(client: &Client, person: &str) -> Result<Result<String, Suggestion
             break;
         }
     }
-    match same.len() {
-        0 => Ok(Err(near)),
-        1 => Ok(Ok(same.remove(0))),
+    match matching_ids.len() {
+        0 => Ok(Err(suggestions)),
+        1 => Ok(Ok(matching_ids.remove(0))),
         _ => Err(Failure::usage(format!(
             "{person:?} matches {} users; use one of these ids: {}",
-            same.len(),
-            same.join(", ")
+            matching_ids.len(),
+            matching_ids.join(", ")
         ))
         .into()),
     }
@@ -225,11 +226,11 @@ mod tests {
             let (subject, user_name, name) = (subject.into(), user_name.into(), name.into());
             display_name(Person { subject, user_name, name, ..Person::default() }).1
         };
-        let drawn = "3dfe1f30af1026d81d0e554a837bfc64";
+        let generated = "3dfe1f30af1026d81d0e554a837bfc64";
         assert_eq!(shown("alice", "alice@example.com", "Alice"), "alice");
-        assert_eq!(shown(drawn, "ravi@example.com", "Ravi Kumar"), "ravi@example.com");
+        assert_eq!(shown(generated, "ravi@example.com", "Ravi Kumar"), "ravi@example.com");
         assert_eq!(shown("91c5e0aa-4b7e-4d2a-9f1c-0a1b2c3d4e5f", "", "Ravi Kumar"), "Ravi Kumar");
-        assert_eq!(shown(drawn, "", ""), drawn);
+        assert_eq!(shown(generated, "", ""), generated);
     }
 
     #[test]

@@ -15,13 +15,13 @@ use crate::exit::Failure;
 use crate::output::{render, waiting::waiting_for};
 
 /// The number of rooms to request per page.
-const PAGE: i32 = 1_000;
+const PAGE_SIZE: i32 = 1_000;
 
 /// Fetches all rooms that match the filter.
 pub(crate) async fn rooms(client: &Client, filter: RoomFilter) -> Result<Vec<Room>> {
     let (mut rooms, mut token) = (Vec::new(), String::new());
     loop {
-        let page = client.list_rooms_as_of(filter, PAGE, &token).await?;
+        let page = client.list_rooms_as_of(filter, PAGE_SIZE, &token).await?;
         render::note_incomplete(page.incomplete);
         rooms.extend(page.rooms);
         token = page.next_page_token;
@@ -34,7 +34,7 @@ pub(crate) async fn rooms(client: &Client, filter: RoomFilter) -> Result<Vec<Roo
 /// Returns the titles of the rooms, keyed by room id.
 pub(crate) async fn titles(client: &Client, rooms: &[Room]) -> HashMap<String, String> {
     let mut names = NameCache::default();
-    names.learn(client, rooms.iter().flat_map(|room| room.peers.iter().chain([&room.peer])).map(String::as_str)).await;
+    names.fetch(client, rooms.iter().flat_map(|room| room.peers.iter().chain([&room.peer])).map(String::as_str)).await;
     let title = |room: &Room| match room.peer.as_str() {
         "" if room.group_talk && room.peers.is_empty() => "me".to_owned(),
         "" if room.group_talk => group_title(room.peers.iter().map(|peer| names.show(peer))),
@@ -66,36 +66,36 @@ async fn find(client: &Client, room: &str, filter: RoomFilter) -> Result<String>
     if is_id(room) {
         return Ok(room.to_owned());
     }
-    let what = "all shards to list their rooms; pass a room id to avoid this lookup";
-    let titles = titles(client, &waiting_for(what, rooms(client, filter)).await?).await;
-    let (whose, list) = match filter {
+    let awaited = "all shards to list their rooms; pass a room id to avoid this lookup";
+    let titles = titles(client, &waiting_for(awaited, rooms(client, filter)).await?).await;
+    let (description, list) = match filter {
         RoomFilter::Public => ("public room", "hansard room list --public"),
         _ => ("room of yours", "hansard room list"),
     };
-    pick(room, &titles, whose, list).map_err(Into::into)
+    pick(room, &titles, description, list).map_err(Into::into)
 }
 
-fn pick(room: &str, titles: &HashMap<String, String>, whose: &str, list: &str) -> Result<String, Failure> {
+fn pick(room: &str, titles: &HashMap<String, String>, description: &str, list: &str) -> Result<String, Failure> {
     let mut wanted = normalized(room);
     if room.contains(',') && !titles.values().any(|title| normalized(title) == wanted) {
         // The members of a group DM may be named in any order.
         wanted = group_title(room.split(','));
     }
-    let mut same: Vec<&str> =
+    let mut matching_ids: Vec<&str> =
         titles.iter().filter(|(_, title)| normalized(title) == wanted).map(|(id, _)| id.as_str()).collect();
-    same.sort_unstable();
-    match same[..] {
-        [one] => Ok(one.to_owned()),
+    matching_ids.sort_unstable();
+    match matching_ids[..] {
+        [only_id] => Ok(only_id.to_owned()),
         [] => {
-            let mut near = Suggestions::to(room);
-            titles.values().for_each(|title| near.consider(title));
+            let mut suggestions = Suggestions::to(room);
+            titles.values().for_each(|title| suggestions.consider(title));
             // The exit code is "refused" rather than "not found", because scripts rely on it.
-            Err(Failure::refused(format!("no {whose} is named {room:?}; see `{list}`{}", near.question())))
+            Err(Failure::refused(format!("no {description} is named {room:?}; see `{list}`{}", suggestions.hint())))
         }
         _ => Err(Failure::usage(format!(
             "{} rooms are named {room:?}; use one of these ids: {}",
-            same.len(),
-            same.join(", ")
+            matching_ids.len(),
+            matching_ids.join(", ")
         ))),
     }
 }

@@ -1,7 +1,7 @@
 //! "Did you mean" suggestions for a name that was not found: known names that differ by a typo, or that start with it.
 
 /// The maximum number of suggestions.
-const MOST: usize = 3;
+const MAX_SUGGESTIONS: usize = 3;
 /// The maximum edit distance between the wanted name and a suggestion.
 const MAX_EDITS: usize = 2;
 /// One edit is allowed per this many characters of the name. It is also the minimum length for a prefix match.
@@ -34,12 +34,12 @@ impl Suggestions {
         if distance <= allowed && !self.found.iter().any(|(_, known)| known == name) {
             self.found.push((distance, name.to_owned()));
             self.found.sort();
-            self.found.truncate(MOST);
+            self.found.truncate(MAX_SUGGESTIONS);
         }
     }
 
     /// Returns the "did you mean" text to append to an error message, or an empty string if no name is close.
-    pub(crate) fn question(&self) -> String {
+    pub(crate) fn hint(&self) -> String {
         let names: Vec<String> = self.found.iter().map(|(_, name)| format!("{name:?}")).collect();
         if names.is_empty() { String::new() } else { format!("; did you mean {}?", names.join(" or ")) }
     }
@@ -49,20 +49,20 @@ impl Suggestions {
 mod tests {
     use super::*;
 
-    fn question(wanted: &str, names: &[&str]) -> String {
-        let mut near = Suggestions::to(wanted);
-        names.iter().for_each(|name| near.consider(name));
-        near.question()
+    fn hint(wanted: &str, names: &[&str]) -> String {
+        let mut suggestions = Suggestions::to(wanted);
+        names.iter().for_each(|name| suggestions.consider(name));
+        suggestions.hint()
     }
 
     #[test]
     fn suggests_names_for_typos_and_prefixes() {
         let people = ["alice", "bob", "carol", "zoe@example.com"];
-        assert_eq!(question("bbo", &["bob", "bob"]), "; did you mean \"bob\"?");
-        assert_eq!(question("Alcie", &people), "; did you mean \"alice\"?");
-        assert_eq!(question("zoe", &people), "; did you mean \"zoe@example.com\"?");
-        assert_eq!(question("newcomer", &people), "");
-        assert_eq!(question("al", &people), "");
-        assert_eq!(question("room", &["rooma", "roomb", "roomc", "roomd"]).matches("room").count(), 3);
+        assert_eq!(hint("bbo", &["bob", "bob"]), "; did you mean \"bob\"?");
+        assert_eq!(hint("Alcie", &people), "; did you mean \"alice\"?");
+        assert_eq!(hint("zoe", &people), "; did you mean \"zoe@example.com\"?");
+        assert_eq!(hint("newcomer", &people), "");
+        assert_eq!(hint("al", &people), "");
+        assert_eq!(hint("room", &["rooma", "roomb", "roomc", "roomd"]).matches("room").count(), 3);
     }
 }

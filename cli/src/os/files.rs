@@ -27,16 +27,16 @@ pub(crate) fn private_directory(path: &Path) -> Result<()> {
 }
 
 fn replace(path: &Path, bytes: &[u8], mode: u32) -> Result<()> {
-    let mut beside = path.as_os_str().to_owned();
-    beside.push(format!(".{}", std::process::id()));
-    let beside = PathBuf::from(beside);
+    let mut temp_path = path.as_os_str().to_owned();
+    temp_path.push(format!(".{}", std::process::id()));
+    let temp_path = PathBuf::from(temp_path);
     // Remove any temporary file of an earlier process with the same pid, because it may have different permissions.
-    let _ = fs::remove_file(&beside);
+    let _ = fs::remove_file(&temp_path);
     let write = || -> std::io::Result<()> {
-        let mut file = OpenOptions::new().write(true).create_new(true).mode(mode).open(&beside)?;
+        let mut file = OpenOptions::new().write(true).create_new(true).mode(mode).open(&temp_path)?;
         file.write_all(bytes)?;
         file.sync_all()?;
-        fs::rename(&beside, path)
+        fs::rename(&temp_path, path)
     };
     write().with_context(|| format!("cannot write {}", path.display()))
 }

@@ -7,23 +7,23 @@ use std::time::Duration;
 use tokio::time::timeout;
 
 /// The interval between two progress lines.
-const EVERY: Duration = Duration::from_secs(5);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Awaits `work`, and prints the result of `progress` every few seconds if standard error is a terminal.
-pub(crate) async fn with_progress<T>(work: impl Future<Output = T>, how_far: impl Fn() -> String) -> T {
-    let is_watched = io::stderr().is_terminal();
-    let tell = || {
-        if is_watched {
-            eprintln!("{}", how_far());
+pub(crate) async fn with_progress<T>(work: impl Future<Output = T>, progress: impl Fn() -> String) -> T {
+    let is_terminal = io::stderr().is_terminal();
+    let report = || {
+        if is_terminal {
+            eprintln!("{}", progress());
         }
     };
-    with_calls(EVERY, work, tell).await
+    with_periodic_callback(PROGRESS_INTERVAL, work, report).await
 }
 
-async fn with_calls<T>(every: Duration, work: impl Future<Output = T>, call: impl Fn()) -> T {
+async fn with_periodic_callback<T>(interval: Duration, work: impl Future<Output = T>, call: impl Fn()) -> T {
     let mut work = pin!(work);
     loop {
-        match timeout(every, work.as_mut()).await {
+        match timeout(interval, work.as_mut()).await {
             Ok(done) => return done,
             Err(_) => call(),
         }
@@ -38,8 +38,8 @@ mod tests {
 
     #[tokio::test]
     async fn work_continues_between_progress_callbacks() {
-        let told = Semaphore::new(0);
-        let work = async { told.acquire_many(3).await.map(|_| "done").unwrap() };
-        assert_eq!(with_calls(Duration::from_millis(1), work, || told.add_permits(1)).await, "done");
+        let calls = Semaphore::new(0);
+        let work = async { calls.acquire_many(3).await.map(|_| "done").unwrap() };
+        assert_eq!(with_periodic_callback(Duration::from_millis(1), work, || calls.add_permits(1)).await, "done");
     }
 }

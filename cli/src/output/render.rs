@@ -28,11 +28,11 @@ pub(crate) fn object<M: Message + Name>(message: &M) -> anyhow::Result<Map<Strin
 }
 
 /// The widths of the seq and time columns of an event line.
-const SEQ: usize = 5;
-const TIME: usize = 19;
+const SEQ_WIDTH: usize = 5;
+const TIME_WIDTH: usize = 19;
 
 /// The maximum number of characters of a message that a table shows.
-const EXCERPT: usize = 100;
+const EXCERPT_CHARS: usize = 100;
 
 /// Prints a human-readable table.
 pub(crate) fn table(headers: &[&str], rows: impl IntoIterator<Item = Vec<String>>) -> anyhow::Result<()> {
@@ -97,15 +97,16 @@ pub(crate) fn event(event: &Event, sender: &str, person: &str) -> String {
 
 /// Like [`event`], with `time` formatting the timestamps.
 pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, person: &str) -> String {
-    let why = if event.recovered { "recovered after a failover" } else { "held for review" };
-    let held = event.written.map_or_else(String::new, |at| format!(" (written {}, and {why})", time(at.seconds)));
+    let delay_reason = if event.recovered { "recovered after a failover" } else { "held for review" };
+    let held =
+        event.written.map_or_else(String::new, |at| format!(" (written {}, and {delay_reason})", time(at.seconds)));
     let lost_since = event.lost_since.map_or_else(String::new, |at| time(at.seconds));
     let due = event.due.map_or_else(String::new, |at| time(at.seconds));
     let time = event.time.as_ref().map_or_else(String::new, |at| time(at.seconds));
     let sender = bold(&printable(sender));
-    let because = if event.reason.is_empty() { String::new() } else { format!(": {}", event.reason) };
-    let files = event.files.iter().fold(String::new(), |all, one| all + " [" + &file(one) + "]");
-    let what = match event.kind.as_str() {
+    let reason_suffix = if event.reason.is_empty() { String::new() } else { format!(": {}", event.reason) };
+    let files = event.files.iter().fold(String::new(), |all, attachment| all + " [" + &file(attachment) + "]");
+    let description = match event.kind.as_str() {
         "message" if event.text.is_empty() => " (deleted)".to_owned(),
         "message" if event.call => format!("started a call: {}", event.text),
         "message" if event.thread_seq > 0 => format!(" {}{files} (in reply to {})", event.text, event.thread_seq),
@@ -113,12 +114,12 @@ pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, per
         // A message that has only attachments uses the file names as its text.
         "message" if event.text == names(&event.files) => files,
         "message" => format!(" {}{files}", event.text),
-        "file_judged" | "file_released" => judged(event),
+        "file_judged" | "file_released" => describe_verdict(event),
         "edit" => format!("edited {}: {}", event.target_seq, event.text),
-        "redaction" => format!("deleted {}{because}", event.target_seq),
+        "redaction" => format!("deleted {}{reason_suffix}", event.target_seq),
         "reaction" => format!("reacted to {} with {}", event.target_seq, event.reaction),
         "reaction_ended" => format!("removed the reaction {} from {}", event.reaction, event.target_seq),
-        "erased" => format!("erased {}{because}", seqs(&event.gone_seqs)),
+        "erased" => format!("erased {}{reason_suffix}", seqs(&event.gone_seqs)),
         "expired" => format!("the retention period of {} expired", seqs(&event.gone_seqs)),
         "pinned" => format!("pinned {}", event.target_seq),
         "unpinned" => format!("unpinned {}", event.target_seq),
@@ -142,10 +143,10 @@ pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, per
         "joined" => "joined".to_owned(),
         "left" => "left".to_owned(),
         "invited" => format!("invited {person}"),
-        "removed" => format!("removed {person}{because}"),
+        "removed" => format!("removed {person}{reason_suffix}"),
         "role" => format!("made {person} {}", role(event.role)),
-        "closed" => format!("closed the room{because}"),
-        "owner_named" => format!("made {person} owner, as an operator{because}"),
+        "closed" => format!("closed the room{reason_suffix}"),
+        "owner_named" => format!("made {person} owner, as an operator{reason_suffix}"),
         "topic" => format!("set the topic: {}", event.topic),
         "renamed" => format!("renamed the room to {}", event.name),
         "archived" => "archived the room".to_owned(),
@@ -161,10 +162,10 @@ pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, per
         "acknowledgement_reminded" => format!("reminded members to confirm {}", event.target_seq),
         "scheduled" => format!("scheduled for {due}: {}", event.text),
         "schedule_cancelled" => format!("cancelled scheduled message {}", event.target_seq),
-        "schedule_failed" => format!("scheduled message {} was not sent{because}", event.target_seq),
+        "schedule_failed" => format!("scheduled message {} was not sent{reason_suffix}", event.target_seq),
         other => format!("{other} (entry {})", event.seq),
     };
-    format!("{:>SEQ$} {time} {sender} {}{held}", event.seq, printable(&what))
+    format!("{:>SEQ_WIDTH$} {time} {sender} {}{held}", event.seq, printable(&description))
 }
 
 /// Returns the sentence with which every command reports the possible data loss of a failover.
@@ -174,7 +175,7 @@ pub(crate) fn may_be_lost(office: &str, since: &str, until: &str) -> String {
 
 /// Returns the start of a message's text, followed by the names of its files.
 pub(crate) fn excerpt(event: &Event) -> String {
-    let mut text: String = event.text.chars().take(EXCERPT).collect();
+    let mut text: String = event.text.chars().take(EXCERPT_CHARS).collect();
     if text.len() < event.text.len() {
         text.push('…');
     }
@@ -199,7 +200,7 @@ pub(crate) fn file(file: &File) -> String {
     format!("{}, {kib} KiB{state}", file.name)
 }
 
-fn judged(event: &Event) -> String {
+fn describe_verdict(event: &Event) -> String {
     let verdict = event.file_verdict.clone().unwrap_or_default();
     let state = match verdict.state() {
         FileState::Clean => "can be opened",
@@ -220,12 +221,17 @@ pub(crate) fn reactions(counts: &[ReactionCount]) -> String {
         let own = if count.own { "*" } else { "" };
         format!("{} {}{own}", printable(&count.reaction), count.people)
     };
-    format!("{:1$}{2}", "", SEQ + TIME + 2, counts.iter().map(shown).collect::<Vec<_>>().join("  "))
+    format!("{:1$}{2}", "", SEQ_WIDTH + TIME_WIDTH + 2, counts.iter().map(shown).collect::<Vec<_>>().join("  "))
 }
 
 /// Formats the line with the reply count below a message.
 pub(crate) fn replies(count: u64) -> String {
-    format!("{:1$}{2}", "", SEQ + TIME + 2, if count == 1 { "1 reply".to_owned() } else { format!("{count} replies") })
+    format!(
+        "{:1$}{2}",
+        "",
+        SEQ_WIDTH + TIME_WIDTH + 2,
+        if count == 1 { "1 reply".to_owned() } else { format!("{count} replies") }
+    )
 }
 
 /// Returns the display name of a role.
@@ -264,7 +270,7 @@ pub(crate) fn note_incomplete(incomplete: bool) {
 }
 
 /// Warns that an invitation or reset link to this URL cannot be opened on another machine.
-pub(crate) fn warn_of_local_link(url: &str) {
+pub(crate) fn warn_about_local_link(url: &str) {
     if url.starts_with("http://localhost:") {
         eprintln!("warning: this link points to localhost; set the web client's public address with --url");
     }

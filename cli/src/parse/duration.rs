@@ -4,23 +4,23 @@ use std::time::Duration;
 
 /// Parses `90s`, `15m`, `12h`, `30d`, or a combination such as `1h30m`.
 pub(crate) fn parse(text: &str) -> Result<Duration, String> {
-    let wrong = || format!("invalid duration {text:?}; use a format such as 90s, 15m, 12h or 30d");
+    let invalid = || format!("invalid duration {text:?}; use a format such as 90s, 15m, 12h or 30d");
     let mut seconds = 0_u64;
     let mut rest = text.trim();
     while !rest.is_empty() {
-        let digits = rest.find(|c: char| !c.is_ascii_digit()).ok_or_else(wrong)?;
-        let count: u64 = rest[..digits].parse().map_err(|_| wrong())?;
-        let unit = match rest[digits..].chars().next().ok_or_else(wrong)? {
+        let digits = rest.find(|c: char| !c.is_ascii_digit()).ok_or_else(invalid)?;
+        let count: u64 = rest[..digits].parse().map_err(|_| invalid())?;
+        let unit = match rest[digits..].chars().next().ok_or_else(invalid)? {
             's' => 1,
             'm' => 60,
             'h' => 3_600,
             'd' => 86_400,
-            _ => return Err(wrong()),
+            _ => return Err(invalid()),
         };
-        seconds = count.checked_mul(unit).and_then(|more| seconds.checked_add(more)).ok_or_else(wrong)?;
+        seconds = count.checked_mul(unit).and_then(|more| seconds.checked_add(more)).ok_or_else(invalid)?;
         rest = &rest[digits + 1..];
     }
-    if seconds == 0 { Err(wrong()) } else { Ok(Duration::from_secs(seconds)) }
+    if seconds == 0 { Err(invalid()) } else { Ok(Duration::from_secs(seconds)) }
 }
 
 #[cfg(test)]
@@ -33,8 +33,8 @@ mod tests {
         assert_eq!(seconds("90s"), Ok(90));
         assert_eq!(seconds("30d"), Ok(2_592_000));
         assert_eq!(seconds("1h30m"), Ok(5_400));
-        for wrong in ["", "0s", "h", "5", "5y", "-1s", "1.5h", "999999999999999999d", "5é"] {
-            assert!(seconds(wrong).is_err(), "{wrong:?} was accepted");
+        for invalid in ["", "0s", "h", "5", "5y", "-1s", "1.5h", "999999999999999999d", "5é"] {
+            assert!(seconds(invalid).is_err(), "{invalid:?} was accepted");
         }
     }
 }

@@ -8,9 +8,9 @@ use hansard_storage::{Options, RocksOptions, Store};
 /// The number of entries between two snapshots.
 const SNAPSHOT_ENTRIES: u64 = 100;
 /// The size of a log segment, in bytes. The test's entries are much smaller than a quarter of a segment.
-const SEGMENT: u64 = 512 << 10;
+const SEGMENT_BYTES: u64 = 512 << 10;
 /// The environment variable that makes the disk appear full.
-const FULL: &str = "FAILPOINTS_FULL_DISK";
+const FULL_DISK_VAR: &str = "FAILPOINTS_FULL_DISK";
 
 /// Adjusts the configuration of a node that a fail point test has started. Any other node is left unchanged.
 pub(super) fn prepare(config: NodeConfig, seams: Seams) -> (NodeConfig, Seams) {
@@ -23,12 +23,12 @@ pub(super) fn prepare(config: NodeConfig, seams: Seams) -> (NodeConfig, Seams) {
 
 fn small(options: Options) -> Options {
     Options {
-        segment_bytes: SEGMENT,
-        log_target_bytes: 3 * SEGMENT,
+        segment_bytes: SEGMENT_BYTES,
+        log_target_bytes: 3 * SEGMENT_BYTES,
         spare_segments: 1,
-        ballast_bytes: SEGMENT,
+        ballast_bytes: SEGMENT_BYTES,
         stop_accepting_below: 0,
-        free_ballast_below: if std::env::var_os(FULL).is_some() { u64::MAX } else { 0 },
+        free_ballast_below: if std::env::var_os(FULL_DISK_VAR).is_some() { u64::MAX } else { 0 },
         ..options
     }
 }

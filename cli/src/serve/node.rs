@@ -60,15 +60,16 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     let pushes = hansard_push::Counters::default();
     let push = settings.push_config.as_deref().zip(record.clone());
     let push = push.map(|(file, record)| push::for_node(file, record, pushes.clone())).transpose()?;
-    let (scanner, most) = (settings.scan.as_deref().unwrap_or_default(), settings.files_max_bytes);
+    let (scanner, max_file_bytes) = (settings.scan.as_deref().unwrap_or_default(), settings.files_max_bytes);
     let unscanned = Some(scanner).filter(|scanner| *scanner == NO_SCANNER);
-    let keeper = settings
+    let file_worker = settings
         .files
         .as_deref()
         .map(|place| files::FileKeeper::new(format!("files@{}", config.name), place, unscanned));
-    let keeper = keeper.transpose()?;
+    let file_worker = file_worker.transpose()?;
     let scans = hansard_scan::Counters::default();
-    let scan = scan::for_node(&config.name, scanner, settings.files.as_deref().zip(record.as_ref()), most, &scans)?;
+    let scan =
+        scan::for_node(&config.name, scanner, settings.files.as_deref().zip(record.as_ref()), max_file_bytes, &scans)?;
     let (export, search) = (settings.export_folder.clone(), settings.search_folder.clone());
     if args.check_config {
         if let Some(tls) = &config.tls {
@@ -102,37 +103,38 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     pushes.register(&handle.inspector().registry());
     let export = record.clone().zip(export);
     let export = export.map(|(record, folder)| tokio::spawn(export::host(record, format!("export@{name}"), folder)));
-    let keeper = record.clone().zip(keeper).map(|(record, keeper)| tokio::spawn(files::host(record, keeper)));
+    let file_worker =
+        record.clone().zip(file_worker).map(|(record, file_worker)| tokio::spawn(files::host(record, file_worker)));
     let search = record.zip(search);
     let search = search.map(|(record, folder)| tokio::spawn(search::host(record, format!("search@{name}"), folder)));
     let digest = digest.map(|digest| tokio::spawn(digest::host(digest)));
     let scan = scan.map(|scan| tokio::spawn(scan::host(scan)));
     let push = push.map(|push| tokio::spawn(push::host(push)));
-    let workers: Vec<_> = [export, search, digest, keeper, scan, push].into_iter().flatten().collect();
+    let workers: Vec<_> = [export, search, digest, file_worker, scan, push].into_iter().flatten().collect();
     let stopped = tokio::select! {
         signal = stop_signal() => Ok(signal?),
-        why = handle.misplaced() => Err(why),
+        reason = handle.fatal_error() => Err(reason),
         never = requests::serve(&handle, &data) => match never {},
     };
     if stopped.is_ok() {
         tokio::select! {
             () = handle.await_turn() => {}
             _ = stop_signal() => {}
-            _ = handle.misplaced() => {}
+            _ = handle.fatal_error() => {}
         }
     }
     tracing::info!(node = %name, signal = stopped.as_ref().ok(), "node draining");
     workers.iter().for_each(JoinHandle::abort);
     handle.shutdown().await;
-    if let Err(why) = stopped {
-        anyhow::bail!("{name} cannot continue: {why}");
+    if let Err(reason) = stopped {
+        anyhow::bail!("{name} cannot continue: {reason}");
     }
     tracing::info!(node = %name, "node stopped");
     Ok(Exit::Ok)
 }
 
 /// How long the nodes can be unreachable before a hosted worker reports an error.
-const PATIENCE: Duration = Duration::from_secs(60);
+const WORKER_UNREACHABLE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Returns the audit log client for hosted workers, or `None` if the settings enable no worker.
 fn hosted_record(settings: &NodeSettings, config: &NodeConfig) -> Result<Option<Record>> {
@@ -154,6 +156,6 @@ fn hosted_record(settings: &NodeSettings, config: &NodeConfig) -> Result<Option<
     };
     let own = config.advertise.clone().unwrap_or_else(|| config.listen.clone());
     let nodes = std::iter::once(own).chain(config.seeds.iter().cloned()).collect();
-    let record = RecordConfig { nodes, site: config.site.clone(), tls, patience: PATIENCE };
+    let record = RecordConfig { nodes, site: config.site.clone(), tls, retry_timeout: WORKER_UNREACHABLE_TIMEOUT };
     Ok(Some(Record::new(record, settings::transport(&settings.reach)?)?))
 }

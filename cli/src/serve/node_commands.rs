@@ -52,21 +52,21 @@ pub(super) async fn run(command: NodeCommand) -> Result<Exit> {
 }
 
 async fn status(args: StatusArgs) -> Result<Exit> {
-    let mut answer = status::query(&args.data).await?;
+    let mut response = status::query(&args.data).await?;
     if args.output == Output::Json {
-        if let Some(answer) = answer.as_object_mut() {
-            answer.remove("metrics");
+        if let Some(response) = response.as_object_mut() {
+            response.remove("metrics");
         }
-        print::line(&answer.to_string())?;
+        print::line(&response.to_string())?;
         return Ok(Exit::Ok);
     }
-    print::line(&headline(&answer["node"]))?;
+    print::line(&headline(&response["node"]))?;
     if args.jobs {
-        let jobs = answer["jobs"].as_array().context("this node runs an earlier release that cannot list jobs")?;
+        let jobs = response["jobs"].as_array().context("this node runs an earlier release that cannot list jobs")?;
         render::table(&["job", "period", "purpose"], jobs.iter().map(job_row))?;
         return Ok(Exit::Ok);
     }
-    match status::cluster_of(&answer) {
+    match status::cluster_of(&response) {
         Some(cluster) => {
             print::line("this node's view of the cluster:")?;
             show_status(Output::Table, &GetClusterStatusResponse { unconfirmed: false, ..cluster })?;

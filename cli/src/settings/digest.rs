@@ -48,6 +48,6 @@ pub(crate) fn digest_config(settings: &DigestSettings, name: String) -> DigestCo
         from: settings.mail_from.clone(),
         link: settings.public_url.clone(),
         away: Duration::from_secs(60 * settings.away_minutes),
-        every: Duration::from_secs(settings.look_seconds.max(1)),
+        poll_interval: Duration::from_secs(settings.look_seconds.max(1)),
     }
 }

@@ -11,7 +11,8 @@ use serde_json::{Map, Value};
 use super::table::Table;
 
 /// Environment variables that belong to other commands, and so are not reported as unknown settings.
-const FOREIGN: [&str; 9] = ["cluster_key", "config", "router", "token", "token_file", "ca", "output", "gen", "files"];
+const OTHER_COMMANDS_VARS: [&str; 9] =
+    ["cluster_key", "config", "router", "token", "token_file", "ca", "output", "gen", "files"];
 
 /// Merges the layers. Flags override the environment, which overrides the file, even if they use different names for a
 /// renamed setting.
@@ -35,7 +36,7 @@ fn read<T: Table>(
 ) -> Result<Map<String, Value>> {
     let mut keys = T::keys();
     keys.extend(T::SETTINGS.iter().filter_map(|setting| Some(Key::new(T::new_name(setting)?, setting.key.kind))));
-    let mut layer: Map<String, Value> = config::load(&keys, file, environment, &FOREIGN, &Map::new())?;
+    let mut layer: Map<String, Value> = config::load(&keys, file, environment, &OTHER_COMMANDS_VARS, &Map::new())?;
     for &(new, old) in T::RENAMED {
         if let Some(value) = layer.remove(new)
             && layer.insert(old.to_owned(), value).is_some()
@@ -69,10 +70,10 @@ mod tests {
     }
 
     fn check_rename<T: Table + DeserializeOwned + Serialize>(new: &str, old: &str) {
-        for (one, other) in [(new, old), (old, new)] {
-            assert_eq!(load::<T>(&[one], &[], &[]).unwrap()[old], 1);
-            assert_eq!(load::<T>(&[other], &[one], &[]).unwrap()[old], 2);
-            assert_eq!(load::<T>(&[other], &[other], &[one]).unwrap()[old], 3);
+        for (winner, overridden) in [(new, old), (old, new)] {
+            assert_eq!(load::<T>(&[winner], &[], &[]).unwrap()[old], 1);
+            assert_eq!(load::<T>(&[overridden], &[winner], &[]).unwrap()[old], 2);
+            assert_eq!(load::<T>(&[overridden], &[overridden], &[winner]).unwrap()[old], 3);
         }
         assert!(load::<T>(&[new], &[], &[]).unwrap().get(new).is_none(), "output keeps the old key");
         assert!(load::<T>(&[new, old], &[], &[]).unwrap_err().to_string().contains("sets both"));

@@ -41,8 +41,8 @@ names in the same source is an error.
 fn rows<T: Table>(page: &mut String, title: &str) {
     write!(page, "\n## {title}\n\n| Key | Value | Default | Description |\n|---|---|---|---|\n").unwrap();
     for setting in T::SETTINGS {
-        let (help, said) = match setting.help.rsplit_once(" [default: ") {
-            Some((help, standard)) => (help, standard.trim_end_matches(']').to_owned()),
+        let (help, default_cell) = match setting.help.rsplit_once(" [default: ") {
+            Some((help, default_text)) => (help, default_text.trim_end_matches(']').to_owned()),
             None if setting.default.is_empty() => (setting.help, String::new()),
             None => (setting.help, format!("`{}`", setting.default)),
         };
@@ -52,7 +52,7 @@ fn rows<T: Table>(page: &mut String, title: &str) {
             None => format!("`{}`", setting.key.name),
         };
         let [value, help] = [setting.value, help].map(|cell| cell.replace('|', "\\|"));
-        writeln!(page, "| {name} | {value}{secret} | {said} | {help} |").unwrap();
+        writeln!(page, "| {name} | {value}{secret} | {default_cell} | {help} |").unwrap();
     }
 }
 
@@ -69,6 +69,6 @@ fn the_generated_page_of_settings_is_up_to_date() {
     if std::env::var_os("HANSARD_GEN").is_some() {
         std::fs::write(&path, &page).unwrap();
     }
-    let kept = std::fs::read_to_string(&path).unwrap_or_default();
-    assert!(kept == page, "docs/operate/settings.md is not up to date: run `make gen`");
+    let current = std::fs::read_to_string(&path).unwrap_or_default();
+    assert!(current == page, "docs/operate/settings.md is not up to date: run `make gen`");
 }

@@ -44,10 +44,10 @@ pub(crate) fn show<T: Table + Serialize>(settings: &T) -> Result<()> {
 
 /// Formats the effective settings as one line without secrets, for the startup log.
 pub(crate) fn log_line<T: Table + Serialize>(settings: &T) -> Result<String> {
-    Ok(in_a_line(&toml_lines(&T::keys(), settings)?))
+    Ok(join_lines(&toml_lines(&T::keys(), settings)?))
 }
 
-fn in_a_line(lines: &[String]) -> String {
+fn join_lines(lines: &[String]) -> String {
     lines.iter().map(|line| line.trim()).collect::<Vec<_>>().join("; ")
 }
 
@@ -135,7 +135,7 @@ mod tests {
         ];
         let settings =
             json!({"site": "a@b", "password": "s3", "collector": "https://me:s3@host:1/x@y", "rates": {"sends": 5}});
-        let said = in_a_line(&toml_lines(&keys, &settings).unwrap());
-        assert_eq!(said, r#"site = "a@b"; # password is set.; collector = "https://host:1/x@y"; [rates]; sends = 5"#);
+        let line = join_lines(&toml_lines(&keys, &settings).unwrap());
+        assert_eq!(line, r#"site = "a@b"; # password is set.; collector = "https://host:1/x@y"; [rates]; sends = 5"#);
     }
 }

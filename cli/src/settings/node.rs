@@ -113,13 +113,13 @@ pub(crate) fn config(settings: &mut NodeSettings) -> Result<NodeConfig> {
 }
 
 fn node_id(text: &str) -> Result<u64> {
-    let wrong = || {
+    let invalid = || {
         format!(
             "bad configuration: invalid rejoin value {text:?}; expected a numeric node id, as shown by `hansard \
              cluster status`"
         )
     };
-    text.parse().with_context(wrong)
+    text.parse().with_context(invalid)
 }
 
 fn keyring(file: PathBuf) -> Result<Arc<Keyring>> {
@@ -148,7 +148,7 @@ mod tests {
     #[test]
     fn default_settings_match_default_node_config() {
         let mut settings = NodeSettings { name: Some("node1".to_owned()), ..NodeSettings::default() };
-        let standard = NodeConfig::new("node1".to_owned(), "default".to_owned(), PathBuf::from("data/node"));
-        assert_eq!(format!("{:?}", config(&mut settings).unwrap()), format!("{standard:?}"));
+        let expected = NodeConfig::new("node1".to_owned(), "default".to_owned(), PathBuf::from("data/node"));
+        assert_eq!(format!("{:?}", config(&mut settings).unwrap()), format!("{expected:?}"));
     }
 }

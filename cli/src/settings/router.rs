@@ -179,10 +179,11 @@ mod tests {
     #[test]
     fn default_settings_match_default_router_config() {
         let mut settings = RouterSettings { name: Some("router1".to_owned()), ..RouterSettings::default() };
-        let told = serde_json::to_value(config(&mut settings).unwrap()).unwrap();
-        let few = ["name", "site", "grpc_listen", "ws_listen", "metrics_listen", "nodes", "jwks", "issuer"];
-        let few: serde_json::Map<_, _> = few.iter().map(|key| ((*key).to_owned(), told[key].clone())).collect();
-        let standard: RouterConfig = serde_json::from_value(few.into()).unwrap();
-        assert_eq!(told, serde_json::to_value(standard).unwrap());
+        let actual = serde_json::to_value(config(&mut settings).unwrap()).unwrap();
+        let required = ["name", "site", "grpc_listen", "ws_listen", "metrics_listen", "nodes", "jwks", "issuer"];
+        let required: serde_json::Map<_, _> =
+            required.iter().map(|key| ((*key).to_owned(), actual[key].clone())).collect();
+        let expected: RouterConfig = serde_json::from_value(required.into()).unwrap();
+        assert_eq!(actual, serde_json::to_value(expected).unwrap());
     }
 }

@@ -133,8 +133,8 @@ impl Setting {
     /// Returns the setting's flag, without the leading dashes. Tables have no flag. Secrets have none either, because
     /// every user of a machine can see a process's flags.
     pub(crate) fn flag(&self) -> Option<String> {
-        let has_one = !matches!(self.key.kind, Kind::Secret | Kind::Table);
-        has_one.then(|| self.key.name.replace('_', "-"))
+        let has_flag = !matches!(self.key.kind, Kind::Secret | Kind::Table);
+        has_flag.then(|| self.key.name.replace('_', "-"))
     }
 
     fn argument(&self, new_name: Option<&str>) -> Option<Arg> {

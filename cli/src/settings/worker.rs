@@ -47,7 +47,7 @@ impl WorkerArgs {
         if let Some(tls) = &tls {
             tls.check(Role::Worker).context("bad configuration")?;
         }
-        let config = RecordConfig { nodes, site, tls, patience: Duration::from_secs(patience_seconds) };
+        let config = RecordConfig { nodes, site, tls, retry_timeout: Duration::from_secs(patience_seconds) };
         let telemetry = TelemetryConfig { log: Some(log), otlp_endpoint: None };
         Ok((Record::new(config, settings::transport(&reach)?)?, telemetry))
     }
@@ -55,12 +55,12 @@ impl WorkerArgs {
 
 /// Opens the routers' file store. A directory must already exist, because a newly created directory would contain none
 /// of the routers' files.
-pub(crate) fn open_file_store(place: &str) -> Result<Files> {
-    if let Ok(Location::Directory(path)) = place.parse()
+pub(crate) fn open_file_store(location: &str) -> Result<Files> {
+    if let Ok(Location::Directory(path)) = location.parse()
         && !path.is_dir()
     {
-        let what = format!("{} is not a directory; use the routers' `files` setting", path.display());
-        return Err(Failure::usage(what).into());
+        let message = format!("{} is not a directory; use the routers' `files` setting", path.display());
+        return Err(Failure::usage(message).into());
     }
-    Files::open(place).context("bad configuration: files")
+    Files::open(location).context("bad configuration: files")
 }

@@ -74,10 +74,10 @@ mod tests {
     fn created_key_is_owner_only_and_reused() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("signing.key");
-        let made = SigningKey::load_or_create(&path).unwrap();
+        let created = SigningKey::load_or_create(&path).unwrap();
         assert_eq!(std::fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600);
-        assert_eq!(SigningKey::load_or_create(&path).unwrap().jwks(), made.jwks());
-        let x = made.jwks()["keys"][0]["x"].as_str().unwrap().to_owned();
+        assert_eq!(SigningKey::load_or_create(&path).unwrap().jwks(), created.jwks());
+        let x = created.jwks()["keys"][0]["x"].as_str().unwrap().to_owned();
         assert_eq!(BASE64URL_NOPAD.decode(x.as_bytes()).unwrap().len(), 32);
     }
 

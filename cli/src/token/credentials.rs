@@ -8,8 +8,8 @@ use chrono::DateTime;
 use clap::Args;
 use hansard_client::v1::CredentialKind;
 
-use crate::connect::{ConnectArgs, RepeatArgs};
-use crate::lookup::offices::warn_of_unreached;
+use crate::connect::{ConnectArgs, RetryArgs};
+use crate::lookup::offices::warn_about_unreached_offices;
 use crate::lookup::people::person_id;
 use crate::output::{Output, print, render};
 use crate::parse::duration;
@@ -31,7 +31,7 @@ pub(crate) struct CreateArgs {
     #[command(flatten)]
     connect: ConnectArgs,
     #[command(flatten)]
-    repeat: RepeatArgs,
+    repeat: RetryArgs,
 }
 
 #[derive(Debug, Args)]
@@ -50,7 +50,7 @@ pub(crate) struct EndArgs {
     #[command(flatten)]
     connect: ConnectArgs,
     #[command(flatten)]
-    repeat: RepeatArgs,
+    repeat: RetryArgs,
 }
 
 pub(super) async fn create(args: CreateArgs) -> Result<()> {
@@ -76,11 +76,11 @@ pub(super) async fn list(args: ListArgs) -> Result<()> {
         Some(person) => person_id(&client, person).await?,
         None => String::new(),
     };
-    let found = client.credentials(&person).await?;
+    let credentials = client.credentials(&person).await?;
     if args.connect.output == Output::Json {
-        return found.iter().try_for_each(render::message);
+        return credentials.iter().try_for_each(render::message);
     }
-    let rows = found.into_iter().map(|credential| {
+    let rows = credentials.into_iter().map(|credential| {
         let kind = match credential.kind() {
             CredentialKind::Browser => "browser",
             CredentialKind::Token => "token",
@@ -115,7 +115,7 @@ fn date_cell(seconds: Option<i64>) -> String {
 pub(super) async fn end(args: EndArgs) -> Result<()> {
     let client = args.repeat.with(args.connect.connect().await?);
     client.end_credential(&args.id).await?;
-    warn_of_unreached(&client).await;
+    warn_about_unreached_offices(&client).await;
     match args.connect.output {
         Output::Table => print::line(&format!("revoked {}", args.id)),
         Output::Json => print::line("{}"),

@@ -10,10 +10,10 @@ use hansard_client::ClientError;
 use hansard_client::v1::{RevokedToken, revoke_token_request::Target};
 use hansard_proto::convert::timestamp;
 
-use crate::connect::{ConnectArgs, RepeatArgs};
+use crate::connect::{ConnectArgs, RetryArgs};
 use crate::dev::Layout;
 use crate::exit::{Exit, Failure};
-use crate::lookup::offices::warn_of_unreached;
+use crate::lookup::offices::warn_about_unreached_offices;
 use crate::lookup::people::{new_person_id, person_id_to_restrict};
 use crate::output::{Output, print};
 use crate::parse::duration;
@@ -110,7 +110,7 @@ pub(crate) struct RevokeArgs {
     #[command(flatten)]
     connect: ConnectArgs,
     #[command(flatten)]
-    repeat: RepeatArgs,
+    repeat: RetryArgs,
 }
 
 pub(crate) async fn run(command: TokenCommand) -> Result<Exit> {
@@ -150,16 +150,16 @@ fn issue_token(args: &IssueArgs) -> Result<()> {
 
 async fn revoke(args: RevokeArgs) -> Result<()> {
     let client = args.repeat.with(args.connect.connect().await?);
-    let (target, said) = match (args.id, args.person) {
+    let (target, description) = match (args.id, args.person) {
         (Some(id), _) => {
-            let said = format!("token {id}");
+            let description = format!("token {id}");
             let target = match args.expires {
                 Some(seconds) => {
                     Target::Token(RevokedToken { id, expires: Some(timestamp(seconds.saturating_mul(1_000_000))) })
                 }
                 None => Target::TokenId(id),
             };
-            (target, said)
+            (target, description)
         }
         (None, Some(person)) => {
             let id = match args.unseen {
@@ -175,21 +175,22 @@ async fn revoke(args: RevokeArgs) -> Result<()> {
     let result = client.revoke(target).await;
     let pending = match &result {
         // Routers of release 0.3.0 report a revocation that awaits approval in a successful response.
-        Ok(response) => Some(response.act.clone()).filter(|act| !act.is_empty()),
+        Ok(response) => Some(response.act.clone()).filter(|approval_id| !approval_id.is_empty()),
         Err(ClientError::Refused(detail)) => detail.metadata.get("act").cloned(),
         Err(_) => None,
     };
-    if let (Some(act), Output::Json) = (&pending, &args.connect.output) {
-        print::line(&serde_json::json!({"act": act}).to_string())?;
+    if let (Some(approval_id), Output::Json) = (&pending, &args.connect.output) {
+        print::line(&serde_json::json!({"act": approval_id}).to_string())?;
     }
     result?;
-    if let Some(act) = pending {
-        let text = format!("nothing is revoked yet: a second operator must run: hansard operator approve {act}");
+    if let Some(approval_id) = pending {
+        let text =
+            format!("nothing is revoked yet: a second operator must run: hansard operator approve {approval_id}");
         return Err(Failure::refused(text).into());
     }
-    warn_of_unreached(&client).await;
+    warn_about_unreached_offices(&client).await;
     match args.connect.output {
-        Output::Table => print::line(&format!("revoked {said}")),
+        Output::Table => print::line(&format!("revoked {description}")),
         Output::Json => print::line("{}"),
     }
 }

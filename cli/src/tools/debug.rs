@@ -18,7 +18,7 @@ use crate::local_node::status;
 use crate::output::print;
 
 /// The timeout for fetching a process's metrics.
-const PATIENCE: Duration = Duration::from_secs(5);
+const METRICS_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The number of lines to include from the end of each log.
 const LOG_LINES: usize = 10_000;
@@ -51,21 +51,21 @@ pub(crate) struct BundleArgs {
 pub(crate) async fn run(DebugCommand::Bundle(args): DebugCommand) -> Result<Exit> {
     let mut nodes = Map::new();
     for data in &args.data {
-        nodes.insert(data.display().to_string(), or_why(status::query(data).await));
+        nodes.insert(data.display().to_string(), value_or_error(status::query(data).await));
     }
     let mut metrics = Map::new();
     for url in &args.metrics {
-        metrics.insert(url.clone(), or_why(fetch(url).await.map(Value::from)));
+        metrics.insert(url.clone(), value_or_error(fetch(url).await.map(Value::from)));
     }
     let mut logs = Map::new();
     for log in &args.log {
-        logs.insert(log.display().to_string(), or_why(end_of(log)));
+        logs.insert(log.display().to_string(), value_or_error(log_tail(log)));
     }
     let bundle = json!({
         "release": env!("CARGO_PKG_VERSION"),
         "made": chrono::Utc::now().to_rfc3339(),
         "machine": std::fs::read_to_string("/proc/version").unwrap_or_default().trim(),
-        "cluster": or_why(cluster(&args.connect).await),
+        "cluster": value_or_error(cluster(&args.connect).await),
         "nodes": nodes,
         "metrics": metrics,
         "logs": logs,
@@ -75,8 +75,8 @@ pub(crate) async fn run(DebugCommand::Bundle(args): DebugCommand) -> Result<Exit
 }
 
 /// Returns the collected value, or an object with the reason why it is missing.
-fn or_why(found: Result<Value>) -> Value {
-    found.unwrap_or_else(|error| json!({"missing": format!("{error:#}")}))
+fn value_or_error(result: Result<Value>) -> Value {
+    result.unwrap_or_else(|error| json!({"missing": format!("{error:#}")}))
 }
 
 async fn cluster(connect: &ConnectArgs) -> Result<Value> {
@@ -92,18 +92,18 @@ async fn fetch(url: &str) -> Result<String> {
         let mut stream = TcpStream::connect(host).await?;
         let request = format!("GET /{path} HTTP/1.1\r\nhost: {host}\r\nconnection: close\r\n\r\n");
         stream.write_all(request.as_bytes()).await?;
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).await?;
-        std::io::Result::Ok(answer)
+        let mut response = String::new();
+        stream.read_to_string(&mut response).await?;
+        std::io::Result::Ok(response)
     };
-    let answer = tokio::time::timeout(PATIENCE, get).await.context("the request timed out")??;
-    match answer.split_once("\r\n\r\n") {
+    let response = tokio::time::timeout(METRICS_TIMEOUT, get).await.context("the request timed out")??;
+    match response.split_once("\r\n\r\n") {
         Some((head, body)) if head.contains(" 200 ") => Ok(body.to_owned()),
-        _ => bail!("{}", answer.lines().next().unwrap_or("empty response")),
+        _ => bail!("{}", response.lines().next().unwrap_or("empty response")),
     }
 }
 
-fn end_of(log: &std::path::Path) -> Result<Value> {
+fn log_tail(log: &std::path::Path) -> Result<Value> {
     let text = text::read(log)?;
     let lines: Vec<&str> = text.lines().collect();
     let last = &lines[lines.len().saturating_sub(LOG_LINES)..];

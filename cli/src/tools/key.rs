@@ -18,10 +18,10 @@ use crate::os::files;
 use crate::output::print;
 
 /// The number of PBKDF2 iterations, which makes each passphrase guess take a few tenths of a second.
-const ROUNDS: u32 = 1_000_000;
+const PBKDF2_ROUNDS: u32 = 1_000_000;
 /// The minimum length of a passphrase, in characters. It protects all messages for years, so eight are not enough.
-const SHORTEST: usize = 12;
-const LINE: &str = "hansard-escrow 1 pbkdf2-sha256";
+const MIN_PASSPHRASE_CHARS: usize = 12;
+const ESCROW_HEADER: &str = "hansard-escrow 1 pbkdf2-sha256";
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum KeyCommand {
@@ -85,12 +85,12 @@ pub(crate) fn run(command: KeyCommand) -> Result<Exit> {
                 "created {}; keep a copy with `hansard key escrow`: data and backups cannot be read without it",
                 file.display()
             ))?;
-            print_sealing_key(&file)?;
+            print_encryption_key(&file)?;
         }
         KeyCommand::Rotate(FileArgs { file }) => {
             let ring = KeyFile(file.clone()).keyring()?.with(random_key()?)?;
             files::write_private(&file, ring.text().as_bytes())?;
-            print_sealing_key(&file)?;
+            print_encryption_key(&file)?;
         }
         KeyCommand::Vapid(FileArgs { file }) => {
             make_vapid(&file)?;
@@ -103,7 +103,7 @@ pub(crate) fn run(command: KeyCommand) -> Result<Exit> {
         KeyCommand::Escrow(args) => {
             let ring = KeyFile(args.from.clone()).keyring()?;
             let salt: [u8; 16] = random()?;
-            write_new(&args.to, &lock(&ring, passphrase(&args, true)?.as_bytes(), &salt, ROUNDS))?;
+            write_new(&args.to, &encrypt_escrow(&ring, passphrase(&args, true)?.as_bytes(), &salt, PBKDF2_ROUNDS))?;
             print::line(&format!(
                 "wrote {}; you need this file and the passphrase to restore the keys, so keep both, in separate places",
                 args.to.display()
@@ -111,10 +111,10 @@ pub(crate) fn run(command: KeyCommand) -> Result<Exit> {
         }
         KeyCommand::Restore(args) => {
             let copy = text::read(&args.from).with_context(|| format!("cannot read {}", args.from.display()))?;
-            let ring = unlock(&copy, passphrase(&args, false)?.as_bytes())
+            let ring = decrypt_escrow(&copy, passphrase(&args, false)?.as_bytes())
                 .with_context(|| format!("cannot restore the keys from {}", args.from.display()))?;
             write_new(&args.to, &ring.text())?;
-            print_sealing_key(&args.to)?;
+            print_encryption_key(&args.to)?;
         }
     }
     Ok(Exit::Ok)
@@ -130,7 +130,7 @@ pub(crate) fn make_vapid(file: &Path) -> Result<()> {
     write_new(file, &rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?.serialize_pem())
 }
 
-fn print_sealing_key(file: &Path) -> Result<()> {
+fn print_encryption_key(file: &Path) -> Result<()> {
     let ring = KeyFile(file.to_owned()).keyring()?;
     print::line(&format!("{} encrypts with key {}", file.display(), ring.newest().id()))
 }
@@ -142,14 +142,14 @@ fn check(args: &CheckArgs) -> Result<Exit> {
         let ring = KeyFile(file.clone()).keyring()?;
         print::line(&format!("{}:", file.display()))?;
         for (at, key) in ring.keys().iter().enumerate() {
-            let does = if at == 0 { "encrypts" } else { "decrypts" };
+            let key_use = if at == 0 { "encrypts" } else { "decrypts" };
             let is_needed = needed.as_ref().map(|needed| needed.contains(&key.id()));
-            let why = match is_needed {
+            let need_note = match is_needed {
                 Some(true) => ", needed here",
                 Some(false) if at > 0 => ", unused here",
                 _ => "",
             };
-            print::line(&format!("  {} {does}{why}", key.id()))?;
+            print::line(&format!("  {} {key_use}{need_note}", key.id()))?;
         }
         if let Some(id) = needed.iter().flatten().find(|id| ring.keys().iter().all(|key| key.id() != **id)) {
             return Err(
@@ -181,11 +181,11 @@ fn random<const N: usize>() -> Result<[u8; N]> {
 /// Writes a private file. Refuses to overwrite an existing file, which may be the only copy of a key.
 fn write_new(path: &Path, text: &str) -> Result<()> {
     if path.exists() {
-        let what = format!(
+        let message = format!(
             "{} already exists; choose another file, or move it away if it is no longer needed",
             path.display()
         );
-        return Err(Failure::usage(what).into());
+        return Err(Failure::usage(message).into());
     }
     files::write_private(path, text.as_bytes())
 }
@@ -203,11 +203,11 @@ fn passphrase(args: &CopyArgs, is_new: bool) -> Result<String> {
         }
     };
     let given = given.lines().next().unwrap_or_default().trim().to_owned();
-    if is_new && given.chars().count() < SHORTEST {
-        let what = format!(
-            "the passphrase protects all messages and must have at least {SHORTEST} characters, such as four words"
+    if is_new && given.chars().count() < MIN_PASSPHRASE_CHARS {
+        let message = format!(
+            "the passphrase protects all messages and must have at least {MIN_PASSPHRASE_CHARS} characters, such as four words"
         );
-        return Err(Failure::usage(what).into());
+        return Err(Failure::usage(message).into());
     }
     Ok(given)
 }
@@ -223,28 +223,29 @@ fn zero_nonce() -> Nonce {
     Nonce::assume_unique_for_key([0; NONCE_LEN])
 }
 
-fn lock(ring: &Keyring, passphrase: &[u8], salt: &[u8], rounds: u32) -> String {
-    let head = format!("{LINE} {rounds} {}", HEXLOWER.encode(salt));
+fn encrypt_escrow(ring: &Keyring, passphrase: &[u8], salt: &[u8], rounds: u32) -> String {
+    let head = format!("{ESCROW_HEADER} {rounds} {}", HEXLOWER.encode(salt));
     let mut bytes = ring.text().into_bytes();
-    let sealed =
+    let encrypted =
         key(passphrase, salt, rounds).seal_in_place_append_tag(zero_nonce(), Aad::from(head.as_bytes()), &mut bytes);
-    sealed.expect("a key file is within the cipher's size limit");
+    encrypted.expect("a key file is within the cipher's size limit");
     let lines: Vec<String> = bytes.chunks(32).map(|line| HEXLOWER.encode(line)).collect();
     format!("# A Hansard cluster's keys. Decrypt them with: hansard key restore\n{head}\n{}\n", lines.join("\n"))
 }
 
-fn unlock(copy: &str, passphrase: &[u8]) -> Result<Keyring> {
+fn decrypt_escrow(copy: &str, passphrase: &[u8]) -> Result<Keyring> {
     let mut lines = copy.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
-    let no_copy = "the file was not written by `hansard key escrow`";
-    let head = lines.next().context(no_copy)?;
-    let (rounds, salt) = head.strip_prefix(LINE).and_then(|rest| rest.trim().split_once(' ')).context(no_copy)?;
+    let not_escrow = "the file was not written by `hansard key escrow`";
+    let head = lines.next().context(not_escrow)?;
+    let (rounds, salt) =
+        head.strip_prefix(ESCROW_HEADER).and_then(|rest| rest.trim().split_once(' ')).context(not_escrow)?;
     // Limit the iteration count, so that a tampered copy cannot make the command run indefinitely.
-    let rounds = rounds.parse().ok().filter(|rounds| *rounds <= 100 * ROUNDS).context(no_copy)?;
-    let salt = HEXLOWER.decode(salt.as_bytes()).ok().context(no_copy)?;
-    let mut bytes = HEXLOWER.decode(lines.collect::<String>().as_bytes()).ok().context(no_copy)?;
-    let opened = key(passphrase, &salt, rounds).open_in_place(zero_nonce(), Aad::from(head.as_bytes()), &mut bytes);
-    let opened = opened.ok().context("the passphrase is wrong, or the file is damaged")?;
-    Ok(Keyring::parse(std::str::from_utf8(opened)?)?)
+    let rounds = rounds.parse().ok().filter(|rounds| *rounds <= 100 * PBKDF2_ROUNDS).context(not_escrow)?;
+    let salt = HEXLOWER.decode(salt.as_bytes()).ok().context(not_escrow)?;
+    let mut bytes = HEXLOWER.decode(lines.collect::<String>().as_bytes()).ok().context(not_escrow)?;
+    let decrypted = key(passphrase, &salt, rounds).open_in_place(zero_nonce(), Aad::from(head.as_bytes()), &mut bytes);
+    let decrypted = decrypted.ok().context("the passphrase is wrong, or the file is damaged")?;
+    Ok(Keyring::parse(std::str::from_utf8(decrypted)?)?)
 }
 
 #[cfg(test)]
@@ -255,12 +256,12 @@ mod tests {
     #[test]
     fn escrow_copy_decrypts_only_with_correct_passphrase() {
         let ring = Keyring::new(ClusterKey::new([7; 32])).with(ClusterKey::new([8; 32])).unwrap();
-        let copy = lock(&ring, b"four words are enough", &[3; 16], 10);
+        let copy = encrypt_escrow(&ring, b"four words are enough", &[3; 16], 10);
         assert!(!copy.contains("0707") && !copy.contains("0808"));
-        assert_eq!(unlock(&copy, b"four words are enough").unwrap(), ring);
-        assert!(unlock(&copy, b"four words").unwrap_err().to_string().contains("passphrase"));
-        assert!(unlock(&copy.replace(" 10 ", " 11 "), b"four words are enough").is_err());
-        assert!(unlock("no copy", b"").unwrap_err().to_string().contains("escrow"));
+        assert_eq!(decrypt_escrow(&copy, b"four words are enough").unwrap(), ring);
+        assert!(decrypt_escrow(&copy, b"four words").unwrap_err().to_string().contains("passphrase"));
+        assert!(decrypt_escrow(&copy.replace(" 10 ", " 11 "), b"four words are enough").is_err());
+        assert!(decrypt_escrow("no copy", b"").unwrap_err().to_string().contains("escrow"));
     }
 
     #[test]
@@ -268,10 +269,10 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("cluster.key");
         assert!(run(KeyCommand::Make(FileArgs { file: file.clone() })).is_ok());
-        let made = KeyFile(file.clone()).keyring().unwrap();
+        let created = KeyFile(file.clone()).keyring().unwrap();
         assert!(run(KeyCommand::Make(FileArgs { file: file.clone() })).is_err());
         assert!(run(KeyCommand::Rotate(FileArgs { file: file.clone() })).is_ok());
         let rotated = KeyFile(file).keyring().unwrap();
-        assert!(rotated.keys().len() == 2 && rotated.keys()[1] == *made.newest());
+        assert!(rotated.keys().len() == 2 && rotated.keys()[1] == *created.newest());
     }
 }

@@ -37,10 +37,10 @@ pub(crate) fn run(command: ProtoCommand) -> Result<Exit> {
 }
 
 fn write(file: &Path, bytes: &[u8]) -> Result<()> {
-    let cannot = || format!("cannot write {}", file.display());
+    let write_error = || format!("cannot write {}", file.display());
     let folder = file.parent().expect("every file is in the directory");
-    fs::create_dir_all(folder).with_context(cannot)?;
-    fs::write(file, bytes).with_context(cannot)
+    fs::create_dir_all(folder).with_context(write_error)?;
+    fs::write(file, bytes).with_context(write_error)
 }
 
 #[cfg(test)]

@@ -8,8 +8,8 @@ use std::path::Path;
 
 use anyhow::Result;
 use hansard_domain::{FileState, ShardId, Verdict, file};
-use hansard_export::attached::{FOLDER, place_of};
-use hansard_export::{Manifest, file_of, sums};
+use hansard_export::attached::{FOLDER, attachment_path};
+use hansard_export::{Manifest, shard_file_path, sums};
 use serde::Deserialize;
 
 use super::report::Report;
@@ -46,15 +46,15 @@ pub(super) fn check(
         sums::files(folder)?.into_iter().filter(|name| Path::new(name).starts_with(FOLDER)).collect();
     // A collection may omit any file, for example to mask it.
     let has_all_clean_files = folder.join(FOLDER).exists() && manifest.collection.is_none();
-    let (mut wrong, mut absent) = (Vec::new(), 0);
+    let (mut findings, mut absent) = (Vec::new(), 0);
     for shard in shards.iter().filter(|shard| **shard != ShardId::META) {
-        for Attachment { path, state } in read(&file_of(folder, *shard))? {
+        for Attachment { path, state } in read(&shard_file_path(folder, *shard))? {
             if remaining.remove(&path) {
                 continue;
             }
             match state {
                 Some(FileState::Clean) if has_all_clean_files => {
-                    wrong.push(format!("{path} is missing: it was deleted, or the exporter could not read it"));
+                    findings.push(format!("{path} is missing: it was deleted, or the exporter could not read it"));
                 }
                 Some(FileState::Clean) => absent += 1,
                 None if !manifest.has_whole_rooms() => absent += 1,
@@ -66,8 +66,8 @@ pub(super) fn check(
     if absent > 0 {
         report.unchecked.push(format!("{absent} attachments are absent: they were not exported, or were deleted"));
     }
-    wrong.extend(remaining.iter().map(|name| format!("{name} was added: no exported message has this attachment")));
-    Ok(wrong)
+    findings.extend(remaining.iter().map(|name| format!("{name} was added: no exported message has this attachment")));
+    Ok(findings)
 }
 
 fn read(lines: &Path) -> Result<Vec<Attachment>> {
@@ -76,7 +76,7 @@ fn read(lines: &Path) -> Result<Vec<Attachment>> {
         let Ok(Line { room, seq, kind, target_seq, content }) = serde_json::from_str::<Line>(&line?) else { continue };
         let files = content.files.map(|files| file::files(&files).unwrap_or_default()).unwrap_or_default();
         for (file, position) in files.into_iter().zip(1..) {
-            let path = place_of(&room, seq, position, &file.name);
+            let path = attachment_path(&room, seq, position, &file.name);
             found.insert((room.clone(), seq, position), Attachment { path, state: None });
         }
         if matches!(kind.as_str(), "file_judged" | "file_released")

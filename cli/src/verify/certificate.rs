@@ -78,12 +78,12 @@ fn text(folder: &str, manifest: &Manifest, manifest_hash: &str, report: &Report)
     report.checkpoints.iter().try_for_each(|checkpoint| writeln!(out, "   {checkpoint}"))?;
     writeln!(out, "   signed with these keys:")?;
     report.keys.iter().try_for_each(|key| writeln!(out, "   {key}"))?;
-    let known = match report.unnamed_keys.is_empty() {
+    let known = match report.unverified_keys.is_empty() {
         true => "The verification accepted only independently obtained keys. Their source:",
         false => "No trusted keys were supplied. My basis for stating that these are the cluster's keys:",
     };
     writeln!(out, "   {known}\n   {OPEN}\n")?;
-    let open: Vec<String> = report.unchecked.iter().cloned().chain(report.kept_back()).collect();
+    let open: Vec<String> = report.unchecked.iter().cloned().chain(report.masked_entry_notes()).collect();
     if !open.is_empty() {
         writeln!(out, "8. Limits of the verification:")?;
         open.iter().try_for_each(|what| writeln!(out, "   {what}"))?;

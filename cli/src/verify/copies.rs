@@ -10,14 +10,14 @@ use anyhow::{Context, Result};
 use hansard_domain::tree::{Frontier, Hash, leaf_hash};
 use hansard_domain::{Header, Kind, ShardId};
 use hansard_evidence::{Checkpoint, Note, Origin, Tile};
-use hansard_export::{Manifest, file_of};
+use hansard_export::{Manifest, shard_file_path};
 
-use super::lines::place;
+use super::lines::position_of;
 use super::{entry, tiles};
 use crate::output::render;
 
 /// The length of the commitment at the end of each entry that a witness stores.
-const COMMITMENT: usize = 32;
+const COMMITMENT_BYTES: usize = 32;
 
 /// A trusted copy of the first `size` entries of a shard's audit log.
 pub(super) struct RecordCopy {
@@ -41,16 +41,16 @@ pub(super) struct ExportedRecord<'a> {
     /// The Merkle root, if the export has a signed checkpoint.
     pub(super) root: Option<Hash>,
     /// In a partial export: the leaf hashes of the selected entries, by index.
-    pub(super) chosen: Option<&'a BTreeMap<u64, Hash>>,
+    pub(super) selected: Option<&'a BTreeMap<u64, Hash>>,
     /// Whether an entry should be in the export.
-    pub(super) wants: &'a dyn Fn(&Header) -> bool,
+    pub(super) should_contain: &'a dyn Fn(&Header) -> bool,
     /// The time up to which the export must be complete, in microseconds UTC.
-    pub(super) due_us: i64,
+    pub(super) complete_until_us: i64,
 }
 
 /// The result of comparing an export with a trusted copy.
 pub(super) struct Comparison {
-    pub(super) wrong: Vec<String>,
+    pub(super) findings: Vec<String>,
     /// A note about the copy's entries that are newer than the export.
     pub(super) later: Option<String>,
 }
@@ -71,7 +71,7 @@ impl MissingEntries {
     fn describe(&self) -> Option<String> {
         let first = self.first.as_ref()?;
         let time = render::utc_time(first.time_us);
-        Some(format!("{} known entries are missing, starting with {}, dated {time}", self.count, place(first)))
+        Some(format!("{} known entries are missing, starting with {}, dated {time}", self.count, position_of(first)))
     }
 }
 
@@ -96,20 +96,20 @@ impl RecordCopy {
     /// Opens an export's files as trusted copies. Returns an empty list if the export is unfinished or partial.
     pub(super) fn of_export(folder: &Path) -> Result<Vec<Self>> {
         let manifest = Manifest::read(folder)?;
-        if !manifest.complete || !manifest.is_whole() {
+        if !manifest.complete || !manifest.is_full_export() {
             return Ok(Vec::new());
         }
         let cluster = manifest.cluster.parse()?;
         let copy = |(shard, part): (&String, &hansard_export::Part)| {
             let shard: ShardId = shard.parse()?;
-            let source = CopySource::Export(file_of(folder, shard));
+            let source = CopySource::Export(shard_file_path(folder, shard));
             Ok(Self { origin: Origin { cluster, shard }, size: part.read_to, source })
         };
         manifest.shards.iter().map(copy).collect()
     }
 
     /// Visits each entry in order. An unreadable entry is an error in the copy, not a finding about the export.
-    fn each(&self, visit: &mut dyn FnMut(&Header, Hash)) -> Result<()> {
+    fn for_each_entry(&self, visit: &mut dyn FnMut(&Header, Hash)) -> Result<()> {
         match &self.source {
             CopySource::Export(path) => {
                 let file = File::open(path).with_context(|| format!("cannot open {}", path.display()))?;
@@ -122,15 +122,15 @@ impl RecordCopy {
             CopySource::Witness(log) => {
                 for index in 0..self.size.div_ceil(256) {
                     let tile = Tile { level: 0, index, width: (self.size - index * 256).min(256) };
-                    let lacking = || format!("{} is missing entries from {} onwards", log.display(), index * 256);
-                    let bundle = tiles::part(log, tile, Tile::entries_path)?.with_context(lacking)?;
+                    let missing = || format!("{} is missing entries from {} onwards", log.display(), index * 256);
+                    let bundle = tiles::read_tile(log, tile, Tile::entries_path)?.with_context(missing)?;
                     let mut rest = &bundle[..];
                     for _ in 0..tile.width {
-                        let (len, after) = rest.split_first_chunk().with_context(lacking)?;
+                        let (len, after) = rest.split_first_chunk().with_context(missing)?;
                         let (entry, after) =
-                            after.split_at_checked(u16::from_be_bytes(*len).into()).with_context(lacking)?;
-                        let header = entry.split_last_chunk::<COMMITMENT>().with_context(lacking)?.0;
-                        visit(&Header::decode(header).with_context(lacking)?, leaf_hash(&[entry]));
+                            after.split_at_checked(u16::from_be_bytes(*len).into()).with_context(missing)?;
+                        let header = entry.split_last_chunk::<COMMITMENT_BYTES>().with_context(missing)?.0;
+                        visit(&Header::decode(header).with_context(missing)?, leaf_hash(&[entry]));
                         rest = after;
                     }
                 }
@@ -141,20 +141,20 @@ impl RecordCopy {
 
     /// Finds where an export of the same audit log differs from this copy, and which entries it omits.
     pub(super) fn compare(&self, exported: &ExportedRecord<'_>) -> Result<Comparison> {
-        let (mut tree, mut root, mut other) = (Frontier::default(), None, None);
-        let (mut left_out, mut cut_off, mut later) =
+        let (mut tree, mut root, mut first_mismatch) = (Frontier::default(), None, None);
+        let (mut omitted, mut truncated, mut later) =
             (MissingEntries::default(), MissingEntries::default(), MissingEntries::default());
-        self.each(&mut |header, leaf| {
+        self.for_each_entry(&mut |header, leaf| {
             if header.index >= exported.end {
-                if (exported.wants)(header) && !is_housekeeping(header.kind) {
-                    let is_due = header.time_us <= exported.due_us;
-                    if is_due { cut_off.note(header) } else { later.note(header) }
+                if (exported.should_contain)(header) && !is_housekeeping(header.kind) {
+                    let is_required = header.time_us <= exported.complete_until_us;
+                    if is_required { truncated.note(header) } else { later.note(header) }
                 }
                 return;
             }
-            match exported.chosen.map(|chosen| chosen.get(&header.index)) {
-                Some(Some(own)) if *own != leaf => other = other.or(Some(header.index)),
-                Some(None) if (exported.wants)(header) => left_out.note(header),
+            match exported.selected.map(|selected| selected.get(&header.index)) {
+                Some(Some(own)) if *own != leaf => first_mismatch = first_mismatch.or(Some(header.index)),
+                Some(None) if (exported.should_contain)(header) => omitted.note(header),
                 _ => {}
             }
             tree.push_subtree(0, leaf);
@@ -163,23 +163,28 @@ impl RecordCopy {
             }
         })?;
         let shard = exported.origin.shard;
-        let mut wrong = Vec::new();
-        if let Some(index) = other {
-            wrong
+        let mut findings = Vec::new();
+        if let Some(index) = first_mismatch {
+            findings
                 .push(format!("{shard}.jsonl, entry {index}: differs from the known entry: the history was rewritten"));
         } else if root.is_some() && exported.root.is_some() && root != exported.root {
-            wrong.push(written_anew(shard, exported.end));
+            findings.push(history_rewritten(shard, exported.end));
         }
-        if let Some(told) = left_out.describe() {
-            wrong.push(format!("{shard}.jsonl: {told}: they were omitted from the selection. Request a new export"));
+        if let Some(description) = omitted.describe() {
+            findings.push(format!(
+                "{shard}.jsonl: {description}: they were omitted from the selection. Request a new export"
+            ));
         }
-        wrong.extend(cut_off.describe().map(|told| ends_early(shard, exported.end, &told)));
-        Ok(Comparison { wrong, later: later.describe().map(|told| ends_before(shard, exported.end, &told)) })
+        findings.extend(truncated.describe().map(|description| ends_early(shard, exported.end, &description)));
+        Ok(Comparison {
+            findings,
+            later: later.describe().map(|description| has_later_entries(shard, exported.end, &description)),
+        })
     }
 }
 
 /// Formats the finding that an audit log does not begin with its trusted prefix.
-pub(super) fn written_anew(shard: ShardId, size: u64) -> String {
+pub(super) fn history_rewritten(shard: ShardId, size: u64) -> String {
     format!(
         "{shard}.jsonl, entries 0 to {}: these entries differ from those signed earlier: the history was rewritten. \
          Keep both versions, and ask the cluster's operators to explain",
@@ -196,7 +201,7 @@ pub(super) fn ends_early(shard: ShardId, end: u64, missing: &str) -> String {
 }
 
 /// Formats the note that a trusted source has entries that are newer than the export.
-pub(super) fn ends_before(shard: ShardId, end: u64, missing: &str) -> String {
+pub(super) fn has_later_entries(shard: ShardId, end: u64, missing: &str) -> String {
     format!(
         "{shard}.jsonl ends after {end} entries, and --known has a later state: {missing}. If the export should \
          include them, specify its end with --until TIME"

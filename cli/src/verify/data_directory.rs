@@ -14,7 +14,7 @@ use hansard_domain::{Body, Kind, RoomId, Rows, ShardId};
 use hansard_evidence::{Checkpoint, Origin};
 use hansard_storage::{Keyring, OfflineRows, OfflineStore, StoreError};
 
-use super::lines::place;
+use super::lines::position_of;
 use super::report::Report;
 use super::restored;
 use super::trusted::{TrustedState, check_cluster_ids};
@@ -23,25 +23,25 @@ use crate::exit::Failure;
 /// The number of leaf hashes held in memory at a time (1 GiB). A longer audit log is read in several passes.
 const WINDOW: u64 = 32 << 20;
 /// The number of entries hashed in one batch.
-const TOGETHER: usize = 512;
+const HASH_BATCH: usize = 512;
 /// The advice appended to findings about modified node data.
 const ADVICE: &str =
     "keep this directory as evidence, and restart the node with --rejoin to copy the data from the other nodes";
 
 pub(super) fn check(path: &Path, keys: Option<&Keyring>, known: &TrustedState) -> Result<Report> {
-    let still = OfflineStore::open(path, keys)?
+    let store = OfflineStore::open(path, keys)?
         .ok_or_else(|| Failure::usage(format!("no node has ever run on {}", path.display())))?;
-    let mut report = Report { records: still.shards().len(), ..Report::default() };
-    let cluster = still.identity().cluster.unwrap_or_default();
+    let mut report = Report { shards: store.shards().len(), ..Report::default() };
+    let cluster = store.identity().cluster.unwrap_or_default();
     let mut clusters = vec![cluster];
-    for (shard, rows) in still.shards() {
+    for (shard, rows) in store.shards() {
         let own = known.history.newest(&Origin { cluster, shard: *shard });
-        let mut record = Record {
+        let mut verifier = ShardVerifier {
             origin: Origin { cluster, shard: *shard },
             shard: *shard,
             rows,
             known: own.or_else(|| known.of_shard(*shard).first().copied()),
-            same: true,
+            matches_known: true,
             trusted: known,
             restored: Vec::new(),
             report: &mut report,
@@ -51,29 +51,29 @@ pub(super) fn check(path: &Path, keys: Option<&Keyring>, known: &TrustedState) -
         // finding.
         let hook = panic::take_hook();
         panic::set_hook(Box::new(|_| {}));
-        let checked = panic::catch_unwind(AssertUnwindSafe(|| record.check()));
+        let checked = panic::catch_unwind(AssertUnwindSafe(|| verifier.check()));
         panic::set_hook(hook);
         match checked {
             Ok(checked) => checked?,
-            Err(said) => {
-                let said = said.downcast_ref::<String>().cloned().unwrap_or_default();
-                record.report.wrong.push(format!("shard {shard}: {said}"));
+            Err(message) => {
+                let message = message.downcast_ref::<String>().cloned().unwrap_or_default();
+                verifier.report.findings.push(format!("shard {shard}: {message}"));
             }
         }
-        clusters.extend(record.restored.iter().map(|statement| statement.cluster));
+        clusters.extend(verifier.restored.iter().map(|statement| statement.cluster));
     }
     check_cluster_ids(&mut report, known, &clusters);
     Ok(report)
 }
 
-struct Record<'a> {
+struct ShardVerifier<'a> {
     origin: Origin,
     shard: ShardId,
     rows: &'a OfflineRows,
     known: Option<Checkpoint>,
     trusted: &'a TrustedState,
     /// Whether the audit log's prefix has the root of the trusted checkpoint.
-    same: bool,
+    matches_known: bool,
     /// The restore statements found in the audit log.
     restored: Vec<Statement>,
     report: &'a mut Report,
@@ -84,16 +84,16 @@ struct Record<'a> {
 struct Window {
     from: u64,
     leaves: Vec<Option<Hash>>,
-    waiting: Vec<Leaf>,
+    pending: Vec<Leaf>,
     /// Checksums of the entries' locations, as stored with the rooms and in the audit log's index. They must be equal.
     in_rooms: u64,
     in_record: u64,
     rooms: BTreeMap<RoomId, u64>,
 }
 
-impl Record<'_> {
-    fn wrong(&mut self, place: &str, what: &str) {
-        self.report.wrong.push(format!("shard {}, {place}: {what}", self.shard));
+impl ShardVerifier<'_> {
+    fn add_finding(&mut self, place: &str, what: &str) {
+        self.report.findings.push(format!("shard {}, {place}: {what}", self.shard));
     }
 
     fn check(&mut self) -> Result<(), StoreError> {
@@ -106,21 +106,21 @@ impl Record<'_> {
             let found = window.leaves.iter().flatten().count() as u64;
             if found != to - from {
                 let first = from + window.leaves.iter().position(Option::is_none).unwrap_or_default() as u64;
-                self.wrong(
+                self.add_finding(
                     &format!("entry {first}"),
                     &format!("{} entries are missing, starting here; {ADVICE}", to - from - found),
                 );
                 return Ok(());
             }
             if window.in_rooms != window.in_record {
-                self.wrong("the entry index", &format!("it does not match the entries' locations; {ADVICE}"));
+                self.add_finding("the entry index", &format!("it does not match the entries' locations; {ADVICE}"));
             }
             let mut leaves: Vec<Hash> = window.leaves.into_iter().flatten().collect();
             self.compare(from, &leaves)?;
             if let Some(known) = self.known.filter(|known| (from + 1..=to).contains(&known.size)) {
                 let later = leaves.split_off((known.size - from) as usize);
                 tree.extend(&mut leaves);
-                self.same = known.root == tree.root();
+                self.matches_known = known.root == tree.root();
                 leaves = later;
             }
             tree.extend(&mut leaves);
@@ -129,33 +129,33 @@ impl Record<'_> {
         self.report.rooms += rooms;
         let root = tree.root();
         if root != read::record_root(self.rows)? {
-            self.wrong("the audit log", &format!("the computed root hash differs from the stored one; {ADVICE}"));
+            self.add_finding("the audit log", &format!("the computed root hash differs from the stored one; {ADVICE}"));
         }
         let text = format!("shard {}: {size} entries, root {}", self.shard, data_encoding::BASE64.encode(&root));
-        self.report.signed.push(text);
+        self.report.details.push(text);
         if let Some(known) = self.known {
-            self.judge(&known, size);
+            self.compare_with_known(&known, size);
         }
         Ok(())
     }
 
     /// Compares the audit log with a trusted checkpoint, which may be from before a restore.
-    fn judge(&mut self, known: &Checkpoint, size: u64) {
-        let from = restored::ending(&self.restored, known, self.trusted);
-        if let Some(told) = from.and_then(|statement| restored::lost(statement, known)) {
-            self.report.signed.push(format!("shard {}: {told}", self.shard));
+    fn compare_with_known(&mut self, known: &Checkpoint, size: u64) {
+        let from = restored::ending_statement(&self.restored, known, self.trusted);
+        if let Some(description) = from.and_then(|statement| restored::lost(statement, known)) {
+            self.report.details.push(format!("shard {}: {description}", self.shard));
         } else if from.is_none() && known.origin != self.origin {
             // Checkpoints of another cluster are reported once, for all shards together.
-        } else if !self.same {
+        } else if !self.matches_known {
             let what = "these entries differ from those signed earlier: the history was rewritten";
-            self.wrong(&format!("entries 0 to {}", known.size - 1), &format!("{what}; {ADVICE}"));
+            self.add_finding(&format!("entries 0 to {}", known.size - 1), &format!("{what}; {ADVICE}"));
         } else if known.size > size {
             let what = format!(
                 "{} entries were signed earlier, but only {size} are present. Start the node to replay its Raft log; \
                  if they are still missing, the audit log was truncated",
                 known.size
             );
-            self.wrong("the end", &what);
+            self.add_finding("the end", &what);
         }
     }
 
@@ -164,7 +164,7 @@ impl Record<'_> {
         let mut window = Window {
             from,
             leaves: vec![None; (to - from) as usize],
-            waiting: Vec::with_capacity(2 * TOGETHER),
+            pending: Vec::with_capacity(2 * HASH_BATCH),
             in_rooms: 0,
             in_record: 0,
             rooms: BTreeMap::new(),
@@ -173,14 +173,17 @@ impl Record<'_> {
         each_block(rows, shard, &mut |block| {
             match block {
                 StoredBlock::Room { room, last, entries: Ok(entries) } => {
-                    self.take_room(&mut window, room, last, entries, first)
+                    self.add_room_block(&mut window, room, last, entries, first)
                 }
-                StoredBlock::Record { last, places: Ok(places) } => self.take_places(&mut window, last, places),
+                StoredBlock::Record { last, locations: Ok(places) } => self.add_locations(&mut window, last, places),
                 StoredBlock::Room { room, last, entries: Err(error) } => {
-                    self.wrong(&format!("room {room}, the entries up to seq {last}"), &format!("{error}; {ADVICE}"));
+                    self.add_finding(
+                        &format!("room {room}, the entries up to seq {last}"),
+                        &format!("{error}; {ADVICE}"),
+                    );
                 }
-                StoredBlock::Record { last, places: Err(error) } => {
-                    self.wrong(&format!("the entries up to {last}"), &format!("{error}; {ADVICE}"));
+                StoredBlock::Record { last, locations: Err(error) } => {
+                    self.add_finding(&format!("the entries up to {last}"), &format!("{error}; {ADVICE}"));
                 }
             }
             true
@@ -189,21 +192,21 @@ impl Record<'_> {
         Ok(window)
     }
 
-    fn take_room(&mut self, window: &mut Window, room: RoomId, last: u64, entries: Vec<Leaf>, first_pass: bool) {
+    fn add_room_block(&mut self, window: &mut Window, room: RoomId, last: u64, entries: Vec<Leaf>, first_pass: bool) {
         let first = last + 1 - entries.len() as u64;
         let next = window.rooms.insert(room, last + 1).unwrap_or(1);
         if first_pass && !entries.first().is_some_and(|leaf| leaf.header.follows(next - 1)) {
             let what = format!("expected seq {next}, but found {first}: entries are missing; {ADVICE}");
-            self.wrong(&format!("room {room}"), &what);
+            self.add_finding(&format!("room {room}"), &what);
         }
         for leaf in entries {
             let sum = self.random.hash_one((leaf.header.index, room, leaf.header.seq));
             window.in_rooms = window.in_rooms.wrapping_add(sum);
-            self.wait(window, leaf);
+            self.enqueue(window, leaf);
         }
     }
 
-    fn take_places(&mut self, window: &mut Window, last: u64, places: Vec<EntryLocation>) {
+    fn add_locations(&mut self, window: &mut Window, last: u64, places: Vec<EntryLocation>) {
         let first = last + 1 - places.len() as u64;
         for (place, index) in places.into_iter().zip(first..) {
             match place {
@@ -211,9 +214,9 @@ impl Record<'_> {
                     let sum = self.random.hash_one((index, room, Some(seq)));
                     window.in_record = window.in_record.wrapping_add(sum);
                 }
-                EntryLocation::Whole(leaf) if leaf.header.index == index => self.wait(window, leaf),
-                EntryLocation::Whole(leaf) => {
-                    self.wrong(
+                EntryLocation::Inline(leaf) if leaf.header.index == index => self.enqueue(window, leaf),
+                EntryLocation::Inline(leaf) => {
+                    self.add_finding(
                         &format!("entry {index}"),
                         &format!("found entry {} in its place; {ADVICE}", leaf.header.index),
                     );
@@ -222,57 +225,58 @@ impl Record<'_> {
         }
     }
 
-    fn wait(&mut self, window: &mut Window, leaf: Leaf) {
+    fn enqueue(&mut self, window: &mut Window, leaf: Leaf) {
         if leaf.header.kind == Kind::Restored && window.from == 0 {
-            self.restore(&leaf);
+            self.add_restore_entry(&leaf);
         }
         if (window.from..window.from + window.leaves.len() as u64).contains(&leaf.header.index) {
-            window.waiting.push(leaf);
+            window.pending.push(leaf);
         }
-        if window.waiting.len() >= TOGETHER {
+        if window.pending.len() >= HASH_BATCH {
             self.hash(window);
         }
     }
 
-    fn restore(&mut self, leaf: &Leaf) {
+    fn add_restore_entry(&mut self, leaf: &Leaf) {
         let content = if let Body::Kept { content, .. } = &leaf.body { content.open() } else { Default::default() };
         match restored::statement(&leaf.header, &content) {
             Some(statement) => {
-                self.report.signed.push(restored::describe(self.shard, &statement));
+                self.report.details.push(restored::describe(self.shard, &statement));
                 self.report.losses.extend(restored::loss(&leaf.header, &leaf.body));
                 self.restored.push(statement);
             }
-            None => self.wrong(
-                &place(&leaf.header),
+            None => self.add_finding(
+                &position_of(&leaf.header),
                 &format!("the restore entry does not identify the log that it continues; {ADVICE}"),
             ),
         }
     }
 
     fn hash(&mut self, window: &mut Window) {
-        let hashes = leaf_hashes(window.waiting.iter().map(|leaf| (leaf.header, &leaf.body)));
-        for (leaf, hash) in std::mem::take(&mut window.waiting).iter().zip(hashes) {
+        let hashes = leaf_hashes(window.pending.iter().map(|leaf| (leaf.header, &leaf.body)));
+        for (leaf, hash) in std::mem::take(&mut window.pending).iter().zip(hashes) {
             let at = (leaf.header.index - window.from) as usize;
             if window.leaves[at].replace(hash).is_some() {
-                self.wrong(&place(&leaf.header), &format!("another entry has the same index; {ADVICE}"));
+                self.add_finding(&position_of(&leaf.header), &format!("another entry has the same index; {ADVICE}"));
             }
         }
     }
 
     /// Reports the entries whose computed hashes differ from the leaf hashes that the node stored.
     fn compare(&mut self, from: u64, leaves: &[Hash]) -> Result<(), StoreError> {
-        let mut wrong = HashSet::new();
+        let mut mismatches = HashSet::new();
         for (row, number) in leaves.chunks_exact(256).zip(from / 256..) {
             let stored = self.rows.get(hansard_domain::Table::Leaves, &number.to_be_bytes())?.unwrap_or_default();
             let (stored, _) = stored.as_chunks::<32>();
-            wrong.extend((0..256).filter(|at| stored.get(*at) != Some(&row[*at])).map(|at| number * 256 + at as u64));
+            mismatches
+                .extend((0..256).filter(|at| stored.get(*at) != Some(&row[*at])).map(|at| number * 256 + at as u64));
         }
-        let mut wrong: Vec<u64> = wrong.into_iter().collect();
-        wrong.sort_unstable();
-        for index in wrong {
+        let mut mismatches: Vec<u64> = mismatches.into_iter().collect();
+        mismatches.sort_unstable();
+        for index in mismatches {
             let leaf = read::leaf(self.rows, self.shard, index)?;
-            let place = leaf.map_or_else(|| format!("entry {index}"), |leaf| place(&leaf.header));
-            self.wrong(
+            let place = leaf.map_or_else(|| format!("entry {index}"), |leaf| position_of(&leaf.header));
+            self.add_finding(
                 &place,
                 &format!("the stored entry does not match its hash: it was changed afterwards; {ADVICE}"),
             );

@@ -8,7 +8,7 @@ use anyhow::Result;
 use hansard_domain::ShardId;
 use hansard_export::formats;
 use hansard_export::people::{NAME, People, named_in};
-use hansard_export::{LAYOUT, Manifest, attached, file_of, sums};
+use hansard_export::{LAYOUT, Manifest, attached, shard_file_path, sums};
 
 use super::report::Report;
 use super::{attachments, legacy};
@@ -20,36 +20,36 @@ const FORMATS: [&str; 3] = ["eml", "html", "rsmf"];
 /// Compares the derived files with the lines.
 pub(super) fn check(folder: &Path, manifest: &Manifest, report: &mut Report) -> Result<()> {
     // If the lines are invalid, there is no point in checking the files derived from them.
-    if !report.wrong.is_empty() {
+    if !report.findings.is_empty() {
         return Ok(());
     }
     let shards: Vec<ShardId> = manifest.shards.keys().map(|shard| shard.parse()).collect::<Result<_, _>>()?;
-    let of_rooms = || shards.iter().copied().filter(|shard| *shard != ShardId::META);
-    for shard in of_rooms() {
-        states(folder, manifest, shard, report)?;
+    let room_shards = || shards.iter().copied().filter(|shard| *shard != ShardId::META);
+    for shard in room_shards() {
+        check_states(folder, manifest, shard, report)?;
     }
     for shard in &shards {
-        erasures_outside_rooms(folder, manifest, *shard, report)?;
+        check_erasures_outside_rooms(folder, manifest, *shard, report)?;
     }
-    let (mut present, mut wrong) = (BTreeMap::new(), Vec::new());
-    for shard in of_rooms() {
-        let (there, mut other) = attached::there(folder, shard)?;
-        present.insert(shard, there);
-        wrong.append(&mut other);
+    let (mut present, mut findings) = (BTreeMap::new(), Vec::new());
+    for shard in room_shards() {
+        let (attachments, mut mismatches) = attached::check_present(folder, shard)?;
+        present.insert(shard, attachments);
+        findings.append(&mut mismatches);
     }
-    wrong.extend(attachments::check(folder, manifest, &shards, report)?);
+    findings.extend(attachments::check(folder, manifest, &shards, report)?);
     if !manifest.release.is_empty() || !manifest.sums.is_empty() {
-        wrong.extend(sums::check(folder, &manifest.sums)?);
-        report.signed.push(format!("SHA-256 of {}, which covers all files: {}", sums::NAME, manifest.sums));
+        findings.extend(sums::check(folder, &manifest.sums)?);
+        report.details.push(format!("SHA-256 of {}, which covers all files: {}", sums::NAME, manifest.sums));
     }
     let people = People::open(folder)?;
-    if let Some(people) = people.as_ref().filter(|_| wrong.is_empty()) {
+    if let Some(people) = people.as_ref().filter(|_| findings.is_empty()) {
         let mut named = named_in(folder, shards.iter().copied())?;
-        named.extend(manifest.members.values().flatten().map(|spell| spell.person.clone()));
-        let is_other = manifest.is_whole() && profiles::directory(folder)?.people(Some(&named)) != *people;
-        if is_other || people.newest() != manifest.people {
-            wrong.push(format!("{NAME} does not match the user data in the entries"));
-        } else if !manifest.is_whole() {
+        named.extend(manifest.members.values().flatten().map(|period| period.person.clone()));
+        let differs = manifest.is_full_export() && profiles::directory(folder)?.people(Some(&named)) != *people;
+        if differs || people.newest() != manifest.people {
+            findings.push(format!("{NAME} does not match the user data in the entries"));
+        } else if !manifest.is_full_export() {
             let what =
                 "user names, and the members of partially exported rooms, are reported by the cluster and not proved";
             report.unchecked.push(what.to_owned());
@@ -59,9 +59,9 @@ pub(super) fn check(folder: &Path, manifest: &Manifest, report: &mut Report) -> 
             }
         }
     }
-    wrong.extend(irregularities(folder, manifest));
-    if wrong.is_empty() {
-        wrong = renderings(folder, manifest, people.as_ref(), &present, report)?;
+    findings.extend(irregularities(folder, manifest));
+    if findings.is_empty() {
+        findings = check_renderings(folder, manifest, people.as_ref(), &present, report)?;
     }
     if let found @ [first, ..] = stray_files(folder, manifest)?.as_slice() {
         let count = found.len();
@@ -74,7 +74,7 @@ pub(super) fn check(folder: &Path, manifest: &Manifest, report: &mut Report) -> 
             .unchecked
             .push("the held messages in unsaid.jsonl are not in the audit log and are not proved".to_owned());
     }
-    report.wrong.extend(wrong.into_iter().map(|what| format!("{what}; request the export again")));
+    report.findings.extend(findings.into_iter().map(|what| format!("{what}; request the export again")));
     Ok(())
 }
 
@@ -107,11 +107,11 @@ fn stray_files(folder: &Path, manifest: &Manifest) -> Result<Vec<String>> {
 }
 
 /// Checks that a later entry records each erasure outside rooms.
-fn erasures_outside_rooms(folder: &Path, manifest: &Manifest, shard: ShardId, report: &mut Report) -> Result<()> {
+fn check_erasures_outside_rooms(folder: &Path, manifest: &Manifest, shard: ShardId, report: &mut Report) -> Result<()> {
     for index in profiles::unexplained(folder, shard)? {
         let what = format!("{shard}.jsonl, entry {index}: the content is missing");
-        if manifest.is_whole() {
-            report.wrong.push(format!("{what}, but no entry records an erasure; request the export again"));
+        if manifest.is_full_export() {
+            report.findings.push(format!("{what}, but no entry records an erasure; request the export again"));
         } else {
             report.unchecked.push(format!("{what}, and this partial export does not contain its erasure entry"));
         }
@@ -122,22 +122,22 @@ fn erasures_outside_rooms(folder: &Path, manifest: &Manifest, shard: ShardId, re
 /// Finds anomalies that no exporter produces, and that could let forged content pass the file comparison.
 fn irregularities(folder: &Path, manifest: &Manifest) -> Vec<String> {
     let links = FORMATS.into_iter().chain([attached::FOLDER]).filter(|name| folder.join(name).is_symlink());
-    let mut wrong: Vec<String> = links.map(|name| format!("{name} was replaced with a symbolic link")).collect();
+    let mut findings: Vec<String> = links.map(|name| format!("{name} was replaced with a symbolic link")).collect();
     if manifest.has_whole_rooms() && !manifest.titles.is_empty() {
-        wrong.push("room names were added to manifest.json".to_owned());
+        findings.push("room names were added to manifest.json".to_owned());
     }
     if manifest.collection.is_none() && (manifest.numbers.is_some() || !manifest.remarks.is_empty()) {
-        wrong.push("production numbers, notes or tags were added to manifest.json".to_owned());
+        findings.push("production numbers, notes or tags were added to manifest.json".to_owned());
     }
     if !manifest.people.is_empty() && !folder.join(NAME).exists() {
-        wrong.push(format!("{NAME} is missing"));
+        findings.push(format!("{NAME} is missing"));
     }
-    wrong
+    findings
 }
 
 /// Compares the e-mail, HTML and RSMF files with the lines. The manifest is not signed, so it may select the layout but
 /// never disable the comparison.
-fn renderings(
+fn check_renderings(
     folder: &Path,
     manifest: &Manifest,
     people: Option<&People>,
@@ -148,11 +148,11 @@ fn renderings(
     if included.is_empty() {
         return Ok(Vec::new());
     }
-    if people.is_none() && !manifest.is_whole() {
+    if people.is_none() && !manifest.is_full_export() {
         let what = "user names and addresses are not proved, because this partial export has no account data";
         report.unchecked.push(what.to_owned());
     }
-    let wrong = match (manifest.layout, people) {
+    let findings = match (manifest.layout, people) {
         (0, _) => legacy::compare(folder, manifest, people, &included)?,
         (LAYOUT, Some(people)) => formats::compare(folder, manifest, people, present)?,
         (LAYOUT, None) => vec![format!("{NAME} is missing")],
@@ -160,47 +160,47 @@ fn renderings(
             "manifest.json has the unknown layout {layout}: it was changed, or verification needs a later release"
         )],
     };
-    if wrong.is_empty() {
-        report.signed.push(format!("the files in these formats match the entries: {}", included.join(", ")));
+    if findings.is_empty() {
+        report.details.push(format!("the files in these formats match the entries: {}", included.join(", ")));
     }
-    Ok(wrong)
+    Ok(findings)
 }
 
 /// Compares each line's stated state with the entries that changed it.
-fn states(folder: &Path, manifest: &Manifest, shard: ShardId, report: &mut Report) -> Result<()> {
-    let (mut gone, mut earlier) = (0, 0);
-    for differs in changes::compare(&file_of(folder, shard), manifest.has_whole_rooms())? {
-        let place = format!("{shard}.jsonl, seq {} of room {}", differs.seq, differs.room);
-        match differs.due {
-            Expected::Text if manifest.has_whole_rooms() => report.wrong.push(format!(
+fn check_states(folder: &Path, manifest: &Manifest, shard: ShardId, report: &mut Report) -> Result<()> {
+    let (mut unexplained, mut outdated) = (0, 0);
+    for mismatch in changes::compare(&shard_file_path(folder, shard), manifest.has_whole_rooms())? {
+        let place = format!("{shard}.jsonl, seq {} of room {}", mismatch.seq, mismatch.room);
+        match mismatch.expected {
+            Expected::Text if manifest.has_whole_rooms() => report.findings.push(format!(
                 "{place}: the text is missing, but no entry records an erasure: it was removed. Request the export \
                  again"
             )),
-            Expected::Text => gone += 1,
+            Expected::Text => unexplained += 1,
             // Earlier releases did not update existing lines when they resumed an export.
-            Expected::State { was_so: true, .. } if manifest.release.is_empty() && manifest.people.is_empty() => {
-                earlier += 1
+            Expected::State { is_outdated: true, .. } if manifest.release.is_empty() && manifest.people.is_empty() => {
+                outdated += 1
             }
-            Expected::State { due, .. } => {
+            Expected::State { expected: due, .. } => {
                 let by = |seq| if seq > 0 { format!(" by {seq}") } else { String::new() };
-                report.wrong.push(format!(
+                report.findings.push(format!(
                     "{place}: marked as {}{}, but the other entries show that it is {}{}; request the export again",
-                    differs.stated.state,
-                    by(differs.stated.changed_by),
+                    mismatch.stated.state,
+                    by(mismatch.stated.changed_by),
                     due.state,
                     by(due.changed_by),
                 ));
             }
         }
     }
-    if gone > 0 {
+    if unexplained > 0 {
         let what =
             "texts are missing and marked as erased, but this partial export does not contain the erasure entries";
-        report.unchecked.push(format!("shard {shard}: {gone} {what}; request an export of the complete rooms"));
+        report.unchecked.push(format!("shard {shard}: {unexplained} {what}; request an export of the complete rooms"));
     }
-    if earlier > 0 {
+    if outdated > 0 {
         let what = "lines have an outdated `state`; later lines record the changes";
-        report.unchecked.push(format!("shard {shard}: {earlier} {what}"));
+        report.unchecked.push(format!("shard {shard}: {outdated} {what}"));
     }
     Ok(())
 }

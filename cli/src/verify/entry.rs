@@ -5,10 +5,10 @@ use std::fmt;
 
 use chrono::DateTime;
 use data_encoding::HEXLOWER;
-use hansard_domain::level::COMMITMENTS_ALONE;
+use hansard_domain::level::COMMITMENTS_ONLY;
 use hansard_domain::meta::accounts::social::is_profile_kind;
 use hansard_domain::record::RefusedCount;
-use hansard_domain::{Body, Commitment, Content, Header, Kind, Refusal, Role, Salt, Sealed, ShardId, Visibility};
+use hansard_domain::{Body, Commitment, Content, Envelope, Header, Kind, Refusal, Role, Salt, ShardId, Visibility};
 use hansard_export::line::{content_kind, content_text, role, visibility};
 use serde::de::{Error, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
@@ -95,7 +95,7 @@ pub(super) struct ParsedEntry {
     pub(super) leaf: [u8; 32],
     /// The reasons for which parts of the content are masked. The visible rest of a masked entry is not covered by the
     /// hash.
-    pub(super) blackened: Vec<String>,
+    pub(super) mask_reasons: Vec<String>,
 }
 
 /// Parses a line.
@@ -125,8 +125,8 @@ pub(super) fn read(line: &[u8]) -> Result<ParsedEntry, String> {
         seq: line.seq,
         person: line.person.map(|person| id("person", person)).transpose()?,
         target: line.target_seq,
-        role: named("role", line.role, &[Role::Owner, Role::Member, Role::Guest], role)?,
-        visibility: named(
+        role: parse_variant("role", line.role, &[Role::Owner, Role::Member, Role::Guest], role)?,
+        visibility: parse_variant(
             "visibility",
             line.visibility,
             &[Visibility::Public, Visibility::Private, Visibility::Direct, Visibility::Group],
@@ -138,23 +138,23 @@ pub(super) fn read(line: &[u8]) -> Result<ParsedEntry, String> {
         epoch: line.epoch,
         ..Header::new(shard, line.index, time_us, kind, actor, request)
     };
-    let is_black = !line.blackened.is_empty();
-    let can_be = hansard_export::blackened::is_maskable(kind);
-    if is_black && !(can_be && line.commitment.is_some()) {
+    let is_masked = !line.blackened.is_empty();
+    let is_maskable = hansard_export::masking::is_maskable(kind);
+    if is_masked && !(is_maskable && line.commitment.is_some()) {
         return Err("the entry is marked as masked, which is invalid for this entry".to_owned());
     }
     // Only one form of the content is hashed. Any other form would be visible to readers but unproved.
-    let told = [!line.content.is_empty() && !is_black, line.content_hex.is_some(), line.commitment.is_some()];
-    if told.into_iter().filter(|told| *told).count() > 1 {
+    let forms_present = [!line.content.is_empty() && !is_masked, line.content_hex.is_some(), line.commitment.is_some()];
+    if forms_present.into_iter().filter(|forms_present| *forms_present).count() > 1 {
         return Err("the entry has extra content that its hash does not cover: it was inserted".to_owned());
     }
-    if !fits(line.state, line.commitment.is_some() && !is_black, &header) {
+    if !is_valid_state(line.state, line.commitment.is_some() && !is_masked, &header) {
         return Err(format!("`state` is {:?}, which is invalid for this entry", line.state));
     }
     let content = match line.content_hex {
         Some(hex) => HEXLOWER.decode(hex.as_bytes()).map_err(|_| "`content_hex` is not valid hexadecimal")?.into(),
         None => {
-            let content = Content::of_named(line.content.iter().map(|(name, text)| (&**name, &**text)));
+            let content = Content::from_named(line.content.iter().map(|(name, text)| (&**name, &**text)));
             content.ok_or("`content` has an unknown field")?.encode()
         }
     };
@@ -162,24 +162,24 @@ pub(super) fn read(line: &[u8]) -> Result<ParsedEntry, String> {
         return Err("`content_text` does not match the entry's content: it was changed afterwards".to_owned());
     }
     let body = match (line.salt, line.commitment) {
-        (Some(salt), None) => Body::Kept { salt: Salt(hash("salt", salt)?), content: Sealed::clear(content) },
+        (Some(salt), None) => Body::Kept { salt: Salt(hash("salt", salt)?), content: Envelope::clear(content) },
         (None, Some(commitment)) => Body::Erased(Commitment(hash("commitment", commitment)?)),
         _ => return Err("expected exactly one of `salt` and `commitment`".to_owned()),
     };
-    Ok(ParsedEntry { header, body, leaf: hash("leaf", line.leaf)?, blackened: line.blackened })
+    Ok(ParsedEntry { header, body, leaf: hash("leaf", line.leaf)?, mask_reasons: line.blackened })
 }
 
 /// Whether `state` is valid for the entry. For refusals and claims, the audit log only ever had the commitment. Any
 /// other entry has its text, unless it was erased.
-fn fits(state: &str, has_commitment: bool, header: &Header) -> bool {
+fn is_valid_state(state: &str, has_commitment: bool, header: &Header) -> bool {
     let withheld = matches!(header.kind, Kind::Refused | Kind::Claimed | Kind::SlotClaimed | Kind::Deferred);
     match state {
-        "withheld" => has_commitment && withheld && header.level >= COMMITMENTS_ALONE && header.shard != ShardId::META,
+        "withheld" => has_commitment && withheld && header.level >= COMMITMENTS_ONLY && header.shard != ShardId::META,
         "erased" if header.shard == ShardId::META => {
             has_commitment && content_kind(header).is_some_and(is_profile_kind)
         }
         "erased" if matches!(header.kind, Kind::Refused | Kind::Claimed) => {
-            has_commitment && header.level < COMMITMENTS_ALONE && header.seq.is_none()
+            has_commitment && header.level < COMMITMENTS_ONLY && header.seq.is_none()
         }
         "erased" => has_commitment && header.kind.is_erasable() && header.seq.is_some(),
         "edited" => !has_commitment && header.kind.is_message(),
@@ -210,11 +210,11 @@ fn id<T: std::str::FromStr>(field: &str, text: &str) -> Result<T, String> {
 
 fn hash(field: &str, text: &str) -> Result<[u8; 32], String> {
     let mut hash = [0; 32];
-    let wrong = || format!("`{field}` is not a valid hash");
+    let invalid = || format!("`{field}` is not a valid hash");
     if text.len() != 64 {
-        return Err(wrong());
+        return Err(invalid());
     }
-    HEXLOWER.decode_mut(text.as_bytes(), &mut hash).map_err(|_| wrong())?;
+    HEXLOWER.decode_mut(text.as_bytes(), &mut hash).map_err(|_| invalid())?;
     Ok(hash)
 }
 
@@ -225,7 +225,7 @@ fn time(text: &str) -> Result<i64, String> {
     number.or_else(time).ok_or_else(|| format!("{text:?} is not a valid time"))
 }
 
-fn named<T: Copy>(
+fn parse_variant<T: Copy>(
     field: &str,
     text: Option<&str>,
     all: &[T],

@@ -9,7 +9,7 @@ use hansard_evidence::{TlogProof, Verifier};
 use serde_json::json;
 
 use super::entry::{self, ParsedEntry};
-use super::lines::place;
+use super::lines::position_of;
 use super::report::{STRICT_FAILURE, UNVERIFIED_KEYS};
 use super::trusted::TrustedState;
 use crate::exit::{Exit, Failure};
@@ -37,64 +37,65 @@ pub(super) fn verify(
         ))
     })?;
     let extra = proof.extra.clone().unwrap_or_default();
-    let (held, keys) = extra.split_once('\n').unwrap_or((&extra, ""));
-    let told = match line {
+    let (embedded_line, keys) = extra.split_once('\n').unwrap_or((&extra, ""));
+    let entry_line = match line {
         Some(line) => hansard_runtime::text::read(line).with_context(|| format!("cannot read {}", line.display()))?,
-        None => held.to_owned(),
+        None => embedded_line.to_owned(),
     };
-    if told.trim().is_empty() {
+    if entry_line.trim().is_empty() {
         let what = "does not contain the entry that it proves; pass the line that `hansard audit proof` printed with --line \
              FILE";
         return Err(Failure::usage(format!("{shown} {what}")).into());
     }
-    let wrong = |what: String| Failure::refused(format!("{shown} does not prove this entry: {what}"));
-    let ParsedEntry { header, body, blackened, .. } = entry::read(told.trim_end().as_bytes()).map_err(wrong)?;
-    if !blackened.is_empty() {
+    let refusal = |what: String| Failure::refused(format!("{shown} does not prove this entry: {what}"));
+    let ParsedEntry { header, body, mask_reasons, .. } =
+        entry::read(entry_line.trim_end().as_bytes()).map_err(refusal)?;
+    if !mask_reasons.is_empty() {
         let what = "the line has masked passages, so its text cannot be proved; use the line that `hansard audit proof` \
              printed";
-        return Err(wrong(what.to_owned()).into());
+        return Err(refusal(what.to_owned()).into());
     }
     let leaf = leaf_hashes([(header, &body)].into_iter())[0];
-    let found = proof.leads_to(&leaf).map_err(|error| wrong(error.to_string()))?;
+    let found = proof.verify_inclusion(&leaf).map_err(|error| refusal(error.to_string()))?;
     let Some((note, checkpoint)) =
         found.filter(|(_, checkpoint)| (checkpoint.origin.shard, proof.index) == (header.shard, header.index))
     else {
-        return Err(wrong("it is not in the signed audit log, or was changed afterwards".to_owned()).into());
+        return Err(refusal("it is not in the signed audit log, or was changed afterwards".to_owned()).into());
     };
 
     // The list of voters is only the claim of the proof's author. There are at least as many voters as signatures.
     let voters: BTreeSet<Verifier> = keys.lines().map(str::parse).collect::<Result<_, _>>()?;
-    let (history, most) = (&known.history, voters.len().max(note.signatures.len()));
+    let (history, voter_count) = (&known.history, voters.len().max(note.signatures.len()));
     let candidates: BTreeSet<Verifier> = if history.has_keys() { history.keys().collect() } else { voters };
     let signers: Vec<&Verifier> = candidates.iter().filter(|key| note.is_signed_by(key)).collect();
     if candidates.is_empty() {
         let what = "does not contain its signing keys; pass the output of `hansard audit keys` with --known FILE";
         return Err(Failure::usage(format!("{shown} {what}")).into());
     }
-    if signers.len() <= most / 2 {
+    if signers.len() <= voter_count / 2 {
         let with = if history.has_keys() { "trusted keys" } else { "their keys" };
-        return Err(wrong(format!("only {} of {most} nodes have signed with {with}", signers.len())).into());
+        return Err(refusal(format!("only {} of {voter_count} nodes have signed with {with}", signers.len())).into());
     }
     let unchecked = (!history.has_keys()).then_some(UNVERIFIED_KEYS);
     if strict && unchecked.is_some() {
         return Err(Failure::refused(format!("{shown} {STRICT_FAILURE}: {UNVERIFIED_KEYS}")).into());
     }
     let mut summary = format!(
-        "{shown} proves this entry: {}, dated {}, in an audit log of {} entries signed by {} of {most} nodes. The \
+        "{shown} proves this entry: {}, dated {}, in an audit log of {} entries signed by {} of {voter_count} nodes. The \
          proof does not show later edits or deletions",
-        place(&header),
+        position_of(&header),
         render::utc_time(header.time_us),
         checkpoint.size,
         signers.len(),
     );
     summary.extend(unchecked.map(|what| format!(". Not checked: {what}")));
     if output == Output::Json {
-        let entry: serde_json::Value = serde_json::from_str(told.trim_end())?;
+        let entry: serde_json::Value = serde_json::from_str(entry_line.trim_end())?;
         let report = json!({ "passed": true, "summary": summary, "unchecked": unchecked.as_slice(), "entry": entry });
         print::line(&report.to_string())?;
         return Ok(Exit::Ok);
     }
-    print::line(told.trim_end())?;
+    print::line(entry_line.trim_end())?;
     print::line(if history.has_keys() {
         "signed with these trusted keys"
     } else {

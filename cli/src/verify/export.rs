@@ -8,18 +8,18 @@ use anyhow::{Context, Result, bail};
 use hansard_domain::tree::Hash;
 use hansard_domain::{Body, ClusterId, Header, Kind, PersonId, RequestId, RoomId, ShardId};
 use hansard_evidence::{Checkpoint, Ledger, Note, Origin, Verifier};
-use hansard_export::{Manifest, file_of, proofs};
+use hansard_export::{Manifest, proofs, shard_file_path};
 
-use super::copies::{ExportedRecord, ends_before, ends_early, written_anew};
+use super::copies::{ExportedRecord, ends_early, has_later_entries, history_rewritten};
 use super::entry::ParsedEntry;
-use super::lines::{self, Expectations, FileFindings, place};
+use super::lines::{self, Expectations, FileFindings, position_of};
 use super::report::Report;
 use super::trusted::{TrustedState, check_cluster_ids};
 use super::{derived_files, restored};
 use crate::output::render;
 
 /// An upper bound on the time between the ends of an export's shards, in microseconds.
-const APART_US: i64 = 60_000_000;
+const MAX_SHARD_SKEW_US: i64 = 60_000_000;
 
 /// The entries that a partial export contains of one shard.
 #[derive(Default)]
@@ -29,11 +29,11 @@ struct SelectedEntries {
 }
 
 /// The result of checking one shard's audit log.
-struct CheckedRecord {
+struct CheckedShard {
     shard: ShardId,
     signed: Option<Checkpoint>,
     checked: FileFindings,
-    chosen: SelectedEntries,
+    selected: SelectedEntries,
 }
 
 /// The state of an export's verification.
@@ -57,13 +57,13 @@ pub(super) fn check(folder: &Path, known: &TrustedState, until_us: Option<i64>) 
     let read_to = manifest.shards.iter().map(|(shard, part)| Ok((shard.parse()?, part.read_to)));
     let read_to: BTreeMap<ShardId, u64> =
         read_to.collect::<Result<_>>().context("manifest.json contains an invalid shard id")?;
-    let choice = describe_selection(&manifest);
+    let selection = describe_selection(&manifest);
     let mut report =
-        Report { records: manifest.shards.len(), rooms: manifest.last_seqs.len(), choice, ..Report::default() };
+        Report { shards: manifest.shards.len(), rooms: manifest.last_seqs.len(), selection, ..Report::default() };
     match manifest.clone().counted(folder, &read_to) {
         Ok(counted) if counted == manifest => {}
-        Ok(_) => report.wrong.push("manifest.json does not match the files; request the export again".to_owned()),
-        Err(error) => report.wrong.push(format!("{error:#}; request the export again")),
+        Ok(_) => report.findings.push("manifest.json does not match the files; request the export again".to_owned()),
+        Err(error) => report.findings.push(format!("{error:#}; request the export again")),
     }
     let cluster = manifest.cluster.parse()?;
     let ledger = Ledger::default();
@@ -73,15 +73,15 @@ pub(super) fn check(folder: &Path, known: &TrustedState, until_us: Option<i64>) 
     let mut shards: Vec<ShardId> = read_to.keys().copied().collect();
     shards.sort_by_key(|shard| *shard != ShardId::META);
     for shard in shards {
-        records.extend(export.record(shard)?);
+        records.extend(export.check_shard(shard)?);
     }
-    let due_us = until_us.unwrap_or_else(|| export.made_us());
+    let complete_until_us = until_us.unwrap_or_else(|| export.export_time_us());
     for read in &records {
         clusters.extend(read.checked.restored.iter().map(|statement| statement.cluster));
-        export.compare_with_trusted(read, due_us)?;
+        export.compare_with_trusted(read, complete_until_us)?;
     }
     for shard in export.ledger.shards().filter(|shard| !read_to.contains_key(shard)) {
-        export.report.wrong.push(format!("the audit log of shard {shard} is missing; request the export again"));
+        export.report.findings.push(format!("the audit log of shard {shard} is missing; request the export again"));
     }
     check_cluster_ids(&mut export.report, known, &clusters);
     let Export { manifest, mut report, .. } = export;
@@ -107,53 +107,54 @@ fn describe_selection(manifest: &Manifest) -> Option<String> {
 impl Export<'_> {
     /// Returns the time up to which the export must be complete, judging by its own entries. The cluster records an
     /// export before it is read, and no shard ends long before another.
-    fn made_us(&self) -> i64 {
-        self.noted_us.max(self.report.until_us.map(|newest| newest - APART_US)).unwrap_or(i64::MIN)
+    fn export_time_us(&self) -> i64 {
+        self.noted_us.max(self.report.until_us.map(|newest| newest - MAX_SHARD_SKEW_US)).unwrap_or(i64::MIN)
     }
 
     /// Checks a shard's audit log. Returns `None` if the export has no entries of the shard.
-    fn record(&mut self, shard: ShardId) -> Result<Option<CheckedRecord>> {
-        let (whole, has_lines) = (self.manifest.is_whole(), self.manifest.shards[&shard.to_string()].lines > 0);
+    fn check_shard(&mut self, shard: ShardId) -> Result<Option<CheckedShard>> {
+        let (is_full, has_lines) = (self.manifest.is_full_export(), self.manifest.shards[&shard.to_string()].lines > 0);
         let signed = self.checkpoint(shard)?;
-        let is_ledger = shard == ShardId::META && !whole;
-        let path = if is_ledger { proofs::ledger_file(self.folder) } else { file_of(self.folder, shard) };
-        if !whole && (signed.is_none() || !path.exists()) && !has_lines {
+        let is_ledger = shard == ShardId::META && !is_full;
+        let path = if is_ledger { proofs::ledger_file(self.folder) } else { shard_file_path(self.folder, shard) };
+        if !is_full && (signed.is_none() || !path.exists()) && !has_lines {
             return Ok(None);
         }
-        let (mut chosen, keeps) = (SelectedEntries::default(), !whole && (is_ledger || !self.known.copies.is_empty()));
+        let (mut selected, tracks_selection) =
+            (SelectedEntries::default(), !is_full && (is_ledger || !self.known.copies.is_empty()));
         let (ledger, noted_us) = (&mut self.ledger, &mut self.noted_us);
         let noted: Option<RequestId> = self.manifest.noted.parse().ok().filter(|_| shard == ShardId::META);
-        let (blackened, may) = (&mut self.report.blackened, self.manifest.collection.is_some());
+        let (masked, may_be_masked) = (&mut self.report.masked, self.manifest.collection.is_some());
         let mut visit = |parsed: &ParsedEntry| {
-            if !parsed.blackened.is_empty() {
-                if !may {
+            if !parsed.mask_reasons.is_empty() {
+                if !may_be_masked {
                     return Err("part of the text is masked, which is allowed only in collection exports".to_owned());
                 }
-                blackened.push(format!("{}: {}", place(&parsed.header), parsed.blackened.join(", ")));
+                masked.push(format!("{}: {}", position_of(&parsed.header), parsed.mask_reasons.join(", ")));
             }
             if noted == Some(parsed.header.request) {
                 *noted_us = Some(parsed.header.time_us);
             }
-            if keeps {
-                chosen.leaves.insert(parsed.header.index, parsed.leaf);
+            if tracks_selection {
+                selected.leaves.insert(parsed.header.index, parsed.leaf);
                 let message = parsed.header.room.zip(parsed.header.seq).filter(|_| parsed.header.kind.is_message());
-                chosen.messages.extend(message);
+                selected.messages.extend(message);
             }
-            learn(ledger, parsed)
+            update_ledger(ledger, parsed)
         };
         let mut checked = lines::check(Expectations {
             path,
             shard,
             whole_rooms: self.manifest.has_whole_rooms() && shard != ShardId::META,
             checkpoint: signed.as_ref().map(|(_, checkpoint)| *checkpoint),
-            fill: fill(self.folder, shard)?,
+            gap_hashes: read_gap_hashes(self.folder, shard)?,
             known: self.known.of_shard(shard),
             visit: &mut visit,
         })?;
         self.report.entries += checked.entries;
         if is_ledger && self.manifest.collection.is_some() {
             let exported: u64 = self.manifest.shards.values().map(|part| part.lines).sum();
-            self.report.signed.push(format!(
+            self.report.details.push(format!(
                 "the collection has {exported} entries; the total also counts {} cluster entries that prove which \
                  nodes may sign",
                 checked.entries
@@ -161,9 +162,9 @@ impl Export<'_> {
         }
         self.report.losses.extend(checked.losses.iter().cloned());
         self.report.until_us = self.report.until_us.max(checked.last_us);
-        self.report.signed.extend(checked.restored.iter().map(|statement| restored::describe(shard, statement)));
+        self.report.details.extend(checked.restored.iter().map(|statement| restored::describe(shard, statement)));
         match &signed {
-            None if checked.entries > 0 => self.report.wrong.push(format!(
+            None if checked.entries > 0 => self.report.findings.push(format!(
                 "no checkpoint proves the audit log of shard {shard}; request a new export from a cluster whose \
                  nodes sign checkpoints"
             )),
@@ -171,16 +172,16 @@ impl Export<'_> {
             Some((_, checkpoint)) if checkpoint.origin.shard != shard => {
                 let other = checkpoint.origin.shard;
                 let what = format!("the checkpoint of shard {shard} belongs to shard {other}: it was replaced");
-                self.report.wrong.push(what);
+                self.report.findings.push(what);
             }
             Some((note, checkpoint)) => self.check_signatures(note, checkpoint, checked.last_us),
         }
-        self.report.wrong.append(&mut checked.wrong);
+        self.report.findings.append(&mut checked.findings);
         if is_ledger {
-            let found = of_ledger(file_of(self.folder, shard), &chosen.leaves)?;
-            self.report.wrong.extend(found);
+            let found = check_selected_meta_entries(shard_file_path(self.folder, shard), &selected.leaves)?;
+            self.report.findings.extend(found);
         }
-        Ok(Some(CheckedRecord { shard, signed: signed.map(|(_, checkpoint)| checkpoint), checked, chosen }))
+        Ok(Some(CheckedShard { shard, signed: signed.map(|(_, checkpoint)| checkpoint), checked, selected }))
     }
 
     /// Reads a shard's signed checkpoint. A checkpoint that the manifest lists, but that is missing, is a finding.
@@ -190,7 +191,7 @@ impl Export<'_> {
         }
         let path = proofs::checkpoint_file(self.folder, shard);
         if !path.exists() {
-            self.report.wrong.push(format!("proof/{shard}.checkpoint is missing; request the export again"));
+            self.report.findings.push(format!("proof/{shard}.checkpoint is missing; request the export again"));
             return Ok(None);
         }
         let note = Note::parse(&fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.display()))?);
@@ -198,7 +199,7 @@ impl Export<'_> {
         match read {
             Ok((checkpoint, note)) => Ok(Some((note, checkpoint))),
             Err(error) => {
-                self.report.wrong.push(format!("proof/{shard}.checkpoint: {error}; request the export again"));
+                self.report.findings.push(format!("proof/{shard}.checkpoint: {error}; request the export again"));
                 Ok(None)
             }
         }
@@ -207,82 +208,84 @@ impl Export<'_> {
     fn check_signatures(&mut self, note: &Note, checkpoint: &Checkpoint, last_us: Option<i64>) {
         let history = &self.known.history;
         let knows = |key: &Verifier| history.knows(key);
-        let counted = history.has_keys().then_some(&knows as &dyn Fn(&Verifier) -> bool);
+        let is_trusted = history.has_keys().then_some(&knows as &dyn Fn(&Verifier) -> bool);
         let Checkpoint { origin, size, .. } = checkpoint;
-        match self.ledger.check(note, checkpoint, counted) {
+        match self.ledger.check(note, checkpoint, is_trusted) {
             Ok(by) => {
                 let keys = by.iter().filter_map(|node| self.ledger.verifier(*node)).map(|key| key.to_string());
                 let keys = BTreeSet::from_iter(keys);
-                if counted.is_none() {
-                    self.report.unnamed_keys.extend(keys.iter().cloned());
+                if is_trusted.is_none() {
+                    self.report.unverified_keys.extend(keys.iter().cloned());
                 }
                 self.report.keys.extend(keys);
                 self.report.checkpoints.push(checkpoint.to_string().trim_end().replace('\n', " "));
                 let names: Vec<String> = by.into_iter().map(|node| self.ledger.name(node)).collect();
                 // In a partial export, the last entry is not necessarily the end of the audit log.
-                let until = last_us.filter(|_| self.manifest.is_whole());
+                let until = last_us.filter(|_| self.manifest.is_full_export());
                 let until = until.map_or_else(String::new, |until| format!(" up to {}", render::utc_time(until)));
-                let told = format!("shard {}: {size} entries{until}, signed by {}", origin.shard, names.join(", "));
-                self.report.signed.push(told);
+                let summary = format!("shard {}: {size} entries{until}, signed by {}", origin.shard, names.join(", "));
+                self.report.details.push(summary);
             }
-            Err(error) => self.report.wrong.push(format!("the checkpoint of shard {}: {error}", origin.shard)),
+            Err(error) => self.report.findings.push(format!("the checkpoint of shard {}: {error}", origin.shard)),
         }
     }
 
     /// Compares a shard's audit log with its trusted checkpoints and copies, including those from before a restore. The
     /// export must be complete up to `complete_until_us`.
-    fn compare_with_trusted(&mut self, read: &CheckedRecord, due_us: i64) -> Result<()> {
-        let CheckedRecord { shard, signed, checked, chosen } = read;
+    fn compare_with_trusted(&mut self, read: &CheckedShard, complete_until_us: i64) -> Result<()> {
+        let CheckedShard { shard, signed, checked, selected } = read;
         let (shard, signed) = (*shard, *signed);
-        let (origin, whole) = (Origin { cluster: self.cluster, shard }, self.manifest.is_whole());
+        let (origin, is_full) = (Origin { cluster: self.cluster, shard }, self.manifest.is_full_export());
         let end = signed.map_or(checked.entries, |signed| signed.size);
         // Skip copies that include entries discarded by a forced failover, since their history has diverged. The
         // checkpoint comparison below reports the loss.
-        let is_given_up = |before: &Checkpoint| {
-            restored::ending(&checked.restored, before, self.known).is_some_and(|ending| ending.size < before.size)
+        let is_discarded = |before: &Checkpoint| {
+            restored::ending_statement(&checked.restored, before, self.known)
+                .is_some_and(|ending| ending.size < before.size)
         };
-        let given_up: Vec<u64> = self.known.of_shard(shard).into_iter().filter(is_given_up).map(|it| it.size).collect();
-        for copy in self.known.copies.iter().filter(|copy| copy.origin == origin && !given_up.contains(&copy.size)) {
+        let discarded: Vec<u64> =
+            self.known.of_shard(shard).into_iter().filter(is_discarded).map(|it| it.size).collect();
+        for copy in self.known.copies.iter().filter(|copy| copy.origin == origin && !discarded.contains(&copy.size)) {
             let exported = ExportedRecord {
                 origin,
                 end,
                 root: signed.map(|signed| signed.root),
-                chosen: (!whole).then_some(&chosen.leaves),
-                wants: &|header| wants(&self.manifest, header, chosen),
-                due_us,
+                selected: (!is_full).then_some(&selected.leaves),
+                should_contain: &|header| should_contain(&self.manifest, header, selected),
+                complete_until_us,
             };
             let compared = copy.compare(&exported)?;
-            self.report.wrong.extend(compared.wrong);
+            self.report.findings.extend(compared.findings);
             self.report.unchecked.extend(compared.later);
         }
-        let mut is_told = false;
+        let mut is_reported = false;
         for before in self.known.of_shard(shard) {
-            let restored = restored::ending(&checked.restored, &before, self.known);
-            if let Some(told) = restored.and_then(|statement| restored::lost(statement, &before)) {
-                self.report.signed.push(format!("shard {shard}: {told}"));
+            let restored = restored::ending_statement(&checked.restored, &before, self.known);
+            if let Some(description) = restored.and_then(|statement| restored::lost(statement, &before)) {
+                self.report.details.push(format!("shard {shard}: {description}"));
                 continue;
             }
             if restored.is_none() && before.origin != origin {
                 continue;
             }
             let now = signed.filter(|now| now.size == before.size).map(|now| now.root == before.root);
-            match now.or_else(|| checked.met.iter().find(|(met, _)| *met == before).map(|(_, same)| *same)) {
+            match now.or_else(|| checked.reached.iter().find(|(met, _)| *met == before).map(|(_, same)| *same)) {
                 Some(true) => break,
                 Some(false) => {
-                    self.report.wrong.push(written_anew(shard, before.size));
+                    self.report.findings.push(history_rewritten(shard, before.size));
                     break;
                 }
                 // A complete copy was compared entry by entry above.
                 None if self.known.copies.iter().any(|copy| copy.origin == origin && copy.size >= before.size) => {}
                 // Report only the longest checkpoint that cannot be compared. Shorter checkpoints may still be
                 // comparable.
-                None if is_told => {}
-                None if before.size > end && whole => {
-                    is_told = true;
-                    self.judge_shorter(origin, (end, before.size), due_us);
+                None if is_reported => {}
+                None if before.size > end && is_full => {
+                    is_reported = true;
+                    self.report_shorter(origin, (end, before.size), complete_until_us);
                 }
                 None => {
-                    is_told = true;
+                    is_reported = true;
                     let what = format!("the known checkpoint of shard {shard} has {} entries", before.size);
                     self.report.unchecked.push(format!("{what}: this partial export cannot be compared with it"));
                 }
@@ -293,45 +296,45 @@ impl Export<'_> {
 
     /// Reports an audit log that is shorter than a trusted checkpoint. Only the number of missing entries is known and,
     /// from a watcher's file, the time of the newest.
-    fn judge_shorter(&mut self, origin: Origin, (end, known): (u64, u64), due_us: i64) {
+    fn report_shorter(&mut self, origin: Origin, (end, known): (u64, u64), complete_until_us: i64) {
         let newest = self.known.watched.get(&origin);
         // Only housekeeping entries are missing, and the cluster keeps writing those after every export.
         if newest.is_some_and(|newest| newest.size <= end) {
             return;
         }
         let missing = format!("{} known entries are missing", known - end);
-        if newest.is_some_and(|newest| newest.time_us <= due_us) {
-            self.report.wrong.push(ends_early(origin.shard, end, &missing));
+        if newest.is_some_and(|newest| newest.time_us <= complete_until_us) {
+            self.report.findings.push(ends_early(origin.shard, end, &missing));
         } else {
-            self.report.unchecked.push(ends_before(origin.shard, end, &missing));
+            self.report.unchecked.push(has_later_entries(origin.shard, end, &missing));
         }
     }
 }
 
 /// Whether the export should contain an entry.
-fn wants(manifest: &Manifest, header: &Header, chosen: &SelectedEntries) -> bool {
-    if manifest.is_whole() {
+fn should_contain(manifest: &Manifest, header: &Header, selected: &SelectedEntries) -> bool {
+    if manifest.is_full_export() {
         return true;
     }
     let Manifest { rooms, person, collection, .. } = manifest;
     let in_room = rooms.is_empty() || header.room.is_some_and(|room| rooms.contains(&room.to_string()));
     if let Some(person) = person {
-        let is_one = |one: PersonId| one.to_string() == *person;
+        let is_subject = |one: PersonId| one.to_string() == *person;
         // A user's export also contains what the other party wrote in their direct messages.
-        let talks = |room: RoomId| manifest.titles.get(&room.to_string()).is_some_and(|title| title.is_direct);
-        let is_to_them = header.room.is_some_and(talks) && !header.kind.is_concealed();
-        in_room && (is_one(header.actor) || header.person.is_some_and(is_one) || is_to_them)
+        let is_dm = |room: RoomId| manifest.titles.get(&room.to_string()).is_some_and(|title| title.is_direct);
+        let is_received = header.room.is_some_and(is_dm) && !header.kind.is_concealed();
+        in_room && (is_subject(header.actor) || header.person.is_some_and(is_subject) || is_received)
     } else if collection.is_some() {
         // A collection contains the edits and redactions of its messages.
         let changes = matches!(header.kind, Kind::Edit | Kind::Redaction);
-        changes && header.room.zip(header.target).is_some_and(|target| chosen.messages.contains(&target))
+        changes && header.room.zip(header.target).is_some_and(|target| selected.messages.contains(&target))
     } else {
         in_room
     }
 }
 
 /// Reads the subtree hashes that replace the omitted entries of a shard.
-fn fill(folder: &Path, shard: ShardId) -> Result<Vec<Hash>> {
+fn read_gap_hashes(folder: &Path, shard: ShardId) -> Result<Vec<Hash>> {
     let path = proofs::hashes_file(folder, shard);
     if !path.exists() {
         return Ok(Vec::new());
@@ -340,28 +343,35 @@ fn fill(folder: &Path, shard: ShardId) -> Result<Vec<Hash>> {
 }
 
 /// Checks that each selected entry of `meta` is among the entries that its checkpoint proves, and returns the findings.
-fn of_ledger(path: PathBuf, proved: &BTreeMap<u64, Hash>) -> Result<Vec<String>> {
+fn check_selected_meta_entries(path: PathBuf, proved: &BTreeMap<u64, Hash>) -> Result<Vec<String>> {
     let mut visit = |parsed: &ParsedEntry| match proved.get(&parsed.header.index) {
         Some(leaf) if *leaf == parsed.leaf => Ok(()),
         _ => Err("no checkpoint proves this entry".to_owned()),
     };
     let (shard, checkpoint) = (ShardId::META, None);
-    let expected =
-        Expectations { path, shard, whole_rooms: false, checkpoint, fill: vec![], known: vec![], visit: &mut visit };
-    Ok(lines::check(expected)?.wrong)
+    let expected = Expectations {
+        path,
+        shard,
+        whole_rooms: false,
+        checkpoint,
+        gap_hashes: vec![],
+        known: vec![],
+        visit: &mut visit,
+    };
+    Ok(lines::check(expected)?.findings)
 }
 
 /// Feeds an entry of `meta` to the ledger of keys and voters.
-fn learn(ledger: &mut Ledger, parsed: &ParsedEntry) -> Result<(), String> {
+fn update_ledger(ledger: &mut Ledger, parsed: &ParsedEntry) -> Result<(), String> {
     if parsed.header.shard != ShardId::META {
         return Ok(());
     }
-    let is_told = Ledger::is_told_by(parsed.header.kind);
+    let defines_signers = Ledger::is_affected_by(parsed.header.kind);
     let Body::Kept { content, .. } = &parsed.body else {
         let what = "this entry defines voters or signing keys, but its content was removed";
-        return if is_told { Err(what.to_owned()) } else { Ok(()) };
+        return if defines_signers { Err(what.to_owned()) } else { Ok(()) };
     };
-    if is_told {
+    if defines_signers {
         return ledger.take(parsed.header.kind, &content.open()).map_err(|error| error.to_string());
     }
     Ok(())

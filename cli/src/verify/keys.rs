@@ -27,7 +27,7 @@ pub(crate) async fn read_ledger(record: &Record) -> Result<Ledger> {
     while next < size {
         for entry in follow.next().await? {
             next += 1;
-            if Ledger::is_told_by(entry.header.kind) {
+            if Ledger::is_affected_by(entry.header.kind) {
                 ledger.take(entry.header.kind, &entry.content().unwrap_or_default())?;
             }
         }

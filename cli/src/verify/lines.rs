@@ -17,7 +17,7 @@ use super::entry::{self, ParsedEntry};
 use super::restored;
 
 /// The number of lines hashed in one batch.
-const TOGETHER: usize = 1_000;
+const HASH_BATCH: usize = 1_000;
 
 /// A file to verify, and the data that it must match.
 pub(super) struct Expectations<'a> {
@@ -28,7 +28,7 @@ pub(super) struct Expectations<'a> {
     /// The signed checkpoint of the audit log at the time of the export.
     pub(super) checkpoint: Option<Checkpoint>,
     /// The subtree hashes that replace omitted entries.
-    pub(super) fill: Vec<Hash>,
+    pub(super) gap_hashes: Vec<Hash>,
     /// Earlier checkpoints from trusted sources, the longest first.
     pub(super) known: Vec<Checkpoint>,
     /// Called for each entry that passes the checks.
@@ -42,9 +42,9 @@ pub(super) struct FileFindings {
     pub(super) rooms: usize,
     /// The time of the last entry, in microseconds UTC.
     pub(super) last_us: Option<i64>,
-    pub(super) wrong: Vec<String>,
+    pub(super) findings: Vec<String>,
     /// The trusted checkpoints that were reached, each with whether the root matched.
-    pub(super) met: Vec<(Checkpoint, bool)>,
+    pub(super) reached: Vec<(Checkpoint, bool)>,
     /// The restore statements found in the file.
     pub(super) restored: Vec<Statement>,
     /// Descriptions of the changes that forced failovers may have lost.
@@ -70,10 +70,10 @@ pub(super) fn check(mut expected: Expectations<'_>) -> Result<FileFindings> {
         1 << 20,
         File::open(&path).with_context(|| format!("cannot open {}", path.display()))?,
     );
-    let fill = std::mem::take(&mut expected.fill).into_iter();
+    let gap_hashes = std::mem::take(&mut expected.gap_hashes).into_iter();
     let mut pass = Pass {
         expected: &mut expected,
-        tree: SparseTree::new(fill),
+        tree: SparseTree::new(gap_hashes),
         rooms: HashMap::new(),
         last_us: i64::MIN,
         next: 0,
@@ -86,9 +86,9 @@ pub(super) fn check(mut expected: Expectations<'_>) -> Result<FileFindings> {
         if !ended {
             lines.push(entry::read(&text));
         }
-        if lines.len() == TOGETHER || ended && !lines.is_empty() {
+        if lines.len() == HASH_BATCH || ended && !lines.is_empty() {
             let count = lines.len() as u64;
-            if !pass.take(first, std::mem::take(&mut lines)) {
+            if !pass.check_batch(first, std::mem::take(&mut lines)) {
                 return Ok(pass.checked);
             }
             first += count;
@@ -100,38 +100,38 @@ pub(super) fn check(mut expected: Expectations<'_>) -> Result<FileFindings> {
 }
 
 impl Pass<'_, '_> {
-    fn wrong(&mut self, place: &str, what: &str) {
-        self.checked.wrong.push(format!("{}, {place}: {what}", name(&self.expected.path)));
+    fn add_finding(&mut self, position_of: &str, what: &str) {
+        self.checked.findings.push(format!("{}, {position_of}: {what}", file_name(&self.expected.path)));
     }
 
     /// Checks a batch of lines, numbered from `first`. Returns false after a finding, since there is no point in
     /// continuing.
-    fn take(&mut self, first: u64, lines: Vec<Result<ParsedEntry, String>>) -> bool {
+    fn check_batch(&mut self, first: u64, lines: Vec<Result<ParsedEntry, String>>) -> bool {
         let mut all = Vec::with_capacity(lines.len());
         for (line, number) in lines.into_iter().zip(first..) {
             match line {
                 Ok(parsed) => all.push(parsed),
                 Err(what) => {
-                    self.wrong(&format!("line {number}"), &format!("{what}. Request the export again"));
+                    self.add_finding(&format!("line {number}"), &format!("{what}. Request the export again"));
                     return false;
                 }
             }
         }
         let leaves = leaf_hashes(all.iter().map(|parsed| (parsed.header, &parsed.body)));
         for ((parsed, leaf), number) in all.iter().zip(&leaves).zip(first..) {
-            let wrong = self.fault_of(parsed, leaf);
-            let wrong = wrong.or_else(|| (self.expected.visit)(parsed).err());
-            if let Some(what) = wrong {
-                self.wrong(&format!("line {number} ({})", place(&parsed.header)), &what);
+            let finding = self.check_entry(parsed, leaf);
+            let finding = finding.or_else(|| (self.expected.visit)(parsed).err());
+            if let Some(what) = finding {
+                self.add_finding(&format!("line {number} ({})", position_of(&parsed.header)), &what);
                 return false;
             }
-            self.grow(parsed.header.index, *leaf);
+            self.add_leaf(parsed.header.index, *leaf);
         }
         true
     }
 
     /// Checks an entry's hash and position, and returns the finding, if any.
-    fn fault_of(&mut self, parsed: &ParsedEntry, leaf: &Hash) -> Option<String> {
+    fn check_entry(&mut self, parsed: &ParsedEntry, leaf: &Hash) -> Option<String> {
         let header = &parsed.header;
         if header.shard != self.expected.shard {
             return Some(format!("the entry belongs to shard {}: it was inserted here", header.shard));
@@ -172,7 +172,7 @@ impl Pass<'_, '_> {
         None
     }
 
-    fn grow(&mut self, index: u64, leaf: Hash) {
+    fn add_leaf(&mut self, index: u64, leaf: Hash) {
         // Missing gap hashes are detected later, as a root mismatch.
         self.tree.push(index, &mut vec![leaf]);
         self.compare_with_trusted();
@@ -183,7 +183,7 @@ impl Pass<'_, '_> {
         let size = self.tree.size();
         while let Some(known) = self.expected.known.pop_if(|known| known.size <= size) {
             if known.size == size {
-                self.checked.met.push((known, known.root == self.tree.root()));
+                self.checked.reached.push((known, known.root == self.tree.root()));
             }
         }
     }
@@ -193,7 +193,7 @@ impl Pass<'_, '_> {
         let Some(checkpoint) = self.expected.checkpoint else { return self.checked };
         let size = checkpoint.size;
         if self.next > size {
-            self.wrong(
+            self.add_finding(
                 &format!("entry {}", self.next - 1),
                 "the entry is beyond the signed checkpoint: it was added afterwards",
             );
@@ -203,18 +203,18 @@ impl Pass<'_, '_> {
         if tree.finish(size) != Some(checkpoint.root) {
             let what = "these entries do not match the signed checkpoint: entries were removed from the end, or changed \
                  together with their hashes. Request the export again, and compare the two";
-            self.wrong(&format!("entries up to {size}"), what);
+            self.add_finding(&format!("entries up to {size}"), what);
         }
         self.checked
     }
 }
 
-pub(super) fn name(path: &Path) -> String {
+pub(super) fn file_name(path: &Path) -> String {
     path.file_name().unwrap_or_default().to_string_lossy().into_owned()
 }
 
 /// Describes an entry's position for a finding.
-pub(super) fn place(header: &Header) -> String {
+pub(super) fn position_of(header: &Header) -> String {
     match header.room.zip(header.seq) {
         Some((room, seq)) => format!("entry {}, seq {seq} of room {room}", header.index),
         None => format!("entry {}", header.index),

@@ -9,7 +9,7 @@ use crate::exit::{Exit, Failure};
 use crate::output::{Output, print, render};
 
 /// The maximum number of findings printed. The rest are only counted, since one fault can cause millions.
-const SHOWN: usize = 20;
+const MAX_PRINTED_FINDINGS: usize = 20;
 
 pub(super) const STRICT_FAILURE: &str = "failed strict verification. Not checked";
 pub(super) const UNVERIFIED_KEYS: &str = "whether the signing keys belong to the cluster (use --known)";
@@ -19,28 +19,28 @@ pub(super) const UNVERIFIED_KEYS: &str = "whether the signing keys belong to the
 pub(super) struct Report {
     /// The number of entries whose hashes were computed.
     pub(super) entries: u64,
-    pub(super) records: usize,
+    pub(super) shards: usize,
     pub(super) rooms: usize,
     /// Describes the selection of a partial export. `None` for a full export.
-    pub(super) choice: Option<String>,
+    pub(super) selection: Option<String>,
     /// The time of the newest entry, in microseconds UTC.
     pub(super) until_us: Option<i64>,
     /// The verification errors. Each gives the location, the problem and the remedy.
-    pub(super) wrong: Vec<String>,
+    pub(super) findings: Vec<String>,
     /// The items that could not be checked, each with the reason.
     pub(super) unchecked: Vec<String>,
     /// The entries that have masked passages, each with the reasons.
-    pub(super) blackened: Vec<String>,
+    pub(super) masked: Vec<String>,
     /// Each shard's signed checkpoint: its origin, size and root hash.
     pub(super) checkpoints: Vec<String>,
     /// The keys that signed the checkpoints.
     pub(super) keys: BTreeSet<String>,
     /// Informational lines about verified facts, such as signatures and restores.
-    pub(super) signed: Vec<String>,
+    pub(super) details: Vec<String>,
     /// Descriptions of the changes that forced failovers may have lost.
     pub(super) losses: BTreeSet<String>,
     /// The keys that signed the checkpoints, if the user supplied no trusted keys to compare them with.
-    pub(super) unnamed_keys: BTreeSet<String>,
+    pub(super) unverified_keys: BTreeSet<String>,
 }
 
 impl Report {
@@ -48,15 +48,15 @@ impl Report {
     ///
     /// # Errors
     /// Fails if there is a finding, or if `strict` is set and something could not be checked.
-    pub(super) fn show(&self, what: &str, output: Output, strict: bool) -> Result<Exit> {
+    pub(super) fn show(&self, path: &str, output: Output, strict: bool) -> Result<Exit> {
         let failure = self.failure(strict);
-        let summary = format!("{what} {}", failure.clone().unwrap_or_else(|| self.verdict()));
+        let summary = format!("{path} {}", failure.clone().unwrap_or_else(|| self.verdict()));
         match output {
             Output::Json => {
                 let report = json!({
-                    "passed": failure.is_none(), "summary": summary, "errors": self.wrong,
-                    "unchecked": self.all_unchecked(), "unverifiedKeys": self.unnamed_keys, "entries": self.entries,
-                    "selection": self.choice, "possibleLosses": self.losses, "details": self.signed,
+                    "passed": failure.is_none(), "summary": summary, "errors": self.findings,
+                    "unchecked": self.all_unchecked(), "unverifiedKeys": self.unverified_keys, "entries": self.entries,
+                    "selection": self.selection, "possibleLosses": self.losses, "details": self.details,
                 });
                 print::line(&report.to_string())?;
             }
@@ -71,16 +71,16 @@ impl Report {
     }
 
     fn print_details(&self) -> Result<()> {
-        for line in self.signed.iter().chain(&self.unchecked).chain(&self.kept_back()) {
+        for line in self.details.iter().chain(&self.unchecked).chain(&self.masked_entry_notes()) {
             print::line(line)?;
         }
-        if self.wrong.is_empty() && !self.unnamed_keys.is_empty() {
+        if self.findings.is_empty() && !self.unverified_keys.is_empty() {
             print::line(
                 "signed with these unverified keys. A forger could rewrite everything and sign it with other \
                  keys. Compare them with a trusted copy of the output of `hansard audit keys`, or pass that file \
                  with --known",
             )?;
-            self.unnamed_keys.iter().try_for_each(|key| print::line(&format!("  {key}")))?;
+            self.unverified_keys.iter().try_for_each(|key| print::line(&format!("  {key}")))?;
         }
         Ok(())
     }
@@ -88,10 +88,10 @@ impl Report {
     /// Lists everything that could not be checked, including masked texts and signing keys.
     fn all_unchecked(&self) -> Vec<String> {
         let mut all = self.unchecked.clone();
-        if !self.blackened.is_empty() {
-            all.push(format!("the remaining text of {} masked entries", self.blackened.len()));
+        if !self.masked.is_empty() {
+            all.push(format!("the remaining text of {} masked entries", self.masked.len()));
         }
-        if !self.unnamed_keys.is_empty() {
+        if !self.unverified_keys.is_empty() {
             all.push(UNVERIFIED_KEYS.to_owned());
         }
         all
@@ -99,52 +99,52 @@ impl Report {
 
     /// Returns the reason why verification fails, or `None` if it passes.
     pub(super) fn failure(&self, strict: bool) -> Option<String> {
-        if self.wrong.is_empty() {
+        if self.findings.is_empty() {
             let unchecked = self.all_unchecked().join("; ");
             return (strict && !unchecked.is_empty()).then(|| format!("{STRICT_FAILURE}: {unchecked}"));
         }
-        let mut findings = self.wrong[..self.wrong.len().min(SHOWN)].join("\n  ");
-        if self.wrong.len() > SHOWN {
-            findings += &format!("\n  and {} more", self.wrong.len() - SHOWN);
+        let mut findings = self.findings[..self.findings.len().min(MAX_PRINTED_FINDINGS)].join("\n  ");
+        if self.findings.len() > MAX_PRINTED_FINDINGS {
+            findings += &format!("\n  and {} more", self.findings.len() - MAX_PRINTED_FINDINGS);
         }
         Some(format!("failed verification:\n  {findings}"))
     }
 
     /// Returns report lines that list the masked entries, and explain how much of them is proved.
-    pub(super) fn kept_back(&self) -> Vec<String> {
-        if self.blackened.is_empty() {
+    pub(super) fn masked_entry_notes(&self) -> Vec<String> {
+        if self.masked.is_empty() {
             return Vec::new();
         }
         let what = "these entries have masked passages. Their authors, times and full-text hashes are proved. The remaining \
              text and the legal ground come from the exporter, and are not proved. To prove the full text, use \
              `hansard audit proof` and compare the `leaf` value";
-        let entries = self.blackened.iter().map(|entry| format!("  {entry}"));
+        let entries = self.masked.iter().map(|entry| format!("  {entry}"));
         [what.to_owned()].into_iter().chain(entries).collect()
     }
 
     /// Returns the summary of a verification without findings: what was verified, and up to when.
     pub(super) fn verdict(&self) -> String {
-        let Self { entries, records, rooms, choice, until_us, blackened, .. } = self;
+        let Self { entries, shards, rooms, selection, until_us, masked, .. } = self;
         let until = until_us.map_or_else(String::new, |until_us| format!(", up to {}", render::utc_time(until_us)));
-        let counted = format!("{entries} entries from {rooms} rooms in {records} shards{until}");
+        let counted = format!("{entries} entries from {rooms} rooms in {shards} shards{until}");
         let losses: String = self.losses.iter().map(|loss| format!(". After a failover, {loss}")).collect();
         let unchecked = match self.all_unchecked().as_slice() {
             [] => String::new(),
             all => format!(". Not checked: {}", all.join("; ")),
         };
-        match choice {
+        match selection {
             None if !losses.is_empty() => format!("is unaltered, but may be incomplete: {counted}{unchecked}{losses}"),
             None if !self.unchecked.is_empty() => format!("is only partly verified: {counted}{unchecked}"),
             None => format!("is complete and verified: {counted}{unchecked}"),
-            Some(choice) => {
-                let but = match blackened.len() {
+            Some(selection) => {
+                let exception = match masked.len() {
                     0 => String::new(),
                     count => {
                         format!(", except for the remaining text of {count} masked entries")
                     }
                 };
                 format!(
-                    "is a partial export: {choice}; {counted}. The included entries are verified{but}. This does not \
+                    "is a partial export: {selection}; {counted}. The included entries are verified{exception}. This does not \
                      prove that no other messages, edits or deletions exist{unchecked}{losses}"
                 )
             }

@@ -51,19 +51,19 @@ pub(super) fn loss(header: &Header, body: &Body) -> Option<String> {
 
 /// Finds the restore or forced failover that ended the history to which a trusted checkpoint belongs. A failover keeps
 /// the cluster id, so it matches only if one of the lost voters signed the checkpoint.
-pub(super) fn ending<'a>(
+pub(super) fn ending_statement<'a>(
     statements: &'a [Statement],
-    before: &Checkpoint,
+    checkpoint: &Checkpoint,
     known: &TrustedState,
 ) -> Option<&'a Statement> {
-    let signed = |node: &u64| known.is_signed_by(before, &node_name(before.origin.cluster, *node));
-    let mut ours = statements.iter().filter(|statement| statement.cluster == before.origin.cluster);
+    let signed = |node: &u64| known.is_signed_by(checkpoint, &node_name(checkpoint.origin.cluster, *node));
+    let mut ours = statements.iter().filter(|statement| statement.cluster == checkpoint.origin.cluster);
     ours.find(|statement| statement.lost_voters().is_none_or(|lost| lost.iter().any(signed)))
 }
 
 /// Describes how many entries of an earlier checkpoint a restore or forced failover lost, if any.
-pub(super) fn lost(statement: &Statement, before: &Checkpoint) -> Option<String> {
-    let lost = before.size.checked_sub(statement.size).filter(|lost| *lost > 0)?;
+pub(super) fn lost(statement: &Statement, checkpoint: &Checkpoint) -> Option<String> {
+    let lost = checkpoint.size.checked_sub(statement.size).filter(|lost| *lost > 0)?;
     let by = if statement.lost_voters().is_some() { "failover" } else { "restore" };
-    Some(format!("the last {lost} of {} known entries were lost in the {by}", before.size))
+    Some(format!("the last {lost} of {} known entries were lost in the {by}", checkpoint.size))
 }

@@ -10,17 +10,17 @@ use std::fs;
 use std::path::Path;
 
 use bytes::Bytes;
-use hansard_domain::meta::rescue::{Heir, RescueAction};
+use hansard_domain::meta::rescue::{FailoverAction, Successor};
 use hansard_domain::meta::{MetaAction, NodeInfo, SiteName};
 use hansard_domain::read::RecordEntry;
 use hansard_domain::record::leaf_hashes;
-use hansard_domain::restored::{Statement, rescue_source};
+use hansard_domain::restored::{Statement, failover_source};
 use hansard_domain::tree::Frontier;
 use hansard_domain::{
-    Body, ClusterId, Content, ContentState, Header, Kind, PersonId, RequestId, RoomId, Salt, Sealed, ShardId,
+    Body, ClusterId, Content, ContentState, Envelope, Header, Kind, PersonId, RequestId, RoomId, Salt, ShardId,
 };
 use hansard_evidence::{Checkpoint, Note, Origin, Signer, node_name};
-use hansard_export::{Manifest, file_of, line, proofs};
+use hansard_export::{Manifest, line, proofs, shard_file_path};
 
 use super::export as exports;
 use super::report::Report;
@@ -36,7 +36,7 @@ fn entry(shard: ShardId, index: u64, kind: Kind, content: Bytes) -> RecordEntry 
     if shard != ShardId::META {
         (header.room, header.seq, header.rule, header.level) = (Some(ROOM), Some(index + 1), 3, 2);
     }
-    let body = Body::Kept { salt: Salt([index as u8; 32]), content: Sealed::clear(content) };
+    let body = Body::Kept { salt: Salt([index as u8; 32]), content: Envelope::clear(content) };
     RecordEntry { header, state: ContentState::Shown, changed_by: 0, body }
 }
 
@@ -50,18 +50,19 @@ type Records = [(ShardId, Vec<RecordEntry>); 2];
 fn records(cluster: ClusterId, texts: &[&str]) -> Records {
     let node = |id| NodeInfo { id, name: format!("node{id}"), address: "h:1".into(), ..NodeInfo::default() };
     let voters = vec![1, 2, 3];
-    let founded = MetaAction::Found {
+    let bootstrap = MetaAction::Bootstrap {
         cluster,
         nodes: voters.iter().copied().map(node).collect(),
         meta: voters.clone(),
         shards: vec![(SHARD, voters)],
         for_load_tests: false,
     };
-    let actions = [founded, key(cluster, 1), key(cluster, 2), key(cluster, 3)];
+    let actions = [bootstrap, key(cluster, 1), key(cluster, 2), key(cluster, 3)];
     let meta =
         actions.iter().zip(0..).map(|(action, index)| entry(ShardId::META, index, action.kind(), action.content()));
-    let said = texts.iter().zip(0..).map(|(text, index)| entry(SHARD, index, Kind::Message, Content::text_bytes(text)));
-    [(ShardId::META, meta.collect()), (SHARD, said.collect())]
+    let messages =
+        texts.iter().zip(0..).map(|(text, index)| entry(SHARD, index, Kind::Message, Content::text_bytes(text)));
+    [(ShardId::META, meta.collect()), (SHARD, messages.collect())]
 }
 
 fn key(cluster: ClusterId, id: u8) -> MetaAction {
@@ -85,7 +86,7 @@ fn write(folder: &Path, cluster: ClusterId, records: &Records, signers: &[u8]) {
     for (shard, entries) in records {
         let mut text = Vec::new();
         line::write_all(entries, |_| true, &mut text).unwrap();
-        fs::write(file_of(folder, *shard), text).unwrap();
+        fs::write(shard_file_path(folder, *shard), text).unwrap();
         let tree = tree(entries);
         let origin = Origin { cluster, shard: *shard };
         let text = Checkpoint { origin, size: tree.size(), root: tree.root() }.to_string();
@@ -101,19 +102,19 @@ fn complete(begun: Manifest, folder: &Path, ends: &[(ShardId, u64)]) {
     begun.counted(folder, &BTreeMap::from_iter(ends.iter().copied())).unwrap().finish(folder, &proved).unwrap();
 }
 
-fn checked(folder: &Path, known: &TrustedState) -> Report {
+fn verify(folder: &Path, known: &TrustedState) -> Report {
     exports::check(folder, known, None).unwrap()
 }
 
 /// Verifies an export, and returns its findings as text.
-fn wrong(folder: &Path, known: &TrustedState) -> String {
-    checked(folder, known).wrong.join("\n")
+fn findings(folder: &Path, known: &TrustedState) -> String {
+    verify(folder, known).findings.join("\n")
 }
 
 const TEXTS: [&str; 4] = ["one", "=two\"\n\u{202e}", "three", "four"];
 
 fn edit(folder: &Path, change: impl FnOnce(Vec<String>) -> Vec<String>) {
-    let path = file_of(folder, SHARD);
+    let path = shard_file_path(folder, SHARD);
     let lines = fs::read_to_string(&path).unwrap().lines().map(|line| format!("{line}\n")).collect();
     fs::write(path, change(lines).concat()).unwrap();
 }
@@ -125,9 +126,9 @@ fn tampering_is_reported_with_its_location() {
     let tampered = |change: &dyn Fn(Vec<String>) -> Vec<String>| {
         let folder = tempfile::tempdir().unwrap();
         export(folder.path(), CLUSTER, &TEXTS);
-        assert_eq!(wrong(folder.path(), &none), "");
+        assert_eq!(findings(folder.path(), &none), "");
         edit(folder.path(), change);
-        wrong(folder.path(), &none)
+        findings(folder.path(), &none)
     };
     let changed = tampered(&|lines| lines.into_iter().map(|line| line.replace("three", "threx")).collect());
     assert!(changed.contains("line 3 (entry 2, seq 3 of room 0505"), "{changed}");
@@ -137,12 +138,12 @@ fn tampering_is_reported_with_its_location() {
         lines
     });
     assert!(swapped.contains("found entry 2, but expected entry 1"), "{swapped}");
-    let cut = tampered(&|mut lines| {
+    let truncated = tampered(&|mut lines| {
         let last = lines.pop().unwrap();
         lines.push(last[..40].to_owned());
         lines
     });
-    assert!(cut.contains("line 4") && cut.contains("Request the export again"), "{cut}");
+    assert!(truncated.contains("line 4") && truncated.contains("Request the export again"), "{truncated}");
     let time = tampered(&|lines| lines.into_iter().map(|line| line.replace("000003Z", "000009Z")).collect());
     assert!(time.contains("line 4"), "{time}");
 }
@@ -150,8 +151,8 @@ fn tampering_is_reported_with_its_location() {
 #[test]
 fn unhashed_or_unsigned_content_is_detected() {
     let folder = tempfile::tempdir().unwrap();
-    let [_, (_, said)] = records(CLUSTER, &TEXTS);
-    let commitment = data_encoding::HEXLOWER.encode(&said[2].body.commitment().0);
+    let [_, (_, messages)] = records(CLUSTER, &TEXTS);
+    let commitment = data_encoding::HEXLOWER.encode(&messages[2].body.commitment().0);
     let (text, forged) = ("\"content\":{\"text\":\"three\"}", "\"content\":{\"text\":\"never\"}");
     let salt = format!("\"salt\":\"{}\"", "02".repeat(32));
     for (what, with) in [
@@ -161,17 +162,17 @@ fn unhashed_or_unsigned_content_is_detected() {
     ] {
         export(folder.path(), CLUSTER, &TEXTS);
         edit(folder.path(), |lines| lines.iter().map(|line| line.replace(what, &with)).collect());
-        let found = wrong(folder.path(), &TrustedState::default());
+        let found = findings(folder.path(), &TrustedState::default());
         assert!(found.contains("line 3"), "{with}: {found}");
     }
 
     // A modified `meta` file is detected, even with an intact copy in `proof/`.
     export(folder.path(), CLUSTER, &TEXTS);
-    let meta = file_of(folder.path(), ShardId::META);
+    let meta = shard_file_path(folder.path(), ShardId::META);
     let lines = fs::read_to_string(&meta).unwrap();
     fs::write(folder.path().join("proof/meta.jsonl"), &lines).unwrap();
     fs::write(&meta, lines.replace("000003Z", "000009Z")).unwrap();
-    assert!(wrong(folder.path(), &TrustedState::default()).contains("line 4"));
+    assert!(findings(folder.path(), &TrustedState::default()).contains("line 4"));
     fs::write(&meta, lines).unwrap();
 
     // A shard without a checkpoint, and a missing shard.
@@ -181,7 +182,7 @@ fn unhashed_or_unsigned_content_is_detected() {
         begun.counted(folder.path(), &ends).unwrap().finish(folder.path(), &BTreeSet::from([ShardId::META])).unwrap();
         let mut known = TrustedState::default();
         (1..=3).for_each(|node| known.history.trust(signer(CLUSTER, node).verifier()));
-        wrong(folder.path(), &known)
+        findings(folder.path(), &known)
     };
     assert!(complete(&[(ShardId::META, 4), (SHARD, 4)]).contains("no checkpoint proves the audit log of shard 01"));
     assert!(
@@ -198,7 +199,7 @@ fn truncated_export_does_not_match_checkpoint() {
     // The forger also regenerates the manifest, so that it matches the shortened file.
     let begun = Manifest::begin(folder.path(), &CLUSTER.to_string(), &BTreeSet::new(), None).unwrap();
     complete(begun, folder.path(), &[(ShardId::META, 4), (SHARD, 3)]);
-    let found = wrong(folder.path(), &TrustedState::default());
+    let found = findings(folder.path(), &TrustedState::default());
     assert!(found.contains("entries were removed from the end"), "{found}");
 }
 
@@ -211,10 +212,10 @@ fn earlier_checkpoint_exposes_rewritten_history() {
     export(before.path(), CLUSTER, &TEXTS[..3]);
     export(now.path(), CLUSTER, &TEXTS);
     let known = trusted::read(&[before.path().to_owned()]).unwrap();
-    assert_eq!(wrong(now.path(), &known), "", "the later export only appends entries");
+    assert_eq!(findings(now.path(), &known), "", "the later export only appends entries");
     export(other.path(), CLUSTER, &["one", "never said", "three", "four"]);
-    assert_eq!(wrong(other.path(), &TrustedState::default()), "", "the forged export is self-consistent");
-    let found = wrong(other.path(), &known);
+    assert_eq!(findings(other.path(), &TrustedState::default()), "", "the forged export is self-consistent");
+    let found = findings(other.path(), &known);
     assert!(found.contains("entries 0 to 2") && found.contains("was rewritten"), "{found}");
 }
 
@@ -225,13 +226,13 @@ fn foreign_keys_and_checkpoints_are_reported() {
     export(ours.path(), CLUSTER, &TEXTS);
     let stranger = ClusterId::from_bytes([9; 16]);
     export(theirs.path(), stranger, &TEXTS);
-    let found = wrong(ours.path(), &trusted::read(&[theirs.path().to_owned()]).unwrap());
+    let found = findings(ours.path(), &trusted::read(&[theirs.path().to_owned()]).unwrap());
     assert!(found.contains(&stranger.to_string()) && found.contains("--known"), "{found}");
     let keys = ours.path().join("keys");
     let with = |nodes: &[u8]| {
         let keys_of = |node: &u8| format!("{}\n", signer(CLUSTER, *node).verifier());
         fs::write(&keys, nodes.iter().map(keys_of).collect::<String>()).unwrap();
-        wrong(ours.path(), &trusted::read(std::slice::from_ref(&keys)).unwrap())
+        findings(ours.path(), &trusted::read(std::slice::from_ref(&keys)).unwrap())
     };
     assert_eq!(with(&[1, 2, 3]), "");
     assert!(
@@ -242,8 +243,8 @@ fn foreign_keys_and_checkpoints_are_reported() {
 
 /// Builds the audit logs of a cluster that was restored from the first `kept` texts of another cluster.
 fn restored(cluster: ClusterId, texts: &[&str], kept: usize) -> Records {
-    let [(_, mut meta), (_, mut said)] = records(CLUSTER, texts);
-    said.truncate(kept);
+    let [(_, mut meta), (_, mut messages)] = records(CLUSTER, texts);
+    messages.truncate(kept);
     let statement = |entries: &[RecordEntry]| Statement {
         cluster: CLUSTER,
         size: entries.len() as u64,
@@ -257,18 +258,18 @@ fn restored(cluster: ClusterId, texts: &[&str], kept: usize) -> Records {
     for action in [restore, key(cluster, 7)] {
         meta.push(entry(ShardId::META, meta.len() as u64, action.kind(), action.content()));
     }
-    let reason = Content { reason: Some(statement(&said).to_string()), ..Content::default() };
+    let reason = Content { reason: Some(statement(&messages).to_string()), ..Content::default() };
     let begins = entry(SHARD, kept as u64, Kind::Restored, reason.encode());
-    said.push(RecordEntry { header: Header { room: None, seq: None, ..begins.header }, ..begins });
-    let goes_on = [
+    messages.push(RecordEntry { header: Header { room: None, seq: None, ..begins.header }, ..begins });
+    let later_entries = [
         (Kind::RoomRestored, 1_000, Some(kept as u64), Bytes::new()),
         (Kind::Message, 1_001, None, Content::text_bytes("new")),
     ];
-    for (kind, seq, target, content) in goes_on {
-        let next = entry(SHARD, said.len() as u64, kind, content);
-        said.push(RecordEntry { header: Header { seq: Some(seq), target, ..next.header }, ..next });
+    for (kind, seq, target, content) in later_entries {
+        let next = entry(SHARD, messages.len() as u64, kind, content);
+        messages.push(RecordEntry { header: Header { seq: Some(seq), target, ..next.header }, ..next });
     }
-    [(ShardId::META, meta), (SHARD, said)]
+    [(ShardId::META, meta), (SHARD, messages)]
 }
 
 // Promise tampering-is-found: A restored audit log is accepted if it continues the signed history, and lost entries are
@@ -280,16 +281,16 @@ fn restored_log_verifies_and_reports_lost_entries() {
     let report = |texts: &[&str]| {
         let before = tempfile::tempdir().unwrap();
         export(before.path(), CLUSTER, texts);
-        checked(now.path(), &checkpoints(before.path()))
+        verify(now.path(), &checkpoints(before.path()))
     };
     let shorter = report(&TEXTS[..2]);
-    assert!(shorter.wrong.is_empty(), "{:?}", shorter.wrong);
-    assert!(shorter.signed.iter().any(|line| line.contains("continues from 3 entries") && line.contains("Bob Jones")));
+    assert!(shorter.findings.is_empty(), "{:?}", shorter.findings);
+    assert!(shorter.details.iter().any(|line| line.contains("continues from 3 entries") && line.contains("Bob Jones")));
     let longer = report(&TEXTS);
-    assert!(longer.wrong.is_empty(), "{:?}", longer.wrong);
-    assert!(longer.signed.iter().any(|line| line.contains("the last 1 of 4 known entries")), "{:?}", longer.signed);
+    assert!(longer.findings.is_empty(), "{:?}", longer.findings);
+    assert!(longer.details.iter().any(|line| line.contains("the last 1 of 4 known entries")), "{:?}", longer.details);
     let another = report(&["one", "never said"]);
-    assert!(another.wrong.concat().contains("was rewritten"), "{:?}", another.wrong);
+    assert!(another.findings.concat().contains("was rewritten"), "{:?}", another.findings);
 }
 
 /// Reads an export's checkpoints as trusted state, without its keys.
@@ -304,35 +305,35 @@ fn checkpoints(folder: &Path) -> TrustedState {
 // Promise tampering-is-found: A forced failover excuses only the checkpoints that a lost voter signed.
 #[test]
 fn failover_reports_loss_but_does_not_excuse_later_rewrites() {
-    let rescued = |folder: &Path, text: &str| {
-        let [(_, mut meta), (_, mut said)] = records(CLUSTER, &TEXTS[..2]);
-        let heir = Heir { node: 3, last: (1, 9), term: 7, lost: vec![1, 2] };
+    let write_failed_over = |folder: &Path, text: &str| {
+        let [(_, mut meta), (_, mut messages)] = records(CLUSTER, &TEXTS[..2]);
+        let successor = Successor { node: 3, last: (1, 9), term: 7, lost: vec![1, 2] };
         let statement = Statement {
             cluster: CLUSTER,
             size: 2,
-            root: tree(&said).root(),
+            root: tree(&messages).root(),
             until_us: 1_790_000_000_000_000,
-            source: rescue_source("denver", true, &heir.lost),
+            source: failover_source("denver", true, &successor.lost),
             by: ["ann".to_owned(), "bob".to_owned()],
         };
         let site = SiteName::new("denver").unwrap();
-        let alone = MetaAction::SetPlacement { shard: ShardId::META, voters: vec![3], epoch: 2 };
-        for action in [MetaAction::Rescue(RescueAction::HandOver { site, shard: SHARD, heir }), alone] {
+        let single_voter = MetaAction::SetPlacement { shard: ShardId::META, voters: vec![3], epoch: 2 };
+        for action in [MetaAction::Failover(FailoverAction::HandOver { site, shard: SHARD, successor }), single_voter] {
             meta.push(entry(ShardId::META, meta.len() as u64, action.kind(), action.content()));
         }
         let reason = Content { reason: Some(statement.to_string()), ..Content::default() };
         let begins = entry(SHARD, 2, Kind::Restored, reason.encode());
-        said.push(RecordEntry { header: Header { room: None, seq: None, ..begins.header }, ..begins });
+        messages.push(RecordEntry { header: Header { room: None, seq: None, ..begins.header }, ..begins });
         let next = entry(SHARD, 3, Kind::Message, Content::text_bytes(text));
-        said.push(RecordEntry { header: Header { seq: Some(3), ..next.header }, ..next });
-        write(folder, CLUSTER, &[(ShardId::META, meta), (SHARD, said)], &[3]);
+        messages.push(RecordEntry { header: Header { seq: Some(3), ..next.header }, ..next });
+        write(folder, CLUSTER, &[(ShardId::META, meta), (SHARD, messages)], &[3]);
     };
     let [office, now, other] = [(); 3].map(|()| tempfile::tempdir().unwrap());
     export(office.path(), CLUSTER, &TEXTS);
-    rescued(now.path(), "said");
-    rescued(other.path(), "never said");
-    let report = checked(now.path(), &checkpoints(office.path()));
-    assert!(report.wrong.is_empty(), "{:?}", report.wrong);
-    assert!(report.signed.concat().contains("the last 2 of 4 known entries were lost in the failover"));
-    assert!(wrong(other.path(), &checkpoints(now.path())).contains("was rewritten"));
+    write_failed_over(now.path(), "said");
+    write_failed_over(other.path(), "never said");
+    let report = verify(now.path(), &checkpoints(office.path()));
+    assert!(report.findings.is_empty(), "{:?}", report.findings);
+    assert!(report.details.concat().contains("the last 2 of 4 known entries were lost in the failover"));
+    assert!(findings(other.path(), &checkpoints(now.path())).contains("was rewritten"));
 }

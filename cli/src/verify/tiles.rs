@@ -12,18 +12,18 @@ use super::report::Report;
 use super::trusted::{TrustedState, check_cluster_ids};
 
 /// How many directory levels below the given path are searched for logs, which are stored by cluster and shard.
-const DEPTH: usize = 3;
+const MAX_DEPTH: usize = 3;
 /// The advice appended to findings about an invalid tile.
 const ADVICE: &str = "run the witness again with a new directory, and compare the two";
 
 /// Verifies all logs in a directory. Returns `None` if it has no logs.
 pub(super) fn check(path: &Path, known: &TrustedState) -> Result<Option<Report>> {
     let mut logs = Vec::new();
-    find(path, 0, &mut logs)?;
+    find_logs(path, 0, &mut logs)?;
     if logs.is_empty() {
         return Ok(None);
     }
-    let mut report = Report { records: logs.len(), ..Report::default() };
+    let mut report = Report { shards: logs.len(), ..Report::default() };
     let mut clusters = Vec::new();
     for log in logs {
         clusters.push(check_log(&log, known, &mut report)?);
@@ -32,18 +32,18 @@ pub(super) fn check(path: &Path, known: &TrustedState) -> Result<Option<Report>>
     Ok(Some(report))
 }
 
-fn find(path: &Path, depth: usize, logs: &mut Vec<PathBuf>) -> Result<()> {
+fn find_logs(path: &Path, depth: usize, logs: &mut Vec<PathBuf>) -> Result<()> {
     if path.join("checkpoint").is_file() {
         logs.push(path.to_owned());
         return Ok(());
     }
-    if depth == DEPTH || !path.is_dir() {
+    if depth == MAX_DEPTH || !path.is_dir() {
         return Ok(());
     }
     let folders = fs::read_dir(path).with_context(|| format!("cannot read {}", path.display()))?;
     let mut folders = folders.map(|entry| Ok(entry?.path())).collect::<Result<Vec<_>>>()?;
     folders.sort();
-    folders.iter().try_for_each(|folder| find(folder, depth + 1, logs))
+    folders.iter().try_for_each(|folder| find_logs(folder, depth + 1, logs))
 }
 
 /// Verifies one log, and returns its cluster id.
@@ -59,12 +59,13 @@ fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<Cl
         .map(str::parse)
         .collect::<Result<Vec<Verifier>, _>>()
         .with_context(|| format!("{}", log.display()))?;
-    let mut wrong = |place: &str, what: &str| report.wrong.push(format!("shard {}, {place}: {what}", origin.shard));
+    let mut add_finding =
+        |place: &str, what: &str| report.findings.push(format!("shard {}, {place}: {what}", origin.shard));
     let counts = |key: &&Verifier| (!known.history.has_keys() || known.history.knows(key)) && note.is_signed_by(key);
     let signed = keys.iter().filter(counts).count();
     if signed <= keys.len() / 2 {
         let with = if known.history.has_keys() { " with trusted keys" } else { "" };
-        wrong(
+        add_finding(
             "the checkpoint",
             &format!(
                 "only {signed} of {} nodes have signed it{with}: it is forged, or the keys have changed",
@@ -75,8 +76,10 @@ fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<Cl
     let (mut tree, before) = (Frontier::default(), known.history.newest(&origin));
     for index in 0..size.div_ceil(256) {
         let tile = Tile { level: 0, index, width: (size - index * 256).min(256) };
-        let (Some(hashes), Some(bundle)) = (part(log, tile, Tile::path)?, part(log, tile, Tile::entries_path)?) else {
-            wrong(
+        let (Some(hashes), Some(bundle)) =
+            (read_tile(log, tile, Tile::path)?, read_tile(log, tile, Tile::entries_path)?)
+        else {
+            add_finding(
                 &format!("entries from {} onwards", index * 256),
                 &format!("their tile or bundle is missing; {ADVICE}"),
             );
@@ -84,8 +87,11 @@ fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<Cl
         };
         let (hashes, _) = hashes.as_chunks::<32>();
         let mut leaves: Vec<Hash> = hashes.iter().take(tile.width as usize).copied().collect();
-        if let Some(at) = differs(&leaves, &bundle) {
-            wrong(&format!("entry {}", index * 256 + at), &format!("the entry does not match its hash; {ADVICE}"));
+        if let Some(at) = first_mismatch(&leaves, &bundle) {
+            add_finding(
+                &format!("entry {}", index * 256 + at),
+                &format!("the entry does not match its hash; {ADVICE}"),
+            );
         }
         if let Some(before) =
             before.filter(|before| (tree.size() + 1..=tree.size() + tile.width).contains(&before.size))
@@ -94,14 +100,17 @@ fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<Cl
             tree.extend(&mut leaves);
             if tree.root() != before.root {
                 let what = "these entries differ from those signed earlier: the history was rewritten";
-                wrong(&format!("entries 0 to {}", before.size - 1), what);
+                add_finding(&format!("entries 0 to {}", before.size - 1), what);
             }
             leaves = later;
         }
         tree.extend(&mut leaves);
     }
     if tree.root() != checkpoint.root {
-        wrong(&format!("entries up to {size}"), &format!("these entries do not match the signed checkpoint; {ADVICE}"));
+        add_finding(
+            &format!("entries up to {size}"),
+            &format!("these entries do not match the signed checkpoint; {ADVICE}"),
+        );
     }
     if let Some(before) = before.filter(|before| before.size > size) {
         let what = "this copy is outdated or truncated";
@@ -112,12 +121,12 @@ fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<Cl
         ));
     }
     report.entries += size;
-    report.signed.push(format!("shard {}: {size} entries, signed by {signed} of {} nodes", origin.shard, keys.len()));
+    report.details.push(format!("shard {}: {size} entries, signed by {signed} of {} nodes", origin.shard, keys.len()));
     Ok(origin.cluster)
 }
 
 /// Reads a tile or bundle. Falls back to the full tile, which includes the contents of the partial tile.
-pub(super) fn part(log: &Path, tile: Tile, path: fn(&Tile) -> String) -> Result<Option<Vec<u8>>> {
+pub(super) fn read_tile(log: &Path, tile: Tile, path: fn(&Tile) -> String) -> Result<Option<Vec<u8>>> {
     for tile in [tile, Tile { width: 256, ..tile }] {
         let file = log.join(path(&tile));
         if file.is_file() {
@@ -128,7 +137,7 @@ pub(super) fn part(log: &Path, tile: Tile, path: fn(&Tile) -> String) -> Result<
 }
 
 /// Returns the position of the first leaf that is not the hash of its entry.
-fn differs(leaves: &[Hash], bundle: &[u8]) -> Option<u64> {
+fn first_mismatch(leaves: &[Hash], bundle: &[u8]) -> Option<u64> {
     let mut rest = bundle;
     for (leaf, at) in leaves.iter().zip(0..) {
         let entry =

@@ -16,10 +16,10 @@ use super::watch::Newest;
 use crate::exit::Failure;
 
 /// How many directory levels below the given path are searched.
-const DEPTH: usize = 6;
+const MAX_DEPTH: usize = 6;
 /// The maximum size of a file that is read into memory at once. Larger files, such as a room's history, are read by
 /// line.
-const MOST: u64 = 64 << 20;
+const MAX_IN_MEMORY_BYTES: u64 = 64 << 20;
 
 /// The text fields of a line from `hansard history --output json` or from an export.
 #[derive(Deserialize)]
@@ -89,7 +89,7 @@ pub(super) fn check_cluster_ids(report: &mut Report, known: &TrustedState, clust
         first.filter(|first| !clusters.contains(first) && !others.any(|known| clusters.contains(&known)))
     {
         let advice = "pass this cluster's checkpoints with --known, or ask the operators why its id changed";
-        report.wrong.push(format!(
+        report.findings.push(format!(
             "the known checkpoints are from cluster {other}, but this is cluster {}: {advice}",
             clusters[0]
         ));
@@ -103,9 +103,9 @@ pub(super) fn read(paths: &[PathBuf]) -> Result<TrustedState> {
     for path in paths {
         let mut found = TrustedState::default();
         if path.is_dir() {
-            folder(path, 0, &mut found)?;
+            read_directory(path, 0, &mut found)?;
         } else {
-            file(path, &mut found)?;
+            read_file(path, &mut found)?;
         }
         if found.history == History::default() {
             let what = "contains no checkpoint or key; pass a witness directory, an export, or a file from `hansard audit \
@@ -130,7 +130,7 @@ pub(crate) fn learn(text: &str, known: &mut History) -> Result<()> {
     Ok(())
 }
 
-fn folder(path: &Path, depth: usize, known: &mut TrustedState) -> Result<()> {
+fn read_directory(path: &Path, depth: usize, known: &mut TrustedState) -> Result<()> {
     if path.join("manifest.json").exists() {
         known.copies.extend(RecordCopy::of_export(path)?);
     }
@@ -142,40 +142,40 @@ fn folder(path: &Path, depth: usize, known: &mut TrustedState) -> Result<()> {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         if path.is_dir() {
             // Tile directories are large, and contain no checkpoints or keys.
-            if depth < DEPTH && name != "tile" {
-                folder(&path, depth + 1, known)?;
+            if depth < MAX_DEPTH && name != "tile" {
+                read_directory(&path, depth + 1, known)?;
             }
         } else if name == "checkpoint" || name == "keys" || name.ends_with(".checkpoint") {
-            file(&path, known)?;
+            read_file(&path, known)?;
         }
     }
     Ok(())
 }
 
-fn file(path: &Path, known: &mut TrustedState) -> Result<()> {
-    let wrong = || {
+fn read_file(path: &Path, known: &mut TrustedState) -> Result<()> {
+    let format_error = || {
         let what =
             "is not a checkpoint, a list of keys, a file from `hansard audit watch` or the history of a witness room";
         format!("{} {what}", path.display())
     };
-    let reading = || format!("cannot read {}", path.display());
-    if fs::metadata(path).with_context(reading)?.len() <= MOST {
-        let text = hansard_runtime::text::read(path).with_context(wrong)?.replace("\r\n", "\n");
+    let read_error = || format!("cannot read {}", path.display());
+    if fs::metadata(path).with_context(read_error)?.len() <= MAX_IN_MEMORY_BYTES {
+        let text = hansard_runtime::text::read(path).with_context(format_error)?.replace("\r\n", "\n");
         if !text.starts_with('{') {
-            return known.learn(&text).with_context(wrong);
+            return known.learn(&text).with_context(format_error);
         }
-        if let Ok(kept) = serde_json::from_str::<super::watch::State>(&text) {
-            known.history.merge(&kept.history);
-            for checkpoint in kept.history.checkpoints() {
+        if let Ok(state) = serde_json::from_str::<super::watch::State>(&text) {
+            known.history.merge(&state.history);
+            for checkpoint in state.history.checkpoints() {
                 known.checkpoints.push(checkpoint);
-                known.signers.extend(kept.history.signers(&checkpoint.origin).into_iter().map(|by| (checkpoint, by)));
+                known.signers.extend(state.history.signers(&checkpoint.origin).into_iter().map(|by| (checkpoint, by)));
             }
-            known.watched.extend(kept.watched());
+            known.watched.extend(state.watched());
             return Ok(());
         }
     }
-    for line in BufReader::new(fs::File::open(path).with_context(reading)?).lines() {
-        let Ok(Message { text, content }) = serde_json::from_str(&line.with_context(wrong)?) else { continue };
+    for line in BufReader::new(fs::File::open(path).with_context(read_error)?).lines() {
+        let Ok(Message { text, content }) = serde_json::from_str(&line.with_context(format_error)?) else { continue };
         for text in [Some(&text), content.get("text")].into_iter().flatten() {
             // Ignore messages that are neither checkpoints nor keys.
             let _ = known.learn(text);

@@ -22,14 +22,14 @@ use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
 
 use super::copies::is_housekeeping;
-use super::lines::place;
+use super::lines::position_of;
 use crate::exit::{Exit, Failure};
 use crate::export::proofs;
 use crate::output::{print, render};
 use crate::settings::worker::WorkerArgs;
 
 /// The interval between comparisons with the signed checkpoints.
-const ROUND: Duration = Duration::from_secs(5);
+const COMPARE_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The polling interval while a shard's checkpoint is not sufficient yet. Nodes sign new entries within a second.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -80,11 +80,11 @@ pub(super) struct Newest {
 impl State {
     /// Returns the newest non-housekeeping entry of each audit log.
     pub(super) fn watched(&self) -> BTreeMap<Origin, Newest> {
-        let said = |known: Checkpoint| {
+        let newest = |known: Checkpoint| {
             let tree = self.trees.get(&known.origin.shard.to_string())?;
             Some((known.origin, tree.newest()))
         };
-        self.history.checkpoints().filter_map(said).collect()
+        self.history.checkpoints().filter_map(newest).collect()
     }
 }
 
@@ -92,7 +92,7 @@ impl State {
 #[derive(Default)]
 struct RecordProgress {
     tree: Frontier,
-    said: Newest,
+    newest: Newest,
     last_us: i64,
     rooms: HashMap<RoomId, u64>,
 }
@@ -127,24 +127,24 @@ pub(crate) async fn run(args: WatchArgs) -> Result<Exit> {
     let ends: BTreeMap<ShardId, u64> =
         proofs::ends(&record).await?.into_iter().map(|(shard, end)| (shard, end.size)).collect();
     // Reading retries unreachable nodes indefinitely, so check separately that the leaders respond.
-    let reached = async {
+    let check_leaders = async {
         loop {
-            sleep(ROUND).await;
+            sleep(COMPARE_INTERVAL).await;
             await_leaders(&record, ends.keys().copied()).await?;
         }
     };
     tokio::select! {
         read = run_to(&record, watch.clone(), &ends) => read.map_err(as_finding)?,
-        silent = reached => return silent,
+        unreachable = check_leaders => return unreachable,
     }
     // If the voters changed after `ends` was fetched, only later entries of `meta` name the current signers.
-    let read_on = async {
-        sleep(ROUND).await;
+    let keep_reading = async {
+        sleep(COMPARE_INTERVAL).await;
         hansard_record::run(&record, watch.clone(), Until::Stopped).await
     };
     tokio::select! {
         compared = compare(&record, &watch) => compared?,
-        Err(error) = read_on => return Err(as_finding(error)),
+        Err(error) = keep_reading => return Err(as_finding(error)),
     }
     write(&args.state, &watch)?;
     let entries: u64 = locked(&watch.seen).values().map(|seen| seen.tree.size()).sum();
@@ -154,7 +154,7 @@ pub(crate) async fn run(args: WatchArgs) -> Result<Exit> {
     }
     let compared = async {
         loop {
-            sleep(ROUND).await;
+            sleep(COMPARE_INTERVAL).await;
             compare(&record, &watch).await?;
             write(&args.state, &watch)?;
         }
@@ -179,31 +179,32 @@ impl Worker for Watch {
         &self.name
     }
 
-    async fn begin(&self, shard: ShardId) -> Result<Option<u64>, RecordError> {
+    async fn start_index(&self, shard: ShardId) -> Result<Option<u64>, RecordError> {
         Ok(Some(locked(&self.seen).entry(shard).or_default().tree.size()))
     }
 
-    async fn take(&self, shard: ShardId, entries: Vec<RecordEntry>) -> Result<(), RecordError> {
+    async fn process(&self, shard: ShardId, entries: Vec<RecordEntry>) -> Result<(), RecordError> {
         let mut leaves = leaf_hashes(entries.iter().map(|entry| (entry.header, &entry.body)));
         let mut all = locked(&self.seen);
         let seen = all.entry(shard).or_default();
         for entry in &entries {
-            let wrong = |what: String| RecordError::Work(format!("shard {shard}, {}: {what}", place(&entry.header)));
+            let finding =
+                |what: String| RecordError::Work(format!("shard {shard}, {}: {what}", position_of(&entry.header)));
             if !is_housekeeping(entry.header.kind) {
-                seen.said = Newest { size: entry.header.index + 1, time_us: entry.header.time_us };
+                seen.newest = Newest { size: entry.header.index + 1, time_us: entry.header.time_us };
             }
             if entry.header.time_us <= std::mem::replace(&mut seen.last_us, entry.header.time_us) {
-                return Err(wrong("the entry is older than the previous entry".to_owned()));
+                return Err(finding("the entry is older than the previous entry".to_owned()));
             }
             if let Some((room, seq)) = entry.header.room.zip(entry.header.seq) {
                 let next = seen.rooms.insert(room, seq + 1).unwrap_or(seq);
                 if !entry.header.follows(next - 1) {
-                    return Err(wrong(format!("expected seq {next} of the room: entries are missing")));
+                    return Err(finding(format!("expected seq {next} of the room: entries are missing")));
                 }
             }
-            if shard == ShardId::META && Ledger::is_told_by(entry.header.kind) {
+            if shard == ShardId::META && Ledger::is_affected_by(entry.header.kind) {
                 let content = entry.content().unwrap_or_default();
-                locked(&self.ledger).take(entry.header.kind, &content).map_err(|error| wrong(error.to_string()))?;
+                locked(&self.ledger).take(entry.header.kind, &content).map_err(|error| finding(error.to_string()))?;
             }
         }
         seen.tree.extend(&mut leaves);
@@ -222,7 +223,7 @@ async fn compare(record: &Record, watch: &Watch) -> Result<()> {
 /// Waits for a checkpoint that covers all entries seen before the call, and is consistent with them.
 async fn await_coverage(record: &Record, watch: &Watch, shard: ShardId) -> Result<()> {
     let seen = locked(&watch.seen).get(&shard).map_or(0, |seen| seen.tree.size());
-    poll_checkpoint(shard, record.patience(), async || compare_shard(record, watch, shard, seen).await).await
+    poll_checkpoint(shard, record.retry_timeout(), async || compare_shard(record, watch, shard, seen).await).await
 }
 
 /// Waits until the leaders of these shards respond. The content of the responses is ignored.
@@ -231,7 +232,7 @@ async fn await_leaders(record: &Record, shards: impl IntoIterator<Item = ShardId
 }
 
 async fn await_leader(record: &Record, shard: ShardId) -> Result<()> {
-    poll_checkpoint(shard, record.patience(), async || Ok(record.checkpoint(shard).await.map(|_| None)?)).await
+    poll_checkpoint(shard, record.retry_timeout(), async || Ok(record.checkpoint(shard).await.map(|_| None)?)).await
 }
 
 /// Polls a shard until `check` returns `None`, which means that the checkpoint is sufficient.
@@ -240,23 +241,23 @@ async fn await_leader(record: &Record, shard: ShardId) -> Result<()> {
 /// Fails if `check` fails, or if the shard provides no sufficient checkpoint within `timeout`.
 async fn poll_checkpoint(
     shard: ShardId,
-    patience: Duration,
-    look: impl AsyncFn() -> Result<Option<String>>,
+    timeout: Duration,
+    check: impl AsyncFn() -> Result<Option<String>>,
 ) -> Result<()> {
     let (begun, since) = (Instant::now(), SystemClock.now_us() / 1_000_000);
-    let silent = || {
+    let no_checkpoint_message = || {
         let since = render::local_time(since);
         format!("shard {shard} has provided no verifiable checkpoint since {since}")
     };
     loop {
-        match look().await {
+        match check().await {
             Ok(None) => return Ok(()),
-            Ok(Some(lacking)) if begun.elapsed() >= patience => {
-                return Err(Failure::refused(format!("{}: {lacking}", silent())).into());
+            Ok(Some(reason)) if begun.elapsed() >= timeout => {
+                return Err(Failure::refused(format!("{}: {reason}", no_checkpoint_message())).into());
             }
             Ok(Some(_)) => sleep(POLL_INTERVAL).await,
             Err(error) if matches!(error.downcast_ref(), Some(RecordError::Unreachable { .. })) => {
-                return Err(error.context(silent()));
+                return Err(error.context(no_checkpoint_message()));
             }
             Err(error) => return Err(error),
         }
@@ -314,20 +315,20 @@ pub(crate) async fn consistency_proof(record: &Record, shard: ShardId, old: u64,
         let runs: Vec<_> =
             parts.iter().map(|at| hansard_record::Run { height: at.height, first: at.index, count: 1 }).collect();
         let hashes = record.tree(shard, &runs).await?;
-        let told = |at| parts.iter().zip(&hashes).find(|(part, _)| **part == at).map(|(_, hash)| *hash);
-        proof.push(hansard_evidence::range_hash(range, |at| told(at).context("a node returned too few hashes"))?);
+        let hash_of = |at| parts.iter().zip(&hashes).find(|(part, _)| **part == at).map(|(_, hash)| *hash);
+        proof.push(hansard_evidence::range_hash(range, |at| hash_of(at).context("a node returned too few hashes"))?);
     }
     Ok(proof)
 }
 
 impl Tree {
-    fn of(RecordProgress { tree, said, .. }: &RecordProgress) -> Self {
+    fn of(RecordProgress { tree, newest, .. }: &RecordProgress) -> Self {
         let nodes = tree.nodes().iter().map(|node| HEXLOWER.encode(node)).collect();
-        Self { size: tree.size(), nodes, said: Some(*said) }
+        Self { size: tree.size(), nodes, said: Some(*newest) }
     }
 
     fn seen(&self) -> Result<RecordProgress> {
-        Ok(RecordProgress { tree: self.read()?, said: self.newest(), ..RecordProgress::default() })
+        Ok(RecordProgress { tree: self.read()?, newest: self.newest(), ..RecordProgress::default() })
     }
 
     fn newest(&self) -> Newest {
@@ -355,8 +356,8 @@ fn read(path: &Path) -> Result<State> {
 fn write(path: &Path, watch: &Watch) -> Result<()> {
     let trees = locked(&watch.seen).iter().map(|(shard, seen)| (shard.to_string(), Tree::of(seen))).collect();
     let state = State { history: locked(&watch.history).clone(), trees };
-    let fresh = path.with_extension("new");
-    let written = fs::write(&fresh, serde_json::to_vec(&state)?).and_then(|()| fs::rename(&fresh, path));
+    let temporary = path.with_extension("new");
+    let written = fs::write(&temporary, serde_json::to_vec(&state)?).and_then(|()| fs::rename(&temporary, path));
     written.with_context(|| format!("cannot write {}", path.display()))
 }
 
@@ -370,23 +371,24 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn checkpoint_polling_retries_and_names_shard_on_failure() {
-        let looks = Cell::new(0);
+        let polls = Cell::new(0);
         poll_checkpoint(SHARD, Duration::MAX, async || {
-            looks.set(looks.get() + 1);
-            Ok((looks.get() < 3).then(|| "not signed yet".to_owned()))
+            polls.set(polls.get() + 1);
+            Ok((polls.get() < 3).then(|| "not signed yet".to_owned()))
         })
         .await
         .unwrap();
-        assert_eq!(looks.get(), 3);
+        assert_eq!(polls.get(), 3);
 
         let unsigned =
             poll_checkpoint(SHARD, Duration::ZERO, async || Ok(Some("not signed".to_owned()))).await.unwrap_err();
-        let away = || RecordError::Unreachable { waited_s: 60, why: "n1:7400 does not answer".to_owned() };
-        let away = poll_checkpoint(SHARD, Duration::MAX, async || Err(away().into())).await.unwrap_err();
-        for (error, exit, why) in [(unsigned, Exit::Refused, "not signed"), (away, Exit::Unreachable, "n1:7400")] {
-            let told = format!("{error:#}");
-            assert!(told.starts_with(&format!("shard {SHARD} ")) && told.contains(why), "{told}");
-            assert_eq!(Exit::of(&error), exit, "{told}");
+        let unreachable = || RecordError::Unreachable { waited_s: 60, why: "n1:7400 does not answer".to_owned() };
+        let unreachable = poll_checkpoint(SHARD, Duration::MAX, async || Err(unreachable().into())).await.unwrap_err();
+        for (error, exit, why) in [(unsigned, Exit::Refused, "not signed"), (unreachable, Exit::Unreachable, "n1:7400")]
+        {
+            let message = format!("{error:#}");
+            assert!(message.starts_with(&format!("shard {SHARD} ")) && message.contains(why), "{message}");
+            assert_eq!(Exit::of(&error), exit, "{message}");
         }
     }
 }

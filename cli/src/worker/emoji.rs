@@ -12,7 +12,7 @@ use hansard_domain::read::RecordEntry;
 use hansard_domain::{Content, Kind, RoomId, ShardId};
 use hansard_export::line;
 
-use super::export::note;
+use super::export::record_export_event;
 use crate::exit::{Exit, Failure};
 use crate::output::render;
 use crate::settings::worker::WorkerArgs;
@@ -40,8 +40,8 @@ pub(super) async fn run(args: EmojiArgs) -> Result<Exit> {
     let names: BTreeSet<&str> = args.emoji.iter().map(|name| name.trim_matches(':')).collect();
     fs::create_dir_all(&args.folder).with_context(|| format!("cannot create {}", args.folder.display()))?;
     // The audit event cannot be erased, so it must not contain the emoji names.
-    let what = format!("export of the pictures of {} custom emoji", names.len());
-    note(&record, "export", (args.case, args.reason, what)).await?;
+    let description = format!("export of the pictures of {} custom emoji", names.len());
+    record_export_event(&record, "export", (args.case, args.reason, description)).await?;
     let (mut rows, mut missing) = (Vec::new(), names.clone());
     for shard in record.shards().await?.into_iter().filter(|shard| *shard != ShardId::META) {
         let (size, mut follow, mut next) = (record.size(shard).await?, record.follow(shard, 0), 0);

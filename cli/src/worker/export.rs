@@ -11,7 +11,7 @@ use clap::Args;
 use hansard_domain::{PersonId, RequestId, RoomId, ShardId};
 use hansard_export::attached::Present;
 use hansard_export::people::{self, People};
-use hansard_export::{Manifest, file_of, formats};
+use hansard_export::{Manifest, formats, shard_file_path};
 use hansard_files::Files;
 use hansard_record::{ExportNote, Record, RecordError, Until};
 use hansard_runtime::{stop_signal, telemetry};
@@ -20,7 +20,7 @@ use tokio::task::block_in_place;
 use super::RESTART_DELAY;
 use crate::exit::Exit;
 use crate::export::format::{self, FormatName};
-use crate::export::proofs::{self, End};
+use crate::export::proofs::{self, ShardEnd};
 use crate::export::{Export, attachments, changes, directory, held_texts, members, profiles};
 use crate::output::print;
 use crate::output::progress::with_progress;
@@ -72,13 +72,13 @@ pub(super) async fn run(args: ExportArgs) -> Result<Exit> {
     let store = args.files.as_deref().map(open_file_store).transpose()?;
     let rooms: BTreeSet<RoomId> = args.rooms.into_iter().collect();
     let mut manifest = Manifest::begin(&args.folder, &record.cluster().await?, &rooms, args.person)?;
-    let partly = !manifest.is_whole();
+    let is_partial = !manifest.is_full_export();
     let accounts = match args.person {
         Some(person) => directory::read(&record, record.size(ShardId::META).await?).await?.accounts_of(person),
         None => Vec::new(),
     };
     let person: BTreeSet<PersonId> = accounts.iter().flatten().copied().collect();
-    let what = match (args.person, rooms.len()) {
+    let description = match (args.person, rooms.len()) {
         (Some(person), _) => format!("export of the data of {person}"),
         (None, 0) => "export of the entire audit log".to_owned(),
         (None, 1..=MAX_ROOMS_NAMED) => {
@@ -87,8 +87,8 @@ pub(super) async fn run(args: ExportArgs) -> Result<Exit> {
         (None, count) => format!("export of {count} rooms"),
     };
     // Add the worker's name, because the entry identifies the worker only by an id, which means nothing to a reader.
-    let what = format!("{what} by the worker {}", args.name);
-    manifest.noted = note(&record, &args.name, (args.case, args.reason, what)).await?;
+    let description = format!("{description} by the worker {}", args.name);
+    manifest.noted = record_export_event(&record, &args.name, (args.case, args.reason, description)).await?;
     let worker = Arc::new(Export::new(args.name, &args.folder, rooms, accounts));
     let work = async {
         if args.live {
@@ -97,11 +97,11 @@ pub(super) async fn run(args: ExportArgs) -> Result<Exit> {
         }
         let ends = read_to_end(&record, &worker, &args.folder, &manifest).await?;
         let read_to: BTreeMap<ShardId, u64> = ends.iter().map(|(shard, end)| (*shard, end.size)).collect();
-        let proved = proofs::write(&record, &args.folder, &ends, partly).await?;
+        let proved = proofs::write(&record, &args.folder, &ends, is_partial).await?;
         // Export the files first, because some formats embed them.
         let (present, files) = match &store {
             Some(store) => {
-                let (present, counted) = attach(&record, store, &args.folder, &read_to).await?;
+                let (present, counted) = export_attachments(&record, store, &args.folder, &read_to).await?;
                 (present, Some(counted))
             }
             None => (BTreeMap::new(), None),
@@ -142,17 +142,18 @@ pub(super) async fn run(args: ExportArgs) -> Result<Exit> {
 
 /// Records the export as an audit event for records officers, and returns the request id of that entry. If the cluster
 /// runs an earlier release that refuses the event, prints a note and returns an empty id.
-pub(super) async fn note(
+pub(super) async fn record_export_event(
     record: &Record,
     worker: &str,
-    (case, reason, what): (String, String, String),
+    (case, reason, description): (String, String, String),
 ) -> Result<String> {
     let mut request = [0; 16];
     rand::fill(&mut request)?;
-    match record.note_export(&ExportNote { request, worker: worker.to_owned(), case, reason, what }).await {
-        Err(RecordError::Refused { why, .. }) => {
+    match record.note_export(&ExportNote { request, worker: worker.to_owned(), case, reason, what: description }).await
+    {
+        Err(RecordError::Refused { why: reason_text, .. }) => {
             eprintln!(
-                "note: `hansard audit log` will not show this export, because the nodes run an earlier release: {why}"
+                "note: `hansard audit log` will not show this export, because the nodes run an earlier release: {reason_text}"
             );
             Ok(String::new())
         }
@@ -167,26 +168,28 @@ async fn read_to_end(
     worker: &Arc<Export>,
     folder: &Path,
     manifest: &Manifest,
-) -> Result<BTreeMap<ShardId, End>> {
-    for left in (0..MAX_PASSES).rev() {
+) -> Result<BTreeMap<ShardId, ShardEnd>> {
+    for passes_left in (0..MAX_PASSES).rev() {
         let ends = proofs::ends(record).await?;
         let read_to: BTreeMap<ShardId, u64> = ends.iter().map(|(shard, end)| (*shard, end.size)).collect();
         let entries: u64 = read_to.values().sum();
-        let how_far = || format!("read {} of {entries} entries", worker.read().min(entries));
-        with_progress(hansard_record::run_to(record, worker.clone(), &read_to), how_far).await?;
+        let progress = || format!("read {} of {entries} entries", worker.read().min(entries));
+        with_progress(hansard_record::run_to(record, worker.clone(), &read_to), progress).await?;
         let settle = || {
             let shards = read_to.keys().filter(|shard| manifest.has_whole_rooms() && **shard != ShardId::META);
-            shards.map(|shard| changes::settle(&file_of(folder, *shard))).sum::<Result<u64>>()
+            shards.map(|shard| changes::update_states(&shard_file_path(folder, *shard))).sum::<Result<u64>>()
         };
-        let mut gone = block_in_place(settle)?;
-        for shard in read_to.keys().filter(|_| manifest.is_whole()) {
-            gone += block_in_place(|| profiles::unexplained(folder, *shard))?.len() as u64;
+        let mut unexplained = block_in_place(settle)?;
+        for shard in read_to.keys().filter(|_| manifest.is_full_export()) {
+            unexplained += block_in_place(|| profiles::unexplained(folder, *shard))?.len() as u64;
         }
-        if gone == 0 {
+        if unexplained == 0 {
             return Ok(ends);
         }
-        if left == 0 {
-            eprintln!("note: {gone} texts are missing without a recorded erasure; `hansard audit verify` lists them");
+        if passes_left == 0 {
+            eprintln!(
+                "note: {unexplained} texts are missing without a recorded erasure; `hansard audit verify` lists them"
+            );
             return Ok(ends);
         }
     }
@@ -200,12 +203,12 @@ async fn write_people(
     manifest: &mut Manifest,
     read_to: &BTreeMap<ShardId, u64>,
 ) -> Result<People> {
-    let directory = match manifest.is_whole() {
+    let directory = match manifest.is_full_export() {
         true => block_in_place(|| profiles::directory(folder))?,
         false => directory::read(record, read_to[&ShardId::META]).await?,
     };
     let mut named = block_in_place(|| people::named_in(folder, read_to.keys().copied()))?;
-    named.extend(manifest.members.values().flatten().map(|spell| spell.person.clone()));
+    named.extend(manifest.members.values().flatten().map(|membership| membership.person.clone()));
     let people = directory.people(Some(&named));
     people.write(folder)?;
     manifest.people = people.newest();
@@ -214,19 +217,19 @@ async fn write_people(
 
 /// Exports the attached files of all exported messages. Returns the files that are present for each shard, and the
 /// numbers of written and omitted files.
-async fn attach(
+async fn export_attachments(
     record: &Record,
     store: &Files,
     folder: &Path,
     read_to: &BTreeMap<ShardId, u64>,
 ) -> Result<(BTreeMap<ShardId, Present>, (u64, u64))> {
     let (written, mut left_out, mut present) = (AtomicU64::new(0), 0, BTreeMap::new());
-    let how_far = || format!("wrote {} files", written.load(Ordering::Relaxed));
+    let progress = || format!("wrote {} files", written.load(Ordering::Relaxed));
     for (shard, end) in read_to.iter().filter(|(shard, _)| **shard != ShardId::META) {
-        let (there, lacking) =
-            with_progress(attachments::write(record, store, folder, (*shard, *end), &written), how_far).await?;
-        present.insert(*shard, there);
-        left_out += lacking;
+        let (present_files, omitted) =
+            with_progress(attachments::write(record, store, folder, (*shard, *end), &written), progress).await?;
+        present.insert(*shard, present_files);
+        left_out += omitted;
     }
     Ok((present, (written.into_inner(), left_out)))
 }
@@ -234,12 +237,12 @@ async fn attach(
 /// Runs a live export inside a node. After a failure, it logs the error and restarts, so that the node keeps running.
 pub(crate) async fn host(record: Record, name: String, folder: PathBuf) {
     loop {
-        let once = async {
+        let attempt = async {
             Manifest::begin(&folder, &record.cluster().await?, &BTreeSet::new(), None)?;
             let worker = Arc::new(Export::new(name.clone(), &folder, BTreeSet::new(), Vec::new()));
             anyhow::Ok(hansard_record::run(&record, worker, Until::Stopped).await?)
         };
-        if let Err(error) = once.await {
+        if let Err(error) = attempt.await {
             tracing::error!(worker = name, error = format!("{error:#}"), "export worker failed; restarting");
         }
         tokio::time::sleep(RESTART_DELAY).await;

@@ -17,12 +17,12 @@ use super::{RESTART_DELAY, unsent};
 use crate::exit::Exit;
 
 /// The interval between sweeps for uploads that belong to no message.
-const SWEEP: Duration = Duration::from_secs(3_600);
+const SWEEP_INTERVAL: Duration = Duration::from_secs(3_600);
 /// The delay before the first sweep. It is short, so that a process that never runs for a full hour still sweeps.
-const FIRST_SWEEP: Duration = Duration::from_secs(5);
+const FIRST_SWEEP_DELAY: Duration = Duration::from_secs(5);
 /// The delay after a failed sweep, doubled with each further failure. It starts short, because the cluster may only
 /// have been starting up.
-const SWEEP_RETRY: Duration = Duration::from_secs(10);
+const SWEEP_RETRY_DELAY: Duration = Duration::from_secs(10);
 
 /// Applies the audit log's entries to the file store.
 pub(crate) struct FileKeeper {
@@ -50,13 +50,13 @@ impl FileKeeper {
         Ok(Self { name, files: Files::open(place).context("bad configuration: files")?, unscanned })
     }
 
-    async fn take_one(&self, record: &Record, shard: ShardId, entry: &RecordEntry) -> Result<(), RecordError> {
+    async fn apply_entry(&self, record: &Record, shard: ShardId, entry: &RecordEntry) -> Result<(), RecordError> {
         let header = &entry.header;
         let (Some(room), Some(seq)) = (header.room, header.seq) else { return Ok(()) };
         let content = || entry.content().and_then(|content| Content::decode(&content).ok()).unwrap_or_default();
         if matches!(header.kind, Kind::Erased | Kind::Expired) {
-            for gone in content::seqs(content().gone.as_deref().unwrap_or_default()).unwrap_or_default() {
-                self.files.erase(room.as_bytes(), gone).await.map_err(failed)?;
+            for erased_seq in content::seqs(content().gone.as_deref().unwrap_or_default()).unwrap_or_default() {
+                self.files.erase(room.as_bytes(), erased_seq).await.map_err(failed)?;
             }
         }
         let files = if header.kind.is_message() { content().attached() } else { Vec::new() };
@@ -90,33 +90,33 @@ impl Worker for FileKeeperWorker {
         &self.keeper.name
     }
 
-    async fn begin(&self, _shard: ShardId) -> Result<Option<u64>, RecordError> {
+    async fn start_index(&self, _shard: ShardId) -> Result<Option<u64>, RecordError> {
         Ok(None)
     }
 
-    async fn take(&self, shard: ShardId, entries: Vec<RecordEntry>) -> Result<(), RecordError> {
+    async fn process(&self, shard: ShardId, entries: Vec<RecordEntry>) -> Result<(), RecordError> {
         for entry in &entries {
-            self.keeper.take_one(&self.record, shard, entry).await?;
+            self.keeper.apply_entry(&self.record, shard, entry).await?;
         }
         Ok(())
     }
 }
 
-async fn keep(record: Record, keeper: FileKeeper) -> Result<()> {
+async fn follow_and_sweep(record: Record, keeper: FileKeeper) -> Result<()> {
     let worker = Arc::new(FileKeeperWorker { keeper, record: record.clone() });
     let sweeping = async {
-        tokio::time::sleep(FIRST_SWEEP).await;
-        let mut retry = SWEEP_RETRY;
+        tokio::time::sleep(FIRST_SWEEP_DELAY).await;
+        let mut retry = SWEEP_RETRY_DELAY;
         loop {
             let now_s = SystemClock.now_us().div_euclid(1_000_000);
             let pause = match unsent::sweep(&worker.keeper.files, &record, now_s).await {
                 Ok(()) => {
-                    retry = SWEEP_RETRY;
-                    SWEEP
+                    retry = SWEEP_RETRY_DELAY;
+                    SWEEP_INTERVAL
                 }
                 Err(error) => {
                     tracing::warn!(error = format!("{error:#}"), "cannot delete unsent uploads; will retry");
-                    let doubled = (retry * 2).min(SWEEP);
+                    let doubled = (retry * 2).min(SWEEP_INTERVAL);
                     std::mem::replace(&mut retry, doubled)
                 }
             };
@@ -134,7 +134,7 @@ async fn keep(record: Record, keeper: FileKeeper) -> Result<()> {
 pub(crate) async fn run(record: Record, telemetry: &TelemetryConfig, keeper: FileKeeper) -> Result<Exit> {
     let _telemetry = telemetry::init(telemetry, "hansard-worker", &keeper.name)?;
     tokio::select! {
-        ended = keep(record, keeper) => ended?,
+        ended = follow_and_sweep(record, keeper) => ended?,
         signal = stop_signal() => drop(signal?),
     }
     Ok(Exit::Ok)
@@ -144,7 +144,7 @@ pub(crate) async fn run(record: Record, telemetry: &TelemetryConfig, keeper: Fil
 pub(crate) async fn host(record: Record, keeper: FileKeeper) {
     loop {
         let again = FileKeeper { name: keeper.name.clone(), files: keeper.files.clone(), unscanned: keeper.unscanned };
-        if let Err(error) = keep(record.clone(), again).await {
+        if let Err(error) = follow_and_sweep(record.clone(), again).await {
             tracing::error!(worker = keeper.name, error = format!("{error:#}"), "files worker failed; restarting");
         }
         tokio::time::sleep(RESTART_DELAY).await;

@@ -35,10 +35,10 @@ pub(crate) async fn run(args: PushArgs) -> Result<Exit> {
         nodes: nodes.clone(),
         site: site.clone(),
         tls,
-        patience: Duration::from_secs(*patience_seconds),
+        retry_timeout: Duration::from_secs(*patience_seconds),
     };
     let (record, metrics, counters) = (process::connect(record, reach)?, Metrics::new(), Counters::default());
-    metrics.introduce("worker", name, site);
+    metrics.register_build_info("worker", name, site);
     counters.register(&metrics);
     let push = Push::new(push_config(&settings), record, Arc::new(SystemClock), counters);
     process::run(name, log, metrics, metrics_listen.as_deref(), push.context("bad configuration")?.run()).await

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use clap::Args;
-use hansard_antivirus::{Address, ProofError, Scanner};
+use hansard_antivirus::{Address, Scanner, SelfTestError};
 use hansard_domain::file::NO_SCANNER;
 use hansard_files::Files;
 use hansard_record::{Record, RecordConfig};
@@ -39,16 +39,21 @@ pub(crate) async fn run(args: ScanArgs) -> Result<Exit> {
     if let Some(tls) = &tls {
         tls.check(Role::Worker).context("bad configuration")?;
     }
-    let patience = Duration::from_secs(settings.patience_seconds);
-    let record = RecordConfig { nodes: settings.nodes.clone(), site: settings.site.clone(), tls, patience };
+    let unreachable_timeout = Duration::from_secs(settings.patience_seconds);
+    let record = RecordConfig {
+        nodes: settings.nodes.clone(),
+        site: settings.site.clone(),
+        tls,
+        retry_timeout: unreachable_timeout,
+    };
     let record = Record::new(record, settings::transport(&settings.reach)?)?;
     let telemetry = TelemetryConfig { log: Some(settings.log.clone()), otlp_endpoint: None };
     let _telemetry = telemetry::init(&telemetry, "hansard-worker", &settings.name)?;
     let (metrics, health, counters) = (Metrics::new(), Health::new(), Counters::default());
-    metrics.introduce("worker", &settings.name, &settings.site);
+    metrics.register_build_info("worker", &settings.name, &settings.site);
     counters.register(&metrics);
-    let (place, most) = (&*settings.files, settings.files_max_bytes);
-    let scan = build(settings.name.clone(), record, place, &settings.scanner, most, counters)?;
+    let (place, max_file_bytes) = (&*settings.files, settings.files_max_bytes);
+    let scan = build(settings.name.clone(), record, place, &settings.scanner, max_file_bytes, counters)?;
     let (_serving, ended) = drain();
     let _probes = match &settings.metrics_listen {
         Some(address) => {
@@ -60,7 +65,8 @@ pub(crate) async fn run(args: ScanArgs) -> Result<Exit> {
     };
     let working = async {
         // Only a failed self-test is an error here. If the scanner is unreachable, the worker waits for it.
-        if let Err(error @ ProofError::Unfit { .. }) = scanner(&settings.scanner, most)?.prove().await {
+        if let Err(error @ SelfTestError::Unfit { .. }) = scanner(&settings.scanner, max_file_bytes)?.self_test().await
+        {
             bail!("bad configuration: {error}");
         }
         match scan.run().await? {}
@@ -71,14 +77,21 @@ pub(crate) async fn run(args: ScanArgs) -> Result<Exit> {
     }
 }
 
-fn scanner(address: &str, most: u64) -> Result<Scanner> {
-    Ok(Scanner::new(address.parse::<Address>().context("bad configuration")?, most))
+fn scanner(address: &str, max_file_bytes: u64) -> Result<Scanner> {
+    Ok(Scanner::new(address.parse::<Address>().context("bad configuration")?, max_file_bytes))
 }
 
 /// Builds the worker for the store at `place` and the scanner at `address`.
-fn build(name: String, record: Record, place: &str, address: &str, most: u64, counters: Counters) -> Result<Scan> {
+fn build(
+    name: String,
+    record: Record,
+    place: &str,
+    address: &str,
+    max_file_bytes: u64,
+    counters: Counters,
+) -> Result<Scan> {
     let files = Files::open(place).context("bad configuration: files")?;
-    Ok(Scan::new(name, record, files, scanner(address, most)?, Arc::new(SystemClock), counters))
+    Ok(Scan::new(name, record, files, scanner(address, max_file_bytes)?, Arc::new(SystemClock), counters))
 }
 
 /// Builds the worker that a node hosts, if the node's settings name a scanner. `place` is the file store's location and
@@ -87,7 +100,7 @@ pub(crate) fn for_node(
     node: &str,
     scanner: &str,
     place: Option<(&str, &Record)>,
-    most: u64,
+    max_file_bytes: u64,
     counters: &Counters,
 ) -> Result<Option<Scan>> {
     if scanner.is_empty() || scanner == NO_SCANNER {
@@ -96,7 +109,7 @@ pub(crate) fn for_node(
     let Some((place, record)) = place else {
         bail!("bad configuration: scan requires files; set files to the routers' file store");
     };
-    build(format!("scan@{node}"), record.clone(), place, scanner, most, counters.clone()).map(Some)
+    build(format!("scan@{node}"), record.clone(), place, scanner, max_file_bytes, counters.clone()).map(Some)
 }
 
 /// Runs the worker inside a node. After a failure, it logs the error and restarts, so that the node keeps running.

@@ -13,14 +13,14 @@ use hansard_record::{Record, RecordError};
 
 /// The age in seconds after which an upload that no message has claimed is deleted. A message can claim an upload for
 /// one day.
-const UNSENT_S: i64 = 25 * 3_600;
+const UNCLAIMED_TTL_S: i64 = 25 * 3_600;
 /// The age in seconds after which a claimed upload is deleted, if its message was never committed.
-const REFUSED_S: i64 = 49 * 3_600;
+const CLAIMED_TTL_S: i64 = 49 * 3_600;
 
 /// The audit log queries that decide whether a file belongs to a message.
 pub(super) trait Messages {
-    /// See [`Record::surely_us`].
-    fn surely_us(&self) -> impl Future<Output = Result<Option<i64>, RecordError>> + Send;
+    /// See [`Record::trusted_time_us`].
+    fn trusted_time_us(&self) -> impl Future<Output = Result<Option<i64>, RecordError>> + Send;
     /// Returns the files of messages that were held for review and never posted.
     fn held(&self) -> impl Future<Output = Result<BTreeSet<FileId>, RecordError>> + Send;
     /// Returns the user's messages that have any of these files attached.
@@ -32,14 +32,14 @@ pub(super) trait Messages {
 }
 
 impl Messages for Record {
-    async fn surely_us(&self) -> Result<Option<i64>, RecordError> {
-        Record::surely_us(self).await
+    async fn trusted_time_us(&self) -> Result<Option<i64>, RecordError> {
+        Record::trusted_time_us(self).await
     }
 
     async fn held(&self) -> Result<BTreeSet<FileId>, RecordError> {
         let mut held = BTreeSet::new();
         for shard in self.shards().await?.into_iter().filter(|shard| *shard != ShardId::META) {
-            held.extend(self.unsaid_files(shard).await?);
+            held.extend(self.held_files(shard).await?);
         }
         Ok(held)
     }
@@ -54,38 +54,39 @@ impl Messages for Record {
 /// retained as long as its text. The rest are deleted once they are old enough, both by this machine's clock (`now_s`)
 /// and by the cluster's time.
 pub(super) async fn sweep(files: &Files, messages: &impl Messages, now_s: i64) -> Result<()> {
-    let unsaid = files.unsaid().await?;
-    if unsaid.is_empty() && files.abandoned(now_s - UNSENT_S).await?.is_empty() {
+    let set_aside = files.held().await?;
+    if set_aside.is_empty() && files.abandoned(now_s - UNCLAIMED_TTL_S).await?.is_empty() {
         return Ok(());
     }
     // Cap the local time at the cluster's time. A clock that is ahead could otherwise delete a file whose message is
     // still being sent.
-    let surely_us = messages.surely_us().await?.context("the trusted cluster time is not available yet")?;
-    let now_s = now_s.min(surely_us / 1_000_000);
-    let (unsent, in_vain) = (files.abandoned(now_s - UNSENT_S).await?, files.abandoned(now_s - REFUSED_S).await?);
+    let trusted_time_us = messages.trusted_time_us().await?.context("the trusted cluster time is not available yet")?;
+    let now_s = now_s.min(trusted_time_us / 1_000_000);
+    let (unsent, expired_claims) =
+        (files.abandoned(now_s - UNCLAIMED_TTL_S).await?, files.abandoned(now_s - CLAIMED_TTL_S).await?);
     // Read the held files before the messages, so that a file that is released in between appears in one of the two
     // results.
     let held = messages.held().await?;
-    let is_held = |of: &Abandoned| held.contains(&FileId::from_bytes(of.file));
-    let in_vain: BTreeSet<_> = unsaid.iter().chain(&in_vain).map(|of| of.file).collect();
-    let mut noted: BTreeMap<_, Vec<Abandoned>> = BTreeMap::new();
-    for of in unsent.into_iter().chain(unsaid.into_iter().filter(|of| !is_held(of))) {
-        noted.entry(of.uploader).or_default().push(of);
+    let is_held = |upload: &Abandoned| held.contains(&FileId::from_bytes(upload.file));
+    let expired_claims: BTreeSet<_> = set_aside.iter().chain(&expired_claims).map(|upload| upload.file).collect();
+    let mut candidates: BTreeMap<_, Vec<Abandoned>> = BTreeMap::new();
+    for upload in unsent.into_iter().chain(set_aside.into_iter().filter(|upload| !is_held(upload))) {
+        candidates.entry(upload.uploader).or_default().push(upload);
     }
-    for (uploader, noted) in noted {
-        let ids: Vec<FileId> = noted.iter().map(|of| FileId::from_bytes(of.file)).collect();
+    for (uploader, candidates) in candidates {
+        let ids: Vec<FileId> = candidates.iter().map(|upload| FileId::from_bytes(upload.file)).collect();
         let mut sent = BTreeSet::new();
-        let asked = if bug::is(Bug::NoteDeletesFile) { &[] } else { &ids[..] };
-        for message in messages.sent(PersonId::from_bytes(uploader), asked).await? {
+        let queried_ids = if bug::is(Bug::NoteDeletesFile) { &[] } else { &ids[..] };
+        for message in messages.sent(PersonId::from_bytes(uploader), queried_ids).await? {
             let ids = || message.files.iter().map(|file| *file.as_bytes());
             files.keep(message.room.as_bytes(), message.seq, &uploader, message.was_held, ids()).await?;
             sent.extend(ids());
         }
-        for of in noted.iter().filter(|of| !sent.contains(&of.file)) {
-            if is_held(of) {
-                files.set_aside(of).await?;
+        for upload in candidates.iter().filter(|upload| !sent.contains(&upload.file)) {
+            if is_held(upload) {
+                files.set_aside(upload).await?;
             } else {
-                files.discard(of, in_vain.contains(&of.file)).await?;
+                files.discard(upload, expired_claims.contains(&upload.file)).await?;
             }
         }
     }
@@ -95,7 +96,7 @@ pub(super) async fn sweep(files: &Files, messages: &impl Messages, now_s: i64) -
 #[cfg(test)]
 mod tests {
     use hansard_domain::RoomId;
-    use hansard_files::{About, Ticket};
+    use hansard_files::{Ticket, UploadMetadata};
     use hansard_runtime::{Clock, SystemClock};
 
     use super::*;
@@ -107,12 +108,12 @@ mod tests {
     struct FakeRecord {
         sent: Vec<FileId>,
         held: BTreeSet<FileId>,
-        surely_us: Option<i64>,
+        trusted_time_us: Option<i64>,
     }
 
     impl Messages for FakeRecord {
-        async fn surely_us(&self) -> Result<Option<i64>, RecordError> {
-            Ok(self.surely_us)
+        async fn trusted_time_us(&self) -> Result<Option<i64>, RecordError> {
+            Ok(self.trusted_time_us)
         }
 
         async fn held(&self) -> Result<BTreeSet<FileId>, RecordError> {
@@ -120,16 +121,16 @@ mod tests {
         }
 
         async fn sent(&self, person: PersonId, files: &[FileId]) -> Result<Vec<Attached>, RecordError> {
-            let is_in_it = *person.as_bytes() == ANN && files.iter().any(|file| self.sent.contains(file));
+            let is_attached = *person.as_bytes() == ANN && files.iter().any(|file| self.sent.contains(file));
             let message =
                 Attached { room: RoomId::from_bytes(ROOM), seq: 3, files: self.sent.clone(), was_held: false };
-            Ok(is_in_it.then_some(message).into_iter().collect())
+            Ok(is_attached.then_some(message).into_iter().collect())
         }
     }
 
     async fn uploaded(files: &Files) -> Ticket {
-        let ticket = Ticket::draw();
-        let about = About { name: "plan.txt".to_owned(), bytes: 5, uploader: ANN, begun_s: 0 };
+        let ticket = Ticket::generate();
+        let about = UploadMetadata { name: "plan.txt".to_owned(), bytes: 5, uploader: ANN, started_s: 0 };
         files.begin(&ticket, &about).await.unwrap();
         let mut upload = files.upload(&ticket).await.unwrap();
         upload.write(b"hello").await.unwrap();
@@ -153,16 +154,19 @@ mod tests {
         }
         let id = |ticket: &Ticket| FileId::from_bytes(ticket.id);
         let sent = vec![id(&claimed), id(&unclaimed)];
-        let said = FakeRecord { sent, held: [id(&held)].into(), surely_us: Some(i64::MAX) };
+        let record = FakeRecord { sent, held: [id(&held)].into(), trusted_time_us: Some(i64::MAX) };
         for _ in 0..2 {
-            sweep(&files, &said, i64::MAX).await.unwrap();
+            sweep(&files, &record, i64::MAX).await.unwrap();
             for kept in [&claimed, &unclaimed, &held] {
                 assert!(files.info(kept).await.is_ok());
             }
             for gone in [&refused, &unsent] {
                 assert!(files.info(gone).await.is_err());
             }
-            assert!(files.abandoned(i64::MAX).await.unwrap().is_empty(), "no abandoned uploads remain to block new uploads");
+            assert!(
+                files.abandoned(i64::MAX).await.unwrap().is_empty(),
+                "no abandoned uploads remain to block new uploads"
+            );
         }
         assert_eq!(files.erase(&ROOM, 3).await.unwrap(), 2, "both files are erased with their message");
     }
@@ -172,11 +176,11 @@ mod tests {
     async fn sweep_keeps_files_when_local_clock_is_ahead() {
         let folder = tempfile::tempdir().unwrap();
         let files = Files::open(folder.path().to_str().unwrap()).unwrap();
-        let on_its_way = uploaded(&files).await;
-        files.claim(&on_its_way.id, &[&ROOM, &on_its_way.id], true).await.unwrap();
-        let at = |surely_us| FakeRecord { sent: Vec::new(), held: BTreeSet::new(), surely_us };
+        let in_flight = uploaded(&files).await;
+        files.claim(&in_flight.id, &[&ROOM, &in_flight.id], true).await.unwrap();
+        let at = |trusted_time_us| FakeRecord { sent: Vec::new(), held: BTreeSet::new(), trusted_time_us };
         sweep(&files, &at(Some(SystemClock.now_us())), i64::MAX).await.unwrap();
         sweep(&files, &at(None), i64::MAX).await.unwrap_err();
-        assert!(files.info(&on_its_way).await.is_ok());
+        assert!(files.info(&in_flight).await.is_ok());
     }
 }

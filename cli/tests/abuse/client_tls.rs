@@ -8,7 +8,7 @@ use tokio::{
     time::timeout,
 };
 
-use crate::{PATIENCE, Target, http2, keep::keep, raw, tls, websocket};
+use crate::{TEST_TIMEOUT, Target, held_connections::hold_open, http2, raw, tls, websocket};
 
 /// The content type of a TLS handshake record. A server's response starts with it if the `ClientHello` is accepted.
 const HANDSHAKE: u8 = 0x16;
@@ -20,11 +20,11 @@ const TLS12: [u8; 2] = [3, 3];
 pub(crate) async fn slow_handshakes(target: &Target<'_>) -> u64 {
     let mut opened = 0;
     for address in [&target.tls.grpc, &target.tls.ws] {
-        let beside = async {
-            newcomers(target).await;
-            target.served().await;
+        let meanwhile = async {
+            assert_new_clients_served(target).await;
+            target.wait_until_served().await;
         };
-        opened += keep(tls::STOPPED, || tls::stopped(address), &[], beside).await;
+        opened += hold_open(tls::STALLED_HANDSHAKES, || tls::stalled_handshake(address), &[], meanwhile).await;
     }
     opened
 }
@@ -33,14 +33,14 @@ pub(crate) async fn slow_handshakes(target: &Target<'_>) -> u64 {
 pub(crate) async fn downgrade(target: &Target<'_>) -> u64 {
     let old = [[3, 0], [3, 1], [3, 2]].map(|version| client_hello(version, &[]));
     let plain = [http2::opening(), websocket::UPGRADE.to_vec()];
-    refused(target, &[&old[..], &plain[..]].concat()).await
+    assert_refused(target, &[&old[..], &plain[..]].concat()).await
 }
 
 /// Tries a wrong server name, extensions with false lengths, an oversized record, and garbage.
-pub(crate) async fn wrong_words(target: &Target<'_>) -> u64 {
+pub(crate) async fn malformed_handshakes(target: &Target<'_>) -> u64 {
     for address in [&target.tls.grpc, &target.tls.ws] {
         let config = tls::builder(&target.tls.ca, rustls::DEFAULT_VERSIONS).with_no_client_auth();
-        let other = tls::shake(address, "elsewhere.example", config).await;
+        let other = tls::tls_connect(address, "elsewhere.example", config).await;
         assert!(other.is_err(), "the certificate is not valid for another name");
     }
     let garbage = [
@@ -50,42 +50,42 @@ pub(crate) async fn wrong_words(target: &Target<'_>) -> u64 {
         [&[HANDSHAKE, 3, 1, 0xff, 0xff][..], &[1; 1 << 10]].concat(),
         [&[HANDSHAKE, 3, 1, 0, 32][..], &[0xaa; 32]].concat(),
     ];
-    2 + refused(target, &garbage).await
+    2 + assert_refused(target, &garbage).await
 }
 
 /// Asserts that both listeners refuse each opening, and still accept new clients.
-async fn refused(target: &Target<'_>, openings: &[Vec<u8>]) -> u64 {
+async fn assert_refused(target: &Target<'_>, openings: &[Vec<u8>]) -> u64 {
     for address in [&target.tls.grpc, &target.tls.ws] {
         for bytes in openings {
-            let answer = answered(address, bytes).await;
-            assert_ne!(answer.first(), Some(&HANDSHAKE), "{bytes:02x?} must not start a session");
+            let response = response_to(address, bytes).await;
+            assert_ne!(response.first(), Some(&HANDSHAKE), "{bytes:02x?} must not start a session");
         }
     }
-    newcomers(target).await;
+    assert_new_clients_served(target).await;
     2 * openings.len() as u64
 }
 
 /// Sends `bytes`, and returns everything that the router sends until it closes the connection.
-async fn answered(address: &str, bytes: &[u8]) -> Vec<u8> {
+async fn response_to(address: &str, bytes: &[u8]) -> Vec<u8> {
     let mut stream = raw::dial_from_elsewhere(address).await;
-    let mut answer = Vec::new();
-    let asks = async {
+    let mut response = Vec::new();
+    let exchange = async {
         // A connection reset counts as a close.
         let _ = stream.write_all(bytes).await;
-        let _ = stream.read_to_end(&mut answer).await;
+        let _ = stream.read_to_end(&mut response).await;
     };
-    timeout(PATIENCE, asks).await.expect("the router closes an invalid handshake");
-    answer
+    timeout(TEST_TIMEOUT, exchange).await.expect("the router closes an invalid handshake");
+    response
 }
 
 /// Asserts that both listeners serve a well-behaved client without waiting for stalled handshakes to time out.
-async fn newcomers(target: &Target<'_>) {
+async fn assert_new_clients_served(target: &Target<'_>) {
     let http2 = http2::opening();
     for (address, opening) in [(&target.tls.grpc, &http2[..]), (&target.tls.ws, websocket::UPGRADE)] {
         let start = Instant::now();
         let config = tls::builder(&target.tls.ca, rustls::DEFAULT_VERSIONS).with_no_client_auth();
-        let mut stream = tls::shake(address, NAME, config).await.expect("a newcomer is let in");
-        assert!(tls::answers(&mut stream, opening).await, "a newcomer is served");
+        let mut stream = tls::tls_connect(address, NAME, config).await.expect("a newcomer is let in");
+        assert!(tls::responds(&mut stream, opening).await, "a newcomer is served");
         assert!(start.elapsed() < HANDSHAKE_TIMEOUT / 2, "a newcomer waited {:?}", start.elapsed());
     }
 }

@@ -6,9 +6,9 @@ use hansard_proto::v1::{Role, Visibility};
 use rustix::process::{Pid, Resource, Rlimit, getrlimit, prlimit};
 
 use crate::{
-    SERVED, Target,
+    MIN_ACKS, Target,
     harness::{Conn, ExtraRouter, Over, Person, Router, eventually},
-    keep::keep,
+    held_connections::hold_open,
     raw,
 };
 
@@ -30,17 +30,17 @@ pub(crate) async fn storm(target: &Target<'_>) -> u64 {
     let addresses = [crate::host_of(&router.grpc), crate::host_of(&router.ws)];
     let turn = AtomicUsize::new(0);
     let open = || raw::dial_from_elsewhere(&addresses[turn.fetch_add(1, Ordering::Relaxed) % addresses.len()]);
-    let beside = async {
-        eventually("the storm has taken all descriptors", || descriptors(router.pid) >= LIMIT).await;
+    let meanwhile = async {
+        eventually("the storm has taken all descriptors", || open_descriptors(router.pid) >= LIMIT).await;
         let mut last = 0;
-        for _ in 0..SERVED {
+        for _ in 0..MIN_ACKS {
             last = speaker.say(&room, "words in a storm").await.seq;
         }
         // Seq 1 is the room's creation, which the listener cannot see. Seq 2 is the invitation.
         listener.events(&room, 2, last).await;
-        target.served().await;
+        target.wait_until_served().await;
     };
-    let opened = keep(STORM, open, &[], beside).await;
+    let opened = hold_open(STORM, open, &[], meanwhile).await;
     for over in [Over::Grpc, Over::WebSocketJson] {
         let mut newcomer = session(target, router, over, "dave").await;
         newcomer.say(&room, "after the storm").await;
@@ -59,6 +59,6 @@ fn limit(pid: u32) {
 }
 
 /// Returns the number of file descriptors that a process has open.
-fn descriptors(pid: u32) -> usize {
+fn open_descriptors(pid: u32) -> usize {
     std::fs::read_dir(format!("/proc/{pid}/fd")).expect("the process is running").count()
 }

@@ -15,7 +15,7 @@ use crate::{
 /// router.
 const SESSIONS: usize = 64;
 /// The maximum number of requests in flight per session.
-const UNANSWERED: usize = 256;
+const MAX_IN_FLIGHT: usize = 256;
 /// Slots of the table that maps rooms to shards; see docs/integrate/protocol.md and ARCHITECTURE.md.
 const SLOTS: usize = 4_096;
 
@@ -23,13 +23,13 @@ const SLOTS: usize = 4_096;
 /// honest users treat a refusal as a test failure.
 pub(crate) async fn permitted_sends(target: &Target<'_>) -> u64 {
     let mut mallory = Person::connect(target.cluster, Over::Grpc, 0, "mallory").await;
-    let room = room_beside(&mut mallory, &target.room).await;
+    let room = room_in_same_shard(&mut mallory, &target.room).await;
     let floods = (0..SESSIONS).map(|_| flood(target, &room));
-    let beside = async {
-        target.served().await;
-        target.served().await;
+    let meanwhile = async {
+        target.wait_until_served().await;
+        target.wait_until_served().await;
     };
-    let (sent, ()) = tokio::join!(join_all(floods), beside);
+    let (sent, ()) = tokio::join!(join_all(floods), meanwhile);
     sent.into_iter().sum()
 }
 
@@ -38,12 +38,12 @@ async fn flood(target: &Target<'_>, room: &str) -> u64 {
     let token = target.cluster.token("mallory");
     let conn = Conn::open(Over::Grpc, &target.cluster.ready.routers[0]).await;
     let mut session = Person::hello(conn, token, &[]).await.expect("a good token");
-    for _ in 0..UNANSWERED {
+    for _ in 0..MAX_IN_FLIGHT {
         let send =
             Send { request_id: request_id(), room: room.to_owned(), text: "more".to_owned(), ..Default::default() };
         session.conn.send(Up::Send(send)).await;
     }
-    for _ in 0..UNANSWERED {
+    for _ in 0..MAX_IN_FLIGHT {
         match session.conn.recv().await.expect("the session stays open") {
             Down::Ack(_) => {}
             Down::Refusal(refusal) => {
@@ -53,13 +53,14 @@ async fn flood(target: &Target<'_>, room: &str) -> u64 {
             other => panic!("{other:?} is not a response to a send"),
         }
     }
-    UNANSWERED as u64
+    MAX_IN_FLIGHT as u64
 }
 
 /// Creates a room in the same shard as `other`. Room ids are random, so this takes about one attempt per shard.
-async fn room_beside(person: &mut Person, other: &str) -> String {
-    let asked = GetClusterStatusRequest {};
-    let status: GetClusterStatusResponse = person.call("ClusterService/GetClusterStatus", &asked).await.expect("the cluster status");
+async fn room_in_same_shard(person: &mut Person, other: &str) -> String {
+    let request = GetClusterStatusRequest {};
+    let status: GetClusterStatusResponse =
+        person.call("ClusterService/GetClusterStatus", &request).await.expect("the cluster status");
     let shards = status.shards.iter().filter(|shard| shard.name != "meta").count();
     let shard_of = |room: &str| usize::from_str_radix(&room[..3], 16).expect("an id") * shards / SLOTS;
     loop {

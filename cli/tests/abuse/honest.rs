@@ -11,7 +11,7 @@ use std::{
 use hansard_proto::v1::{Ping, Role, Visibility, connect_request::Frame as Up};
 use tokio::{sync::Notify, task::JoinHandle};
 
-use crate::harness::{Cluster, Over, PATIENCE, Person};
+use crate::harness::{Cluster, Over, Person, TEST_TIMEOUT};
 
 /// The pause between two messages.
 const PAUSE: Duration = Duration::from_millis(10);
@@ -27,7 +27,7 @@ pub(crate) struct Honest {
 
 #[derive(Default)]
 struct Shared {
-    waits: Mutex<Vec<Duration>>,
+    latencies: Mutex<Vec<Duration>>,
     acked: Notify,
     stop: AtomicBool,
 }
@@ -48,7 +48,7 @@ impl Honest {
         alice.invite(&room, &listener.id, Role::Member).await;
         listener.follow(&room, 1).await;
         let shared = Arc::new(Shared::default());
-        let speaker = tokio::spawn(talk(alice, listener, room.clone(), shared.clone()));
+        let speaker = tokio::spawn(converse(alice, listener, room.clone(), shared.clone()));
         Honest { shared, room, speaker }
     }
 
@@ -58,28 +58,28 @@ impl Honest {
 
     /// Returns the number of acks in the current window.
     pub(crate) fn acks(&self) -> usize {
-        self.shared.waits.lock().unwrap().len()
+        self.shared.latencies.lock().unwrap().len()
     }
 
     /// Waits until the current window has `acks` acks.
-    pub(crate) async fn served(&self, acks: usize) {
+    pub(crate) async fn wait_for_acks(&self, acks: usize) {
         while self.acks() < acks {
-            tokio::time::timeout(PATIENCE, self.shared.acked.notified()).await.expect("an ack within a minute");
+            tokio::time::timeout(TEST_TIMEOUT, self.shared.acked.notified()).await.expect("an ack within a minute");
         }
     }
 
     /// Waits for `acks` more acks.
-    pub(crate) async fn served_again(&self, acks: usize) {
-        self.served(self.acks() + acks).await;
+    pub(crate) async fn wait_for_more_acks(&self, acks: usize) {
+        self.wait_for_acks(self.acks() + acks).await;
     }
 
     /// Returns the statistics of the current window, and starts a new window.
-    pub(crate) fn window(&self) -> Window {
-        let mut waits = std::mem::take(&mut *self.shared.waits.lock().unwrap());
-        waits.sort_unstable();
-        let worst = waits.last().copied().unwrap_or_default();
-        let p99 = waits.get(waits.len() * 99 / 100).copied().unwrap_or(worst);
-        Window { acks: waits.len(), p99, worst }
+    pub(crate) fn take_window(&self) -> Window {
+        let mut latencies = std::mem::take(&mut *self.shared.latencies.lock().unwrap());
+        latencies.sort_unstable();
+        let worst = latencies.last().copied().unwrap_or_default();
+        let p99 = latencies.get(latencies.len() * 99 / 100).copied().unwrap_or(worst);
+        Window { acks: latencies.len(), p99, worst }
     }
 
     /// Stops the conversation and returns the number of messages. The listener has received each once, in order.
@@ -91,20 +91,20 @@ impl Honest {
     }
 }
 
-async fn talk(mut alice: Person, mut listener: Person, room: String, shared: Arc<Shared>) -> u64 {
-    let (mut last, mut heard, mut pinged_at) = (0, 1, Instant::now());
+async fn converse(mut alice: Person, mut listener: Person, room: String, shared: Arc<Shared>) -> u64 {
+    let (mut last, mut received, mut pinged_at) = (0, 1, Instant::now());
     while !shared.stop.load(Ordering::Relaxed) {
         let start = Instant::now();
         last = alice.say(&room, "honest words").await.seq;
-        shared.waits.lock().unwrap().push(start.elapsed());
+        shared.latencies.lock().unwrap().push(start.elapsed());
         shared.acked.notify_one();
         if pinged_at.elapsed() >= PING_INTERVAL {
-            listener.events(&room, heard + 1, last).await;
+            listener.events(&room, received + 1, last).await;
             listener.conn.send(Up::Ping(Ping { nonce: last })).await;
-            (heard, pinged_at) = (last, Instant::now());
+            (received, pinged_at) = (last, Instant::now());
         }
         tokio::time::sleep(PAUSE).await;
     }
-    listener.events(&room, heard + 1, last).await;
+    listener.events(&room, received + 1, last).await;
     last
 }

@@ -90,7 +90,7 @@ pub(crate) async fn continuation_flood(target: &Target<'_>) -> u64 {
     // Each frame has a literal header of 200 bytes.
     let literal = [&b"\x00\x01x\x7f\x49"[..], &[b'v'; 200]].concat();
     let flood = flood(&target.grpc, &opening, &frame(CONTINUATION, 0, 1, &literal), 50_000, true).await;
-    assert!(flood.ended, "an endless header block closes the connection");
+    assert!(flood.closed, "an endless header block closes the connection");
     flood.written
 }
 
@@ -124,7 +124,7 @@ pub(crate) async fn header_bomb(target: &Target<'_>) -> u64 {
 pub(crate) async fn window_overflow(target: &Target<'_>) -> u64 {
     let update = frame(WINDOW_UPDATE, 0, 0, &0x7fff_ffffu32.to_be_bytes());
     let flood = flood(&target.grpc, &opening(), &update, 3, true).await;
-    assert!(flood.ended, "a window overflow is a connection error");
+    assert!(flood.closed, "a window overflow is a connection error");
     flood.written
 }
 

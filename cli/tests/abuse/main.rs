@@ -13,9 +13,9 @@ mod flood;
 #[allow(dead_code, unreachable_pub, unused_imports)]
 #[path = "../system/harness/mod.rs"]
 mod harness;
+mod held_connections;
 mod honest;
 mod http2;
-mod keep;
 mod people;
 mod raw;
 mod tls;
@@ -25,23 +25,23 @@ mod websocket;
 
 use std::{future::Future, path::PathBuf, pin::Pin, time::Duration};
 
-use harness::{Cluster, PATIENCE, TlsRouter};
+use harness::{Cluster, TEST_TIMEOUT, TlsRouter};
 use honest::Honest;
 use watch::Watch;
 
 /// The number of acks that the honest users must receive during each pattern.
-const SERVED: usize = 25;
+const MIN_ACKS: usize = 25;
 /// The maximum growth of a process's memory over the whole run, in bytes. It allows for full caches, full queues, and
 /// memory that the allocator retains.
-const GROWTH: u64 = 64 << 20;
+const MAX_GROWTH: u64 = 64 << 20;
 /// Committed messages fill a node's caches, which hold over 512 MiB by default. These sizes fit within [`MAX_GROWTH`],
 /// so that the bound holds for a run of any length.
 const SMALL_CACHES: &str = "block_cache_bytes = 8388608\nwrite_buffer_bytes = 12582912\nlog_cache_bytes = 1048576";
 /// The maximum temporary growth of a process's memory, in bytes. The largest buffers that a pattern can fill are the
 /// bodies of a router's unary calls: 4,096 of 64 KiB (docs/load-test/performance.md, Memory).
-const PEAK: u64 = 256 << 20;
+const MAX_PEAK_GROWTH: u64 = 256 << 20;
 /// An honest user's ack that takes longer than this fails the test, however slow the machine is.
-const WORST: Duration = Duration::from_secs(5);
+const MAX_ACK_LATENCY: Duration = Duration::from_secs(5);
 
 /// The cluster and addresses that the patterns attack.
 struct Target<'a> {
@@ -109,15 +109,15 @@ async fn honest_clients_are_served_under_abuse_with_bounded_memory() {
         "TLS: downgrade" => tls::downgrade,
         "clients' TLS: slow handshakes" => client_tls::slow_handshakes,
         "clients' TLS: none, and old versions" => client_tls::downgrade,
-        "clients' TLS: wrong names, garbage" => client_tls::wrong_words,
+        "clients' TLS: wrong names, garbage" => client_tls::malformed_handshakes,
     };
     // Search is off, because building the index would use additional memory.
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "1", "--no-search", "--node-setting", SMALL_CACHES]);
     let honest = Honest::start(&cluster).await;
     let tls = TlsRouter::start(&cluster);
     let target = Target::new(&cluster, &honest, &tls);
-    honest.served(8 * SERVED).await;
-    let baseline = honest.window();
+    honest.wait_for_acks(8 * MIN_ACKS).await;
+    let baseline = honest.take_window();
     let watch = Watch::new(&cluster, &tls);
     let seconds = std::env::var("ABUSE_SECONDS").ok().and_then(|s| s.parse().ok()).unwrap_or(0);
     println!(
@@ -130,30 +130,34 @@ async fn honest_clients_are_served_under_abuse_with_bounded_memory() {
     for (name, run) in patterns.into_iter().filter(|(name, _)| name.contains(&only)) {
         let until = tokio::time::Instant::now() + Duration::from_secs(seconds);
         let mut attempts = 0;
-        honest.window();
-        watch.forget_peaks();
-        while honest.acks() < SERVED || tokio::time::Instant::now() < until {
-            let one = tokio::time::timeout(PATIENCE, run(&target)).await;
-            attempts += one.unwrap_or_else(|_| panic!("{name} blocked the attacker for a minute"));
-            watch.alive(name);
+        honest.take_window();
+        watch.reset_peaks();
+        while honest.acks() < MIN_ACKS || tokio::time::Instant::now() < until {
+            let outcome = tokio::time::timeout(TEST_TIMEOUT, run(&target)).await;
+            attempts += outcome.unwrap_or_else(|_| panic!("{name} blocked the attacker for a minute"));
+            watch.assert_alive(name);
         }
-        let beside = honest.window();
-        let (p99, acks) = (ms(beside.p99), beside.acks);
+        let during = honest.take_window();
+        let (p99, acks) = (ms(during.p99), during.acks);
         let (process, peak) = watch.highest_peak();
         println!(
             "{name:38} {attempts:>9} {p99:>9.1} {base:>9.1} {:>7.1} {acks:>9} {:>9}  {process}",
             p99 / base,
             peak >> 10
         );
-        assert!(peak <= PEAK, "{name}: {process} took {peak} bytes more than at the beginning");
+        assert!(peak <= MAX_PEAK_GROWTH, "{name}: {process} took {peak} bytes more than at the beginning");
         assert!(attempts > 0, "{name} was tried");
-        assert!(beside.worst < hansard_patience::within(WORST), "{name}: an honest message waited {:?}", beside.worst);
+        assert!(
+            during.worst < hansard_patience::within(MAX_ACK_LATENCY),
+            "{name}: an honest message waited {:?}",
+            during.worst
+        );
     }
     let sent = honest.stop().await;
     println!("{sent} honest messages, each received once and in order");
     for (process, grown) in watch.growth() {
         println!("{process} grew by {} KiB", grown >> 10);
-        assert!(grown <= GROWTH, "{process} grew by {grown} bytes");
+        assert!(grown <= MAX_GROWTH, "{process} grew by {grown} bytes");
     }
 }
 
@@ -163,7 +167,7 @@ fn ms(duration: Duration) -> f64 {
 
 impl<'a> Target<'a> {
     fn new(cluster: &'a Cluster, honest: &'a Honest, tls: &TlsRouter) -> Target<'a> {
-        let sealed = &tls.extra.router;
+        let tls_router = &tls.extra.router;
         let router = &cluster.ready.routers[0];
         Target {
             cluster,
@@ -172,14 +176,14 @@ impl<'a> Target<'a> {
             ws: host_of(&router.ws),
             metrics: host_of(&router.metrics),
             node: host_of(&cluster.ready.nodes[0].rpc),
-            tls: Listeners { grpc: host_of(&sealed.grpc), ws: host_of(&sealed.ws), ca: tls.ca() },
+            tls: Listeners { grpc: host_of(&tls_router.grpc), ws: host_of(&tls_router.ws), ca: tls.ca() },
             room: honest.room(),
         }
     }
 
     /// Waits until the honest users have received [`MIN_ACKS`] more acks.
-    async fn served(&self) {
-        self.honest.served_again(SERVED).await;
+    async fn wait_until_served(&self) {
+        self.honest.wait_for_more_acks(MIN_ACKS).await;
     }
 }
 

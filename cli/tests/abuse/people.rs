@@ -78,15 +78,15 @@ pub(crate) async fn stranger_in_a_room(target: &Target<'_>) -> u64 {
 pub(crate) async fn never_reading_subscriber(target: &Target<'_>) -> u64 {
     let reader = Person::connect(target.cluster, Over::WebSocketProto, 0, "bob").await;
     let follow = Follow { room: target.room.clone(), after_seq: 0, from_now: false };
-    let mut asked = 0;
-    while asked < 200 {
+    let mut attempts = 0;
+    while attempts < 200 {
         let sent = tokio::time::timeout(Duration::from_secs(1), reader.conn.send(Up::Follow(follow.clone()))).await;
-        asked += 1;
+        attempts += 1;
         if sent.is_err() {
             break;
         }
     }
-    asked
+    attempts
 }
 
 /// One user with a valid token opens as many unary calls as a router allows, and never finishes their bodies. Other
@@ -112,9 +112,10 @@ pub(crate) async fn bodies_without_end(target: &Target<'_>) -> u64 {
         let start = Instant::now();
         let mut carol = Person::connect(target.cluster, Over::Grpc, 0, "carol").await;
         let list = ListRoomsRequest::default();
-        let _: ListRoomsResponse = carol.call("RoomService/ListRooms", &list).await.expect("calls in a session succeed");
+        let _: ListRoomsResponse =
+            carol.call("RoomService/ListRooms", &list).await.expect("calls in a session succeed");
         unary(target, "carol").await.expect("unary calls succeed");
-        assert!(start.elapsed() < within(crate::WORST), "a newcomer waited {:?}", start.elapsed());
+        assert!(start.elapsed() < within(crate::MAX_ACK_LATENCY), "a newcomer waited {:?}", start.elapsed());
     }
     CONNECTIONS as u64 * u64::from(STREAMS)
 }
@@ -125,6 +126,6 @@ async fn unary(target: &Target<'_>, subject: &str) -> Result<ListRoomsResponse, 
     let mut request = tonic::Request::new(ListRoomsRequest::default());
     let bearer = format!("Bearer {}", target.cluster.token(subject));
     request.metadata_mut().insert("authorization", bearer.parse().unwrap());
-    let answer = RoomServiceClient::new(channel.expect("the router is listening")).list_rooms(request).await;
-    answer.map(tonic::Response::into_inner)
+    let response = RoomServiceClient::new(channel.expect("the router is listening")).list_rooms(request).await;
+    response.map(tonic::Response::into_inner)
 }

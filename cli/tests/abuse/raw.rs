@@ -8,15 +8,15 @@ use tokio::{
     time::timeout,
 };
 
-use crate::{Target, http2, keep::keep};
+use crate::{Target, held_connections::hold_open, http2};
 
 /// How long an attacker waits for a refusal before it continues.
 const WAIT: Duration = Duration::from_secs(2);
 /// A loopback address other than the honest users' source address, with any port.
-const ELSEWHERE: ([u8; 4], u16) = ([127, 0, 0, 2], 0);
+const OTHER_SOURCE: ([u8; 4], u16) = ([127, 0, 0, 2], 0);
 
 pub(crate) async fn dial(address: &str) -> TcpStream {
-    timeout(crate::PATIENCE, TcpStream::connect(address))
+    timeout(crate::TEST_TIMEOUT, TcpStream::connect(address))
         .await
         .expect("a connection within a minute")
         .expect("the server is listening")
@@ -25,15 +25,15 @@ pub(crate) async fn dial(address: &str) -> TcpStream {
 /// Opens a connection from a source address other than the honest users'.
 pub(crate) async fn dial_from_elsewhere(address: &str) -> TcpStream {
     let socket = TcpSocket::new_v4().expect("a socket");
-    socket.bind(SocketAddr::from(ELSEWHERE)).expect("all of 127.0.0.0/8 is this machine");
-    timeout(crate::PATIENCE, socket.connect(address.parse().expect("an address")))
+    socket.bind(SocketAddr::from(OTHER_SOURCE)).expect("all of 127.0.0.0/8 is this machine");
+    timeout(crate::TEST_TIMEOUT, socket.connect(address.parse().expect("an address")))
         .await
         .expect("a connection within a minute")
         .expect("the server is listening")
 }
 
 /// Opens a connection and writes `bytes`.
-async fn opened(address: &str, bytes: &[u8]) -> TcpStream {
+async fn dial_and_write(address: &str, bytes: &[u8]) -> TcpStream {
     let mut stream = dial(address).await;
     let _ = stream.write_all(bytes).await;
     stream
@@ -44,7 +44,7 @@ pub(crate) struct Flood {
     /// How many times the chunk was written.
     pub(crate) written: u64,
     /// Whether the server closed the connection.
-    pub(crate) ended: bool,
+    pub(crate) closed: bool,
 }
 
 /// Writes `opening`, and then repeats `chunk` until the server closes the connection or `chunks` chunks are written.
@@ -57,17 +57,17 @@ pub(crate) async fn flood(address: &str, opening: &[u8], chunk: &[u8], chunks: u
         from
     });
     let mut written = 0;
-    let mut ended = to.write_all(opening).await.is_err();
-    while !ended && written < chunks {
+    let mut closed = to.write_all(opening).await.is_err();
+    while !closed && written < chunks {
         match timeout(WAIT, to.write_all(chunk)).await {
             Ok(Ok(())) => written += 1,
-            Ok(Err(_)) => ended = true,
+            Ok(Err(_)) => closed = true,
             // The server has stopped reading, which is allowed.
             Err(_) => break,
         }
     }
-    ended |= read && timeout(WAIT, reader).await.is_ok();
-    Flood { written, ended }
+    closed |= read && timeout(WAIT, reader).await.is_ok();
+    Flood { written, closed }
 }
 
 /// Writes `bytes` once, and reads until the server closes the connection.
@@ -88,7 +88,7 @@ pub(crate) async fn garbage(target: &Target<'_>) -> u64 {
     let bytes: Vec<u8> = (0..4_096u32).map(|n| (n.wrapping_mul(2_654_435_761) >> 13) as u8).collect();
     for address in [&target.grpc, &target.ws, &target.metrics, &target.node] {
         let flood = flood(address, &bytes, &bytes, 64, true).await;
-        assert!(flood.ended, "{address} ends a connection that speaks no protocol");
+        assert!(flood.closed, "{address} ends a connection that speaks no protocol");
     }
     4
 }
@@ -107,7 +107,7 @@ pub(crate) async fn connection_storm(target: &Target<'_>) -> u64 {
 /// HTTP/1 requests whose heads never end.
 pub(crate) async fn slow_heads(target: &Target<'_>) -> u64 {
     const HEAD: &[u8] = b"GET /v1/connect HTTP/1.1\r\nhost: x\r\nx-slow: ";
-    keep(100, || opened(&target.ws, HEAD), b"x", target.served()).await
+    hold_open(100, || dial_and_write(&target.ws, HEAD), b"x", target.wait_until_served()).await
 }
 
 /// Unary calls by one user whose bodies arrive byte by byte.
@@ -120,5 +120,5 @@ pub(crate) async fn slow_bodies(target: &Target<'_>) -> u64 {
     ]
     .concat();
     let byte = http2::frame(http2::DATA, 0, 1, &[0]);
-    keep(50, || opened(&target.grpc, &opening), &byte, target.served()).await
+    hold_open(50, || dial_and_write(&target.grpc, &opening), &byte, target.wait_until_served()).await
 }

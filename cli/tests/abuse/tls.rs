@@ -10,16 +10,17 @@ use tokio::net::TcpStream;
 use tokio_rustls::{TlsConnector, client::TlsStream};
 
 use crate::{
-    PATIENCE, Target, http2,
-    keep::keep,
+    TEST_TIMEOUT, Target,
+    held_connections::hold_open,
+    http2,
     raw::{self, flood},
 };
 
 /// The number of stalled handshakes: more than a listener allows to be in progress at once.
-pub(crate) const STOPPED: usize = 300;
+pub(crate) const STALLED_HANDSHAKES: usize = 300;
 
 /// Starts a handshake that stalls after the first bytes, from a source address other than the honest users'.
-pub(crate) async fn stopped(address: &str) -> TcpStream {
+pub(crate) async fn stalled_handshake(address: &str) -> TcpStream {
     let mut stream = raw::dial_from_elsewhere(address).await;
     let _ = stream.write_all(&[0x16, 0x03, 0x01, 0x02, 0x00, 0x01]).await;
     stream
@@ -27,21 +28,23 @@ pub(crate) async fn stopped(address: &str) -> TcpStream {
 
 /// Checks that stalled handshakes do not delay a normal handshake.
 pub(crate) async fn slow_handshakes(target: &Target<'_>) -> u64 {
-    let beside = async {
+    let meanwhile = async {
         let start = Instant::now();
         let config = builder(&target.cluster.ready.ca, rustls::DEFAULT_VERSIONS).with_no_client_auth();
         // The client finishes its handshake before the node notices that the client certificate is missing.
-        shake(&target.node, Role::Node.dns_name(), config).await.expect("handshakes from other addresses succeed");
+        tls_connect(&target.node, Role::Node.dns_name(), config)
+            .await
+            .expect("handshakes from other addresses succeed");
         assert!(start.elapsed() < HANDSHAKE_TIMEOUT / 2, "a handshake waited {:?}", start.elapsed());
-        target.served().await;
+        target.wait_until_served().await;
     };
-    keep(STOPPED, || stopped(&target.node), &[], beside).await
+    hold_open(STALLED_HANDSHAKES, || stalled_handshake(&target.node), &[], meanwhile).await
 }
 
 /// HTTP/2 without TLS.
 pub(crate) async fn plaintext(target: &Target<'_>) -> u64 {
     let flood = flood(&target.node, &http2::opening(), &http2::opening(), 16, true).await;
-    assert!(flood.ended, "a node accepts only TLS");
+    assert!(flood.closed, "a node accepts only TLS");
     1
 }
 
@@ -54,7 +57,7 @@ pub(crate) async fn wrong_certificates(target: &Target<'_>) -> u64 {
     let builder = || builder(&target.cluster.ready.ca, rustls::DEFAULT_VERSIONS);
     let forged = builder().with_client_auth_cert(vec![certificate.der().clone()], key).unwrap();
     for config in [forged, builder().with_no_client_auth()] {
-        assert!(!served(target, config).await, "only certificates of the cluster's authority are served");
+        assert!(!is_served(target, config).await, "only certificates of the cluster's authority are served");
     }
     2
 }
@@ -62,7 +65,7 @@ pub(crate) async fn wrong_certificates(target: &Target<'_>) -> u64 {
 /// Tries TLS 1.2.
 pub(crate) async fn downgrade(target: &Target<'_>) -> u64 {
     let config = builder(&target.cluster.ready.ca, &[&rustls::version::TLS12]).with_no_client_auth();
-    assert!(!served(target, config).await, "TLS 1.2 is not served");
+    assert!(!is_served(target, config).await, "TLS 1.2 is not served");
     1
 }
 
@@ -81,29 +84,29 @@ pub(crate) fn builder(
 }
 
 /// Performs a client handshake with a server that must present a certificate for `name`.
-pub(crate) async fn shake(
+pub(crate) async fn tls_connect(
     address: &str,
     name: &'static str,
     config: ClientConfig,
 ) -> std::io::Result<TlsStream<TcpStream>> {
     let name = ServerName::try_from(name).unwrap();
     let handshake = TlsConnector::from(Arc::new(config)).connect(name, raw::dial(address).await);
-    tokio::time::timeout(PATIENCE, handshake).await.expect("an answer")
+    tokio::time::timeout(TEST_TIMEOUT, handshake).await.expect("an answer")
 }
 
 /// Returns whether the server responds to `bytes`.
-pub(crate) async fn answers(stream: &mut TlsStream<TcpStream>, bytes: &[u8]) -> bool {
-    let asked = stream.write_all(bytes).await.is_ok();
-    let mut answer = [0; 9];
-    asked && tokio::time::timeout(PATIENCE, stream.read_exact(&mut answer)).await.expect("an answer").is_ok()
+pub(crate) async fn responds(stream: &mut TlsStream<TcpStream>, bytes: &[u8]) -> bool {
+    let written = stream.write_all(bytes).await.is_ok();
+    let mut response = [0; 9];
+    written && tokio::time::timeout(TEST_TIMEOUT, stream.read_exact(&mut response)).await.expect("an answer").is_ok()
 }
 
 /// Returns whether the node serves HTTP/2 to a client with this configuration.
-async fn served(target: &Target<'_>, mut config: ClientConfig) -> bool {
+async fn is_served(target: &Target<'_>, mut config: ClientConfig) -> bool {
     config.alpn_protocols = vec![b"h2".to_vec()];
     // In TLS 1.3, the client finishes its handshake before the server has checked the client certificate.
-    match shake(&target.node, Role::Node.dns_name(), config).await {
-        Ok(mut stream) => answers(&mut stream, &http2::opening()).await,
+    match tls_connect(&target.node, Role::Node.dns_name(), config).await {
+        Ok(mut stream) => responds(&mut stream, &http2::opening()).await,
         Err(_) => false,
     }
 }

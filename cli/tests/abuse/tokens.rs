@@ -14,7 +14,7 @@ const REPLAYS: u64 = 25;
 /// Repeatedly presents a revoked token and an expired token.
 pub(crate) async fn replayed(target: &Target<'_>) -> u64 {
     let revoked = target.cluster.issue(&["--subject", &format!("revoked-{}", request_id())]);
-    let mut cut = session(target, Over::Grpc, &revoked).await.expect("not revoked yet");
+    let mut revoked_session = session(target, Over::Grpc, &revoked).await.expect("not revoked yet");
     revoke(target, &revoked).await;
     // On a busy machine, the token may expire before it is first used.
     let (expired, mut brief) = loop {
@@ -25,7 +25,7 @@ pub(crate) async fn replayed(target: &Target<'_>) -> u64 {
         }
     };
     // Once these sessions have ended, the router knows that both tokens are invalid.
-    cut.conn.ended().await;
+    revoked_session.conn.ended().await;
     brief.conn.ended().await;
     for _ in 0..REPLAYS {
         for over in [Over::Grpc, Over::WebSocketJson] {

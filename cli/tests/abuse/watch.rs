@@ -26,14 +26,14 @@ impl Watch {
     }
 
     /// Asserts that no process has exited.
-    pub(crate) fn alive(&self, pattern: &str) {
+    pub(crate) fn assert_alive(&self, pattern: &str) {
         for Process { name, pid, .. } in &self.0 {
             assert!(resident(*pid).is_some(), "{pattern} brought down {name}");
         }
     }
 
     /// Resets the peak memory counter of each process.
-    pub(crate) fn forget_peaks(&self) {
+    pub(crate) fn reset_peaks(&self) {
         for Process { pid, .. } in &self.0 {
             // A kernel without this feature reports the peak of the whole run, which only makes the check stricter.
             let _ = std::fs::write(format!("/proc/{pid}/clear_refs"), "5");

@@ -4,8 +4,8 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
 use crate::{
-    PATIENCE, Target,
-    keep::keep,
+    TEST_TIMEOUT, Target,
+    held_connections::hold_open,
     raw::{self, flood},
 };
 
@@ -34,9 +34,9 @@ fn frame(first: u8, payload: &[u8]) -> Vec<u8> {
 async fn upgraded(target: &Target<'_>) -> TcpStream {
     let mut stream = raw::dial(&target.ws).await;
     stream.write_all(UPGRADE).await.expect("the router reads");
-    let mut answer = [0; 12];
-    tokio::time::timeout(PATIENCE, stream.read_exact(&mut answer)).await.expect("an answer").expect("an answer");
-    assert_eq!(&answer, b"HTTP/1.1 101");
+    let mut response = [0; 12];
+    tokio::time::timeout(TEST_TIMEOUT, stream.read_exact(&mut response)).await.expect("an answer").expect("an answer");
+    assert_eq!(&response, b"HTTP/1.1 101");
     stream
 }
 
@@ -52,7 +52,7 @@ pub(crate) async fn broken_frames(target: &Target<'_>) -> u64 {
     ];
     for bytes in &broken {
         let flood = flood(&target.ws, &[UPGRADE, bytes].concat(), &[], 0, true).await;
-        assert!(flood.ended, "{bytes:02x?} ends the connection");
+        assert!(flood.closed, "{bytes:02x?} ends the connection");
     }
     broken.len() as u64
 }
@@ -61,13 +61,13 @@ pub(crate) async fn broken_frames(target: &Target<'_>) -> u64 {
 pub(crate) async fn message_without_end(target: &Target<'_>) -> u64 {
     let opening = [UPGRADE, &frame(0x01, b"{")].concat();
     let flood = flood(&target.ws, &opening, &frame(0x00, &[b' '; 32 << 10]), 256, true).await;
-    assert!(flood.ended, "an endless message closes the connection");
+    assert!(flood.closed, "an endless message closes the connection");
     flood.written
 }
 
 /// Opens sessions that never send a hello.
 pub(crate) async fn silent_sessions(target: &Target<'_>) -> u64 {
-    keep(100, || upgraded(target), &[], target.served()).await
+    hold_open(100, || upgraded(target), &[], target.wait_until_served()).await
 }
 
 /// Sends a flood of pings whose responses are never read.

@@ -8,7 +8,7 @@ use serde_json::json;
 use crate::{
     caller::{Caller, METHODS, in_days},
     harness::{Cluster, ExtraRouter, eventually, request_id},
-    policy::{WALL, put_up, staff},
+    policy::{BARRIER_POLICY, activate_policy, provision_groups},
 };
 
 /// The request for each method. Words in capitals are placeholders for the room, a message in it, a member, and so on.
@@ -238,7 +238,7 @@ left, ReadAsOf: text reply
 ";
 
 /// The values of the placeholders in [`CALLS`].
-struct About {
+struct Placeholders {
     room: String,
     seq: String,
     bob: String,
@@ -246,14 +246,14 @@ struct About {
 }
 
 /// Calls a method, and returns the status and the whole response as text.
-fn ask(who: &Caller, (method, request): (&str, &str), about: &About) -> String {
+fn call_method(caller: &Caller, (method, request): (&str, &str), placeholders: &Placeholders) -> String {
     let mut request = request.to_owned();
     for (word, value) in [
-        ("ROOM\"", format!("{}\"", about.room)),
-        ("SEQ\"", format!("{}\"", about.seq)),
-        ("ITEM", format!("{}.1", about.room)),
-        ("BOB", about.bob.clone()),
-        ("ANN", about.ann.clone()),
+        ("ROOM\"", format!("{}\"", placeholders.room)),
+        ("SEQ\"", format!("{}\"", placeholders.seq)),
+        ("ITEM", format!("{}.1", placeholders.room)),
+        ("BOB", placeholders.bob.clone()),
+        ("ANN", placeholders.ann.clone()),
         ("LOOK", r#"{"case":"x","reason":"x"}"#.to_owned()),
         ("SOON", in_days(1)),
         ("TODAY", in_days(0)),
@@ -261,14 +261,14 @@ fn ask(who: &Caller, (method, request): (&str, &str), about: &About) -> String {
     ] {
         request = request.replace(word, &value);
     }
-    let (status, answer) = who.ask(method, serde_json::from_str(&request).unwrap());
-    let answer = answer.to_string();
-    assert!(status < 500 && !answer.contains("unknown field"), "{method}: {status} {answer}");
-    format!("{status} {answer}")
+    let (status, response) = caller.call(method, serde_json::from_str(&request).unwrap());
+    let response = response.to_string();
+    assert!(status < 500 && !response.contains("unknown field"), "{method}: {status} {response}");
+    format!("{status} {response}")
 }
 
 /// Returns whether a method is read-only.
-fn only_looks(method: &str) -> bool {
+fn is_read_only(method: &str) -> bool {
     let name = method.split('/').nth(1).unwrap();
     ["Get", "List", "Find", "Search", "Check", "Explain", "Measure", "Read", "Sync"]
         .iter()
@@ -277,7 +277,7 @@ fn only_looks(method: &str) -> bool {
 
 /// A user's relationship to the room.
 #[derive(Clone, Copy, PartialEq)]
-enum Standing {
+enum Relationship {
     /// The user could change the room, so the test calls only read-only methods.
     Inside,
     /// The user is a former member, and knows that the room exists.
@@ -294,12 +294,12 @@ async fn every_method_reveals_only_what_the_access_matrix_allows() {
 
     let calls = "call_url = 'https://meet.example/{meeting}'";
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "2", "--router-setting", calls]);
-    staff(&cluster, &[("Research", &["ann"]), ("Sales", &["sam"])]);
+    provision_groups(&cluster, &[("Research", &["ann"]), ("Sales", &["sam"])]);
     let [alice, ann, bob, carl, dora, eli, sam, mut gil, sue, lea] =
         ["alice", "ann", "bob", "carl", "dora", "eli", "sam", "gil", "sue", "lea"]
             .map(|name| Caller::new(&cluster, name));
     let [bobs_bot, leas_bot] = ["bob", "lea"].map(|owner| Caller::bot(&cluster, owner));
-    put_up(&cluster, WALL);
+    activate_policy(&cluster, BARRIER_POLICY);
     alice.ok("AccountService/SetPersonZone", json!({"person": gil.id, "zone": "ZONE_OUTSIDE"}));
     let dmz = ExtraRouter::start(&cluster, &["--zone", "dmz"]);
     gil.router = dmz.router.clone();
@@ -314,9 +314,9 @@ async fn every_method_reveals_only_what_the_access_matrix_allows() {
     let scheduled =
         json!({"room": room, "text": "bird avocet", "threadSeq": seq, "mentionAll": true, "sendAt": in_days(9)});
     ann.ok("MessageService/ScheduleMessage", scheduled);
-    for who in [&bob, &carl, &leas_bot] {
-        who.ok("MessageService/SaveMessage", json!({"room": room, "seq": seq}));
-        who.ok("MessageService/FollowThread", json!({"room": room, "rootSeq": seq}));
+    for caller in [&bob, &carl, &leas_bot] {
+        caller.ok("MessageService/SaveMessage", json!({"room": room, "seq": seq}));
+        caller.ok("MessageService/FollowThread", json!({"room": room, "rootSeq": seq}));
     }
     ann.ok("RoomService/RemoveMember", json!({"room": room, "person": carl.id}));
     dora.ok("RoomService/LeaveRoom", json!({"room": room}));
@@ -332,34 +332,34 @@ async fn every_method_reveals_only_what_the_access_matrix_allows() {
     reply("bird curlew");
     ann.ok("MessageService/SendMessage", json!({"room": room, "text": "bird kestrel", "mentionAll": true}));
     eventually("the last message is indexed", || {
-        bob.ask("SearchService/SearchMessages", json!({"text": "bird"})).1.to_string().contains("kestrel")
+        bob.call("SearchService/SearchMessages", json!({"text": "bird"})).1.to_string().contains("kestrel")
     })
     .await;
 
-    let nowhere = About { room: request_id(), seq: seq.clone(), bob: bob.id.clone(), ann: ann.id.clone() };
-    let here = About { room, seq, bob: bob.id.clone(), ann: ann.id.clone() };
+    let nowhere = Placeholders { room: request_id(), seq: seq.clone(), bob: bob.id.clone(), ann: ann.id.clone() };
+    let here = Placeholders { room, seq, bob: bob.id.clone(), ann: ann.id.clone() };
     let mut matrix = String::new();
-    for (name, who, standing) in [
-        ("member", &bob, Standing::Inside),
-        ("ex-employee's bot", &leas_bot, Standing::Inside),
-        ("operator", &alice, Standing::Inside),
-        ("removed", &carl, Standing::Gone),
-        ("left", &dora, Standing::Gone),
-        ("locked out", &sue, Standing::Gone),
-        ("stranger", &eli, Standing::Outside),
-        ("user behind a barrier", &sam, Standing::Outside),
-        ("guest", &gil, Standing::Outside),
-        ("member's bot", &bobs_bot, Standing::Outside),
+    for (name, caller, relationship) in [
+        ("member", &bob, Relationship::Inside),
+        ("ex-employee's bot", &leas_bot, Relationship::Inside),
+        ("operator", &alice, Relationship::Inside),
+        ("removed", &carl, Relationship::Gone),
+        ("left", &dora, Relationship::Gone),
+        ("locked out", &sue, Relationship::Gone),
+        ("stranger", &eli, Relationship::Outside),
+        ("user behind a barrier", &sam, Relationship::Outside),
+        ("guest", &gil, Relationship::Outside),
+        ("member's bot", &bobs_bot, Relationship::Outside),
     ] {
-        for &call in CALLS.iter().filter(|(method, _)| standing != Standing::Inside || only_looks(method)) {
-            let (answer, names_room) = (ask(who, call, &here), call.1.contains("ROOM\""));
-            if standing == Standing::Outside && names_room {
-                let of_none = ask(who, call, &nowhere).replace(&nowhere.room, &here.room);
-                assert_eq!(answer, of_none, "{} tells a {name} that there is a room", call.0);
+        for &call in CALLS.iter().filter(|(method, _)| relationship != Relationship::Inside || is_read_only(method)) {
+            let (response, names_room) = (call_method(caller, call, &here), call.1.contains("ROOM\""));
+            if relationship == Relationship::Outside && names_room {
+                let for_missing_room = call_method(caller, call, &nowhere).replace(&nowhere.room, &here.room);
+                assert_eq!(response, for_missing_room, "{} tells a {name} that there is a room", call.0);
             }
-            let id = (!names_room && answer.contains(&here.room)).then_some("id");
-            let told = SECRETS.iter().filter(|(_, word)| answer.contains(word)).map(|(what, _)| *what);
-            let learned: Vec<&str> = id.into_iter().chain(told).collect();
+            let id = (!names_room && response.contains(&here.room)).then_some("id");
+            let revealed = SECRETS.iter().filter(|(_, word)| response.contains(word)).map(|(what, _)| *what);
+            let learned: Vec<&str> = id.into_iter().chain(revealed).collect();
             if !learned.is_empty() {
                 writeln!(matrix, "{name}, {}: {}", call.0.split('/').nth(1).unwrap(), learned.join(" ")).unwrap();
             }

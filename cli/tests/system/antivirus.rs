@@ -11,10 +11,10 @@ use std::process::Command;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 
-use hansard_antivirus::harmless;
+use hansard_antivirus::eicar_test_file;
 use serde_json::Value;
 
-use crate::audit::second;
+use crate::audit::as_second_operator;
 use crate::harness::{Cluster, eventually, metric};
 use servers::{Clamd, Icap, SAFE};
 
@@ -31,12 +31,12 @@ impl Relay {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = format!("clamd://{}", listener.local_addr().unwrap());
         let (version, breaks) = (Arc::new(AtomicU32::new(27_500)), Arc::new(AtomicU32::new(0)));
-        let (to, told, broken) = (clamd.address().replace("clamd://", ""), version.clone(), breaks.clone());
+        let (to, shared_version, broken) = (clamd.address().replace("clamd://", ""), version.clone(), breaks.clone());
         // The thread runs until the test process exits.
         std::thread::spawn(move || {
             for stream in listener.incoming().flatten() {
-                let (to, told, broken) = (to.clone(), told.clone(), broken.clone());
-                std::thread::spawn(move || relay(stream, &to, &told, &broken));
+                let (to, shared_version, broken) = (to.clone(), shared_version.clone(), broken.clone());
+                std::thread::spawn(move || relay(stream, &to, &shared_version, &broken));
             }
         });
         Relay { address, version, breaks }
@@ -55,23 +55,23 @@ fn relay(mut stream: TcpStream, to: &str, version: &AtomicU32, breaks: &AtomicU3
     let mut server = TcpStream::connect(to).ok()?;
     server.write_all(&command).ok()?;
     let (mut back, mut client) = (server.try_clone().ok()?, stream.try_clone().ok()?);
-    let answering = std::thread::spawn(move || {
+    let responder = std::thread::spawn(move || {
         // Either side may close the connection first.
         let _ = std::io::copy(&mut back, &mut client);
         let _ = client.shutdown(Shutdown::Both);
     });
     let mut first = [0; 50_000];
-    let mut came = 0;
-    while came < first.len() {
-        match stream.read(&mut first[came..]).ok()? {
+    let mut received = 0;
+    while received < first.len() {
+        match stream.read(&mut first[received..]).ok()? {
             0 => break,
             length => {
-                server.write_all(&first[came..came + length]).ok()?;
-                came += length;
+                server.write_all(&first[received..received + length]).ok()?;
+                received += length;
             }
         }
     }
-    let broken = came == first.len()
+    let broken = received == first.len()
         && breaks.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1)).is_ok();
     if broken {
         let _ = server.shutdown(Shutdown::Both);
@@ -79,7 +79,7 @@ fn relay(mut stream: TcpStream, to: &str, version: &AtomicU32, breaks: &AtomicU3
     }
     // Either side may close the connection first.
     let _ = std::io::copy(&mut stream, &mut server);
-    answering.join().ok()
+    responder.join().ok()
 }
 
 /// A folder for the files that a test sends and downloads.
@@ -121,9 +121,9 @@ fn json(line: &str) -> Value {
 
 /// Sends a file, and returns the message's seq.
 fn send(cluster: &Cluster, room: &str, file: &Path) -> u64 {
-    let said = cluster.run("alice", 0, &["send", room, "--file", file.to_str().unwrap(), "--output", "json"]);
-    let said = json(&said);
-    said["seq"].as_str().and_then(|seq| seq.parse().ok()).unwrap_or_else(|| panic!("{said}"))
+    let response = cluster.run("alice", 0, &["send", room, "--file", file.to_str().unwrap(), "--output", "json"]);
+    let response = json(&response);
+    response["seq"].as_str().and_then(|seq| seq.parse().ok()).unwrap_or_else(|| panic!("{response}"))
 }
 
 fn cluster(scanner: &str) -> (Cluster, String) {
@@ -147,7 +147,8 @@ async fn infected_file_cannot_be_opened_even_if_renamed_or_zipped() {
     let icap = Icap::start(&clamd);
     for scanner in [clamd.socket(), icap.address("avscan")] {
         let ((cluster, room), files) = (cluster(&scanner), Files::new());
-        let (plain, report) = (files.write("eicar.com", &harmless()), files.write("report.pdf", &harmless()));
+        let (plain, report) =
+            (files.write("eicar.com", &eicar_test_file()), files.write("report.pdf", &eicar_test_file()));
         let (packed, clean) = (files.0.path().join("holiday.zip"), files.write("notes.txt", b"Nothing to see."));
         zip(&packed, &plain);
         let viruses = [plain, report, packed].map(|file| send(&cluster, &room, &file));
@@ -167,8 +168,11 @@ async fn infected_file_cannot_be_opened_even_if_renamed_or_zipped() {
             assert!(listed.contains(shown), "{shown}: {listed}");
         }
         let release = ["audit", "release", &room, &viruses[0].to_string(), "--reason", "it is harmless"];
-        let refused = second(&cluster, &release);
-        assert!(String::from_utf8_lossy(&refused.stderr).contains("detected a threat"), "the file is blocked: {refused:?}");
+        let refused = as_second_operator(&cluster, &release);
+        assert!(
+            String::from_utf8_lossy(&refused.stderr).contains("detected a threat"),
+            "the file is blocked: {refused:?}"
+        );
     }
 }
 
@@ -180,7 +184,7 @@ async fn files_wait_for_scanner_and_are_rescanned_with_new_signatures() {
     let mut clamd = Clamd::start(SAFE);
     let relay = Relay::start(&clamd);
     let ((cluster, room), files) = (cluster(&relay.address), Files::new());
-    let figure = |name: &str| metric(&cluster.ready.nodes[0].metrics, name);
+    let gauge = |name: &str| metric(&cluster.ready.nodes[0].metrics, name);
     let small = send(&cluster, &room, &files.write("small.txt", b"Small."));
     eventually("the scanner has passed its self-test", || files.open(&cluster, &room, small).is_ok()).await;
 
@@ -193,43 +197,43 @@ async fn files_wait_for_scanner_and_are_rescanned_with_new_signatures() {
     eventually("the scan is retried", || files.open(&cluster, &room, large).is_ok()).await;
     clamd.kill();
     let later = send(&cluster, &room, &files.write("later.txt", b"Tomorrow's virus."));
-    eventually("the metric shows the waiting file", || figure("hansard_scan_waiting_messages") == 1).await;
+    eventually("the metric shows the waiting file", || gauge("hansard_scan_waiting_messages") == 1).await;
     assert!(files.open(&cluster, &room, later).expect_err("the file is blocked").contains("waiting for a virus scan"));
     cluster.run("alice", 0, &["send", &room, "Messages still work."]);
-    clamd.go_on();
+    clamd.restart();
     eventually("the file has a verdict", || files.open(&cluster, &room, later).is_ok()).await;
 
     // New signatures detect a threat in a file that was clean before.
     clamd.kill();
-    clamd.learn("Tomorrow", b"Tomorrow's virus.");
-    clamd.go_on();
+    clamd.add_signature("Tomorrow", b"Tomorrow's virus.");
+    clamd.restart();
     relay.version.store(27_501, Ordering::Relaxed);
     eventually("the threat is detected", || files.open(&cluster, &room, later).is_err()).await;
     assert!(files.open(&cluster, &room, large).is_ok());
 
     // A records officer releases an unscannable file, which then stays available.
-    let sealed = send(&cluster, &room, &files.write("locked.zip", &sealed_archive()));
+    let encrypted = send(&cluster, &room, &files.write("locked.zip", &encrypted_archive()));
     eventually("the file is reported as unscannable", || {
-        files.open(&cluster, &room, sealed).expect_err("the file is blocked").contains("cannot be scanned")
+        files.open(&cluster, &room, encrypted).expect_err("the file is blocked").contains("cannot be scanned")
     })
     .await;
     assert!(cluster.run("alice", 0, &["audit", "quarantine"]).contains("Heuristics.Encrypted.Zip"));
-    let release = ["audit", "release", &room, &sealed.to_string(), "--reason", "The sender gave us the password."];
+    let release = ["audit", "release", &room, &encrypted.to_string(), "--reason", "The sender gave us the password."];
     assert!(!cluster.try_run("bob", 0, &release).status.success(), "Bob is not a records officer");
     let own = cluster.try_run("alice", 0, &release);
     assert!(String::from_utf8_lossy(&own.stderr).contains("you or one of your bots sent this file"), "{own:?}");
-    assert!(files.open(&cluster, &room, sealed).is_err(), "the sender cannot release the file");
-    let released = second(&cluster, &release);
+    assert!(files.open(&cluster, &room, encrypted).is_err(), "the sender cannot release the file");
+    let released = as_second_operator(&cluster, &release);
     assert!(released.status.success(), "{released:?}");
-    assert!(files.open(&cluster, &room, sealed).is_ok());
+    assert!(files.open(&cluster, &room, encrypted).is_ok());
     let listed = cluster.run("alice", 0, &["audit", "quarantine"]);
     assert!(listed.contains("later.txt") && !listed.contains("locked.zip"), "{listed}");
-    let looks = cluster.run("alice", 0, &["audit", "log", "--kind", "auditor_read"]);
-    assert!(looks.contains("the files in quarantine"), "{looks}");
+    let accesses = cluster.run("alice", 0, &["audit", "log", "--kind", "auditor_read"]);
+    assert!(accesses.contains("the files in quarantine"), "{accesses}");
 }
 
 /// Returns a ZIP archive whose header marks it as password-protected.
-fn sealed_archive() -> Vec<u8> {
+fn encrypted_archive() -> Vec<u8> {
     let common = b"\x14\0\x01\0\0\0\0\0\x21\x5c\x12\x34\x56\x78\x20\0\0\0\x20\0\0\0\x05\0\0\0";
     let directory = [&b"PK\x01\x02\x14\0"[..], common, &[0; 14], b"a.txt"].concat();
     let (file, end) = ([&b"PK\x03\x04"[..], common, b"a.txt", &[7; 32]].concat(), b"PK\x05\x06\0\0\0\0\x01\0\x01\0");

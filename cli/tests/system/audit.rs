@@ -14,15 +14,15 @@ use hansard_client::{
 use serde_json::{Value, json};
 
 use crate::{
-    evidence::reads,
+    evidence::read_with_python,
     harness::{Cluster, eventually, hansard, request_id, shared},
-    people::{http, provisioner},
+    people::{http, scim_token},
     record::worker,
-    talk::client,
+    traffic::client,
 };
 
 /// Runs a command as a second operator, Olga.
-pub fn second(cluster: &Cluster, args: &[&str]) -> Output {
+pub fn as_second_operator(cluster: &Cluster, args: &[&str]) -> Output {
     let token = cluster.issue(&["--subject", "olga", "--role", "operator"]);
     let mut command = hansard();
     command.args(args).env("HANSARD_ROUTER", &cluster.ready.routers[0].grpc).env("HANSARD_TOKEN", token);
@@ -34,24 +34,35 @@ fn json(text: &str) -> Value {
 }
 
 /// Runs a command that creates an approval request as Alice, and approves the request as the second operator.
-pub fn by_two(cluster: &Cluster, args: &[&str]) {
-    let asked = json(&cluster.run("alice", 0, &[args, &["--output", "json"]].concat()));
-    let act = asked["id"].as_str().unwrap_or_else(|| panic!("{args:?} created no approval request: {asked}"));
-    assert!(!cluster.try_run("alice", 0, &["audit", "confirm", act]).status.success(), "the requester cannot approve");
-    let confirmed = second(cluster, &["audit", "confirm", act]);
+pub fn run_and_approve(cluster: &Cluster, args: &[&str]) {
+    let requested = json(&cluster.run("alice", 0, &[args, &["--output", "json"]].concat()));
+    let approval =
+        requested["id"].as_str().unwrap_or_else(|| panic!("{args:?} created no approval request: {requested}"));
+    assert!(
+        !cluster.try_run("alice", 0, &["audit", "confirm", approval]).status.success(),
+        "the requester cannot approve"
+    );
+    let confirmed = as_second_operator(cluster, &["audit", "confirm", approval]);
     assert!(confirmed.status.success(), "{}", String::from_utf8_lossy(&confirmed.stderr));
     cluster.wait_applied();
 }
 
-async fn somebody(cluster: &Cluster, name: &str) -> (String, Client) {
+async fn new_user(cluster: &Cluster, name: &str) -> (String, Client) {
     let subject = format!("{name}-{}", request_id());
     let client = client(cluster, &subject).await;
     (subject, client)
 }
 
-async fn talk(auditor: &Client, case: &str, reason: &str, room: &str) -> Result<ListTalkResponse, ClientError> {
-    let look = Some(Look { case: case.to_owned(), reason: reason.to_owned() });
-    auditor.talk(&ListTalkRequest { look, room: room.to_owned(), with_people: true, ..Default::default() }).await
+async fn read_conversation(
+    auditor: &Client,
+    case: &str,
+    reason: &str,
+    room: &str,
+) -> Result<ListTalkResponse, ClientError> {
+    let access = Some(Look { case: case.to_owned(), reason: reason.to_owned() });
+    auditor
+        .talk(&ListTalkRequest { look: access, room: room.to_owned(), with_people: true, ..Default::default() })
+        .await
 }
 
 fn texts(page: &ListTalkResponse) -> Vec<&str> {
@@ -70,7 +81,7 @@ pub fn reason<T: std::fmt::Debug>(result: Result<T, ClientError>) -> String {
 async fn auditor_sees_only_the_scope_and_each_access_is_logged() {
     let cluster = shared();
     let ((_, fay), (gus_name, gus), (name, auditor)) =
-        (somebody(cluster, "fay").await, somebody(cluster, "gus").await, somebody(cluster, "auditor").await);
+        (new_user(cluster, "fay").await, new_user(cluster, "gus").await, new_user(cluster, "auditor").await);
     let room = fay.create_room("plans", "", Visibility::Private).await.expect("a room").id;
     let other = fay.create_room("other plans", "", Visibility::Private).await.expect("a room").id;
     fay.invite(&room, &gus.person(), Role::Member).await.expect("invited");
@@ -79,32 +90,34 @@ async fn auditor_sees_only_the_scope_and_each_access_is_logged() {
     fay.send(&room, "without Gus").await.expect("sent");
     let case = request_id();
     cluster.run("alice", 0, &["audit", "case", "open", &case, "A leak"]);
-    assert_eq!(reason(talk(&auditor, &case, "mail of March", &room).await), "CASE_UNKNOWN");
-    by_two(cluster, &["audit", "scope", "give", &name, "--case", &case, "--person", &gus_name]);
+    assert_eq!(reason(read_conversation(&auditor, &case, "mail of March", &room).await), "CASE_UNKNOWN");
+    run_and_approve(cluster, &["audit", "scope", "give", &name, "--case", &case, "--person", &gus_name]);
 
-    let page = talk(&auditor, &case, "mail of March", &room).await.expect("in scope");
+    let page = read_conversation(&auditor, &case, "mail of March", &room).await.expect("in scope");
     assert_eq!((texts(&page), page.people_count), (vec!["with Gus"], 1));
     assert!(page.gaps.iter().any(|gap| gap.reason() == GapReason::Withheld), "entries before Gus joined are withheld");
     assert_eq!(page.to_seq, page.head_seq, "the room's later length is hidden");
-    assert_eq!(reason(talk(&auditor, &case, "mail of March", &other).await), "OUT_OF_SCOPE");
-    let missing = talk(&auditor, &case, "", &room).await.expect_err("a reason is required").to_string();
+    assert_eq!(reason(read_conversation(&auditor, &case, "mail of March", &other).await), "OUT_OF_SCOPE");
+    let missing = read_conversation(&auditor, &case, "", &room).await.expect_err("a reason is required").to_string();
     assert!(missing.contains("look.reason"), "{missing}");
-    let long =
-        talk(&auditor, &"x".repeat(10_000), "why", &room).await.expect_err("no case has such a number").to_string();
+    let long = read_conversation(&auditor, &"x".repeat(10_000), "why", &room)
+        .await
+        .expect_err("no case has such a number")
+        .to_string();
     assert!(long.contains("look.case"), "{long}");
     let rooms = cluster.command("alice", 1, &["audit", "rooms", "--case", &case, "--reason", "all"]).output().unwrap();
     assert!(!rooms.status.success(), "the operator role gives no scope");
 
     // The same rules apply over plain HTTP.
-    let ask = |look: Value| {
-        let body = json!({"room": room, "look": look});
+    let list = |access: Value| {
+        let body = json!({"room": room, "look": access});
         http(cluster, "POST", "/v1/call/AuditService/ListTalk", &cluster.token(&name), &body)
     };
-    let (status, answer) = ask(json!({"case": case, "reason": "again"}));
-    assert_eq!((status, answer.to_string().contains("with Gus")), (200, true), "{answer}");
-    assert!(!answer.to_string().contains("without Gus"));
-    let (status, answer) = ask(json!({"reason": "again"}));
-    assert!(status == 400 && answer.to_string().contains("look.case"), "{status} {answer}");
+    let (status, response) = list(json!({"case": case, "reason": "again"}));
+    assert_eq!((status, response.to_string().contains("with Gus")), (200, true), "{response}");
+    assert!(!response.to_string().contains("without Gus"));
+    let (status, response) = list(json!({"reason": "again"}));
+    assert!(status == 400 && response.to_string().contains("look.case"), "{status} {response}");
 
     let log = cluster.run("alice", 0, &["audit", "log", "--case", &case, "--kind", "auditor_read"]);
     assert!(log.contains("mail of March") && log.contains(&room), "{log}");
@@ -113,7 +126,7 @@ async fn auditor_sees_only_the_scope_and_each_access_is_logged() {
 
     // An operator who could reset an auditor's password could see everything that the auditor sees.
     let account = json!({"userName": format!("{name}@example.com"), "externalId": name});
-    let (status, made) = http(cluster, "POST", "/scim/v2/Users", &provisioner(cluster), &account);
+    let (status, made) = http(cluster, "POST", "/scim/v2/Users", &scim_token(cluster), &account);
     assert_eq!((status, made["id"].as_str()), (201, Some(&auditor.person()[..])), "{made}");
     let reset = || cluster.try_run("alice", 0, &["people", "reset", &auditor.person()]);
     let refused = reset();
@@ -121,12 +134,12 @@ async fn auditor_sees_only_the_scope_and_each_access_is_logged() {
 
     let scopes = json(&cluster.run(&name, 0, &["audit", "scope", "list", "--case", &case, "--output", "json"]));
     cluster.run("alice", 0, &["audit", "scope", "end", scopes["id"].as_str().expect("an id")]);
-    assert_eq!(reason(talk(&auditor, &case, "late", &room).await), "SCOPE_ENDED");
+    assert_eq!(reason(read_conversation(&auditor, &case, "late", &room).await), "SCOPE_ENDED");
     // Resetting any other user's password needs a second operator's approval.
-    let asked = String::from_utf8_lossy(&reset().stderr).into_owned();
-    let act = asked.split("operator approve ").nth(1).and_then(|rest| rest.split(';').next());
-    let act = act.unwrap_or_else(|| panic!("the error names the approval command: {asked}"));
-    assert!(second(cluster, &["operator", "approve", act]).status.success());
+    let requested = String::from_utf8_lossy(&reset().stderr).into_owned();
+    let approval = requested.split("operator approve ").nth(1).and_then(|rest| rest.split(';').next());
+    let approval = approval.unwrap_or_else(|| panic!("the error names the approval command: {requested}"));
+    assert!(as_second_operator(cluster, &["operator", "approve", approval]).status.success());
     assert!(reset().status.success(), "the approval allows one reset");
     assert!(!reset().status.success(), "the approval is used up");
 }
@@ -137,7 +150,7 @@ async fn auditor_sees_only_the_scope_and_each_access_is_logged() {
 async fn auditor_exports_collected_messages_and_the_export_verifies() {
     let cluster = shared();
     let ((_, fay), (gus_name, gus), (name, _auditor)) =
-        (somebody(cluster, "fay").await, somebody(cluster, "gus").await, somebody(cluster, "auditor").await);
+        (new_user(cluster, "fay").await, new_user(cluster, "gus").await, new_user(cluster, "auditor").await);
     let (word, case) = (format!("w{}", request_id()), request_id());
     let room = fay.create_room("plans", "", Visibility::Private).await.expect("a room").id;
     fay.invite(&room, &gus.person(), Role::Member).await.expect("invited");
@@ -152,11 +165,12 @@ async fn auditor_exports_collected_messages_and_the_export_verifies() {
     let direct = fay.open_direct(&gus.person()).await.expect("a direct room").id;
     let aside = fay.send(&direct, format!("{word} aside")).await.expect("sent").seq.to_string();
     cluster.run("alice", 0, &["audit", "case", "open", &case, "An offer"]);
-    by_two(cluster, &["audit", "scope", "give", &name, "--case", &case, "--person", &gus_name]);
+    run_and_approve(cluster, &["audit", "scope", "give", &name, "--case", &case, "--person", &gus_name]);
 
-    let look = ["--case", &case, "--reason", "who knew"];
-    let run = |args: &[&str]| cluster.try_run(&name, 0, &[args, &look].concat());
-    let said = |output: &Output| String::from_utf8_lossy(&[&output.stdout[..], &output.stderr].concat()).into_owned();
+    let access = ["--case", &case, "--reason", "who knew"];
+    let run = |args: &[&str]| cluster.try_run(&name, 0, &[args, &access].concat());
+    let output_text =
+        |output: &Output| String::from_utf8_lossy(&[&output.stdout[..], &output.stderr].concat()).into_owned();
     let search = |more: &[&str]| {
         let found = run(&[&["audit", "search", &word], more, &["--output", "json"]].concat());
         String::from_utf8(found.stdout).unwrap()
@@ -171,20 +185,24 @@ async fn auditor_exports_collected_messages_and_the_export_verifies() {
     assert_eq!(search(&["refusal", "--room", &room]).lines().count(), 1);
     assert!(search(&["--room", &other]).trim().is_empty());
     let unexplained = cluster.try_run(&name, 0, &["audit", "search", &word]);
-    assert!(!unexplained.status.success() && said(&unexplained).contains("look.case"), "{}", said(&unexplained));
+    assert!(
+        !unexplained.status.success() && output_text(&unexplained).contains("look.case"),
+        "{}",
+        output_text(&unexplained)
+    );
 
     cluster.run(&name, 0, &["audit", "collection", "make", "The offer", "--case", &case]);
     let seq = offer.to_string();
     let add = |room: &str, seq: &str| run(&["audit", "collection", "add", "The offer", room, seq, "--tag", "price"]);
-    assert!(add(&room, &seq).status.success(), "{}", said(&add(&room, &seq)));
-    assert!(add(&room, &plan).status.success(), "{}", said(&add(&room, &plan)));
+    assert!(add(&room, &seq).status.success(), "{}", output_text(&add(&room, &seq)));
+    assert!(add(&room, &plan).status.success(), "{}", output_text(&add(&room, &plan)));
     let outside = add(&other, "2");
     assert!(
-        outside.status.code() == Some(6) && said(&outside).contains("your scopes in this case do not cover"),
+        outside.status.code() == Some(6) && output_text(&outside).contains("your scopes in this case do not cover"),
         "{}",
-        said(&outside)
+        output_text(&outside)
     );
-    let shown = said(&run(&["audit", "collection", "show", "The offer"]));
+    let shown = output_text(&run(&["audit", "collection", "show", "The offer"]));
     assert!(shown.contains(&format!("{word} offer")) && shown.contains("price"), "{shown}");
 
     // Wait for the scan, because the export omits a file that has no verdict yet.
@@ -197,17 +215,17 @@ async fn auditor_exports_collected_messages_and_the_export_verifies() {
         run(&[&export[..], &["--files", "--numbers", "OFFER"]].concat())
     };
     let exported = export();
-    let counted = said(&exported);
+    let counted = output_text(&exported);
     assert!(exported.status.success() && counted.contains("exported 3 entries from 1 rooms"), "{counted}");
     assert!(!counted.contains("omitted"), "{counted}");
     let verified = hansard().args(["audit", "verify", &folder]).output().unwrap();
     assert!(
-        verified.status.success() && said(&verified).contains("the collection \"The offer\""),
+        verified.status.success() && output_text(&verified).contains("the collection \"The offer\""),
         "{}",
-        said(&verified)
+        output_text(&verified)
     );
-    let read = reads(folder.as_ref());
-    assert!(read.status.success(), "{}", said(&read));
+    let read = read_with_python(folder.as_ref());
+    assert!(read.status.success(), "{}", output_text(&read));
     let mail = std::fs::read_to_string(format!("{folder}/eml/{room}/{offer:09}.eml")).unwrap();
     assert!(mail.contains(&format!("X-Hansard-To: {}\r\n", gus.person())), "the e-mail lists the readers: {mail}");
     assert!(mail.contains("Subject: plans\r\n") && mail.contains("X-Hansard-Number: OFFER000001\r\n"), "{mail}");
@@ -219,36 +237,52 @@ async fn auditor_exports_collected_messages_and_the_export_verifies() {
     assert!(page.contains("OFFER000003") && page.contains("price"), "{page}");
     let file = folders.path().join("one.tlog-proof").display().to_string();
     let proof = run(&["audit", "proof", &room, &seq, "--file", &file]);
-    assert!(proof.status.success() && said(&proof).contains(&format!("{word} offer")), "{}", said(&proof));
+    assert!(
+        proof.status.success() && output_text(&proof).contains(&format!("{word} offer")),
+        "{}",
+        output_text(&proof)
+    );
     let text = std::fs::read_to_string(&file).unwrap();
     assert!(text.starts_with("c2sp.org/tlog-proof@v1\nextra ") && text.contains("\nhansard/"), "{text}");
     let verified = hansard().args(["audit", "verify", &file]).output().unwrap();
-    assert!(verified.status.success() && said(&verified).contains("proves this entry"), "{}", said(&verified));
+    assert!(
+        verified.status.success() && output_text(&verified).contains("proves this entry"),
+        "{}",
+        output_text(&verified)
+    );
     std::fs::write(&file, text.replacen("\nindex ", "\nindex 1", 1)).unwrap();
     let verified = hansard().args(["audit", "verify", &file]).output().unwrap();
-    assert_eq!(verified.status.code(), Some(3), "{}", said(&verified));
+    assert_eq!(verified.status.code(), Some(3), "{}", output_text(&verified));
 
     assert!(add(&direct, &aside).status.success(), "it is in scope");
     let refused = export();
-    assert!(!refused.status.success() && said(&refused).contains("--exports-direct"), "{}", said(&refused));
-    by_two(cluster, &["audit", "scope", "give", &name, "--case", &case, "--person", &gus_name, "--exports-direct"]);
-    assert!(export().status.success(), "{}", said(&export()));
+    assert!(
+        !refused.status.success() && output_text(&refused).contains("--exports-direct"),
+        "{}",
+        output_text(&refused)
+    );
+    run_and_approve(
+        cluster,
+        &["audit", "scope", "give", &name, "--case", &case, "--person", &gus_name, "--exports-direct"],
+    );
+    assert!(export().status.success(), "{}", output_text(&export()));
     let log = cluster.run("alice", 0, &["audit", "log", "--case", &case]);
-    for deed in [&format!("search for {word}"), "collection The offer: messages", "collection_saved", "who knew"] {
-        assert!(log.contains(deed), "{deed}: {log}");
+    for audit_event in [&format!("search for {word}"), "collection The offer: messages", "collection_saved", "who knew"]
+    {
+        assert!(log.contains(audit_event), "{audit_event}: {log}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn personal_data_export_includes_the_users_files() {
-    const HELD: &[u8] = b"a plan\r\n\0\xff";
+    const CONTENT: &[u8] = b"a plan\r\n\0\xff";
     let cluster = shared();
-    let (name, fay) = somebody(cluster, "fay").await;
+    let (name, fay) = new_user(cluster, "fay").await;
     let room = fay.create_room("plans", "", Visibility::Private).await.expect("a room").id;
-    let (_, gus) = somebody(cluster, "gus").await;
+    let (_, gus) = new_user(cluster, "gus").await;
     let direct = gus.open_direct(&fay.person()).await.expect("a direct room").id;
     gus.send(&direct, "the other half").await.expect("sent");
-    let plan = fay.upload("plan.pdf", &mut Cursor::new(HELD)).await.expect("uploaded");
+    let plan = fay.upload("plan.pdf", &mut Cursor::new(CONTENT)).await.expect("uploaded");
     let seq = fay.send_draft(&room, &Draft::new("The plan").attaching(plan)).await.expect("sent").seq;
     let folders = tempfile::tempdir().unwrap();
     let (folder, got) = (folders.path().join("fay"), folders.path().join("got").display().to_string());
@@ -267,7 +301,7 @@ async fn personal_data_export_includes_the_users_files() {
     assert!(ended.status.success(), "{}", String::from_utf8_lossy(&ended.stderr));
     assert!(String::from_utf8_lossy(&ended.stdout).contains("exported 1 files, omitted 0"), "{ended:?}");
     let read = |path: String| std::fs::read(folder.join(path)).unwrap();
-    assert_eq!(read(format!("files/{room}/{seq:09}-1.pdf")), HELD);
+    assert_eq!(read(format!("files/{room}/{seq:09}-1.pdf")), CONTENT);
     let page = String::from_utf8(read(format!("html/{room}.html"))).unwrap();
     assert!(page.contains("[file of 10 bytes, SHA-256 "), "{page}");
     let days = std::fs::read_dir(folder.join(format!("rsmf/{room}"))).unwrap().map(|day| day.unwrap().path());
@@ -277,9 +311,13 @@ async fn personal_data_export_includes_the_users_files() {
     assert!(found.status.success(), "{}", String::from_utf8_lossy(&found.stderr));
     let found = String::from_utf8(found.stdout).unwrap();
     let held: Vec<Value> = found.lines().map(|file| json(file)["held"].take()).collect();
-    assert_eq!(held, vec![data_encoding::HEXLOWER.encode(HELD); 2], "the e-mail and the daily archive contain the file");
-    let talk = String::from_utf8(read(format!("html/{direct}.html"))).unwrap();
-    assert!(talk.contains("the other half"), "{talk}");
+    assert_eq!(
+        held,
+        vec![data_encoding::HEXLOWER.encode(CONTENT); 2],
+        "the e-mail and the daily archive contain the file"
+    );
+    let dm_page = String::from_utf8(read(format!("html/{direct}.html"))).unwrap();
+    assert!(dm_page.contains("the other half"), "{dm_page}");
     let first = String::from_utf8(read("html/index.html".to_owned())).unwrap();
     assert!(first.contains(&format!("person enrolled: {name} at ")), "{first}");
     let verified = hansard().args(["audit", "verify"]).arg(&folder).output().unwrap();
@@ -299,8 +337,8 @@ async fn personal_data_export_includes_the_users_files() {
     let forget = ["audit", "forget", &name, "--ground", "GDPR 17(1)(b)", "--request-id", &request];
     assert_eq!(cluster.try_run(&name, 0, &forget).status.code(), Some(3), "only records officers may erase");
     for _ in 0..2 {
-        let told = cluster.run("alice", 0, &forget);
-        assert!(told.contains("erased 2 messages in 2 rooms"), "{told}");
+        let result = cluster.run("alice", 0, &forget);
+        assert!(result.contains("erased 2 messages in 2 rooms"), "{result}");
     }
     let left = fay.history(&room, 0, 0, 10).await.expect("a page").events;
     assert!(left.iter().all(|event| event.text != "The plan"), "{left:?}");
@@ -311,7 +349,7 @@ async fn personal_data_export_includes_the_users_files() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn legal_hold_blocks_erasure_until_it_is_lifted() {
     let cluster = shared();
-    let (_, fay) = somebody(cluster, "fay").await;
+    let (_, fay) = new_user(cluster, "fay").await;
     let room = fay.create_room("clinic", "", Visibility::Private).await.expect("a room").id;
     fay.send(&room, "my diagnosis").await.expect("sent");
     fay.edit(&room, 2, "my old diagnosis").await.expect("edited");
@@ -329,14 +367,17 @@ async fn legal_hold_blocks_erasure_until_it_is_lifted() {
     assert_eq!(code, Some(3), "a blocked erasure exits with status 3");
     assert_eq!((held["erased"].as_str(), held["heldSeqs"][0].as_str()), (Some("0"), Some("2")), "{held}");
     assert_eq!(fay.history(&room, 0, 0, 10).await.expect("a page").events[1].text, "my diagnosis");
-    by_two(cluster, &["audit", "hold", "lift", hold["id"].as_str().expect("an id")]);
+    run_and_approve(cluster, &["audit", "hold", "lift", hold["id"].as_str().expect("an id")]);
     let (done, code) = erase();
     assert_eq!((done["erased"].as_str(), code), (Some("1"), Some(0)), "{done}");
 
     let page = fay.history(&room, 0, 0, 10).await.expect("a page");
     assert!(page.events.iter().all(|event| !event.text.contains("diagnosis")), "{page:?}");
-    let told = page.events.last().expect("the erasure entry");
-    assert_eq!((told.kind.as_str(), told.reason.as_str(), &told.gone_seqs[..]), ("erased", "GDPR 17(1)(b)", &[2][..]));
+    let result = page.events.last().expect("the erasure entry");
+    assert_eq!(
+        (result.kind.as_str(), result.reason.as_str(), &result.gone_seqs[..]),
+        ("erased", "GDPR 17(1)(b)", &[2][..])
+    );
     assert!(page.gaps.iter().all(|gap| gap.reason() == GapReason::Erased) && page.gaps.len() == 2, "{:?}", page.gaps);
     let folder = tempfile::tempdir().unwrap();
     let mut export = hansard();
@@ -365,7 +406,7 @@ async fn retention_erases_old_messages_unless_they_are_held() {
     cluster.run("alice", 0, &["audit", "retention", "at-least", "1h", "--room", &orders]);
     cluster.run("alice", 0, &["audit", "case", "open", "1", "A claim"]);
     cluster.run("alice", 0, &["audit", "hold", "place", "--case", "1", "--reason", "court", "--room", &held]);
-    by_two(&cluster, &["audit", "retention", "set", "1s"]);
+    run_and_approve(&cluster, &["audit", "retention", "set", "1s"]);
     let deadline = tokio::time::Instant::now() + Duration::from_secs(60);
     loop {
         let page = fay.history(&room, 0, 0, 10).await.expect("a page");
@@ -384,14 +425,14 @@ async fn retention_erases_old_messages_unless_they_are_held() {
     }
 
     let erase = ["audit", "erase", &orders, "2", "--ground", "GDPR 17(1)(b)", "--output", "json"];
-    let asked = cluster.try_run("alice", 0, &erase);
-    let told = json(&String::from_utf8_lossy(&asked.stdout));
-    assert_eq!((asked.status.code(), &told["earlySeqs"]), (Some(3), &json!(["2"])), "{told}");
-    let act = told["act"]["id"].as_str().expect("an approval request");
-    assert!(second(&cluster, &["audit", "confirm", act]).status.success());
+    let requested = cluster.try_run("alice", 0, &erase);
+    let result = json(&String::from_utf8_lossy(&requested.stdout));
+    assert_eq!((requested.status.code(), &result["earlySeqs"]), (Some(3), &json!(["2"])), "{result}");
+    let approval = result["act"]["id"].as_str().expect("an approval request");
+    assert!(as_second_operator(&cluster, &["audit", "confirm", approval]).status.success());
     cluster.run("alice", 0, &erase);
     assert_eq!(fay.history(&orders, 0, 0, 10).await.expect("a page").gaps[0].reason(), GapReason::Erased);
-    by_two(&cluster, &["audit", "retention", "at-least", "1h", "--room", &room, "--strict"]);
+    run_and_approve(&cluster, &["audit", "retention", "at-least", "1h", "--room", &room, "--strict"]);
     let seqs = vec![fay.send(&room, "must be kept").await.expect("sent").seq];
     let ground = "GDPR 17(1)(b)".to_owned();
     let request = hansard_client::v1::EraseMessagesRequest {
@@ -425,8 +466,8 @@ async fn user_is_refused_until_the_notice_is_accepted() {
     let try_to_send = |router| cluster.try_run("bob", router, &["send", &room, "hello"]);
     let refused = |router| {
         let output = try_to_send(router);
-        let said = String::from_utf8_lossy(&output.stderr).into_owned();
-        !output.status.success() && said.contains("NOTICE_NOT_ACCEPTED") && said.contains(address)
+        let output_text = String::from_utf8_lossy(&output.stderr).into_owned();
+        !output.status.success() && output_text.contains("NOTICE_NOT_ACCEPTED") && output_text.contains(address)
     };
     for router in [0, 1] {
         eventually("the router enforces the notice", || refused(router)).await;

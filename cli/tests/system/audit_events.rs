@@ -6,17 +6,17 @@ use hansard_client::{Draft, v1::Visibility};
 use serde_json::Value;
 
 use crate::{
-    audit::by_two,
+    audit::run_and_approve,
     harness::{Cluster, eventually, request_id, shared},
     people::http,
     record::worker,
-    talk::client,
+    traffic::client,
 };
 
 /// Returns a case's audit events, newest first.
 fn log(cluster: &Cluster, case: &str) -> Vec<Value> {
     let log = cluster.run("alice", 0, &["audit", "log", "--case", case, "--output", "json"]);
-    log.lines().map(|deed| serde_json::from_str(deed).unwrap()).collect()
+    log.lines().map(|event| serde_json::from_str(event).unwrap()).collect()
 }
 
 // Promise all-is-recorded: The audit events say what was read, who approved what, and who ended it.
@@ -30,11 +30,11 @@ async fn audited_access_records_what_was_read() {
     let seq = fay.send_draft(&room, &Draft::new("The plan").attaching(plan)).await.expect("sent").seq;
     let case = request_id();
     cluster.run("alice", 0, &["audit", "case", "open", &case, "A leak"]);
-    by_two(cluster, &["audit", "scope", "give", &auditor, "--case", &case, "--room", &room]);
+    run_and_approve(cluster, &["audit", "scope", "give", &auditor, "--case", &case, "--room", &room]);
 
     let read = |part: &[&str]| {
-        let look = ["audit", "read", &room, "--case", &case, "--reason", "who knew"];
-        cluster.run(&auditor, 0, &[&look[..], part].concat())
+        let command = ["audit", "read", &room, "--case", &case, "--reason", "who knew"];
+        cluster.run(&auditor, 0, &[&command[..], part].concat())
     };
     read(&[]);
     read(&["--before", "3", "--limit", "2", "--as-written", "--people"]);
@@ -49,7 +49,7 @@ async fn audited_access_records_what_was_read() {
         "conversation from seq 2, 100 or fewer entries, as of 2100-01-01T00:00:00Z",
         &format!("file 1 of message {seq}"),
     ] {
-        assert!(log.iter().any(|deed| deed["what"] == what && deed["room"] == *room), "{what}: {log:?}");
+        assert!(log.iter().any(|event| event["what"] == what && event["room"] == *room), "{what}: {log:?}");
     }
 }
 
@@ -62,25 +62,25 @@ async fn case_log_records_who_requested_approved_and_closed() {
     let room = fay.create_room("plans", "", Visibility::Private).await.expect("a room").id;
     let case = request_id();
     cluster.run("alice", 0, &["audit", "case", "open", &case, "A leak"]);
-    by_two(cluster, &["audit", "scope", "give", &auditor, "--case", &case, "--room", &room]);
+    run_and_approve(cluster, &["audit", "scope", "give", &auditor, "--case", &case, "--room", &room]);
     let place = ["audit", "hold", "place", "--case", &case, "--reason", "court", "--room", &room, "--output", "json"];
     let hold: Value = serde_json::from_str(&cluster.run("alice", 0, &place)).unwrap();
     let hold = hold["id"].as_str().expect("an id");
-    by_two(cluster, &["audit", "hold", "lift", hold]);
+    run_and_approve(cluster, &["audit", "hold", "lift", hold]);
     assert!(cluster.run("alice", 0, &["audit", "case", "close", &case]).contains("A leak"));
 
     let log = log(cluster, &case);
-    let kinds: Vec<_> = log.iter().map(|deed| deed["kind"].as_str().unwrap_or_default()).collect();
-    let (asked, agreed) = ("act_asked", "act_confirmed");
-    assert_eq!(kinds, ["case_saved", agreed, asked, "hold_placed", agreed, "scope_asked", "case_saved"]);
+    let kinds: Vec<_> = log.iter().map(|event| event["kind"].as_str().unwrap_or_default()).collect();
+    let (requested, approved) = ("act_asked", "act_confirmed");
+    assert_eq!(kinds, ["case_saved", approved, requested, "hold_placed", approved, "scope_asked", "case_saved"]);
     let (alice, olga) = (&log[0]["person"], &log[1]["person"]);
     assert_ne!(alice, olga);
-    let people: Vec<_> = log.iter().map(|deed| &deed["person"]).collect();
+    let people: Vec<_> = log.iter().map(|event| &event["person"]).collect();
     assert_eq!(people, [alice, olga, alice, alice, olga, alice, alice]);
     assert_eq!(log[0]["what"], "closed: A leak");
     assert_eq!(log[1]["what"], format!("lift hold {hold}"));
-    let agreed = cluster.run("alice", 0, &["audit", "log", "--case", &case, "--kind", agreed]);
-    assert!(agreed.contains(hold) && !agreed.contains("hold_placed"), "{agreed}");
+    let approved = cluster.run("alice", 0, &["audit", "log", "--case", &case, "--kind", approved]);
+    assert!(approved.contains(hold) && !approved.contains("hold_placed"), "{approved}");
 }
 
 // Promise audits-are-scoped: Usage statistics need two people's approval, and cover only groups of ten or more users,
@@ -90,32 +90,32 @@ async fn usage_statistics_require_an_approved_scope() {
     let cluster = shared();
     let (manager, case) = (format!("manager-{}", request_id()), request_id());
     client(cluster, &manager).await;
-    let figures = |month: &str| {
-        let ended = worker(cluster, &["figures", "--month", month, "--case", &case, "--reason", "quarter"]).output();
-        let ended = ended.expect("the worker runs");
-        (ended.status.code(), String::from_utf8_lossy(&[&ended.stdout[..], &ended.stderr].concat()).into_owned())
+    let statistics = |month: &str| {
+        let output = worker(cluster, &["figures", "--month", month, "--case", &case, "--reason", "quarter"]).output();
+        let output = output.expect("the worker runs");
+        (output.status.code(), String::from_utf8_lossy(&[&output.stdout[..], &output.stderr].concat()).into_owned())
     };
     cluster.run("alice", 0, &["audit", "case", "open", &case, "How we work"]);
-    let (code, said) = figures("2020-02");
-    assert!(code == Some(3) && said.contains("audit scope give --figures-alone"), "{said}");
+    let (code, printed) = statistics("2020-02");
+    assert!(code == Some(3) && printed.contains("audit scope give --figures-alone"), "{printed}");
     let give = ["audit", "scope", "give", &manager, "--case", &case, "--from", "2020-01-01", "--figures-alone"];
-    by_two(cluster, &give);
-    let (code, said) = figures("2020-02");
+    run_and_approve(cluster, &give);
+    let (code, printed) = statistics("2020-02");
     assert!(
-        code == Some(0) && said.contains("no anonymous statistics are available"),
-        "that month has no messages: {said}"
+        code == Some(0) && printed.contains("no anonymous statistics are available"),
+        "that month has no messages: {printed}"
     );
-    let (code, said) = figures("2019-11");
+    let (code, printed) = statistics("2019-11");
     assert!(
-        code == Some(3) && said.contains("audit scope give --figures-alone"),
-        "the scope does not cover that month: {said}"
+        code == Some(3) && printed.contains("audit scope give --figures-alone"),
+        "the scope does not cover that month: {printed}"
     );
-    let (code, said) = figures("2999-01");
-    assert!(code == Some(3) && said.contains("after the month ends"), "{said}");
+    let (code, printed) = statistics("2999-01");
+    assert!(code == Some(3) && printed.contains("after the month ends"), "{printed}");
 
     let read = cluster.try_run(&manager, 0, &["audit", "rooms", "--case", &case, "--reason", "who writes"]);
     assert_eq!(read.status.code(), Some(3), "{}", String::from_utf8_lossy(&read.stderr));
-    assert!(log(cluster, &case).iter().any(|deed| deed["what"] == "anonymous statistics for 2020-02"));
+    assert!(log(cluster, &case).iter().any(|event| event["what"] == "anonymous statistics for 2020-02"));
     let scopes = cluster.run("alice", 0, &["audit", "scope", "list", "--case", &case]);
     assert!(scopes.contains("anonymous statistics"), "{scopes}");
 }

@@ -16,15 +16,15 @@ use hansard_client::{
 };
 
 use crate::{
-    audit::{by_two, reason, second},
+    audit::{as_second_operator, reason, run_and_approve},
     harness::{Cluster, eventually, hansard},
-    policy::put_up,
+    policy::activate_policy,
     record::worker,
-    talk::{Talk, client},
+    traffic::{Traffic, client},
 };
 
 /// A policy that holds messages naming a project for review, and refuses orders.
-const BOOK: &str = r#"
+const POLICY: &str = r#"
 [[content]]
 name = "Projects"
 words = ["falcon"]
@@ -37,7 +37,7 @@ answer = "refuse"
 note = "Orders go by telephone."
 "#;
 
-const BY: [&str; 4] = ["--by", "Ann Smith", "--by", "Bob Jones"];
+const OPERATORS: [&str; 4] = ["--by", "Ann Smith", "--by", "Bob Jones"];
 
 /// Runs a command. Returns its stdout, or on failure its exit code with stdout and stderr.
 pub(crate) fn run(command: &mut Command) -> Result<String, (i32, String)> {
@@ -57,15 +57,15 @@ pub(crate) fn create(cluster: &Cluster, store: &Path) -> String {
 }
 
 /// Returns a `hansard` command with a soft limit of 16 open files: just enough to start and raise the limit.
-fn cramped() -> Command {
+fn hansard_with_few_descriptors() -> Command {
     let mut command = Command::new("sh");
     command.args(["-c", r#"ulimit -Sn 16; exec "$0" "$@""#, env!("CARGO_BIN_EXE_hansard")]);
     command
 }
 
 pub(crate) fn restore(store: &Path, node: &Path, more: &[&str]) -> Result<String, (i32, String)> {
-    let mut command = cramped();
-    command.args(["backup", "restore", "--store"]).arg(store).args(BY).args(more);
+    let mut command = hansard_with_few_descriptors();
+    command.args(["backup", "restore", "--store"]).arg(store).args(OPERATORS).args(more);
     run(command.args(["--name", "node1", "--site", "boston", "--data"]).arg(node))
 }
 
@@ -75,7 +75,7 @@ fn verify(store: &Path, scratch: &Path) -> Result<String, (i32, String)> {
 
 /// Starts a cluster after `make` has created the first node's data folder. The other nodes start empty.
 pub(crate) fn start_from(args: &[&str], make: impl FnOnce(&Path)) -> Cluster {
-    Cluster::start_in(hansard(), args, |data| {
+    Cluster::start_prepared(hansard(), args, |data| {
         std::fs::create_dir_all(data).unwrap();
         make(&data.join("node1"));
     })
@@ -100,8 +100,8 @@ async fn history(person: &Client, room: &str) -> Vec<Event> {
 /// Returns the texts that are held for review.
 async fn held(cluster: &Cluster) -> Vec<String> {
     let (rita, mut texts) = (client(cluster, "rita").await, Vec::new());
-    let look = Some(Look { case: "7".into(), reason: "every morning".into() });
-    let mut request = ListReviewsRequest { look, ..Default::default() };
+    let access = Some(Look { case: "7".into(), reason: "every morning".into() });
+    let mut request = ListReviewsRequest { look: access, ..Default::default() };
     loop {
         let page = rita.reviews(&request).await.expect("in scope");
         texts.extend(page.items.into_iter().map(|item| item.text));
@@ -113,7 +113,7 @@ async fn held(cluster: &Cluster) -> Vec<String> {
 }
 
 /// Returns the history of each of Alice's and Bob's rooms, by user and room.
-async fn all_that_is_seen(cluster: &Cluster) -> BTreeMap<(String, String), Vec<Event>> {
+async fn visible_histories(cluster: &Cluster) -> BTreeMap<(String, String), Vec<Event>> {
     let mut seen = BTreeMap::new();
     for name in ["alice", "bob"] {
         let person = client(cluster, name).await;
@@ -132,17 +132,17 @@ async fn destroyed_cluster_is_restored_from_backup_at_new_addresses() {
     let folders = tempfile::tempdir().unwrap();
     let store = folders.path().join("backup");
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "1", "--shards", "2"]);
-    let talk = Talk::start(&cluster, 3).await;
-    talk.until(100).await;
+    let traffic = Traffic::start(&cluster, 3).await;
+    traffic.wait_for_total(100).await;
     create(&cluster, &store);
-    talk.goes_on(20).await;
+    traffic.wait_for_more(20).await;
     create(&cluster, &store);
-    talk.finish().await;
+    traffic.finish().await;
     let (alice, bob) = (client(&cluster, "alice").await, client(&cluster, "bob").await);
     let direct = alice.open_direct(&bob.person()).await.expect("a direct room").id;
     let kept = alice.send(&direct, "kept").await.expect("sent").seq;
     let carol = client(&cluster, "carol").await.person();
-    let seen = all_that_is_seen(&cluster).await;
+    let seen = visible_histories(&cluster).await;
     create(&cluster, &store);
     let lost = alice.send(&direct, "lost").await.expect("sent").seq;
     let lost_room = alice.open_direct(&carol).await.expect("a direct room").id;
@@ -157,12 +157,12 @@ async fn destroyed_cluster_is_restored_from_backup_at_new_addresses() {
     assert!(!scratch.exists(), "the scratch folder is removed");
 
     let cluster = start_from(&["--nodes", "3", "--routers", "1"], |node| {
-        let said = restore(&store, node, &[]).expect("restored");
-        assert!(said.contains("node1 is the first node of cluster"), "{said}");
+        let output = restore(&store, node, &[]).expect("restored");
+        assert!(output.contains("node1 is the first node of cluster"), "{output}");
         let (code, again) = restore(&store, node, &[]).unwrap_err();
         assert!(code == 1 && again.contains("holds a node's data"), "{again}");
     });
-    let now = all_that_is_seen(&cluster).await;
+    let now = visible_histories(&cluster).await;
     assert_eq!(now.len(), seen.len());
     for (place, before) in seen {
         let (restored, same) = now[&place].split_last().expect("events");
@@ -176,22 +176,22 @@ async fn destroyed_cluster_is_restored_from_backup_at_new_addresses() {
     assert_ne!(alice.open_direct(&carol).await.expect("a new DM").id, lost_room, "a lost room's id is not reused");
     // A client that saw the lost entries receives a gap, and no seq is reused.
     let mut follow = bob.follow(&direct, Start::After(lost)).expect("followed");
-    let mut told = Vec::new();
-    while told.len() < 2 {
+    let mut received = Vec::new();
+    while received.len() < 2 {
         match follow.next().await.expect("the follow continues") {
             Item::Gap(gap) => {
                 assert_eq!((gap.from_seq, gap.reason()), (lost + 1, GapReason::Lost));
-                told.push("gap");
+                received.push("gap");
             }
             Item::Event(event) => {
                 assert_eq!((&*event.kind, event.target_seq), ("room_restored", kept));
-                told.push("event");
+                received.push("event");
             }
             Item::Followed { .. } => {}
             other => panic!("{other:?}"),
         }
     }
-    assert_eq!(told, ["gap", "event"]);
+    assert_eq!(received, ["gap", "event"]);
     assert!(alice.send(&direct, "new").await.expect("sent").seq > 1_000_000);
     eventually("all three nodes hold their share", || {
         let status = cluster.run("alice", 0, &["cluster", "status", "--output", "json"]);
@@ -213,9 +213,9 @@ async fn point_in_time_restore_works_and_damaged_backups_are_refused() {
     let room = alice.create_room("moments", "", Visibility::Private).await.expect("a room").id;
     alice.send(&room, "before").await.expect("sent");
     drop(client(&cluster, "bob").await);
-    let act = cluster.run("alice", 0, &["operator", "add", "bob"]);
-    assert!(act.contains("takes effect"), "there is no second operator: {act}");
-    by_two(&cluster, &["audit", "retention", "set", "30d"]);
+    let approval = cluster.run("alice", 0, &["operator", "add", "bob"]);
+    assert!(approval.contains("takes effect"), "there is no second operator: {approval}");
+    run_and_approve(&cluster, &["audit", "retention", "set", "30d"]);
     create(&cluster, &store);
     alice.send(&room, "wanted").await.expect("sent");
     let wanted = history(&alice, &room).await.pop().unwrap().time.expect("a time");
@@ -240,9 +240,12 @@ async fn point_in_time_restore_works_and_damaged_backups_are_refused() {
     assert_eq!(kinds, [("room_created", ""), ("message", "before"), ("message", "wanted"), ("room_restored", "")]);
     assert!(alice.send(&room, "again").await.expect("sent").seq > after);
     let held = cluster.run("alice", 0, &["audit", "hold", "list", "--output", "json"]);
-    assert!(held.contains("The cluster was restored from backup"), "a restore places a hold, as later holds may be lost: {held}");
-    let acts = cluster.run("alice", 0, &["operator", "acts"]);
-    assert!(acts.contains("refused by the cluster") && !acts.contains("takes effect"), "{acts}");
+    assert!(
+        held.contains("The cluster was restored from backup"),
+        "a restore places a hold, as later holds may be lost: {held}"
+    );
+    let approvals = cluster.run("alice", 0, &["operator", "acts"]);
+    assert!(approvals.contains("refused by the cluster") && !approvals.contains("takes effect"), "{approvals}");
     drop((alice, cluster));
 
     let mut parts: Vec<PathBuf> = Vec::new();
@@ -253,31 +256,31 @@ async fn point_in_time_restore_works_and_damaged_backups_are_refused() {
         }
     }
     let rows = parts.iter().find(|part| part.to_string_lossy().contains("-rows-")).unwrap();
-    let whole = std::fs::read(rows).unwrap();
+    let intact = std::fs::read(rows).unwrap();
     let name = rows.file_name().unwrap().to_str().unwrap();
-    let mut damaged = whole.clone();
-    damaged[whole.len() / 2] ^= 1;
+    let mut damaged = intact.clone();
+    damaged[intact.len() / 2] ^= 1;
     let empty = folders.path().join("empty");
-    for (bytes, what) in [(&damaged[..], "is damaged"), (&whole[..whole.len() / 2], "is truncated")] {
+    for (bytes, what) in [(&damaged[..], "is damaged"), (&intact[..intact.len() / 2], "is truncated")] {
         std::fs::write(rows, bytes).unwrap();
         for tried in [restore(&store, &empty, &[]), verify(&store, folders.path())] {
             let (code, why) = tried.unwrap_err();
-            let says = [name, what, "use another backup"].iter().all(|words| why.contains(words));
-            assert!(code == 1 && says, "{code}: {why}");
+            let is_explained = [name, what, "use another backup"].iter().all(|words| why.contains(words));
+            assert!(code == 1 && is_explained, "{code}: {why}");
         }
         assert_eq!(std::fs::read_dir(&empty).unwrap().count(), 0, "a failed restore leaves no files");
     }
-    std::fs::write(rows, whole).unwrap();
+    std::fs::write(rows, intact).unwrap();
     let lists_rows =
         |part: &&PathBuf| part.ends_with("manifest.json") && std::fs::read_to_string(part).unwrap().contains("-rows-");
     let manifest = parts.iter().find(lists_rows).unwrap();
-    let told = std::fs::read_to_string(manifest).unwrap();
-    std::fs::write(manifest, told.replacen("\"bytes\": ", "\"bytes\": 9999999999", 1)).unwrap();
+    let original = std::fs::read_to_string(manifest).unwrap();
+    std::fs::write(manifest, original.replacen("\"bytes\": ", "\"bytes\": 9999999999", 1)).unwrap();
     for tried in [restore(&store, &empty, &[]), verify(&store, folders.path())] {
         let (_, small) = tried.unwrap_err();
         assert!(small.contains(" MiB free, but ") && small.contains("free up space"), "{small}");
     }
-    std::fs::write(manifest, told).unwrap();
+    std::fs::write(manifest, original).unwrap();
     restore(&store, &empty, &[]).expect("a failed restore does not block the next");
     let (code, why) =
         run(hansard().args(["backup", "restore", "--by", "Ann", "--by", "Ann", "--store"]).arg(&store)).unwrap_err();
@@ -296,13 +299,14 @@ async fn backups_continue_if_expired_backups_cannot_be_deleted() {
     std::fs::create_dir(&old).unwrap();
     std::os::unix::fs::symlink(&store, old.join("loop")).unwrap();
     let mut schedule = worker(&cluster, &["backup", "--every", "1s", "--full-every", "1s"]);
-    let said = std::fs::File::create(&log).unwrap();
-    schedule.arg("--store").arg(&store).stderr(said);
+    let output = std::fs::File::create(&log).unwrap();
+    schedule.arg("--store").arg(&store).stderr(output);
     let mut schedule = tokio::process::Command::from(schedule).kill_on_drop(true).spawn().unwrap();
-    let said = || std::fs::read_to_string(&log).unwrap();
-    eventually("a second full backup is there", || said().matches("cannot delete expired backups").count() >= 2).await;
+    let output = || std::fs::read_to_string(&log).unwrap();
+    eventually("a second full backup is there", || output().matches("cannot delete expired backups").count() >= 2)
+        .await;
     schedule.kill().await.unwrap();
-    assert!(!said().contains("backup failed"), "{}", said());
+    assert!(!output().contains("backup failed"), "{}", output());
 }
 
 // Promise backups-restore: If a backup chain has lost an object, the schedule takes a full backup next. A wrong clock
@@ -315,16 +319,16 @@ async fn broken_backup_chain_triggers_a_full_backup() {
     let mut schedule = worker(&cluster, &["backup", "--every", "1s", "--log", "info"]);
     schedule.arg("--store").arg(&store).stderr(std::fs::File::create(&log).unwrap());
     let mut schedule = tokio::process::Command::from(schedule).kill_on_drop(true).spawn().unwrap();
-    let said = || std::fs::read_to_string(&log).unwrap();
-    eventually("a backup is there", || said().contains("backup completed")).await;
+    let output = || std::fs::read_to_string(&log).unwrap();
+    eventually("a backup is there", || output().contains("backup completed")).await;
     let below = |folder: &Path| std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
     let chain = below(&store).find(|chain| chain.is_dir()).unwrap();
     let lost = below(&chain.join(chain.file_name().unwrap())).find(|part| part.to_string_lossy().contains("-rows-"));
     std::fs::remove_file(lost.unwrap()).unwrap();
-    let is_mended = |said: String| {
-        said.split_once("no longer restorable").is_some_and(|(_, then)| then.contains("backup completed"))
+    let is_repaired = |output: String| {
+        output.split_once("no longer restorable").is_some_and(|(_, then)| then.contains("backup completed"))
     };
-    eventually("the loss is logged and a new backup completes", || is_mended(said())).await;
+    eventually("the loss is logged and a new backup completes", || is_repaired(output())).await;
     schedule.kill().await.unwrap();
     verify(&store, folders.path()).expect("the newest is good");
 }
@@ -345,7 +349,7 @@ async fn erased_messages_stay_erased_after_restoring_an_older_backup() {
     let (bob, rita) = (client(&cluster, "bob").await, client(&cluster, "rita").await);
     let plans = alice.create_room("plans", "", Visibility::Private).await.expect("a room").id;
     alice.invite(&plans, &bob.person(), Role::Member).await.expect("invited");
-    put_up(&cluster, BOOK);
+    activate_policy(&cluster, POLICY);
     eventually("the leader enforces the policy", || {
         let sent = cluster.try_run("alice", 0, &["send", &plans, "an order"]);
         String::from_utf8_lossy(&sent.stderr).contains("by telephone")
@@ -355,7 +359,7 @@ async fn erased_messages_stay_erased_after_restoring_an_older_backup() {
         assert_eq!(reason(who.send(&plans, text).await), "HELD_FOR_REVIEW");
     }
     cluster.run("alice", 0, &["audit", "case", "open", "7", "Supervision"]);
-    by_two(&cluster, &["audit", "scope", "give", "rita", "--case", "7", "--room", &plans]);
+    run_and_approve(&cluster, &["audit", "scope", "give", "rita", "--case", "7", "--room", &plans]);
     assert_eq!(held(&cluster).await, ["falcon, says Alice", "falcon, says Bob"]);
     for who in ["bob", "dora"] {
         cluster.run(who, 0, &["face", "set", crate::messaging::PICTURE]);
@@ -367,9 +371,10 @@ async fn erased_messages_stay_erased_after_restoring_an_older_backup() {
     cluster.run("alice", 0, &[&["audit", "forget", "dora"][..], &ground].concat());
     cluster.run("alice", 0, &[&["audit", "erase", &room, &erased.to_string()][..], &ground].concat());
     // An operator cannot erase their own messages.
-    let done = second(&cluster, &[&["audit", "erase", &plans, "--person", &alice.person()][..], &ground].concat());
+    let done =
+        as_second_operator(&cluster, &[&["audit", "erase", &plans, "--person", &alice.person()][..], &ground].concat());
     assert!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
-    by_two(&cluster, &["audit", "retention", "set", "1s", "--room", &old]);
+    run_and_approve(&cluster, &["audit", "retention", "set", "1s", "--room", &old]);
     while history(&alice, &old).await.iter().all(|event| event.kind != "expired") {
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
@@ -386,12 +391,15 @@ async fn erased_messages_stay_erased_after_restoring_an_older_backup() {
     assert_eq!(texts, [("room_created", ""), ("message", "lunch"), ("room_restored", ""), ("erased", "")]);
     assert_eq!((&*events[3].reason, &events[3].gone_seqs[..]), ("GDPR 17(1)(b)", &[erased][..]));
     assert_eq!(held(&cluster).await, ["falcon, says Bob"], "a held message is erased too");
-    let has_face = |who| !cluster.run("alice", 0, &["directory", who, "--output", "json"]).contains(r#""face":"""#);
-    assert_eq!(["bob", "dora"].map(has_face), [true, false]);
+    let has_avatar = |who| !cluster.run("alice", 0, &["directory", who, "--output", "json"]).contains(r#""face":"""#);
+    assert_eq!(["bob", "dora"].map(has_avatar), [true, false]);
     let has_title = |who| cluster.run("alice", 0, &["directory", who, "--output", "json"]).contains("Glassblower");
     assert_eq!(["bob", "dora"].map(has_title), [true, false]);
     let kept = history(&alice, &old).await;
-    assert!(kept.iter().any(|event| event.text == "not that old"), "expiry is not replayed, as it may be a mistake: {kept:?}");
+    assert!(
+        kept.iter().any(|event| event.text == "not that old"),
+        "expiry is not replayed, as it may be a mistake: {kept:?}"
+    );
     let worker = cluster.data().join("dev/worker.toml");
     let export = folders.path().join("export");
     run(hansard().args(["worker", "export", "--folder"]).arg(&export).arg("--config").arg(&worker)).expect("exported");
@@ -432,12 +440,15 @@ async fn cluster_is_recovered_from_one_surviving_data_folder() {
     cluster.stop();
     let left: Vec<PathBuf> = cluster.ready.nodes.iter().map(|node| node.data.clone()).collect();
     let recover = |left: &[PathBuf], node: &Path, more: &[&str]| {
-        let mut command = cramped();
-        command.arg("recover").args(left).args(BY).args(more);
+        let mut command = hansard_with_few_descriptors();
+        command.arg("recover").args(left).args(OPERATORS).args(more);
         run(command.args(["--name", "node1", "--site", "boston", "--data"]).arg(node))
     };
-    let (code, whole) = recover(&left[..2], &folders.path().join("none"), &[]).unwrap_err();
-    assert!(code == 3 && whole.contains("2 of 3") && !whole.contains("acknowledged after"), "{whole}");
+    let (code, with_quorum) = recover(&left[..2], &folders.path().join("none"), &[]).unwrap_err();
+    assert!(
+        code == 3 && with_quorum.contains("2 of 3") && !with_quorum.contains("acknowledged after"),
+        "{with_quorum}"
+    );
     let (code, twice) = recover(&[left[0].clone(), left[0].clone()], &folders.path().join("none"), &[]).unwrap_err();
     assert!(code == 2 && twice.contains("listed twice"), "{twice}");
     let large = left[0].join("state/large");
@@ -447,11 +458,11 @@ async fn cluster_is_recovered_from_one_surviving_data_folder() {
     std::fs::remove_file(large).unwrap();
     assert!(!folders.path().join("none").exists(), "without --accept, nothing is written");
     let cluster = start_from(&["--nodes", "1", "--routers", "1"], |node| {
-        let (code, told) = recover(&left[..1], node, &[]).unwrap_err();
-        assert!(code == 3 && told.contains("1 of 3") && told.contains("acknowledged after"), "{told}");
+        let (code, report) = recover(&left[..1], node, &[]).unwrap_err();
+        assert!(code == 3 && report.contains("1 of 3") && report.contains("acknowledged after"), "{report}");
         let (_, wrong) = recover(&left[..1], node, &["--accept", "yes"]).unwrap_err();
         assert!(wrong.contains("code does not match") && !node.exists(), "{wrong}");
-        let word = told.trim_end().rsplit(' ').next().unwrap();
+        let word = report.trim_end().rsplit(' ').next().unwrap();
         recover(&left[..1], node, &["--accept", word]).expect("recovered");
     });
     let alice = client(&cluster, "alice").await;

@@ -8,7 +8,7 @@ use hansard_proto::v1::{
 
 use crate::{
     both,
-    harness::{Cluster, Conn, Over, PATIENCE, Person, Raw, hansard, metric, reason, request_id, shared},
+    harness::{Cluster, Conn, Over, Person, Raw, TEST_TIMEOUT, hansard, metric, reason, request_id, shared},
 };
 
 both! {
@@ -32,25 +32,25 @@ async fn session_requires_exactly_one_hello_as_first_frame(over: Over) {
     let cluster = shared();
     let mut conn = Conn::open(over, &cluster.ready.routers[0]).await;
     conn.send(Up::Ping(Ping { nonce: 1 })).await;
-    let mut said = String::new();
+    let mut output = String::new();
     loop {
         match conn.recv().await {
-            Ok(frame) => said.push_str(&format!("{frame:?}")),
-            Err(why) => break said.push_str(&why),
+            Ok(frame) => output.push_str(&format!("{frame:?}")),
+            Err(why) => break output.push_str(&why),
         }
     }
-    assert!(said.contains("HELLO_EXPECTED"), "{said}");
+    assert!(output.contains("HELLO_EXPECTED"), "{output}");
     let mut alice = Person::connect(cluster, over, 0, "alice").await;
     let again = Hello { token: cluster.token("alice"), ..Default::default() };
     alice.conn.send(Up::Hello(again)).await;
-    let mut said = String::new();
+    let mut output = String::new();
     loop {
         match alice.conn.recv().await {
-            Ok(frame) => said.push_str(&format!("{frame:?}")),
-            Err(why) => break said.push_str(&why),
+            Ok(frame) => output.push_str(&format!("{frame:?}")),
+            Err(why) => break output.push_str(&why),
         }
     }
-    assert!(said.contains("FRAME_OUT_OF_ORDER"), "{said}");
+    assert!(output.contains("FRAME_OUT_OF_ORDER"), "{output}");
 }
 
 async fn oversized_and_empty_texts_are_refused(over: Over) {
@@ -194,9 +194,9 @@ fn a_data_directory_serves_one_node_at_a_time() {
         .arg(data)
         .output()
         .unwrap();
-    let said = String::from_utf8_lossy(&output.stderr).into_owned() + &String::from_utf8_lossy(&output.stdout);
+    let printed = String::from_utf8_lossy(&output.stderr).into_owned() + &String::from_utf8_lossy(&output.stdout);
     assert!(!output.status.success());
-    assert!(said.contains("another") && said.contains("process"), "{said}");
+    assert!(printed.contains("another") && printed.contains("process"), "{printed}");
     let second = hansard().arg("dev").arg("--data").arg(cluster.data()).output().unwrap();
     assert!(!second.status.success(), "two dev clusters on one directory");
 }
@@ -217,7 +217,7 @@ fn a_directory_of_another_cluster_is_refused() {
     let mut restart = hansard();
     let mut restart = restart.args(["dev", "restart", "node1", "--data"]).arg(cluster.data()).spawn().unwrap();
     let log = cluster.data().join("logs/node1.log");
-    let deadline = std::time::Instant::now() + PATIENCE;
+    let deadline = std::time::Instant::now() + TEST_TIMEOUT;
     while !std::fs::read_to_string(&log).unwrap().contains("belongs to another cluster") {
         assert!(std::time::Instant::now() < deadline, "{} does not report the wrong cluster", log.display());
         std::thread::sleep(std::time::Duration::from_millis(50));

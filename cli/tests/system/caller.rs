@@ -10,7 +10,7 @@ use std::{
 use serde_json::{Value, json};
 
 use crate::{
-    harness::{Cluster, PATIENCE, Router, request_id},
+    harness::{Cluster, Router, TEST_TIMEOUT, request_id},
     people::http_at,
 };
 
@@ -47,37 +47,37 @@ pub struct Caller {
 impl Caller {
     /// Signs in a user at the first router.
     pub fn new(cluster: &Cluster, subject: &str) -> Caller {
-        Caller::by(cluster, cluster.token(subject))
+        Caller::with_token(cluster, cluster.token(subject))
     }
 
     /// Signs in a user whose token has the operator role.
     pub fn operator(cluster: &Cluster, subject: &str) -> Caller {
-        Caller::by(cluster, cluster.issue(&["--subject", subject, "--role", "operator"]))
+        Caller::with_token(cluster, cluster.issue(&["--subject", subject, "--role", "operator"]))
     }
 
     /// Creates a bot that belongs to `owner`.
     pub fn bot(cluster: &Cluster, owner: &str) -> Caller {
         let made = Caller::new(cluster, owner).ok("AccountService/CreateBot", json!({"name": "Notes"}));
         let token = cluster.run(owner, 0, &["token", "create", "notes", "--for", &text(&made["person"]["id"])]);
-        Caller::by(cluster, token.trim().to_owned())
+        Caller::with_token(cluster, token.trim().to_owned())
     }
 
-    fn by(cluster: &Cluster, token: String) -> Caller {
+    fn with_token(cluster: &Cluster, token: String) -> Caller {
         let mut caller = Caller { id: String::new(), router: cluster.ready.routers[0].clone(), token };
         caller.id = text(&caller.ok("AccountService/GetAccount", json!({}))["person"]["id"]);
         caller
     }
 
     /// Calls a method, and returns the HTTP status and the response. Retries while the call is rate limited.
-    pub fn ask(&self, method: &str, mut request: Value) -> (u16, Value) {
+    pub fn call(&self, method: &str, mut request: Value) -> (u16, Value) {
         if METHODS[method].contains(" request_id = ") {
             request["requestId"] = request_id().into();
         }
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TEST_TIMEOUT;
         loop {
-            let answer = http_at(&self.router, "POST", &format!("/v1/call/{method}"), &self.token, &request);
-            if answer.0 != 429 || Instant::now() > deadline {
-                return answer;
+            let response = http_at(&self.router, "POST", &format!("/v1/call/{method}"), &self.token, &request);
+            if response.0 != 429 || Instant::now() > deadline {
+                return response;
             }
             std::thread::sleep(Duration::from_millis(100));
         }
@@ -86,14 +86,14 @@ impl Caller {
     /// Calls a method that must succeed, and returns the response.
     #[track_caller]
     pub fn ok(&self, method: &str, request: Value) -> Value {
-        let (status, answer) = self.ask(method, request);
-        assert_eq!(status, 200, "{method}: {answer}");
-        answer
+        let (status, response) = self.call(method, request);
+        assert_eq!(status, 200, "{method}: {response}");
+        response
     }
 
     /// Calls a method, and returns the refusal's reason, or an empty string on success.
     pub fn refusal(&self, method: &str, request: Value) -> String {
-        match self.ask(method, request) {
+        match self.call(method, request) {
             (200, _) => String::new(),
             (_, refused) => text(&refused["details"][0]["reason"]),
         }
@@ -111,13 +111,13 @@ impl Caller {
 
     /// Sends a message, and returns its seq.
     #[track_caller]
-    pub fn say(&self, room: &str, said: &str) -> String {
-        text(&self.ok("MessageService/SendMessage", json!({"room": room, "text": said}))["commit"]["seq"])
+    pub fn say(&self, room: &str, message: &str) -> String {
+        text(&self.ok("MessageService/SendMessage", json!({"room": room, "text": message}))["commit"]["seq"])
     }
 
     /// Returns whether the room's history contains `words`.
     #[track_caller]
-    pub fn reads(&self, room: &str, words: &str) -> bool {
+    pub fn history_contains(&self, room: &str, words: &str) -> bool {
         self.ok("MessageService/ListHistory", json!({"room": room})).to_string().contains(words)
     }
 }

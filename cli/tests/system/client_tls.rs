@@ -48,13 +48,13 @@ fn cli_commands_connect_to_a_router_over_tls() {
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let begun = std::time::Instant::now();
     let output = command(&router, &["send", room, "trusting whom?"]).output().unwrap();
-    let said = String::from_utf8_lossy(&output.stderr).into_owned();
-    assert!(!output.status.success() && said.contains("--ca"), "{said}");
+    let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
+    assert!(!output.status.success() && stderr.contains("--ca"), "{stderr}");
     assert!(begun.elapsed() < within(std::time::Duration::from_secs(20)), "an untrusted certificate fails fast");
 }
 
 /// Opens a TLS connection to one of the router's URLs, offering the given ALPN protocols.
-async fn connect(router: &TlsRouter, url: &str, speaks: &[&[u8]]) -> TlsStream<TcpStream> {
+async fn connect(router: &TlsRouter, url: &str, protocols: &[&[u8]]) -> TlsStream<TcpStream> {
     let address = url.split("//").nth(1).unwrap().split('/').next().unwrap();
     let mut roots = RootCertStore::empty();
     roots.add(CertificateDer::from_pem_slice(router.authority.pem().as_bytes()).unwrap()).unwrap();
@@ -63,7 +63,7 @@ async fn connect(router: &TlsRouter, url: &str, speaks: &[&[u8]]) -> TlsStream<T
         .unwrap()
         .with_root_certificates(roots)
         .with_no_client_auth();
-    config.alpn_protocols = speaks.iter().map(|name| name.to_vec()).collect();
+    config.alpn_protocols = protocols.iter().map(|name| name.to_vec()).collect();
     let tcp = TcpStream::connect(address).await.unwrap();
     let name = ServerName::try_from("127.0.0.1").unwrap();
     TlsConnector::from(Arc::new(config)).connect(name, tcp).await.unwrap()
@@ -92,9 +92,9 @@ async fn websocket_connects_to_a_router_over_tls() {
     let hello = Hello { token: shared().token("alice"), ..Hello::default() };
     let hello = json::encode(&ConnectRequest { frame: Some(Up::Hello(hello)) }).unwrap();
     socket.send(Message::text(hello)).await.unwrap();
-    let answer = socket.next().await.unwrap().unwrap().into_text().unwrap();
-    let answer: ConnectResponse = json::decode(&answer).unwrap();
-    assert!(matches!(answer.frame, Some(Down::Welcome(_))), "{answer:?}");
+    let response = socket.next().await.unwrap().unwrap().into_text().unwrap();
+    let response: ConnectResponse = json::decode(&response).unwrap();
+    assert!(matches!(response.frame, Some(Down::Welcome(_))), "{response:?}");
 }
 
 // Promise links-are-encrypted.
@@ -120,11 +120,11 @@ fn plaintext_outside_loopback_requires_allow_plaintext() {
         (["--jwks", "http://keys.example/jwks"], "jwks"),
     ] {
         let output = ExtraRouter::command(cluster, &args).output().unwrap();
-        let said = String::from_utf8_lossy(&output.stderr).into_owned();
-        assert!(!output.status.success() && said.contains(setting) && said.contains("allow_plaintext"), "{said}");
+        let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
+        assert!(!output.status.success() && stderr.contains(setting) && stderr.contains("allow_plaintext"), "{stderr}");
     }
-    let asked_for = ExtraRouter::start(cluster, &["--grpc-listen", "0.0.0.0:0", "--allow-plaintext"]);
-    let url = asked_for.router.grpc.replace("0.0.0.0", "127.0.0.1");
+    let plaintext_router = ExtraRouter::start(cluster, &["--grpc-listen", "0.0.0.0:0", "--allow-plaintext"]);
+    let url = plaintext_router.router.grpc.replace("0.0.0.0", "127.0.0.1");
     let output = cluster.command("alice", 0, &["room", "list"]).env("HANSARD_ROUTER", url).output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
 }

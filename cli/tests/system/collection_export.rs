@@ -10,22 +10,22 @@ use hansard_client::Draft;
 use hansard_client::v1::{Role, SetProfileRequest, Visibility};
 use serde_json::json;
 
-use crate::audit::by_two;
-use crate::evidence::reads;
+use crate::audit::run_and_approve;
+use crate::evidence::read_with_python;
 use crate::harness::{Browser, eventually, hansard, request_id, shared};
-use crate::talk::client;
+use crate::traffic::client;
 
-fn said(output: &Output) -> String {
+fn output_text(output: &Output) -> String {
     String::from_utf8_lossy(&[&output.stdout[..], &output.stderr].concat()).into_owned()
 }
 
 /// Returns the paths and contents of all files under a folder, including decoded Base64 e-mail parts.
-fn all(folder: &Path) -> String {
+fn all_text(folder: &Path) -> String {
     let mut text = String::new();
     for entry in fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()) {
         text += &format!("{}\n", entry.display());
         if entry.is_dir() {
-            text += &all(&entry);
+            text += &all_text(&entry);
             continue;
         }
         let file = String::from_utf8_lossy(&fs::read(&entry).unwrap()).into_owned();
@@ -49,28 +49,28 @@ async fn masked_content_appears_in_no_export_format() {
     fay.edit(&room, offer, &format!("I offer 1.42, as {secret}")).await.expect("edited");
     let [opinion, list] = [&*secret, "apples 1.60"];
     let mut draft = Draft::new("Both are here");
-    for (name, held) in [(format!("{secret}.txt"), opinion), ("list.txt".to_owned(), list)] {
-        draft = draft.attaching(fay.upload(&name, &mut Cursor::new(held.to_owned())).await.expect("uploaded"));
+    for (name, content) in [(format!("{secret}.txt"), opinion), ("list.txt".to_owned(), list)] {
+        draft = draft.attaching(fay.upload(&name, &mut Cursor::new(content.to_owned())).await.expect("uploaded"));
     }
     let files = fay.send_draft(&room, &draft).await.expect("sent").seq;
     let late = client(cluster, &format!("late-{}", request_id())).await;
     fay.invite(&room, &late.person(), Role::Member).await.expect("invited");
     // A file without a verdict is left out of an export.
-    let place = tempfile::tempdir().unwrap();
-    let (got, second) = (place.path().join("got").display().to_string(), files.to_string());
+    let dir = tempfile::tempdir().unwrap();
+    let (got, second) = (dir.path().join("got").display().to_string(), files.to_string());
     let get = ["file", "get", &room, &second, "--number", "2", "--to", &got];
     eventually("the last file can be opened", || cluster.try_run(&writer, 0, &get).status.success()).await;
     cluster.run("alice", 0, &["audit", "case", "open", &case, "An offer"]);
-    by_two(cluster, &["audit", "scope", "give", &auditor, "--case", &case, "--room", &room]);
-    let look = ["--case", &case, "--reason", "production"];
-    let run = |args: &[&str]| cluster.try_run(&auditor, 0, &[args, &look].concat());
+    run_and_approve(cluster, &["audit", "scope", "give", &auditor, "--case", &case, "--room", &room]);
+    let access_flags = ["--case", &case, "--reason", "production"];
+    let run = |args: &[&str]| cluster.try_run(&auditor, 0, &[args, &access_flags].concat());
     cluster.run(&auditor, 0, &["audit", "collection", "make", "The offer", "--case", &case]);
     let first = offer.to_string();
     let note = format!("mind {secret}");
     let added = run(&["audit", "collection", "add", "The offer", &room, "1", &first, &second, "--note", &note]);
-    assert!(added.status.success(), "{}", said(&added));
+    assert!(added.status.success(), "{}", output_text(&added));
 
-    let (list, folder) = (place.path().join("kept.csv"), place.path().join("offer"));
+    let (list, folder) = (dir.path().join("kept.csv"), dir.path().join("offer"));
     let (kept, to) = (list.display().to_string(), folder.display().to_string());
     let export = |rows: &str| {
         fs::write(&list, format!("room,seq,passage,file,ground\r\n{rows}")).unwrap();
@@ -78,15 +78,23 @@ async fn masked_content_appears_in_no_export_format() {
         run(&[&export[..], &["--format", "eml,html,rsmf", "--numbers", "ACME"]].concat())
     };
     let mistyped = export(&format!("{room},{offer},never said,,privilege\r\n"));
-    assert_eq!(mistyped.status.code(), Some(3), "{}", said(&mistyped));
-    assert!(said(&mistyped).contains("row 2: \"never said\" was not found in message"), "{}", said(&mistyped));
+    assert_eq!(mistyped.status.code(), Some(3), "{}", output_text(&mistyped));
+    assert!(
+        output_text(&mistyped).contains("row 2: \"never said\" was not found in message"),
+        "{}",
+        output_text(&mistyped)
+    );
     assert!(!folder.exists(), "nothing was written");
 
     let rows =
         format!("{room},{offer},{secret},,privilege\r\n{room},{files},,1,third person\r\n{room},1,,,privilege\r\n");
     let exported = export(&rows);
-    assert!(exported.status.success() && said(&exported).contains("1 files were omitted"), "{}", said(&exported));
-    let found = all(&folder);
+    assert!(
+        exported.status.success() && output_text(&exported).contains("1 files were omitted"),
+        "{}",
+        output_text(&exported)
+    );
+    let found = all_text(&folder);
     assert!(!found.contains(&secret), "{found}");
     assert!(found.contains(&format!("X-Hansard-Later-Readers: {}", late.person())), "{found}");
     for mark in [
@@ -100,24 +108,28 @@ async fn masked_content_appears_in_no_export_format() {
     }
     assert_eq!(export(&rows).status.code(), Some(3), "an existing folder may hold unmasked content");
 
-    let certificate = place.path().join("certificate.txt");
+    let certificate = dir.path().join("certificate.txt");
     let verify = || {
         let mut verify = hansard();
         verify.args(["audit", "verify", &to, "--certificate"]).arg(&certificate).output().unwrap()
     };
     let verified = verify();
-    let told = said(&verified);
-    assert!(verified.status.success() && told.contains("these entries have masked passages"), "{told}");
-    assert!(told.contains(&format!("seq {offer} of room {room}: privilege")), "{told}");
-    assert!(told.contains("entries; the total also counts"), "{told}");
+    let report = output_text(&verified);
+    assert!(verified.status.success() && report.contains("these entries have masked passages"), "{report}");
+    assert!(report.contains(&format!("seq {offer} of room {room}: privilege")), "{report}");
+    assert!(report.contains("entries; the total also counts"), "{report}");
     let draft = fs::read_to_string(&certificate).unwrap();
     for known in ["902(13)", env!("CARGO_PKG_VERSION"), "SHA256SUMS", "+", "masked", "Signature: ____"] {
         assert!(draft.contains(known), "{known}: {draft}");
     }
     assert_eq!(verify().status.code(), Some(3), "an existing certificate is not overwritten");
-    let read = reads(&folder);
-    assert!(read.status.success() && said(&read).contains("4 of them have blackened passages"), "{}", said(&read));
-    let original = said(&run(&["audit", "versions", &room, &first]));
+    let read = read_with_python(&folder);
+    assert!(
+        read.status.success() && output_text(&read).contains("4 of them have blackened passages"),
+        "{}",
+        output_text(&read)
+    );
+    let original = output_text(&run(&["audit", "versions", &room, &first]));
     assert!(original.contains(&secret), "the audit log keeps the original: {original}");
 }
 
@@ -141,39 +153,38 @@ async fn router_archive_matches_the_cli_export() {
     gus.set_profile(SetProfileRequest { name: Some("Gus Later".to_owned()), ..Default::default() })
         .await
         .expect("named");
-    let (place, case) = (tempfile::tempdir().unwrap(), request_id());
-    let (got, first, second) =
-        (place.path().join("got").display().to_string(), offer.to_string(), with_file.to_string());
+    let (dir, case) = (tempfile::tempdir().unwrap(), request_id());
+    let (got, first, second) = (dir.path().join("got").display().to_string(), offer.to_string(), with_file.to_string());
     let get = ["file", "get", &room, &second, "--to", &got];
     eventually("the file can be opened", || cluster.try_run(&writer, 0, &get).status.success()).await;
     cluster.run("alice", 0, &["audit", "case", "open", &case, "An offer"]);
-    by_two(cluster, &["audit", "scope", "give", &auditor, "--case", &case, "--room", &room]);
+    run_and_approve(cluster, &["audit", "scope", "give", &auditor, "--case", &case, "--room", &room]);
     let run = |args: &[&str]| cluster.run(&auditor, 0, &[args, &["--case", &case, "--reason", "production"]].concat());
     cluster.run(&auditor, 0, &["audit", "collection", "make", "The offer", "--case", &case]);
     run(&["audit", "collection", "add", "The offer", &room, &first, &second, "--note", "the price"]);
-    let (written, saved) = (place.path().join("written"), place.path().join("the-offer"));
+    let (written, saved) = (dir.path().join("written"), dir.path().join("the-offer"));
     let export = ["audit", "export", "--collection", "The offer", "--folder", written.to_str().unwrap(), "--files"];
     run(&[&export[..], &["--format", "eml,html,rsmf", "--numbers", "ACME"]].concat());
 
-    let archive = place.path().join("archive.zip");
-    let ask = |who: &str, blacken: Option<&str>| {
+    let archive = dir.path().join("archive.zip");
+    let download = |who: &str, mask: Option<&str>| {
         let body = json!({
             "case": case, "reason": "production", "collection": "The offer", "formats": ["eml", "html", "rsmf"], "files": true,
-            "numbers": "ACME", "blacken": blacken,
+            "numbers": "ACME", "blacken": mask,
         });
         let (bearer, site) = (format!("authorization: Bearer {}", cluster.token(who)), &cluster.ready.routers[0].url);
         let url = format!("{site}/v1/collections/archive");
-        Browser::new().ask(&["-H", &bearer, "-d", &body.to_string(), "-o", archive.to_str().unwrap(), &url])
+        Browser::new().request(&["-H", &bearer, "-d", &body.to_string(), "-o", archive.to_str().unwrap(), &url])
     };
-    assert_eq!(ask(&reader, None).code, 404, "the reader has no such collection");
-    assert_eq!(ask(&auditor, Some("room,seq")).code, 400);
+    assert_eq!(download(&reader, None).code, 404, "the reader has no such collection");
+    assert_eq!(download(&auditor, Some("room,seq")).code, 400);
     assert!(fs::read_to_string(&archive).unwrap().contains("row 1: the column `ground` is missing"));
-    let answer = ask(&auditor, None);
-    assert_eq!((answer.code, answer.header("hansard-files-left-out")), (200, vec!["0"]), "{answer:?}");
-    let unpacked = Command::new("python3").args(["-m", "zipfile", "-e"]).arg(&archive).arg(place.path()).output();
+    let response = download(&auditor, None);
+    assert_eq!((response.code, response.header("hansard-files-left-out")), (200, vec!["0"]), "{response:?}");
+    let unpacked = Command::new("python3").args(["-m", "zipfile", "-e"]).arg(&archive).arg(dir.path()).output();
     assert!(unpacked.unwrap().status.success());
     let verified = hansard().args(["audit", "verify"]).arg(&saved).output().unwrap();
-    assert!(verified.status.success() && reads(&saved).status.success(), "{}", said(&verified));
+    assert!(verified.status.success() && read_with_python(&saved).status.success(), "{}", output_text(&verified));
 
     // The audit log has grown between the two exports, so their proofs differ.
     let sums = |folder: &Path| {

@@ -58,8 +58,8 @@ fn every_command_for_rooms_and_messages_works() {
     };
     run("alice", 1, &["room", "invite", &room, "bob"]);
     run("alice", 0, &["room", "role", &room, "bob", "owner"]);
-    let said = json(&run("bob", 1, &["send", &room, "first"]));
-    let seq = number(&said["seq"]).to_string();
+    let sent = json(&run("bob", 1, &["send", &room, "first"]));
+    let seq = number(&sent["seq"]).to_string();
     run("bob", 0, &["edit", &room, &seq, "first, edited"]);
     run("bob", 0, &["redact", &room, &seq]);
     assert_eq!(run("alice", 0, &["room", "members", &room]).lines().count(), 2);
@@ -117,9 +117,9 @@ fn misspelt_name_does_not_create_a_user() {
         &["dm", "bbo"],
     ] {
         let refused = cluster.try_run("alice", 0, args);
-        let said = String::from_utf8_lossy(&refused.stderr);
-        assert_eq!(refused.status.code(), Some(6), "{args:?}: {said}");
-        assert!(said.contains("user \"bbo\" not found"), "{args:?}: {said}");
+        let stderr = String::from_utf8_lossy(&refused.stderr);
+        assert_eq!(refused.status.code(), Some(6), "{args:?}: {stderr}");
+        assert!(stderr.contains("user \"bbo\" not found"), "{args:?}: {stderr}");
     }
     assert!(!cluster.run("alice", 1, &["people"]).contains("bbo"));
     // A user who has never signed in can be invited, and with `--unseen` can have their tokens revoked.
@@ -138,8 +138,8 @@ fn default_output_is_human_readable() {
     let history = cluster.run("alice", 0, &["history", &room]);
     assert!(history.contains("alice") && history.contains("for human eyes"), "{history}");
     let older = cluster.try_run("alice", 0, &["history", &room, "--max-staleness", "0.5"]);
-    let said = String::from_utf8_lossy(&older.stderr);
-    assert!(older.status.success() && said.starts_with("(the data is at most 0."), "{said}");
+    let stderr = String::from_utf8_lossy(&older.stderr);
+    assert!(older.status.success() && stderr.starts_with("(the data is at most 0."), "{stderr}");
     let nodes = cluster.run("alice", 0, &["cluster", "status"]);
     assert!(nodes.contains("boston") && nodes.contains("bangalore"), "{nodes}");
 }
@@ -148,16 +148,16 @@ fn default_output_is_human_readable() {
 fn errors_suggest_a_fix_and_set_the_exit_code() {
     let cluster = shared();
     let unset = hansard().args(["room", "list"]).output().unwrap();
-    let said = String::from_utf8_lossy(&unset.stderr).into_owned();
-    assert!(!unset.status.success() && said.contains("HANSARD_ROUTER"), "{said}");
+    let stderr = String::from_utf8_lossy(&unset.stderr).into_owned();
+    assert!(!unset.status.success() && stderr.contains("HANSARD_ROUTER"), "{stderr}");
     assert_eq!(hansard().args(["send"]).output().unwrap().status.code(), Some(2));
     let mut bad = cluster.command("alice", 0, &["room", "list"]);
     let refused = bad.env("HANSARD_TOKEN", "nonsense").output().unwrap();
     assert!(!refused.status.success());
     assert!(String::from_utf8_lossy(&refused.stderr).contains("token"));
     let refused = cluster.try_run("bob", 0, &["token", "revoke", "--id", "x"]);
-    let said = String::from_utf8_lossy(&refused.stderr).into_owned();
-    assert!(refused.status.code() == Some(3) && said.contains("use a token with the role \"operator\""), "{said}");
+    let stderr = String::from_utf8_lossy(&refused.stderr).into_owned();
+    assert!(refused.status.code() == Some(3) && stderr.contains("use a token with the role \"operator\""), "{stderr}");
     for shell in ["bash", "zsh", "fish"] {
         assert!(hansard().args(["completions", shell]).output().unwrap().stdout.len() > 1_000);
     }

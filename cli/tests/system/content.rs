@@ -12,16 +12,16 @@ use hansard_client::{
 use serde_json::json;
 
 use crate::{
-    audit::{by_two, reason},
-    harness::{Cluster, PATIENCE, eventually, request_id},
+    audit::{reason, run_and_approve},
+    harness::{Cluster, TEST_TIMEOUT, eventually, request_id},
     people::http,
-    policy::{put_up, staff},
-    talk::client,
+    policy::{activate_policy, provision_groups},
+    traffic::client,
 };
 
 const CARD: &str = "4111 1111 1111 1111";
 
-const BOOK: &str = r#"
+const POLICY: &str = r#"
 [segments.traders]
 groups = ["Traders"]
 
@@ -58,7 +58,7 @@ share = 100
 async fn room(cluster: &Cluster, ann: &Client, ben: &Client) -> String {
     let room = ann.create_room("plans", "", Visibility::Private).await.expect("a room").id;
     ann.invite(&room, &ben.person(), Role::Member).await.expect("invited");
-    put_up(cluster, BOOK);
+    activate_policy(cluster, POLICY);
     eventually("the leader enforces the policy", || {
         let sent = cluster.try_run("ann", 0, &["send", &room, "is ORD-1 through?"]);
         String::from_utf8_lossy(&sent.stderr).contains("order desk")
@@ -67,7 +67,7 @@ async fn room(cluster: &Cluster, ann: &Client, ben: &Client) -> String {
     room
 }
 
-async fn said(who: &Client, room: &str) -> Vec<Event> {
+async fn posted_messages(who: &Client, room: &str) -> Vec<Event> {
     let page = who.history(room, 0, 0, 1_000).await.expect("a page");
     page.events.into_iter().filter(|event| !event.text.is_empty() && !event.text.contains("ORD-1")).collect()
 }
@@ -77,7 +77,7 @@ async fn said(who: &Client, room: &str) -> Vec<Event> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn content_rules_apply_to_every_way_of_sending_text() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1"]);
-    staff(&cluster, &[("Traders", &["tess"])]);
+    provision_groups(&cluster, &[("Traders", &["tess"])]);
     let (ann, ben) = (client(&cluster, "ann").await, client(&cluster, "ben").await);
     let room = room(&cluster, &ann, &ben).await;
     let hello = ann.send(&room, "hello").await.expect("no rule matches").seq;
@@ -90,39 +90,51 @@ async fn content_rules_apply_to_every_way_of_sending_text() {
         ("Falcon", "CONFIRM", "Is it meant for all of them?"),
         ("ORD-77", "CONTENT_REFUSED", "Orders go by the order desk."),
     ] {
-        let told = |error: ClientError| {
-            let said = error.to_string();
-            assert!(said.contains(note) && !said.contains(text), "{said}");
+        let checked_reason = |error: ClientError| {
+            let message = error.to_string();
+            assert!(message.contains(note) && !message.contains(text), "{message}");
             error.reason().unwrap_or_default().to_owned()
         };
-        assert_eq!(ann.send(&room, text).await.map_err(told).map(drop), Err(why.to_owned()));
+        assert_eq!(ann.send(&room, text).await.map_err(checked_reason).map(drop), Err(why.to_owned()));
         assert_eq!(
-            ann.edit(&room, hello, text).await.map_err(told).map(drop),
+            ann.edit(&room, hello, text).await.map_err(checked_reason).map(drop),
             Err(why.to_owned()),
             "an edit of {text}"
         );
-        assert_eq!(ann.set_topic(&room, text).await.map_err(told).map(drop), Err(why.to_owned()), "the topic {text}");
+        assert_eq!(
+            ann.set_topic(&room, text).await.map_err(checked_reason).map(drop),
+            Err(why.to_owned()),
+            "the topic {text}"
+        );
         let named = ann.create_room(text, "", Visibility::Private).await;
-        assert_eq!(named.map_err(told).map(drop), Err(why.to_owned()), "the name {text}");
-        let (status, answer) = by_http(text, false);
-        let answer = answer.to_string();
-        assert!(status >= 400 && answer.contains(why) && answer.contains(note) && !answer.contains(text), "{answer}");
+        assert_eq!(named.map_err(checked_reason).map(drop), Err(why.to_owned()), "the name {text}");
+        let (status, response) = by_http(text, false);
+        let response = response.to_string();
+        assert!(
+            status >= 400 && response.contains(why) && response.contains(note) && !response.contains(text),
+            "{response}"
+        );
     }
-    assert_eq!(reason(ann.react(&room, hello, "falcon", false).await), "CONTENT_REFUSED", "a reaction cannot be confirmed");
+    assert_eq!(
+        reason(ann.react(&room, hello, "falcon", false).await),
+        "CONTENT_REFUSED",
+        "a reaction cannot be confirmed"
+    );
     ann.send_draft(&room, &Draft::new("Falcon, yes").confirmed()).await.expect("Ann confirms the warning");
     assert_eq!(by_http("Falcon, too", true).0, 200);
     ann.send(&room, "a gift for you").await.expect("the rule only logs the message");
-    let texts: Vec<String> = said(&ben, &room).await.into_iter().map(|event| event.text).collect();
+    let texts: Vec<String> = posted_messages(&ben, &room).await.into_iter().map(|event| event.text).collect();
     assert_eq!(texts, ["hello", "Falcon, yes", "Falcon, too", "a gift for you"]);
     let why = cluster.run("alice", 0, &["policy", "explain", &ann.person(), &ben.person()]);
     assert!(why.contains("Cards") && why.contains("hold"), "{why}");
     let worker = cluster.data().join("dev/worker.toml");
-    let book = cluster.data().join("book.toml");
-    let tried = crate::harness::hansard().args(["policy", "rehearse"]).arg(book).arg("--config").arg(worker).output();
-    let tried = String::from_utf8(tried.unwrap().stdout).unwrap();
+    let policy = cluster.data().join("book.toml");
+    let dry_run =
+        crate::harness::hansard().args(["policy", "rehearse"]).arg(policy).arg("--config").arg(worker).output();
+    let dry_run = String::from_utf8(dry_run.unwrap().stdout).unwrap();
     assert!(
-        tried.lines().any(|line| line.contains("Projects") && line.contains("ask") && line.contains('2')),
-        "{tried}"
+        dry_run.lines().any(|line| line.contains("Projects") && line.contains("ask") && line.contains('2')),
+        "{dry_run}"
     );
 }
 
@@ -131,19 +143,19 @@ async fn content_rules_apply_to_every_way_of_sending_text() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn held_message_is_posted_once_when_a_reviewer_releases_it() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1"]);
-    staff(&cluster, &[("Traders", &["ben"])]);
+    provision_groups(&cluster, &[("Traders", &["ben"])]);
     let (ann, ben, rita) =
         (client(&cluster, "ann").await, client(&cluster, "ben").await, client(&cluster, "rita").await);
     let room = room(&cluster, &ann, &ben).await;
     cluster.run("alice", 0, &["audit", "case", "open", "7", "Supervision"]);
-    by_two(&cluster, &["audit", "scope", "give", "rita", "--case", "7", "--room", &room]);
+    run_and_approve(&cluster, &["audit", "scope", "give", "rita", "--case", "7", "--room", &room]);
     assert_eq!(reason(ann.send(&room, format!("pay with {CARD}")).await), "HELD_FOR_REVIEW");
     ben.send(&room, "what a trader says").await.expect("sent");
-    assert_eq!(said(&ben, &room).await.len(), 1, "a held message is not visible");
+    assert_eq!(posted_messages(&ben, &room).await.len(), 1, "a held message is not visible");
 
-    let look = Some(Look { case: "7".into(), reason: "every morning".into() });
+    let access = Some(Look { case: "7".into(), reason: "every morning".into() });
     let list = async |who: &Client, decided| {
-        let request = ListReviewsRequest { look: look.clone(), decided, ..Default::default() };
+        let request = ListReviewsRequest { look: access.clone(), decided, ..Default::default() };
         who.reviews(&request).await.map(|page| page.items)
     };
     assert_eq!(reason(list(&ben, false).await), "CASE_UNKNOWN");
@@ -155,8 +167,8 @@ async fn held_message_is_posted_once_when_a_reviewer_releases_it() {
 
     let decide = async |request: RequestId, item: &ReviewItem, decision: ReviewDecision| {
         let (id, case, note) = (item.id.clone(), "7".to_owned(), "the card is a test number".to_owned());
-        let request_of = DecideReviewRequest { id, case, note, decision: decision.into(), ..Default::default() };
-        rita.with_request_id(request).decide_review(request_of).await
+        let body = DecideReviewRequest { id, case, note, decision: decision.into(), ..Default::default() };
+        rita.with_request_id(request).decide_review(body).await
     };
     let request = RequestId::fresh();
     let first: DecideReviewResponse = decide(request, held, ReviewDecision::Released).await.expect("released");
@@ -165,7 +177,7 @@ async fn held_message_is_posted_once_when_a_reviewer_releases_it() {
         assert_eq!(reason(decide(RequestId::fresh(), held, decision).await), "REVIEW_DECIDED");
     }
     decide(RequestId::fresh(), drawn, ReviewDecision::Seen).await.expect("seen");
-    let events = said(&ben, &room).await;
+    let events = posted_messages(&ben, &room).await;
     let [_, released] = &events[..] else { panic!("expected one released message: {events:?}") };
     assert_eq!((released.sender.as_str(), released.released_by.as_str()), (&ann.person()[..], &rita.person()[..]));
     assert_eq!((Some(released.seq), released.written), (first.commit.map(|at| at.seq), held.written));
@@ -183,11 +195,12 @@ async fn held_message_is_posted_once_when_a_reviewer_releases_it() {
     let sent = send.env("HANSARD_TOKEN", token.trim()).output().unwrap();
     assert!(String::from_utf8_lossy(&sent.stderr).contains("Compliance looks at it."), "{sent:?}");
     let dana = client(&cluster, "dana").await;
-    by_two(&cluster, &["audit", "scope", "give", "dana", "--case", "7", "--room", &room]);
-    let (hers, theirs) = (list(&rita, false).await.expect("in scope"), list(&dana, false).await.expect("in scope"));
-    assert_eq!((hers.len(), theirs.len()), (0, 1), "{hers:?} {theirs:?}");
-    assert_eq!(theirs[0].writer, robot);
-    assert_eq!(reason(decide(RequestId::fresh(), &theirs[0], ReviewDecision::Released).await), "REVIEW_UNKNOWN");
+    run_and_approve(&cluster, &["audit", "scope", "give", "dana", "--case", "7", "--room", &room]);
+    let (for_rita, for_dana) =
+        (list(&rita, false).await.expect("in scope"), list(&dana, false).await.expect("in scope"));
+    assert_eq!((for_rita.len(), for_dana.len()), (0, 1), "{for_rita:?} {for_dana:?}");
+    assert_eq!(for_dana[0].writer, robot);
+    assert_eq!(reason(decide(RequestId::fresh(), &for_dana[0], ReviewDecision::Released).await), "REVIEW_UNKNOWN");
 }
 
 // Promise erased-is-gone: Legal holds, retention and erasure also apply to held messages that were never posted, and to
@@ -195,15 +208,15 @@ async fn held_message_is_posted_once_when_a_reviewer_releases_it() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn held_messages_are_subject_to_erasure_and_retention() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1"]);
-    staff(&cluster, &[("Traders", &["tess"])]);
+    provision_groups(&cluster, &[("Traders", &["tess"])]);
     let (ann, ben, rita) =
         (client(&cluster, "ann").await, client(&cluster, "ben").await, client(&cluster, "rita").await);
     let room = room(&cluster, &ann, &ben).await;
     cluster.run("alice", 0, &["audit", "case", "open", "7", "Supervision"]);
-    by_two(&cluster, &["audit", "scope", "give", "rita", "--case", "7", "--room", &room]);
+    run_and_approve(&cluster, &["audit", "scope", "give", "rita", "--case", "7", "--room", &room]);
     let list = async |decided| {
-        let look = Some(Look { case: "7".into(), reason: "every morning".into() });
-        let request = ListReviewsRequest { look, decided, ..Default::default() };
+        let access = Some(Look { case: "7".into(), reason: "every morning".into() });
+        let request = ListReviewsRequest { look: access, decided, ..Default::default() };
         rita.reviews(&request).await.expect("in scope").items
     };
     let file = ann.upload("card.txt", &mut Cursor::new("a card")).await.expect("uploaded");
@@ -225,8 +238,8 @@ async fn held_messages_are_subject_to_erasure_and_retention() {
     let (left, rejected) = (list(false).await, list(true).await);
     assert_eq!(left.iter().map(|item| item.writer.clone()).collect::<Vec<_>>(), [ben.person()]);
     assert_eq!((rejected[0].text.as_str(), rejected[0].decision()), ("", ReviewDecision::Rejected));
-    by_two(&cluster, &["audit", "retention", "set", "1s"]);
-    let until = tokio::time::Instant::now() + PATIENCE;
+    run_and_approve(&cluster, &["audit", "retention", "set", "1s"]);
+    let until = tokio::time::Instant::now() + TEST_TIMEOUT;
     while !list(false).await.is_empty() {
         assert!(tokio::time::Instant::now() < until, "retention removes unreviewed messages");
         tokio::time::sleep(std::time::Duration::from_millis(200)).await;

@@ -54,7 +54,7 @@ async fn reconnecting_client_gets_missed_events_once_then_live_events(over: Over
     }
     let texts: Vec<String> = bob.events(&room, 3, 60).await.into_iter().map(|event| event.text).collect();
     assert_eq!(texts, (3..=60).map(|n| n.to_string()).collect::<Vec<_>>());
-    assert!(bob.heard(&room).await.is_empty(), "nothing twice");
+    assert!(bob.drain_items(&room).await.is_empty(), "nothing twice");
 }
 
 async fn resuming_from_a_cursor_under_load_misses_no_event(over: Over) {
@@ -64,8 +64,8 @@ async fn resuming_from_a_cursor_under_load_misses_no_event(over: Over) {
     let mut bob = Person::connect(cluster, over, 1, "bob").await;
     bob.join(&room).await;
     const LAST: u64 = 402;
-    let said = Arc::clone(&room);
-    let talk = tokio::spawn(async move { while alice.say(&said, "on and on").await.seq < LAST {} });
+    let target = Arc::clone(&room);
+    let sender = tokio::spawn(async move { while alice.say(&target, "on and on").await.seq < LAST {} });
     // Bob repeatedly reconnects from his cursor while Alice sends. He must receive each seq exactly once.
     let mut cursor = 0;
     let mut visit = 0;
@@ -76,7 +76,7 @@ async fn resuming_from_a_cursor_under_load_misses_no_event(over: Over) {
         who.events(&room, cursor + 1, until).await;
         cursor = until;
     }
-    talk.await.unwrap();
+    sender.await.unwrap();
 }
 
 async fn slow_reader_delays_no_other_client_and_misses_nothing(over: Over) {

@@ -31,8 +31,8 @@ fn a_dead_child_stays_down_until_it_is_restarted() {
     let room = cluster.run("alice", 0, &["room", "create", "two of three", "--output", "json"]);
     assert!(room.contains("\"id\""));
     let status = hansard().args(["dev", "status", "--data"]).arg(cluster.data()).output().unwrap();
-    let said = String::from_utf8_lossy(&status.stdout).into_owned();
-    assert!(said.contains("node2") && said.contains("down"), "{said}");
+    let printed = String::from_utf8_lossy(&status.stdout).into_owned();
+    assert!(printed.contains("node2") && printed.contains("down"), "{printed}");
     cluster.restart_child("node2");
     let status = hansard().args(["dev", "status", "--data"]).arg(cluster.data()).output().unwrap();
     assert!(!String::from_utf8_lossy(&status.stdout).contains("down"));
@@ -51,7 +51,7 @@ fn wait_returns_only_after_every_running_process_has_caught_up() {
     cluster.signal(router.pid, "CONT");
     assert!(revoked.status.success(), "{revoked:?}");
     assert!(!waited.status.success() && String::from_utf8_lossy(&waited.stderr).contains("router2"), "{waited:?}");
-    end(&cluster, "node3");
+    kill_and_wait(&cluster, "node3");
     cluster.wait_applied();
     assert!(revision() > before);
 }
@@ -84,7 +84,7 @@ fn pid(cluster: &Cluster, name: &str) -> u64 {
     children.filter(|child| child["name"] == name).find_map(|child| child["pid"].as_u64()).unwrap()
 }
 
-fn end(cluster: &Cluster, name: &str) {
+fn kill_and_wait(cluster: &Cluster, name: &str) {
     cluster.kill(pid(cluster, name).try_into().unwrap());
     while pid(cluster, name) != 0 {
         std::thread::sleep(std::time::Duration::from_millis(20));
@@ -98,10 +98,10 @@ fn node_with_stale_data_starts_only_with_rejoin() {
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "1"]);
     let (id, data) = (cluster.ready.nodes[1].id.to_string(), &cluster.ready.nodes[1].data);
     let older = data.with_file_name("older");
-    end(&cluster, "node2");
+    kill_and_wait(&cluster, "node2");
     assert!(std::process::Command::new("cp").arg("-a").args([data, &older]).status().unwrap().success());
     cluster.restart_child("node2");
-    end(&cluster, "node2");
+    kill_and_wait(&cluster, "node2");
     std::fs::rename(data, data.with_file_name("newest")).unwrap();
     std::fs::rename(&older, data).unwrap();
     let restart = |more: &[&str]| {
@@ -109,9 +109,9 @@ fn node_with_stale_data_starts_only_with_rejoin() {
         let output = output.unwrap();
         (output.status.success(), String::from_utf8(output.stderr).unwrap())
     };
-    let (started, said) = restart(&[]);
-    assert!(!started && said.contains("older copy") && said.contains(&format!("--rejoin {id}")), "{said}");
-    let (started, said) = restart(&["--rejoin", &id]);
-    assert!(started, "{said}");
+    let (started, printed) = restart(&[]);
+    assert!(!started && printed.contains("older copy") && printed.contains(&format!("--rejoin {id}")), "{printed}");
+    let (started, printed) = restart(&["--rejoin", &id]);
+    assert!(started, "{printed}");
     assert!(data.join(format!("kept-{id}")).is_dir());
 }

@@ -15,8 +15,8 @@ use crate::harness::{Cluster, eventually, get, hansard, metric};
 /// accordingly.
 fn local(args: &[&str], data: &Path) -> (bool, String) {
     let output = hansard().args(args).arg("--data").arg(data).output().unwrap();
-    let said = if output.status.success() { output.stdout } else { output.stderr };
-    (output.status.success(), String::from_utf8(said).unwrap())
+    let printed = if output.status.success() { output.stdout } else { output.stderr };
+    (output.status.success(), String::from_utf8(printed).unwrap())
 }
 
 // Promise status-is-true: Operators can see the cluster's status without a quorum, and a node's status on its own
@@ -28,8 +28,8 @@ async fn status_and_debug_bundle_work_without_a_quorum() {
     assert!(room.contains("\"id\""), "{room}");
     let [survivor, dead, other] = &cluster.ready.nodes[..] else { panic!("three nodes") };
     eventually("the node is healthy", || {
-        let (answered, whole) = local(&["node", "status"], &survivor.data);
-        answered && whole.contains("node node1") && whole.contains("\nready") && !whole.contains(" NO ")
+        let (succeeded, healthy) = local(&["node", "status"], &survivor.data);
+        succeeded && healthy.contains("node node1") && healthy.contains("\nready") && !healthy.contains(" NO ")
     })
     .await;
 
@@ -46,15 +46,18 @@ async fn status_and_debug_bundle_work_without_a_quorum() {
     };
     assert_eq!((names(true), names(false)), (vec!["node1"], vec!["node2", "node3"]));
 
-    let (answered, alone) = local(&["node", "status"], &survivor.data);
-    assert!(answered && alone.contains(" NO "), "{alone}");
-    let (answered, jobs) = local(&["node", "status", "--jobs"], &survivor.data);
+    let (succeeded, isolated) = local(&["node", "status"], &survivor.data);
+    assert!(succeeded && isolated.contains(" NO "), "{isolated}");
+    let (succeeded, jobs) = local(&["node", "status", "--jobs"], &survivor.data);
     let balance = jobs.lines().find(|line| line.contains("leader-balance"));
-    assert!(answered && balance.is_some_and(|line| line.contains(" s ")), "{jobs}");
+    assert!(succeeded && balance.is_some_and(|line| line.contains(" s ")), "{jobs}");
     assert!(get(&survivor.metrics, "/jobs").unwrap().contains("\nleader-balance "));
     assert!(get(router, "/jobs").unwrap().contains("\nrefusals "));
-    let (answered, said) = local(&["node", "status"], &dead.data);
-    assert!(!answered && said.contains("no node is running on") && said.contains(&dead.id.to_string()), "{said}");
+    let (succeeded, printed) = local(&["node", "status"], &dead.data);
+    assert!(
+        !succeeded && printed.contains("no node is running on") && printed.contains(&dead.id.to_string()),
+        "{printed}"
+    );
 
     let logs = cluster.data().join("logs/router1.log");
     let mut command = cluster.command("alice", 0, &["debug", "bundle", "--metrics", router, "--log"]);
@@ -76,7 +79,7 @@ async fn status_and_debug_bundle_work_without_a_quorum() {
 fn logs_start_with_settings_and_have_no_errors_after_clean_stop() {
     let mut limited = Command::new("sh");
     limited.args(["-c", "ulimit -S -n 256 && exec \"$0\" \"$@\"", env!("CARGO_BIN_EXE_hansard")]);
-    let mut cluster = Cluster::start_by(limited, &["--nodes", "3", "--routers", "1"]);
+    let mut cluster = Cluster::start_with_command(limited, &["--nodes", "3", "--routers", "1"]);
     for url in [&cluster.ready.nodes[0].metrics, &cluster.ready.routers[0].metrics] {
         assert!(metric(url, "process_max_fds") > 256, "the limit is raised as far as the system allows");
     }
@@ -97,9 +100,9 @@ fn logs_start_with_settings_and_have_no_errors_after_clean_stop() {
 }
 
 /// A node process that is killed on drop.
-struct Alone(Child);
+struct ExtraNode(Child);
 
-impl Drop for Alone {
+impl Drop for ExtraNode {
     fn drop(&mut self) {
         let _ = self.0.kill();
         let _ = self.0.wait();
@@ -107,13 +110,13 @@ impl Drop for Alone {
 }
 
 /// Starts an additional node with these flags, and returns it with its metrics URL.
-async fn start_alone(cluster: &Cluster, dir: &Path, args: &[&str]) -> (Alone, String) {
+async fn start_extra_node(cluster: &Cluster, dir: &Path, args: &[&str]) -> (ExtraNode, String) {
     let log = dir.join("log");
     let mut command = hansard();
     command.args(["node", "--name", "late", "--listen", "127.0.0.1:0", "--metrics-listen", "127.0.0.1:0", "--data"]);
     command.arg(dir.join("data")).arg("--config").arg(cluster.data().join("dev/node1.toml")).args(args);
     let child = command.stdout(Stdio::null()).stderr(std::fs::File::create(&log).unwrap()).spawn().unwrap();
-    let node = Alone(child);
+    let node = ExtraNode(child);
     let mut url = None;
     let runs = || {
         let text = std::fs::read_to_string(&log).unwrap();
@@ -141,12 +144,12 @@ async fn node_distinguishes_expired_certificate_from_wrong_seed() {
     let key = KeyPair::generate().unwrap();
     std::fs::write(path("old.pem"), params.signed_by(&key, &issuer).unwrap().pem()).unwrap();
     std::fs::write(path("old.key"), key.serialize_pem()).unwrap();
-    let lacks = |url: &str| get(url, "/readyz").unwrap_or_default();
+    let readiness = |url: &str| get(url, "/readyz").unwrap_or_default();
 
     let seeds = format!("--seeds={}", cluster.ready.nodes[0].rpc);
     let args = ["--bootstrap-expect", "0", "--tls-cert", &path("old.pem"), "--tls-key", &path("old.key"), &seeds];
-    let (_node, url) = start_alone(&cluster, dir.path(), &args).await;
-    eventually("the node reports its certificate", || lacks(&url).contains("own certificate has expired")).await;
+    let (_node, url) = start_extra_node(&cluster, dir.path(), &args).await;
+    eventually("the node reports its certificate", || readiness(&url).contains("own certificate has expired")).await;
     let log = std::fs::read_to_string(path("log")).unwrap();
     assert!(log.contains("the certificate of this process has expired") && log.contains("old.pem"), "{log}");
     let page = get(&url, "/metrics").unwrap();
@@ -155,7 +158,7 @@ async fn node_distinguishes_expired_certificate_from_wrong_seed() {
 
     let other = tempfile::tempdir().unwrap();
     let args = ["--bootstrap-expect", "0", "--seeds", "127.0.0.1:1"];
-    let (_node, url) = start_alone(&cluster, other.path(), &args).await;
-    eventually("the node names the seed", || lacks(&url).contains("127.0.0.1:1: Connection refused")).await;
+    let (_node, url) = start_extra_node(&cluster, other.path(), &args).await;
+    eventually("the node names the seed", || readiness(&url).contains("127.0.0.1:1: Connection refused")).await;
     assert!(!std::fs::read_to_string(other.path().join("log")).unwrap().contains("has expired"));
 }

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use crate::{
     harness::{Browser, Cluster, Over, Person, Port, eight_days_ago, eventually, hansard, metric},
-    people::{http, provisioner},
+    people::{http, scim_token},
 };
 
 /// An SMTP server that stores the e-mails it receives.
@@ -26,45 +26,45 @@ impl MailServer {
         thread::spawn(move || {
             for stream in listener.incoming().flatten() {
                 let server = server.clone();
-                thread::spawn(move || server.talk(stream));
+                thread::spawn(move || server.serve(stream));
             }
         });
     }
 
     /// Serves one connection with just enough SMTP to receive e-mails, until the client disconnects.
-    fn talk(&self, mut stream: TcpStream) -> Option<()> {
+    fn serve(&self, mut stream: TcpStream) -> Option<()> {
         let mut lines = BufReader::new(stream.try_clone().ok()?).lines().map_while(Result::ok);
         stream.write_all(b"220 mail\r\n").ok()?;
         while let Some(line) = lines.next() {
-            let answer: &[u8] = match line.split(' ').next()?.to_ascii_uppercase().as_str() {
+            let response: &[u8] = match line.split(' ').next()?.to_ascii_uppercase().as_str() {
                 // Google's relay also rejects a generic EHLO name.
                 "EHLO" if line != "EHLO example.com" => return stream.write_all(b"421 say who you are\r\n").ok(),
                 "EHLO" => b"250-mail\r\n250 8BITMIME\r\n",
                 "DATA" => {
                     stream.write_all(b"354 send data\r\n").ok()?;
-                    let letter: Vec<String> = lines.by_ref().take_while(|line| line != ".").collect();
-                    self.0.lock().unwrap().push(letter.join("\n"));
+                    let email: Vec<String> = lines.by_ref().take_while(|line| line != ".").collect();
+                    self.0.lock().unwrap().push(email.join("\n"));
                     b"250 kept\r\n"
                 }
                 "QUIT" => return stream.write_all(b"221 bye\r\n").ok(),
                 _ => b"250 well\r\n",
             };
-            stream.write_all(answer).ok()?;
+            stream.write_all(response).ok()?;
         }
         Some(())
     }
 
     /// Returns the e-mails sent to `address`.
     fn to(&self, address: &str) -> Vec<String> {
-        let to = |letter: &&String| letter.lines().any(|line| line.starts_with("To:") && line.contains(address));
+        let to = |email: &&String| email.lines().any(|line| line.starts_with("To:") && line.contains(address));
         self.0.lock().unwrap().iter().filter(to).cloned().collect()
     }
 }
 
 /// A running `hansard worker digest`, which is killed with SIGKILL on drop.
-struct Writer(Child);
+struct DigestWorker(Child);
 
-impl Drop for Writer {
+impl Drop for DigestWorker {
     fn drop(&mut self) {
         self.0.kill().unwrap();
         self.0.wait().unwrap();
@@ -76,7 +76,7 @@ impl Drop for Writer {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn absent_user_gets_one_digest_without_message_texts() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "2"]);
-    let directory = provisioner(&cluster);
+    let directory = scim_token(&cluster);
     for name in ["ann", "ben", "cid", "dan"] {
         let user = json!({
             "userName": name, "externalId": name, "displayName": format!("{name} <b>"), "locale": "de-DE",
@@ -86,7 +86,7 @@ async fn absent_user_gets_one_digest_without_message_texts() {
     }
     let ports = [Port::reserve(), Port::reserve()];
     let [mail, metrics] = ports.each_ref().map(Port::address);
-    let write = || {
+    let start_worker = || {
         let mut command = hansard();
         command.args(["worker", "digest", "--config"]).arg(cluster.data().join("dev/worker.toml"));
         command.args([
@@ -100,7 +100,7 @@ async fn absent_user_gets_one_digest_without_message_texts() {
         ]);
         command.args(["--mail-from", "Chat <chat@example.com>", "--public-url", "https://chat.example.com"]);
         command.args(["--metrics-listen", &metrics.to_string()]).stdout(Stdio::null());
-        Writer(command.spawn().unwrap())
+        DigestWorker(command.spawn().unwrap())
     };
     let invite = |room: &str, person: &str| {
         cluster.run("alice", 0, &["room", "create", room]);
@@ -112,25 +112,25 @@ async fn absent_user_gets_one_digest_without_message_texts() {
     invite("Tunnels", "ben");
 
     // The worker retries while the mail server is unreachable.
-    let writer = write();
+    let digest_worker = start_worker();
     let failed = || metric(&format!("http://{metrics}/metrics"), "hansard_digests_failed_total");
     eventually("a delivery fails", || std::net::TcpStream::connect(metrics).is_ok() && failed() > 0).await;
     let server = MailServer::default();
     server.listen(TcpListener::bind(mail).unwrap());
     eventually("Ann gets an e-mail", || server.to("ann@example.com").len() == 1).await;
-    let letter = server.to("ann@example.com").remove(0);
-    for there in
+    let email = server.to("ann@example.com").remove(0);
+    for expected in
         ["Guten Tag ann <b>,", "- Bridges: 1 Nachricht", "<b>Bridges</b>", "ann &lt;b&gt;", "https://chat.example.com"]
     {
-        assert!(letter.contains(there), "{there}: {letter}");
+        assert!(email.contains(expected), "{expected}: {email}");
     }
-    assert!(!letter.contains("confidential text"), "{letter}");
+    assert!(!email.contains("confidential text"), "{email}");
 
     // Neither a new message nor a killed worker causes a second e-mail. Once Cid and then Dan have theirs, the worker
     // has checked every user.
-    drop(writer);
+    drop(digest_worker);
     cluster.run("alice", 0, &["send", "Bridges", "more"]);
-    let _writer = write();
+    let _worker = start_worker();
     for (room, person) in [("Roads", "cid"), ("Rails", "dan")] {
         invite(room, person);
         eventually("the other users get an e-mail", || server.to(&format!("{person}@example.com")).len() == 1).await;
@@ -148,8 +148,8 @@ async fn absent_user_gets_one_digest_without_message_texts() {
     cluster.run("alice", 0, &["send", "ben,cid", "lunch?"]);
     cluster.run("ben", 0, &["people", "digest"]);
     eventually("Ben gets an e-mail", || server.to("ben@example.com").len() == 1).await;
-    let letter = server.to("ben@example.com").remove(0);
-    assert!(letter.contains("- Subways: 1") && letter.contains("cid <b>"), "{letter}");
+    let email = server.to("ben@example.com").remove(0);
+    assert!(email.contains("- Subways: 1") && email.contains("cid <b>"), "{email}");
 }
 
 // Promise people-are-told: A reminder is e-mailed once, even if the user's devices are all off, the cluster has
@@ -157,7 +157,7 @@ async fn absent_user_gets_one_digest_without_message_texts() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn saved_message_reminder_is_emailed_once_while_offline() {
     let mut cluster = Cluster::start(&["--nodes", "1", "--routers", "2", "--shards", "2", "--no-search"]);
-    let directory = provisioner(&cluster);
+    let directory = scim_token(&cluster);
     for name in ["ann", "ben", "cid"] {
         let user = json!({"userName": name, "externalId": name, "emails": [{"value": format!("{name}@example.com")}]});
         assert_eq!(http(&cluster, "POST", "/scim/v2/Users", &directory, &user).0, 201);
@@ -190,10 +190,12 @@ async fn saved_message_reminder_is_emailed_once_while_offline() {
     let (server, listener) = (MailServer::default(), TcpListener::bind("127.0.0.1:0").unwrap());
     let mail = format!("smtp://{}", listener.local_addr().unwrap());
     server.listen(listener);
-    let _writers = ["one", "other"].map(|name| {
-        let mut writer = hansard();
-        writer.args(["worker", "digest", "--name", name, "--config"]).arg(cluster.data().join("dev/worker.toml"));
-        writer.args([
+    let _workers = ["one", "other"].map(|name| {
+        let mut digest_worker = hansard();
+        digest_worker
+            .args(["worker", "digest", "--name", name, "--config"])
+            .arg(cluster.data().join("dev/worker.toml"));
+        digest_worker.args([
             "--smtp-url",
             &mail,
             "--smtp-plaintext",
@@ -202,18 +204,18 @@ async fn saved_message_reminder_is_emailed_once_while_offline() {
             "--look-seconds",
             "1",
         ]);
-        writer.args(["--public-url", "https://chat.example.com", "--metrics-listen", "127.0.0.1:0"]);
-        Writer(writer.stdout(Stdio::null()).spawn().unwrap())
+        digest_worker.args(["--public-url", "https://chat.example.com", "--metrics-listen", "127.0.0.1:0"]);
+        DigestWorker(digest_worker.stdout(Stdio::null()).spawn().unwrap())
     });
     eventually("Ann is reminded", || !server.to("ann@example.com").is_empty()).await;
     // Once a later reminder has arrived, the workers have checked the earlier reminders again.
     cluster.run("cid", 0, &["save", "Bridges", "5", "--remind", "2s"]);
     eventually("Cid is reminded", || !server.to("cid@example.com").is_empty()).await;
-    let letters = server.to("ann@example.com");
-    assert_eq!((letters.len(), server.to("ben@example.com").len()), (1, 0));
-    assert!(letters[0].contains("Subject: Reminder: 1 message needs your attention"), "{}", letters[0]);
-    assert!(letters[0].contains("https://chat.example.com/saved"), "{}", letters[0]);
-    assert!(!letters[0].contains("confidential text") && !letters[0].contains("Bridges"), "{}", letters[0]);
+    let emails = server.to("ann@example.com");
+    assert_eq!((emails.len(), server.to("ben@example.com").len()), (1, 0));
+    assert!(emails[0].contains("Subject: Reminder: 1 message needs your attention"), "{}", emails[0]);
+    assert!(emails[0].contains("https://chat.example.com/saved"), "{}", emails[0]);
+    assert!(!emails[0].contains("confidential text") && !emails[0].contains("Bridges"), "{}", emails[0]);
     assert!(saved(&cluster, "ann")[1]["remindAt"].is_string(), "it stays due until she changes it");
 
     cluster.run("alice", 0, &["confirmations", "ask", "Bridges", "5", "--until", "2s"]);
@@ -222,17 +224,17 @@ async fn saved_message_reminder_is_emailed_once_while_offline() {
 
 /// Sets a password through a reset link, signs in with it in a second browser, and changes it. Returns the second
 /// browser.
-fn come_by(site: &str, link: &str) -> Browser {
+fn reset_password_via(site: &str, link: &str) -> Browser {
     let secret = link.split_once("/join#").unwrap_or_else(|| panic!("no link: {link}")).1;
     let (browser, url) = (Browser::new(), format!("{site}/v1/invitation"));
     let (bearer, origin) = (format!("authorization: Bearer {secret}"), format!("origin: {site}"));
-    let invited = browser.ask(&["-H", &bearer, &url]).json();
+    let invited = browser.request(&["-H", &bearer, &url]).json();
     assert_eq!(invited["name"], "Display Name");
     let (name, password) = (invited["email"].as_str().expect("the sign-in name"), "a sentence to remember");
     let body = json!({"user_name": name, "name": invited["name"], "password": password}).to_string();
-    let come = || browser.ask(&["-H", &bearer, "-H", &origin, "-d", &body, &url]);
-    assert_eq!(come().code, 204);
-    assert_eq!(come().code, 401, "the link works only once");
+    let redeem = || browser.request(&["-H", &bearer, "-H", &origin, "-d", &body, &url]);
+    assert_eq!(redeem().code, 204);
+    assert_eq!(redeem().code, 401, "the link works only once");
     let body = json!({"name": name, "password": password}).to_string();
     let other = Browser::new();
     let signed_in = other.post(site, "/v1/sign-in/password", &body);
@@ -246,9 +248,11 @@ fn come_by(site: &str, link: &str) -> Browser {
 // Promise sign-in-is-safe: Setting a password through a link signs out the sessions that used an earlier password.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn password_reset_link_is_emailed_or_needs_second_operator() {
-    let mut cluster =
-        Cluster::start_by(eight_days_ago(), &["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search"]);
-    let directory = provisioner(&cluster);
+    let mut cluster = Cluster::start_with_command(
+        eight_days_ago(),
+        &["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search"],
+    );
+    let directory = scim_token(&cluster);
     for (name, emails) in [("ann", json!([{"value": "ann@example.com"}])), ("ben", json!([]))] {
         let user = json!({"userName": name, "externalId": name, "displayName": "Display Name", "emails": emails});
         assert_eq!(http(&cluster, "POST", "/scim/v2/Users", &directory, &user).0, 201);
@@ -258,10 +262,19 @@ async fn password_reset_link_is_emailed_or_needs_second_operator() {
     let (server, listener) = (MailServer::default(), TcpListener::bind("127.0.0.1:0").unwrap());
     let mail = format!("smtp://{}", listener.local_addr().unwrap());
     server.listen(listener);
-    let mut writer = hansard();
-    writer.args(["worker", "digest", "--config"]).arg(cluster.data().join("dev/worker.toml"));
-    writer.args(["--smtp-url", &mail, "--smtp-plaintext", "--mail-from", "chat@example.com", "--public-url", &site]);
-    let _writer = Writer(writer.args(["--metrics-listen", "127.0.0.1:0"]).stdout(Stdio::null()).spawn().unwrap());
+    let mut digest_worker = hansard();
+    digest_worker.args(["worker", "digest", "--config"]).arg(cluster.data().join("dev/worker.toml"));
+    digest_worker.args([
+        "--smtp-url",
+        &mail,
+        "--smtp-plaintext",
+        "--mail-from",
+        "chat@example.com",
+        "--public-url",
+        &site,
+    ]);
+    let _worker =
+        DigestWorker(digest_worker.args(["--metrics-listen", "127.0.0.1:0"]).stdout(Stdio::null()).spawn().unwrap());
 
     // Alice's SCIM token set the address, so only another operator can have a link sent to it.
     let otto = crate::caller::Caller::operator(&cluster, "otto");
@@ -281,19 +294,21 @@ async fn password_reset_link_is_emailed_or_needs_second_operator() {
         refused("ann");
         eventually("Ann has the link", || server.to("ann@example.com").len() == count).await;
         // Undo the soft line breaks of quoted-printable (RFC 2045, 6.7).
-        let letter = server.to("ann@example.com").remove(count - 1).replace("=\n", "");
-        let now = come_by(&site, letter.lines().find(|line| line.starts_with(&site)).expect("a line of its own"));
-        let is_in = before.replace(now).is_some_and(|browser| browser.token(&site).is_ok());
-        assert!(!is_in, "the session of the old password has ended");
+        let email = server.to("ann@example.com").remove(count - 1).replace("=\n", "");
+        let now =
+            reset_password_via(&site, email.lines().find(|line| line.starts_with(&site)).expect("a line of its own"));
+        let is_signed_in = before.replace(now).is_some_and(|browser| browser.token(&site).is_ok());
+        assert!(!is_signed_in, "the session of the old password has ended");
     }
 
     // Ben has no e-mail address.
     refused("ben");
-    let acts = cluster.run("alice", 0, &["operator", "acts", "--open", "--output", "json"]);
-    let act = acts.lines().find_map(|line| serde_json::from_str::<Value>(line).ok()?["id"].as_str().map(str::to_owned));
+    let approvals = cluster.run("alice", 0, &["operator", "acts", "--open", "--output", "json"]);
+    let approval =
+        approvals.lines().find_map(|line| serde_json::from_str::<Value>(line).ok()?["id"].as_str().map(str::to_owned));
     let mut confirm = hansard();
     confirm
-        .args(["operator", "confirm", &act.expect("an open approval request")])
+        .args(["operator", "confirm", &approval.expect("an open approval request")])
         .env("HANSARD_ROUTER", &cluster.ready.routers[0].grpc);
     let olga = cluster.issue(&["--subject", "olga", "--role", "operator"]);
     let confirmed = confirm.env("HANSARD_TOKEN", olga).output().unwrap();
@@ -301,6 +316,6 @@ async fn password_reset_link_is_emailed_or_needs_second_operator() {
     let link = String::from_utf8(reset("ben").stdout).unwrap();
     let links = otto.ok("AccountService/ListCredentials", json!({})).to_string();
     assert!(links.contains("ben") && !links.contains("Display Name"), "the link copies the name: {links}");
-    come_by(&site, link.trim());
+    reset_password_via(&site, link.trim());
     refused("ben");
 }

@@ -8,7 +8,7 @@ use hansard_storage::{KeyFile, KeySource, Keyring};
 use crate::{
     backup::{create, restore, run, start_from},
     harness::{Cluster, hansard},
-    talk::client,
+    traffic::client,
 };
 
 /// Returns the files under a folder that contain `text`.
@@ -34,7 +34,7 @@ async fn encrypted_cluster_stores_no_plaintext_and_its_key_rotates() {
     let room = alice.create_room("plan of the heist", "", Visibility::Private).await.expect("a room").id;
     alice.send(&room, "the vault opens at noon").await.expect("sent");
     let key = cluster.data().join("dev/cluster.key");
-    let said = |command: &[&str]| {
+    let key_command = |command: &[&str]| {
         let output = hansard().arg("key").args(command).output().unwrap();
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         String::from_utf8(output.stdout).unwrap()
@@ -47,15 +47,15 @@ async fn encrypted_cluster_stores_no_plaintext_and_its_key_rotates() {
     let (store, old_key) = (backups.path().join("store"), backups.path().join("old.key"));
     let before_rotation = create(&cluster, &store);
     std::fs::copy(&key, &old_key).unwrap();
-    said(&["rotate", file]);
-    said(&[&["escrow", file, copy.to_str().unwrap()], &with_phrase[..]].concat());
+    key_command(&["rotate", file]);
+    key_command(&[&["escrow", file, copy.to_str().unwrap()], &with_phrase[..]].concat());
     // The restart flushes everything in memory to disk.
     cluster.restart();
     for node in &cluster.ready.nodes {
         for text in ["the vault opens", "plan of the heist"] {
             assert_eq!(files_with(&node.data, text), Vec::<PathBuf>::new(), "{text}");
         }
-        assert!(said(&["check", file, "--data", node.data.to_str().unwrap()]).contains("encrypts, needed here"));
+        assert!(key_command(&["check", file, "--data", node.data.to_str().unwrap()]).contains("encrypts, needed here"));
     }
     let page = cluster.run("alice", 0, &["history", &room]);
     assert!(page.contains("the vault opens at noon"), "{page}");
@@ -69,7 +69,7 @@ async fn encrypted_cluster_stores_no_plaintext_and_its_key_rotates() {
         !refused.status.success() && why.contains("is encrypted with cluster key") && why.contains("--cluster-key"),
         "{why}"
     );
-    said(&[&["restore", copy.to_str().unwrap(), file], &with_phrase[..]].concat());
+    key_command(&[&["restore", copy.to_str().unwrap(), file], &with_phrase[..]].concat());
     cluster.restart();
     assert!(cluster.run("alice", 0, &["history", &room]).contains("the vault opens at noon"));
 

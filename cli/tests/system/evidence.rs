@@ -16,16 +16,16 @@ use serde_json::Value;
 
 use crate::harness::{Cluster, eventually, hansard, request_id, shared};
 use crate::record::worker;
-use crate::talk::client;
+use crate::traffic::client;
 
-fn said(output: &Output) -> String {
+fn output_text(output: &Output) -> String {
     String::from_utf8_lossy(&[&output.stdout[..], &output.stderr].concat()).into_owned()
 }
 
 fn succeeds(mut command: Command) -> String {
     let output = command.output().unwrap();
-    assert!(output.status.success(), "{}", said(&output));
-    said(&output)
+    assert!(output.status.success(), "{}", output_text(&output));
+    output_text(&output)
 }
 
 /// Runs `hansard audit verify` without any connection to the cluster.
@@ -39,7 +39,7 @@ fn verify(path: &Path, known: &[&Path]) -> Output {
 }
 
 /// Checks an export with the independent Python reader.
-pub fn reads(folder: &Path) -> Output {
+pub fn read_with_python(folder: &Path) -> Output {
     let reader = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().join("tests/reader/export.py");
     Command::new("python3").arg("-B").arg(reader).arg(folder).output().expect("python3")
 }
@@ -57,7 +57,7 @@ fn create_room(cluster: &Cluster, name: &str) -> String {
 }
 
 /// Creates a room with messages, an edit and a deletion, and returns its id.
-fn talk(cluster: &Cluster, name: &str) -> String {
+fn create_sample_room(cluster: &Cluster, name: &str) -> String {
     let id = create_room(cluster, name);
     for text in ["one", "=cmd|' /C calc'!A0", "<script>alert(1)</script>", "four \u{1f600}"] {
         cluster.run("alice", 0, &["send", &id, text]);
@@ -68,8 +68,8 @@ fn talk(cluster: &Cluster, name: &str) -> String {
 }
 
 /// Waits until `nodes` nodes have announced their signing keys, which they do within a second of the bootstrap.
-async fn signs(cluster: &Cluster, nodes: usize) {
-    let keys = || said(&audit(cluster, &["keys"]).output().unwrap()).matches("/node/").count();
+async fn wait_for_signing_keys(cluster: &Cluster, nodes: usize) {
+    let keys = || output_text(&audit(cluster, &["keys"]).output().unwrap()).matches("/node/").count();
     eventually("all nodes sign", || keys() == nodes).await;
 }
 
@@ -78,8 +78,8 @@ async fn signs(cluster: &Cluster, nodes: usize) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn two_independent_readers_verify_an_export_offline() {
     let cluster = shared();
-    let room = talk(cluster, "to be proved");
-    signs(cluster, 3).await;
+    let room = create_sample_room(cluster, "to be proved");
+    wait_for_signing_keys(cluster, 3).await;
     let folders = tempfile::tempdir().unwrap();
     let at = |name: &str| folders.path().join(name);
     std::fs::write(at("keys"), succeeds(audit(cluster, &["keys"]))).unwrap();
@@ -92,9 +92,13 @@ async fn two_independent_readers_verify_an_export_offline() {
         }
         succeeds(command);
         let verified = verify(&at(name), &[&at("keys")]);
-        assert!(verified.status.success() && said(&verified).contains("signed by"), "{name}: {}", said(&verified));
-        let read = reads(&at(name));
-        assert!(read.status.success(), "{name}: {}", said(&read));
+        assert!(
+            verified.status.success() && output_text(&verified).contains("signed by"),
+            "{name}: {}",
+            output_text(&verified)
+        );
+        let read = read_with_python(&at(name));
+        assert!(read.status.success(), "{name}: {}", output_text(&read));
         let manifest: Value = serde_json::from_slice(&std::fs::read(at(name).join("manifest.json")).unwrap()).unwrap();
         if name == "room" {
             let member = &manifest["members"][&room][0];
@@ -107,8 +111,8 @@ async fn two_independent_readers_verify_an_export_offline() {
     let file = files.find(|path| std::fs::read_to_string(path).is_ok_and(|text| text.contains("<script>"))).unwrap();
     let text = std::fs::read_to_string(&file).unwrap();
     std::fs::write(&file, text.replace("alert(1)", "alert(2)")).unwrap();
-    for found in [verify(&at("room"), &[]), reads(&at("room"))] {
-        assert!(!found.status.success() && said(&found).contains("line 4"), "{}", said(&found));
+    for found in [verify(&at("room"), &[]), read_with_python(&at("room"))] {
+        assert!(!found.status.success() && output_text(&found).contains("line 4"), "{}", output_text(&found));
     }
 }
 
@@ -121,7 +125,7 @@ async fn export_is_recorded_for_every_shard_it_reads() {
         nodes: vec![cluster.ready.nodes[0].rpc.clone()],
         site: "boston".to_owned(),
         tls: Some(TlsPaths::mutual(dev("worker.pem"), dev("worker.key"), dev("ca.pem"))),
-        patience: Duration::from_secs(10),
+        retry_timeout: Duration::from_secs(10),
     };
     let record = Record::new(config, Arc::new(TcpTransport)).unwrap();
     let folders = tempfile::tempdir().unwrap();
@@ -143,22 +147,22 @@ async fn export_is_recorded_for_every_shard_it_reads() {
     for shard in record.shards().await.unwrap() {
         record.move_cursor(&lost, shard, 1).await.unwrap();
     }
-    let mut told = BTreeSet::new();
+    let mut recorded = BTreeSet::new();
     for file in std::fs::read_dir(export(&lost)).unwrap().map(|entry| entry.unwrap().path()) {
         let text = if file.is_file() { std::fs::read_to_string(&file).unwrap() } else { String::new() };
         for line in text.lines().filter(|line| line.contains("\"cursor_begun\"") && line.contains(&short)) {
             let line: Value = serde_json::from_str(line).unwrap();
-            told.insert(line["subject_shard"].as_str().unwrap().to_owned());
+            recorded.insert(line["subject_shard"].as_str().unwrap().to_owned());
         }
     }
-    assert_eq!(told, read);
+    assert_eq!(recorded, read);
 }
 
 // Promise tampering-is-found.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn witness_and_watcher_verify_new_checkpoints_against_stored_ones() {
     let cluster = shared();
-    signs(cluster, 3).await;
+    wait_for_signing_keys(cluster, 3).await;
     let folders = tempfile::tempdir().unwrap();
     let (witness, state) = (folders.path().join("witness"), folders.path().join("state.json"));
     let rounds = || {
@@ -170,16 +174,16 @@ async fn witness_and_watcher_verify_new_checkpoints_against_stored_ones() {
         succeeds(command)
     };
     assert!(rounds().contains("shards match the signed checkpoints"));
-    talk(cluster, "later");
+    create_sample_room(cluster, "later");
     rounds();
     let verified = verify(&witness, &[&state]);
-    assert!(verified.status.success(), "{}", said(&verified));
+    assert!(verified.status.success(), "{}", output_text(&verified));
     let export = folders.path().join("export");
     let mut command = worker(cluster, &["export", "--name", "after-witness"]);
     command.arg("--folder").arg(&export);
     succeeds(command);
     let verified = verify(&export, &[&witness]);
-    assert!(verified.status.success(), "{}", said(&verified));
+    assert!(verified.status.success(), "{}", output_text(&verified));
 
     // Simulate a rollback of the cluster: the witness has a larger checkpoint.
     let shard = std::fs::read_dir(&witness).unwrap().next().unwrap().unwrap().path().join("0".repeat(32));
@@ -188,16 +192,20 @@ async fn witness_and_watcher_verify_new_checkpoints_against_stored_ones() {
     std::fs::write(shard.join("checkpoint"), note.replacen(&format!("\n{size}\n"), &format!("\n9{size}\n"), 1))
         .unwrap();
     let mut command = worker(cluster, &["witness", "--once", "--patience-seconds", "1"]);
-    let put_back = command.arg("--folder").arg(&witness).output().unwrap();
-    assert_eq!(put_back.status.code(), Some(3), "{}", said(&put_back));
-    assert!(said(&put_back).contains("but an earlier one had"), "{}", said(&put_back));
+    let rolled_back = command.arg("--folder").arg(&witness).output().unwrap();
+    assert_eq!(rolled_back.status.code(), Some(3), "{}", output_text(&rolled_back));
+    assert!(output_text(&rolled_back).contains("but an earlier one had"), "{}", output_text(&rolled_back));
 
     // Simulate a disk that is too small for the export.
     let mut limited = Command::new("sh");
     limited.args(["-c", "ulimit -f 16; trap '' XFSZ; exec \"$@\"", "sh"]).arg(env!("CARGO_BIN_EXE_hansard"));
     limited.args(["worker", "export", "--name", "no-room-left", "--folder"]).arg(folders.path().join("small"));
     let refused = limited.arg("--config").arg(cluster.data().join("dev/worker.toml")).output().unwrap();
-    assert!(!refused.status.success() && said(&refused).contains("check the free disk space"), "{}", said(&refused));
+    assert!(
+        !refused.status.success() && output_text(&refused).contains("check the free disk space"),
+        "{}",
+        output_text(&refused)
+    );
 }
 
 // Promise tampering-is-found.
@@ -205,26 +213,26 @@ async fn witness_and_watcher_verify_new_checkpoints_against_stored_ones() {
 async fn witness_stores_checkpoints_in_another_clusters_room() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1"]);
     let other = shared();
-    signs(&cluster, 1).await;
+    wait_for_signing_keys(&cluster, 1).await;
     let room = create_room(other, "witness");
     other.run("alice", 0, &["send", &room, "Checkpoints of Acme stand here."]);
     let checkpoints = |posted: &str| posted.matches("\\n\\n\u{2014} ").count();
     // Runs the witness until the room has at least `min` checkpoints, and returns the room's history.
-    let posts = async |least: usize| {
+    let posts = async |min: usize| {
         let mut posted = String::new();
         eventually("the messages are signed and witnessed", || {
             let mut command = worker(&cluster, &["witness", "--once", "--room", &room]);
             command.args(["--router", &other.ready.routers[0].grpc, "--token", &other.token("alice")]);
             assert!(succeeds(command).contains("shards in room"));
             posted = other.run("alice", 0, &["history", &room, "--limit", "1000", "--output", "json"]);
-            checkpoints(&posted) >= least
+            checkpoints(&posted) >= min
         })
         .await;
         posted
     };
-    talk(&cluster, "first");
+    create_sample_room(&cluster, "first");
     let first = posts(2).await;
-    talk(&cluster, "later");
+    create_sample_room(&cluster, "later");
     let posted = posts(checkpoints(&first) + 1).await;
     let keys = posted.lines().filter(|line| line.contains("/node/") && checkpoints(line) == 0).count();
     assert_eq!(keys, 1, "a restarted witness posts the keys only once: {posted}");
@@ -236,7 +244,7 @@ async fn witness_stores_checkpoints_in_another_clusters_room() {
     command.arg("--folder").arg(&export);
     succeeds(command);
     let verified = verify(&export, &[&known]);
-    assert!(verified.status.success(), "{}", said(&verified));
+    assert!(verified.status.success(), "{}", output_text(&verified));
 
     // Simulate a rewritten audit log by changing the witnessed root hashes.
     let forked = posted.lines().map(|line| {
@@ -251,14 +259,18 @@ async fn witness_stores_checkpoints_in_another_clusters_room() {
     });
     std::fs::write(&known, forked.collect::<String>()).unwrap();
     let found = verify(&export, &[&known]);
-    assert!(!found.status.success() && said(&found).contains("history was rewritten"), "{}", said(&found));
+    assert!(
+        !found.status.success() && output_text(&found).contains("history was rewritten"),
+        "{}",
+        output_text(&found)
+    );
 }
 
 // Promise tampering-is-found: A watcher reports a shard that provides no checkpoint.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn watcher_reports_a_shard_without_new_checkpoints() {
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "1", "--shards", "1"]);
-    signs(&cluster, 3).await;
+    wait_for_signing_keys(&cluster, 3).await;
     let folder = tempfile::tempdir().unwrap();
     let mut command = audit(&cluster, &["watch", "--patience-seconds", "5"]);
     command.arg("--state").arg(folder.path().join("state.json"));
@@ -271,21 +283,21 @@ async fn watcher_reports_a_shard_without_new_checkpoints() {
     cluster.ready.nodes[1..].iter().for_each(|node| cluster.kill(node.pid));
     eventually("the watcher exits", || watcher.try_wait().unwrap().is_some()).await;
     let ended = watcher.wait_with_output().unwrap();
-    let told = said(&ended);
+    let printed = output_text(&ended);
     assert!(
-        told.contains("hansard: shard ") && told.contains(" has provided no verifiable checkpoint since "),
-        "{told}"
+        printed.contains("hansard: shard ") && printed.contains(" has provided no verifiable checkpoint since "),
+        "{printed}"
     );
-    assert_eq!(ended.status.code(), Some(7), "{told}");
+    assert_eq!(ended.status.code(), Some(7), "{printed}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn sdk_history_check_detects_forks_and_missing_shards() {
     let cluster = shared();
-    signs(cluster, 3).await;
+    wait_for_signing_keys(cluster, 3).await;
     let (alice, mut history) = (client(cluster, "alice").await, History::default());
     alice.check_history(&mut history).await.unwrap();
-    talk(cluster, "remembered");
+    create_sample_room(cluster, "remembered");
     let signed = async {
         let mut grown = 0;
         while grown < 7 {
@@ -322,9 +334,9 @@ async fn sdk_history_check_detects_forks_and_missing_shards() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn verify_detects_tampering_in_a_stopped_nodes_folder() {
     let mut cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "2"]);
-    let room = talk(&cluster, "kept here");
+    let room = create_sample_room(&cluster, "kept here");
     let data = cluster.data().join("node1");
-    signs(&cluster, 1).await;
+    wait_for_signing_keys(&cluster, 1).await;
     // Rotate the signing key. A verifier that knows the old key trusts the new one.
     let (keys, export) = (cluster.data().join("keys"), cluster.data().join("export"));
     let first = succeeds(audit(&cluster, &["keys"]));
@@ -337,14 +349,14 @@ async fn verify_detects_tampering_in_a_stopped_nodes_folder() {
     command.arg("--folder").arg(&export);
     succeeds(command);
     let verified = verify(&export, &[&keys]);
-    assert!(verified.status.success(), "{}", said(&verified));
-    assert!(reads(&export).status.success(), "{}", said(&reads(&export)));
+    assert!(verified.status.success(), "{}", output_text(&verified));
+    assert!(read_with_python(&export).status.success(), "{}", output_text(&read_with_python(&export)));
 
     let running = verify(&data, &[]);
-    assert!(said(&running).contains("stop that process"), "{}", said(&running));
+    assert!(output_text(&running).contains("stop that process"), "{}", output_text(&running));
     cluster.stop();
-    let whole = verify(&data, &[]);
-    assert!(whole.status.success(), "{}", said(&whole));
+    let intact = verify(&data, &[]);
+    assert!(intact.status.success(), "{}", output_text(&intact));
 
     let options = Options::new(&data, FreshIdentity { store: [0; 16], node: 0 });
     let store = Store::open_real(options, RocksOptions::default()).unwrap();
@@ -367,6 +379,6 @@ async fn verify_detects_tampering_in_a_stopped_nodes_folder() {
     store.close().unwrap();
     drop(store);
     let found = verify(&data, &[]);
-    assert!(!found.status.success() && said(&found).contains("--rejoin"), "{}", said(&found));
-    assert!(said(&found).contains("computed root hash differs"), "{room}: {}", said(&found));
+    assert!(!found.status.success() && output_text(&found).contains("--rejoin"), "{}", output_text(&found));
+    assert!(output_text(&found).contains("computed root hash differs"), "{room}: {}", output_text(&found));
 }

@@ -10,7 +10,7 @@ use std::{
 
 use hansard_proto::v1::{Role, Visibility};
 
-use crate::harness::{ExtraRouter, Over, PATIENCE, Person, shared};
+use crate::harness::{ExtraRouter, Over, Person, TEST_TIMEOUT, shared};
 
 // Promise protocol-is-enough: The manual is sufficient to write a 100-line client that misses nothing when it loses its
 // router.
@@ -28,32 +28,34 @@ async fn example_client_misses_nothing_when_its_router_is_killed() {
     let mut client = Command::new("python3");
     client.arg(example).arg(&room).arg(&router.router.ws).env("HANSARD_TOKEN", cluster.token("bob"));
     let mut client = client.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("python3");
-    let (mut says, said) = (client.stdin.take().unwrap(), client.stdout.take().unwrap());
-    let (heard, hears) = mpsc::channel();
+    let (mut stdin, stdout) = (client.stdin.take().unwrap(), client.stdout.take().unwrap());
+    let (line_sender, line_receiver) = mpsc::channel();
     std::thread::spawn(move || {
-        BufReader::new(said).lines().map_while(Result::ok).try_for_each(|line| heard.send(line))
+        BufReader::new(stdout).lines().map_while(Result::ok).try_for_each(|line| line_sender.send(line))
     });
 
     let mut lines: Vec<String> = Vec::new();
-    let mut hear_until = |wanted: &[&str]| {
-        let deadline = Instant::now() + PATIENCE;
+    let mut read_until = |wanted: &[&str]| {
+        let deadline = Instant::now() + TEST_TIMEOUT;
         while !wanted.iter().all(|text| lines.iter().any(|line| line.ends_with(text))) {
             let left = deadline.saturating_duration_since(Instant::now());
-            lines.push(hears.recv_timeout(left).unwrap_or_else(|_| panic!("{wanted:?} are not among {lines:?}")));
+            lines.push(
+                line_receiver.recv_timeout(left).unwrap_or_else(|_| panic!("{wanted:?} are not among {lines:?}")),
+            );
         }
         lines.clone()
     };
-    writeln!(says, "from bob 1").unwrap();
+    writeln!(stdin, "from bob 1").unwrap();
     alice.say(&room, "from alice 1").await;
-    hear_until(&["from bob 1", "from alice 1"]);
+    read_until(&["from bob 1", "from alice 1"]);
     drop(router);
     for number in 2..=20 {
-        writeln!(says, "from bob {number}").unwrap();
+        writeln!(stdin, "from bob {number}").unwrap();
         alice.say(&room, &format!("from alice {number}")).await;
     }
     let texts: Vec<String> = (1..=20).flat_map(|n| [format!("from alice {n}"), format!("from bob {n}")]).collect();
-    let lines = hear_until(&texts.iter().map(String::as_str).collect::<Vec<_>>());
-    drop(says);
+    let lines = read_until(&texts.iter().map(String::as_str).collect::<Vec<_>>());
+    drop(stdin);
     assert!(client.wait().unwrap().success());
 
     // The gap before the invitation, the invitation, and 40 messages.

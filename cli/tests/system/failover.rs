@@ -6,7 +6,7 @@ use hansard_client::{Client, Config, Settled, v1::Event};
 use serde_json::Value;
 use tokio::time::timeout;
 
-use crate::harness::{BANGALORE, BOSTON, Cluster, DENVER, PATIENCE, eventually, hansard};
+use crate::harness::{BANGALORE, BOSTON, Cluster, DENVER, TEST_TIMEOUT, eventually, hansard};
 use crate::record::{export, lines};
 
 /// Both output streams of a command.
@@ -32,20 +32,20 @@ async fn until_status_shows(cluster: &Cluster, router: usize, text: &str) {
 
 async fn connect(cluster: &Cluster, who: &str, router: usize) -> Client {
     let config = Config::new([cluster.ready.routers[router].grpc.clone()], cluster.token(who));
-    Client::connect(Config { deadline: PATIENCE, connect_deadline: PATIENCE, ..config }).await.unwrap()
+    Client::connect(Config { deadline: TEST_TIMEOUT, connect_deadline: TEST_TIMEOUT, ..config }).await.unwrap()
 }
 
-fn confirm_open_act(cluster: &Cluster) -> String {
-    let act = json(cluster, "operator2", BOSTON, "operator acts --open");
-    run(cluster, "operator2", BOSTON, &format!("operator confirm {}", act["id"].as_str().unwrap()))
+fn approve_open_request(cluster: &Cluster) -> String {
+    let approval = json(cluster, "operator2", BOSTON, "operator acts --open");
+    run(cluster, "operator2", BOSTON, &format!("operator confirm {}", approval["id"].as_str().unwrap()))
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_failed_link_is_relayed_and_a_strict_office_never_acks_in_isolation() {
     let cluster = &Cluster::start(&["--offices", "--no-search", "--no-files", "--no-push"]);
-    let asked = run(cluster, "operator1", BOSTON, "cluster office set bangalore --strict true");
-    assert!(asked.contains("* --strict true"), "{asked}");
-    let approved = confirm_open_act(cluster);
+    let requested = run(cluster, "operator1", BOSTON, "cluster office set bangalore --strict true");
+    assert!(requested.contains("* --strict true"), "{requested}");
+    let approved = approve_open_request(cluster);
     assert!(approved.contains("* --strict true") && approved.contains("strict mode ON"), "{approved}");
     let (carol, boston) = (connect(cluster, "carol", BANGALORE).await, cluster.room("boston"));
     carol.join(boston).await.unwrap();
@@ -62,10 +62,10 @@ async fn one_failed_link_is_relayed_and_a_strict_office_never_acks_in_isolation(
     until_status_shows(cluster, BANGALORE, "In strict mode, its rooms are read-only").await;
     let (room, id) = (cluster.room("bangalore"), hansard_client::RequestId::fresh());
     let send = |within| carol.send_with(room, "not without a copy", id, tokio::time::Instant::now() + within);
-    let refusal = async { while send(PATIENCE / 30).await.unwrap_err().reason() != Some("NO_OFF_SITE_COPY") {} };
-    timeout(PATIENCE, refusal).await.expect("the office says why it does not ack");
+    let refusal = async { while send(TEST_TIMEOUT / 30).await.unwrap_err().reason() != Some("NO_OFF_SITE_COPY") {} };
+    timeout(TEST_TIMEOUT, refusal).await.expect("the office says why it does not ack");
     cluster.dev(&["join", "bangalore"]);
-    assert!(!carol.is_provisional(&send(PATIENCE).await.unwrap()));
+    assert!(!carol.is_provisional(&send(TEST_TIMEOUT).await.unwrap()));
 }
 
 // Promise acks-outlive-a-fire.
@@ -114,8 +114,8 @@ async fn provisional_messages_survive_on_a_device_or_on_the_offices_disks() {
     assert_eq!(recover().status.code(), Some(3), "there was no failover yet");
     let loss = "messages written in the office bangalore between 2";
     assert!(run(cluster, "operator1", BOSTON, "cluster failover bangalore --gone").contains(loss));
-    assert!(confirm_open_act(cluster).contains(loss));
-    timeout(PATIENCE, dave.settled()).await.unwrap().unwrap();
+    assert!(approve_open_request(cluster).contains(loss));
+    timeout(TEST_TIMEOUT, dave.settled()).await.unwrap().unwrap();
     assert!(matches!(settlements.try_recv().unwrap().outcome, Settled::Resent(_)));
     let carol = |line: &str| run(cluster, "carol", BOSTON, line);
     assert!(carol(&format!("history {room}")).contains(loss));

@@ -16,8 +16,8 @@ use serde_json::{Value, json};
 use crate::{
     audit::reason,
     harness::{Browser, Cluster, Page, Router, eventually, request_id, shared},
-    policy::put_up,
-    talk::client,
+    policy::activate_policy,
+    traffic::client,
 };
 
 /// Returns a router's HTTP base URL.
@@ -26,14 +26,14 @@ fn site(router: &Router) -> String {
 }
 
 /// Sends an HTTP request to a router as the user `who`. `args` are passed to curl.
-fn ask(cluster: &Cluster, router: usize, who: &str, path: &str, args: &[&str]) -> Page {
+fn http_request(cluster: &Cluster, router: usize, who: &str, path: &str, args: &[&str]) -> Page {
     let token = format!("authorization: Bearer {}", cluster.token(who));
     let url = format!("{}{path}", site(&cluster.ready.routers[router]));
-    Browser::new().ask(&[&["-H", &token, "-H", "tus-resumable: 1.0.0", &url], args].concat())
+    Browser::new().request(&[&["-H", &token, "-H", "tus-resumable: 1.0.0", &url], args].concat())
 }
 
 fn call(cluster: &Cluster, router: usize, who: &str, method: &str, body: &Value) -> Page {
-    ask(cluster, router, who, &format!("/v1/call/{method}"), &["-d", &body.to_string()])
+    http_request(cluster, router, who, &format!("/v1/call/{method}"), &["-d", &body.to_string()])
 }
 
 /// Creates a private room with one member.
@@ -42,13 +42,13 @@ fn room(cluster: &Cluster, who: &str) -> String {
 }
 
 /// Lists all files in a folder, recursively.
-fn below(folder: &Path) -> Vec<PathBuf> {
+fn files_under(folder: &Path) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
-    entries.flat_map(|path| if path.is_dir() { below(&path) } else { vec![path] }).collect()
+    entries.flat_map(|path| if path.is_dir() { files_under(&path) } else { vec![path] }).collect()
 }
 
 /// Returns a process's peak resident memory, in MiB.
-fn peak(pid: u32) -> u64 {
+fn peak_memory(pid: u32) -> u64 {
     let status = std::fs::read_to_string(format!("/proc/{pid}/status")).unwrap();
     let line = status.lines().find(|line| line.starts_with("VmHWM:")).unwrap();
     line.split_whitespace().nth(1).unwrap().parse::<u64>().unwrap() / 1_024
@@ -66,25 +66,25 @@ async fn large_file_is_streamed_in_constant_memory_and_erasable() {
         page[..8].copy_from_slice(&number.to_le_bytes());
     }
     std::fs::write(&sent, &content).unwrap();
-    let before: Vec<u64> = cluster.ready.routers.iter().map(|router| peak(router.pid)).collect();
+    let before: Vec<u64> = cluster.ready.routers.iter().map(|router| peak_memory(router.pid)).collect();
     cluster.run("alice", 0, &["send", &room, "--file", sent.to_str().unwrap()]);
     let get = ["file", "get", &room, "2", "--to", got.to_str().unwrap()];
     eventually("the file can be opened", || cluster.try_run("alice", 1, &get).status.success()).await;
     assert!(std::fs::read(&got).unwrap() == content, "the download matches the upload");
     for (router, before) in cluster.ready.routers.iter().zip(before) {
-        let grown = peak(router.pid) - before;
+        let grown = peak_memory(router.pid) - before;
         assert!(grown < 60, "a router needed {grown} MiB more");
     }
     let store = cluster.data().join("files");
-    let plain = below(&store).iter().any(|object| {
+    let plain = files_under(&store).iter().any(|object| {
         let stored = std::fs::read(object).unwrap();
         stored[..stored.len().min(50_000)].windows(16).any(|part| part == &content[..16])
     });
-    assert!(!plain && below(&store).len() > 20, "the file is stored in encrypted parts");
+    assert!(!plain && files_under(&store).len() > 20, "the file is stored in encrypted parts");
     cluster.run("alice", 0, &["audit", "erase", &room, "2", "--ground", "GDPR 17(1)(a)"]);
-    eventually("the store is empty", || below(&store).is_empty()).await;
+    eventually("the store is empty", || files_under(&store).is_empty()).await;
     let gone = cluster.try_run("alice", 0, &get);
-    assert!(!gone.status.success() && below(&store).is_empty());
+    assert!(!gone.status.success() && files_under(&store).is_empty());
 }
 
 // Promise files-are-scanned.
@@ -93,7 +93,7 @@ async fn interrupted_upload_resumes_at_another_router() {
     let cluster = shared();
     let (who, page) = (format!("ann-{}", request_id()), "<!DOCTYPE html><script>alert(1)</script>".repeat(4_000));
     let room = room(cluster, &who);
-    let begun = ask(
+    let begun = http_request(
         cluster,
         0,
         &who,
@@ -112,9 +112,9 @@ async fn interrupted_upload_resumes_at_another_router() {
 
     // The connection drops halfway through the upload.
     let address = site(&cluster.ready.routers[0]).replace("http://", "");
-    let mut line = TcpStream::connect(&address).unwrap();
+    let mut connection = TcpStream::connect(&address).unwrap();
     write!(
-        line,
+        connection,
         "PATCH {upload} HTTP/1.1\r\nhost: {address}\r\nauthorization: Bearer {}\r\ntus-resumable: 1.0.0\r\n\
          content-type: application/offset+octet-stream\r\nupload-offset: 0\r\ncontent-length: {}\r\n\r\n{}",
         cluster.token(&who),
@@ -122,16 +122,22 @@ async fn interrupted_upload_resumes_at_another_router() {
         &page[..70_000]
     )
     .unwrap();
-    drop(line);
-    let told = || ask(cluster, 1, &who, &upload, &["--head"]);
+    drop(connection);
+    let head = || http_request(cluster, 1, &who, &upload, &["--head"]);
     // With `--head`, curl prints each header twice.
-    eventually("the received bytes are stored", || told().header("upload-offset").contains(&"70000")).await;
-    let go_on = |offset: usize| {
+    eventually("the received bytes are stored", || head().header("upload-offset").contains(&"70000")).await;
+    let resume = |offset: usize| {
         let offset = format!("upload-offset: {offset}");
         let kind = "content-type: application/offset+octet-stream";
-        ask(cluster, 1, &who, &upload, &["-X", "PATCH", "-H", kind, "-H", &offset, "--data-binary", &page[70_000..]])
+        http_request(
+            cluster,
+            1,
+            &who,
+            &upload,
+            &["-X", "PATCH", "-H", kind, "-H", &offset, "--data-binary", &page[70_000..]],
+        )
     };
-    assert_eq!((go_on(5).code, go_on(5).reason()), (409, "UPLOAD_OFFSET".to_owned()));
+    assert_eq!((resume(5).code, resume(5).reason()), (409, "UPLOAD_OFFSET".to_owned()));
     let send = |who: &str, request: &str| {
         let file = upload.rsplit('/').next().unwrap();
         let body = json!({ "requestId": request, "room": room, "files": [file] });
@@ -139,14 +145,14 @@ async fn interrupted_upload_resumes_at_another_router() {
     };
     let (id, stranger) = (request_id(), format!("eve-{}", request_id()));
     assert_eq!(send(&who, &id).reason(), "UPLOAD_INCOMPLETE");
-    let done = go_on(70_000);
+    let done = resume(70_000);
     assert_eq!((done.code, done.header("upload-offset")), (204, vec![page.len().to_string().as_str()]), "{done:?}");
     assert_eq!(send(&stranger, &id).reason(), "FILE_UNKNOWN", "only the uploader can send the file");
     let first = send(&who, &id);
     assert_eq!((first.json()["commit"]["seq"].as_str(), send(&who, &id).body), (Some("2"), first.body));
     assert_eq!(send(&who, &request_id()).reason(), "FILE_SENT");
 
-    let open = |who: &str, more: &[&str]| ask(cluster, 0, who, &format!("/v1/files/{room}/2/1"), more);
+    let open = |who: &str, more: &[&str]| http_request(cluster, 0, who, &format!("/v1/files/{room}/2/1"), more);
     eventually("the file can be opened", || open(&who, &[]).code == 200).await;
     let opened = open(&who, &["-H", "accept: text/html"]);
     assert!(opened.body == page, "the whole file is returned");
@@ -157,7 +163,7 @@ async fn interrupted_upload_resumes_at_another_router() {
     assert_eq!(opened.header("x-content-type-options"), ["nosniff"]);
     let part = open(&who, &["-H", "range: bytes=69999-70001"]);
     assert_eq!((part.code, &*part.body), (206, &page[69_999..70_002]));
-    let preview = ask(cluster, 0, &who, &format!("/v1/files/{room}/2/1?preview"), &[]);
+    let preview = http_request(cluster, 0, &who, &format!("/v1/files/{room}/2/1?preview"), &[]);
     assert_eq!((preview.code, preview.reason()), (404, "NO_PREVIEW".to_owned()), "an HTML file has no preview");
     assert_eq!((open(&stranger, &[]).code, open(&stranger, &[]).reason()), (404, "FILE_UNKNOWN".to_owned()));
 
@@ -181,7 +187,7 @@ async fn file_forbidden_by_policy_stays_refused_on_retry() {
     let [shared, own] = ["plans", "drafts"].map(|name| ann.create_room(name, "", Visibility::Private));
     let (shared, own) = (shared.await.expect("a room").id, own.await.expect("a room").id);
     ann.invite(&shared, &ben.person(), Role::Member).await.expect("invited");
-    put_up(&cluster, "[[files]]\nname = \"Texts\"\ntypes = [\"text/plain\"]\nnote = \"Use the share.\"\n");
+    activate_policy(&cluster, "[[files]]\nname = \"Texts\"\ntypes = [\"text/plain\"]\nnote = \"Use the share.\"\n");
     let plan = cluster.data().join("plan.txt");
     std::fs::write(&plan, "a forbidden plain text").unwrap();
     eventually("the leader enforces the policy", || {
@@ -209,21 +215,25 @@ async fn stale_upload_marker_does_not_delete_a_sent_file() {
     let [sent, got] = ["plan.txt", "again.txt"].map(|name| place.path().join(name).display().to_string());
     std::fs::write(&sent, "the only copy").unwrap();
     cluster.run("alice", 0, &["send", &room, "--file", &sent]);
-    let noted = || below(&store.join("uploads"));
-    eventually("the upload marker is removed", || noted().is_empty()).await;
-    let file = std::fs::read_to_string(&below(&store.join("messages"))[0]).unwrap();
-    let begun = ask(&cluster, 0, "alice", "/v1/files", &["-X", "POST", "-H", "upload-length: 5"]);
+    let markers = || files_under(&store.join("uploads"));
+    eventually("the upload marker is removed", || markers().is_empty()).await;
+    let file = std::fs::read_to_string(&files_under(&store.join("messages"))[0]).unwrap();
+    let begun = http_request(&cluster, 0, "alice", "/v1/files", &["-X", "POST", "-H", "upload-length: 5"]);
     assert_eq!(begun.code, 201, "{begun:?}");
     cluster.stop();
 
     // Restore the upload marker of the sent file, next to the marker of the unsent upload. Make both days old.
-    std::fs::write(noted()[0].with_file_name(file), "\n").unwrap();
-    for note in noted() {
-        std::fs::File::open(note).unwrap().set_modified(SystemTime::now() - Duration::from_secs(3 * 86_400)).unwrap();
+    std::fs::write(markers()[0].with_file_name(file), "\n").unwrap();
+    for marker in markers() {
+        std::fs::File::open(marker).unwrap().set_modified(SystemTime::now() - Duration::from_secs(3 * 86_400)).unwrap();
     }
     cluster.restart();
-    eventually("both upload markers are removed", || noted().is_empty()).await;
-    assert_eq!(ask(&cluster, 0, "alice", begun.header("location")[0], &["-I"]).code, 404, "the unsent upload is deleted");
+    eventually("both upload markers are removed", || markers().is_empty()).await;
+    assert_eq!(
+        http_request(&cluster, 0, "alice", begun.header("location")[0], &["-I"]).code,
+        404,
+        "the unsent upload is deleted"
+    );
     cluster.run("alice", 0, &["file", "get", &room, "2", "--to", &got]);
     assert_eq!(std::fs::read_to_string(got).unwrap(), "the only copy");
 }

@@ -12,7 +12,7 @@ use hansard_proto::status;
 
 use crate::{
     harness::{Cluster, Over, Person, eventually, metric, ready, reason, request_id},
-    talk::{Talk, client},
+    traffic::{Traffic, client},
 };
 
 /// Starts a cluster whose third node has its own 1 GiB disk. A node refuses messages below 512 MiB of free space. The
@@ -20,9 +20,9 @@ use crate::{
 /// mount on this machine; `make faults` then covers the case.
 fn cluster_with_a_small_disk() -> Option<(Cluster, PathBuf)> {
     let root = rustix::process::geteuid().is_root();
-    let apart: &[&str] = if root { &["--mount"] } else { &["--user", "--map-root-user", "--mount"] };
-    let may = Command::new("unshare").args(apart).args(["mount", "-t", "tmpfs", "tmpfs", "/mnt"]).output();
-    if !may.is_ok_and(|tried| tried.status.success()) {
+    let unshare_flags: &[&str] = if root { &["--mount"] } else { &["--user", "--map-root-user", "--mount"] };
+    let probe = Command::new("unshare").args(unshare_flags).args(["mount", "-t", "tmpfs", "tmpfs", "/mnt"]).output();
+    if !probe.is_ok_and(|tried| tried.status.success()) {
         assert!(!root, "root can't mount: unshare --mount mount -t tmpfs tmpfs /mnt");
         return None;
     }
@@ -30,8 +30,8 @@ fn cluster_with_a_small_disk() -> Option<(Cluster, PathBuf)> {
         for word; do [ "$previous" != --data ] || data=$word; previous=$word; done
         mkdir -p "$data/node3" && mount -t tmpfs -o size=1g tmpfs "$data/node3" && exec "$0" "$@""#;
     let mut command = Command::new("unshare");
-    command.args(apart).args(["sh", "-ec", script, env!("CARGO_BIN_EXE_hansard")]);
-    let cluster = Cluster::start_by(command, &["--nodes", "3", "--routers", "1"]);
+    command.args(unshare_flags).args(["sh", "-ec", script, env!("CARGO_BIN_EXE_hansard")]);
+    let cluster = Cluster::start_with_command(command, &["--nodes", "3", "--routers", "1"]);
     // Reach the mount through the first node's root, because that node stays alive.
     let seen = format!("/proc/{}/root{}", cluster.ready.nodes[0].pid, cluster.ready.nodes[2].data.display());
     Some((cluster, PathBuf::from(seen)))
@@ -49,7 +49,7 @@ fn free(disk: &Path) -> u64 {
     stat.f_bavail * stat.f_frsize
 }
 
-fn make_room(disk: &Path) {
+fn free_up_space(disk: &Path) {
     std::fs::remove_file(disk.join("filler")).unwrap();
 }
 
@@ -61,10 +61,10 @@ async fn full_disk_loses_nothing_and_node_recovers_with_free_space() {
         return;
     };
     let node = &cluster.ready.nodes[2];
-    nearly_full(&cluster, &disk).await;
+    check_nearly_full_disk(&cluster, &disk).await;
 
     // Keep the disk completely full under load. The node must exit rather than guess, and the other nodes continue.
-    let talk = Talk::start(&cluster, 6).await;
+    let traffic = Traffic::start(&cluster, 6).await;
     let mut writers = Vec::new();
     for n in 0..8 {
         let writer = client(&cluster, "alice").await;
@@ -84,18 +84,18 @@ async fn full_disk_loses_nothing_and_node_recovers_with_free_space() {
     let log = std::fs::read_to_string(cluster.data().join("logs/node3.log")).unwrap();
     let reasons = ["the disk is nearly full", "the disk is full", "No space left on device"];
     assert!(reasons.iter().any(|reason| log.contains(reason)), "the log does not say why the node exited");
-    talk.goes_on(20).await;
-    make_room(&disk);
+    traffic.wait_for_more(20).await;
+    free_up_space(&disk);
     cluster.restart_child("node3");
     eventually("the node is back", || ready(&node.metrics)).await;
     eventually("the node accepts messages", || metric(&node.metrics, "hansard_node_accepting") == 1).await;
-    talk.goes_on(20).await;
-    talk.finish().await;
+    traffic.wait_for_more(20).await;
+    traffic.finish().await;
 }
 
 /// Checks a nearly full disk. The node's shards refuse writes with `STORAGE_FULL` only until other nodes take over as
 /// leaders, which happens while the disk is still full. Retries then succeed. Reads keep working throughout.
-async fn nearly_full(cluster: &Cluster, disk: &Path) {
+async fn check_nearly_full_disk(cluster: &Cluster, disk: &Path) {
     const ROOMS: usize = 36;
     let metrics = &cluster.ready.nodes[2].metrics;
     eventually("the node leads its share", || metric(metrics, "hansard_node_leaders") >= 3).await;
@@ -131,6 +131,6 @@ async fn nearly_full(cluster: &Cluster, disk: &Path) {
         assert!((2..=3).contains(&acked.seq));
     }
     assert_eq!(metric(metrics, "hansard_node_accepting"), 0, "the disk is still nearly full");
-    make_room(disk);
+    free_up_space(disk);
     eventually("the node takes messages", || metric(metrics, "hansard_node_accepting") == 1).await;
 }

@@ -38,18 +38,18 @@ fn run_page(path: &str, output_lines: usize) {
     let script: Vec<&str> = typed.iter().map(|line| &line[2..]).collect();
 
     // Set up a working directory like the one after `make up`.
-    let place = tempfile::tempdir().unwrap();
-    std::fs::create_dir_all(place.path().join("target/release")).unwrap();
-    symlink(env!("CARGO_BIN_EXE_hansard"), place.path().join("target/release/hansard")).unwrap();
-    symlink(shared().data(), place.path().join("data")).unwrap();
-    symlink(root.join("examples"), place.path().join("examples")).unwrap();
+    let dir = tempfile::tempdir().unwrap();
+    std::fs::create_dir_all(dir.path().join("target/release")).unwrap();
+    symlink(env!("CARGO_BIN_EXE_hansard"), dir.path().join("target/release/hansard")).unwrap();
+    symlink(shared().data(), dir.path().join("data")).unwrap();
+    symlink(root.join("examples"), dir.path().join("examples")).unwrap();
     let mut shell = Command::new("bash");
-    shell.args(["-euo", "pipefail", "-c", &script.join("\n")]).current_dir(place.path()).stdin(Stdio::null());
+    shell.args(["-euo", "pipefail", "-c", &script.join("\n")]).current_dir(dir.path()).stdin(Stdio::null());
     let output = shell.output().unwrap();
-    let (said, failed) = (String::from_utf8(output.stdout).unwrap(), String::from_utf8_lossy(&output.stderr));
-    assert!(output.status.success() && shown.len() == output_lines, "{said}\n{failed}");
-    assert_eq!(said.lines().count(), shown.len(), "{said}\n{failed}");
-    for (line, shown) in said.lines().zip(shown) {
+    let (stdout, stderr) = (String::from_utf8(output.stdout).unwrap(), String::from_utf8_lossy(&output.stderr));
+    assert!(output.status.success() && shown.len() == output_lines, "{stdout}\n{stderr}");
+    assert_eq!(stdout.lines().count(), shown.len(), "{stdout}\n{stderr}");
+    for (line, shown) in stdout.lines().zip(shown) {
         assert!(is_shown(line, shown), "the page shows {shown}\nand the router says {line}");
     }
 }

@@ -105,11 +105,11 @@ async fn revoked_token_is_disconnected_within_a_second(over: Over) {
         Instant::now()
     });
     let acked = revoke(Target::TokenId(jti)).await;
-    let cut = watch.await.unwrap();
+    let disconnected = watch.await.unwrap();
     assert!(
-        cut.saturating_duration_since(acked) < within(Duration::from_secs(1)),
+        disconnected.saturating_duration_since(acked) < within(Duration::from_secs(1)),
         "disconnected {:?} after the ack",
-        cut - acked
+        disconnected - acked
     );
     let why = refused(over, token).await;
     assert!(why.contains("TOKEN_REVOKED"), "{why}");
@@ -127,11 +127,11 @@ async fn revoked_user_is_disconnected_but_new_token_works(over: Over) {
         Instant::now()
     });
     let acked = revoke(Target::Person(id.clone())).await;
-    let cut = watch.await.unwrap();
+    let disconnected = watch.await.unwrap();
     assert!(
-        cut.saturating_duration_since(acked) < within(Duration::from_secs(1)),
+        disconnected.saturating_duration_since(acked) < within(Duration::from_secs(1)),
         "disconnected {:?} after the ack",
-        cut - acked
+        disconnected - acked
     );
     let why = refused(over, token).await;
     assert!(why.contains("TOKEN_REVOKED"), "{why}");
@@ -163,11 +163,11 @@ async fn revocation_holds_if_the_issuers_clock_is_ahead(over: Over) {
         Instant::now()
     });
     let acked = revoke(Target::Person(id)).await;
-    let cut = watch.await.unwrap();
+    let disconnected = watch.await.unwrap();
     assert!(
-        cut.saturating_duration_since(acked) < within(Duration::from_secs(1)),
+        disconnected.saturating_duration_since(acked) < within(Duration::from_secs(1)),
         "disconnected {:?} after the ack",
-        cut - acked
+        disconnected - acked
     );
     while acked.elapsed() < Duration::from_secs(8) {
         let why = refused(over, ahead.clone()).await;
@@ -227,14 +227,14 @@ fn long_running_command_rereads_its_token_file() {
     let subject = format!("patient-{}", request_id());
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("token");
-    let put = |ttl: &str| {
+    let write_token = |ttl: &str| {
         let fresh = dir.path().join("fresh");
         std::fs::write(&fresh, cluster.issue(&["--subject", &subject, "--ttl", ttl])).unwrap();
         std::fs::rename(fresh, &file).unwrap();
     };
     // The first token must last until the room exists, the command follows it, and the second token is written.
     let life = Duration::from_secs(13);
-    put(&format!("{}s", life.as_secs()));
+    write_token(&format!("{}s", life.as_secs()));
     let until = Instant::now() + life;
     let by_file = |args: &[&str]| {
         let mut command = crate::harness::hansard();
@@ -245,12 +245,13 @@ fn long_running_command_rereads_its_token_file() {
     let room: serde_json::Value = serde_json::from_slice(&room.stdout).unwrap();
     let room = room["id"].as_str().unwrap().to_owned();
     let tail = by_file(&["tail", &room, "--output", "json"]).stdout(std::process::Stdio::piped()).spawn();
-    let mut tail = Killed(tail.unwrap());
+    let mut tail = KillOnDrop(tail.unwrap());
     let mut lines = BufReader::new(tail.0.stdout.take().unwrap()).lines();
-    let mut next =
-        || -> serde_json::Value { serde_json::from_str(&lines.next().expect("the command keeps running").unwrap()).unwrap() };
+    let mut next = || -> serde_json::Value {
+        serde_json::from_str(&lines.next().expect("the command keeps running").unwrap()).unwrap()
+    };
     assert_eq!(next()["kind"], "room_created");
-    put("1h");
+    write_token("1h");
     let mut seq = 1;
     // This loop continues well after the first token's session has ended.
     while Instant::now() < until + Duration::from_secs(3) {
@@ -263,9 +264,9 @@ fn long_running_command_rereads_its_token_file() {
 }
 
 /// A child process that is killed on drop.
-struct Killed(std::process::Child);
+struct KillOnDrop(std::process::Child);
 
-impl Drop for Killed {
+impl Drop for KillOnDrop {
     fn drop(&mut self) {
         let _ = self.0.kill();
         let _ = self.0.wait();

@@ -4,13 +4,13 @@
 use serde_json::json;
 
 use crate::{
-    audit::by_two,
+    audit::run_and_approve,
     caller::{Caller, text},
     harness::{Cluster, Conn, Over, Person, eventually},
-    policy::{put_up, staff},
+    policy::{activate_policy, provision_groups},
 };
 
-const BOOK: &str = r#"
+const POLICY: &str = r#"
 outside_talks_to = ["sales"]
 
 [segments.research]
@@ -43,20 +43,21 @@ note = "Customers hear nothing of it."
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn late_joiner_reads_nothing_that_the_policy_withholds() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1"]);
-    staff(&cluster, &[("Research", &["rita"]), ("Sales", &["sam"])]);
+    provision_groups(&cluster, &[("Research", &["rita"]), ("Sales", &["sam"])]);
     let [alice, rita, sam, eli, gil, dana] =
         ["alice", "rita", "sam", "eli", "gil", "dana"].map(|name| Caller::new(&cluster, name));
     let (lobby, offer) = (eli.room("lobby", "PUBLIC", &[&sam]), sam.room("offer", "PUBLIC", &[]));
     let mixed = sam.room("mixed", "PRIVATE", &[&gil, &eli]);
     sam.say(&lobby, "buy before noon");
     sam.ok("RoomService/LeaveRoom", json!({"room": lobby}));
-    put_up(&cluster, BOOK);
-    let send =
-        |who: &Caller, said: &str| who.refusal("MessageService/SendMessage", json!({"room": offer, "text": said}));
+    activate_policy(&cluster, POLICY);
+    let send = |who: &Caller, message: &str| {
+        who.refusal("MessageService/SendMessage", json!({"room": offer, "text": message}))
+    };
     eventually("the policy is enforced", || send(&sam, "a discount on falcon") == "HELD_FOR_REVIEW").await;
 
     rita.ok("RoomService/JoinRoom", json!({"room": lobby}));
-    assert!(eli.reads(&lobby, "before noon") && !rita.reads(&lobby, "before noon"));
+    assert!(eli.history_contains(&lobby, "before noon") && !rita.history_contains(&lobby, "before noon"));
     let from = |name: &str| rita.refusal("SearchService/SearchMessages", json!({"text": format!("from:{name}")}));
     assert_eq!([from("sam@example.com"), from("nobody@example.com")], ["PERSON_UNKNOWN"; 2]);
 
@@ -81,13 +82,13 @@ async fn late_joiner_reads_nothing_that_the_policy_withholds() {
         "PersonService/SetAbsence",
         json!({"absence": {"availability": "AVAILABILITY_AWAY", "answer": "click here"}}),
     );
-    let talk = text(&rita.ok("RoomService/OpenDirectRoom", json!({"person": eli.id}))["room"]["id"]);
+    let dm = text(&rita.ok("RoomService/OpenDirectRoom", json!({"person": eli.id}))["room"]["id"]);
     alice.ok("OperatorService/CutPerson", json!({"person": eli.id, "reason": "stolen"}));
-    rita.say(&talk, "are you there?");
-    rita.say(&talk, "hello?");
-    assert!(!rita.reads(&talk, "click here"));
+    rita.say(&dm, "are you there?");
+    rita.say(&dm, "hello?");
+    assert!(!rita.history_contains(&dm, "click here"));
     cluster.run("alice", 0, &["audit", "case", "open", "7", "Supervision"]);
-    by_two(&cluster, &["audit", "scope", "give", "dana", "--case", "7", "--room", &offer]);
+    run_and_approve(&cluster, &["audit", "scope", "give", "dana", "--case", "7", "--room", &offer]);
     let held = dana.ok("AuditService/ListReviews", json!({"look": {"case": "7", "reason": "every morning"}}));
     for (writer, refusal) in [(&sam, "CONTENT_REFUSED"), (&eli, "PERSON_INACTIVE")] {
         let item = held["items"].as_array().unwrap().iter().find(|item| item["writer"] == *writer.id).expect("held");
@@ -118,17 +119,17 @@ async fn bot_of_deactivated_owner_can_post_but_not_read() {
     live.conn.ended().await;
     bot.say(&room, "the build is green");
     ann.say(&room, "we buy falcon");
-    assert!(!bot.reads(&room, "falcon"));
+    assert!(!bot.history_contains(&room, "falcon"));
     let mut again = connect().await;
     again.follow(&room, 0).await;
     again.unfollowed(&room).await;
-    assert!(again.heard(&room).await.is_empty());
+    assert!(again.drain_items(&room).await.is_empty());
 
     assert!(cluster.run("alice", 0, &["people", "ownerless", "--output", "json"]).contains(&bot.id));
     let give = |owner: &Caller| alice.refusal("AccountService/SetBotOwner", json!({"bot": bot.id, "owner": owner.id}));
     assert_eq!((give(&alice), give(&ann)), ("ABOUT_YOU".to_owned(), String::new()));
     eventually("the bot can read again", || {
-        bot.ask("MessageService/ListHistory", json!({"room": room})).1.to_string().contains("falcon")
+        bot.call("MessageService/ListHistory", json!({"room": room})).1.to_string().contains("falcon")
     })
     .await;
 }

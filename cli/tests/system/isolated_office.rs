@@ -6,12 +6,12 @@ use std::time::Instant;
 use serde_json::{Value, json};
 
 use crate::{
-    audit::second,
+    audit::as_second_operator,
     caller::{Caller, text},
-    harness::{Browser, Cluster, ExtraRouter, PATIENCE, Provider, Slapd, eventually, get, hansard, metric},
+    harness::{Browser, Cluster, ExtraRouter, Provider, Slapd, TEST_TIMEOUT, eventually, get, hansard, metric},
     passkeys::Authenticator,
-    people::{http, provisioner},
-    policy::{WALL, put_up, staff},
+    people::{http, scim_token},
+    policy::{BARRIER_POLICY, activate_policy, provision_groups},
 };
 
 const PASSWORD: &str = "a sentence to remember";
@@ -36,8 +36,8 @@ impl Drop for Frozen<'_> {
 async fn set_offices(cluster: &Cluster, alice: &Caller) {
     for (site, shards) in [("boston", "1"), ("denver", "0"), ("bangalore", "0")] {
         cluster.run("alice", 0, &["cluster", "office", "set", site, "--shards", shards, "--alone", "1h"]);
-        let open = alice.ok("AccountService/ListActs", json!({"onlyOpen": true}));
-        let confirmed = second(cluster, &["operator", "confirm", &text(&open["acts"][0]["id"])]);
+        let pending = alice.ok("AccountService/ListActs", json!({"onlyOpen": true}));
+        let confirmed = as_second_operator(cluster, &["operator", "confirm", &text(&pending["acts"][0]["id"])]);
         assert!(confirmed.status.success(), "{confirmed:?}");
     }
     let is_in_boston = |id: &Value| {
@@ -48,14 +48,14 @@ async fn set_offices(cluster: &Cluster, alice: &Caller) {
         shard["home"] == "boston" && at_home == 2 && shard["observers"][0].is_string()
     };
     eventually("Boston has a home shard with an observer", || {
-        let status = alice.ask("ClusterService/GetClusterStatus", json!({})).1;
+        let status = alice.call("ClusterService/GetClusterStatus", json!({})).1;
         status["shards"].as_array().is_some_and(|shards| shards.iter().any(is_settled))
     })
     .await;
 }
 
-fn people_of_the_directory_begin_in_their_office(cluster: &Cluster) {
-    let directory = provisioner(cluster);
+fn check_dms_start_in_the_users_office(cluster: &Cluster) {
+    let directory = scim_token(cluster);
     let [ada, bo, cy, di] = [("ada", "Boston"), ("bo", "boston"), ("cy", "Paris"), ("di", "")].map(|(name, town)| {
         let user = json!({"userName": name, "externalId": name, "addresses": [{"type": "work", "locality": town}]});
         let (status, made) = http(cluster, "POST", "/scim/v2/Users", &directory, &user);
@@ -68,7 +68,7 @@ fn people_of_the_directory_begin_in_their_office(cluster: &Cluster) {
     assert_eq!((home(&ada, &bo), home(&cy, &di)), (json!("boston"), Value::Null));
 }
 
-fn a_backup_is_whole_beside_observers(cluster: &Cluster) {
+fn check_backup_verifies_with_observers(cluster: &Cluster) {
     let (store, scratch) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (mut create, mut verify) = (hansard(), hansard());
     create.args(["backup", "create", "--config"]).arg(cluster.data().join("dev/worker.toml"));
@@ -80,7 +80,7 @@ fn a_backup_is_whole_beside_observers(cluster: &Cluster) {
 }
 
 /// A router in Boston with every sign-in method enabled, and a known user for each method.
-struct Door {
+struct SignInRouter {
     extra: ExtraRouter,
     site: String,
     provider: Provider,
@@ -88,8 +88,8 @@ struct Door {
     _slapd: Slapd,
 }
 
-impl Door {
-    async fn open(cluster: &Cluster) -> Self {
+impl SignInRouter {
+    async fn start(cluster: &Cluster) -> Self {
         let (provider, slapd, device) = (Provider::start(), Slapd::start(2), Authenticator::new());
         let ca = slapd.ca();
         let own =
@@ -109,25 +109,25 @@ impl Door {
         let link = format!("authorization: Bearer hansard_{}", data_encoding::BASE64URL_NOPAD.encode(&secret));
         let (ines, origin) = (Browser::new(), format!("origin: {site}"));
         let account = json!({"user_name": "ines", "name": "Ines", "password": PASSWORD}).to_string();
-        let came = ines.ask(&["-H", &link, "-H", &origin, "-d", &account, &format!("{site}/v1/invitation")]);
-        assert_eq!(came.code, 204, "{came:?}");
-        let made = device.make(&site, &ines.post(&site, "/v1/account/passkey/begin", "{}").json());
+        let joined = ines.request(&["-H", &link, "-H", &origin, "-d", &account, &format!("{site}/v1/invitation")]);
+        assert_eq!(joined.code, 204, "{joined:?}");
+        let made = device.register(&site, &ines.post(&site, "/v1/account/passkey/begin", "{}").json());
         assert_eq!(ines.post(&site, "/v1/account/passkey/finish", &made.to_string()).code, 204);
 
-        let door = Self { extra, site, provider, device, _slapd: slapd };
-        door.by_provider("zoe").token(&door.site).expect("Zoe's first sign-in");
-        door
+        let sign_in = Self { extra, site, provider, device, _slapd: slapd };
+        sign_in.sign_in_by_provider("zoe").token(&sign_in.site).expect("Zoe's first sign-in");
+        sign_in
     }
 
-    fn by_provider(&self, subject: &str) -> Browser {
+    fn sign_in_by_provider(&self, subject: &str) -> Browser {
         let browser = Browser::new();
-        self.provider.person(subject);
+        self.provider.set_user(subject);
         browser.visit(&format!("{}/v1/sign-in/oidc", self.site));
         browser
     }
 
     /// Checks that known users can sign in by each method and new users cannot. Returns the signed-in browsers.
-    async fn lets_known_people_in(&self) -> [Browser; 3] {
+    async fn check_known_users_sign_in(&self) -> [Browser; 3] {
         let (site, [by_password, by_directory, by_passkey]) = (&self.site, [(); 3].map(|()| Browser::new()));
         for (browser, name, password) in [(&by_password, "ines", PASSWORD), (&by_directory, "p2", "secret of p2")] {
             let given = |password| json!({"name": name, "password": password}).to_string();
@@ -135,15 +135,15 @@ impl Door {
             let page = browser.post(site, "/v1/sign-in/password", &given(password));
             assert_eq!(page.code, 204, "{name}: {page:?}");
         }
-        let answer = self.device.answer(site, &by_passkey.post(site, "/v1/sign-in/passkey/begin", "{}").json());
-        let page = by_passkey.post(site, "/v1/sign-in/passkey/finish", &answer.to_string());
+        let assertion = self.device.assertion(site, &by_passkey.post(site, "/v1/sign-in/passkey/begin", "{}").json());
+        let page = by_passkey.post(site, "/v1/sign-in/passkey/finish", &assertion.to_string());
         assert_eq!(page.code, 204, "{page:?}");
-        assert!(self.by_provider("stranger").token(site).is_err(), "an unknown user is refused");
+        assert!(self.sign_in_by_provider("stranger").token(site).is_err(), "an unknown user is refused");
 
-        let zoe = self.by_provider("zoe");
+        let zoe = self.sign_in_by_provider("zoe");
         zoe.token(site).expect("the provider lets her in");
         let form = format!("logout_token={}", self.provider.logout_token("zoe", Provider::CLIENT, "{}"));
-        let out = Browser::new().ask(&["--data-urlencode", &form, &format!("{site}/v1/sign-in/oidc/logout")]);
+        let out = Browser::new().request(&["--data-urlencode", &form, &format!("{site}/v1/sign-in/oidc/logout")]);
         assert_eq!(out.code, 200, "{out:?}");
         eventually("the provider's logout ends the session", || zoe.token(site).is_err()).await;
 
@@ -161,37 +161,38 @@ async fn isolated_office_signs_in_known_users_and_keeps_barriers() {
     let cluster = Cluster::start(&["--nodes", "4", "--routers", "1", "--shards", "2", "--no-search"]);
     let (alice, olga) = (Caller::new(&cluster, "alice"), Caller::operator(&cluster, "olga"));
     set_offices(&cluster, &alice).await;
-    people_of_the_directory_begin_in_their_office(&cluster);
-    let door = Door::open(&cluster).await;
-    staff(&cluster, &[("Research", &["rita"]), ("Sales", &["sam"])]);
+    check_dms_start_in_the_users_office(&cluster);
+    let sign_in = SignInRouter::start(&cluster).await;
+    provision_groups(&cluster, &[("Research", &["rita"]), ("Sales", &["sam"])]);
     let [rita, sam] = ["rita", "sam"].map(|name| Caller::new(&cluster, name));
     let bot = Caller::bot(&cluster, "ada");
     let at_home = Caller::new(&cluster, "ada").room("notes", "PRIVATE", &[&bot]);
-    let everybodys = json!({"name": "news", "visibility": "VISIBILITY_PUBLIC", "home": "*"});
-    let news = text(&rita.ok("RoomService/CreateRoom", everybodys)["room"]["id"]);
-    sam.ok("RoomService/JoinRoom", json!({"room": news}));
-    put_up(&cluster, &format!("common_rooms = [\"{news}\"]\n{WALL}"));
-    a_backup_is_whole_beside_observers(&cluster);
+    let company_wide = json!({"name": "news", "visibility": "VISIBILITY_PUBLIC", "home": "*"});
+    let announcements = text(&rita.ok("RoomService/CreateRoom", company_wide)["room"]["id"]);
+    sam.ok("RoomService/JoinRoom", json!({"room": announcements}));
+    activate_policy(&cluster, &format!("common_rooms = [\"{announcements}\"]\n{BARRIER_POLICY}"));
+    check_backup_verifies_with_observers(&cluster);
     // The office's replica catches up in order to give this response.
     eventually("the room is reachable", || {
-        rita.refusal("RoomService/BranchRoom", json!({"room": news})) == "HOME_REACHABLE"
+        rita.refusal("RoomService/BranchRoom", json!({"room": announcements})) == "HOME_REACHABLE"
     })
     .await;
 
     let frozen = Frozen(&cluster);
     frozen.signal("STOP");
-    for router in [&cluster.ready.routers[0], &door.extra.router] {
-        let says_alone =
-            || get(&router.metrics, "/readyz").is_some_and(|said| said.contains("this office has been isolated"));
-        eventually("the router reports the isolation", says_alone).await;
+    for router in [&cluster.ready.routers[0], &sign_in.extra.router] {
+        let reports_isolation = || {
+            get(&router.metrics, "/readyz").is_some_and(|response| response.contains("this office has been isolated"))
+        };
+        eventually("the router reports the isolation", reports_isolation).await;
     }
-    let browsers = door.lets_known_people_in().await;
+    let browsers = sign_in.check_known_users_sign_in().await;
     let [branch, sams] = [&rita, &sam].map(|who| {
         let mut entered = Value::Null;
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TEST_TIMEOUT;
         while !entered["room"]["id"].is_string() {
             assert!(Instant::now() < deadline, "no branch: {entered}");
-            entered = who.ask("RoomService/BranchRoom", json!({"room": news})).1;
+            entered = who.call("RoomService/BranchRoom", json!({"room": announcements})).1;
         }
         text(&entered["room"]["id"])
     });
@@ -202,25 +203,26 @@ async fn isolated_office_signs_in_known_users_and_keeps_barriers() {
     assert!(!reads(&bot, &at_home), "a bot reads nothing once its owner is suspended");
 
     drop(frozen);
-    let cuts = || String::from_utf8(cluster.try_run("alice", 0, &["audit", "cuts"]).stdout).unwrap();
+    let partitions = || String::from_utf8(cluster.try_run("alice", 0, &["audit", "cuts"]).stdout).unwrap();
     eventually("auditors see the partition and its end", || {
-        cuts().lines().any(|line| line.contains("boston has been isolated since") && !line.contains("not yet"))
+        partitions().lines().any(|line| line.contains("boston has been isolated since") && !line.contains("not yet"))
     })
     .await;
     let refused = cluster.try_run("rita", 0, &["audit", "cuts"]);
     assert!(String::from_utf8_lossy(&refused.stderr).contains("NOT_RECORDS_OFFICER"), "{refused:?}");
     for browser in &browsers {
-        eventually("a session from the isolation still works", || browser.token(&door.site).is_ok()).await;
+        eventually("a session from the isolation still works", || browser.token(&sign_in.site).is_ok()).await;
     }
     eventually("the link is restored", || olga.refusal("AccountService/ListActs", json!({})).is_empty()).await;
     // Each process detects the restored link by itself, and activating a policy needs all of them.
     for metrics in cluster.ready.nodes.iter().map(|node| &node.metrics).chain([&cluster.ready.routers[0].metrics]) {
-        let is_back = || get(metrics, "/readyz").is_some_and(|said| !said.contains("isolated"));
+        let is_back = || get(metrics, "/readyz").is_some_and(|response| !response.contains("isolated"));
         eventually("the process no longer reports isolation", is_back).await;
     }
-    put_up(&cluster, WALL);
+    activate_policy(&cluster, BARRIER_POLICY);
     let writes = |who: &&Caller| {
         who.refusal("MessageService/SendMessage", json!({"room": branch, "text": "still here?"})).is_empty()
     };
-    eventually("the barrier also applies to the branch", || [&rita, &sam].into_iter().filter(writes).count() == 1).await;
+    eventually("the barrier also applies to the branch", || [&rita, &sam].into_iter().filter(writes).count() == 1)
+        .await;
 }

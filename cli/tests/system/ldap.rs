@@ -9,7 +9,9 @@ use std::{
 use hansard_patience::within;
 use serde_json::json;
 
-use crate::harness::{Browser, Cluster, Domain, ExtraRouter, PATIENCE, Page, Slapd, dn, eventually, hansard, metric};
+use crate::harness::{
+    Browser, Cluster, Domain, ExtraRouter, Page, Slapd, TEST_TIMEOUT, dn, eventually, hansard, metric,
+};
 
 const PEOPLE: usize = 2_000;
 
@@ -31,7 +33,7 @@ fn run(token: &str, router: &ExtraRouter, args: &[&str]) -> Result<String, Strin
 /// Lists the groups whose names start with `name`.
 fn groups(site: &str, token: &str, name: &str) -> serde_json::Value {
     let (bearer, url) = (format!("authorization: Bearer {token}"), format!("{site}/v1/call/PersonService/ListGroups"));
-    Browser::new().ask(&["-H", &bearer, "-d", &json!({"query": name}).to_string(), &url]).json()
+    Browser::new().request(&["-H", &bearer, "-d", &json!({"query": name}).to_string(), &url]).json()
 }
 
 // Promise directory-is-followed: The directory checks passwords over LDAP, and one router syncs its users and groups
@@ -41,9 +43,9 @@ async fn ldap_users_sign_in_and_directory_changes_are_synced() {
     let (slapd, cluster) = (Slapd::start(PEOPLE), Cluster::start(&["--nodes", "1", "--routers", "1"]));
     let ca = slapd.ca();
     let start = |url: &str| {
-        let often =
+        let sync_flags =
             ["--ldap-look-seconds", "1", "--ldap-most-leavers", "3", "--ldap-operators", "(mail=p1@example.com)"];
-        let settings = [&slapd.settings(url, &ca)[..], &often, &["--issuer", "", "--jwks", ""]].concat();
+        let settings = [&slapd.settings(url, &ca)[..], &sync_flags, &["--issuer", "", "--jwks", ""]].concat();
         ExtraRouter::start_with(&cluster, &settings, &[("HANSARD_LDAP_PASSWORD", "reader")])
     };
     // One router uses LDAPS, and the other uses StartTLS.
@@ -64,7 +66,10 @@ async fn ldap_users_sign_in_and_directory_changes_are_synced() {
     let operator = Browser::new();
     assert_eq!(sign_in(&operator, &site, "p1", "secret of p1").code, 204);
     let operator_token = operator.token(&site).unwrap();
-    assert!(run(&operator_token, &routers[1], &["cluster", "forecast"]).is_ok(), "the directory grants the operator role");
+    assert!(
+        run(&operator_token, &routers[1], &["cluster", "forecast"]).is_ok(),
+        "the directory grants the operator role"
+    );
     assert!(run(&ann_token, &routers[1], &["cluster", "forecast"]).is_err());
     let found = run(&ann_token, &routers[0], &["people", "find", "person", "2000", "--output", "json"]).unwrap();
     assert!(found.contains("p2000@example.com") && found.contains("Engineer"), "{found}");
@@ -77,18 +82,18 @@ async fn ldap_users_sign_in_and_directory_changes_are_synced() {
     slapd.delete(&["p7".to_owned()]);
     let since = Instant::now();
     while ann.token(&site).is_ok() || run(&ann_token, &routers[0], &["room", "list"]).is_ok() {
-        assert!(since.elapsed() < PATIENCE, "the deleted user still has access");
+        assert!(since.elapsed() < TEST_TIMEOUT, "the deleted user still has access");
     }
     assert!(since.elapsed() < within(Duration::from_secs(10)), "{:?}", since.elapsed());
     assert_eq!(sign_in(&ann, &site, "p7", "secret of p7").code, 401);
-    let said = run(&operator_token, &routers[1], &["people", "find", "person", "7", "--output", "json"]).unwrap();
-    assert!(said.contains("\"Person 7\""), "{said}");
+    let listed = run(&operator_token, &routers[1], &["people", "find", "person", "7", "--output", "json"]).unwrap();
+    assert!(listed.contains("\"Person 7\""), "{listed}");
 
     // Only one router syncs, and the other takes over when that router is gone.
-    let looks = |router: &ExtraRouter| metric(&router.router.metrics, "hansard_router_ldap_looks_total");
-    assert_eq!(routers.iter().filter(|router| looks(router) > 0).count(), 1);
-    let looking = routers.iter().position(|router| looks(router) > 0).unwrap();
-    drop(routers.remove(looking));
+    let syncs = |router: &ExtraRouter| metric(&router.router.metrics, "hansard_router_ldap_looks_total");
+    assert_eq!(routers.iter().filter(|router| syncs(router) > 0).count(), 1);
+    let syncing = routers.iter().position(|router| syncs(router) > 0).unwrap();
+    drop(routers.remove(syncing));
     slapd.change(&format!("dn: {}\nchangetype: modify\nreplace: title\ntitle: Chief\n", dn("p9")));
     let found = || cluster.run("alice", 0, &["people", "find", "person", "9", "--output", "json"]);
     eventually("the other router syncs", || found().contains("Chief")).await;
@@ -126,15 +131,15 @@ async fn active_directory_names_and_groups_work_as_in_windows() {
     let router =
         ExtraRouter::start_with(&cluster, &settings.concat(), &[("HANSARD_LDAP_PASSWORD", "Secret-of-reader")]);
     let site = &router.router.url;
-    let come = |name: &str, password: &str| sign_in(&Browser::new(), site, name, password);
+    let try_sign_in = |name: &str, password: &str| sign_in(&Browser::new(), site, name, password);
 
     // Bob has no userPrincipalName.
     for name in ["p2", "P2@Example.com", r"EXAMPLE\p2", "bob", "bob@example.com"] {
         let password = if name.contains("bob") { "Secret-of-bob" } else { "Secret-of-p2" };
-        assert_eq!(come(name, password).code, 204, "{name}");
+        assert_eq!(try_sign_in(name, password).code, 204, "{name}");
     }
-    assert_eq!(come("gone", "Secret-of-gone").code, 401, "the account is disabled");
-    let must_change = come("p3", "Secret-of-p3");
+    assert_eq!(try_sign_in("gone", "Secret-of-gone").code, 401, "the account is disabled");
+    let must_change = try_sign_in("p3", "Secret-of-p3");
     assert!(must_change.body.contains("must change your password first"), "{must_change:?}");
 
     // [MS-ADA3], 2.120: a group does not list the users whose primary group it is. That applies to all of Domain Users.
@@ -150,11 +155,14 @@ async fn active_directory_names_and_groups_work_as_in_windows() {
 
     // Password guessing through Hansard does not lock the Windows account, although guessing directly at the domain
     // does.
-    let tries: Vec<u16> = (0..12).map(|_| come("p6", "wrong").code).collect();
+    let tries: Vec<u16> = (0..12).map(|_| try_sign_in("p6", "wrong").code).collect();
     assert!(tries.starts_with(&[401]) && tries.ends_with(&[429]), "{tries:?}");
-    assert!(domain.takes("p6@example.com", "Secret-of-p6"), "the account is locked");
-    assert!((0..7).all(|_| !domain.takes("p5@example.com", "wrong")));
-    assert!(!domain.takes("p5@example.com", "Secret-of-p5"), "the domain locks no account, so this shows nothing");
+    assert!(domain.accepts_password("p6@example.com", "Secret-of-p6"), "the account is locked");
+    assert!((0..7).all(|_| !domain.accepts_password("p5@example.com", "wrong")));
+    assert!(
+        !domain.accepts_password("p5@example.com", "Secret-of-p5"),
+        "the domain locks no account, so this shows nothing"
+    );
 }
 
 // Promise bad-input-is-refused.
@@ -164,11 +172,11 @@ async fn malformed_ldap_responses_do_not_crash_the_router() {
     let url = format!("ldap://{}", listener.local_addr().unwrap());
     std::thread::spawn(move || {
         // One response without its operation, and one without its result.
-        let answers: [&[u8]; 2] = [&[0x30, 3, 2, 1, 1], &[0x30, 5, 2, 1, 1, 0x61, 0]];
-        for (connection, answer) in listener.incoming().zip(answers.into_iter().cycle()) {
+        let responses: [&[u8]; 2] = [&[0x30, 3, 2, 1, 1], &[0x30, 5, 2, 1, 1, 0x61, 0]];
+        for (connection, response) in listener.incoming().zip(responses.into_iter().cycle()) {
             let mut connection = connection.unwrap();
             // The client may have disconnected.
-            let _ = connection.read(&mut [0; 1024]).and_then(|_| connection.write_all(answer));
+            let _ = connection.read(&mut [0; 1024]).and_then(|_| connection.write_all(response));
         }
     });
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1"]);

@@ -7,10 +7,10 @@ use hansard_client::{
 
 use crate::{
     harness::{Cluster, request_id, shared},
-    talk::client,
+    traffic::client,
 };
 
-async fn somebody(cluster: &Cluster, name: &str) -> (String, Client) {
+async fn new_user(cluster: &Cluster, name: &str) -> (String, Client) {
     let subject = format!("{name}-{}", request_id());
     let client = client(cluster, &subject).await;
     (subject, client)
@@ -30,7 +30,7 @@ fn refusal(result: Result<Commit, ClientError>) -> Option<String> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn leaving_a_dm_hides_it_until_it_is_reopened() {
     let cluster = shared();
-    let ((_, fay), (_, gus)) = (somebody(cluster, "fay").await, somebody(cluster, "gus").await);
+    let ((_, fay), (_, gus)) = (new_user(cluster, "fay").await, new_user(cluster, "gus").await);
     let room = fay.open_direct(&gus.person()).await.expect("a room").id;
     fay.send(&room, "hello").await.expect("sent");
     let mut follow = gus.follow(&room, Start::After(1)).expect("followed");
@@ -50,7 +50,7 @@ async fn leaving_a_dm_hides_it_until_it_is_reopened() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn former_member_must_join_after_a_new_invitation() {
     let cluster = shared();
-    let ((_, fay), (name, gus)) = (somebody(cluster, "fay").await, somebody(cluster, "gus").await);
+    let ((_, fay), (name, gus)) = (new_user(cluster, "fay").await, new_user(cluster, "gus").await);
     let room = fay.create_room("plans", "", Visibility::Private).await.expect("a room").id;
     fay.invite(&room, &gus.person(), Role::Member).await.expect("a member at once");
     gus.leave(&room).await.expect("left");

@@ -25,11 +25,11 @@ fn load_scenario_loses_nothing_in_reconnect_storm_and_router_kill() {
     std::fs::write(dir.path().join("small.toml"), SCENARIO).unwrap();
     let line = "load users --dev --nodes 1 --shards 2 --workers 2 --scenario small.toml --output json --report r.html";
     let output = hansard().args(line.split(' ')).current_dir(dir.path()).output().unwrap();
-    let said = String::from_utf8_lossy(&output.stderr);
-    let results: Value = serde_json::from_slice(&output.stdout).expect(&said);
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    let results: Value = serde_json::from_slice(&output.stdout).expect(&stderr);
 
     let failures = results["failures"].as_array().unwrap();
-    assert!(failures.len() == 1 && failures[0].as_str().unwrap().contains("send.count"), "{failures:?}\n{said}");
+    assert!(failures.len() == 1 && failures[0].as_str().unwrap().contains("send.count"), "{failures:?}\n{stderr}");
     assert_eq!(output.status.code(), Some(99), "the threshold is out of reach");
     for kind in ["lost", "doubled", "reordered", "holes", "forbidden"] {
         assert_eq!(results["correctness"][kind]["count"], 0, "{kind}");
@@ -40,15 +40,16 @@ fn load_scenario_loses_nothing_in_reconnect_storm_and_router_kill() {
     assert_eq!(texts("workers", "name").len(), 2);
     assert_eq!(texts("marks", "kind"), ["storm", "kill", "note"]);
     assert!(texts("marks", "text")[2].contains("unauthorised read attempts were refused"));
-    let most = |carrier: &str| all("phases").filter_map(|phase| phase["peak_sessions"][carrier].as_u64()).max();
-    assert_eq!((most("on_trunks"), most("on_sockets")), (Some(40), Some(10)));
+    let peak_sessions =
+        |carrier: &str| all("phases").filter_map(|phase| phase["peak_sessions"][carrier].as_u64()).max();
+    assert_eq!((peak_sessions("on_trunks"), peak_sessions("on_sockets")), (Some(40), Some(10)));
     for operation in ["connect", "join", "resume", "send", "delivery", "history"] {
         assert!(all("phases").any(|phase| phase["operations"][operation]["count"].as_u64() > Some(0)), "{operation}");
     }
     for name in ["sign_in", "open_room", "resync", "inbox", "read_mark"] {
-        let figures: Vec<_> = all("phases").filter_map(|phase| phase["operations"].get(name)).collect();
-        assert!(figures.iter().any(|phase| phase["count"].as_u64() > Some(0)), "{name} was not timed");
-        for phase in figures {
+        let stats: Vec<_> = all("phases").filter_map(|phase| phase["operations"].get(name)).collect();
+        assert!(stats.iter().any(|phase| phase["count"].as_u64() > Some(0)), "{name} was not timed");
+        for phase in stats {
             assert_eq!(phase["errors"], 0, "{name}: {}", phase["errors_by_reason"]);
         }
     }
@@ -56,7 +57,7 @@ fn load_scenario_loses_nothing_in_reconnect_storm_and_router_kill() {
     let untimed = |reason: &str| results["untimed_deliveries"][reason].as_u64().unwrap();
     assert!(caught_up + untimed("reader_absent") > 0, "messages sent during the storm must be accounted for");
     assert_eq!(untimed("missing"), 0);
-    assert!(said.contains(" of 50 users "), "{said}");
+    assert!(stderr.contains(" of 50 users "), "{stderr}");
     assert!(std::fs::read_to_string(dir.path().join("r.html")).unwrap().contains("<svg"));
     assert_eq!(std::fs::read_dir(dir.path().join("data/load")).unwrap().count(), 0, "the cluster's data is removed");
 }
@@ -75,9 +76,9 @@ fn load_test_refuses_a_cluster_not_bootstrapped_for_it() {
     by_file.args(["load", "users", "--ready-file"]).arg(cluster.data().join("../ready.json"));
     for mut command in [by_address, by_file] {
         let output = command.output().unwrap();
-        let said = String::from_utf8_lossy(&output.stderr);
-        assert_eq!(output.status.code(), Some(3), "{said}");
-        assert!(said.contains("was not bootstrapped for load tests") && said.contains("--for-load-tests"), "{said}");
+        let error = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.code(), Some(3), "{error}");
+        assert!(error.contains("was not bootstrapped for load tests") && error.contains("--for-load-tests"), "{error}");
     }
     assert_eq!(people(), before);
 

@@ -17,9 +17,9 @@ fn ready_file(cluster: &Cluster) -> Value {
 fn is_for_load_tests(cluster: &Cluster) -> bool {
     let status: Value =
         serde_json::from_str(&cluster.run("bob", 0, &["cluster", "status", "--output", "json"])).unwrap();
-    let said = status["forLoadTests"] == true;
-    assert_eq!(cluster.run("bob", 0, &["cluster", "status"]).contains("LOAD-TEST CLUSTER"), said);
-    said
+    let is_marked = status["forLoadTests"] == true;
+    assert_eq!(cluster.run("bob", 0, &["cluster", "status"]).contains("LOAD-TEST CLUSTER"), is_marked);
+    is_marked
 }
 
 /// Returns the reason why this token cannot open a trunk, or `None` if it can.
@@ -41,8 +41,8 @@ async fn load_test_flag_is_permanent_and_trunks_need_a_trunk_token() {
     let (key, issuer, audience) = (text("issuer_key"), text("issuer"), text("audience"));
     let person = cluster.issue(&["--subject", "ann", "--key", key, "--issuer", issuer, "--audience", audience]);
     assert_eq!(trunk_refusal(&cluster, text("trunk_token")).await, None);
-    let asked_for = cluster.issue_changed("bob", |claims| claims["scope"] = "openid trunk".into());
-    for token in [person, asked_for, cluster.token("alice")] {
+    let self_claimed = cluster.issue_changed("bob", |claims| claims["scope"] = "openid trunk".into());
+    for token in [person, self_claimed, cluster.token("alice")] {
         assert_eq!(trunk_refusal(&cluster, &token).await.as_deref(), Some("SCOPE_MISSING"));
     }
 

@@ -38,7 +38,7 @@ pub fn commands(page: &str) -> Vec<String> {
 }
 
 /// Adapts a page's command to this test: removes `sudo`, and replaces the page's paths with the test's paths.
-fn here(typed: &str, places: &[(&str, String)]) -> String {
+fn adapt_command(typed: &str, places: &[(&str, String)]) -> String {
     let command = ["sudo -E -u hansard ", "sudo -u hansard ", "sudo -E ", "sudo "]
         .iter()
         .find_map(|other| typed.strip_prefix(other))
@@ -47,7 +47,7 @@ fn here(typed: &str, places: &[(&str, String)]) -> String {
 }
 
 /// Ensures that a shard has a replica on `node1`, from which the page moves it to `node4` in the same site.
-async fn place_on_the_first(cluster: &Cluster, shard: &str) {
+async fn move_replica_to_node1(cluster: &Cluster, shard: &str) {
     let voters = || {
         let status = cluster.run("alice", 0, &["cluster", "status", "--output", "json"]);
         let status: GetClusterStatusResponse = hansard_proto::json::decode(&status).unwrap();
@@ -132,7 +132,7 @@ async fn every_command_of_the_operations_manual_works() {
     cluster.run("ann@example.com", 0, &["room", "list"]);
     for typed in commands {
         if let Some(words) = typed.strip_prefix("hansard cluster move ") {
-            place_on_the_first(&cluster, words.split(' ').next().unwrap()).await;
+            move_replica_to_node1(&cluster, words.split(' ').next().unwrap()).await;
         }
         // Two guides create the certificates, and each starts without any.
         if typed.contains("make-secrets.sh ") && place("certificates").exists() {
@@ -149,7 +149,7 @@ async fn every_command_of_the_operations_manual_works() {
             cluster.stop();
         }
         let mut shell = Command::new("sh");
-        shell.args(["-c", &here(&typed, &places)]).current_dir(dir.path()).env("PATH", &path);
+        shell.args(["-c", &adapt_command(&typed, &places)]).current_dir(dir.path()).env("PATH", &path);
         // A server's settings must not include the client's router and token variables.
         if !typed.contains("--check-config") {
             shell.env("HANSARD_ROUTER", &cluster.ready.routers[0].grpc).env("HANSARD_TOKEN", cluster.token("alice"));

@@ -8,8 +8,8 @@ use hansard_client::{
 };
 
 use crate::{
-    harness::{Cluster, PATIENCE, eventually, shared},
-    talk::{Talk, client},
+    harness::{Cluster, TEST_TIMEOUT, eventually, shared},
+    traffic::{Traffic, client},
 };
 
 /// Polls the cluster status until it satisfies `done`.
@@ -18,7 +18,7 @@ async fn status_when(
     what: &str,
     done: impl Fn(&GetClusterStatusResponse) -> bool,
 ) -> GetClusterStatusResponse {
-    let deadline = tokio::time::Instant::now() + PATIENCE * 2;
+    let deadline = tokio::time::Instant::now() + TEST_TIMEOUT * 2;
     loop {
         let status = client.cluster_status().await.expect("a status");
         if done(&status) {
@@ -54,15 +54,17 @@ async fn ordered_leader_is_shown_and_rebalance_clears_it() {
     let operator = client(cluster, "alice").await;
     let status = status_when(&operator, "led", |s| s.shards.iter().all(|shard| shard.leader != 0)).await;
     let shard = status.shards.last().unwrap().clone();
-    let heir = status.nodes.iter().find(|node| shard.voters.contains(&node.id) && node.id != shard.leader).unwrap();
+    let successor =
+        status.nodes.iter().find(|node| shard.voters.contains(&node.id) && node.id != shard.leader).unwrap();
     let seen = |s: &GetClusterStatusResponse| s.shards.iter().find(|x| x.id == shard.id).unwrap().clone();
-    cluster.run("alice", 0, &["cluster", "transfer", &shard.name, &heir.name]);
-    let ordered = |s: &GetClusterStatusResponse| (seen(s).leader, seen(s).ordered_leader) == (heir.id, heir.id);
+    cluster.run("alice", 0, &["cluster", "transfer", &shard.name, &successor.name]);
+    let ordered =
+        |s: &GetClusterStatusResponse| (seen(s).leader, seen(s).ordered_leader) == (successor.id, successor.id);
     status_when(&operator, "led as ordered", ordered).await;
     let table = cluster.run("alice", 0, &["cluster", "status"]);
-    assert!(table.contains(&format!("leader {}", heir.name)), "{table}");
-    let nobody = cluster.try_run("alice", 0, &["cluster", "transfer", &shard.name, "12345"]);
-    assert!(!nobody.status.success() && String::from_utf8_lossy(&nobody.stderr).contains("no such node"));
+    assert!(table.contains(&format!("leader {}", successor.name)), "{table}");
+    let unknown_node = cluster.try_run("alice", 0, &["cluster", "transfer", &shard.name, "12345"]);
+    assert!(!unknown_node.status.success() && String::from_utf8_lossy(&unknown_node.stderr).contains("no such node"));
     cluster.run("alice", 0, &["cluster", "rebalance"]);
     status_when(&operator, "rebalanced", |s| seen(s).ordered_leader == 0).await;
 }
@@ -73,8 +75,8 @@ async fn ordered_leader_is_shown_and_rebalance_clears_it() {
 async fn leaders_replicas_and_nodes_move_while_messages_flow() {
     let cluster = Cluster::start(&["--nodes", "4", "--routers", "2"]);
     let operator = client(&cluster, "alice").await;
-    let talk = Talk::start(&cluster, 6).await;
-    talk.until(100).await;
+    let traffic = Traffic::start(&cluster, 6).await;
+    traffic.wait_for_total(100).await;
 
     let status = status_when(&operator, "led", |s| s.shards.iter().all(|shard| shard.leader != 0)).await;
     let shard = data_shards(&status).next().unwrap().clone();
@@ -83,7 +85,7 @@ async fn leaders_replicas_and_nodes_move_while_messages_flow() {
     let led_by =
         |s: &GetClusterStatusResponse, node: u64| s.shards.iter().any(|x| x.id == shard.id && x.leader == node);
     status_when(&operator, "led by the other", |s| led_by(s, to)).await;
-    talk.goes_on(10).await;
+    traffic.wait_for_more(10).await;
 
     let spare = status.nodes.iter().find(|node| !shard.voters.contains(&node.id)).unwrap().id;
     let from = *shard.voters.iter().find(|node| **node != to).unwrap();
@@ -93,40 +95,42 @@ async fn leaders_replicas_and_nodes_move_while_messages_flow() {
         voters.contains(&spare) && !voters.contains(&from)
     };
     let status = status_when(&operator, "moved", moved).await;
-    talk.goes_on(10).await;
+    traffic.wait_for_more(10).await;
 
     // The first and the last node share a site, and only one of them votes in `meta`. Move that replica to the other
     // node.
-    let shares = [0, 3].map(|node| cluster.ready.nodes[node].id);
+    let same_site = [0, 3].map(|node| cluster.ready.nodes[node].id);
     let meta = |s: &GetClusterStatusResponse| s.shards.iter().find(|shard| shard.name == "meta").unwrap().clone();
     let voters = meta(&status).voters;
-    let [from, to] = if voters.contains(&shares[0]) { shares } else { [shares[1], shares[0]] };
+    let [from, to] = if voters.contains(&same_site[0]) { same_site } else { [same_site[1], same_site[0]] };
     operator.transfer_leader("meta", from).await.expect("transferred");
     status_when(&operator, "led by the outgoing node", |s| meta(s).leader == from).await;
     operator.move_replica("meta", from, to).await.expect("a new leader completes the move");
     let moved = |s: &GetClusterStatusResponse| meta(s).voters.contains(&to) && !meta(s).voters.contains(&from);
     status_when(&operator, "moved", moved).await;
-    talk.goes_on(10).await;
+    traffic.wait_for_more(10).await;
 
     // The two nodes also split their site's shard replicas. The leader of `meta` therefore has no replica of some
     // shards, but must still know their leaders.
     operator.transfer_leader("meta", to).await.expect("transferred");
-    let heir = to;
+    let successor = to;
     let all_led =
-        |s: &GetClusterStatusResponse| meta(s).leader == heir && s.shards.iter().all(|shard| shard.leader != 0);
+        |s: &GetClusterStatusResponse| meta(s).leader == successor && s.shards.iter().all(|shard| shard.leader != 0);
     status_when(&operator, "all leaders known to meta's leader", all_led).await;
 
-    let leaver = cluster.ready.nodes[3].id;
-    operator.decommission_node(leaver).await.expect("the intent is recorded");
+    let leaving_node = cluster.ready.nodes[3].id;
+    operator.decommission_node(leaving_node).await.expect("the intent is recorded");
     let gone = |s: &GetClusterStatusResponse| {
-        let node = s.nodes.iter().find(|node| node.id == leaver);
+        let node = s.nodes.iter().find(|node| node.id == leaving_node);
         node.is_none_or(|node| node.state() == NodeState::Decommissioned)
-            && s.shards.iter().all(|shard| !shard.voters.contains(&leaver) && !shard.learners.contains(&leaver))
+            && s.shards
+                .iter()
+                .all(|shard| !shard.voters.contains(&leaving_node) && !shard.learners.contains(&leaving_node))
     };
     status_when(&operator, "decommissioned", gone).await;
     let process = format!("/proc/{}", cluster.ready.nodes[3].pid);
     eventually("the node has exited", || !std::path::Path::new(&process).exists()).await;
-    talk.goes_on(20).await;
-    let outcome = talk.finish().await;
+    traffic.wait_for_more(20).await;
+    let outcome = traffic.finish().await;
     assert!(outcome.acked > 100);
 }

@@ -30,15 +30,15 @@ pub(crate) fn http_at(router: &Router, method: &str, path: &str, token: &str, bo
     );
     write!(stream, "{head}Content-Type: application/scim+json\r\nContent-Length: {}\r\n\r\n{body}", body.len())
         .unwrap();
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).unwrap();
-    let (head, body) = answer.split_once("\r\n\r\n").unwrap();
+    let mut response = String::new();
+    stream.read_to_string(&mut response).unwrap();
+    let (head, body) = response.split_once("\r\n\r\n").unwrap();
     let status = head.split(' ').nth(1).unwrap().parse().unwrap();
     (status, serde_json::from_str(body).unwrap_or_default())
 }
 
 /// Creates a SCIM provisioning token.
-pub(crate) fn provisioner(cluster: &Cluster) -> String {
+pub(crate) fn scim_token(cluster: &Cluster) -> String {
     cluster.run("alice", 0, &["token", "create", "directory", "--scope", "provision"]).trim().to_owned()
 }
 
@@ -75,7 +75,7 @@ async fn cluster_issued_token_works_until_it_is_ended() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn deprovisioned_user_is_disconnected_but_still_listed() {
     let cluster = shared();
-    let (directory, subject) = (provisioner(cluster), format!("leaver-{}", request_id()));
+    let (directory, subject) = (scim_token(cluster), format!("leaver-{}", request_id()));
     let user = json!({
         "schemas": ["urn:ietf:params:scim:schemas:core:2.0:User"],
         "userName": format!("{subject}@example.com"),
@@ -111,7 +111,7 @@ async fn deprovisioned_user_is_disconnected_but_still_listed() {
 #[test]
 fn scim_groups_accept_entra_id_and_okta_requests() {
     let cluster = shared();
-    let (directory, mark) = (provisioner(cluster), request_id());
+    let (directory, mark) = (scim_token(cluster), request_id());
     let call =
         |method: &str, path: &str, body: Value| http(cluster, method, &format!("/scim/v2{path}"), &directory, &body);
     let user = |name: &str| {
@@ -159,7 +159,7 @@ fn scim_groups_accept_entra_id_and_okta_requests() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn renamed_or_returning_scim_user_keeps_their_identity() {
     let cluster = shared();
-    let (directory, mark) = (provisioner(cluster), request_id());
+    let (directory, mark) = (scim_token(cluster), request_id());
     let call =
         |method: &str, path: &str, body: Value| http(cluster, method, &format!("/scim/v2{path}"), &directory, &body);
     let user = |name: &str, id: &str| json!({"userName": format!("{name}-{mark}"), "externalId": format!("{id}-{mark}"), "active": true});
@@ -169,12 +169,12 @@ async fn renamed_or_returning_scim_user_keeps_their_identity() {
     let path = format!("/Users/{}", ann["id"].as_str().unwrap());
     assert_eq!(call("PATCH", &path, change("externalId", &format!("oid-{mark}"))).0, 200);
     let token = cluster.issue(&["--subject", &format!("oid-{mark}")]);
-    let hers = admitted(&token).await.unwrap();
-    assert_eq!(ann["id"], hers.id.as_str());
+    let ann_session = admitted(&token).await.unwrap();
+    assert_eq!(ann["id"], ann_session.id.as_str());
 
     // A user signed in with an id before the directory assigned that id to one of its own users.
     let early = cluster.issue(&["--subject", &format!("early-{mark}")]);
-    let his = admitted(&early).await.unwrap();
+    let early_session = admitted(&early).await.unwrap();
     let (_, ben) = call("POST", "/Users", user("ben", "another"));
     let of_ben = format!("/Users/{}", ben["id"].as_str().unwrap());
     let refused = call("PATCH", &of_ben, change("externalId", &format!("early-{mark}")));
@@ -183,7 +183,7 @@ async fn renamed_or_returning_scim_user_keeps_their_identity() {
         let (status, gone) = call("PATCH", path, change("active", "False"));
         assert_eq!((status, &gone["active"]), (200, &json!(false)), "{gone}");
     }
-    for (token, mut session) in [(&token, hers), (&early, his)] {
+    for (token, mut session) in [(&token, ann_session), (&early, early_session)] {
         // Once the session has ended, the other router knows of the deactivation.
         session.conn.ended().await;
         let why = admitted(token).await.err().expect("the user is locked out");
@@ -199,11 +199,11 @@ async fn renamed_or_returning_scim_user_keeps_their_identity() {
 #[test]
 fn retrying_a_rejected_revocation_fails() {
     let (cluster, mark) = (shared(), request_id());
-    let [asker, target] = ["asker", "target"].map(|name| Caller::operator(cluster, &format!("{name}-{mark}")));
+    let [requester, target] = ["asker", "target"].map(|name| Caller::operator(cluster, &format!("{name}-{mark}")));
     let revoke = |request: &str| {
         let body = json!({"requestId": request, "person": target.id});
-        let (status, answer) = http(cluster, "POST", "/v1/call/ClusterService/RevokeToken", &asker.token, &body);
-        (status, answer["details"][0].clone())
+        let (status, response) = http(cluster, "POST", "/v1/call/ClusterService/RevokeToken", &requester.token, &body);
+        (status, response["details"][0].clone())
     };
     let [effective, pending, joined] = [request_id(), request_id(), request_id()];
     assert_eq!(revoke(&effective).0, 200);
@@ -212,7 +212,7 @@ fn retrying_a_rejected_revocation_fails() {
     let (_, refusal) = revoke(&pending);
     assert_eq!(refusal["reason"], "SECOND_PERSON");
     assert_eq!(revoke(&joined).1["metadata"]["act"], refusal["metadata"]["act"]);
-    asker.ok("AccountService/RefuseAct", json!({"id": refusal["metadata"]["act"]}));
+    requester.ok("AccountService/RefuseAct", json!({"id": refusal["metadata"]["act"]}));
     for request in [&pending, &joined] {
         assert_eq!(revoke(request).1["reason"], "ACT_ENDED");
     }
@@ -254,7 +254,8 @@ fn redirecting_an_account_with_rooms_needs_approval_before_its_first_sign_in() {
 
     let approver = Caller::operator(cluster, &format!("approver-{mark}"));
     let open = approver.ok("AccountService/ListActs", json!({"onlyOpen": true}));
-    let pending = open["acts"].as_array().unwrap().iter().find(|act| act["what"]["changeSignIns"] == bot.id).unwrap();
+    let pending =
+        open["acts"].as_array().unwrap().iter().find(|approval| approval["what"]["changeSignIns"] == bot.id).unwrap();
     approver.ok("AccountService/ConfirmAct", json!({"id": pending["id"]}));
     assert_eq!(patch(&member, json!({"externalId": other})).0, 200);
     assert_eq!(Caller::new(cluster, &other).id, member);
@@ -268,8 +269,12 @@ fn first_operator_link_requires_a_nodes_data_folder() {
     let cluster = shared();
     let invite = |data: &std::path::Path| hansard().args(["operator", "invite", "--data"]).arg(data).output().unwrap();
     let link = invite(&cluster.ready.nodes[0].data);
-    let said = String::from_utf8(link.stdout).unwrap();
-    assert!(said.starts_with("http://localhost:7501/join#hansard_"), "{said}{}", String::from_utf8_lossy(&link.stderr));
+    let stdout = String::from_utf8(link.stdout).unwrap();
+    assert!(
+        stdout.starts_with("http://localhost:7501/join#hansard_"),
+        "{stdout}{}",
+        String::from_utf8_lossy(&link.stderr)
+    );
     let elsewhere = invite(std::path::Path::new("/nowhere"));
     assert!(!elsewhere.status.success());
 }
@@ -281,18 +286,21 @@ fn granting_operator_role_needs_a_visible_approval() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1"]);
     let run = |who: &str, args: &[&str]| cluster.run(who, 0, &[args, &["--output", "json"]].concat());
     run("bob", &["room", "create", "here"]);
-    let asked: Value = serde_json::from_str(&run("alice", &["operator", "add", "bob"])).unwrap();
-    let act = asked["id"].as_str().unwrap();
-    assert!(asked["aloneAt"].is_string(), "there is no second operator: {asked}");
-    assert!(!cluster.try_run("alice", 0, &["operator", "confirm", act]).status.success(), "no self-approval");
-    assert!(run("bob", &["operator", "acts", "--open"]).contains(act));
+    let requested: Value = serde_json::from_str(&run("alice", &["operator", "add", "bob"])).unwrap();
+    let approval = requested["id"].as_str().unwrap();
+    assert!(requested["aloneAt"].is_string(), "there is no second operator: {requested}");
+    assert!(!cluster.try_run("alice", 0, &["operator", "confirm", approval]).status.success(), "no self-approval");
+    assert!(run("bob", &["operator", "acts", "--open"]).contains(approval));
     let second = cluster.issue(&["--subject", "olga", "--role", "operator"]);
     let mut confirm = hansard();
-    confirm.args(["operator", "confirm", act]).env("HANSARD_ROUTER", &cluster.ready.routers[0].grpc);
+    confirm.args(["operator", "confirm", approval]).env("HANSARD_ROUTER", &cluster.ready.routers[0].grpc);
     let confirm = confirm.env("HANSARD_TOKEN", second).output().unwrap();
     assert!(confirm.status.success(), "{}", String::from_utf8_lossy(&confirm.stderr));
     // Bob's existing token now has the operator role.
     run("bob", &["cluster", "forecast"]);
     let lock = cluster.try_run("bob", 0, &["people", "lock", "olga"]);
-    assert!(String::from_utf8_lossy(&lock.stderr).contains("IS_OPERATOR"), "Olga's token makes her an operator: {lock:?}");
+    assert!(
+        String::from_utf8_lossy(&lock.stderr).contains("IS_OPERATOR"),
+        "Olga's token makes her an operator: {lock:?}"
+    );
 }

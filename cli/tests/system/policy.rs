@@ -19,12 +19,12 @@ use serde_json::{Value, json};
 
 use crate::{
     harness::{Cluster, Conn, ExtraRouter, Over, Person, eventually, hansard, reason, request_id},
-    people::{http, provisioner},
+    people::{http, scim_token},
 };
 
 /// Provisions groups and their users through SCIM. A token whose subject is a user's name signs in as that user.
-pub fn staff(cluster: &Cluster, groups: &[(&str, &[&str])]) {
-    let directory = provisioner(cluster);
+pub fn provision_groups(cluster: &Cluster, groups: &[(&str, &[&str])]) {
+    let directory = scim_token(cluster);
     let make = |path: &str, body: Value| {
         let (status, made) = http(cluster, "POST", &format!("/scim/v2/{path}"), &directory, &body);
         assert_eq!(status, 201, "{made}");
@@ -42,16 +42,16 @@ pub fn staff(cluster: &Cluster, groups: &[(&str, &[&str])]) {
 }
 
 /// Activates a policy with two operators. Returns the output of `policy check` from before the activation.
-pub fn put_up(cluster: &Cluster, book: &str) -> String {
+pub fn activate_policy(cluster: &Cluster, policy: &str) -> String {
     let path: PathBuf = cluster.data().join("book.toml");
-    std::fs::write(&path, book).unwrap();
+    std::fs::write(&path, policy).unwrap();
     let path = path.to_str().unwrap();
     let checked = cluster.run("alice", 0, &["policy", "check", path]);
-    let act: Value =
+    let approval: Value =
         serde_json::from_str(&cluster.run("alice", 0, &["policy", "propose", path, "--output", "json"])).unwrap();
     let second = cluster.issue(&["--subject", "olga", "--role", "operator"]);
     let mut confirm = hansard();
-    confirm.args(["operator", "confirm", act["id"].as_str().unwrap()]);
+    confirm.args(["operator", "confirm", approval["id"].as_str().unwrap()]);
     let confirm = confirm.env("HANSARD_ROUTER", &cluster.ready.routers[0].grpc).env("HANSARD_TOKEN", second);
     let confirmed = confirm.output().unwrap();
     assert!(confirmed.status.success(), "{}", String::from_utf8_lossy(&confirmed.stderr));
@@ -59,17 +59,17 @@ pub fn put_up(cluster: &Cluster, book: &str) -> String {
     checked
 }
 
-async fn open(who: &mut Person, person: &str) -> Result<OpenDirectRoomResponse, Status> {
+async fn open_dm(who: &mut Person, person: &str) -> Result<OpenDirectRoomResponse, Status> {
     let request = OpenDirectRoomRequest { request_id: request_id(), person: person.to_owned() };
     who.call("RoomService/OpenDirectRoom", &request).await
 }
 
-async fn called(who: &mut Person, subject: &str) -> Result<ResolvePersonResponse, Status> {
+async fn resolve_person(who: &mut Person, subject: &str) -> Result<ResolvePersonResponse, Status> {
     let (request_id, subject) = (request_id(), subject.to_owned());
     who.call("PersonService/ResolvePerson", &ResolvePersonRequest { request_id, subject, only_known: false }).await
 }
 
-pub const WALL: &str = r#"
+pub const BARRIER_POLICY: &str = r#"
 [segments.research]
 groups = ["Research"]
 
@@ -89,43 +89,45 @@ note = "Ask compliance."
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn barrier_separates_users_in_rooms_and_dms_over_all_protocols() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1"]);
-    staff(&cluster, &[("Research", &["rita"]), ("Sales", &["sam", "sid"])]);
+    provision_groups(&cluster, &[("Research", &["rita"]), ("Sales", &["sam", "sid"])]);
     let mut rita = Person::connect(&cluster, Over::Grpc, 0, "rita").await;
     let mut sam = Person::connect(&cluster, Over::WebSocketJson, 0, "sam").await;
     let mut sid = Person::connect(&cluster, Over::WebSocketProto, 0, "sid").await;
     let room = rita.create_room("plans", Visibility::Public).await.id;
     sam.join(&room).await;
-    let talk = open(&mut rita, &sam.id).await.expect("allowed without a policy").room.expect("a room").id;
-    rita.say(&talk, "hello").await;
+    let dm = open_dm(&mut rita, &sam.id).await.expect("allowed without a policy").room.expect("a room").id;
+    rita.say(&dm, "hello").await;
     sam.follow(&room, 0).await;
     sam.events(&room, 1, 2).await;
 
-    let checked = put_up(&cluster, WALL);
-    let up = Instant::now();
+    let checked = activate_policy(&cluster, BARRIER_POLICY);
+    let activated_at = Instant::now();
     assert!(checked.contains("plans") && checked.contains("(direct message)") && checked.contains("sam"), "{checked}");
     let removed = sam.next_event(&room).await;
     assert_eq!((&removed.kind[..], &removed.person, &removed.sender[..]), ("removed", &sam.id, ""));
     assert_eq!(sam.unfollowed(&room).await.map(|status| reason(&status)).as_deref(), Some("MEMBERSHIP_ENDED"));
-    assert!(up.elapsed() < within(Duration::from_secs(10)), "the room is split within 10 s");
+    assert!(activated_at.elapsed() < within(Duration::from_secs(10)), "the room is split within 10 s");
     rita.say(&room, "among us").await;
     let refused = |refused: hansard_proto::v1::Refusal| reason(&refused.status.unwrap_or_default());
     assert_eq!(sam.send_with(&request_id(), &room, "no").await.map_err(refused), Err("REMOVED".to_owned()));
     for who in [&mut rita, &mut sam] {
-        assert_eq!(who.send_with(&request_id(), &talk, "no").await.map_err(refused), Err("KEPT_APART".to_owned()));
+        assert_eq!(who.send_with(&request_id(), &dm, "no").await.map_err(refused), Err("KEPT_APART".to_owned()));
     }
 
     // The same request over gRPC, WebSocket and HTTP.
-    assert_eq!(open(&mut rita, &sam.id).await.map_err(|refused| reason(&refused)), Err("KEPT_APART".to_owned()));
-    assert_eq!(open(&mut sam, &rita.id).await.map_err(|refused| reason(&refused)), Err("KEPT_APART".to_owned()));
+    assert_eq!(open_dm(&mut rita, &sam.id).await.map_err(|refused| reason(&refused)), Err("KEPT_APART".to_owned()));
+    assert_eq!(open_dm(&mut sam, &rita.id).await.map_err(|refused| reason(&refused)), Err("KEPT_APART".to_owned()));
     let body = json!({"requestId": request_id(), "person": rita.id});
-    let (status, answer) = http(&cluster, "POST", "/v1/call/RoomService/OpenDirectRoom", &cluster.token("sid"), &body);
-    assert!(status == 403 && answer.to_string().contains("KEPT_APART"), "{status} {answer}");
+    let (status, response) =
+        http(&cluster, "POST", "/v1/call/RoomService/OpenDirectRoom", &cluster.token("sid"), &body);
+    assert!(status == 403 && response.to_string().contains("KEPT_APART"), "{status} {response}");
 
     // A user who does not know Rita finds neither her nor her room, and gets the same response as for an unknown name.
     let found = FindPeopleRequest { query: "rita".into(), ..FindPeopleRequest::default() };
     let found: FindPeopleResponse = sid.call("PersonService/FindPeople", &found).await.expect("a page");
     assert!(found.people.is_empty(), "{found:?}");
-    let (hidden, unknown) = (called(&mut sid, "rita").await, called(&mut sid, "nobody-has-this-name").await);
+    let (hidden, unknown) =
+        (resolve_person(&mut sid, "rita").await, resolve_person(&mut sid, "nobody-has-this-name").await);
     assert_eq!(hidden, unknown);
     assert_eq!(hidden.map_err(|refused| reason(&refused)).err().as_deref(), Some("PERSON_UNKNOWN"));
     let public = ListRoomsRequest { filter: RoomFilter::Public.into(), ..ListRoomsRequest::default() };
@@ -146,22 +148,22 @@ async fn barrier_separates_users_in_rooms_and_dms_over_all_protocols() {
     let before = cluster.run("alice", 0, &["policy", "explain", &rita.id, &sam.id, "--at", "2020-01-01T00:00:00Z"]);
     assert!(before.contains("These users can communicate."), "{before}");
     cluster.run("rita", 0, &["policy", "explain", &sam.id]);
-    let looks = cluster.run("alice", 0, &["audit", "log", "--kind", "auditor_read"]);
-    assert!(looks.contains("a policy would split"), "{looks}");
-    let asked = looks.lines().filter(|line| line.contains(" can communicate")).count();
-    assert_eq!(asked, 2, "a query about oneself is not an audited access: {looks}");
+    let accesses = cluster.run("alice", 0, &["audit", "log", "--kind", "auditor_read"]);
+    assert!(accesses.contains("a policy would split"), "{accesses}");
+    let explained = accesses.lines().filter(|line| line.contains(" can communicate")).count();
+    assert_eq!(explained, 2, "a query about oneself is not an audited access: {accesses}");
     let worker = cluster.data().join("dev/worker.toml");
-    let book = cluster.data().join("book.toml");
-    let tried = hansard().args(["policy", "rehearse"]).arg(&book).arg("--config").arg(&worker).output().unwrap();
-    let said = String::from_utf8_lossy(&tried.stdout);
-    assert!(said.contains("would have been blocked: 1."), "{said}{}", String::from_utf8_lossy(&tried.stderr));
+    let policy = cluster.data().join("book.toml");
+    let dry_run = hansard().args(["policy", "rehearse"]).arg(&policy).arg("--config").arg(&worker).output().unwrap();
+    let printed = String::from_utf8_lossy(&dry_run.stdout);
+    assert!(printed.contains("would have been blocked: 1."), "{printed}{}", String::from_utf8_lossy(&dry_run.stderr));
 }
 
 #[test]
 fn policy_check_reports_rules_ended_by_group_changes() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1"]);
-    staff(&cluster, &[("Research", &["rita"]), ("Sales", &["sam"])]);
-    put_up(&cluster, WALL);
+    provision_groups(&cluster, &[("Research", &["rita"]), ("Sales", &["sam"])]);
+    activate_policy(&cluster, BARRIER_POLICY);
     let ended = || {
         let checked = cluster.try_run("alice", 0, &["policy", "check"]);
         assert!(checked.status.success(), "{checked:?}");
@@ -169,14 +171,14 @@ fn policy_check_reports_rules_ended_by_group_changes() {
     };
     assert!(!ended().contains("no longer applies"));
 
-    let directory = provisioner(&cluster);
+    let directory = scim_token(&cluster);
     let sales = "/scim/v2/Groups?filter=displayName%20eq%20%22Sales%22";
     let (_, found) = http(&cluster, "GET", sales, &directory, &Value::Null);
     let path = format!("/scim/v2/Groups/{}", found["Resources"][0]["id"].as_str().expect("the group"));
-    let (status, answer) = http(&cluster, "PUT", &path, &directory, &json!({"displayName": "Sales", "members": []}));
-    assert_eq!(status, 200, "{answer}");
-    let said = ended();
-    assert!(said.contains(r#""Research and sales" no longer applies to 1 users: sam"#), "{said}");
+    let (status, response) = http(&cluster, "PUT", &path, &directory, &json!({"displayName": "Sales", "members": []}));
+    assert_eq!(status, 200, "{response}");
+    let printed = ended();
+    assert!(printed.contains(r#""Research and sales" no longer applies to 1 users: sam"#), "{printed}");
 }
 
 // Promise walls-hold: External users sign in at the DMZ, and communicate only with approved contacts.
@@ -187,7 +189,7 @@ async fn external_users_use_the_dmz_and_reach_only_approved_contacts() {
     let mut carl = Person::connect(&cluster, Over::Grpc, 0, "carl").await;
     let early = cluster.try_run("alice", 0, &["people", "zone", "carl", "outside"]);
     assert!(String::from_utf8_lossy(&early.stderr).contains("no policy is active"));
-    put_up(&cluster, "[approval]\ndays = 30\n");
+    activate_policy(&cluster, "[approval]\ndays = 30\n");
     cluster.run("alice", 0, &["people", "zone", "carl", "outside"]);
     // Once the session has ended, the router knows of the new zone.
     carl.conn.ended().await;
@@ -197,21 +199,21 @@ async fn external_users_use_the_dmz_and_reach_only_approved_contacts() {
     let dmz = ExtraRouter::start(&cluster, &["--zone", "dmz"]);
     let mut carl = hello(&dmz.router).await.expect("admitted at the DMZ");
 
-    assert_eq!(open(&mut carl, &bob.id).await.map_err(|refused| reason(&refused)), Err("CONTACT_NEEDED".to_owned()));
-    let ask = |name: &str| {
-        let mut ask = hansard();
-        ask.args(["contact", "ask", name, "an order"]).env("HANSARD_ROUTER", &dmz.router.grpc);
-        ask.env("HANSARD_TOKEN", cluster.token("carl")).output().unwrap()
+    assert_eq!(open_dm(&mut carl, &bob.id).await.map_err(|refused| reason(&refused)), Err("CONTACT_NEEDED".to_owned()));
+    let request_contact = |name: &str| {
+        let mut request_contact = hansard();
+        request_contact.args(["contact", "ask", name, "an order"]).env("HANSARD_ROUTER", &dmz.router.grpc);
+        request_contact.env("HANSARD_TOKEN", cluster.token("carl")).output().unwrap()
     };
-    let (known, unknown) = (ask("bob"), ask("nobody-has-this-name"));
+    let (known, unknown) = (request_contact("bob"), request_contact("nobody-has-this-name"));
     assert!(known.status.success(), "{}", String::from_utf8_lossy(&known.stderr));
     assert_eq!((known.stdout, known.stderr), (unknown.stdout, unknown.stderr), "known and unknown names look the same");
     let waiting = cluster.run("alice", 0, &["contact", "list", "--all"]);
     assert!(waiting.contains("an order") && waiting.contains("no such user"), "{waiting}");
     cluster.run("alice", 0, &["contact", "allow", &carl.id, &bob.id, "--ask", "1"]);
-    let talk = open(&mut carl, &bob.id).await.expect("approved").room.expect("a room");
-    assert!(talk.outside, "a banner for both sides");
-    carl.say(&talk.id, "hello").await;
+    let dm = open_dm(&mut carl, &bob.id).await.expect("approved").room.expect("a room");
+    assert!(dm.outside, "a banner for both sides");
+    carl.say(&dm.id, "hello").await;
     let room = bob.create_room("orders", Visibility::Private).await.id;
     bob.invite(&room, &carl.id, Role::Guest).await;
     // Contact approval applies to rooms too.
@@ -231,7 +233,7 @@ async fn external_users_use_the_dmz_and_reach_only_approved_contacts() {
 
     cluster.run("alice", 0, &["contact", "end", &carl.id, &bob.id]);
     eventually("ending the contact blocks the DM", || {
-        let sent = cluster.try_run("bob", 0, &["send", &talk.id, "still there?"]);
+        let sent = cluster.try_run("bob", 0, &["send", &dm.id, "still there?"]);
         String::from_utf8_lossy(&sent.stderr).contains("company policy")
     })
     .await;

@@ -14,7 +14,7 @@ use serde_json::Value;
 
 use crate::{
     harness::{Cluster, eventually, hansard, request_id, shared},
-    talk::{Talk, client},
+    traffic::{Traffic, client},
 };
 
 /// Builds a `hansard worker` command with the worker settings of a `hansard dev` cluster.
@@ -29,9 +29,9 @@ pub fn export(cluster: &Cluster, folder: &Path, more: &[&str]) -> Output {
 }
 
 /// A running worker, which is killed on drop.
-struct Following(Child);
+struct LiveExport(Child);
 
-impl Drop for Following {
+impl Drop for LiveExport {
     fn drop(&mut self) {
         self.0.kill().unwrap();
         self.0.wait().unwrap();
@@ -44,11 +44,11 @@ pub fn lines(folder: &Path) -> Vec<Vec<Value>> {
     let mut files: Vec<PathBuf> = files.filter(|path| path.extension().is_some_and(|end| end == "jsonl")).collect();
     files.sort();
     // The last line of a file that is still being written may be incomplete.
-    let whole = |path: &PathBuf| {
+    let complete_lines = |path: &PathBuf| {
         let text = std::fs::read_to_string(path).unwrap();
         text.lines().map_while(|line| serde_json::from_str(line).ok()).collect()
     };
-    files.iter().map(whole).collect()
+    files.iter().map(complete_lines).collect()
 }
 
 fn manifest(folder: &Path) -> Value {
@@ -63,16 +63,16 @@ async fn export_has_every_entry_once_despite_leader_kill_and_move() {
     let folders = tempfile::tempdir().unwrap();
     let (live, once) = (folders.path().join("live"), folders.path().join("once"));
     let following = worker(&cluster, &["export", "--live", "--name", "live"]).arg("--folder").arg(&live).spawn();
-    let mut following = Following(following.unwrap());
+    let mut following = LiveExport(following.unwrap());
     let operator = client(&cluster, "alice").await;
-    let talk = Talk::start(&cluster, 4).await;
-    talk.until(200).await;
+    let traffic = Traffic::start(&cluster, 4).await;
+    traffic.wait_for_total(200).await;
 
     let status = operator.cluster_status().await.expect("a status");
     let shard = status.shards.iter().find(|shard| shard.name != "meta").unwrap().clone();
     let leader = cluster.ready.nodes.iter().position(|node| node.id == shard.leader).expect("a leader");
     cluster.kill(cluster.ready.nodes[leader].pid);
-    talk.goes_on(20).await;
+    traffic.wait_for_more(20).await;
     cluster.restart_child(&format!("node{}", leader + 1));
     let (from, to) = {
         let spare = status.nodes.iter().find(|node| !shard.voters.contains(&node.id)).unwrap().id;
@@ -83,11 +83,11 @@ async fn export_has_every_entry_once_despite_leader_kill_and_move() {
         assert!(tokio::time::Instant::now() < deadline, "{error}");
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
-    talk.goes_on(50).await;
-    let outcome = talk.finish().await;
+    traffic.wait_for_more(50).await;
+    let outcome = traffic.finish().await;
 
-    let ended = export(&cluster, &once, &[]);
-    assert!(ended.status.success(), "{}", String::from_utf8_lossy(&ended.stderr));
+    let output = export(&cluster, &once, &[]);
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     assert_eq!(manifest(&once)["complete"], true);
     let all = lines(&once);
     for shard in &all {
@@ -109,8 +109,8 @@ async fn export_has_every_entry_once_despite_leader_kill_and_move() {
     }
 
     // A killed export resumes from its cursor, and marks the manifest complete at the end.
-    let ended = export(&cluster, &live, &["--name", "live"]);
-    assert!(ended.status.success(), "{}", String::from_utf8_lossy(&ended.stderr));
+    let output = export(&cluster, &live, &["--name", "live"]);
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     assert_eq!(manifest(&live)["complete"], true);
 }
 
@@ -127,12 +127,12 @@ async fn room_export_is_complete_or_reports_the_missing_room() {
     cluster.run("alice", 0, &["redact", &id, "2"]);
     let folders = tempfile::tempdir().unwrap();
     let folder = folders.path().join("room");
-    let ended = export(cluster, &folder, &["--rooms", &id, "--name", "one-room"]);
-    assert!(ended.status.success(), "{}", String::from_utf8_lossy(&ended.stderr));
+    let output = export(cluster, &folder, &["--rooms", &id, "--name", "one-room"]);
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let lines: Vec<Value> = lines(&folder).into_iter().flatten().collect();
-    let told: Vec<(u64, &str)> =
+    let states: Vec<(u64, &str)> =
         lines.iter().map(|line| (line["seq"].as_u64().unwrap(), line["state"].as_str().unwrap())).collect();
-    assert_eq!(told, [(1, "shown"), (2, "redacted"), (3, "shown"), (4, "shown"), (5, "shown")]);
+    assert_eq!(states, [(1, "shown"), (2, "redacted"), (3, "shown"), (4, "shown"), (5, "shown")]);
     assert_eq!(lines[2]["content"]["text"], "=two\"\n");
     assert_eq!(manifest(&folder)["last_seqs"][&id], 5);
 
@@ -152,7 +152,7 @@ fn record_for(cluster: &Cluster, certificate: &str) -> Record {
         nodes: vec![cluster.ready.nodes[0].rpc.clone()],
         site: "boston".to_owned(),
         tls: Some(TlsPaths::mutual(file("pem"), file("key"), dev.join("ca.pem"))),
-        patience: Duration::from_secs(10),
+        retry_timeout: Duration::from_secs(10),
     };
     Record::new(config, Arc::new(TcpTransport)).unwrap()
 }
@@ -162,22 +162,22 @@ fn record_for(cluster: &Cluster, certificate: &str) -> Record {
 async fn second_worker_with_the_same_name_exits_with_an_error() {
     let (cluster, name) = (shared(), request_id());
     let (record, folder) = (record_for(cluster, "worker"), tempfile::tempdir().unwrap());
-    let at_work = async |index| record.move_cursor(&name, ShardId::META, index).await.unwrap();
-    at_work(1).await;
-    let ended = {
+    let advance_cursor = async |index| record.move_cursor(&name, ShardId::META, index).await.unwrap();
+    advance_cursor(1).await;
+    let output = {
         let (folder, name) = (folder.path().to_owned(), name.clone());
         tokio::task::spawn_blocking(move || export(cluster, &folder, &["--name", &name]))
     };
     for index in 2.. {
-        if ended.is_finished() {
+        if output.is_finished() {
             break;
         }
-        assert_eq!(at_work(index).await, index);
+        assert_eq!(advance_cursor(index).await, index);
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    let ended = ended.await.unwrap();
-    let told = String::from_utf8_lossy(&ended.stderr);
-    assert!(!ended.status.success() && told.contains("another process has advanced the cursor"), "{told}");
+    let output = output.await.unwrap();
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert!(!output.status.success() && stderr.contains("another process has advanced the cursor"), "{stderr}");
     record.end_cursor(&name, ShardId::META).await.unwrap();
 }
 

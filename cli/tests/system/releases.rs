@@ -12,10 +12,10 @@ use hansard_client::v1::{GetClusterStatusResponse, Visibility};
 
 use crate::{
     harness::{Cluster, eventually, ready},
-    talk::{Talk, client},
+    traffic::{Traffic, client},
 };
 
-fn this() -> PathBuf {
+fn current() -> PathBuf {
     env!("CARGO_BIN_EXE_hansard").into()
 }
 
@@ -24,23 +24,23 @@ fn this() -> PathBuf {
 struct Mixed {
     cluster: Cluster,
     /// The replacement processes, by name. All other processes are still the original ones.
-    exchanged: Vec<(String, Child)>,
+    replaced: Vec<(String, Child)>,
 }
 
 impl Mixed {
     /// Stops a process gracefully, starts `program` in its place, and waits until all nodes are ready.
-    async fn exchange(&mut self, name: &str, program: &Path) {
-        self.end(name).await;
+    async fn replace(&mut self, name: &str, program: &Path) {
+        self.stop(name).await;
         let child = self.command(name, program).spawn().expect("the process starts");
-        self.exchanged.push((name.to_owned(), child));
+        self.replaced.push((name.to_owned(), child));
         for node in &self.cluster.ready.nodes {
             eventually("the node is ready", || ready(&node.metrics)).await;
         }
     }
 
-    async fn end(&mut self, name: &str) {
-        if let Some(at) = self.exchanged.iter().position(|(exchanged, _)| exchanged == name) {
-            let (_, mut child) = self.exchanged.swap_remove(at);
+    async fn stop(&mut self, name: &str) {
+        if let Some(at) = self.replaced.iter().position(|(replaced, _)| replaced == name) {
+            let (_, mut child) = self.replaced.swap_remove(at);
             self.cluster.signal(child.id(), "TERM");
             eventually("the process has exited", || child.try_wait().expect("a child").is_some()).await;
             return;
@@ -75,7 +75,7 @@ impl Mixed {
 
 impl Drop for Mixed {
     fn drop(&mut self) {
-        for (_, child) in &mut self.exchanged {
+        for (_, child) in &mut self.replaced {
             // The process may already have exited.
             let _ = child.kill();
             let _ = child.wait();
@@ -91,14 +91,14 @@ async fn rolling_upgrade_can_be_rolled_back_until_the_level_rises() {
         println!("SKIPPED: RELEASED_HANSARD is not set; see `make upgrade`");
         return;
     };
-    let this = this();
-    let cluster = Cluster::start_by(Command::new(&released), &["--nodes", "3", "--routers", "2"]);
-    let mut mixed = Mixed { cluster, exchanged: Vec::new() };
-    let talk = Talk::start(&mixed.cluster, 6).await;
-    talk.until(200).await;
+    let current = current();
+    let cluster = Cluster::start_with_command(Command::new(&released), &["--nodes", "3", "--routers", "2"]);
+    let mut mixed = Mixed { cluster, replaced: Vec::new() };
+    let traffic = Traffic::start(&mixed.cluster, 6).await;
+    traffic.wait_for_total(200).await;
     for name in ["node1", "router1", "node2", "router2"] {
-        mixed.exchange(name, &this).await;
-        talk.goes_on(20).await;
+        mixed.replace(name, &current).await;
+        traffic.wait_for_more(20).await;
     }
     let operator = client(&mixed.cluster, "alice").await;
     let level = mixed.status().await.level;
@@ -107,9 +107,9 @@ async fn rolling_upgrade_can_be_rolled_back_until_the_level_rises() {
         assert_eq!(refused.reason(), Some("UPGRADE_WAITS"), "{refused}");
     }
 
-    for (name, program) in [("node1", &released), ("node1", &this), ("node3", &this)] {
-        mixed.exchange(name, program).await;
-        talk.goes_on(20).await;
+    for (name, program) in [("node1", &released), ("node1", &current), ("node3", &current)] {
+        mixed.replace(name, program).await;
+        traffic.wait_for_more(20).await;
     }
     let status = mixed.status().await;
     assert_eq!(status.level, level, "one node was of the earlier release");
@@ -120,8 +120,8 @@ async fn rolling_upgrade_can_be_rolled_back_until_the_level_rises() {
         1 => operator.react(&room, seq, "🎉", false).await.map(drop),
         2 => operator.rebalance_shard("0").await.map(drop),
         3 => {
-            let alone = Some(prost_types::Duration { seconds: 3_600, nanos: 0 });
-            let office = hansard_client::v1::Office { site: "boston".into(), alone, ..Default::default() };
+            let lease = Some(prost_types::Duration { seconds: 3_600, nanos: 0 });
+            let office = hansard_client::v1::Office { site: "boston".into(), alone: lease, ..Default::default() };
             operator.set_office_with(office, Some(true)).await.map(drop)
         }
         _ => panic!("no release has level {level}"),
@@ -132,21 +132,21 @@ async fn rolling_upgrade_can_be_rolled_back_until_the_level_rises() {
     let status = mixed.status().await;
     assert!(status.level > level && status.level_since.is_some() && status.upgrade_waits_for.is_empty(), "{status:?}");
     use_next_level().await.expect("the level has risen");
-    talk.goes_on(20).await;
+    traffic.wait_for_more(20).await;
 
-    mixed.end("node2").await;
+    mixed.stop("node2").await;
     let mut child = mixed.command("node2", &released).stderr(Stdio::piped()).spawn().expect("the process starts");
     // Keep stdin open, because closing it would stop the process before it reports why it cannot start.
     let parent = child.stdin.take();
     let output = child.wait_with_output().expect("the process exits");
     drop(parent);
-    let said = String::from_utf8_lossy(&output.stderr);
+    let stderr = String::from_utf8_lossy(&output.stderr);
     let advice = if level == 1 { "start the newer program" } else { "or later; nothing was changed" };
-    assert!(!output.status.success() && said.contains(advice), "{}: {said}", output.status);
-    let child = mixed.command("node2", &this).spawn().expect("the process starts");
-    mixed.exchanged.push(("node2".to_owned(), child));
-    talk.goes_on(20).await;
-    assert!(talk.finish().await.acked > 200);
+    assert!(!output.status.success() && stderr.contains(advice), "{}: {stderr}", output.status);
+    let child = mixed.command("node2", &current).spawn().expect("the process starts");
+    mixed.replaced.push(("node2".to_owned(), child));
+    traffic.wait_for_more(20).await;
+    assert!(traffic.finish().await.acked > 200);
 }
 
 // Promise rolling-upgrades.
@@ -158,16 +158,17 @@ async fn a_cluster_with_offices_is_upgraded_under_load() {
         println!("SKIPPED: RELEASED_HANSARD does not name a release with offices; see `make upgrade`");
         return;
     };
-    let cluster = Cluster::start_by(Command::new(released), &["--offices", "--no-search", "--no-files", "--no-push"]);
-    let mut mixed = Mixed { cluster, exchanged: Vec::new() };
-    let talk = Talk::start(&mixed.cluster, 4).await;
+    let cluster =
+        Cluster::start_with_command(Command::new(released), &["--offices", "--no-search", "--no-files", "--no-push"]);
+    let mut mixed = Mixed { cluster, replaced: Vec::new() };
+    let traffic = Traffic::start(&mixed.cluster, 4).await;
     for name in ["router1", "node1", "node2", "node3", "router3", "node4", "node5", "node6", "router2"] {
-        mixed.exchange(name, &this()).await;
-        talk.goes_on(20).await;
+        mixed.replace(name, &current()).await;
+        traffic.wait_for_more(20).await;
     }
     client(&mixed.cluster, "operator1").await.upgrade_cluster().await.expect("all nodes can serve the next level");
-    talk.goes_on(20).await;
+    traffic.wait_for_more(20).await;
     let status = mixed.status().await;
     assert_eq!((status.level, status.offices.len()), (4, 3));
-    assert!(talk.finish().await.acked >= 200);
+    assert!(traffic.finish().await.acked >= 200);
 }

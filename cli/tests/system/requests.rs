@@ -105,7 +105,7 @@ async fn every_retried_room_call_takes_effect_once(over: Over) {
     assert_eq!(marked.seq, 3);
     here.follow(&room, 0).await;
     here.events(&room, 1, 10).await;
-    assert!(here.heard(&room).await.is_empty(), "each once");
+    assert!(here.drain_items(&room).await.is_empty(), "each once");
 }
 
 async fn a_request_id_with_other_content_is_refused(over: Over) {

@@ -12,7 +12,7 @@ use hansard_proto::v1::{
 
 use crate::{
     both,
-    harness::{Item, Over, PATIENCE, Person, reason, request_id, shared},
+    harness::{Item, Over, Person, TEST_TIMEOUT, reason, request_id, shared},
 };
 
 /// How often a client sends a typing notification.
@@ -130,13 +130,13 @@ async fn all_members_see_the_same_order(over: Over) {
     bob.join(&room).await;
     alice.follow(&room, 0).await;
     bob.follow(&room, 0).await;
-    let talk = |mut who: Person, room: String| async move {
+    let send_many = |mut who: Person, room: String| async move {
         for n in 0..50 {
             who.say(&room, &format!("{n}")).await;
         }
         who
     };
-    let (mut alice, mut bob) = tokio::join!(talk(alice, room.clone()), talk(bob, room.clone()));
+    let (mut alice, mut bob) = tokio::join!(send_many(alice, room.clone()), send_many(bob, room.clone()));
     let by_alice = alice.events(&room, 1, 102).await;
     let by_bob = bob.events(&room, 1, 102).await;
     assert_eq!(by_alice, by_bob, "one order for everybody");
@@ -165,7 +165,7 @@ async fn a_private_room_is_invisible_to_others(over: Over) {
         assert!(!listed(&mut eve, filter).await.contains(&room));
     }
     assert!(listed(&mut alice, RoomFilter::Joined).await.contains(&room));
-    assert!(eve.heard(&room).await.is_empty());
+    assert!(eve.drain_items(&room).await.is_empty());
 }
 
 /// Returns the ids of all rooms that a user can list.
@@ -222,7 +222,7 @@ async fn removed_member_receives_nothing_after_the_removal(over: Over) {
         // Every path, replay included: follow again, page forwards and backwards, resume by cursor.
         bob.follow(&room, 0).await;
         bob.unfollowed(&room).await;
-        for item in bob.heard(&room).await {
+        for item in bob.drain_items(&room).await {
             let last = match &item {
                 Item::Event(event) => event.seq,
                 Item::Gap(gap) => gap.to_seq,
@@ -238,7 +238,7 @@ async fn removed_member_receives_nothing_after_the_removal(over: Over) {
         }
         let mut again = Person::resume(cluster, over, 0, "bob", &[(&room, removal)]).await;
         again.unfollowed(&room).await;
-        assert!(again.heard(&room).await.is_empty());
+        assert!(again.drain_items(&room).await.is_empty());
         let refused = bob.send_with(&request_id(), &room, "wait").await.unwrap_err();
         assert!(!reason(&refused.status.unwrap()).is_empty());
     }
@@ -309,11 +309,11 @@ async fn deleted_text_is_hidden_in_history_and_replay(over: Over) {
     let cluster = shared();
     let mut alice = Person::connect(cluster, over, 0, "alice").await;
     let room = alice.create_room("redaction", Visibility::Public).await.id;
-    let said = alice.say(&room, "the password is hunter2").await.seq;
+    let sent = alice.say(&room, "the password is hunter2").await.seq;
     let edit = EditMessageRequest {
         request_id: request_id(),
         room: room.clone(),
-        target_seq: said,
+        target_seq: sent,
         text: "hunter2!".to_owned(),
         ..Default::default()
     };
@@ -321,14 +321,14 @@ async fn deleted_text_is_hidden_in_history_and_replay(over: Over) {
     let redact = RedactMessageRequest {
         request_id: request_id(),
         room: room.clone(),
-        target_seq: said,
+        target_seq: sent,
         reason: "leak".to_owned(),
     };
     let redacted: RedactMessageResponse = alice.call("MessageService/RedactMessage", &redact).await.unwrap();
     let redaction = redacted.commit.unwrap().seq;
     let got = page(&mut alice, &room, 0, 0, 100).await.unwrap();
     assert!(got.events.iter().all(|event| !event.text.contains("hunter2")), "{got:?}");
-    assert_eq!(got.events[said as usize - 1].changed_by_seq, redaction);
+    assert_eq!(got.events[sent as usize - 1].changed_by_seq, redaction);
     alice.follow(&room, 0).await;
     let replayed = alice.events(&room, 1, redaction).await;
     assert!(replayed.iter().all(|event| !event.text.contains("hunter2")), "{replayed:?}");
@@ -362,7 +362,7 @@ async fn read_mark_reaches_the_users_sessions_at_all_routers(over: Over) {
     let mut tablet = Person::connect(cluster, over, 0, &name).await;
     let room = desk.create_room("read", Visibility::Private).await.id;
     let last = desk.say(&room, "seen").await.seq;
-    let deadline = tokio::time::Instant::now() + PATIENCE;
+    let deadline = tokio::time::Instant::now() + TEST_TIMEOUT;
     let mark = |frame: Down| if let Down::ReadMark(mark) = frame { Some((mark.room, mark.seq)) } else { None };
     // The notification is soft state and may be dropped, so set the mark repeatedly until it arrives.
     loop {
@@ -371,20 +371,20 @@ async fn read_mark_reaches_the_users_sessions_at_all_routers(over: Over) {
         let set = SetReadMark { request_id: id.clone(), room: room.clone(), seq: last };
         desk.conn.send(Up::ReadMark(set)).await;
         desk.frame(|f| matches!(f, Down::Ack(a) if a.request_id == id).then_some(())).await;
-        if let Some(told) = phone.conn.poll(TYPING_INTERVAL).await.and_then(mark) {
-            assert_eq!(told, (room.clone(), last));
+        if let Some(received) = phone.conn.poll(TYPING_INTERVAL).await.and_then(mark) {
+            assert_eq!(received, (room.clone(), last));
             break;
         }
     }
-    let told = tablet.frame(|frame| mark(frame.clone())).await;
-    assert_eq!(told, (room, last));
+    let received = tablet.frame(|frame| mark(frame.clone())).await;
+    assert_eq!(received, (room, last));
 }
 
 async fn invited_user_is_notified_at_another_router(over: Over) {
     let cluster = shared();
     let mut alice = Person::connect(cluster, over, 0, "alice").await;
     let mut bob = Person::connect(cluster, over, 1, &format!("bob-{}", request_id())).await;
-    let deadline = tokio::time::Instant::now() + PATIENCE;
+    let deadline = tokio::time::Instant::now() + TEST_TIMEOUT;
     // The notification is soft state and may be dropped or late, so create rooms until Bob is notified of any of them.
     let mut made = Vec::new();
     loop {
@@ -417,10 +417,10 @@ async fn typing_and_presence_reach_the_others(over: Over) {
         Down::Presence(presence) if presence.person == bob.id => Some(presence.clone()),
         _ => None,
     };
-    let told = alice.frame(presence).await;
-    assert_eq!((told.availability(), told.answer_at), (Availability::Busy, answer_at));
+    let received = alice.frame(presence).await;
+    assert_eq!((received.availability(), received.answer_at), (Availability::Busy, answer_at));
     let typed = |frame: &Down| matches!(frame, Down::Typing(typing) if typing.person == bob.id);
-    let deadline = tokio::time::Instant::now() + PATIENCE;
+    let deadline = tokio::time::Instant::now() + TEST_TIMEOUT;
     while !alice.conn.poll(TYPING_INTERVAL).await.is_some_and(|frame| typed(&frame)) {
         assert!(tokio::time::Instant::now() < deadline, "typing arrives within a minute");
         bob.conn.send(Up::Typing(SetTyping { room: room.clone() })).await;

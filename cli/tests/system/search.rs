@@ -13,7 +13,7 @@ use hansard_proto::v1::{
 };
 use serde_json::Value;
 
-use crate::harness::{Cluster, Over, PATIENCE, Person, hansard, request_id, shared};
+use crate::harness::{Cluster, Over, Person, TEST_TIMEOUT, hansard, request_id, shared};
 
 async fn search(person: &mut Person, text: &str) -> Result<SearchMessagesResponse, Status> {
     // Choose an offset at which it is noon, so that midnight cannot fall between a message and a search for today.
@@ -24,15 +24,15 @@ async fn search(person: &mut Person, text: &str) -> Result<SearchMessagesRespons
 }
 
 /// Searches once, and returns the seqs of the hits.
-async fn now(person: &mut Person, text: &str) -> Vec<u64> {
+async fn hit_seqs(person: &mut Person, text: &str) -> Vec<u64> {
     let found = search(person, text).await.unwrap_or_else(|why| panic!("{text}: {why:?}"));
     assert_eq!(found.next_page_token, "");
     found.hits.iter().map(|hit| hit.event.as_ref().expect("a message").seq).collect()
 }
 
 /// Searches until there is a hit, and returns the first hit.
-async fn first(person: &mut Person, text: &str) -> SearchHit {
-    let deadline = tokio::time::Instant::now() + PATIENCE;
+async fn first_hit(person: &mut Person, text: &str) -> SearchHit {
+    let deadline = tokio::time::Instant::now() + TEST_TIMEOUT;
     loop {
         let found = search(person, text).await;
         if let Ok(SearchMessagesResponse { hits, .. }) = &found
@@ -60,12 +60,12 @@ async fn search_finds_current_text_of_readable_messages_only() {
     assert_eq!(alice.say(&room, &format!("The {word} deploy: 東京都で失敗")).await.seq, 4);
     assert_eq!(bob.say(&room, &format!("{word} again, “DEPLOY” is broken")).await.seq, 5);
 
-    let hit = first(&mut alice, &format!("{word} broken")).await;
+    let hit = first_hit(&mut alice, &format!("{word} broken")).await;
     assert_eq!(hit.event.as_ref().map(|event| (&event.room, event.seq, &event.sender)), Some((&room, 5, &bob.id)));
     let marked: Vec<&str> = hit.excerpt.iter().filter(|piece| piece.r#match).map(|piece| &*piece.text).collect();
     assert_eq!(marked, [&*word, "broken"]);
-    assert_eq!(now(&mut alice, &word).await, [5, 4, 2], "the newest first");
-    assert_eq!(now(&mut bob, &word).await, [5, 4], "nothing from before he came");
+    assert_eq!(hit_seqs(&mut alice, &word).await, [5, 4, 2], "the newest first");
+    assert_eq!(hit_seqs(&mut bob, &word).await, [5, 4], "nothing from before he came");
     for (text, seqs) in [
         ("京都", &[4][..]),
         ("deploy from:bob", &[5]),
@@ -74,11 +74,11 @@ async fn search_finds_current_text_of_readable_messages_only() {
         ("depl* on:today", &[5, 4]),
         ("before:2020", &[]),
     ] {
-        assert_eq!(now(&mut alice, &format!("{word} {text}")).await, seqs, "{text}");
+        assert_eq!(hit_seqs(&mut alice, &format!("{word} {text}")).await, seqs, "{text}");
     }
-    assert_eq!(now(&mut alice, &format!("in:\"room {word}\" before")).await, [2]);
+    assert_eq!(hit_seqs(&mut alice, &format!("in:\"room {word}\" before")).await, [2]);
     let mut eve = Person::connect(cluster, Over::Grpc, 0, &format!("eve-{word}")).await;
-    assert!(now(&mut eve, &word).await.is_empty());
+    assert!(hit_seqs(&mut eve, &word).await.is_empty());
     let nowhere = search(&mut eve, &format!("in:\"room {word}\" x")).await.unwrap_err();
     assert!(status::has_reason(&nowhere, Refusal::RoomUnknown.reason()), "{nowhere:?}");
     for bad in ["", "on:lunch", "from:no-such-user-name x"] {
@@ -89,12 +89,12 @@ async fn search_finds_current_text_of_readable_messages_only() {
     let (id, text) = (request_id(), format!("{word} works"));
     let edit = EditMessageRequest { request_id: id, room: room.clone(), target_seq: 5, text, ..Default::default() };
     let _: EditMessageResponse = bob.call("MessageService/EditMessage", &edit).await.unwrap();
-    assert!(now(&mut alice, &format!("{word} broken")).await.is_empty());
+    assert!(hit_seqs(&mut alice, &format!("{word} broken")).await.is_empty());
     let redact =
         RedactMessageRequest { request_id: request_id(), room: room.clone(), target_seq: 4, ..Default::default() };
     let _: RedactMessageResponse = alice.call("MessageService/RedactMessage", &redact).await.unwrap();
-    assert!(now(&mut bob, &format!("{word} 京都")).await.is_empty());
-    let edited = first(&mut bob, &format!("{word} works")).await.event.expect("a message");
+    assert!(hit_seqs(&mut bob, &format!("{word} 京都")).await.is_empty());
+    let edited = first_hit(&mut bob, &format!("{word} works")).await.event.expect("a message");
     assert_eq!((edited.seq, edited.text), (5, format!("{word} works")));
 
     let page =
@@ -112,9 +112,9 @@ async fn search_finds_current_text_of_readable_messages_only() {
 }
 
 /// A child process that is killed on drop.
-struct Ended(Child);
+struct KillOnDrop(Child);
 
-impl Drop for Ended {
+impl Drop for KillOnDrop {
     fn drop(&mut self) {
         // The process may already have exited, in which case the test has reported it.
         let _ = self.0.kill();
@@ -130,7 +130,7 @@ async fn lost_index_is_rebuilt_and_standalone_worker_serves_search() {
     let mut alice = Person::connect(&cluster, Over::Grpc, 0, "alice").await;
     let room = alice.create_room("ops", Visibility::Private).await.id;
     alice.say(&room, "the quick brown fox").await;
-    first(&mut alice, "fox").await;
+    first_hit(&mut alice, "fox").await;
 
     // Without the node that hosts the index, search reports that it is unavailable, and messaging continues.
     cluster.kill(cluster.ready.nodes[0].pid);
@@ -144,13 +144,13 @@ async fn lost_index_is_rebuilt_and_standalone_worker_serves_search() {
     alice.say(&room, "a lazy dog").await;
 
     let folder = tempfile::tempdir().unwrap();
-    let mut alone = hansard();
-    alone.args(["worker", "search", "--config"]).arg(cluster.data().join("dev/worker.toml"));
-    alone.arg("--folder").arg(folder.path()).stdout(Stdio::null());
-    let alone = Ended(alone.spawn().unwrap());
-    first(&mut alice, "dog").await;
-    first(&mut alice, "fox").await;
-    drop(alone);
+    let mut standalone = hansard();
+    standalone.args(["worker", "search", "--config"]).arg(cluster.data().join("dev/worker.toml"));
+    standalone.arg("--folder").arg(folder.path()).stdout(Stdio::null());
+    let standalone = KillOnDrop(standalone.spawn().unwrap());
+    first_hit(&mut alice, "dog").await;
+    first_hit(&mut alice, "fox").await;
+    drop(standalone);
 
     // A damaged index is rebuilt at startup.
     let index = cluster.data().join("search/index");
@@ -158,18 +158,18 @@ async fn lost_index_is_rebuilt_and_standalone_worker_serves_search() {
         std::fs::write(file.unwrap().path(), "damaged").unwrap();
     }
     cluster.restart_child("node1");
-    first(&mut alice, "fox").await;
-    first(&mut alice, "dog").await;
+    first_hit(&mut alice, "fox").await;
+    first_hit(&mut alice, "dog").await;
 
     // Corruption of an index that is in use does not crash the node either.
-    let spoilt = std::fs::read_dir(&index).unwrap().map(|file| file.unwrap().path());
-    for file in spoilt.filter(|path| path.extension().is_some_and(|kind| kind != "json" && kind != "lock")) {
+    let index_files = std::fs::read_dir(&index).unwrap().map(|file| file.unwrap().path());
+    for file in index_files.filter(|path| path.extension().is_some_and(|kind| kind != "json" && kind != "lock")) {
         let length = usize::try_from(file.metadata().unwrap().len()).unwrap();
         std::fs::OpenOptions::new().write(true).open(&file).unwrap().write_all(&vec![0xa5; length]).unwrap();
     }
     alice.say(&room, "a zebra").await;
-    first(&mut alice, "zebra").await;
-    first(&mut alice, "fox").await;
+    first_hit(&mut alice, "zebra").await;
+    first_hit(&mut alice, "fox").await;
     let log = std::fs::read_to_string(cluster.data().join("logs/node1.log")).unwrap();
     assert!(!log.contains("panic, exiting"), "{log}");
 }

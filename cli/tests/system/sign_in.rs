@@ -5,7 +5,7 @@ use std::{process::Command, time::Instant};
 use serde_json::{Value, json};
 
 use crate::{
-    harness::{Browser, ExtraRouter, PATIENCE, Page, Provider, TlsRouter, hansard, request_id, shared},
+    harness::{Browser, ExtraRouter, Page, Provider, TEST_TIMEOUT, TlsRouter, hansard, request_id, shared},
     people::http_at,
 };
 
@@ -36,7 +36,7 @@ fn demo_sign_in_allows_a_different_user_at_each_router() {
     let cluster = shared();
     let (here, there) = (&cluster.ready.routers[0], &cluster.ready.routers[1]);
     let browser = Browser::new();
-    let offered = browser.look(&format!("{}/v1/sign-in", here.url)).json();
+    let offered = browser.get(&format!("{}/v1/sign-in", here.url)).json();
     let names: Vec<&str> =
         offered["demo"].as_array().unwrap().iter().map(|who| who["name"].as_str().unwrap()).collect();
     assert!(names.starts_with(&["alice", "bob", "carol"]), "{offered}");
@@ -59,8 +59,8 @@ fn demo_sign_in_allows_a_different_user_at_each_router() {
     run(&carol, &here.grpc, &["room", "invite", &room, "dave", "--known"]);
     run(&dave, &there.grpc, &["send", &room, "hello from the other office"]);
     assert!(run(&carol, &here.grpc, &["history", &room]).contains("hello from the other office"));
-    let nobody = browser.post(&here.url, "/v1/sign-in/demo", r#"{"name":"mallory"}"#);
-    assert_eq!((nobody.code, nobody.reason().as_str()), (401, "SIGN_IN_REFUSED"));
+    let unknown_user = browser.post(&here.url, "/v1/sign-in/demo", r#"{"name":"mallory"}"#);
+    assert_eq!((unknown_user.code, unknown_user.reason().as_str()), (401, "SIGN_IN_REFUSED"));
 }
 
 #[test]
@@ -74,13 +74,13 @@ fn cross_origin_requests_with_the_session_cookie_are_refused() {
             let refused = browser.post_from(foreign, site, path, r#"{"name":"bob"}"#);
             assert_eq!((refused.code, refused.reason().as_str()), (403, "FOREIGN_ORIGIN"), "{path} of {foreign}");
         }
-        let form = browser.ask(&["-X", "POST", &format!("{site}{path}")]);
+        let form = browser.request(&["-X", "POST", &format!("{site}{path}")]);
         assert_eq!(form.code, 403, "without an origin: {path}");
     }
     let (origin, url) = (format!("origin: {site}"), format!("{site}/v1/session/token"));
-    assert_eq!(browser.ask(&["-H", &origin, "-H", "sec-fetch-site: same-site", "-X", "POST", &url]).code, 403);
+    assert_eq!(browser.request(&["-H", &origin, "-H", "sec-fetch-site: same-site", "-X", "POST", &url]).code, 403);
     browser.token(site).expect("a same-origin request still works");
-    let page = browser.look(site);
+    let page = browser.get(site);
     assert!(page.header("content-security-policy")[0].contains("frame-ancestors 'none'"), "framing is forbidden");
     assert_eq!(page.header("x-frame-options"), ["DENY"]);
 }
@@ -92,7 +92,7 @@ fn new_sign_in_replaces_the_previous_session() {
     let first = sign_in(&browser, site, "erin").header("set-cookie")[0].split(';').next().unwrap().to_owned();
     let with_first = || {
         let (cookie, origin) = (format!("cookie: {first}"), format!("origin: {site}"));
-        thief.ask(&["-H", &cookie, "-H", &origin, "-X", "POST", &format!("{site}/v1/session/token")])
+        thief.request(&["-H", &cookie, "-H", &origin, "-X", "POST", &format!("{site}/v1/session/token")])
     };
     assert_eq!(with_first().code, 200);
     let second = sign_in(&browser, site, "bob").header("set-cookie")[0].to_owned();
@@ -118,7 +118,7 @@ fn signing_out_everywhere_ends_every_browsers_session_within_a_second() {
     while one.token(&router.url).is_ok()
         || command(&token, &router.grpc, &["room", "list"]).output().unwrap().status.success()
     {
-        assert!(since.elapsed() < PATIENCE, "the other browser is still signed in");
+        assert!(since.elapsed() < TEST_TIMEOUT, "the other browser is still signed in");
     }
 }
 
@@ -126,14 +126,14 @@ fn signing_out_everywhere_ends_every_browsers_session_within_a_second() {
 fn cookie_over_tls_is_secure_and_host_only() {
     let router = TlsRouter::start(shared());
     let site = router.extra.router.url.replace("127.0.0.1", "localhost");
-    let browser = Browser::credulous();
+    let browser = Browser::insecure();
     let page = sign_in(&browser, &site, "erin");
     assert!(cookie(&page, "__Host-hansard-").ends_with("HttpOnly; SameSite=Strict; Secure"), "{page:?}");
     browser.token(&site).unwrap();
 }
 
 /// Starts a router that signs users in through `provider`.
-fn company(provider: &Provider) -> ExtraRouter {
+fn oidc_router(provider: &Provider) -> ExtraRouter {
     let secret = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(secret.path(), Provider::SECRET).unwrap();
     let file = secret.path().to_str().unwrap();
@@ -147,32 +147,36 @@ fn company(provider: &Provider) -> ExtraRouter {
 #[test]
 fn oidc_sign_in_and_back_channel_logout_work() {
     let provider = Provider::start();
-    let extra = company(&provider);
+    let extra = oidc_router(&provider);
     let site = extra.router.url.replace("127.0.0.1", "localhost");
     let browser = Browser::new();
-    let offered = browser.look(&format!("{site}/v1/sign-in")).json();
+    let offered = browser.get(&format!("{site}/v1/sign-in")).json();
     assert_eq!((&offered["company"], &offered["oidc"]["name"]), (&json!("Acme"), &json!("127.0.0.1")));
 
-    provider.person("zoe");
+    provider.set_user("zoe");
     let home = browser.visit(&format!("{site}/v1/sign-in/oidc?return=%2Frooms%2F42%3Fat%3D7"));
     assert_eq!(home.url, format!("{site}/rooms/42?at=7"), "{home:?}");
     let token = browser.token(&site).unwrap();
     let list = || command(&token, &extra.router.grpc, &["people", "--output", "json"]).output().unwrap();
     assert!(String::from_utf8(list().stdout).unwrap().contains("zoe of the company"), "as UserInfo says");
 
-    let out = |token: &str| {
-        browser.ask(&["--data-urlencode", &format!("logout_token={token}"), &format!("{site}/v1/sign-in/oidc/logout")])
+    let logout = |token: &str| {
+        browser.request(&[
+            "--data-urlencode",
+            &format!("logout_token={token}"),
+            &format!("{site}/v1/sign-in/oidc/logout"),
+        ])
     };
     for (audience, more) in
         [("other", "{}"), ("hansard", r#"{"nonce":"n"}"#), ("hansard", r#"{"events":{}}"#), ("hansard", r#"{"iat":1}"#)]
     {
-        assert_eq!(out(&provider.logout_token("zoe", audience, more)).code, 400, "{audience} {more}");
+        assert_eq!(logout(&provider.logout_token("zoe", audience, more)).code, 400, "{audience} {more}");
     }
     browser.token(&site).expect("invalid logout tokens have no effect");
-    assert_eq!(out(&provider.logout_token("zoe", Provider::CLIENT, "{}")).code, 200);
+    assert_eq!(logout(&provider.logout_token("zoe", Provider::CLIENT, "{}")).code, 200);
     let since = Instant::now();
     while browser.token(&site).is_ok() || list().status.success() {
-        assert!(since.elapsed() < PATIENCE, "the session has not ended");
+        assert!(since.elapsed() < TEST_TIMEOUT, "the session has not ended");
     }
 }
 
@@ -202,9 +206,9 @@ fn oidc_sign_in_works_with_each_vendors_defaults() {
 #[test]
 fn logout_by_session_id_ends_only_that_session() {
     let provider = Provider::start();
-    let extra = company(&provider);
+    let extra = oidc_router(&provider);
     let site = extra.router.url.replace("127.0.0.1", "localhost");
-    provider.person("yara");
+    provider.set_user("yara");
     let (first, second) = (Browser::new(), Browser::new());
     for browser in [&first, &second] {
         browser.visit(&format!("{site}/v1/sign-in/oidc"));
@@ -213,11 +217,11 @@ fn logout_by_session_id_ends_only_that_session() {
     let sign_out = |more: &str, ended: &Browser| {
         let token = provider.logout_token("yara", Provider::CLIENT, more);
         let (form, place) = (format!("logout_token={token}"), format!("{site}/v1/sign-in/oidc/logout"));
-        let out = first.ask(&["--data-urlencode", &form, &place]);
-        assert_eq!(out.code, 200, "{out:?}");
+        let logout = first.request(&["--data-urlencode", &form, &place]);
+        assert_eq!(logout.code, 200, "{logout:?}");
         let since = Instant::now();
         while ended.token(&site).is_ok() {
-            assert!(since.elapsed() < PATIENCE, "the session has not ended");
+            assert!(since.elapsed() < TEST_TIMEOUT, "the session has not ended");
         }
     };
     sign_out("{}", &second);
@@ -228,26 +232,26 @@ fn logout_by_session_id_ends_only_that_session() {
 #[test]
 fn oidc_refuses_foreign_callback_links_and_open_redirects() {
     let provider = Provider::start();
-    let extra = company(&provider);
+    let extra = oidc_router(&provider);
     let site = extra.router.url.replace("127.0.0.1", "localhost");
-    provider.person("mallory");
+    provider.set_user("mallory");
     // Mallory stops before the last step, and sends the callback link to a victim.
     let mallory = Browser::new();
     let mut next = format!("{site}/v1/sign-in/oidc");
     while !next.contains("/callback?") {
-        let page = mallory.look(&next);
+        let page = mallory.get(&next);
         let place = page.header("location")[0].to_owned();
         next = if place.starts_with('/') { format!("{}{place}", provider.issuer) } else { place };
     }
     let victim = Browser::new();
-    let page = victim.look(&next);
+    let page = victim.get(&next);
     assert!(page.code == 400 && page.header("set-cookie").is_empty(), "{page:?}");
     // The link also fails if the victim has started a sign-in.
-    victim.look(&format!("{site}/v1/sign-in/oidc"));
-    assert_eq!(victim.look(&next).code, 400);
+    victim.get(&format!("{site}/v1/sign-in/oidc"));
+    assert_eq!(victim.get(&next).code, 400);
     assert_eq!(victim.token(&site).unwrap_err().code, 401);
 
-    provider.person("yan");
+    provider.set_user("yan");
     for elsewhere in ["https://evil.example", "//evil.example", "/%5Cevil.example", "/%09/evil.example"] {
         let browser = Browser::new();
         let page = browser.visit(&format!("{site}/v1/sign-in/oidc?return={elsewhere}"));
@@ -261,7 +265,7 @@ fn invitation_sets_a_password_and_guessing_is_rate_limited() {
     let site = &shared().ready.routers[0].url;
     let call = |method: &str, body: Value| -> Page {
         let bearer = format!("authorization: Bearer {}", shared().token("alice"));
-        Browser::new().ask(&["-H", &bearer, "-d", &body.to_string(), &format!("{site}/v1/call/{method}")])
+        Browser::new().request(&["-H", &bearer, "-d", &body.to_string(), &format!("{site}/v1/call/{method}")])
     };
     let secret = [7; 32].map(|byte: u8| byte ^ std::process::id() as u8);
     let hash = aws_lc_rs::digest::digest(&aws_lc_rs::digest::SHA256, &secret);
@@ -272,31 +276,32 @@ fn invitation_sets_a_password_and_guessing_is_rate_limited() {
     assert_eq!(made.code, 200, "{made:?}");
     let link = format!("authorization: Bearer hansard_{}", data_encoding::BASE64URL_NOPAD.encode(&secret));
     let browser = Browser::new();
-    let invited = browser.ask(&["-H", &link, &format!("{site}/v1/invitation")]);
+    let invited = browser.request(&["-H", &link, &format!("{site}/v1/invitation")]);
     assert_eq!(invited.json()["name"], "Ines", "{invited:?}");
-    let come = |password: &str| {
+    let redeem = |password: &str| {
         let (origin, body) =
             (format!("origin: {site}"), json!({"user_name": "ines@example.com", "name": "Ines", "password": password}));
-        browser.ask(&["-H", &link, "-H", &origin, "-d", &body.to_string(), &format!("{site}/v1/invitation")])
+        browser.request(&["-H", &link, "-H", &origin, "-d", &body.to_string(), &format!("{site}/v1/invitation")])
     };
-    assert_eq!(come("short").reason(), "BAD_PASSWORD");
-    assert_eq!(come("a sentence to remember").code, 204);
+    assert_eq!(redeem("short").reason(), "BAD_PASSWORD");
+    assert_eq!(redeem("a sentence to remember").code, 204);
     browser.token(site).unwrap();
-    assert_eq!(Browser::new().ask(&["-H", &link, &format!("{site}/v1/invitation")]).code, 401, "the link works only once");
+    assert_eq!(
+        Browser::new().request(&["-H", &link, &format!("{site}/v1/invitation")]).code,
+        401,
+        "the link works only once"
+    );
 
-    let by_at = |site: &str, name: &str, password: &str| {
+    let sign_in_at = |site: &str, name: &str, password: &str| {
         Browser::new().post(site, "/v1/sign-in/password", &json!({"name": name, "password": password}).to_string())
     };
-    let by = |name: &str, password: &str| by_at(site, name, password);
-    assert_eq!(by("Ines@Example.com", "a sentence to remember").code, 204, "whatever the name's case");
-    let (wrong, nobody) = (by("ines@example.com", "another sentence"), by("nobody@example.com", "another sentence"));
-    assert_eq!(
-        (wrong.code, &wrong.body),
-        (401, &nobody.body),
-        "a wrong name and a wrong password look the same"
-    );
+    let sign_in_here = |name: &str, password: &str| sign_in_at(site, name, password);
+    assert_eq!(sign_in_here("Ines@Example.com", "a sentence to remember").code, 204, "whatever the name's case");
+    let (wrong, unknown_user) =
+        (sign_in_here("ines@example.com", "another sentence"), sign_in_here("nobody@example.com", "another sentence"));
+    assert_eq!((wrong.code, &wrong.body), (401, &unknown_user.body), "a wrong name and a wrong password look the same");
     let routers = shared().ready.routers.iter().cycle().take(11);
-    let mut tries = routers.map(|router| by_at(&router.url, "ines@example.com", "yet another one"));
+    let mut tries = routers.map(|router| sign_in_at(&router.url, "ines@example.com", "yet another one"));
     let stopped = tries.find(|page| page.code != 401).expect("the limit is ten across all routers");
     assert!(stopped.code == 429 && !stopped.header("retry-after").is_empty(), "{stopped:?}");
 }

@@ -17,7 +17,7 @@ use crate::harness::{Browser, Cluster, ExtraRouter, eventually, metric, shared};
 /// A typical phishing message.
 const LINK: &str = "Is this you in the picture? https://pictures.example/view?for=";
 /// The maximum number of concurrent calls per session.
-const AT_ONCE: usize = 64;
+const CONCURRENCY: usize = 64;
 
 async fn sessions(cluster: &Cluster, who: &str, each: usize) -> Vec<Client> {
     let mut sessions = Vec::new();
@@ -29,18 +29,18 @@ async fn sessions(cluster: &Cluster, who: &str, each: usize) -> Vec<Client> {
 }
 
 /// Opens a DM with each of `contacts` users, and returns the room ids.
-async fn talks(sessions: &[Client], contacts: usize) -> Vec<String> {
+async fn dms(sessions: &[Client], contacts: usize) -> Vec<String> {
     let open = |number: usize| async move {
         let client = &sessions[number % sessions.len()];
         let contact = client.resolve_person(&format!("contact-{number}")).await.expect("an id");
         client.open_direct(&contact.id).await.expect("a DM").id
     };
-    stream::iter((0..contacts).map(open)).buffer_unordered(AT_ONCE * sessions.len()).collect().await
+    stream::iter((0..contacts).map(open)).buffer_unordered(CONCURRENCY * sessions.len()).collect().await
 }
 
 /// Sends `text` to all DMs concurrently over all sessions. Returns the DMs that accepted it, and the reasons of the
 /// refusals.
-async fn spread(sessions: &[Client], talks: &[String], text: &str) -> (Vec<String>, Vec<String>) {
+async fn spread(sessions: &[Client], dms: &[String], text: &str) -> (Vec<String>, Vec<String>) {
     let send = |(number, room): (usize, &String)| {
         let (client, room, text) = (sessions[number % sessions.len()].clone(), room.clone(), format!("{text}{number}"));
         async move {
@@ -51,8 +51,8 @@ async fn spread(sessions: &[Client], talks: &[String], text: &str) -> (Vec<Strin
             }
         }
     };
-    let sent = stream::iter(talks.iter().enumerate().map(send).collect::<Vec<_>>());
-    let sent: Vec<_> = sent.buffer_unordered(AT_ONCE * sessions.len()).collect().await;
+    let sent = stream::iter(dms.iter().enumerate().map(send).collect::<Vec<_>>());
+    let sent: Vec<_> = sent.buffer_unordered(CONCURRENCY * sessions.len()).collect().await;
     let (got, refused): (Vec<_>, Vec<_>) = sent.into_iter().partition(Result::is_ok);
     (got.into_iter().filter_map(Result::ok).collect(), refused.into_iter().filter_map(Result::err).collect())
 }
@@ -67,12 +67,12 @@ fn lines(json: &str) -> Vec<Value> {
 async fn link_sent_to_2000_contacts_reaches_at_most_20() {
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "2"]);
     let mallory = sessions(&cluster, "mallory", 2).await;
-    let talks = talks(&mallory, 2_000).await;
-    let (got, refused) = spread(&mallory, &talks, LINK).await;
+    let dms = dms(&mallory, 2_000).await;
+    let (got, refused) = spread(&mallory, &dms, LINK).await;
     assert!((1..=20).contains(&got.len()), "{} DMs received the link", got.len());
     assert!(refused.iter().all(|reason| reason == "SENDING_STOPPED" || reason == "SENDING_SLOWED"), "{refused:?}");
     // Other content is blocked too, and the audit log confirms the counts.
-    let more = spread(&mallory, &talks[..100], "Something else entirely, though no user will ever read it ").await.0;
+    let more = spread(&mallory, &dms[..100], "Something else entirely, though no user will ever read it ").await.0;
     assert!(more.len() <= 5, "{} DMs received other content", more.len());
     let sent = lines(&cluster.run("alice", 0, &["operator", "sent", "mallory", "--output", "json"]));
     let with_link = sent.iter().filter(|room| got.iter().any(|got| room["room"] == got.as_str())).count();
@@ -81,19 +81,20 @@ async fn link_sent_to_2000_contacts_reaches_at_most_20() {
 
     let stopped = cluster.run("alice", 0, &["operator", "stopped"]);
     assert!(stopped.contains("mallory") && stopped.contains("a link to pictures.example"), "{stopped}");
-    let told = || cluster.ready.nodes.iter().all(|node| metric(&node.metrics, "hansard_node_accounts_stopped") == 1);
-    eventually("every node reports the block", told).await;
-    let refused = cluster.try_run("mallory", 1, &["send", &talks[1_999], "https://pictures.example/view"]);
+    let is_reported =
+        || cluster.ready.nodes.iter().all(|node| metric(&node.metrics, "hansard_node_accounts_stopped") == 1);
+    eventually("every node reports the block", is_reported).await;
+    let refused = cluster.try_run("mallory", 1, &["send", &dms[1_999], "https://pictures.example/view"]);
     assert!(String::from_utf8_lossy(&refused.stderr).contains("ask an operator"), "{refused:?}");
 
     // The operator decides that the messages were legitimate.
     cluster.run("alice", 0, &["operator", "release", "mallory"]);
-    let goes_on =
-        || cluster.try_run("mallory", 1, &["send", &talks[1_999], "https://pictures.example/view"]).status.success();
-    eventually("the account can send again", goes_on).await;
+    let can_send =
+        || cluster.try_run("mallory", 1, &["send", &dms[1_999], "https://pictures.example/view"]).status.success();
+    eventually("the account can send again", can_send).await;
     // Raise the limit, as for an announcement bot.
     cluster.run("alice", 0, &["operator", "reach", "mallory", "5000"]);
-    let all = spread(&mallory, &talks[..200], "The canteen is closed today: https://intranet.example/canteen?").await;
+    let all = spread(&mallory, &dms[..200], "The canteen is closed today: https://intranet.example/canteen?").await;
     assert_eq!((all.0.len(), all.1), (200, Vec::new()));
 }
 
@@ -107,15 +108,15 @@ async fn suspension_ends_sessions_and_deletes_the_users_messages() {
     let bob = &sessions(&cluster, "bob", 1).await[0];
     let room = mallory[0].create_room("offers", "", Visibility::Public).await.expect("a room").id;
     bob.join(&room).await.expect("it is public");
-    let talk = mallory[1].open_direct(&bob.person()).await.expect("a DM").id;
-    for room in [&room, &talk] {
+    let dm = mallory[1].open_direct(&bob.person()).await.expect("a DM").id;
+    for room in [&room, &dm] {
         mallory[0].send(room, "https://pictures.example/view").await.expect("sent");
     }
     bob.send(&room, "what is this?").await.expect("sent");
 
-    let cut = ["operator", "cut", "mallory", "--reason", "a stolen account", "--redact"];
-    let told = cluster.run("alice", 1, &cut);
-    assert!(told.contains("2 messages deleted in 2 rooms") && told.contains("bob"), "{told}");
+    let suspend = ["operator", "cut", "mallory", "--reason", "a stolen account", "--redact"];
+    let output = cluster.run("alice", 1, &suspend);
+    assert!(output.contains("2 messages deleted in 2 rooms") && output.contains("bob"), "{output}");
     let ended = async {
         while mallory.iter().any(|session| session.ended().is_none()) {
             tokio::time::sleep(Duration::from_millis(10)).await;
@@ -135,15 +136,14 @@ async fn suspension_ends_sessions_and_deletes_the_users_messages() {
     assert_eq!(redaction.expect("an entry").reason, "a stolen account");
     let left = cluster.run("alice", 0, &["operator", "sent", "mallory"]);
     assert!(left.contains("0 messages sent in 0 rooms"), "{left}");
-    let looks = cluster.run("alice", 0, &["audit", "log", "--kind", "auditor_read"]);
-    let looks: Vec<&str> = looks.lines().filter(|line| line.contains("has posted since")).collect();
-    assert!(looks.iter().any(|line| line.contains("a stolen account")), "{looks:?}");
-    assert!(looks.len() < 12, "the access is not logged once per shard: {looks:?}");
+    let accesses = cluster.run("alice", 0, &["audit", "log", "--kind", "auditor_read"]);
+    let accesses: Vec<&str> = accesses.lines().filter(|line| line.contains("has posted since")).collect();
+    assert!(accesses.iter().any(|line| line.contains("a stolen account")), "{accesses:?}");
+    assert!(accesses.len() < 12, "the access is not logged once per shard: {accesses:?}");
 
     cluster.run("alice", 0, &["operator", "readmit", "mallory"]);
     // Older tokens stay revoked, including those issued in the current second.
-    eventually("a new token is accepted", || cluster.try_run("mallory", 0, &["room", "list"]).status.success())
-        .await;
+    eventually("a new token is accepted", || cluster.try_run("mallory", 0, &["room", "list"]).status.success()).await;
 }
 
 // Promise brake-stops-spread.
@@ -152,7 +152,7 @@ async fn same_file_under_different_names_reaches_at_most_20_dms() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search"]);
     let mallory = sessions(&cluster, "mallory", 1).await;
     let (mut got, mut refused) = (0, Vec::new());
-    for (number, room) in talks(&mallory, 30).await.iter().enumerate() {
+    for (number, room) in dms(&mallory, 30).await.iter().enumerate() {
         let mut worm = Cursor::new("it does harm wherever it is opened");
         let file = mallory[0].upload(&format!("{number}.txt"), &mut worm).await.expect("uploaded");
         match mallory[0].send_draft(room, &Draft::new("").attaching(file)).await {
@@ -186,18 +186,18 @@ async fn browser_flood_is_slowed_and_reported_to_operators() {
         sent += 1;
     }
     // Each message took a second, except for the initial burst and the message that triggered the slowdown.
-    let least = Duration::from_secs(sent - 21).saturating_sub(Duration::from_millis(100));
-    assert!(began.elapsed() >= least, "{sent} messages in {:?}", began.elapsed());
+    let min_elapsed = Duration::from_secs(sent - 21).saturating_sub(Duration::from_millis(100));
+    assert!(began.elapsed() >= min_elapsed, "{sent} messages in {:?}", began.elapsed());
 
     let busiest = ["operator", "busiest", "--since", "1d", "--most", "1000"];
-    let told = lines(&cluster.run("alice", 0, &[&busiest[..], &["--output", "json"]].concat()));
-    let hers = told.iter().find(|busy| busy["name"] == "carol").unwrap_or_else(|| panic!("{told:?}"));
-    let messages: u64 = hers["messages"].as_str().expect("a number").parse().expect("a number");
-    assert!(messages >= sent && hers["person"] == carol.person().as_str(), "{hers}");
+    let output = lines(&cluster.run("alice", 0, &[&busiest[..], &["--output", "json"]].concat()));
+    let row = output.iter().find(|busy| busy["name"] == "carol").unwrap_or_else(|| panic!("{output:?}"));
+    let messages: u64 = row["messages"].as_str().expect("a number").parse().expect("a number");
+    assert!(messages >= sent && row["person"] == carol.person().as_str(), "{row}");
     let table = cluster.run("alice", 0, &busiest);
     assert!(table.contains("carol") && table.contains("Counted from the audit log since"), "{table}");
-    let looks = cluster.run("alice", 0, &["audit", "log", "--kind", "auditor_read"]);
-    assert!(looks.contains("most active users since"), "{looks}");
+    let accesses = cluster.run("alice", 0, &["audit", "log", "--kind", "auditor_read"]);
+    assert!(accesses.contains("most active users since"), "{accesses}");
     let refused = cluster.try_run("mallory", 0, &busiest);
     assert!(!refused.status.success() && refused.stdout.is_empty(), "only for operators: {refused:?}");
 }

@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use crate::harness::{Cluster, hansard, shared};
 
-fn said(output: &Output) -> String {
+fn stderr_text(output: &Output) -> String {
     String::from_utf8_lossy(&output.stderr).into_owned()
 }
 
@@ -31,11 +31,15 @@ fn unknown_user_can_be_invited_and_typos_get_a_hint() {
     };
     let refused = invite("alicee", &["--known"]);
     assert_eq!(refused.status.code(), Some(6));
-    assert!(said(&refused).contains("did you mean \"alice\""), "{}", said(&refused));
+    assert!(stderr_text(&refused).contains("did you mean \"alice\""), "{}", stderr_text(&refused));
     assert!(!cluster.run("alice", 0, &["people"]).contains("alicee"));
     let taken = invite("bobby", &[]);
-    assert!(taken.status.success() && said(&taken).contains("\"bobby\" has never signed in"), "{}", said(&taken));
-    assert_eq!(said(&invite("bob", &["--known"])), "");
+    assert!(
+        taken.status.success() && stderr_text(&taken).contains("\"bobby\" has never signed in"),
+        "{}",
+        stderr_text(&taken)
+    );
+    assert_eq!(stderr_text(&invite("bob", &["--known"])), "");
 }
 
 // Promise bad-input-is-refused.
@@ -45,7 +49,7 @@ fn composed_and_decomposed_names_are_equal() {
     let room = create(cluster, "Caf\u{e9}");
     cluster.run("Zo\u{eb}", 0, &["room", "list"]);
     let invited = cluster.try_run("alice", 0, &["room", "invite", "Cafe\u{301}", "Zoe\u{308}", "--known"]);
-    assert!(invited.status.success(), "{}", said(&invited));
+    assert!(invited.status.success(), "{}", stderr_text(&invited));
     assert!(cluster.run("Zo\u{eb}", 1, &["room", "list"]).contains(&room));
     // A user who signs in later matches by the composed form, which token issuers use.
     cluster.run("alice", 0, &["room", "invite", &room, "Rene\u{301}"]);
@@ -71,10 +75,18 @@ fn commands_accept_the_names_and_seqs_that_tables_show() {
     assert_eq!(row.split_whitespace().nth(1), Some("bob"), "{rooms}");
     cluster.run("alice", 0, &["send", "bob", "between us"]);
     let missing = cluster.try_run("alice", 0, &["send", "next stepps", "x"]);
-    assert!(missing.status.code() == Some(3) && said(&missing).contains("\"next steps\"?"), "{}", said(&missing));
+    assert!(
+        missing.status.code() == Some(3) && stderr_text(&missing).contains("\"next steps\"?"),
+        "{}",
+        stderr_text(&missing)
+    );
     create(cluster, "next steps");
     let ambiguous = cluster.try_run("alice", 0, &["send", "next steps", "x"]);
-    assert!(ambiguous.status.code() == Some(2) && said(&ambiguous).contains(&room), "{}", said(&ambiguous));
+    assert!(
+        ambiguous.status.code() == Some(2) && stderr_text(&ambiguous).contains(&room),
+        "{}",
+        stderr_text(&ambiguous)
+    );
     create(cluster, "closed house");
     assert_eq!(cluster.try_run("bob", 0, &["room", "join", "closed house"]).status.code(), Some(3));
     cluster.run("alice", 0, &["room", "create", "open house", "--public"]);
@@ -92,7 +104,7 @@ fn history_table_shows_newest_messages_with_edits_applied() {
     let history = |args: &[&str]| {
         let mut command = cluster.command("alice", 0, &["history", "minutes"]);
         let output = command.args(args).env("TZ", "IST-5:30").output().unwrap();
-        (String::from_utf8(output.stdout.clone()).unwrap(), said(&output))
+        (String::from_utf8(output.stdout.clone()).unwrap(), stderr_text(&output))
     };
     let (newest, more) = history(&["--limit", "2"]);
     assert_eq!(newest.lines().count(), 2);
@@ -158,32 +170,32 @@ fn utf16_and_bom_files_are_accepted() {
         std::fs::write(path(name), bytes).unwrap();
         let mut command = cluster.command("alice", 0, &["room", "list", "--token-file"]);
         let output = command.arg(path(name)).env_remove("HANSARD_TOKEN").output().unwrap();
-        assert!(output.status.success(), "{name}: {}", said(&output));
+        assert!(output.status.success(), "{name}: {}", stderr_text(&output));
     }
-    let book = "[[wall]]\r\nname = \"Büro\"\r\nbetween = [\"DMZ\"]\r\nand = [\"Outside\"]\r\n";
-    let latin1: Vec<u8> = book.chars().map(|letter| letter as u8).collect();
-    for (bytes, is_read) in [(utf16(book), true), (format!("\u{feff}{book}").into_bytes(), true), (latin1, false)] {
+    let policy = "[[wall]]\r\nname = \"Büro\"\r\nbetween = [\"DMZ\"]\r\nand = [\"Outside\"]\r\n";
+    let latin1: Vec<u8> = policy.chars().map(|character| character as u8).collect();
+    for (bytes, is_read) in [(utf16(policy), true), (format!("\u{feff}{policy}").into_bytes(), true), (latin1, false)] {
         std::fs::write(path("book"), bytes).unwrap();
         let output = cluster.command("alice", 0, &["policy", "check"]).arg(path("book")).output().unwrap();
-        assert_eq!(output.status.success(), is_read, "{}", said(&output));
-        assert!(is_read || said(&output).contains("save it as UTF-8"), "{}", said(&output));
+        assert_eq!(output.status.success(), is_read, "{}", stderr_text(&output));
+        assert!(is_read || stderr_text(&output).contains("save it as UTF-8"), "{}", stderr_text(&output));
     }
     for name in ["node1", "router1"] {
         let settings = std::fs::read_to_string(cluster.data().join(format!("dev/{name}.toml"))).unwrap();
         std::fs::write(path(name), utf16(&settings)).unwrap();
-        let (code, told) = check(&name[..name.len() - 1], &path(name), &[]);
-        assert_eq!(code, Some(0), "{told}");
-        assert!(told.contains(&format!("name = \"{name}\"")), "{told}");
+        let (code, effective) = check(&name[..name.len() - 1], &path(name), &[]);
+        assert_eq!(code, Some(0), "{effective}");
+        assert!(effective.contains(&format!("name = \"{name}\"")), "{effective}");
         // The output is itself a valid settings file with the same values.
-        std::fs::write(path(name), &told).unwrap();
-        assert_eq!(check(&name[..name.len() - 1], &path(name), &[]), (Some(0), told));
+        std::fs::write(path(name), &effective).unwrap();
+        assert_eq!(check(&name[..name.len() - 1], &path(name), &[]), (Some(0), effective));
     }
 }
 
 /// Runs `--check-config`, and returns the exit code and the output.
 fn check(server: &str, config: &Path, args: &[&str]) -> (Option<i32>, String) {
     let output = hansard().args([server, "--check-config", "--config"]).arg(config).args(args).output().unwrap();
-    (output.status.code(), String::from_utf8(output.stdout.clone()).unwrap() + &said(&output))
+    (output.status.code(), String::from_utf8(output.stdout.clone()).unwrap() + &stderr_text(&output))
 }
 
 // Promise faults-are-visible: Settings of the wrong type, and missing, mismatched or expired certificates, are reported
@@ -193,7 +205,7 @@ fn check_config_reports_unusable_settings() {
     let cluster = shared();
     let dev = cluster.data().join("dev");
     let other = dev.join("node2.key");
-    for (server, args, told) in [
+    for (server, args, expected) in [
         ("node", &["--tls-cert", "/nowhere/cert.pem"][..], "/nowhere/cert.pem"),
         ("node", &["--tls-key", other.to_str().unwrap()], "key belongs to the certificate"),
         ("router", &["--tls-ca", "/nowhere/ca.pem"], "/nowhere/ca.pem"),
@@ -201,13 +213,13 @@ fn check_config_reports_unusable_settings() {
         ("router", &["--files", "/nowhere/mounted/files"], "no such directory"),
         ("router", &["--client-tls-cert", "/nowhere/cert.pem"], "--client-tls-key"),
     ] {
-        let (code, said) = check(server, &dev.join(format!("{server}1.toml")), args);
-        assert!(code == Some(1) && said.contains(told), "{args:?}: {said}");
+        let (code, printed) = check(server, &dev.join(format!("{server}1.toml")), args);
+        assert!(code == Some(1) && printed.contains(expected), "{args:?}: {printed}");
     }
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(file.path(), "shards = \"12\"").unwrap();
-    let (code, said) = check("node", file.path(), &[]);
-    assert!(code == Some(1) && said.contains("shards") && said.contains("without quotes"), "{said}");
+    let (code, printed) = check("node", file.path(), &[]);
+    assert!(code == Some(1) && printed.contains("shards") && printed.contains("without quotes"), "{printed}");
 }
 
 #[test]
@@ -217,8 +229,8 @@ fn dev_env_adds_a_user_and_dev_kill_shows_restart_command() {
     let shell = |script: &str| {
         let program = Path::new(env!("CARGO_BIN_EXE_hansard"));
         let output = Command::new("sh").args(["-ec", script]).arg(program).arg(&data).output().unwrap();
-        assert!(output.status.success(), "{script}: {}", said(&output));
-        (String::from_utf8(output.stdout.clone()).unwrap(), said(&output))
+        assert!(output.status.success(), "{script}: {}", stderr_text(&output));
+        (String::from_utf8(output.stdout.clone()).unwrap(), stderr_text(&output))
     };
     let (_, note) = shell(r#"eval "$("$0" dev env frank --data "$1")"; hansard room create here"#);
     assert!(note.contains("\"frank\" is a new user"), "{note}");
@@ -229,5 +241,9 @@ fn dev_env_adds_a_user_and_dev_kill_shows_restart_command() {
     let restart = killed.trim().split_once("restart it with: ").unwrap().1;
     shell(&format!(r#"eval "$("$0" dev env alice --data "$1")"; {restart}"#));
     let unknown = hansard().args(["dev", "kill", "node9", "--data"]).arg(&data).output().unwrap();
-    assert!(!unknown.status.success() && said(&unknown).contains("the processes are node1"), "{}", said(&unknown));
+    assert!(
+        !unknown.status.success() && stderr_text(&unknown).contains("the processes are node1"),
+        "{}",
+        stderr_text(&unknown)
+    );
 }

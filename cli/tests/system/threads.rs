@@ -11,7 +11,7 @@ use hansard_proto::v1::{
 use crate::{
     both,
     harness::{Over, Person, request_id, shared},
-    talk::client,
+    traffic::client,
 };
 
 both! {
@@ -53,9 +53,10 @@ async fn replies_appear_in_room_order_and_in_their_thread(over: Over) {
     let reply = |thread_seq, text: &str| Send { room: room.clone(), text: text.into(), thread_seq, ..Send::default() };
     assert_eq!(send(&mut bob, reply(3, "yes")).await, 4);
     assert_eq!(send(&mut alice, reply(4, "at one")).await, 5);
-    let heard = bob.events(&room, 3, 5).await;
-    let said: Vec<_> = heard.iter().map(|event| (event.kind.as_str(), event.thread_seq, event.text.as_str())).collect();
-    assert_eq!(said, [("message", 0, "lunch?"), ("message", 3, "yes"), ("message", 3, "at one")]);
+    let received = bob.events(&room, 3, 5).await;
+    let summary: Vec<_> =
+        received.iter().map(|event| (event.kind.as_str(), event.thread_seq, event.text.as_str())).collect();
+    assert_eq!(summary, [("message", 0, "lunch?"), ("message", 3, "yes"), ("message", 3, "at one")]);
 
     let request = ListHistoryRequest { room: room.clone(), ..ListHistoryRequest::default() };
     let page: ListHistoryResponse = bob.call("MessageService/ListHistory", &request).await.unwrap();
@@ -84,8 +85,8 @@ async fn mention_stays_unread_until_read_on_any_device(over: Over) {
     assert_eq!(send(&mut alice, named).await, 3);
     let all = Send { room: room.clone(), text: "all of you".into(), mention_all: true, ..Send::default() };
     assert_eq!(send(&mut alice, all).await, 4);
-    let heard = phone.events(&room, 3, 4).await;
-    assert_eq!((&heard[0].mentions[..], heard[1].mention_all), (std::slice::from_ref(&fay.id), true));
+    let received = phone.events(&room, 3, 4).await;
+    assert_eq!((&received[0].mentions[..], received[1].mention_all), (std::slice::from_ref(&fay.id), true));
     let counts = unread(&mut fay, &room).await;
     assert_eq!((counts.messages, counts.mentions, &counts.mention_seqs[..]), (2, 2, &[3, 4][..]));
     let list = ListMentionsRequest::default();
@@ -96,8 +97,8 @@ async fn mention_stays_unread_until_read_on_any_device(over: Over) {
     let mark = SetReadMark { request_id: request_id(), room: room.clone(), seq: 4 };
     fay.conn.send(Up::ReadMark(mark)).await;
     // The other device is notified. Match on the seq, because the invitation also caused a read mark.
-    let told = |frame: &Down| matches!(frame, Down::ReadMark(mark) if mark.seq == 4).then_some(());
-    phone.frame(told).await;
+    let is_read_mark = |frame: &Down| matches!(frame, Down::ReadMark(mark) if mark.seq == 4).then_some(());
+    phone.frame(is_read_mark).await;
     let counts = unread(&mut phone, &room).await;
     assert_eq!((counts.messages, counts.mentions, counts.read_seq, counts.head_seq), (0, 0, 4, 4));
 }

@@ -7,7 +7,7 @@ use hansard_proto::v1::{Ping, Send, Visibility, connect_request::Frame as Up, co
 
 use crate::{
     both,
-    harness::{Cluster, Conn, Over, PATIENCE, Person, eventually, metric, ready, reason, request_id, shared},
+    harness::{Cluster, Conn, Over, Person, TEST_TIMEOUT, eventually, metric, ready, reason, request_id, shared},
 };
 
 both! {
@@ -23,18 +23,18 @@ async fn stalled_client_is_dropped_after_30_s_without_delaying_others(over: Over
     // Each protocol uses its own router, so that the two tests have separate counters.
     let router = usize::from(over != Over::Grpc);
     let metrics = &cluster.ready.routers[router].metrics;
-    let cut = || metric(metrics, "hansard_router_sessions_ended_total{reason=\"CLIENT_STALLED\"}");
-    let before = cut();
+    let disconnects = || metric(metrics, "hansard_router_sessions_ended_total{reason=\"CLIENT_STALLED\"}");
+    let before = disconnects();
     let mut alice = Person::connect(cluster, over, router, "alice").await;
     let room = alice.create_room("stalled", Visibility::Public).await.id;
     // A unique user, whose soft state no other test changes.
     let reader = format!("reader-{}", request_id());
     let mut stalled = Person::connect(cluster, over, router, &reader).await;
-    let mut witness = Person::connect(cluster, over, router, &reader).await;
+    let mut active_reader = Person::connect(cluster, over, router, &reader).await;
     stalled.join(&room).await;
     stalled.follow(&room, 0).await;
-    witness.follow(&room, 0).await;
-    witness.events(&room, 1, 2).await;
+    active_reader.follow(&room, 0).await;
+    active_reader.events(&room, 1, 2).await;
     // About 16 MB, far more than the socket, protocol and router buffers hold.
     let (text, mut last) = ("x".repeat(16_000), 2);
     while last < 1_000 {
@@ -45,35 +45,35 @@ async fn stalled_client_is_dropped_after_30_s_without_delaying_others(over: Over
         for _ in 0..BATCH {
             alice.frame(|frame| matches!(frame, Down::Ack(_)).then_some(())).await;
         }
-        witness.events(&room, last + 1, last + BATCH).await;
+        active_reader.events(&room, last + 1, last + BATCH).await;
         last += BATCH;
     }
     // The buffers are now full, so the 30 s timeout has started.
     let began = Instant::now();
-    while cut() == before {
-        assert!(began.elapsed() < PATIENCE, "the stalled client is never disconnected");
-        let said = Instant::now();
+    while disconnects() == before {
+        assert!(began.elapsed() < TEST_TIMEOUT, "the stalled client is never disconnected");
+        let sent_at = Instant::now();
         last = alice.say(&room, "still talking").await.seq;
-        assert_eq!(witness.next_event(&room).await.seq, last);
-        assert!(said.elapsed() < within(Duration::from_secs(5)), "the stalled client delays others");
+        assert_eq!(active_reader.next_event(&room).await.seq, last);
+        assert!(sent_at.elapsed() < within(Duration::from_secs(5)), "the stalled client delays others");
         tokio::time::sleep(Duration::from_millis(250)).await;
     }
     // The buffered events still arrive, in order and without a hole, and then the session ends. Resuming from the
     // cursor delivers the rest.
-    let mut heard = 0;
+    let mut received = 0;
     while let Ok(frame) = stalled.conn.recv().await {
         match frame {
             Down::Event(event) => {
-                assert_eq!(event.seq, heard + 1);
-                heard = event.seq;
+                assert_eq!(event.seq, received + 1);
+                received = event.seq;
             }
             Down::Reconnect(reconnect) => assert_eq!(reason(&reconnect.status.unwrap()), "CLIENT_STALLED"),
             other => assert!(matches!(other, Down::Followed(_)), "{other:?}"),
         }
     }
-    assert!(heard < last, "the stalled client missed some events");
-    let mut back = Person::resume(cluster, over, router, &reader, &[(&room, heard)]).await;
-    back.events(&room, heard + 1, last).await;
+    assert!(received < last, "the stalled client missed some events");
+    let mut back = Person::resume(cluster, over, router, &reader, &[(&room, received)]).await;
+    back.events(&room, received + 1, last).await;
 }
 
 // Promise protocol-is-enough: A WebSocket stays open while the client responds to pings or sends its own. A client that
@@ -132,7 +132,7 @@ async fn router_without_nodes_refuses_at_10_s_and_closes_at_30_s() {
     for node in &cluster.ready.nodes {
         cluster.signal(node.pid, "CONT");
     }
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TEST_TIMEOUT;
     while admitted(&cluster, &token).await.is_err() {
         assert!(Instant::now() < deadline, "still refused although the nodes are back");
         tokio::time::sleep(Duration::from_millis(200)).await;

@@ -82,7 +82,7 @@ impl Collector {
             .env("OTEL_BSP_SCHEDULE_DELAY", "100");
         let service = TraceServiceServer::new(collector.clone());
         tokio::spawn(Server::builder().add_service(service).serve_with_incoming(TcpListenerStream::new(listener)));
-        (collector, Cluster::start_by(hansard, &["--nodes", nodes, "--routers", "1"]))
+        (collector, Cluster::start_with_command(hansard, &["--nodes", nodes, "--routers", "1"]))
     }
 
     fn traces(&self) -> BTreeMap<Vec<u8>, Vec<Span>> {
@@ -92,7 +92,7 @@ impl Collector {
 
 /// Returns the node spans called `name` that are children of `parent`. If `parent` is a node's span, they must be from
 /// the same node.
-fn below<'a>(trace: &'a [Span], parent: &'a Span, name: &'a str) -> impl Iterator<Item = &'a Span> {
+fn children<'a>(trace: &'a [Span], parent: &'a Span, name: &'a str) -> impl Iterator<Item = &'a Span> {
     trace.iter().filter(move |span| {
         let here = parent.service == "hansard-router" || span.instance == parent.instance;
         span.service == "hansard-node" && span.name == name && span.parent == parent.id && here
@@ -100,11 +100,11 @@ fn below<'a>(trace: &'a [Span], parent: &'a Span, name: &'a str) -> impl Iterato
 }
 
 /// Returns whether a trace leads from the router's `root` span through `call` and `commit` to `apply` on one node.
-fn is_whole(trace: &[Span], root: &str) -> bool {
+fn is_complete(trace: &[Span], root: &str) -> bool {
     let roots = trace.iter().filter(|span| span.service == "hansard-router" && span.name == root);
-    let calls = roots.flat_map(|root| below(trace, root, "call"));
-    let commits = calls.flat_map(|call| below(trace, call, "commit"));
-    commits.flat_map(|commit| below(trace, commit, "apply")).next().is_some()
+    let calls = roots.flat_map(|root| children(trace, root, "call"));
+    let commits = calls.flat_map(|call| children(trace, call, "commit"));
+    commits.flat_map(|commit| children(trace, commit, "apply")).next().is_some()
 }
 
 // Promise faults-are-visible: A message's trace covers router, leader and apply. A caller's own trace is only linked,
@@ -115,7 +115,7 @@ async fn message_trace_spans_router_leader_and_apply() {
     for over in [Over::Grpc, Over::WebSocketJson] {
         let mut alice = Person::connect(&cluster, over, 0, "alice").await;
         let room = alice.create_room("traced", Visibility::Private).await.id;
-        let sent = || collector.traces().values().filter(|trace| is_whole(trace, "propose")).count();
+        let sent = || collector.traces().values().filter(|trace| is_complete(trace, "propose")).count();
         let before = sent();
         // Pipeline the sends so that several share a Raft entry. Each must still get its own trace.
         const MESSAGES: usize = 20;
@@ -144,8 +144,8 @@ async fn a_callers_trace_is_linked_to_and_never_continued() {
     rooms.create_room(request).await.unwrap();
     let callers = vec![0x33; 16];
     let linked = |trace: &[Span]| trace.iter().any(|span| span.parent.is_empty() && span.links == [callers.clone()]);
-    let whole = || collector.traces().values().any(|trace| linked(trace) && is_whole(trace, "grpc"));
-    eventually("the call has a complete trace of its own, linked to the caller's", whole).await;
+    let has_complete_trace = || collector.traces().values().any(|trace| linked(trace) && is_complete(trace, "grpc"));
+    eventually("the call has a complete trace of its own, linked to the caller's", has_complete_trace).await;
     assert!(!collector.traces().contains_key(&callers));
 }
 
@@ -154,16 +154,16 @@ async fn a_callers_trace_is_linked_to_and_never_continued() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn cluster_starts_with_an_unreachable_or_invalid_collector() {
     // Bound so that no other process takes the port, but not listening.
-    let away = tokio::net::TcpSocket::new_v4().unwrap();
-    away.bind("127.0.0.1:0".parse().unwrap()).unwrap();
-    for (endpoint, told) in [
-        (format!("http://{}", away.local_addr().unwrap()), "trace export failed"),
+    let unreachable = tokio::net::TcpSocket::new_v4().unwrap();
+    unreachable.bind("127.0.0.1:0".parse().unwrap()).unwrap();
+    for (endpoint, expected) in [
+        (format!("http://{}", unreachable.local_addr().unwrap()), "trace export failed"),
         ("http://[no address".to_owned(), "cannot export traces to"),
     ] {
         let mut hansard = Command::new(env!("CARGO_BIN_EXE_hansard"));
         hansard.env("OTEL_EXPORTER_OTLP_ENDPOINT", endpoint).env("OTEL_BSP_SCHEDULE_DELAY", "100");
-        let cluster = Cluster::start_by(hansard, &["--nodes", "1", "--routers", "1"]);
+        let cluster = Cluster::start_with_command(hansard, &["--nodes", "1", "--routers", "1"]);
         let log = cluster.data().join("logs/node1.log");
-        eventually(told, || std::fs::read_to_string(&log).unwrap().contains(told)).await;
+        eventually(expected, || std::fs::read_to_string(&log).unwrap().contains(expected)).await;
     }
 }

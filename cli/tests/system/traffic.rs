@@ -25,7 +25,7 @@ pub async fn client(cluster: &Cluster, subject: &str) -> Client {
 }
 
 /// A set of rooms, each with one follower and one sender that sends messages sequentially.
-pub struct Talk {
+pub struct Traffic {
     senders: Vec<JoinHandle<Sent>>,
     followers: Vec<JoinHandle<BTreeMap<u64, String>>>,
     stop: Arc<AtomicBool>,
@@ -49,9 +49,9 @@ pub struct Outcome {
     pub stall: Duration,
 }
 
-impl Talk {
+impl Traffic {
     /// Starts one sender in each of `rooms` rooms. They run until [`Traffic::finish`].
-    pub async fn start(cluster: &Cluster, rooms: usize) -> Talk {
+    pub async fn start(cluster: &Cluster, rooms: usize) -> Traffic {
         let reader = client(cluster, "bob").await;
         let bob = reader.person();
         let (stop, acked) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)));
@@ -62,22 +62,22 @@ impl Talk {
             alice.invite(&room, &bob, hansard_client::v1::Role::Member).await.expect("invited");
             let mut follow = reader.follow(&room, Start::After(2)).expect("followed");
             followers.push(tokio::spawn(async move {
-                let mut heard = BTreeMap::new();
+                let mut received = BTreeMap::new();
                 while let Some(item) = follow.next().await {
                     match item {
-                        Item::Event(event) if event.text == LAST_WORD => break,
+                        Item::Event(event) if event.text == END_MARKER => break,
                         Item::Event(event) => {
-                            assert!(heard.insert(event.seq, event.text).is_none(), "seq {} came twice", event.seq);
+                            assert!(received.insert(event.seq, event.text).is_none(), "seq {} came twice", event.seq);
                         }
                         Item::Followed { .. } => {}
                         other => panic!("{other:?} in a follow"),
                     }
                 }
-                heard
+                received
             }));
             senders.push(tokio::spawn(send(alice, room, Arc::clone(&stop), Arc::clone(&acked))));
         }
-        Talk { senders, followers, stop, acked, reader }
+        Traffic { senders, followers, stop, acked, reader }
     }
 
     /// Returns the number of messages acked so far.
@@ -86,7 +86,7 @@ impl Talk {
     }
 
     /// Waits until `acked` messages have been acked in total.
-    pub async fn until(&self, acked: u64) {
+    pub async fn wait_for_total(&self, acked: u64) {
         while self.acked() < acked {
             assert!(self.senders.iter().any(|sender| !sender.is_finished()), "the senders ended at {}", self.acked());
             tokio::time::sleep(Duration::from_millis(5)).await;
@@ -94,8 +94,8 @@ impl Talk {
     }
 
     /// Waits for an average of `more` further acks per sender, to show that the cluster is serving.
-    pub async fn goes_on(&self, more: u64) {
-        self.until(self.acked() + more * self.senders.len() as u64).await;
+    pub async fn wait_for_more(&self, more: u64) {
+        self.wait_for_total(self.acked() + more * self.senders.len() as u64).await;
     }
 
     /// Stops the senders, and asserts that the acks, the history and the followers' events all agree.
@@ -106,9 +106,9 @@ impl Talk {
         let (mut acked, mut stall) = (0, Duration::ZERO);
         for (sender, follower) in self.senders.into_iter().zip(self.followers) {
             let sent = sender.await.expect("the sender did not panic");
-            let heard = follower.await.expect("the follower did not panic");
+            let received = follower.await.expect("the follower did not panic");
             let stored = stored(&self.reader, &sent.room).await;
-            assert_eq!(heard, stored, "the follower received each stored message once");
+            assert_eq!(received, stored, "the follower received each stored message once");
             let mut by_text = BTreeMap::new();
             for (seq, text) in &stored {
                 assert!(by_text.insert(text.clone(), *seq).is_none(), "{text:?} is stored twice");
@@ -129,7 +129,7 @@ impl Talk {
     }
 }
 
-const LAST_WORD: &str = "that is all";
+const END_MARKER: &str = "that is all";
 
 async fn send(alice: Client, room: String, stop: Arc<AtomicBool>, count: Arc<AtomicU64>) -> Sent {
     let started = Instant::now();
@@ -144,7 +144,7 @@ async fn send(alice: Client, room: String, stop: Arc<AtomicBool>, count: Arc<Ato
         count.fetch_add(1, Ordering::Relaxed);
         n += 1;
     }
-    alice.send(&sent.room, LAST_WORD).await.expect("the end marker is sent");
+    alice.send(&sent.room, END_MARKER).await.expect("the end marker is sent");
     sent
 }
 
@@ -162,7 +162,7 @@ async fn stored(reader: &Client, room: &str) -> BTreeMap<u64, String> {
         let page: hansard_client::v1::ListHistoryResponse =
             reader.call("hansard.v1.MessageService/ListHistory", &request, None).await.expect("a page");
         for event in page.events {
-            if event.kind == "message" && event.text != LAST_WORD {
+            if event.kind == "message" && event.text != END_MARKER {
                 all.insert(event.seq, event.text);
             }
         }

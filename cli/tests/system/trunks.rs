@@ -22,7 +22,7 @@ use prost::Message;
 use tokio::time::timeout;
 
 use crate::harness::{
-    Cluster, ExtraRouter, LoadTests, PATIENCE, Router, TlsRouter, reason, request_id, shared,
+    Cluster, ExtraRouter, LoadTests, Router, TEST_TIMEOUT, TlsRouter, reason, request_id, shared,
     shared_for_load_tests as cluster,
 };
 
@@ -61,7 +61,7 @@ impl Crowd {
     /// Reads one batch of events into `unread`.
     async fn read(&mut self) -> Result<(), Status> {
         let mut batch = vec![];
-        timeout(PATIENCE, self.events.next(&mut batch)).await.expect("an event")?;
+        timeout(TEST_TIMEOUT, self.events.next(&mut batch)).await.expect("an event")?;
         for (number, event) in batch {
             self.unread.entry(number).or_default().push_back(event);
         }
@@ -132,21 +132,25 @@ fn router() -> &'static Router {
 }
 
 /// Issues a token for a new, unique user.
-fn newcomer() -> String {
+fn new_user_token() -> String {
     let ready = load_tests();
     let issuer = Issuer::load(&ready.issuer_key, &ready.issuer, &ready.audience).unwrap();
     issuer.token(&format!("load \"{}\"", request_id()), "Zoë", HOUR)
 }
 
 async fn client(token: &str) -> Client {
-    Client::connect(Config { connect_deadline: PATIENCE, deadline: PATIENCE, ..Config::new([&router().grpc], token) })
-        .await
-        .unwrap()
+    Client::connect(Config {
+        connect_deadline: TEST_TIMEOUT,
+        deadline: TEST_TIMEOUT,
+        ..Config::new([&router().grpc], token)
+    })
+    .await
+    .unwrap()
 }
 
 /// Returns a new user's token and client, and the id of a new private room that the user owns.
 async fn owner_and_room() -> (String, Client, String) {
-    let token = newcomer();
+    let token = new_user_token();
     let owner = client(&token).await;
     let room = owner.create_room("load", "", Visibility::Private).await.unwrap().id;
     (token, owner, room)
@@ -163,7 +167,7 @@ async fn sessions_have_their_own_identity_and_rights() {
         for mut crowd in [Crowd::on_trunk(router, ca.clone()).await, Crowd::on_sockets(router, ca).await] {
             let (token, owner, room) = owner_and_room().await;
             assert_eq!(crowd.open(0, &token, &[(&room, 1)]).await, owner.person());
-            assert_ne!(crowd.open(u32::MAX, &newcomer(), &[(&room, 0)]).await, owner.person());
+            assert_ne!(crowd.open(u32::MAX, &new_user_token(), &[(&room, 0)]).await, owner.person());
 
             crowd.sessions.send_text(u32::MAX, 1, &room, "from outside").unwrap();
             let is_refused = |frame: &Down| matches!(frame, Down::Refusal(refusal) if !refusal.request_id.is_empty());
@@ -227,8 +231,8 @@ async fn a_paused_session_stops_no_other_and_misses_nothing() {
 async fn revoking_a_user_ends_only_that_users_session() {
     let operator = client(&cluster().token("alice")).await;
     for mut crowd in [Crowd::on_trunk(router(), None).await, Crowd::on_sockets(router(), None).await] {
-        let person = crowd.open(1, &newcomer(), &[]).await;
-        crowd.open(2, &newcomer(), &[]).await;
+        let person = crowd.open(1, &new_user_token(), &[]).await;
+        crowd.open(2, &new_user_token(), &[]).await;
         let request = RevokeTokenRequest { request_id: request_id(), target: Some(Target::Person(person)) };
         let revoked = operator.call("hansard.v1.ClusterService/RevokeToken", &request, Some(&request.request_id));
         let _: RevokeTokenResponse = revoked.await.unwrap();
@@ -244,7 +248,7 @@ async fn revoking_the_credential_ends_the_trunk() {
     let issued = operator.create_token("trunk", &["trunk".to_owned()], HOUR, "").await.unwrap();
     let trunk = Trunk::new(issued.secret, None);
     let mut crowd = Crowd::new(trunk.connect(&router().grpc).await.unwrap());
-    crowd.open(1, &newcomer(), &[]).await;
+    crowd.open(1, &new_user_token(), &[]).await;
     operator.end_credential(&issued.credential.id).await.unwrap();
     assert!(crowd.end(1).await.is_some());
     assert_eq!(reason(&crowd.read().await.unwrap_err()), "TOKEN_REVOKED");
@@ -285,7 +289,7 @@ async fn a_trunk_needs_its_scope_and_a_cluster_for_load_tests() {
         let error = Trunk::new(token, None).connect(&cluster.ready.routers[0].grpc).await.err().expect("refused");
         error.reason().unwrap().to_owned()
     };
-    assert_eq!(refusal(cluster(), newcomer()).await, "SCOPE_MISSING");
+    assert_eq!(refusal(cluster(), new_user_token()).await, "SCOPE_MISSING");
     assert_eq!(refusal(cluster(), cluster().token("alice")).await, "SCOPE_MISSING");
     assert_eq!(refusal(cluster(), "forged".to_owned()).await, "TOKEN_INVALID");
     let token = shared().issue(&["--subject", "alice", "--role", "operator", "--scope", "trunk"]);
@@ -295,7 +299,7 @@ async fn a_trunk_needs_its_scope_and_a_cluster_for_load_tests() {
 /// The SDK prevents this mistake, so the test uses the generated client.
 #[tokio::test]
 async fn duplicate_session_number_ends_the_trunk() {
-    let hello = ConnectRequest { frame: Some(Up::Hello(Hello { token: newcomer(), ..Hello::default() })) };
+    let hello = ConnectRequest { frame: Some(Up::Hello(Hello { token: new_user_token(), ..Hello::default() })) };
     let open = TrunkInput { session: 7, input: Some(Input::Open(hello.encode_to_vec().into())) };
     let twice = OpenTrunkRequest { inputs: vec![open; 2] };
     let mut request = tonic::Request::new(stream::iter([twice]).chain(stream::pending()));
@@ -303,7 +307,7 @@ async fn duplicate_session_number_ends_the_trunk() {
     let channel = tonic::transport::Endpoint::new(router().grpc.clone()).unwrap().connect().await.unwrap();
     let mut outputs = TrunkServiceClient::new(channel).open_trunk(request).await.unwrap().into_inner();
     let error = loop {
-        match timeout(PATIENCE, outputs.message()).await.expect("an end") {
+        match timeout(TEST_TIMEOUT, outputs.message()).await.expect("an end") {
             Ok(message) => assert!(message.is_some(), "the trunk has ended without an error"),
             Err(error) => break error,
         }

@@ -5,8 +5,8 @@ use serde_json::{Value, json};
 use crate::{
     caller::{Caller, in_days, text},
     harness::{Cluster, eventually},
-    people::{http, provisioner},
-    policy::{put_up, staff},
+    people::{http, scim_token},
+    policy::{activate_policy, provision_groups},
 };
 
 fn cluster() -> Cluster {
@@ -15,11 +15,13 @@ fn cluster() -> Cluster {
 
 /// Returns the id of the only open approval request, which must be of the given kind.
 #[track_caller]
-fn waiting(who: &Caller, deed: &str) -> Value {
-    let open = who.ok("AccountService/ListActs", json!({"onlyOpen": true}));
-    let [act] = &open["acts"].as_array().expect("an approval request is open")[..] else { panic!("expected one open approval request: {open}") };
-    assert!(act["what"][deed].is_string(), "{act}");
-    json!({"id": act["id"]})
+fn open_approval(caller: &Caller, kind: &str) -> Value {
+    let open = caller.ok("AccountService/ListActs", json!({"onlyOpen": true}));
+    let [approval] = &open["acts"].as_array().expect("an approval request is open")[..] else {
+        panic!("expected one open approval request: {open}")
+    };
+    assert!(approval["what"][kind].is_string(), "{approval}");
+    json!({"id": approval["id"]})
 }
 
 // Promise two-person-rule: Without a second operator's approval, a SCIM token can neither let one user sign in as
@@ -27,13 +29,13 @@ fn waiting(who: &Caller, deed: &str) -> Value {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn scim_needs_approval_to_change_sign_ins_or_lock_out_operators() {
     let cluster = cluster();
-    staff(&cluster, &[("Staff", &["ann", "ben", "otto"])]);
+    provision_groups(&cluster, &[("Staff", &["ann", "ben", "otto"])]);
     let [alice, ann, ben] = ["alice", "ann", "ben"].map(|name| Caller::new(&cluster, name));
     let [olga, otto] = ["olga", "otto"].map(|name| Caller::operator(&cluster, name));
-    let directory = provisioner(&cluster);
-    let patch = |who: &Caller, value: Value| {
+    let directory = scim_token(&cluster);
+    let patch = |caller: &Caller, value: Value| {
         let operations = json!({"Operations": [{"op": "replace", "value": value}]});
-        http(&cluster, "PATCH", &format!("/scim/v2/Users/{}", who.id), &directory, &operations)
+        http(&cluster, "PATCH", &format!("/scim/v2/Users/{}", caller.id), &directory, &operations)
     };
 
     // A deactivation takes effect at once, and the new external id in the same request is ignored.
@@ -43,24 +45,24 @@ async fn scim_needs_approval_to_change_sign_ins_or_lock_out_operators() {
     assert_ne!(Caller::new(&cluster, "spare").id, ben.id);
 
     for _ in 0..2 {
-        let (status, told) = patch(&ann, json!({"externalId": "ann-new"}));
-        assert!(status == 503 && told.to_string().contains("hansard operator acts"), "{status} {told}");
+        let (status, response) = patch(&ann, json!({"externalId": "ann-new"}));
+        assert!(status == 503 && response.to_string().contains("hansard operator acts"), "{status} {response}");
     }
-    let act = waiting(&alice, "changeSignIns");
-    assert_eq!(alice.refusal("AccountService/ConfirmAct", act.clone()), "OWN_ACT");
-    olga.ok("AccountService/ConfirmAct", act);
+    let approval = open_approval(&alice, "changeSignIns");
+    assert_eq!(alice.refusal("AccountService/ConfirmAct", approval.clone()), "OWN_ACT");
+    olga.ok("AccountService/ConfirmAct", approval);
     assert_eq!(patch(&ann, json!({"externalId": "ann-new"})).0, 200);
     assert_eq!(Caller::new(&cluster, "ann-new").id, ann.id);
-    let deeds = alice.ok("AuditService/ListDeeds", json!({})).to_string();
-    assert!(deeds.contains(&format!("{} signs in as ann-new", ann.id)), "{deeds}");
+    let audit_events = alice.ok("AuditService/ListDeeds", json!({})).to_string();
+    assert!(audit_events.contains(&format!("{} signs in as ann-new", ann.id)), "{audit_events}");
 
     assert_eq!(patch(&otto, json!({"active": false})).0, 503);
     assert_eq!(http(&cluster, "DELETE", &format!("/scim/v2/Users/{}", otto.id), &directory, &Value::Null).0, 503);
-    let account = |who: &Caller| who.refusal("AccountService/GetAccount", json!({}));
+    let account = |caller: &Caller| caller.refusal("AccountService/GetAccount", json!({}));
     eventually("Otto is signed out", || account(&otto) == "TOKEN_REVOKED").await;
     let is_locked = || alice.ok("PersonService/GetPeople", json!({"ids": [otto.id]}))["people"][0]["inactive"] == true;
     assert!(!is_locked());
-    olga.ok("AccountService/ConfirmAct", waiting(&alice, "lockOut"));
+    olga.ok("AccountService/ConfirmAct", open_approval(&alice, "lockOut"));
     assert!(is_locked());
     assert_eq!(patch(&otto, json!({"active": false})).0, 200);
 }
@@ -83,24 +85,28 @@ fn operator_cannot_read_old_activity_or_decide_own_case() {
     let erase = json!({"room": room, "seqs": [seq], "ground": "tidying up"});
     assert_eq!(olga.refusal("AuditService/EraseMessages", erase), "ABOUT_YOU");
 
-    put_up(&cluster, "[approval]\ndays = 30\n");
+    activate_policy(&cluster, "[approval]\ndays = 30\n");
     let contact = json!({"person": alice.id, "other": ann.id});
     assert_ne!(alice.refusal("PolicyService/AllowContact", contact.clone()), "");
     olga.ok("PolicyService/AllowContact", contact);
     let outside = json!({"person": olga.id, "zone": "ZONE_OUTSIDE"});
-    assert_eq!(alice.refusal("AccountService/SetPersonZone", outside), "IS_OPERATOR", "an external operator could not sign in at any internal router");
+    assert_eq!(
+        alice.refusal("AccountService/SetPersonZone", outside),
+        "IS_OPERATOR",
+        "an external operator could not sign in at any internal router"
+    );
 
     alice.ok("PolicyService/ListContacts", json!({"all": true}));
     alice.ok("OperatorService/ListStopped", json!({}));
     alice.ok("AccountService/ListCredentials", json!({"person": ann.id}));
-    let deeds = alice.ok("AuditService/ListDeeds", json!({})).to_string();
-    for look in ["approved contacts of all", "blocked by the spam throttle", &format!("credentials of {}", ann.id)] {
-        assert!(deeds.contains(look), "{look}: {deeds}");
+    let audit_events = alice.ok("AuditService/ListDeeds", json!({})).to_string();
+    for access in ["approved contacts of all", "blocked by the spam throttle", &format!("credentials of {}", ann.id)] {
+        assert!(audit_events.contains(access), "{access}: {audit_events}");
     }
 
     // The approval ends Otto's own sessions, but he still receives the response.
-    let asked =
+    let requested =
         alice.ok("AccountService/AskAct", json!({"what": {"setOperator": {"person": otto.id, "operator": true}}}));
-    let done = otto.ok("AccountService/ConfirmAct", json!({"id": asked["act"]["id"]}));
+    let done = otto.ok("AccountService/ConfirmAct", json!({"id": requested["act"]["id"]}));
     assert_eq!(text(&done["act"]["state"]), "ACT_STATE_DONE");
 }

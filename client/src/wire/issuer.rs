@@ -20,7 +20,7 @@ pub struct Issuer {
     /// The encoded header of every token, and the dot after it.
     header: String,
     /// The JSON prefix of every token's claims, with `iss` and `aud`.
-    parties: String,
+    claims_prefix: String,
 }
 
 impl Issuer {
@@ -48,7 +48,7 @@ impl Issuer {
         Ok(Self {
             key,
             header: BASE64URL_NOPAD.encode(header.to_string().as_bytes()) + ".",
-            parties: format!(r#"{{"iss":{},"aud":{}"#, Value::from(issuer), Value::from(audience)),
+            claims_prefix: format!(r#"{{"iss":{},"aud":{}"#, Value::from(issuer), Value::from(audience)),
         })
     }
 
@@ -66,9 +66,9 @@ impl Issuer {
     fn sign(&self, subject: &str, name: &str, lifetime: Duration, more_claims: &str) -> String {
         let now_s = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
         let expires_s = now_s.saturating_add(lifetime.as_secs());
-        let (parties, subject, name) = (&self.parties, Value::from(subject), Value::from(name));
+        let (claims_prefix, subject, name) = (&self.claims_prefix, Value::from(subject), Value::from(name));
         let claims =
-            format!(r#"{parties},"sub":{subject},"name":{name},"iat":{now_s},"exp":{expires_s}{more_claims}}}"#);
+            format!(r#"{claims_prefix},"sub":{subject},"name":{name},"iat":{now_s},"exp":{expires_s}{more_claims}}}"#);
         let mut token = self.header.clone();
         BASE64URL_NOPAD.encode_append(claims.as_bytes(), &mut token);
         let signature = self.key.sign(token.as_bytes());

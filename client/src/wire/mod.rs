@@ -77,7 +77,7 @@ pub enum WireError {
 }
 
 /// The operations that trunks and sockets both implement. Frames are already encoded.
-trait Carrier: Send + Sync {
+trait Transport: Send + Sync {
     fn open(&self, number: u32, hello: Vec<u8>) -> Result<(), WireError>;
     fn send(&self, number: u32, frame: Vec<u8>) -> Result<(), WireError>;
     fn close(&self, number: u32);
@@ -87,23 +87,23 @@ trait Carrier: Send + Sync {
 
 /// Numbered sessions at one router. No method blocks, and clones refer to the same sessions.
 #[derive(Clone)]
-pub struct Sessions(Arc<dyn Carrier>);
+pub struct Sessions(Arc<dyn Transport>);
 
 impl Sessions {
     /// Opens a session. If the router admits it, its first event is the `welcome` frame.
     pub fn open(&self, number: u32, hello: Hello) -> Result<(), WireError> {
-        self.0.open(number, bounded(encode(connect_request::Frame::Hello(hello)))?)
+        self.0.open(number, check_size(encode(connect_request::Frame::Hello(hello)))?)
     }
 
     /// Sends a frame.
     pub fn send(&self, number: u32, frame: connect_request::Frame) -> Result<(), WireError> {
-        self.0.send(number, bounded(encode(frame))?)
+        self.0.send(number, check_size(encode(frame))?)
     }
 
     /// Sends a `send` frame with plain text, without allocating strings. Ascending request ids are much cheaper for the
     /// nodes than random ones.
     pub fn send_text(&self, number: u32, request: u128, room: &str, text: &str) -> Result<(), WireError> {
-        self.0.send(number, bounded(hot::send(&request.to_be_bytes(), room, text))?)
+        self.0.send(number, check_size(hot::send(&request.to_be_bytes(), room, text))?)
     }
 
     /// Closes a session, if it is open. Frames may still arrive before its [`Event::Closed`].
@@ -162,19 +162,19 @@ impl Drop for Events {
     }
 }
 
-fn halves(carrier: Arc<dyn Carrier>, source: Source) -> (Sessions, Events) {
-    let sessions = Sessions(carrier);
+fn halves(transport: Arc<dyn Transport>, source: Source) -> (Sessions, Events) {
+    let sessions = Sessions(transport);
     (sessions.clone(), Events { source, sessions })
 }
 
 /// The status that ended all sessions, and the sessions that have not received their [`Event::Closed`] yet.
-struct Ending {
+struct Shutdown {
     status: Status,
     numbers: Vec<u32>,
 }
 
-impl Ending {
-    fn tell(&mut self, batch: &mut Vec<(u32, Event)>) -> Result<(), Status> {
+impl Shutdown {
+    fn drain_into(&mut self, batch: &mut Vec<(u32, Event)>) -> Result<(), Status> {
         if self.numbers.is_empty() {
             return Err(self.status.clone());
         }
@@ -188,7 +188,7 @@ fn encode(frame: connect_request::Frame) -> Vec<u8> {
     ConnectRequest { frame: Some(frame) }.encode_to_vec()
 }
 
-fn bounded(frame: Vec<u8>) -> Result<Vec<u8>, WireError> {
+fn check_size(frame: Vec<u8>) -> Result<Vec<u8>, WireError> {
     if frame.len() > MAX_FRAME_BYTES { Err(WireError::TooLarge) } else { Ok(frame) }
 }
 
@@ -196,8 +196,8 @@ fn aborted() -> Status {
     status::new(Code::Cancelled, ABORTED, "the client aborted the connection")
 }
 
-fn lost(why: impl Into<String>) -> Status {
-    status::new(Code::Unavailable, CONNECTION_LOST, why)
+fn lost(message: impl Into<String>) -> Status {
+    status::new(Code::Unavailable, CONNECTION_LOST, message)
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {

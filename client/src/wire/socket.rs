@@ -118,9 +118,9 @@ impl Socket {
     pub(super) async fn run(mut self, target: Arc<Target>) {
         // Boxed, so that the task does not hold several kilobytes of handshake state for its whole life.
         let connected = Box::pin(timeout(CONNECT_TIMEOUT, target.connect(self.number))).await;
-        let failed = |why| status::new(Code::Unavailable, CONNECT_FAILED, format!("{}: {why}", target.uri));
+        let failed = |reason| status::new(Code::Unavailable, CONNECT_FAILED, format!("{}: {reason}", target.uri));
         let end = match connected.map(|connected| connected.map(StreamExt::split)) {
-            Ok(Ok((sink, stream))) => self.talk(sink, stream).await,
+            Ok(Ok((sink, stream))) => self.exchange_frames(sink, stream).await,
             Ok(Err(error)) => failed(error.to_string()),
             Err(_) => failed(format!("connection timed out after {CONNECT_TIMEOUT:?}")),
         };
@@ -130,7 +130,7 @@ impl Socket {
     }
 
     /// Reads and writes concurrently, and returns the status with which the socket ended.
-    async fn talk(
+    async fn exchange_frames(
         &mut self,
         mut sink: impl Sink<Message> + Unpin,
         mut stream: impl Stream<Item = Result<Message, tungstenite::Error>> + Unpin,
@@ -145,10 +145,10 @@ impl Socket {
                 match message {
                     Some(Ok(Message::Binary(bytes))) => {
                         let frame = Frame(bytes);
-                        last = farewell(&frame);
+                        last = reconnect_status(&frame);
                         let _ = events.send((*number, Event::Frame(frame))).await;
                     }
-                    Some(Ok(Message::Close(Some(close)))) => return closed(&close, last),
+                    Some(Ok(Message::Close(Some(close)))) => return close_status(&close, last),
                     Some(Ok(Message::Close(None))) | None => return lost("the router closed the socket"),
                     // The library responds to pings automatically.
                     Some(Ok(_)) => {}
@@ -173,7 +173,7 @@ impl Socket {
 }
 
 /// Returns the status of a `reconnect` frame, with which a router explains why it is closing the socket.
-fn farewell(frame: &Frame) -> Option<Status> {
+fn reconnect_status(frame: &Frame) -> Option<Status> {
     frame.0.first().filter(|&&key| key == RECONNECT_KEY)?;
     match frame.decode().ok()?? {
         connect_response::Frame::Reconnect(reconnect) => reconnect.status,
@@ -183,12 +183,12 @@ fn farewell(frame: &Frame) -> Option<Status> {
 
 /// Returns the status for a socket that the router closed. A close frame holds only the reason, so the full status
 /// comes from the preceding `reconnect` frame.
-fn closed(close: &CloseFrame, farewell: Option<Status>) -> Status {
+fn close_status(close: &CloseFrame, reconnect_status: Option<Status>) -> Status {
     let reason = close.reason.as_str();
     if reason.is_empty() {
         return lost(format!("the router closed the socket with code {}", close.code));
     }
     let code = if close.code == CloseCode::Away { Code::Unavailable } else { Code::FailedPrecondition };
-    let farewell = farewell.filter(|status| status::has_reason(status, reason));
-    farewell.unwrap_or_else(|| status::new(code, reason, "the router closed the socket"))
+    let reconnect_status = reconnect_status.filter(|status| status::has_reason(status, reason));
+    reconnect_status.unwrap_or_else(|| status::new(code, reason, "the router closed the socket"))
 }

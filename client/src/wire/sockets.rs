@@ -16,7 +16,7 @@ use tokio::{
 };
 
 use super::{
-    BATCH, Carrier, Ending, Event, Events, Sessions, Source, Status, WireError, aborted, halves, lock,
+    BATCH, Event, Events, Sessions, Shutdown, Source, Status, Transport, WireError, aborted, halves, lock,
     socket::{Socket, Target},
     tickets::Tickets,
 };
@@ -49,7 +49,7 @@ impl Sockets {
         let (sender, events) = mpsc::channel(BATCH);
         let state = Mutex::new(State { sessions: HashMap::new(), events: Some(sender) });
         let shared = Arc::new(Shared { target, runtime: Handle::current(), state });
-        Ok(halves(shared.clone(), Source::Sockets(Reader { shared, events, ending: None })))
+        Ok(halves(shared.clone(), Source::Sockets(Reader { shared, events, shutdown: None })))
     }
 }
 
@@ -72,7 +72,7 @@ struct Session {
     task: AbortHandle,
 }
 
-impl Carrier for Shared {
+impl Transport for Shared {
     fn open(&self, number: u32, hello: Vec<u8>) -> Result<(), WireError> {
         let mut state = lock(&self.state);
         let events = state.events.clone().ok_or(WireError::Ended)?;
@@ -123,7 +123,7 @@ impl Carrier for Shared {
 pub(super) struct Reader {
     shared: Arc<Shared>,
     events: mpsc::Receiver<(u32, Event)>,
-    ending: Option<Ending>,
+    shutdown: Option<Shutdown>,
 }
 
 impl Reader {
@@ -133,8 +133,8 @@ impl Reader {
         let sessions = &mut lock(&self.shared.state).sessions;
         if count == 0 {
             // Only an abort drops all senders.
-            let ending = || Ending { status: aborted(), numbers: std::mem::take(sessions).into_keys().collect() };
-            return self.ending.get_or_insert_with(ending).tell(batch);
+            let shutdown = || Shutdown { status: aborted(), numbers: std::mem::take(sessions).into_keys().collect() };
+            return self.shutdown.get_or_insert_with(shutdown).drain_into(batch);
         }
         for (number, event) in &batch[before..] {
             if matches!(event, Event::Closed(_)) {

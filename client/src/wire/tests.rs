@@ -115,7 +115,7 @@ fn trunk_send_queue_is_batched_and_bounded() {
 }
 
 #[expect(clippy::result_large_err, reason = "the library's callback has this type")]
-fn agree(
+fn accept_subprotocol(
     request: &Request,
     mut response: Response,
 ) -> Result<Response, tokio_tungstenite::tungstenite::http::Response<Option<String>>> {
@@ -147,7 +147,7 @@ async fn socket_resumes_tls_after_abort() {
         assert_eq!(peer.ip(), sources[number as usize]);
         let tls = acceptor.accept(tcp).await.unwrap();
         assert_eq!(tls.get_ref().1.handshake_kind(), Some(handshake));
-        let mut socket = tokio_tungstenite::accept_hdr_async(tls, agree).await.unwrap();
+        let mut socket = tokio_tungstenite::accept_hdr_async(tls, accept_subprotocol).await.unwrap();
         assert!(socket.next().await.unwrap().unwrap().is_binary());
         socket.send(SocketMessage::Ping(Bytes::new())).await.unwrap();
         assert!(socket.next().await.unwrap().unwrap().is_pong());

@@ -18,10 +18,10 @@ use crate::ClientError;
 
 /// The maximum number of sessions whose tickets are kept, at about 2 KB each. It exceeds the number of sockets that a
 /// process can have.
-const MAX_NUMBERS: usize = 1 << 17;
+const MAX_SESSIONS: usize = 1 << 17;
 /// The capacity of a session's ticket store. rustls allots eight tickets per host, and keeps one host fewer than would
 /// fit.
-const TICKETS: usize = 32;
+const TICKET_CAPACITY: usize = 32;
 
 pub(super) struct Tickets {
     template: ClientConfig,
@@ -55,9 +55,9 @@ impl Tickets {
             return config.clone();
         }
         let mut config = self.template.clone();
-        config.resumption = Resumption::in_memory_sessions(TICKETS);
+        config.resumption = Resumption::in_memory_sessions(TICKET_CAPACITY);
         let config = Arc::new(config);
-        if configs.len() < MAX_NUMBERS {
+        if configs.len() < MAX_SESSIONS {
             configs.insert(number, config.clone());
         }
         config

@@ -18,7 +18,7 @@ use tonic::{
 };
 
 use super::{
-    Carrier, Ending, Event, Events, Sessions, Source, Status, WireError, aborted, halves, lock, lost,
+    Event, Events, Sessions, Shutdown, Source, Status, Transport, WireError, aborted, halves, lock, lost,
     trunk_state::TrunkState,
 };
 use crate::{
@@ -65,15 +65,17 @@ impl Trunk {
                 .keep_alive_timeout(PING_TIMEOUT)
         };
         let channel = dial::connect_with(&config, address, tune).await.map_err(|error| match error {
-            DialError::Lost(why) | DialError::Busy(why, _) | DialError::Absent(why) => ClientError::Unreachable(why),
-            DialError::Unauthenticated(status) | DialError::OfficeAlone(status) => {
+            DialError::Lost(reason) | DialError::Busy(reason, _) | DialError::Absent(reason) => {
+                ClientError::Unreachable(reason)
+            }
+            DialError::Unauthenticated(status) | DialError::OfficeIsolated(status) => {
                 ClientError::from_status(&status, None)
             }
             DialError::Fatal(error) => error,
         })?;
-        let late = |_| ClientError::Unreachable(format!("{address}: no response within {OPEN_TIMEOUT:?}"));
-        let messages = tokio::time::timeout(OPEN_TIMEOUT, self.open(channel, &shared)).await.map_err(late)??;
-        let reader = Reader { shared: shared.clone(), messages, ending: None };
+        let timed_out = |_| ClientError::Unreachable(format!("{address}: no response within {OPEN_TIMEOUT:?}"));
+        let messages = tokio::time::timeout(OPEN_TIMEOUT, self.open(channel, &shared)).await.map_err(timed_out)??;
+        let reader = Reader { shared: shared.clone(), messages, shutdown: None };
         Ok(halves(shared, Source::Trunk(Box::new(reader))))
     }
 
@@ -86,7 +88,7 @@ impl Trunk {
         })?;
         request.metadata_mut().insert("authorization", bearer);
         let mut client = Grpc::new(channel).max_decoding_message_size(MAX_MESSAGE_BYTES);
-        client.ready().await.map_err(|error| ClientError::Unreachable(dial::causes(&error)))?;
+        client.ready().await.map_err(|error| ClientError::Unreachable(dial::error_chain(&error)))?;
         let response = client.streaming(request, OPEN, BytesCodec).await;
         Ok(response.map_err(|error| ClientError::from_status(&status::from_tonic(&error), None))?.into_inner())
     }
@@ -98,7 +100,7 @@ struct Shared {
     tasks: Tasks,
 }
 
-impl Carrier for Shared {
+impl Transport for Shared {
     fn open(&self, number: u32, hello: Vec<u8>) -> Result<(), WireError> {
         lock(&self.state).open(number, hello)
     }
@@ -148,17 +150,17 @@ impl hyper::rt::Executor<Pin<Box<dyn Future<Output = ()> + Send>>> for Tasks {
 pub(super) struct Reader {
     shared: Arc<Shared>,
     messages: Streaming<Bytes>,
-    ending: Option<Ending>,
+    shutdown: Option<Shutdown>,
 }
 
 impl Reader {
     pub(super) async fn next(&mut self, batch: &mut Vec<(u32, Event)>) -> Result<(), Status> {
         let before = batch.len();
         while batch.len() == before {
-            self.ending = self.ending.take().or_else(|| lock(&self.shared.state).take_ending());
-            if let Some(ending) = &mut self.ending {
+            self.shutdown = self.shutdown.take().or_else(|| lock(&self.shared.state).take_shutdown());
+            if let Some(shutdown) = &mut self.shutdown {
                 self.shared.tasks.abort();
-                return ending.tell(batch);
+                return shutdown.drain_into(batch);
             }
             let message = self.messages.message().await;
             let mut state = lock(&self.shared.state);
@@ -169,7 +171,7 @@ impl Reader {
                     }
                 }
                 Ok(None) => state.end(lost("the router closed the trunk")),
-                Err(status) if dial::is_ours(&status) => state.end(status),
+                Err(status) if dial::is_from_router(&status) => state.end(status),
                 Err(status) => state.end(lost(status.message)),
             }
         }

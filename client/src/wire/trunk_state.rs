@@ -9,7 +9,7 @@ use hansard_proto::v1::{TrunkClose, TrunkInput, trunk_input::Input};
 use prost::{Message, bytes::Bytes, encoding};
 
 use super::{
-    Ending, Event, Frame, Status, WireError,
+    Event, Frame, Shutdown, Status, WireError,
     frame::{Value, take_field},
 };
 
@@ -18,7 +18,7 @@ use super::{
 const MESSAGE_BYTES: usize = 64 << 10;
 /// The number of queued bytes at which frames are refused. Credit and closes are always queued, because each session
 /// can add only a few.
-const WAITING_BYTES: usize = 4 << 20;
+const MAX_QUEUED_BYTES: usize = 4 << 20;
 /// The number of frames after which credit is returned. It is a quarter of a session's initial credit, so that credit
 /// rarely runs out.
 const CREDIT_STEP: u32 = 64;
@@ -26,7 +26,7 @@ const CREDIT_STEP: u32 = 64;
 #[derive(Default)]
 struct Session {
     /// The number of delivered frames whose credit has not been returned yet.
-    owed: u32,
+    credit_owed: u32,
     paused: bool,
     closing: bool,
 }
@@ -41,7 +41,7 @@ pub(super) struct TrunkState {
 
 impl TrunkState {
     pub(super) fn open(&mut self, number: u32, hello: Vec<u8>) -> Result<(), WireError> {
-        self.check_room()?;
+        self.check_capacity()?;
         let Entry::Vacant(entry) = self.sessions.entry(number) else { return Err(WireError::InUse) };
         entry.insert(Session::default());
         self.outbox.push(number, Input::Open(hello.into()));
@@ -49,7 +49,7 @@ impl TrunkState {
     }
 
     pub(super) fn send(&mut self, number: u32, frame: Vec<u8>) -> Result<(), WireError> {
-        self.check_room()?;
+        self.check_capacity()?;
         self.sessions.get(&number).filter(|session| !session.closing).ok_or(WireError::NotOpen)?;
         self.outbox.push(number, Input::Frame(frame.into()));
         Ok(())
@@ -75,9 +75,9 @@ impl TrunkState {
     }
 
     /// If the trunk has ended, removes its sessions and returns them with the status.
-    pub(super) fn take_ending(&mut self) -> Option<Ending> {
+    pub(super) fn take_shutdown(&mut self) -> Option<Shutdown> {
         let status = self.end.clone()?;
-        Some(Ending { status, numbers: std::mem::take(&mut self.sessions).into_keys().collect() })
+        Some(Shutdown { status, numbers: std::mem::take(&mut self.sessions).into_keys().collect() })
     }
 
     /// Polls for the next encoded `OpenTrunkRequest`, which batches the queued inputs.
@@ -109,7 +109,7 @@ impl TrunkState {
                 self.sessions.remove(&number)?;
             } else {
                 let session = self.sessions.get_mut(&number)?;
-                session.owed = session.owed.saturating_add(1);
+                session.credit_owed = session.credit_owed.saturating_add(1);
                 session.give_credit(number, &mut self.outbox);
             }
             batch.push((number, event));
@@ -117,10 +117,10 @@ impl TrunkState {
         Some(())
     }
 
-    fn check_room(&self) -> Result<(), WireError> {
+    fn check_capacity(&self) -> Result<(), WireError> {
         match self.end {
             Some(_) => Err(WireError::Ended),
-            None if self.outbox.bytes >= WAITING_BYTES => Err(WireError::Full),
+            None if self.outbox.bytes >= MAX_QUEUED_BYTES => Err(WireError::Full),
             None => Ok(()),
         }
     }
@@ -128,8 +128,8 @@ impl TrunkState {
 
 impl Session {
     fn give_credit(&mut self, number: u32, outbox: &mut Outbox) {
-        if self.owed >= CREDIT_STEP && !self.paused {
-            outbox.push(number, Input::Credit(std::mem::take(&mut self.owed)));
+        if self.credit_owed >= CREDIT_STEP && !self.paused {
+            outbox.push(number, Input::Credit(std::mem::take(&mut self.credit_owed)));
         }
     }
 }

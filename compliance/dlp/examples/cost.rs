@@ -3,17 +3,17 @@
 
 use std::time::Instant;
 
-use hansard_dlp::{Finder, Number, Sought};
+use hansard_dlp::{Criteria, Finder, Number};
 
 const ROUNDS: usize = 2_000;
 
 fn main() {
     let pattern = |number: usize| format!(r"\bPRJ{number:03}-\d{{4,6}}\b");
-    let rules: Vec<Sought> = (0..100)
-        .map(|number| Sought { patterns: vec![pattern(number)], ..Sought::default() })
+    let rules: Vec<Criteria> = (0..100)
+        .map(|number| Criteria { patterns: vec![pattern(number)], ..Criteria::default() })
         .chain([
-            Sought { numbers: Number::ALL.to_vec(), ..Sought::default() },
-            Sought { words: (0..1_000).map(|number| format!("secret{number}word")).collect(), ..Sought::default() },
+            Criteria { numbers: Number::ALL.to_vec(), ..Criteria::default() },
+            Criteria { words: (0..1_000).map(|number| format!("secret{number}word")).collect(), ..Criteria::default() },
         ])
         .collect();
     let finder = Finder::new(&rules).expect("rules");
@@ -27,8 +27,8 @@ fn main() {
         format!("{number} {}", middle.repeat(12)).chars().take(190).collect::<String>()
     };
     let messages: Vec<String> = (0..100).map(message).collect();
-    let begun = Instant::now();
+    let started = Instant::now();
     let found: usize = (0..ROUNDS).flat_map(|_| &messages).map(|text| finder.find(text).len()).sum();
-    let each = begun.elapsed().as_secs_f64() * 1e6 / (ROUNDS * messages.len()) as f64;
-    println!("{each:.2} us per message, {found} matches");
+    let per_message_us = started.elapsed().as_secs_f64() * 1e6 / (ROUNDS * messages.len()) as f64;
+    println!("{per_message_us:.2} us per message, {found} matches");
 }

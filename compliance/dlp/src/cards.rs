@@ -1,6 +1,6 @@
 //! Detects payment card numbers.
 
-use crate::numbers::{begins, ends, run};
+use crate::numbers::{can_end_at, can_start_at, digit_run};
 
 /// The number of digits in the longest card number.
 const MAX_DIGITS: usize = 19;
@@ -9,12 +9,12 @@ const MAX_DIGITS: usize = 19;
 const GROUPS: [&[usize]; 4] = [&[4, 4, 4, 4], &[4, 6, 5], &[4, 6, 4], &[4, 4, 4, 4, 3]];
 
 /// Counts the card numbers in a normalised text.
-pub(crate) fn cards(text: &[u8]) -> usize {
+pub(crate) fn count_cards(text: &[u8]) -> usize {
     let (mut found, mut at) = (0, 0);
     while let Some(next) = text[at..].iter().position(u8::is_ascii_digit) {
         at += next;
-        let digits = run(text, at);
-        let end = if begins(text, at) { card(text, at, digits) } else { None };
+        let digits = digit_run(text, at);
+        let end = if can_start_at(text, at) { card_end(text, at, digits) } else { None };
         found += usize::from(end.is_some());
         at = end.unwrap_or(at + digits);
     }
@@ -23,26 +23,26 @@ pub(crate) fn cards(text: &[u8]) -> usize {
 
 /// Returns the end offset of the card number that starts at `at`, if any. `digits` is the length of the first run of
 /// digits.
-fn card(text: &[u8], at: usize, digits: usize) -> Option<usize> {
+fn card_end(text: &[u8], at: usize, digits: usize) -> Option<usize> {
     if (14..=MAX_DIGITS).contains(&digits) {
-        return (ends(text, at + digits) && is_card(&text[at..at + digits])).then_some(at + digits);
+        return (can_end_at(text, at + digits) && is_card(&text[at..at + digits])).then_some(at + digits);
     }
-    let between = *text.get(at + digits).filter(|byte| digits == 4 && matches!(byte, b' ' | b'-' | b'.'))?;
+    let separator = *text.get(at + digits).filter(|byte| digits == 4 && matches!(byte, b' ' | b'-' | b'.'))?;
     GROUPS.iter().find_map(|groups| {
         let (mut number, mut len, mut end) = ([0; MAX_DIGITS], 0, at);
         for group in *groups {
             // All groups must use the same separator, so that a following date is not taken as part of the number.
             if end > at {
-                text.get(end).filter(|byte| **byte == between)?;
+                text.get(end).filter(|byte| **byte == separator)?;
                 end += 1;
             }
-            if run(text, end) != *group {
+            if digit_run(text, end) != *group {
                 return None;
             }
             number[len..len + group].copy_from_slice(&text[end..end + group]);
             (len, end) = (len + group, end + group);
         }
-        (ends(text, end) && is_card(&number[..len])).then_some(end)
+        (can_end_at(text, end) && is_card(&number[..len])).then_some(end)
     })
 }
 

@@ -13,14 +13,14 @@ use crate::numbers::{Number, count_digits};
 pub const MAX_PATTERN_BYTES: usize = 1_000;
 /// The size limits of one compiled pattern and of the combined set, in bytes. A larger pattern is refused within
 /// milliseconds.
-const PATTERN_SIZE: usize = 1 << 20;
-const ALL_SIZE: usize = 10 << 20;
+const PATTERN_SIZE_LIMIT: usize = 1 << 20;
+const SET_SIZE_LIMIT: usize = 10 << 20;
 /// The maximum nesting depth of a pattern.
-const NESTING: u32 = 50;
+const NEST_LIMIT: u32 = 50;
 
 /// The match criteria of one rule.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Sought {
+pub struct Criteria {
     /// The kinds of numbers to detect.
     pub numbers: Vec<Number>,
     /// Words and phrases, matched case-insensitively. A trailing `*` makes a word a prefix.
@@ -30,13 +30,13 @@ pub struct Sought {
     /// If not empty, the rule matches only if the text also contains one of these words.
     pub near: Vec<String>,
     /// The number of matches required. 0 is treated as 1.
-    pub times: usize,
+    pub min_matches: usize,
 }
 
 /// The reason why a rule's criteria cannot be compiled.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("{0}")]
-pub struct SoughtError(String);
+pub struct CriteriaError(String);
 
 /// The criteria of all rules, compiled for matching.
 #[derive(Debug)]
@@ -56,21 +56,21 @@ pub struct Finder {
 struct Rule {
     numbers: Vec<Number>,
     near: bool,
-    times: usize,
+    min_matches: usize,
 }
 
 #[derive(Debug)]
 struct ListedWord {
     rule: usize,
     /// Whether the word is a prefix, which further letters may follow.
-    begins: bool,
+    is_prefix: bool,
     near: bool,
 }
 
 /// The matches of one rule in a text.
 #[derive(Clone, Copy, Default)]
 struct RuleMatches {
-    times: usize,
+    count: usize,
     near: bool,
 }
 
@@ -78,34 +78,36 @@ struct RuleMatches {
 ///
 /// # Errors
 /// Fails if the pattern is not a valid regular expression, or is too expensive. The error suggests a fix.
-pub fn check_pattern(pattern: &str) -> Result<(), SoughtError> {
+pub fn check_pattern(pattern: &str) -> Result<(), CriteriaError> {
     compile(pattern).map(drop)
 }
 
-fn compile(pattern: &str) -> Result<Regex, SoughtError> {
-    let wrong = |why: &str| Err(SoughtError(why.to_owned()));
+fn compile(pattern: &str) -> Result<Regex, CriteriaError> {
+    let invalid = |why: &str| Err(CriteriaError(why.to_owned()));
     if pattern.is_empty() || pattern.len() > MAX_PATTERN_BYTES {
-        return wrong("a pattern must be 1 to 1000 bytes long: split a longer one into several");
+        return invalid("a pattern must be 1 to 1000 bytes long: split a longer one into several");
     }
     if !pattern.is_ascii() {
-        return wrong("patterns support only ASCII: put words with other characters in `words`");
+        return invalid("patterns support only ASCII: put words with other characters in `words`");
     }
-    if asks_for_unicode(pattern) {
-        return wrong("patterns support only ASCII: remove the flag u");
+    if enables_unicode(pattern) {
+        return invalid("patterns support only ASCII: remove the flag u");
     }
     let built = RegexBuilder::new(pattern)
         .unicode(false)
         .case_insensitive(true)
-        .size_limit(PATTERN_SIZE)
-        .nest_limit(NESTING)
+        .size_limit(PATTERN_SIZE_LIMIT)
+        .nest_limit(NEST_LIMIT)
         .build();
     let pattern = built.map_err(|error| match error {
-        regex::Error::CompiledTooBig(_) => SoughtError("this pattern is too complex: use fewer repetitions".to_owned()),
+        regex::Error::CompiledTooBig(_) => {
+            CriteriaError("this pattern is too complex: use fewer repetitions".to_owned())
+        }
         // The last line describes the error; the earlier lines show its position.
-        error => SoughtError(error.to_string().lines().last().unwrap_or_default().trim().replacen("error: ", "", 1)),
+        error => CriteriaError(error.to_string().lines().last().unwrap_or_default().trim().replacen("error: ", "", 1)),
     })?;
     if pattern.is_match(b"") {
-        wrong("this pattern matches every text: make it require at least one character")
+        invalid("this pattern matches every text: make it require at least one character")
     } else {
         Ok(pattern)
     }
@@ -113,7 +115,7 @@ fn compile(pattern: &str) -> Result<Regex, SoughtError> {
 
 /// Whether a group enables Unicode mode, which makes matching a thousand times slower on a text with one non-ASCII
 /// letter.
-fn asks_for_unicode(pattern: &str) -> bool {
+fn enables_unicode(pattern: &str) -> bool {
     pattern.split("(?").skip(1).any(|rest| {
         let flags = rest.split([':', ')']).next().unwrap_or_default();
         let on = flags.split('-').next().unwrap_or_default();
@@ -126,37 +128,38 @@ impl Finder {
     ///
     /// # Errors
     /// Fails on the first invalid word or pattern, or if the combined rules are too complex.
-    pub fn new(sought: &[Sought]) -> Result<Self, SoughtError> {
+    pub fn new(criteria: &[Criteria]) -> Result<Self, CriteriaError> {
         let (mut rules, mut texts, mut listed) = (Vec::new(), Vec::new(), Vec::new());
         let (mut patterns, mut counted) = (Vec::new(), Vec::new());
-        for (rule, of) in sought.iter().enumerate() {
+        for (rule, of) in criteria.iter().enumerate() {
             let words = of.words.iter().map(|word| (word, false)).chain(of.near.iter().map(|word| (word, true)));
             let mut spellings = BTreeSet::new();
             for (word, near) in words {
-                let (word, begins) = word.trim().strip_suffix('*').map_or((word.trim(), false), |word| (word, true));
+                let (word, is_prefix) = word.trim().strip_suffix('*').map_or((word.trim(), false), |word| (word, true));
                 if word.is_empty() {
-                    return Err(SoughtError("a word is empty".to_owned()));
+                    return Err(CriteriaError("a word is empty".to_owned()));
                 }
-                spellings.insert((fold(word).into_owned(), begins, near));
+                spellings.insert((fold(word).into_owned(), is_prefix, near));
                 // File and room names often join the words of a phrase with hyphens.
                 let parts: Vec<&str> = word.split_whitespace().collect();
                 if parts.len() > 1 {
-                    spellings.extend([" ", "-"].map(|gap| (fold(&parts.join(gap)).into_owned(), begins, near)));
+                    spellings.extend([" ", "-"].map(|gap| (fold(&parts.join(gap)).into_owned(), is_prefix, near)));
                 }
             }
-            for (text, begins, near) in spellings {
+            for (text, is_prefix, near) in spellings {
                 texts.push(text);
-                listed.push(ListedWord { rule, begins, near });
+                listed.push(ListedWord { rule, is_prefix, near });
             }
             for pattern in &of.patterns {
-                let alone = compile(pattern)?;
+                let regex = compile(pattern)?;
                 patterns.push(pattern);
-                counted.push((rule, Some(alone).filter(|_| of.times > 1)));
+                counted.push((rule, Some(regex).filter(|_| of.min_matches > 1)));
             }
-            let (numbers, near, times) = (of.numbers.clone(), !of.near.is_empty(), of.times.max(1));
-            rules.push(Rule { numbers, near, times });
+            let (numbers, near, times) = (of.numbers.clone(), !of.near.is_empty(), of.min_matches.max(1));
+            rules.push(Rule { numbers, near, min_matches: times });
         }
-        let build = |error: &dyn std::fmt::Display| SoughtError(format!("the combined rules are too complex: {error}"));
+        let build =
+            |error: &dyn std::fmt::Display| CriteriaError(format!("the combined rules are too complex: {error}"));
         let words = match texts.is_empty() {
             true => None,
             false => {
@@ -167,9 +170,9 @@ impl Finder {
         let patterns = RegexSetBuilder::new(patterns)
             .unicode(false)
             .case_insensitive(true)
-            .size_limit(ALL_SIZE)
-            .dfa_size_limit(ALL_SIZE)
-            .nest_limit(NESTING)
+            .size_limit(SET_SIZE_LIMIT)
+            .dfa_size_limit(SET_SIZE_LIMIT)
+            .nest_limit(NEST_LIMIT)
             .build()
             .map_err(|error| build(&error))?;
         let numbers = Number::ALL.into_iter().filter(|kind| rules.iter().any(|rule| rule.numbers.contains(kind)));
@@ -190,11 +193,11 @@ impl Finder {
     fn find_folded(&self, text: &[u8]) -> Vec<usize> {
         let mut found = Vec::new();
         // Allocate lazily, since most texts have no match.
-        let mut note = |rule: usize, times: usize, near: bool| {
+        let mut add_matches = |rule: usize, times: usize, near: bool| {
             if found.is_empty() {
                 found = vec![RuleMatches::default(); self.rules.len()];
             }
-            found[rule].times += times;
+            found[rule].count += times;
             found[rule].near |= near;
         };
         let digits = count_digits(text);
@@ -202,24 +205,27 @@ impl Finder {
             let times = kind.count(text);
             if times > 0 {
                 let rules = self.rules.iter().enumerate().filter(|(_, rule)| rule.numbers.contains(kind));
-                rules.for_each(|(rule, _)| note(rule, times, false));
+                rules.for_each(|(rule, _)| add_matches(rule, times, false));
             }
         }
         for place in self.words.iter().flat_map(|words| words.find_overlapping_iter(text)) {
             let word = &self.listed[place.pattern().as_usize()];
-            if !continues(&text[..place.start()], true) && (word.begins || !continues(&text[place.end()..], false)) {
-                note(word.rule, usize::from(!word.near), word.near);
+            if !continues_word(&text[..place.start()], true)
+                && (word.is_prefix || !continues_word(&text[place.end()..], false))
+            {
+                add_matches(word.rule, usize::from(!word.near), word.near);
             }
         }
         if self.patterns.is_match(text) {
             for place in self.patterns.matches(text) {
-                let (rule, alone) = &self.counted[place];
+                let (rule, regex) = &self.counted[place];
                 let times =
-                    alone.as_ref().map_or(1, |alone| alone.find_iter(text).take(self.rules[*rule].times).count());
-                note(*rule, times, false);
+                    regex.as_ref().map_or(1, |regex| regex.find_iter(text).take(self.rules[*rule].min_matches).count());
+                add_matches(*rule, times, false);
             }
         }
-        let is_enough = |(rule, found): (&Rule, &RuleMatches)| found.times >= rule.times && (found.near || !rule.near);
+        let is_enough =
+            |(rule, found): (&Rule, &RuleMatches)| found.count >= rule.min_matches && (found.near || !rule.near);
         let places = self.rules.iter().zip(&found).enumerate();
         places.filter(|(_, of)| is_enough(*of)).map(|(place, _)| place).collect()
     }
@@ -227,7 +233,7 @@ impl Finder {
 
 /// Whether the character next to a match belongs to a word. `text` is the text before the match if `before` is set, and
 /// otherwise the text after it.
-fn continues(text: &[u8], before: bool) -> bool {
+fn continues_word(text: &[u8], before: bool) -> bool {
     let near = if before { &text[text.len().saturating_sub(4)..] } else { &text[..text.len().min(4)] };
     // The four-byte window may split a character, but never the adjacent one.
     let mut letters = near.utf8_chunks().flat_map(|chunk| chunk.valid().chars());
@@ -244,24 +250,24 @@ fn is_unspaced(letter: char) -> bool {
 mod tests {
     use super::*;
 
-    fn words(words: &[&str]) -> Sought {
-        Sought { words: words.iter().map(|word| (*word).to_owned()).collect(), ..Sought::default() }
+    fn words(words: &[&str]) -> Criteria {
+        Criteria { words: words.iter().map(|word| (*word).to_owned()).collect(), ..Criteria::default() }
     }
 
-    fn patterns(patterns: &[&str]) -> Sought {
-        Sought { patterns: patterns.iter().map(|pattern| (*pattern).to_owned()).collect(), ..Sought::default() }
+    fn patterns(patterns: &[&str]) -> Criteria {
+        Criteria { patterns: patterns.iter().map(|pattern| (*pattern).to_owned()).collect(), ..Criteria::default() }
     }
 
     #[test]
     fn each_rule_matches_only_its_own_criteria() {
-        let cards = Sought { numbers: vec![Number::Card], ..Sought::default() };
+        let cards = Criteria { numbers: vec![Number::Card], ..Criteria::default() };
         let finder = Finder::new(&[
             cards.clone(),
             words(&["Project Falcon", "KÜNDIG*"]),
             patterns(&[r"\bPRJ-\d{4}\b"]),
-            Sought { near: vec!["visa".into()], ..cards.clone() },
-            Sought { times: 2, ..cards },
-            Sought { times: 2, ..patterns(&[r"\bPRJ-\d{4}\b"]) },
+            Criteria { near: vec!["visa".into()], ..cards.clone() },
+            Criteria { min_matches: 2, ..cards },
+            Criteria { min_matches: 2, ..patterns(&[r"\bPRJ-\d{4}\b"]) },
         ]);
         let finder = finder.expect("rules");
         for (text, found) in [
@@ -307,7 +313,7 @@ mod tests {
     #[test]
     fn other_spellings_match_but_other_words_do_not() {
         let listed = words(&["falcon", "project  heron", "can't lose", "schön", "cop"]);
-        let finder = Finder::new(&[Sought { numbers: Number::ALL.to_vec(), ..listed }]).expect("rules");
+        let finder = Finder::new(&[Criteria { numbers: Number::ALL.to_vec(), ..listed }]).expect("rules");
         for text in [
             "fálcon™",
             "fa\u{301}lcon",
@@ -330,7 +336,8 @@ mod tests {
         for text in ["fálconry", "schon", "a \u{441}\u{43e}\u{440}", "project - heron", "project, heron"] {
             assert!(finder.find(text).is_empty(), "{text:?}");
         }
-        let twice = Finder::new(&[Sought { times: 2, ..words(&["project heron", "project-heron"]) }]).expect("rules");
+        let twice =
+            Finder::new(&[Criteria { min_matches: 2, ..words(&["project heron", "project-heron"]) }]).expect("rules");
         assert!(twice.find("é project-heron").is_empty());
     }
 }

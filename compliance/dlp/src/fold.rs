@@ -17,10 +17,10 @@ pub(crate) fn fold(text: &str) -> Cow<'_, [u8]> {
         match letter {
             '\0'..='\x7f' => out.push(letter.to_ascii_lowercase()),
             // Full-width forms of ASCII.
-            '\u{ff01}'..='\u{ff5e}' => out.extend(moved(letter, 0xff01, '!').map(|plain| plain.to_ascii_lowercase())),
-            '\u{660}'..='\u{669}' => out.extend(moved(letter, 0x660, '0')),
-            '\u{6f0}'..='\u{6f9}' => out.extend(moved(letter, 0x6f0, '0')),
-            '\u{966}'..='\u{96f}' => out.extend(moved(letter, 0x966, '0')),
+            '\u{ff01}'..='\u{ff5e}' => out.extend(shift(letter, 0xff01, '!').map(|plain| plain.to_ascii_lowercase())),
+            '\u{660}'..='\u{669}' => out.extend(shift(letter, 0x660, '0')),
+            '\u{6f0}'..='\u{6f9}' => out.extend(shift(letter, 0x6f0, '0')),
+            '\u{966}'..='\u{96f}' => out.extend(shift(letter, 0x966, '0')),
             '\u{a0}' | '\u{2000}'..='\u{200a}' | '\u{202f}' | '\u{205f}' | '\u{3000}' => out.push(' '),
             '\u{2010}'..='\u{2015}' | '\u{2212}' => out.push('-'),
             '\u{2018}' | '\u{2019}' => out.push('\''),
@@ -37,7 +37,7 @@ pub(crate) fn fold(text: &str) -> Cow<'_, [u8]> {
 }
 
 /// Maps `letter` from the range that starts at `from` to the same offset in the range that starts at `to`.
-fn moved(letter: char, from: u32, to: char) -> Option<char> {
+fn shift(letter: char, from: u32, to: char) -> Option<char> {
     char::from_u32(u32::from(letter) - from + u32::from(to))
 }
 

@@ -1,6 +1,6 @@
 //! Detects international bank account numbers (IBANs).
 
-use crate::numbers::begins;
+use crate::numbers::can_start_at;
 
 /// The length of the longest IBAN.
 const MAX_LEN: usize = 34;
@@ -98,11 +98,11 @@ const LENGTHS: [(&[u8; 2], usize); 88] = [
 ];
 
 /// Counts the IBANs in a normalised text.
-pub(crate) fn ibans(text: &[u8]) -> usize {
+pub(crate) fn count_ibans(text: &[u8]) -> usize {
     let (mut found, mut at) = (0, 0);
     while let Some(next) = text[at..].windows(4).position(is_head) {
         at += next;
-        let end = if begins(text, at) { iban(text, at) } else { None };
+        let end = if can_start_at(text, at) { iban_end(text, at) } else { None };
         found += usize::from(end.is_some());
         at = end.unwrap_or(at + 1);
     }
@@ -115,33 +115,33 @@ fn is_head(four: &[u8]) -> bool {
 }
 
 /// Returns the end offset of the IBAN at `start`, if any. It may be written without separators or in groups of four.
-fn iban(text: &[u8], start: usize) -> Option<usize> {
+fn iban_end(text: &[u8], start: usize) -> Option<usize> {
     let country = text.get(start..start + 2)?;
     let place = LENGTHS.binary_search_by(|(known, _)| known.as_slice().cmp(country)).ok()?;
     let len = LENGTHS[place].1;
-    let between = text.get(start + 4).copied().filter(|byte| matches!(byte, b' ' | b'-' | b'.'));
+    let separator = text.get(start + 4).copied().filter(|byte| matches!(byte, b' ' | b'-' | b'.'));
     let (mut number, mut at) = ([0; MAX_LEN], start);
     for (count, place) in number[..len].iter_mut().enumerate() {
-        if let Some(between) = between.filter(|_| count > 0 && count % 4 == 0) {
-            text.get(at).filter(|byte| **byte == between)?;
+        if let Some(separator) = separator.filter(|_| count > 0 && count % 4 == 0) {
+            text.get(at).filter(|byte| **byte == separator)?;
             at += 1;
         }
         *place = *text.get(at).filter(|byte| byte.is_ascii_alphanumeric())?;
         at += 1;
     }
     let ends = !text.get(at).is_some_and(u8::is_ascii_alphanumeric);
-    (ends && checks(&number[..len])).then_some(at)
+    (ends && has_valid_checksum(&number[..len])).then_some(at)
 }
 
 /// Verifies the mod-97 checksum: with the first four characters moved to the end, and letters counted from 10, the
 /// remainder must be 1.
-fn checks(number: &[u8]) -> bool {
+fn has_valid_checksum(number: &[u8]) -> bool {
     let (head, account) = number.split_at(4);
-    let left = account.iter().chain(head).fold(0, |left: u32, byte| match byte {
-        b'0'..=b'9' => (left * 10 + u32::from(byte - b'0')) % 97,
-        letter => (left * 100 + u32::from(letter - b'a') + 10) % 97,
+    let remainder = account.iter().chain(head).fold(0, |remainder: u32, byte| match byte {
+        b'0'..=b'9' => (remainder * 10 + u32::from(byte - b'0')) % 97,
+        letter => (remainder * 100 + u32::from(letter - b'a') + 10) % 97,
     });
-    left == 1
+    remainder == 1
 }
 
 #[cfg(test)]

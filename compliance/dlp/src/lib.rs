@@ -12,5 +12,5 @@ mod latin;
 mod numbers;
 mod ssns;
 
-pub use finder::{Finder, MAX_PATTERN_BYTES, Sought, SoughtError, check_pattern};
+pub use finder::{Criteria, CriteriaError, Finder, MAX_PATTERN_BYTES, check_pattern};
 pub use numbers::Number;

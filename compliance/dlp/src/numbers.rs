@@ -1,8 +1,8 @@
 //! The kinds of numbers that are recognised by their format and check digits.
 
-use crate::cards::cards;
-use crate::ibans::ibans;
-use crate::ssns::ssns;
+use crate::cards::count_cards;
+use crate::ibans::count_ibans;
+use crate::ssns::count_ssns;
 
 /// A kind of sensitive number.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -28,7 +28,7 @@ impl Number {
     }
 
     /// Parses a name from the policy file.
-    pub fn named(name: &str) -> Option<Self> {
+    pub fn from_name(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.name() == name)
     }
 
@@ -44,15 +44,15 @@ impl Number {
     /// Counts the numbers of this kind in a normalised text.
     pub(crate) fn count(self, text: &[u8]) -> usize {
         match self {
-            Self::Card => cards(text),
-            Self::Iban => ibans(text),
-            Self::UsSsn => ssns(text),
+            Self::Card => count_cards(text),
+            Self::Iban => count_ibans(text),
+            Self::UsSsn => count_ssns(text),
         }
     }
 }
 
 /// Whether a number can start at `at` without being part of a word, a longer number or a fraction.
-pub(crate) fn begins(text: &[u8], at: usize) -> bool {
+pub(crate) fn can_start_at(text: &[u8], at: usize) -> bool {
     let before = |back: usize| at.checked_sub(back).map(|at| text[at]);
     match before(1) {
         Some(byte) if byte.is_ascii_alphanumeric() || byte == b'_' => false,
@@ -62,7 +62,7 @@ pub(crate) fn begins(text: &[u8], at: usize) -> bool {
 }
 
 /// Whether a number can end before `at` without being part of a word, a longer number or a fraction.
-pub(crate) fn ends(text: &[u8], at: usize) -> bool {
+pub(crate) fn can_end_at(text: &[u8], at: usize) -> bool {
     match text.get(at) {
         Some(byte) if byte.is_ascii_alphanumeric() || *byte == b'_' => false,
         Some(b'.' | b',' | b'-' | b'/' | b':') => !text.get(at + 1).is_some_and(u8::is_ascii_digit),
@@ -77,7 +77,7 @@ pub(crate) fn count_digits(text: &[u8]) -> usize {
 }
 
 /// Returns the number of consecutive digits that start at `at`.
-pub(crate) fn run(text: &[u8], at: usize) -> usize {
+pub(crate) fn digit_run(text: &[u8], at: usize) -> usize {
     text[at..].iter().take_while(|byte| byte.is_ascii_digit()).count()
 }
 

@@ -28,13 +28,13 @@ impl FromStr for Origin {
     type Err = NoteError;
 
     fn from_str(text: &str) -> Result<Self, NoteError> {
-        let wrong = NoteError::Malformed("the first line does not name a Hansard audit log");
+        let malformed = NoteError::Malformed("the first line does not name a Hansard audit log");
         let (cluster, shard) =
-            text.strip_prefix("hansard/").and_then(|ids| ids.split_once('/')).ok_or(wrong.clone())?;
-        let cluster = cluster.parse().map_err(|_| wrong.clone())?;
-        let origin = Self { cluster, shard: shard.parse().map_err(|_| wrong.clone())? };
+            text.strip_prefix("hansard/").and_then(|ids| ids.split_once('/')).ok_or(malformed.clone())?;
+        let cluster = cluster.parse().map_err(|_| malformed.clone())?;
+        let origin = Self { cluster, shard: shard.parse().map_err(|_| malformed.clone())? };
         // Accept only the canonical form.
-        if origin.to_string() == text { Ok(origin) } else { Err(wrong) }
+        if origin.to_string() == text { Ok(origin) } else { Err(malformed) }
     }
 }
 
@@ -58,10 +58,11 @@ impl Checkpoint {
         let mut lines = text.lines();
         let mut line = || lines.next().ok_or(NoteError::Malformed("a checkpoint must have at least three lines"));
         let (origin, size, root) = (line()?.parse()?, line()?, line()?);
-        let wrong = NoteError::Malformed("a checkpoint's second line must be a number, and its third a hash");
-        let number: u64 = size.parse().map_err(|_| wrong.clone())?;
-        let root = BASE64.decode(root.as_bytes()).ok().and_then(|root| root.try_into().ok()).ok_or(wrong.clone())?;
-        if number.to_string() == size { Ok(Self { origin, size: number, root }) } else { Err(wrong) }
+        let malformed = NoteError::Malformed("a checkpoint's second line must be a number, and its third a hash");
+        let number: u64 = size.parse().map_err(|_| malformed.clone())?;
+        let root =
+            BASE64.decode(root.as_bytes()).ok().and_then(|root| root.try_into().ok()).ok_or(malformed.clone())?;
+        if number.to_string() == size { Ok(Self { origin, size: number, root }) } else { Err(malformed) }
     }
 }
 

@@ -238,7 +238,7 @@ mod tests {
     }
 
     /// Returns a signed checkpoint of a log with these entries, and the consistency proof from size `old`.
-    fn told(origin: Origin, entries: &[u8], old: u64, by: &[u8]) -> (String, Vec<Hash>) {
+    fn signed_checkpoint(origin: Origin, entries: &[u8], old: u64, by: &[u8]) -> (String, Vec<Hash>) {
         let leaves: Vec<Hash> = entries.iter().map(|entry| leaf_hash(&[&[*entry]])).collect();
         let root = |from: usize, to: usize| {
             let mut tree = Frontier::default();
@@ -260,11 +260,11 @@ mod tests {
     #[test]
     fn history_rejects_forks_truncation_and_untrusted_signers() {
         let mut history = History::default();
-        let (first, _) = told(ORIGIN, b"abcde", 0, &[1, 2]);
+        let (first, _) = signed_checkpoint(ORIGIN, b"abcde", 0, &[1, 2]);
         assert_eq!(history.accept(&first, &keys(&[1, 2, 3]), &[]), Ok(Accepted::First));
         let mut accept = |origin, entries: &[u8], by: &[u8], voters: &[u8]| {
             let old = history.newest(&ORIGIN).map_or(0, |known| known.size);
-            let (note, proof) = told(origin, entries, old, by);
+            let (note, proof) = signed_checkpoint(origin, entries, old, by);
             history.accept(&note, &keys(voters), &proof)
         };
         assert_eq!(accept(ORIGIN, b"abcdefgh", &[1, 2, 4], &[1, 2, 4]), Ok(Accepted::Grown(3)));

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use hansard_domain::meta::rescue::RescueAction;
+use hansard_domain::meta::rescue::FailoverAction;
 use hansard_domain::meta::{MetaAction, NodeKey};
 use hansard_domain::{ClusterId, CodecError, Kind, NodeId, ShardId};
 
@@ -69,7 +69,7 @@ pub enum LedgerError {
 
 impl Ledger {
     /// Whether entries of this kind affect the ledger.
-    pub fn is_told_by(kind: Kind) -> bool {
+    pub fn is_affected_by(kind: Kind) -> bool {
         matches!(
             kind,
             Kind::ClusterFounded
@@ -88,7 +88,7 @@ impl Ledger {
     /// Fails if the content cannot be decoded, or if a node's new key is not signed with its previous key.
     pub fn take(&mut self, kind: Kind, content: &[u8]) -> Result<(), LedgerError> {
         match MetaAction::of_entry(kind, content)? {
-            MetaAction::Found { cluster, nodes, meta, shards, .. } => {
+            MetaAction::Bootstrap { cluster, nodes, meta, shards, .. } => {
                 self.cluster = Some(cluster);
                 self.names.extend(nodes.into_iter().map(|node| (node.id, node.name)));
                 self.voters.insert(ShardId::META, meta);
@@ -99,9 +99,9 @@ impl Ledger {
                 self.voters.values_mut().for_each(|voters| *voters = vec![node.id]);
                 self.names.insert(node.id, node.name);
             }
-            MetaAction::Rescue(RescueAction::HandOver { shard, heir, .. }) => {
-                self.voters.insert(shard, vec![heir.node]);
-                self.lost.entry(shard).or_default().extend(heir.lost);
+            MetaAction::Failover(FailoverAction::HandOver { shard, successor, .. }) => {
+                self.voters.insert(shard, vec![successor.node]);
+                self.lost.entry(shard).or_default().extend(successor.lost);
             }
             MetaAction::RegisterNode(node) => drop(self.names.insert(node.id, node.name)),
             MetaAction::SetPlacement { shard, voters, .. } | MetaAction::SetReplicas { shard, voters, .. } => {
@@ -223,14 +223,14 @@ mod tests {
     fn ledger() -> Ledger {
         let node = |id| NodeInfo { id, name: format!("node{id}"), ..NodeInfo::default() };
         let mut ledger = Ledger::default();
-        let founded = MetaAction::Found {
+        let bootstrap = MetaAction::Bootstrap {
             cluster: CLUSTER,
             nodes: vec![node(1), node(2), node(3)],
             meta: vec![1, 2, 3],
             shards: vec![(SHARD, vec![1, 2, 3])],
             for_load_tests: false,
         };
-        take(&mut ledger, founded).unwrap();
+        take(&mut ledger, bootstrap).unwrap();
         for node in 1..=3 {
             take(&mut ledger, set(node, node as u8, None)).unwrap();
         }
@@ -282,8 +282,8 @@ mod tests {
             ledger.check(&note, &checkpoint, Some(&|key| known.contains(key)))
         };
         assert_eq!(knows(&[(1, 1), (2, 2)]), Ok(vec![1, 2]), "trust in the old key extends to the new key");
-        let wrong = knows(&[(1, 1), (2, 9)]).unwrap_err();
-        assert!(wrong.to_string().contains("with a known key"), "{wrong}");
+        let error = knows(&[(1, 1), (2, 9)]).unwrap_err();
+        assert!(error.to_string().contains("with a known key"), "{error}");
         let (old, checkpoint) = signed(&[(1, 1), (2, 2)]);
         assert!(ledger.check(&old, &checkpoint, None).is_err(), "a replaced key no longer counts");
     }

@@ -8,7 +8,7 @@ use crate::key::Verifier;
 /// The maximum size of a note, in bytes. It is enough for a checkpoint with a hundred signatures.
 const MAX_BYTES: usize = 64 * 1_024;
 /// The prefix of each signature line.
-const DASH: &str = "\u{2014} ";
+const SIGNATURE_PREFIX: &str = "\u{2014} ";
 
 /// A text and its signatures.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -74,18 +74,22 @@ impl fmt::Display for Note {
 
 impl Signature {
     fn parse(line: &str) -> Option<Self> {
-        let (name, encoded) = line.strip_prefix(DASH)?.split_once(' ')?;
+        let (name, encoded) = line.strip_prefix(SIGNATURE_PREFIX)?.split_once(' ')?;
         let bytes = BASE64.decode(encoded.as_bytes()).ok()?;
         let (key_id, bytes) = bytes.split_first_chunk::<4>()?;
-        let fits = !name.is_empty() && !name.contains(|char: char| char.is_whitespace() || char == '+');
-        (fits && !bytes.is_empty()).then(|| Self { name: name.to_owned(), key_id: *key_id, bytes: bytes.to_vec() })
+        let is_valid_name = !name.is_empty() && !name.contains(|char: char| char.is_whitespace() || char == '+');
+        (is_valid_name && !bytes.is_empty()).then(|| Self {
+            name: name.to_owned(),
+            key_id: *key_id,
+            bytes: bytes.to_vec(),
+        })
     }
 }
 
 impl fmt::Display for Signature {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let bytes = [&self.key_id[..], &self.bytes].concat();
-        write!(f, "{DASH}{} {}", self.name, BASE64.encode(&bytes))
+        write!(f, "{SIGNATURE_PREFIX}{} {}", self.name, BASE64.encode(&bytes))
     }
 }
 

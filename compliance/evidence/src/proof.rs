@@ -40,7 +40,7 @@ pub fn range_hash<E>(range: Range<u64>, mut subtree: impl FnMut(Subtree) -> Resu
 }
 
 /// Returns the index at which RFC 9162 splits a range: after the largest power of two below its length.
-fn cut(range: &Range<u64>) -> u64 {
+fn split_point(range: &Range<u64>) -> u64 {
     range.start + (1 << (range.end - range.start - 1).ilog2())
 }
 
@@ -48,11 +48,14 @@ fn cut(range: &Range<u64>) -> u64 {
 pub fn inclusion(index: u64, size: u64) -> Vec<Range<u64>> {
     let (mut range, mut found) = (0..size, Vec::new());
     while range.end - range.start > 1 {
-        let cut = cut(&range);
-        let (here, there) =
-            if index < cut { (range.start..cut, cut..range.end) } else { (cut..range.end, range.start..cut) };
-        found.push(there);
-        range = here;
+        let split_point = split_point(&range);
+        let (own, sibling) = if index < split_point {
+            (range.start..split_point, split_point..range.end)
+        } else {
+            (split_point..range.end, range.start..split_point)
+        };
+        found.push(sibling);
+        range = own;
     }
     found.reverse();
     found
@@ -65,11 +68,14 @@ pub fn consistency(old: u64, size: u64) -> Vec<Range<u64>> {
     }
     let (mut range, mut found) = (0..size, Vec::new());
     while range.end != old {
-        let cut = cut(&range);
-        let (here, there) =
-            if old <= cut { (range.start..cut, cut..range.end) } else { (cut..range.end, range.start..cut) };
-        found.push(there);
-        range = here;
+        let split_point = split_point(&range);
+        let (own, sibling) = if old <= split_point {
+            (range.start..split_point, split_point..range.end)
+        } else {
+            (split_point..range.end, range.start..split_point)
+        };
+        found.push(sibling);
+        range = own;
     }
     // Omit the range if it is the entire old tree, since the verifier already has that root.
     if range.start > 0 {

@@ -6,9 +6,9 @@ use hansard_domain::tree::{Frontier, Hash};
 use crate::proof::{Subtree, cover};
 
 /// Returns the subtrees that cover all absent entries, from left to right. `present` must be in ascending order.
-pub fn gaps(there: impl IntoIterator<Item = u64>, size: u64) -> Vec<Subtree> {
+pub fn gaps(present: impl IntoIterator<Item = u64>, size: u64) -> Vec<Subtree> {
     let (mut next, mut found) = (0, Vec::new());
-    for index in there {
+    for index in present {
         found.append(&mut cover(next..index));
         next = index + 1;
     }
@@ -55,8 +55,8 @@ impl<I: Iterator<Item = Hash>> SparseTree<I> {
 
     /// Fills the last gap up to `size`, and returns the root. Returns `None` if there are too few or too many hashes.
     pub fn finish(mut self, size: u64) -> Option<Hash> {
-        let whole = self.size() <= size && self.fill_to(size) && self.fill.next().is_none();
-        whole.then(|| self.tree.root())
+        let is_exact = self.size() <= size && self.fill_to(size) && self.fill.next().is_none();
+        is_exact.then(|| self.tree.root())
     }
 
     fn fill_to(&mut self, index: u64) -> bool {
@@ -87,11 +87,11 @@ mod tests {
         }
         let subtree =
             |at: Subtree| hash(&leaves[(at.index << at.height) as usize..((at.index + 1) << at.height) as usize]);
-        for there in [&[][..], &[0], &[99], &[3, 4, 5, 64], &[1, 50, 51, 98]] {
-            let fill: Vec<Hash> = gaps(there.iter().copied(), 100).into_iter().map(subtree).collect();
+        for present in [&[][..], &[0], &[99], &[3, 4, 5, 64], &[1, 50, 51, 98]] {
+            let fill: Vec<Hash> = gaps(present.iter().copied(), 100).into_iter().map(subtree).collect();
             let root = |fill: &[Hash], changed: Option<u64>| {
                 let mut tree = SparseTree::new(fill.iter().copied());
-                for index in there {
+                for index in present {
                     let leaf = if changed == Some(*index) { [7; 32] } else { leaves[*index as usize] };
                     if !tree.push(*index, &mut vec![leaf]) {
                         return None;
@@ -99,9 +99,9 @@ mod tests {
                 }
                 tree.finish(100)
             };
-            let whole = range_hash(0..100, |at| Ok::<_, ()>(subtree(at))).unwrap();
-            assert_eq!(root(&fill, None), Some(whole), "{there:?}");
-            assert!(there.iter().all(|index| root(&fill, Some(*index)) != Some(whole)));
+            let full_root = range_hash(0..100, |at| Ok::<_, ()>(subtree(at))).unwrap();
+            assert_eq!(root(&fill, None), Some(full_root), "{present:?}");
+            assert!(present.iter().all(|index| root(&fill, Some(*index)) != Some(full_root)));
             assert_eq!((root(&fill[1..], None), root(&[&fill[..], &[[0; 32]]].concat(), None)), (None, None));
         }
     }

@@ -1,7 +1,7 @@
 //! Tiles and entry bundles: <https://c2sp.org/tlog-tiles>.
 
 use hansard_domain::Header;
-use hansard_domain::sealed::Commitment;
+use hansard_domain::envelope::Commitment;
 
 /// The number of hashes in a full tile, and of entries in a full bundle.
 const WIDTH: u64 = 256;
@@ -20,12 +20,12 @@ pub struct Tile {
 impl Tile {
     /// Returns the tile's path, relative to the log's root.
     pub fn path(&self) -> String {
-        format!("tile/{}/{}", self.level, self.place())
+        format!("tile/{}/{}", self.level, self.encoded_index())
     }
 
     /// Returns the path of the entry bundle that corresponds to this level-0 tile.
     pub fn entries_path(&self) -> String {
-        format!("tile/entries/{}", self.place())
+        format!("tile/entries/{}", self.encoded_index())
     }
 
     /// Returns the height of the tile's subtrees, and the index of its first subtree.
@@ -33,14 +33,14 @@ impl Tile {
         (8 * self.level, self.index * WIDTH)
     }
 
-    fn place(&self) -> String {
-        let mut place = format!("{:03}", self.index % 1_000);
+    fn encoded_index(&self) -> String {
+        let mut encoded_index = format!("{:03}", self.index % 1_000);
         let mut rest = self.index / 1_000;
         while rest > 0 {
-            place = format!("x{:03}/{place}", rest % 1_000);
+            encoded_index = format!("x{:03}/{encoded_index}", rest % 1_000);
             rest /= 1_000;
         }
-        if self.width < WIDTH { format!("{place}.p/{}", self.width) } else { place }
+        if self.width < WIDTH { format!("{encoded_index}.p/{}", self.width) } else { encoded_index }
     }
 }
 

@@ -32,19 +32,20 @@ impl TlogProof {
     /// # Errors
     /// Fails if the text is not in the tlog-proof format.
     pub fn parse(text: &str) -> Result<Self, NoteError> {
-        let wrong = NoteError::Malformed("not in the tlog-proof format");
-        let (head, note) = text.strip_prefix(TITLE).and_then(|rest| rest.split_once("\n\n")).ok_or(wrong.clone())?;
+        let malformed = NoteError::Malformed("not in the tlog-proof format");
+        let (head, note) =
+            text.strip_prefix(TITLE).and_then(|rest| rest.split_once("\n\n")).ok_or(malformed.clone())?;
         let mut lines = head.lines().peekable();
         let extra = lines.next_if(|line| line.starts_with("extra ")).map(|line| &line["extra ".len()..]);
         let extra = extra.map(|text| String::from_utf8(BASE64.decode(text.as_bytes()).ok()?).ok());
         if extra == Some(None) {
-            return Err(wrong);
+            return Err(malformed);
         }
-        let index = lines.next().and_then(|line| line.strip_prefix("index ")?.parse().ok()).ok_or(wrong.clone())?;
+        let index = lines.next().and_then(|line| line.strip_prefix("index ")?.parse().ok()).ok_or(malformed.clone())?;
         let hash = |line: &str| BASE64.decode(line.as_bytes()).ok()?.try_into().ok();
-        let hashes: Vec<Hash> = lines.map(hash).collect::<Option<_>>().ok_or(wrong.clone())?;
+        let hashes: Vec<Hash> = lines.map(hash).collect::<Option<_>>().ok_or(malformed.clone())?;
         if hashes.len() > MAX_HASHES {
-            return Err(wrong);
+            return Err(malformed);
         }
         Ok(Self { extra: extra.flatten(), index, hashes, note: note.to_owned() })
     }
@@ -53,11 +54,11 @@ impl TlogProof {
     ///
     /// # Errors
     /// Fails if the checkpoint is malformed.
-    pub fn leads_to(&self, leaf: &Hash) -> Result<Option<(Note, Checkpoint)>, NoteError> {
+    pub fn verify_inclusion(&self, leaf: &Hash) -> Result<Option<(Note, Checkpoint)>, NoteError> {
         let note = Note::parse(&self.note)?;
         let checkpoint = Checkpoint::parse(&note.text)?;
-        let fits = includes(&checkpoint.root, checkpoint.size, self.index, leaf, &self.hashes);
-        Ok(fits.then_some((note, checkpoint)))
+        let is_included = includes(&checkpoint.root, checkpoint.size, self.index, leaf, &self.hashes);
+        Ok(is_included.then_some((note, checkpoint)))
     }
 }
 

@@ -10,7 +10,7 @@ use serde::Deserialize;
 
 use crate::error::Result;
 use crate::folder::Folder;
-use crate::{lines_of, sums};
+use crate::{shard_file_name, sums};
 
 /// The directory of the attachments within an export.
 pub const FOLDER: &str = "files";
@@ -40,46 +40,46 @@ impl Message {
     }
 
     /// Records that the file at `position` is present in the export.
-    pub fn note(&self, place: usize, present: &mut Present) {
+    pub fn mark_present(&self, position: usize, present: &mut Present) {
         let files = present.entry(self.index).or_default();
-        *files = files.with(place, FileState::Clean);
+        *files = files.with(position, FileState::Clean);
     }
 }
 
 /// Returns the attachments of a shard that are present in an export, and a finding for each file whose hash differs
 /// from its message.
-pub fn there(folder: &Path, shard: ShardId) -> Result<(Present, Vec<String>)> {
-    let (mut present, mut wrong) = (Present::new(), Vec::new());
+pub fn check_present(folder: &Path, shard: ShardId) -> Result<(Present, Vec<String>)> {
+    let (mut present, mut findings) = (Present::new(), Vec::new());
     for message in messages(folder.into(), shard)? {
         let message = message?;
         let Message { room, seq, .. } = &message;
-        for (file, place) in message.files() {
-            let name = place_of(room, *seq, place, &file.name);
+        for (file, position) in message.files() {
+            let name = attachment_path(room, *seq, position, &file.name);
             if !folder.join(&name).is_file() {
                 continue;
             }
             if sums::hash(folder, &name)? != HEXLOWER.encode(&file.sha256) {
-                wrong.push(format!("{name} does not match the attachment of message {seq} in room {room}"));
+                findings.push(format!("{name} does not match the attachment of message {seq} in room {room}"));
             }
-            message.note(place, &mut present);
+            message.mark_present(position, &mut present);
         }
     }
-    Ok((present, wrong))
+    Ok((present, findings))
 }
 
 /// Returns a shard's exported messages that have attachments.
 pub fn messages(folder: Folder<'_>, shard: ShardId) -> Result<impl Iterator<Item = Result<Message>> + use<>> {
     let message = |line: Result<String>| line.map(|line| serde_json::from_str::<Message>(&line).ok()).transpose();
-    Ok(folder.lines(&lines_of(shard))?.filter_map(message))
+    Ok(folder.lines(&shard_file_name(shard))?.filter_map(message))
 }
 
 /// Returns an attachment's path within the export. Only the extension of the user-chosen name is kept, so that the
 /// right application opens the file.
-pub fn place_of(room: &str, seq: u64, place: usize, name: &str) -> String {
-    let ending = name.rsplit_once('.').map_or("", |(_, ending)| ending);
-    let plain = (1..=8).contains(&ending.len()) && ending.bytes().all(|byte| byte.is_ascii_alphanumeric());
-    let ending = if plain { format!(".{}", ending.to_ascii_lowercase()) } else { String::new() };
-    format!("{FOLDER}/{room}/{seq:09}-{place}{ending}")
+pub fn attachment_path(room: &str, seq: u64, position: usize, name: &str) -> String {
+    let extension = name.rsplit_once('.').map_or("", |(_, extension)| extension);
+    let plain = (1..=8).contains(&extension.len()) && extension.bytes().all(|byte| byte.is_ascii_alphanumeric());
+    let extension = if plain { format!(".{}", extension.to_ascii_lowercase()) } else { String::new() };
+    format!("{FOLDER}/{room}/{seq:09}-{position}{extension}")
 }
 
 #[cfg(test)]
@@ -95,7 +95,7 @@ mod tests {
             ("plan.p\u{202e}df", "files/05/000000417-2"),
             ("x.a long ending", "files/05/000000417-2"),
         ] {
-            assert_eq!(place_of("05", 417, 2, name), stored, "{name}");
+            assert_eq!(attachment_path("05", 417, 2, name), stored, "{name}");
         }
     }
 }

@@ -11,10 +11,10 @@ use crate::error::{ErrorContext, Result};
 use crate::zip::{Archive, crc32};
 
 /// The size of the read buffer.
-const PIECE: usize = 64 << 10;
+const READ_BUFFER_BYTES: usize = 64 << 10;
 
 /// The maximum number of files in a ZIP archive.
-const MOST_FILES: usize = u16::MAX as usize;
+const MAX_FILES: usize = u16::MAX as usize;
 
 /// Where the files of an export are: on disk or in memory.
 #[derive(Clone, Copy)]
@@ -26,8 +26,8 @@ pub enum Folder<'a> {
 
 /// An in-memory set of files with a size limit.
 pub struct Memory {
-    most_bytes: usize,
-    held: Mutex<MemoryContents>,
+    max_bytes: usize,
+    contents: Mutex<MemoryContents>,
 }
 
 #[derive(Default)]
@@ -60,7 +60,7 @@ impl<'a> From<&'a PathBuf> for Folder<'a> {
 
 impl<'a> Folder<'a> {
     /// Returns a file's path for use in error messages.
-    pub(crate) fn shown(self, name: &str) -> String {
+    pub(crate) fn display_path(self, name: &str) -> String {
         match self {
             Self::Disk(folder) => folder.join(name).display().to_string(),
             Self::Memory(_) => name.to_owned(),
@@ -70,26 +70,26 @@ impl<'a> Folder<'a> {
     pub(crate) fn has(self, name: &str) -> bool {
         match self {
             Self::Disk(folder) => folder.join(name).exists(),
-            Self::Memory(memory) => memory.held().files.contains_key(name),
+            Self::Memory(memory) => memory.contents().files.contains_key(name),
         }
     }
 
     pub(crate) fn open(self, name: &str) -> Result<Box<dyn BufRead + Send>> {
-        let opening = || format!("cannot open {}", self.shown(name));
+        let opening = || format!("cannot open {}", self.display_path(name));
         Ok(match self {
             Self::Disk(folder) => {
-                Box::new(BufReader::with_capacity(PIECE, File::open(folder.join(name)).doing(opening)?))
+                Box::new(BufReader::with_capacity(READ_BUFFER_BYTES, File::open(folder.join(name)).doing(opening)?))
             }
             Self::Memory(memory) => {
-                let found = memory.held().files.get(name).cloned().ok_or(io::Error::from(ErrorKind::NotFound));
+                let found = memory.contents().files.get(name).cloned().ok_or(io::Error::from(ErrorKind::NotFound));
                 Box::new(Cursor::new(found.doing(opening)?))
             }
         })
     }
 
     pub(crate) fn lines(self, name: &str) -> Result<impl Iterator<Item = Result<String>> + use<>> {
-        let shown = self.shown(name);
-        Ok(self.open(name)?.lines().map(move |line| line.doing(|| format!("cannot read {shown}"))))
+        let display_path = self.display_path(name);
+        Ok(self.open(name)?.lines().map(move |line| line.doing(|| format!("cannot read {display_path}"))))
     }
 
     /// Creates a file, or truncates it if it exists.
@@ -109,12 +109,12 @@ impl<'a> Folder<'a> {
                 let mut options = File::options();
                 options.create(true).write(true).append(appends).truncate(!appends);
                 let opened = path.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| options.open(&path));
-                let file = opened.map_err(|error| no_room(&path, &error))?;
+                let file = opened.map_err(|error| write_error(&path, &error))?;
                 Target::Disk(path, BufWriter::new(file))
             }
             Self::Memory(memory) => {
                 if !appends {
-                    memory.held().files.remove(name);
+                    memory.contents().files.remove(name);
                 }
                 memory.append(name, &[])?;
                 Target::Memory(name.to_owned(), memory)
@@ -132,7 +132,7 @@ impl<'a> Folder<'a> {
     pub(crate) fn remove(self, name: &str) -> Result<()> {
         match self {
             Self::Disk(folder) => fs::remove_file(folder.join(name))?,
-            Self::Memory(memory) => drop(memory.held().files.remove(name)),
+            Self::Memory(memory) => drop(memory.contents().files.remove(name)),
         }
         Ok(())
     }
@@ -150,25 +150,25 @@ impl<'a> Folder<'a> {
     pub(crate) fn is_used(self) -> bool {
         match self {
             Self::Disk(folder) => fs::read_dir(folder).is_ok_and(|mut inside| inside.next().is_some()),
-            Self::Memory(memory) => !memory.held().files.is_empty(),
+            Self::Memory(memory) => !memory.contents().files.is_empty(),
         }
     }
 }
 
 impl Memory {
-    pub fn new(most_bytes: u32) -> Self {
-        Self { most_bytes: most_bytes as usize, held: Mutex::default() }
+    pub fn new(max_bytes: u32) -> Self {
+        Self { max_bytes: max_bytes as usize, contents: Mutex::default() }
     }
 
     /// Whether a write was refused because a limit was reached.
     pub fn is_full(&self) -> bool {
-        self.held().is_full
+        self.contents().is_full
     }
 
     /// Returns all files as a ZIP archive, under a directory called `folder`.
     pub fn into_archive(self, folder: &str) -> Result<Vec<u8>> {
         let mut archive = Archive::new(Vec::new());
-        for (name, bytes) in self.held.into_inner().unwrap_or_else(PoisonError::into_inner).files {
+        for (name, bytes) in self.contents.into_inner().unwrap_or_else(PoisonError::into_inner).files {
             archive.add(&format!("{folder}/{name}"), bytes.len() as u64, crc32(0, &bytes))?.write_all(&bytes)?;
         }
         Ok(archive.finish()?)
@@ -176,21 +176,21 @@ impl Memory {
 
     /// Returns the sorted names of all files.
     pub(crate) fn names(&self) -> Vec<String> {
-        self.held().files.keys().cloned().collect()
+        self.contents().files.keys().cloned().collect()
     }
 
-    fn held(&self) -> MutexGuard<'_, MemoryContents> {
-        self.held.lock().unwrap_or_else(PoisonError::into_inner)
+    fn contents(&self) -> MutexGuard<'_, MemoryContents> {
+        self.contents.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn append(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
-        let mut held = self.held();
-        held.bytes += bytes.len();
-        held.is_full |= held.bytes > self.most_bytes || held.files.len() >= MOST_FILES;
-        if held.is_full {
+        let mut contents = self.contents();
+        contents.bytes += bytes.len();
+        contents.is_full |= contents.bytes > self.max_bytes || contents.files.len() >= MAX_FILES;
+        if contents.is_full {
             return Err(io::Error::new(ErrorKind::FileTooLarge, "the export is too large for an archive"));
         }
-        held.files.entry(name.to_owned()).or_default().extend(bytes);
+        contents.files.entry(name.to_owned()).or_default().extend(bytes);
         Ok(())
     }
 }
@@ -200,7 +200,7 @@ impl Writer<'_> {
     pub(crate) fn sync(mut self) -> io::Result<()> {
         self.flush()?;
         match &self.0 {
-            Target::Disk(path, file) => file.get_ref().sync_all().map_err(|error| no_room(path, &error)),
+            Target::Disk(path, file) => file.get_ref().sync_all().map_err(|error| write_error(path, &error)),
             Target::Memory(..) => Ok(()),
         }
     }
@@ -209,20 +209,20 @@ impl Writer<'_> {
 impl Write for Writer<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         match &mut self.0 {
-            Target::Disk(path, file) => file.write(bytes).map_err(|error| no_room(path, &error)),
+            Target::Disk(path, file) => file.write(bytes).map_err(|error| write_error(path, &error)),
             Target::Memory(name, memory) => memory.append(name, bytes).map(|()| bytes.len()),
         }
     }
 
     fn flush(&mut self) -> io::Result<()> {
         match &mut self.0 {
-            Target::Disk(path, file) => file.flush().map_err(|error| no_room(path, &error)),
+            Target::Disk(path, file) => file.flush().map_err(|error| write_error(path, &error)),
             Target::Memory(..) => Ok(()),
         }
     }
 }
 
-fn no_room(path: &Path, error: &io::Error) -> io::Error {
+fn write_error(path: &Path, error: &io::Error) -> io::Error {
     io::Error::new(
         error.kind(),
         format!("cannot write {} (check the free disk space and retry): {error}", path.display()),

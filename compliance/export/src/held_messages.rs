@@ -63,7 +63,7 @@ mod tests {
     #[test]
     fn held_messages_round_trip() {
         let item = ReviewItem {
-            why: ReviewReason::Held,
+            reason: ReviewReason::Held,
             action: Action::SendMessage { room: RoomId::from_bytes([1; 16]) },
             writer: PersonId::from_bytes([2; 16]),
             written_us: 0,
@@ -72,10 +72,10 @@ mod tests {
             held: Content::text("We guarantee it").encode(),
             decided: None,
         };
-        let (folder, said) = (tempfile::tempdir().unwrap(), HeldMessage::new(&item));
-        assert_eq!((said.state.as_str(), said.content["text"].as_str()), ("waits", "We guarantee it"));
+        let (folder, message) = (tempfile::tempdir().unwrap(), HeldMessage::new(&item));
+        assert_eq!((message.state.as_str(), message.content["text"].as_str()), ("waits", "We guarantee it"));
         assert_eq!(read(folder.path().into()).unwrap(), [], "earlier exports have none");
         write(folder.path(), &[item]).unwrap();
-        assert_eq!(read(folder.path().into()).unwrap(), [said]);
+        assert_eq!(read(folder.path().into()).unwrap(), [message]);
     }
 }

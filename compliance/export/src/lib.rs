@@ -11,7 +11,6 @@
 //! | [`collection`] | all of the above for an auditor, using the ordinary client calls |
 
 pub mod attached;
-pub mod blackened;
 pub mod collection;
 mod error;
 mod folder;
@@ -20,6 +19,7 @@ pub mod held_messages;
 pub mod line;
 mod manifest;
 mod mask_table;
+pub mod masking;
 pub mod members;
 pub mod people;
 pub mod production;
@@ -36,11 +36,11 @@ pub use self::folder::{Folder, Memory, Writer};
 pub use self::manifest::{LAYOUT, Manifest, Part, RELEASE};
 
 /// Returns the name of the file with a shard's entries.
-fn lines_of(shard: ShardId) -> String {
+fn shard_file_name(shard: ShardId) -> String {
     format!("{shard}.jsonl")
 }
 
 /// Returns the path of the file with a shard's entries.
-pub fn file_of(folder: &Path, shard: ShardId) -> PathBuf {
-    folder.join(lines_of(shard))
+pub fn shard_file_path(folder: &Path, shard: ShardId) -> PathBuf {
+    folder.join(shard_file_name(shard))
 }

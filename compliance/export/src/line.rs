@@ -4,18 +4,18 @@ use std::collections::BTreeMap;
 
 use chrono::{DateTime, SecondsFormat};
 use data_encoding::HEXLOWER;
-use hansard_domain::level::COMMITMENTS_ALONE;
+use hansard_domain::level::COMMITMENTS_ONLY;
 use hansard_domain::meta::MetaAction;
 use hansard_domain::meta::accounts::social::SocialAction;
 use hansard_domain::meta::accounts::{AccountAction, Attribute};
-use hansard_domain::meta::book::BookAction;
+use hansard_domain::meta::book::PolicyAction;
 use hansard_domain::read::RecordEntry;
 use hansard_domain::record::leaf_hashes;
 use hansard_domain::tree::Hash;
 use hansard_domain::{Body, Content, ContentState, Header, Kind, Refusal, Role, ShardId, Visibility};
 use serde::Serialize;
 
-use crate::blackened::Remainder;
+use crate::masking::MaskedContent;
 
 #[derive(Serialize)]
 struct Line<'a> {
@@ -84,24 +84,24 @@ struct Refused {
 /// without it.
 pub fn write_all(
     entries: &[RecordEntry],
-    wants: impl Fn(&RecordEntry) -> bool,
+    selects: impl Fn(&RecordEntry) -> bool,
     out: &mut Vec<u8>,
 ) -> Result<(), String> {
-    let wanted: Vec<&RecordEntry> = entries.iter().filter(|entry| wants(entry)).collect();
-    write_left(&wanted, |_| None, out)
+    let selected: Vec<&RecordEntry> = entries.iter().filter(|entry| selects(entry)).collect();
+    write_masked(&selected, |_| None, out)
 }
 
 /// Appends a line for each entry. `mask` returns the masked content of an entry, if any.
-pub fn write_left(
+pub fn write_masked(
     entries: &[&RecordEntry],
-    left: impl Fn(&RecordEntry) -> Option<Remainder>,
+    mask: impl Fn(&RecordEntry) -> Option<MaskedContent>,
     out: &mut Vec<u8>,
 ) -> Result<(), String> {
     let leaves = leaf_hashes(entries.iter().map(|entry| (entry.header, &entry.body)));
-    entries.iter().zip(&leaves).try_for_each(|(entry, leaf)| write(entry, left(entry), leaf, out))
+    entries.iter().zip(&leaves).try_for_each(|(entry, leaf)| write(entry, mask(entry), leaf, out))
 }
 
-fn write(entry: &RecordEntry, left: Option<Remainder>, leaf: &Hash, out: &mut Vec<u8>) -> Result<(), String> {
+fn write(entry: &RecordEntry, masked: Option<MaskedContent>, leaf: &Hash, out: &mut Vec<u8>) -> Result<(), String> {
     let header = &entry.header;
     let erased = matches!(entry.body, Body::Erased(_));
     let bytes = match entry.content() {
@@ -112,8 +112,8 @@ fn write(entry: &RecordEntry, left: Option<Remainder>, leaf: &Hash, out: &mut Ve
             return Err(format!("entry {index} of shard {shard} is encrypted with an unavailable key"));
         }
     };
-    let (content, blackened) = match left {
-        Some(Remainder { content, grounds }) => (Some(content), grounds),
+    let (content, mask_grounds) = match masked {
+        Some(MaskedContent { content, grounds }) => (Some(content), grounds),
         None if header.shard == ShardId::META => (None, Vec::new()),
         None => (Content::decode(&bytes).ok(), Vec::new()),
     };
@@ -128,7 +128,7 @@ fn write(entry: &RecordEntry, left: Option<Remainder>, leaf: &Hash, out: &mut Ve
     });
     let (salt, commitment) = match &entry.body {
         // Omit the salt, since it would let anyone confirm a guess of the masked text.
-        body if !blackened.is_empty() => (None, Some(HEXLOWER.encode(&body.commitment().0))),
+        body if !mask_grounds.is_empty() => (None, Some(HEXLOWER.encode(&body.commitment().0))),
         Body::Kept { salt, .. } => (Some(HEXLOWER.encode(&salt.0)), None),
         Body::Erased(commitment) => (None, Some(HEXLOWER.encode(&commitment.0))),
     };
@@ -154,7 +154,7 @@ fn write(entry: &RecordEntry, left: Option<Remainder>, leaf: &Hash, out: &mut Ve
         state: match entry.state {
             _ if erased
                 && header.shard != ShardId::META
-                && header.level >= COMMITMENTS_ALONE
+                && header.level >= COMMITMENTS_ONLY
                 && matches!(header.kind, Kind::Refused | Kind::Claimed | Kind::SlotClaimed | Kind::Deferred) =>
             {
                 "withheld"
@@ -166,7 +166,7 @@ fn write(entry: &RecordEntry, left: Option<Remainder>, leaf: &Hash, out: &mut Ve
             ContentState::Erased | ContentState::Expired => "erased",
         },
         changed_by_seq: (entry.changed_by > 0).then_some(entry.changed_by),
-        blackened: &blackened,
+        blackened: &mask_grounds,
         content: content.iter().flat_map(|content| content.named()).collect(),
         content_hex: (content.is_none() && !bytes.is_empty()).then(|| HEXLOWER.encode(&bytes)),
         content_text: content_text(header, &bytes),
@@ -205,7 +205,7 @@ pub fn content_text(header: &Header, content: &[u8]) -> Vec<String> {
             | SocialAction::AddEmoji { name, .. }
             | SocialAction::RemoveEmoji { name },
         ))) => vec![name],
-        Some(MetaAction::Book(BookAction::AskContact { name, reason, .. })) => vec![name, reason],
+        Some(MetaAction::Policy(PolicyAction::RequestContact { name, reason, .. })) => vec![name, reason],
         _ => Vec::new(),
     };
     texts.retain(|text| !text.is_empty());

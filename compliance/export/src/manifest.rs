@@ -10,9 +10,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::error::{ErrorContext, ExportError, Result};
 use crate::folder::Folder;
-use crate::members::{Members, Spell, Step};
+use crate::members::{Members, MembershipPeriod, Step};
 use crate::production::{Numbers, Remark, Title};
-use crate::{lines_of, sums};
+use crate::{shard_file_name, sums};
 
 pub(crate) const NAME: &str = "manifest.json";
 
@@ -23,7 +23,7 @@ pub const RELEASE: &str = env!("CARGO_PKG_VERSION");
 pub const LAYOUT: u32 = 1;
 
 /// Identifies message lines. They are the majority, and never change a room's membership.
-const SAYS_SOMETHING: &str = "\"kind\":\"message\"";
+const MESSAGE_KIND: &str = "\"kind\":\"message\"";
 
 /// The contents of an export, as counted from its files.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -48,7 +48,7 @@ pub struct Manifest {
     pub last_seqs: BTreeMap<String, u64>,
     /// The membership periods of each room.
     #[serde(default)]
-    pub members: BTreeMap<String, Vec<Spell>>,
+    pub members: BTreeMap<String, Vec<MembershipPeriod>>,
     /// The titles of rooms whose first entries are not in the export.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub titles: BTreeMap<String, Title>,
@@ -132,10 +132,10 @@ impl Manifest {
     fn begin_with(
         folder: &Path,
         cluster: &str,
-        chosen: (BTreeSet<String>, Option<String>, Option<String>),
+        selection: (BTreeSet<String>, Option<String>, Option<String>),
     ) -> Result<Self> {
         fs::create_dir_all(folder).doing(|| format!("cannot create {}", folder.display()))?;
-        let (rooms, person, collection) = chosen;
+        let (rooms, person, collection) = selection;
         let wanted = Self {
             cluster: cluster.to_owned(),
             rooms,
@@ -150,9 +150,9 @@ impl Manifest {
                 let path = folder.join(NAME);
                 let found: Self =
                     serde_json::from_slice(&text).doing(|| format!("{} is not a valid manifest", path.display()))?;
-                let chosen =
+                let selection =
                     |of: &Self| (of.cluster.clone(), of.rooms.clone(), of.person.clone(), of.collection.clone());
-                if chosen(&found) != chosen(&wanted) {
+                if selection(&found) != selection(&wanted) {
                     let what = "contains an export of a different cluster or selection; choose another folder";
                     return Err(ExportError::Refused(format!("{} {what}", folder.display())));
                 }
@@ -184,9 +184,9 @@ impl Manifest {
     pub fn finish<'a>(self, folder: impl Into<Folder<'a>>, proved: &BTreeSet<ShardId>) -> Result<Self> {
         let folder = folder.into();
         let (proved, sums) = (proved.iter().map(ToString::to_string).collect(), sums::write(folder)?);
-        let whole = Self { complete: true, proved, sums, ..self };
-        whole.write(folder)?;
-        Ok(whole)
+        let finished = Self { complete: true, proved, sums, ..self };
+        finished.write(folder)?;
+        Ok(finished)
     }
 
     /// Returns the manifest with its counts computed from the files.
@@ -211,7 +211,7 @@ impl Manifest {
                     let what = format!("room {room}: {missing} of {last} entries are missing");
                     return Err(ExportError::Refused(what));
                 }
-                self.members.insert(room.clone(), members.into_spells());
+                self.members.insert(room.clone(), members.into_periods());
             }
             self.last_seqs.insert(room, last);
         }
@@ -230,14 +230,14 @@ impl Manifest {
         read_to: u64,
         rooms: &mut BTreeMap<String, RoomCounts>,
     ) -> Result<u64> {
-        let name = lines_of(shard);
-        let (path, mut lines, mut next) = (folder.shown(&name), 0, 0);
+        let name = shard_file_name(shard);
+        let (path, mut lines, mut next) = (folder.display_path(&name), 0, 0);
         for line in folder.lines(&name)? {
             let line = line?;
             let number = lines + 1;
             let damaged = || format!("line {number} of {path} is damaged; move the file away and retry");
             let Line { index, room, seq, kind, target_seq } = serde_json::from_str(&line).doing(damaged)?;
-            let fits = if self.is_whole() { index == next } else { index >= next };
+            let fits = if self.is_full_export() { index == next } else { index >= next };
             if !fits {
                 let what = format!("{path}: found entry {index}, but expected entry {next}");
                 return Err(ExportError::Refused(format!("{what}; move the file away and retry")));
@@ -249,7 +249,7 @@ impl Manifest {
                 // as missing.
                 let lost = target_seq.filter(|_| kind == Kind::RoomRestored.name()).map_or(0, |kept| seq - kept - 1);
                 (counted.entries, counted.last) = (counted.entries + 1 + lost, seq.max(counted.last));
-                if !line.contains(SAYS_SOMETHING) {
+                if !line.contains(MESSAGE_KIND) {
                     let mut step: Step = serde_json::from_str(&line).doing(damaged)?;
                     if self.layout == 0 {
                         // Layout 0 lists no later readers in public rooms or branches.
@@ -258,11 +258,11 @@ impl Manifest {
                             step.rule = 0;
                         }
                     }
-                    counted.members.take(&step);
+                    counted.members.apply(&step);
                 }
             }
         }
-        if self.is_whole() && next < read_to {
+        if self.is_full_export() && next < read_to {
             let what = format!("{path} ends at entry {next} of {read_to}");
             return Err(ExportError::Refused(what));
         }
@@ -270,7 +270,7 @@ impl Manifest {
     }
 
     /// Whether this is a full export, with all entries of all kinds.
-    pub fn is_whole(&self) -> bool {
+    pub fn is_full_export(&self) -> bool {
         self.rooms.is_empty() && self.has_whole_rooms()
     }
 
@@ -282,11 +282,11 @@ impl Manifest {
     fn write(&self, folder: Folder<'_>) -> Result<()> {
         let text = serde_json::to_vec_pretty(self)?;
         let Folder::Disk(folder) = folder else { return folder.put(NAME, &text) };
-        let (path, fresh) = (folder.join(NAME), folder.join("manifest.new"));
-        let mut file = File::create(&fresh).doing(|| format!("cannot create {}", fresh.display()))?;
+        let (path, temporary) = (folder.join(NAME), folder.join("manifest.new"));
+        let mut file = File::create(&temporary).doing(|| format!("cannot create {}", temporary.display()))?;
         file.write_all(&text)?;
         file.sync_all()?;
-        fs::rename(&fresh, &path)?;
+        fs::rename(&temporary, &path)?;
         Ok(File::open(folder)?.sync_all()?)
     }
 }
@@ -294,7 +294,7 @@ impl Manifest {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::file_of;
+    use crate::shard_file_path;
 
     const CLUSTER: &str = "00000000000000000000000000000009";
 
@@ -307,14 +307,14 @@ mod tests {
         let ends = BTreeMap::from([(shard, 3)]);
         let complete = |text: &str| {
             let begun = Manifest::begin(folder, CLUSTER, &BTreeSet::new(), None).unwrap();
-            fs::write(file_of(folder, shard), text).unwrap();
+            fs::write(shard_file_path(folder, shard), text).unwrap();
             let counted = begun.counted(folder, &ends);
             counted.and_then(|counted| counted.finish(folder, &BTreeSet::new())).map_err(|error| error.to_string())
         };
         let line = |index, seq| format!("{{\"index\":{index},\"room\":\"r\",\"seq\":{seq},\"kind\":\"message\"}}\n");
-        let whole = complete(&(line(0, 1) + "{\"index\":1}\n" + &line(2, 2))).unwrap();
-        assert!(whole.complete && whole.last_seqs == BTreeMap::from([("r".to_owned(), 2)]));
-        assert_eq!(whole.shards[&shard.to_string()], Part { read_to: 3, lines: 3 });
+        let finished = complete(&(line(0, 1) + "{\"index\":1}\n" + &line(2, 2))).unwrap();
+        assert!(finished.complete && finished.last_seqs == BTreeMap::from([("r".to_owned(), 2)]));
+        assert_eq!(finished.shards[&shard.to_string()], Part { read_to: 3, lines: 3 });
         let why = |text: String| complete(&text).unwrap_err();
         assert!(why(line(0, 1) + &line(2, 2)).contains("found entry 2, but expected entry 1"));
         assert!(why(line(0, 1)).contains("ends at entry 1 of 3"));

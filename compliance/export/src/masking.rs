@@ -13,10 +13,10 @@ use unicode_normalization::char::{canonical_combining_class, decompose_canonical
 use crate::mask_table::{self, Row, SEPARATORS};
 
 /// The maximum length of a ground in bytes. It is short because it also appears in file names.
-const LONGEST: usize = 80;
+const MAX_GROUND_BYTES: usize = 80;
 
 /// The maximum number of unmasked occurrences of masked passages to list.
-const NAMED: usize = 10;
+const MAX_LISTED: usize = 10;
 
 /// The part of a message that is masked.
 enum Extent {
@@ -27,27 +27,27 @@ enum Extent {
 }
 
 struct Passage {
-    what: Extent,
+    extent: Extent,
     ground: String,
 }
 
 /// The passages to mask, by room and seq.
-pub struct Blackened(BTreeMap<(RoomId, u64), Vec<Passage>>);
+pub struct Masks(BTreeMap<(RoomId, u64), Vec<Passage>>);
 
 /// An entry's content after masking.
-pub struct Remainder {
+pub struct MaskedContent {
     pub content: Content,
     /// The grounds on which the masked parts are withheld.
     pub grounds: Vec<String>,
 }
 
-impl Blackened {
+impl Masks {
     /// Parses a CSV mask table, and checks it against `entries`.
     ///
     /// # Errors
     /// Fails if a row is invalid or does not match the entries. The message names the row, and explains how to correct
     /// it.
-    pub fn of_text(text: &str, entries: &[&RecordEntry]) -> Result<Self, String> {
+    pub fn from_csv(text: &str, entries: &[&RecordEntry]) -> Result<Self, String> {
         let mut found = Self(BTreeMap::new());
         for row in mask_table::parse(text)? {
             let (message, passage) = passage(&row, entries).map_err(|error| format!("row {}: {error}", row.number))?;
@@ -57,16 +57,16 @@ impl Blackened {
     }
 
     /// Returns the entry's masked content, or `None` if nothing in it is masked.
-    pub fn left(&self, entry: &RecordEntry) -> Option<Remainder> {
+    pub fn apply(&self, entry: &RecordEntry) -> Option<MaskedContent> {
         let passages = self.0.get(&message_of(&entry.header)?)?;
-        let (mut content, mut grounds) = (said(entry)?, BTreeSet::new());
+        let (mut content, mut grounds) = (content_of(entry)?, BTreeSet::new());
         let Content { text, name, topic, reason, reaction, .. } = &mut content;
         for text in [text, name, topic, reason, reaction].into_iter().flatten() {
-            *text = marked(text, passages, &mut grounds);
+            *text = mask_text(text, passages, &mut grounds);
         }
         let mut files = content.attached();
-        for (file, place) in files.iter_mut().zip(1..) {
-            black_out(file, place, passages, &mut grounds);
+        for (file, position) in files.iter_mut().zip(1..) {
+            mask_file(file, position, passages, &mut grounds);
         }
         // A picture cannot be masked in part, and may show the masked passage.
         if content.picture.take().is_some() {
@@ -78,23 +78,23 @@ impl Blackened {
         content.files = (!files.is_empty()).then(|| files_text(&files));
         // Mentions could reveal a masked name.
         (content.mentions, content.groups) = (None, None);
-        Some(Remainder { content, grounds: grounds.into_iter().collect() })
+        Some(MaskedContent { content, grounds: grounds.into_iter().collect() })
     }
 
     /// Masks a room's title wherever it repeats a masked part of an entry that named the room.
     pub(crate) fn title(&self, room: &str, title: &str, entries: &[&RecordEntry]) -> String {
         let mut parts = Vec::new();
         for entry in entries.iter().filter(|entry| entry.header.kind.is_label()) {
-            let Some(Content { name: Some(name), branch, .. }) = said(entry) else { continue };
+            let Some(Content { name: Some(name), branch, .. }) = content_of(entry) else { continue };
             if branch.or_else(|| entry.header.room.map(|id| id.to_string())).as_deref() != Some(room) {
                 continue;
             }
-            for Passage { what, ground } in self.passages(entry) {
-                let part = if let Extent::Text(part) = what { part } else { &name };
-                parts.push(Passage { what: Extent::Text(part.clone()), ground: ground.clone() });
+            for Passage { extent, ground } in self.passages(entry) {
+                let part = if let Extent::Text(part) = extent { part } else { &name };
+                parts.push(Passage { extent: Extent::Text(part.clone()), ground: ground.clone() });
             }
         }
-        marked(title, &parts, &mut BTreeSet::new())
+        mask_text(title, &parts, &mut BTreeSet::new())
     }
 
     fn passages(&self, entry: &RecordEntry) -> &[Passage] {
@@ -102,9 +102,13 @@ impl Blackened {
     }
 
     /// Lists where masked passages still appear unmasked, ignoring case: in other messages, or in `names`.
-    pub fn elsewhere<'a>(&self, entries: &[&RecordEntry], names: impl Iterator<Item = &'a str>) -> Option<String> {
+    pub fn unmasked_occurrences<'a>(
+        &self,
+        entries: &[&RecordEntry],
+        names: impl Iterator<Item = &'a str>,
+    ) -> Option<String> {
         let fold = |text: &str| normalised(&text.to_lowercase()).into_iter().map(|(c, _)| c).collect::<String>();
-        let texts = self.0.values().flatten().filter_map(|passage| match &passage.what {
+        let texts = self.0.values().flatten().filter_map(|passage| match &passage.extent {
             Extent::Text(text) | Extent::File(_, text) => Some(fold(text)),
             Extent::All => None,
         });
@@ -113,8 +117,8 @@ impl Blackened {
         // An entirely masked text may be as short as "ok", so only exact copies count.
         let mut entire = BTreeSet::<String>::new();
         for entry in entries {
-            if self.passages(entry).iter().any(|passage| matches!(passage.what, Extent::All)) {
-                entire.extend(said(entry).iter().flat_map(texts_of).map(|text| fold(&text)));
+            if self.passages(entry).iter().any(|passage| matches!(passage.extent, Extent::All)) {
+                entire.extend(content_of(entry).iter().flat_map(texts_of).map(|text| fold(&text)));
             }
         }
         let has = |candidate: &str| {
@@ -123,16 +127,17 @@ impl Blackened {
         };
         let mut places = Vec::new();
         for entry in entries {
-            let left = self.left(entry).map(|left| left.content).or_else(|| said(entry)).unwrap_or_default();
-            if texts_of(&left).iter().any(|text| has(text))
+            let remaining =
+                self.apply(entry).map(|remaining| remaining.content).or_else(|| content_of(entry)).unwrap_or_default();
+            if texts_of(&remaining).iter().any(|text| has(text))
                 && let Some((room, seq)) = entry.header.room.zip(entry.header.seq)
             {
                 places.push(format!("seq {seq} of room {room}"));
             }
         }
         places.extend(names.filter(|name| has(name)).map(|name| format!("the name {name:?}")));
-        let more = places.len().saturating_sub(NAMED);
-        places.truncate(NAMED);
+        let more = places.len().saturating_sub(MAX_LISTED);
+        places.truncate(MAX_LISTED);
         let more = if more > 0 { format!("\n  and {more} more") } else { String::new() };
         (!places.is_empty()).then(|| format!("{}{more}", places.join("\n  ")))
     }
@@ -158,7 +163,7 @@ fn message_of(header: &Header) -> Option<(RoomId, u64)> {
 }
 
 /// Decodes an entry's content, unless it was erased.
-fn said(entry: &RecordEntry) -> Option<Content> {
+fn content_of(entry: &RecordEntry) -> Option<Content> {
     Content::decode(&entry.content()?).ok()
 }
 
@@ -169,8 +174,10 @@ fn passage(row: &Row, entries: &[&RecordEntry]) -> Result<((RoomId, u64), Passag
         (Ok(room), Ok(seq)) => (room, seq),
         _ => return Err(format!("{room:?} and {seq:?} are not a room id and a seq: copy them from an export")),
     };
-    if ground.is_empty() || ground.len() > LONGEST || ground.chars().any(char::is_control) {
-        return Err(format!("`ground` must give the reason for masking, in one line of at most {LONGEST} bytes"));
+    if ground.is_empty() || ground.len() > MAX_GROUND_BYTES || ground.chars().any(char::is_control) {
+        return Err(format!(
+            "`ground` must give the reason for masking, in one line of at most {MAX_GROUND_BYTES} bytes"
+        ));
     }
     let of = entries.iter().find(|entry| entry.header.room.zip(entry.header.seq) == Some(place));
     let of = of.ok_or_else(|| {
@@ -178,12 +185,12 @@ fn passage(row: &Row, entries: &[&RecordEntry]) -> Result<((RoomId, u64), Passag
     })?;
     let message = message_of(&of.header);
     let versions: Vec<Content> =
-        entries.iter().filter(|entry| message_of(&entry.header) == message).filter_map(|it| said(it)).collect();
+        entries.iter().filter(|entry| message_of(&entry.header) == message).filter_map(|it| content_of(it)).collect();
     let texts: Vec<String> = versions.iter().flat_map(texts_of).collect();
     let message = message.filter(|_| !texts.is_empty()).ok_or_else(|| {
         format!("entry {seq} of room {room} has no content that can be masked: correct the seq, or remove the row")
     })?;
-    let what = match (text.as_str(), file.as_str()) {
+    let extent = match (text.as_str(), file.as_str()) {
         ("", "") => Extent::All,
         (text, "") => {
             if texts.iter().all(|within| occurrences(within, text).is_empty()) {
@@ -208,7 +215,7 @@ fn passage(row: &Row, entries: &[&RecordEntry]) -> Result<((RoomId, u64), Passag
             return Err(format!("both `passage` and `file` are filled: {advice}"));
         }
     };
-    Ok((message, Passage { what, ground: ground.clone() }))
+    Ok((message, Passage { extent, ground: ground.clone() }))
 }
 
 /// Removes the `.0` that some spreadsheet programs add to integers. `1.000` is kept, because it may mean a thousand.
@@ -270,15 +277,15 @@ fn exact_occurrences(text: &[(char, Range<usize>)], passage: &[(char, Range<usiz
     (0..text.len()).filter_map(match_at).collect()
 }
 
-fn mark(grounds: &BTreeSet<&str>) -> String {
+fn marker(grounds: &BTreeSet<&str>) -> String {
     format!("[masked: {}]", Vec::from_iter(grounds.iter().copied()).join(", "))
 }
 
 /// Replaces each passage in `text` with a marker, and adds the grounds used to `grounds`.
-fn marked(text: &str, passages: &[Passage], grounds: &mut BTreeSet<String>) -> String {
+fn mask_text(text: &str, passages: &[Passage], grounds: &mut BTreeSet<String>) -> String {
     let mut found: Vec<(Range<usize>, BTreeSet<&str>)> = Vec::new();
-    for Passage { what, ground } in passages {
-        let places = match what {
+    for Passage { extent, ground } in passages {
+        let places = match extent {
             Extent::All if !text.is_empty() => std::iter::once(0..text.len()).collect(),
             Extent::Text(part) => occurrences(text, part),
             // The text of a message that has only files lists their names, one per line.
@@ -292,43 +299,43 @@ fn marked(text: &str, passages: &[Passage], grounds: &mut BTreeSet<String>) -> S
             }
             Extent::All => Vec::new(),
         };
-        found.extend(places.into_iter().map(|place| (place, BTreeSet::from([ground.as_str()]))));
+        found.extend(places.into_iter().map(|range| (range, BTreeSet::from([ground.as_str()]))));
     }
-    found.sort_by_key(|(place, _)| (place.start, place.end));
+    found.sort_by_key(|(range, _)| (range.start, range.end));
     // Overlapping passages share one marker.
     let mut marks: Vec<(Range<usize>, BTreeSet<&str>)> = Vec::new();
-    for (place, why) in found {
+    for (range, why) in found {
         match marks.last_mut() {
-            Some((last, all)) if place.start < last.end => {
-                last.end = last.end.max(place.end);
+            Some((last, all)) if range.start < last.end => {
+                last.end = last.end.max(range.end);
                 all.extend(why);
             }
-            _ => marks.push((place, why)),
+            _ => marks.push((range, why)),
         }
     }
     let (mut out, mut at) = (String::new(), 0);
-    for (place, why) in marks {
-        out += &text[at..place.start];
-        out += &mark(&why);
-        at = place.end;
+    for (range, why) in marks {
+        out += &text[at..range.start];
+        out += &marker(&why);
+        at = range.end;
         grounds.extend(why.into_iter().map(str::to_owned));
     }
     out + &text[at..]
 }
 
 /// Masks an attachment's metadata. If the entire file is masked, only the fact that it existed remains.
-fn black_out(file: &mut File, place: usize, passages: &[Passage], grounds: &mut BTreeSet<String>) {
-    let all = passages.iter().filter(|passage| match passage.what {
+fn mask_file(file: &mut File, position: usize, passages: &[Passage], grounds: &mut BTreeSet<String>) {
+    let all = passages.iter().filter(|passage| match passage.extent {
         Extent::All => true,
-        Extent::File(at, _) => at == place,
+        Extent::File(at, _) => at == position,
         Extent::Text(_) => false,
     });
     let why: BTreeSet<&str> = all.map(|passage| passage.ground.as_str()).collect();
     if why.is_empty() {
-        file.name = marked(&file.name, passages, grounds);
+        file.name = mask_text(&file.name, passages, grounds);
     } else {
         (file.key, file.sha256, file.bytes) = (FileKey::default(), [0; 32], 0);
-        (file.media_type, file.name) = ("application/octet-stream".to_owned(), mark(&why));
+        (file.media_type, file.name) = ("application/octet-stream".to_owned(), marker(&why));
         grounds.extend(why.into_iter().map(str::to_owned));
     }
     if !is_name(&file.name) {
@@ -337,7 +344,7 @@ fn black_out(file: &mut File, place: usize, passages: &[Passage], grounds: &mut 
 }
 
 /// Whether an attachment is entirely masked.
-pub fn is_black(file: &File) -> bool {
+pub fn is_masked(file: &File) -> bool {
     file.key == FileKey::default()
 }
 

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use hansard_domain::RuleId;
-use hansard_domain::level::{OWN_WISH, SECOND_PEOPLE};
+use hansard_domain::level::{REJOIN_CONSENT, TWO_PERSON_RULE};
 use serde::{Deserialize, Serialize};
 
 /// One period of a user's membership in a room.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(expecting = "struct Spell")] // The name used in error messages about a damaged manifest.
-pub struct Spell {
+pub struct MembershipPeriod {
     /// The user's id.
     pub person: String,
     /// The user's last role in this period.
@@ -27,9 +27,9 @@ pub struct Spell {
     pub reads_from_seq: Option<u64>,
 }
 
-impl Spell {
+impl MembershipPeriod {
     /// Whether the user was a member at `seq`.
-    pub fn has(&self, seq: u64) -> bool {
+    pub fn contains(&self, seq: u64) -> bool {
         self.from_seq <= seq && self.to_seq.is_none_or(|to| seq < to)
     }
 }
@@ -54,7 +54,7 @@ pub struct Step {
 impl Step {
     /// Whether the policy hides the room's earlier messages from the user who joins with this entry.
     fn hides_earlier(&self) -> bool {
-        self.level >= SECOND_PEOPLE
+        self.level >= TWO_PERSON_RULE
             && [RuleId::ContactsTalk, RuleId::SeenFromNow].map(RuleId::number).contains(&self.rule)
     }
 }
@@ -62,7 +62,7 @@ impl Step {
 /// Tracks a room's membership, entry by entry.
 #[derive(Debug, Default)]
 pub struct Members {
-    spells: Vec<Spell>,
+    periods: Vec<MembershipPeriod>,
     /// For each user, the index of their latest period, and whether they left voluntarily. An invitation does not
     /// re-add a user who did.
     newest: BTreeMap<String, (usize, bool)>,
@@ -76,7 +76,7 @@ pub struct Members {
 
 impl Members {
     /// Applies the room's next entry.
-    pub fn take(&mut self, step: &Step) {
+    pub fn apply(&mut self, step: &Step) {
         let role = step.role.as_deref();
         match step.kind.as_str() {
             "room_created" => {
@@ -89,8 +89,9 @@ impl Members {
             "joined" => self.enter(&step.actor, role.unwrap_or("member"), step),
             "invited" => {
                 let Some(person) = &step.person else { return };
-                let asked = step.level >= OWN_WISH && self.newest.get(person).is_some_and(|(_, left)| *left);
-                if !asked {
+                let must_rejoin =
+                    step.level >= REJOIN_CONSENT && self.newest.get(person).is_some_and(|(_, left)| *left);
+                if !must_rejoin {
                     self.enter(person, role.unwrap_or("member"), step);
                 }
             }
@@ -99,13 +100,13 @@ impl Members {
             "role" | "owner_named" => {
                 let place = step.person.as_ref().and_then(|person| self.newest.get(person));
                 if let Some((at, _)) = place {
-                    self.spells[*at].role = role.unwrap_or("owner").to_owned();
+                    self.periods[*at].role = role.unwrap_or("owner").to_owned();
                 }
             }
             // Only owners can rename a room, and a user who names a group DM becomes its owner.
             "renamed" => {
                 if let Some((at, _)) = self.newest.get(&step.actor) {
-                    "owner".clone_into(&mut self.spells[*at].role);
+                    "owner".clone_into(&mut self.periods[*at].role);
                 }
             }
             "made_private" => {
@@ -118,28 +119,28 @@ impl Members {
     }
 
     /// Returns all periods, in the order in which they began.
-    pub fn into_spells(mut self) -> Vec<Spell> {
+    pub fn into_periods(mut self) -> Vec<MembershipPeriod> {
         if self.is_public {
             self.open_history();
         }
-        self.spells
+        self.periods
     }
 
     /// Records that the members so far joined a public room, and could read its entire history.
     fn open_history(&mut self) {
-        self.unrestricted.iter().for_each(|at| self.spells[*at].reads_from_seq = Some(1));
+        self.unrestricted.iter().for_each(|at| self.periods[*at].reads_from_seq = Some(1));
     }
 
     fn enter(&mut self, person: &str, role: &str, step: &Step) {
-        if self.newest.get(person).is_some_and(|(at, _)| self.spells[*at].to_seq.is_none()) {
+        if self.newest.get(person).is_some_and(|(at, _)| self.periods[*at].to_seq.is_none()) {
             return;
         }
-        self.newest.insert(person.to_owned(), (self.spells.len(), false));
+        self.newest.insert(person.to_owned(), (self.periods.len(), false));
         if step.seq > 1 && !step.hides_earlier() {
-            self.unrestricted.push(self.spells.len());
+            self.unrestricted.push(self.periods.len());
         }
         let in_branch = (step.seq > 1 && step.rule == RuleId::MembersBranch.number()).then_some(1);
-        self.spells.push(Spell {
+        self.periods.push(MembershipPeriod {
             person: person.to_owned(),
             role: role.to_owned(),
             from_seq: step.seq,
@@ -152,9 +153,9 @@ impl Members {
 
     fn end(&mut self, person: &str, left: bool, step: &Step) {
         let Some((at, has_left)) = self.newest.get_mut(person) else { return };
-        let spell = &mut self.spells[*at];
-        if spell.to_seq.is_none() {
-            (spell.to_seq, spell.to) = (Some(step.seq), Some(step.time.clone()));
+        let period = &mut self.periods[*at];
+        if period.to_seq.is_none() {
+            (period.to_seq, period.to) = (Some(step.seq), Some(step.time.clone()));
             *has_left = left;
         }
     }
@@ -166,22 +167,22 @@ mod tests {
 
     #[test]
     fn joiners_of_public_or_shared_rooms_read_earlier_history() {
-        let (mut members, walled) = (Members::default(), RuleId::SeenFromNow.number());
+        let (mut members, restricted) = (Members::default(), RuleId::SeenFromNow.number());
         let steps = [
             ("room_created", "ann", 0),
             ("joined", "public", 0),
-            ("joined", "restricted", walled),
+            ("joined", "restricted", restricted),
             ("made_private", "ann", 0),
             ("joined", "private", 0),
             ("history_shared", "ann", 0),
             ("joined", "shared", RuleId::ReadsSharedHistory.number()),
-            ("joined", "also restricted", walled),
+            ("joined", "also restricted", restricted),
             ("history_unshared", "ann", 0),
             ("joined", "unshared", 0),
             ("joined", "branch", RuleId::MembersBranch.number()),
         ];
         for ((kind, actor, rule), seq) in steps.into_iter().zip(1..) {
-            members.take(&Step {
+            members.apply(&Step {
                 seq,
                 kind: kind.into(),
                 actor: actor.into(),
@@ -191,7 +192,8 @@ mod tests {
                 ..Step::default()
             });
         }
-        let readers = members.into_spells().into_iter().filter_map(|spell| Some((spell.person, spell.reads_from_seq?)));
+        let readers =
+            members.into_periods().into_iter().filter_map(|period| Some((period.person, period.reads_from_seq?)));
         assert_eq!(readers.collect::<Vec<_>>(), [("public".into(), 1), ("shared".into(), 2), ("branch".into(), 1)]);
     }
 
@@ -210,7 +212,7 @@ mod tests {
             ("invited", "ann", Some("bob"), Some("member")),
         ];
         for ((kind, actor, person, role), seq) in steps.into_iter().zip(1..) {
-            members.take(&Step {
+            members.apply(&Step {
                 seq,
                 kind: kind.to_owned(),
                 time: format!("t{seq}"),
@@ -223,14 +225,14 @@ mod tests {
                 visibility: None,
             });
         }
-        let spells = members.into_spells();
-        let told: Vec<_> = spells.iter().map(|s| (&*s.person, &*s.role, s.from_seq, s.to_seq)).collect();
-        let wanted = [
+        let periods = members.into_periods();
+        let actual: Vec<_> = periods.iter().map(|s| (&*s.person, &*s.role, s.from_seq, s.to_seq)).collect();
+        let expected = [
             ("ann", "owner", 1, None),
             ("bob", "guest", 2, Some(5)),
             ("bob", "member", 7, Some(8)),
             ("bob", "member", 9, None),
         ];
-        assert_eq!(told, wanted);
+        assert_eq!(actual, expected);
     }
 }

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use crate::error::{ErrorContext, Result};
 use crate::folder::Folder;
 use crate::line::time;
-use crate::lines_of;
+use crate::shard_file_name;
 
 pub const NAME: &str = "people.json";
 
@@ -25,7 +25,7 @@ const WORKERS: [&str; 6] = ["digest", "export", "files", "scan", "search", "watc
 /// A user's name and addresses, valid from the time `from`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(expecting = "struct Called")] // The name used in error messages about a damaged file.
-pub struct Called {
+pub struct NameRecord {
     from: String,
     #[serde(default, skip_serializing_if = "String::is_empty")]
     name: String,
@@ -38,7 +38,7 @@ pub struct Called {
 
 /// The name history of each user by id, oldest first.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct People(BTreeMap<String, Vec<Called>>);
+pub struct People(BTreeMap<String, Vec<NameRecord>>);
 
 impl People {
     /// Reads an export's `people.json`. Returns `None` for exports of earlier releases, which have none.
@@ -54,13 +54,13 @@ impl People {
     }
 
     /// Adds a user's current details and name history. Each name comes with the time from which it applied.
-    pub(crate) fn learn(&mut self, person: v1::Person, mut names: Vec<(i64, String)>) {
+    pub(crate) fn add_user(&mut self, person: v1::Person, mut names: Vec<(i64, String)>) {
         let v1::Person { id, name, email, subject, .. } = person;
         names.dedup_by(|later, earlier| later.1 == earlier.1);
-        let called = |from, name| Called { from, name, email: email.clone(), subject: subject.clone() };
+        let record = |from, name| NameRecord { from, name, email: email.clone(), subject: subject.clone() };
         let all = match names.is_empty() {
-            true => vec![called(String::new(), name)],
-            false => names.into_iter().map(|(from_us, name)| called(time(from_us), name)).collect(),
+            true => vec![record(String::new(), name)],
+            false => names.into_iter().map(|(from_us, name)| record(time(from_us), name)).collect(),
         };
         self.0.insert(id, all);
     }
@@ -71,28 +71,28 @@ impl People {
     }
 
     /// Returns a field's value at `time`. If it had no value yet, returns its first value.
-    fn then(&self, person: &str, time: &str, what: fn(&Called) -> &str) -> Option<&str> {
-        let mut known = self.0.get(person)?.iter().filter(|called| !what(called).is_empty()).peekable();
+    fn field_at(&self, person: &str, time: &str, field: fn(&NameRecord) -> &str) -> Option<&str> {
+        let mut known = self.0.get(person)?.iter().filter(|record| !field(record).is_empty()).peekable();
         let first = known.peek().copied();
-        known.take_while(|called| *called.from <= *time).last().or(first).map(what)
+        known.take_while(|record| *record.from <= *time).last().or(first).map(field)
     }
 
     /// Returns a user's display name at `time`, falling back to the sign-in name and then to the id.
     pub fn name(&self, person: &str, time: &str) -> String {
-        let name = self.then(person, time, |called| &called.name);
-        name.or_else(|| self.then(person, time, |called| &called.subject)).unwrap_or(person).to_owned()
+        let name = self.field_at(person, time, |record| &record.name);
+        name.or_else(|| self.field_at(person, time, |record| &record.subject)).unwrap_or(person).to_owned()
     }
 
     /// Returns a user's e-mail address at `time`, if it is known and safe to use in a header.
     pub fn email(&self, person: &str, time: &str) -> Option<&str> {
-        let email = self.then(person, time, |called| &called.email)?;
+        let email = self.field_at(person, time, |record| &record.email)?;
         let fits = |c: char| c.is_ascii_alphanumeric() || "@.-_+".contains(c);
         (email.matches('@').count() == 1 && email.chars().all(fits)).then_some(email)
     }
 
     /// Returns all current and former names, e-mail addresses and sign-in names.
     pub(crate) fn texts(&self) -> impl Iterator<Item = &String> {
-        self.0.values().flatten().flat_map(|called| [&called.name, &called.email, &called.subject])
+        self.0.values().flatten().flat_map(|record| [&record.name, &record.email, &record.subject])
     }
 
     /// Returns each user's latest name.
@@ -104,13 +104,13 @@ impl People {
 /// The user directory, built up from the entries of `meta`.
 #[derive(Debug, Default)]
 pub struct Directory {
-    called: BTreeMap<PersonId, Vec<Called>>,
+    names: BTreeMap<PersonId, Vec<NameRecord>>,
     accounts: HashMap<PersonId, (String, Attributes)>,
     subjects: HashMap<(String, String), PersonId>,
     /// Maps each invitation that was made for an existing user to that user.
     invited: HashMap<CredentialId, PersonId>,
     /// Maps an alternative id in the audit log to the user it stands for.
-    others: BTreeMap<PersonId, PersonId>,
+    aliases: BTreeMap<PersonId, PersonId>,
     /// The bots that each user owns or has owned.
     bots: HashMap<PersonId, Vec<PersonId>>,
 }
@@ -134,7 +134,7 @@ impl Directory {
                 // Entries of feature levels 1 and 2 contain a newly generated id even for an existing user, who keeps
                 // their original id.
                 let holder = *self.subjects.entry((issuer, subject.clone())).or_insert(person);
-                self.same(person, holder);
+                self.add_alias(person, holder);
                 self.change(holder, Some(&subject), &attributes, time_us);
             }
             AccountAction::ChangeAccount { person, changes, .. } => self.change(person, None, &changes, time_us),
@@ -143,7 +143,7 @@ impl Directory {
             }
             AccountAction::AcceptInvitation { invitation, person, attributes, .. } => {
                 match self.invited.get(&invitation) {
-                    Some(guest) => self.same(person, *guest),
+                    Some(guest) => self.add_alias(person, *guest),
                     None => self.change(person, None, &attributes, time_us),
                 }
             }
@@ -152,16 +152,16 @@ impl Directory {
                 if let Some(other) = before.filter(|other| *other != person) {
                     let theirs = self.accounts.get(&other).map(|(_, account)| account.clone()).unwrap_or_default();
                     self.change(person, None, &theirs, time_us);
-                    self.same(other, person);
+                    self.add_alias(other, person);
                 }
             }
             _ => {}
         }
     }
 
-    fn same(&mut self, other: PersonId, person: PersonId) {
+    fn add_alias(&mut self, other: PersonId, person: PersonId) {
         if other != person {
-            self.others.insert(other, person);
+            self.aliases.insert(other, person);
         }
     }
 
@@ -169,16 +169,16 @@ impl Directory {
         if let Some(owner) = changes.id(Attribute::Owner) {
             self.add_bot(owner, person);
         }
-        let (signs_in, account) = self.accounts.entry(person).or_default();
+        let (sign_in_name, account) = self.accounts.entry(person).or_default();
         if let Some(subject) = subject {
-            subject.clone_into(signs_in);
+            subject.clone_into(sign_in_name);
         }
         *account = account.changed(changes);
         let text = |attribute| account.text(attribute).to_owned();
-        let (name, email, subject) = (text(Attribute::Name), text(Attribute::Email), signs_in.clone());
-        let now = Called { from: time(time_us), name, email, subject };
-        let all = self.called.entry(person).or_default();
-        if all.last().is_none_or(|last| Called { from: now.from.clone(), ..last.clone() } != now) {
+        let (name, email, subject) = (text(Attribute::Name), text(Attribute::Email), sign_in_name.clone());
+        let now = NameRecord { from: time(time_us), name, email, subject };
+        let all = self.names.entry(person).or_default();
+        if all.last().is_none_or(|last| NameRecord { from: now.from.clone(), ..last.clone() } != now) {
             all.push(now);
         }
     }
@@ -199,7 +199,7 @@ impl Directory {
     pub fn ids_of(&self, person: PersonId) -> BTreeSet<PersonId> {
         let mut found = BTreeSet::from([person]);
         loop {
-            let more = self.others.iter().filter(|(other, of)| found.contains(of) && !found.contains(other));
+            let more = self.aliases.iter().filter(|(other, of)| found.contains(of) && !found.contains(other));
             let more: Vec<PersonId> = more.map(|(other, _)| *other).collect();
             if more.is_empty() {
                 return found;
@@ -210,19 +210,19 @@ impl Directory {
 
     /// Resolves an id to its user and account. Returns `None` if the id is not a user's.
     pub fn account(&self, id: PersonId) -> Option<(PersonId, &Attributes)> {
-        let others = std::iter::successors(Some(id), |id| self.others.get(id).copied());
-        let person = others.take(self.others.len() + 1).last()?;
+        let aliases = std::iter::successors(Some(id), |id| self.aliases.get(id).copied());
+        let person = aliases.take(self.aliases.len() + 1).last()?;
         self.accounts.get(&person).map(|(_, account)| (person, account))
     }
 
     /// Returns the name histories of these ids, or of all users if `wanted` is `None`.
     pub fn people(&self, wanted: Option<&BTreeSet<String>>) -> People {
-        let called = |name: String| vec![Called { name, ..Called::default() }];
-        let mut all: BTreeMap<String, Vec<Called>> =
-            self.called.iter().map(|(person, called)| (person.to_string(), called.clone())).collect();
-        all.insert(PersonId::SYSTEM.to_string(), called("Hansard".to_owned()));
-        all.extend(WORKERS.map(|name| (PersonId::of_worker(name).to_string(), called(format!("Hansard ({name})")))));
-        for (other, person) in &self.others {
+        let names = |name: String| vec![NameRecord { name, ..NameRecord::default() }];
+        let mut all: BTreeMap<String, Vec<NameRecord>> =
+            self.names.iter().map(|(person, names)| (person.to_string(), names.clone())).collect();
+        all.insert(PersonId::SYSTEM.to_string(), names("Hansard".to_owned()));
+        all.extend(WORKERS.map(|name| (PersonId::of_worker(name).to_string(), names(format!("Hansard ({name})")))));
+        for (other, person) in &self.aliases {
             let known = all.get(&person.to_string()).cloned().unwrap_or_default();
             all.entry(other.to_string()).or_insert(known);
         }
@@ -247,7 +247,7 @@ pub fn named_in<'a>(folder: impl Into<Folder<'a>>, shards: impl Iterator<Item = 
     }
     let (folder, mut found) = (folder.into(), BTreeSet::new());
     for shard in shards {
-        for line in folder.lines(&lines_of(shard))? {
+        for line in folder.lines(&shard_file_name(shard))? {
             let Ok(Line { actor, person, content }) = serde_json::from_str(&line?) else { continue };
             let mentions = content.mentions.unwrap_or_default();
             let mentioned = mentions.as_bytes().chunks(32).map(|id| String::from_utf8_lossy(id).into_owned());
@@ -268,12 +268,13 @@ mod tests {
     // Promise exports-are-whole.
     #[test]
     fn names_are_resolved_as_of_given_time() {
-        let [erika, drawn] = [1, 2].map(|byte| PersonId::from_bytes([byte; 16]));
+        let [erika, generated] = [1, 2].map(|byte| PersonId::from_bytes([byte; 16]));
         let (issuer, subject) = ("https://id".to_owned(), "91c5e0aa".to_owned());
         let named = |name: &str| Attributes::default().with(Attribute::Name, name);
         let enroll = MetaAction::EnrollPerson { person: erika, issuer: issuer.clone(), subject: subject.clone() };
         // The directory provisions her after her first sign-in, so at feature levels 1 and 2 the entry has another id.
-        let make = AccountAction::MakeAccount { person: drawn, issuer, subject, attributes: named("Erika Mustermann") };
+        let make =
+            AccountAction::MakeAccount { person: generated, issuer, subject, attributes: named("Erika Mustermann") };
         let marry = AccountAction::ChangeAccount { person: erika, revision: 0, changes: named("Erika Musterfrau") };
         let mut directory = Directory::default();
         for (action, second) in [(enroll, 1), (MetaAction::Account(make), 2), (MetaAction::Account(marry), 4)] {
@@ -284,11 +285,7 @@ mod tests {
         let (before, now) = ("Erika Mustermann", "Erika Musterfrau");
         assert_eq!(names, [before, before, before, before, now, now], "the first name also applies to earlier times");
         assert_eq!(people.newest()[&id], now);
-        assert_eq!(
-            directory.ids_of(erika),
-            BTreeSet::from([erika, drawn]),
-            "her ids include the generated id"
-        );
-        assert_eq!(people.name(&drawn.to_string(), &time(9_000_000)), now);
+        assert_eq!(directory.ids_of(erika), BTreeSet::from([erika, generated]), "her ids include the generated id");
+        assert_eq!(people.name(&generated.to_string(), &time(9_000_000)), now);
     }
 }

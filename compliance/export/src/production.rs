@@ -9,12 +9,12 @@ use serde::{Deserialize, Serialize};
 use crate::error::Result;
 use crate::folder::Folder;
 use crate::formats::quoting::note;
-use crate::lines_of;
+use crate::shard_file_name;
 
 /// The minimum number of digits in a production number.
-const DIGITS: usize = 6;
+const MIN_DIGITS: usize = 6;
 /// The maximum length of a production number's prefix.
-const LONGEST: usize = 40;
+const MAX_PREFIX_LEN: usize = 40;
 
 /// The production numbering of an export's entries.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -54,9 +54,9 @@ pub(crate) struct EntryNumbers(HashMap<(String, u64), String>);
 /// Validates a prefix that a user typed. It must be safe for e-mail headers and file names.
 pub fn prefix(text: &str) -> Result<String, String> {
     let fits = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
-    if text.is_empty() || text.len() > LONGEST || !text.chars().all(fits) {
+    if text.is_empty() || text.len() > MAX_PREFIX_LEN || !text.chars().all(fits) {
         return Err(format!(
-            "must consist of 1 to {LONGEST} letters, digits, hyphens, dots or underscores, for example ACME"
+            "must consist of 1 to {MAX_PREFIX_LEN} letters, digits, hyphens, dots or underscores, for example ACME"
         ));
     }
     // A separator is needed to show where the number begins.
@@ -65,7 +65,7 @@ pub fn prefix(text: &str) -> Result<String, String> {
 
 impl Remark {
     /// Formats the note and the tags, each on its own line.
-    pub fn told(&self) -> String {
+    pub fn to_lines(&self) -> String {
         let line = |label: &str, value: &str| match value {
             "" => String::new(),
             value => format!("\n{}", note(&format!("[{label}] {value}"))),
@@ -86,17 +86,17 @@ impl EntryNumbers {
         }
         let mut rooms: BTreeMap<String, (String, Vec<u64>)> = BTreeMap::new();
         for shard in shards {
-            for line in folder.lines(&lines_of(*shard))? {
+            for line in folder.lines(&shard_file_name(*shard))? {
                 let Ok(Line { room, seq, time }) = serde_json::from_str(&line?) else { continue };
                 rooms.entry(room).or_insert_with(|| (time, Vec::new())).1.push(seq);
             }
         }
         let mut rooms: Vec<(String, String, Vec<u64>)> =
-            rooms.into_iter().map(|(room, (begins, seqs))| (begins, room, seqs)).collect();
+            rooms.into_iter().map(|(room, (first_time, seqs))| (first_time, room, seqs)).collect();
         rooms.sort();
         let entries =
             rooms.into_iter().flat_map(|(_, room, seqs)| seqs.into_iter().map(move |seq| (room.clone(), seq)));
-        let number = |number: u64| format!("{}{number:0DIGITS$}", numbers.prefix);
+        let number = |number: u64| format!("{}{number:0MIN_DIGITS$}", numbers.prefix);
         Ok(Self(entries.zip(numbers.first..).map(|(entry, at)| (entry, number(at))).collect()))
     }
 
@@ -112,7 +112,7 @@ impl EntryNumbers {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::file_of;
+    use crate::shard_file_path;
 
     #[test]
     fn entries_are_numbered_room_by_room() {
@@ -121,8 +121,8 @@ mod tests {
             format!("{{\"room\":\"{room}\",\"seq\":{seq},\"time\":\"2026-03-01T10:00:0{second}.000000Z\"}}\n")
         };
         let later = line("a", 4, 3) + "{\"index\":9}\n" + &line("b", 7, 4) + &line("a", 5, 5);
-        std::fs::write(file_of(folder.path(), shards[0]), later).unwrap();
-        std::fs::write(file_of(folder.path(), shards[1]), line("c", 2, 1)).unwrap();
+        std::fs::write(shard_file_path(folder.path(), shards[0]), later).unwrap();
+        std::fs::write(shard_file_path(folder.path(), shards[1]), line("c", 2, 1)).unwrap();
         let numbers = Numbers { prefix: prefix("ACME").unwrap(), first: 101 };
         let numbered = EntryNumbers::read(folder.path().into(), &shards, &numbers).unwrap();
         let found = [("c", 2), ("a", 4), ("a", 5), ("b", 7), ("b", 8)].map(|(room, seq)| numbered.of(room, seq));
@@ -132,8 +132,8 @@ mod tests {
     #[test]
     fn prefix_is_validated_and_separated_from_digits() {
         assert_eq!(prefix("CASE-2026").as_deref(), Ok("CASE-2026-"));
-        for wrong in ["", "a b", "a\r\nBcc: x", "../x", &"a".repeat(41)] {
-            assert!(prefix(wrong).is_err(), "{wrong:?}");
+        for invalid in ["", "a b", "a\r\nBcc: x", "../x", &"a".repeat(41)] {
+            assert!(prefix(invalid).is_err(), "{invalid:?}");
         }
     }
 }

@@ -6,8 +6,8 @@ use hansard_domain::ShardId;
 use hansard_evidence::{Checkpoint, Ledger, Note};
 
 use crate::error::Result;
-use crate::file_of;
 use crate::folder::Folder;
+use crate::shard_file_path;
 
 /// In a partial export, the file with the entries of `meta` that define the signers.
 const LEDGER: &str = "proof/meta.jsonl";
@@ -33,8 +33,8 @@ pub fn hashes_file(folder: &Path, shard: ShardId) -> PathBuf {
 /// Returns the path of the entries that define the signers: a separate file in a partial export, and otherwise the file
 /// of `meta`.
 pub fn ledger_file(folder: &Path) -> PathBuf {
-    let apart = folder.join(LEDGER);
-    if apart.exists() { apart } else { file_of(folder, ShardId::META) }
+    let separate = folder.join(LEDGER);
+    if separate.exists() { separate } else { shard_file_path(folder, ShardId::META) }
 }
 
 /// Writes a shard's proof: its checkpoint and, in a partial export, the hashes that replace omitted entries.

@@ -19,7 +19,7 @@ pub const NAME: &str = "SHA256SUMS";
 /// The subdirectories that belong to an export.
 const FOLDERS: [&str; 5] = ["eml", "files", "html", "proof", "rsmf"];
 
-const LEFT_BY_PROGRAMS: [&str; 2] = ["Thumbs.db", "desktop.ini"];
+const FILE_MANAGER_FILES: [&str; 2] = ["Thumbs.db", "desktop.ini"];
 
 /// Writes `SHA256SUMS`, and returns its hash.
 pub(crate) fn write(folder: Folder<'_>) -> Result<String> {
@@ -41,16 +41,16 @@ pub fn check(folder: &Path, known: &str) -> Result<Vec<String>> {
     let text = String::from_utf8(text).doing(|| format!("{} is not valid UTF-8", path.display()))?;
     let mut sums: BTreeMap<&str, &str> =
         text.lines().filter_map(|line| line.split_once("  ")).map(|(hash, path)| (path, hash)).collect();
-    let (folder, mut wrong) = (Folder::from(folder), Vec::new());
+    let (folder, mut findings) = (Folder::from(folder), Vec::new());
     for path in files(folder)? {
         match sums.remove(path.as_str()) {
-            None => wrong.push(format!("{path} was added: it is not part of the export")),
-            Some(sum) if hash(folder, &path)? != sum => wrong.push(format!("{path} was changed afterwards")),
+            None => findings.push(format!("{path} was added: it is not part of the export")),
+            Some(sum) if hash(folder, &path)? != sum => findings.push(format!("{path} was changed afterwards")),
             Some(_) => {}
         }
     }
-    wrong.extend(sums.into_keys().map(|path| format!("{path} is missing")));
-    Ok(wrong)
+    findings.extend(sums.into_keys().map(|path| format!("{path} is missing")));
+    Ok(findings)
 }
 
 /// Returns the sorted relative paths of an export's files, except the manifest and `SHA256SUMS`. Ignores hidden files,
@@ -71,7 +71,7 @@ fn files_on_disk(folder: &Path) -> Result<Vec<String>> {
         for entry in fs::read_dir(&place).doing(|| format!("cannot read {}", place.display()))? {
             let entry = entry?;
             let name = entry.file_name().to_string_lossy().into_owned();
-            if name.starts_with('.') || LEFT_BY_PROGRAMS.contains(&name.as_str()) {
+            if name.starts_with('.') || FILE_MANAGER_FILES.contains(&name.as_str()) {
                 continue;
             }
             let (is_root, is_folder) = (below.is_empty(), entry.file_type()?.is_dir());
@@ -89,7 +89,7 @@ fn files_on_disk(folder: &Path) -> Result<Vec<String>> {
 /// Returns the SHA-256 of a file, in hex.
 pub fn hash<'a>(folder: impl Into<Folder<'a>>, name: &str) -> Result<String> {
     let folder = folder.into();
-    let reading = || format!("cannot read {}", folder.shown(name));
+    let reading = || format!("cannot read {}", folder.display_path(name));
     let (mut file, mut hash) = (folder.open(name)?, digest::Context::new(&digest::SHA256));
     let mut piece = vec![0; 1 << 18];
     loop {

@@ -44,13 +44,13 @@ impl<W: Write> Archive<W> {
         let len = u16::try_from(name.len()).expect("file names are short");
         // Version 2.0, names in UTF-8, stored, 1 January 1980.
         let mut common: Vec<u8> = [20_u16, 0x0800, 0, 0, 0x0021].iter().flat_map(|field| field.to_le_bytes()).collect();
-        common.extend([crc, short(size), short(size)].iter().flat_map(|field| field.to_le_bytes()));
+        common.extend([crc, to_u32(size), to_u32(size)].iter().flat_map(|field| field.to_le_bytes()));
         common.extend(len.to_le_bytes());
         common.extend([0, 0]);
         self.directory.extend(b"PK\x01\x02\x14\x00");
         self.directory.extend(&common);
         self.directory.extend([0; 10]);
-        self.directory.extend(short(self.at).to_le_bytes());
+        self.directory.extend(to_u32(self.at).to_le_bytes());
         self.directory.extend(name.as_bytes());
         let head = [&b"PK\x03\x04"[..], &common[..], name.as_bytes()].concat();
         self.out.write_all(&head)?;
@@ -64,7 +64,7 @@ impl<W: Write> Archive<W> {
         self.out.write_all(&self.directory)?;
         self.out.write_all(b"PK\x05\x06\0\0\0\0")?;
         self.out.write_all(&[self.files.to_le_bytes(), self.files.to_le_bytes()].concat())?;
-        let places = [short(self.directory.len() as u64), short(self.at)];
+        let places = [to_u32(self.directory.len() as u64), to_u32(self.at)];
         self.out.write_all(&places.map(u32::to_le_bytes).concat())?;
         self.out.write_all(&[0, 0])?;
         Ok(self.out)
@@ -72,6 +72,6 @@ impl<W: Write> Archive<W> {
 }
 
 /// Converts a size or offset to ZIP's 32 bits.
-fn short(bytes: u64) -> u32 {
+fn to_u32(bytes: u64) -> u32 {
     u32::try_from(bytes).expect("the size of an archive is bounded")
 }

@@ -7,12 +7,12 @@
 use hansard_domain::level::FIRST;
 use hansard_domain::{Action, Content, Facts, PersonId, Refusal, RuleId, authorize};
 
-pub mod book;
-pub mod brake;
 mod content;
 mod operate;
+pub mod rules;
+pub mod throttle;
 
-pub use operate::{MetaPermit, decide_meta, look_by_role};
+pub use operate::{MetaPermit, decide_meta, permit_access_by_role};
 
 /// The caller, as authenticated by the router.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -30,7 +30,7 @@ pub struct Permit {
     actor: PersonId,
     action: Action,
     level: u64,
-    book: u64,
+    policy_version: u64,
     rule: RuleId,
 }
 
@@ -49,8 +49,8 @@ impl Permit {
     }
 
     /// Returns the version of the policy that was active, or 0 if there was none.
-    pub fn book(&self) -> u64 {
-        self.book
+    pub fn policy_version(&self) -> u64 {
+        self.policy_version
     }
 
     /// Returns the rule that allowed the action.
@@ -64,14 +64,14 @@ impl Permit {
 pub fn decide(actor: PersonId, action: &Action, content: &Content, facts: &Facts<'_>) -> Result<Permit, Refusal> {
     check(facts.level, actor, action, content)?;
     let rule = authorize(actor, action, facts)?;
-    Ok(Permit { actor, action: *action, level: facts.level, book: facts.book, rule })
+    Ok(Permit { actor, action: *action, level: facts.level, policy_version: facts.policy, rule })
 }
 
 /// The part of [`decide`] that needs only the current feature level. An action that fails this check must never be
 /// proposed: either it is always invalid, or replicas of other releases could not read it.
 pub fn check(level: u64, actor: PersonId, action: &Action, content: &Content) -> Result<(), Refusal> {
     // Only the cluster and its workers perform these actions. No user can request them.
-    let kept_to_itself = matches!(
+    let is_internal = matches!(
         action,
         Action::RaiseLevel { .. }
             | Action::TakeBook { .. }
@@ -106,7 +106,7 @@ pub fn check(level: u64, actor: PersonId, action: &Action, content: &Content) ->
             | Action::EndReminding { .. }
             | Action::SettleScheduled { .. }
     );
-    if actor == PersonId::SYSTEM || kept_to_itself {
+    if actor == PersonId::SYSTEM || is_internal {
         return Err(Refusal::NotAllowed);
     }
     if action.level() > level.max(FIRST) {

@@ -4,8 +4,8 @@ use hansard_domain::meta::MetaAction;
 use hansard_domain::meta::accounts::audit::AuditAction;
 use hansard_domain::meta::accounts::social::SocialAction;
 use hansard_domain::meta::accounts::{AccountAction, Attribute, CredentialKind, NotesKind};
-use hansard_domain::meta::book::BookAction;
-use hansard_domain::meta::brake::BrakeAction;
+use hansard_domain::meta::book::PolicyAction;
+use hansard_domain::meta::brake::ThrottleAction;
 use hansard_domain::{PersonId, Refusal, RuleId};
 
 use crate::Principal;
@@ -42,20 +42,20 @@ impl MetaPermit {
 pub fn decide_meta(principal: Option<&Principal>, action: MetaAction) -> Result<MetaPermit, Refusal> {
     let (actor, rule) = match principal {
         None => (PersonId::SYSTEM, RuleId::ClusterKeepsItself),
-        Some(principal) => (principal.person, person_may(principal, &action)?),
+        Some(principal) => (principal.person, authorize_person(principal, &action)?),
     };
     Ok(MetaPermit { actor, action, rule })
 }
 
 /// Authorises an audited access that rests on the user's role, and needs no scope or case. Whether the user is a
 /// records officer is checked during apply.
-pub fn look_by_role(principal: &Principal, reason: String, what: String) -> MetaPermit {
-    let look = AuditAction::Look { case: String::new(), reason, room: None, what };
+pub fn permit_access_by_role(principal: &Principal, reason: String, what: String) -> MetaPermit {
+    let access = AuditAction::Look { case: String::new(), reason, room: None, what };
     let rule = if principal.operator { RuleId::OperatorsOperate } else { RuleId::OfficersKeepRecords };
-    MetaPermit { actor: principal.person, action: MetaAction::Account(AccountAction::Audit(look)), rule }
+    MetaPermit { actor: principal.person, action: MetaAction::Account(AccountAction::Audit(access)), rule }
 }
 
-fn person_may(principal: &Principal, action: &MetaAction) -> Result<RuleId, Refusal> {
+fn authorize_person(principal: &Principal, action: &MetaAction) -> Result<RuleId, Refusal> {
     match action {
         // Any signed-in user may invite a user who has never signed in.
         MetaAction::EnrollPerson { .. } => Ok(RuleId::ClusterKeepsItself),
@@ -69,21 +69,21 @@ fn person_may(principal: &Principal, action: &MetaAction) -> Result<RuleId, Refu
             false => Err(Refusal::NotOperator),
         },
         // Only the cluster proposes these, to carry out operators' orders.
-        MetaAction::Found { .. }
+        MetaAction::Bootstrap { .. }
         | MetaAction::RegisterNode(_)
         | MetaAction::RetireNode(_)
         | MetaAction::SetPlacement { .. }
         | MetaAction::SetReplicas { .. }
         | MetaAction::MoveRoom { .. }
         | MetaAction::SetNodeKey { .. }
-        | MetaAction::NoteTime(_)
-        | MetaAction::Rescue(_)
+        | MetaAction::RecordTime(_)
+        | MetaAction::Failover(_)
         | MetaAction::Restore { .. } => Err(Refusal::NotAllowed),
-        MetaAction::Account(action) => may_keep(principal, action),
-        MetaAction::Book(action) => may_rule(principal, action),
+        MetaAction::Account(action) => authorize_account_action(principal, action),
+        MetaAction::Policy(action) => authorize_policy_action(principal, action),
         // Only nodes block senders, based on their counts.
-        MetaAction::Brake(BrakeAction::Stop { .. }) => Err(Refusal::NotAllowed),
-        MetaAction::Brake(BrakeAction::Release { .. }) => match principal.operator {
+        MetaAction::Throttle(ThrottleAction::Stop { .. }) => Err(Refusal::NotAllowed),
+        MetaAction::Throttle(ThrottleAction::Release { .. }) => match principal.operator {
             true => Ok(RuleId::OperatorsOperate),
             false => Err(Refusal::NotOperator),
         },
@@ -92,10 +92,10 @@ fn person_may(principal: &Principal, action: &MetaAction) -> Result<RuleId, Refu
 
 /// Authorises policy and contact actions. The active policy defines who may approve contacts besides operators, so the
 /// replicas check that.
-fn may_rule(principal: &Principal, action: &BookAction) -> Result<RuleId, Refusal> {
+fn authorize_policy_action(principal: &Principal, action: &PolicyAction) -> Result<RuleId, Refusal> {
     match action {
-        BookAction::Propose(_) if !principal.operator => Err(Refusal::NotOperator),
-        BookAction::AskContact { .. } => Ok(RuleId::PeopleKeepAccounts),
+        PolicyAction::Propose(_) if !principal.operator => Err(Refusal::NotOperator),
+        PolicyAction::RequestContact { .. } => Ok(RuleId::PeopleKeepAccounts),
         _ if principal.operator => Ok(RuleId::OperatorsOperate),
         _ => Ok(RuleId::ApproversDecide),
     }
@@ -103,7 +103,7 @@ fn may_rule(principal: &Principal, action: &BookAction) -> Result<RuleId, Refusa
 
 /// Authorises account actions. Conditions on who owns an account or credential are checked during apply, under the rule
 /// returned here.
-fn may_keep(principal: &Principal, action: &AccountAction) -> Result<RuleId, Refusal> {
+fn authorize_account_action(principal: &Principal, action: &AccountAction) -> Result<RuleId, Refusal> {
     let own = |person: PersonId| person == principal.person;
     let operate = match principal.operator {
         true => Ok(RuleId::OperatorsOperate),
@@ -115,18 +115,18 @@ fn may_keep(principal: &Principal, action: &AccountAction) -> Result<RuleId, Ref
             Ok(RuleId::PeopleKeepAccounts)
         }
         AccountAction::ChangeAccount { person, changes, .. } if own(*person) && !principal.provision => {
-            match changes.speaks_of(Attribute::Claimed) && !principal.operator {
+            match changes.mentions(Attribute::Claimed) && !principal.operator {
                 true => Err(Refusal::NotOperator),
                 false => Ok(RuleId::PeopleKeepAccounts),
             }
         }
-        AccountAction::KeepNotes { person, kind: NotesKind::Settings, .. } => match own(*person) {
+        AccountAction::SaveNotes { person, kind: NotesKind::Settings, .. } => match own(*person) {
             true => Ok(RuleId::PeopleKeepAccounts),
             false => Err(Refusal::NotAllowed),
         },
         AccountAction::MakeAccount { .. }
         | AccountAction::ChangeAccount { .. }
-        | AccountAction::KeepNotes { .. }
+        | AccountAction::SaveNotes { .. }
         | AccountAction::MakeGroup { .. }
         | AccountAction::ChangeGroup { .. }
         | AccountAction::ChangeMembers { .. }
@@ -146,16 +146,16 @@ fn may_keep(principal: &Principal, action: &AccountAction) -> Result<RuleId, Ref
         AccountAction::EndCredential(_) => operate.or(Ok(RuleId::PeopleKeepAccounts)),
         AccountAction::AcceptInvitation { person, .. } if own(*person) => Ok(RuleId::InvitedEnter),
         // Whether the user is a records officer, and may decide this approval request, is checked during apply.
-        AccountAction::AskAct(deed) if deed.is_of_record() => operate.or(Ok(RuleId::OfficersKeepRecords)),
-        AccountAction::AskAct(deed) if deed.is_of_directory() => provision,
-        AccountAction::AskAct(_) => operate,
-        AccountAction::ConfirmAct(_) | AccountAction::RefuseAct(_) => operate.or(Ok(RuleId::OfficersKeepRecords)),
+        AccountAction::RequestApproval(change) if change.is_compliance() => operate.or(Ok(RuleId::OfficersKeepRecords)),
+        AccountAction::RequestApproval(change) if change.is_from_directory() => provision,
+        AccountAction::RequestApproval(_) => operate,
+        AccountAction::Approve(_) | AccountAction::Reject(_) => operate.or(Ok(RuleId::OfficersKeepRecords)),
         AccountAction::Audit(
             AuditAction::Look { .. }
             | AuditAction::Export { .. }
             | AuditAction::SaveCollection { .. }
             | AuditAction::Collect { .. },
-        ) => Ok(RuleId::AuditorsLook),
+        ) => Ok(RuleId::AuditorsAccess),
         AccountAction::Audit(AuditAction::AcceptNotice { .. }) => Ok(RuleId::PeopleAccept),
         AccountAction::Audit(_) | AccountAction::Social(SocialAction::EraseFace { .. }) => {
             operate.or(Ok(RuleId::OfficersKeepRecords))
@@ -166,7 +166,7 @@ fn may_keep(principal: &Principal, action: &AccountAction) -> Result<RuleId, Ref
         AccountAction::Social(SocialAction::SetFace { .. }) => Err(Refusal::NotAllowed),
         AccountAction::Social(SocialAction::RemoveFace { .. }) => operate,
         AccountAction::Social(_) => operate.or(Ok(RuleId::PeopleKeepAccounts)),
-        AccountAction::Push(action) if !action.is_of_worker() && action.person().is_some_and(own) => {
+        AccountAction::Push(action) if !action.is_from_worker() && action.person().is_some_and(own) => {
             Ok(RuleId::PeopleKeepAccounts)
         }
         AccountAction::UseCredential(_)
@@ -181,7 +181,7 @@ fn may_keep(principal: &Principal, action: &AccountAction) -> Result<RuleId, Ref
 mod tests {
     use hansard_domain::meta::accounts::push::PushAction;
     use hansard_domain::meta::accounts::social::Picture;
-    use hansard_domain::meta::accounts::{Attributes, Deed};
+    use hansard_domain::meta::accounts::{ApprovalAction, Attributes};
     use hansard_domain::{CredentialId, GroupId, HoldId};
 
     use super::*;
@@ -214,13 +214,13 @@ mod tests {
             attributes: Attributes::default().with(Attribute::Scopes, scopes),
             data: "".into(),
         };
-        let give = AccountAction::AskAct(Deed::SetOperator { person: BEN, operator: true });
+        let give = AccountAction::RequestApproval(ApprovalAction::SetOperator { person: BEN, operator: true });
         let group = AccountAction::EndGroup(GroupId::default());
         let (case, reason, room, what) = ("1".into(), "why".into(), None, String::new());
-        let look = AccountAction::Audit(AuditAction::Look { case, reason, room, what });
-        let hold = AccountAction::AskAct(Deed::LiftHold(HoldId::default()));
-        let officer = AccountAction::AskAct(Deed::SetOfficer { person: BEN, officer: true });
-        let (keeps, looks) = (Ok(RuleId::OfficersKeepRecords), Ok(RuleId::AuditorsLook));
+        let access = AccountAction::Audit(AuditAction::Look { case, reason, room, what });
+        let hold = AccountAction::RequestApproval(ApprovalAction::LiftHold(HoldId::default()));
+        let officer = AccountAction::RequestApproval(ApprovalAction::SetOfficer { person: BEN, officer: true });
+        let (officer_rule, auditor) = (Ok(RuleId::OfficersKeepRecords), Ok(RuleId::AuditorsAccess));
         let (own, operate) = (Ok(RuleId::PeopleKeepAccounts), Ok(RuleId::OperatorsOperate));
         let (directory, no) = (Ok(RuleId::DirectoryKeepsPeople), Err(Refusal::NotOperator));
         for (action, [plain, operator, provisioner]) in [
@@ -229,8 +229,8 @@ mod tests {
             (group, [no, operate, directory]),
             (give, [no, operate, no]),
             (officer, [no, operate, no]),
-            (hold, [keeps, operate, keeps]),
-            (look, [looks; 3]),
+            (hold, [officer_rule, operate, officer_rule]),
+            (access, [auditor; 3]),
             (AccountAction::Social(SocialAction::RemoveFace { person: ANN }), [own; 3]),
             (AccountAction::Social(SocialAction::RemoveFace { person: BEN }), [no, operate, no]),
             (AccountAction::Push(PushAction::Test { person: ANN }), [own; 3]),
@@ -245,8 +245,8 @@ mod tests {
             (AccountAction::EndCredential(CredentialId::default()), [own, operate, own]),
             (AccountAction::UseCredential(CredentialId::default()), [Err(Refusal::NotAllowed); 3]),
         ] {
-            let asked = [principal(false, false), principal(true, false), principal(false, true)];
-            let found = asked.map(|who| person_may(&who, &MetaAction::Account(action.clone())));
+            let principals = [principal(false, false), principal(true, false), principal(false, true)];
+            let found = principals.map(|who| authorize_person(&who, &MetaAction::Account(action.clone())));
             assert_eq!(found, [plain, operator, provisioner], "{action:?}");
         }
     }

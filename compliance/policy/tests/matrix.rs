@@ -177,11 +177,11 @@ fn matrix() -> String {
             writeln!(text, "\n{state} room, {name}").expect("writing to a string cannot fail");
             for (role, actor) in actors() {
                 let facts = Facts { level: NEWEST, room: room.as_ref(), actor: actor.as_ref(), ..facts };
-                let answer = match decide(ACTOR, &action, &content, &facts) {
+                let outcome = match decide(ACTOR, &action, &content, &facts) {
                     Ok(permit) => format!("yes  {:?}", permit.rule()),
                     Err(refusal) => format!("no   {}", refusal.reason()),
                 };
-                writeln!(text, "  {role:<9} {answer}").expect("writing to a string cannot fail");
+                writeln!(text, "  {role:<9} {outcome}").expect("writing to a string cannot fail");
             }
         }
     }

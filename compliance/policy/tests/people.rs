@@ -6,19 +6,19 @@ use std::fmt::Write;
 use std::path::Path;
 
 use hansard_domain::level::NEWEST;
-use hansard_domain::meta::book::{Book, Segments, Zone};
+use hansard_domain::meta::book::{Policy, Segments, Zone};
 use hansard_domain::{
     Action, Content, Facts, GroupId, Interval, Meeting, Member, PersonId, Role, Room, RoomId, Visibility,
 };
-use hansard_policy::book::{Draft, Present, finds_public, who_leaves};
 use hansard_policy::decide;
+use hansard_policy::rules::{Draft, RoomMember, can_discover_public_room, members_to_evict};
 
 const ROOM: RoomId = RoomId::from_bytes([1; 16]);
 const ACTOR: PersonId = PersonId::from_bytes([2; 16]);
 const OTHER: PersonId = PersonId::from_bytes([3; 16]);
 
 /// A policy that combines information barriers, contacts and zones.
-const BOOK: &str = r#"
+const POLICY: &str = r#"
 [segments.research]
 groups = ["research"]
 
@@ -54,34 +54,40 @@ fn id(name: &str) -> [u8; 16] {
     id
 }
 
-fn load(text: &str) -> Book {
+fn load(text: &str) -> Policy {
     let draft = Draft::read(text).unwrap_or_else(|error| panic!("{error}"));
-    let book = draft.book(|name| Some(GroupId::from_bytes(id(name))), |name| Some(PersonId::from_bytes(id(name))));
-    book.unwrap_or_else(|error| panic!("{error}")).with_contacts_in_rooms()
+    let policy = draft.resolve(|name| Some(GroupId::from_bytes(id(name))), |name| Some(PersonId::from_bytes(id(name))));
+    policy.unwrap_or_else(|error| panic!("{error}")).with_contacts_in_rooms()
 }
 
-fn people(book: &Book) -> Vec<(&'static str, Segments)> {
-    let of = |group: &str| book.of_group(GroupId::from_bytes(id(group)));
+fn people(policy: &Policy) -> Vec<(&'static str, Segments)> {
+    let of = |group: &str| policy.of_group(GroupId::from_bytes(id(group)));
     let inside = Segments::zone(Zone::Inside);
     vec![
-        ("researcher", inside.and(of("research"))),
-        ("seller", inside.and(of("sales"))),
-        ("supporter", Segments::zone(Zone::Dmz).and(of("support"))),
-        ("trader", inside.and(of("traders"))),
+        ("researcher", inside.union(of("research"))),
+        ("seller", inside.union(of("sales"))),
+        ("supporter", Segments::zone(Zone::Dmz).union(of("support"))),
+        ("trader", inside.union(of("traders"))),
         ("clerk", inside),
         ("customer", Segments::zone(Zone::Outside)),
     ]
 }
 
-fn answer(action: &Action, content: &Content, meeting: Meeting, room: Option<&Room>, actor: Option<&Member>) -> String {
-    let facts = Facts { level: NEWEST, room, actor, meeting, book: 1, ..Facts::default() };
+fn outcome(
+    action: &Action,
+    content: &Content,
+    meeting: Meeting,
+    room: Option<&Room>,
+    actor: Option<&Member>,
+) -> String {
+    let facts = Facts { level: NEWEST, room, actor, meeting, policy: 1, ..Facts::default() };
     match decide(ACTOR, action, content, &facts) {
         Ok(permit) => format!("yes  {:?}", permit.rule()),
         Err(refusal) => format!("no   {}", refusal.reason()),
     }
 }
 
-fn matrix(book: &Book) -> String {
+fn matrix(policy: &Policy) -> String {
     let mut text = "who, whom: what by which rule or refusal; \"contact\": somebody has approved it\n".to_owned();
     let room = |visibility| Room {
         visibility,
@@ -100,40 +106,42 @@ fn matrix(book: &Book) -> String {
     let owner = Member { intervals: vec![Interval { from: 1, to: None }], ..Member::new(Role::Owner, 1, 1) };
     let none = Content::default();
     let (private, public) = (room(Visibility::Private), room(Visibility::Public));
-    for (who, own) in people(book) {
-        for (whom, theirs) in people(book).into_iter().filter(|(whom, _)| *whom != who) {
-            writeln!(text, "\n{who}, {whom}").expect("writing to a string cannot fail");
+    for (actor_name, own) in people(policy) {
+        for (other_name, theirs) in people(policy).into_iter().filter(|(other_name, _)| *other_name != actor_name) {
+            writeln!(text, "\n{actor_name}, {other_name}").expect("writing to a string cannot fail");
             for contact in [false, true] {
-                let meeting = book.may_meet(own, theirs, contact).meeting;
-                if contact && meeting == book.may_meet(own, theirs, false).meeting {
+                let meeting = policy.may_meet(own, theirs, contact).meeting;
+                if contact && meeting == policy.may_meet(own, theirs, false).meeting {
                     continue;
                 }
                 let open = Action::CreateRoom { room: ROOM, visibility: Visibility::Direct, peer: Some(OTHER) };
                 let invite = Action::Invite { room: ROOM, person: OTHER, role: Role::Member };
                 let as_contact = if contact { ", contact" } else { "" };
-                for (what, said) in [
-                    ("talk", answer(&open, &none, meeting, None, None)),
-                    ("invite", answer(&invite, &none, meeting, Some(&private), Some(&owner))),
+                for (what, result) in [
+                    ("talk", outcome(&open, &none, meeting, None, None)),
+                    ("invite", outcome(&invite, &none, meeting, Some(&private), Some(&owner))),
                     ("find by name", if meeting.bars() { "no   PERSON_UNKNOWN" } else { "yes" }.to_owned()),
                 ] {
-                    writeln!(text, "  {:<24} {said}", format!("{what}{as_contact}")).expect("writing to a string cannot fail");
+                    writeln!(text, "  {:<24} {result}", format!("{what}{as_contact}"))
+                        .expect("writing to a string cannot fail");
                 }
             }
-            let joins = match book.may_meet(own, theirs, false).meeting {
-                _ if !finds_public(book, own, theirs) => Meeting::Never,
+            let joins = match policy.may_meet(own, theirs, false).meeting {
+                _ if !can_discover_public_room(policy, own, theirs) => Meeting::Never,
                 meeting => meeting,
             };
-            let join = answer(&Action::Join { room: ROOM }, &none, joins, Some(&public), None);
-            let one = |person, since, segments| Present { person, role: Role::Member, since, segments };
+            let join = outcome(&Action::Join { room: ROOM }, &none, joins, Some(&public), None);
+            let one = |person, since, segments| RoomMember { person, role: Role::Member, since, segments };
             let stay = |contact| {
                 let people = vec![one(ACTOR, 1, own), one(OTHER, 2, theirs)];
-                let Ok(leaves) = who_leaves(book, people, |_| Ok::<_, std::convert::Infallible>(contact));
+                let Ok(leaves) = members_to_evict(policy, people, |_| Ok::<_, std::convert::Infallible>(contact));
                 if leaves.is_empty() { "yes" } else { "no   who came later is removed" }
             };
             writeln!(text, "  {:<24} {join}", "join their public room").expect("writing to a string cannot fail");
             writeln!(text, "  {:<24} {}", "stay in one room", stay(false)).expect("writing to a string cannot fail");
             if stay(true) != stay(false) {
-                writeln!(text, "  {:<24} {}", "stay in one room, contact", stay(true)).expect("writing to a string cannot fail");
+                writeln!(text, "  {:<24} {}", "stay in one room, contact", stay(true))
+                    .expect("writing to a string cannot fail");
             }
         }
     }
@@ -144,7 +152,7 @@ fn matrix(book: &Book) -> String {
 #[test]
 fn user_pair_matrix_matches_reviewed_file() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/matrix_people.txt");
-    let found = matrix(&load(BOOK));
+    let found = matrix(&load(POLICY));
     if std::env::var_os("HANSARD_BLESS").is_some() {
         std::fs::write(&path, &found).expect("the matrix can be written");
     }
@@ -160,9 +168,9 @@ fn user_pair_matrix_matches_reviewed_file() {
 fn manual_policies_load_and_cover_every_rule_kind() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/administer/policy-file.md");
     let page = std::fs::read_to_string(path).expect("the page");
-    let books: Vec<Book> =
+    let policies: Vec<Policy> =
         page.split("```toml\n").skip(1).map(|rest| load(rest.split("```").next().unwrap())).collect();
-    assert!(books.len() >= 2, "the manual has policies for a small company and a bank");
-    let effects = books.iter().flat_map(|book| &book.chapters().rules).map(|rule| rule.effect as u8);
+    assert!(policies.len() >= 2, "the manual has policies for a small company and a bank");
+    let effects = policies.iter().flat_map(|policy| &policy.spec().rules).map(|rule| rule.effect as u8);
     assert_eq!(effects.collect::<BTreeSet<u8>>(), BTreeSet::from([1, 2, 3]), "each kind of rule has an example");
 }

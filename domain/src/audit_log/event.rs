@@ -7,7 +7,7 @@ use crate::base::bug::{self, Bug};
 use crate::base::ids::{PersonId, RequestId, RoomId, ShardId};
 use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
-use crate::crypto::sealed::{Body, Commitment, Salt, Sealed};
+use crate::crypto::envelope::{Body, Commitment, Envelope, Salt};
 use crate::model::content::Content;
 use crate::model::entry::{Entry, GapReason};
 use crate::model::file::FileStates;
@@ -192,7 +192,7 @@ impl EventRow {
     }
 
     /// Returns an upper bound on the encoded size.
-    pub(crate) fn most_bytes(&self) -> usize {
+    pub(crate) fn max_encoded_len(&self) -> usize {
         let body = match &self.body {
             Body::Kept { content, .. } => content.encoded_len(),
             Body::Erased(_) => 0,
@@ -255,7 +255,7 @@ impl EventRow {
         let row = Self::read(common, &mut r, |r, is_erased| {
             Ok(match is_erased {
                 true => Body::Erased(Commitment(r.array()?)),
-                false => Body::Kept { salt: Salt(r.array()?), content: Sealed::decode(r)? },
+                false => Body::Kept { salt: Salt(r.array()?), content: Envelope::decode(r)? },
             })
         })?;
         r.end()?;
@@ -264,13 +264,13 @@ impl EventRow {
 
     /// Returns the offset of the salt in an encoded entry, or `None` if the entry was erased. Only the content follows
     /// the salt.
-    pub(crate) fn place_of_salt(common: &Common, bytes: &[u8]) -> Result<Option<usize>, CodecError> {
-        let mut place = None;
+    pub(crate) fn salt_offset(common: &Common, bytes: &[u8]) -> Result<Option<usize>, CodecError> {
+        let mut offset = None;
         Self::read(common, &mut Reader::new(bytes, "entry"), |r, is_erased| {
-            place = (!is_erased).then(|| bytes.len() - r.rest().len());
+            offset = (!is_erased).then(|| bytes.len() - r.rest().len());
             Ok(Body::Erased(Commitment::default()))
         })?;
-        Ok(place)
+        Ok(offset)
     }
 
     /// Reads the fields before the body, then calls `body` to read the rest. Its second argument is true if the body
@@ -298,8 +298,8 @@ impl EventRow {
         let files = match bits & FILES {
             0 => FileStates::default(),
             _ => {
-                let known = FileStates::from_number(r.varint()?).filter(|known| *known != FileStates::default());
-                known.ok_or(r.malformed())?
+                let states = FileStates::from_number(r.varint()?).filter(|states| *states != FileStates::default());
+                states.ok_or(r.malformed())?
             }
         };
         let body = body(r, has(4))?;

@@ -54,7 +54,7 @@ impl EventBlock {
     }
 
     /// Whether the block contains the entry with this seq.
-    pub(crate) fn holds(&self, seq: u64) -> bool {
+    pub(crate) fn contains(&self, seq: u64) -> bool {
         seq >= self.first && seq - self.first < u64::from(self.count)
     }
 
@@ -64,7 +64,7 @@ impl EventBlock {
 
     /// Appends the entry with the next seq.
     pub(crate) fn push(&mut self, row: &EventRow) {
-        self.bytes.reserve(Common::BYTES + 4 + row.most_bytes());
+        self.bytes.reserve(Common::BYTES + 4 + row.max_encoded_len());
         if self.count == 0 {
             Common::of(row).encode_to(&mut self.bytes);
         }
@@ -80,7 +80,7 @@ impl EventBlock {
 
     /// Returns the entry with this seq. Panics if the block does not contain it.
     pub(crate) fn get(&self, seq: u64) -> Result<EventRow, CodecError> {
-        EventRow::decode(&self.common()?, &Bytes::copy_from_slice(&self.bytes[self.place(seq)?]))
+        EventRow::decode(&self.common()?, &Bytes::copy_from_slice(&self.bytes[self.range_of(seq)?]))
     }
 
     /// Returns all entries in ascending order of seq.
@@ -90,12 +90,12 @@ impl EventBlock {
 
     /// Replaces the entry with this seq. Panics if the block does not contain it.
     pub(crate) fn replace(&mut self, seq: u64, row: &EventRow) -> Result<(), CodecError> {
-        let place = self.place(seq)?;
-        let mut item = Vec::with_capacity(place.len() + 16);
+        let range_of = self.range_of(seq)?;
+        let mut item = Vec::with_capacity(range_of.len() + 16);
         row.encode_to(&self.common()?, &mut item);
         let len = u32::try_from(item.len()).expect("content is bounded");
-        self.bytes[place.start - 4..place.start].copy_from_slice(&len.to_be_bytes());
-        self.bytes.splice(place, item);
+        self.bytes[range_of.start - 4..range_of.start].copy_from_slice(&len.to_be_bytes());
+        self.bytes.splice(range_of, item);
         Ok(())
     }
 
@@ -108,8 +108,8 @@ impl EventBlock {
         Common::decode(&mut Reader::new(&self.bytes[HEAD..], WHAT))
     }
 
-    fn place(&self, seq: u64) -> Result<Range<usize>, CodecError> {
-        assert!(self.holds(seq), "seq {seq} is not in the block {}..={}", self.first, self.last());
+    fn range_of(&self, seq: u64) -> Result<Range<usize>, CodecError> {
+        assert!(self.contains(seq), "seq {seq} is not in the block {}..={}", self.first, self.last());
         Ok(ranges(&self.bytes)?.swap_remove((seq - self.first) as usize))
     }
 }
@@ -142,7 +142,7 @@ pub fn secrets(bytes: &[u8]) -> Result<Vec<Secret>, CodecError> {
     let ranges = ranges(bytes)?;
     let common = Common::decode(&mut Reader::new(&bytes[HEAD..], WHAT))?;
     let secret = |entry: Range<usize>| {
-        let salt = EventRow::place_of_salt(&common, &bytes[entry.clone()])?;
+        let salt = EventRow::salt_offset(&common, &bytes[entry.clone()])?;
         Ok(Secret { salt: salt.map(|at| entry.start + at), entry })
     };
     ranges.into_iter().map(secret).collect()
@@ -176,7 +176,7 @@ fn ranges(bytes: &[u8]) -> Result<Vec<Range<usize>>, CodecError> {
 mod tests {
     use super::*;
     use crate::base::ids::PersonId;
-    use crate::crypto::sealed::Body;
+    use crate::crypto::envelope::Body;
     use crate::model::content::Content;
     use crate::testkit::{BOB, row};
 
@@ -189,7 +189,7 @@ mod tests {
     #[test]
     fn entries_are_found_by_seq_and_replaced() {
         let mut block = block();
-        assert_eq!((block.last(), block.holds(6), block.holds(7), block.holds(10)), (9, false, true, false));
+        assert_eq!((block.last(), block.contains(6), block.contains(7), block.contains(10)), (9, false, true, false));
         assert_eq!(block.get(8), Ok(row(&Content::text("bb"))));
         block.replace(8, &row(&Content::text("a longer one"))).unwrap();
         let stored = Bytes::from(block.clone().into_bytes());
@@ -216,9 +216,9 @@ mod tests {
     #[test]
     fn secrets_locates_salt_and_content_at_entry_end() {
         let kept = row(&Content::text("bb"));
-        let gone = EventRow { body: Body::Erased(kept.commitment()), ..kept.clone() };
+        let erased = EventRow { body: Body::Erased(kept.commitment()), ..kept.clone() };
         let mut block = EventBlock::new(1);
-        [&kept, &gone].into_iter().for_each(|row| block.push(row));
+        [&kept, &erased].into_iter().for_each(|row| block.push(row));
         let bytes = block.into_bytes();
         let found = secrets(&bytes).unwrap();
         let Body::Kept { salt, content } = kept.body else { panic!("the body is not erased") };

@@ -9,8 +9,8 @@
 use crate::base::ids::{NodeId, PersonId, RequestId, RoomId, ShardId};
 use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
+use crate::crypto::envelope::{Body, Commitment, commit_all};
 use crate::crypto::hash::sha256_all;
-use crate::crypto::sealed::{Body, Commitment, commit_all};
 use crate::crypto::tree::{Hash, LEAF, leaf_hash};
 use crate::model::room::{Role, Visibility};
 
@@ -230,11 +230,11 @@ pub fn leaf_hashes<'a>(entries: impl Iterator<Item = (Header, &'a Body)>) -> Vec
         Body::Kept { salt, content } => Some((salt, &content.bytes[..])),
         Body::Erased(_) => None,
     });
-    let mut made = Vec::with_capacity(entries.len());
-    commit_all(kept, &mut made);
-    let mut made = made.into_iter();
+    let mut computed = Vec::with_capacity(entries.len());
+    commit_all(kept, &mut computed);
+    let mut computed = computed.into_iter();
     let commitments = entries.iter().map(|(_, body)| match body {
-        Body::Kept { .. } => made.next().expect("one per retained entry"),
+        Body::Kept { .. } => computed.next().expect("one per retained entry"),
         Body::Erased(commitment) => *commitment,
     });
     let commitments: Vec<Commitment> = commitments.collect();

@@ -13,7 +13,7 @@ use bytes::Bytes;
 use crate::audit_log::record::Header;
 use crate::base::ids::RoomId;
 use crate::base::wire::{CodecError, Reader, Write};
-use crate::crypto::sealed::{Body, Commitment, Salt, Sealed};
+use crate::crypto::envelope::{Body, Commitment, Envelope, Salt};
 use crate::limits::{MAX_LEAF_BYTES, MAX_META_BYTES};
 
 const VERSION: u8 = 2;
@@ -28,12 +28,9 @@ const WITHHELD: u8 = 0xff;
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Recorded {
     /// The entry belongs to a room, whose rows store its header, salt and content.
-    InRoom {
-        room: RoomId,
-        seq: u64,
-    },
+    InRoom { room: RoomId, seq: u64 },
     /// The entry belongs to no room, and is stored inline.
-    Whole {
+    Inline {
         header: Header,
         /// The content, or only its commitment.
         body: Body,
@@ -56,14 +53,14 @@ impl RecordBlock {
     }
 
     /// Appends a pointer to an entry of the room at `position` in the list.
-    pub(crate) fn push_in_room(&mut self, place: u64, seq: u64) {
+    pub(crate) fn push_in_room(&mut self, position: u64, seq: u64) {
         self.count += 1;
-        self.entries.put_varint(place);
+        self.entries.put_varint(position);
         self.entries.put_varint(seq);
     }
 
     /// Appends an entry that belongs to no room.
-    pub(crate) fn push_whole(&mut self, header: &Header, salt: &Salt, content: &Sealed) {
+    pub(crate) fn push_inline(&mut self, header: &Header, salt: &Salt, content: &Envelope) {
         self.push_header(header);
         self.entries.put_array(&salt.0);
         content.encode(&mut self.entries);
@@ -122,11 +119,11 @@ pub(crate) fn decode_record(bytes: &Bytes) -> Result<Vec<Recorded>, CodecError> 
                     r.u8()?;
                     Body::Erased(Commitment(secret))
                 } else {
-                    Body::Kept { salt: Salt(secret), content: Sealed::decode_bounded(&mut r, MAX_META_BYTES)? }
+                    Body::Kept { salt: Salt(secret), content: Envelope::decode_bounded(&mut r, MAX_META_BYTES)? }
                 };
-                Recorded::Whole { header, body }
+                Recorded::Inline { header, body }
             }
-            place => Recorded::InRoom { room: rooms[place - 1], seq: r.varint()? },
+            position => Recorded::InRoom { room: rooms[position - 1], seq: r.varint()? },
         });
     }
     r.end()?;

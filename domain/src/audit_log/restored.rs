@@ -57,14 +57,14 @@ pub struct Statement {
 pub struct StatementError;
 
 /// Whether `text` is valid as a name or a source: one line, not blank, and not too long.
-pub fn fits(text: &str) -> bool {
+pub fn is_valid_text(text: &str) -> bool {
     !text.trim().is_empty() && text.len() <= MAX_STATEMENT_TEXT_BYTES && !text.chars().any(char::is_control)
 }
 
 /// Returns the statement's source for a shard that fails over without the `lost` voters of `office`.
-pub fn rescue_source(office: &str, gone: bool, lost: &[NodeId]) -> String {
+pub fn failover_source(office: &str, destroyed: bool, lost: &[NodeId]) -> String {
     let lost: Vec<String> = lost.iter().map(NodeId::to_string).collect();
-    let when = if gone { FAILOVER_IMMEDIATE } else { FAILOVER_AFTER_LEASE };
+    let when = if destroyed { FAILOVER_IMMEDIATE } else { FAILOVER_AFTER_LEASE };
     format!("{FAILOVER_SOURCE}{}] of {office}, {when}", lost.join(" "))
 }
 
@@ -99,18 +99,18 @@ impl FromStr for Statement {
         if lines.next() != Some(TITLE) {
             return Err(StatementError);
         }
-        let mut of = |key: &str| {
+        let mut field = |key: &str| {
             let value = lines.next()?.strip_prefix(key)?.strip_prefix(' ')?;
             Some(value.to_owned())
         };
         let mut read = || {
             Some(Self {
-                cluster: of("cluster")?.parse().ok()?,
-                size: of("size")?.parse().ok()?,
-                root: hash(&of("root")?)?,
-                until_us: of("until")?.parse().ok()?,
-                source: of("source")?,
-                by: [of("by")?, of("by")?],
+                cluster: field("cluster")?.parse().ok()?,
+                size: field("size")?.parse().ok()?,
+                root: parse_hash(&field("root")?)?,
+                until_us: field("until")?.parse().ok()?,
+                source: field("source")?,
+                by: [field("by")?, field("by")?],
             })
         };
         // Accept only the canonical text of the statement.
@@ -118,15 +118,15 @@ impl FromStr for Statement {
     }
 }
 
-fn hash(hex: &str) -> Option<Hash> {
-    let mut hash = [0; 32];
+fn parse_hash(hex: &str) -> Option<Hash> {
+    let mut parse_hash = [0; 32];
     if hex.len() != 64 || !hex.is_ascii() {
         return None;
     }
-    for (at, byte) in hash.iter_mut().enumerate() {
+    for (at, byte) in parse_hash.iter_mut().enumerate() {
         *byte = u8::from_str_radix(&hex[2 * at..2 * at + 2], 16).ok()?;
     }
-    Some(hash)
+    Some(parse_hash)
 }
 
 /// The title, keys and numbers take less than 300 bytes, in addition to the three free texts.
@@ -154,6 +154,11 @@ mod tests {
         for other in ["", "hansard restored record 2\n", &text[1..], &format!("{text}x"), &text.replace("ab", "AB")] {
             assert_eq!(other.parse::<Statement>(), Err(StatementError), "{other:?}");
         }
-        assert!(fits("Ann Smith") && !fits(" ") && !fits("a\nb") && !fits(&"x".repeat(201)));
+        assert!(
+            is_valid_text("Ann Smith")
+                && !is_valid_text(" ")
+                && !is_valid_text("a\nb")
+                && !is_valid_text(&"x".repeat(201))
+        );
     }
 }

@@ -63,9 +63,7 @@ id!(
     /// A user: `meta`'s opaque id for an issuer and a subject.
     PersonId
 );
-id!(
-    RoomId
-);
+id!(RoomId);
 id!(
     /// A shard, which is one Raft group with its own audit log.
     ShardId
@@ -78,9 +76,7 @@ id!(
     /// A hash of a token's id, which is its `jti` or the id of its credential.
     TokenHash
 );
-id!(
-    ClusterId
-);
+id!(ClusterId);
 id!(
     /// A credential that a user signs in with: the first half of the SHA-256 of its secret. The text form is the id by
     /// which the credential's tokens are revoked.
@@ -143,12 +139,12 @@ impl PersonId {
     pub(crate) fn placed(self, wanted: impl Fn(u16) -> bool) -> Self {
         // This many tries miss a single wanted slot about once in ten million times.
         const TRIES: u128 = 16 * SLOTS as u128;
-        let draw = |n: u128| {
+        let candidate = |n: u128| {
             let mut id = digest(b"hansard placed person", &[&self.0, &n.to_be_bytes()]);
             id[16 - PLACED.len()..].copy_from_slice(&PLACED);
             Self(id)
         };
-        (0..TRIES).map(draw).find(|id| wanted(id.slot())).unwrap_or(self)
+        (0..TRIES).map(candidate).find(|id| wanted(id.slot())).unwrap_or(self)
     }
 
     /// Returns the slot for two users' DM if either id has a chosen slot: the slot of the lower such id. The result
@@ -171,10 +167,10 @@ impl RequestId {
     }
 
     /// Derives a request id from `parts`, for a request that a server makes by itself, such as an out-of-office reply.
-    pub fn derive_answer(absence: &[&[u8]]) -> Self {
+    pub fn from_parts(parts: &[&[u8]]) -> Self {
         let mut hash = Sha256::new();
         hash.update(b"hansard automatic answer");
-        for part in absence {
+        for part in parts {
             hash.update((part.len() as u64).to_be_bytes());
             hash.update(part);
         }
@@ -284,18 +280,18 @@ impl RoomId {
     /// failover loses rooms that no off-site replica knew of. Clients may still hold seqs of those rooms, so their ids
     /// must never be reused.
     #[must_use]
-    pub fn after_rescues(self, rescues: u64) -> Self {
-        if rescues == 0 {
+    pub fn after_failovers(self, failovers: u64) -> Self {
+        if failovers == 0 {
             return self;
         }
-        let mut id = digest(FAILOVER_ROOM_DOMAIN, &[&self.0, &u128::from(rescues).to_be_bytes()]);
-        id[12..].copy_from_slice(&rescue_mark(rescues));
+        let mut id = digest(FAILOVER_ROOM_DOMAIN, &[&self.0, &u128::from(failovers).to_be_bytes()]);
+        id[12..].copy_from_slice(&failover_mark(failovers));
         Self(id).in_slot(self.slot())
     }
 
     /// Whether this id could be a result of [`Self::after_failovers`] with this count.
-    pub fn is_after_rescues(&self, rescues: u64) -> bool {
-        rescues == 0 || self.0.ends_with(&rescue_mark(rescues))
+    pub fn is_after_failovers(&self, failovers: u64) -> bool {
+        failovers == 0 || self.0.ends_with(&failover_mark(failovers))
     }
 
     /// Returns the room's slot, 0 to 4,095. The slot determines the room's shard, unless `meta` records that the room
@@ -306,8 +302,8 @@ impl RoomId {
 }
 
 /// Returns the suffix of the ids of rooms that are created in a shard after this many failovers.
-fn rescue_mark(rescues: u64) -> [u8; 4] {
-    *digest(FAILOVER_MARK_DOMAIN, &[&u128::from(rescues).to_be_bytes()]).first_chunk().expect("a digest has 16 bytes")
+fn failover_mark(failovers: u64) -> [u8; 4] {
+    *digest(FAILOVER_MARK_DOMAIN, &[&u128::from(failovers).to_be_bytes()]).first_chunk().expect("a digest has 16 bytes")
 }
 
 fn digest(domain: &[u8], parts: &[&[u8; 16]]) -> [u8; 16] {
@@ -432,12 +428,12 @@ mod tests {
     #[test]
     fn each_failover_changes_room_id_but_not_slot() {
         let first = RoomId::from_bytes([0xab; 16]);
-        assert_eq!(first.after_rescues(0), first);
-        assert_eq!(first.after_rescues(1).to_string(), "aba7a9467ef947854079dc12079dbee2");
+        assert_eq!(first.after_failovers(0), first);
+        assert_eq!(first.after_failovers(1).to_string(), "aba7a9467ef947854079dc12079dbee2");
         for made in 0..4 {
-            let id = first.after_rescues(made);
+            let id = first.after_failovers(made);
             assert_eq!(id.slot(), first.slot());
-            assert!((1..4).all(|rescues| id.is_after_rescues(rescues) == (rescues == made)), "{made}");
+            assert!((1..4).all(|failovers| id.is_after_failovers(failovers) == (failovers == made)), "{made}");
         }
     }
 

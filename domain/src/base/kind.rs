@@ -350,7 +350,7 @@ impl Kind {
 
     /// Whether an entry of this kind reveals something about its target message. Only users who may see the target may
     /// see such an entry.
-    pub const fn tells_of_target(self) -> bool {
+    pub const fn reveals_target(self) -> bool {
         matches!(
             self,
             Self::Edit

@@ -56,9 +56,9 @@ impl<'a> Reader<'a> {
 
     /// Reads and checks the leading version byte.
     #[inline]
-    pub(crate) fn version(&mut self, known: u8) -> Result<(), CodecError> {
+    pub(crate) fn version(&mut self, expected: u8) -> Result<(), CodecError> {
         let found = self.u8()?;
-        if found == known { Ok(()) } else { Err(CodecError::Version { what: self.what, found }) }
+        if found == expected { Ok(()) } else { Err(CodecError::Version { what: self.what, found }) }
     }
 
     /// Reads the feature level written by [`Write::put_level`]. Fails if this program does not support the level.

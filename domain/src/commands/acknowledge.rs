@@ -18,17 +18,22 @@ use crate::store::rows::Table;
 
 const DAY_US: i64 = 86_400 * 1_000_000;
 
-pub(super) fn ask(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, seq: u64) -> Result<Done, ReadFailed> {
+pub(super) fn request_confirmation(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    room: RoomAt,
+    seq: u64,
+) -> Result<Done, ReadFailed> {
     let (now_us, due_us) = (allowed.command.stamp_us, allowed.due_us());
     if !take_quota(stage, allowed)? {
         return Ok(Done::Refused(Refusal::TooManyAsked));
     }
-    let done = add_entry(stage, allowed, Kind::AcknowledgementAsked, room, about(seq));
-    let first = AckRequest { asked_us: stage.warm.head.last_us, ..AckRequest::default() };
-    let asked =
-        AckRequest { asked_seq: stage.room_mut(room).head, due_us, ..request(stage, room, seq)?.unwrap_or(first) };
-    time_index::set(stage, Table::AckRequest, PersonId::SYSTEM, (asked.asked_us, room.id()), true);
-    store(stage, room, seq, asked, (due_us - DAY_US).max(now_us.midpoint(due_us)));
+    let done = add_entry(stage, allowed, Kind::AcknowledgementAsked, room, draft_for(seq));
+    let first = AckRequest { requested_us: stage.warm.head.last_us, ..AckRequest::default() };
+    let ack_request =
+        AckRequest { requested_seq: stage.room_mut(room).head, due_us, ..request(stage, room, seq)?.unwrap_or(first) };
+    time_index::set(stage, Table::AckRequest, PersonId::SYSTEM, (ack_request.requested_us, room.id()), true);
+    store(stage, room, seq, ack_request, (due_us - DAY_US).max(now_us.midpoint(due_us)));
     Ok(done)
 }
 
@@ -38,15 +43,15 @@ pub(super) fn remind_now(
     room: RoomAt,
     seq: u64,
 ) -> Result<Done, ReadFailed> {
-    let Some(asked) = request(stage, room, seq)? else { return Ok(Done::Refused(Refusal::NotAsked)) };
+    let Some(ack_request) = request(stage, room, seq)? else { return Ok(Done::Refused(Refusal::NotAsked)) };
     let now_us = allowed.command.stamp_us;
-    if asked.reminded_us > 0 && now_us - asked.reminded_us < REMINDER_PAUSE_MINUTES * 60 * 1_000_000 {
+    if ack_request.reminded_us > 0 && now_us - ack_request.reminded_us < REMINDER_PAUSE_MINUTES * 60 * 1_000_000 {
         return Ok(Done::Refused(Refusal::RemindedLately));
     }
     if !take_quota(stage, allowed)? {
         return Ok(Done::Refused(Refusal::TooManyAsked));
     }
-    store(stage, room, seq, AckRequest { reminded_us: now_us, ..asked }, now_us);
+    store(stage, room, seq, AckRequest { reminded_us: now_us, ..ack_request }, now_us);
     Ok(Done::New(allowed.committed(seq, false), Fingerprint::Nothing))
 }
 
@@ -68,10 +73,10 @@ pub(super) fn confirm(
     room: RoomAt,
     seq: u64,
 ) -> Result<Done, ReadFailed> {
-    let Some(asked) = request(stage, room, seq)? else { return Ok(Done::Refused(Refusal::NotAsked)) };
+    let Some(ack_request) = request(stage, room, seq)? else { return Ok(Done::Refused(Refusal::NotAsked)) };
     let person = allowed.command.actor;
     let key = keys::acknowledgement(room.id(), seq, person);
-    if let Some(before) = answer(stage, &key)? {
+    if let Some(before) = acknowledgement(stage, &key)? {
         if before.is_given() {
             return Ok(Done::Refused(Refusal::HasAcknowledged));
         }
@@ -80,10 +85,10 @@ pub(super) fn confirm(
             saved.set(stage, seq, None);
         }
     }
-    let done = add_entry(stage, allowed, Kind::Acknowledged, room, about(seq));
+    let done = add_entry(stage, allowed, Kind::Acknowledged, room, draft_for(seq));
     let given = Acknowledgement { seq: stage.room_mut(room).head, time_us: stage.warm.head.last_us };
     stage.put(Table::Acknowledgement, &key, Some(given.encode()));
-    store(stage, room, seq, AckRequest { count: asked.count + 1, ..asked }, asked.remind_us);
+    store(stage, room, seq, AckRequest { count: ack_request.count + 1, ..ack_request }, ack_request.remind_us);
     Ok(done)
 }
 
@@ -93,7 +98,7 @@ pub(super) fn remind(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt,
     let Some(AckRequest { remind_us, .. }) = due_request(stage, allowed, room, seq)? else { return Ok(done) };
     for &person in &allowed.command.mentioned {
         let key = keys::acknowledgement(room.id(), seq, person);
-        let before = answer(stage, &key)?;
+        let before = acknowledgement(stage, &key)?;
         if before.is_some_and(|before| before.is_given() || before.time_us == remind_us) {
             continue;
         }
@@ -122,15 +127,19 @@ pub(super) fn end_reminding(
     allowed: &Allowed<'_>,
     room: RoomAt,
     seq: u64,
-    anybody: bool,
+    any_reminded: bool,
 ) -> Result<Done, ReadFailed> {
     let no_entry = Done::Already(allowed.committed(seq, false));
-    let Some(asked) = due_request(stage, allowed, room, seq)? else { return Ok(no_entry) };
+    let Some(ack_request) = due_request(stage, allowed, room, seq)? else { return Ok(no_entry) };
     let now_us = allowed.command.stamp_us;
-    let next_us = [asked.due_us - DAY_US, asked.due_us].into_iter().find(|time_us| *time_us > now_us);
-    store(stage, room, seq, AckRequest { reminded_us: now_us, ..asked }, next_us.unwrap_or(0));
-    let is_told = anybody && stage.room(room).is_some_and(|room| !room.closed);
-    Ok(if is_told { add_entry(stage, allowed, Kind::AcknowledgementReminded, room, about(seq)) } else { no_entry })
+    let next_us = [ack_request.due_us - DAY_US, ack_request.due_us].into_iter().find(|time_us| *time_us > now_us);
+    store(stage, room, seq, AckRequest { reminded_us: now_us, ..ack_request }, next_us.unwrap_or(0));
+    let is_announced = any_reminded && stage.room(room).is_some_and(|room| !room.closed);
+    Ok(if is_announced {
+        add_entry(stage, allowed, Kind::AcknowledgementReminded, room, draft_for(seq))
+    } else {
+        no_entry
+    })
 }
 
 pub(super) fn request(stage: &Stage<'_>, room: RoomAt, seq: u64) -> Result<Option<AckRequest>, ReadFailed> {
@@ -145,32 +154,32 @@ fn due_request(
     room: RoomAt,
     seq: u64,
 ) -> Result<Option<AckRequest>, ReadFailed> {
-    Ok(request(stage, room, seq)?.filter(|asked| (1..=allowed.command.stamp_us).contains(&asked.remind_us)))
+    Ok(request(stage, room, seq)?.filter(|ack_request| (1..=allowed.command.stamp_us).contains(&ack_request.remind_us)))
 }
 
-fn answer(stage: &Stage<'_>, key: &[u8]) -> Result<Option<Acknowledgement>, ReadFailed> {
+fn acknowledgement(stage: &Stage<'_>, key: &[u8]) -> Result<Option<Acknowledgement>, ReadFailed> {
     Ok(Acknowledgement::stored(Table::Acknowledgement, stage.get(Table::Acknowledgement, key)?))
 }
 
 /// Stores a confirmation request with the time of its next reminder, and moves its timer to that time.
-fn store(stage: &mut Stage<'_>, room: RoomAt, seq: u64, asked: AckRequest, remind_us: i64) {
-    if asked.remind_us != remind_us {
+fn store(stage: &mut Stage<'_>, room: RoomAt, seq: u64, ack_request: AckRequest, remind_us: i64) {
+    if ack_request.remind_us != remind_us {
         let timer = |due_us| Timer { due_us, task: Task::Remind, room: room.id(), seq };
-        set_timer(stage, timer(asked.remind_us), false);
+        set_timer(stage, timer(ack_request.remind_us), false);
         set_timer(stage, timer(remind_us), remind_us > 0);
     }
-    stage.put(Table::AckRequest, &keys::event(room.id(), seq), Some(AckRequest { remind_us, ..asked }.encode()));
+    stage.put(Table::AckRequest, &keys::event(room.id(), seq), Some(AckRequest { remind_us, ..ack_request }.encode()));
 }
 
-fn about(seq: u64) -> Draft {
+fn draft_for(seq: u64) -> Draft {
     Draft { target: Some(seq), ..Draft::default() }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::meta::accounts::audit::Reach;
-    use crate::read::acknowledgements::{answers, audited, to_remind, unacknowledged};
+    use crate::meta::accounts::audit::ResolvedExtent;
+    use crate::read::acknowledgements::{audited, recipients, to_remind, unacknowledged};
     use crate::read::{saved::saved, scheduled::due_timers};
     use crate::testkit::{ANN, BOB, CID, ROOM, World, command};
     use crate::{Action, Command, Content, PersonId, Role};
@@ -198,22 +207,22 @@ mod tests {
             to_remind(&world.rows, (ROOM, 4), None, 9).unwrap().items.iter().map(|it| it.person).collect();
         let remind = command(90, PersonId::SYSTEM, Action::Remind { room: ROOM, target: 4 }, &Content::default());
         world.apply(vec![Command { stamp_us, mentioned: people.clone(), ..remind }]);
-        world.act_third(PersonId::SYSTEM, Action::EndReminding { room: ROOM, target: 4, anybody: true }).unwrap();
+        world.act_at_level_3(PersonId::SYSTEM, Action::EndReminding { room: ROOM, target: 4, anybody: true }).unwrap();
         people
     }
 
     #[test]
     fn unconfirmed_users_are_reminded_a_day_before_and_at_deadline() {
         let mut world = world();
-        world.act_third(CID, Action::Save { room: ROOM, target: 4, remind_us: 0 }).unwrap();
+        world.act_at_level_3(CID, Action::Save { room: ROOM, target: 4, remind_us: 0 }).unwrap();
         let kept = |world: &World| [BOB, CID].map(|person| saved(&world.rows, person, None, 9).unwrap().items.len());
         assert_eq!(remind_after(&mut world, 47), []);
         assert_eq!(remind_after(&mut world, 1), [BOB, CID]);
         assert_eq!(kept(&world), [1, 1]);
-        world.act_third(CID, CONFIRM).unwrap();
+        world.act_at_level_3(CID, CONFIRM).unwrap();
         assert_eq!(remind_after(&mut world, 24), [BOB]);
         assert_eq!(remind_after(&mut world, 999), []);
-        world.act_third(BOB, CONFIRM).unwrap();
+        world.act_at_level_3(BOB, CONFIRM).unwrap();
         assert_eq!(kept(&world), [0, 1], "the reminder is removed, and the saved message stays");
     }
 
@@ -221,11 +230,11 @@ mod tests {
     fn manual_reminders_are_limited_to_one_per_hour() {
         let (mut world, remind) = (world(), Action::RemindNow { room: ROOM, target: 4 });
         assert_eq!(
-            [BOB, ANN, ANN].map(|person| world.act_third(person, remind)),
+            [BOB, ANN, ANN].map(|person| world.act_at_level_3(person, remind)),
             [Err(Refusal::NotAllowed), Ok(4), Err(Refusal::RemindedLately)]
         );
         assert_eq!([1, 46, 1, 24, 2].map(|hours| remind_after(&mut world, hours).len()), [2, 0, 2, 2, 0]);
-        world.act_third(ANN, remind).unwrap();
+        world.act_at_level_3(ANN, remind).unwrap();
         assert_eq!(remind_after(&mut world, 1), [BOB, CID]);
     }
 
@@ -235,26 +244,26 @@ mod tests {
         let edit = Action::EditMessage { room: ROOM, target: 4 };
         assert_eq!(world.run(ANN, edit, &Content::text("another")), Err(Refusal::TextFixed));
         assert_eq!(
-            [BOB, BOB, ANN].map(|person| world.act_third(person, CONFIRM)),
+            [BOB, BOB, ANN].map(|person| world.act_at_level_3(person, CONFIRM)),
             [Ok(6), Err(Refusal::HasAcknowledged), Err(Refusal::NotAsked)]
         );
         assert_eq!([ANN, BOB, CID].map(|it| unacknowledged(&world.rows, it, None, 9).unwrap().items.len()), [0, 0, 1]);
         for _ in 1..MAX_ACK_REQUESTS_A_DAY {
-            world.act_third(ANN, ASK).unwrap();
+            world.act_at_level_3(ANN, ASK).unwrap();
         }
-        assert_eq!(world.act_third(ANN, ASK), Err(Refusal::TooManyAsked));
+        assert_eq!(world.act_at_level_3(ANN, ASK), Err(Refusal::TooManyAsked));
         assert_eq!(due_timers(&world.rows, i64::MAX, 9).unwrap().len(), 1);
     }
 
     #[test]
     fn auditor_sees_confirmations_in_scope_including_former_members() {
         let mut world = world();
-        world.act_third(BOB, CONFIRM).unwrap();
-        world.act_third(BOB, Action::Leave { room: ROOM }).unwrap();
+        world.act_at_level_3(BOB, CONFIRM).unwrap();
+        world.act_at_level_3(BOB, Action::Leave { room: ROOM }).unwrap();
         let end_us = world.pass_hours(1);
-        world.act_third(CID, CONFIRM).unwrap();
+        world.act_at_level_3(CID, CONFIRM).unwrap();
         for (until_us, expected) in [(end_us, vec![BOB]), (i64::MAX, vec![BOB, CID])] {
-            let reach = Reach { until_us, ..Reach::default() };
+            let reach = ResolvedExtent { until_us, ..ResolvedExtent::default() };
             let (page, _) = audited(&world.rows, &[reach], (ROOM, 4), None, 9).unwrap().unwrap();
             assert_eq!(page.items.iter().map(|it| it.person).collect::<Vec<_>>(), expected);
         }
@@ -265,17 +274,17 @@ mod tests {
     fn a_member_who_leaves_after_the_request_stays_listed_without_reminders() {
         let mut world = world();
         assert_eq!(world.say(ANN, "another policy"), Ok(6));
-        assert_eq!(world.act_third(BOB, Action::Leave { room: ROOM }), Ok(7));
+        assert_eq!(world.act_at_level_3(BOB, Action::Leave { room: ROOM }), Ok(7));
         let due = Content { due: Some("9".into()), ..Content::default() };
         world.run_at(3, ANN, Action::AskAcknowledgement { room: ROOM, target: 6 }, &due).unwrap();
         let until_us = world.pass_hours(1);
-        assert_eq!(world.act_third(ANN, Action::Remove { room: ROOM, person: CID }), Ok(9));
+        assert_eq!(world.act_at_level_3(ANN, Action::Remove { room: ROOM, person: CID }), Ok(9));
         for (seq, expected) in [(4, vec![(BOB, 7), (CID, 9)]), (6, vec![(CID, 9)])] {
-            let page = answers(&world.rows, ANN, (ROOM, seq), None, 9).unwrap().unwrap();
+            let page = recipients(&world.rows, ANN, (ROOM, seq), None, 9).unwrap().unwrap();
             assert_eq!(page.items.iter().map(|it| (it.person, it.left.unwrap().0)).collect::<Vec<_>>(), expected);
             assert_eq!(to_remind(&world.rows, (ROOM, seq), None, 9).unwrap().items, []);
         }
-        let reach = Reach { until_us, ..Reach::default() };
+        let reach = ResolvedExtent { until_us, ..ResolvedExtent::default() };
         let (page, _) = audited(&world.rows, &[reach], (ROOM, 4), None, 9).unwrap().unwrap();
         assert_eq!(page.items.iter().map(|it| it.person).collect::<Vec<_>>(), [BOB]);
     }

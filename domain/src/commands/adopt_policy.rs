@@ -1,14 +1,14 @@
 //! Moves the shard to a newer policy version. Any command that was evaluated against a newer version does that too.
 //! This command exists for idle shards, and adds an entry that records the time of the change.
 
-use super::{Allowed, Done, add_whole};
+use super::{Allowed, Done, add_shard_entry};
 use crate::base::kind::Kind;
 use crate::dedup::Fingerprint;
 use crate::proposal::outcome::Outcome;
 use crate::stage::Stage;
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, version: u64) -> Done {
-    let (time_us, commitment) = add_whole(stage, allowed.command, Kind::BookTaken, |header| {
+    let (time_us, commitment) = add_shard_entry(stage, allowed.command, Kind::BookTaken, |header| {
         header.rule = allowed.rule;
         header.epoch = Some(version);
     });
@@ -32,10 +32,10 @@ mod tests {
 
     /// Applies a command that was evaluated against the given policy version. `rule` is the rule that matched, if
     /// relevant.
-    fn judged(
+    fn run_with_policy(
         world: &mut World,
-        drawn: u64,
-        book: u64,
+        request_number: u64,
+        policy_version: u64,
         rule: Option<RuleId>,
         actor: PersonId,
         action: Action,
@@ -43,7 +43,13 @@ mod tests {
         let content =
             if matches!(action, Action::SendMessage { .. }) { Content::text("x") } else { Content::default() };
         let rule = rule.unwrap_or(RuleId::MembersSpeak).number();
-        match world.apply(vec![Command { level: 2, book, rule, ..command(drawn, actor, action, &content) }])[0] {
+        match world.apply(vec![Command {
+            level: 2,
+            policy: policy_version,
+            rule,
+            ..command(request_number, actor, action, &content)
+        }])[0]
+        {
             Outcome::Committed { seq, .. } => Ok(seq),
             Outcome::Refused(refusal) => Err(refusal),
         }
@@ -55,12 +61,16 @@ mod tests {
     #[test]
     fn command_evaluated_against_older_policy_is_refused() {
         let mut world = World::with_bob(Role::Member);
-        assert_eq!(judged(&mut world, 90, 3, None, ANN, SEND), Ok(3));
-        assert_eq!(judged(&mut world, 91, 2, None, BOB, SEND), Err(Refusal::PolicyChanged));
+        assert_eq!(run_with_policy(&mut world, 90, 3, None, ANN, SEND), Ok(3));
+        assert_eq!(run_with_policy(&mut world, 91, 2, None, BOB, SEND), Err(Refusal::PolicyChanged));
         world.reload();
-        assert_eq!(judged(&mut world, 91, 3, None, BOB, SEND), Ok(4), "a retry with the same request id succeeds");
-        assert_eq!(judged(&mut world, 92, 5, None, PersonId::SYSTEM, Action::TakeBook { version: 5 }), Ok(0));
-        assert_eq!(judged(&mut world, 93, 3, None, ANN, SEND), Err(Refusal::PolicyChanged));
+        assert_eq!(
+            run_with_policy(&mut world, 91, 3, None, BOB, SEND),
+            Ok(4),
+            "a retry with the same request id succeeds"
+        );
+        assert_eq!(run_with_policy(&mut world, 92, 5, None, PersonId::SYSTEM, Action::TakeBook { version: 5 }), Ok(0));
+        assert_eq!(run_with_policy(&mut world, 93, 3, None, ANN, SEND), Err(Refusal::PolicyChanged));
         assert_eq!(version_of_shard(&world.rows), Ok(5));
         let gone = Content { gone: Some("3".into()), reason: Some("GDPR 17".into()), ..Content::default() };
         let erase = Action::Erase { room: ROOM, holds: 0, changed: 0 };
@@ -71,26 +81,30 @@ mod tests {
     fn denied_command_that_became_possible_must_be_reevaluated() {
         let mut world = World::with_bob(Role::Member);
         let invite = Action::Invite { room: ROOM, person: CID, role: Role::Member };
-        let refused = Command { level: 2, book: 1, rule: 0, ..command(90, ANN, invite, &Content::default()) };
+        let refused = Command { level: 2, policy: 1, rule: 0, ..command(90, ANN, invite, &Content::default()) };
         assert_eq!(world.apply(vec![refused])[0], Outcome::Refused(Refusal::PolicyChanged));
-        assert_eq!(judged(&mut world, 90, 1, Some(RuleId::OwnersInvite), ANN, invite), Ok(3), "the same request");
+        assert_eq!(
+            run_with_policy(&mut world, 90, 1, Some(RuleId::OwnersInvite), ANN, invite),
+            Ok(3),
+            "the same request"
+        );
     }
 
     #[test]
     fn system_removes_members_only_under_a_separation_rule() {
         let mut world = World::with_bob(Role::Member);
         let remove = Action::Remove { room: ROOM, person: BOB };
-        assert_eq!(judged(&mut world, 90, 1, None, PersonId::SYSTEM, remove), Err(Refusal::NotAllowed));
-        assert_eq!(judged(&mut world, 91, 1, Some(RuleId::BookParts), PersonId::SYSTEM, remove), Ok(3));
-        assert_eq!(judged(&mut world, 92, 1, None, ANN, SEND), Ok(4));
+        assert_eq!(run_with_policy(&mut world, 90, 1, None, PersonId::SYSTEM, remove), Err(Refusal::NotAllowed));
+        assert_eq!(run_with_policy(&mut world, 91, 1, Some(RuleId::PolicySeparates), PersonId::SYSTEM, remove), Ok(3));
+        assert_eq!(run_with_policy(&mut world, 92, 1, None, ANN, SEND), Ok(4));
         assert_eq!((world.seqs(BOB), world.seqs(ANN)), (vec![2, 3], vec![1, 2, 3, 4]));
         let invite = Action::Invite { room: ROOM, person: BOB, role: Role::Member };
-        for (drawn, rule, refusal) in
-            [(93, RuleId::BookParts, Refusal::KeptApart), (94, RuleId::ContactsAreAsked, Refusal::ContactNeeded)]
+        for (request_number, rule, refusal) in
+            [(93, RuleId::PolicySeparates, Refusal::KeptApart), (94, RuleId::ContactRequired, Refusal::ContactNeeded)]
         {
-            assert_eq!(judged(&mut world, drawn, 1, Some(rule), ANN, invite), Err(refusal));
+            assert_eq!(run_with_policy(&mut world, request_number, 1, Some(rule), ANN, invite), Err(refusal));
         }
-        assert_eq!(judged(&mut world, 95, 1, Some(RuleId::ContactsTalk), ANN, invite), Ok(5));
+        assert_eq!(run_with_policy(&mut world, 95, 1, Some(RuleId::ContactsTalk), ANN, invite), Ok(5));
         assert_eq!(world.page(BOB, 3).map(|page| page.gaps[0].reason), Ok(GapReason::BeforeMembership));
     }
 
@@ -99,16 +113,22 @@ mod tests {
     fn dm_closed_by_policy_stays_readable_and_can_reopen() {
         let mut world = World::empty();
         let open = |peer| Action::CreateRoom { room: ROOM, visibility: Visibility::Direct, peer: Some(peer) };
-        assert_eq!(judged(&mut world, 90, 1, None, ANN, open(BOB)), Ok(1));
-        assert_eq!(judged(&mut world, 91, 1, None, ANN, SEND), Ok(2));
-        for (drawn, person) in [(92, ANN), (93, BOB)] {
+        assert_eq!(run_with_policy(&mut world, 90, 1, None, ANN, open(BOB)), Ok(1));
+        assert_eq!(run_with_policy(&mut world, 91, 1, None, ANN, SEND), Ok(2));
+        for (request_number, person) in [(92, ANN), (93, BOB)] {
             let remove = Action::Remove { room: ROOM, person };
-            assert!(judged(&mut world, drawn, 2, Some(RuleId::BookParts), PersonId::SYSTEM, remove).is_ok());
+            assert!(
+                run_with_policy(&mut world, request_number, 2, Some(RuleId::PolicySeparates), PersonId::SYSTEM, remove)
+                    .is_ok()
+            );
         }
         world.reload();
-        assert_eq!(judged(&mut world, 94, 2, None, BOB, SEND), Err(Refusal::KeptApart));
-        assert_eq!(judged(&mut world, 95, 2, None, CID, SEND), Err(Refusal::RoomUnknown));
-        assert_eq!(judged(&mut world, 96, 2, Some(RuleId::BookParts), BOB, open(ANN)), Err(Refusal::KeptApart));
+        assert_eq!(run_with_policy(&mut world, 94, 2, None, BOB, SEND), Err(Refusal::KeptApart));
+        assert_eq!(run_with_policy(&mut world, 95, 2, None, CID, SEND), Err(Refusal::RoomUnknown));
+        assert_eq!(
+            run_with_policy(&mut world, 96, 2, Some(RuleId::PolicySeparates), BOB, open(ANN)),
+            Err(Refusal::KeptApart)
+        );
         let listed = |world: &World| {
             let Ok(rooms) = list_rooms(&world.rows, BOB, RoomFilter::Joined, None, 10);
             let Ok(unread) = unread_all(&world.rows, BOB, None, 10);
@@ -118,8 +138,8 @@ mod tests {
         assert_eq!(listed(&world), (vec![true], 0, vec![1, 2, 3, 4]));
         let Ok(stranger) = room_view(&world.rows, CID, ROOM);
         assert_eq!(stranger, Err(Refusal::RoomUnknown));
-        assert_eq!(judged(&mut world, 97, 3, None, BOB, open(ANN)), Ok(5));
-        assert_eq!(judged(&mut world, 98, 3, None, ANN, SEND), Ok(6));
+        assert_eq!(run_with_policy(&mut world, 97, 3, None, BOB, open(ANN)), Ok(5));
+        assert_eq!(run_with_policy(&mut world, 98, 3, None, ANN, SEND), Ok(6));
         world.reload();
         assert_eq!(listed(&world), (vec![false], 1, vec![1, 2, 3, 4, 5, 6]));
     }

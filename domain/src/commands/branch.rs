@@ -49,7 +49,7 @@ pub(super) fn create(
     stage.put(Table::Branch, &keys::branch(false, at.id()), Some(vec![1]));
     let draft = Draft { role: Some(role), visibility: Some(Visibility::Private), ..Draft::default() };
     let done = add_entry(stage, allowed, Kind::RoomCreated, at, draft);
-    join::seat(stage, at, actor, role, Some(1));
+    join::add_member(stage, at, actor, role, Some(1));
     Ok(done)
 }
 
@@ -69,7 +69,13 @@ pub(super) fn join(
         !from_start && allowed.rule == RuleId::MembersBranch.number() && allowed.command.level >= GOVERNED_CONTENT;
     let allowed = &Allowed { rule: if from_now { RuleId::SeenFromNow.number() } else { allowed.rule }, ..*allowed };
     let done = add_entry(stage, allowed, Kind::Joined, at, Draft { role: Some(role), ..Draft::default() });
-    join::seat(stage, at, actor, role, (from_start && allowed.rule == RuleId::MembersBranch.number()).then_some(1));
+    join::add_member(
+        stage,
+        at,
+        actor,
+        role,
+        (from_start && allowed.rule == RuleId::MembersBranch.number()).then_some(1),
+    );
     done
 }
 

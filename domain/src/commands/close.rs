@@ -31,10 +31,14 @@ mod tests {
     fn closed_room_is_read_only() {
         let mut world = World::with_room(Visibility::Public);
         assert_eq!(world.act(BOB, Action::Join { room: ROOM }), Ok(2));
-        let why = Content { reason: Some("spam".into()), ..Content::default() };
-        let refused = Command { level: 2, rule: 0, ..command(900, ANN, CLOSE, &why) };
-        assert_eq!(world.apply(vec![refused]), [Outcome::Refused(Refusal::NotOperator)], "without an operator's permit");
-        assert_eq!(world.run_at(2, CID, CLOSE, &why), Ok(3), "operators need not be members");
+        let reason = Content { reason: Some("spam".into()), ..Content::default() };
+        let refused = Command { level: 2, rule: 0, ..command(900, ANN, CLOSE, &reason) };
+        assert_eq!(
+            world.apply(vec![refused]),
+            [Outcome::Refused(Refusal::NotOperator)],
+            "without an operator's permit"
+        );
+        assert_eq!(world.run_at(2, CID, CLOSE, &reason), Ok(3), "operators need not be members");
         world.reload();
         for action in [
             Action::SendMessage { room: ROOM },

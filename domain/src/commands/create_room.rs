@@ -154,7 +154,7 @@ mod tests {
         assert_eq!(world.act(ANN, direct(ANN)), Err(Refusal::InvalidAction));
         assert_eq!(world.act(ANN, direct(PersonId::SYSTEM)), Err(Refusal::InvalidAction));
         let room = RoomId::from_bytes([9; 16]);
-        let odd = Action::CreateRoom { room, visibility: Visibility::Public, peer: Some(BOB) };
-        assert_eq!(world.act(ANN, odd), Err(Refusal::InvalidAction));
+        let public_with_peer = Action::CreateRoom { room, visibility: Visibility::Public, peer: Some(BOB) };
+        assert_eq!(world.act(ANN, public_with_peer), Err(Refusal::InvalidAction));
     }
 }

@@ -4,7 +4,7 @@
 //! The proposer, which can read all contents, decides what legal holds protect. Apply checks only which holds and which
 //! edits that decision was based on: a hold is in force in a shard as soon as the shard has learned of it.
 
-use super::{Allowed, Done, Draft, add_entry, add_whole, review};
+use super::{Allowed, Done, Draft, add_entry, add_shard_entry, review};
 use crate::audit_log::event::ContentState;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
@@ -23,9 +23,9 @@ pub(super) fn apply(
     stage: &mut Stage<'_>,
     allowed: &Allowed<'_>,
     room: RoomAt,
-    judged: (u64, u64),
+    checked_at: (u64, u64),
 ) -> Result<Done, ReadFailed> {
-    let (holds, changed) = judged;
+    let (holds, changed) = checked_at;
     if holds_row(stage)?.0 != holds {
         return Ok(Done::Refused(Refusal::PolicyChanged));
     }
@@ -65,7 +65,7 @@ pub(super) fn apply(
 
 /// Erases the texts of messages that were held for review and never sent. They are in no room, so no room gets an
 /// event.
-pub(super) fn unsaid(stage: &mut Stage<'_>, allowed: &Allowed<'_>, holds: u64) -> Result<Done, ReadFailed> {
+pub(super) fn unsent(stage: &mut Stage<'_>, allowed: &Allowed<'_>, holds: u64) -> Result<Done, ReadFailed> {
     let command = allowed.command;
     if holds_row(stage)?.0 != holds {
         return Ok(Done::Refused(Refusal::PolicyChanged));
@@ -75,10 +75,11 @@ pub(super) fn unsaid(stage: &mut Stage<'_>, allowed: &Allowed<'_>, holds: u64) -
         return Ok(Done::Refused(Refusal::InvalidContent));
     };
     for item in items {
-        review::forget(stage, item)?;
+        review::erase_held_text(stage, item)?;
     }
     count_erasure(stage)?;
-    let (time_us, commitment) = add_whole(stage, command, Kind::UnsaidErased, |header| header.rule = allowed.rule);
+    let (time_us, commitment) =
+        add_shard_entry(stage, command, Kind::UnsaidErased, |header| header.rule = allowed.rule);
     let fingerprint = Fingerprint::Salted(command.salt, commitment);
     Ok(Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, fingerprint))
 }
@@ -88,12 +89,12 @@ pub(super) fn entry(stage: &mut Stage<'_>, allowed: &Allowed<'_>, index: u64, ho
     if holds_row(stage)?.0 != holds {
         return Ok(Done::Refused(Refusal::PolicyChanged));
     }
-    if stage.whole_entry(index)?.is_none_or(|(header, body)| first_level::text_of(&header, &body).is_none()) {
+    if stage.inline_entry(index)?.is_none_or(|(header, body)| first_level::text_of(&header, &body).is_none()) {
         return Ok(Done::Refused(Refusal::TargetUnknown));
     }
     stage.withhold(index)?;
     count_erasure(stage)?;
-    let (time_us, commitment) = add_whole(stage, allowed.command, Kind::EntryErased, |header| {
+    let (time_us, commitment) = add_shard_entry(stage, allowed.command, Kind::EntryErased, |header| {
         (header.rule, header.target) = (allowed.rule, Some(index));
     });
     Ok(Done::New(
@@ -104,14 +105,14 @@ pub(super) fn entry(stage: &mut Stage<'_>, allowed: &Allowed<'_>, index: u64, ho
 
 /// Records a new revision of the legal holds, and ignores older ones. The shard then refuses erasures that were checked
 /// against an earlier revision.
-pub(super) fn follow(stage: &mut Stage<'_>, allowed: &Allowed<'_>, revision: u64) -> Result<Done, ReadFailed> {
+pub(super) fn adopt_holds(stage: &mut Stage<'_>, allowed: &Allowed<'_>, revision: u64) -> Result<Done, ReadFailed> {
     let command = allowed.command;
     if holds_row(stage)?.0 >= revision {
         let time_us = command.stamp_us.max(stage.warm.head.last_us);
         return Ok(Done::Already(Outcome::Committed { seq: 0, time_us, repeated: false }));
     }
     put_holds_row(stage, revision, 0);
-    let (time_us, _) = add_whole(stage, command, Kind::HoldsFollowed, |header| {
+    let (time_us, _) = add_shard_entry(stage, command, Kind::HoldsFollowed, |header| {
         header.rule = allowed.rule;
         header.epoch = Some(revision);
     });
@@ -131,18 +132,23 @@ mod tests {
     use crate::proposal::batch::Batch;
     use crate::proposal::command::{Action, Command};
     use crate::proposal::outcome::Outcome;
-    use crate::read::{keeping, unread};
+    use crate::read::{retention, unread};
     use crate::testkit::{ANN, BOB, CID, ROOM, SHARD, World, command};
 
-    fn gone(seqs: &str, ground: Option<&str>) -> Content {
+    fn erasure_content(seqs: &str, ground: Option<&str>) -> Content {
         Content { gone: Some(seqs.into()), reason: ground.map(Into::into), ..Content::default() }
     }
 
     fn erase(world: &mut World, holds: u64, seqs: &str) -> Result<u64, Refusal> {
-        world.run_at(2, CID, Action::Erase { room: ROOM, holds, changed: u64::MAX }, &gone(seqs, Some("GDPR 17")))
+        world.run_at(
+            2,
+            CID,
+            Action::Erase { room: ROOM, holds, changed: u64::MAX },
+            &erasure_content(seqs, Some("GDPR 17")),
+        )
     }
 
-    fn everything(world: &World) -> Vec<RecordEntry> {
+    fn all_entries(world: &World) -> Vec<RecordEntry> {
         let Ok(all) = record(&world.rows, SHARD, 0, 1_000, 1 << 20);
         all
     }
@@ -153,10 +159,10 @@ mod tests {
         let mut world = World::with_bob(Role::Member);
         assert_eq!((world.say(BOB, "my illness"), world.say(ANN, "get well")), (Ok(3), Ok(4)));
         assert_eq!(world.run(BOB, Action::EditMessage { room: ROOM, target: 3 }, &Content::text("my flu")), Ok(5));
-        let before: Vec<_> = everything(&world).iter().map(|entry| entry.body.commitment()).collect();
+        let before: Vec<_> = all_entries(&world).iter().map(|entry| entry.body.commitment()).collect();
         assert_eq!(erase(&mut world, 0, "3,5"), Ok(6));
         world.reload();
-        let after = everything(&world);
+        let after = all_entries(&world);
         assert_eq!(after.iter().map(|entry| entry.body.commitment()).collect::<Vec<_>>()[..before.len()], before);
         for (table, key, value) in world.rows.iter() {
             for word in ["my illness", "my flu"] {
@@ -173,9 +179,9 @@ mod tests {
         );
         let Ok(counts) = unread(&world.rows, ANN, &[ROOM]);
         assert_eq!(counts[0].messages, 0);
-        let Ok(erasures) = crate::read::keeping::erasures(&world.rows);
+        let Ok(erasures) = crate::read::retention::erasures(&world.rows);
         assert_eq!(erase(&mut world, 0, "3"), Ok(7), "a second erasure succeeds");
-        assert_ne!(crate::read::keeping::erasures(&world.rows), Ok(erasures));
+        assert_ne!(crate::read::retention::erasures(&world.rows), Ok(erasures));
         assert_eq!(erase(&mut world, 0, "1"), Err(Refusal::TargetUnknown), "names cannot be erased before level 4");
     }
 
@@ -184,11 +190,14 @@ mod tests {
         let mut world = World::with_bob(Role::Member);
         assert_eq!((world.say(BOB, "one"), world.say(ANN, "two"), world.say(BOB, "three")), (Ok(3), Ok(4), Ok(5)));
         let erase = Action::Erase { room: ROOM, holds: 0, changed: u64::MAX };
-        let command = |drawn, seqs| Command { level: 2, ..command(drawn, CID, erase, &gone(seqs, Some("GDPR 17"))) };
+        let command = |request_number, seqs| Command {
+            level: 2,
+            ..command(request_number, CID, erase, &erasure_content(seqs, Some("GDPR 17")))
+        };
         let (first, other) = (command(90, "3,5"), command(91, "3"));
         let count = |world: &World, by: &Command| {
-            let least = |_, _| keeping::Least::Over;
-            let Ok(found) = keeping::erasable_of(&world.rows, ROOM, &[], least, (BOB, 0), by.request);
+            let min_retention = |_, _| retention::MinRetentionState::Ended;
+            let Ok(found) = retention::erasable_by_author(&world.rows, ROOM, &[], min_retention, (BOB, 0), by.request);
             (found.gone, found.seqs)
         };
         assert_eq!(count(&world, &first), (2, vec![3, 5]));
@@ -200,7 +209,7 @@ mod tests {
     #[test]
     fn last_moment_edit_is_erased_with_its_message() {
         let edit = command(90, BOB, Action::EditMessage { room: ROOM, target: 3 }, &Content::text("my flu"));
-        let seen = gone("3", Some("GDPR 17"));
+        let seen = erasure_content("3", Some("GDPR 17"));
         let erase = Action::Erase { room: ROOM, holds: 0, changed: u64::MAX };
         let erase = Command { level: 2, ..command(91, CID, erase, &seen) };
         // Apply the commands in one batch, and then in two batches that are committed together.
@@ -228,22 +237,23 @@ mod tests {
     fn erasure_is_refused_if_message_was_edited_after_the_check() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!((world.say(BOB, "lunch"), world.say(BOB, "hm")), (Ok(3), Ok(4)));
-        let judge = |world: &World| {
-            let Ok(found) = keeping::erasable(&world.rows, ROOM, &[], |_, _| keeping::Least::Over, &[3, 4]);
-            let Ok(due) = keeping::due(&world.rows, ROOM, &[], 2, i64::MAX, 0, |_, _| 0);
+        let check = |world: &World| {
+            let Ok(found) =
+                retention::erasable(&world.rows, ROOM, &[], |_, _| retention::MinRetentionState::Ended, &[3, 4]);
+            let Ok(due) = retention::due(&world.rows, ROOM, &[], 2, i64::MAX, 0, |_, _| 0);
             assert_eq!((&found.seqs, found.changed), (&due.seqs, due.changed));
             found.changed
         };
-        let changed = judge(&world);
+        let changed = check(&world);
         let edit = Action::EditMessage { room: ROOM, target: 3 };
         assert_eq!(world.run(BOB, edit, &Content::text("the merger")), Ok(5));
-        let (erase, expire) = (gone("3-4", Some("GDPR 17")), gone("3-4", None));
+        let (erase, expire) = (erasure_content("3-4", Some("GDPR 17")), erasure_content("3-4", None));
         let late = Err(Refusal::PolicyChanged);
         assert_eq!(world.run_at(2, CID, Action::Erase { room: ROOM, holds: 0, changed }, &erase), late);
         let system = PersonId::SYSTEM;
         assert_eq!(world.run_at(2, system, Action::Expire { room: ROOM, holds: 0, changed }, &expire), late);
         assert_eq!(world.text(ANN, 5).as_deref(), Some("the merger"));
-        let changed = judge(&world);
+        let changed = check(&world);
         assert_eq!(world.run_at(2, CID, Action::Erase { room: ROOM, holds: 0, changed }, &erase), Ok(6));
     }
 
@@ -262,7 +272,7 @@ mod tests {
         assert_eq!(erase(&mut world, 1, "3"), Err(Refusal::PolicyChanged));
         assert_eq!(world.text(ANN, 3).as_deref(), Some("evidence"));
         let expire = Action::Expire { room: ROOM, holds: 2, changed: 0 };
-        assert_eq!(world.run_at(2, PersonId::SYSTEM, expire, &gone("3", None)), Ok(4));
+        assert_eq!(world.run_at(2, PersonId::SYSTEM, expire, &erasure_content("3", None)), Ok(4));
         assert_eq!(world.page(ANN, 2).expect("a page").gaps[0].reason, GapReason::Retention);
         let Ok(Some(entry)) = leaf(&world.rows, SHARD, world.shard.record_size() - 1) else { panic!("an entry") };
         assert_eq!((entry.header.kind, entry.header.seq), (Kind::Expired, Some(4)));

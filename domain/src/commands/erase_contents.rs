@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use crate::audit_log::event::{ContentState, EventRow};
 use crate::base::kind::Kind;
 use crate::commands::{mention, pin, react, reply};
-use crate::crypto::sealed::Body;
+use crate::crypto::envelope::Body;
 use crate::stage::{RoomAt, Stage};
 use crate::store::dyn_rows::ReadFailed;
 
@@ -22,7 +22,7 @@ pub(crate) fn entries(
     room: RoomAt,
     seqs: &[u64],
     by: u64,
-    why: ContentState,
+    state: ContentState,
 ) -> Result<(), ReadFailed> {
     // The messages that may have edits, and the highest seq at which such an edit can be.
     let (mut changed, mut last_change) = (BTreeSet::new(), 0);
@@ -38,7 +38,7 @@ pub(crate) fn entries(
         if by > 0 && row.kind.is_written() {
             row.changed_by = by;
         }
-        blank(stage, room, seq, &mut row, why)?;
+        blank(stage, room, seq, &mut row, state)?;
         if row.kind == Kind::Reaction
             && let Some(message) = row.target
         {
@@ -57,9 +57,9 @@ pub(crate) fn entries(
         let Some((last, _)) = block.last() else { break };
         next = last + 1;
         for (at, mut edit) in block {
-            let is_one = edit.kind == Kind::Edit && edit.target.is_some_and(|target| changed.contains(&target));
-            if is_one && matches!(edit.body, Body::Kept { .. }) {
-                blank(stage, room, at, &mut edit, why)?;
+            let is_their_edit = edit.kind == Kind::Edit && edit.target.is_some_and(|target| changed.contains(&target));
+            if is_their_edit && matches!(edit.body, Body::Kept { .. }) {
+                blank(stage, room, at, &mut edit, state)?;
             }
         }
     }
@@ -72,9 +72,9 @@ fn blank(
     room: RoomAt,
     seq: u64,
     row: &mut EventRow,
-    why: ContentState,
+    state: ContentState,
 ) -> Result<(), ReadFailed> {
-    row.state = why;
+    row.state = state;
     row.body = Body::Erased(row.commitment());
     stage.erase_event(room, seq, row)
 }
@@ -99,7 +99,7 @@ mod tests {
         applied.erased.len()
     }
 
-    fn holds(world: &World, text: &str) -> bool {
+    fn contains_text(world: &World, text: &str) -> bool {
         world.rows.iter().any(|(_, _, row)| row.windows(text.len()).any(|at| at == text.as_bytes()))
     }
 
@@ -113,7 +113,7 @@ mod tests {
         assert_eq!(world.run(BOB, EDIT, &Content::text("no secret")), Ok(6));
         let (root, size) = (world.shard.record_root(), world.shard.record_size());
         assert_eq!(erase(&mut world, 3), 3);
-        assert!(!holds(&world, "secret") && holds(&world, "hm"));
+        assert!(!contains_text(&world, "secret") && contains_text(&world, "hm"));
         // Reloading recomputes the leaves and compares them with the Merkle tree.
         world.reload();
         assert_eq!((world.shard.record_root(), world.shard.record_size()), (root, size));
@@ -140,7 +140,7 @@ mod tests {
         }
         let gone = Content { gone: Some("3-4".into()), reason: Some("GDPR 17".into()), ..Content::default() };
         assert_eq!(world.run_at(2, ANN, Action::Erase { room: ROOM, holds: 0, changed: 8 }, &gone), Ok(9));
-        assert!(!holds(&world, "secret") && holds(&world, "kept, too"));
+        assert!(!contains_text(&world, "secret") && contains_text(&world, "kept, too"));
         world.reload();
     }
 
@@ -150,7 +150,7 @@ mod tests {
         let send = command(77, BOB, Action::SendMessage { room: ROOM }, &Content::text("once"));
         let first = world.apply(vec![send.clone()]);
         erase(&mut world, 3);
-        let again = world.apply(vec![Command { salt: crate::crypto::sealed::Salt([9; 32]), ..send }]);
+        let again = world.apply(vec![Command { salt: crate::crypto::envelope::Salt([9; 32]), ..send }]);
         assert_eq!(again.len(), first.len());
         assert!(matches!(again[0], crate::proposal::outcome::Outcome::Committed { seq: 3, repeated: true, .. }));
     }
@@ -176,7 +176,7 @@ mod tests {
         let word = Content { reaction: Some("telling".into()), ..Content::default() };
         assert_eq!(world.run_at(2, BOB, Action::React { room: ROOM, target: 3 }, &word), Ok(4));
         erase(&mut world, 4);
-        assert!(!holds(&world, "telling"));
+        assert!(!contains_text(&world, "telling"));
         assert_eq!(world.run_at(2, BOB, Action::React { room: ROOM, target: 3 }, &word), Ok(5));
     }
 }

@@ -15,19 +15,19 @@ use crate::store::dyn_rows::ReadFailed;
 use crate::store::rows::{Key, MAX_KEY_BYTES, Rows, Table, expect_intact};
 
 /// The maximum number of request blocks that one command scans. Scanning them blocks the shard for a few milliseconds.
-const LOOKED_AT: usize = 1_000;
+const MAX_SCANNED_BLOCKS: usize = 1_000;
 
 /// The length of the user id and request scope with which a block's key starts.
-const OWNER: usize = 32;
+const OWNER_PREFIX_LEN: usize = 32;
 
 /// A scanned block of deduplication rows.
 struct ScannedBlock {
     key: Key,
     /// Whether the block contains only read marks.
-    bare: bool,
+    only_marks: bool,
     /// The block without its read marks, or `None` if there are none to drop. The last request always stays, since the
     /// block is keyed by it.
-    lighter: Option<Vec<u8>>,
+    without_marks: Option<Vec<u8>>,
 }
 
 impl ScannedBlock {
@@ -40,19 +40,19 @@ impl ScannedBlock {
         };
         let (last, before) = all.split_last().expect("a block has a request");
         let mut kept: Vec<_> = before.iter().filter(|item| !is_mark(item)).copied().collect();
-        let bare = kept.is_empty() && is_mark(last);
+        let only_marks = kept.is_empty() && is_mark(last);
         kept.push(*last);
-        let lighter = (kept.len() < all.len()).then(|| RequestBlock::of(&kept)).flatten();
-        Self { key: Key::new(key), bare, lighter: lighter.map(|block| block.bytes().to_vec()) }
+        let without_marks = (kept.len() < all.len()).then(|| RequestBlock::from_items(&kept)).flatten();
+        Self { key: Key::new(key), only_marks, without_marks: without_marks.map(|block| block.bytes().to_vec()) }
     }
 
     /// Deletes or shrinks the block. The highest request of each user and scope stays, because new requests are
     /// recognised by comparing with it.
     fn forget(self, stage: &mut Stage<'_>, highest: bool) {
-        if self.bare && !highest {
+        if self.only_marks && !highest {
             stage.forget_requests(self.key, None);
-        } else if self.lighter.is_some() {
-            stage.forget_requests(self.key, self.lighter);
+        } else if self.without_marks.is_some() {
+            stage.forget_requests(self.key, self.without_marks);
         }
     }
 }
@@ -72,15 +72,15 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Result<Done
         false,
         &mut |key, block| {
             seen.push(ScannedBlock::new(key, block));
-            seen.len() < LOOKED_AT
+            seen.len() < MAX_SCANNED_BLOCKS
         },
     )?;
     // It is not yet known whether the last block is its owner's highest, so the next command starts with that block.
-    let next = if seen.len() == LOOKED_AT { seen.pop().map(|last| last.key) } else { None };
+    let next = if seen.len() == MAX_SCANNED_BLOCKS { seen.pop().map(|last| last.key) } else { None };
     let mut all = seen.into_iter().peekable();
     while let Some(block) = all.next() {
         let after = all.peek().map(|after| after.key).or(next);
-        let highest = after.is_none_or(|after| after[..OWNER] != block.key[..OWNER]);
+        let highest = after.is_none_or(|after| after[..OWNER_PREFIX_LEN] != block.key[..OWNER_PREFIX_LEN]);
         block.forget(stage, highest);
     }
     stage.put(Table::Keeping, &marks_key(), Some(next.map_or_else(Vec::new, |next| next.to_vec())));
@@ -96,14 +96,14 @@ mod tests {
     use crate::model::room::{Role, Visibility};
     use crate::proposal::batch::Batch;
     use crate::proposal::command::{Action, Command};
-    use crate::read::keeping::has_marks_to_forget;
+    use crate::read::retention::has_marks_to_forget;
     use crate::read::unread;
     use crate::shard::Shard;
     use crate::testkit::{ANN, BOB, ROOM, SHARD, World, command};
 
-    fn forget(drawn: u64) -> Command {
+    fn forget(request_number: u64) -> Command {
         let action = Action::ForgetMarks {};
-        Command { level: LIGHT_MARKS, ..command(drawn, PersonId::SYSTEM, action, &Content::default()) }
+        Command { level: LIGHT_MARKS, ..command(request_number, PersonId::SYSTEM, action, &Content::default()) }
     }
 
     fn requests(world: &World) -> usize {
@@ -112,14 +112,14 @@ mod tests {
 
     /// Returns a world in which Bob has made `marks` requests at feature level 2. Every hundredth is a message, and the
     /// others are read marks.
-    fn marked(marks: u64) -> World {
+    fn world_with_marks(marks: u64) -> World {
         let mut world = World::with_bob(Role::Member);
-        for drawn in 1_000..1_000 + marks {
-            let (action, content) = match drawn % 100 {
+        for request_number in 1_000..1_000 + marks {
+            let (action, content) = match request_number % 100 {
                 0 => (Action::SendMessage { room: ROOM }, Content::text("x")),
-                _ => (Action::MarkRead { room: ROOM, seq: drawn }, Content::default()),
+                _ => (Action::MarkRead { room: ROOM, seq: request_number }, Content::default()),
             };
-            let outcomes = world.apply(vec![Command { level: 2, ..command(drawn, BOB, action, &content) }]);
+            let outcomes = world.apply(vec![Command { level: 2, ..command(request_number, BOB, action, &content) }]);
             assert!(matches!(outcomes[0], Outcome::Committed { .. }));
         }
         world
@@ -128,8 +128,8 @@ mod tests {
     // Promise retries-are-safe.
     #[test]
     fn dedup_rows_of_read_marks_are_deleted_in_steps() {
-        let marks = 2 * LOOKED_AT as u64 + 200;
-        let mut world = marked(marks);
+        let marks = 2 * MAX_SCANNED_BLOCKS as u64 + 200;
+        let mut world = world_with_marks(marks);
         assert!(requests(&world) as u64 > marks);
         let mut steps = 0;
         while has_marks_to_forget(&world.rows) == Ok(true) {
@@ -140,10 +140,13 @@ mod tests {
         assert_eq!(steps, 3);
         // The messages, the two requests that set up the room, and the newest mark remain.
         assert_eq!(requests(&world) as u64, marks / 100 + 3);
-        let again = |drawn, action, content| Command { level: LIGHT_MARKS, ..command(drawn, BOB, action, &content) };
-        let said = again(1_100, Action::SendMessage { room: ROOM }, Content::text("x"));
+        let again = |request_number, action, content| Command {
+            level: LIGHT_MARKS,
+            ..command(request_number, BOB, action, &content)
+        };
+        let send = again(1_100, Action::SendMessage { room: ROOM }, Content::text("x"));
         let read = again(1_101, Action::MarkRead { room: ROOM, seq: 1 }, Content::default());
-        let outcomes = world.apply(vec![said, read]);
+        let outcomes = world.apply(vec![send, read]);
         assert!(matches!(outcomes[0], Outcome::Committed { seq: 4, repeated: true, .. }), "{outcomes:?}");
         let Ok(counts) = unread(&world.rows, BOB, &[ROOM]);
         assert!(matches!(outcomes[1], Outcome::Committed { seq, .. } if seq == counts[0].head), "{outcomes:?}");
@@ -151,16 +154,16 @@ mod tests {
     }
 
     /// Returns the stored bytes per 100-byte message, when `readers` users mark each message as read.
-    fn bytes_a_message(level: u64, readers: u8) -> usize {
+    fn bytes_per_message(level: u64, readers: u8) -> usize {
         const MESSAGES: u64 = 200;
         let mut world = World::with_room(Visibility::Public);
         let people = (0..readers).map(|number| PersonId::from_bytes([number + 1; 16]));
         people.clone().for_each(|person| assert!(world.act(person, Action::Join { room: ROOM }).is_ok()));
-        for drawn in 0..MESSAGES {
+        for request_number in 0..MESSAGES {
             let seq = world.run_at(level, ANN, Action::SendMessage { room: ROOM }, &Content::text("x".repeat(100)));
             let read = Action::MarkRead { room: ROOM, seq: seq.expect("the message is sent") };
-            for (person, drawn) in people.clone().zip(10_000 + 100 * drawn..) {
-                world.apply(vec![Command { level, ..command(drawn, person, read, &Content::default()) }]);
+            for (person, request_number) in people.clone().zip(10_000 + 100 * request_number..) {
+                world.apply(vec![Command { level, ..command(request_number, person, read, &Content::default()) }]);
             }
         }
         world.rows.iter().map(|(_, key, value)| key.len() + value.len()).sum::<usize>() / MESSAGES as usize
@@ -168,20 +171,23 @@ mod tests {
 
     #[test]
     fn read_marks_add_no_storage_per_message() {
-        let [nobody, before, now] = [(3, 0), (2, 3), (3, 3)].map(|(level, readers)| bytes_a_message(level, readers));
-        println!("an unread message takes {nobody} bytes; with three readers {now}, and {before} before level 3");
-        assert!(before > nobody * 3 / 2 && now < nobody + 10, "{nobody}, {before}, {now}");
+        let [unread_size, before, now] =
+            [(3, 0), (2, 3), (3, 3)].map(|(level, readers)| bytes_per_message(level, readers));
+        println!("an unread message takes {unread_size} bytes; with three readers {now}, and {before} before level 3");
+        assert!(before > unread_size * 3 / 2 && now < unread_size + 10, "{unread_size}, {before}, {now}");
     }
 
     /// Late request ids fall into blocks that are being deleted at the same time.
     #[test]
     fn result_is_independent_of_how_batches_are_grouped() {
         let mut world = World::with_bob(Role::Member);
-        let mark = |drawn| command(drawn, BOB, Action::MarkRead { room: ROOM, seq: 1 }, &Content::default());
+        let mark =
+            |request_number| command(request_number, BOB, Action::MarkRead { room: ROOM, seq: 1 }, &Content::default());
         for at in 10..30 {
             world.apply(vec![mark(10 * at), mark(10 * at + 5)]);
         }
-        let say = |drawn| command(drawn, BOB, Action::SendMessage { room: ROOM }, &Content::text("late"));
+        let say =
+            |request_number| command(request_number, BOB, Action::SendMessage { room: ROOM }, &Content::text("late"));
         let batches = [vec![say(103), say(500)], vec![say(113), forget(901), say(123)], vec![say(133), say(501)]]
             .map(|commands| Batch { commands });
         let run = |together: usize| {
@@ -191,7 +197,7 @@ mod tests {
             for part in batches.chunks(together) {
                 let Ok(applied) = shard.apply(&rows, &part.iter().collect::<Vec<_>>());
                 rows.commit(&applied.changes);
-                events.extend(applied.news.events(part));
+                events.extend(applied.updates.events(part));
             }
             assert!(rows.iter().filter(|(table, ..)| *table == Table::Dedup).count() < 12);
             (rows, shard.record_root(), events)

@@ -1,7 +1,7 @@
 //! Leaves a room whose membership cannot end (a DM or a closed room): the room is hidden and muted for that user until
 //! they reopen it. The audit log gets an entry, but the room does not change, so its members get no event.
 
-use super::{Allowed, Done, add_whole, list};
+use super::{Allowed, Done, add_shard_entry, list};
 use crate::base::kind::Kind;
 use crate::dedup::Fingerprint;
 use crate::proposal::outcome::Outcome;
@@ -33,7 +33,7 @@ fn mark(
     stage.member_mut(actor).hidden = hidden;
     list(stage, actor, room, !hidden);
     let kind = if hidden { Kind::Left } else { Kind::Joined };
-    let (time_us, commitment) = add_whole(stage, allowed.command, kind, |header| {
+    let (time_us, commitment) = add_shard_entry(stage, allowed.command, kind, |header| {
         header.rule = allowed.rule;
         header.room = Some(room.id());
     });
@@ -63,7 +63,7 @@ mod tests {
         Action::CreateRoom { room: ROOM, visibility: Visibility::Direct, peer: Some(peer) }
     }
 
-    fn at_2(world: &mut World, actor: PersonId, action: Action) -> Result<u64, Refusal> {
+    fn run_at_level_2(world: &mut World, actor: PersonId, action: Action) -> Result<u64, Refusal> {
         world.run_at(2, actor, action, &Content::default())
     }
 
@@ -82,21 +82,21 @@ mod tests {
         let mut world = World::empty();
         assert_eq!(world.act(ANN, open(BOB)), Ok(1));
         assert_eq!(world.act(BOB, LEAVE), Err(Refusal::DirectRoom), "at the first level");
-        assert_eq!(at_2(&mut world, BOB, LEAVE), Ok(1));
-        let heard = world.events.len();
-        assert_eq!(heard, 1, "no event is sent");
+        assert_eq!(run_at_level_2(&mut world, BOB, LEAVE), Ok(1));
+        let event_count = world.events.len();
+        assert_eq!(event_count, 1, "no event is sent");
         assert_eq!((listed(&world, BOB), listed(&world, ANN)), ([0; 3], [1; 3]));
         assert_eq!(world.say(ANN, "still there?"), Ok(2));
         world.reload();
         assert_eq!((listed(&world, BOB), world.seqs(BOB)), ([0; 3], vec![1, 2]), "a read by id shows all");
         let Ok(Ok(view)) = room_view(&world.rows, BOB, ROOM) else { panic!("Bob can still see the DM") };
         assert!(view.hidden);
-        assert_eq!(at_2(&mut world, BOB, open(ANN)), Ok(1));
+        assert_eq!(run_at_level_2(&mut world, BOB, open(ANN)), Ok(1));
         assert_eq!((listed(&world, BOB), world.say(BOB, "yes")), ([1; 3], Ok(3)));
-        assert_eq!(at_2(&mut world, BOB, LEAVE), Ok(3));
-        assert_eq!(at_2(&mut world, BOB, JOIN), Ok(3));
-        assert_eq!((listed(&world, BOB), at_2(&mut world, BOB, JOIN)), ([1; 3], Err(Refusal::AlreadyMember)));
-        assert_eq!(at_2(&mut world, CID, LEAVE), Err(Refusal::RoomUnknown));
+        assert_eq!(run_at_level_2(&mut world, BOB, LEAVE), Ok(3));
+        assert_eq!(run_at_level_2(&mut world, BOB, JOIN), Ok(3));
+        assert_eq!((listed(&world, BOB), run_at_level_2(&mut world, BOB, JOIN)), ([1; 3], Err(Refusal::AlreadyMember)));
+        assert_eq!(run_at_level_2(&mut world, CID, LEAVE), Err(Refusal::RoomUnknown));
         world.reload();
     }
 }

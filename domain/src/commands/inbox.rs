@@ -1,7 +1,7 @@
 //! Delivers a reply to the inboxes of its thread's followers: the users who started the thread, replied to it, were
 //! mentioned in it, or chose to follow it.
 
-use super::mention::is_inside;
+use super::mention::is_current_member;
 use super::reply::root_of;
 use super::{Allowed, Done, time_index};
 use crate::base::ids::PersonId;
@@ -18,7 +18,7 @@ use crate::store::keys;
 use crate::store::rows::{Table, expect_intact};
 
 /// Adds the room's newest entry, a reply, to the inboxes of the thread's followers.
-pub(super) fn tell(stage: &mut Stage<'_>, command: &Command, room: RoomAt, root: u64) -> Result<(), ReadFailed> {
+pub(super) fn deliver(stage: &mut Stage<'_>, command: &Command, room: RoomAt, root: u64) -> Result<(), ReadFailed> {
     if command.level < INBOX {
         return Ok(());
     }
@@ -29,13 +29,13 @@ pub(super) fn tell(stage: &mut Stage<'_>, command: &Command, room: RoomAt, root:
     // Users mentioned by name start following. Members of a mentioned group do not, as they would displace others.
     if !command.mentioned.is_empty() {
         for person in Content::decode(&command.content.open()).unwrap_or_default().people() {
-            if is_inside(stage, room, person)? {
+            if is_current_member(stage, room, person)? {
                 add_follower(stage, room, root, person)?;
             }
         }
     }
     for person in add_follower(stage, room, root, author)? {
-        if is_inside(stage, room, person)? {
+        if is_current_member(stage, room, person)? {
             list(stage, room, person, root, Some(reply.time_us))?;
             if person != author {
                 change(stage, room, person, |all| all.push(reply))?;
@@ -138,12 +138,12 @@ fn change(
     stage: &mut Stage<'_>,
     room: RoomAt,
     person: PersonId,
-    work: impl FnOnce(&mut Vec<InboxReply>),
+    update: impl FnOnce(&mut Vec<InboxReply>),
 ) -> Result<(), ReadFailed> {
     let key = keys::person_room(person, room.id());
     let before: Vec<InboxReply> = Row::stored(Table::Replied, stage.get(Table::Replied, &key)?).unwrap_or_default();
     let mut all = before.clone();
-    work(&mut all);
+    update(&mut all);
     all.drain(..all.len().saturating_sub(MAX_MENTIONS_KEPT));
     if all != before {
         let times = |all: &[InboxReply]| all.iter().map(|reply| reply.time_us).collect();
@@ -186,13 +186,13 @@ mod tests {
         }
         assert_eq!([ANN, BOB, CID].map(|person| replies(&world, person)), [vec![6, 5], vec![6], vec![]]);
         assert_eq!(mentions(&world.rows, ANN, None, 9).unwrap().items, []);
-        world.act_third(ANN, Action::MarkRead { room: ROOM, seq: 6 }).unwrap();
-        world.act_third(ANN, Action::MarkRepliesRead { room: ROOM, root: target, seq: 5 }).unwrap();
-        world.act_third(ANN, Action::MarkRepliesRead { room: ROOM, root: 3, seq: 6 }).unwrap();
-        world.act_third(ANN, Action::MarkUnread { room: ROOM, seq: 4 }).unwrap();
+        world.act_at_level_3(ANN, Action::MarkRead { room: ROOM, seq: 6 }).unwrap();
+        world.act_at_level_3(ANN, Action::MarkRepliesRead { room: ROOM, root: target, seq: 5 }).unwrap();
+        world.act_at_level_3(ANN, Action::MarkRepliesRead { room: ROOM, root: 3, seq: 6 }).unwrap();
+        world.act_at_level_3(ANN, Action::MarkUnread { room: ROOM, seq: 4 }).unwrap();
         let counts = unread(&world.rows, ANN, &[ROOM]).unwrap().remove(0);
         assert_eq!((counts.replies, counts.read, counts.marked), (vec![6], 6, 4));
-        world.act_third(CID, Action::RedactMessage { room: ROOM, target: 6 }).unwrap();
+        world.act_at_level_3(CID, Action::RedactMessage { room: ROOM, target: 6 }).unwrap();
         assert_eq!([ANN, BOB].map(|person| replies(&world, person)), [vec![5], vec![]]);
     }
 
@@ -209,17 +209,17 @@ mod tests {
             page.items.iter().map(|it| (it.thread.seq, it.thread.unread)).collect()
         };
         for (person, target, stop) in [(ANN, target, true), (CID, target, false), (CID, other, false)] {
-            world.act_third(person, Action::FollowThread { room: ROOM, target, stop }).unwrap();
+            world.act_at_level_3(person, Action::FollowThread { room: ROOM, target, stop }).unwrap();
         }
         assert_eq!(listed(&world, CID), [(other, 0), (target, 0)]);
         let first = reply(&mut world, BOB);
         assert_eq!([ANN, CID].map(|person| replies(&world, person)), [vec![], vec![first]]);
         assert_eq!([ANN, CID].map(|person| listed(&world, person)), [vec![], vec![(target, 1), (other, 0)]]);
 
-        world.act_third(CID, Action::FollowThread { room: ROOM, target: first, stop: true }).unwrap();
+        world.act_at_level_3(CID, Action::FollowThread { room: ROOM, target: first, stop: true }).unwrap();
         let [_, last] = [ANN, BOB].map(|author| reply(&mut world, author));
         assert_eq!([ANN, CID].map(|person| replies(&world, person)), [vec![last], vec![]]);
-        world.act_third(ANN, Action::Remove { room: ROOM, person: BOB }).unwrap();
+        world.act_at_level_3(ANN, Action::Remove { room: ROOM, person: BOB }).unwrap();
         assert_eq!(listed(&world, BOB), []);
     }
 }

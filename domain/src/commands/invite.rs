@@ -2,7 +2,7 @@
 
 use super::{Allowed, Done, Draft, add_entry, join};
 use crate::base::kind::Kind;
-use crate::level::OWN_WISH;
+use crate::level::REJOIN_CONSENT;
 use crate::model::member::Member;
 use crate::model::room::Role;
 use crate::proposal::command::Command;
@@ -25,8 +25,8 @@ pub(super) fn apply(
     }
     let draft = Draft { person: Some(subject.person()), role: Some(role), ..Draft::default() };
     let done = add_entry(stage, allowed, Kind::Invited, room, draft);
-    let asked = stage.warm.head.level >= OWN_WISH && stage.member(subject).is_some_and(Member::has_left);
-    match asked {
+    let needs_consent = stage.warm.head.level >= REJOIN_CONSENT && stage.member(subject).is_some_and(Member::has_left);
+    match needs_consent {
         true => offer(stage, room, subject, Some(role)),
         false => join::admit(stage, allowed, room, subject, role),
     }
@@ -72,7 +72,11 @@ mod tests {
         let other = PersonId::from_bytes([9; 16]);
         assert_eq!(world.act(CID, invite(other, Role::Guest)), Err(Refusal::NotAllowed));
         assert_eq!(world.act(ANN, Action::Remove { room: ROOM, person: CID }), Ok(4));
-        assert_eq!(world.act(BOB, invite(CID, Role::Member)), Err(Refusal::NotAllowed), "a member cannot invite a user whom an owner removed");
+        assert_eq!(
+            world.act(BOB, invite(CID, Role::Member)),
+            Err(Refusal::NotAllowed),
+            "a member cannot invite a user whom an owner removed"
+        );
         assert_eq!(world.act(ANN, invite(CID, Role::Member)), Ok(5));
         assert_eq!(world.act(ANN, invite(PersonId::SYSTEM, Role::Member)), Err(Refusal::InvalidAction));
     }

@@ -2,7 +2,7 @@
 
 use super::{Allowed, Done, Draft, add_entry, hide, invite, list};
 use crate::base::kind::Kind;
-use crate::level::SECOND_PEOPLE;
+use crate::level::TWO_PERSON_RULE;
 use crate::model::member::Member;
 use crate::model::room::{Role, Visibility};
 use crate::rules::rule_id::RuleId;
@@ -29,17 +29,18 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, 
 /// Adds a member as of the room's newest entry. The member can read the history of a public room, or the shared history
 /// of a private room, unless the policy forbids it.
 pub(super) fn admit(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt, member: MemberAt, role: Role) {
-    let parted = [RuleId::ContactsTalk, RuleId::SeenFromNow].iter().any(|rule| rule.number() == allowed.rule);
-    let from_now = parted && stage.warm.head.level >= SECOND_PEOPLE;
+    let history_forbidden =
+        [RuleId::ContactsTalk, RuleId::SeenFromNow].iter().any(|rule| rule.number() == allowed.rule);
+    let from_now = history_forbidden && stage.warm.head.level >= TWO_PERSON_RULE;
     let is_public = stage.room(at).is_some_and(|room| room.visibility == Visibility::Public);
     let shared = stage.room(at).and_then(|room| room.settings.shared_from);
     let shared = shared.filter(|_| allowed.rule == RuleId::ReadsSharedHistory.number());
-    seat(stage, at, member, role, if is_public && !from_now { Some(1) } else { shared });
+    add_member(stage, at, member, role, if is_public && !from_now { Some(1) } else { shared });
 }
 
 /// Adds a member as of the room's newest entry. The member sees the room from the seq `from`, which defaults to that
 /// entry.
-pub(super) fn seat(stage: &mut Stage<'_>, at: RoomAt, member: MemberAt, role: Role, from: Option<u64>) {
+pub(super) fn add_member(stage: &mut Stage<'_>, at: RoomAt, member: MemberAt, role: Role, from: Option<u64>) {
     let room = stage.room_mut(at);
     room.members += 1;
     room.owners += u64::from(role == Role::Owner);
@@ -50,7 +51,7 @@ pub(super) fn seat(stage: &mut Stage<'_>, at: RoomAt, member: MemberAt, role: Ro
             if before.invited.is_some() {
                 invite::offer(stage, at, member, None);
             }
-            stage.member_mut(member).come_back(role, since, from);
+            stage.member_mut(member).rejoin(role, since, from);
         }
         None => stage.put_member(member, Member::new(role, since, from)),
     }
@@ -81,10 +82,16 @@ mod tests {
     }
 
     /// Applies an action for which the proposer's policy check returned `meeting`.
-    fn judged(world: &mut World, actor: PersonId, action: Action, meeting: Meeting) -> Result<Outcome, Refusal> {
-        let drawn = 1_000 + 10 * world.events.len() as u64 + meeting as u64;
+    fn run_with_policy(
+        world: &mut World,
+        actor: PersonId,
+        action: Action,
+        meeting: Meeting,
+    ) -> Result<Outcome, Refusal> {
+        let request_number = 1_000 + 10 * world.events.len() as u64 + meeting as u64;
         let rule = meeting.rule().expect("the policy result has a rule").number();
-        let command = Command { level: 3, rule, book: 1, ..command(drawn, actor, action, &Content::default()) };
+        let command =
+            Command { level: 3, rule, policy: 1, ..command(request_number, actor, action, &Content::default()) };
         match world.apply(vec![command])[0] {
             Outcome::Refused(refusal) => Err(refusal),
             done => Ok(done),
@@ -96,22 +103,26 @@ mod tests {
     fn policy_can_hide_history_from_new_members() {
         let mut world = World::with_room(Visibility::Public);
         assert_eq!(world.say(ANN, "before"), Ok(2));
-        assert!(judged(&mut world, BOB, JOIN, Meeting::FromNow).is_ok());
+        assert!(run_with_policy(&mut world, BOB, JOIN, Meeting::FromNow).is_ok());
         assert_eq!(world.seqs(BOB), [3]);
         let invite = Action::Invite { room: ROOM, person: CID, role: Role::Guest };
-        assert!(judged(&mut world, ANN, invite, Meeting::Contact).is_ok());
+        assert!(run_with_policy(&mut world, ANN, invite, Meeting::Contact).is_ok());
         assert_eq!(world.seqs(CID), [4]);
     }
 
     #[test]
     fn join_denied_by_policy_returns_the_matching_refusal() {
         let mut world = World::with_room(Visibility::Public);
-        assert_eq!(judged(&mut world, BOB, JOIN, Meeting::Ask), Err(Refusal::ContactNeeded));
-        assert_eq!(judged(&mut world, BOB, JOIN, Meeting::Never), Err(Refusal::RoomUnknown));
+        assert_eq!(run_with_policy(&mut world, BOB, JOIN, Meeting::Ask), Err(Refusal::ContactNeeded));
+        assert_eq!(run_with_policy(&mut world, BOB, JOIN, Meeting::Never), Err(Refusal::RoomUnknown));
         let mut world = World::with_room(Visibility::Public);
         assert_eq!(world.act(BOB, JOIN), Ok(2));
         assert_eq!(world.act(ANN, Action::Remove { room: ROOM, person: BOB }), Ok(3));
-        assert_eq!(judged(&mut world, BOB, JOIN, Meeting::Never), Err(Refusal::KeptApart), "no owner can invite him");
+        assert_eq!(
+            run_with_policy(&mut world, BOB, JOIN, Meeting::Never),
+            Err(Refusal::KeptApart),
+            "no owner can invite him"
+        );
     }
 
     #[test]

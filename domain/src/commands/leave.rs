@@ -10,12 +10,12 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, 
         return hide::apply(stage, allowed, room, actor);
     }
     let done = add_entry(stage, allowed, Kind::Left, room, Draft::default());
-    dismiss(stage, room, actor, false);
+    end_membership(stage, room, actor, false);
     done
 }
 
 /// Ends a user's membership at the room's newest entry.
-pub(super) fn dismiss(stage: &mut Stage<'_>, at: RoomAt, left: MemberAt, removed: bool) {
+pub(super) fn end_membership(stage: &mut Stage<'_>, at: RoomAt, left: MemberAt, removed: bool) {
     let seq = stage.room_mut(at).head;
     let member = stage.member_mut(left);
     let owner = member.role == Role::Owner;

@@ -24,8 +24,8 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, 
     }
     let outcome = Outcome::Committed { seq: wanted.max(before), time_us, repeated: false };
     // A mark never moves back, so a retry needs no deduplication row.
-    let remembered = allowed.command.level < LIGHT_MARKS;
-    Ok(if remembered { Done::New(outcome, Fingerprint::Nothing) } else { Done::Already(outcome) })
+    let needs_dedup_row = allowed.command.level < LIGHT_MARKS;
+    Ok(if needs_dedup_row { Done::New(outcome, Fingerprint::Nothing) } else { Done::Already(outcome) })
 }
 
 /// Sets or clears the mark "unread from here". It is a row of its own, since the read mark never moves back.
@@ -87,11 +87,14 @@ mod tests {
         }
         let requests = |world: &World| world.rows.iter().filter(|(table, ..)| *table == Table::Dedup).count();
         let before = requests(&world);
-        let again = |drawn, seq| Command { level: LIGHT_MARKS, ..command(drawn, BOB, mark(seq), &Content::default()) };
+        let again = |request_number, seq| Command {
+            level: LIGHT_MARKS,
+            ..command(request_number, BOB, mark(seq), &Content::default())
+        };
         let marked = |outcome: &Outcome| matches!(outcome, Outcome::Committed { seq, .. } if *seq >= 4);
-        for drawn in [500, 501, 500] {
-            let seq = if drawn == 500 { 4 } else { 6 };
-            assert!(world.apply(vec![again(drawn, seq)]).iter().all(marked));
+        for request_number in [500, 501, 500] {
+            let seq = if request_number == 500 { 4 } else { 6 };
+            assert!(world.apply(vec![again(request_number, seq)]).iter().all(marked));
         }
         assert_eq!(counts(&world, BOB), [(6, 6, 0)], "a late retry does not move the mark back");
         assert_eq!(requests(&world), before);

@@ -14,7 +14,7 @@ use crate::store::keys;
 use crate::store::rows::{Table, expect_intact};
 
 /// Indexes the mentions of the message that was just added.
-pub(super) fn tell(stage: &mut Stage<'_>, command: &Command, room: RoomAt) -> Result<(), ReadFailed> {
+pub(super) fn index_new_message(stage: &mut Stage<'_>, command: &Command, room: RoomAt) -> Result<(), ReadFailed> {
     if command.mentioned.is_empty() {
         return Ok(());
     }
@@ -24,7 +24,7 @@ pub(super) fn tell(stage: &mut Stage<'_>, command: &Command, room: RoomAt) -> Re
 
 /// Replaces a message's mentions after an edit. Users who are still mentioned keep their read state.
 pub(super) fn edit(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, message: u64) -> Result<(), ReadFailed> {
-    let before = of(stage, room, message)?;
+    let before = mentioned_people(stage, room, message)?;
     match before.is_empty() && allowed.command.mentioned.is_empty() {
         true => Ok(()),
         false => change(stage, room, message, &before, &allowed.command.mentioned, allowed.command.actor),
@@ -33,7 +33,7 @@ pub(super) fn edit(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, m
 
 /// Removes all mentions of a redacted message.
 pub(crate) fn redact(stage: &mut Stage<'_>, room: RoomAt, message: u64) -> Result<(), ReadFailed> {
-    let before = of(stage, room, message)?;
+    let before = mentioned_people(stage, room, message)?;
     if before.is_empty() { Ok(()) } else { change(stage, room, message, &before, &[], PersonId::SYSTEM) }
 }
 
@@ -56,7 +56,7 @@ pub(super) fn mark_read(
     Ok(Done::Already(allowed.committed(seq, false)))
 }
 
-fn of(stage: &Stage<'_>, room: RoomAt, message: u64) -> Result<Vec<PersonId>, ReadFailed> {
+fn mentioned_people(stage: &Stage<'_>, room: RoomAt, message: u64) -> Result<Vec<PersonId>, ReadFailed> {
     let row = stage.get(Table::Mentions, &keys::event(room.id(), message))?;
     Ok(row.map(|row| expect_intact(decode_people(&row), Table::Mentions)).unwrap_or_default())
 }
@@ -72,8 +72,9 @@ fn change(
     let mention = Mention { message, by: stage.room_mut(room).head, time_us: stage.warm.head.last_us, author };
     let mut now = Vec::with_capacity(wanted.len());
     for person in wanted {
-        let told = *person == PersonId::SYSTEM || (*person != author && is_inside(stage, room, *person)?);
-        if told && !now.contains(person) {
+        let is_notified =
+            *person == PersonId::SYSTEM || (*person != author && is_current_member(stage, room, *person)?);
+        if is_notified && !now.contains(person) {
             now.push(*person);
         }
     }
@@ -93,7 +94,7 @@ fn change(
     Ok(())
 }
 
-pub(super) fn is_inside(stage: &mut Stage<'_>, room: RoomAt, person: PersonId) -> Result<bool, ReadFailed> {
+pub(super) fn is_current_member(stage: &mut Stage<'_>, room: RoomAt, person: PersonId) -> Result<bool, ReadFailed> {
     let member = stage.load_member(room, person)?;
     Ok(stage.member(member).is_some_and(Member::is_current))
 }
@@ -103,14 +104,14 @@ fn list(
     stage: &mut Stage<'_>,
     room: RoomAt,
     person: PersonId,
-    work: impl FnOnce(&mut Vec<Mention>),
+    update: impl FnOnce(&mut Vec<Mention>),
 ) -> Result<(), ReadFailed> {
     let key = keys::person_room(person, room.id());
     let row = stage.get(Table::Mentioned, &key)?;
     let mut all = row.map(|row| expect_intact(mentions::decode(&row), Table::Mentioned)).unwrap_or_default();
     let times = |all: &[Mention]| all.iter().map(|mention| mention.time_us).collect();
     let before = times(&all);
-    work(&mut all);
+    update(&mut all);
     time_index::update(stage, (Table::Mentioned, person, room.id()), before, times(&all));
     stage.put(Table::Mentioned, &key, (!all.is_empty()).then(|| mentions::encode(&all)));
     Ok(())
@@ -130,8 +131,8 @@ mod tests {
     const ALL: PersonId = PersonId::SYSTEM;
 
     /// Applies an action by Ann that mentions `people`, and returns its seq.
-    fn telling(world: &mut World, drawn: u64, action: Action, people: &[PersonId]) -> u64 {
-        let command = command(drawn, ANN, action, &Content::text("hey"));
+    fn run_mentioning(world: &mut World, request_number: u64, action: Action, people: &[PersonId]) -> u64 {
+        let command = command(request_number, ANN, action, &Content::text("hey"));
         match world.apply(vec![Command { level: 2, mentioned: people.to_vec(), ..command }])[0] {
             Outcome::Committed { seq, .. } => seq,
             Outcome::Refused(refusal) => panic!("{refusal}"),
@@ -151,9 +152,9 @@ mod tests {
     #[test]
     fn mention_is_counted_until_read_and_stays_listed() {
         let mut world = World::with_bob(Role::Member);
-        assert_eq!(telling(&mut world, 501, SEND, &[BOB, CID, ANN]), 3);
-        assert_eq!(telling(&mut world, 502, SEND, &[ALL]), 4);
-        assert_eq!(telling(&mut world, 503, SEND, &[ALL, BOB]), 5);
+        assert_eq!(run_mentioning(&mut world, 501, SEND, &[BOB, CID, ANN]), 3);
+        assert_eq!(run_mentioning(&mut world, 502, SEND, &[ALL]), 4);
+        assert_eq!(run_mentioning(&mut world, 503, SEND, &[ALL, BOB]), 5);
         world.reload();
         assert_eq!(seen(&world, BOB), (vec![3, 4, 5], vec![5, 4, 3]));
         assert_eq!(seen(&world, ANN), (vec![], vec![]), "self-mentions are ignored");
@@ -168,15 +169,15 @@ mod tests {
     fn edit_replaces_mentions_and_redaction_clears_them() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.act(ANN, Action::Invite { room: ROOM, person: CID, role: Role::Member }), Ok(3));
-        assert_eq!(telling(&mut world, 501, SEND, &[BOB]), 4);
+        assert_eq!(run_mentioning(&mut world, 501, SEND, &[BOB]), 4);
         assert_eq!(world.act(BOB, Action::MarkRead { room: ROOM, seq: 4 }), Ok(4));
         assert_eq!(world.act(CID, Action::MarkRead { room: ROOM, seq: 4 }), Ok(4));
         let edit = Action::EditMessage { room: ROOM, target: 4 };
-        assert_eq!(telling(&mut world, 502, edit, &[BOB, CID]), 5);
+        assert_eq!(run_mentioning(&mut world, 502, edit, &[BOB, CID]), 5);
         assert_eq!((seen(&world, BOB), seen(&world, CID)), ((vec![], vec![4]), (vec![4], vec![4])));
-        assert_eq!(telling(&mut world, 503, edit, &[CID]), 6);
+        assert_eq!(run_mentioning(&mut world, 503, edit, &[CID]), 6);
         assert_eq!((seen(&world, BOB).1, seen(&world, CID).1), (vec![], vec![4]));
-        assert_eq!(telling(&mut world, 504, edit, &[ALL]), 7);
+        assert_eq!(run_mentioning(&mut world, 504, edit, &[ALL]), 7);
         assert_eq!(seen(&world, BOB), (vec![4], vec![4]));
         assert_eq!(world.act(ANN, Action::RedactMessage { room: ROOM, target: 4 }), Ok(8));
         assert_eq!((seen(&world, BOB), seen(&world, CID)), ((vec![], vec![]), (vec![], vec![])));
@@ -186,9 +187,9 @@ mod tests {
     #[test]
     fn removed_member_gets_no_mentions() {
         let mut world = World::with_bob(Role::Member);
-        assert_eq!(telling(&mut world, 501, SEND, &[BOB]), 3);
+        assert_eq!(run_mentioning(&mut world, 501, SEND, &[BOB]), 3);
         assert_eq!(world.act(ANN, Action::Remove { room: ROOM, person: BOB }), Ok(4));
-        assert_eq!(telling(&mut world, 502, SEND, &[BOB, ALL]), 5);
+        assert_eq!(run_mentioning(&mut world, 502, SEND, &[BOB, ALL]), 5);
         assert_eq!(seen(&world, BOB), (vec![], vec![]));
         assert_eq!(world.act(ANN, Action::Invite { room: ROOM, person: BOB, role: Role::Member }), Ok(6));
         assert_eq!(seen(&world, BOB), (vec![], vec![3]), "mentions made during the absence stay hidden");
@@ -198,7 +199,7 @@ mod tests {
     fn the_newest_mentions_are_kept() {
         let mut world = World::with_bob(Role::Member);
         for number in 0..MAX_MENTIONS_KEPT as u64 + 5 {
-            telling(&mut world, 501 + number, SEND, &[BOB]);
+            run_mentioning(&mut world, 501 + number, SEND, &[BOB]);
         }
         let (counted, listed) = seen(&world, BOB);
         assert_eq!((counted.len(), listed.len(), listed.last()), (MAX_MENTIONS_KEPT, MAX_MENTIONS_KEPT, Some(&8)));
@@ -207,7 +208,7 @@ mod tests {
     #[test]
     fn retry_is_deduplicated_although_mentioned_group_changed() {
         let mut world = World::with_bob(Role::Member);
-        assert_eq!(telling(&mut world, 501, SEND, &[BOB]), 3);
-        assert_eq!(telling(&mut world, 501, SEND, &[BOB, CID]), 3);
+        assert_eq!(run_mentioning(&mut world, 501, SEND, &[BOB]), 3);
+        assert_eq!(run_mentioning(&mut world, 501, SEND, &[BOB, CID]), 3);
     }
 }

@@ -6,9 +6,9 @@ use crate::base::bug::{self, Bug};
 use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::crypto::sealed::{Body, Commitment, Sealed};
+use crate::crypto::envelope::{Body, Commitment, Envelope};
 use crate::dedup::Fingerprint;
-use crate::level::{COMMITMENTS_ALONE, GOVERNED_CONTENT};
+use crate::level::{COMMITMENTS_ONLY, GOVERNED_CONTENT};
 use crate::model::content::Content;
 use crate::model::file::FileStates;
 use crate::model::room::{Role, Visibility};
@@ -21,7 +21,7 @@ use crate::store::keys;
 use crate::store::rows::Table;
 
 mod acknowledge;
-mod book;
+mod adopt_policy;
 mod branch;
 mod call;
 mod claim;
@@ -32,12 +32,12 @@ mod defer;
 mod edit;
 mod erase;
 pub(crate) mod erase_contents;
+mod file_verdict;
 mod forget_marks;
 mod hide;
 mod inbox;
 mod invite;
 mod join;
-mod judge_file;
 mod lease;
 mod leave;
 mod level;
@@ -133,9 +133,9 @@ pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option
         (Action::EditMessage { target, .. }, _) => edit::apply(stage, allowed, room, target),
         (Action::RedactMessage { target, .. }, _) => redact::apply(stage, allowed, room, target),
         (Action::React { target, .. }, _) => react::add(stage, allowed, room, target),
-        (Action::Unreact { target, .. }, _) => react::take_away(stage, allowed, room, target),
+        (Action::Unreact { target, .. }, _) => react::remove(stage, allowed, room, target),
         (Action::Pin { target, .. }, _) => pin::add(stage, allowed, room, target),
-        (Action::Unpin { target, .. }, _) => pin::take_away(stage, allowed, room, target),
+        (Action::Unpin { target, .. }, _) => pin::remove(stage, allowed, room, target),
         (Action::Join { .. }, _) => Ok(join::apply(stage, allowed, room, actor)),
         (Action::Leave { .. }, _) => Ok(leave::apply(stage, allowed, room, actor)),
         (Action::Invite { role, .. }, Some(subject)) => invite::apply(stage, allowed, room, subject, role),
@@ -157,7 +157,9 @@ pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option
         (Action::OpenPosting { .. }, _) => Ok(room_settings::restrict_posting(stage, allowed, room, false)),
         (Action::JoinCall { target, .. }, _) => call::join(stage, allowed, room, target),
         (Action::RemindNow { target, .. }, _) => acknowledge::remind_now(stage, allowed, room, target),
-        (Action::AskAcknowledgement { target, .. }, _) => acknowledge::ask(stage, allowed, room, target),
+        (Action::AskAcknowledgement { target, .. }, _) => {
+            acknowledge::request_confirmation(stage, allowed, room, target)
+        }
         (Action::Acknowledge { target, .. }, _) => acknowledge::confirm(stage, allowed, room, target),
         (Action::Remind { target, .. }, _) => acknowledge::remind(stage, allowed, room, target),
         (Action::EndReminding { target, anybody, .. }, _) => {
@@ -177,9 +179,9 @@ pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option
         (Action::Erase { holds, changed, .. } | Action::Expire { holds, changed, .. }, _) => {
             erase::apply(stage, allowed, room, (holds, changed))
         }
-        (Action::JudgeFile { target, .. }, _) => judge_file::apply(stage, allowed, room, target),
+        (Action::JudgeFile { target, .. }, _) => file_verdict::apply(stage, allowed, room, target),
         (Action::Review { item, rejected, .. }, _) => review::decide(stage, allowed, item, rejected),
-        (Action::ReleaseFile { target, .. }, _) => judge_file::release(stage, allowed, room, target),
+        (Action::ReleaseFile { target, .. }, _) => file_verdict::release(stage, allowed, room, target),
         (Action::MarkRead { seq, .. }, _) => mark_read::apply(stage, allowed, room, seq),
         (Action::SetNotify { notify, .. }, _) => Ok(notify::apply(stage, allowed, (room, actor), notify)),
         (Action::Save { target, remind_us, .. }, _) => save::add(stage, allowed, room, target, remind_us),
@@ -195,23 +197,25 @@ fn apply_outside(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Result<Done, R
         Action::Claim { method } => claim::apply(stage, allowed, method),
         Action::ClaimSlot { slot } => claim::with_slot(stage, allowed, slot),
         Action::ReuseRoom { .. } => Ok(claim::reuse_room(allowed)),
-        Action::Defer { .. } => defer::keep(stage, allowed),
-        Action::PassOn { index } => defer::pass_on(stage, allowed, index),
-        Action::NoteRevokedSpoke { person } => Ok(defer::note_spoke(stage, allowed, person)),
+        Action::Defer { .. } => defer::enqueue(stage, allowed),
+        Action::PassOn { index } => defer::mark_forwarded(stage, allowed, index),
+        Action::NoteRevokedSpoke { person } => Ok(defer::record_revoked_sender(stage, allowed, person)),
         Action::Refused { .. } => Ok(refused::apply(stage, allowed)),
         Action::RaiseLevel { level } => Ok(level::apply(stage, allowed, level)),
-        Action::TakeBook { version } => Ok(book::apply(stage, allowed, version)),
+        Action::TakeBook { version } => Ok(adopt_policy::apply(stage, allowed, version)),
         Action::MoveCursor { of, index } => cursor::advance(stage, allowed, of, index),
         Action::EndCursor { of } => cursor::end(stage, allowed, of),
         Action::Restore {} => Ok(restore::apply(stage, allowed)),
         Action::ForgetMarks {} => forget_marks::apply(stage, allowed),
         Action::BuildTimeIndex {} => time_index::build(stage, allowed),
-        Action::FollowHolds { revision } => erase::follow(stage, allowed, revision),
-        Action::OfficeAlone { since_us, revision } => lease::alone(stage, allowed, since_us, revision),
-        Action::OfficeBack { revision } => lease::back(stage, allowed, revision),
-        Action::NoteLease { heard_us, alone_s, revision } => lease::note(stage, allowed, heard_us, alone_s, revision),
+        Action::FollowHolds { revision } => erase::adopt_holds(stage, allowed, revision),
+        Action::OfficeAlone { since_us, revision } => lease::mark_isolated(stage, allowed, since_us, revision),
+        Action::OfficeBack { revision } => lease::mark_reconnected(stage, allowed, revision),
+        Action::NoteLease { heard_us, alone_s, revision } => {
+            lease::record_contact(stage, allowed, heard_us, alone_s, revision)
+        }
         Action::EraseEntry { index, holds } => erase::entry(stage, allowed, index, holds),
-        Action::EraseUnsaid { holds } => erase::unsaid(stage, allowed, holds),
+        Action::EraseUnsaid { holds } => erase::unsent(stage, allowed, holds),
         action => unreachable!("{action:?} is a room action"),
     }
 }
@@ -249,7 +253,7 @@ fn add_entry(stage: &mut Stage<'_>, allowed: &Allowed<'_>, kind: Kind, at: RoomA
 }
 
 /// Adds an entry that is in no room, with its content. `fill` completes the header.
-fn add_whole(
+fn add_shard_entry(
     stage: &mut Stage<'_>,
     command: &Command,
     kind: Kind,
@@ -269,8 +273,8 @@ fn add_withheld(
     kind: Kind,
     fill: impl FnOnce(&mut Header),
 ) -> (i64, Commitment) {
-    if command.level < COMMITMENTS_ALONE {
-        return add_whole(stage, command, kind, fill);
+    if command.level < COMMITMENTS_ONLY {
+        return add_shard_entry(stage, command, kind, fill);
     }
     let header = header(stage, command, kind, fill);
     let commitment = stage.commitment(command);
@@ -279,7 +283,7 @@ fn add_withheld(
 }
 
 /// Adds an entry in addition to the command's own. It gets a derived salt, because its content outlives the command's.
-fn add_besides(
+fn add_extra_entry(
     stage: &mut Stage<'_>,
     command: &Command,
     kind: Kind,
@@ -287,7 +291,7 @@ fn add_besides(
     fill: impl FnOnce(&mut Header),
 ) -> Header {
     let (header, salt) = (header(stage, command, kind, fill), command.salt.derive());
-    let content = Sealed::clear(content.encode());
+    let content = Envelope::clear(content.encode());
     stage.record(&header, &salt.commit(&content.bytes), &salt, &content);
     header
 }

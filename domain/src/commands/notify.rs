@@ -75,9 +75,9 @@ mod tests {
         let mut world = World::with_bob(Role::Member);
         let requests = |world: &World| world.rows.iter().filter(|(table, ..)| *table == Table::Dedup).count();
         let before = requests(&world);
-        let mut set = |drawn, notify| {
+        let mut set = |request_number, notify| {
             let action = Action::SetNotify { room: ROOM, notify };
-            let command = Command { level: LIGHT_MARKS, ..command(drawn, BOB, action, &Content::default()) };
+            let command = Command { level: LIGHT_MARKS, ..command(request_number, BOB, action, &Content::default()) };
             let done = world.apply(vec![command])[0];
             world.reload();
             let Ok(Ok(view)) = room_view(&world.rows, BOB, ROOM) else { panic!("a member sees the room") };
@@ -90,8 +90,8 @@ mod tests {
         assert!(matches!(again, Outcome::Committed { seq: 2, repeated: true, .. }), "{again:?}");
         assert_eq!((now, after), (mentions, before));
         assert_eq!(set(500, None).0, Outcome::Refused(Refusal::RequestReused));
-        for drawn in 502..520 {
-            assert_eq!(set(drawn, None).2, before);
+        for request_number in 502..520 {
+            assert_eq!(set(request_number, None).2, before);
         }
     }
 }

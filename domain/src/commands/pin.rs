@@ -10,7 +10,7 @@ use crate::store::dyn_rows::ReadFailed;
 use crate::store::rows::{Table, expect_intact};
 
 pub(super) fn add(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, target: u64) -> Result<Done, ReadFailed> {
-    let mut pins = of(stage, room)?;
+    let mut pins = load(stage, room)?;
     if pins.contains(&target) {
         return Ok(Done::Refused(Refusal::IsPinned));
     }
@@ -22,7 +22,7 @@ pub(super) fn add(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, ta
     Ok(add_entry(stage, allowed, Kind::Pinned, room, Draft { target: Some(target), ..Draft::default() }))
 }
 
-pub(super) fn take_away(
+pub(super) fn remove(
     stage: &mut Stage<'_>,
     allowed: &Allowed<'_>,
     room: RoomAt,
@@ -36,14 +36,14 @@ pub(super) fn take_away(
 
 /// Removes a message from the room's pins without adding an entry, and returns whether it was pinned.
 pub(crate) fn drop(stage: &mut Stage<'_>, room: RoomAt, target: u64) -> Result<bool, ReadFailed> {
-    let mut pins = of(stage, room)?;
+    let mut pins = load(stage, room)?;
     let Some(at) = pins.iter().position(|pin| *pin == target) else { return Ok(false) };
     pins.remove(at);
     save(stage, room, &pins);
     Ok(true)
 }
 
-fn of(stage: &Stage<'_>, room: RoomAt) -> Result<Vec<u64>, ReadFailed> {
+fn load(stage: &Stage<'_>, room: RoomAt) -> Result<Vec<u64>, ReadFailed> {
     let row = stage.get(Table::Pins, room.id().as_bytes())?;
     Ok(row.map(|row| expect_intact(pins::decode(&row), Table::Pins)).unwrap_or_default())
 }

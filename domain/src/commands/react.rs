@@ -83,7 +83,7 @@ pub(crate) fn forget(stage: &mut Stage<'_>, room: RoomAt, target: u64, first: u6
     Ok(())
 }
 
-pub(super) fn take_away(
+pub(super) fn remove(
     stage: &mut Stage<'_>,
     allowed: &Allowed<'_>,
     room: RoomAt,
@@ -167,7 +167,11 @@ mod tests {
         assert_eq!(react(&mut world, CID, "x"), Err(Refusal::TargetUnknown), "the message predates Cid's membership");
         assert_eq!(react(&mut world, PersonId::from_bytes([9; 16]), "x"), Err(Refusal::RoomUnknown));
         assert_eq!(react(&mut world, BOB, "x"), Ok(5));
-        assert_eq!((world.seqs(BOB), world.seqs(CID)), (vec![2, 3, 4, 5], vec![4]), "Cid does not receive others' reactions");
+        assert_eq!(
+            (world.seqs(BOB), world.seqs(CID)),
+            (vec![2, 3, 4, 5], vec![4]),
+            "Cid does not receive others' reactions"
+        );
         assert_eq!(world.act(ANN, Action::RedactMessage { room: ROOM, target: 3 }), Ok(6));
         assert_eq!(react(&mut world, ANN, "y"), Err(Refusal::TargetRedacted));
         assert_eq!(seen(&world, BOB), [], "a redaction hides them too");

@@ -25,7 +25,7 @@ pub(super) fn apply(
 #[cfg(test)]
 mod tests {
     use crate::base::refusal::Refusal;
-    use crate::crypto::sealed::Body;
+    use crate::crypto::envelope::Body;
     use crate::model::content::Content;
     use crate::model::room::Role;
     use crate::proposal::command::Action;
@@ -39,8 +39,8 @@ mod tests {
         assert_eq!(world.say(BOB, "secret"), Ok(3));
         let edit = Action::EditMessage { room: ROOM, target: 3 };
         assert_eq!(world.run(BOB, edit, &Content::text("still secret")), Ok(4));
-        let why = Content { reason: Some("wrong room".into()), ..Content::default() };
-        assert_eq!(world.run(ANN, REDACT, &why), Ok(5));
+        let reason = Content { reason: Some("wrong room".into()), ..Content::default() };
+        assert_eq!(world.run(ANN, REDACT, &reason), Ok(5));
         for seq in [3, 4] {
             assert_eq!(world.entry(BOB, seq).content.len(), 0, "{seq}");
             let Ok(Some(row)) = crate::lookup::events::event(&world.rows, ROOM, seq) else { panic!("kept") };

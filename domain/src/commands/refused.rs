@@ -1,11 +1,11 @@
 //! Records refusals: those that apply finds, and those that a proposer has counted.
 
-use super::{Allowed, Done, add_whole, add_withheld};
+use super::{Allowed, Done, add_shard_entry, add_withheld};
 use crate::audit_log::record::{Header, RefusedCount};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::dedup::Fingerprint;
-use crate::level::COMMITMENTS_ALONE;
+use crate::level::COMMITMENTS_ONLY;
 use crate::proposal::command::{Action, Command};
 use crate::proposal::outcome::Outcome;
 use crate::stage::Stage;
@@ -15,7 +15,7 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Done {
     let Action::Refused { room, reason, count, first_us, last_us } = allowed.command.action else {
         unreachable!("dispatched by the action");
     };
-    let (time_us, commitment) = add_whole(stage, allowed.command, Kind::Refused, |header| {
+    let (time_us, commitment) = add_shard_entry(stage, allowed.command, Kind::Refused, |header| {
         header.rule = allowed.rule;
         header.room = room;
         header.refused = Some(RefusedCount { action: 0, reason, count, first_us, last_us });
@@ -36,8 +36,8 @@ pub(crate) fn record(stage: &mut Stage<'_>, command: &Command, refusal: Refusal)
         let (action, reason) = (command.action.number(), refusal.number());
         header.refused = Some(RefusedCount { action, reason, count: 1, first_us, last_us });
     };
-    if command.level < COMMITMENTS_ALONE {
-        let (_, commitment) = add_whole(stage, command, Kind::Refused, fill);
+    if command.level < COMMITMENTS_ONLY {
+        let (_, commitment) = add_shard_entry(stage, command, Kind::Refused, fill);
         return Fingerprint::Salted(command.salt, commitment);
     }
     add_withheld(stage, command, Kind::Refused, fill);
@@ -50,7 +50,7 @@ mod tests {
     use crate::audit_log::record::RefusedCount;
     use crate::base::kind::Kind;
     use crate::base::refusal::Refusal;
-    use crate::crypto::sealed::Body;
+    use crate::crypto::envelope::Body;
     use crate::lookup::leaf::leaf;
     use crate::model::content::Content;
     use crate::model::room::Visibility;

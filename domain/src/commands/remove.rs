@@ -11,7 +11,7 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, 
     let done = add_entry(stage, allowed, Kind::Removed, room, draft);
     match stage.member(subject).is_some_and(Member::is_current) {
         // A user who is removed from a branch only because they left its origin may return if they rejoin the origin.
-        true => leave::dismiss(stage, room, subject, allowed.rule != RuleId::BranchFollowsOrigin.number()),
+        true => leave::end_membership(stage, room, subject, allowed.rule != RuleId::BranchFollowsOrigin.number()),
         false => invite::offer(stage, room, subject, None),
     }
     done

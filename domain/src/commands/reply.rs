@@ -28,8 +28,8 @@ pub(super) fn apply(
         }
         thread.latest.push(Reply { seq, time_us, author });
     })?;
-    mention::tell(stage, allowed.command, room)?;
-    inbox::tell(stage, allowed.command, room, root)?;
+    mention::index_new_message(stage, allowed.command, room)?;
+    inbox::deliver(stage, allowed.command, room, root)?;
     Ok(done)
 }
 
@@ -49,11 +49,11 @@ pub(super) fn root_of(row: &EventRow) -> Option<u64> {
     row.target.filter(|_| row.kind == Kind::Reply)
 }
 
-fn change(stage: &mut Stage<'_>, room: RoomAt, root: u64, work: impl FnOnce(&mut Thread)) -> Result<(), ReadFailed> {
+fn change(stage: &mut Stage<'_>, room: RoomAt, root: u64, update: impl FnOnce(&mut Thread)) -> Result<(), ReadFailed> {
     let key = keys::event(room.id(), root);
     let row = stage.get(Table::Thread, &key)?;
     let mut thread = row.map(|row| expect_intact(Thread::decode(&row), Table::Thread)).unwrap_or_default();
-    work(&mut thread);
+    update(&mut thread);
     stage.put(Table::Thread, &key, Some(thread.encode()));
     Ok(())
 }
@@ -96,7 +96,11 @@ mod tests {
         assert_eq!(reply(&mut world, ANN, 5, "at one"), Ok(6), "a reply to a reply is in its thread");
         world.reload();
         assert_eq!((world.seqs(BOB), world.entry(BOB, 6).target), (vec![2, 3, 4, 5, 6], Some(3)));
-        assert_eq!(world.events.last().map(|event| event.entry.target), Some(Some(3)), "the event also targets the root");
+        assert_eq!(
+            world.events.last().map(|event| event.entry.target),
+            Some(Some(3)),
+            "the event also targets the root"
+        );
         let seen = threads(&world, BOB);
         assert_eq!(seen.iter().map(|of| (of.seq, of.replies, of.last, of.unread)).collect::<Vec<_>>(), [(3, 2, 6, 1)]);
         assert_eq!(seen[0].people, [ANN, BOB]);

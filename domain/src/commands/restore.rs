@@ -2,27 +2,28 @@
 //! each room skips to a seq beyond any that clients may hold. A client that returns with a skipped seq gets a `Lost`
 //! gap.
 
-use super::{Allowed, Done, Draft, add_entry, add_whole};
+use super::{Allowed, Done, Draft, add_entry, add_shard_entry};
 use crate::audit_log::restored::Statement;
 use crate::base::kind::Kind;
 use crate::dedup::Fingerprint;
 use crate::level::FAILOVER_REPORTS;
 use crate::model::content::Content;
 use crate::proposal::outcome::Outcome;
-use crate::read::office::{Cut, CutEnd};
+use crate::read::office::{Partition, PartitionEnd};
 use crate::stage::{RoomAt, Stage};
 use crate::store::rows::Table;
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Done {
     let index = stage.warm.head.size;
-    let (time_us, commitment) = add_whole(stage, allowed.command, Kind::Restored, |header| header.rule = allowed.rule);
+    let (time_us, commitment) =
+        add_shard_entry(stage, allowed.command, Kind::Restored, |header| header.rule = allowed.rule);
     let reason = Content::decode(&allowed.command.content.open()).ok().and_then(|content| content.reason);
     if let Some(statement) = reason.and_then(|reason| reason.parse::<Statement>().ok())
         && statement.lost_office().is_some()
         && allowed.command.level >= FAILOVER_REPORTS
     {
-        let back = Some(CutEnd { index, time_us });
-        let lost = Cut { index, noted_us: time_us, since_us: statement.until_us, revision: 0, back };
+        let back = Some(PartitionEnd { index, time_us });
+        let lost = Partition { index, noted_us: time_us, since_us: statement.until_us, revision: 0, end: back };
         stage.put(Table::Cut, &index.to_be_bytes(), Some(lost.encode()));
     }
     let fingerprint = Fingerprint::Salted(allowed.command.salt, commitment);
@@ -53,9 +54,9 @@ mod tests {
     fn restored() -> World {
         let mut world = World::with_bob(Role::Member);
         assert_eq!((world.say(ANN, "one"), world.say(ANN, "two")), (Ok(3), Ok(4)));
-        let resume = |drawn, kept, seq| Command {
+        let resume = |request_number, kept, seq| Command {
             level: 2,
-            ..command(drawn, PersonId::SYSTEM, Action::Resume { room: ROOM, kept, seq }, &Content::default())
+            ..command(request_number, PersonId::SYSTEM, Action::Resume { room: ROOM, kept, seq }, &Content::default())
         };
         assert_eq!(world.apply(vec![resume(900, 3, 1_000)]), [Outcome::Refused(Refusal::InvalidAction)]);
         let say = Command { level: 2, ..command(902, ANN, Action::SendMessage { room: ROOM }, &Content::text("new")) };
@@ -109,8 +110,8 @@ mod tests {
                     if page.from == 0 {
                         break;
                     }
-                    let told = page.gaps.iter().map(|gap| gap.to + 1 - gap.from).sum::<u64>();
-                    assert_eq!(told + page.entries.len() as u64, page.to + 1 - page.from, "no holes: {page:?}");
+                    let gap_length = page.gaps.iter().map(|gap| gap.to + 1 - gap.from).sum::<u64>();
+                    assert_eq!(gap_length + page.entries.len() as u64, page.to + 1 - page.from, "no holes: {page:?}");
                     covered.push((page.from, page.to));
                     entries.extend(page.entries.iter().map(|entry| entry.seq));
                     (after, before) = if backwards { (0, page.from) } else { (page.to, 0) };

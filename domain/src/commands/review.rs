@@ -2,7 +2,7 @@
 //!
 //! Only the proposer inspects the text. Its verdict arrives as the command's `rule` and `review`.
 
-use super::{Allowed, Done, add_besides, add_whole};
+use super::{Allowed, Done, add_extra_entry, add_shard_entry};
 use crate::audit_log::record::Header;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
@@ -20,19 +20,19 @@ use crate::store::rows::{Table, expect_intact};
 
 /// Returns the refusal that corresponds to a content rule's id, if any.
 fn refusal_of(rule: u16) -> Option<Refusal> {
-    let answers = [
-        (RuleId::ContentIsAsked, Refusal::Confirm),
+    let refusals = [
+        (RuleId::ContentWarns, Refusal::Confirm),
         (RuleId::ContentIsHeld, Refusal::HeldForReview),
         (RuleId::ContentIsRefused, Refusal::ContentRefused),
     ];
-    answers.into_iter().find(|(id, _)| id.number() == rule).map(|(_, refusal)| refusal)
+    refusals.into_iter().find(|(id, _)| id.number() == rule).map(|(_, refusal)| refusal)
 }
 
 /// Returns the refusal for a command that the room's rules allow, but that a content rule stops or that releases an
 /// item which is not held.
-pub(crate) fn stop(stage: &mut Stage<'_>, command: &Command) -> Result<Option<Refusal>, ReadFailed> {
+pub(crate) fn check(stage: &mut Stage<'_>, command: &Command) -> Result<Option<Refusal>, ReadFailed> {
     if let Some(Review::Release { item, .. }) = command.review.as_deref() {
-        return Ok(waiting(stage, *item, ReviewReason::Held)?.err());
+        return Ok(pending_item(stage, *item, ReviewReason::Held)?.err());
     }
     let refusal = refusal_of(command.rule);
     if refusal == Some(Refusal::HeldForReview)
@@ -44,10 +44,10 @@ pub(crate) fn stop(stage: &mut Stage<'_>, command: &Command) -> Result<Option<Re
 }
 
 /// Returns an undecided review item. Fails unless the item and `reason` are either both `Held` or both something else.
-fn waiting(stage: &Stage<'_>, item: u64, why: ReviewReason) -> Result<Result<ReviewItem, Refusal>, ReadFailed> {
+fn pending_item(stage: &Stage<'_>, item: u64, reason: ReviewReason) -> Result<Result<ReviewItem, Refusal>, ReadFailed> {
     if let Some(row) = stage.get(Table::Review, &keys::review(false, item))? {
         let found = expect_intact(ReviewItem::decode(&row), Table::Review);
-        let fits = (found.why == ReviewReason::Held) == (why == ReviewReason::Held);
+        let fits = (found.reason == ReviewReason::Held) == (reason == ReviewReason::Held);
         return Ok(if fits { Ok(found) } else { Err(Refusal::InvalidAction) });
     }
     let decided = stage.get(Table::Review, &keys::review(true, item))?.is_some();
@@ -67,12 +67,12 @@ pub(crate) fn note(stage: &mut Stage<'_>, command: &Command, outcome: &Outcome) 
         Review::Found(rules) => (Kind::ContentFound, ReviewReason::Held, rules),
         Review::Drawn(share) => (Kind::ReviewDrawn, ReviewReason::Drawn, share),
         Review::Release { item, by, note } => {
-            let held = waiting(stage, *item, ReviewReason::Held)?.expect("it was there before the command");
+            let held = pending_item(stage, *item, ReviewReason::Held)?.expect("it was there before the command");
             let content = Content { reason: Some(note.clone()).filter(|note| !note.is_empty()), ..Content::default() };
-            add_besides(stage, command, Kind::Reviewed, &content, |header| {
+            add_extra_entry(stage, command, Kind::Reviewed, &content, |header| {
                 header.actor = *by;
                 header.rule = RuleId::ReviewersDecide.number();
-                about(header, command, seq);
+                fill_header(header, command, seq);
             });
             let (request, note) = (command.request, note.clone());
             let decided = Decided { decision: Decision::Released, by: *by, request, time_us, note };
@@ -82,16 +82,16 @@ pub(crate) fn note(stage: &mut Stage<'_>, command: &Command, outcome: &Outcome) 
         }
     };
     let content = Content { rules: Some(rules.clone()), ..Content::default() };
-    let header = add_besides(stage, command, kind, &content, |header| {
+    let header = add_extra_entry(stage, command, kind, &content, |header| {
         header.rule = if seq > 0 { RuleId::ContentPasses.number() } else { command.rule };
-        header.epoch = Some(command.book);
-        about(header, command, seq);
+        header.epoch = Some(command.policy);
+        fill_header(header, command, seq);
     });
     if seq == 0 && command.rule != RuleId::ContentIsHeld.number() {
         return Ok(());
     }
     let item = ReviewItem {
-        why,
+        reason: why,
         action: command.action,
         writer: command.actor,
         written_us: header.time_us,
@@ -105,7 +105,7 @@ pub(crate) fn note(stage: &mut Stage<'_>, command: &Command, outcome: &Outcome) 
 }
 
 /// Sets the header's room, author and message seq (if the message was sent).
-fn about(header: &mut Header, command: &Command, seq: u64) {
+fn fill_header(header: &mut Header, command: &Command, seq: u64) {
     header.room = command.action.place();
     header.person = Some(command.actor);
     header.target = Some(seq).filter(|seq| *seq > 0);
@@ -115,7 +115,7 @@ fn about(header: &mut Header, command: &Command, seq: u64) {
 fn settle(stage: &mut Stage<'_>, item: u64, found: ReviewItem, decided: Decided) {
     let before = keys::review(false, item);
     stage.put(Table::Review, &before, None);
-    if found.why == ReviewReason::Held {
+    if found.reason == ReviewReason::Held {
         stage.erased(Table::Review, &before);
     }
     let row = ReviewItem { decided: Some(decided), ..found };
@@ -124,7 +124,7 @@ fn settle(stage: &mut Stage<'_>, item: u64, found: ReviewItem, decided: Decided)
 
 /// Erases the text of a held message that was never sent. A pending item leaves the queue, since it can no longer be
 /// reviewed. A decided item keeps its decision.
-pub(super) fn forget(stage: &mut Stage<'_>, item: u64) -> Result<(), ReadFailed> {
+pub(super) fn erase_held_text(stage: &mut Stage<'_>, item: u64) -> Result<(), ReadFailed> {
     for decided in [false, true] {
         let key = keys::review(decided, item);
         let Some(row) = stage.get(Table::Review, &key)? else { continue };
@@ -146,12 +146,12 @@ pub(super) fn decide(
     rejected: bool,
 ) -> Result<Done, ReadFailed> {
     let command = allowed.command;
-    let found = match waiting(stage, item, if rejected { ReviewReason::Held } else { ReviewReason::Found })? {
+    let found = match pending_item(stage, item, if rejected { ReviewReason::Held } else { ReviewReason::Found })? {
         Ok(found) if found.action.place() == command.action.place() => found,
         Ok(_) => return Ok(Done::Refused(Refusal::ReviewUnknown)),
         Err(refusal) => return Ok(Done::Refused(refusal)),
     };
-    let (time_us, commitment) = add_whole(stage, command, Kind::Reviewed, |header| {
+    let (time_us, commitment) = add_shard_entry(stage, command, Kind::Reviewed, |header| {
         header.rule = allowed.rule;
         header.room = command.action.place();
         header.person = Some(found.writer);
@@ -172,14 +172,14 @@ mod tests {
     use crate::base::refusal::Refusal;
     use crate::limits::MAX_HELD_A_DAY;
     use crate::lookup::record::{RecordEntry, record};
-    use crate::meta::accounts::audit::Reach;
+    use crate::meta::accounts::audit::ResolvedExtent;
     use crate::model::content::{Content, seqs_text};
     use crate::model::room::Role;
     use crate::proposal::batch::Batch;
     use crate::proposal::command::{Action, Command};
     use crate::proposal::outcome::Outcome;
     use crate::proposal::review::{Decision, Review, ReviewItem, ReviewReason};
-    use crate::read::{is_about, review, reviewed_content, reviews, unsaid};
+    use crate::read::{is_in_extents, review, reviewed_content, reviews, unsent_texts};
     use crate::rules::rule_id::RuleId;
     use crate::store::rows::Table;
     use crate::testkit::{ANN, BOB, CID, ROOM, SHARD, World, command};
@@ -187,9 +187,9 @@ mod tests {
     const SEND: Action = Action::SendMessage { room: ROOM };
 
     /// Builds a command by Bob that matched a content rule, with `rule` as the verdict.
-    fn judged(drawn: u64, action: Action, text: &str, rule: RuleId) -> Command {
+    fn flagged_command(request_number: u64, action: Action, text: &str, rule: RuleId) -> Command {
         let review = Some(Box::new(Review::Found("cards".into())));
-        Command { level: 2, rule: rule.number(), review, ..command(drawn, BOB, action, &Content::text(text)) }
+        Command { level: 2, rule: rule.number(), review, ..command(request_number, BOB, action, &Content::text(text)) }
     }
 
     fn run(world: &mut World, command: Command) -> Result<u64, Refusal> {
@@ -202,13 +202,13 @@ mod tests {
     }
 
     /// Builds the command that releases a held item, as the proposer would.
-    fn release(world: &World, drawn: u64, item: u64) -> Command {
+    fn release(world: &World, request_number: u64, item: u64) -> Command {
         let Ok(Some(held)) = review(&world.rows, item) else { panic!("the item exists") };
         let content = Content::decode(&held.held).expect("content");
         let (written, reviewer) = (Some(held.written_us.to_string()), Some(CID.to_string()));
         let content = Content { written, reviewer, ..content };
         let review = Some(Box::new(Review::Release { item, by: CID, note: "fine".into() }));
-        Command { level: 2, review, ..command(drawn, held.writer, held.action, &content) }
+        Command { level: 2, review, ..command(request_number, held.writer, held.action, &content) }
     }
 
     fn queue(world: &World, decided: bool) -> Vec<(u64, ReviewItem)> {
@@ -221,7 +221,7 @@ mod tests {
         entries.remove(0)
     }
 
-    fn is_anywhere(world: &World, text: &str) -> bool {
+    fn is_stored(world: &World, text: &str) -> bool {
         world.rows.iter().any(|(_, _, row)| row.windows(text.len()).any(|at| at == text.as_bytes()))
     }
 
@@ -229,10 +229,10 @@ mod tests {
     #[test]
     fn content_rule_match_is_recorded_whether_refused_or_sent() {
         let mut world = World::with_bob(Role::Member);
-        for (drawn, rule, refusal) in
-            [(90, RuleId::ContentIsAsked, Refusal::Confirm), (91, RuleId::ContentIsRefused, Refusal::ContentRefused)]
+        for (request_number, rule, refusal) in
+            [(90, RuleId::ContentWarns, Refusal::Confirm), (91, RuleId::ContentIsRefused, Refusal::ContentRefused)]
         {
-            let command = judged(drawn, SEND, "my card", rule);
+            let command = flagged_command(request_number, SEND, "my card", rule);
             assert_eq!(run(&mut world, command.clone()), Err(refusal));
             let entry = last(&world);
             assert_eq!((entry.header.kind, entry.header.rule), (Kind::ContentFound, rule.number()));
@@ -240,10 +240,10 @@ mod tests {
             assert_eq!(found.rules.as_deref(), Some("cards"));
             assert_eq!(run(&mut world, command), Err(refusal), "a retry is refused again");
         }
-        assert!(!is_anywhere(&world, "my card") && queue(&world, false).is_empty());
-        assert_eq!(run(&mut world, judged(92, SEND, "my card", RuleId::MembersSpeak)), Ok(3));
+        assert!(!is_stored(&world, "my card") && queue(&world, false).is_empty());
+        assert_eq!(run(&mut world, flagged_command(92, SEND, "my card", RuleId::MembersSpeak)), Ok(3));
         let [(item, found)] = &queue(&world, false)[..] else { panic!("one item") };
-        assert_eq!((found.why, found.seq, found.writer), (ReviewReason::Found, 3, BOB));
+        assert_eq!((found.reason, found.seq, found.writer), (ReviewReason::Found, 3, BOB));
         let Ok(Some(content)) = reviewed_content(&world.rows, found) else { panic!("the room has it") };
         assert_eq!(content, Content::text("my card").encode());
         let seen = |rejected| Action::Review { room: ROOM, item: *item, rejected };
@@ -261,18 +261,21 @@ mod tests {
     #[test]
     fn held_message_is_invisible_until_released_exactly_once() {
         let mut world = World::with_bob(Role::Member);
-        assert_eq!(run(&mut world, judged(90, SEND, "my card", RuleId::ContentIsHeld)), Err(Refusal::HeldForReview));
+        assert_eq!(
+            run(&mut world, flagged_command(90, SEND, "my card", RuleId::ContentIsHeld)),
+            Err(Refusal::HeldForReview)
+        );
         assert_eq!(world.say(ANN, "meanwhile"), Ok(3));
         assert_eq!((world.seqs(ANN), world.seqs(BOB)), (vec![1, 2, 3], vec![2, 3]));
         let [(item, held)] = &queue(&world, false)[..] else { panic!("one item") };
-        assert_eq!((held.why, held.seq, &held.held), (ReviewReason::Held, 0, &Content::text("my card").encode()));
+        assert_eq!((held.reason, held.seq, &held.held), (ReviewReason::Held, 0, &Content::text("my card").encode()));
         world.reload();
         let (first, again) = (release(&world, 91, *item), release(&world, 92, *item));
         assert_eq!(run(&mut world, first.clone()), Ok(4));
         assert_eq!((run(&mut world, first), run(&mut world, again)), (Ok(4), Err(Refusal::ReviewDecided)));
-        let said = world.entry(ANN, 4);
-        let content = Content::decode(&said.content).expect("content");
-        assert_eq!((said.actor, said.kind, content.text.as_deref()), (BOB, Kind::Message, Some("my card")));
+        let released = world.entry(ANN, 4);
+        let content = Content::decode(&released.content).expect("content");
+        assert_eq!((released.actor, released.kind, content.text.as_deref()), (BOB, Kind::Message, Some("my card")));
         assert_eq!(content.written, Some(held.written_us.to_string()));
         assert_eq!(content.reviewer, Some(CID.to_string()));
         let [(_, decided)] = &queue(&world, true)[..] else { panic!("one item") };
@@ -280,7 +283,7 @@ mod tests {
         let gone = Content { gone: Some("4".into()), reason: Some("GDPR 17".into()), ..Content::default() };
         let erase = Action::Erase { room: ROOM, holds: 0, changed: 0 };
         assert_eq!(world.run_at(2, CID, erase, &gone), Ok(5));
-        assert!(!is_anywhere(&world, "my card"));
+        assert!(!is_stored(&world, "my card"));
         world.reload();
     }
 
@@ -290,8 +293,8 @@ mod tests {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.say(BOB, "hello"), Ok(3));
         let edit = Action::EditMessage { room: ROOM, target: 3 };
-        for drawn in [90, 91] {
-            let held = judged(drawn, edit, "my card", RuleId::ContentIsHeld);
+        for request_number in [90, 91] {
+            let held = flagged_command(request_number, edit, "my card", RuleId::ContentIsHeld);
             assert_eq!(run(&mut world, held), Err(Refusal::HeldForReview));
         }
         let items: Vec<u64> = queue(&world, false).iter().map(|(item, _)| *item).collect();
@@ -311,20 +314,25 @@ mod tests {
     #[test]
     fn erasing_held_texts_keeps_the_review_decisions() {
         let mut world = World::with_bob(Role::Member);
-        for (drawn, text) in [(90, "my card"), (91, "my card, too"), (92, "falcon")] {
-            assert_eq!(run(&mut world, judged(drawn, SEND, text, RuleId::ContentIsHeld)), Err(Refusal::HeldForReview));
+        for (request_number, text) in [(90, "my card"), (91, "my card, too"), (92, "falcon")] {
+            assert_eq!(
+                run(&mut world, flagged_command(request_number, SEND, text, RuleId::ContentIsHeld)),
+                Err(Refusal::HeldForReview)
+            );
         }
         let items: Vec<u64> = queue(&world, false).iter().map(|(item, _)| *item).collect();
         let reject = Action::Review { room: ROOM, item: items[0], rejected: true };
         assert_eq!(world.run_at(2, CID, reject, &Content::default()), Ok(0));
 
-        let word = |word: &str| Reach { words: vec![word.into()], until_us: i64::MAX, ..Reach::default() };
-        let of = |person| Reach { people: Some(vec![person]), until_us: i64::MAX, ..Reach::default() };
-        let kept = |reach: Reach| {
+        let word =
+            |word: &str| ResolvedExtent { words: vec![word.into()], until_us: i64::MAX, ..ResolvedExtent::default() };
+        let of =
+            |person| ResolvedExtent { people: Some(vec![person]), until_us: i64::MAX, ..ResolvedExtent::default() };
+        let kept = |reach: ResolvedExtent| {
             let (mut found, mut place) = (Vec::new(), Some((false, 0)));
             while let Some(at) = place {
-                let Ok((page, next)) = unsaid(&world.rows, at, 1, |item| {
-                    is_about(&world.rows, std::slice::from_ref(&reach), item) == Ok(true)
+                let Ok((page, next)) = unsent_texts(&world.rows, at, 1, |item| {
+                    is_in_extents(&world.rows, std::slice::from_ref(&reach), item) == Ok(true)
                 });
                 found.extend(page.into_iter().map(|(item, _)| item));
                 place = next;
@@ -339,7 +347,7 @@ mod tests {
             |world: &mut World, holds, who| world.run_at(2, who, Action::EraseUnsaid { holds }, &gone(&items[..2]));
         assert_eq!(erase(&mut world, 1, PersonId::SYSTEM), Err(Refusal::PolicyChanged), "there may be a hold");
         assert_eq!((erase(&mut world, 0, PersonId::SYSTEM), erase(&mut world, 0, CID)), (Ok(0), Ok(0)));
-        assert!(!is_anywhere(&world, "my card") && is_anywhere(&world, "falcon"));
+        assert!(!is_stored(&world, "my card") && is_stored(&world, "falcon"));
         assert_eq!(queue(&world, false).iter().map(|(item, _)| *item).collect::<Vec<_>>(), items[2..]);
         let [(_, rejected)] = &queue(&world, true)[..] else { panic!("one item") };
         assert_eq!(rejected.decided.as_ref().map(|of| of.by), Some(CID));
@@ -351,9 +359,9 @@ mod tests {
     #[test]
     fn held_messages_are_limited_per_user_and_day() {
         let mut world = World::with_bob(Role::Member);
-        let held = |drawn| judged(drawn, SEND, "x", RuleId::ContentIsHeld);
-        for drawn in 0..MAX_HELD_A_DAY {
-            assert_eq!(run(&mut world, held(1_000 + drawn)), Err(Refusal::HeldForReview));
+        let held = |request_number| flagged_command(request_number, SEND, "x", RuleId::ContentIsHeld);
+        for request_number in 0..MAX_HELD_A_DAY {
+            assert_eq!(run(&mut world, held(1_000 + request_number)), Err(Refusal::HeldForReview));
         }
         assert_eq!(run(&mut world, held(5_000)), Err(Refusal::TooManyToday));
         let others = Command { actor: ANN, ..held(5_001) };

@@ -8,7 +8,7 @@ use crate::stage::{MemberAt, RoomAt, Stage};
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt, subject: MemberAt, role: Role) -> Done {
     let draft = Draft { person: Some(subject.person()), role: Some(role), ..Draft::default() };
     let done = add_entry(stage, allowed, Kind::Role, at, draft);
-    give(stage, at, subject, role);
+    set_role(stage, at, subject, role);
     done
 }
 
@@ -16,11 +16,11 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt, su
 pub(super) fn name_owner(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt, subject: MemberAt) -> Done {
     let draft = Draft { person: Some(subject.person()), role: Some(Role::Owner), ..Draft::default() };
     let done = add_entry(stage, allowed, Kind::OwnerNamed, at, draft);
-    give(stage, at, subject, Role::Owner);
+    set_role(stage, at, subject, Role::Owner);
     done
 }
 
-fn give(stage: &mut Stage<'_>, at: RoomAt, subject: MemberAt, role: Role) {
+fn set_role(stage: &mut Stage<'_>, at: RoomAt, subject: MemberAt, role: Role) {
     let member = stage.member_mut(subject);
     let was = std::mem::replace(&mut member.role, role);
     let room = stage.room_mut(at);

@@ -94,20 +94,20 @@ mod tests {
         let mut world = World::empty();
         let create = Action::CreateRoom { room: ROOM, visibility: Visibility::Group, peer: None };
         assert_eq!(world.run_at(2, ANN, create, &Content::default()), Err(Refusal::LevelTooLow));
-        world.act_third(ANN, create).unwrap();
-        world.act_third(ANN, invite(BOB)).unwrap();
+        world.act_at_level_3(ANN, create).unwrap();
+        world.act_at_level_3(ANN, invite(BOB)).unwrap();
         for number in 1..=5 {
-            world.act_third(BOB, invite(PersonId::from_bytes([number; 16]))).unwrap();
+            world.act_at_level_3(BOB, invite(PersonId::from_bytes([number; 16]))).unwrap();
         }
-        assert_eq!(world.act_third(ANN, invite(CID)), Err(Refusal::GroupTalkFull));
-        assert_eq!(world.act_third(ANN, Action::Remove { room: ROOM, person: BOB }), Err(Refusal::NotAllowed));
-        let talk = room_view(&world.rows, BOB, ROOM).unwrap().unwrap();
-        assert_eq!((talk.visibility, talk.group.map(|others| others.len())), (Visibility::Private, Some(6)));
+        assert_eq!(world.act_at_level_3(ANN, invite(CID)), Err(Refusal::GroupTalkFull));
+        assert_eq!(world.act_at_level_3(ANN, Action::Remove { room: ROOM, person: BOB }), Err(Refusal::NotAllowed));
+        let group_dm = room_view(&world.rows, BOB, ROOM).unwrap().unwrap();
+        assert_eq!((group_dm.visibility, group_dm.group.map(|others| others.len())), (Visibility::Private, Some(6)));
         world.run_at(3, BOB, Action::Rename { room: ROOM }, &named("launch")).unwrap();
         world.reload();
         let room = room_view(&world.rows, BOB, ROOM).unwrap().unwrap();
         assert_eq!((room.name.as_str(), room.role, room.group), ("launch", Some(Role::Owner), None));
-        assert!(world.act_third(ANN, invite(CID)).is_ok());
+        assert!(world.act_at_level_3(ANN, invite(CID)).is_ok());
     }
 
     #[test]
@@ -115,7 +115,9 @@ mod tests {
         for (level, first_shared) in [(3, 1), (4, 3)] {
             let mut world = World::empty();
             let is_direct = |world: &World, seqs: &[u64]| any_direct(&world.rows, ROOM, seqs).unwrap();
-            world.act_third(ANN, Action::CreateRoom { room: ROOM, visibility: Visibility::Group, peer: None }).unwrap();
+            world
+                .act_at_level_3(ANN, Action::CreateRoom { room: ROOM, visibility: Visibility::Group, peer: None })
+                .unwrap();
             assert_eq!(world.say(ANN, "in the group DM"), Ok(2));
             assert!(is_direct(&world, &[2]));
             for name in ["first", "second"] {
@@ -125,7 +127,7 @@ mod tests {
             assert_eq!(world.run(ANN, Action::EditMessage { room: ROOM, target: 2 }, &Content::text("edited")), Ok(7));
             assert_eq!([[4, 2], [4, 6], [4, 7]].map(|seqs| is_direct(&world, &seqs)), [true, false, true]);
             world.run_at(level, ANN, Action::ShareHistory { room: ROOM }, &Content::default()).unwrap();
-            world.act_third(ANN, invite(BOB)).unwrap();
+            world.act_at_level_3(ANN, invite(BOB)).unwrap();
             assert_eq!(world.seqs(BOB)[0], first_shared);
         }
     }
@@ -133,36 +135,36 @@ mod tests {
     #[test]
     fn rename_is_hidden_from_removed_member_and_private_room_is_unlisted() {
         let mut world = World::with_room(Visibility::Public);
-        world.act_third(ANN, invite(BOB)).unwrap();
-        world.act_third(ANN, Action::Remove { room: ROOM, person: BOB }).unwrap();
+        world.act_at_level_3(ANN, invite(BOB)).unwrap();
+        world.act_at_level_3(ANN, Action::Remove { room: ROOM, person: BOB }).unwrap();
         world.run_at(3, ANN, Action::Rename { room: ROOM }, &named("merger")).unwrap();
         assert_eq!(room_view(&world.rows, BOB, ROOM).unwrap().unwrap().name, "room");
-        world.act_third(ANN, Action::MakePrivate { room: ROOM }).unwrap();
+        world.act_at_level_3(ANN, Action::MakePrivate { room: ROOM }).unwrap();
         assert_eq!(list_rooms(&world.rows, CID, RoomFilter::Public, None, 9).unwrap().items, []);
-        assert_eq!(world.act_third(CID, Action::Join { room: ROOM }), Err(Refusal::RoomUnknown));
+        assert_eq!(world.act_at_level_3(CID, Action::Join { room: ROOM }), Err(Refusal::RoomUnknown));
     }
 
     #[test]
     fn history_is_shared_as_far_back_as_the_owner_sees() {
         let mut world = World::with_room(Visibility::Private);
         world.say(ANN, "before Bob").unwrap();
-        assert_eq!(world.act_third(ANN, Action::Invite { room: ROOM, person: BOB, role: Role::Owner }), Ok(3));
-        world.act_third(BOB, Action::ShareHistory { room: ROOM }).unwrap();
-        world.act_third(BOB, invite(CID)).unwrap();
+        assert_eq!(world.act_at_level_3(ANN, Action::Invite { room: ROOM, person: BOB, role: Role::Owner }), Ok(3));
+        world.act_at_level_3(BOB, Action::ShareHistory { room: ROOM }).unwrap();
+        world.act_at_level_3(BOB, invite(CID)).unwrap();
         assert_eq!(world.seqs(CID), [3, 4, 5]);
-        world.act_third(BOB, Action::Remove { room: ROOM, person: ANN }).unwrap();
+        world.act_at_level_3(BOB, Action::Remove { room: ROOM, person: ANN }).unwrap();
         world.say(BOB, "meanwhile").unwrap();
-        world.act_third(BOB, invite(ANN)).unwrap();
-        assert_eq!(world.page(ANN, 0).unwrap().sight, crate::Sight::whole());
+        world.act_at_level_3(BOB, invite(ANN)).unwrap();
+        assert_eq!(world.page(ANN, 0).unwrap().sight, crate::VisibleRanges::all());
     }
 
     #[test]
     fn shared_history_requires_the_policy_to_allow_it() {
         for (rule, seen) in [(RuleId::OwnersInvite, vec![3]), (RuleId::ReadsSharedHistory, vec![1, 2, 3])] {
             let mut world = World::with_room(Visibility::Private);
-            world.act_third(ANN, Action::ShareHistory { room: ROOM }).unwrap();
+            world.act_at_level_3(ANN, Action::ShareHistory { room: ROOM }).unwrap();
             let invitation = command(90, ANN, invite(BOB), &Content::default());
-            world.apply(vec![Command { level: 3, book: 1, rule: rule.number(), ..invitation }]);
+            world.apply(vec![Command { level: 3, policy: 1, rule: rule.number(), ..invitation }]);
             assert_eq!(world.seqs(BOB), seen);
         }
     }

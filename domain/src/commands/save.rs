@@ -168,10 +168,10 @@ mod tests {
 
     #[test]
     fn reminder_is_claimed_by_one_worker_at_a_time() {
-        let (mut world, mut drawn) = (world(), 500..);
+        let (mut world, mut request_numbers) = (world(), 500..);
         let mut claim = |world: &mut World, stamp_us, end| {
             let action = Action::ClaimReminder { room: ROOM, person: BOB, seq: 3, end };
-            let claim = command(drawn.next().unwrap(), PersonId::SYSTEM, action, &Content::default());
+            let claim = command(request_numbers.next().unwrap(), PersonId::SYSTEM, action, &Content::default());
             let outcome = world.apply(vec![Command { level: LEVEL, stamp_us, ..claim }])[0];
             matches!(outcome, Outcome::Committed { repeated: false, .. })
         };

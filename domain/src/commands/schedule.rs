@@ -122,11 +122,11 @@ impl ScheduleList {
     /// attempt in flight is refused.
     fn final_outcome(&self, stage: &mut Stage<'_>, seq: u64, refusal: Refusal) -> Result<Outcome, ReadFailed> {
         let (owner, request) = (keys::person_room(self.author, self.room.id()), RequestId::of_scheduled(seq));
-        if let Some(first) = stage.first_answer(&owner, request)? {
+        if let Some(first) = stage.stored_outcome(&owner, request)? {
             return Ok(first.outcome);
         }
         let refused = Outcome::Refused(refusal);
-        stage.keep_answer(&owner, request, |out| {
+        stage.store_outcome(&owner, request, |out| {
             DedupRow::encode_to(out, Kind::Message.number(), &refused, &Fingerprint::Nothing, |_| {});
         })?;
         Ok(refused)
@@ -151,9 +151,9 @@ impl ScheduleList {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::meta::accounts::audit::Reach;
-    use crate::read::scheduled::{due_timers, scheduled, sending};
-    use crate::read::{audit, feed, keeping, reviews};
+    use crate::meta::accounts::audit::ResolvedExtent;
+    use crate::read::scheduled::{due_timers, scheduled, send_request};
+    use crate::read::{audit, feed, retention, reviews};
     use crate::testkit::{ANN, BOB, ROOM, World, command};
     use crate::{Command, Content, Gap, GapReason, Review, Role, RuleId, TokenHash};
 
@@ -168,14 +168,14 @@ mod tests {
     }
 
     fn send(world: &mut World) -> Outcome {
-        let due = sending(&world.rows, ROOM, 3).unwrap().unwrap();
+        let due = send_request(&world.rows, ROOM, 3).unwrap().unwrap();
         let message = command(90, due.author, due.action, &due.content.unwrap());
         world.apply(vec![Command { request: due.request, ..message }])[0]
     }
 
     fn settle(world: &mut World, refusal: Refusal) {
         let action = Action::SettleScheduled { room: ROOM, person: ANN, seq: 3, refusal: refusal.number() };
-        world.act_third(PersonId::SYSTEM, action).unwrap();
+        world.act_at_level_3(PersonId::SYSTEM, action).unwrap();
         assert_eq!(due_timers(&world.rows, i64::MAX, 9).unwrap(), []);
     }
 
@@ -186,7 +186,8 @@ mod tests {
         for entry in [&world.events[2].entry, &feed(&world.rows, ROOM, 2, 9, 999).unwrap()[0]] {
             assert_eq!((entry.seq, entry.actor, entry.content.len()), (3, PersonId::SYSTEM, 0));
         }
-        let of = |person| Reach { people: Some(vec![person]), until_us: i64::MAX, ..Reach::default() };
+        let of =
+            |person| ResolvedExtent { people: Some(vec![person]), until_us: i64::MAX, ..ResolvedExtent::default() };
         assert_eq!(audit::written(&world.rows, ROOM, &[of(BOB)], &[3]).unwrap(), []);
         let (entry, _) = audit::written(&world.rows, ROOM, &[of(ANN)], &[3]).unwrap().remove(0);
         assert_eq!((entry.actor, Content::text_in(&entry.content)), (ANN, Some("good morning")));
@@ -198,20 +199,23 @@ mod tests {
         assert_eq!(due_timers(&world.rows, 1_799_999_999_999_999, 9).unwrap(), []);
         assert!(matches!(send(&mut world), Outcome::Committed { seq: 4, repeated: false, .. }));
         assert!(matches!(send(&mut world), Outcome::Committed { seq: 4, repeated: true, .. }));
-        assert_eq!(world.act_third(ANN, CANCEL), Err(Refusal::NotScheduled));
+        assert_eq!(world.act_at_level_3(ANN, CANCEL), Err(Refusal::NotScheduled));
         // The next leader does not know of the sending, and finds the author locked out.
         settle(&mut world, Refusal::PersonInactive);
         assert_eq!(scheduled(&world.rows, ANN, None, 9).unwrap().items, []);
-        assert_eq!(keeping::erasable(&world.rows, ROOM, &[], |_, _| keeping::Least::Over, &[4]).unwrap().seqs, [3, 4]);
+        assert_eq!(
+            retention::erasable(&world.rows, ROOM, &[], |_, _| retention::MinRetentionState::Ended, &[4]).unwrap().seqs,
+            [3, 4]
+        );
     }
 
     #[test]
     fn send_after_cancellation_or_failure_is_refused() {
         let mut cancelled = world();
-        assert_eq!(cancelled.act_third(BOB, CANCEL), Err(Refusal::NotScheduled));
+        assert_eq!(cancelled.act_at_level_3(BOB, CANCEL), Err(Refusal::NotScheduled));
         let same_id = Command { request: RequestId::of_scheduled(3), ..command(80, ANN, CANCEL, &Content::default()) };
         assert_eq!(cancelled.apply(vec![same_id]), [Outcome::Refused(Refusal::RequestReused)]);
-        assert_eq!(cancelled.act_third(ANN, CANCEL), Ok(3));
+        assert_eq!(cancelled.act_at_level_3(ANN, CANCEL), Ok(3));
         assert_eq!(send(&mut cancelled), Outcome::Refused(Refusal::NotScheduled));
 
         let mut refused = world();
@@ -225,17 +229,20 @@ mod tests {
     #[test]
     fn a_released_message_is_erased_with_its_scheduled_text() {
         let (mut world, text) = (world(), Content::text("good morning"));
-        let message = |drawn, content: &Content, review| Command {
+        let message = |request_number, content: &Content, review| Command {
             level: 3,
             review: Some(Box::new(review)),
-            ..command(drawn, ANN, Action::SendMessage { room: ROOM }, content)
+            ..command(request_number, ANN, Action::SendMessage { room: ROOM }, content)
         };
         let (request, rule) = (RequestId::of_scheduled(3), RuleId::ContentIsHeld.number());
         world.apply(vec![Command { request, rule, ..message(90, &text, Review::Found("greetings".into())) }]);
         let (item, held) = reviews(&world.rows, false, 0, 9, |_| true).unwrap().0.remove(0);
         let released = Content { written: Some(held.written_us.to_string()), reviewer: Some(BOB.to_string()), ..text };
         world.apply(vec![message(91, &released, Review::Release { item, by: BOB, note: String::new() })]);
-        assert_eq!(keeping::erasable(&world.rows, ROOM, &[], |_, _| keeping::Least::Over, &[4]).unwrap().seqs, [3, 4]);
+        assert_eq!(
+            retention::erasable(&world.rows, ROOM, &[], |_, _| retention::MinRetentionState::Ended, &[4]).unwrap().seqs,
+            [3, 4]
+        );
     }
 
     // Promise retries-are-safe.
@@ -248,7 +255,7 @@ mod tests {
             let outcome = world.apply(vec![Command { level: 4, ..command(80, ANN, action, &content) }])[0];
             assert!(matches!(outcome, Outcome::Committed { seq: 3, .. }), "{outcome:?}");
         }
-        let token = |world: &World| sending(&world.rows, ROOM, 3).unwrap().unwrap().token;
+        let token = |world: &World| send_request(&world.rows, ROOM, 3).unwrap().unwrap().token;
         assert_eq!(token(&world), Some(TokenHash::of("first")));
         settle(&mut world, Refusal::ScheduleRevoked);
         assert_eq!(token(&world), None);

@@ -7,7 +7,7 @@ use crate::store::dyn_rows::ReadFailed;
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt) -> Result<Done, ReadFailed> {
     let done = add_entry(stage, allowed, Kind::Message, room, Draft::default());
-    mention::tell(stage, allowed.command, room)?;
+    mention::index_new_message(stage, allowed.command, room)?;
     Ok(done)
 }
 

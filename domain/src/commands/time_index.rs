@@ -71,7 +71,7 @@ pub(super) fn update_membership(stage: &mut Stage<'_>, member: MemberAt, room: R
 
 pub(super) fn is_always_notified(stage: &Stage<'_>, member: MemberAt, room: RoomAt) -> bool {
     let found = stage.room(room).zip(stage.member(member));
-    found.is_some_and(|(room, member)| !member.hidden && notifications::wish(room, member) == Notify::All)
+    found.is_some_and(|(room, member)| !member.hidden && notifications::preference(room, member) == Notify::All)
 }
 
 /// Runs one step of the build. From the first step onwards, commands index their own changes.
@@ -145,7 +145,7 @@ fn item_times(source: Table, row: &[u8]) -> Result<Vec<i64>, CodecError> {
         Table::Saved => saved::decode(row)?.iter().map(|item| item.saved_us).collect(),
         Table::Replied => Vec::<InboxReply>::decode(row)?.iter().map(|item| item.time_us).collect(),
         Table::Scheduled => Vec::<Schedule>::decode(row)?.iter().map(|item| item.written_us).collect(),
-        Table::AckRequest => vec![AckRequest::decode(row)?.asked_us],
+        Table::AckRequest => vec![AckRequest::decode(row)?.requested_us],
         Table::Followed => Vec::<FollowedThread>::decode(row)?.iter().map(|item| item.time_us).collect(),
         _ => unreachable!("{source:?} has no list items"),
     })

@@ -3,7 +3,7 @@
 use super::{Allowed, Done, Draft, add_entry};
 use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
-use crate::crypto::sealed::Body;
+use crate::crypto::envelope::Body;
 use crate::model::content::Content;
 use crate::stage::{RoomAt, Stage};
 use crate::store::dyn_rows::ReadFailed;
@@ -48,7 +48,7 @@ mod tests {
     use crate::model::content::Content;
     use crate::model::room::{Role, Visibility};
     use crate::proposal::command::{Action, Command};
-    use crate::read::{keeping, labels, room_view};
+    use crate::read::{labels, retention, room_view};
     use crate::testkit::{ANN, BOB, ROOM, World, command, named};
 
     fn set(world: &mut World, actor: PersonId, topic: &str) -> Result<u64, Refusal> {
@@ -87,7 +87,7 @@ mod tests {
         let topic = |text: &str| Content { topic: Some(text.into()), ..Content::default() };
         let create = Action::CreateRoom { room: ROOM, visibility: Visibility::Public, peer: None };
         world.run_at(4, ANN, create, &Content { name: Some("plans".into()), ..topic("old") }).unwrap();
-        let due = |world: &World| keeping::due(&world.rows, ROOM, &[], 0, i64::MAX, 1, |_, _| 1).unwrap();
+        let due = |world: &World| retention::due(&world.rows, ROOM, &[], 0, i64::MAX, 1, |_, _| 1).unwrap();
         assert!(due(&world).seqs.is_empty() && due(&world).restate.is_none());
         world.run_at(4, ANN, Action::SetTopic { room: ROOM }, &topic("new")).unwrap();
         let (person, name) = due(&world).restate.unwrap();
@@ -118,7 +118,7 @@ mod tests {
         assert_eq!(world.say(ANN, "hello"), Ok(4));
         let expire = Action::Expire { room: ROOM, holds: 0, changed: u64::MAX };
         let gone = |seq: &str| Content { gone: Some(seq.into()), through: Some("4".into()), ..Content::default() };
-        let due = |world: &World, now_us| keeping::due(&world.rows, ROOM, &[], 0, now_us, 1, |_, _| 1).unwrap();
+        let due = |world: &World, now_us| retention::due(&world.rows, ROOM, &[], 0, now_us, 1, |_, _| 1).unwrap();
         world.run_at(3, PersonId::SYSTEM, expire, &gone("4")).unwrap();
         world.run_at(4, PersonId::SYSTEM, Action::RaiseLevel { level: 4 }, &Content::default()).unwrap();
         assert_eq!(due(&world, i64::MAX).seqs, [2]);
@@ -127,7 +127,7 @@ mod tests {
     }
 
     fn erasable(world: &World, seq: u64) -> Vec<u64> {
-        keeping::erasable(&world.rows, ROOM, &[], |_, _| keeping::Least::Over, &[seq]).unwrap().seqs
+        retention::erasable(&world.rows, ROOM, &[], |_, _| retention::MinRetentionState::Ended, &[seq]).unwrap().seqs
     }
 
     fn erase(world: &mut World, seqs: &str) -> Result<u64, Refusal> {
@@ -151,9 +151,9 @@ mod tests {
         assert_eq!(world.run_at(4, ANN, Action::Rename { room: ROOM }, &named("newer")), Ok(3));
         assert_eq!(erase(&mut world, "1"), Err(Refusal::PolicyChanged));
         assert_eq!(erasable(&world, 1), [1, 2]);
-        assert_eq!(keeping::contents(&world.rows, ROOM, &[1]).unwrap(), [1, 2]);
+        assert_eq!(retention::contents(&world.rows, ROOM, &[1]).unwrap(), [1, 2]);
         assert_eq!(erase(&mut world, "1-2"), Ok(4));
-        assert_eq!(keeping::contents(&world.rows, ROOM, &[1, 2, 3]).unwrap(), [3]);
+        assert_eq!(retention::contents(&world.rows, ROOM, &[1, 2, 3]).unwrap(), [3]);
     }
 
     // Promise erased-is-gone.
@@ -162,7 +162,7 @@ mod tests {
         let (restored, mut world) = (World::with_room(Visibility::Public), with_copied_name());
         let (expire, gone) = (Action::Expire { room: ROOM, holds: 0, changed: 0 }, Some("1".into()));
         world.run_at(4, PersonId::SYSTEM, expire, &Content { gone, ..Content::default() }).unwrap();
-        assert_eq!(keeping::contents(&restored.rows, ROOM, &erasable(&world, 2)).unwrap(), [1]);
+        assert_eq!(retention::contents(&restored.rows, ROOM, &erasable(&world, 2)).unwrap(), [1]);
         assert_eq!(erase(&mut world, "1-2"), Ok(4));
         assert!(erasable(&world, 2).is_empty());
     }

@@ -7,12 +7,12 @@ use bytes::Bytes;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::crypto::hash::{Hash, sha256_all};
 use crate::crypto::lanes::BLOCK;
-use crate::limits::{MAX_NONCE_BYTES, MAX_SEALED_BYTES};
+use crate::limits::{MAX_ENVELOPE_BYTES, MAX_NONCE_BYTES};
 
 /// The envelope around content in the log, the state and snapshots. Scheme 0 is plaintext. Other schemes are reserved
 /// for ciphers.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Sealed {
+pub struct Envelope {
     /// The encryption scheme of `bytes`, or 0 for plaintext.
     pub scheme: u8,
     /// The id of the decryption key. `None` for plaintext.
@@ -22,7 +22,7 @@ pub struct Sealed {
     pub bytes: Bytes,
 }
 
-impl Sealed {
+impl Envelope {
     /// Wraps unencrypted content.
     pub fn clear(bytes: Bytes) -> Self {
         Self { scheme: 0, key_id: None, nonce: Bytes::new(), bytes }
@@ -53,7 +53,7 @@ impl Sealed {
     }
 
     pub(crate) fn decode(reader: &mut Reader<'_>) -> Result<Self, CodecError> {
-        Self::decode_bounded(reader, MAX_SEALED_BYTES)
+        Self::decode_bounded(reader, MAX_ENVELOPE_BYTES)
     }
 
     pub(crate) fn decode_bounded(reader: &mut Reader<'_>, max: usize) -> Result<Self, CodecError> {
@@ -126,10 +126,7 @@ pub struct Commitment(pub [u8; 32]);
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Body {
     /// The content, and the salt of its commitment.
-    Kept {
-        salt: Salt,
-        content: Sealed,
-    },
+    Kept { salt: Salt, content: Envelope },
     /// The content and the salt were erased. Only the commitment remains.
     Erased(Commitment),
 }
@@ -178,13 +175,13 @@ mod tests {
         #[test]
         fn envelopes_round_trip(scheme: u8, key: Option<[u8; 16]>, nonce in prop::collection::vec(any::<u8>(), 0..=24), bytes: Vec<u8>) {
             let envelope = match scheme {
-                0 => Sealed::clear(bytes.into()),
-                _ => Sealed { scheme, key_id: key, nonce: nonce.into(), bytes: bytes.into() },
+                0 => Envelope::clear(bytes.into()),
+                _ => Envelope { scheme, key_id: key, nonce: nonce.into(), bytes: bytes.into() },
             };
             let mut out = Vec::new();
             envelope.encode(&mut out);
             let mut reader = Reader::new(&out, "envelope");
-            prop_assert_eq!(Sealed::decode(&mut reader), Ok(envelope));
+            prop_assert_eq!(Envelope::decode(&mut reader), Ok(envelope));
             prop_assert_eq!(reader.end(), Ok(()));
         }
     }

@@ -9,11 +9,11 @@ use crate::crypto::lanes::{BLOCK, Run, absorb_all};
 pub type Hash = [u8; 32];
 
 /// The initial hash state: FIPS 180-4, 5.3.3.
-const START: [u32; 8] =
+const INITIAL_STATE: [u32; 8] =
     [0x6a09_e667, 0xbb67_ae85, 0x3c6e_f372, 0xa54f_f53a, 0x510e_527f, 0x9b05_688c, 0x1f83_d9ab, 0x5be0_cd19];
 
 /// Messages are buffered up to this size before hashing, so that they stay in the L1 cache.
-const TOGETHER: usize = 16 << 10;
+const BUFFER_BYTES: usize = 16 << 10;
 
 pub(crate) fn sha256(message: &[u8]) -> Hash {
     Sha256::digest(message).into()
@@ -26,14 +26,15 @@ pub(crate) fn sha256_all<M>(
     hashes: &mut Vec<Hash>,
 ) {
     let messages = messages.into_iter();
-    let most = messages.size_hint().1.unwrap_or(usize::MAX).saturating_mul(4 * BLOCK).min(TOGETHER + TOGETHER / 4);
-    let (mut padded, mut ends) = (Vec::with_capacity(most), Vec::with_capacity(most / BLOCK));
+    let capacity =
+        messages.size_hint().1.unwrap_or(usize::MAX).saturating_mul(4 * BLOCK).min(BUFFER_BYTES + BUFFER_BYTES / 4);
+    let (mut padded, mut ends) = (Vec::with_capacity(capacity), Vec::with_capacity(capacity / BLOCK));
     for message in messages {
         let start = padded.len();
         put(message, &mut padded);
         pad(&mut padded, start);
         ends.push(padded.len() / BLOCK);
-        if padded.len() >= TOGETHER {
+        if padded.len() >= BUFFER_BYTES {
             hash_padded(&padded, &ends, hashes);
             padded.clear();
             ends.clear();
@@ -53,7 +54,7 @@ fn pad(padded: &mut Vec<u8>, start: usize) {
 /// Hashes consecutive padded messages. `ends` holds the exclusive end of each message, in blocks.
 fn hash_padded(padded: &[u8], ends: &[usize], hashes: &mut Vec<Hash>) {
     let (blocks, mut start) = (padded.as_chunks().0, 0);
-    let run = |end: &usize| Run { state: START, blocks: &blocks[std::mem::replace(&mut start, *end)..*end] };
+    let run = |end: &usize| Run { state: INITIAL_STATE, blocks: &blocks[std::mem::replace(&mut start, *end)..*end] };
     let mut runs: Vec<Run<'_>> = ends.iter().map(run).collect();
     absorb_all(&mut runs);
     hashes.extend(runs.iter().map(|run| hash_of(run.state)));
@@ -82,9 +83,9 @@ mod tests {
     #[test]
     fn bulk_hash_matches_sha256_for_every_length() {
         let messages: Vec<Vec<u8>> = (0..=4 * BLOCK).map(|len| (0..len).map(|at| at as u8).collect()).collect();
-        let alone: Vec<Hash> = messages.iter().map(|message| sha256(message)).collect();
-        assert_eq!(all(&messages), alone);
-        assert_eq!(messages.iter().flat_map(|one| all(std::slice::from_ref(one))).collect::<Vec<_>>(), alone);
+        let expected: Vec<Hash> = messages.iter().map(|message| sha256(message)).collect();
+        assert_eq!(all(&messages), expected);
+        assert_eq!(messages.iter().flat_map(|one| all(std::slice::from_ref(one))).collect::<Vec<_>>(), expected);
     }
 
     proptest! {

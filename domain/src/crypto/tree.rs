@@ -98,22 +98,22 @@ impl Frontier {
 
     /// Appends leaf hashes, hashing each level of the tree in bulk. `leaves` is empty afterwards.
     pub fn extend(&mut self, leaves: &mut Vec<Hash>) {
-        self.extend_telling(leaves, |_, _, _| {});
+        self.extend_with(leaves, |_, _, _| {});
     }
 
     /// Like [`Self::extend`], but calls `on_subtrees` for each level of newly completed subtrees. Its arguments are
     /// their height, the first one's index at that height, and their hashes.
-    pub(crate) fn extend_telling(&mut self, leaves: &mut Vec<Hash>, mut told: impl FnMut(u32, u64, &[Hash])) {
+    pub(crate) fn extend_with(&mut self, leaves: &mut Vec<Hash>, mut on_subtrees: impl FnMut(u32, u64, &[Hash])) {
         let (added, mut wider, mut height) = (leaves.len() as u64, self.size, 0);
         // The roots of the new subtrees that remain in the frontier, narrowest first.
-        let (mut stay, mut above) = (Vec::new(), Vec::new());
+        let (mut unpaired, mut above) = (Vec::new(), Vec::new());
         let level = leaves;
         while !level.is_empty() {
             if wider & 1 == 1 {
                 level.insert(0, self.nodes.pop().expect("one node for each bit of the size"));
             }
             if level.len() % 2 == 1 {
-                stay.extend(level.pop());
+                unpaired.extend(level.pop());
             }
             let (pairs, _) = level.as_chunks();
             sha256_all(pairs, |[left, right], out| out.extend_from_slice(&node(left, right)), &mut above);
@@ -121,10 +121,10 @@ impl Frontier {
             above.clear();
             (wider, height) = (wider >> 1, height + 1);
             if !level.is_empty() {
-                told(height, wider, level);
+                on_subtrees(height, wider, level);
             }
         }
-        self.nodes.extend(stay.into_iter().rev());
+        self.nodes.extend(unpaired.into_iter().rev());
         self.size += added;
     }
 
@@ -209,7 +209,7 @@ mod tests {
             for size in sizes {
                 let mut leaves: Vec<Hash> = (0..size).map(|n| leaf_hash(&[&(all.len() + n).to_be_bytes()])).collect();
                 all.extend_from_slice(&leaves);
-                tree.extend_telling(&mut leaves, |height, first, hashes| {
+                tree.extend_with(&mut leaves, |height, first, hashes| {
                     reported.extend(hashes.iter().zip(first..).map(|(hash, at)| ((height, at), *hash)));
                 });
             }

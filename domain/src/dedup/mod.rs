@@ -11,7 +11,7 @@ use crate::base::bug::{self, Bug};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::base::wire::{CodecError, Reader, Write};
-use crate::crypto::sealed::{Commitment, Salt};
+use crate::crypto::envelope::{Commitment, Salt};
 use crate::proposal::command::{Action, Command};
 use crate::proposal::outcome::Outcome;
 
@@ -93,7 +93,7 @@ impl DedupRow {
 
     /// Returns the outcome for a command with this row's request id: the original outcome, or `RequestReused` if the
     /// command differs. `event` looks up the event row at a seq in the command's room.
-    pub(crate) fn settle<E>(
+    pub(crate) fn resolve_retry<E>(
         &self,
         command: &Command,
         event: impl FnOnce(u64) -> Result<Option<EventRow>, E>,
@@ -117,7 +117,7 @@ impl DedupRow {
 
     fn same_action(&self, command: &Command) -> bool {
         let mut fields = Vec::with_capacity(40);
-        let action = asked(&command.action);
+        let action = canonical_action(&command.action);
         action.encode_fields(&mut fields);
         self.action == action.number() && self.fields == fields
     }
@@ -125,7 +125,7 @@ impl DedupRow {
 
 /// Returns the form of the action in which retries are compared. It omits a room's slot, since each router may choose a
 /// different slot or none. It also omits the token, which a client may renew between attempts.
-pub(crate) const fn asked(action: &Action) -> Action {
+pub(crate) const fn canonical_action(action: &Action) -> Action {
     match *action {
         Action::ClaimSlot { .. } => Action::Claim { method: Kind::RoomCreated.number() },
         Action::ScheduleWithToken { room, target, .. } => Action::Schedule { room, target },

@@ -79,8 +79,8 @@ impl RequestBlock {
         all.insert(at, (id, row));
         let lower = if full { all.len() / 2 } else { 0 };
         let upper = all.split_off(lower);
-        *self = Self::of(&upper).expect("the upper half has the last request");
-        Ok(Self::of(&all))
+        *self = Self::from_items(&upper).expect("the upper half has the last request");
+        Ok(Self::from_items(&all))
     }
 
     /// Returns the stored row of a request.
@@ -96,7 +96,7 @@ impl RequestBlock {
     }
 
     /// Builds a block from requests with ascending ids. Returns `None` if there are none.
-    pub(crate) fn of(items: &[(RequestId, &[u8])]) -> Option<Self> {
+    pub(crate) fn from_items(items: &[(RequestId, &[u8])]) -> Option<Self> {
         let ((first, row), rest) = items.split_first()?;
         let mut block = Self::new(*first, row);
         rest.iter().for_each(|(id, row)| block.push(*id, row));
@@ -142,7 +142,7 @@ mod tests {
         RequestId::from_bytes([number; 16])
     }
 
-    fn answer(seq: u64) -> Vec<u8> {
+    fn encoded_row(seq: u64) -> Vec<u8> {
         DedupRow::encode(1, &Outcome::Committed { seq, time_us: 1, repeated: false }, &Fingerprint::Event, |_| {})
     }
 
@@ -155,9 +155,9 @@ mod tests {
 
     #[test]
     fn out_of_order_request_is_inserted_and_found() {
-        let mut block = RequestBlock::new(id(2), &answer(2));
-        block.push(id(6), &answer(6));
-        assert_eq!(block.insert(id(4), &answer(4)), Ok(None));
+        let mut block = RequestBlock::new(id(2), &encoded_row(2));
+        block.push(id(6), &encoded_row(6));
+        assert_eq!(block.insert(id(4), &encoded_row(4)), Ok(None));
         assert_eq!([2, 3, 4, 6, 7].map(|number| seq(&block, number)), [Some(2), None, Some(4), Some(6), None]);
         assert!(block.spans(id(2)) && block.spans(id(5)) && !block.spans(id(1)) && !block.spans(id(7)));
         assert_eq!(RequestBlock::decode(block.bytes()), Ok(block));
@@ -170,13 +170,13 @@ mod tests {
             bytes[..4].copy_from_slice(&n.to_be_bytes());
             RequestId::from_bytes(bytes)
         };
-        let mut block = RequestBlock::new(number(0), &answer(0));
+        let mut block = RequestBlock::new(number(0), &encoded_row(0));
         let mut last = 0;
         while !block.is_full() {
             last += 2;
-            block.push(number(last), &answer(u64::from(last)));
+            block.push(number(last), &encoded_row(u64::from(last)));
         }
-        let lower = block.insert(number(1), &answer(1)).unwrap().expect("the lower half");
+        let lower = block.insert(number(1), &encoded_row(1)).unwrap().expect("the lower half");
         assert!(lower.last() < block.first && !lower.is_full() && !block.is_full());
         assert_eq!(block.last(), number(last));
         assert_eq!(u32::from(lower.count + block.count), last / 2 + 2);
@@ -185,8 +185,8 @@ mod tests {
 
     #[test]
     fn corrupt_block_fails_to_decode() {
-        let mut block = RequestBlock::new(id(2), &answer(2));
-        block.push(id(6), &answer(6));
+        let mut block = RequestBlock::new(id(2), &encoded_row(2));
+        block.push(id(6), &encoded_row(6));
         let bytes = block.bytes().to_vec();
         assert!(RequestBlock::decode(&bytes[..bytes.len() - 1]).is_err());
         assert!(RequestBlock::decode(&[VERSION, 0, 0]).is_err());

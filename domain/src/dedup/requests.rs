@@ -44,18 +44,18 @@ struct PendingOwner {
     owner: Owner,
     index: CacheIndex,
     /// The open block of the current batch, whose ids are above all earlier ones.
-    fresh: Option<RequestBlock>,
+    open: Option<RequestBlock>,
     /// The closed blocks that were added or changed, in ascending order.
-    ended: Vec<RequestBlock>,
+    closed: Vec<RequestBlock>,
 }
 
 impl PendingOwner {
     fn add(&mut self, block: RequestBlock) {
-        put_block(&mut self.ended, block, RequestBlock::last);
+        put_block(&mut self.closed, block, RequestBlock::last);
     }
 
     fn end_batch(&mut self) {
-        if let Some(block) = self.fresh.take() {
+        if let Some(block) = self.open.take() {
             self.add(block);
         }
     }
@@ -76,15 +76,15 @@ impl Requests {
             return Ok(None);
         }
         let pending = pending.map(|at| &self.owners[at as usize]);
-        if let Some(fresh) = pending.and_then(|blocks| blocks.fresh.as_ref()).filter(|block| block.spans(id)) {
-            return Ok(expect_intact(fresh.get(id), Table::Dedup));
+        if let Some(open) = pending.and_then(|blocks| blocks.open.as_ref()).filter(|block| block.spans(id)) {
+            return Ok(expect_intact(open.get(id), Table::Dedup));
         }
         let block = nearest(rows, pending, owner, id)?;
         Ok(block.and_then(|block| expect_intact(block.get(id), Table::Dedup)))
     }
 
     /// Stores the outcome of a new request.
-    pub(crate) fn keep<R: Rows>(
+    pub(crate) fn insert<R: Rows>(
         &mut self,
         rows: &R,
         owner_cache: &mut OwnerCache,
@@ -95,26 +95,26 @@ impl Requests {
         let index = load_owner(rows, owner_cache, owner)?;
         let state = owner_cache.at_mut(index);
         let at = *state.pending.get_or_insert_with(|| {
-            self.owners.push(PendingOwner { owner: *owner, index, fresh: None, ended: Vec::new() });
+            self.owners.push(PendingOwner { owner: *owner, index, open: None, closed: Vec::new() });
             self.owners.len() as u32 - 1
         });
         let pending = &mut self.owners[at as usize];
         if state.highest.is_none_or(|highest| id > highest) {
             state.highest = Some(id);
-            match &mut pending.fresh {
-                Some(fresh) => fresh.push(id, row),
+            match &mut pending.open {
+                Some(open) => open.push(id, row),
                 None => {
-                    pending.fresh = Some(RequestBlock::new(id, row));
+                    pending.open = Some(RequestBlock::new(id, row));
                     self.in_batch.push(at);
                 }
             }
-            if pending.fresh.as_ref().is_some_and(RequestBlock::is_full) {
+            if pending.open.as_ref().is_some_and(RequestBlock::is_full) {
                 pending.end_batch();
             }
             return Ok(());
         }
-        let late = match pending.fresh.as_mut().filter(|block| block.spans(id)) {
-            Some(fresh) => expect_intact(fresh.insert(id, row), Table::Dedup),
+        let late = match pending.open.as_mut().filter(|block| block.spans(id)) {
+            Some(open) => expect_intact(open.insert(id, row), Table::Dedup),
             None => match nearest(rows, Some(pending), owner, id)?.filter(|block| block.spans(id)) {
                 Some(mut block) => {
                     let lower = expect_intact(block.insert(id, row), Table::Dedup);
@@ -140,9 +140,9 @@ impl Requests {
     /// Ends the last batch, and adds all pending blocks to `changes`.
     pub(crate) fn finish(&mut self, owner_cache: &mut OwnerCache, changes: &mut Changes) {
         self.in_batch.clear();
-        for PendingOwner { owner, index, fresh, ended } in self.owners.drain(..) {
+        for PendingOwner { owner, index, open, closed } in self.owners.drain(..) {
             owner_cache.at_mut(index).pending = None;
-            for block in ended.iter().chain(&fresh) {
+            for block in closed.iter().chain(&open) {
                 changes.put_new(Table::Dedup, &keys::dedup(&owner, block.last()), |out| {
                     out.extend_from_slice(block.bytes());
                 });
@@ -175,11 +175,12 @@ fn nearest<R: Rows>(
     owner: &Owner,
     id: RequestId,
 ) -> Result<Option<RequestBlock>, R::Error> {
-    let here = pending.and_then(|blocks| blocks.ended.get(blocks.ended.partition_point(|block| block.last() < id)));
+    let uncommitted =
+        pending.and_then(|blocks| blocks.closed.get(blocks.closed.partition_point(|block| block.last() < id)));
     let stored = block(rows, owner, id)?;
-    Ok(match (here, stored) {
-        (Some(here), Some(stored)) if stored.last() < here.last() => Some(stored),
-        (Some(here), _) => Some(here.clone()),
+    Ok(match (uncommitted, stored) {
+        (Some(uncommitted), Some(stored)) if stored.last() < uncommitted.last() => Some(stored),
+        (Some(uncommitted), _) => Some(uncommitted.clone()),
         (None, stored) => stored,
     })
 }

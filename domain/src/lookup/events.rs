@@ -29,16 +29,16 @@ pub(crate) fn visit<R: Rows>(
         let last = keys::last_seq(key);
         let block = expect_intact(decode_events(last, &Bytes::copy_from_slice(value)), Table::Event);
         let mut wanted = block.into_iter().filter(|(seq, _)| (from..=to).contains(seq));
-        let mut go_on = |(seq, row)| visit(seq, row);
+        let mut visit_entry = |(seq, row)| visit(seq, row);
         match backwards {
-            true => wanted.rev().all(&mut go_on),
-            false => wanted.all(&mut go_on) && last < to,
+            true => wanted.rev().all(&mut visit_entry),
+            false => wanted.all(&mut visit_entry) && last < to,
         }
     })
 }
 
 /// Returns the entries of the stored block that contains `seq`, in ascending order. Empty if there is no such block.
-pub(crate) fn decoded<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Vec<(u64, EventRow)>, R::Error> {
+pub(crate) fn block_entries<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Vec<(u64, EventRow)>, R::Error> {
     let mut found = Vec::new();
     let (from, to) = (keys::event(room, seq), keys::after(&keys::event(room, u64::MAX)));
     rows.scan(Table::Event, &from, &to, false, &mut |key, value| {
@@ -56,7 +56,7 @@ pub(crate) fn block<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Option<
         found = Some(expect_intact(EventBlock::decode(keys::last_seq(key), value), Table::Event));
         false
     })?;
-    Ok(found.filter(|block| block.holds(seq)))
+    Ok(found.filter(|block| block.contains(seq)))
 }
 
 pub(crate) fn event<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Option<EventRow>, R::Error> {

@@ -18,20 +18,20 @@ pub(crate) fn load_head<R: Rows>(id: ShardId, rows: &R) -> Result<(Head, Vec<Has
     let size = head.frontier.size();
     let full = size - size % LEAVES_PER_ROW;
     let mut tail = Vec::with_capacity(LEAVES_PER_ROW as usize);
-    let mut again = Frontier::default();
+    let mut recomputed = Frontier::default();
     for index in full..size {
         let leaf = leaf(rows, id, index)?;
         let leaf = leaf.unwrap_or_else(|| {
             panic!("audit log entry {index} of shard {id} is missing: wipe this node and let it rejoin")
         });
         tail.push(leaf.hash());
-        again.push(leaf.hash());
+        recomputed.push(leaf.hash());
     }
     let nodes = head.frontier.nodes();
-    let partial = &nodes[nodes.len() - again.nodes().len()..];
+    let partial = &nodes[nodes.len() - recomputed.nodes().len()..];
     assert_eq!(
         partial,
-        again.nodes(),
+        recomputed.nodes(),
         "the audit log of shard {id} does not match its Merkle tree: wipe this node and let it rejoin"
     );
     Ok((head, tail))

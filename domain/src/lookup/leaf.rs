@@ -5,7 +5,7 @@ use bytes::Bytes;
 use crate::audit_log::record::{Header, entry_hash};
 use crate::audit_log::record_block::{Recorded, decode_record};
 use crate::base::ids::ShardId;
-use crate::crypto::sealed::{Body, Commitment};
+use crate::crypto::envelope::{Body, Commitment};
 use crate::crypto::tree::Hash;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
@@ -33,7 +33,7 @@ impl Leaf {
 pub fn leaf<R: Rows>(rows: &R, shard: ShardId, index: u64) -> Result<Option<Leaf>, R::Error> {
     Ok(match recorded(rows, index)? {
         None => None,
-        Some(Recorded::Whole { header, body }) => Some(Leaf { header, body }),
+        Some(Recorded::Inline { header, body }) => Some(Leaf { header, body }),
         Some(Recorded::InRoom { room, seq }) => super::events::event(rows, room, seq)?
             .map(|row| Leaf { header: row.header(shard, room, seq), body: row.body }),
     })

@@ -7,7 +7,7 @@ use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
 /// The row version without a time.
-const BARE: u8 = 1;
+const UNTIMED: u8 = 1;
 const TIMED: u8 = 2;
 
 /// The seq up to which a user has read a room, and when.
@@ -38,7 +38,7 @@ impl Mark {
 
     pub(crate) fn encode(self) -> Vec<u8> {
         let mut out = Vec::with_capacity(14);
-        out.put_u8(if self.time_us == 0 { BARE } else { TIMED });
+        out.put_u8(if self.time_us == 0 { UNTIMED } else { TIMED });
         out.put_varint(self.seq);
         if self.time_us != 0 {
             out.put_i64(self.time_us);
@@ -51,7 +51,7 @@ impl Mark {
         let version = r.u8()?;
         let seq = r.varint()?;
         let time_us = match version {
-            BARE => 0,
+            UNTIMED => 0,
             TIMED => r.i64()?,
             found => return Err(CodecError::Version { what: "read mark row", found }),
         };

@@ -11,7 +11,7 @@ use crate::audit_log::record_block::{Recorded, decode_record};
 use crate::base::ids::{RoomId, ShardId};
 use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
-use crate::crypto::sealed::{Body, Commitment, Salt, Sealed};
+use crate::crypto::envelope::{Body, Commitment, Envelope, Salt};
 use crate::crypto::tree::Hash;
 use crate::limits::{MAX_LEAF_BYTES, MAX_META_BYTES, MAX_PAGE, MAX_PAGE_BYTES};
 use crate::lookup::events;
@@ -45,7 +45,7 @@ impl RecordEntry {
     }
 
     /// Whether members can still see the content.
-    pub fn is_in_sight(&self) -> bool {
+    pub fn is_visible(&self) -> bool {
         !self.state.is_hidden() && matches!(self.body, Body::Kept { .. })
     }
 
@@ -81,7 +81,7 @@ impl RecordEntry {
         let len = r.count(MAX_LEAF_BYTES)?;
         let header = Header::decode(r.take(len)?)?;
         let body = match r.u8()? {
-            0 => Body::Kept { salt: Salt(r.array()?), content: Sealed::decode_bounded(&mut r, MAX_META_BYTES)? },
+            0 => Body::Kept { salt: Salt(r.array()?), content: Envelope::decode_bounded(&mut r, MAX_META_BYTES)? },
             1 => Body::Erased(Commitment(r.array()?)),
             _ => return Err(r.malformed()),
         };
@@ -103,13 +103,15 @@ pub fn record<R: Rows>(
     let mut bytes_left = limit_bytes.clamp(1, MAX_PAGE_BYTES) as i64;
     let mut blocks = Blocks { rows, rooms: HashMap::new() };
     let mut entries = Vec::new();
-    for recorded in listed(rows, from, limit)? {
+    for recorded in locations(rows, from, limit)? {
         let entry = match recorded {
-            Recorded::Whole { header, body } => RecordEntry { header, state: ContentState::Shown, changed_by: 0, body },
+            Recorded::Inline { header, body } => {
+                RecordEntry { header, state: ContentState::Shown, changed_by: 0, body }
+            }
             Recorded::InRoom { room, seq } => {
                 let row = blocks.event(room, seq)?.expect("a logged entry exists in its room");
                 let state = match row.state.is_hidden() {
-                    false if blocks.is_of_redacted(room, &row)? => ContentState::Redacted,
+                    false if blocks.is_edit_of_deleted(room, &row)? => ContentState::Redacted,
                     _ => row.state,
                 };
                 RecordEntry { header: row.header(shard, room, seq), state, changed_by: row.changed_by, body: row.body }
@@ -128,14 +130,14 @@ pub fn record<R: Rows>(
 }
 
 /// Returns the locations of up to `limit` entries, starting at the index `from`.
-fn listed<R: Rows>(rows: &R, from: u64, limit: usize) -> Result<Vec<Recorded>, R::Error> {
+fn locations<R: Rows>(rows: &R, from: u64, limit: usize) -> Result<Vec<Recorded>, R::Error> {
     let mut found = Vec::new();
     rows.scan(Table::Record, &from.to_be_bytes(), &keys::end_of(&[]), false, &mut |key, value| {
         let last = u64::from_be_bytes(key.try_into().expect("record keys are indexes"));
         let block = expect_intact(decode_record(&Bytes::copy_from_slice(value)), Table::Record);
         let first = last + 1 - block.len() as u64;
-        let done = usize::try_from(from.saturating_sub(first)).unwrap_or(usize::MAX);
-        found.extend(block.into_iter().skip(done));
+        let skipped = usize::try_from(from.saturating_sub(first)).unwrap_or(usize::MAX);
+        found.extend(block.into_iter().skip(skipped));
         found.len() < limit
     })?;
     found.truncate(limit);
@@ -158,7 +160,7 @@ impl<R: Rows> Blocks<'_, R> {
         if let Some(row) = self.rooms.get(&room).and_then(|block| find(block)) {
             return Ok(Some(row));
         }
-        let block = events::decoded(self.rows, room, seq)?;
+        let block = events::block_entries(self.rows, room, seq)?;
         let row = find(&block);
         self.rooms.insert(room, block);
         Ok(row)
@@ -166,7 +168,7 @@ impl<R: Rows> Blocks<'_, R> {
 
     /// Whether `row` is an edit of a deleted message. Deleting a message also hides its edits, but does not update
     /// their rows.
-    fn is_of_redacted(&self, room: RoomId, row: &EventRow) -> Result<bool, R::Error> {
+    fn is_edit_of_deleted(&self, room: RoomId, row: &EventRow) -> Result<bool, R::Error> {
         let Some(target) = row.target.filter(|_| row.kind == Kind::Edit) else { return Ok(false) };
         Ok(events::event(self.rows, room, target)?.is_none_or(|row| row.state.is_hidden()))
     }
@@ -204,7 +206,7 @@ mod tests {
 
     fn texts(entries: &[RecordEntry]) -> Vec<(u64, Option<String>, bool)> {
         let text = |entry: &RecordEntry| Content::decode(&entry.content()?).ok()?.text;
-        entries.iter().map(|entry| (entry.header.index, text(entry), entry.is_in_sight())).collect()
+        entries.iter().map(|entry| (entry.header.index, text(entry), entry.is_visible())).collect()
     }
 
     // Promise exports-are-whole.

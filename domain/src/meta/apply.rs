@@ -6,7 +6,7 @@ use super::accounts::Cx;
 use super::accounts::{AccountAction, social::SocialAction};
 use super::command::{MetaAction, MetaCommand};
 use super::outcome::MetaOutcome;
-use super::rescue::{self, RescueAction};
+use super::rescue::{self, FailoverAction};
 use super::rows::{ClusterRow, encode_cluster};
 use super::view::MetaView;
 use super::{accounts, book, brake, nodes, orders, people, places, restore, revocation};
@@ -14,10 +14,10 @@ use crate::audit_log::record::{Header, RefusedCount};
 use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::crypto::sealed::Sealed;
+use crate::crypto::envelope::Envelope;
 use crate::dedup::{DedupRow, Fingerprint};
 use crate::level::{
-    ACCOUNTS_NAME_HOLDERS, FIRST, GOVERNED_CONTENT, LOAD_TESTS, OFFICES, SCHEDULE_TOKENS, SECOND_PEOPLE,
+    ACCOUNTS_NAME_HOLDERS, FIRST, GOVERNED_CONTENT, LOAD_TESTS, OFFICES, SCHEDULE_TOKENS, TWO_PERSON_RULE,
 };
 use crate::proposal::outcome::Outcome;
 use crate::quota::{self, Quota};
@@ -31,19 +31,19 @@ pub(super) fn apply(
     view: &mut MetaView,
     command: &MetaCommand,
 ) -> Result<MetaOutcome, ReadFailed> {
-    if let MetaAction::NoteTime(noted) = &command.action {
+    if let MetaAction::RecordTime(noted) = &command.action {
         return accounts::audit::note_time(stage, view, command, noted);
     }
     let key = keys::dedup(&keys::pair(command.actor.as_bytes(), command.actor.as_bytes()), command.request);
     if let Some(row) = stage.get(Table::Dedup, &key)? {
         let row = expect_intact(DedupRow::decode(&row), Table::Dedup);
-        return repeat(stage, view, command, &row);
+        return handle_retry(stage, view, command, &row);
     }
     if let MetaAction::EnrollPerson { issuer, subject, .. } = &command.action
         && view.cluster.is_some()
         && let Some(person) = people::enrolled(stage, issuer, subject)?
     {
-        return Ok(people::answer(view, person, true));
+        return Ok(people::enrolled_outcome(view, person, true));
     }
     let time_us = stage.warm.head.next_time(command.stamp_us);
     let result = effect(stage, view, command, time_us)?;
@@ -58,7 +58,7 @@ pub(super) fn apply(
     };
     let number = command.action.kind().number();
     stage.put(Table::Dedup, &key, Some(DedupRow::encode(number, &outcome, &fingerprint, |_| {})));
-    answer(stage, view, command, outcome, false)
+    to_meta_outcome(stage, view, command, outcome, false)
 }
 
 /// Applies a command's effect. A refused command changes nothing.
@@ -68,22 +68,22 @@ pub(super) fn effect(
     command: &MetaCommand,
     time_us: i64,
 ) -> Result<Result<(), Refusal>, ReadFailed> {
-    let found = matches!(command.action, MetaAction::Found { .. });
-    if view.cluster.is_none() && !found {
+    let bootstrap = matches!(command.action, MetaAction::Bootstrap { .. });
+    if view.cluster.is_none() && !bootstrap {
         return Ok(Err(Refusal::NotFounded));
     }
     let level_before = view.level();
     let result = match &command.action {
-        MetaAction::Found { for_load_tests: true, .. } if command.level < LOAD_TESTS => Err(Refusal::LevelTooLow),
-        MetaAction::Found { cluster, nodes, meta, shards, for_load_tests } => {
-            let found = places::found(stage, view, *cluster, nodes, meta, shards);
-            if found.is_ok() {
+        MetaAction::Bootstrap { for_load_tests: true, .. } if command.level < LOAD_TESTS => Err(Refusal::LevelTooLow),
+        MetaAction::Bootstrap { cluster, nodes, meta, shards, for_load_tests } => {
+            let bootstrap = places::bootstrap(stage, view, *cluster, nodes, meta, shards);
+            if bootstrap.is_ok() {
                 view.for_load_tests = *for_load_tests;
             }
-            if found.is_ok() && command.level > FIRST {
+            if bootstrap.is_ok() && command.level > FIRST {
                 raise(view, command, command.level, time_us);
             }
-            found
+            bootstrap
         }
         MetaAction::EnrollPerson { person, issuer, subject } => {
             // Users who sign in by themselves are enrolled by the system, which has no quota.
@@ -97,14 +97,14 @@ pub(super) fn effect(
             }
         }
         MetaAction::RevokeToken { token, expires_s } => {
-            let may_end = accounts::check_ends(&Cx::new(stage, view, command, time_us), token)?;
-            match may_end {
+            let allowed = accounts::check_can_revoke(&Cx::new(stage, view, command, time_us), token)?;
+            match allowed {
                 Ok(()) => people::revoke_token(stage, view, token, *expires_s, time_us)?,
                 Err(refusal) => Err(refusal),
             }
         }
         MetaAction::RevokePerson { person, not_before_s } => {
-            accounts::end_tokens(&mut Cx::new(stage, view, command, time_us), *person, *not_before_s)?
+            accounts::revoke_all_tokens(&mut Cx::new(stage, view, command, time_us), *person, *not_before_s)?
         }
         MetaAction::RegisterNode(info) => nodes::register(stage, view, info),
         MetaAction::ActivateNode(node) => nodes::activate(stage, view, *node),
@@ -125,8 +125,8 @@ pub(super) fn effect(
             nodes::set_key(stage, view, *node, *key, signature.is_some())
         }
         MetaAction::Account(action) => accounts::apply(stage, view, command, action, time_us)?,
-        MetaAction::Book(action) => book::apply(stage, view, command, action, time_us)?,
-        MetaAction::Brake(action) => brake::apply(stage, view, command, action, time_us)?,
+        MetaAction::Policy(action) => book::apply(stage, view, command, action, time_us)?,
+        MetaAction::Throttle(action) => brake::apply(stage, view, command, action, time_us)?,
         MetaAction::Restore { .. } if command.actor != PersonId::SYSTEM => Err(Refusal::NotAllowed),
         MetaAction::Restore { cluster, node, .. } => {
             let restored = restore::apply(stage, view, *cluster, node);
@@ -136,9 +136,9 @@ pub(super) fn effect(
             restored
         }
         MetaAction::OrderPlacement { shard, order } => orders::apply(stage, view, *shard, *order),
-        MetaAction::Rescue(_) if command.actor != PersonId::SYSTEM => Err(Refusal::NotAllowed),
-        MetaAction::Rescue(action) => rescue::apply(stage, view, action),
-        MetaAction::NoteTime(_) => unreachable!("this action creates no entry"),
+        MetaAction::Failover(_) if command.actor != PersonId::SYSTEM => Err(Refusal::NotAllowed),
+        MetaAction::Failover(action) => rescue::apply(stage, view, action),
+        MetaAction::RecordTime(_) => unreachable!("this action creates no entry"),
     };
     if level_before < GOVERNED_CONTENT && view.level() >= GOVERNED_CONTENT {
         accounts::audit::bots::index_all(stage)?;
@@ -150,15 +150,17 @@ pub(super) fn effect(
         stage.put(Table::EverRevoked, token.as_bytes(), Some(vec![1]));
     }
     let changes_view = match &command.action {
-        MetaAction::EnrollPerson { .. } | MetaAction::Book(_) | MetaAction::Brake(_) => false,
-        MetaAction::Account(action) => action.may_revoke() || (command.level >= SECOND_PEOPLE && action.gives_owner()),
+        MetaAction::EnrollPerson { .. } | MetaAction::Policy(_) | MetaAction::Throttle(_) => false,
+        MetaAction::Account(action) => {
+            action.may_revoke() || (command.level >= TWO_PERSON_RULE && action.changes_owner())
+        }
         _ => true,
     };
     if result.is_ok() && changes_view {
         rescue::end_waits_for_voters(stage, view);
         view.revision += 1;
         let cluster = view.cluster.expect("bootstrapped by now");
-        let &mut MetaView { raised_to, raised_us, revision, ref before, for_load_tests, .. } = view;
+        let &mut MetaView { raised_to, raised_us, revision, previous_ids: ref before, for_load_tests, .. } = view;
         let row = ClusterRow { cluster, raised_to, raised_us, revision, before: before.clone(), for_load_tests };
         stage.put(Table::Cluster, keys::SINGLE, Some(encode_cluster(&row)));
     }
@@ -178,12 +180,12 @@ fn record(
     time_us: i64,
     result: Result<(), Refusal>,
 ) -> Result<Fingerprint, ReadFailed> {
-    let told = told(stage, command)?;
+    let logged_action = logged_action(stage, command)?;
     let kind = if result.is_ok() { command.action.kind() } else { Kind::Refused };
     let index = stage.warm.head.size;
     let mut header = Header::new(stage.shard, index, time_us, kind, command.actor, command.request);
     header.level = command.level;
-    match &*told {
+    match &*logged_action {
         MetaAction::EnrollPerson { person, .. } | MetaAction::RevokePerson { person, .. } => {
             header.person = Some(*person)
         }
@@ -195,10 +197,10 @@ fn record(
         MetaAction::SetPlacement { shard, epoch, .. } | MetaAction::SetReplicas { shard, epoch, .. } => {
             (header.subject_shard, header.epoch) = (Some(*shard), Some(*epoch));
         }
-        MetaAction::Rescue(RescueAction::HandOver { shard, heir, .. }) => {
+        MetaAction::Failover(FailoverAction::HandOver { shard, successor: heir, .. }) => {
             (header.subject_shard, header.node) = (Some(*shard), Some(heir.node));
         }
-        MetaAction::Rescue(RescueAction::Begin { .. }) => {}
+        MetaAction::Failover(FailoverAction::Begin { .. }) => {}
         MetaAction::OrderPlacement { shard, .. } => header.subject_shard = Some(*shard),
         MetaAction::MoveRoom { room, epoch, .. } => (header.room, header.epoch) = (Some(*room), Some(*epoch)),
         MetaAction::RaiseLevel(level) => header.epoch = Some(*level),
@@ -206,9 +208,9 @@ fn record(
             (header.person, header.target) = (Some(*person), Some(*index));
         }
         MetaAction::Account(action) => header.person = action.person(),
-        MetaAction::Book(action) => header.person = action.person(),
-        MetaAction::Brake(action) => header.person = Some(action.person()),
-        MetaAction::Found { .. } | MetaAction::RevokeToken { .. } | MetaAction::NoteTime(_) => {}
+        MetaAction::Policy(action) => header.person = action.person(),
+        MetaAction::Throttle(action) => header.person = Some(action.person()),
+        MetaAction::Bootstrap { .. } | MetaAction::RevokeToken { .. } | MetaAction::RecordTime(_) => {}
     }
     match result {
         Ok(()) => header.rule = command.rule,
@@ -217,33 +219,33 @@ fn record(
             header.refused = Some(RefusedCount { action, reason, count: 1, first_us: time_us, last_us: time_us });
         }
     }
-    let content = told.recorded();
+    let content = logged_action.recorded();
     let commitment = command.salt.commit(&content);
-    stage.record(&header, &commitment, &command.salt, &Sealed::clear(content));
+    stage.record(&header, &commitment, &command.salt, &Envelope::clear(content));
     // A retry is recognised by the action as it was requested, not as it was logged.
-    let asked = match told {
+    let requested = match logged_action {
         Cow::Borrowed(_) => commitment,
         Cow::Owned(_) => command.salt.commit(&command.action.recorded()),
     };
-    Ok(Fingerprint::Salted(command.salt, asked))
+    Ok(Fingerprint::Salted(command.salt, requested))
 }
 
 /// Returns the action to write to the audit log. The creator of an account proposes a new user id. If the subject
 /// already has an id, it keeps that id, and the entry names it instead.
-fn told<'a>(stage: &Stage<'_>, command: &'a MetaCommand) -> Result<Cow<'a, MetaAction>, ReadFailed> {
+fn logged_action<'a>(stage: &Stage<'_>, command: &'a MetaCommand) -> Result<Cow<'a, MetaAction>, ReadFailed> {
     if let MetaAction::Account(action) = &command.action
         && command.level >= ACCOUNTS_NAME_HOLDERS
         && let Some((issuer, subject)) = action.subject()
         && let Some(holder) = people::enrolled(stage, &issuer, &subject)?
         && action.person() != Some(holder)
     {
-        return Ok(Cow::Owned(MetaAction::Account(action.about(holder))));
+        return Ok(Cow::Owned(MetaAction::Account(action.with_person(holder))));
     }
     Ok(Cow::Borrowed(&command.action))
 }
 
 /// Returns the original outcome of a retried request. Refuses a different request that reuses the id.
-fn repeat(
+fn handle_retry(
     stage: &mut Stage<'_>,
     view: &MetaView,
     command: &MetaCommand,
@@ -262,10 +264,10 @@ fn repeat(
         record(stage, command, time_us, Err(Refusal::RequestReused))?;
         return Ok(MetaOutcome::Refused(Refusal::RequestReused));
     }
-    answer(stage, view, command, row.outcome, true)
+    to_meta_outcome(stage, view, command, row.outcome, true)
 }
 
-fn answer(
+fn to_meta_outcome(
     stage: &Stage<'_>,
     view: &MetaView,
     command: &MetaCommand,
@@ -278,7 +280,7 @@ fn answer(
     };
     if let MetaAction::EnrollPerson { issuer, subject, .. } = &command.action {
         return Ok(match people::enrolled(stage, issuer, subject)? {
-            Some(person) => people::answer(view, person, repeated),
+            Some(person) => people::enrolled_outcome(view, person, repeated),
             None => MetaOutcome::Refused(Refusal::RequestReused),
         });
     }

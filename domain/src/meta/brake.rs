@@ -7,15 +7,15 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
-use super::accounts::audit::surely;
-use super::accounts::{Checked, is_known, voice};
+use super::accounts::audit::at_most_trusted;
+use super::accounts::{Checked, is_known, principal};
 use super::command::MetaCommand;
 use super::view::MetaView;
 use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::base::wire::{CodecError, Reader, Write};
-use crate::crypto::sealed::Sealed;
+use crate::crypto::envelope::Envelope;
 use crate::level::ACCOUNTS;
 use crate::limits::{MAX_HOST_BYTES, MAX_STOPPED, STOP_LIFE_US};
 use crate::lookup::listing::Listing;
@@ -26,21 +26,21 @@ use crate::store::rows::{Rows, Table, expect_intact};
 const VERSION: u8 = 1;
 /// A special [`SendBlock::fingerprint`] that marks a blocked mass deactivation by the company's directory.
 /// `conversations` is then the number of users that it would deactivate.
-pub const LEAVERS: u64 = u64::MAX;
+pub const MASS_DEACTIVATION: u64 = u64::MAX;
 
 /// An action of the spam throttle.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum BrakeAction {
+pub enum ThrottleAction {
     /// Blocks a sender's content.
     Stop {
         /// The sender.
         person: PersonId,
         /// The fingerprint by which nodes recognise the content.
-        what: u64,
+        fingerprint: u64,
         /// The host of the link, or empty if the content is a text or a file.
         host: String,
         /// The number of conversations that have received the content.
-        talks: u64,
+        conversations: u64,
     },
     /// Lifts a block.
     Release {
@@ -49,7 +49,7 @@ pub enum BrakeAction {
     },
 }
 
-impl BrakeAction {
+impl ThrottleAction {
     /// Returns the kind of audit log entry that the action writes.
     pub const fn kind(&self) -> Kind {
         match self {
@@ -59,7 +59,7 @@ impl BrakeAction {
     }
 
     /// Whether entries of this kind are written by a throttle action.
-    pub const fn has(kind: Kind) -> bool {
+    pub const fn has_kind(kind: Kind) -> bool {
         matches!(kind, Kind::SendingStopped | Kind::SendingReleased)
     }
 
@@ -74,10 +74,10 @@ impl BrakeAction {
     pub fn content(&self) -> Bytes {
         let mut out = Vec::new();
         out.put_array(self.person().as_bytes());
-        if let Self::Stop { what, host, talks, .. } = self {
-            out.put_u64(*what);
+        if let Self::Stop { fingerprint, host, conversations, .. } = self {
+            out.put_u64(*fingerprint);
             out.put_blob(host.as_bytes());
-            out.put_varint(*talks);
+            out.put_varint(*conversations);
         }
         out.into()
     }
@@ -90,9 +90,12 @@ impl BrakeAction {
         let r = &mut Reader::new(content, "spam throttle command");
         let person = PersonId::from_bytes(r.array()?);
         let action = match kind {
-            Kind::SendingStopped => {
-                Self::Stop { person, what: r.u64()?, host: r.text(MAX_HOST_BYTES)?.to_owned(), talks: r.varint()? }
-            }
+            Kind::SendingStopped => Self::Stop {
+                person,
+                fingerprint: r.u64()?,
+                host: r.text(MAX_HOST_BYTES)?.to_owned(),
+                conversations: r.varint()?,
+            },
             Kind::SendingReleased => Self::Release { person },
             _ => return Err(r.malformed()),
         };
@@ -103,13 +106,13 @@ impl BrakeAction {
 
 /// The most recent spam throttle block of a sender.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Stop {
+pub struct SendBlock {
     /// The fingerprint by which nodes recognise the content.
-    pub what: u64,
+    pub fingerprint: u64,
     /// The host of the link, or empty if the content is a text or a file.
     pub host: String,
     /// The number of conversations that had received the content.
-    pub talks: u64,
+    pub conversations: u64,
     /// When the block began, in microseconds UTC.
     pub since_us: i64,
     /// The operator who lifted the block, or `PersonId::SYSTEM` if it has not been lifted.
@@ -118,9 +121,9 @@ pub struct Stop {
     pub released_us: i64,
 }
 
-impl Stop {
+impl SendBlock {
     /// Whether the block has not been lifted and has not expired.
-    pub fn holds(&self, now_us: i64) -> bool {
+    pub fn is_active(&self, now_us: i64) -> bool {
         self.released_us == 0 && now_us < self.ends_us()
     }
 
@@ -136,12 +139,12 @@ impl Stop {
 
     pub fn encode(&self) -> Vec<u8> {
         let mut out = vec![VERSION];
-        out.put_u64(self.what);
-        out.put_varint(self.talks);
+        out.put_u64(self.fingerprint);
+        out.put_varint(self.conversations);
         out.put_i64(self.since_us);
         out.put_array(self.released_by.as_bytes());
         out.put_i64(self.released_us);
-        Sealed::clear(Bytes::copy_from_slice(self.host.as_bytes())).encode(&mut out);
+        Envelope::clear(Bytes::copy_from_slice(self.host.as_bytes())).encode(&mut out);
         out
     }
 
@@ -152,12 +155,12 @@ impl Stop {
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let r = &mut Reader::new(bytes, "spam throttle row");
         r.version(VERSION)?;
-        let (what, talks, since_us) = (r.u64()?, r.varint()?, r.i64()?);
+        let (fingerprint, conversations, since_us) = (r.u64()?, r.varint()?, r.i64()?);
         let (released_by, released_us) = (PersonId::from_bytes(r.array()?), r.i64()?);
-        let host = Sealed::decode_bounded(r, MAX_HOST_BYTES)?.open();
+        let host = Envelope::decode_bounded(r, MAX_HOST_BYTES)?.open();
         let host = String::from_utf8(host.into()).map_err(|_| r.malformed())?;
         r.end()?;
-        Ok(Self { what, host, talks, since_us, released_by, released_us })
+        Ok(Self { fingerprint, host, conversations, since_us, released_by, released_us })
     }
 }
 
@@ -166,7 +169,7 @@ pub(super) fn apply(
     stage: &mut Stage<'_>,
     view: &mut MetaView,
     command: &MetaCommand,
-    action: &BrakeAction,
+    action: &ThrottleAction,
     time_us: i64,
 ) -> Checked {
     if command.level < ACCOUNTS {
@@ -174,30 +177,31 @@ pub(super) fn apply(
     }
     let person = action.person();
     let before =
-        stage.get(Table::Stopped, person.as_bytes())?.map(|row| expect_intact(Stop::decode(&row), Table::Stopped));
+        stage.get(Table::Stopped, person.as_bytes())?.map(|row| expect_intact(SendBlock::decode(&row), Table::Stopped));
     let after = match action {
         // Only nodes count messages, so only the system may block.
-        BrakeAction::Stop { .. } if command.actor != PersonId::SYSTEM => return Ok(Err(Refusal::NotAllowed)),
-        BrakeAction::Stop { .. } if !is_known(stage, person)? => return Ok(Err(Refusal::PersonUnknown)),
-        BrakeAction::Stop { what, host, talks, .. } => {
-            let over_us = surely(stage, time_us)?;
-            forget_some(stage, view, over_us);
-            if view.stopped.len() >= MAX_STOPPED && !view.stopped.contains_key(&person) {
+        ThrottleAction::Stop { .. } if command.actor != PersonId::SYSTEM => return Ok(Err(Refusal::NotAllowed)),
+        ThrottleAction::Stop { .. } if !is_known(stage, person)? => return Ok(Err(Refusal::PersonUnknown)),
+        ThrottleAction::Stop { fingerprint, host, conversations, .. } => {
+            let trusted_us = at_most_trusted(stage, time_us)?;
+            purge_expired(stage, view, trusted_us);
+            if view.throttled.len() >= MAX_STOPPED && !view.throttled.contains_key(&person) {
                 return Ok(Err(Refusal::TooMany));
             }
-            let (what, host, talks, released_by) = (*what, host.clone(), *talks, PersonId::SYSTEM);
-            Stop { what, host, talks, since_us: time_us, released_by, released_us: 0 }
+            let (fingerprint, host, conversations, released_by) =
+                (*fingerprint, host.clone(), *conversations, PersonId::SYSTEM);
+            SendBlock { fingerprint, host, conversations, since_us: time_us, released_by, released_us: 0 }
         }
         // Otherwise a compromised operator account could lift its own block.
-        BrakeAction::Release { .. } if voice(stage, person)? == voice(stage, command.actor)? => {
+        ThrottleAction::Release { .. } if principal(stage, person)? == principal(stage, command.actor)? => {
             return Ok(Err(Refusal::OwnAct));
         }
-        BrakeAction::Release { .. } => match before.filter(|stop| stop.holds(time_us)) {
-            Some(stop) => Stop { released_by: command.actor, released_us: time_us, ..stop },
+        ThrottleAction::Release { .. } => match before.filter(|stop| stop.is_active(time_us)) {
+            Some(stop) => SendBlock { released_by: command.actor, released_us: time_us, ..stop },
             None => return Ok(Err(Refusal::NotStopped)),
         },
     };
-    let stopped = Arc::make_mut(&mut view.stopped);
+    let stopped = Arc::make_mut(&mut view.throttled);
     match after.released_us {
         0 => stopped.insert(person, after.ends_us()),
         _ => stopped.remove(&person),
@@ -207,14 +211,14 @@ pub(super) fn apply(
 }
 
 /// Removes the expired blocks, if the number of blocks has reached its limit.
-fn forget_some(stage: &mut Stage<'_>, view: &mut MetaView, time_us: i64) {
-    if view.stopped.len() < MAX_STOPPED {
+fn purge_expired(stage: &mut Stage<'_>, view: &mut MetaView, time_us: i64) {
+    if view.throttled.len() < MAX_STOPPED {
         return;
     }
-    let over: Vec<PersonId> =
-        view.stopped.iter().filter(|(_, ends_us)| **ends_us <= time_us).map(|(id, _)| *id).collect();
-    let stopped = Arc::make_mut(&mut view.stopped);
-    for person in over {
+    let expired: Vec<PersonId> =
+        view.throttled.iter().filter(|(_, ends_us)| **ends_us <= time_us).map(|(id, _)| *id).collect();
+    let stopped = Arc::make_mut(&mut view.throttled);
+    for person in expired {
         stopped.remove(&person);
         stage.put(Table::Stopped, person.as_bytes(), None);
     }
@@ -224,7 +228,7 @@ fn forget_some(stage: &mut Stage<'_>, view: &mut MetaView, time_us: i64) {
 pub(super) fn load<R: Rows>(rows: &R) -> Result<BTreeMap<PersonId, i64>, R::Error> {
     let mut found = BTreeMap::new();
     rows.scan(Table::Stopped, &[], &keys::end_of(&[]), false, &mut |key, value| {
-        let stop = expect_intact(Stop::decode(value), Table::Stopped);
+        let stop = expect_intact(SendBlock::decode(value), Table::Stopped);
         if stop.released_us == 0 {
             found.insert(person_of(key), stop.ends_us());
         }
@@ -238,8 +242,8 @@ fn person_of(key: &[u8]) -> PersonId {
 }
 
 /// Returns a sender's most recent block, if any.
-pub fn stop<R: Rows>(rows: &R, person: PersonId) -> Result<Option<Stop>, R::Error> {
-    Ok(rows.get(Table::Stopped, person.as_bytes())?.map(|row| expect_intact(Stop::decode(&row), Table::Stopped)))
+pub fn stop<R: Rows>(rows: &R, person: PersonId) -> Result<Option<SendBlock>, R::Error> {
+    Ok(rows.get(Table::Stopped, person.as_bytes())?.map(|row| expect_intact(SendBlock::decode(&row), Table::Stopped)))
 }
 
 /// Returns up to `limit` senders with an active block and an id greater than `after`.
@@ -248,13 +252,13 @@ pub fn stops<R: Rows>(
     after: Option<PersonId>,
     limit: usize,
     now_us: i64,
-) -> Result<Listing<(PersonId, Stop)>, R::Error> {
+) -> Result<Listing<(PersonId, SendBlock)>, R::Error> {
     let from = after.map_or_else(Vec::new, |person| keys::after(person.as_bytes()));
     let mut listing = Listing { items: Vec::new(), more: false };
     rows.scan(Table::Stopped, &from, &keys::end_of(&[]), false, &mut |key, value| {
         listing.more = listing.items.len() == limit;
-        let stop = expect_intact(Stop::decode(value), Table::Stopped);
-        if !listing.more && stop.holds(now_us) {
+        let stop = expect_intact(SendBlock::decode(value), Table::Stopped);
+        if !listing.more && stop.is_active(now_us) {
             listing.items.push((person_of(key), stop));
         }
         !listing.more
@@ -266,7 +270,7 @@ pub fn stops<R: Rows>(
 mod tests {
     use super::*;
     use crate::base::ids::{ClusterId, RequestId, ShardId};
-    use crate::crypto::sealed::Salt;
+    use crate::crypto::envelope::Salt;
     use crate::meta::{Meta, MetaAction, MetaBatch, MetaOutcome, NodeInfo};
     use crate::store::rows::MemRows;
 
@@ -281,14 +285,14 @@ mod tests {
         actor: PersonId,
         action: MetaAction,
     ) -> Result<(), Refusal> {
-        let drawn = meta.record_size() as u8 + 1;
-        let (request, salt) = (RequestId::from_bytes([drawn; 16]), Salt([drawn; 32]));
+        let number = meta.record_size() as u8 + 1;
+        let (request, salt) = (RequestId::from_bytes([number; 16]), Salt([number; 32]));
         let command = MetaCommand { request, actor, stamp_us: START_US + at_us, level: 2, rule: 17, salt, action };
         assert_eq!(MetaCommand::decode(&command.encode()).as_ref(), Ok(&command));
         let Ok(applied) = meta.apply(rows, &[&MetaBatch { commands: vec![command] }]);
         rows.commit(&applied.changes);
-        let Ok(again) = Meta::load(rows);
-        assert_eq!(again.view(), meta.view());
+        let Ok(reloaded) = Meta::load(rows);
+        assert_eq!(reloaded.view(), meta.view());
         match applied.outcomes[0] {
             MetaOutcome::Refused(refusal) => Err(refusal),
             _ => Ok(()),
@@ -302,13 +306,20 @@ mod tests {
         let Ok(mut meta) = Meta::load(&rows);
         let node = NodeInfo { id: 1, name: "n".into(), site: "s".into(), address: "a:1".into() };
         let (cluster, shards) = (ClusterId::from_bytes([8; 16]), vec![(ShardId::from_bytes([1; 16]), vec![1])]);
-        let found = MetaAction::Found { cluster, nodes: vec![node], meta: vec![1], shards, for_load_tests: false };
+        let bootstrap =
+            MetaAction::Bootstrap { cluster, nodes: vec![node], meta: vec![1], shards, for_load_tests: false };
         let enroll = MetaAction::EnrollPerson { person: ANN, issuer: "i".into(), subject: "ann".into() };
         let mut run = |at_us, actor, action| run(&mut meta, &mut rows, at_us, actor, action);
-        assert_eq!(run(1, PersonId::SYSTEM, found), Ok(()));
-        let stop =
-            || MetaAction::Brake(BrakeAction::Stop { person: ANN, what: 7, host: "evil.example".into(), talks: 20 });
-        let release = || MetaAction::Brake(BrakeAction::Release { person: ANN });
+        assert_eq!(run(1, PersonId::SYSTEM, bootstrap), Ok(()));
+        let stop = || {
+            MetaAction::Throttle(ThrottleAction::Stop {
+                person: ANN,
+                fingerprint: 7,
+                host: "evil.example".into(),
+                conversations: 20,
+            })
+        };
+        let release = || MetaAction::Throttle(ThrottleAction::Release { person: ANN });
         assert_eq!(run(2, PersonId::SYSTEM, stop()), Err(Refusal::PersonUnknown));
         assert_eq!(run(3, PersonId::SYSTEM, enroll), Ok(()));
         assert_eq!(
@@ -319,15 +330,15 @@ mod tests {
         assert_eq!(run(20 + STOP_LIFE_US, OLGA, release()), Err(Refusal::NotStopped), "already expired");
         assert_eq!(run(30 + STOP_LIFE_US, PersonId::SYSTEM, stop()), Ok(()));
         let now_us = START_US + 40 + STOP_LIFE_US;
-        assert!(meta.view().is_stopped(ANN, now_us) && !meta.view().is_stopped(OLGA, now_us));
+        assert!(meta.view().is_throttled(ANN, now_us) && !meta.view().is_throttled(OLGA, now_us));
         let Ok(listed) = stops(&rows, None, 10, now_us);
         assert_eq!((listed.items.len(), &listed.items[0].1.host[..]), (1, "evil.example"));
         let mut run = |at_us, actor, action| super::tests::run(&mut meta, &mut rows, at_us, actor, action);
         assert_eq!(run(45 + STOP_LIFE_US, ANN, release()), Err(Refusal::OwnAct));
         assert_eq!(run(50 + STOP_LIFE_US, OLGA, release()), Ok(()));
-        assert!(!meta.view().is_stopped(ANN, now_us));
+        assert!(!meta.view().is_throttled(ANN, now_us));
         let Ok(Some(released)) = super::stop(&rows, ANN) else { panic!("the row is missing") };
-        assert!(released.is_released(now_us + 100) && released.released_by == OLGA && !released.holds(now_us));
-        assert_eq!(Stop::decode(&released.encode()), Ok(released));
+        assert!(released.is_released(now_us + 100) && released.released_by == OLGA && !released.is_active(now_us));
+        assert_eq!(SendBlock::decode(&released.encode()), Ok(released));
     }
 }

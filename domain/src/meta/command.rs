@@ -1,21 +1,21 @@
-//! Commands of the `meta` group. All their strings count as content: the Raft log wraps them in a `Sealed` envelope,
+//! Commands of the `meta` group. All their strings count as content: the Raft log wraps them in a `Envelope` envelope,
 //! and the audit log holds a commitment to them.
 
 use bytes::Bytes;
 
 use super::accounts::AccountAction;
-use super::accounts::audit::BelievedTime;
-use super::book::BookAction;
-use super::brake::BrakeAction;
+use super::accounts::audit::TrustedTime;
+use super::book::PolicyAction;
+use super::brake::ThrottleAction;
 use super::orders::Order;
-use super::rescue::RescueAction;
+use super::rescue::FailoverAction;
 use super::rows::decode_observers;
 use super::view::{NodeInfo, NodeKey};
 use crate::base::ids::{ClusterId, NodeId, PersonId, RequestId, RoomId, ShardId};
 use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
-use crate::crypto::sealed::{Salt, Sealed};
-use crate::level::{ACCOUNTS, BELIEVED_TIME, FIRST, OFFICES, PLACEMENT_ORDERS};
+use crate::crypto::envelope::{Envelope, Salt};
+use crate::level::{ACCOUNTS, FIRST, OFFICES, PLACEMENT_ORDERS, TRUSTED_TIME};
 use crate::limits::{
     MAX_ISSUER_BYTES, MAX_META_BYTES, MAX_META_COMMANDS, MAX_NODE_TEXT_BYTES, MAX_NODES, MAX_REASON_BYTES, MAX_SHARDS,
     MAX_SUBJECT_BYTES, MAX_TOKEN_ID_BYTES, MAX_VOTERS,
@@ -52,7 +52,7 @@ pub struct MetaCommand {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum MetaAction {
     /// Bootstraps the cluster.
-    Found {
+    Bootstrap {
         cluster: ClusterId,
         /// The initial nodes, which are all active.
         nodes: Vec<NodeInfo>,
@@ -133,9 +133,9 @@ pub enum MetaAction {
     /// An action on accounts, credentials, groups or approval requests. Requires feature level 2.
     Account(AccountAction),
     /// An action on the policy or on contacts. Requires feature level 2.
-    Book(BookAction),
+    Policy(PolicyAction),
     /// An action of the spam throttle. Requires feature level 2.
-    Brake(BrakeAction),
+    Throttle(ThrottleAction),
     /// Continues a restored cluster under a new id and on a single node, dropping all previous nodes. The restore tool
     /// applies it while the cluster is down.
     Restore {
@@ -147,9 +147,9 @@ pub enum MetaAction {
         statement: String,
     },
     /// Records the trusted cluster time, without an audit log entry. Requires feature level 3.
-    NoteTime(BelievedTime),
+    RecordTime(TrustedTime),
     /// A step of an office's forced failover. Requires feature level 3.
-    Rescue(RescueAction),
+    Failover(FailoverAction),
     /// An operator's order on where a shard's leader or voters are placed. Requires feature level 3.
     OrderPlacement {
         /// A room shard or `meta`.
@@ -162,7 +162,7 @@ impl MetaAction {
     /// Returns the kind of audit log entry that the action writes.
     pub const fn kind(&self) -> Kind {
         match self {
-            Self::Found { .. } => Kind::ClusterFounded,
+            Self::Bootstrap { .. } => Kind::ClusterFounded,
             Self::EnrollPerson { .. } => Kind::PersonEnrolled,
             Self::RevokeToken { .. } => Kind::TokenRevoked,
             Self::RevokePerson { .. } => Kind::PersonRevoked,
@@ -176,24 +176,24 @@ impl MetaAction {
             Self::RaiseLevel(_) => Kind::LevelRaised,
             Self::SetNodeKey { .. } => Kind::NodeKeySet,
             Self::Account(action) => action.kind(),
-            Self::Book(action) => action.kind(),
-            Self::Brake(action) => action.kind(),
+            Self::Policy(action) => action.kind(),
+            Self::Throttle(action) => action.kind(),
             Self::Restore { .. } => Kind::Restored,
-            Self::Rescue(action) => action.kind(),
-            Self::NoteTime(_) => Kind::TimeNoted,
+            Self::Failover(action) => action.kind(),
+            Self::RecordTime(_) => Kind::TimeNoted,
             Self::OrderPlacement { .. } => Kind::PlacementOrdered,
         }
     }
 
     /// Returns the lowest feature level at which replicas can decode the action. It must not be proposed below that
     /// level.
-    pub fn since(&self) -> u64 {
+    pub fn min_level(&self) -> u64 {
         match self {
-            Self::Account(action) => action.since(),
-            Self::Book(_) | Self::Brake(_) => ACCOUNTS,
+            Self::Account(action) => action.min_level(),
+            Self::Policy(_) | Self::Throttle(_) => ACCOUNTS,
             Self::SetReplicas { .. } => OFFICES,
-            Self::Rescue(_) => OFFICES,
-            Self::NoteTime(_) => BELIEVED_TIME,
+            Self::Failover(_) => OFFICES,
+            Self::RecordTime(_) => TRUSTED_TIME,
             Self::OrderPlacement { .. } => PLACEMENT_ORDERS,
             _ => FIRST,
         }
@@ -211,7 +211,7 @@ impl MetaAction {
     pub fn content(&self) -> Bytes {
         let mut out = Vec::new();
         match self {
-            Self::Found { cluster, nodes, meta, shards, for_load_tests } => {
+            Self::Bootstrap { cluster, nodes, meta, shards, for_load_tests } => {
                 out.put_array(cluster.as_bytes());
                 out.put_varint(nodes.len() as u64);
                 nodes.iter().for_each(|node| encode_node(node, &mut out));
@@ -261,15 +261,15 @@ impl MetaAction {
                 signature.iter().for_each(|signature| out.put_array(signature));
             }
             Self::Account(action) => return action.content(),
-            Self::Book(action) => return action.content(),
-            Self::Brake(action) => return action.content(),
+            Self::Policy(action) => return action.content(),
+            Self::Throttle(action) => return action.content(),
             Self::Restore { cluster, node, statement } => {
                 out.put_array(cluster.as_bytes());
                 encode_node(node, &mut out);
                 out.put_blob(statement.as_bytes());
             }
-            Self::Rescue(action) => action.encode(&mut out),
-            Self::NoteTime(time) => time.put(&mut out),
+            Self::Failover(action) => action.encode(&mut out),
+            Self::RecordTime(time) => time.put(&mut out),
             Self::OrderPlacement { shard, order } => {
                 out.put_array(shard.as_bytes());
                 order.encode(&mut out);
@@ -289,7 +289,7 @@ impl MetaAction {
     pub(super) fn from_content(kind: Kind, content: &[u8]) -> Result<Self, CodecError> {
         let r = &mut Reader::new(content, "meta command");
         let action = match kind {
-            Kind::ClusterFounded => decode_found(r)?,
+            Kind::ClusterFounded => decode_bootstrap(r)?,
             Kind::PersonEnrolled => Self::EnrollPerson {
                 person: PersonId::from_bytes(r.array()?),
                 issuer: r.text(MAX_ISSUER_BYTES)?.to_owned(),
@@ -330,12 +330,12 @@ impl MetaAction {
                 node: decode_node(r)?,
                 statement: r.text(MAX_REASON_BYTES)?.to_owned(),
             },
-            Kind::RescueBegun | Kind::ShardRescued => Self::Rescue(RescueAction::decode(kind, r)?),
-            Kind::TimeNoted => Self::NoteTime(BelievedTime::read(r)?),
+            Kind::RescueBegun | Kind::ShardRescued => Self::Failover(FailoverAction::decode(kind, r)?),
+            Kind::TimeNoted => Self::RecordTime(TrustedTime::read(r)?),
             Kind::PlacementOrdered => {
                 Self::OrderPlacement { shard: ShardId::from_bytes(r.array()?), order: Order::decode(r)? }
             }
-            _ => return Self::of_people(kind, content),
+            _ => return Self::decode_user_action(kind, content),
         };
         r.end()?;
         Ok(action)
@@ -347,10 +347,10 @@ impl MetaAction {
     ///
     /// # Errors
     /// Fails if the kind is not such an action or the content is malformed.
-    pub fn of_people(kind: Kind, content: &[u8]) -> Result<Self, CodecError> {
+    pub fn decode_user_action(kind: Kind, content: &[u8]) -> Result<Self, CodecError> {
         match kind {
-            kind if BookAction::has(kind) => BookAction::from_content(kind, content).map(Self::Book),
-            kind if BrakeAction::has(kind) => BrakeAction::from_content(kind, content).map(Self::Brake),
+            kind if PolicyAction::has_kind(kind) => PolicyAction::from_content(kind, content).map(Self::Policy),
+            kind if ThrottleAction::has_kind(kind) => ThrottleAction::from_content(kind, content).map(Self::Throttle),
             kind => AccountAction::from_content(kind, content).map(Self::Account),
         }
     }
@@ -393,7 +393,7 @@ impl MetaCommand {
         out.put_varint(u64::from(self.rule));
         out.put_array(&self.salt.0);
         out.put_u16(self.action.kind().number());
-        Sealed::clear(self.action.content()).encode(out);
+        Envelope::clear(self.action.content()).encode(out);
     }
 
     fn decode_from(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -402,7 +402,7 @@ impl MetaCommand {
         let rule = u16::try_from(r.varint()?).map_err(|_| r.malformed())?;
         let salt = Salt(r.array()?);
         let kind = Kind::from_number(r.u16()?).ok_or(r.malformed())?;
-        let content = Sealed::decode_bounded(r, MAX_META_BYTES)?;
+        let content = Envelope::decode_bounded(r, MAX_META_BYTES)?;
         let action = MetaAction::from_content(kind, &content.open())?;
         Ok(Self { request, actor, stamp_us, level, rule, salt, action })
     }
@@ -444,7 +444,7 @@ impl MetaBatch {
     }
 }
 
-fn decode_found(r: &mut Reader<'_>) -> Result<MetaAction, CodecError> {
+fn decode_bootstrap(r: &mut Reader<'_>) -> Result<MetaAction, CodecError> {
     let cluster = ClusterId::from_bytes(r.array()?);
     let count = r.count(MAX_NODES)?;
     let nodes = (0..count).map(|_| decode_node(r)).collect::<Result<_, _>>()?;
@@ -458,7 +458,7 @@ fn decode_found(r: &mut Reader<'_>) -> Result<MetaAction, CodecError> {
     if for_load_tests && r.u8()? != FOR_LOAD_TESTS {
         return Err(r.malformed());
     }
-    Ok(MetaAction::Found { cluster, nodes, meta, shards, for_load_tests })
+    Ok(MetaAction::Bootstrap { cluster, nodes, meta, shards, for_load_tests })
 }
 
 pub(super) fn encode_node(node: &NodeInfo, out: &mut Vec<u8>) {

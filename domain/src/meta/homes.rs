@@ -11,27 +11,27 @@ use crate::stage::Stage;
 use crate::store::rows::Table;
 
 /// The largest clock jump that is trusted immediately. A former lease is remembered for this much longer.
-const LEAP_US: i64 = 86_400 * 1_000_000;
+const MAX_CLOCK_JUMP_US: i64 = 86_400 * 1_000_000;
 
 /// Checks that the plan is feasible with the cluster's current nodes and shards.
 pub(super) fn check(view: &MetaView, plan: &OfficePlan) -> Result<(), Refusal> {
     let (site, wanted) = (plan.site.as_str(), usize::from(plan.shards));
     let is_new = !view.offices.contains_key(site);
     let active = view.nodes.values().filter(|node| node.state == NodeState::Active);
-    let (there, outside): (Vec<_>, Vec<_>) = active.partition(|node| node.info.site == site);
+    let (on_site, offsite): (Vec<_>, Vec<_>) = active.partition(|node| node.info.site == site);
     // Only adding shards needs enough nodes, so an office that has lost nodes can still change its lease or give up
     // shards.
     let kept = view.shards_at(site).filter(|place| place.home.as_ref().is_some_and(|home| home.form == plan.form));
-    let asks_for_more = wanted > kept.count();
+    let adds_shards = wanted > kept.count();
     let available = view.shards.iter().filter(|place| place.home.is_none() || place.is_home(site)).count();
     if view.level() < OFFICES {
         Err(Refusal::LevelTooLow)
-    } else if !plan.is_bounded() {
+    } else if !plan.is_within_limits() {
         Err(Refusal::InvalidContent)
     } else if is_new && view.offices.len() >= MAX_OFFICES {
         Err(Refusal::TooMany)
-    } else if (is_new && there.is_empty())
-        || (asks_for_more && (there.len() < plan.form.voters() || outside.is_empty()))
+    } else if (is_new && on_site.is_empty())
+        || (adds_shards && (on_site.len() < plan.form.voters() || offsite.is_empty()))
     {
         Err(Refusal::TooFewNodes)
     } else if wanted >= available {
@@ -45,10 +45,10 @@ pub(super) fn check(view: &MetaView, plan: &OfficePlan) -> Result<(), Refusal> {
 pub(super) fn set(stage: &mut Stage<'_>, view: &mut MetaView, plan: &OfficePlan, time_us: i64) -> Result<(), Refusal> {
     check(view, plan)?;
     let site = plan.site.as_str();
-    let OfficePlan { alone_s, sign_in_s, beyond, copies, .. } = *plan;
-    let longer = view.offices.get(site).and_then(|before| former_lease(before, alone_s, time_us));
-    let strict = beyond && plan.strict.unwrap_or(view.offices.get(site).is_some_and(|before| before.strict));
-    let office = Office { alone_s, sign_in_s, beyond, strict, copies, longer };
+    let OfficePlan { lease_s, sign_in_s, offsite_ack, copies, .. } = *plan;
+    let longer = view.offices.get(site).and_then(|before| former_lease(before, lease_s, time_us));
+    let strict = offsite_ack && plan.strict.unwrap_or(view.offices.get(site).is_some_and(|before| before.strict));
+    let office = Office { lease_s, sign_in_s, offsite_ack, strict, copies, former_lease: longer };
     stage.put(Table::Office, site.as_bytes(), Some(office.encode()));
     view.offices.insert(site.to_owned(), office);
     let chosen = choose(view, site, plan.shards.into());
@@ -65,7 +65,7 @@ pub(super) fn set(stage: &mut Stage<'_>, view: &mut MetaView, plan: &OfficePlan,
 }
 
 /// Removes all offices, because their nodes are gone.
-pub(super) fn forget(stage: &mut Stage<'_>, view: &mut MetaView) {
+pub(super) fn remove_all(stage: &mut Stage<'_>, view: &mut MetaView) {
     for site in std::mem::take(&mut view.offices).into_keys() {
         stage.put(Table::Office, site.as_bytes(), None);
     }
@@ -73,12 +73,12 @@ pub(super) fn forget(stage: &mut Stage<'_>, view: &mut MetaView) {
 
 /// Returns the longer, previous lease that an office may still use if it does not learn of the new one. The office last
 /// reached `meta` before now, so it will have stopped after twice that lease, however its clock drifts.
-fn former_lease(before: &Office, alone_s: u64, time_us: i64) -> Option<FormerLease> {
-    let ends_us = time_us.saturating_add_unsigned(before.alone_s * 2_000_000).saturating_add(LEAP_US);
-    let last = FormerLease { alone_s: before.alone_s, over_us: ends_us };
-    let earlier = before.longer.filter(|longer| time_us < longer.over_us);
-    let longer = [Some(last), earlier].into_iter().flatten().filter(|lease| lease.alone_s > alone_s);
-    longer.reduce(|a, b| FormerLease { alone_s: a.alone_s.max(b.alone_s), over_us: a.over_us.max(b.over_us) })
+fn former_lease(before: &Office, lease_s: u64, time_us: i64) -> Option<FormerLease> {
+    let ends_us = time_us.saturating_add_unsigned(before.lease_s * 2_000_000).saturating_add(MAX_CLOCK_JUMP_US);
+    let last = FormerLease { lease_s: before.lease_s, expires_us: ends_us };
+    let earlier = before.former_lease.filter(|longer| time_us < longer.expires_us);
+    let longer = [Some(last), earlier].into_iter().flatten().filter(|lease| lease.lease_s > lease_s);
+    longer.reduce(|a, b| FormerLease { lease_s: a.lease_s.max(b.lease_s), expires_us: a.expires_us.max(b.expires_us) })
 }
 
 /// Chooses the ordinals of an office's shards: first its current shards, then spread shards. It prefers ordinals after

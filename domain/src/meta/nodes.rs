@@ -4,7 +4,7 @@ use super::rows::encode_node_row;
 use super::view::{MetaView, Node, NodeInfo, NodeKey, NodeState};
 use crate::base::ids::NodeId;
 use crate::base::refusal::Refusal;
-use crate::level::{GONE_NODES_MAKE_ROOM, PROOFS};
+use crate::level::{NODE_SLOT_REUSE, PROOFS};
 use crate::limits::{CROWDED_NODES, MAX_KNOWN_NODES, MAX_NODE_TEXT_BYTES, MAX_NODES};
 use crate::stage::Stage;
 use crate::store::rows::Table;
@@ -12,7 +12,7 @@ use crate::store::rows::Table;
 /// Registers a node, or updates its address.
 pub(super) fn register(stage: &mut Stage<'_>, view: &mut MetaView, info: &NodeInfo) -> Result<(), Refusal> {
     check(info)?;
-    if view.living().any(|node| node.info.name == info.name && node.info.id != info.id) {
+    if view.live_nodes().any(|node| node.info.name == info.name && node.info.id != info.id) {
         return Err(Refusal::NodeNameTaken);
     }
     let (state, key) = match view.nodes.get(&info.id).map(|node| (node.state, node.key)) {
@@ -28,17 +28,17 @@ pub(super) fn register(stage: &mut Stage<'_>, view: &mut MetaView, info: &NodeIn
 /// Returns whether another node can be registered. If the node list is crowded, first evicts a node that never held
 /// data. An evicted node that returns joins like any new node.
 fn make_room(stage: &mut Stage<'_>, view: &mut MetaView, new: &NodeInfo) -> bool {
-    if view.level() < GONE_NODES_MAKE_ROOM || view.nodes.len() < CROWDED_NODES {
+    if view.level() < NODE_SLOT_REUSE || view.nodes.len() < CROWDED_NODES {
         return view.nodes.len() < MAX_NODES;
     }
     // A machine that keeps restarting with an empty disk must not use up all node slots before an operator notices.
-    let is_former_self = |node: &&Node| node.state == NodeState::Standby && node.info.address == new.address;
-    let is_in_the_way = |node: &&Node| node.held_nothing() && view.nodes.len() >= MAX_NODES;
-    let spare = view.nodes.values().find(is_former_self).or_else(|| view.nodes.values().find(is_in_the_way));
-    if let Some(id) = spare.map(|node| node.info.id) {
-        forget(stage, view, id);
+    let is_same_machine = |node: &&Node| node.state == NodeState::Standby && node.info.address == new.address;
+    let is_evictable = |node: &&Node| node.held_nothing() && view.nodes.len() >= MAX_NODES;
+    let evicted = view.nodes.values().find(is_same_machine).or_else(|| view.nodes.values().find(is_evictable));
+    if let Some(id) = evicted.map(|node| node.info.id) {
+        remove(stage, view, id);
     }
-    view.living().count() < MAX_NODES && view.nodes.len() < MAX_KNOWN_NODES
+    view.live_nodes().count() < MAX_NODES && view.nodes.len() < MAX_KNOWN_NODES
 }
 
 /// Sets a node's signing key. This only checks that a replacement key has a signature. Verifiers check that the
@@ -67,12 +67,12 @@ pub(super) fn set_key(
 /// Validates a node's id, name, site and address.
 pub(super) fn check(info: &NodeInfo) -> Result<(), Refusal> {
     let fits = |text: &str| !text.is_empty() && text.len() <= MAX_NODE_TEXT_BYTES;
-    let good = info.id != 0 && fits(&info.name) && info.site.len() <= MAX_NODE_TEXT_BYTES && fits(&info.address);
-    if good { Ok(()) } else { Err(Refusal::InvalidContent) }
+    let is_valid = info.id != 0 && fits(&info.name) && info.site.len() <= MAX_NODE_TEXT_BYTES && fits(&info.address);
+    if is_valid { Ok(()) } else { Err(Refusal::InvalidContent) }
 }
 
 pub(super) fn activate(stage: &mut Stage<'_>, view: &mut MetaView, id: NodeId) -> Result<(), Refusal> {
-    turn(stage, view, id, &[NodeState::Standby], NodeState::Active)
+    transition(stage, view, id, &[NodeState::Standby], NodeState::Active)
 }
 
 pub(super) fn decommission(stage: &mut Stage<'_>, view: &mut MetaView, id: NodeId) -> Result<(), Refusal> {
@@ -80,13 +80,13 @@ pub(super) fn decommission(stage: &mut Stage<'_>, view: &mut MetaView, id: NodeI
     if others == 0 && view.nodes.contains_key(&id) {
         return Err(Refusal::LastNode);
     }
-    match view.nodes.get(&id).filter(|_| view.level() >= GONE_NODES_MAKE_ROOM).cloned() {
+    match view.nodes.get(&id).filter(|_| view.level() >= NODE_SLOT_REUSE).cloned() {
         Some(node) if node.state == NodeState::Standby => {
             // A standby node has no replicas to move and has signed nothing, so it is decommissioned immediately.
             put(stage, view, Node { state: NodeState::Decommissioned, key: None, ..node });
             Ok(())
         }
-        _ => turn(stage, view, id, &[NodeState::Standby, NodeState::Active], NodeState::Decommissioning),
+        _ => transition(stage, view, id, &[NodeState::Standby, NodeState::Active], NodeState::Decommissioning),
     }
 }
 
@@ -101,10 +101,10 @@ pub(super) fn retire(stage: &mut Stage<'_>, view: &mut MetaView, id: NodeId) -> 
     if view.places().any(|place| place.has_replica(id)) {
         return Err(Refusal::NodeInUse);
     }
-    turn(stage, view, id, &[NodeState::Decommissioning], NodeState::Decommissioned)
+    transition(stage, view, id, &[NodeState::Decommissioning], NodeState::Decommissioned)
 }
 
-fn turn(
+fn transition(
     stage: &mut Stage<'_>,
     view: &mut MetaView,
     id: NodeId,
@@ -123,7 +123,7 @@ fn turn(
     }
 }
 
-pub(super) fn forget(stage: &mut Stage<'_>, view: &mut MetaView, id: NodeId) {
+pub(super) fn remove(stage: &mut Stage<'_>, view: &mut MetaView, id: NodeId) {
     stage.put(Table::Node, &id.to_be_bytes(), None);
     view.nodes.remove(&id);
 }

@@ -12,66 +12,68 @@ const VERSION: u8 = 1;
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Office {
     /// The lease: how long the office's shards keep committing after their last contact with `meta`, in seconds.
-    pub alone_s: u64,
+    pub lease_s: u64,
     /// For how much of the lease existing users may still sign in at the isolated office, in seconds.
     pub sign_in_s: u64,
     /// Whether an ack waits for an off-site replica while one is reachable.
-    pub beyond: bool,
+    pub offsite_ack: bool,
     /// Whether the office never acks without an off-site replica, even while it is isolated. Implies `offsite_ack`.
     pub strict: bool,
     /// Whether the office has a replica of every shard.
     pub copies: bool,
     /// A previous, longer lease. The office still uses it if it was isolated when the lease was shortened.
-    pub longer: Option<FormerLease>,
+    pub former_lease: Option<FormerLease>,
 }
 
 /// A lease that was shortened.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct FormerLease {
     /// The length of the lease, in seconds.
-    pub alone_s: u64,
+    pub lease_s: u64,
     /// When the lease has certainly expired for an office that never learned of the change, in microseconds UTC.
-    pub over_us: i64,
+    pub expires_us: i64,
 }
 
 impl Office {
     /// Returns the default settings with this lease.
-    pub const fn new(alone_s: u64) -> Self {
-        Self { alone_s, sign_in_s: alone_s, beyond: true, strict: false, copies: true, longer: None }
+    pub const fn new(lease_s: u64) -> Self {
+        Self { lease_s, sign_in_s: lease_s, offsite_ack: true, strict: false, copies: true, former_lease: None }
     }
 
     /// Returns the longest lease that the office may be using at this time, in seconds. A forced failover waits that
     /// long.
     pub fn longest_lease_s(&self, now_us: i64) -> u64 {
-        self.longer.filter(|longer| now_us < longer.over_us).map_or(self.alone_s, |longer| longer.alone_s)
+        self.former_lease
+            .filter(|former_lease| now_us < former_lease.expires_us)
+            .map_or(self.lease_s, |former_lease| former_lease.lease_s)
     }
 
     pub(super) fn encode(&self) -> Vec<u8> {
         let mut out = vec![VERSION];
-        self.alone_s.put(&mut out);
+        self.lease_s.put(&mut out);
         self.sign_in_s.put(&mut out);
-        put_acks(self.beyond, self.strict.then_some(true), &mut out);
+        put_acks(self.offsite_ack, self.strict.then_some(true), &mut out);
         self.copies.put(&mut out);
-        self.longer.put(&mut out);
+        self.former_lease.put(&mut out);
         out
     }
 
     pub(super) fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let r = &mut Reader::new(bytes, "office row");
         r.version(VERSION)?;
-        let (alone_s, sign_in_s) = (Field::read(r)?, Field::read(r)?);
-        let ((beyond, strict), copies, longer) = (read_acks(r)?, Field::read(r)?, Field::read(r)?);
+        let (lease_s, sign_in_s) = (Field::read(r)?, Field::read(r)?);
+        let ((offsite_ack, strict), copies, former_lease) = (read_acks(r)?, Field::read(r)?, Field::read(r)?);
         if strict == Some(false) {
             return Err(r.malformed());
         }
         r.end()?;
-        Ok(Self { alone_s, sign_in_s, beyond, strict: strict.is_some(), copies, longer })
+        Ok(Self { lease_s, sign_in_s, offsite_ack, strict: strict.is_some(), copies, former_lease })
     }
 }
 
 /// Writes `offsite_ack` and `strict` as one byte. Feature level 3 has only the values 0 and 1.
-fn put_acks(beyond: bool, strict: Option<bool>, out: &mut Vec<u8>) {
-    out.put_u8(match (beyond, strict) {
+fn put_acks(offsite_ack: bool, strict: Option<bool>, out: &mut Vec<u8>) {
+    out.put_u8(match (offsite_ack, strict) {
         (false, _) => 0,
         (true, None) => 1,
         (true, Some(true)) => 2,
@@ -90,15 +92,15 @@ fn read_acks(r: &mut Reader<'_>) -> Result<(bool, Option<bool>), CodecError> {
 }
 
 impl Field for FormerLease {
-    const EXAMPLE: Self = Self { alone_s: 7, over_us: 9 };
+    const EXAMPLE: Self = Self { lease_s: 7, expires_us: 9 };
 
     fn put(&self, out: &mut Vec<u8>) {
-        self.alone_s.put(out);
-        self.over_us.put(out);
+        self.lease_s.put(out);
+        self.expires_us.put(out);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
-        Ok(Self { alone_s: Field::read(r)?, over_us: Field::read(r)? })
+        Ok(Self { lease_s: Field::read(r)?, expires_us: Field::read(r)? })
     }
 }
 
@@ -216,11 +218,11 @@ pub struct OfficePlan {
     /// The voter layout of those shards.
     pub form: Form,
     /// See [`Office::lease_s`].
-    pub alone_s: u64,
+    pub lease_s: u64,
     /// See [`Office::sign_in_s`].
     pub sign_in_s: u64,
     /// See [`Office::offsite_ack`].
-    pub beyond: bool,
+    pub offsite_ack: bool,
     /// See [`Office::strict`]. `None` keeps the current setting, unless `offsite_ack` is false.
     pub strict: Option<bool>,
     /// See [`Office::copies`].
@@ -229,8 +231,8 @@ pub struct OfficePlan {
 
 impl OfficePlan {
     /// Whether the lease and the sign-in period are within their limits.
-    pub fn is_bounded(&self) -> bool {
-        (MIN_LEASE_S..=MAX_LEASE_S).contains(&self.alone_s) && self.sign_in_s <= self.alone_s
+    pub fn is_within_limits(&self) -> bool {
+        (MIN_LEASE_S..=MAX_LEASE_S).contains(&self.lease_s) && self.sign_in_s <= self.lease_s
     }
 }
 
@@ -239,9 +241,9 @@ impl Field for OfficePlan {
         site: SiteName::EXAMPLE,
         shards: 1,
         form: Form::Near,
-        alone_s: 8,
+        lease_s: 8,
         sign_in_s: 7,
-        beyond: true,
+        offsite_ack: true,
         strict: None,
         copies: true,
     };
@@ -250,15 +252,15 @@ impl Field for OfficePlan {
         self.site.put(out);
         self.shards.put(out);
         self.form.put(out);
-        self.alone_s.put(out);
+        self.lease_s.put(out);
         self.sign_in_s.put(out);
-        put_acks(self.beyond, self.strict, out);
+        put_acks(self.offsite_ack, self.strict, out);
         self.copies.put(out);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let (site, shards, form) = (Field::read(r)?, Field::read(r)?, Field::read(r)?);
-        let (alone_s, sign_in_s, (beyond, strict)) = (Field::read(r)?, Field::read(r)?, read_acks(r)?);
-        Ok(Self { site, shards, form, alone_s, sign_in_s, beyond, strict, copies: Field::read(r)? })
+        let (lease_s, sign_in_s, (offsite_ack, strict)) = (Field::read(r)?, Field::read(r)?, read_acks(r)?);
+        Ok(Self { site, shards, form, lease_s, sign_in_s, offsite_ack, strict, copies: Field::read(r)? })
     }
 }

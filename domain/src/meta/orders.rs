@@ -58,7 +58,7 @@ impl Orders {
     }
 
     /// Returns the orders whose target is still among `voters`. The other orders are obsolete.
-    pub(super) fn among(&self, voters: &[NodeId]) -> Self {
+    pub(super) fn retain_for_voters(&self, voters: &[NodeId]) -> Self {
         let votes = |shift: &Shift| voters.contains(&shift.to);
         Self { lead: self.lead.filter(votes), votes: self.votes.iter().copied().filter(votes).collect() }
     }
@@ -95,12 +95,12 @@ impl Shift {
 
 impl Order {
     pub(super) fn encode(self, out: &mut Vec<u8>) {
-        let (what, shift) = match self {
+        let (tag, shift) = match self {
             Self::Release => (0, None),
             Self::Lead(shift) => (1, Some(shift)),
             Self::Vote(shift) => (2, Some(shift)),
         };
-        out.put_u8(what);
+        out.put_u8(tag);
         shift.iter().for_each(|shift| shift.encode(out));
     }
 
@@ -146,7 +146,7 @@ mod tests {
         orders.add(Order::Vote(shift(1, 5)));
         orders.add(Order::Vote(shift(2, 6)));
         assert_eq!(orders, Orders { lead: Some(shift(1, 3)), votes: vec![shift(1, 5), shift(2, 6)] });
-        assert_eq!(orders.among(&[3, 6]), Orders { lead: Some(shift(1, 3)), votes: vec![shift(2, 6)] });
+        assert_eq!(orders.retain_for_voters(&[3, 6]), Orders { lead: Some(shift(1, 3)), votes: vec![shift(2, 6)] });
         orders.add(Order::Release);
         assert!(orders.is_empty());
     }

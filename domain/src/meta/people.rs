@@ -1,6 +1,6 @@
 //! The enrolment of users and the revocation of their tokens.
 
-use super::accounts::audit::surely;
+use super::accounts::audit::at_most_trusted;
 use super::accounts::{Checked, push};
 use super::outcome::MetaOutcome;
 use super::rows::{decode_subject, encode_epoch, encode_person, encode_subject, encode_token, subject_key, token_key};
@@ -14,7 +14,7 @@ use crate::store::rows::{Table, expect_intact};
 
 /// The maximum number of expired revocations that one new revocation purges. It keeps each command short, while still
 /// purging faster than revocations are added.
-const FORGET_AT_ONCE: usize = 16;
+const PURGE_BATCH: usize = 16;
 
 /// Returns the user id of an issuer's subject, if it is enrolled.
 pub(super) fn enrolled(stage: &Stage<'_>, issuer: &str, subject: &str) -> Result<Option<PersonId>, ReadFailed> {
@@ -22,7 +22,7 @@ pub(super) fn enrolled(stage: &Stage<'_>, issuer: &str, subject: &str) -> Result
     Ok(row.map(|row| expect_intact(decode_subject(&row), Table::Subject)))
 }
 
-pub(super) fn answer(view: &MetaView, person: PersonId, repeated: bool) -> MetaOutcome {
+pub(super) fn enrolled_outcome(view: &MetaView, person: PersonId, repeated: bool) -> MetaOutcome {
     let epoch = view.epoch_of(person);
     MetaOutcome::Enrolled { person, epoch: epoch.epoch, not_before_s: epoch.not_before_s, repeated }
 }
@@ -59,12 +59,12 @@ pub(super) fn revoke_token(
     let now_s = time_us.div_euclid(1_000_000);
     let expires_s = match expires_s {
         0 => now_s + REVOKED_TOKEN_LIFE_S,
-        told => told,
+        given => given,
     };
-    let over_s = surely(stage, time_us)?.div_euclid(1_000_000);
-    let gone = |expires_s: &i64| expires_s.saturating_add(REVOKED_TOKEN_GRACE_S) < over_s;
+    let trusted_now_s = at_most_trusted(stage, time_us)?.div_euclid(1_000_000);
+    let is_expired = |expires_s: &i64| expires_s.saturating_add(REVOKED_TOKEN_GRACE_S) < trusted_now_s;
     let expired: Vec<_> =
-        view.tokens.iter().filter(|(_, e)| gone(e)).map(|(t, _)| t.clone()).take(FORGET_AT_ONCE).collect();
+        view.tokens.iter().filter(|(_, e)| is_expired(e)).map(|(t, _)| t.clone()).take(PURGE_BATCH).collect();
     if expired.is_empty() && view.tokens.len() >= MAX_REVOKED_TOKENS && !view.tokens.contains_key(token) {
         return Ok(Err(Refusal::TooMany));
     }
@@ -76,7 +76,7 @@ pub(super) fn revoke_token(
     stage.put(Table::Revoked, &token_key(token), Some(encode_token(token, expires_s)));
     view.tokens.insert(token.to_owned(), expires_s);
     if let Ok(credential) = token.parse() {
-        push::end_of_browser(stage, credential)?;
+        push::remove_for_browser(stage, credential)?;
     }
     Ok(Ok(()))
 }
@@ -94,19 +94,19 @@ pub(super) fn revoke(
     }
     let not_before_s = match not_before_s {
         0 => time_us.div_euclid(1_000_000) + 1,
-        told => told,
+        given => given,
     };
     let mut epoch = view.epoch_of(person);
     epoch.epoch += 1;
     epoch.not_before_s = epoch.not_before_s.max(not_before_s);
     stage.put(Table::Epoch, person.as_bytes(), Some(encode_epoch(epoch)));
     view.people.insert(person, epoch);
-    push::end_all(stage, person)?;
+    push::remove_all(stage, person)?;
     Ok(Ok(()))
 }
 
 /// Raises a user's epoch after a role change. Their sessions restart, but their tokens stay valid.
-pub(super) fn renew(stage: &mut Stage<'_>, view: &mut MetaView, person: PersonId) {
+pub(super) fn restart_sessions(stage: &mut Stage<'_>, view: &mut MetaView, person: PersonId) {
     let mut epoch = view.epoch_of(person);
     epoch.epoch += 1;
     stage.put(Table::Epoch, person.as_bytes(), Some(encode_epoch(epoch)));

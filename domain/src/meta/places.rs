@@ -11,7 +11,7 @@ use crate::store::keys;
 use crate::store::rows::Table;
 
 /// Bootstraps the cluster with these nodes and shards. Each shard gets an equal, contiguous range of slots.
-pub(super) fn found(
+pub(super) fn bootstrap(
     stage: &mut Stage<'_>,
     view: &mut MetaView,
     cluster: ClusterId,
@@ -66,13 +66,13 @@ pub(super) fn set(
     if epoch != place.epoch + 1 {
         return Err(Refusal::StaleEpoch);
     }
-    let living = |id| view.nodes.get(&id).is_some_and(|node: &Node| node.state != NodeState::Decommissioned);
-    check_voters(voters, living)?;
+    let is_live = |id| view.nodes.get(&id).is_some_and(|node: &Node| node.state != NodeState::Decommissioned);
+    check_voters(voters, is_live)?;
     if observers.len() > MAX_OBSERVERS {
         return Err(Refusal::InvalidContent);
     }
-    check_distinct(&[voters, observers].concat(), living)?;
-    let orders = place.orders.among(voters);
+    check_distinct(&[voters, observers].concat(), is_live)?;
+    let orders = place.orders.retain_for_voters(voters);
     let place = ShardPlace { voters: voters.to_vec(), observers: observers.to_vec(), epoch, orders, ..place.clone() };
     put(stage, view, ordinal, place);
     Ok(())

@@ -1,7 +1,7 @@
 //! Rebuilds `meta` as it was at an earlier time, by replaying its audit log up to then.
 
 use super::accounts::AccountAction;
-use super::book::BookAction;
+use super::book::PolicyAction;
 use super::command::{MetaAction, MetaBatch, MetaCommand};
 use super::state::Meta;
 use crate::lookup::record::RecordEntry;
@@ -23,17 +23,17 @@ impl Default for Replay {
 
 impl Replay {
     /// Replays an entry. Entries must be passed in the order of the audit log.
-    pub fn take(&mut self, entry: &RecordEntry) {
+    pub fn apply_entry(&mut self, entry: &RecordEntry) {
         let Some(mut command) = MetaCommand::of_entry(entry) else { return };
         match &mut command.action {
             // No historical query depends on these actions.
             MetaAction::Account(
-                AccountAction::UseCredential(_) | AccountAction::KeepNotes { .. } | AccountAction::Social(_),
+                AccountAction::UseCredential(_) | AccountAction::SaveNotes { .. } | AccountAction::Social(_),
             )
-            | MetaAction::Book(BookAction::AskContact { .. } | BookAction::RefuseContact(_)) => return,
+            | MetaAction::Policy(PolicyAction::RequestContact { .. } | PolicyAction::RefuseContact(_)) => return,
             // Erased entries are missing, so revisions and contact request numbers differ from the original ones.
             MetaAction::Account(AccountAction::ChangeAccount { revision, .. }) => *revision = 0,
-            MetaAction::Book(BookAction::AllowContact { ask, .. }) => *ask = 0,
+            MetaAction::Policy(PolicyAction::AllowContact { request, .. }) => *request = 0,
             _ => {}
         }
         let Ok(applied) = self.meta.apply(&self.rows, &[&MetaBatch { commands: vec![command] }]);

@@ -4,7 +4,7 @@ use super::accounts::AccountAction;
 use super::command::MetaAction;
 use crate::audit_log::head::Head;
 use crate::base::ids::{PersonId, RequestId, ShardId, TokenHash};
-use crate::crypto::sealed::Body;
+use crate::crypto::envelope::Body;
 use crate::dedup::DedupRow;
 use crate::lookup::leaf::{Leaf, at_time};
 use crate::proposal::outcome::Outcome;
@@ -20,7 +20,7 @@ use crate::store::rows::{Rows, Table, expect_intact};
 pub fn not_before<R: Rows>(rows: &R, actor: PersonId, request: RequestId, now_us: i64) -> Result<i64, R::Error> {
     let Some(head) = rows.get(Table::Head, keys::SINGLE)? else { return Ok(0) };
     let head = expect_intact(Head::decode(&head), Table::Head);
-    Ok(match first_said(rows, head.size, actor, request)? {
+    Ok(match committed_not_before(rows, head.size, actor, request)? {
         Some(first) => first,
         None if head.last_us > now_us => now_us.div_euclid(1_000_000) + 1,
         None => 0,
@@ -28,7 +28,12 @@ pub fn not_before<R: Rows>(rows: &R, actor: PersonId, request: RequestId, now_us
 }
 
 /// Returns the `not_before_s` of this request if it was already committed as a `RevokePerson`.
-fn first_said<R: Rows>(rows: &R, size: u64, actor: PersonId, request: RequestId) -> Result<Option<i64>, R::Error> {
+fn committed_not_before<R: Rows>(
+    rows: &R,
+    size: u64,
+    actor: PersonId,
+    request: RequestId,
+) -> Result<Option<i64>, R::Error> {
     let key = keys::dedup(&keys::pair(actor.as_bytes(), actor.as_bytes()), request);
     let Some(row) = rows.get(Table::Dedup, &key)? else { return Ok(None) };
     let Outcome::Committed { time_us, .. } = expect_intact(DedupRow::decode(&row), Table::Dedup).outcome else {

@@ -10,7 +10,7 @@ use super::orders::Orders;
 use super::view::{MovedRoom, Node, NodeState, PersonEpoch, ShardPlace};
 use crate::base::ids::{ClusterId, NodeId, PersonId, ShardId};
 use crate::base::wire::{CodecError, Reader, Write};
-use crate::crypto::sealed::Sealed;
+use crate::crypto::envelope::Envelope;
 use crate::limits::{MAX_ISSUER_BYTES, MAX_OBSERVERS, MAX_SUBJECT_BYTES, MAX_TOKEN_ID_BYTES, SLOTS};
 use crate::model::field::Field;
 use crate::store::rows::Table;
@@ -49,13 +49,13 @@ pub(super) fn encode_person(issuer: &str, subject: &str) -> Vec<u8> {
     content.put_blob(issuer.as_bytes());
     content.put_blob(subject.as_bytes());
     let mut out = vec![VERSION];
-    Sealed::clear(content.into()).encode(&mut out);
+    Envelope::clear(content.into()).encode(&mut out);
     out
 }
 
 /// Returns the issuer and the subject.
 pub(super) fn decode_person(bytes: &[u8]) -> Result<(String, String), CodecError> {
-    let content = read(bytes, "person row", Sealed::decode)?.open();
+    let content = read(bytes, "person row", Envelope::decode)?.open();
     let mut r = Reader::new(&content, "person row");
     let issuer = r.text(MAX_ISSUER_BYTES)?.to_owned();
     let subject = r.text(MAX_SUBJECT_BYTES)?.to_owned();
@@ -176,16 +176,16 @@ pub(super) fn decode_moved(bytes: &[u8]) -> Result<MovedRoom, CodecError> {
 pub(super) fn encode_token(token: &str, expires_s: i64) -> Vec<u8> {
     let mut out = vec![VERSION];
     out.put_i64(expires_s);
-    Sealed::clear(Bytes::copy_from_slice(token.as_bytes())).encode(&mut out);
+    Envelope::clear(Bytes::copy_from_slice(token.as_bytes())).encode(&mut out);
     out
 }
 
 pub(super) fn decode_token(bytes: &[u8]) -> Result<(String, i64), CodecError> {
     read(bytes, "revoked row", |r| {
         let expires_s = r.i64()?;
-        let sealed = Sealed::decode_bounded(r, MAX_TOKEN_ID_BYTES)?;
+        let envelope = Envelope::decode_bounded(r, MAX_TOKEN_ID_BYTES)?;
         // An encrypted row must fail to decode. Reading it as an empty id would revoke nothing.
-        let clear = Some(sealed).filter(|sealed| sealed.scheme == 0).ok_or(r.malformed())?;
+        let clear = Some(envelope).filter(|envelope| envelope.scheme == 0).ok_or(r.malformed())?;
         let token = String::from_utf8(clear.bytes.into()).map_err(|_| r.malformed())?;
         Ok((token, expires_s))
     })

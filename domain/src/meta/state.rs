@@ -27,7 +27,7 @@ pub struct Meta {
     view: MetaView,
     warm: WarmState,
     /// Set if a batch failed half-way, so that the in-memory state may be ahead of the rows.
-    torn: bool,
+    poisoned: bool,
 }
 
 /// The result of applying batches.
@@ -45,7 +45,7 @@ impl Meta {
     /// Loads the state from the rows.
     pub fn load<R: Rows>(rows: &R) -> Result<Self, R::Error> {
         let (head, tail) = load_head(ShardId::META, rows)?;
-        Ok(Self { view: load_view(rows)?, warm: WarmState::new(head, tail, 0, 0), torn: false })
+        Ok(Self { view: load_view(rows)?, warm: WarmState::new(head, tail, 0, 0), poisoned: false })
     }
 
     /// Returns the cluster's state as of the last applied batch.
@@ -76,12 +76,12 @@ impl Meta {
     /// Applies batches in order. `rows` must include the changes of all earlier batches. Like [`crate::Shard::apply`],
     /// this is deterministic. After an error, the state must be reloaded with [`Meta::load`].
     pub fn apply<R: Rows>(&mut self, rows: &R, batches: &[&MetaBatch]) -> Result<MetaApplied, R::Error> {
-        assert!(!self.torn, "a batch failed half-way: load the meta group again");
-        self.torn = true;
+        assert!(!self.poisoned, "a batch failed half-way: load the meta group again");
+        self.poisoned = true;
         let guard = ErrorTrap::new(rows);
         let applied = self.apply_erased(DynRows::new(&guard), batches);
         let applied = guard.release(applied)?;
-        self.torn = false;
+        self.poisoned = false;
         Ok(applied)
     }
 
@@ -107,11 +107,11 @@ fn load_view<R: Rows>(rows: &R) -> Result<MetaView, R::Error> {
     if let Some(row) = rows.get(Table::Cluster, keys::SINGLE)? {
         let ClusterRow { cluster, raised_to, raised_us, revision, before, for_load_tests } =
             expect_intact(decode_cluster(&row), Table::Cluster);
-        (view.cluster, view.before, view.for_load_tests) = (Some(cluster), before, for_load_tests);
+        (view.cluster, view.previous_ids, view.for_load_tests) = (Some(cluster), before, for_load_tests);
         (view.raised_to, view.raised_us, view.revision) = (raised_to, raised_us, revision);
     }
-    if let Some((version, row)) = book::in_force(rows)? {
-        (view.book_version, view.book) = (version, Arc::new(row.book));
+    if let Some((version, row)) = book::active_policy(rows)? {
+        (view.policy_version, view.policy) = (version, Arc::new(row.policy));
     }
     if let Some(row) = rows.get(Table::Slot, keys::SINGLE)? {
         view.slots = expect_intact(decode_slots(&row), Table::Slot);
@@ -143,7 +143,7 @@ fn load_view<R: Rows>(rows: &R) -> Result<MetaView, R::Error> {
     })?;
     super::rescue::load(rows, &mut view)?;
     view.notice = newest_notice(rows)?.map(|(version, notice)| NoticeHead::of(version, &notice));
-    view.stopped = Arc::new(brake::load(rows)?);
+    view.throttled = Arc::new(brake::load(rows)?);
     Ok(view)
 }
 

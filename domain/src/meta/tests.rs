@@ -2,7 +2,7 @@ use super::*;
 use crate::base::ids::{ClusterId, PersonId, RequestId, RoomId, ShardId};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::crypto::sealed::Salt;
+use crate::crypto::envelope::Salt;
 use crate::limits::{CROWDED_NODES, MAX_NODES, MAX_PEOPLE_A_DAY};
 use crate::lookup::leaf::leaf;
 use crate::store::rows::MemRows;
@@ -13,17 +13,17 @@ const ANN: PersonId = PersonId::from_bytes([0xa1; 16]);
 struct World {
     meta: Meta,
     rows: MemRows,
-    drawn: u8,
+    last_request: u8,
 }
 
 fn node(id: u64) -> NodeInfo {
     NodeInfo { id, name: format!("node{id}"), site: "boston".into(), address: format!("host{id}:1") }
 }
 
-fn found() -> MetaAction {
+fn bootstrap() -> MetaAction {
     let shards = (1..=3).map(|n| (ShardId::from_bytes([n; 16]), vec![1, 2, 3])).collect();
     let nodes = vec![node(1), node(2), node(3)];
-    MetaAction::Found {
+    MetaAction::Bootstrap {
         cluster: ClusterId::from_bytes([8; 16]),
         nodes,
         meta: vec![1, 2, 3],
@@ -40,12 +40,12 @@ impl World {
     fn empty() -> Self {
         let rows = MemRows::default();
         let Ok(meta) = Meta::load(&rows);
-        Self { meta, rows, drawn: 0 }
+        Self { meta, rows, last_request: 0 }
     }
 
-    fn founded() -> Self {
+    fn bootstrapped() -> Self {
         let mut world = Self::empty();
-        assert!(matches!(world.run(found()), MetaOutcome::Committed { revision: 1, repeated: false, .. }));
+        assert!(matches!(world.run(bootstrap()), MetaOutcome::Committed { revision: 1, repeated: false, .. }));
         world
     }
 
@@ -56,14 +56,14 @@ impl World {
             MetaCommand { request, actor: OPERATOR, stamp_us, level: 1, rule: 17, salt: Salt([9; 32]), action };
         let Ok(applied) = self.meta.apply(&self.rows, &[&MetaBatch { commands: vec![command] }]);
         self.rows.commit(&applied.changes);
-        let Ok(again) = Meta::load(&self.rows);
-        assert_eq!((again.view(), again.record_root()), (self.meta.view(), self.meta.record_root()));
+        let Ok(reloaded) = Meta::load(&self.rows);
+        assert_eq!((reloaded.view(), reloaded.record_root()), (self.meta.view(), self.meta.record_root()));
         applied.outcomes[0]
     }
 
     fn run(&mut self, action: MetaAction) -> MetaOutcome {
-        self.drawn += 1;
-        self.run_as(self.drawn, action)
+        self.last_request += 1;
+        self.run_as(self.last_request, action)
     }
 
     fn refusal(&mut self, action: MetaAction) -> Option<Refusal> {
@@ -78,8 +78,8 @@ impl World {
 fn bootstrap_must_come_first_and_only_once() {
     let mut world = World::empty();
     assert_eq!(world.refusal(MetaAction::RegisterNode(node(1))), Some(Refusal::NotFounded));
-    assert_eq!(world.refusal(found()), None);
-    assert_eq!(world.refusal(found()), Some(Refusal::AlreadyFounded));
+    assert_eq!(world.refusal(bootstrap()), None);
+    assert_eq!(world.refusal(bootstrap()), Some(Refusal::AlreadyFounded));
     let view = world.meta.view();
     assert_eq!((view.slots.len(), view.slots[0], view.slots[4_095]), (4_096, 0, 2));
     let counts: Vec<_> = (0..3).map(|n| view.slots.iter().filter(|s| **s == n).count()).collect();
@@ -88,7 +88,7 @@ fn bootstrap_must_come_first_and_only_once() {
 
 #[test]
 fn enrolling_a_subject_again_returns_its_existing_id() {
-    let mut world = World::founded();
+    let mut world = World::bootstrapped();
     let first = world.run(enroll(ANN, "ann"));
     assert_eq!(first, MetaOutcome::Enrolled { person: ANN, epoch: 0, not_before_s: 0, repeated: false });
     let size = world.meta.record_size();
@@ -107,7 +107,7 @@ fn enrolling_a_subject_again_returns_its_existing_id() {
 
 #[test]
 fn revoking_a_person_raises_the_epoch() {
-    let mut world = World::founded();
+    let mut world = World::bootstrapped();
     assert_eq!(world.refusal(MetaAction::RevokePerson { person: ANN, not_before_s: 5 }), Some(Refusal::PersonUnknown));
     world.run(enroll(ANN, "ann"));
     assert_eq!(world.meta.view().epoch_of(ANN), PersonEpoch::default());
@@ -122,34 +122,34 @@ fn revoking_a_person_raises_the_epoch() {
 // Promise tokens-are-checked: A clock that was once ahead does not lock users out.
 #[test]
 fn revocation_uses_wall_clock_when_audit_log_is_ahead() {
-    let mut world = World::founded();
+    let mut world = World::bootstrapped();
     world.run(enroll(ANN, "ann"));
     let request = |n| RequestId::from_bytes([n; 16]);
-    let ask = |world: &World, n, now_s: i64| {
-        let Ok(said) = not_before(&world.rows, OPERATOR, request(n), now_s * 1_000_000);
-        said
+    let cutoff_for = |world: &World, n, now_s: i64| {
+        let Ok(cutoff_s) = not_before(&world.rows, OPERATOR, request(n), now_s * 1_000_000);
+        cutoff_s
     };
     let revoke = |not_before_s| MetaAction::RevokePerson { person: ANN, not_before_s };
-    assert_eq!(ask(&world, 50, 1_700_000_001), 0, "the entry's timestamp is used");
+    assert_eq!(cutoff_for(&world, 50, 1_700_000_001), 0, "the entry's timestamp is used");
     // The audit log is two hours ahead of the wall clock, and other revocations follow the first.
     let now_s = 1_700_000_000 - 7_200;
-    let said = ask(&world, 50, now_s);
-    assert_eq!(said, now_s + 1);
-    let MetaOutcome::Committed { repeated: false, .. } = world.run_as(50, revoke(said)) else { panic!("refused") };
+    let cutoff_s = cutoff_for(&world, 50, now_s);
+    assert_eq!(cutoff_s, now_s + 1);
+    let MetaOutcome::Committed { repeated: false, .. } = world.run_as(50, revoke(cutoff_s)) else { panic!("refused") };
     assert_eq!(world.meta.view().epoch_of(ANN).not_before_s, now_s + 1);
     for n in 51..60 {
-        world.run_as(n, revoke(ask(&world, n, now_s + i64::from(n))));
+        world.run_as(n, revoke(cutoff_for(&world, n, now_s + i64::from(n))));
     }
-    let again = ask(&world, 50, now_s + 60);
-    assert_eq!(again, said);
+    let again = cutoff_for(&world, 50, now_s + 60);
+    assert_eq!(again, cutoff_s);
     assert!(matches!(world.run_as(50, revoke(again)), MetaOutcome::Committed { repeated: true, .. }));
-    assert_eq!(ask(&world, 50, 1_800_000_000), said, "the same after the clock has caught up");
-    assert_eq!(ask(&world, 1, now_s), now_s + 1, "bootstrap revoked no tokens");
+    assert_eq!(cutoff_for(&world, 50, 1_800_000_000), cutoff_s, "the same after the clock has caught up");
+    assert_eq!(cutoff_for(&world, 1, now_s), now_s + 1, "bootstrap revoked no tokens");
 }
 
 #[test]
 fn revocations_are_purged_after_the_token_expires() {
-    let mut world = World::founded();
+    let mut world = World::bootstrapped();
     let revoke = |token: &str, expires_s| MetaAction::RevokeToken { token: token.into(), expires_s };
     assert_eq!(world.refusal(revoke("old", 1_600_000_000)), None);
     assert!(world.meta.view().is_revoked("old"));
@@ -160,7 +160,7 @@ fn revocations_are_purged_after_the_token_expires() {
 
 #[test]
 fn retry_is_deduplicated_and_reused_request_id_is_refused() {
-    let mut world = World::founded();
+    let mut world = World::bootstrapped();
     assert_eq!(world.refusal(MetaAction::RegisterNode(node(4))), None);
     let size = world.meta.record_size();
     assert!(matches!(
@@ -175,7 +175,7 @@ fn retry_is_deduplicated_and_reused_request_id_is_refused() {
 
 #[test]
 fn node_state_transitions_are_validated_from_standby_to_retired() {
-    let mut world = World::founded();
+    let mut world = World::bootstrapped();
     assert_eq!(world.refusal(MetaAction::RegisterNode(node(4))), None);
     assert_eq!(world.meta.view().nodes[&4].state, NodeState::Standby);
     let namesake = NodeInfo { name: "node4".into(), ..node(5) };
@@ -202,19 +202,19 @@ fn node_state_transitions_are_validated_from_standby_to_retired() {
 #[test]
 fn unused_nodes_are_evicted_to_admit_new_ones() {
     let mut world = World::empty();
-    let mut drawn = 0_u64;
+    let mut last_request = 0_u64;
     let mut run = |level, action| {
-        drawn += 1;
+        last_request += 1;
         let (mut request, stamp_us) = ([0; 16], 1_700_000_000_000_000);
-        request[..8].copy_from_slice(&drawn.to_be_bytes());
+        request[..8].copy_from_slice(&last_request.to_be_bytes());
         let request = RequestId::from_bytes(request);
         let command = MetaCommand { request, actor: OPERATOR, stamp_us, level, rule: 17, salt: Salt([9; 32]), action };
         let Ok(applied) = world.meta.apply(&world.rows, &[&MetaBatch { commands: vec![command] }]);
         world.rows.commit(&applied.changes);
-        let gone = world.meta.view().nodes.values().filter(|node| node.held_nothing()).count();
-        (matches!(applied.outcomes[0], MetaOutcome::Committed { .. }), world.meta.view().nodes.len(), gone)
+        let unused = world.meta.view().nodes.values().filter(|node| node.held_nothing()).count();
+        (matches!(applied.outcomes[0], MetaOutcome::Committed { .. }), world.meta.view().nodes.len(), unused)
     };
-    run(3, found());
+    run(3, bootstrap());
     // Each start with an empty disk registers a new node.
     for known in 4..CROWDED_NODES + 9 {
         let again = NodeInfo { address: node(1).address, ..node(10_000 + known as u64) };
@@ -233,7 +233,7 @@ fn unused_nodes_are_evicted_to_admit_new_ones() {
 
 #[test]
 fn rooms_are_found_by_slot_unless_they_moved() {
-    let mut world = World::founded();
+    let mut world = World::bootstrapped();
     let room = RoomId::from_bytes([0; 16]);
     assert_eq!(world.meta.view().shard_of(room).map(|p| p.shard), Some(ShardId::from_bytes([1; 16])));
     assert_eq!(world.refusal(MetaAction::MoveRoom { room, shard: 2, epoch: 1 }), None);
@@ -245,21 +245,21 @@ fn rooms_are_found_by_slot_unless_they_moved() {
 
 #[test]
 fn encrypted_revocation_row_fails_to_decode() {
-    use crate::crypto::sealed::Sealed;
+    use crate::crypto::envelope::Envelope;
     let mut row = vec![1];
     row.extend_from_slice(&1_800_000_000_i64.to_be_bytes());
     let clear = row.len();
-    Sealed::clear(bytes::Bytes::from_static(b"jti")).encode(&mut row);
+    Envelope::clear(bytes::Bytes::from_static(b"jti")).encode(&mut row);
     assert_eq!(rows::row(crate::store::rows::Table::Revoked, &row), Ok(row.clone()));
     row.truncate(clear);
-    Sealed { scheme: 1, ..Sealed::clear(bytes::Bytes::from_static(b"cipher")) }.encode(&mut row);
+    Envelope { scheme: 1, ..Envelope::clear(bytes::Bytes::from_static(b"cipher")) }.encode(&mut row);
     assert!(rows::row(crate::store::rows::Table::Revoked, &row).is_err());
 }
 
 // Promise resources-are-bounded.
 #[test]
 fn daily_enrolment_quota_applies_to_users_but_not_system() {
-    let mut world = World::founded();
+    let mut world = World::bootstrapped();
     let mut enrolled = |request: u64, actor| {
         let mut id = [0; 16];
         id[8..].copy_from_slice(&(request + 1_000).to_be_bytes());
@@ -285,7 +285,7 @@ fn replacing_a_node_key_requires_a_signature() {
         key: [key; 32],
         signature: signature.map(|byte| [byte; 64]),
     };
-    let mut world = World::founded();
+    let mut world = World::bootstrapped();
     assert_eq!(world.refusal(set(1, None)), Some(Refusal::LevelTooLow));
     assert_eq!(world.refusal(MetaAction::RaiseLevel(2)), None);
     assert_eq!(world.refusal(set(1, None)), None);
@@ -294,7 +294,7 @@ fn replacing_a_node_key_requires_a_signature() {
     assert_eq!(world.refusal(MetaAction::RegisterNode(NodeInfo { address: "elsewhere:1".into(), ..node(1) })), None);
     assert_eq!(world.meta.view().nodes[&1].key, Some([2; 32]), "a new address keeps the key");
     let Ok(Some(entry)) = leaf(&world.rows, ShardId::META, world.meta.record_size() - 2) else { panic!("recorded") };
-    let crate::crypto::sealed::Body::Kept { content, .. } = &entry.body else { panic!("kept") };
+    let crate::crypto::envelope::Body::Kept { content, .. } = &entry.body else { panic!("kept") };
     assert_eq!(MetaAction::of_entry(entry.header.kind, &content.open()), Ok(set(2, Some(7))));
 }
 
@@ -302,7 +302,7 @@ fn replacing_a_node_key_requires_a_signature() {
 #[test]
 fn a_revocation_outlasts_its_token_from_level_4() {
     for level in [3, 4] {
-        let mut world = World::founded();
+        let mut world = World::bootstrapped();
         for (request, token) in [(7, "old"), (8, "new")] {
             let action = MetaAction::RevokeToken { token: token.into(), expires_s: 1_600_000_000 };
             let (request, stamp_us) = (RequestId::from_bytes([request; 16]), 1_700_000_001_000_000);

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::accounts::audit::Notice;
-use super::book::Book;
+use super::book::Policy;
 use super::office::{Home, Office};
 use super::orders::Orders;
-use super::rescue::{Rescue, RescueCount, RescuedShard};
+use super::rescue::{FailoverCount, OfficeFailover, ShardFailover};
 use crate::base::ids::{ClusterId, NodeId, PersonId, RoomId, ShardId};
 use crate::level::FIRST;
 
@@ -140,7 +140,7 @@ pub struct MetaView {
     /// The cluster id, or `None` before the bootstrap.
     pub cluster: Option<ClusterId>,
     /// The cluster's ids before each restore, oldest first. The ids of rooms from those periods were derived from them.
-    pub before: Vec<ClusterId>,
+    pub previous_ids: Vec<ClusterId>,
     /// Whether the cluster was bootstrapped for load tests. This never changes, not even on a restore.
     pub for_load_tests: bool,
     /// All nodes, including decommissioned ones.
@@ -162,21 +162,21 @@ pub struct MetaView {
     /// When the feature level was last raised, in microseconds UTC, or 0 if it never was.
     pub raised_us: i64,
     /// The version of the active policy, or 0 if there is none.
-    pub book_version: u64,
+    pub policy_version: u64,
     /// The active policy.
-    pub book: Arc<Book>,
+    pub policy: Arc<Policy>,
     /// The current recording notice, if one was published.
     pub notice: Option<NoticeHead>,
     /// The senders that the spam throttle has blocked, and when each block expires, in microseconds UTC.
-    pub stopped: Arc<BTreeMap<PersonId, i64>>,
+    pub throttled: Arc<BTreeMap<PersonId, i64>>,
     /// The office settings, by site name.
     pub offices: BTreeMap<String, Office>,
     /// The latest forced failover of each site that had one.
-    pub rescues: BTreeMap<String, Rescue>,
+    pub failovers: BTreeMap<String, OfficeFailover>,
     /// The latest forced failover of each shard that had one.
-    pub rescued: BTreeMap<ShardId, RescuedShard>,
+    pub shard_failovers: BTreeMap<ShardId, ShardFailover>,
     /// The failover count of each shard that was ever failed over, including before restores.
-    pub rescue_counts: BTreeMap<ShardId, RescueCount>,
+    pub failover_counts: BTreeMap<ShardId, FailoverCount>,
     /// Incremented by every change of this view.
     pub revision: u64,
 }
@@ -188,7 +188,7 @@ impl MetaView {
     }
 
     /// Returns the nodes that are not decommissioned.
-    pub fn living(&self) -> impl Iterator<Item = &Node> {
+    pub fn live_nodes(&self) -> impl Iterator<Item = &Node> {
         self.nodes.values().filter(|node| node.state != NodeState::Decommissioned)
     }
 
@@ -232,8 +232,8 @@ impl MetaView {
     }
 
     /// Whether the spam throttle has blocked this user, who can then write in only a few conversations.
-    pub fn is_stopped(&self, person: PersonId, now_us: i64) -> bool {
-        !self.stopped.is_empty() && self.stopped.get(&person).is_some_and(|ends_us| now_us < *ends_us)
+    pub fn is_throttled(&self, person: PersonId, now_us: i64) -> bool {
+        !self.throttled.is_empty() && self.throttled.get(&person).is_some_and(|ends_us| now_us < *ends_us)
     }
 
     pub fn is_revoked(&self, token: &str) -> bool {

@@ -9,9 +9,9 @@ coded! {
     #[derive(Copy)]
     struct AckRequest {
         /// The seq of the latest entry that requested confirmation.
-        asked_seq: u64,
+        requested_seq: u64,
         /// When confirmation was first requested.
-        asked_us: i64,
+        requested_us: i64,
         /// The deadline for confirming.
         due_us: i64,
         /// When the next reminder is due, or 0 for never.

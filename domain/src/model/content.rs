@@ -9,7 +9,7 @@ use crate::base::refusal::Refusal;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::level::FIRST;
 use crate::limits::{
-    ID_TEXT_BYTES, MAX_FILES_BYTES, MAX_FOUND_RULES_BYTES, MAX_GONE, MAX_GONE_BYTES, MAX_MENTION_GROUPS_BYTES,
+    ID_TEXT_BYTES, MAX_ERASED, MAX_ERASED_BYTES, MAX_FILES_BYTES, MAX_FOUND_RULES_BYTES, MAX_MENTION_GROUPS_BYTES,
     MAX_MENTIONS_BYTES, MAX_NAME_BYTES, MAX_OFFICE_BYTES, MAX_PICTURE_HEX_BYTES, MAX_REACTION_BYTES, MAX_REASON_BYTES,
     MAX_TEXT_BYTES, MAX_TIME_BYTES, MAX_TOPIC_BYTES, MAX_VERDICT_BYTES,
 };
@@ -118,7 +118,7 @@ macro_rules! values {
             }
 
             /// Builds content from field names and values. Returns `None` if a name is unknown.
-            pub fn of_named<'a, 'b>(named: impl IntoIterator<Item = (&'a str, &'b str)>) -> Option<Self> {
+            pub fn from_named<'a, 'b>(named: impl IntoIterator<Item = (&'a str, &'b str)>) -> Option<Self> {
                 let mut content = Self::default();
                 for (name, text) in named {
                     match name {
@@ -130,7 +130,7 @@ macro_rules! values {
             }
 
             /// Returns the field for a value's number, and its size limit in bytes.
-            fn place(&mut self, number: u8) -> Option<(&mut Option<String>, usize)> {
+            fn field_mut(&mut self, number: u8) -> Option<(&mut Option<String>, usize)> {
                 match number {
                     $($number => Some((&mut self.$field, $max)),)*
                     _ => None,
@@ -160,7 +160,7 @@ values! {
     /// The message was written by a program, not by a user.
     automatic: Automatic = 9, NO_BYTES bytes, Flag, since 2;
     /// The seqs of the erased entries, at most 500.
-    gone: Gone = 13, MAX_GONE_BYTES bytes, Seqs, since 2;
+    gone: Gone = 13, MAX_ERASED_BYTES bytes, Seqs, since 2;
     /// A message's attachments, including their keys, at most 10.
     files: Files = 14, MAX_FILES_BYTES bytes, Files, since 2;
     /// A virus scanner's verdict on one attachment.
@@ -200,17 +200,17 @@ pub struct Takes {
     needed: u32,
     allowed: u32,
     /// Whether each value's format is checked.
-    formed: bool,
+    checks_form: bool,
 }
 
 impl Takes {
     /// Accepts any values within their size limits. Their meaning is up to the caller.
-    pub const ANYTHING: Self = Self { needed: 0, allowed: u32::MAX, formed: false };
+    pub const ANYTHING: Self = Self { needed: 0, allowed: u32::MAX, checks_form: false };
 
     /// Requires the `needed` values, allows the `optional` ones, and rejects all others.
-    pub(crate) const fn only(needed: &[Value], may: &[Value]) -> Self {
+    pub(crate) const fn only(needed: &[Value], optional: &[Value]) -> Self {
         let needed = bits(needed);
-        Self { needed, allowed: needed | bits(may), formed: true }
+        Self { needed, allowed: needed | bits(optional), checks_form: true }
     }
 
     /// Checks that `content` has all required values, only allowed values, and none from a feature level above `level`.
@@ -218,18 +218,18 @@ impl Takes {
     /// # Errors
     /// Returns the refusal. The level is checked first, because this level cannot validate the values of a later one.
     pub fn check(self, content: &Content, level: u64) -> Result<(), Refusal> {
-        let (mut found, mut newest, mut bounded, mut formed) = (0, FIRST, true, true);
+        let (mut found, mut newest, mut bounded, mut checks_form) = (0, FIRST, true, true);
         for (value, text) in content.values() {
             found |= bit(value);
             newest = newest.max(value.level());
             bounded &= text.len() <= value.max_bytes();
-            formed &= !self.formed || value.form().fits(text);
+            checks_form &= !self.checks_form || value.form().fits(text);
         }
         if newest > level.max(FIRST) {
             Err(Refusal::LevelTooLow)
         } else if !bounded {
             Err(Refusal::TextTooLong)
-        } else if !formed || found & self.needed != self.needed || found & !self.allowed != 0 {
+        } else if !checks_form || found & self.needed != self.needed || found & !self.allowed != 0 {
             Err(Refusal::InvalidContent)
         } else {
             Ok(())
@@ -262,7 +262,7 @@ pub fn seqs(text: &str) -> Option<Vec<u64>> {
     for part in text.split(',') {
         let (first, last) = part.split_once('-').unwrap_or((part, part));
         let (first, last) = (first.parse::<u64>().ok()?, last.parse::<u64>().ok()?);
-        if first == 0 || last < first || last - first >= (MAX_GONE - found.len()) as u64 {
+        if first == 0 || last < first || last - first >= (MAX_ERASED - found.len()) as u64 {
             return None;
         }
         found.extend(first..=last);
@@ -291,7 +291,7 @@ impl Content {
     }
 
     /// Whether the content mentions a user, a group or the entire room.
-    pub fn mentions_somebody(&self) -> bool {
+    pub fn has_mentions(&self) -> bool {
         self.mentions.is_some() || self.groups.is_some() || self.all.is_some()
     }
 
@@ -383,8 +383,8 @@ impl Content {
                 return Err(reader.malformed());
             }
             last = number;
-            let (place, max) = content.place(number).ok_or(reader.malformed())?;
-            *place = Some(reader.text(max)?.to_owned());
+            let (field_mut, max) = content.field_mut(number).ok_or(reader.malformed())?;
+            *field_mut = Some(reader.text(max)?.to_owned());
         }
         Ok(content)
     }
@@ -468,7 +468,7 @@ mod tests {
         #[test]
         fn content_round_trips(text: Option<String>, name in prop::option::of("[a-z]{0,20}"), topic: Option<String>, reason: Option<String>) {
             let content = Content { text, name, topic, reason, ..Content::default() };
-            prop_assert_eq!(Content::of_named(content.named()), Some(content.clone()));
+            prop_assert_eq!(Content::from_named(content.named()), Some(content.clone()));
             prop_assert_eq!(Content::decode(&content.encode()), Ok(content));
         }
 

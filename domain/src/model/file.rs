@@ -76,8 +76,8 @@ pub fn files_text(files: &[File]) -> String {
 /// Parses the output of [`files_text`]: 1 to 10 files without duplicates. Returns `None` for other input.
 pub fn files(text: &str) -> Option<Vec<File>> {
     let found: Vec<File> = text.split('\n').map(File::read).collect::<Option<_>>()?;
-    let once = found.iter().enumerate().all(|(at, file)| found[..at].iter().all(|other| other.id != file.id));
-    (once && found.len() <= MAX_FILES && files_text(&found) == text).then_some(found)
+    let is_unique = found.iter().enumerate().all(|(at, file)| found[..at].iter().all(|other| other.id != file.id));
+    (is_unique && found.len() <= MAX_FILES && files_text(&found) == text).then_some(found)
 }
 
 /// A file's virus scan state. The numbers are stored, and match `hansard.v1.FileState`.
@@ -118,15 +118,15 @@ impl FileStates {
     const BITS: u32 = 3;
 
     /// Returns the state of the file at `position`, counted from 1.
-    pub fn of(self, place: usize) -> FileState {
-        let bits = self.0 >> Self::shift(place) & 7;
+    pub fn of(self, position: usize) -> FileState {
+        let bits = self.0 >> Self::shift(position) & 7;
         FileState::ALL.get(bits as usize).copied().unwrap_or_default()
     }
 
     /// Returns a copy with the state of one file replaced.
     #[must_use]
-    pub fn with(self, place: usize, state: FileState) -> Self {
-        let shift = Self::shift(place);
+    pub fn with(self, position: usize, state: FileState) -> Self {
+        let shift = Self::shift(position);
         Self(self.0 & !(7 << shift) | (state as u32) << shift)
     }
 
@@ -138,12 +138,12 @@ impl FileStates {
     /// Decodes a stored number. Returns `None` if it is invalid.
     pub fn from_number(number: u64) -> Option<Self> {
         let states = Self(u32::try_from(number).ok()?);
-        let again = (1..=MAX_FILES).fold(Self::default(), |all, place| all.with(place, states.of(place)));
+        let again = (1..=MAX_FILES).fold(Self::default(), |all, position| all.with(position, states.of(position)));
         (again == states).then_some(states)
     }
 
-    fn shift(place: usize) -> u32 {
-        (place.clamp(1, MAX_FILES) as u32 - 1) * Self::BITS
+    fn shift(position: usize) -> u32 {
+        (position.clamp(1, MAX_FILES) as u32 - 1) * Self::BITS
     }
 }
 
@@ -174,9 +174,9 @@ impl Verdict {
         let (file, name, signatures_s) = (parts.next()?.parse().ok()?, parts.next()?, parts.next()?.parse().ok()?);
         let state = FileState::ALL[1..].iter().copied().find(|state| state.name() == name)?;
         let verdict = Self { file, state, signatures_s, scanner: scanner.to_owned(), found: found.to_owned() };
-        let expect_intact = (1..=MAX_FILES).contains(&file) && !scanner.trim().is_empty();
+        let is_valid = (1..=MAX_FILES).contains(&file) && !scanner.trim().is_empty();
         let lines = ![scanner, found].iter().any(|line| line.chars().any(char::is_control));
-        (expect_intact && lines && verdict.to_string() == text).then_some(verdict)
+        (is_valid && lines && verdict.to_string() == text).then_some(verdict)
     }
 }
 
@@ -249,7 +249,7 @@ mod tests {
     fn each_file_has_an_independent_scan_state() {
         let states = FileStates::default().with(1, FileState::Clean).with(MAX_FILES, FileState::Unscannable);
         let states = states.with(1, FileState::Infected);
-        let of = [1, 2, MAX_FILES].map(|place| states.of(place));
+        let of = [1, 2, MAX_FILES].map(|position| states.of(position));
         assert_eq!(of, [FileState::Infected, FileState::Waiting, FileState::Unscannable]);
         assert_eq!(FileStates::from_number(states.number().into()), Some(states));
         assert_eq!((FileStates::from_number(7), FileStates::from_number(1 << 30)), (None, None));

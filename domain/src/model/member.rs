@@ -93,7 +93,7 @@ impl Member {
     }
 
     /// Readmits a former member, who sees all seqs starting at `from` as well as those visible before.
-    pub(crate) fn come_back(&mut self, role: Role, since: u64, from: u64) {
+    pub(crate) fn rejoin(&mut self, role: Role, since: u64, from: u64) {
         assert!(!self.is_current(), "a member cannot join twice");
         self.role = role;
         self.since = since;
@@ -213,7 +213,7 @@ mod tests {
         member.end(7, true);
         assert!(!member.sees(2) && member.sees(3) && member.sees(7) && !member.sees(8));
         assert_eq!(member.visible_head(20), 7);
-        member.come_back(Role::Guest, 12, 12);
+        member.rejoin(Role::Guest, 12, 12);
         assert!(member.sees(5) && !member.sees(9) && member.sees(12) && !member.removed);
         let states = [(false, None, None), (true, None, Some(Notify::Nothing)), (false, Some(Role::Owner), None)];
         for (hidden, invited, notify) in states {
@@ -227,16 +227,16 @@ mod tests {
     fn rejoining_with_full_history_merges_intervals() {
         let mut member = Member::new(Role::Member, 3, 1);
         member.end(7, false);
-        member.come_back(Role::Member, 9, 1);
+        member.rejoin(Role::Member, 9, 1);
         assert_eq!(member.intervals, [Interval { from: 1, to: None }]);
     }
 
     #[test]
     fn oldest_intervals_are_dropped_at_limit() {
         let mut member = Member::new(Role::Member, 1, 1);
-        for spell in 1..200 {
-            member.end(spell * 10 + 1, false);
-            member.come_back(Role::Member, spell * 10 + 5, spell * 10 + 5);
+        for round in 1..200 {
+            member.end(round * 10 + 1, false);
+            member.rejoin(Role::Member, round * 10 + 5, round * 10 + 5);
             assert!(member.intervals.len() <= MAX_INTERVALS && member.is_current());
         }
         assert!(!member.sees(1));

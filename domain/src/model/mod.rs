@@ -1,7 +1,6 @@
 //! The data model of rooms: rooms, members, content and per-message state, each with its encoding.
 
 pub(crate) mod acknowledgement;
-pub(crate) mod book_head;
 pub mod content;
 pub(crate) mod cursor;
 pub mod entry;
@@ -10,11 +9,12 @@ pub mod file;
 pub(crate) mod member;
 pub(crate) mod mentions;
 pub(crate) mod pins;
+pub(crate) mod policy_head;
 pub(crate) mod reactions;
 pub mod room;
 pub(crate) mod row;
 pub(crate) mod schedule;
-pub(crate) mod sight;
 pub(crate) mod thread;
 pub(crate) mod time_index;
 pub(crate) mod timer;
+pub(crate) mod visible_ranges;

@@ -11,13 +11,13 @@ const INDEXED_VERSION: u8 = 2;
 
 /// The contacts that are indexed by user and by expiry time.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Indexed {
+pub(crate) enum IndexedContacts {
     /// Contacts older than the index are covered up to this key. All newer contacts are covered.
     UpTo(Option<[u8; 32]>),
     All,
 }
 
-impl Default for Indexed {
+impl Default for IndexedContacts {
     fn default() -> Self {
         Self::UpTo(None)
     }
@@ -25,23 +25,25 @@ impl Default for Indexed {
 
 /// The active policy version, and related counters. A room shard stores only the version that it enforces.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) struct BookHead {
+pub(crate) struct PolicyHead {
     /// The version of the active policy, or 0 if there is none.
-    pub(crate) in_force: u64,
+    pub(crate) active: u64,
     /// The newest proposed version.
     pub(crate) last: u64,
     /// The number of the newest contact request.
-    pub(crate) last_ask: u64,
+    pub(crate) last_request: u64,
     /// The number of pending contact requests.
-    pub(crate) open_asks: u64,
-    pub(crate) contacts: Indexed,
+    pub(crate) open_requests: u64,
+    pub(crate) contacts: IndexedContacts,
 }
 
-impl BookHead {
+impl PolicyHead {
     pub(crate) fn encode(&self) -> Vec<u8> {
-        let mut out = vec![if self.contacts == Indexed::default() { VERSION } else { INDEXED_VERSION }];
-        [self.in_force, self.last, self.last_ask, self.open_asks].into_iter().for_each(|number| out.put_varint(number));
-        if let Indexed::UpTo(Some(last)) = &self.contacts {
+        let mut out = vec![if self.contacts == IndexedContacts::default() { VERSION } else { INDEXED_VERSION }];
+        [self.active, self.last, self.last_request, self.open_requests]
+            .into_iter()
+            .for_each(|number| out.put_varint(number));
+        if let IndexedContacts::UpTo(Some(last)) = &self.contacts {
             out.put_array(last);
         }
         out
@@ -51,13 +53,13 @@ impl BookHead {
         let r = &mut Reader::new(bytes, "active policy row");
         let indexed = bytes.first() == Some(&INDEXED_VERSION);
         r.version(if indexed { INDEXED_VERSION } else { VERSION })?;
-        let (in_force, last, last_ask, open_asks) = (r.varint()?, r.varint()?, r.varint()?, r.varint()?);
+        let (active, last, last_request, open_requests) = (r.varint()?, r.varint()?, r.varint()?, r.varint()?);
         let contacts = match (indexed, r.rest().is_empty()) {
-            (false, _) => Indexed::default(),
-            (true, true) => Indexed::All,
-            (true, false) => Indexed::UpTo(Some(r.array()?)),
+            (false, _) => IndexedContacts::default(),
+            (true, true) => IndexedContacts::All,
+            (true, false) => IndexedContacts::UpTo(Some(r.array()?)),
         };
         r.end()?;
-        Ok(Self { in_force, last, last_ask, open_asks, contacts })
+        Ok(Self { active, last, last_request, open_requests, contacts })
     }
 }

@@ -7,7 +7,7 @@
 //! identified by those first seqs.
 
 use crate::base::wire::{CodecError, Reader, Write};
-use crate::crypto::sealed::Sealed;
+use crate::crypto::envelope::Envelope;
 use crate::limits::MAX_REACTION_KINDS;
 
 const VERSION: u8 = 1;
@@ -20,7 +20,7 @@ pub(crate) struct ReactionKind {
     /// The number of users with this reaction. Never 0.
     pub(crate) count: u64,
     /// The reaction itself, which is stored and erased like other content.
-    pub(crate) content: Sealed,
+    pub(crate) content: Envelope,
 }
 
 pub(crate) fn encode_kinds(kinds: &[ReactionKind]) -> Vec<u8> {
@@ -37,7 +37,7 @@ pub(crate) fn decode_kinds(bytes: &[u8]) -> Result<Vec<ReactionKind>, CodecError
     let mut r = Reader::new(bytes, "reaction row");
     r.version(VERSION)?;
     r.items(MAX_REACTION_KINDS, |r| {
-        Ok(ReactionKind { first: r.varint()?, count: r.varint()?, content: Sealed::decode(r)? })
+        Ok(ReactionKind { first: r.varint()?, count: r.varint()?, content: Envelope::decode(r)? })
     })
 }
 

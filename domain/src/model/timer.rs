@@ -28,7 +28,7 @@ impl Timer {
         [&self.due_us.to_be_bytes()[..], &[self.task as u8], &keys::event(self.room, self.seq)].concat()
     }
 
-    pub(crate) fn of_key(key: &[u8]) -> Option<Self> {
+    pub(crate) fn from_key(key: &[u8]) -> Option<Self> {
         let (due, rest) = key.split_first_chunk()?;
         let (number, rest) = rest.split_first()?;
         let task = [Task::Send, Task::Remind].into_iter().find(|task| *task as u8 == *number)?;

@@ -6,17 +6,17 @@ use crate::model::member::{Interval, Member, within};
 
 /// The ranges of a room's seqs that a user may see.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Sight {
+pub struct VisibleRanges {
     intervals: Vec<Interval>,
 }
 
-impl Sight {
+impl VisibleRanges {
     pub fn new(intervals: Vec<Interval>) -> Self {
         Self { intervals }
     }
 
     /// Covers the entire room.
-    pub fn whole() -> Self {
+    pub fn all() -> Self {
         Self::new(vec![Interval { from: 1, to: None }])
     }
 
@@ -28,17 +28,17 @@ impl Sight {
     /// Returns why the entry at `seq` is hidden from the user, or `None` if it is shown. An edit reveals its message's
     /// text, and a pin or reaction reveals that the message exists. For such an entry, `revealed` is the message's seq,
     /// which must also be visible.
-    pub fn withholds(&self, seq: u64, told: Option<u64>) -> Option<GapReason> {
+    pub fn withholds(&self, seq: u64, revealed: Option<u64>) -> Option<GapReason> {
         if !self.covers(seq) {
             return Some(GapReason::BeforeMembership);
         }
-        told.filter(|message| !self.covers(*message)).map(|_| GapReason::Withheld)
+        revealed.filter(|message| !self.covers(*message)).map(|_| GapReason::Withheld)
     }
 
     /// Returns an entry as the user may see it, or the reason why it is hidden. `changed_by` is cleared unless the user
     /// may see that change.
     pub fn show(&self, mut entry: Entry) -> Result<Entry, GapReason> {
-        if let Some(reason) = self.withholds(entry.seq, told(&entry)) {
+        if let Some(reason) = self.withholds(entry.seq, revealed_seq(&entry)) {
             return Err(reason);
         }
         if entry.kind.is_concealed() {
@@ -60,15 +60,15 @@ impl Sight {
     }
 }
 
-impl From<&Member> for Sight {
+impl From<&Member> for VisibleRanges {
     fn from(member: &Member) -> Self {
         Self::new(member.intervals.clone())
     }
 }
 
 /// Returns the seq of the message that an entry reveals something about.
-fn told(entry: &Entry) -> Option<u64> {
-    entry.target.filter(|_| entry.kind.tells_of_target())
+fn revealed_seq(entry: &Entry) -> Option<u64> {
+    entry.target.filter(|_| entry.kind.reveals_target())
 }
 
 #[cfg(test)]
@@ -77,7 +77,7 @@ mod tests {
 
     #[test]
     fn edit_is_withheld_if_its_message_is_hidden() {
-        let sight = Sight::new(vec![Interval { from: 3, to: Some(5) }, Interval { from: 9, to: None }]);
+        let sight = VisibleRanges::new(vec![Interval { from: 3, to: Some(5) }, Interval { from: 9, to: None }]);
         let cases = [
             (2, None, Some(GapReason::BeforeMembership)),
             (4, None, None),
@@ -89,6 +89,6 @@ mod tests {
         for (seq, edited, expected) in cases {
             assert_eq!(sight.withholds(seq, edited), expected, "{seq} {edited:?}");
         }
-        assert_eq!(Sight::whole().withholds(7, Some(1)), None);
+        assert_eq!(VisibleRanges::all().withholds(7, Some(1)), None);
     }
 }

@@ -7,14 +7,14 @@ use crate::meta::MetaView;
 
 /// Maps slots to home offices.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Births {
+pub struct HomeSlots {
     /// The home office of each shard, by ordinal. Empty for a spread shard.
     homes: Vec<String>,
     /// The shard ordinal of each slot. Empty if no shard has a home.
     slots: Vec<usize>,
 }
 
-impl Births {
+impl HomeSlots {
     /// `homes` yields each shard's home site, which is empty for a spread shard. `slots` yields each slot's shard
     /// ordinal.
     pub fn new<'a>(homes: impl Iterator<Item = &'a str> + Clone, slots: impl Iterator<Item = usize>) -> Self {
@@ -51,15 +51,15 @@ impl Births {
 
     /// Returns an id for a new user whose home shard is in the office at `site`, or is a spread shard if there is no
     /// such office. Returns `base` if no shard has a home.
-    pub fn person(&self, site: &str, drawn: PersonId) -> PersonId {
+    pub fn person(&self, site: &str, base: PersonId) -> PersonId {
         let home = self.home(site);
-        if self.is_empty() { drawn } else { drawn.placed(|slot| self.is_at(slot, home)) }
+        if self.is_empty() { base } else { base.placed(|slot| self.is_at(slot, home)) }
     }
 
     /// Whether a router at any site could derive the id `person` from `base`.
-    pub fn may_give(&self, drawn: PersonId, person: PersonId) -> bool {
+    pub fn can_derive(&self, base: PersonId, person: PersonId) -> bool {
         let sites: BTreeSet<&String> = self.homes.iter().collect();
-        person == drawn || sites.into_iter().any(|site| self.person(site, drawn) == person)
+        person == base || sites.into_iter().any(|site| self.person(site, base) == person)
     }
 
     /// Returns the office with this name, or the empty name that stands for spread shards. Case is ignored if there is
@@ -85,13 +85,13 @@ mod tests {
     use crate::rules::authorize::{Facts, authorize};
     use crate::testkit::{ANN, BOB};
 
-    fn births(homes: [&str; 4]) -> Births {
-        Births::new(homes.into_iter(), (0..SLOTS).map(|slot| slot / 1_024))
+    fn home_slots(homes: [&str; 4]) -> HomeSlots {
+        HomeSlots::new(homes.into_iter(), (0..SLOTS).map(|slot| slot / 1_024))
     }
 
     #[test]
     fn new_ids_go_to_own_office_or_spread_shard() {
-        let homed = births(["boston", "bangalore", "", "bangalore"]);
+        let homed = home_slots(["boston", "bangalore", "", "bangalore"]);
         for (site, shards) in [("boston", &[0][..]), ("Bangalore", &[1, 3]), ("denver", &[2]), ("*", &[2])] {
             let drawn = || (1..=40).map(|n| PersonId::from_bytes([n; 16]));
             let rooms = drawn().map(|id| homed.slot(site, id.as_bytes()).expect("there are homes"));
@@ -101,13 +101,13 @@ mod tests {
                 assert_eq!(Vec::from_iter(hit), shards, "{site}");
             }
         }
-        let plain = births([""; 4]);
+        let plain = home_slots([""; 4]);
         assert_eq!((plain.slot("boston", &[1; 16]), plain.person("boston", ANN)), (None, ANN));
     }
 
     #[test]
     fn dm_is_unique_and_placed_in_users_office() {
-        let (homed, cluster) = (births(["", "bangalore", "", ""]), ClusterId::from_bytes([8; 16]));
+        let (homed, cluster) = (home_slots(["", "bangalore", "", ""]), ClusterId::from_bytes([8; 16]));
         let (asha, ravi) = (homed.person("bangalore", ANN), homed.person("bangalore", BOB));
         assert_eq!(ANN.direct_slot(BOB), None, "existing users keep their DMs");
         for peer in [ravi, BOB] {

@@ -1,6 +1,6 @@
 //! Tests that shards move to their home office, get their observers, and keep an off-site replica at every step.
 
-use super::tests::{take, view};
+use super::tests::{apply_step, view};
 use super::*;
 use crate::meta::{Form, Home, Office};
 
@@ -23,10 +23,10 @@ fn set_home(view: &mut MetaView, form: Option<Form>) {
 fn settle(view: &mut MetaView, up: Up) {
     for _ in 0..1_000 {
         let Some(step) = next_step(view, up) else { return };
-        take(view, &step);
+        apply_step(view, &step);
         for place in &view.shards {
             assert_eq!(place.voters.len(), REPLICAS, "{step:?}");
-            assert!(place.home.is_none() || place.replicas().any(|id| is_away(view, place, id)), "{step:?}");
+            assert!(place.home.is_none() || place.replicas().any(|id| is_offsite(view, place, id)), "{step:?}");
         }
     }
     panic!("never settles");
@@ -90,7 +90,7 @@ fn last_offsite_replica_blocks_decommissioning() {
     settle(&mut view, &|_| true);
     (5..=8).for_each(|id| decommission(&mut view, id));
     settle(&mut view, &|_| true);
-    assert!(view.living().any(|node| node.info.site != HOME));
+    assert!(view.live_nodes().any(|node| node.info.site != HOME));
 }
 
 #[test]
@@ -111,8 +111,8 @@ fn leaders_move_to_home_office_and_stay() {
     let mut view = company();
     set_home(&mut view, Some(Form::Near));
     settle(&mut view, &|_| true);
-    let outside = |place: &ShardPlace| place.voters.iter().copied().max().expect("voters");
-    let mut leaders: BTreeMap<_, _> = view.places().map(|place| (place.shard, outside(place))).collect();
+    let offsite = |place: &ShardPlace| place.voters.iter().copied().max().expect("voters");
+    let mut leaders: BTreeMap<_, _> = view.places().map(|place| (place.shard, offsite(place))).collect();
     for _ in 0..100 {
         leaders.extend(next_handover(&view, &leaders, |_| true));
     }

@@ -1,11 +1,11 @@
 //! Decides where replicas and leaders should be, as pure functions of the cluster view.
 
-mod births;
+mod home_slots;
 mod observers;
 
 use std::collections::BTreeMap;
 
-pub use births::Births;
+pub use home_slots::HomeSlots;
 
 use crate::base::ids::{NodeId, ShardId};
 use crate::limits::MAX_OBSERVERS;
@@ -16,31 +16,15 @@ use crate::meta::{MetaView, NodeInfo, NodeState, ShardPlace, Shift};
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Step {
     /// Replace the shard's voter on `from` with a voter on `to`.
-    MoveReplica {
-        shard: ShardId,
-        from: NodeId,
-        to: NodeId,
-    },
+    MoveReplica { shard: ShardId, from: NodeId, to: NodeId },
     /// Add a voter on `to`, because the shard has too few.
-    AddReplica {
-        shard: ShardId,
-        to: NodeId,
-    },
+    AddReplica { shard: ShardId, to: NodeId },
     /// Remove the voter on `from`, for which there is no replacement node.
-    RemoveReplica {
-        shard: ShardId,
-        from: NodeId,
-    },
+    RemoveReplica { shard: ShardId, from: NodeId },
     /// Add a non-voting replica on `to`.
-    AddObserver {
-        shard: ShardId,
-        to: NodeId,
-    },
+    AddObserver { shard: ShardId, to: NodeId },
     /// Remove the observer on `from`, which is no longer needed.
-    RemoveObserver {
-        shard: ShardId,
-        from: NodeId,
-    },
+    RemoveObserver { shard: ShardId, from: NodeId },
     /// Retire a node that has no replicas left.
     Retire(NodeId),
 }
@@ -121,12 +105,12 @@ pub fn initial(nodes: &[NodeInfo], shards: usize) -> Vec<Vec<NodeId>> {
 pub fn next_step(view: &MetaView, reachable: impl Fn(NodeId) -> bool) -> Option<Step> {
     let up = &reachable;
     fill(view, up, |shard| view.awaits_voters(shard))
-        .or_else(|| leave(view, up))
+        .or_else(|| evacuate(view, up))
         .or_else(|| fill(view, up, |_| true))
         .or_else(|| spread(view, up))
         .or_else(|| observers::add(view, up))
         .or_else(|| observers::remove(view, up))
-        .or_else(|| even(view, up))
+        .or_else(|| balance(view, up))
 }
 
 /// Whether a node can be reached.
@@ -135,7 +119,7 @@ type Up<'a> = &'a dyn Fn(NodeId) -> bool;
 /// Empties a decommissioning node, unreachable nodes first. A shard keeps its voter while a possible replacement is
 /// unreachable, because with one voter fewer, any further failure would stop the shard. It also keeps the voter while
 /// the remaining voters lack a reachable majority, because the membership change could never finish.
-fn leave(view: &MetaView, up: Up) -> Option<Step> {
+fn evacuate(view: &MetaView, up: Up) -> Option<Step> {
     let leaving = view.nodes.values().filter(|node| node.state == NodeState::Decommissioning);
     let mut leaving: Vec<NodeId> = leaving.map(|node| node.info.id).collect();
     leaving.sort_by_key(|id| up(*id));
@@ -143,16 +127,16 @@ fn leave(view: &MetaView, up: Up) -> Option<Step> {
         if !view.places().any(|place| place.has_replica(from)) {
             return Some(Step::Retire(from));
         }
-        let Some(place) = view.places().find(|place| place.voters.contains(&from) && !is_cut_off(view, place, up))
+        let Some(place) = view.places().find(|place| place.voters.contains(&from) && !is_isolated(view, place, up))
         else {
             continue;
         };
         let shard = place.shard;
         let others = || active(view).any(|id| !place.voters.contains(&id));
-        let answering = place.voters.iter().filter(|id| **id != from && up(**id)).count();
+        let reachable_others = place.voters.iter().filter(|id| **id != from && up(**id)).count();
         return Some(match best_target(view, up, place, Some(from)) {
             Some(to) => Step::MoveReplica { shard, from, to },
-            None if !others() && answering > (place.voters.len() - 1) / 2 => Step::RemoveReplica { shard, from },
+            None if !others() && reachable_others > (place.voters.len() - 1) / 2 => Step::RemoveReplica { shard, from },
             None => continue,
         });
     }
@@ -161,7 +145,7 @@ fn leave(view: &MetaView, up: Up) -> Option<Step> {
 
 /// Adds a voter to a shard that matches `chosen` and has too few.
 fn fill(view: &MetaView, up: Up, chosen: impl Fn(ShardId) -> bool) -> Option<Step> {
-    let short = view.places().filter(|place| place.voters.len() < REPLICAS && !is_cut_off(view, place, up));
+    let short = view.places().filter(|place| place.voters.len() < REPLICAS && !is_isolated(view, place, up));
     short.filter(|place| chosen(place.shard)).find_map(|place| {
         let to = best_target(view, up, place, None)?;
         Some(Step::AddReplica { shard: place.shard, to })
@@ -171,7 +155,7 @@ fn fill(view: &MetaView, up: Up, chosen: impl Fn(ShardId) -> bool) -> Option<Ste
 /// Moves a voter to a better location: into its home office, or from a shared site to a site without a voter.
 fn spread(view: &MetaView, up: Up) -> Option<Step> {
     let free = |place: &&ShardPlace| place.orders.votes.is_empty() || place.home.is_some();
-    view.places().filter(free).filter(|place| !is_cut_off(view, place, up)).find_map(|place| {
+    view.places().filter(free).filter(|place| !is_isolated(view, place, up)).find_map(|place| {
         let misplaced = place.voters.iter().copied().filter(|voter| own_misfit(view, place, *voter) > 0);
         // When a shard moves to its home office, move unreachable voters first. This keeps the reachable voters,
         // including an off-site replica.
@@ -184,11 +168,11 @@ fn spread(view: &MetaView, up: Up) -> Option<Step> {
 
 /// Moves a replica from the fullest node to a node with at least two fewer, unless that worsens the shard's spread over
 /// sites.
-fn even(view: &MetaView, up: Up) -> Option<Step> {
+fn balance(view: &MetaView, up: Up) -> Option<Step> {
     let mut pairs: Vec<(usize, NodeId, NodeId)> = Vec::new();
-    let there = || active(view).filter(|id| up(*id));
-    for from in there() {
-        for to in there() {
+    let available = || active(view).filter(|id| up(*id));
+    for from in available() {
+        for to in available() {
             let (high, low) = (load(view, from), load(view, to));
             if high > low + 1 {
                 pairs.push((high - low, from, to));
@@ -198,7 +182,7 @@ fn even(view: &MetaView, up: Up) -> Option<Step> {
     pairs.sort_by_key(|(difference, from, to)| (usize::MAX - difference, *from, *to));
     pairs.into_iter().find_map(|(_, from, to)| {
         let movable = |place: &&ShardPlace| {
-            let free = place.orders.votes.is_empty() && !is_cut_off(view, place, up);
+            let free = place.orders.votes.is_empty() && !is_isolated(view, place, up);
             let fits = free && place.voters.contains(&from) && !place.voters.contains(&to);
             fits && misfit(view, place, to, from) <= own_misfit(view, place, from)
         };
@@ -244,10 +228,10 @@ fn misfit(view: &MetaView, place: &ShardPlace, node: NodeId, without: NodeId) ->
     let others = || place.voters.iter().copied().filter(|voter| *voter != without);
     let crowd = others().filter(|voter| view.site_of(*voter) == view.site_of(node)).count();
     let Some(home) = &place.home else { return crowd };
-    if !is_away(view, place, node) {
+    if !is_offsite(view, place, node) {
         return usize::from(crowd >= home.form.voters());
     }
-    let outside = others().filter(|voter| is_away(view, place, *voter)).count();
+    let outside = others().filter(|voter| is_offsite(view, place, *voter)).count();
     if outside < REPLICAS - home.form.voters() { 0 } else { 1 + crowd }
 }
 
@@ -257,7 +241,7 @@ pub fn keeps_form(view: &MetaView, place: &ShardPlace, from: NodeId, to: NodeId)
 }
 
 /// Whether the shard has a home office and `node` is outside it.
-fn is_away(view: &MetaView, place: &ShardPlace, node: NodeId) -> bool {
+fn is_offsite(view: &MetaView, place: &ShardPlace, node: NodeId) -> bool {
     place.home.as_ref().is_some_and(|home| view.site_of(node) != Some(&home.site))
 }
 
@@ -268,8 +252,8 @@ fn can_change(place: &ShardPlace, up: Up) -> bool {
 
 /// Whether the shard's majority may be in an isolated office. Isolation can last for days, and a step that cannot be
 /// taken would block all other steps.
-fn is_cut_off(view: &MetaView, place: &ShardPlace, up: Up) -> bool {
-    (!view.offices.is_empty() && !can_change(place, up)) || view.awaits_rescue(place.shard)
+fn is_isolated(view: &MetaView, place: &ShardPlace, up: Up) -> bool {
+    (!view.offices.is_empty() && !can_change(place, up)) || view.awaits_failover(place.shard)
 }
 
 /// Returns the next leadership transfer, as the shard and its new leader. A leadership moves:
@@ -309,7 +293,7 @@ pub fn next_handover(
             continue;
         }
         let was_relieved = |id: NodeId| relief(place).is_some_and(|shift| shift.from == id);
-        let reluctance = |id: NodeId| (is_away(view, place, id), was_relieved(id), lacks_relief(id));
+        let reluctance = |id: NodeId| (is_offsite(view, place, id), was_relieved(id), lacks_relief(id));
         let others = place.voters.iter().copied().filter(|id| id != leader && can_lead(*id));
         let wanted = |id: &NodeId| (reluctance(*id), count(&led, *id), is_relieved(*id), *id);
         let Some(to) = ordered.map(|shift| shift.to).or_else(|| others.min_by_key(wanted)) else {
@@ -325,7 +309,7 @@ pub fn next_handover(
             let smaller_share = usize::from(is_relieved(*leader) && !is_relieved(to));
             (count(&led, *leader) + smaller_share).saturating_sub(count(&led, to))
         };
-        if gain >= 2 && best.is_none_or(|(most, ..)| gain > most) {
+        if gain >= 2 && best.is_none_or(|(best_gain, ..)| gain > best_gain) {
             best = Some((gain, place.shard, to));
         }
     }

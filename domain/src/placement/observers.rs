@@ -1,7 +1,7 @@
 //! Decides which observers a shard needs: one in each office that wants copies and has no voter, and one off-site if no
 //! voter is off-site.
 
-use super::{Step, Up, active, can_change, is_active, is_away};
+use super::{Step, Up, active, can_change, is_active, is_offsite};
 use crate::base::ids::NodeId;
 use crate::limits::MAX_OBSERVERS;
 use crate::meta::{MetaView, ShardPlace};
@@ -18,7 +18,7 @@ pub(super) fn add(view: &MetaView, up: Up) -> Option<Step> {
         let to = free.min_by_key(|id| (!wants_copies(view, *id), load(*id), *id))?;
         Some(Step::AddObserver { shard: place.shard, to })
     };
-    let outside = |place: &ShardPlace| add_among(place, &|id| is_away(view, place, id));
+    let outside = |place: &ShardPlace| add_among(place, &|id| is_offsite(view, place, id));
     open().filter(|place| place.home.is_some()).find_map(outside).or_else(|| {
         let mut sites = view.offices.iter().filter(|(_, office)| office.copies).map(|(site, _)| site.as_str());
         sites.find_map(|site| open().find_map(|place| add_among(place, &|id| view.site_of(id) == Some(site))))
@@ -38,7 +38,7 @@ pub(super) fn remove(view: &MetaView, up: Up) -> Option<Step> {
 /// decommissioning node, until a reachable node has replaced it.
 pub(super) fn is_needed(view: &MetaView, up: Up, place: &ShardPlace, node: NodeId) -> bool {
     let others = || place.replicas().filter(|id| *id != node && is_active(view, *id));
-    let is_last_outside = is_away(view, place, node) && !others().any(|id| is_away(view, place, id) && up(id));
+    let is_last_outside = is_offsite(view, place, node) && !others().any(|id| is_offsite(view, place, id) && up(id));
     let is_offices_copy =
         is_active(view, node) && wants_copies(view, node) && !others().any(|id| view.site_of(id) == view.site_of(node));
     is_last_outside || is_offices_copy

@@ -20,7 +20,7 @@ pub(super) fn view(nodes: &[(NodeId, &str, NodeState)], shards: usize) -> MetaVi
     MetaView { meta, shards, nodes, ..MetaView::default() }
 }
 
-pub(super) fn take(view: &mut MetaView, step: &Step) {
+pub(super) fn apply_step(view: &mut MetaView, step: &Step) {
     if let Step::Retire(node) = *step {
         assert!(view.places().all(|place| !place.has_replica(node)));
         view.nodes.get_mut(&node).expect("a known node").state = NodeState::Decommissioned;
@@ -35,7 +35,7 @@ pub(super) fn take(view: &mut MetaView, step: &Step) {
 fn settle(view: &mut MetaView) -> usize {
     for steps in 0..1_000 {
         match next_step(view, |_| true) {
-            Some(step) => take(view, &step),
+            Some(step) => apply_step(view, &step),
             None => return steps,
         }
     }
@@ -137,7 +137,7 @@ fn voter_is_not_removed_if_rest_lack_quorum() {
     for _ in 0..3 {
         let step = next_step(&view, lost).expect("the unreachable node is removed first");
         assert!(matches!(step, Step::RemoveReplica { from: 3, .. }), "{step:?}");
-        take(&mut view, &step);
+        apply_step(&mut view, &step);
     }
     assert_eq!(next_step(&view, lost), Some(Step::Retire(3)));
     for place in view.meta.iter_mut().chain(&mut view.shards) {
@@ -243,7 +243,8 @@ fn operator_moved_replica_stays_until_node_is_decommissioned() {
     let nodes = [(1, "boston", Active), (2, "denver", Active), (3, "bangalore", Active), (4, "bangalore", Active)];
     let mut view = view(&nodes, 8);
     settle(&mut view);
-    let place = view.shards.iter_mut().find(|place| !place.voters.contains(&4)).expect("a shard without a voter on node 4");
+    let place =
+        view.shards.iter_mut().find(|place| !place.voters.contains(&4)).expect("a shard without a voter on node 4");
     let shard = place.shard;
     place.voters = vec![2, 3, 4];
     place.orders.votes = vec![Shift { from: 1, to: 4 }];

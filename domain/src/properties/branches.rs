@@ -4,14 +4,14 @@ use super::golden::{golden, rows_of};
 use crate::base::ids::{ClusterId, PersonId, RoomId};
 use crate::base::refusal::Refusal;
 use crate::limits::MAX_NAME_BYTES;
-use crate::meta::accounts::audit::{Extent, Reach};
+use crate::meta::accounts::audit::{Extent, ResolvedExtent};
 use crate::model::content::Content;
 use crate::model::room::{Role, Visibility};
 use crate::proposal::batch::Batch;
 use crate::proposal::command::{Action, Command};
 use crate::proposal::outcome::Outcome;
 use crate::read::branches::{self, OriginView};
-use crate::read::keeping::{self, Least};
+use crate::read::retention::{self, MinRetentionState};
 use crate::read::{self, HistoryRequest};
 use crate::rules::rule_id::RuleId;
 use crate::testkit::{ANN, BOB, CID, ROOM, World, command, named};
@@ -45,7 +45,7 @@ impl Offices {
 
     fn entrance(&self, person: PersonId) -> Result<(Action, Content), Refusal> {
         let Ok(begun) = branches::origin(&self.office.rows, BRANCH);
-        self.origin(&[person]).entrance(person, (ROOM, "bangalore"), (BRANCH, begun))
+        self.origin(&[person]).join_command(person, (ROOM, "bangalore"), (BRANCH, begun))
     }
 
     fn enter(&mut self, person: PersonId) -> Result<u64, Refusal> {
@@ -58,13 +58,13 @@ impl Offices {
     }
 
     /// Synchronises the branch's members with its origin, and returns them.
-    fn follow(&mut self) -> Vec<(PersonId, Role)> {
-        let Ok(members) = read::present(&self.office.rows, BRANCH);
+    fn sync_members(&mut self) -> Vec<(PersonId, Role)> {
+        let Ok(members) = read::current_members(&self.office.rows, BRANCH);
         let people: Vec<_> = members.iter().map(|member| member.person).collect();
         for action in self.origin(&people).differences(BRANCH, &members) {
             self.act(SYSTEM, action).expect("the system may change members");
         }
-        let Ok(members) = read::present(&self.office.rows, BRANCH);
+        let Ok(members) = read::current_members(&self.office.rows, BRANCH);
         members.iter().map(|member| (member.person, member.role)).collect()
     }
 
@@ -82,7 +82,11 @@ fn branch_admits_only_members_of_its_origin() {
     assert_eq!(offices.enter(CID), Err(Refusal::NotMember));
     assert_eq!(offices.act(CID, Action::Join { room: BRANCH }), Err(Refusal::RoomUnknown));
     assert_eq!((offices.enter(ANN), offices.seqs(ANN)), (Ok(3), Ok(vec![1, 2, 3])));
-    assert_eq!(offices.follow(), [(ANN, Role::Owner), (BOB, Role::Guest)], "the creator keeps his role from the origin");
+    assert_eq!(
+        offices.sync_members(),
+        [(ANN, Role::Owner), (BOB, Role::Guest)],
+        "the creator keeps his role from the origin"
+    );
     for action in [
         Action::Invite { room: BRANCH, person: CID, role: Role::Guest },
         Action::SetRole { room: BRANCH, person: BOB, role: Role::Member },
@@ -102,9 +106,9 @@ fn branch_admits_only_members_of_its_origin() {
 fn branch_membership_follows_its_origin() {
     let mut offices = Offices::with_branch();
     assert!(offices.home.act(ANN, Action::SetRole { room: ROOM, person: BOB, role: Role::Member }).is_ok());
-    assert_eq!(offices.follow(), [(BOB, Role::Member)]);
+    assert_eq!(offices.sync_members(), [(BOB, Role::Member)]);
     assert!(offices.home.act(ANN, Action::Remove { room: ROOM, person: BOB }).is_ok());
-    assert_eq!((offices.follow(), offices.enter(BOB)), (vec![], Err(Refusal::NotMember)));
+    assert_eq!((offices.sync_members(), offices.enter(BOB)), (vec![], Err(Refusal::NotMember)));
     assert_eq!(offices.enter(ANN), Ok(5));
     assert!(offices.home.act(ANN, Action::Invite { room: ROOM, person: BOB, role: Role::Member }).is_ok());
     assert_eq!((offices.enter(BOB), offices.seqs(BOB)), (Ok(6), Ok(vec![1, 2, 3, 4, 6])));
@@ -120,12 +124,13 @@ fn branch_membership_follows_its_origin() {
 fn policy_applies_to_joining_a_branch() {
     let mut offices = Offices::with_branch();
     let (action, content) = offices.entrance(ANN).expect("she is a member");
-    let mut judged = |drawn, rule: RuleId| {
-        let command = Command { level: 3, rule: rule.number(), book: 1, ..command(drawn, ANN, action, &content) };
+    let mut run_with_rule = |request_number, rule: RuleId| {
+        let command =
+            Command { level: 3, rule: rule.number(), policy: 1, ..command(request_number, ANN, action, &content) };
         offices.office.apply(vec![command])[0]
     };
-    assert_eq!(judged(100, RuleId::BookParts), Outcome::Refused(Refusal::KeptApart));
-    assert!(matches!(judged(101, RuleId::SeenFromNow), Outcome::Committed { seq: 3, .. }));
+    assert_eq!(run_with_rule(100, RuleId::PolicySeparates), Outcome::Refused(Refusal::KeptApart));
+    assert!(matches!(run_with_rule(101, RuleId::SeenFromNow), Outcome::Committed { seq: 3, .. }));
     assert_eq!(offices.seqs(ANN), Ok(vec![3]));
 }
 
@@ -159,9 +164,9 @@ fn dms_and_branches_cannot_be_branched() {
     assert_eq!((offices.entrance(ANN), offices.entrance(CID)), (Err(Refusal::DirectRoom), Err(Refusal::NotMember)));
     let offices = Offices::with_branch();
     let Ok(branch) = branches::origin_view(&offices.office.rows, BRANCH, &[BOB]);
-    assert_eq!((branch.name.as_str(), branch.bars), ("room (bangalore)", Some(Refusal::BranchRoom)));
+    assert_eq!((branch.name.as_str(), branch.refusal), ("room (bangalore)", Some(Refusal::BranchRoom)));
     let long = OriginView { name: "é".repeat(MAX_NAME_BYTES / 2), ..offices.origin(&[ANN]) };
-    let (action, content) = long.entrance(ANN, (ROOM, &"x".repeat(199)), (BRANCH, None)).expect("she is a member");
+    let (action, content) = long.join_command(ANN, (ROOM, &"x".repeat(199)), (BRANCH, None)).expect("she is a member");
     assert_eq!(action.takes().check(&content, 3), Ok(()));
 }
 
@@ -169,8 +174,9 @@ fn dms_and_branches_cannot_be_branched() {
 fn legal_hold_on_origin_covers_its_branch() {
     let offices = Offices::with_branch();
     let held = |room| {
-        let hold = Reach::new(&Extent { rooms: vec![room], ..Extent::default() }, Vec::new());
-        let Ok(found) = keeping::erasable(&offices.office.rows, BRANCH, &[hold], |_, _| Least::Over, &[2]);
+        let hold = ResolvedExtent::new(&Extent { rooms: vec![room], ..Extent::default() }, Vec::new());
+        let Ok(found) =
+            retention::erasable(&offices.office.rows, BRANCH, &[hold], |_, _| MinRetentionState::Ended, &[2]);
         found.held
     };
     assert_eq!((held(ROOM), held(RoomId::from_bytes([0x30; 16]))), (vec![2], vec![]));
@@ -203,7 +209,11 @@ fn branch_formats_match_golden_file() {
     world.reload();
     for event in &world.events {
         let Ok(row) = crate::lookup::events::event(&world.rows, event.room, event.entry.seq);
-        assert_eq!(row.map(|row| row.entry(event.entry.seq, false)).as_ref(), Some(&event.entry), "events match the stored entries");
+        assert_eq!(
+            row.map(|row| row.entry(event.entry.seq, false)).as_ref(),
+            Some(&event.entry),
+            "events match the stored entries"
+        );
     }
     let ours = ["Room ", "Event", "Branch", "NewestBranch"];
     lines.extend(rows_of(&world.rows).into_iter().filter(|(name, _)| ours.iter().any(|table| name.starts_with(table))));

@@ -36,19 +36,19 @@ fn batches(commands: &[Command], sizes: &[usize]) -> Vec<Batch> {
 }
 
 /// Applies batches, committing `batches_per_commit` at a time.
-fn run(batches: &[Batch], joined: usize, cached: usize, reload: bool) -> Run {
+fn run(batches: &[Batch], batches_per_commit: usize, cache_size: usize, reload: bool) -> Run {
     let mut rows = MemRows::default();
-    let Ok(mut shard) = Shard::load_with_caches(SHARD, &rows, cached, cached);
+    let Ok(mut shard) = Shard::load_with_caches(SHARD, &rows, cache_size, cache_size);
     let (mut outcomes, mut events) = (Vec::new(), Vec::new());
-    for together in batches.chunks(joined) {
+    for together in batches.chunks(batches_per_commit) {
         let Ok(applied) = shard.apply(&rows, &together.iter().collect::<Vec<_>>());
         let keys: HashSet<_> = applied.changes.iter().map(|c| (c.table, c.key.to_vec())).collect();
         assert_eq!(keys.len(), applied.changes.len(), "one final value per row");
         rows.commit(&applied.changes);
         outcomes.extend(applied.outcomes);
-        events.extend(applied.news.events(together));
+        events.extend(applied.updates.events(together));
         if reload {
-            let Ok(again) = Shard::load_with_caches(SHARD, &rows, cached, cached);
+            let Ok(again) = Shard::load_with_caches(SHARD, &rows, cache_size, cache_size);
             shard = again;
         }
     }

@@ -3,9 +3,9 @@
 use super::golden::{golden, rows_of};
 use crate::base::ids::{ClusterId, PersonId, RequestId, ShardId};
 use crate::base::refusal::Refusal;
-use crate::crypto::sealed::Salt;
-use crate::meta::accounts::{AccountAction, Deed, open_acts};
-use crate::meta::rescue::{Heir, OFFICE_ANSWERS, RescueAction};
+use crate::crypto::envelope::Salt;
+use crate::meta::accounts::{AccountAction, ApprovalAction, open_approval_requests};
+use crate::meta::rescue::{FailoverAction, OFFICE_REACHABLE, Successor};
 use crate::meta::{
     Form, Meta, MetaAction, MetaBatch, MetaCommand, MetaOutcome, MetaView, NodeInfo, NodeState, OfficePlan, SiteName,
 };
@@ -42,25 +42,25 @@ impl Fixture {
         let mut company = Self { meta, rows, rule: RuleId::OperatorsOperate.number(), lines: Vec::new() };
         let (cluster, nodes) = (ClusterId::from_bytes([8; 16]), (1..=5).map(node).collect());
         let shards = vec![(HOME, vec![1, 2, 3]), (SPREAD, vec![1, 3, 4])];
-        let found = MetaAction::Found { cluster, nodes, meta: vec![1, 3, 4], shards, for_load_tests: false };
-        assert_eq!(company.run(PersonId::SYSTEM, found), Ok(()));
+        let bootstrap = MetaAction::Bootstrap { cluster, nodes, meta: vec![1, 3, 4], shards, for_load_tests: false };
+        assert_eq!(company.run(PersonId::SYSTEM, bootstrap), Ok(()));
         company
     }
 
     fn with_leases(leases: &[u64]) -> Self {
         let (mut company, site) = (Self::new(), site("bangalore"));
-        for &alone_s in leases {
+        for &lease_s in leases {
             let plan = OfficePlan {
                 site,
                 shards: 1,
                 form: Form::Near,
-                alone_s,
+                lease_s,
                 sign_in_s: 0,
-                beyond: true,
+                offsite_ack: true,
                 strict: None,
                 copies: false,
             };
-            assert_eq!(company.act(Deed::SetOffice(plan)), Ok(()));
+            assert_eq!(company.act(ApprovalAction::SetOffice(plan)), Ok(()));
         }
         company
     }
@@ -84,31 +84,34 @@ impl Fixture {
     }
 
     /// Creates an approval request as the system actor, which needs no account. Returns the action that approves it.
-    fn ask(&mut self, deed: Deed) -> Result<MetaAction, Refusal> {
-        self.run(PersonId::SYSTEM, MetaAction::Account(AccountAction::AskAct(deed)))?;
-        let Ok(open) = open_acts(&self.rows);
-        let (number, act) = open.last().expect("the request is pending");
-        assert!(!matches!(deed, Deed::Rescue { .. }) || act.alone_us == 0, "a failover always needs approval");
-        Ok(MetaAction::Account(AccountAction::ConfirmAct(*number)))
+    fn request_approval(&mut self, change: ApprovalAction) -> Result<MetaAction, Refusal> {
+        self.run(PersonId::SYSTEM, MetaAction::Account(AccountAction::RequestApproval(change)))?;
+        let Ok(open) = open_approval_requests(&self.rows);
+        let (number, request) = open.last().expect("the request is pending");
+        assert!(
+            !matches!(change, ApprovalAction::Failover { .. }) || request.auto_approve_us == 0,
+            "a failover always needs approval"
+        );
+        Ok(MetaAction::Account(AccountAction::Approve(*number)))
     }
 
-    fn act(&mut self, deed: Deed) -> Result<(), Refusal> {
-        let yes = self.ask(deed)?;
-        self.run(BOB, yes)
+    fn act(&mut self, change: ApprovalAction) -> Result<(), Refusal> {
+        let approval = self.request_approval(change)?;
+        self.run(BOB, approval)
     }
 
-    fn rescue(&mut self, office: &str, gone: bool) -> Result<(), Refusal> {
-        self.act(Deed::Rescue { site: site(office), gone })
+    fn fail_over(&mut self, office: &str, gone: bool) -> Result<(), Refusal> {
+        self.act(ApprovalAction::Failover { site: site(office), destroyed: gone })
     }
 
     fn begin(&mut self) -> Result<(), Refusal> {
-        let fenced_us = self.view().rescues["bangalore"].fenced_us;
-        self.run(PersonId::SYSTEM, MetaAction::Rescue(RescueAction::Begin { site: site("bangalore"), fenced_us }))
+        let fenced_us = self.view().failovers["bangalore"].fenced_us;
+        self.run(PersonId::SYSTEM, MetaAction::Failover(FailoverAction::Begin { site: site("bangalore"), fenced_us }))
     }
 
     fn hand_over(&mut self, by: PersonId, node: u64) -> Result<(), Refusal> {
-        let heir = Heir { node, last: (2, 70), term: 1 << 32, lost: vec![1, 2] };
-        self.run(by, MetaAction::Rescue(RescueAction::HandOver { site: site("bangalore"), shard: HOME, heir }))
+        let successor = Successor { node, last: (2, 70), term: 1 << 32, lost: vec![1, 2] };
+        self.run(by, MetaAction::Failover(FailoverAction::HandOver { site: site("bangalore"), shard: HOME, successor }))
     }
 }
 
@@ -116,29 +119,34 @@ impl Fixture {
 #[test]
 fn failover_is_refused_if_it_could_fork_or_lose_history() {
     let mut company = Fixture::new();
-    assert_eq!(company.rescue("bangalor", true), Err(Refusal::NothingToRescue));
-    assert_eq!(company.rescue("boston", true), Err(Refusal::TooLittleOutside), "meta's majority is there");
-    assert_eq!(company.rescue("bangalore", false), Err(Refusal::NoLease), "a shard without a home office has no lease");
-    let yes = company.ask(Deed::Rescue { site: site("bangalore"), gone: true }).unwrap();
-    company.rule = OFFICE_ANSWERS;
-    assert_eq!(company.run(BOB, yes), Err(Refusal::OfficeAnswers), "the office reconnected after the request");
-    assert!(company.view().rescues.is_empty() && !company.view().is_fenced(1));
+    assert_eq!(company.fail_over("bangalor", true), Err(Refusal::NothingToRescue));
+    assert_eq!(company.fail_over("boston", true), Err(Refusal::TooLittleOutside), "meta's majority is there");
+    assert_eq!(
+        company.fail_over("bangalore", false),
+        Err(Refusal::NoLease),
+        "a shard without a home office has no lease"
+    );
+    let approval =
+        company.request_approval(ApprovalAction::Failover { site: site("bangalore"), destroyed: true }).unwrap();
+    company.rule = OFFICE_REACHABLE;
+    assert_eq!(company.run(BOB, approval), Err(Refusal::OfficeAnswers), "the office reconnected after the request");
+    assert!(company.view().failovers.is_empty() && !company.view().is_fenced(1));
 }
 
 // Promise rescue-gives-up-little.
 #[test]
 fn failover_waits_for_longest_lease_unless_office_is_declared_gone() {
     let mut company = Fixture::with_leases(&[3_600, 8]);
-    assert_eq!(company.rescue("bangalore", false), Ok(()));
-    let rescue = company.view().rescues["bangalore"].clone();
-    assert_eq!((rescue.wait_ms, rescue.nodes, rescue.shards), (3_960_000, vec![1, 2], vec![HOME]));
+    assert_eq!(company.fail_over("bangalore", false), Ok(()));
+    let failover = company.view().failovers["bangalore"].clone();
+    assert_eq!((failover.wait_ms, failover.nodes, failover.shards), (3_960_000, vec![1, 2], vec![HOME]));
     assert_eq!(company.hand_over(PersonId::SYSTEM, 3), Err(Refusal::NothingToRescue), "the wait is not over");
     let step = next_step(company.view(), |_| true);
     assert!(!matches!(step, Some(Step::MoveReplica { shard: HOME, .. })), "{step:?}");
-    assert_eq!(company.rescue("bangalore", false), Err(Refusal::NothingToRescue));
-    assert_eq!(company.rescue("bangalore", true), Ok(()));
-    let rescue = &company.view().rescues["bangalore"];
-    assert_eq!((rescue.wait_ms, rescue.gone), (0, true));
+    assert_eq!(company.fail_over("bangalore", false), Err(Refusal::NothingToRescue));
+    assert_eq!(company.fail_over("bangalore", true), Ok(()));
+    let failover = &company.view().failovers["bangalore"];
+    assert_eq!((failover.wait_ms, failover.destroyed), (0, true));
 }
 
 // Promise rolling-upgrades.
@@ -146,14 +154,14 @@ fn failover_waits_for_longest_lease_unless_office_is_declared_gone() {
 fn shard_is_handed_over_once_and_matches_golden_file() {
     let mut company = Fixture::with_leases(&[8]);
     company.lines.iter_mut().for_each(|(name, _)| name.clear());
-    assert_eq!((company.rescue("bangalore", false), company.begin()), (Ok(()), Ok(())));
-    assert!(company.view().awaits_heir(HOME) && !company.view().awaits_rescue(SPREAD));
+    assert_eq!((company.fail_over("bangalore", false), company.begin()), (Ok(()), Ok(())));
+    assert!(company.view().awaits_successor(HOME) && !company.view().awaits_failover(SPREAD));
     assert_eq!(company.hand_over(BOB, 3), Err(Refusal::NotAllowed));
     assert_eq!(company.hand_over(PersonId::SYSTEM, 2), Err(Refusal::NodeRetired));
     assert_eq!(company.hand_over(PersonId::SYSTEM, 3), Ok(()));
     assert_eq!(company.hand_over(PersonId::SYSTEM, 4), Err(Refusal::NothingToRescue));
     let (view, place) = (company.view(), company.view().place(HOME).unwrap());
-    assert_eq!((&place.voters[..], &place.home, view.awaits_heir(HOME)), (&[3][..], &None, false));
+    assert_eq!((&place.voters[..], &place.home, view.awaits_successor(HOME)), (&[3][..], &None, false));
     assert_eq!(view.nodes[&1].state, NodeState::Decommissioning);
     let mut lines: Vec<_> = company.lines.iter().filter(|(name, _)| !name.is_empty()).cloned().collect();
     lines.extend(rows_of(&company.rows).into_iter().filter(|(name, _)| name.starts_with("Rescue")));
@@ -167,9 +175,13 @@ fn shard_is_handed_over_once_and_matches_golden_file() {
     assert!(!view.is_site_fenced("bangalore") && view.is_fenced(1) && !view.is_fenced(9), "the office can be rebuilt");
     let restore = MetaAction::Restore { cluster: ClusterId::from_bytes([9; 16]), node: node(6), statement: "x".into() };
     assert_eq!(company.run(PersonId::SYSTEM, restore), Ok(()));
-    assert!(company.view().rescues.is_empty() && company.view().rescued.is_empty());
+    assert!(company.view().failovers.is_empty() && company.view().shard_failovers.is_empty());
     let view = company.view();
-    assert_eq!((view.rescue_counts[&HOME].rescues, view.rescues_in_ids(HOME)), (1, 0), "its rooms are still found");
+    assert_eq!(
+        (view.failover_counts[&HOME].failovers, view.failovers_in_ids(HOME)),
+        (1, 0),
+        "its rooms are still found"
+    );
     assert!(!view.awaits_voters(HOME));
 }
 
@@ -178,9 +190,9 @@ fn shard_is_handed_over_once_and_matches_golden_file() {
 fn failed_over_shard_waits_for_all_available_voters() {
     for is_small in [false, true] {
         let mut company = Fixture::with_leases(&[8]);
-        assert_eq!((company.rescue("bangalore", true), company.begin()), (Ok(()), Ok(())));
+        assert_eq!((company.fail_over("bangalore", true), company.begin()), (Ok(()), Ok(())));
         assert_eq!(company.hand_over(PersonId::SYSTEM, 3), Ok(()));
-        assert_eq!((company.view().rescues_in_ids(HOME), company.view().rescues_in_ids(SPREAD)), (1, 0));
+        assert_eq!((company.view().failovers_in_ids(HOME), company.view().failovers_in_ids(SPREAD)), (1, 0));
         for voters in [vec![3, 5], vec![3, 5, 4]].into_iter().take(if is_small { 1 } else { 2 }) {
             assert!(company.view().awaits_voters(HOME));
             let step = next_step(company.view(), |id| id > 2);

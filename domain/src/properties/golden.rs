@@ -10,11 +10,11 @@ use crate::audit_log::record::{Header, RefusedCount};
 use crate::base::ids::{ClusterId, GroupId, PersonId, RequestId, RoomId, ShardId};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::crypto::sealed::{Salt, Sealed};
+use crate::crypto::envelope::{Envelope, Salt};
 use crate::meta::accounts::{
-    AccountAction, Attribute, Attributes, CredentialKind, Deed, NotesKind, id_of_hash, password_id,
+    AccountAction, ApprovalAction, Attribute, Attributes, CredentialKind, NotesKind, id_of_hash, password_id,
 };
-use crate::meta::book::{Book, BookAction, Chapters};
+use crate::meta::book::{Policy, PolicyAction, PolicySpec};
 use crate::meta::{Meta, MetaAction, MetaBatch, MetaCommand, MetaOutcome, NodeInfo};
 use crate::model::content::Content;
 use crate::model::room::{Notify, Role, Visibility};
@@ -88,9 +88,10 @@ fn level_1_commands_and_rows_match_golden_files() {
     world.apply(together.map(send).to_vec());
     let burst = [(60, ROOM), (61, ROOM), (62, direct)].map(send).map(|command| Command { stamp_us: 7, ..command });
     lines.push(("burst".into(), Batch { commands: burst.to_vec() }.encode().to_vec()));
-    let mut sealed = command(99, ANN, Action::SendMessage { room: ROOM }, &Content::default());
-    sealed.content = Sealed { scheme: 1, key_id: Some([3; 16]), nonce: vec![4; 12].into(), bytes: vec![5; 20].into() };
-    lines.push(("sealed".into(), Batch { commands: vec![sealed] }.encode().to_vec()));
+    let mut encrypted = command(99, ANN, Action::SendMessage { room: ROOM }, &Content::default());
+    encrypted.content =
+        Envelope { scheme: 1, key_id: Some([3; 16]), nonce: vec![4; 12].into(), bytes: vec![5; 20].into() };
+    lines.push(("sealed".into(), Batch { commands: vec![encrypted] }.encode().to_vec()));
     golden("batch.hex", &lines);
     golden("rows.hex", &rows_of(&world.rows));
     golden("root.hex", &[("root".into(), world.shard.record_root().to_vec())]);
@@ -183,9 +184,9 @@ fn level_2_messaging_formats_match_golden_files() {
 fn level_2_bootstrap_matches_golden_file() {
     let mut rows = MemRows::default();
     let Ok(mut meta) = Meta::load(&rows);
-    let founded = every_meta_action().swap_remove(0);
+    let bootstrap = every_meta_action().swap_remove(0);
     let (request, salt) = (RequestId::from_bytes([1; 16]), Salt([1; 32]));
-    let command = MetaCommand { request, actor: CID, stamp_us: 9, level: 2, rule: 18, salt, action: founded };
+    let command = MetaCommand { request, actor: CID, stamp_us: 9, level: 2, rule: 18, salt, action: bootstrap };
     assert_eq!(MetaCommand::decode(&command.encode()).as_ref(), Ok(&command));
     let batch = MetaBatch { commands: vec![command] };
     assert_eq!(MetaBatch::decode(&batch.encode()).as_ref(), Ok(&batch));
@@ -269,7 +270,7 @@ fn every_meta_action() -> Vec<MetaAction> {
     let node = |id: u64| NodeInfo { id, name: format!("node{id}"), site: "boston".into(), address: format!("h{id}:1") };
     let shards = (1..=2).map(|n| (ShardId::from_bytes([n; 16]), vec![1, 2])).collect();
     vec![
-        MetaAction::Found {
+        MetaAction::Bootstrap {
             cluster: ClusterId::from_bytes([8; 16]),
             nodes: vec![node(1), node(2)],
             meta: vec![1, 2],
@@ -331,7 +332,7 @@ fn meta_commands_and_rows_match_golden_files() {
 fn level_3_formats_match_golden_file() {
     let mut world = World::with_room(Visibility::Public);
     let join = command(70, BOB, Action::Join { room: ROOM }, &Content::default());
-    let join = vec![Command { level: 3, rule: RuleId::SeenFromNow.number(), book: 1, ..join }];
+    let join = vec![Command { level: 3, rule: RuleId::SeenFromNow.number(), policy: 1, ..join }];
     let mut lines = vec![("joined".to_owned(), Batch { commands: join.clone() }.encode().to_vec())];
     assert!(matches!(world.apply(join)[0], Outcome::Committed { .. }));
     lines.extend(rows_of(&world.rows).into_iter().filter(|(name, _)| name.starts_with("Member")));
@@ -342,17 +343,17 @@ fn level_3_formats_match_golden_file() {
         AccountAction::MakeAccount { person: ANN, issuer: "i".into(), subject: "ann".into(), attributes: email },
         AccountAction::MakeGroup { group, attributes: Attributes::default().with(Attribute::Name, "Support") },
         AccountAction::ChangeMembers { group, add: vec![ANN], remove: vec![] },
-        AccountAction::AskAct(Deed::ResetPassword(ANN)),
-        AccountAction::MailReset { act: 1, hash: [2; 32] },
+        AccountAction::RequestApproval(ApprovalAction::ResetPassword(ANN)),
+        AccountAction::MailReset { approval: 1, hash: [2; 32] },
     ];
-    let book = Book::new(Chapters::default()).expect("a policy");
+    let policy = Policy::new(PolicySpec::default()).expect("a policy");
     let rules = [
-        MetaAction::Book(BookAction::AllowInRoom { person: ANN, room: ROOM, until_us: 0 }),
-        MetaAction::Book(BookAction::Propose(Box::new(book))),
-        MetaAction::Account(AccountAction::ConfirmAct(2)),
+        MetaAction::Policy(PolicyAction::AllowInRoom { person: ANN, room: ROOM, until_us: 0 }),
+        MetaAction::Policy(PolicyAction::Propose(Box::new(policy))),
+        MetaAction::Account(AccountAction::Approve(2)),
     ];
-    let founded = every_meta_action().swap_remove(0);
-    let actions = [founded].into_iter().chain(accounts.map(MetaAction::Account)).chain(rules);
+    let bootstrap = every_meta_action().swap_remove(0);
+    let actions = [bootstrap].into_iter().chain(accounts.map(MetaAction::Account)).chain(rules);
     for (n, action) in (1u8..).zip(actions) {
         let name = format!("{:?}", action.kind());
         let actor = if action.kind() == Kind::ActConfirmed { BOB } else { PersonId::SYSTEM };
@@ -404,7 +405,7 @@ fn every_account_action() -> Vec<AccountAction> {
             changes: Attributes::default().with(Attribute::Title, "Boss"),
         },
         AccountAction::LinkSubject { person: ANN, issuer: linked, subject: other },
-        AccountAction::KeepNotes { person: ANN, kind: NotesKind::Settings, revision: 0, text: "{}".into() },
+        AccountAction::SaveNotes { person: ANN, kind: NotesKind::Settings, revision: 0, text: "{}".into() },
         make(CredentialKind::Token, ANN, secret(2, false)),
         AccountAction::UseCredential(id_of_hash(&[2; 32])),
         AccountAction::MakeCredential {
@@ -424,10 +425,10 @@ fn every_account_action() -> Vec<AccountAction> {
         AccountAction::MakeGroup { group, attributes: named("Support") },
         AccountAction::ChangeGroup { group, revision: 1, changes: named("Help") },
         AccountAction::ChangeMembers { group, add: vec![ANN, olga], remove: vec![] },
-        AccountAction::AskAct(Deed::SetOperator { person: ANN, operator: true }),
-        AccountAction::ConfirmAct(1),
-        AccountAction::AskAct(Deed::SetOperator { person: olga, operator: false }),
-        AccountAction::RefuseAct(2),
+        AccountAction::RequestApproval(ApprovalAction::SetOperator { person: ANN, operator: true }),
+        AccountAction::Approve(1),
+        AccountAction::RequestApproval(ApprovalAction::SetOperator { person: olga, operator: false }),
+        AccountAction::Reject(2),
     ]
 }
 
@@ -435,10 +436,10 @@ fn every_account_action() -> Vec<AccountAction> {
 fn account_commands_and_rows_match_golden_files() {
     let mut rows = MemRows::default();
     let Ok(mut meta) = Meta::load(&rows);
-    let founded = every_meta_action().swap_remove(0);
+    let bootstrap = every_meta_action().swap_remove(0);
     let accounts = every_account_action().into_iter().map(MetaAction::Account);
     let mut lines = Vec::new();
-    for (n, action) in (1u8..).zip([founded].into_iter().chain(accounts)) {
+    for (n, action) in (1u8..).zip([bootstrap].into_iter().chain(accounts)) {
         let name = format!("{:?}", action.kind());
         // A second operator approves or rejects requests. The system actor does everything else.
         let actor = if matches!(action.kind(), Kind::ActConfirmed | Kind::ActRefused) { BOB } else { PersonId::SYSTEM };

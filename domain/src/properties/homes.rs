@@ -4,10 +4,10 @@
 use super::golden::{golden, rows_of};
 use crate::base::ids::{ClusterId, PersonId, RequestId, RoomId, ShardId};
 use crate::base::refusal::Refusal;
-use crate::crypto::sealed::Salt;
-use crate::meta::accounts::{AccountAction, Deed, open_acts};
+use crate::crypto::envelope::Salt;
+use crate::meta::accounts::{AccountAction, ApprovalAction, open_approval_requests};
 use crate::meta::{Form, Meta, MetaAction, MetaBatch, MetaCommand, MetaOutcome, NodeInfo, OfficePlan, SiteName};
-use crate::placement::Births;
+use crate::placement::HomeSlots;
 use crate::proposal::batch::Batch;
 use crate::proposal::command::{Action, Command};
 use crate::store::rows::MemRows;
@@ -27,9 +27,9 @@ fn node(id: u64) -> NodeInfo {
     NodeInfo { id, name: format!("node{id}"), site: site.into(), address: format!("h{id}:1") }
 }
 
-fn plan(site: &str, shards: u16, alone_s: u64) -> OfficePlan {
+fn plan(site: &str, shards: u16, lease_s: u64) -> OfficePlan {
     let site = SiteName::new(site).expect("a name");
-    OfficePlan { site, shards, form: Form::Near, alone_s, sign_in_s: 4, beyond: true, strict: None, copies: true }
+    OfficePlan { site, shards, form: Form::Near, lease_s, sign_in_s: 4, offsite_ack: true, strict: None, copies: true }
 }
 
 impl Fixture {
@@ -40,15 +40,15 @@ impl Fixture {
         let mut company = Self { meta, rows, lines: Vec::new() };
         let (cluster, nodes) = (ClusterId::from_bytes([8; 16]), (1..=5).map(node).collect());
         let shards = (1..=4).map(|n| (ShardId::from_bytes([n; 16]), vec![1, 3, 4])).collect();
-        let found = MetaAction::Found { cluster, nodes, meta: vec![1, 3, 4], shards, for_load_tests: false };
-        assert_eq!(company.run(PersonId::SYSTEM, found), Ok(()));
+        let bootstrap = MetaAction::Bootstrap { cluster, nodes, meta: vec![1, 3, 4], shards, for_load_tests: false };
+        assert_eq!(company.run(PersonId::SYSTEM, bootstrap), Ok(()));
         company
     }
 
     fn run(&mut self, actor: PersonId, action: MetaAction) -> Result<(), Refusal> {
         let (n, name) = (self.lines.len() as u8 + 1, format!("{:?}", action.kind()));
         let (request, salt) = (RequestId::from_bytes([n; 16]), Salt([n; 32]));
-        let level = if let MetaAction::Account(action) = &action { action.since().max(3) } else { 3 };
+        let level = if let MetaAction::Account(action) = &action { action.min_level().max(3) } else { 3 };
         let commands = vec![MetaCommand { request, actor, stamp_us: n.into(), level, rule: 18, salt, action }];
         let batch = MetaBatch { commands };
         assert_eq!(MetaBatch::decode(&batch.encode()).as_ref(), Ok(&batch));
@@ -63,10 +63,13 @@ impl Fixture {
     /// Requests the plan as the system actor, which needs no account, and has Bob approve it.
     fn set(&mut self, plan: OfficePlan) -> Result<(), Refusal> {
         let before = self.meta.view().clone();
-        self.run(PersonId::SYSTEM, MetaAction::Account(AccountAction::AskAct(Deed::SetOffice(plan))))?;
+        self.run(
+            PersonId::SYSTEM,
+            MetaAction::Account(AccountAction::RequestApproval(ApprovalAction::SetOffice(plan))),
+        )?;
         assert_eq!(*self.meta.view(), before, "an unapproved request changes nothing");
-        let Ok(open) = open_acts(&self.rows);
-        self.run(BOB, MetaAction::Account(AccountAction::ConfirmAct(open[0].0)))
+        let Ok(open) = open_approval_requests(&self.rows);
+        self.run(BOB, MetaAction::Account(AccountAction::Approve(open[0].0)))
     }
 
     fn homes(&self) -> Vec<&str> {
@@ -94,8 +97,8 @@ fn office_needs_enough_nodes_and_leaves_one_shard_spread() {
 #[test]
 fn longer_previous_lease_applies_until_it_must_have_expired() {
     let mut company = Fixture::new();
-    for alone_s in [86_400, 3_600, 8] {
-        assert_eq!(company.set(plan("bangalore", 1, alone_s)), Ok(()));
+    for lease_s in [86_400, 3_600, 8] {
+        assert_eq!(company.set(plan("bangalore", 1, lease_s)), Ok(()));
         assert_eq!(company.meta.view().offices["bangalore"].longest_lease_s(2 * DAY_US), 86_400);
     }
     assert_eq!(company.meta.view().offices["bangalore"].longest_lease_s(4 * DAY_US), 8);
@@ -114,7 +117,7 @@ fn office_observer_and_slot_claim_formats_match_golden_file() {
     assert_eq!(company.run(PersonId::SYSTEM, set(vec![5])), Ok(()));
     assert_eq!(company.run(PersonId::SYSTEM, MetaAction::DecommissionNode(5)), Ok(()));
     assert_eq!(company.run(PersonId::SYSTEM, MetaAction::RetireNode(5)), Err(Refusal::NodeInUse));
-    let person = Births::of(company.meta.view()).person("bangalore", ANN);
+    let person = HomeSlots::of(company.meta.view()).person("bangalore", ANN);
     let direct = RoomId::derive_direct(ClusterId::from_bytes([8; 16]), person, BOB);
     let is_new = |(name, _): &(String, _)| ["Shard 01", "Office", "Act "].iter().any(|new| name.starts_with(new));
     let mut lines = company.lines;
@@ -132,8 +135,8 @@ fn office_observer_and_slot_claim_formats_match_golden_file() {
 fn strict_mode_stays_until_a_plan_turns_it_off() {
     let mut company = Fixture::new();
     let steps = [(true, Some(true), true), (true, None, true), (true, Some(false), false), (true, Some(true), true)];
-    for (beyond, strict, expected) in steps.into_iter().chain([(false, None, false), (true, Some(true), true)]) {
-        assert_eq!(company.set(OfficePlan { beyond, strict, ..plan("bangalore", 1, 8) }), Ok(()));
+    for (offsite_ack, strict, expected) in steps.into_iter().chain([(false, None, false), (true, Some(true), true)]) {
+        assert_eq!(company.set(OfficePlan { offsite_ack, strict, ..plan("bangalore", 1, 8) }), Ok(()));
         assert_eq!(company.meta.view().offices["bangalore"].strict, expected);
     }
     company.lines.extend(rows_of(&company.rows).into_iter().filter(|(name, _)| name.starts_with("Office")));

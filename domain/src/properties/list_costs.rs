@@ -68,9 +68,9 @@ fn page(rows: &CountedRows<'_>, list: &str, before: Option<Position>, size: usiz
         "followed" => describe(read::followed_threads(rows, BOB, before, size), |it| (it.time_us, it.room)),
         "saved" => describe(saved(rows, BOB, before, size), |it| (it.bookmark.saved_us, it.room)),
         "scheduled" => describe(scheduled(rows, BOB, before, size), |it| (it.schedule.written_us, it.room)),
-        "unacknowledged" => describe(unacknowledged(rows, BOB, before, size), |it| (it.request.asked_us, it.room)),
+        "unacknowledged" => describe(unacknowledged(rows, BOB, before, size), |it| (it.request.requested_us, it.room)),
         "notifications" => describe(notifications(rows, BOB, before, size), |it| (it.1.time_us, it.0)),
-        _ => describe(read::inbox(rows, BOB, before, size, list == "inbox"), |it| (it.told_us, it.room)),
+        _ => describe(read::inbox(rows, BOB, before, size, list == "inbox"), |it| (it.notified_us, it.room)),
     }
 }
 

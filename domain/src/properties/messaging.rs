@@ -5,7 +5,7 @@
 use proptest::prelude::*;
 
 use super::golden::{golden, rows_of};
-use crate::read::{present, room_state};
+use crate::read::{current_members, room_state};
 use crate::testkit::{ANN, BOB, CID, ROOM, World, command, named};
 use crate::{Action, Batch, Command, Content, Outcome, PersonId, RequestId, Role, TokenHash, Visibility};
 
@@ -50,11 +50,11 @@ fn scenario() -> Vec<Command> {
         (BOB, Action::Leave { room }, none()),
         (ANN, Action::MakePrivate { room }, none()),
     ];
-    let made = |(number, (actor, action, content))| {
+    let to_command = |(number, (actor, action, content))| {
         let mentioned = if matches!(action, Action::Remind { .. }) { vec![CID] } else { Vec::new() };
         Command { level: 3, mentioned, ..command(number, actor, action, &content) }
     };
-    (1..).zip(steps).map(made).collect()
+    (1..).zip(steps).map(to_command).collect()
 }
 
 #[test]
@@ -91,7 +91,7 @@ proptest! {
         let outcomes: Vec<_> = commands.iter().flat_map(|command| singly.apply(vec![command.clone()])).collect();
         prop_assert_eq!(together.apply(commands), outcomes);
         prop_assert_eq!(together.shard.record_root(), singly.shard.record_root());
-        let owners = present(&singly.rows, ROOM).unwrap().iter().filter(|member| member.role == Role::Owner).count();
+        let owners = current_members(&singly.rows, ROOM).unwrap().iter().filter(|member| member.role == Role::Owner).count();
         prop_assert_eq!(room_state(&singly.rows, ROOM).unwrap().unwrap().owners, owners as u64);
         for page in [ANN, BOB, CID].into_iter().filter_map(|person| singly.page(person, 0).ok()) {
             prop_assert!(page.entries.iter().all(|entry| !entry.kind.is_concealed()));

@@ -2,15 +2,15 @@
 
 mod branches;
 mod codecs;
-mod cuts;
 mod determinism;
+mod failover;
 pub(crate) mod golden;
 mod homes;
 mod list_costs;
 mod messaging;
+mod partitions;
 mod replay;
 mod requests;
-mod rescue;
 mod rules;
 mod sight;
 mod third_level;
@@ -24,7 +24,7 @@ use crate::proposal::command::{Action, Command};
 use crate::testkit::{command, named};
 
 /// Returns a configuration with a quarter of the default number of cases, for slow properties.
-fn a_quarter() -> ProptestConfig {
+fn quarter_of_cases() -> ProptestConfig {
     let usual = ProptestConfig::default();
     ProptestConfig { cases: usual.cases.div_ceil(4), ..usual }
 }

@@ -14,13 +14,13 @@ use crate::testkit::{World, command};
 #[test]
 fn lease_and_partition_formats_match_golden_file() {
     let (mut world, mut lines) = (World::empty(), Vec::new());
-    let why = Content { reason: Some("meta does not answer".into()), ..Content::default() };
+    let content_with_reason = Content { reason: Some("meta does not answer".into()), ..Content::default() };
     let (heard_us, revision) = (1_699_999_999_000_000, 7);
     let actions = [
         (Action::NoteLease { heard_us, alone_s: 28_800, revision }, Content::default()),
-        (Action::OfficeAlone { since_us: heard_us, revision }, why.clone()),
+        (Action::OfficeAlone { since_us: heard_us, revision }, content_with_reason.clone()),
         (Action::OfficeBack { revision: 9 }, Content::default()),
-        (Action::OfficeAlone { since_us: heard_us, revision: 9 }, why),
+        (Action::OfficeAlone { since_us: heard_us, revision: 9 }, content_with_reason),
     ];
     for (n, (action, content)) in (70..).zip(actions) {
         let commands = vec![Command { level: OFFICES, ..command(n, PersonId::SYSTEM, action, &content) }];

@@ -3,7 +3,7 @@
 use super::golden::{golden, rows_of};
 use crate::read::replay::{self, Plan, Survivor};
 use crate::read::{failover, office};
-use crate::restored::{Statement, rescue_source};
+use crate::restored::{Statement, failover_source};
 use crate::testkit::{ANN, BOB, CID, ROOM, SHARD, World, command, named};
 use crate::{Action, Command, Content, Outcome, PersonId, Refusal, Role, RoomId, Visibility};
 
@@ -14,7 +14,7 @@ struct Failover {
     lost: World,
     survivor: World,
     kept: u64,
-    drawn: u64,
+    request_number: u64,
 }
 
 impl Failover {
@@ -25,20 +25,20 @@ impl Failover {
             world
         });
         let (kept, root) = (survivor.shard.record_size(), survivor.shard.record_root());
-        let (source, by) = (rescue_source("bangalore", true, &[7]), ["a".into(), "b".into()]);
+        let (source, by) = (failover_source("bangalore", true, &[7]), ["a".into(), "b".into()]);
         let statement = Statement { cluster: Default::default(), size: kept, root, until_us: 5, source, by };
         let reason = Content { reason: Some(statement.to_string()), ..Content::default() };
         let loss =
             Content { lost_office: Some("bangalore".into()), lost_since: Some("5".into()), ..Content::default() };
-        let mut both = Self { lost, survivor, kept, drawn: 100 };
+        let mut both = Self { lost, survivor, kept, request_number: 100 };
         both.later(PersonId::SYSTEM, Action::Restore {}, &reason);
         both.later(PersonId::SYSTEM, Action::Resume { room: ROOM, kept: 3, seq: 100 }, &loss);
         both
     }
 
     fn command(&mut self, actor: PersonId, action: Action, content: &Content) -> Command {
-        self.drawn += 1;
-        Command { level: 4, ..command(self.drawn, actor, action, content) }
+        self.request_number += 1;
+        Command { level: 4, ..command(self.request_number, actor, action, content) }
     }
 
     /// Commits a command in the office that is later lost. Returns the command, which a device could resend.
@@ -60,7 +60,7 @@ impl Failover {
         for lost in replay::lost(&self.lost.rows, SHARD, self.kept).unwrap().0 {
             match (Survivor { rows: &self.survivor.rows, kept: self.kept, failovers: 1 }).plan(&lost).unwrap() {
                 Plan::Present => {}
-                Plan::Skip(why) => skipped.push(why),
+                Plan::Skip(reason) => skipped.push(reason),
                 Plan::Propose(request, action, content) => {
                     let command = Command { request, ..self.command(lost.entry.header.actor, action, &content) };
                     assert!(matches!(self.survivor.apply(vec![command])[0], Outcome::Committed { .. }), "{action:?}");
@@ -127,22 +127,22 @@ fn a_lost_room_is_created_under_a_new_id() {
     it.in_office(BOB, Action::SendMessage { room }, &Content::text("hello"));
     assert_eq!((it.recover(), it.recover()), ((2, vec![]), (0, vec![])));
     let has_message = |room| failover::is_by(&it.survivor.rows, BOB, room, 2).unwrap();
-    assert!(has_message(room.after_rescues(1)) && !has_message(room));
+    assert!(has_message(room.after_failovers(1)) && !has_message(room));
 }
 
 #[test]
 fn an_unused_room_is_listed_instead_of_created_twice() {
     let (mut it, room) = (Failover::new(), RoomId::from_bytes([0x22; 16]));
     it.in_office(BOB, Action::CreateRoom { room, visibility: Visibility::Private, peer: None }, &named("new"));
-    let why = "the room was never used, and its creator may have created it again";
-    assert_eq!(it.recover(), (0, vec![why.to_owned()]));
+    let reason = "the room was never used, and its creator may have created it again";
+    assert_eq!(it.recover(), (0, vec![reason.to_owned()]));
 }
 
 #[test]
 fn a_failover_is_listed_with_its_period_and_voters() {
     let rows = &Failover::new().survivor.rows;
-    let [cut] = office::cuts(rows, None, 9).unwrap().items[..] else { panic!("one period") };
-    assert!(cut.is_failover() && cut.since_us == 5);
+    let [period] = office::partitions(rows, None, 9).unwrap().items[..] else { panic!("one period") };
+    assert!(period.is_failover() && period.since_us == 5);
     assert_eq!(failover::of_voter(rows, SHARD, 7).unwrap().unwrap().lost_office(), Some("bangalore"));
     assert_eq!(failover::of_voter(rows, SHARD, 8).unwrap(), None);
     assert_eq!([3, 4, 100, 101].map(|seq| failover::is_skipped(rows, ROOM, seq).unwrap()), [false, true, false, false]);

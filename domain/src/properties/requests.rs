@@ -22,7 +22,7 @@ fn id(number: u16) -> RequestId {
     RequestId::from_bytes(bytes)
 }
 
-fn answer(seq: u64) -> Vec<u8> {
+fn dedup_row(seq: u64) -> Vec<u8> {
     DedupRow::encode(1, &Outcome::Committed { seq, time_us: 1, repeated: false }, &Fingerprint::Event, |_| {})
 }
 
@@ -65,7 +65,7 @@ fn check_rows(rows: &MemRows) -> Result<(), TestCaseError> {
 }
 
 proptest! {
-    #![proptest_config(super::a_quarter())]
+    #![proptest_config(super::quarter_of_cases())]
 
     #[test]
     fn deduplication_behaves_like_a_map(requests in any_requests(), remembered in prop::sample::select(vec![0usize, 1_000])) {
@@ -76,7 +76,7 @@ proptest! {
             let Ok(found) = under_way.find(&rows, &mut newest, &owner, id);
             prop_assert_eq!(found.map(|row| row.outcome), model.get(&(owner, id)).copied());
             model.entry((owner, id)).or_insert_with(|| {
-                let Ok(()) = under_way.keep(&rows, &mut newest, &owner, id, &answer(seq));
+                let Ok(()) = under_way.insert(&rows, &mut newest, &owner, id, &dedup_row(seq));
                 Outcome::Committed { seq, time_us: 1, repeated: false }
             });
             if ends < 2 {
@@ -101,7 +101,7 @@ fn ascending_ids_in_one_batch_are_stored_in_one_row() {
     let (rows, mut newest) = (MemRows::default(), Cache::new(16));
     let mut requests = Requests::default();
     for number in 0..20 {
-        let Ok(()) = requests.keep(&rows, &mut newest, &[7; 32], id(number), &answer(1));
+        let Ok(()) = requests.insert(&rows, &mut newest, &[7; 32], id(number), &dedup_row(1));
     }
     assert_eq!(finish(&mut requests, &mut newest).len(), 1);
 }

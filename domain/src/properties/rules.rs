@@ -8,7 +8,7 @@ use super::{PEOPLE, ROOMS, any_commands, some_room, someone};
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::kind::Kind;
 use crate::crypto::tree::Frontier;
-use crate::level::OWN_WISH;
+use crate::level::REJOIN_CONSENT;
 use crate::lookup::leaf::leaf;
 use crate::model::entry::{Entry, GapReason};
 use crate::model::room::{Role, Visibility};
@@ -29,46 +29,46 @@ const ALL: HistoryRequest = HistoryRequest { after: 0, before: 0, limit: 1_000, 
 
 /// The reference model: returns the seqs that `person` may see. From the seq `consent_from` onwards, an invitation does
 /// not re-add a user who left.
-fn may_see(entries: &[Entry], wishes: u64, person: PersonId) -> Vec<u64> {
+fn may_see(entries: &[Entry], consent_from: u64, person: PersonId) -> Vec<u64> {
     let public = entries[0].visibility == Some(Visibility::Public);
     let (mut seen, mut inside, mut left) = (Vec::new(), false, false);
     for entry in entries {
-        let about = match entry.kind {
+        let concerns_person = match entry.kind {
             Kind::RoomCreated => entry.actor == person || entry.person == Some(person),
             Kind::Joined | Kind::Left => entry.actor == person,
             Kind::Invited | Kind::Removed => entry.person == Some(person),
             _ => false,
         };
         let ends = matches!(entry.kind, Kind::Left | Kind::Removed);
-        let asked = entry.kind == Kind::Invited && left && entry.seq >= wishes;
-        if about && inside == ends {
-            left = entry.kind == Kind::Left || asked;
+        let only_invited = entry.kind == Kind::Invited && left && entry.seq >= consent_from;
+        if concerns_person && inside == ends {
+            left = entry.kind == Kind::Left || only_invited;
         }
-        if about && !ends && !asked {
+        if concerns_person && !ends && !only_invited {
             inside = true;
             if public {
                 seen = (1..entry.seq).collect();
             }
         }
         // An edit or pin must not reveal a message that the user cannot see.
-        let tells = matches!(entry.kind, Kind::Edit | Kind::Pinned | Kind::Unpinned);
-        let of_unseen = tells && entry.target.is_none_or(|target| !seen.contains(&target));
+        let refers_to_message = matches!(entry.kind, Kind::Edit | Kind::Pinned | Kind::Unpinned);
+        let of_unseen = refers_to_message && entry.target.is_none_or(|target| !seen.contains(&target));
         if inside && !of_unseen {
             seen.push(entry.seq);
         }
-        if about && ends {
+        if concerns_person && ends {
             inside = false;
         }
     }
     seen
 }
 
-fn check_room(rows: &MemRows, id: RoomId, entries: &[Entry], wishes: u64) -> Result<(), TestCaseError> {
+fn check_room(rows: &MemRows, id: RoomId, entries: &[Entry], consent_from: u64) -> Result<(), TestCaseError> {
     let Ok(Some(state)) = room(rows, id) else { panic!("a room with entries is there") };
     prop_assert_eq!(state.head, entries.len() as u64);
     let mut current = 0;
     for person in (0..PEOPLE).map(someone) {
-        let expected = may_see(entries, wishes, person);
+        let expected = may_see(entries, consent_from, person);
         let found = page(rows, person, id, ALL);
         let seqs: Vec<u64> = found.iter().flat_map(|p| &p.entries).map(|e| e.seq).collect();
         prop_assert_eq!(&seqs, &expected, "person {:?}", person);
@@ -100,16 +100,16 @@ fn check_room(rows: &MemRows, id: RoomId, entries: &[Entry], wishes: u64) -> Res
 }
 
 fn check_pages(rows: &MemRows, id: RoomId, person: PersonId, limit: usize) -> Result<(), TestCaseError> {
-    let Some(whole) = page(rows, person, id, ALL) else {
+    let Some(full_page) = page(rows, person, id, ALL) else {
         return Ok(());
     };
     for backwards in [false, true] {
         let mut found = Vec::new();
         let mut request = HistoryRequest { limit, limit_bytes: 20, ..ALL };
-        request.before = if backwards { whole.head + 1 } else { 0 };
+        request.before = if backwards { full_page.head + 1 } else { 0 };
         loop {
             let part = page(rows, person, id, request).expect("the room is still there");
-            prop_assert_eq!(part.head, whole.head);
+            prop_assert_eq!(part.head, full_page.head);
             if part.from == 0 {
                 break;
             }
@@ -136,7 +136,7 @@ fn check_pages(rows: &MemRows, id: RoomId, person: PersonId, limit: usize) -> Re
                 break;
             }
         }
-        prop_assert_eq!(&found, &whole.entries);
+        prop_assert_eq!(&found, &full_page.entries);
     }
     Ok(())
 }
@@ -154,18 +154,18 @@ fn check_hidden(rows: &MemRows, id: RoomId, entries: &[Entry]) -> Result<(), Tes
 }
 
 /// Checks that threads, pins and mentions refer only to entries that the user can see.
-fn check_talk(rows: &MemRows, id: RoomId, entries: &[Entry]) -> Result<(), TestCaseError> {
+fn check_threads_pins_and_mentions(rows: &MemRows, id: RoomId, entries: &[Entry]) -> Result<(), TestCaseError> {
     let redacted = |seq| entries.iter().any(|e| e.kind == Kind::Redaction && e.target == Some(seq));
     for person in (0..PEOPLE).map(someone) {
-        let Some(whole) = page(rows, person, id, ALL) else { continue };
-        let seen = |seq: u64| whole.entries.iter().any(|e| e.seq == seq);
+        let Some(full_page) = page(rows, person, id, ALL) else { continue };
+        let seen = |seq: u64| full_page.entries.iter().any(|e| e.seq == seq);
         let replies = |root| {
-            let of = whole.entries.iter().filter(move |e| e.kind == Kind::Reply && e.target == Some(root));
+            let of = full_page.entries.iter().filter(move |e| e.kind == Kind::Reply && e.target == Some(root));
             of.map(|e| e.seq).filter(|seq| !redacted(*seq)).collect::<Vec<_>>()
         };
-        let expected = whole.entries.iter().filter(|e| e.kind.is_message()).map(|e| (e.seq, replies(e.seq)));
+        let expected = full_page.entries.iter().filter(|e| e.kind.is_message()).map(|e| (e.seq, replies(e.seq)));
         let expected: Vec<_> = expected.filter(|(_, replies)| !replies.is_empty()).collect();
-        let found = whole.threads.iter().map(|of| (of.seq, of.replies, of.last)).collect::<Vec<_>>();
+        let found = full_page.threads.iter().map(|of| (of.seq, of.replies, of.last)).collect::<Vec<_>>();
         let counted = expected.iter().map(|(seq, replies)| (*seq, replies.len() as u64, replies[replies.len() - 1]));
         prop_assert_eq!(found, counted.collect::<Vec<_>>());
         let Ok(pins) = pins(rows, person, id);
@@ -214,12 +214,12 @@ proptest! {
                     Outcome::Refused(_) => {}
                 }
             }
-            for event in applied.news.events(&[applied_batch]) {
+            for event in applied.updates.events(&[applied_batch]) {
                 let entries = rooms.entry(event.room).or_default();
                 prop_assert_eq!(event.entry.seq, entries.len() as u64 + 1, "no holes");
                 prop_assert!(event.entry.time_us > last_us, "time runs forwards");
                 last_us = event.entry.time_us;
-                if shard.level() >= OWN_WISH {
+                if shard.level() >= REJOIN_CONSENT {
                     consent_from.entry(event.room).or_insert(event.entry.seq);
                 }
                 entries.push(event.entry);
@@ -229,7 +229,7 @@ proptest! {
             let Some(entries) = rooms.get(&id) else { continue };
             check_room(&rows, id, entries, consent_from.get(&id).copied().unwrap_or(u64::MAX))?;
             check_hidden(&rows, id, entries)?;
-            check_talk(&rows, id, entries)?;
+            check_threads_pins_and_mentions(&rows, id, entries)?;
             for person in (0..PEOPLE).map(someone) {
                 check_pages(&rows, id, person, limit)?;
             }

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, HashMap};
 
 use proptest::prelude::*;
 
-use super::{PEOPLE, ROOMS, a_quarter, any_commands, some_room, someone};
+use super::{PEOPLE, ROOMS, any_commands, quarter_of_cases, some_room, someone};
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::kind::Kind;
 use crate::model::entry::{Entry, Gap};
-use crate::model::sight::Sight;
+use crate::model::visible_ranges::VisibleRanges;
 use crate::proposal::batch::Batch;
 use crate::read::{
     HistoryRequest, Page, RoomFilter, feed, history, list_rooms, members, membership, room_view, unread,
@@ -18,14 +18,14 @@ use crate::store::rows::MemRows;
 use crate::testkit::SHARD;
 
 /// The entry that a user received for each seq, or `None` for a gap.
-type Got = BTreeMap<u64, Option<Entry>>;
+type Received = BTreeMap<u64, Option<Entry>>;
 
 /// Merges a page into the received entries. Earlier values win, as a client keeps what it has shown.
-fn take(got: &mut Got, page: Page) {
+fn merge_page(received: &mut Received, page: Page) {
     let gaps = page.gaps.into_iter().flat_map(|Gap { from, to, .. }| from..=to).map(|seq| (seq, None));
     let entries = page.entries.into_iter().map(|entry| (entry.seq, Some(entry)));
     for (seq, entry) in gaps.chain(entries) {
-        got.entry(seq).or_insert(entry);
+        received.entry(seq).or_insert(entry);
     }
 }
 
@@ -37,31 +37,31 @@ fn page(rows: &MemRows, person: PersonId, room: RoomId, after: u64) -> Option<Pa
 
 /// Returns the seq and kind of each received entry. Contents are not compared, since they may have been hidden after
 /// live delivery.
-fn shown(got: &Got) -> Vec<(u64, Kind)> {
-    got.iter().filter_map(|(seq, entry)| Some((*seq, entry.as_ref()?.kind))).collect()
+fn shown(received: &Received) -> Vec<(u64, Kind)> {
+    received.iter().filter_map(|(seq, entry)| Some((*seq, entry.as_ref()?.kind))).collect()
 }
 
 /// A user who follows a room as routers do: first a page of history, then live events.
 #[derive(Default)]
 struct Follower {
-    got: Got,
+    received: Received,
     /// The entries that the user may see, or `None` while the follow is not live.
-    sight: Option<Sight>,
+    sight: Option<VisibleRanges>,
 }
 
 impl Follower {
     fn begin(&mut self, rows: &MemRows, person: PersonId, room: RoomId) {
-        let after = self.got.keys().last().copied().unwrap_or(0);
+        let after = self.received.keys().last().copied().unwrap_or(0);
         let Some(page) = page(rows, person, room, after) else { return };
         self.sight = (!page.ended).then(|| page.sight.clone());
-        take(&mut self.got, page);
+        merge_page(&mut self.received, page);
     }
 
-    fn hear(&mut self, person: PersonId, entry: &Entry) {
+    fn receive(&mut self, person: PersonId, entry: &Entry) {
         let Some(sight) = &self.sight else { return };
         let ends = (entry.kind == Kind::Left && entry.actor == person)
             || (entry.kind == Kind::Removed && entry.person == Some(person));
-        self.got.entry(entry.seq).or_insert_with(|| sight.show(entry.clone()).ok());
+        self.received.entry(entry.seq).or_insert_with(|| sight.show(entry.clone()).ok());
         if ends {
             self.sight = None;
         }
@@ -69,22 +69,22 @@ impl Follower {
 }
 
 fn check(rows: &MemRows, person: PersonId, id: RoomId, follower: &Follower) -> Result<(), TestCaseError> {
-    let Some(whole) = page(rows, person, id, 0) else {
-        prop_assert!(follower.got.is_empty(), "a user without access receives no events");
+    let Some(full_page) = page(rows, person, id, 0) else {
+        prop_assert!(follower.received.is_empty(), "a user without access receives no events");
         return Ok(());
     };
-    let head = whole.head;
-    for entry in &whole.entries {
+    let head = full_page.head;
+    for entry in &full_page.entries {
         prop_assert!(entry.seq <= head && entry.changed_by <= head, "no entry reveals later activity: {:?}", entry);
     }
     let Ok(Some(member)) = membership(rows, id, person) else { panic!("only current or former members get a page") };
     let Ok(stored) = feed(rows, id, 0, 1_000, 1 << 20);
-    let sight = Sight::from(&member);
+    let sight = VisibleRanges::from(&member);
     let replayed: Vec<Entry> = stored.into_iter().filter_map(|entry| sight.show(entry).ok()).collect();
-    prop_assert_eq!(&replayed, &whole.entries, "a replay matches the page");
-    let mut paged = Got::new();
-    take(&mut paged, whole);
-    prop_assert_eq!(shown(&follower.got), shown(&paged), "live events match the page");
+    prop_assert_eq!(&replayed, &full_page.entries, "a replay matches the page");
+    let mut paged = Received::new();
+    merge_page(&mut paged, full_page);
+    prop_assert_eq!(shown(&follower.received), shown(&paged), "live events match the page");
 
     let Ok(view) = room_view(rows, person, id);
     let Ok(listed) = members(rows, person, id, None, 1_000);
@@ -99,14 +99,14 @@ fn check(rows: &MemRows, person: PersonId, id: RoomId, follower: &Follower) -> R
         prop_assert_eq!((view.as_ref().map(|view| view.head), counts[0].head), (Ok(head), head));
     }
     if member.removed {
-        let told = view.map_or((head, 0), |view| (view.head, view.members));
-        prop_assert_eq!(told, (head, 0), "a removed member sees no later activity");
+        let visible = view.map_or((head, 0), |view| (view.head, view.members));
+        prop_assert_eq!(visible, (head, 0), "a removed member sees no later activity");
     }
     Ok(())
 }
 
 proptest! {
-    #![proptest_config(a_quarter())]
+    #![proptest_config(quarter_of_cases())]
 
     // Promise members-only.
     #[test]
@@ -118,9 +118,9 @@ proptest! {
             let batch = Batch { commands: batch.to_vec() };
             let Ok(applied) = shard.apply(&rows, &[&batch]);
             rows.commit(&applied.changes);
-            for event in applied.news.events(&[batch]) {
+            for event in applied.updates.events(&[batch]) {
                 for person in (0..PEOPLE).map(someone) {
-                    followers.entry((person, event.room)).or_default().hear(person, &event.entry);
+                    followers.entry((person, event.room)).or_default().receive(person, &event.entry);
                 }
             }
             for ((person, room), follower) in &mut followers {

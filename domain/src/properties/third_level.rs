@@ -5,9 +5,9 @@
 use super::golden::{golden, rows_of};
 use crate::base::ids::{ClusterId, GroupId, PersonId, RequestId, ShardId};
 use crate::base::refusal::Refusal;
-use crate::crypto::sealed::Salt;
-use crate::meta::accounts::audit::{AuditAction, BelievedTime, LeastTime, RetentionTarget};
-use crate::meta::accounts::{AccountAction, Attribute, Attributes, Deed};
+use crate::crypto::envelope::Salt;
+use crate::meta::accounts::audit::{AuditAction, MinRetention, RetentionTarget, TrustedTime};
+use crate::meta::accounts::{AccountAction, ApprovalAction, Attribute, Attributes};
 use crate::meta::{Meta, MetaAction, MetaBatch, MetaCommand, MetaOutcome, NodeInfo, Order, Shift};
 use crate::model::content::Content;
 use crate::model::room::{Notify, Visibility};
@@ -49,16 +49,16 @@ fn read_mark_and_expiry_formats_match_golden_files() {
 #[test]
 fn trusted_time_and_minimum_retention_formats_match_golden_files() {
     let node = |id: u64| NodeInfo { id, name: format!("node{id}"), site: "boston".into(), address: format!("h{id}:1") };
-    let (least, group) = (LeastTime { seconds: 100, strict: false }, GroupId::from_bytes([6; 16]));
-    let (believed_us, revision) = (1_700_000_000_000_000, 1);
-    let asked = AuditAction::AskErasure {
+    let (min_retention, group) = (MinRetention { seconds: 100, strict: false }, GroupId::from_bytes([6; 16]));
+    let (trusted_us, revision) = (1_700_000_000_000_000, 1);
+    let erasure_request = AuditAction::AskErasure {
         case: String::new(),
         ground: "GDPR 17".into(),
         room: ROOM,
         person: None,
         what: "3,4".into(),
     };
-    let made = |person| AccountAction::MakeAccount {
+    let make_account = |person| AccountAction::MakeAccount {
         person,
         issuer: "https://id".into(),
         subject: "ann".into(),
@@ -66,18 +66,18 @@ fn trusted_time_and_minimum_retention_formats_match_golden_files() {
     };
     let accounts = [
         // Ann's account already exists and keeps her id, which the entry records.
-        made(BOB),
+        make_account(BOB),
         AccountAction::MakeGroup { group, attributes: Attributes::default().with(Attribute::Name, "Traders") },
         AccountAction::ChangeMembers { group, add: vec![ANN], remove: vec![] },
-        AccountAction::Audit(AuditAction::SetLeast { of: RetentionTarget::Group(group), least: Some(least) }),
-        AccountAction::Audit(AuditAction::SetLeast { of: RetentionTarget::Room(ROOM), least: Some(least) }),
+        AccountAction::Audit(AuditAction::SetLeast { of: RetentionTarget::Group(group), least: Some(min_retention) }),
+        AccountAction::Audit(AuditAction::SetLeast { of: RetentionTarget::Room(ROOM), least: Some(min_retention) }),
         AccountAction::ChangeMembers { group, add: vec![], remove: vec![ANN] },
         AccountAction::Audit(AuditAction::SetLeast { of: RetentionTarget::Room(ROOM), least: None }),
-        AccountAction::Audit(asked),
-        AccountAction::AskAct(Deed::BelieveTime { time_us: believed_us }),
+        AccountAction::Audit(erasure_request),
+        AccountAction::RequestApproval(ApprovalAction::TrustClocks { time_us: trusted_us }),
     ];
     let cluster = [
-        MetaAction::Found {
+        MetaAction::Bootstrap {
             cluster: ClusterId::from_bytes([8; 16]),
             nodes: vec![node(1)],
             meta: vec![1],
@@ -87,7 +87,7 @@ fn trusted_time_and_minimum_retention_formats_match_golden_files() {
         MetaAction::EnrollPerson { person: ANN, issuer: "https://id".into(), subject: "ann".into() },
         MetaAction::RegisterNode(node(2)),
         MetaAction::DecommissionNode(2),
-        MetaAction::NoteTime(BelievedTime { revision, believed_us, said_us: believed_us + 9, said_for_us: 7 }),
+        MetaAction::RecordTime(TrustedTime { revision, trusted_us, clock_us: trusted_us + 9, clock_agreed_for_us: 7 }),
     ];
     let mut rows = MemRows::default();
     let Ok(mut meta) = Meta::load(&rows);
@@ -97,7 +97,7 @@ fn trusted_time_and_minimum_retention_formats_match_golden_files() {
         let command = MetaCommand {
             request: RequestId::from_bytes([n; 16]),
             actor: PersonId::SYSTEM,
-            stamp_us: believed_us + i64::from(n),
+            stamp_us: trusted_us + i64::from(n),
             level: 3,
             rule: 18,
             salt: Salt([n; 32]),
@@ -124,7 +124,7 @@ fn placement_orders_match_golden_file() {
     let (shard, cluster) = (ShardId::from_bytes([1; 16]), ClusterId::from_bytes([8; 16]));
     let (nodes, voters) = ([1, 2, 3, 4].map(node).to_vec(), vec![1, 2, 3]);
     let order = |order| MetaAction::OrderPlacement { shard, order };
-    let found = MetaAction::Found {
+    let bootstrap = MetaAction::Bootstrap {
         cluster,
         nodes,
         meta: voters.clone(),
@@ -132,7 +132,7 @@ fn placement_orders_match_golden_file() {
         for_load_tests: false,
     };
     let actions = [
-        (found, 2),
+        (bootstrap, 2),
         (MetaAction::RaiseLevel(3), 3),
         (order(Order::Lead(Shift { from: 1, to: 2 })), 3),
         (MetaAction::SetPlacement { shard, voters: vec![4, 2, 3], epoch: 2 }, 3),
@@ -173,7 +173,7 @@ fn placement_orders_match_golden_file() {
 #[test]
 fn load_test_flag_is_fixed_at_bootstrap() {
     let node = |id: u64| NodeInfo { id, name: format!("node{id}"), site: "boston".into(), address: format!("h{id}:1") };
-    let found = |for_load_tests| MetaAction::Found {
+    let bootstrap = |for_load_tests| MetaAction::Bootstrap {
         cluster: ClusterId::from_bytes([8; 16]),
         nodes: vec![node(1)],
         meta: vec![1],
@@ -199,7 +199,7 @@ fn load_test_flag_is_fixed_at_bootstrap() {
         MetaAction::Restore { cluster: ClusterId::from_bytes([9; 16]), node: node(2), statement: "why".into() };
     let (mut rows, mut lines) = (MemRows::default(), Vec::new());
     for (n, action, refusal) in
-        [(1, found(true), None), (2, found(false), Some(Refusal::AlreadyFounded)), (3, restore, None)]
+        [(1, bootstrap(true), None), (2, bootstrap(false), Some(Refusal::AlreadyFounded)), (3, restore, None)]
     {
         let name = format!("{:?}", action.kind());
         let (refused, for_load_tests, batch) = run(&mut rows, n, 3, action);
@@ -212,8 +212,8 @@ fn load_test_flag_is_fixed_at_bootstrap() {
     let mut rows = MemRows::default();
     let steps =
         [(1, 2, true, Some(Refusal::LevelTooLow)), (2, 3, false, None), (3, 3, true, Some(Refusal::AlreadyFounded))];
-    for (n, level, asked, refusal) in steps {
-        let (refused, for_load_tests, _) = run(&mut rows, n, level, found(asked));
+    for (n, level, requested, refusal) in steps {
+        let (refused, for_load_tests, _) = run(&mut rows, n, level, bootstrap(requested));
         assert_eq!((refused, for_load_tests), (refusal, false), "step {n}");
     }
 }

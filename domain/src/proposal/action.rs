@@ -11,7 +11,7 @@ use self::numbers::{
 pub use self::numbers::{FORGET_MARKS, MARK_READ, SET_NOTIFY};
 use self::takes::{
     DUE, EDITED, ERASED, EXPIRED, LOSS, MAYBE_REASON, MESSAGE, NAME, NAME_AND_BRANCH, NAME_AND_ORIGIN, NAME_AND_TOPIC,
-    NAME_OR_TOPIC, NEW_NAME, NOTHING, PROFILE_CHANGE, REACTION, REASON, SCHEDULED, TOPIC, UNSAID, VERDICT,
+    NAME_OR_TOPIC, NEW_NAME, NOTHING, PROFILE_CHANGE, REACTION, REASON, SCHEDULED, TOPIC, UNPOSTED, VERDICT,
 };
 use crate::base::ids::{PersonId, RoomId, ShardId, TokenHash};
 use crate::base::kind::Kind;
@@ -394,7 +394,7 @@ actions! {
     EraseUnsaid {
         /// See [`Action::Erase`].
         holds: u64,
-    } makes UnsaidErased, takes UNSAID, since 2;
+    } makes UnsaidErased, takes UNPOSTED, since 2;
 
     /// Records a virus scanner's verdict on a message's file. The worker is the actor.
     JudgeFile(room) {

@@ -30,10 +30,10 @@ impl Batch {
         let mut out = Vec::with_capacity(len + 16);
         out.put_level(FIRST_VERSION, self.level());
         out.put_varint(self.commands.len() as u64);
-        let mut before = None;
+        let mut previous = None;
         for command in &self.commands {
-            command.encode(before, &mut out);
-            before = Some(command);
+            command.encode(previous, &mut out);
+            previous = Some(command);
         }
         out.into()
     }
@@ -76,7 +76,7 @@ mod tests {
         };
         let lens = |commands: &[Command]| Batch { commands: commands.to_vec() }.encode().len();
         let first = send(1, ANN, ROOM, 5);
-        let alone = lens(std::slice::from_ref(&first)) - 2;
+        let single_len = lens(std::slice::from_ref(&first)) - 2;
         // Stamp, level and rule are 10 bytes here.
         for (second, shared) in [
             (send(2, ANN, ROOM, 5), 42),
@@ -86,7 +86,7 @@ mod tests {
             (send(2, BOB, other, 6), 0),
         ] {
             let commands = vec![first.clone(), second];
-            assert_eq!(lens(&commands), 2 + 2 * alone - shared);
+            assert_eq!(lens(&commands), 2 + 2 * single_len - shared);
             let batch = Batch { commands };
             assert_eq!(Batch::decode(&batch.encode()), Ok(batch));
         }

@@ -5,8 +5,8 @@ use bytes::Bytes;
 
 use crate::base::ids::{PersonId, RequestId};
 use crate::base::wire::{CodecError, Reader, Write};
-use crate::crypto::sealed::Sealed;
-use crate::limits::{MAX_FOUND_RULES_BYTES, MAX_REASON_BYTES, MAX_SEALED_BYTES};
+use crate::crypto::envelope::Envelope;
+use crate::limits::{MAX_ENVELOPE_BYTES, MAX_FOUND_RULES_BYTES, MAX_REASON_BYTES};
 use crate::proposal::action::Action;
 
 const VERSION: u8 = 1;
@@ -46,9 +46,9 @@ impl Review {
                 out.put_u8(1);
                 out.put_blob(rules.as_bytes());
             }
-            Self::Drawn(share) => {
+            Self::Drawn(rule) => {
                 out.put_u8(2);
-                out.put_blob(share.as_bytes());
+                out.put_blob(rule.as_bytes());
             }
             Self::Release { item, by, note } => {
                 out.put_u8(3);
@@ -114,7 +114,7 @@ pub struct Decided {
 /// An item of the review queue, stored as a row of [`crate::Table::Review`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ReviewItem {
-    pub why: ReviewReason,
+    pub reason: ReviewReason,
     /// The action that the author requested.
     pub action: Action,
     /// The author of the text.
@@ -134,13 +134,13 @@ pub struct ReviewItem {
 impl ReviewItem {
     /// Encodes the row. The held content is wrapped in its own envelope.
     pub fn encode(&self) -> Vec<u8> {
-        let mut out = vec![VERSION, self.why as u8];
+        let mut out = vec![VERSION, self.reason as u8];
         out.put_blob(&self.action.encode());
         out.put_array(self.writer.as_bytes());
         out.put_i64(self.written_us);
         out.put_varint(self.seq);
         out.put_blob(self.rules.as_bytes());
-        Sealed::clear(self.held.clone()).encode(&mut out);
+        Envelope::clear(self.held.clone()).encode(&mut out);
         match &self.decided {
             None => out.put_u8(0),
             Some(Decided { decision, by, request, time_us, note }) => {
@@ -161,7 +161,7 @@ impl ReviewItem {
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let r = &mut Reader::new(bytes, "review queue row");
         r.version(VERSION)?;
-        let why = match r.u8()? {
+        let reason = match r.u8()? {
             1 => ReviewReason::Held,
             2 => ReviewReason::Found,
             3 => ReviewReason::Drawn,
@@ -169,7 +169,8 @@ impl ReviewItem {
         };
         let action = Action::decode(&r.blob(MAX_ACTION_BYTES)?)?;
         let (writer, written_us, seq) = (r.array().map(PersonId::from_bytes)?, r.i64()?, r.varint()?);
-        let (rules, held) = (r.text(MAX_FOUND_RULES_BYTES)?.to_owned(), Sealed::decode_bounded(r, MAX_SEALED_BYTES)?);
+        let (rules, held) =
+            (r.text(MAX_FOUND_RULES_BYTES)?.to_owned(), Envelope::decode_bounded(r, MAX_ENVELOPE_BYTES)?);
         let decision = match r.u8()? {
             0 => None,
             1 => Some(Decision::Released),
@@ -192,6 +193,6 @@ impl ReviewItem {
         if held.scheme != 0 {
             return Err(r.malformed());
         }
-        Ok(Self { why, action, writer, written_us, seq, rules, held: held.bytes, decided })
+        Ok(Self { reason, action, writer, written_us, seq, rules, held: held.bytes, decided })
     }
 }

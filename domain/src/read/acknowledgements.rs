@@ -1,24 +1,24 @@
 //! Reads requests for read confirmations, and the users who have confirmed.
 
-use super::audit::{show_present, views};
+use super::audit::{covers_present, views};
 use super::{Scan, current, newest_first};
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::refusal::Refusal;
 use crate::limits::MAX_PAGE;
 use crate::lookup::listing::Listing;
-use crate::meta::accounts::audit::{Reach, in_scope};
+use crate::meta::accounts::audit::{ResolvedExtent, in_scope};
 use crate::model::entry::Entry;
 use crate::model::member::Member;
 use crate::model::room::{Role, Room};
 use crate::model::row::Row;
-use crate::model::sight::Sight;
+use crate::model::visible_ranges::VisibleRanges;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
 pub use crate::model::acknowledgement::{AckRequest, Acknowledgement};
 
 /// How many of a room's newest requests are searched for those that a user has not confirmed.
-const LOOKED_AT: usize = 100;
+const MAX_SCANNED_REQUESTS: usize = 100;
 
 /// A confirmation request as a member sees it.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -39,7 +39,7 @@ pub struct Recipient {
     pub person: PersonId,
     /// When confirmation was first requested, microseconds UTC.
     pub asked_us: i64,
-    pub answer: Option<Acknowledgement>,
+    pub confirmation: Option<Acknowledgement>,
     /// The seq and time of the entry that ended the membership of a user who had not confirmed.
     pub left: Option<(u64, i64)>,
     /// Whether the user was deactivated without having confirmed. The caller sets this from `meta`.
@@ -47,7 +47,7 @@ pub struct Recipient {
 }
 
 /// A page of the users who were asked to confirm a message.
-pub type Answers = Scan<Recipient, PersonId>;
+pub type RecipientPage = Scan<Recipient, PersonId>;
 
 /// Returns a room's confirmation requests for messages below the seq `before`, newest first.
 pub fn requests<R: Rows>(
@@ -57,16 +57,22 @@ pub fn requests<R: Rows>(
     before: Option<u64>,
     limit: usize,
 ) -> Result<Result<Scan<RequestView, u64>, Refusal>, R::Error> {
-    let (state, member) = match super::inside(rows, room, person)? {
+    let (state, member) = match super::require_member(rows, room, person)? {
         Ok(found) => found,
         Err(refusal) => return Ok(Err(refusal)),
     };
-    let (sight, limit) = (Sight::from(&member), limit.clamp(1, MAX_PAGE));
+    let (sight, limit) = (VisibleRanges::from(&member), limit.clamp(1, MAX_PAGE));
     let found = newest(rows, room, &sight, before.unwrap_or(u64::MAX), limit)?;
     let mut page = Scan { items: Vec::new(), next: found.get(limit - 1).map(|(seq, _)| *seq) };
     for (seq, request) in found {
         let Some(entry) = current::readable(rows, room, &sight, seq)? else { continue };
-        page.items.push(RequestView { room, head: state.head, entry, request, own: answer(rows, room, seq, person)? });
+        page.items.push(RequestView {
+            room,
+            head: state.head,
+            entry,
+            request,
+            own: confirmation(rows, room, seq, person)?,
+        });
     }
     Ok(Ok(page))
 }
@@ -80,14 +86,14 @@ pub fn unacknowledged<R: Rows>(
 ) -> Result<Listing<RequestView>, R::Error> {
     let of_room = |room| {
         let mut open = Vec::new();
-        let inside = super::inside(rows, room, person)?.ok().filter(|(state, _)| takes_answers(state));
+        let inside = super::require_member(rows, room, person)?.ok().filter(|(state, _)| accepts_confirmations(state));
         let Some((state, member)) = inside else { return Ok(open) };
-        let sight = Sight::from(&member);
-        for (seq, request) in newest(rows, room, &sight, u64::MAX, LOOKED_AT)? {
-            if answer(rows, room, seq, person)?.is_none()
+        let sight = VisibleRanges::from(&member);
+        for (seq, request) in newest(rows, room, &sight, u64::MAX, MAX_SCANNED_REQUESTS)? {
+            if confirmation(rows, room, seq, person)?.is_none()
                 && let Some(entry) = current::readable(rows, room, &sight, seq)?.filter(|entry| entry.actor != person)
             {
-                open.push((request.asked_us, RequestView { room, head: state.head, entry, request, own: None }));
+                open.push((request.requested_us, RequestView { room, head: state.head, entry, request, own: None }));
             }
         }
         Ok(open)
@@ -105,60 +111,60 @@ pub fn unacknowledged<R: Rows>(
 }
 
 /// Lists the users who have and have not confirmed a message. Only its author and the room's owners may do so.
-pub fn answers<R: Rows>(
+pub fn recipients<R: Rows>(
     rows: &R,
     person: PersonId,
     (room, seq): (RoomId, u64),
     after: Option<PersonId>,
     limit: usize,
-) -> Result<Result<Answers, Refusal>, R::Error> {
-    let (_, member) = match super::inside(rows, room, person)? {
+) -> Result<Result<RecipientPage, Refusal>, R::Error> {
+    let (_, member) = match super::require_member(rows, room, person)? {
         Ok(found) => found,
         Err(refusal) => return Ok(Err(refusal)),
     };
-    Ok(match current::readable(rows, room, &Sight::from(&member), seq)? {
+    Ok(match current::readable(rows, room, &VisibleRanges::from(&member), seq)? {
         None => Err(Refusal::TargetUnknown),
         Some(entry) if entry.actor != person && member.role != Role::Owner => Err(Refusal::NotAllowed),
         Some(_) if request(rows, room, seq)?.is_none() => Err(Refusal::NotAsked),
-        Some(entry) => Ok(asked(rows, (room, seq), entry.actor, after, limit)?),
+        Some(entry) => Ok(scan_recipients(rows, (room, seq), entry.actor, after, limit)?),
     })
 }
 
 /// The recipients that an auditor may see, and the deadline if the entry that set it is in scope.
-pub type AuditedAnswers = (Answers, Option<i64>);
+pub type AuditedRecipients = (RecipientPage, Option<i64>);
 
 /// Returns the confirmations whose entries are in scope. A missing confirmation is shown only if the scopes cover the
 /// room up to the present, or up to the end of that user's membership.
 pub fn audited<R: Rows>(
     rows: &R,
-    reaches: &[Reach],
+    extents: &[ResolvedExtent],
     (room, seq): (RoomId, u64),
     after: Option<PersonId>,
     limit: usize,
-) -> Result<Result<AuditedAnswers, Refusal>, R::Error> {
-    let views = views(rows, room, reaches)?;
+) -> Result<Result<AuditedRecipients, Refusal>, R::Error> {
+    let views = views(rows, room, extents)?;
     let shown = |seq| Ok(super::event(rows, room, seq)?.filter(|row| in_scope(&views, seq, row)));
     let Some(message) = shown(seq)? else {
         return Ok(Err(if views.is_empty() { Refusal::OutOfScope } else { Refusal::TargetUnknown }));
     };
-    let in_time = |request: &AckRequest| views.iter().any(|(_, reach)| reach.has_time(request.asked_us));
+    let in_time = |request: &AckRequest| views.iter().any(|(_, extent)| extent.has_time(request.requested_us));
     let Some(request) = request(rows, room, seq)?.filter(in_time) else { return Ok(Err(Refusal::NotAsked)) };
-    let (all, mut items) = (asked(rows, (room, seq), message.actor, after, limit)?, Vec::new());
+    let (all, mut items) = (scan_recipients(rows, (room, seq), message.actor, after, limit)?, Vec::new());
     let covers_until = |(last, time_us): (u64, i64)| {
-        views.iter().any(|(sights, reach)| {
-            reach.has_time(request.asked_us)
-                && reach.has_time(time_us)
+        views.iter().any(|(sights, extent)| {
+            extent.has_time(request.requested_us)
+                && extent.has_time(time_us)
                 && sights.iter().any(|sight| sight.covers_all(seq, last))
         })
     };
     for recipient in all.items {
-        let is_shown = match recipient.answer {
-            Some(answer) => shown(answer.seq)?.is_some(),
-            None => show_present(&views, seq) || recipient.left.is_some_and(covers_until),
+        let is_shown = match recipient.confirmation {
+            Some(confirmation) => shown(confirmation.seq)?.is_some(),
+            None => covers_present(&views, seq) || recipient.left.is_some_and(covers_until),
         };
         items.extend(is_shown.then_some(recipient));
     }
-    Ok(Ok((Scan { items, next: all.next }, shown(request.asked_seq)?.map(|_| request.due_us))))
+    Ok(Ok((Scan { items, next: all.next }, shown(request.requested_seq)?.map(|_| request.due_us))))
 }
 
 /// Returns the current members who have not confirmed a message, or none if it can no longer be confirmed.
@@ -167,45 +173,45 @@ pub fn to_remind<R: Rows>(
     (room, seq): (RoomId, u64),
     after: Option<PersonId>,
     limit: usize,
-) -> Result<Answers, R::Error> {
-    let is_open = super::room(rows, room)?.as_ref().is_some_and(takes_answers);
+) -> Result<RecipientPage, R::Error> {
+    let is_open = super::room(rows, room)?.as_ref().is_some_and(accepts_confirmations);
     let message = super::event(rows, room, seq)?.filter(|row| is_open && !row.state.is_hidden());
     let Some(message) = message else { return Ok(Scan::default()) };
-    let mut page = asked(rows, (room, seq), message.actor, after, limit)?;
-    page.items.retain(|recipient| recipient.answer.is_none() && recipient.left.is_none());
+    let mut page = scan_recipients(rows, (room, seq), message.actor, after, limit)?;
+    page.items.retain(|recipient| recipient.confirmation.is_none() && recipient.left.is_none());
     Ok(page)
 }
 
 /// Scans the next `limit` current or former members. Returns those who have confirmed the message, and those who can
 /// see it and have been members at any time since the request.
-fn asked<R: Rows>(
+fn scan_recipients<R: Rows>(
     rows: &R,
     (room, seq): (RoomId, u64),
     author: PersonId,
     after: Option<PersonId>,
     limit: usize,
-) -> Result<Answers, R::Error> {
-    let Some(AckRequest { asked_us, .. }) = request(rows, room, seq)? else { return Ok(Scan::default()) };
+) -> Result<RecipientPage, R::Error> {
+    let Some(AckRequest { requested_us: asked_us, .. }) = request(rows, room, seq)? else { return Ok(Scan::default()) };
     let after = after.as_ref().map(PersonId::as_bytes);
     let ever = super::ids_after(rows, Table::Member, room.as_bytes(), after, limit.clamp(1, MAX_PAGE))?;
     let next = ever.items.last().filter(|_| ever.more).copied().map(PersonId::from_bytes);
     let mut items = Vec::new();
     for person in ever.items.into_iter().map(PersonId::from_bytes).filter(|person| *person != author) {
-        let answer = answer(rows, room, seq, person)?;
+        let confirmation = confirmation(rows, room, seq, person)?;
         let mut left = None;
-        if answer.is_none() {
+        if confirmation.is_none() {
             let Some(member) = super::member(rows, room, person)?.filter(|member| member.sees(seq)) else { continue };
             if let Some(last) = member.intervals.last().and_then(|interval| interval.to) {
                 let Some(end) = super::event(rows, room, last)?.filter(|end| end.time_us > asked_us) else { continue };
                 left = Some((last, end.time_us));
             }
         }
-        items.push(Recipient { person, asked_us, answer, left, deactivated: false });
+        items.push(Recipient { person, asked_us, confirmation, left, deactivated: false });
     }
     Ok(Scan { items, next })
 }
 
-fn takes_answers(room: &Room) -> bool {
+fn accepts_confirmations(room: &Room) -> bool {
     !room.closed && !room.settings.archived
 }
 
@@ -213,7 +219,7 @@ fn takes_answers(room: &Room) -> bool {
 fn newest<R: Rows>(
     rows: &R,
     room: RoomId,
-    sight: &Sight,
+    sight: &VisibleRanges,
     before: u64,
     limit: usize,
 ) -> Result<Vec<(u64, AckRequest)>, R::Error> {
@@ -234,21 +240,26 @@ fn request<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Option<AckReques
 }
 
 /// Returns the seq of the newest message that the user has not confirmed, and whose request is in `first..=last`.
-pub(super) fn asked_by<R: Rows>(
+pub(super) fn unconfirmed_in_range<R: Rows>(
     rows: &R,
     room: RoomId,
     (person, member): (PersonId, &Member),
     (first, last): (u64, u64),
 ) -> Result<Option<u64>, R::Error> {
-    for (seq, request) in newest(rows, room, &Sight::from(member), u64::MAX, LOOKED_AT)? {
-        if (first..=last).contains(&request.asked_seq) && answer(rows, room, seq, person)?.is_none() {
+    for (seq, request) in newest(rows, room, &VisibleRanges::from(member), u64::MAX, MAX_SCANNED_REQUESTS)? {
+        if (first..=last).contains(&request.requested_seq) && confirmation(rows, room, seq, person)?.is_none() {
             return Ok(Some(seq));
         }
     }
     Ok(None)
 }
 
-fn answer<R: Rows>(rows: &R, room: RoomId, seq: u64, person: PersonId) -> Result<Option<Acknowledgement>, R::Error> {
+fn confirmation<R: Rows>(
+    rows: &R,
+    room: RoomId,
+    seq: u64,
+    person: PersonId,
+) -> Result<Option<Acknowledgement>, R::Error> {
     let row = rows.get(Table::Acknowledgement, &keys::acknowledgement(room, seq, person))?;
     Ok(Acknowledgement::stored(Table::Acknowledgement, row).filter(Acknowledgement::is_given))
 }

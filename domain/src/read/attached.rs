@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use crate::base::ids::{FileId, PersonId, RoomId};
 use crate::base::kind::Kind;
-use crate::crypto::sealed::Body;
+use crate::crypto::envelope::Body;
 use crate::dedup::DedupRow;
 use crate::dedup::request_block::items;
 use crate::lookup::events;
@@ -16,7 +16,7 @@ use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
 /// The number of a user's requests after which a scan stops, at the end of the current block.
-const VISITED: usize = 2_000;
+const MAX_SCANNED_REQUESTS: usize = 2_000;
 
 /// A message with files.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -42,16 +42,16 @@ pub fn attached<R: Rows>(
     // Each message has a deduplication row under its sender's id, which is kept as long as the room.
     rows.scan(Table::Dedup, &from, &keys::end_of(person.as_bytes()), false, &mut |key, value| {
         let Ok(room) = RoomId::from_slice(&key[16..32]) else { return true };
-        for (_, answer) in expect_intact(items(value), Table::Dedup) {
+        for (_, encoded) in expect_intact(items(value), Table::Dedup) {
             visited += 1;
-            let row = expect_intact(DedupRow::decode(&Bytes::copy_from_slice(answer)), Table::Dedup);
+            let row = expect_intact(DedupRow::decode(&Bytes::copy_from_slice(encoded)), Table::Dedup);
             if let Outcome::Committed { seq, .. } = row.outcome
                 && Kind::from_number(row.action).is_some_and(Kind::is_message)
             {
                 sent.push((room, seq));
             }
         }
-        next = (visited >= VISITED).then(|| Bytes::copy_from_slice(key));
+        next = (visited >= MAX_SCANNED_REQUESTS).then(|| Bytes::copy_from_slice(key));
         next.is_none()
     })?;
     let mut found = Vec::new();
@@ -96,8 +96,8 @@ mod tests {
             let say = command(1_000 + n, ANN, Action::SendMessage { room: ROOM }, &Content::text("x"));
             world.apply(vec![Command { level: 2, ..say }]);
         }
-        let mut sent = |drawn, id| {
-            let send = command(drawn, ANN, Action::SendMessage { room: ROOM }, &with_file(id));
+        let mut sent = |request_number, id| {
+            let send = command(request_number, ANN, Action::SendMessage { room: ROOM }, &with_file(id));
             let Outcome::Committed { seq, .. } = world.apply(vec![Command { level: 2, ..send }])[0] else { panic!() };
             seq
         };
@@ -107,7 +107,7 @@ mod tests {
         let erase = Action::Erase { room: ROOM, holds: 0, changed: u64::MAX };
         assert!(world.run_at(2, PersonId::SYSTEM, erase, &gone).is_ok());
 
-        let look = |person, wanted: &[u8]| {
+        let search = |person, wanted: &[u8]| {
             let wanted = wanted.iter().copied().map(id).collect();
             let (mut found, mut after, mut pages) = (Vec::new(), None::<Bytes>, 0);
             loop {
@@ -120,8 +120,8 @@ mod tests {
             }
         };
         let all = [7, 8, 9, 10];
-        assert_eq!(look(ANN, &all), (vec![(third, vec![id(9)]), (first, vec![id(7)])], true));
-        assert_eq!(look(ANN, &[10]).0, []);
-        assert_eq!(look(BOB, &all), (vec![], false), "they belong to another user");
+        assert_eq!(search(ANN, &all), (vec![(third, vec![id(9)]), (first, vec![id(7)])], true));
+        assert_eq!(search(ANN, &[10]).0, []);
+        assert_eq!(search(BOB, &all), (vec![], false), "they belong to another user");
     }
 }

@@ -7,7 +7,7 @@ use crate::base::refusal::Refusal;
 use crate::dedup::requests;
 use crate::limits::MAX_NAME_BYTES;
 use crate::lookup::listing::{Listing, ids_after};
-use crate::meta::accounts::audit::Reach;
+use crate::meta::accounts::audit::ResolvedExtent;
 use crate::model::content::Content;
 use crate::model::room::{Origin, Role, Visibility};
 use crate::proposal::command::Action;
@@ -21,14 +21,14 @@ pub struct OriginView {
     /// The origin's newest seq.
     pub head: u64,
     /// The reason why the room cannot have a branch, if any.
-    pub bars: Option<Refusal>,
+    pub refusal: Option<Refusal>,
     /// The current members among the requested users.
-    pub seats: Vec<Seat>,
+    pub members: Vec<OriginMember>,
 }
 
 /// A member of an origin.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Seat {
+pub struct OriginMember {
     pub person: PersonId,
     pub role: Role,
     /// The seq from which the member sees all entries.
@@ -38,13 +38,13 @@ pub struct Seat {
 /// Returns the state of an origin room, and which of `people` are its members. Does not check access.
 pub fn origin_view<R: Rows>(rows: &R, id: RoomId, people: &[PersonId]) -> Result<OriginView, R::Error> {
     let Some(room) = super::room(rows, id)? else { return Ok(OriginView::default()) };
-    let mut seats = Vec::new();
+    let mut members = Vec::new();
     for person in people {
         let Some(member) = super::member(rows, id, *person)? else { continue };
         let open = member.intervals.last().filter(|interval| interval.to.is_none());
-        seats.extend(open.map(|interval| Seat { person: *person, role: member.role, from: interval.from }));
+        members.extend(open.map(|interval| OriginMember { person: *person, role: member.role, from: interval.from }));
     }
-    let bars = match room {
+    let refusal = match room {
         // Exports and scopes can exclude DMs, and would not recognise a branch of a DM as one.
         _ if matches!(room.visibility, Visibility::Direct | Visibility::Group) => Some(Refusal::DirectRoom),
         _ if room.origin.is_some() => Some(Refusal::BranchRoom),
@@ -54,13 +54,13 @@ pub fn origin_view<R: Rows>(rows: &R, id: RoomId, people: &[PersonId]) -> Result
         _ if room.settings.posting_restricted => Some(Refusal::OnlyOwnersPost),
         _ => None,
     };
-    Ok(OriginView { name: name(rows, id)?, head: room.head, bars, seats })
+    Ok(OriginView { name: name(rows, id)?, head: room.head, refusal, members })
 }
 
 impl OriginView {
     /// Returns whether the origin is closed or was lost in a restore. Either ends the conversation in its branches.
     pub fn has_ended(&self) -> bool {
-        self.head == 0 || self.bars == Some(Refusal::ClosedForGood)
+        self.head == 0 || self.refusal == Some(Refusal::ClosedForGood)
     }
 
     /// Returns the command with which a user creates or joins `branch`, the branch of `origin` in `office`. `existing`
@@ -68,16 +68,16 @@ impl OriginView {
     ///
     /// # Errors
     /// Fails if the room cannot have a branch, or if the user is not a member of it. A non-member learns nothing else.
-    pub fn entrance(
+    pub fn join_command(
         &self,
         person: PersonId,
         (origin, office): (RoomId, &str),
-        (branch, begun): (RoomId, Option<Origin>),
+        (branch, existing): (RoomId, Option<Origin>),
     ) -> Result<(Action, Content), Refusal> {
-        let Seat { role, from, .. } =
-            *self.seats.iter().find(|seat| seat.person == person).ok_or(Refusal::NotMember)?;
-        self.bars.map_or(Ok(()), Err)?;
-        if let Some(Origin { since, .. }) = begun {
+        let OriginMember { role, from, .. } =
+            *self.members.iter().find(|origin_member| origin_member.person == person).ok_or(Refusal::NotMember)?;
+        self.refusal.map_or(Ok(()), Err)?;
+        if let Some(Origin { since, .. }) = existing {
             return Ok((Action::JoinBranch { room: branch, role, from_start: from <= since }, Content::default()));
         }
         let name = Some(branch_name(&self.name, office));
@@ -89,12 +89,16 @@ impl OriginView {
     /// for the same users.
     pub fn differences(&self, branch: RoomId, members: &[MemberView]) -> Vec<Action> {
         let differs = |&MemberView { person, role, .. }: &MemberView| match self
-            .seats
+            .members
             .iter()
-            .find(|seat| seat.person == person)
+            .find(|origin_member| origin_member.person == person)
         {
             None => Some(Action::Remove { room: branch, person }),
-            Some(seat) => (seat.role != role).then_some(Action::SetRole { room: branch, person, role: seat.role }),
+            Some(origin_member) => (origin_member.role != role).then_some(Action::SetRole {
+                room: branch,
+                person,
+                role: origin_member.role,
+            }),
         };
         // If the origin was lost in a restore, its members keep their access to the branch.
         members.iter().filter(|_| self.head > 0).filter_map(differs).collect()
@@ -103,9 +107,9 @@ impl OriginView {
 
 /// Returns a name such as "general (bangalore)", truncated to `MAX_NAME_BYTES`.
 fn branch_name(origin: &str, office: &str) -> String {
-    let office: String = office.chars().filter(|letter| !letter.is_control()).collect();
-    let office = cut(&office, MAX_NAME_BYTES / 2);
-    format!("{} ({office})", cut(origin, MAX_NAME_BYTES - office.len() - " ()".len()))
+    let office: String = office.chars().filter(|c| !c.is_control()).collect();
+    let office = truncate(&office, MAX_NAME_BYTES / 2);
+    format!("{} ({office})", truncate(origin, MAX_NAME_BYTES - office.len() - " ()".len()))
 }
 
 /// Splits a branch's name into the copy of its origin's name and its office.
@@ -113,8 +117,8 @@ pub fn name_parts(name: &str) -> Option<(&str, &str)> {
     name.strip_suffix(')')?.rsplit_once(" (")
 }
 
-fn cut(text: &str, most: usize) -> &str {
-    let end = (0..=most.min(text.len())).rfind(|at| text.is_char_boundary(*at));
+fn truncate(text: &str, max_bytes: usize) -> &str {
+    let end = (0..=max_bytes.min(text.len())).rfind(|at| text.is_char_boundary(*at));
     &text[..end.unwrap_or(0)]
 }
 
@@ -135,8 +139,8 @@ pub fn governed_as<R: Rows>(rows: &R, room: RoomId) -> Result<RoomId, R::Error> 
 }
 
 /// Like [`governed_as`], but skips the read if all extents already cover the room.
-pub(super) fn origin_for<R: Rows>(rows: &R, room: RoomId, reaches: &[Reach]) -> Result<RoomId, R::Error> {
-    if reaches.iter().all(|reach| reach.has_room(room)) { Ok(room) } else { governed_as(rows, room) }
+pub(super) fn origin_for<R: Rows>(rows: &R, room: RoomId, extents: &[ResolvedExtent]) -> Result<RoomId, R::Error> {
+    if extents.iter().all(|extent| extent.has_room(room)) { Ok(room) } else { governed_as(rows, room) }
 }
 
 /// Returns the newest branch of `origin` in this shard.
@@ -145,7 +149,7 @@ pub fn newest<R: Rows>(rows: &R, origin: RoomId) -> Result<Option<RoomId>, R::Er
 }
 
 /// Returns whether a user has already made this request in a branch.
-pub fn has_asked<R: Rows>(rows: &R, branch: RoomId, person: PersonId, request: RequestId) -> Result<bool, R::Error> {
+pub fn has_request<R: Rows>(rows: &R, branch: RoomId, person: PersonId, request: RequestId) -> Result<bool, R::Error> {
     Ok(requests::find(rows, &keys::person_room(person, branch), request)?.is_some())
 }
 

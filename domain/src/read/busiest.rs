@@ -5,16 +5,16 @@ use std::collections::HashMap;
 
 use super::last_us;
 use crate::base::ids::{PersonId, ShardId};
-use crate::crypto::sealed::Body;
+use crate::crypto::envelope::Body;
 use crate::limits::MAX_PAGE_BYTES;
 use crate::lookup::leaf::leaf;
 use crate::lookup::record::{record, record_size};
 use crate::store::rows::Rows;
 
 /// The maximum number of entries to read: about one second of a flood, or a day on most shards.
-const LOOKED_AT: u64 = if cfg!(test) { 1_024 } else { 16_384 };
+const MAX_SAMPLED_ENTRIES: u64 = if cfg!(test) { 1_024 } else { 16_384 };
 /// The number of consecutive entries in each sample.
-const RUN: u64 = 128;
+const SAMPLE_LEN: u64 = 128;
 
 /// The amount that a user has written.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -57,11 +57,11 @@ pub fn busiest<R: Rows>(rows: &R, shard: ShardId, since_us: i64, limit: usize) -
         true => size,
         false => first_since(rows, shard, since_us, size)?,
     };
-    let (all, is_estimate) = (size - first, size - first > LOOKED_AT);
-    let stride = all / (LOOKED_AT / RUN);
+    let (all, is_estimate) = (size - first, size - first > MAX_SAMPLED_ENTRIES);
+    let stride = all / (MAX_SAMPLED_ENTRIES / SAMPLE_LEN);
     let (mut people, mut seen, mut at): (HashMap<PersonId, Written>, _, _) = (HashMap::new(), 0, first);
     while at < size {
-        let entries = record(rows, shard, at, RUN as usize, MAX_PAGE_BYTES)?;
+        let entries = record(rows, shard, at, SAMPLE_LEN as usize, MAX_PAGE_BYTES)?;
         let read = entries.len() as u64;
         seen += read;
         for entry in entries {
@@ -126,11 +126,11 @@ mod tests {
         let seq = world.say(ANN, "hello").unwrap();
         let edit = Action::EditMessage { room: ROOM, target: seq };
         world.run(ANN, edit, &Content::text("hello again")).unwrap();
-        let told = found(&world, since_us, 10);
-        let numbers: Vec<_> = told.people.iter().map(|(who, it)| (*who, it.messages, it.others)).collect();
-        assert_eq!((numbers, told.is_estimate), (vec![(BOB, 3, 0), (ANN, 1, 1)], false));
-        assert!(told.people.iter().all(|(_, written)| written.bytes > 0));
-        assert_eq!(found(&world, since_us, 1).people, told.people[..1]);
+        let result = found(&world, since_us, 10);
+        let numbers: Vec<_> = result.people.iter().map(|(author, it)| (*author, it.messages, it.others)).collect();
+        assert_eq!((numbers, result.is_estimate), (vec![(BOB, 3, 0), (ANN, 1, 1)], false));
+        assert!(result.people.iter().all(|(_, written)| written.bytes > 0));
+        assert_eq!(found(&world, since_us, 1).people, result.people[..1]);
         assert_eq!(found(&world, 0, 1).people[0].0, ANN);
     }
 
@@ -142,16 +142,16 @@ mod tests {
         let (batches, each) = (4, 1_000);
         for batch in 0..batches {
             // Every fourth message is Ann's.
-            let who = |number: u64| if number.is_multiple_of(4) { ANN } else { BOB };
+            let author = |number: u64| if number.is_multiple_of(4) { ANN } else { BOB };
             let one =
-                |number: u64| command(1_000_000 + batch * each + number, who(number), send, &Content::text("flood"));
+                |number: u64| command(1_000_000 + batch * each + number, author(number), send, &Content::text("flood"));
             world.apply((0..each).map(one).collect());
         }
-        let told = found(&world, 0, 10);
-        assert!(told.is_estimate);
-        let [(BOB, most), (ANN, less)] = told.people[..] else { panic!("{told:?}") };
-        let about = |number: u64, wanted: u64| number.abs_diff(wanted) < wanted / 50;
+        let result = found(&world, 0, 10);
+        assert!(result.is_estimate);
+        let [(BOB, bob), (ANN, ann)] = result.people[..] else { panic!("{result:?}") };
+        let is_close = |number: u64, wanted: u64| number.abs_diff(wanted) < wanted / 50;
         let all = batches * each;
-        assert!(about(most.messages, all / 4 * 3) && about(less.messages, all / 4), "{told:?}");
+        assert!(is_close(bob.messages, all / 4 * 3) && is_close(ann.messages, all / 4), "{result:?}");
     }
 }

@@ -7,11 +7,16 @@ use crate::base::ids::RoomId;
 use crate::lookup::events::event;
 use crate::model::content::Content;
 use crate::model::entry::Entry;
-use crate::model::sight::Sight;
+use crate::model::visible_ranges::VisibleRanges;
 use crate::store::rows::Rows;
 
 /// Returns the message at `seq` with the content of its newest edit, or `None` if it is not a visible message.
-pub(super) fn message<R: Rows>(rows: &R, room: RoomId, sight: &Sight, seq: u64) -> Result<Option<Entry>, R::Error> {
+pub(super) fn message<R: Rows>(
+    rows: &R,
+    room: RoomId,
+    sight: &VisibleRanges,
+    seq: u64,
+) -> Result<Option<Entry>, R::Error> {
     let Some(row) = event(rows, room, seq)?.filter(|row| row.kind.is_message()) else { return Ok(None) };
     let Ok(mut entry) = sight.show(row.entry(seq, false)) else { return Ok(None) };
     // A user who may not see the edit gets the original content.
@@ -34,6 +39,11 @@ fn with_files_of(message: &Bytes, edit: Bytes) -> Bytes {
 }
 
 /// Like [`message`], but returns `None` for a redacted or erased message.
-pub(super) fn readable<R: Rows>(rows: &R, room: RoomId, sight: &Sight, seq: u64) -> Result<Option<Entry>, R::Error> {
+pub(super) fn readable<R: Rows>(
+    rows: &R,
+    room: RoomId,
+    sight: &VisibleRanges,
+    seq: u64,
+) -> Result<Option<Entry>, R::Error> {
     Ok(message(rows, room, sight, seq)?.filter(|entry| !entry.content.is_empty()))
 }

@@ -27,11 +27,11 @@ pub fn facts<R: Rows>(rows: &R, actor: PersonId, action: &Action) -> Result<Load
 
 /// Returns the outcome for a known request id: the original outcome, or a refusal if the id was used for another
 /// request. Returns `None` if these rows do not have the id, although apply may still find it.
-pub fn first_answer<R: Rows>(rows: &R, command: &Command) -> Result<Option<Outcome>, R::Error> {
+pub fn first_outcome<R: Rows>(rows: &R, command: &Command) -> Result<Option<Outcome>, R::Error> {
     let Some(row) = requests::find(rows, &requests::owner(command), command.request)? else {
         return Ok(None);
     };
-    let outcome = row.settle(command, |seq| match command.action.room() {
+    let outcome = row.resolve_retry(command, |seq| match command.action.room() {
         Some(room) => super::event(rows, room, seq),
         None => Ok(None),
     })?;

@@ -15,9 +15,9 @@ pub fn at<R: Rows>(rows: &R, shard: ShardId, index: u64) -> Result<Option<Statem
 
 /// Returns the statement of the failover that lost this voter. Failovers before feature level 4 are not found.
 pub fn of_voter<R: Rows>(rows: &R, shard: ShardId, voter: NodeId) -> Result<Option<Statement>, R::Error> {
-    for cut in office::cuts(rows, None, usize::MAX)?.items.into_iter().filter(office::Cut::is_failover) {
+    for period in office::partitions(rows, None, usize::MAX)?.items.into_iter().filter(office::Partition::is_failover) {
         let lost_it = |found: &Statement| found.lost_voters().is_some_and(|lost| lost.contains(&voter));
-        if let Some(statement) = at(rows, shard, cut.index)?.filter(lost_it) {
+        if let Some(statement) = at(rows, shard, period.index)?.filter(lost_it) {
             return Ok(Some(statement));
         }
     }

@@ -4,17 +4,17 @@
 use crate::audit_log::record::Header;
 use crate::base::ids::{PersonId, ShardId};
 use crate::base::kind::Kind;
-use crate::crypto::sealed::Body;
-use crate::level::COMMITMENTS_ALONE;
+use crate::crypto::envelope::Body;
+use crate::level::COMMITMENTS_ONLY;
 use crate::limits::{MAX_PAGE, MAX_PAGE_BYTES};
 use crate::lookup::record::record;
 use crate::model::content::Content;
 use crate::store::rows::Rows;
 
 /// The maximum number of audit log pages that one step reads.
-const PAGES: usize = 50;
+const MAX_PAGES: usize = 50;
 /// The maximum number of entries that one step returns.
-const ENTRIES: usize = 32;
+const MAX_ENTRIES: usize = 32;
 
 /// Entries with their contents, and the index at which to continue.
 pub type TextPage = (Vec<(Header, Content)>, Option<u64>);
@@ -27,20 +27,20 @@ pub fn text_of(header: &Header, body: &Body) -> Option<Content> {
 
 /// Whether a shard began at level 1.
 pub fn is_present<R: Rows>(rows: &R, shard: ShardId) -> Result<bool, R::Error> {
-    Ok(record(rows, shard, 0, 1, 1)?.iter().any(|entry| entry.header.level < COMMITMENTS_ALONE))
+    Ok(record(rows, shard, 0, 1, 1)?.iter().any(|entry| entry.header.level < COMMITMENTS_ONLY))
 }
 
 /// Returns a page of a user's entries that have such a text, from the index `next` onwards.
 pub fn texts_of<R: Rows>(rows: &R, shard: ShardId, person: PersonId, mut next: u64) -> Result<TextPage, R::Error> {
     let mut found = Vec::new();
-    for _ in 0..PAGES {
+    for _ in 0..MAX_PAGES {
         let page = record(rows, shard, next, MAX_PAGE, MAX_PAGE_BYTES)?;
-        if page.iter().all(|entry| entry.header.level >= COMMITMENTS_ALONE) {
+        if page.iter().all(|entry| entry.header.level >= COMMITMENTS_ONLY) {
             return Ok((found, None));
         }
         next += page.len() as u64;
         for entry in page.iter().filter(|entry| entry.header.actor == person) {
-            if found.len() == ENTRIES {
+            if found.len() == MAX_ENTRIES {
                 return Ok((found, Some(entry.header.index)));
             }
             found.extend(text_of(&entry.header, &entry.body).map(|content| (entry.header, content)));

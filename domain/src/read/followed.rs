@@ -9,7 +9,7 @@ use crate::model::entry::Entry;
 use crate::model::member::Member;
 use crate::model::mentions::{FollowedThread, InboxReply};
 use crate::model::row::Row;
-use crate::model::sight::Sight;
+use crate::model::visible_ranges::VisibleRanges;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table};
 
@@ -45,7 +45,7 @@ pub fn followed_threads<R: Rows>(
     };
     let load = |room, FollowedThread { root: seq, time_us }| {
         let Some(member) = present(room)? else { return Ok(None) };
-        let sight = Sight::from(&member);
+        let sight = VisibleRanges::from(&member);
         let thread = threads::summary(rows, person, room, &sight, seq)?.unwrap_or_default();
         let root = current::message(rows, room, &sight, seq)?;
         let last = if thread.last > 0 { current::message(rows, room, &sight, thread.last)? } else { None };

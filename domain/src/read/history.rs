@@ -13,8 +13,8 @@ use crate::limits::{MAX_PAGE, MAX_PAGE_BYTES};
 use crate::lookup::events;
 use crate::model::entry::{Entry, Gap, GapReason};
 use crate::model::member::Member;
-use crate::model::sight::Sight;
-use crate::rules::authorize::outside;
+use crate::model::visible_ranges::VisibleRanges;
+use crate::rules::authorize::non_member_refusal;
 use crate::store::rows::Rows;
 
 /// Selects a page of history.
@@ -52,7 +52,7 @@ pub struct Page {
     /// Whether the user's view ends at `to`. Nothing later is shown unless they become a member again.
     pub ended: bool,
     /// The parts of the room that the user may see, for filtering later live events.
-    pub sight: Sight,
+    pub sight: VisibleRanges,
 }
 
 /// Returns a page of a room's history.
@@ -66,21 +66,21 @@ pub fn history<R: Rows>(
         return Ok(Err(Refusal::RoomUnknown));
     };
     let Some(member) = super::member(rows, room_id, person)? else {
-        return Ok(Err(outside(&room, None)));
+        return Ok(Err(non_member_refusal(&room, None)));
     };
     let head = member.visible_head(room.head);
-    let mut page = Page { head, sight: Sight::from(&member), ..Page::default() };
+    let mut page = Page { head, sight: VisibleRanges::from(&member), ..Page::default() };
     if request.from_now {
         page.to = head;
     } else {
         let backwards = request.before > 0;
         let hi = if backwards { head.min(request.before - 1) } else { head };
-        let mut stretches = stretches(&member, request.after.saturating_add(1), hi);
+        let mut spans = spans(&member, request.after.saturating_add(1), hi);
         page.to = request.after;
         if backwards {
-            stretches.reverse();
+            spans.reverse();
         }
-        fill(rows, room_id, request, backwards, &stretches, &mut page)?;
+        fill(rows, room_id, request, backwards, &spans, &mut page)?;
         hide_edits_of_redacted(rows, room_id, &mut page.entries)?;
         page.reactions = reactions::of_page(rows, (person, &page.sight), room_id, &page.entries)?;
         page.threads = threads::of_page(rows, person, room_id, &page.sight, &page.entries)?;
@@ -91,14 +91,14 @@ pub fn history<R: Rows>(
 
 /// A range of seqs that are either all visible or all hidden.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-struct Stretch {
+struct Span {
     from: u64,
     to: u64,
     shown: bool,
 }
 
 /// Splits `lo..=hi` into the member's visible and hidden ranges, in ascending order.
-fn stretches(member: &Member, lo: u64, hi: u64) -> Vec<Stretch> {
+fn spans(member: &Member, lo: u64, hi: u64) -> Vec<Span> {
     let mut found = Vec::new();
     let mut next = lo;
     for interval in &member.intervals {
@@ -107,13 +107,13 @@ fn stretches(member: &Member, lo: u64, hi: u64) -> Vec<Stretch> {
             continue;
         }
         if from > next {
-            found.push(Stretch { from: next, to: from - 1, shown: false });
+            found.push(Span { from: next, to: from - 1, shown: false });
         }
-        found.push(Stretch { from, to, shown: true });
+        found.push(Span { from, to, shown: true });
         next = to + 1;
     }
     if next <= hi {
-        found.push(Stretch { from: next, to: hi, shown: false });
+        found.push(Span { from: next, to: hi, shown: false });
     }
     found
 }
@@ -124,21 +124,21 @@ fn fill<R: Rows>(
     room: RoomId,
     request: &HistoryRequest,
     backwards: bool,
-    stretches: &[Stretch],
+    spans: &[Span],
     page: &mut Page,
 ) -> Result<(), R::Error> {
     let mut left = request.limit.clamp(1, MAX_PAGE);
     let mut bytes_left = request.limit_bytes.clamp(1, MAX_PAGE_BYTES) as i64;
     let mut covered: Option<(u64, u64)> = None;
-    for stretch in stretches {
+    for span in spans {
         if left == 0 || bytes_left <= 0 {
             break;
         }
-        let mut reached = (stretch.from, stretch.to);
-        if stretch.shown {
+        let mut reached = (span.from, span.to);
+        if span.shown {
             // The next expected seq. Any seqs that are skipped were lost in a restore.
-            let mut next = if backwards { stretch.to } else { stretch.from };
-            events::visit(rows, room, (stretch.from, stretch.to), backwards, &mut |seq, row| {
+            let mut next = if backwards { span.to } else { span.from };
+            events::visit(rows, room, (span.from, span.to), backwards, &mut |seq, row| {
                 left -= 1;
                 assert!(backwards || seq == next || row.kind == Kind::RoomRestored, "only a restore leaves seqs out");
                 page.gaps.extend(lost(if backwards { (seq + 1, next) } else { (next, seq - 1) }));
@@ -154,12 +154,12 @@ fn fill<R: Rows>(
                 left > 0 && bytes_left > 0
             })?;
             if left > 0 && bytes_left > 0 {
-                page.gaps.extend(lost(if backwards { (stretch.from, next) } else { (next, stretch.to) }));
+                page.gaps.extend(lost(if backwards { (span.from, next) } else { (next, span.to) }));
             } else {
-                reached = if backwards { (next + 1, stretch.to) } else { (stretch.from, next - 1) };
+                reached = if backwards { (next + 1, span.to) } else { (span.from, next - 1) };
             }
         } else {
-            page.gaps.push(Gap { from: stretch.from, to: stretch.to, reason: GapReason::BeforeMembership });
+            page.gaps.push(Gap { from: span.from, to: span.to, reason: GapReason::BeforeMembership });
         }
         covered = Some(match covered {
             None => reached,
@@ -208,18 +208,21 @@ mod tests {
     use crate::model::member::Interval;
     use crate::model::room::Role;
 
-    fn cut(intervals: &[(u64, Option<u64>)], lo: u64, hi: u64) -> Vec<(u64, u64, bool)> {
+    fn split(intervals: &[(u64, Option<u64>)], lo: u64, hi: u64) -> Vec<(u64, u64, bool)> {
         let intervals = intervals.iter().map(|(from, to)| Interval { from: *from, to: *to }).collect();
         let member = Member { intervals, ..Member::new(Role::Member, 1, 1) };
-        stretches(&member, lo, hi).iter().map(|s| (s.from, s.to, s.shown)).collect()
+        spans(&member, lo, hi).iter().map(|s| (s.from, s.to, s.shown)).collect()
     }
 
     #[test]
     fn spans_cover_the_whole_requested_range() {
-        assert_eq!(cut(&[(1, None)], 1, 9), [(1, 9, true)]);
-        assert_eq!(cut(&[(4, Some(6)), (9, None)], 1, 12), [(1, 3, false), (4, 6, true), (7, 8, false), (9, 12, true)]);
-        assert_eq!(cut(&[(4, Some(6)), (9, None)], 5, 8), [(5, 6, true), (7, 8, false)]);
-        assert_eq!(cut(&[(4, None)], 1, 2), [(1, 2, false)]);
-        assert_eq!(cut(&[(4, None)], 8, 7), []);
+        assert_eq!(split(&[(1, None)], 1, 9), [(1, 9, true)]);
+        assert_eq!(
+            split(&[(4, Some(6)), (9, None)], 1, 12),
+            [(1, 3, false), (4, 6, true), (7, 8, false), (9, 12, true)]
+        );
+        assert_eq!(split(&[(4, Some(6)), (9, None)], 5, 8), [(5, 6, true), (7, 8, false)]);
+        assert_eq!(split(&[(4, None)], 1, 2), [(1, 2, false)]);
+        assert_eq!(split(&[(4, None)], 8, 7), []);
     }
 }

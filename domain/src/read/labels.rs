@@ -3,7 +3,7 @@
 use crate::audit_log::event::EventRow;
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::kind::Kind;
-use crate::crypto::sealed::Body;
+use crate::crypto::envelope::Body;
 use crate::lookup::events::event;
 use crate::model::content::Content;
 use crate::model::room::Room;

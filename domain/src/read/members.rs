@@ -7,7 +7,7 @@ use crate::limits::MAX_PAGE;
 use crate::lookup::events;
 use crate::model::member::Member;
 use crate::model::room::{Role, Room};
-use crate::rules::authorize::outside;
+use crate::rules::authorize::non_member_refusal;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
@@ -46,7 +46,7 @@ pub fn members<R: Rows>(
     };
     let member = super::member(rows, id, person)?;
     if !member.as_ref().is_some_and(Member::is_current) {
-        return Ok(Err(outside(&room, member.as_ref())));
+        return Ok(Err(non_member_refusal(&room, member.as_ref())));
     }
     let from = match after {
         Some(after) => keys::after(&keys::member(id, after)),
@@ -73,7 +73,7 @@ pub fn members<R: Rows>(
 }
 
 /// Returns all current members of a room, without an access check. Used to enforce the policy's separation rules.
-pub fn present<R: Rows>(rows: &R, id: RoomId) -> Result<Vec<MemberView>, R::Error> {
+pub fn current_members<R: Rows>(rows: &R, id: RoomId) -> Result<Vec<MemberView>, R::Error> {
     let mut people = Vec::new();
     rows.scan(Table::Member, id.as_bytes(), &keys::end_of(id.as_bytes()), false, &mut |key, value| {
         let person = PersonId::from_bytes(*key.last_chunk().expect("member keys end with the person"));

@@ -11,7 +11,7 @@ use crate::model::entry::Entry;
 use crate::model::member::Member;
 use crate::model::mentions::{InboxReply, Mention, decode};
 use crate::model::row::{Row, SeqRow};
-use crate::model::sight::Sight;
+use crate::model::visible_ranges::VisibleRanges;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
@@ -22,7 +22,7 @@ pub struct MentionView {
     /// The message, with its latest edit applied.
     pub entry: Entry,
     /// When the user was mentioned or replied to, in microseconds UTC. Unique within a shard.
-    pub told_us: i64,
+    pub notified_us: i64,
     pub unread: bool,
     /// Whether the item is a reply in a followed thread, rather than a mention.
     pub is_reply: bool,
@@ -56,11 +56,11 @@ pub fn inbox<R: Rows>(
             mentions.iter().map(|it| (it.time_us, (it.message, it.time_us, unread.contains(&it.message), false)));
         Ok(mentions.chain(replies.iter().map(|it| (it.time_us, (it.seq, it.time_us, !it.is_read, true)))).collect())
     };
-    let load = |room, (seq, told_us, unread, is_reply)| {
+    let load = |room, (seq, notified_us, unread, is_reply)| {
         let Some(member) = super::member(rows, room, person)? else { return Ok(None) };
-        Ok(current::message(rows, room, &Sight::from(&member), seq)?.map(|entry| {
+        Ok(current::message(rows, room, &VisibleRanges::from(&member), seq)?.map(|entry| {
             let bytes = entry.content.len();
-            (MentionView { room, entry, told_us, unread, is_reply }, bytes)
+            (MentionView { room, entry, notified_us, unread, is_reply }, bytes)
         }))
     };
     let sources = newest_first::Sources {
@@ -114,14 +114,14 @@ pub(super) fn in_room<R: Rows>(
     room: RoomId,
     member: &Member,
 ) -> Result<Vec<Mention>, R::Error> {
-    let row = |whom: PersonId| rows.get(Table::Mentioned, &keys::person_room(whom, room));
+    let row = |owner: PersonId| rows.get(Table::Mentioned, &keys::person_room(owner, room));
     let read = |row: Bytes| expect_intact(decode(&row), Table::Mentioned);
     let mut found: Vec<Mention> = row(person)?.map(read).unwrap_or_default();
     let to_all: Vec<Mention> = row(PersonId::SYSTEM)?.map(read).unwrap_or_default();
     // A room-wide mention applies to those who were members at the time, except its author.
-    let told = |mention: &Mention| mention.author != person && mention.by >= member.since;
-    found.extend(to_all.into_iter().filter(told));
-    let sight = Sight::from(member);
+    let applies = |mention: &Mention| mention.author != person && mention.by >= member.since;
+    found.extend(to_all.into_iter().filter(applies));
+    let sight = VisibleRanges::from(member);
     found.retain(|mention| sight.withholds(mention.by, Some(mention.message)).is_none());
     found.sort_unstable_by_key(|mention| (mention.message, mention.by));
     found.dedup_by_key(|mention| mention.message);

@@ -13,7 +13,6 @@ pub mod file;
 pub mod first_level;
 mod followed;
 pub mod history;
-pub mod keeping;
 pub mod labels;
 pub mod members;
 pub mod mentions;
@@ -27,6 +26,7 @@ pub mod quarantine;
 pub mod reactions;
 pub mod reactors;
 pub mod replay;
+pub mod retention;
 pub mod retries;
 pub mod reviews;
 pub mod room_files;
@@ -41,29 +41,29 @@ pub mod stored;
 pub mod subtrees;
 pub mod threads;
 pub mod unread;
-pub mod waiting;
+pub mod unread_summary;
 
 pub use attached::{Attached, attached};
 pub use busiest::{Busiest, Written, busiest};
-pub use facts::{facts, first_answer, membership};
+pub use facts::{facts, first_outcome, membership};
 pub use feed::{feed, room_head};
-pub use file::{file, file_state, opened};
+pub use file::{file, file_state, if_clean};
 pub use followed::{FollowedView, followed_threads};
 pub use history::{HistoryRequest, Page, history};
-pub use members::{MemberView, Members, members, present};
+pub use members::{MemberView, Members, current_members, members};
 pub use mentions::{MentionView, inbox, mentions};
 pub use pins::pins;
 pub use quarantine::{Quarantined, quarantine};
 pub use reactions::{Reaction, Reactions};
-pub use reviews::{QueuePlace, Reviewed, addressed, is_about, review, reviewed_content, reviews, unsaid};
+pub use reviews::{QueueCursor, Reviewed, destination, is_in_extents, review, reviewed_content, reviews, unsent_texts};
 pub use rooms::{RoomFilter, RoomView, list_rooms, room_ids, room_state, room_view};
 pub use search::{RoomSight, messages, sights};
-pub use sent::{Sent, SentIn, answers, sent};
+pub use sent::{Sent, SentIn, is_responding, sent};
 pub use stored::{EntryLocation, StoredBlock, each_block};
 pub use subtrees::{root_at, subtrees};
 pub use threads::{ThreadPage, ThreadView, thread};
 pub use unread::{Unread, unread, unread_all};
-pub use waiting::{Waiting, WaitingRoom, waiting};
+pub use unread_summary::{UnreadRoom, UnreadSummary, unread_summary};
 
 pub use crate::lookup::leaf::{self, Leaf, leaf};
 pub use crate::lookup::listing::Listing;
@@ -78,7 +78,7 @@ use crate::lookup::events::event;
 use crate::lookup::listing::ids_after;
 use crate::model::member::Member;
 use crate::model::room::{Room, Visibility};
-use crate::rules::authorize::outside;
+use crate::rules::authorize::non_member_refusal;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
@@ -109,11 +109,15 @@ pub(crate) fn member<R: Rows>(rows: &R, room: RoomId, person: PersonId) -> Resul
 }
 
 /// Returns a room and a user's current membership of it, or the refusal that a non-member gets.
-fn inside<R: Rows>(rows: &R, id: RoomId, person: PersonId) -> Result<Result<(Room, Member), Refusal>, R::Error> {
+fn require_member<R: Rows>(
+    rows: &R,
+    id: RoomId,
+    person: PersonId,
+) -> Result<Result<(Room, Member), Refusal>, R::Error> {
     let Some(room) = room(rows, id)? else { return Ok(Err(Refusal::RoomUnknown)) };
     Ok(match member(rows, id, person)? {
         Some(member) if member.is_current() => Ok((room, member)),
-        former => Err(outside(&room, former.as_ref())),
+        former => Err(non_member_refusal(&room, former.as_ref())),
     })
 }
 

@@ -17,7 +17,7 @@ use crate::model::entry::Entry;
 use crate::model::member::Member;
 use crate::model::room::{Notify, Room, Visibility};
 use crate::model::row::Row;
-use crate::model::sight::Sight;
+use crate::model::visible_ranges::VisibleRanges;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
@@ -35,7 +35,7 @@ pub fn notifications<R: Rows>(
     limit: usize,
 ) -> Result<Listing<(RoomId, Entry)>, R::Error> {
     let of_room = |id| {
-        let Ok((room, member)) = super::inside(rows, id, person)? else { return Ok(Vec::new()) };
+        let Ok((room, member)) = super::require_member(rows, id, person)? else { return Ok(Vec::new()) };
         let found = newest(rows, (id, &room), (person, &member), (1, room.head))?;
         Ok(found.map(|(seq, time_us)| (time_us, (seq, member))).into_iter().collect())
     };
@@ -47,7 +47,7 @@ pub fn notifications<R: Rows>(
         exact_times: false,
     };
     newest_first::page(rows, (sources, person), (before, limit), of_room, |room, (seq, member)| {
-        Ok(current::message(rows, room, &Sight::from(&member), seq)?.map(|entry| {
+        Ok(current::message(rows, room, &VisibleRanges::from(&member), seq)?.map(|entry| {
             let bytes = entry.content.len();
             ((room, entry), bytes)
         }))
@@ -66,7 +66,8 @@ pub fn notified<R: Rows>(
     for header in entries.iter().map(|entry| &entry.header) {
         let (Some(room), Some(seq)) = (header.room, header.seq) else { continue };
         if let (Kind::Redaction, Some(target)) = (header.kind, header.target) {
-            people.extend(yet_to_read(rows, room, target)?.into_iter().filter(|person| *person != header.actor));
+            people
+                .extend(members_with_unread(rows, room, target)?.into_iter().filter(|person| *person != header.actor));
         }
         if !header.kind.is_message() && header.kind != Kind::AcknowledgementAsked {
             continue;
@@ -81,7 +82,7 @@ pub fn notified<R: Rows>(
         rows.scan(Table::Member, id.as_bytes(), &keys::end_of(id.as_bytes()), false, &mut |key, row| {
             let member = expect_intact(Member::decode(row), Table::Member);
             // Most messages in a large room mention no one, so this check avoids further reads for most members.
-            if member.is_current() && (is_addressed || wish(&room, &member) == Notify::All) {
+            if member.is_current() && (is_addressed || preference(&room, &member) == Notify::All) {
                 candidates.extend(key.last_chunk().map(|person| (PersonId::from_bytes(*person), member)));
             }
             true
@@ -105,7 +106,7 @@ pub fn urgently_notified<R: Rows>(rows: &R, entries: &[RecordEntry]) -> Result<B
         let (Some(id), Some(seq)) = (entry.header.room, entry.header.seq) else { continue };
         if entry.content().and_then(|content| Content::decode(&content).ok()?.all).is_some()
             && let Some(peer) = super::room(rows, id)?.and_then(|room| room.peer(entry.header.actor))
-            && let Ok((room, member)) = super::inside(rows, id, peer)?
+            && let Ok((room, member)) = super::require_member(rows, id, peer)?
             && newest(rows, (id, &room), (peer, &member), (seq, seq))?.is_some()
         {
             people.insert(peer);
@@ -116,7 +117,7 @@ pub fn urgently_notified<R: Rows>(rows: &R, entries: &[RecordEntry]) -> Result<B
 
 /// Returns the other user of a DM, or `None` for other rooms. Refuses non-members.
 pub fn peer_in<R: Rows>(rows: &R, id: RoomId, person: PersonId) -> Result<Result<Option<PersonId>, Refusal>, R::Error> {
-    Ok(super::inside(rows, id, person)?.map(|(room, _)| room.peer(person)))
+    Ok(super::require_member(rows, id, person)?.map(|(room, _)| room.peer(person)))
 }
 
 /// Returns the reminders that become due in `from_us..until_us`, and that have not been claimed for an e-mail yet.
@@ -138,22 +139,22 @@ pub fn is_imposed<R: Rows>(rows: &R, reminder: &Reminder) -> Result<bool, R::Err
 }
 
 /// Returns the members of a DM or group DM who have not read a message, and so may have a notification for it.
-fn yet_to_read<R: Rows>(rows: &R, id: RoomId, seq: u64) -> Result<Vec<PersonId>, R::Error> {
+fn members_with_unread<R: Rows>(rows: &R, id: RoomId, seq: u64) -> Result<Vec<PersonId>, R::Error> {
     let mut people = Vec::new();
-    if super::room(rows, id)?.is_some_and(|room| is_talk(&room)) {
-        for member in super::present(rows, id)? {
+    if super::room(rows, id)?.is_some_and(|room| is_dm_or_group_dm(&room)) {
+        for member in super::current_members(rows, id)? {
             people.extend((mark::of(rows, member.person, id)? < seq).then_some(member.person));
         }
     }
     Ok(people)
 }
 
-fn is_talk(room: &Room) -> bool {
+fn is_dm_or_group_dm(room: &Room) -> bool {
     matches!(room.visibility, Visibility::Direct | Visibility::Group)
 }
 
-pub(crate) fn wish(room: &Room, member: &Member) -> Notify {
-    member.notify.unwrap_or(if is_talk(room) { Notify::All } else { Notify::Mentions })
+pub(crate) fn preference(room: &Room, member: &Member) -> Notify {
+    member.notify.unwrap_or(if is_dm_or_group_dm(room) { Notify::All } else { Notify::Mentions })
 }
 
 /// Returns the seq and time of the newest unread message in `first..=last` that notifies a member.
@@ -163,21 +164,21 @@ fn newest<R: Rows>(
     (person, member): (PersonId, &Member),
     (first, last): (u64, u64),
 ) -> Result<Option<(u64, i64)>, R::Error> {
-    let wish = wish(room, member);
-    if wish == Notify::Nothing || member.hidden {
+    let preference = preference(room, member);
+    if preference == Notify::Nothing || member.hidden {
         return Ok(None);
     }
     let unread_from = first.max(member.since).max(mark::of(rows, person, id)?.saturating_add(1));
-    let is_news = |row: &EventRow| row.kind.is_message() && row.actor != person && !row.state.is_hidden();
+    let is_notifiable = |row: &EventRow| row.kind.is_message() && row.actor != person && !row.state.is_hidden();
     // Replies are marked as read per thread, so the room's read mark does not apply to them.
     let mut seqs: BTreeSet<u64> =
         mentions::replies_in_room(rows, person, id, member, true)?.iter().map(|reply| reply.seq).collect();
-    if unread_from <= last && wish == Notify::All {
+    if unread_from <= last && preference == Notify::All {
         let mut left = MAX_SCANNED;
         events::visit(rows, id, (unread_from, last), true, &mut |seq, row| {
             left -= 1;
-            seqs.extend(is_news(&row).then_some(seq));
-            left > 0 && !is_news(&row)
+            seqs.extend(is_notifiable(&row).then_some(seq));
+            left > 0 && !is_notifiable(&row)
         })?;
     } else if unread_from <= last {
         let mentions = mentions::in_room(rows, person, id, member)?;
@@ -185,10 +186,10 @@ fn newest<R: Rows>(
     }
     seqs.retain(|seq| (first..=last).contains(seq));
     if unread_from <= last {
-        seqs.extend(acknowledgements::asked_by(rows, id, (person, member), (unread_from, last))?);
+        seqs.extend(acknowledgements::unconfirmed_in_range(rows, id, (person, member), (unread_from, last))?);
     }
     for seq in seqs.into_iter().rev() {
-        if let Some(row) = super::event(rows, id, seq)?.filter(is_news) {
+        if let Some(row) = super::event(rows, id, seq)?.filter(is_notifiable) {
             return Ok(Some((seq, row.time_us)));
         }
     }

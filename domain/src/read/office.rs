@@ -12,20 +12,20 @@ const VERSION: u8 = 1;
 pub struct OfficeState {
     /// When a leader sent the last recorded request that `meta` responded to, in microseconds UTC by that leader's
     /// clock.
-    pub heard_us: i64,
+    pub last_contact_us: i64,
     /// The length of the lease from that time, in seconds, or 0 if the shard has no lease.
-    pub alone_s: u64,
+    pub lease_s: u64,
     /// The revision of `meta` that this state is based on.
     pub revision: u64,
     /// The time of the newest `office_back` entry in microseconds UTC, or 0 if there is none.
-    pub last_back_us: i64,
+    pub last_reconnect_us: i64,
     /// The newest network partition, whether or not it has ended.
-    pub cut: Option<Cut>,
+    pub partition: Option<Partition>,
 }
 
 /// A network partition: the part of an audit log from an `office_alone` entry to its `office_back` entry.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Cut {
+pub struct Partition {
     /// The audit log index of the `office_alone` entry.
     pub index: u64,
     /// The time of the `office_alone` entry, in microseconds UTC.
@@ -35,12 +35,12 @@ pub struct Cut {
     /// The revision of `meta` that the office used while isolated.
     pub revision: u64,
     /// The end of the partition, or `None` while it lasts.
-    pub back: Option<CutEnd>,
+    pub end: Option<PartitionEnd>,
 }
 
 /// The `office_back` entry that ends a partition.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct CutEnd {
+pub struct PartitionEnd {
     /// The entry's audit log index.
     pub index: u64,
     /// The entry's time, in microseconds UTC.
@@ -49,23 +49,23 @@ pub struct CutEnd {
 
 impl OfficeState {
     /// Returns the ongoing partition, if any.
-    pub fn open_cut(&self) -> Option<Cut> {
-        self.cut.filter(|cut| cut.back.is_none())
+    pub fn open_partition(&self) -> Option<Partition> {
+        self.partition.filter(|partition| partition.end.is_none())
     }
 
     /// Returns whether the office is recorded as isolated, so that acks need only its own quorum.
-    pub fn is_alone(&self) -> bool {
-        self.open_cut().is_some()
+    pub fn is_isolated(&self) -> bool {
+        self.open_partition().is_some()
     }
 
     pub(crate) fn encode(&self) -> Vec<u8> {
         let mut out = vec![VERSION];
-        out.put_i64(self.heard_us);
-        out.put_varint(self.alone_s);
+        out.put_i64(self.last_contact_us);
+        out.put_varint(self.lease_s);
         out.put_varint(self.revision);
-        out.put_i64(self.last_back_us);
-        if let Some(cut) = &self.cut {
-            out.extend(cut.encode());
+        out.put_i64(self.last_reconnect_us);
+        if let Some(partition) = &self.partition {
+            out.extend(partition.encode());
         }
         out
     }
@@ -73,9 +73,9 @@ impl OfficeState {
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let r = &mut Reader::new(bytes, "office state row");
         r.version(VERSION)?;
-        let (heard_us, alone_s, revision, last_back_us) = (r.i64()?, r.varint()?, r.varint()?, r.i64()?);
-        let cut = (!r.rest().is_empty()).then(|| Cut::decode(r.rest())).transpose()?;
-        Ok(Self { heard_us, alone_s, revision, last_back_us, cut })
+        let (last_contact_us, lease_s, revision, last_reconnect_us) = (r.i64()?, r.varint()?, r.varint()?, r.i64()?);
+        let partition = (!r.rest().is_empty()).then(|| Partition::decode(r.rest())).transpose()?;
+        Ok(Self { last_contact_us, lease_s, revision, last_reconnect_us, partition })
     }
 
     pub(crate) fn of_row(row: Option<&[u8]>) -> Self {
@@ -83,10 +83,10 @@ impl OfficeState {
     }
 }
 
-impl Cut {
+impl Partition {
     /// Whether this is the period that a failover lost. One `restored` entry is both its start and its end.
     pub fn is_failover(&self) -> bool {
-        self.back.is_some_and(|back| back.index == self.index)
+        self.end.is_some_and(|end| end.index == self.index)
     }
 
     pub(crate) fn encode(&self) -> Vec<u8> {
@@ -95,9 +95,9 @@ impl Cut {
         out.put_i64(self.noted_us);
         out.put_i64(self.since_us);
         out.put_varint(self.revision);
-        if let Some(back) = self.back {
-            out.put_varint(back.index);
-            out.put_i64(back.time_us);
+        if let Some(end) = self.end {
+            out.put_varint(end.index);
+            out.put_i64(end.time_us);
         }
         out
     }
@@ -106,9 +106,9 @@ impl Cut {
         let r = &mut Reader::new(bytes, "network partition row");
         r.version(VERSION)?;
         let (index, noted_us, since_us, revision) = (r.varint()?, r.i64()?, r.i64()?, r.varint()?);
-        let back = if r.rest().is_empty() { None } else { Some(CutEnd { index: r.varint()?, time_us: r.i64()? }) };
+        let end = if r.rest().is_empty() { None } else { Some(PartitionEnd { index: r.varint()?, time_us: r.i64()? }) };
         r.end()?;
-        Ok(Self { index, noted_us, since_us, revision, back })
+        Ok(Self { index, noted_us, since_us, revision, end })
     }
 }
 
@@ -118,13 +118,13 @@ pub fn state<R: Rows>(rows: &R) -> Result<OfficeState, R::Error> {
 }
 
 /// Lists the partitions that began after the audit log index `after`, oldest first.
-pub fn cuts<R: Rows>(rows: &R, after: Option<u64>, limit: usize) -> Result<Listing<Cut>, R::Error> {
+pub fn partitions<R: Rows>(rows: &R, after: Option<u64>, limit: usize) -> Result<Listing<Partition>, R::Error> {
     let from = after.map_or(0, |after| after.saturating_add(1));
     let mut listing = Listing { items: Vec::new(), more: false };
     rows.scan(Table::Cut, &from.to_be_bytes(), &u64::MAX.to_be_bytes(), false, &mut |_, row| {
         listing.more = listing.items.len() == limit;
         if !listing.more {
-            listing.items.push(expect_intact(Cut::decode(row), Table::Cut));
+            listing.items.push(expect_intact(Partition::decode(row), Table::Cut));
         }
         !listing.more
     })?;

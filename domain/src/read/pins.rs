@@ -6,8 +6,8 @@ use crate::base::refusal::Refusal;
 use crate::model::entry::Entry;
 use crate::model::member::Member;
 use crate::model::pins::decode;
-use crate::model::sight::Sight;
-use crate::rules::authorize::outside;
+use crate::model::visible_ranges::VisibleRanges;
+use crate::rules::authorize::non_member_refusal;
 use crate::store::rows::{Rows, Table, expect_intact};
 
 /// Returns the pinned messages that a member may see, with their latest edits applied, most recently pinned first.
@@ -15,9 +15,9 @@ pub fn pins<R: Rows>(rows: &R, person: PersonId, id: RoomId) -> Result<Result<Ve
     let Some(room) = super::room(rows, id)? else { return Ok(Err(Refusal::RoomUnknown)) };
     let member = super::member(rows, id, person)?;
     let Some(member) = member.as_ref().filter(|member| Member::is_current(member)) else {
-        return Ok(Err(outside(&room, member.as_ref())));
+        return Ok(Err(non_member_refusal(&room, member.as_ref())));
     };
-    let (sight, mut shown) = (Sight::from(member), Vec::new());
+    let (sight, mut shown) = (VisibleRanges::from(member), Vec::new());
     let row = rows.get(Table::Pins, id.as_bytes())?;
     let pins = row.map(|row| expect_intact(decode(&row), Table::Pins)).unwrap_or_default();
     for seq in pins.into_iter().rev() {

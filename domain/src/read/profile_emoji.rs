@@ -7,7 +7,7 @@ use std::ops::RangeInclusive;
 use super::labels;
 use crate::base::ids::RoomId;
 use crate::lookup::events;
-use crate::meta::accounts::audit::{Reach, emoji_period};
+use crate::meta::accounts::audit::{ResolvedExtent, emoji_period};
 use crate::meta::accounts::social::emoji_in;
 use crate::store::rows::Rows;
 
@@ -39,11 +39,11 @@ impl ProfileEmoji {
     }
 
     /// Returns `holds`, plus a hold on each emoji that was available during the period of any of them.
-    pub fn extend_holds(&self, mut holds: Vec<Reach>) -> Vec<Reach> {
+    pub fn extend_holds(&self, mut holds: Vec<ResolvedExtent>) -> Vec<ResolvedExtent> {
         let count = holds.len();
         for (time_us, period) in &self.periods {
             if holds[..count].iter().any(|hold| hold.from_us <= *period.end() && *period.start() < hold.until_us) {
-                holds.push(Reach { from_us: *time_us, until_us: time_us + 1, ..Reach::default() });
+                holds.push(ResolvedExtent { from_us: *time_us, until_us: time_us + 1, ..ResolvedExtent::default() });
             }
         }
         holds
@@ -73,7 +73,8 @@ mod tests {
         let emoji = ProfileEmoji { periods: BTreeMap::from([(9, 10..=20), (29, 30..=i64::MAX)]) };
         for (from_us, until_us, expected) in [(0, 10, vec![]), (20, 30, vec![9]), (21, 30, vec![]), (50, 60, vec![29])]
         {
-            let hold = Reach { people: Some(vec![PersonId::SYSTEM]), from_us, until_us, ..Reach::default() };
+            let hold =
+                ResolvedExtent { people: Some(vec![PersonId::SYSTEM]), from_us, until_us, ..ResolvedExtent::default() };
             let added: Vec<i64> = emoji.extend_holds(vec![hold]).iter().skip(1).map(|hold| hold.from_us).collect();
             assert_eq!(added, expected, "{from_us}..{until_us}");
         }

@@ -1,7 +1,7 @@
 //! Lists files that cannot be opened, because a scanner found them infected or could not inspect them.
 
 use crate::base::ids::RoomId;
-use crate::crypto::sealed::Body;
+use crate::crypto::envelope::Body;
 use crate::model::content::Content;
 use crate::model::entry::Entry;
 use crate::model::file::File;
@@ -14,7 +14,7 @@ pub struct Quarantined {
     /// The room in which the file was sent.
     pub room: RoomId,
     /// The file's 1-based position in its message.
-    pub place: usize,
+    pub position: usize,
     pub file: File,
     /// The message, without its content.
     pub message: Entry,
@@ -37,7 +37,7 @@ pub fn quarantine<R: Rows>(rows: &R, after: &[u8], limit: usize) -> Result<(Vec<
         keys_found.last().map_or_else(Vec::new, |(key, _)| key.clone())
     };
     for (key, value) in keys_found {
-        let (room, seq, place) = keys::file_of(&key);
+        let (room, seq, position) = keys::file_of(&key);
         let verdict = value.first_chunk().map_or(0, |seq| u64::from_be_bytes(*seq));
         let (Some(message), Some(verdict_row)) = (super::event(rows, room, seq)?, super::event(rows, room, verdict)?)
         else {
@@ -45,10 +45,10 @@ pub fn quarantine<R: Rows>(rows: &R, after: &[u8], limit: usize) -> Result<(Vec<
         };
         let Body::Kept { content, .. } = &message.body else { continue };
         let files = Content::decode(&content.open()).unwrap_or_default().attached();
-        let Some(file) = files.into_iter().nth(place.wrapping_sub(1)) else { continue };
+        let Some(file) = files.into_iter().nth(position.wrapping_sub(1)) else { continue };
         found.push(Quarantined {
             room,
-            place,
+            position,
             file,
             message: message.entry(seq, true),
             verdict: verdict_row.entry(verdict, false),

@@ -8,7 +8,7 @@ use crate::base::kind::Kind;
 use crate::model::content::Content;
 use crate::model::entry::Entry;
 use crate::model::reactions::{decode_kinds, decode_own};
-use crate::model::sight::Sight;
+use crate::model::visible_ranges::VisibleRanges;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
@@ -36,33 +36,33 @@ pub struct Reaction {
 /// stored totals. Otherwise, the totals are computed from the reactions that the reader may see.
 pub(super) fn of_page<R: Rows>(
     rows: &R,
-    (person, sight): (PersonId, &Sight),
+    (person, sight): (PersonId, &VisibleRanges),
     room: RoomId,
     entries: &[Entry],
 ) -> Result<Vec<Reactions>, R::Error> {
-    let (before, since) = parted(sight, entries);
-    let mut found = as_seen(rows, (person, sight), room, before)?;
-    found.extend(summed(rows, person, room, since)?);
+    let (before, since) = split_by_visibility(sight, entries);
+    let mut found = replay_visible(rows, (person, sight), room, before)?;
+    found.extend(stored_totals(rows, person, room, since)?);
     Ok(found)
 }
 
 /// Like [`of_page`], for messages whose seqs may be far apart.
 pub(super) fn of_thread<R: Rows>(
     rows: &R,
-    (person, sight): (PersonId, &Sight),
+    (person, sight): (PersonId, &VisibleRanges),
     room: RoomId,
     entries: &[Entry],
 ) -> Result<Vec<Reactions>, R::Error> {
-    let (before, since) = parted(sight, entries);
-    let mut found = as_seen(rows, (person, sight), room, before)?;
+    let (before, since) = split_by_visibility(sight, entries);
+    let mut found = replay_visible(rows, (person, sight), room, before)?;
     for entry in since {
-        found.extend(summed(rows, person, room, std::slice::from_ref(entry))?);
+        found.extend(stored_totals(rows, person, room, std::slice::from_ref(entry))?);
     }
     Ok(found)
 }
 
 /// Splits entries into those that are followed by something the reader may not see, and the rest.
-fn parted<'a>(sight: &Sight, entries: &'a [Entry]) -> (&'a [Entry], &'a [Entry]) {
+fn split_by_visibility<'a>(sight: &VisibleRanges, entries: &'a [Entry]) -> (&'a [Entry], &'a [Entry]) {
     entries.split_at(entries.partition_point(|entry| !sight.covers_all(entry.seq, u64::MAX)))
 }
 
@@ -74,9 +74,9 @@ fn is_shown(entries: &[Entry], seq: u64) -> bool {
 }
 
 /// Computes the totals by replaying the reaction entries that the reader may see.
-fn as_seen<R: Rows>(
+fn replay_visible<R: Rows>(
     rows: &R,
-    (person, sight): (PersonId, &Sight),
+    (person, sight): (PersonId, &VisibleRanges),
     room: RoomId,
     entries: &[Entry],
 ) -> Result<Vec<Reactions>, R::Error> {
@@ -84,10 +84,11 @@ fn as_seen<R: Rows>(
     let mut found: BTreeMap<u64, Vec<(String, BTreeSet<PersonId>)>> = BTreeMap::new();
     since::visit(rows, room, sight, first.seq, &mut |seq, row| {
         let target = row.target.filter(|target| is_shown(entries, *target));
-        let said = || Content::decode(&row.entry(seq, false).content).ok().and_then(|content| content.reaction);
+        let reaction_text =
+            || Content::decode(&row.entry(seq, false).content).ok().and_then(|content| content.reaction);
         match (row.kind, target) {
             (Kind::Reaction, Some(target)) => {
-                if let Some(reaction) = said() {
+                if let Some(reaction) = reaction_text() {
                     let kinds = found.entry(target).or_default();
                     match kinds.iter_mut().find(|(kind, _)| *kind == reaction) {
                         Some((_, people)) => {
@@ -99,7 +100,9 @@ fn as_seen<R: Rows>(
             }
             (Kind::ReactionEnded, Some(target)) => {
                 let kinds = found.entry(target).or_default();
-                if let Some((_, people)) = said().and_then(|ended| kinds.iter_mut().find(|(kind, _)| *kind == ended)) {
+                if let Some((_, people)) =
+                    reaction_text().and_then(|ended| kinds.iter_mut().find(|(kind, _)| *kind == ended))
+                {
                     people.remove(&row.actor);
                 }
                 kinds.retain(|(_, people)| !people.is_empty());
@@ -108,17 +111,22 @@ fn as_seen<R: Rows>(
         }
         true
     })?;
-    let told = |(reaction, people): (String, BTreeSet<PersonId>)| Reaction {
+    let to_reaction = |(reaction, people): (String, BTreeSet<PersonId>)| Reaction {
         reaction,
         count: people.len() as u64,
         own: people.contains(&person),
     };
     let found = found.into_iter().filter(|(_, kinds)| !kinds.is_empty());
-    Ok(found.map(|(seq, kinds)| Reactions { seq, kinds: kinds.into_iter().map(told).collect() }).collect())
+    Ok(found.map(|(seq, kinds)| Reactions { seq, kinds: kinds.into_iter().map(to_reaction).collect() }).collect())
 }
 
 /// Reads the totals that are stored with the messages.
-fn summed<R: Rows>(rows: &R, person: PersonId, room: RoomId, entries: &[Entry]) -> Result<Vec<Reactions>, R::Error> {
+fn stored_totals<R: Rows>(
+    rows: &R,
+    person: PersonId,
+    room: RoomId,
+    entries: &[Entry],
+) -> Result<Vec<Reactions>, R::Error> {
     let (Some(first), Some(last)) = (entries.first(), entries.last()) else { return Ok(Vec::new()) };
     let (from, to) = (keys::event(room, first.seq), keys::after(&keys::event(room, last.seq)));
     let mut found = Vec::new();

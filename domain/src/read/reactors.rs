@@ -6,7 +6,7 @@ use crate::base::refusal::Refusal;
 use crate::limits::MAX_PAGE;
 use crate::model::content::Content;
 use crate::model::reactions::{decode_kinds, decode_own};
-use crate::model::sight::Sight;
+use crate::model::visible_ranges::VisibleRanges;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
@@ -22,11 +22,11 @@ pub fn reactors<R: Rows>(
     mut after: Option<PersonId>,
     limit: usize,
 ) -> Result<Result<Reactors, Refusal>, R::Error> {
-    let (_, member) = match super::inside(rows, room, person)? {
+    let (_, member) = match super::require_member(rows, room, person)? {
         Ok(found) => found,
         Err(refusal) => return Ok(Err(refusal)),
     };
-    let (sight, mut page) = (Sight::from(&member), Scan::default());
+    let (sight, mut page) = (VisibleRanges::from(&member), Scan::default());
     if current::readable(rows, room, &sight, seq)?.is_none() {
         return Ok(Err(Refusal::TargetUnknown));
     }

@@ -94,7 +94,7 @@ impl<R: Rows> Survivor<'_, R> {
     pub fn plan(&self, lost: &LostEntry) -> Result<Plan, R::Error> {
         let header = &lost.entry.header;
         let room = self.room_now(header.room.unwrap_or_default())?;
-        let request = match self.answer(room, header)? {
+        let request = match self.find_outcome(room, header)? {
             (_, Some(Outcome::Committed { .. })) => return Ok(Plan::Present),
             (_, Some(Outcome::Refused(refusal))) => return Ok(refused(refusal)),
             (request, None) => request,
@@ -118,17 +118,17 @@ impl<R: Rows> Survivor<'_, R> {
 
     /// The id that a room of the lost history has now, or gets when it is created again.
     fn room_now(&self, lost: RoomId) -> Result<RoomId, R::Error> {
-        for room in (0..self.failovers).map(|failovers| lost.after_rescues(failovers)) {
+        for room in (0..self.failovers).map(|failovers| lost.after_failovers(failovers)) {
             if super::room(self.rows, room)?.is_some() {
                 return Ok(room);
             }
         }
-        Ok(lost.after_rescues(self.failovers))
+        Ok(lost.after_failovers(self.failovers))
     }
 
     /// Returns the request id to use for an entry, and its outcome so far. The original id may have been refused since
     /// the failover, such as when a device resent a message before its sender's invitation was replayed.
-    fn answer(&self, room: RoomId, header: &Header) -> Result<(RequestId, Option<Outcome>), R::Error> {
+    fn find_outcome(&self, room: RoomId, header: &Header) -> Result<(RequestId, Option<Outcome>), R::Error> {
         let owner = keys::person_room(header.actor, room);
         let find = |request| Ok((request, requests::find(self.rows, &owner, request)?.map(|row| row.outcome)));
         match find(header.request)? {
@@ -144,7 +144,7 @@ impl<R: Rows> Survivor<'_, R> {
         if header.index < self.kept {
             return Ok(header.seq);
         }
-        Ok(match self.answer(room, header)?.1 {
+        Ok(match self.find_outcome(room, header)?.1 {
             Some(Outcome::Committed { seq, .. }) => Some(seq),
             _ => None,
         })
@@ -157,7 +157,7 @@ impl<R: Rows> Survivor<'_, R> {
 
     fn action(&self, room: RoomId, lost: &LostEntry, content: &Content) -> Result<Result<Action, Plan>, R::Error> {
         let header = &lost.entry.header;
-        let skip = |why: &str| Ok(Err(Plan::Skip(why.to_owned())));
+        let skip = |reason: &str| Ok(Err(Plan::Skip(reason.to_owned())));
         let target = lost.target.as_ref().map(|target| self.seq_now(room, target)).transpose()?.flatten();
         let (person, role) = (header.person.unwrap_or(header.actor), header.role.unwrap_or(Role::Member));
         let (state, member) = (super::room(self.rows, room)?, super::member(self.rows, room, person)?);

@@ -10,21 +10,21 @@ use super::labels;
 use crate::audit_log::event::EventRow;
 use crate::base::ids::{PersonId, RequestId, RoomId};
 use crate::base::kind::Kind;
-use crate::crypto::sealed::Body;
+use crate::crypto::envelope::Body;
 use crate::level::GOVERNED_CONTENT;
-use crate::limits::MAX_GONE;
+use crate::limits::MAX_ERASED;
 use crate::lookup::events;
 use crate::lookup::listing::{Listing, ids_after};
-use crate::meta::accounts::audit::{self, Reach};
+use crate::meta::accounts::audit::{self, ResolvedExtent};
 use crate::model::content::Content;
 use crate::store::rows::{Rows, Table};
 
 /// The maximum number of entries that one scan visits.
-const VISITED: usize = 20_000;
+const MAX_VISITED_ENTRIES: usize = 20_000;
 
 /// Returns the revision of the legal holds that is in force in the shard.
-pub fn heeded_holds<R: Rows>(rows: &R) -> Result<u64, R::Error> {
-    audit::heeded(rows)
+pub fn holds_revision<R: Rows>(rows: &R) -> Result<u64, R::Error> {
+    audit::holds_revision(rows)
 }
 
 /// Returns a row that changes with every erasure. A copy of the shard with an older value still has erased content.
@@ -83,11 +83,11 @@ pub struct Erasable {
 
 /// Whether an entry's minimum retention period allows erasing it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum Least {
+pub enum MinRetentionState {
     /// The period has ended, or there is none.
-    Over,
+    Ended,
     /// The entry can be erased early with two-person approval.
-    ByTwo,
+    NeedsApproval,
     /// The entry cannot be erased before the period ends.
     Locked,
 }
@@ -114,7 +114,7 @@ impl Erasable {
         rows: &R,
         room: RoomId,
         holds: &Views,
-        least: &mut impl FnMut(PersonId, i64) -> Least,
+        min_retention: &mut impl FnMut(PersonId, i64) -> MinRetentionState,
         seq: u64,
     ) -> Result<(), R::Error> {
         let Some(row) = events::event(rows, room, seq)?.filter(|row| is_user_content(room, row)) else { return Ok(()) };
@@ -124,15 +124,15 @@ impl Erasable {
         }
         let mut versions = versions(rows, room, seq, &row)?;
         // Another entry with the same text, which must be erased too.
-        let twin = if seq == 1 {
+        let duplicate = if seq == 1 {
             copy_of_first(rows, room)?
         } else if labels::is_copy(&row) {
             events::event(rows, room, 1)?.map(|first| (1, first))
         } else {
-            super::scheduled::first_version(rows, room, &row)?
+            super::scheduled::scheduled_entry(rows, room, &row)?
         };
-        let twin = twin.filter(|(_, row)| matches!(row.body, Body::Kept { .. }));
-        versions.extend(twin.clone());
+        let duplicate = duplicate.filter(|(_, row)| matches!(row.body, Body::Kept { .. }));
+        versions.extend(duplicate.clone());
         for (at, version) in &versions {
             if is_held(rows, room, holds, *at, version)? {
                 self.held.push(seq);
@@ -140,20 +140,20 @@ impl Erasable {
             }
         }
         let kept = versions.iter().filter(|(_, version)| matches!(version.body, Body::Kept { .. }));
-        match kept.map(|(_, version)| least(labels::author(version), version.time_us)).max() {
-            Some(Least::ByTwo) => {
+        match kept.map(|(_, version)| min_retention(labels::author(version), version.time_us)).max() {
+            Some(MinRetentionState::NeedsApproval) => {
                 self.early.push(seq);
                 return Ok(());
             }
-            Some(Least::Locked) => {
+            Some(MinRetentionState::Locked) => {
                 self.locked.push(seq);
                 return Ok(());
             }
-            Some(Least::Over) | None => {}
+            Some(MinRetentionState::Ended) | None => {}
         }
         self.gone += 1;
         self.changed = self.changed.max(row.changed_by);
-        self.seqs.extend(twin.map(|(seq, _)| seq));
+        self.seqs.extend(duplicate.map(|(seq, _)| seq));
         // The original is listed even if it has expired, because a restore repeats erasures but not expiries.
         self.seqs.extend((labels::is_copy(&row) && matches!(row.body, Body::Kept { .. })).then_some(1));
         // Edits are erased with their message, so only the message is listed.
@@ -167,39 +167,40 @@ impl Erasable {
 pub fn erasable<R: Rows>(
     rows: &R,
     room: RoomId,
-    holds: &[Reach],
-    mut least: impl FnMut(PersonId, i64) -> Least,
+    holds: &[ResolvedExtent],
+    mut min_retention: impl FnMut(PersonId, i64) -> MinRetentionState,
     seqs: &[u64],
 ) -> Result<Erasable, R::Error> {
     let (holds, mut found) = (views(rows, room, holds)?, Erasable::default());
     for seq in seqs {
-        found.add(rows, room, &holds, &mut least, *seq)?;
+        found.add(rows, room, &holds, &mut min_retention, *seq)?;
     }
-    Ok(found.in_order())
+    Ok(found.sorted())
 }
 
 /// Checks the next part of a user's messages above the seq `after` for erasure. Messages that `request` has already
 /// erased are counted again, so that a retry gets the same count.
-pub fn erasable_of<R: Rows>(
+pub fn erasable_by_author<R: Rows>(
     rows: &R,
     room: RoomId,
-    holds: &[Reach],
-    mut least: impl FnMut(PersonId, i64) -> Least,
+    holds: &[ResolvedExtent],
+    mut min_retention: impl FnMut(PersonId, i64) -> MinRetentionState,
     (person, after): (PersonId, u64),
     request: RequestId,
 ) -> Result<Erasable, R::Error> {
-    let (holds, mut found, mut said, mut left) = (views(rows, room, holds)?, Erasable::default(), Vec::new(), VISITED);
+    let (holds, mut found, mut candidates, mut left) =
+        (views(rows, room, holds)?, Erasable::default(), Vec::new(), MAX_VISITED_ENTRIES);
     let (mut spent, mut by_request) = (0, BTreeMap::new());
     events::visit(rows, room, (after + 1, u64::MAX), false, &mut |seq, row| {
         left -= 1;
         let theirs = labels::author(&row) == person && is_user_content(room, &row);
         let erased_by = matches!(row.body, Body::Erased(_)).then_some(row.changed_by);
-        said.extend(theirs.then_some((seq, span(seq, &row), erased_by, row.kind.is_written())));
-        let go_on = left > 0 && said.len() < MAX_GONE / 4;
-        found.next = (!go_on).then_some(seq);
-        go_on
+        candidates.extend(theirs.then_some((seq, span(seq, &row), erased_by, row.kind.is_written())));
+        let has_budget = left > 0 && candidates.len() < MAX_ERASED / 4;
+        found.next = (!has_budget).then_some(seq);
+        has_budget
     })?;
-    for (seq, span, erased_by, is_message) in said {
+    for (seq, span, erased_by, is_message) in candidates {
         if let Some(by) = erased_by {
             let known = by_request.get(&by).copied();
             let is_ours = match known {
@@ -211,16 +212,16 @@ pub fn erasable_of<R: Rows>(
             continue;
         }
         let before = found.gone;
-        found.add(rows, room, &holds, &mut least, seq)?;
+        found.add(rows, room, &holds, &mut min_retention, seq)?;
         // Only messages record which request erased them, so a retry could not count anything else again.
         found.gone = if is_message { found.gone } else { before };
         spent += span;
-        if spent > VISITED as u64 {
+        if spent > MAX_VISITED_ENTRIES as u64 {
             found.next = Some(seq);
             break;
         }
     }
-    Ok(found.in_order())
+    Ok(found.sorted())
 }
 
 /// Returns how many entries must be scanned to find a message's edits, both here and during erasure. A few messages
@@ -230,10 +231,10 @@ fn span(seq: u64, row: &EventRow) -> u64 {
 }
 
 impl Erasable {
-    fn in_order(mut self) -> Self {
+    fn sorted(mut self) -> Self {
         self.seqs.sort_unstable();
         self.seqs.dedup();
-        self.seqs.truncate(MAX_GONE);
+        self.seqs.truncate(MAX_ERASED);
         self
     }
 }
@@ -263,13 +264,13 @@ pub struct Due {
 pub fn due<R: Rows>(
     rows: &R,
     room: RoomId,
-    holds: &[Reach],
+    holds: &[ResolvedExtent],
     after: u64,
     now_us: i64,
     shortest_us: i64,
     mut keep_us: impl FnMut(PersonId, i64) -> i64,
 ) -> Result<Due, R::Error> {
-    let (holds, mut old, mut left) = (views(rows, room, holds)?, Vec::new(), VISITED);
+    let (holds, mut old, mut left) = (views(rows, room, holds)?, Vec::new(), MAX_VISITED_ENTRIES);
     let with_labels = erases_labels(rows)?;
     let after = after.max(audit::expired(rows, room, with_labels)?);
     let mut due = Due { done: after, next_us: i64::MAX, oldest_us: i64::MAX, ..Due::default() };
@@ -299,9 +300,9 @@ pub fn due<R: Rows>(
             }
         }
         due.done = if kept { due.done } else { seq };
-        let go_on = left > 0 && old.len() < MAX_GONE;
-        due.next = (!go_on).then_some(seq);
-        go_on
+        let has_budget = left > 0 && old.len() < MAX_ERASED;
+        due.next = (!has_budget).then_some(seq);
+        has_budget
     })?;
     let mut spent = 0;
     for (number, (seq, row)) in old.into_iter().enumerate() {
@@ -310,7 +311,7 @@ pub fn due<R: Rows>(
             Some(state) if row.kind.is_label() => labels::replaced(rows, (room, state), seq, row)?,
             _ => vec![(seq, row)],
         };
-        if number > 0 && (spent > VISITED as u64 || due.seqs.len() + entries.len() > MAX_GONE) {
+        if number > 0 && (spent > MAX_VISITED_ENTRIES as u64 || due.seqs.len() + entries.len() > MAX_ERASED) {
             (due.done, due.next) = (due.done.min(seq - 1), Some(seq - 1));
             break;
         }

@@ -2,7 +2,7 @@
 
 use crate::base::ids::{PersonId, RequestId, RoomId};
 use crate::base::refusal::Refusal;
-use crate::crypto::sealed::Sealed;
+use crate::crypto::envelope::Envelope;
 use crate::dedup::requests;
 use crate::model::content::Content;
 use crate::proposal::command::{Action, Command};
@@ -52,7 +52,7 @@ pub fn outcome<R: Rows>(rows: &R, command: &Command) -> Result<Option<Outcome>, 
     let mut retry = command.clone();
     if let (Outcome::Committed { seq, .. }, Some(room)) = (row.outcome, command.action.room())
         && let Ok(content) = Content::decode(&command.content.open())
-        && content.mentions_somebody()
+        && content.has_mentions()
         && let Some(first) = event(seq)?.as_ref().map(super::labels::content)
     {
         // The mention of a member is never dropped, so a request that adds one is not a retry.
@@ -60,9 +60,9 @@ pub fn outcome<R: Rows>(rows: &R, command: &Command) -> Result<Option<Outcome>, 
             let member = id.parse::<PersonId>().ok().map(|person| super::member(rows, room, person)).transpose()?;
             Ok(member.flatten().is_some_and(|member| member.since < seq) || first.mentioned_ids().any(|it| it == id))
         };
-        retry.content = Sealed::clear(content.retain_mentions(was_kept)?.encode());
+        retry.content = Envelope::clear(content.retain_mentions(was_kept)?.encode());
     }
-    row.settle(&retry, event).map(Some)
+    row.resolve_retry(&retry, event).map(Some)
 }
 
 #[cfg(test)]

@@ -2,24 +2,24 @@
 
 use bytes::Bytes;
 
-use super::keeping::{Erasable, Least};
+use super::retention::{Erasable, MinRetentionState};
 use super::rooms;
 use crate::base::ids::{PersonId, RoomId};
-use crate::crypto::sealed::Body;
+use crate::crypto::envelope::Body;
 use crate::limits::{ENTRY_BASE, MAX_PAGE};
 use crate::lookup::events;
 use crate::lookup::listing::Listing;
-use crate::meta::accounts::audit::Reach;
+use crate::meta::accounts::audit::ResolvedExtent;
 use crate::model::content::Content;
 use crate::proposal::review::ReviewItem;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
 /// The maximum number of rows that one read scans.
-const LOOKED_AT: usize = 5_000;
+const MAX_SCANNED_ROWS: usize = 5_000;
 /// The maximum number of withheld texts that an erasure lists per room and reason. The list must fit into an audit
 /// event.
-const LISTED: usize = 32;
+const MAX_LISTED: usize = 32;
 
 /// A review item and its number.
 pub type Reviewed = (u64, ReviewItem);
@@ -39,12 +39,12 @@ pub fn reviews<R: Rows>(
         (true, 0) => (first.to_vec(), end),
         (true, after) => (first.to_vec(), keys::review(true, after)),
     };
-    let (limit, mut looked, mut last) = (limit.clamp(1, MAX_PAGE), 0, 0);
+    let (limit, mut scanned, mut last) = (limit.clamp(1, MAX_PAGE), 0, 0);
     let mut listing = Listing { items: Vec::new(), more: false };
     rows.scan(Table::Review, &from, &to, decided, &mut |key, value| {
-        listing.more = listing.items.len() == limit || looked == LOOKED_AT;
+        listing.more = listing.items.len() == limit || scanned == MAX_SCANNED_ROWS;
         if !listing.more {
-            (looked, last) = (looked + 1, keys::last_seq(key));
+            (scanned, last) = (scanned + 1, keys::last_seq(key));
             let item = expect_intact(ReviewItem::decode(value), Table::Review);
             listing.items.extend(Some((last, item)).filter(|(_, item)| wanted(item)));
         }
@@ -64,15 +64,15 @@ pub fn review<R: Rows>(rows: &R, number: u64) -> Result<Option<ReviewItem>, R::E
 }
 
 /// A cursor over the whole queue, as `(decided, after)`. Pending items come before decided ones.
-pub type QueuePlace = (bool, u64);
+pub type QueueCursor = (bool, u64);
 
 /// Returns a page of the held and never sent texts that match `wanted`, and the next cursor.
-pub fn unsaid<R: Rows>(
+pub fn unsent_texts<R: Rows>(
     rows: &R,
-    (decided, after): QueuePlace,
+    (decided, after): QueueCursor,
     limit: usize,
     mut wanted: impl FnMut(&ReviewItem) -> bool,
-) -> Result<(Vec<Reviewed>, Option<QueuePlace>), R::Error> {
+) -> Result<(Vec<Reviewed>, Option<QueueCursor>), R::Error> {
     let (found, next) = reviews(rows, decided, after, limit, |item| !item.held.is_empty() && wanted(item))?;
     Ok((found, next.map(|next| (decided, next)).or((!decided).then_some((true, 0)))))
 }
@@ -85,7 +85,7 @@ fn visit_withheld<R: Rows>(
 ) -> Result<(), R::Error> {
     let mut place = Some((false, 0));
     while let Some(at) = place {
-        let (page, next) = unsaid(rows, at, MAX_PAGE, |item| item.writer == person)?;
+        let (page, next) = unsent_texts(rows, at, MAX_PAGE, |item| item.writer == person)?;
         page.iter().try_for_each(|(number, item)| visit(*number, item))?;
         place = next;
     }
@@ -110,21 +110,21 @@ pub fn next_withheld_room<R: Rows>(
 pub fn list_protected<R: Rows>(
     rows: &R,
     (room, person): (RoomId, PersonId),
-    holds: &[Reach],
-    mut least: impl FnMut(PersonId, i64) -> Least,
+    holds: &[ResolvedExtent],
+    mut min_retention: impl FnMut(PersonId, i64) -> MinRetentionState,
     found: &mut Erasable,
 ) -> Result<(), R::Error> {
     visit_withheld(rows, person, |number, item| {
         if item.action.place() != Some(room) {
             return Ok(());
         }
-        let list = match least(person, item.written_us) {
-            _ if is_about(rows, holds, item)? => &mut found.held,
-            Least::ByTwo => &mut found.early,
-            Least::Locked => &mut found.locked,
-            Least::Over => return Ok(()),
+        let list = match min_retention(person, item.written_us) {
+            _ if is_in_extents(rows, holds, item)? => &mut found.held,
+            MinRetentionState::NeedsApproval => &mut found.early,
+            MinRetentionState::Locked => &mut found.locked,
+            MinRetentionState::Ended => return Ok(()),
         };
-        if list.iter().filter(|listed| **listed >= ENTRY_BASE).count() < LISTED {
+        if list.iter().filter(|listed| **listed >= ENTRY_BASE).count() < MAX_LISTED {
             list.push(ENTRY_BASE + number);
         }
         Ok(())
@@ -133,20 +133,20 @@ pub fn list_protected<R: Rows>(
 
 /// Returns whether an extent covers a review item by its author, room and time, and by the keywords of a held text.
 /// Only the author has seen such a text, so other members do not count.
-pub fn is_about<R: Rows>(rows: &R, reaches: &[Reach], item: &ReviewItem) -> Result<bool, R::Error> {
+pub fn is_in_extents<R: Rows>(rows: &R, extents: &[ResolvedExtent], item: &ReviewItem) -> Result<bool, R::Error> {
     let Some(room) = item.action.place() else { return Ok(false) };
-    let origin = super::branches::origin_for(rows, room, reaches)?;
-    let said = || Content::decode(&item.held).unwrap_or_default();
-    Ok(reaches.iter().any(|reach| {
-        let writer = reach.people.as_ref().is_none_or(|people| people.contains(&item.writer));
-        let words = reach.words.is_empty() || reach.has_word_in(&said());
-        writer && (reach.has_room(room) || reach.has_room(origin)) && reach.has_time(item.written_us) && words
+    let origin = super::branches::origin_for(rows, room, extents)?;
+    let content = || Content::decode(&item.held).unwrap_or_default();
+    Ok(extents.iter().any(|extent| {
+        let writer = extent.people.as_ref().is_none_or(|people| people.contains(&item.writer));
+        let words = extent.words.is_empty() || extent.has_word_in(&content());
+        writer && (extent.has_room(room) || extent.has_room(origin)) && extent.has_time(item.written_us) && words
     }))
 }
 
 /// Returns where a review item was sent: the room's name, or the peer of a DM. For a held room creation, these come
 /// from the item itself.
-pub fn addressed<R: Rows>(rows: &R, item: &ReviewItem) -> Result<(String, Option<PersonId>), R::Error> {
+pub fn destination<R: Rows>(rows: &R, item: &ReviewItem) -> Result<(String, Option<PersonId>), R::Error> {
     let place = item.action.place();
     let room = place.map(|id| super::room(rows, id)).transpose()?.flatten();
     Ok(match place.zip(room) {
@@ -189,15 +189,15 @@ mod tests {
         let next = |person, after| next_withheld_room(&world.rows, person, after).unwrap();
         assert_eq!([next(BOB, None), next(BOB, Some(ROOM)), next(ANN, None)], [Some(ROOM), None, None]);
 
-        let kept = |holds: &[Reach], least: Least| {
+        let kept = |holds: &[ResolvedExtent], min_retention: MinRetentionState| {
             let mut found = Erasable::default();
-            list_protected(&world.rows, (ROOM, BOB), holds, |_, _| least, &mut found).unwrap();
+            list_protected(&world.rows, (ROOM, BOB), holds, |_, _| min_retention, &mut found).unwrap();
             [found.held.len(), found.early.len(), found.locked.len()]
         };
-        let hold = Reach { people: Some(vec![BOB]), until_us: i64::MAX, ..Reach::default() };
-        assert_eq!(kept(&[hold], Least::ByTwo), [1, 0, 0]);
-        assert_eq!(kept(&[], Least::ByTwo), [0, 1, 0]);
-        assert_eq!(kept(&[], Least::Locked), [0, 0, 1]);
-        assert_eq!(kept(&[], Least::Over), [0, 0, 0]);
+        let hold = ResolvedExtent { people: Some(vec![BOB]), until_us: i64::MAX, ..ResolvedExtent::default() };
+        assert_eq!(kept(&[hold], MinRetentionState::NeedsApproval), [1, 0, 0]);
+        assert_eq!(kept(&[], MinRetentionState::NeedsApproval), [0, 1, 0]);
+        assert_eq!(kept(&[], MinRetentionState::Locked), [0, 0, 1]);
+        assert_eq!(kept(&[], MinRetentionState::Ended), [0, 0, 0]);
     }
 }

@@ -7,12 +7,12 @@ use crate::limits::MAX_PAGE_BYTES;
 use crate::lookup::events;
 use crate::model::content::Content;
 use crate::model::entry::Entry;
-use crate::model::sight::Sight;
+use crate::model::visible_ranges::VisibleRanges;
 use crate::store::rows::Rows;
 
 /// The maximum number of bytes of entries that one read visits, about 10,000 short messages. There is no index, so
 /// files that were sent with any release are found.
-const VISITED_BYTES: usize = 4 << 20;
+const MAX_VISITED_BYTES: usize = 4 << 20;
 
 /// Returns up to `limit` of the newest messages with files below `before` that a member may see, with edits applied.
 pub fn with_files<R: Rows>(
@@ -22,7 +22,7 @@ pub fn with_files<R: Rows>(
     before: Option<u64>,
     limit: usize,
 ) -> Result<Result<Scan<Entry, u64>, Refusal>, R::Error> {
-    let (state, member) = match super::inside(rows, room, person)? {
+    let (state, member) = match super::require_member(rows, room, person)? {
         Ok(found) => found,
         Err(refusal) => return Ok(Err(refusal)),
     };
@@ -33,13 +33,13 @@ pub fn with_files<R: Rows>(
         return Ok(Ok(page));
     }
     events::visit(rows, room, (first, last), true, &mut |seq, row| {
-        visited += row.most_bytes();
+        visited += row.max_encoded_len();
         let has_files = || Content::decode(&row.entry(seq, false).content).is_ok_and(|content| content.files.is_some());
         found.extend((member.sees(seq) && has_files()).then_some(seq));
-        page.next = (found.len() >= limit || visited >= VISITED_BYTES).then_some(seq);
+        page.next = (found.len() >= limit || visited >= MAX_VISITED_BYTES).then_some(seq);
         page.next.is_none()
     })?;
-    let (sight, mut bytes) = (Sight::from(&member), 0);
+    let (sight, mut bytes) = (VisibleRanges::from(&member), 0);
     for seq in found {
         let Some(entry) = current::readable(rows, room, &sight, seq)? else { continue };
         bytes += entry.content.len();

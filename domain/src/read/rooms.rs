@@ -3,7 +3,7 @@
 use super::labels;
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::refusal::Refusal;
-use crate::crypto::sealed::Body;
+use crate::crypto::envelope::Body;
 use crate::limits::MAX_PAGE;
 use crate::lookup::listing::Listing;
 use crate::model::content::Content;
@@ -107,11 +107,11 @@ pub fn room_state<R: Rows>(rows: &R, id: RoomId) -> Result<Option<Room>, R::Erro
 /// `None`.
 pub fn room_ids<R: Rows>(
     rows: &R,
-    of: Option<PersonId>,
+    member: Option<PersonId>,
     after: Option<RoomId>,
     limit: usize,
 ) -> Result<Listing<RoomId>, R::Error> {
-    let (table, prefix): (_, &[u8]) = match &of {
+    let (table, prefix): (_, &[u8]) = match &member {
         Some(person) => (Table::PersonRoom, person.as_bytes()),
         None => (Table::Room, &[]),
     };
@@ -136,7 +136,7 @@ pub(super) fn view<R: Rows>(
     };
 
     let topic = match room.topic_seq {
-        seq if seq <= head.max(1) => said(rows, id, seq)?.topic,
+        seq if seq <= head.max(1) => content_at(rows, id, seq)?.topic,
         _ => None,
     };
     let mut group = group_of(rows, id, room, members > 0)?;
@@ -186,11 +186,11 @@ pub(super) fn group_of<R: Rows>(
     if room.visibility != Visibility::Group {
         return Ok(None);
     }
-    let present = if shown { super::present(rows, id)? } else { Vec::new() };
+    let present = if shown { super::current_members(rows, id)? } else { Vec::new() };
     Ok(Some(present.into_iter().map(|member| member.person).collect()))
 }
 
 /// Returns an entry's content, which is empty if it is erased, still encrypted, or malformed.
-pub(super) fn said<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Content, R::Error> {
+pub(super) fn content_at<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Content, R::Error> {
     Ok(super::event(rows, room, seq)?.as_ref().map(labels::content).unwrap_or_default())
 }

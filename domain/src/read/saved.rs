@@ -10,7 +10,7 @@ use crate::limits::{MAX_PAGE, MAX_SAVED};
 use crate::lookup::listing::Listing;
 use crate::model::entry::Entry;
 use crate::model::member::Member;
-use crate::model::sight::Sight;
+use crate::model::visible_ranges::VisibleRanges;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
@@ -73,7 +73,7 @@ pub fn saved<R: Rows>(
     let sources = newest_first::Sources::single(&[Table::Saved]);
     newest_first::page(rows, (sources, person), (before, limit), of_room, |room, bookmark: Bookmark| {
         let entry = match super::member(rows, room, person)?.filter(Member::is_current) {
-            Some(member) => current::message(rows, room, &Sight::from(&member), bookmark.seq)?,
+            Some(member) => current::message(rows, room, &VisibleRanges::from(&member), bookmark.seq)?,
             None => None,
         };
         let bytes = entry.as_ref().map_or(0, |entry| entry.content.len());

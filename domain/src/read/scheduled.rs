@@ -52,7 +52,7 @@ pub fn scheduled<R: Rows>(
 pub fn due_timers<R: Rows>(rows: &R, now_us: i64, limit: usize) -> Result<Vec<Timer>, R::Error> {
     let mut due = Vec::new();
     rows.scan(Table::Timer, &[], &keys::end_of(&now_us.max(0).to_be_bytes()), false, &mut |key, _| {
-        due.extend(Timer::of_key(key));
+        due.extend(Timer::from_key(key));
         due.len() < limit
     })?;
     Ok(due)
@@ -60,7 +60,7 @@ pub fn due_timers<R: Rows>(rows: &R, now_us: i64, limit: usize) -> Result<Vec<Ti
 
 /// The request that sends a scheduled message.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Sending {
+pub struct SendRequest {
     pub author: PersonId,
     /// When the message was scheduled, in microseconds UTC.
     pub written_us: i64,
@@ -75,12 +75,12 @@ pub struct Sending {
 }
 
 /// Returns the request that sends the message scheduled at `seq`.
-pub fn sending<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Option<Sending>, R::Error> {
+pub fn send_request<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Option<SendRequest>, R::Error> {
     let token = rows.get(Table::ScheduleToken, &keys::event(room, seq))?;
     Ok(super::event(rows, room, seq)?.map(|row| {
         let content =
             Content::decode(&row.unconcealed(seq, false).content).ok().filter(|content| content.text.is_some());
-        Sending {
+        SendRequest {
             author: row.actor,
             written_us: row.time_us,
             token: token.and_then(|token| TokenHash::from_slice(&token).ok()),
@@ -93,7 +93,7 @@ pub fn sending<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Option<Sendi
 
 /// Returns the `Scheduled` entry from which a message was sent, if any. It has the same text, so both are erased
 /// together.
-pub(super) fn first_version<R: Rows>(
+pub(super) fn scheduled_entry<R: Rows>(
     rows: &R,
     room: RoomId,
     message: &EventRow,

@@ -4,14 +4,14 @@ use super::current;
 use crate::base::ids::{PersonId, RoomId};
 use crate::lookup::listing::Listing;
 use crate::model::entry::Entry;
-use crate::model::sight::Sight;
+use crate::model::visible_ranges::VisibleRanges;
 use crate::store::rows::{Rows, Table};
 
 /// A room, and the parts of it that a user may read.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RoomSight {
     pub room: RoomId,
-    pub sight: Sight,
+    pub sight: VisibleRanges,
 }
 
 /// Returns the parts of rooms in this shard that a user may read. With `wanted`, covers those rooms, even if the user
@@ -34,7 +34,7 @@ pub fn sights<R: Rows>(
     let mut items = Vec::with_capacity(ids.items.len());
     for room in ids.items {
         let member = super::member(rows, room, person)?;
-        items.extend(member.map(|member| RoomSight { room, sight: Sight::from(&member) }));
+        items.extend(member.map(|member| RoomSight { room, sight: VisibleRanges::from(&member) }));
     }
     Ok(Listing { items, more: ids.more })
 }
@@ -48,7 +48,7 @@ pub fn messages<R: Rows>(
     let mut shown = Vec::with_capacity(wanted.len());
     for (room, seq) in wanted {
         let Some(member) = super::member(rows, *room, person)? else { continue };
-        let entry = current::message(rows, *room, &Sight::from(&member), *seq)?;
+        let entry = current::message(rows, *room, &VisibleRanges::from(&member), *seq)?;
         shown.extend(entry.filter(|entry| !entry.content.is_empty()).map(|entry| (*room, entry)));
     }
     Ok(shown)
@@ -63,8 +63,8 @@ mod tests {
     use crate::testkit::{ANN, BOB, CID, ROOM, World};
 
     fn seen(world: &World, person: PersonId) -> Vec<(u64, u64, String)> {
-        let places: Vec<_> = (1..=9).map(|seq| (ROOM, seq)).collect();
-        let Ok(found) = messages(&world.rows, person, &places);
+        let wanted: Vec<_> = (1..=9).map(|seq| (ROOM, seq)).collect();
+        let Ok(found) = messages(&world.rows, person, &wanted);
         let text = |entry: &Entry| Content::decode(&entry.content).unwrap().text.unwrap_or_default();
         found.iter().map(|(_, entry)| (entry.seq, entry.changed_by, text(entry))).collect()
     }

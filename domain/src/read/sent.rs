@@ -8,9 +8,9 @@ use crate::store::keys;
 use crate::store::rows::{Rows, Table};
 
 /// The maximum number of entries that are scanned per room, newest first.
-const VISITED: usize = 100_000;
+const MAX_VISITED_ENTRIES: usize = 100_000;
 /// The maximum number of messages that are returned per room. The newest are chosen.
-const TOLD: usize = 10_000;
+const MAX_LISTED_MESSAGES: usize = 10_000;
 
 /// The messages that a user has sent in one room.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -68,16 +68,16 @@ pub fn next_room<R: Rows>(rows: &R, person: PersonId, mut after: Option<RoomId>)
 }
 
 /// Returns whether the user sent a message in this shard in `from_us..=until_us`, even if it was redacted later.
-pub fn spoke_between<R: Rows>(rows: &R, person: PersonId, from_us: i64, until_us: i64) -> Result<bool, R::Error> {
-    let (mut after, mut spoke) = (None, false);
-    while !spoke && let Some(room) = next_room(rows, person, after)? {
+pub fn has_sent_between<R: Rows>(rows: &R, person: PersonId, from_us: i64, until_us: i64) -> Result<bool, R::Error> {
+    let (mut after, mut has_sent) = (None, false);
+    while !has_sent && let Some(room) = next_room(rows, person, after)? {
         events::visit(rows, room, (1, u64::MAX), true, &mut |_, row| {
-            spoke = row.actor == person && row.kind.is_message() && (from_us..=until_us).contains(&row.time_us);
-            !spoke && row.time_us >= from_us
+            has_sent = row.actor == person && row.kind.is_message() && (from_us..=until_us).contains(&row.time_us);
+            !has_sent && row.time_us >= from_us
         })?;
         after = Some(room);
     }
-    Ok(spoke)
+    Ok(has_sent)
 }
 
 /// Returns the next request scope above `after` in which the user has made a request.
@@ -95,7 +95,7 @@ fn next_scope<R: Rows>(rows: &R, person: PersonId, after: Option<RoomId>) -> Res
 }
 
 fn messages<R: Rows>(rows: &R, room: RoomId, person: PersonId, since_us: i64) -> Result<Vec<u64>, R::Error> {
-    let (mut seqs, mut left) = (Vec::new(), VISITED);
+    let (mut seqs, mut left) = (Vec::new(), MAX_VISITED_ENTRIES);
     events::visit(rows, room, (1, u64::MAX), true, &mut |seq, row| {
         if row.time_us < since_us {
             return false;
@@ -103,7 +103,7 @@ fn messages<R: Rows>(rows: &R, room: RoomId, person: PersonId, since_us: i64) ->
         left -= 1;
         let theirs = row.actor == person && row.kind.is_message() && !row.state.is_hidden();
         seqs.extend(theirs.then_some(seq));
-        left > 0 && seqs.len() < TOLD
+        left > 0 && seqs.len() < MAX_LISTED_MESSAGES
     })?;
     seqs.reverse();
     Ok(seqs)
@@ -111,13 +111,13 @@ fn messages<R: Rows>(rows: &R, room: RoomId, person: PersonId, since_us: i64) ->
 
 /// Returns whether a message from `person` would be a response: the room's newest message is another user's, and is no
 /// older than `since_us`.
-pub fn answers<R: Rows>(rows: &R, room: RoomId, person: PersonId, since_us: i64) -> Result<bool, R::Error> {
+pub fn is_responding<R: Rows>(rows: &R, room: RoomId, person: PersonId, since_us: i64) -> Result<bool, R::Error> {
     let (mut found, mut left) = (false, MAX_PAGE);
     events::visit(rows, room, (1, u64::MAX), true, &mut |_, row| {
         left -= 1;
-        let said = row.kind.is_message();
-        found = said && row.actor != person && row.time_us >= since_us;
-        !said && row.time_us >= since_us && left > 0
+        let is_message = row.kind.is_message();
+        found = is_message && row.actor != person && row.time_us >= since_us;
+        !is_message && row.time_us >= since_us && left > 0
     })?;
     Ok(found)
 }
@@ -140,10 +140,10 @@ mod tests {
         assert_eq!(world.say(BOB, "before"), Ok(3));
         let since_us = world.shard.last_us() + 1;
         assert_eq!((world.say(BOB, "evil.example"), world.say(ANN, "what is this?")), (Ok(4), Ok(5)));
-        let talk = RoomId::from_bytes([0x77; 16]);
-        let open = Action::CreateRoom { room: talk, visibility: Visibility::Direct, peer: Some(CID) };
+        let dm = RoomId::from_bytes([0x77; 16]);
+        let open = Action::CreateRoom { room: dm, visibility: Visibility::Direct, peer: Some(CID) };
         assert_eq!(world.act(BOB, open), Ok(1));
-        let send = Action::SendMessage { room: talk };
+        let send = Action::SendMessage { room: dm };
         assert_eq!(world.run(BOB, send, &Content::text("evil.example")), Ok(2));
         assert_eq!(world.act(BOB, Action::Leave { room: ROOM }), Ok(6));
         let all = |world: &World| {
@@ -158,12 +158,12 @@ mod tests {
             }
         };
         let in_room = SentIn { room: ROOM, people: 1, peer: None, seqs: vec![4] };
-        assert_eq!(all(&world), [in_room, SentIn { room: talk, people: 1, peer: Some(CID), seqs: vec![2] }]);
+        assert_eq!(all(&world), [in_room, SentIn { room: dm, people: 1, peer: Some(CID), seqs: vec![2] }]);
 
-        let why = Content { reason: Some("stolen account".into()), ..Content::default() };
-        let redact = |drawn, rule: u16, target| {
+        let reason = Content { reason: Some("stolen account".into()), ..Content::default() };
+        let redact = |request_number, rule: u16, target| {
             let action = Action::RedactMessage { room: ROOM, target };
-            Command { level: 2, rule, ..command(drawn, CID, action, &why) }
+            Command { level: 2, rule, ..command(request_number, CID, action, &reason) }
         };
         let operators = RuleId::OperatorsRedact.number();
         assert_eq!(world.apply(vec![redact(90, 0, 4)]), [Outcome::Refused(Refusal::RoomUnknown)]);
@@ -187,12 +187,12 @@ mod tests {
     #[test]
     fn message_after_another_users_recent_message_is_a_response() {
         let mut world = World::with_bob(Role::Member);
-        let answers = |world: &World, since_us| answers(&world.rows, ROOM, BOB, since_us);
-        assert_eq!(answers(&world, 0), Ok(false), "no messages were sent");
+        let is_responding = |world: &World, since_us| is_responding(&world.rows, ROOM, BOB, since_us);
+        assert_eq!(is_responding(&world, 0), Ok(false), "no messages were sent");
         assert_eq!(world.say(ANN, "how are you?"), Ok(3));
-        assert_eq!((answers(&world, 0), answers(&world, world.shard.last_us() + 1)), (Ok(true), Ok(false)));
+        assert_eq!((is_responding(&world, 0), is_responding(&world, world.shard.last_us() + 1)), (Ok(true), Ok(false)));
         assert_eq!(world.say(BOB, "fine"), Ok(4));
-        assert_eq!(answers(&world, 0), Ok(false));
+        assert_eq!(is_responding(&world, 0), Ok(false));
     }
 
     // Promise brake-stops-spread.
@@ -201,19 +201,19 @@ mod tests {
     fn throttle_refusal_is_final_and_applies_only_to_members() {
         // The same applies to files that the policy forbids.
         let mut world = World::with_bob(Role::Member);
-        let send = |drawn, actor, rule: RuleId| {
+        let send = |request_number, actor, rule: RuleId| {
             let text = Content::text("evil.example");
             Command {
                 level: 2,
                 rule: rule.number(),
-                ..command(drawn, actor, Action::SendMessage { room: ROOM }, &text)
+                ..command(request_number, actor, Action::SendMessage { room: ROOM }, &text)
             }
         };
         let outcomes = world.apply(vec![
-            send(90, BOB, RuleId::BrakeStops),
-            send(91, BOB, RuleId::BrakeSlows),
+            send(90, BOB, RuleId::ThrottleBlocks),
+            send(91, BOB, RuleId::ThrottleLimits),
             send(90, BOB, RuleId::MembersSpeak),
-            send(92, CID, RuleId::BrakeStops),
+            send(92, CID, RuleId::ThrottleBlocks),
             send(93, BOB, RuleId::FilesAreBarred),
             send(93, BOB, RuleId::MembersSpeak),
         ]);
@@ -228,11 +228,14 @@ mod tests {
         assert_eq!(outcomes, refusals.map(Outcome::Refused));
         assert_eq!(world.seqs(ANN), [1, 2]);
         // If an attempt in flight commits first, its outcome stands even if the retry was marked for refusal.
-        for (drawn, rule) in [(94, RuleId::BrakeStops), (95, RuleId::FilesAreBarred), (96, RuleId::ContentIsRefused)] {
-            let outcomes = world.apply(vec![send(drawn, BOB, RuleId::MembersSpeak), send(drawn, BOB, rule)]);
-            let seq = drawn - 91;
-            let is_said = |outcome: &Outcome| matches!(outcome, Outcome::Committed { seq: at, .. } if *at == seq);
-            assert!(outcomes.iter().all(is_said), "{outcomes:?}");
+        for (request_number, rule) in
+            [(94, RuleId::ThrottleBlocks), (95, RuleId::FilesAreBarred), (96, RuleId::ContentIsRefused)]
+        {
+            let outcomes =
+                world.apply(vec![send(request_number, BOB, RuleId::MembersSpeak), send(request_number, BOB, rule)]);
+            let seq = request_number - 91;
+            let is_committed = |outcome: &Outcome| matches!(outcome, Outcome::Committed { seq: at, .. } if *at == seq);
+            assert!(outcomes.iter().all(is_committed), "{outcomes:?}");
         }
     }
 }

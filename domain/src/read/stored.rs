@@ -27,7 +27,7 @@ pub enum StoredBlock {
         /// The block's last index, according to its key.
         last: u64,
         /// The location of the entry at each index.
-        places: Result<Vec<EntryLocation>, CodecError>,
+        locations: Result<Vec<EntryLocation>, CodecError>,
     },
 }
 
@@ -38,7 +38,7 @@ pub enum EntryLocation {
     /// In a room, at this seq.
     InRoom(RoomId, u64),
     /// In the block itself, because the entry belongs to no room.
-    Whole(Leaf),
+    Inline(Leaf),
 }
 
 /// Visits the blocks of all rooms by room and seq, and then the index blocks by index, until `visit` returns `false`.
@@ -47,7 +47,7 @@ pub fn each_block<R: Rows>(
     shard: ShardId,
     visit: &mut dyn FnMut(StoredBlock) -> bool,
 ) -> Result<(), R::Error> {
-    let (end, mut goes_on) = (keys::end_of(&[]), true);
+    let (end, mut keep_going) = (keys::end_of(&[]), true);
     rows.scan(Table::Event, &[], &end, false, &mut |key, value| {
         let room = RoomId::from_bytes(*key.first_chunk().expect("event keys begin with a room"));
         let last = keys::last_seq(key);
@@ -58,21 +58,21 @@ pub fn each_block<R: Rows>(
             };
             entries.into_iter().map(leaf).collect()
         });
-        goes_on = visit(StoredBlock::Room { room, last, entries });
-        goes_on
+        keep_going = visit(StoredBlock::Room { room, last, entries });
+        keep_going
     })?;
-    if !goes_on {
+    if !keep_going {
         return Ok(());
     }
     rows.scan(Table::Record, &[], &end, false, &mut |key, value| {
         let last = u64::from_be_bytes(*key.last_chunk().expect("record keys are indexes"));
-        let places = decode_record(&Bytes::copy_from_slice(value)).map(|places| {
-            let place = |recorded| match recorded {
+        let locations = decode_record(&Bytes::copy_from_slice(value)).map(|locations| {
+            let to_location = |recorded| match recorded {
                 Recorded::InRoom { room, seq } => EntryLocation::InRoom(room, seq),
-                Recorded::Whole { header, body } => EntryLocation::Whole(Leaf { header, body }),
+                Recorded::Inline { header, body } => EntryLocation::Inline(Leaf { header, body }),
             };
-            places.into_iter().map(place).collect()
+            locations.into_iter().map(to_location).collect()
         });
-        visit(StoredBlock::Record { last, places })
+        visit(StoredBlock::Record { last, locations })
     })
 }

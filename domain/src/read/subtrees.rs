@@ -112,10 +112,10 @@ mod tests {
         let mut world = World::with_room(Visibility::Private);
         for (level, range) in [(1, 0..early), (2, early..early + late)] {
             for first in range.clone().step_by(100) {
-                let drawn = (first..range.end.min(first + 100)).map(|n| n + 1_000);
+                let request_numbers = (first..range.end.min(first + 100)).map(|n| n + 1_000);
                 let say =
                     |n| Command { level, ..command(n, ANN, Action::SendMessage { room: ROOM }, &Content::text("x")) };
-                world.apply(Batch { commands: drawn.map(say).collect() }.commands);
+                world.apply(Batch { commands: request_numbers.map(say).collect() }.commands);
             }
         }
         let size = world.shard.record_size();
@@ -145,8 +145,8 @@ mod tests {
                 let Ok(root) = root_at(&world.rows, SHARD, size as u64);
                 assert_eq!(root, Some(tree.root()), "size {size}");
             }
-            let Ok(beyond) = root_at(&world.rows, SHARD, leaves.len() as u64 + 1);
-            assert_eq!(beyond, None);
+            let Ok(past_end) = root_at(&world.rows, SHARD, leaves.len() as u64 + 1);
+            assert_eq!(past_end, None);
             let stored = world.rows.iter().filter(|(table, ..)| *table == Table::Subtree).count() as u64;
             assert_eq!(stored, if late == 0 { 0 } else { (early + late + 1) / 256 - (early + 1) / 256 });
         }

@@ -8,9 +8,9 @@ use crate::limits::{MAX_PAGE, MAX_PAGE_BYTES, MAX_THREAD_PEOPLE};
 use crate::lookup::mark;
 use crate::model::entry::Entry;
 use crate::model::mentions::decode_followers;
-use crate::model::sight::Sight;
 use crate::model::thread::{Reply, SHOWN, Thread};
-use crate::rules::authorize::outside;
+use crate::model::visible_ranges::VisibleRanges;
+use crate::rules::authorize::non_member_refusal;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
@@ -53,7 +53,7 @@ pub struct ThreadPage {
 /// The reading user, with the parts of the room that they may see and their read mark.
 struct Reader<'a> {
     person: PersonId,
-    sight: &'a Sight,
+    sight: &'a VisibleRanges,
     mark: u64,
 }
 
@@ -62,7 +62,7 @@ pub(super) fn of_page<R: Rows>(
     rows: &R,
     person: PersonId,
     room: RoomId,
-    sight: &Sight,
+    sight: &VisibleRanges,
     entries: &[Entry],
 ) -> Result<Vec<ThreadView>, R::Error> {
     let (Some(first), Some(last)) = (entries.first(), entries.last()) else { return Ok(Vec::new()) };
@@ -91,7 +91,7 @@ pub(super) fn summary<R: Rows>(
     rows: &R,
     person: PersonId,
     room: RoomId,
-    sight: &Sight,
+    sight: &VisibleRanges,
     root: u64,
 ) -> Result<Option<ThreadView>, R::Error> {
     let Some(row) = rows.get(Table::Thread, &keys::event(room, root))? else { return Ok(None) };
@@ -147,26 +147,26 @@ fn view<R: Rows>(
 fn visit<R: Rows>(
     rows: &R,
     room: RoomId,
-    sight: &Sight,
+    sight: &VisibleRanges,
     root: u64,
     (above, to): (u64, u64),
     backwards: bool,
     visit: &mut dyn FnMut(u64, bool) -> bool,
 ) -> Result<(), R::Error> {
-    let mut stretches: Vec<_> = sight.intervals().iter().collect();
+    let mut intervals: Vec<_> = sight.intervals().iter().collect();
     if backwards {
-        stretches.reverse();
+        intervals.reverse();
     }
-    let mut go_on = true;
-    for stretch in stretches {
-        let (first, last) = (stretch.from.max(above.saturating_add(1)), stretch.to.unwrap_or(to).min(to));
-        if first > last || !go_on {
+    let mut keep_going = true;
+    for interval in intervals {
+        let (first, last) = (interval.from.max(above.saturating_add(1)), interval.to.unwrap_or(to).min(to));
+        if first > last || !keep_going {
             continue;
         }
         let (low, high) = (keys::reply(room, root, first), keys::after(&keys::reply(room, root, last)));
         rows.scan(Table::Reply, &low, &high, backwards, &mut |key, value| {
-            go_on = visit(keys::last_seq(key), value == SHOWN);
-            go_on
+            keep_going = visit(keys::last_seq(key), value == SHOWN);
+            keep_going
         })?;
     }
     Ok(())
@@ -181,17 +181,17 @@ pub fn thread<R: Rows>(
     request: &HistoryRequest,
 ) -> Result<Result<ThreadPage, Refusal>, R::Error> {
     let Some(room) = super::room(rows, id)? else { return Ok(Err(Refusal::RoomUnknown)) };
-    let Some(member) = super::member(rows, id, person)? else { return Ok(Err(outside(&room, None))) };
-    let (sight, head) = (Sight::from(&member), member.visible_head(room.head));
-    let began = current::message(rows, id, &sight, root)?;
+    let Some(member) = super::member(rows, id, person)? else { return Ok(Err(non_member_refusal(&room, None))) };
+    let (sight, head) = (VisibleRanges::from(&member), member.visible_head(room.head));
+    let root_message = current::message(rows, id, &sight, root)?;
     let thread = summary(rows, person, id, &sight, root)?;
-    if began.is_none() && thread.is_none() {
+    if root_message.is_none() && thread.is_none() {
         return Ok(Err(Refusal::TargetUnknown));
     }
     let backwards = request.before > 0;
     let to = if backwards { head.min(request.before - 1) } else { head };
     let limit = request.limit.clamp(1, MAX_PAGE);
-    let root_is_here = began.is_some() && root > request.after && root <= to;
+    let root_is_here = root_message.is_some() && root > request.after && root <= to;
     let mut seqs = Vec::new();
     if root_is_here && !backwards {
         seqs.push(root);
@@ -206,7 +206,7 @@ pub fn thread<R: Rows>(
     let following = member.is_current()
         && match rows.get(Table::Participants, &keys::event(id, root))? {
             Some(row) => expect_intact(decode_followers(&row), Table::Participants).contains(&person),
-            None => began.is_some_and(|message| message.actor == person),
+            None => root_message.is_some_and(|message| message.actor == person),
         };
     let mut page = ThreadPage { head, thread, following, ..ThreadPage::default() };
     let mut bytes_left = request.limit_bytes.clamp(1, MAX_PAGE_BYTES) as i64;
@@ -221,12 +221,12 @@ pub fn thread<R: Rows>(
             break;
         }
     }
-    let cut = (taken < seqs.len()).then(|| seqs[taken - 1]);
+    let truncated_at = (taken < seqs.len()).then(|| seqs[taken - 1]);
     if backwards {
         page.entries.reverse();
-        (page.from, page.to) = (cut.unwrap_or(root), to);
+        (page.from, page.to) = (truncated_at.unwrap_or(root), to);
     } else {
-        (page.from, page.to) = (request.after.saturating_add(1), cut.unwrap_or(to));
+        (page.from, page.to) = (request.after.saturating_add(1), truncated_at.unwrap_or(to));
     }
     page.reactions = reactions::of_thread(rows, (person, &sight), id, &page.entries)?;
     Ok(Ok(page))

@@ -16,11 +16,11 @@ use crate::store::rows::{Rows, Table};
 
 /// The maximum number of entries that are scanned per room. Beyond them, the user's own and redacted messages count as
 /// unread too, which does not matter at such a count.
-const LOOKED_AT: usize = 1_000;
+const MAX_SCANNED_PER_ROOM: usize = 1_000;
 /// The maximum number of entries that are scanned for one response, over all rooms.
-const LOOKED_AT_IN_ALL: usize = 10_000;
+const MAX_SCANNED_TOTAL: usize = 10_000;
 /// The maximum number of bytes that are scanned for one response, over all rooms.
-const LOOKED_AT_BYTES: usize = 4 << 20;
+const MAX_SCANNED_BYTES: usize = 4 << 20;
 
 /// A user's unread counts in a room.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -51,7 +51,7 @@ struct Budget {
 /// Returns a user's unread counts in `rooms`, omitting rooms that they have hidden or are not a member of.
 pub fn unread<R: Rows>(rows: &R, person: PersonId, rooms: &[RoomId]) -> Result<Vec<Unread>, R::Error> {
     let mut counts = Vec::with_capacity(rooms.len().min(MAX_PAGE));
-    let mut budget = Budget { entries: LOOKED_AT_IN_ALL, bytes: LOOKED_AT_BYTES };
+    let mut budget = Budget { entries: MAX_SCANNED_TOTAL, bytes: MAX_SCANNED_BYTES };
     for room in rooms {
         counts.extend(count(rows, person, *room, &mut budget)?);
     }
@@ -100,8 +100,8 @@ fn count<R: Rows>(rows: &R, person: PersonId, id: RoomId, budget: &mut Budget) -
         marked: marked.map_or(0, |row| row.seq),
     };
     if counts.messages > 0 {
-        let seen = look(rows, person, id, (after + 1, room.head), counts.messages, budget)?;
-        (counts.messages, counts.thread_messages) = (counts.messages - seen.passed_over, seen.replies);
+        let seen = scan(rows, person, id, (after + 1, room.head), counts.messages, budget)?;
+        (counts.messages, counts.thread_messages) = (counts.messages - seen.excluded, seen.replies);
     }
     if after < room.head {
         let mentions = mentions::in_room(rows, person, id, &member)?;
@@ -125,13 +125,13 @@ fn messages_before<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<u64, R::
 #[derive(Default)]
 struct ScanCounts {
     /// The number of messages that do not count as unread: the user's own, and redacted ones.
-    passed_over: u64,
+    excluded: u64,
     /// The number of replies among the unread messages.
     replies: u64,
 }
 
 /// Scans the seq range `entries` until it has found `messages` messages or used up the budget.
-fn look<R: Rows>(
+fn scan<R: Rows>(
     rows: &R,
     person: PersonId,
     room: RoomId,
@@ -139,7 +139,7 @@ fn look<R: Rows>(
     messages: u64,
     budget: &mut Budget,
 ) -> Result<ScanCounts, R::Error> {
-    let mut left = LOOKED_AT.min(budget.entries);
+    let mut left = MAX_SCANNED_PER_ROOM.min(budget.entries);
     if left == 0 || budget.bytes == 0 {
         return Ok(ScanCounts::default());
     }
@@ -147,12 +147,12 @@ fn look<R: Rows>(
     events::visit(rows, room, entries, false, &mut |_, row| {
         left -= 1;
         budget.entries -= 1;
-        budget.bytes = budget.bytes.saturating_sub(row.most_bytes());
+        budget.bytes = budget.bytes.saturating_sub(row.max_encoded_len());
         if row.kind.is_message() {
-            let to_read = is_to_read(&row, person);
+            let is_unread = counts_as_unread(&row, person);
             found += 1;
-            seen.passed_over += u64::from(!to_read);
-            seen.replies += u64::from(to_read && row.kind == Kind::Reply);
+            seen.excluded += u64::from(!is_unread);
+            seen.replies += u64::from(is_unread && row.kind == Kind::Reply);
         }
         found < messages && left > 0 && budget.bytes > 0
     })?;
@@ -160,7 +160,7 @@ fn look<R: Rows>(
 }
 
 /// Returns whether a message above the read mark counts as unread for the user.
-fn is_to_read(message: &EventRow, person: PersonId) -> bool {
+fn counts_as_unread(message: &EventRow, person: PersonId) -> bool {
     message.actor != person && !message.state.is_hidden()
 }
 
@@ -178,12 +178,12 @@ mod tests {
     use crate::testkit::{ANN, BOB, ROOM, World};
 
     /// Simulates a torn read: the room's row is from an older state than all other rows.
-    struct Torn {
+    struct TornRows {
         room: MemRows,
         others: MemRows,
     }
 
-    impl Rows for Torn {
+    impl Rows for TornRows {
         type Error = Infallible;
 
         fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, Infallible> {
@@ -206,8 +206,8 @@ mod tests {
     #[test]
     fn own_and_redacted_messages_are_not_unread() {
         let mut world = World::with_bob(Role::Member);
-        for (who, text) in [(ANN, "oops"), (BOB, "what?"), (ANN, "sorry"), (BOB, "never mind"), (ANN, "update")] {
-            world.say(who, text).unwrap();
+        for (author, text) in [(ANN, "oops"), (BOB, "what?"), (ANN, "sorry"), (BOB, "never mind"), (ANN, "update")] {
+            world.say(author, text).unwrap();
         }
         assert_eq!(world.act(ANN, Action::RedactMessage { room: ROOM, target: 3 }), Ok(8));
         assert_eq!(world.run(ANN, Action::EditMessage { room: ROOM, target: 5 }, &Content::text("Sorry.")), Ok(9));
@@ -225,16 +225,16 @@ mod tests {
     fn messages_beyond_the_scan_limit_all_count_as_unread() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.act(BOB, Action::MarkRead { room: ROOM, seq: 2 }), Ok(2));
-        let others = LOOKED_AT / 2;
-        for number in 0..LOOKED_AT + 10 {
+        let others = MAX_SCANNED_PER_ROOM / 2;
+        for number in 0..MAX_SCANNED_PER_ROOM + 10 {
             world.say(if number < others { ANN } else { BOB }, "x").unwrap();
         }
         let Ok(counts) = unread(&world.rows, BOB, &[ROOM]);
         assert_eq!(counts[0].messages, others as u64 + 10);
         // The last room is counted after the response's budget is used up.
-        let rooms = [ROOM; LOOKED_AT_IN_ALL / LOOKED_AT + 1];
+        let rooms = [ROOM; MAX_SCANNED_TOTAL / MAX_SCANNED_PER_ROOM + 1];
         let Ok(counts) = unread(&world.rows, BOB, &rooms);
-        assert_eq!(counts.last().unwrap().messages, LOOKED_AT as u64 + 10);
+        assert_eq!(counts.last().unwrap().messages, MAX_SCANNED_PER_ROOM as u64 + 10);
     }
 
     #[test]
@@ -244,7 +244,7 @@ mod tests {
         let room = world.rows.clone();
         assert_eq!(world.say(ANN, "y"), Ok(4));
         assert_eq!(world.act(BOB, Action::MarkRead { room: ROOM, seq: 4 }), Ok(4));
-        let Ok(counts) = unread(&Torn { room, others: world.rows }, BOB, &[ROOM]);
+        let Ok(counts) = unread(&TornRows { room, others: world.rows }, BOB, &[ROOM]);
         assert_eq!((counts[0].read, counts[0].head, counts[0].messages), (4, 3, 0));
     }
 }

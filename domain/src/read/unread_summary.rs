@@ -8,22 +8,22 @@ use crate::model::room::Notify;
 use crate::store::rows::{Rows, Table};
 
 /// The maximum number of a user's rooms that are scanned per shard.
-const ROOMS: usize = 10_000;
+const MAX_ROOMS: usize = 10_000;
 
 /// A summary of a user's unread messages in one shard.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Waiting {
+pub struct UnreadSummary {
     /// When the user last read anything in this shard, in microseconds UTC. 0 if never, or only before feature level 2.
     pub read_us: i64,
     /// The time of the oldest unread entry in `rooms`, in microseconds UTC, or 0 if there is none.
     pub oldest_us: i64,
     /// The rooms with unread messages that the user wants to be notified of.
-    pub rooms: Vec<WaitingRoom>,
+    pub rooms: Vec<UnreadRoom>,
 }
 
 /// A room with unread messages.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct WaitingRoom {
+pub struct UnreadRoom {
     pub room: RoomId,
     /// The room's name, which is empty for a DM.
     pub name: String,
@@ -38,12 +38,12 @@ pub struct WaitingRoom {
 }
 
 /// What waits for a person in the rooms of this shard.
-pub fn waiting<R: Rows>(rows: &R, person: PersonId) -> Result<Waiting, R::Error> {
-    let (mut found, mut after, mut looked_at) = (Waiting::default(), None, 0);
-    while looked_at < ROOMS {
+pub fn unread_summary<R: Rows>(rows: &R, person: PersonId) -> Result<UnreadSummary, R::Error> {
+    let (mut found, mut after, mut scanned) = (UnreadSummary::default(), None, 0);
+    while scanned < MAX_ROOMS {
         let page = super::ids_after(rows, Table::PersonRoom, person.as_bytes(), after.as_ref(), MAX_PAGE)?;
         after = page.items.last().copied();
-        looked_at += page.items.len();
+        scanned += page.items.len();
         let rooms: Vec<_> = page.items.into_iter().map(RoomId::from_bytes).collect();
         for counts in unread(rows, person, &rooms)? {
             found.read_us = found.read_us.max(mark::read(rows, person, counts.room)?.time_us);
@@ -56,7 +56,7 @@ pub fn waiting<R: Rows>(rows: &R, person: PersonId) -> Result<Waiting, R::Error>
     Ok(found)
 }
 
-impl Waiting {
+impl UnreadSummary {
     fn add<R: Rows>(&mut self, rows: &R, person: PersonId, counts: &Unread) -> Result<(), R::Error> {
         let (mentions, room) = (counts.mentions.len() as u64, counts.room);
         if counts.messages + mentions == 0 {
@@ -81,7 +81,7 @@ impl Waiting {
         if self.oldest_us == 0 || (since_us != 0 && since_us < self.oldest_us) {
             self.oldest_us = since_us;
         }
-        self.rooms.push(WaitingRoom { room, name: view.name, group: view.group, peer: view.peer, messages, mentions });
+        self.rooms.push(UnreadRoom { room, name: view.name, group: view.group, peer: view.peer, messages, mentions });
         Ok(())
     }
 }
@@ -99,18 +99,18 @@ mod tests {
         let mut world = World::with_bob(Role::Member);
         world.say(ANN, "one").unwrap();
         assert_eq!(world.run_at(2, BOB, Action::MarkRead { room: ROOM, seq: 3 }, &Content::default()), Ok(3));
-        let Ok(none) = waiting(&world.rows, BOB);
+        let Ok(none) = unread_summary(&world.rows, BOB);
         assert!(none.rooms.is_empty() && none.oldest_us == 0 && none.read_us > 0, "{none:?}");
         world.say(ANN, "two").unwrap();
         world.say(ANN, "three").unwrap();
-        let Ok(some) = waiting(&world.rows, BOB);
+        let Ok(some) = unread_summary(&world.rows, BOB);
         let room =
-            WaitingRoom { room: ROOM, name: "room".to_owned(), group: None, peer: None, messages: 2, mentions: 0 };
+            UnreadRoom { room: ROOM, name: "room".to_owned(), group: None, peer: None, messages: 2, mentions: 0 };
         assert_eq!((some.read_us, some.rooms), (none.read_us, vec![room]));
         assert_eq!(some.oldest_us, world.entry(BOB, 4).time_us);
         let mute = Action::SetNotify { room: ROOM, notify: Some(Notify::Nothing) };
         assert!(world.run_at(2, BOB, mute, &Content::default()).is_ok());
-        let Ok(muted) = waiting(&world.rows, BOB);
+        let Ok(muted) = unread_summary(&world.rows, BOB);
         assert!(muted.rooms.is_empty(), "{muted:?}");
     }
 }

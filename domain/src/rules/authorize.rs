@@ -4,7 +4,7 @@
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::level::{FIRST, OWN_WISH, SECOND_PEOPLE};
+use crate::level::{FIRST, REJOIN_CONSENT, TWO_PERSON_RULE};
 use crate::model::member::Member;
 use crate::model::room::{Role, Room, Visibility};
 use crate::proposal::command::Action;
@@ -40,7 +40,7 @@ pub struct Facts<'a> {
     /// The policy's verdict on the users that the action would bring together.
     pub meeting: Meeting,
     /// The policy version that gave the verdict, or 0 without a policy.
-    pub book: u64,
+    pub policy: u64,
     /// Whether an operator is deleting a user's sent messages. No request in a room can set this.
     pub redacts: bool,
 }
@@ -141,7 +141,7 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
         | Action::FollowThread { stop: true, .. } => read(facts).map(|()| RuleId::MembersMark),
         Action::FollowThread { target, .. } => {
             read(facts)?;
-            said(facts.actor.ok_or(Refusal::RoomUnknown)?, target, facts).map(|_| RuleId::MembersMark)
+            seen_message(facts.actor.ok_or(Refusal::RoomUnknown)?, target, facts).map(|_| RuleId::MembersMark)
         }
         Action::SetNotify { .. } => read(facts).map(|()| RuleId::MembersSetNotify),
         Action::Save { target, .. } => {
@@ -153,9 +153,9 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
         Action::Unsave { .. } => read(facts).map(|()| RuleId::MembersMark),
         Action::CancelScheduled { .. } if facts.actor.is_some() => Ok(RuleId::AuthorsCancel),
         Action::CancelScheduled { .. } => read(facts).map(|()| RuleId::AuthorsCancel),
-        Action::Leave { .. } if facts.level >= OWN_WISH => leave_by_own_wish(facts),
+        Action::Leave { .. } if facts.level >= REJOIN_CONSENT => leave_or_hide(facts),
         Action::CreateBranch { .. } => branch::create(facts.room),
-        Action::JoinBranch { .. } => branch::join(facts.room, facts.actor).and_then(|rule| met(rule, facts)),
+        Action::JoinBranch { .. } => branch::join(facts.room, facts.actor).and_then(|rule| by_policy(rule, facts)),
         Action::LinkBranch { .. } | Action::RejoinBranch { .. } if actor != PersonId::SYSTEM => {
             Err(Refusal::NotAllowed)
         }
@@ -166,7 +166,7 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
         }
         Action::Close { .. } => operate(facts).map(|_| RuleId::OperatorsOperate),
         Action::NameOwner { person, .. } => name_owner(actor, person, facts),
-        Action::Remove { .. } if actor == PersonId::SYSTEM => part(facts),
+        Action::Remove { .. } if actor == PersonId::SYSTEM => remove_by_policy(facts),
         Action::RedactMessage { .. } if facts.redacts => redact_sent(facts),
         _ => as_member(actor, action, facts),
     }
@@ -174,9 +174,9 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
 
 /// Authorises the actions that require current membership of the room.
 fn as_member(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<RuleId, Refusal> {
-    let (room, member) = inside(facts)?;
+    let (room, member) = membership(facts)?;
     match *action {
-        _ if room.settings.archived && !room_settings::passes_archive(action) => Err(Refusal::RoomArchived),
+        _ if room.settings.archived && !room_settings::allowed_in_archive(action) => Err(Refusal::RoomArchived),
         Action::SendMessage { .. }
         | Action::Schedule { target: 0, .. }
         | Action::ScheduleWithToken { target: 0, .. } => room_settings::post(room, member),
@@ -192,7 +192,7 @@ fn as_member(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<Rule
             false => Ok(RuleId::MembersAcknowledge),
         },
         Action::Reply { target, .. } | Action::Schedule { target, .. } | Action::ScheduleWithToken { target, .. } => {
-            said(member, target, facts).map(|_| RuleId::MembersSpeak)
+            seen_message(member, target, facts).map(|_| RuleId::MembersSpeak)
         }
         Action::Pin { target, .. } | Action::Unpin { target, .. } => pin(member, target, facts),
         Action::EditMessage { target, .. } => edit(actor, member, target, facts),
@@ -218,38 +218,38 @@ fn follows_origin(actor: PersonId, facts: &Facts<'_>) -> bool {
 }
 
 /// Returns the room and the actor's current membership, or a refusal that reveals only what the actor may know.
-fn inside<'a>(facts: &Facts<'a>) -> Result<(&'a Room, &'a Member), Refusal> {
+fn membership<'a>(facts: &Facts<'a>) -> Result<(&'a Room, &'a Member), Refusal> {
     let room = facts.room.ok_or(Refusal::RoomUnknown)?;
     let member = facts.actor.filter(|m| m.is_current());
     match member {
         Some(_) if room.closed => Err(Refusal::ClosedForGood),
         Some(_) if !room.open => Err(Refusal::RoomClosed),
         Some(member) => Ok((room, member)),
-        None => Err(turned_away(room, facts)),
+        None => Err(deny_non_member(room, facts)),
     }
 }
 
 /// Returns the refusal for a non-member. A room that the policy hides from the actor appears not to exist.
-fn turned_away(room: &Room, facts: &Facts<'_>) -> Refusal {
+fn deny_non_member(room: &Room, facts: &Facts<'_>) -> Refusal {
     // Since `TWO_PERSON_RULE`, a room that only requires an approved contact is not hidden.
     let hidden = match facts.meeting {
-        Meeting::Ask => facts.level < SECOND_PEOPLE,
+        Meeting::Ask => facts.level < TWO_PERSON_RULE,
         meeting => meeting.bars(),
     };
     match facts.actor {
         None if hidden => Refusal::RoomUnknown,
-        actor => outside(room, actor),
+        actor => non_member_refusal(room, actor),
     }
 }
 
 /// Applies the policy's verdict on the users that the action would bring together, and returns the rule to record.
-fn met(rule: RuleId, facts: &Facts<'_>) -> Result<RuleId, Refusal> {
+fn by_policy(rule: RuleId, facts: &Facts<'_>) -> Result<RuleId, Refusal> {
     let is_shared = facts.room.is_some_and(|room| room.settings.shared_from.is_some());
     match facts.meeting {
         // Under a policy, the proposer must have allowed the shared history explicitly, because its check may predate
         // the sharing.
         Meeting::FromStart if is_shared => Ok(RuleId::ReadsSharedHistory),
-        Meeting::Free if is_shared && facts.book == 0 => Ok(RuleId::ReadsSharedHistory),
+        Meeting::Free if is_shared && facts.policy == 0 => Ok(RuleId::ReadsSharedHistory),
         Meeting::Free | Meeting::FromStart => Ok(rule),
         Meeting::Contact => Ok(RuleId::ContactsTalk),
         Meeting::FromNow => Ok(RuleId::SeenFromNow),
@@ -259,7 +259,7 @@ fn met(rule: RuleId, facts: &Facts<'_>) -> Result<RuleId, Refusal> {
 }
 
 /// Returns the refusal for a non-member, according to the room's visibility.
-pub(crate) fn outside(room: &Room, actor: Option<&Member>) -> Refusal {
+pub(crate) fn non_member_refusal(room: &Room, actor: Option<&Member>) -> Refusal {
     match room.visibility {
         Visibility::Public if actor.is_some_and(|m| m.removed) => Refusal::Removed,
         Visibility::Public => Refusal::NotMember,
@@ -282,10 +282,10 @@ fn create(
     match facts.room {
         // The peer created the DM first. Creating it again changes nothing.
         Some(room) if direct && room.pair.is_some() && room.peer(actor) == peer => {
-            met(RuleId::AnyoneOpensDirect, facts)
+            by_policy(RuleId::AnyoneOpensDirect, facts)
         }
         Some(_) => Err(Refusal::RoomExists),
-        None if direct => met(RuleId::AnyoneOpensDirect, facts),
+        None if direct => by_policy(RuleId::AnyoneOpensDirect, facts),
         None => Ok(RuleId::AnyoneCreates),
     }
 }
@@ -296,28 +296,30 @@ fn join(actor: PersonId, facts: &Facts<'_>) -> Result<RuleId, Refusal> {
         return if member.hidden { Ok(RuleId::MembersHide) } else { Err(Refusal::AlreadyMember) };
     }
     let invited = facts.actor.is_some_and(|m| m.invited.is_some());
-    match if invited { Refusal::NotMember } else { turned_away(room, facts) } {
+    match if invited { Refusal::NotMember } else { deny_non_member(room, facts) } {
         Refusal::NotMember if room.closed => Err(Refusal::ClosedForGood),
         Refusal::NotMember if !room.open => Err(Refusal::RoomClosed),
         // A user who joins an empty room becomes its owner, and can unarchive it.
         Refusal::NotMember if room.settings.archived && room.members > 0 => Err(Refusal::RoomArchived),
         Refusal::NotMember if actor == PersonId::SYSTEM => Err(Refusal::NotAllowed),
-        Refusal::NotMember if invited => room_settings::has_seat(room).and(met(RuleId::InvitedReturn, facts)),
-        Refusal::NotMember => room_settings::has_seat(room).and(met(RuleId::AnyoneJoinsPublic, facts)),
+        Refusal::NotMember if invited => room_settings::has_space(room).and(by_policy(RuleId::InvitedReturn, facts)),
+        Refusal::NotMember => room_settings::has_space(room).and(by_policy(RuleId::AnyoneJoinsPublic, facts)),
         // An owner cannot readmit a user whom an information barrier separates from other members.
-        Refusal::Removed if facts.level >= SECOND_PEOPLE && facts.meeting == Meeting::Never => Err(Refusal::KeptApart),
+        Refusal::Removed if facts.level >= TWO_PERSON_RULE && facts.meeting == Meeting::Never => {
+            Err(Refusal::KeptApart)
+        }
         refusal => Err(refusal),
     }
 }
 
 /// Returns the target if it is a message that the member may see. A deleted message counts, since it keeps its thread.
-fn said(member: &Member, target: u64, facts: &Facts<'_>) -> Result<Target, Refusal> {
+fn seen_message(member: &Member, target: u64, facts: &Facts<'_>) -> Result<Target, Refusal> {
     let found = facts.target.filter(|t| t.kind.is_message() && member.sees(target));
     found.ok_or(Refusal::TargetUnknown)
 }
 
 fn message(member: &Member, target: u64, facts: &Facts<'_>) -> Result<Target, Refusal> {
-    let found = said(member, target, facts)?;
+    let found = seen_message(member, target, facts)?;
     if found.redacted { Err(Refusal::TargetRedacted) } else { Ok(found) }
 }
 
@@ -362,19 +364,19 @@ fn leave(room: &Room, member: &Member) -> Result<RuleId, Refusal> {
 }
 
 /// Authorises leaving a room. A DM or a closed room is hidden instead, even if it is already hidden.
-fn leave_by_own_wish(facts: &Facts<'_>) -> Result<RuleId, Refusal> {
+fn leave_or_hide(facts: &Facts<'_>) -> Result<RuleId, Refusal> {
     let stays = |room: &&Room| room.closed || room.visibility == Visibility::Direct;
     // A DM that the policy has ended remains readable, so a former member can hide it.
     let direct = facts.room.is_some_and(|room| room.visibility == Visibility::Direct);
     match facts.room.filter(stays).zip(facts.actor.filter(|m| direct || m.is_current())) {
         Some(_) => Ok(RuleId::MembersHide),
-        None => inside(facts).and_then(|(room, member)| leave(room, member)),
+        None => membership(facts).and_then(|(room, member)| leave(room, member)),
     }
 }
 
 /// Checks that the actor is a current member. A permanently closed room can still be read.
 fn read(facts: &Facts<'_>) -> Result<(), Refusal> {
-    match inside(facts) {
+    match membership(facts) {
         Ok(_) | Err(Refusal::ClosedForGood) => Ok(()),
         Err(refusal) => Err(refusal),
     }
@@ -401,8 +403,8 @@ fn name_owner(actor: PersonId, person: PersonId, facts: &Facts<'_>) -> Result<Ru
     }
     current(facts.subject)?;
     // An operator may not take over a room that still has owners.
-    let takes = facts.level >= SECOND_PEOPLE && person == actor && room.owners > 0;
-    if takes { Err(Refusal::AboutYou) } else { Ok(RuleId::OperatorsOperate) }
+    let takes_over = facts.level >= TWO_PERSON_RULE && person == actor && room.owners > 0;
+    if takes_over { Err(Refusal::AboutYou) } else { Ok(RuleId::OperatorsOperate) }
 }
 
 fn invite(room: &Room, member: &Member, person: PersonId, role: Role, facts: &Facts<'_>) -> Result<RuleId, Refusal> {
@@ -422,7 +424,7 @@ fn invite(room: &Room, member: &Member, person: PersonId, role: Role, facts: &Fa
     if subject.is_some_and(|s| s.invited.is_some()) {
         return Err(Refusal::AlreadyInvited);
     }
-    room_settings::has_seat(room).and(met(rule, facts))
+    room_settings::has_space(room).and(by_policy(rule, facts))
 }
 
 fn remove(actor: PersonId, member: &Member, person: PersonId, subject: Option<&Member>) -> Result<RuleId, Refusal> {
@@ -439,13 +441,13 @@ fn remove(actor: PersonId, member: &Member, person: PersonId, subject: Option<&M
 }
 
 /// Authorises the cluster to remove a user whom the policy separates from other members.
-fn part(facts: &Facts<'_>) -> Result<RuleId, Refusal> {
+fn remove_by_policy(facts: &Facts<'_>) -> Result<RuleId, Refusal> {
     match facts.room {
         _ if facts.meeting != Meeting::Never => Err(Refusal::NotAllowed),
         None => Err(Refusal::RoomUnknown),
         Some(room) if room.closed => Err(Refusal::ClosedForGood),
         Some(room) if !room.open => Err(Refusal::RoomClosed),
-        Some(_) => current(facts.subject).map(|_| RuleId::BookParts),
+        Some(_) => current(facts.subject).map(|_| RuleId::PolicySeparates),
     }
 }
 

@@ -33,20 +33,20 @@ impl Meeting {
         match self {
             Self::Free => None,
             Self::Contact => Some(RuleId::ContactsTalk),
-            Self::Ask => Some(RuleId::ContactsAreAsked),
-            Self::Never => Some(RuleId::BookParts),
+            Self::Ask => Some(RuleId::ContactRequired),
+            Self::Never => Some(RuleId::PolicySeparates),
             Self::FromNow => Some(RuleId::SeenFromNow),
             Self::FromStart => Some(RuleId::ReadsSharedHistory),
         }
     }
 
     /// Returns the verdict that a command's rule number carries.
-    pub(crate) fn of_rule(number: u16) -> Self {
-        let said =
+    pub(crate) fn from_rule(number: u16) -> Self {
+        let verdict =
             [Self::Contact, Self::Ask, Self::Never, Self::FromNow, Self::FromStart].into_iter().find(|meeting| {
                 let rule = meeting.rule();
                 rule.is_some_and(|rule| rule.number() == number)
             });
-        said.unwrap_or_default()
+        verdict.unwrap_or_default()
     }
 }

@@ -1,7 +1,7 @@
 //! The rules for changing a room's settings, and the restrictions that the settings impose.
 
 use crate::base::refusal::Refusal;
-use crate::limits::{MAX_GROUP_TALK, MAX_ROOM_MEMBERS};
+use crate::limits::{MAX_GROUP_DM_MEMBERS, MAX_ROOM_MEMBERS};
 use crate::model::member::Member;
 use crate::model::room::{Role, Room, RoomSettings, Visibility};
 use crate::proposal::command::Action;
@@ -32,7 +32,7 @@ pub(super) fn change(action: &Action, room: &Room, member: &Member) -> Result<Ru
 
 /// Whether a member's action is allowed in an archived room. Nothing can be added there, but owners can still manage
 /// the room, and messages can be deleted.
-pub(super) fn passes_archive(action: &Action) -> bool {
+pub(super) fn allowed_in_archive(action: &Action) -> bool {
     matches!(
         action,
         Action::Archive { .. }
@@ -51,9 +51,9 @@ pub(super) fn post(room: &Room, member: &Member) -> Result<RuleId, Refusal> {
 }
 
 /// Checks whether the room has space for another member.
-pub(super) fn has_seat(room: &Room) -> Result<(), Refusal> {
+pub(super) fn has_space(room: &Room) -> Result<(), Refusal> {
     match room.visibility {
-        Visibility::Group if room.members >= MAX_GROUP_TALK => Err(Refusal::GroupTalkFull),
+        Visibility::Group if room.members >= MAX_GROUP_DM_MEMBERS => Err(Refusal::GroupTalkFull),
         _ if room.members >= MAX_ROOM_MEMBERS => Err(Refusal::TooManyMembers),
         _ => Ok(()),
     }

@@ -54,9 +54,9 @@ pub enum RuleId {
     /// Approved contacts may communicate where the policy requires an approval.
     ContactsTalk = 25,
     /// The policy separates the users.
-    BookParts = 26,
+    PolicySeparates = 26,
     /// The policy requires an approved contact. Appears only in refusals.
-    ContactsAreAsked = 27,
+    ContactRequired = 27,
     /// Members of an unreachable room may continue in a branch, which other members may join later.
     MembersBranch = 160,
     /// A branch is linked to its origin, and has no members or roles that the origin does not have.
@@ -78,7 +78,7 @@ pub enum RuleId {
     /// `meta`: records officers may manage cases, scopes, legal holds and retention.
     OfficersKeepRecords = 30,
     /// `meta`: auditors may access the data within their scopes.
-    AuditorsLook = 31,
+    AuditorsAccess = 31,
     /// `meta`: users may accept the notice, for themselves and their bots.
     PeopleAccept = 32,
     /// Records officers may erase content for legal reasons.
@@ -102,7 +102,7 @@ pub enum RuleId {
     /// A content rule matched, but allows the text.
     ContentPasses = 50,
     /// A content rule requires the author's confirmation. Appears only in refusals.
-    ContentIsAsked = 51,
+    ContentWarns = 51,
     /// A content rule holds the text for review. Appears only in refusals.
     ContentIsHeld = 52,
     /// A content rule forbids the text. Appears only in refusals.
@@ -114,9 +114,9 @@ pub enum RuleId {
     /// The policy forbids such files in the room. Appears only in refusals.
     FilesAreBarred = 61,
     /// The spam throttle blocks content that an account suddenly sends to many users. Appears only in refusals.
-    BrakeStops = 116,
+    ThrottleBlocks = 116,
     /// The spam throttle limits a blocked account to a few conversations. Appears only in refusals.
-    BrakeSlows = 117,
+    ThrottleLimits = 117,
     /// Operators may delete the messages of a user whom they suspend.
     OperatorsRedact = 118,
     /// A joining user sees only new messages, because the policy withholds the earlier history.
@@ -134,8 +134,8 @@ impl RuleId {
     pub(crate) const fn refuses(number: u16) -> Option<Refusal> {
         match number {
             number if number == Self::FilesAreBarred as u16 => Some(Refusal::FileBarred),
-            number if number == Self::BrakeStops as u16 => Some(Refusal::SendingStopped),
-            number if number == Self::BrakeSlows as u16 => Some(Refusal::SendingSlowed),
+            number if number == Self::ThrottleBlocks as u16 => Some(Refusal::SendingStopped),
+            number if number == Self::ThrottleLimits as u16 => Some(Refusal::SendingSlowed),
             _ => None,
         }
     }

@@ -4,8 +4,8 @@
 use crate::audit_log::record::Header;
 use crate::audit_log::subtree::{STORED_EVERY, key};
 use crate::base::wire::Write;
+use crate::crypto::envelope::Commitment;
 use crate::crypto::hash::sha256_all;
-use crate::crypto::sealed::Commitment;
 use crate::crypto::tree::{Frontier, Hash, LEAF};
 use crate::limits::LEAVES_PER_ROW;
 use crate::store::changes::Changes;
@@ -53,7 +53,7 @@ impl Leaves {
                 self.tail.clear();
             }
         }
-        tree.extend_telling(&mut self.hashes, |height, first, hashes| {
+        tree.extend_with(&mut self.hashes, |height, first, hashes| {
             if provable && height % STORED_EVERY == 0 {
                 for (hash, at) in hashes.iter().zip(first..) {
                     changes.put_new(Table::Subtree, &key(height, at), |out| out.extend_from_slice(hash));

@@ -4,9 +4,9 @@
 //! commits.
 
 mod leaves;
-pub(crate) mod news;
 mod record_erasure;
 mod room_blocks;
+pub(crate) mod updates;
 
 use std::collections::HashSet;
 
@@ -17,19 +17,19 @@ use crate::audit_log::head::Head;
 use crate::audit_log::record::Header;
 use crate::audit_log::record_block::RecordBlock;
 use crate::base::ids::{PersonId, RequestId, RoomId, ShardId};
-use crate::crypto::sealed::{Commitment, Salt, Sealed, commit_all};
+use crate::crypto::envelope::{Commitment, Envelope, Salt, commit_all};
 use crate::crypto::tree::Hash;
 use crate::dedup::DedupRow;
 use crate::dedup::requests::{Owner, OwnerCache, Requests};
 use crate::level::PROOFS;
 use crate::lookup::events;
-use crate::model::book_head::{BookHead, HEAD};
 use crate::model::member::Member;
+use crate::model::policy_head::{HEAD, PolicyHead};
 use crate::model::room::Room;
 use crate::proposal::command::Command;
 use crate::stage::leaves::Leaves;
-use crate::stage::news::News;
 use crate::stage::room_blocks::RoomBlocks;
+use crate::stage::updates::RoomUpdates;
 use crate::store::cache::{Cache, CacheIndex};
 use crate::store::changes::Changes;
 use crate::store::dyn_rows::{DynRows, ReadFailed};
@@ -80,7 +80,7 @@ impl MemberAt {
 pub(crate) struct WarmState {
     pub(crate) head: Head,
     /// The policy version that the shard enforces, or 0 without a policy.
-    pub(crate) book: u64,
+    pub(crate) policy: u64,
     /// Whether commands maintain the time index, which may still be incomplete.
     pub(crate) has_time_index: bool,
     leaves: Leaves,
@@ -103,7 +103,7 @@ impl WarmState {
         let (rooms, owner_cache, members) = (Cache::new(rooms), Cache::new(members), Cache::new(members));
         Self {
             head,
-            book: 0,
+            policy: 0,
             has_time_index: false,
             leaves: Leaves::new(tail),
             rooms,
@@ -130,7 +130,7 @@ pub(crate) struct Stage<'a> {
     at: (u32, u32),
     /// How many of the batch's commitments are used, including the current command's.
     committed: usize,
-    news: News,
+    updates: RoomUpdates,
     /// The rows from which content was erased.
     erased: Vec<(Table, Key)>,
     /// Blocks of requests to be replaced by smaller ones, or deleted.
@@ -148,7 +148,7 @@ impl<'a> Stage<'a> {
             changes: Changes::with_capacity(commands),
             at: (0, 0),
             committed: 0,
-            news: News::with_capacity(commands),
+            updates: RoomUpdates::with_capacity(commands),
             erased: Vec::new(),
             forgotten: Vec::new(),
         }
@@ -212,13 +212,13 @@ impl<'a> Stage<'a> {
 
     /// Returns the room and marks it as changed. Panics if it does not exist, which authorisation must have ruled out.
     pub(crate) fn room_mut(&mut self, at: RoomAt) -> &mut Room {
-        let cached = change(&mut self.warm.rooms.at_mut(at.index).row, at.index, &mut self.dirty_rooms);
+        let cached = mark_dirty(&mut self.warm.rooms.at_mut(at.index).row, at.index, &mut self.dirty_rooms);
         cached.as_mut().expect("authorisation found the room")
     }
 
     /// Stores a new room.
     pub(crate) fn put_room(&mut self, at: RoomAt, room: Room) {
-        *change(&mut self.warm.rooms.at_mut(at.index).row, at.index, &mut self.dirty_rooms) = Some(room);
+        *mark_dirty(&mut self.warm.rooms.at_mut(at.index).row, at.index, &mut self.dirty_rooms) = Some(room);
     }
 
     /// Returns the current or former membership, if there is one.
@@ -229,13 +229,13 @@ impl<'a> Stage<'a> {
     /// Returns the membership and marks it as changed. Panics if it does not exist, which authorisation must have ruled
     /// out.
     pub(crate) fn member_mut(&mut self, at: MemberAt) -> &mut Member {
-        let cached = change(self.warm.members.at_mut(at.index), at.index, &mut self.dirty_members);
+        let cached = mark_dirty(self.warm.members.at_mut(at.index), at.index, &mut self.dirty_members);
         cached.as_mut().expect("authorisation found the member")
     }
 
     /// Stores a new membership.
     pub(crate) fn put_member(&mut self, at: MemberAt, member: Member) {
-        *change(self.warm.members.at_mut(at.index), at.index, &mut self.dirty_members) = Some(member);
+        *mark_dirty(self.warm.members.at_mut(at.index), at.index, &mut self.dirty_members) = Some(member);
     }
 
     /// Reads a row of a table without its own accessor, including these batches' changes.
@@ -258,20 +258,20 @@ impl<'a> Stage<'a> {
     }
 
     /// Switches to another policy version. The version never decreases.
-    pub(crate) fn take_book(&mut self, version: u64) {
-        self.warm.book = version;
-        let row = BookHead { in_force: version, ..BookHead::default() };
+    pub(crate) fn set_policy(&mut self, version: u64) {
+        self.warm.policy = version;
+        let row = PolicyHead { active: version, ..PolicyHead::default() };
         self.put(Table::Book, &HEAD, Some(row.encode()));
     }
 
     /// Returns the stored outcome of a request, if its id was used before.
-    pub(crate) fn first_answer(&mut self, owner: &Owner, id: RequestId) -> Result<Option<DedupRow>, ReadFailed> {
+    pub(crate) fn stored_outcome(&mut self, owner: &Owner, id: RequestId) -> Result<Option<DedupRow>, ReadFailed> {
         let WarmState { owner_cache, requests, .. } = &mut *self.warm;
         requests.find(&self.rows, owner_cache, owner, id)
     }
 
     /// Stores the outcome of a new request. `write` encodes the deduplication row.
-    pub(crate) fn keep_answer(
+    pub(crate) fn store_outcome(
         &mut self,
         owner: &Owner,
         id: RequestId,
@@ -280,13 +280,13 @@ impl<'a> Stage<'a> {
         let WarmState { scratch, owner_cache, requests, .. } = &mut *self.warm;
         scratch.clear();
         write(scratch);
-        requests.keep(&self.rows, owner_cache, owner, id, scratch)
+        requests.insert(&self.rows, owner_cache, owner, id, scratch)
     }
 
     /// Returns the room's entry at `seq`, including these batches' changes.
     pub(crate) fn event(&self, room: RoomAt, seq: u64) -> Result<Option<EventRow>, ReadFailed> {
         let number = self.warm.rooms.at(room.index).blocks;
-        match number.and_then(|number| self.warm.blocks.near(number, seq)) {
+        match number.and_then(|number| self.warm.blocks.pending_entry(number, seq)) {
             Some(row) => Ok(Some(row)),
             None => events::event(&self.rows, room.id, seq),
         }
@@ -302,9 +302,9 @@ impl<'a> Stage<'a> {
     /// room has no such seq.
     pub(crate) fn events_from(&self, room: RoomAt, seq: u64) -> Result<Vec<(u64, EventRow)>, ReadFailed> {
         let number = self.warm.rooms.at(room.index).blocks;
-        let block = match number.and_then(|number| self.warm.blocks.near_block(number, seq)) {
+        let block = match number.and_then(|number| self.warm.blocks.pending_entries(number, seq)) {
             Some(block) => block,
-            None => events::decoded(&self.rows, room.id, seq)?,
+            None => events::block_entries(&self.rows, room.id, seq)?,
         };
         Ok(block.into_iter().skip_while(|(at, _)| *at < seq).collect())
     }
@@ -331,15 +331,15 @@ impl<'a> Stage<'a> {
     pub(crate) fn add_event(&mut self, room: RoomAt, seq: u64, row: &EventRow, commitment: &Commitment) {
         let number = self.blocks_of(room);
         let WarmState { blocks, record, .. } = &mut *self.warm;
-        let listed = blocks.push(number, seq, row, |room| record.add_room(room));
-        record.push_in_room(listed, seq);
+        let position = blocks.push(number, seq, row, |room| record.add_room(room));
+        record.push_in_room(position, seq);
         self.push_leaf(&row.header(self.shard, room.id, seq), commitment);
-        self.news.push(self.at, seq, row);
+        self.updates.push(self.at, seq, row);
     }
 
     /// Appends an audit log entry that belongs to no room.
-    pub(crate) fn record(&mut self, header: &Header, commitment: &Commitment, salt: &Salt, content: &Sealed) {
-        self.warm.record.push_whole(header, salt, content);
+    pub(crate) fn record(&mut self, header: &Header, commitment: &Commitment, salt: &Salt, content: &Envelope) {
+        self.warm.record.push_inline(header, salt, content);
         self.push_leaf(header, commitment);
     }
 
@@ -381,7 +381,7 @@ impl<'a> Stage<'a> {
 
     /// Ends the last batch. Returns one change per row, the new entries for followers, and the rows from which content
     /// was erased.
-    pub(crate) fn finish(mut self) -> (Vec<Change>, News, Vec<(Table, Key)>) {
+    pub(crate) fn finish(mut self) -> (Vec<Change>, RoomUpdates, Vec<(Table, Key)>) {
         self.end_record();
         let Self { warm, mut changes, forgotten, .. } = self;
         warm.blocks.finish(&mut changes, |index| warm.rooms.at_mut(index).blocks = None);
@@ -409,7 +409,7 @@ impl<'a> Stage<'a> {
         warm.rooms.trim();
         warm.members.trim();
         changes.put_new(Table::Head, keys::SINGLE, |out| warm.head.encode_to(out));
-        (changes.finish(), self.news, self.erased)
+        (changes.finish(), self.updates, self.erased)
     }
 }
 
@@ -419,7 +419,11 @@ fn is_recorded(command: &Command) -> bool {
 }
 
 /// Marks a cached row as dirty, and returns its value for changing.
-fn change<'a, T>(cached: &'a mut CachedRow<T>, index: CacheIndex, dirty: &mut Vec<CacheIndex>) -> &'a mut Option<T> {
+fn mark_dirty<'a, T>(
+    cached: &'a mut CachedRow<T>,
+    index: CacheIndex,
+    dirty: &mut Vec<CacheIndex>,
+) -> &'a mut Option<T> {
     if !std::mem::replace(&mut cached.dirty, true) {
         dirty.push(index);
     }

@@ -5,16 +5,16 @@ use std::collections::BTreeMap;
 use super::Stage;
 use crate::audit_log::record::Header;
 use crate::audit_log::record_block::{RecordBlock, Recorded, decode_record};
-use crate::crypto::sealed::Body;
+use crate::crypto::envelope::Body;
 use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
 impl Stage<'_> {
     /// Returns the entry at `index`, if it belongs to no room and was added by an earlier batch.
-    pub(crate) fn whole_entry(&mut self, index: u64) -> Result<Option<(Header, Body)>, ReadFailed> {
+    pub(crate) fn inline_entry(&mut self, index: u64) -> Result<Option<(Header, Body)>, ReadFailed> {
         Ok(self.block_with(index)?.1.into_iter().find_map(|entry| match entry {
-            Recorded::Whole { header, body } if header.index == index => Some((header, body)),
+            Recorded::Inline { header, body } if header.index == index => Some((header, body)),
             _ => None,
         }))
     }
@@ -30,10 +30,10 @@ impl Stage<'_> {
                     let place = *places.entry(*room).or_insert_with(|| block.add_room(*room));
                     block.push_in_room(place, *seq);
                 }
-                Recorded::Whole { header, body: Body::Kept { salt, content } } if header.index != index => {
-                    block.push_whole(header, salt, content);
+                Recorded::Inline { header, body: Body::Kept { salt, content } } if header.index != index => {
+                    block.push_inline(header, salt, content);
                 }
-                Recorded::Whole { header, body } => block.push_withheld(header, &body.commitment()),
+                Recorded::Inline { header, body } => block.push_withheld(header, &body.commitment()),
             }
         }
         block.take(&mut row);

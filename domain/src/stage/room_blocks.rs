@@ -20,9 +20,9 @@ pub(crate) struct RoomBlocks {
 }
 
 /// The maximum number of spare buffers: enough for the rooms of a large batch.
-const SPARE: usize = 32;
+const MAX_SPARE_BUFFERS: usize = 32;
 /// The maximum capacity of a spare buffer: a full block plus the entry that exceeds its size limit.
-const SPARE_BYTES: usize = 64 * 1_024;
+const MAX_SPARE_BYTES: usize = 64 * 1_024;
 
 /// A room's uncommitted blocks.
 struct PendingRoom {
@@ -32,33 +32,33 @@ struct PendingRoom {
     /// The room's position in the current audit log block's room list, once it is listed.
     listed: Option<u64>,
     /// The open block, to which the current batch adds entries.
-    fresh: Option<EventBlock>,
+    open: Option<EventBlock>,
     /// The closed blocks that were added or changed, in ascending order.
-    ended: Vec<EventBlock>,
+    closed: Vec<EventBlock>,
 }
 
 impl PendingRoom {
     fn add(&mut self, block: EventBlock) {
-        put_block(&mut self.ended, block, EventBlock::last);
+        put_block(&mut self.closed, block, EventBlock::last);
     }
 
     fn end_batch(&mut self) {
         self.listed = None;
-        if let Some(block) = self.fresh.take() {
+        if let Some(block) = self.open.take() {
             self.add(block);
         }
     }
 
-    fn near(&self, seq: u64) -> Option<&EventBlock> {
-        let ended = self.ended.get(self.ended.partition_point(|block| block.last() < seq));
-        self.fresh.iter().chain(ended).find(|block| block.holds(seq))
+    fn block_at(&self, seq: u64) -> Option<&EventBlock> {
+        let closed = self.closed.get(self.closed.partition_point(|block| block.last() < seq));
+        self.open.iter().chain(closed).find(|block| block.contains(seq))
     }
 }
 
 impl RoomBlocks {
     /// Registers a room, and returns the number that identifies it in later calls.
     pub(crate) fn begin(&mut self, room: RoomId, index: CacheIndex) -> u32 {
-        self.rooms.push(PendingRoom { room, index, listed: None, fresh: None, ended: Vec::new() });
+        self.rooms.push(PendingRoom { room, index, listed: None, open: None, closed: Vec::new() });
         self.rooms.len() as u32 - 1
     }
 
@@ -71,14 +71,14 @@ impl RoomBlocks {
             list(room.room)
         });
         // A room skips seqs after a restore. A block must have no holes, so start a new one.
-        if let Some(before) = room.fresh.take_if(|fresh| fresh.last() + 1 != seq) {
+        if let Some(before) = room.open.take_if(|open| open.last() + 1 != seq) {
             room.add(before);
         }
         let spare = &mut self.spare;
-        let fresh = room.fresh.get_or_insert_with(|| EventBlock::new_in(spare.pop().unwrap_or_default(), seq));
-        fresh.push(row);
-        if fresh.is_full()
-            && let Some(full) = room.fresh.take()
+        let open = room.open.get_or_insert_with(|| EventBlock::new_in(spare.pop().unwrap_or_default(), seq));
+        open.push(row);
+        if open.is_full()
+            && let Some(full) = room.open.take()
         {
             room.add(full);
         }
@@ -86,13 +86,13 @@ impl RoomBlocks {
     }
 
     /// Returns a room's entry, if an uncommitted batch has added or changed its block.
-    pub(crate) fn near(&self, number: u32, seq: u64) -> Option<EventRow> {
-        self.rooms[number as usize].near(seq).map(|block| expect_intact(block.get(seq), Table::Event))
+    pub(crate) fn pending_entry(&self, number: u32, seq: u64) -> Option<EventRow> {
+        self.rooms[number as usize].block_at(seq).map(|block| expect_intact(block.get(seq), Table::Event))
     }
 
     /// Returns the entries of the block that contains `seq`, if an uncommitted batch has added or changed it.
-    pub(crate) fn near_block(&self, number: u32, seq: u64) -> Option<Vec<(u64, EventRow)>> {
-        self.rooms[number as usize].near(seq).map(|block| expect_intact(block.entries(), Table::Event))
+    pub(crate) fn pending_entries(&self, number: u32, seq: u64) -> Option<Vec<(u64, EventRow)>> {
+        self.rooms[number as usize].block_at(seq).map(|block| expect_intact(block.entries(), Table::Event))
     }
 
     /// Replaces an existing entry, and returns the current last seq of its block.
@@ -104,11 +104,11 @@ impl RoomBlocks {
         row: &EventRow,
     ) -> Result<u64, R::Error> {
         let room = &mut self.rooms[number as usize];
-        if let Some(block) = room.fresh.as_mut().filter(|block| block.holds(seq)) {
+        if let Some(block) = room.open.as_mut().filter(|block| block.contains(seq)) {
             expect_intact(block.replace(seq, row), Table::Event);
             return Ok(block.last());
         }
-        let mut block = match room.near(seq) {
+        let mut block = match room.block_at(seq) {
             Some(block) => block.clone(),
             None => events::block(rows, room.room, seq)?.expect("the entry exists"),
         };
@@ -128,13 +128,13 @@ impl RoomBlocks {
     /// Ends the last batch, and adds the blocks to `changes`. `done` is called with the cache index of each room.
     pub(crate) fn finish(&mut self, changes: &mut Changes, mut done: impl FnMut(CacheIndex)) {
         self.in_batch.clear();
-        for PendingRoom { room, index, fresh, ended, .. } in self.rooms.drain(..) {
+        for PendingRoom { room, index, open, closed, .. } in self.rooms.drain(..) {
             done(index);
-            for block in ended.into_iter().chain(fresh) {
+            for block in closed.into_iter().chain(open) {
                 let last = block.last();
                 let bytes = block.into_bytes();
                 changes.put_new(Table::Event, &keys::event(room, last), |out| out.extend_from_slice(&bytes));
-                if self.spare.len() < SPARE && bytes.capacity() <= SPARE_BYTES {
+                if self.spare.len() < MAX_SPARE_BUFFERS && bytes.capacity() <= MAX_SPARE_BYTES {
                     self.spare.push(bytes);
                 }
             }

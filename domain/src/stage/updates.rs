@@ -11,7 +11,7 @@ use crate::proposal::command::Command;
 
 /// The entries that batches added to rooms, in order.
 #[derive(Clone, Debug, Default)]
-pub struct News {
+pub struct RoomUpdates {
     entries: Vec<AddedEntry>,
 }
 
@@ -28,7 +28,7 @@ struct AddedEntry {
     target: Option<u64>,
 }
 
-impl News {
+impl RoomUpdates {
     pub(crate) fn with_capacity(entries: usize) -> Self {
         Self { entries: Vec::with_capacity(entries) }
     }

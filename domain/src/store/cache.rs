@@ -74,9 +74,9 @@ impl<K: Hash + Eq + Copy, V> Cache<K, V> {
             return;
         }
         let mut uses: Vec<u64> = self.entries.iter().map(|entry| entry.used).collect();
-        let gone = self.entries.len() - self.capacity / 2;
-        let last_gone = *uses.select_nth_unstable(gone - 1).1;
-        self.entries.retain(|entry| entry.used > last_gone);
+        let evicted = self.entries.len() - self.capacity / 2;
+        let newest_evicted = *uses.select_nth_unstable(evicted - 1).1;
+        self.entries.retain(|entry| entry.used > newest_evicted);
         self.indexes.clear();
         self.indexes.extend(self.entries.iter().zip(0..).map(|(entry, index)| (entry.key, index)));
         self.last = None;
@@ -90,8 +90,8 @@ struct KeyedHashing([u64; 2]);
 
 impl Default for KeyedHashing {
     fn default() -> Self {
-        let dice = RandomState::new();
-        Self([dice.hash_one(0), dice.hash_one(1)])
+        let random = RandomState::new();
+        Self([random.hash_one(0), random.hash_one(1)])
     }
 }
 

@@ -28,7 +28,7 @@ impl<'a, R: Rows> ErrorTrap<'a, R> {
         result.map_err(|ReadFailed| self.error.into_inner().expect("a failed read stores its error"))
     }
 
-    fn keep<T>(&self, result: Result<T, R::Error>) -> Result<T, ReadFailed> {
+    fn trap<T>(&self, result: Result<T, R::Error>) -> Result<T, ReadFailed> {
         result.map_err(|error| {
             // Keep the first error. Nothing is read after it.
             let _ = self.error.set(error);
@@ -48,7 +48,7 @@ pub(crate) type Visit<'a> = dyn FnMut(&[u8], &[u8]) -> bool + 'a;
 
 impl<R: Rows> Readable for ErrorTrap<'_, R> {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, ReadFailed> {
-        self.keep(self.rows.get(table, key))
+        self.trap(self.rows.get(table, key))
     }
 
     fn scan(
@@ -58,7 +58,7 @@ impl<R: Rows> Readable for ErrorTrap<'_, R> {
         reverse: bool,
         visit: &mut Visit<'_>,
     ) -> Result<(), ReadFailed> {
-        self.keep(self.rows.scan(table, range.0, range.1, reverse, visit))
+        self.trap(self.rows.scan(table, range.0, range.1, reverse, visit))
     }
 }
 

@@ -69,10 +69,10 @@ pub(crate) fn branch(rejoined: bool, room: RoomId) -> [u8; 17] {
 }
 
 /// The key of a message's file, by its position in the message.
-pub(crate) fn file(room: RoomId, seq: u64, place: usize) -> [u8; 25] {
+pub(crate) fn file(room: RoomId, seq: u64, position: usize) -> [u8; 25] {
     let mut key = [0; 25];
     key[..24].copy_from_slice(&event(room, seq));
-    key[24] = place as u8;
+    key[24] = position as u8;
     key
 }
 

@@ -63,23 +63,23 @@ impl Rows for Overlay<'_> {
         if !reverse {
             changed.reverse();
         }
-        let mut go_on = true;
+        let mut wants_more = true;
         self.rows.scan(table, from, to, reverse, &mut |key, value| {
             let comes_first = |other: &[u8]| if reverse { other > key } else { other < key };
             while let Some((other, value)) = changed.pop_if(|(other, _)| comes_first(other)) {
-                go_on = value.as_ref().is_none_or(|value| visit(other, value));
-                if !go_on {
+                wants_more = value.as_ref().is_none_or(|value| visit(other, value));
+                if !wants_more {
                     return false;
                 }
             }
-            go_on = match changed.pop_if(|(other, _)| **other == key) {
+            wants_more = match changed.pop_if(|(other, _)| **other == key) {
                 Some((_, value)) => value.as_ref().is_none_or(|value| visit(key, value)),
                 None => visit(key, value),
             };
-            go_on
+            wants_more
         })?;
-        while let Some((key, value)) = changed.pop().filter(|_| go_on) {
-            go_on = value.as_ref().is_none_or(|value| visit(key, value));
+        while let Some((key, value)) = changed.pop().filter(|_| wants_more) {
+            wants_more = value.as_ref().is_none_or(|value| visit(key, value));
         }
         Ok(())
     }

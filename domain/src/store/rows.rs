@@ -28,7 +28,7 @@ macro_rules! tables {
 impl Table {
     /// Whether the table's rows hold only ids, numbers and hashes, so that an encrypting store leaves them unencrypted.
     /// All other tables are encrypted.
-    pub const fn is_bare(self) -> bool {
+    pub const fn is_metadata_only(self) -> bool {
         matches!(
             self,
             Self::Head

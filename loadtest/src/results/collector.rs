@@ -10,20 +10,20 @@ use super::{
     progress::Progress,
     servers::{Role, ServerSample},
     threshold::Threshold,
-    timeline::{Stretch, Timeline},
+    timeline::{Timeline, Window},
     units::{self, rounded},
 };
 
 /// The maximum number of marks, of warnings and of failures that are kept.
-const MOST_NOTES: usize = 500;
+const MAX_NOTES: usize = 500;
 /// A worker that uses this fraction of its threads' CPU time is saturated.
 const SATURATED: f64 = 0.9;
 /// A worker is the bottleneck if it was saturated for more than this fraction of the measured time.
-const MOST_SATURATED: f64 = 0.1;
+const MAX_SATURATED_SHARE: f64 = 0.1;
 /// A worker is also the bottleneck if its p99 delay in starting actions exceeds this many milliseconds.
-const MOST_LAG_MS: f64 = 50.0;
+const MAX_LAG_MS: f64 = 50.0;
 /// With fewer sessions, the routers' memory growth reflects the allocator more than the cost of a session.
-const LEAST_SESSIONS_FOR_COST: u64 = 500;
+const MIN_SESSIONS_FOR_COST: u64 = 500;
 
 /// A phase whose data is still being collected.
 #[derive(Default)]
@@ -56,7 +56,7 @@ pub(super) struct Worker {
 impl Worker {
     /// Returns whether the worker fell behind in its last interval.
     pub(super) fn is_behind(&self) -> bool {
-        is_saturated(&self.latest) || self.latest.lag.percentile_ms(99.0) > MOST_LAG_MS
+        is_saturated(&self.latest) || self.latest.lag.percentile_ms(99.0) > MAX_LAG_MS
     }
 
     fn figures(&self) -> WorkerFigures {
@@ -67,7 +67,8 @@ impl Worker {
             peak_rss_bytes: self.peak_rss_bytes,
             lag_p99_ms,
             saturated_seconds: rounded(self.saturated_us as f64 / 1e6),
-            bottleneck: lag_p99_ms > MOST_LAG_MS || self.saturated_us as f64 > self.elapsed_us as f64 * MOST_SATURATED,
+            bottleneck: lag_p99_ms > MAX_LAG_MS
+                || self.saturated_us as f64 > self.elapsed_us as f64 * MAX_SATURATED_SHARE,
         }
     }
 }
@@ -103,7 +104,7 @@ pub(super) struct Collector {
     timeline: Timeline,
     servers: BTreeMap<String, ServerFigures>,
     /// The time and the result of the last server sample.
-    sampled: (f64, Stretch),
+    sampled: (f64, Window),
     /// The first footprint, before any sessions, and the footprint with the most sessions.
     footprints: Option<(Footprint, Footprint)>,
 }
@@ -140,15 +141,15 @@ impl Collector {
     pub(super) fn mark(&mut self, at: f64, kind: MarkKind, text: String) {
         // Every output prints the kind before the text, so do not repeat it.
         let text = text.strip_prefix(&format!("{} ", kind.name())).unwrap_or(&text).to_owned();
-        keep(&mut self.marks, Mark { at: rounded(at), kind, text });
+        push_unique(&mut self.marks, Mark { at: rounded(at), kind, text });
     }
 
     pub(super) fn warn(&mut self, warning: String) {
-        keep(&mut self.warnings, warning);
+        push_unique(&mut self.warnings, warning);
     }
 
     pub(super) fn fail(&mut self, failure: String) {
-        keep(&mut self.failures, failure);
+        push_unique(&mut self.failures, failure);
     }
 
     pub(super) fn sessions(&self) -> Sessions {
@@ -164,7 +165,7 @@ impl Collector {
         });
         let elapsed = interval.elapsed_us as f64 / 1e6;
         let end = self.workers[index].end.map_or(at.round(), |end| (end + elapsed).min(at.round() + 1.0));
-        self.timeline.add((end.round() as u64).saturating_sub(1), &Stretch::of_worker(index, &interval));
+        self.timeline.add((end.round() as u64).saturating_sub(1), &Window::of_worker(index, &interval));
         self.operations.merge(&interval.operations);
         self.correctness.merge(&interval.correctness);
         self.untimed.merge(interval.untimed);
@@ -199,7 +200,7 @@ impl Collector {
     pub(super) fn add_servers(&mut self, at: f64, samples: &[ServerSample]) {
         let before = self.sampled.0;
         let middle = f64::midpoint(before, at);
-        self.sampled = (at, Stretch::of_servers(samples, ((at - before) * 1e6) as u64));
+        self.sampled = (at, Window::of_servers(samples, ((at - before) * 1e6) as u64));
         self.timeline.add(middle as u64, &self.sampled.1);
         self.phase_at(middle).server_cpu_us += samples.iter().map(|sample| sample.cpu_us).sum::<u64>();
         for ServerSample { name, role, cpu_us, rss_bytes } in samples {
@@ -211,21 +212,21 @@ impl Collector {
         let routers = samples.iter().filter(|sample| sample.role == Role::Router);
         let now = Footprint { sessions: self.sessions().total(), router_bytes: routers.map(|one| one.rss_bytes).sum() };
         if now.router_bytes > 0 {
-            let (_, most) = self.footprints.get_or_insert((now, now));
-            *most = now.max(*most);
+            let (_, largest) = self.footprints.get_or_insert((now, now));
+            *largest = now.max(*largest);
         }
     }
 
     /// Combines the last interval of each worker that is still reporting with the last server sample.
     pub(super) fn latest(&self, at: f64) -> Point {
         const SILENT_SECONDS: f64 = 5.0;
-        let mut stretch = self.sampled.1.clone();
+        let mut window = self.sampled.1.clone();
         for (index, worker) in self.workers.iter().enumerate() {
             if worker.end.is_some_and(|end| at - end < SILENT_SECONDS) {
-                stretch.extend(&Stretch::of_worker(index, &worker.latest));
+                window.extend(&Window::of_worker(index, &worker.latest));
             }
         }
-        stretch.point(at, 1.0)
+        window.point(at, 1.0)
     }
 
     /// Returns the combined totals of the `chosen` phases, for a run that ended at `end`.
@@ -247,9 +248,9 @@ impl Collector {
         let connects = |phase: &OpenPhase| phase.operations.count(Operation::Connect);
         let counted = || self.phases.iter().filter(|phase| phase.counts);
         Costs {
-            router_bytes_per_session: self.footprints.and_then(|(first, most)| {
-                let sessions = Some(most.sessions - first.sessions).filter(|more| *more >= LEAST_SESSIONS_FOR_COST)?;
-                each(most.router_bytes.saturating_sub(first.router_bytes), sessions)
+            router_bytes_per_session: self.footprints.and_then(|(first, largest)| {
+                let sessions = Some(largest.sessions - first.sessions).filter(|more| *more >= MIN_SESSIONS_FOR_COST)?;
+                each(largest.router_bytes.saturating_sub(first.router_bytes), sessions)
             }),
             server_cpu_us_per_connect: (self.phases.iter().max_by_key(|phase| connects(phase)))
                 .and_then(|phase| each(phase.server_cpu_us, connects(phase))),
@@ -280,8 +281,8 @@ impl Collector {
             let count = self.correctness.0.entry(kind).or_default().count;
             failures.extend((count > 0).then(|| format!("correctness: {} {}", units::count(count), kind.name())));
         }
-        let broken = thresholds.iter().filter(|verdict| !verdict.passed);
-        failures.extend(broken.map(|verdict| format!("threshold {}: {}", verdict.threshold, verdict.measured)));
+        let failed = thresholds.iter().filter(|verdict| !verdict.passed);
+        failures.extend(failed.map(|verdict| format!("threshold {}: {}", verdict.threshold, verdict.measured)));
         failures.append(&mut self.failures);
         if self.operations.0.values().all(|outcomes| outcomes.successes() == 0) {
             failures.push("no operation succeeded, so the run has no valid results".to_owned());
@@ -312,8 +313,8 @@ impl Collector {
     }
 }
 
-fn keep<T: PartialEq>(notes: &mut Vec<T>, note: T) {
-    if notes.len() < MOST_NOTES && !notes.contains(&note) {
+fn push_unique<T: PartialEq>(notes: &mut Vec<T>, note: T) {
+    if notes.len() < MAX_NOTES && !notes.contains(&note) {
         notes.push(note);
     }
 }
@@ -321,7 +322,7 @@ fn keep<T: PartialEq>(notes: &mut Vec<T>, note: T) {
 fn bottleneck_warning(workers: &[WorkerFigures]) -> Option<String> {
     let behind = || workers.iter().filter(|worker| worker.bottleneck);
     let worst = behind().max_by(|a, b| a.lag_p99_ms.total_cmp(&b.lag_p99_ms))?;
-    let why = if worst.lag_p99_ms > MOST_LAG_MS {
+    let cause = if worst.lag_p99_ms > MAX_LAG_MS {
         format!("started 1% of its actions at least {} late", units::time(worst.lag_p99_ms))
     } else {
         format!("was CPU-bound for {}", units::span(worst.saturated_seconds))
@@ -331,7 +332,7 @@ fn bottleneck_warning(workers: &[WorkerFigures]) -> Option<String> {
         others => format!(", and {others} more fell behind"),
     };
     Some(format!(
-        "The load generator was a bottleneck: {} {why}{others}. The latencies include the generator's own delays. \
+        "The load generator was a bottleneck: {} {cause}{others}. The latencies include the generator's own delays. \
          Add workers on separate machines.",
         worst.name
     ))

@@ -231,7 +231,7 @@ pub(super) struct Costs {
 
 impl Costs {
     /// Returns the known costs, each with a label and formatted for display.
-    pub(super) fn for_people(&self) -> impl Iterator<Item = (&'static str, String)> {
+    pub(super) fn formatted(&self) -> impl Iterator<Item = (&'static str, String)> {
         let time = |us: f64| units::time(us / 1e3);
         let costs = [
             ("router memory per session", self.router_bytes_per_session.map(units::bytes)),

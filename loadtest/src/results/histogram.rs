@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 /// Longer durations are clamped to this many microseconds.
-const MOST_US: u64 = 3_600_000_000;
+const MAX_US: u64 = 3_600_000_000;
 /// The number of significant digits. A third digit would make every interval and timeline step eight times as large.
 const DIGITS: u8 = 2;
 
@@ -18,14 +18,14 @@ pub(super) struct Recording {
 
 impl Default for Recording {
     fn default() -> Self {
-        let buckets = hdrhistogram::Histogram::new_with_bounds(1, MOST_US, DIGITS).expect("the bounds are in order");
+        let buckets = hdrhistogram::Histogram::new_with_bounds(1, MAX_US, DIGITS).expect("the bounds are in order");
         Self { buckets, sum_us: 0, max_us: 0 }
     }
 }
 
 impl Recording {
     pub(super) fn record(&mut self, time: Duration) {
-        let us = time.as_micros().min(u128::from(MOST_US)) as u64;
+        let us = time.as_micros().min(u128::from(MAX_US)) as u64;
         self.buckets.saturating_record(us);
         self.sum_us = self.sum_us.saturating_add(us);
         self.max_us = self.max_us.max(us);
@@ -77,8 +77,8 @@ impl Histogram {
     }
 
     /// Returns the number of values that are at most `limit_us`.
-    pub(super) fn count_up_to(&self, most_us: u64) -> u64 {
-        self.buckets.iter().take_while(|(us, _)| *us <= most_us).fold(0, |sum, (_, count)| sum.saturating_add(*count))
+    pub(super) fn count_up_to(&self, limit_us: u64) -> u64 {
+        self.buckets.iter().take_while(|(us, _)| *us <= limit_us).fold(0, |sum, (_, count)| sum.saturating_add(*count))
     }
 
     /// Returns a percentile in milliseconds. It is rounded up to the bucket's bound, but never exceeds the maximum.

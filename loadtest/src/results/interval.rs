@@ -7,12 +7,12 @@ use serde::{Deserialize, Serialize};
 use super::{histogram::Histogram, units};
 
 /// The maximum number of distinct reasons per operation. Further reasons are counted as [`OTHER_REASONS`].
-const MOST_REASONS: usize = 16;
+const MAX_REASONS: usize = 16;
 const OTHER_REASONS: &str = "other reasons";
 /// The maximum number of examples kept per kind of violation.
-const MOST_EXAMPLES: usize = 5;
+const MAX_EXAMPLES: usize = 5;
 /// Reasons and examples are truncated to this many characters.
-const MOST_CHARS: usize = 240;
+const MAX_CHARS: usize = 240;
 
 /// A timed operation of a simulated user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -181,7 +181,7 @@ impl Reasons {
         if let Some(sum) = self.0.get_mut(reason) {
             *sum += count;
         } else {
-            let reason = if self.0.len() < MOST_REASONS { reason } else { OTHER_REASONS };
+            let reason = if self.0.len() < MAX_REASONS { reason } else { OTHER_REASONS };
             *self.0.entry(reason.to_owned()).or_default() += count;
         }
     }
@@ -200,7 +200,7 @@ impl Reasons {
 }
 
 fn shortened(text: &str) -> &str {
-    text.char_indices().nth(MOST_CHARS).map_or(text, |(end, _)| &text[..end])
+    text.char_indices().nth(MAX_CHARS).map_or(text, |(end, _)| &text[..end])
 }
 
 /// The outcomes of one kind of operation.
@@ -287,8 +287,8 @@ impl Correctness {
     pub(super) fn add(&mut self, kind: Violation, count: u64, examples: impl Iterator<Item = String>) {
         let ours = self.0.entry(kind).or_default();
         ours.count += count;
-        let room = MOST_EXAMPLES.saturating_sub(ours.examples.len());
-        ours.examples.extend(examples.take(room).map(|example| shortened(&example).to_owned()));
+        let free_slots = MAX_EXAMPLES.saturating_sub(ours.examples.len());
+        ours.examples.extend(examples.take(free_slots).map(|example| shortened(&example).to_owned()));
     }
 
     pub(super) fn merge(&mut self, other: &Self) {

@@ -16,7 +16,7 @@ use super::{
 /// The number of seconds that each operation's sparkline shows.
 const TREND_SECONDS: usize = 24;
 /// The width of the progress bar in characters.
-const BAR: usize = 20;
+const BAR_WIDTH: usize = 20;
 const BOLD: u8 = 1;
 const DIM: u8 = 2;
 const RED: u8 = 31;
@@ -135,13 +135,13 @@ impl LiveView {
     }
 
     fn title(&self, run: &Collector, at: f64, planned_end: Option<f64>) -> String {
-        let cut = |text: &str, most| printable(text).chars().take(most).collect::<String>();
-        let (scenario, phase) = (cut(&run.about.scenario, 20), cut(&run.phase().name, 14));
+        let truncate = |text: &str, max| printable(text).chars().take(max).collect::<String>();
+        let (scenario, phase) = (truncate(&run.about.scenario, 20), truncate(&run.phase().name, 14));
         let phase = self.paint(if run.phase().counts { CYAN } else { DIM }, &phase);
         let title = format!("{}  {phase}  {}", self.paint(BOLD, &scenario), units::clock(at));
         let Some(end) = planned_end.filter(|end| *end >= at) else { return title };
-        let done = ((at / end * BAR as f64) as usize).min(BAR);
-        let (done, left) = (self.paint(CYAN, &"━".repeat(done)), self.paint(DIM, &"─".repeat(BAR - done)));
+        let done = ((at / end * BAR_WIDTH as f64) as usize).min(BAR_WIDTH);
+        let (done, left) = (self.paint(CYAN, &"━".repeat(done)), self.paint(DIM, &"─".repeat(BAR_WIDTH - done)));
         format!("{title} {done}{left} {}", units::clock(end))
     }
 }
@@ -152,8 +152,8 @@ fn is_behind(run: &Collector) -> bool {
 
 fn sparkline(values: &VecDeque<Option<f64>>) -> String {
     const BARS: [char; 8] = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
-    let most = values.iter().flatten().copied().fold(f64::MIN_POSITIVE, f64::max);
-    values.iter().map(|value| value.map_or(' ', |value| BARS[(value / most * 7.0) as usize])).collect()
+    let max = values.iter().flatten().copied().fold(f64::MIN_POSITIVE, f64::max);
+    values.iter().map(|value| value.map_or(' ', |value| BARS[(value / max * 7.0) as usize])).collect()
 }
 
 fn progress(run: &Collector, at: f64, planned_end: Option<f64>) -> Option<String> {

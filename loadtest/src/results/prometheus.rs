@@ -14,27 +14,27 @@ use super::{collector::Collector, histogram::Histogram, interval::Violation};
 /// The upper bounds of the histogram buckets, in milliseconds.
 const BUCKETS_MS: [u64; 15] = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000, 30_000, 60_000];
 /// The maximum number of concurrent scrapes.
-const MOST_SCRAPES: usize = 16;
-const PATIENCE: Duration = Duration::from_secs(5);
-const MOST_REQUEST_BYTES: u64 = 16 << 10;
+const MAX_SCRAPES: usize = 16;
+const SCRAPE_TIMEOUT: Duration = Duration::from_secs(5);
+const MAX_REQUEST_BYTES: u64 = 16 << 10;
 
 /// Serves `GET /metrics` until the future is dropped.
 pub(super) async fn serve(listener: TcpListener, page: impl Fn() -> String + Clone + Send + 'static) {
     let mut scrapes = JoinSet::new();
     loop {
-        if scrapes.len() >= MOST_SCRAPES {
+        if scrapes.len() >= MAX_SCRAPES {
             scrapes.join_next().await;
         }
         match listener.accept().await {
-            Ok((stream, _)) => drop(scrapes.spawn(timeout(PATIENCE, answer(stream, page.clone())))),
+            Ok((stream, _)) => drop(scrapes.spawn(timeout(SCRAPE_TIMEOUT, respond(stream, page.clone())))),
             // The load may have temporarily used up all file descriptors.
             Err(_) => sleep(Duration::from_millis(100)).await,
         }
     }
 }
 
-async fn answer(mut stream: TcpStream, page: impl Fn() -> String) -> io::Result<()> {
-    let mut lines = BufReader::new((&mut stream).take(MOST_REQUEST_BYTES)).lines();
+async fn respond(mut stream: TcpStream, page: impl Fn() -> String) -> io::Result<()> {
+    let mut lines = BufReader::new((&mut stream).take(MAX_REQUEST_BYTES)).lines();
     let request = lines.next_line().await?.unwrap_or_default();
     // Read all headers: closing a socket with unread data would reset it and lose the response.
     while lines.next_line().await?.is_some_and(|header| !header.is_empty()) {}

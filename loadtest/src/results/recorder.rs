@@ -20,7 +20,7 @@ pub struct Recorder {
     times: [(Recording, Recording); Operation::ALL.len()],
     lag: Recording,
     /// The current interval, except for its histograms.
-    open: Interval,
+    current: Interval,
     since: Instant,
     cpu_us_before: u64,
 }
@@ -37,7 +37,7 @@ impl Recorder {
         Self {
             times: Default::default(),
             lag: Recording::default(),
-            open: Interval::default(),
+            current: Interval::default(),
             since: Instant::now(),
             cpu_us_before: own_usage().cpu_us,
         }
@@ -58,13 +58,13 @@ impl Recorder {
     pub fn unfinished(&mut self, operation: Operation, wait: Duration) {
         if wait >= MIN_UNFINISHED_WAIT {
             self.times[operation as usize].0.record(wait);
-            self.open.operations.0.entry(operation).or_default().unfinished += 1;
+            self.current.operations.0.entry(operation).or_default().unfinished += 1;
         }
     }
 
     /// Records that a message reached a reader who never waited for it.
     pub fn delivery_to_absent_reader(&mut self) {
-        self.open.untimed.reader_absent += 1;
+        self.current.untimed.reader_absent += 1;
     }
 
     /// Records messages that never reached a reader, who waited at least `wait` for each.
@@ -72,25 +72,25 @@ impl Recorder {
         if wait >= MIN_UNFINISHED_WAIT {
             (0..count).for_each(|_| self.unfinished(Operation::Delivery, wait));
         } else {
-            self.open.untimed.missing += count;
+            self.current.untimed.missing += count;
         }
     }
 
     /// Records a legitimate refusal by the servers. Use a short code as the reason, because only a few distinct reasons
     /// are kept.
     pub fn refusal(&mut self, operation: Operation, reason: &str) {
-        self.open.operations.0.entry(operation).or_default().refusals.add(reason, 1);
+        self.current.operations.0.entry(operation).or_default().refusals.add(reason, 1);
     }
 
     /// Records an operation that failed or timed out.
     pub fn error(&mut self, operation: Operation, reason: &str) {
-        self.open.operations.0.entry(operation).or_default().errors.add(reason, 1);
+        self.current.operations.0.entry(operation).or_default().errors.add(reason, 1);
     }
 
     /// Records `count` violations. Calls `example` only while fewer than the maximum number of examples are stored.
     pub fn violation(&mut self, kind: Violation, count: u64, example: impl FnOnce() -> String) {
         if count > 0 {
-            self.open.correctness.add(kind, count, iter::once_with(example));
+            self.current.correctness.add(kind, count, iter::once_with(example));
         }
     }
 
@@ -101,7 +101,7 @@ impl Recorder {
 
     /// Returns the current interval with the given open `sessions`, and begins the next. Called once a second.
     pub fn take(&mut self, sessions: Sessions) -> Interval {
-        let mut interval = mem::take(&mut self.open);
+        let mut interval = mem::take(&mut self.current);
         for (operation, (latency, service)) in Operation::ALL.into_iter().zip(&mut self.times) {
             let latency = latency.take();
             if !latency.is_empty() {

@@ -59,9 +59,9 @@ pub(super) struct Sampler {
 impl Sampler {
     /// Samples all servers concurrently, so that a dead server delays no other. Omits servers that do not respond.
     pub(super) async fn sample(&mut self, servers: Vec<Server>) -> Vec<ServerSample> {
-        let asking: JoinSet<_> = servers.into_iter().map(|server| async { (usage(&server).await, server) }).collect();
-        let answers = asking.join_all().await;
-        answers.into_iter().filter_map(|(usage, server)| Some(self.since_last(server, usage?))).collect()
+        let requests: JoinSet<_> = servers.into_iter().map(|server| async { (usage(&server).await, server) }).collect();
+        let responses = requests.join_all().await;
+        responses.into_iter().filter_map(|(usage, server)| Some(self.since_last(server, usage?))).collect()
     }
 
     fn since_last(&mut self, server: Server, (cpu_us, rss_bytes): (u64, u64)) -> ServerSample {

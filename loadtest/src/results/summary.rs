@@ -31,7 +31,7 @@ impl fmt::Display for Summary<'_> {
         for (operation, kind, reason, count) in run.reasons() {
             writeln!(f, "{} {kind}, {} times: {}", operation.name(), units::count(count), printable(reason))?;
         }
-        for (name, text) in run.coverage().into_iter().chain(run.costs.for_people()) {
+        for (name, text) in run.coverage().into_iter().chain(run.costs.formatted()) {
             writeln!(f, "{name}: {text}")?;
         }
         let counts =

@@ -10,10 +10,10 @@ use super::{
     units,
 };
 
-const FORM: &str = "expected a metric, a comparison and a limit, such as `delivery.p99 < 200ms`";
-const OF_AN_OPERATION: &str = "p50, p99, p99.9 or any other percentile, mean, max (each also with the prefix `service.`), count, rate, \
+const SYNTAX_HINT: &str = "expected a metric, a comparison and a limit, such as `delivery.p99 < 200ms`";
+const OPERATION_METRICS: &str = "p50, p99, p99.9 or any other percentile, mean, max (each also with the prefix `service.`), count, rate, \
      errors.rate, errors.count, refusals.rate and refusals.count";
-const OF_THE_RUN: &str = "errors.rate, errors.count, refusals.rate, refusals.count, sessions.peak, cost.session, \
+const RUN_METRICS: &str = "errors.rate, errors.count, refusals.rate, refusals.count, sessions.peak, cost.session, \
                           cost.connect and cost.delivery";
 
 /// A condition that a run must meet: `METRIC < LIMIT` over all measured phases, or `METRIC < LIMIT in PHASE`. It is
@@ -22,14 +22,14 @@ const OF_THE_RUN: &str = "errors.rate, errors.count, refusals.rate, refusals.cou
 #[serde(try_from = "String", into = "String")]
 pub struct Threshold {
     text: String,
-    metric: Figure,
+    metric: Metric,
     comparison: Comparison,
     limit: f64,
     phase: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-enum Figure {
+enum Metric {
     /// A latency or service time: the percentile `percent`, or the mean if that is `None`.
     Time {
         operation: Operation,
@@ -96,12 +96,13 @@ impl Unit {
     }
 }
 
-impl Figure {
+impl Metric {
     fn parse(name: &str) -> Result<Self, String> {
         let (first, rest) = name.split_once('.').unwrap_or((name, ""));
         if let Some(operation) = Operation::ALL.into_iter().find(|operation| operation.name() == first) {
-            return Self::of_operation(operation, rest)
-                .ok_or_else(|| format!("unknown metric `{name}`; valid names after `{first}.` are {OF_AN_OPERATION}"));
+            return Self::of_operation(operation, rest).ok_or_else(|| {
+                format!("unknown metric `{name}`; valid names after `{first}.` are {OPERATION_METRICS}")
+            });
         }
         match name {
             "sessions.peak" => Ok(Self::PeakSessions),
@@ -110,7 +111,7 @@ impl Figure {
             "cost.delivery" => Ok(Self::DeliveryCpu),
             _ => Self::failures(None, name).ok_or_else(|| {
                 let operations = Operation::ALL.map(Operation::name).join(", ");
-                format!("unknown metric `{name}`; valid names are {OF_THE_RUN}, and the metrics of {operations}")
+                format!("unknown metric `{name}`; valid names are {RUN_METRICS}, and the metrics of {operations}")
             }),
         }
     }
@@ -157,12 +158,12 @@ impl Figure {
             Self::Rate(operation) => Some(totals.operations.get(&operation).map_or(0.0, |all| all.rate)),
             Self::Failures { operation, refusals, share } => {
                 // Deliveries and pings are so numerous that they would hide the failures of other operations.
-                let asked_for = |of: Operation| !of.is_delivery() && of != Operation::Ping;
+                let is_user_request = |of: Operation| !of.is_delivery() && of != Operation::Ping;
                 let chosen = || totals.operations.iter().filter(|(of, _)| operation.is_none_or(|one| one == **of));
                 let failures = |all: &OperationFigures| if refusals { all.refusals } else { all.errors };
                 let count: u64 = chosen().map(|(_, all)| failures(all)).sum();
                 let successes =
-                    |of, all: &OperationFigures| all.count * u64::from(operation.is_some() || asked_for(of));
+                    |of, all: &OperationFigures| all.count * u64::from(operation.is_some() || is_user_request(of));
                 let attempts: u64 = chosen().map(|(of, all)| successes(*of, all) + all.refusals + all.errors).sum();
                 if share { (attempts > 0).then(|| count as f64 / attempts as f64) } else { Some(count as f64) }
             }
@@ -196,7 +197,7 @@ impl Threshold {
 
     fn parse(text: &str) -> Result<Self, String> {
         let (condition, phase) = text.split_once(" in ").map_or((text, None), |(left, phase)| (left, Some(phase)));
-        let (name, rest) = condition.split_at(condition.find(['<', '>', '=']).ok_or(FORM)?);
+        let (name, rest) = condition.split_at(condition.find(['<', '>', '=']).ok_or(SYNTAX_HINT)?);
         let signs = [
             ("<=", Comparison::AtMost),
             (">=", Comparison::AtLeast),
@@ -206,7 +207,7 @@ impl Threshold {
         ];
         let compared = signs.into_iter().find_map(|(sign, comparison)| Some((comparison, rest.strip_prefix(sign)?)));
         let (comparison, limit) = compared.ok_or("compare with <, <=, ==, >= or >")?;
-        let metric = Figure::parse(name.trim())?;
+        let metric = Metric::parse(name.trim())?;
         if phase.is_some() && name.starts_with("cost.") {
             return Err("costs apply to the entire run; remove the phase".to_owned());
         }
@@ -219,7 +220,7 @@ impl FromStr for Threshold {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        Self::parse(text.trim()).map_err(|why| format!("threshold `{}`: {why}", text.escape_debug()))
+        Self::parse(text.trim()).map_err(|reason| format!("threshold `{}`: {reason}", text.escape_debug()))
     }
 }
 

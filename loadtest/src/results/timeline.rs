@@ -11,7 +11,7 @@ use super::{
 };
 
 /// Roughly a plot's width in pixels. It must be even, so that windows can be paired.
-pub(super) const MOST_POINTS: usize = 480;
+pub(super) const MAX_POINTS: usize = 480;
 
 /// The CPU time used over a measured period, and the latest memory size.
 #[derive(Clone, Copy, Default)]
@@ -33,7 +33,7 @@ impl Consumption {
 
 /// The measurements of one time window. It keeps histograms, because percentiles cannot be merged.
 #[derive(Clone, Default)]
-pub(super) struct Stretch {
+pub(super) struct Window {
     latencies: BTreeMap<Operation, Histogram>,
     successes: BTreeMap<Operation, u64>,
     refusals: u64,
@@ -44,7 +44,7 @@ pub(super) struct Stretch {
     servers: BTreeMap<Role, Consumption>,
 }
 
-impl Stretch {
+impl Window {
     pub(super) fn of_worker(worker: usize, interval: &Interval) -> Self {
         let outcomes = || interval.operations.0.iter();
         let Interval { cpu_us, elapsed_us, rss_bytes, sessions, .. } = *interval;
@@ -61,13 +61,13 @@ impl Stretch {
     }
 
     pub(super) fn of_servers(samples: &[ServerSample], elapsed_us: u64) -> Self {
-        let mut stretch = Self::default();
+        let mut window = Self::default();
         for sample in samples {
-            let role = stretch.servers.entry(sample.role).or_insert(Consumption { elapsed_us, ..Default::default() });
+            let role = window.servers.entry(sample.role).or_insert(Consumption { elapsed_us, ..Default::default() });
             role.cpu_us += sample.cpu_us;
             role.rss_bytes += sample.rss_bytes;
         }
-        stretch
+        window
     }
 
     pub(super) fn extend(&mut self, later: &Self) {
@@ -124,27 +124,27 @@ impl Stretch {
 /// Windows of equal length from the start of the run.
 #[derive(Default)]
 pub(super) struct Timeline {
-    stretches: Vec<Stretch>,
+    windows: Vec<Window>,
     /// Each window lasts `2^halvings` seconds.
     halvings: u32,
 }
 
 impl Timeline {
-    pub(super) fn add(&mut self, second: u64, stretch: &Stretch) {
-        while second >> self.halvings >= MOST_POINTS as u64 {
-            let pairs = self.stretches.chunks_mut(2).map(|pair| {
+    pub(super) fn add(&mut self, second: u64, window: &Window) {
+        while second >> self.halvings >= MAX_POINTS as u64 {
+            let pairs = self.windows.chunks_mut(2).map(|pair| {
                 let mut first = std::mem::take(&mut pair[0]);
                 pair[1..].iter().for_each(|second| first.extend(second));
                 first
             });
-            self.stretches = pairs.collect();
+            self.windows = pairs.collect();
             self.halvings += 1;
         }
         let index = (second >> self.halvings) as usize;
-        if self.stretches.len() <= index {
-            self.stretches.resize_with(index + 1, Stretch::default);
+        if self.windows.len() <= index {
+            self.windows.resize_with(index + 1, Window::default);
         }
-        self.stretches[index].extend(stretch);
+        self.windows[index].extend(window);
     }
 
     /// Converts the windows to points. A worker that did not report in a window keeps its last known sessions and
@@ -152,13 +152,13 @@ impl Timeline {
     pub(super) fn points(self) -> Vec<Point> {
         let seconds = (1_u64 << self.halvings) as f64;
         let mut latest = BTreeMap::new();
-        let points = self.stretches.into_iter().enumerate().map(|(index, mut stretch)| {
-            latest.append(&mut stretch.workers.clone());
+        let points = self.windows.into_iter().enumerate().map(|(index, mut window)| {
+            latest.append(&mut window.workers.clone());
             for (worker, (Consumption { rss_bytes, .. }, sessions)) in &latest {
                 let silent = Consumption { rss_bytes: *rss_bytes, ..Default::default() };
-                stretch.workers.entry(*worker).or_insert((silent, *sessions));
+                window.workers.entry(*worker).or_insert((silent, *sessions));
             }
-            stretch.point(index as f64 * seconds, seconds)
+            window.point(index as f64 * seconds, seconds)
         });
         points.collect()
     }

@@ -28,18 +28,18 @@ pub(super) fn workers(scenario: &Scenario, per_process: u32, cores: u32) -> u32 
 /// Returns the number of routers needed to hold all sockets, even while the scenario's hooks kill some. Users pick
 /// routers at random, so each router keeps 10% spare capacity.
 pub(super) fn routers(scenario: &Scenario, per_process: u32) -> u32 {
-    let mut ended: Vec<_> = scenario.hooks.iter().filter_map(|hook| hook.process()).collect();
-    ended.retain(|name| name.starts_with("router"));
-    ended.sort_unstable();
-    ended.dedup();
+    let mut killed: Vec<_> = scenario.hooks.iter().filter_map(|hook| hook.process()).collect();
+    killed.retain(|name| name.starts_with("router"));
+    killed.sort_unstable();
+    killed.dedup();
     let needed = scenario.sockets().div_ceil(per_process - per_process / 10).max(1);
-    (needed + ended.len() as u32).max(2)
+    (needed + killed.len() as u32).max(2)
 }
 
 /// Returns the number of additional DMZ routers needed for the sockets of external users.
 pub(super) fn dmz_routers(scenario: &Scenario, per_process: u32) -> u32 {
-    let (share, room) = (scenario.outside_share(), f64::from(per_process - per_process / 10));
-    (share * f64::from(scenario.sockets().max(1)) / room).ceil() as u32
+    let (share, capacity) = (scenario.outside_share(), f64::from(per_process - per_process / 10));
+    (share * f64::from(scenario.sockets().max(1)) / capacity).ceil() as u32
 }
 
 /// Returns the loopback source addresses for this many sockets, or an empty list if one address is enough.

@@ -23,9 +23,9 @@ pub(super) struct Offset {
 
 impl Offset {
     /// Estimates the offset from one round trip. `sent` and `received` are on the worker's clock.
-    pub(super) fn measure(asked: u64, controller: u64, answered: u64) -> Self {
-        let uncertainty = answered.saturating_sub(asked).div_ceil(2);
-        let behind = controller as i64 - asked.midpoint(answered) as i64;
+    pub(super) fn measure(sent: u64, controller: u64, received: u64) -> Self {
+        let uncertainty = received.saturating_sub(sent).div_ceil(2);
+        let behind = controller as i64 - sent.midpoint(received) as i64;
         // Use 0 if the offset is within the uncertainty: such clocks, as on one machine, agree better than the
         // estimate.
         Self { behind: if behind.unsigned_abs() <= uncertainty { 0 } else { behind }, uncertainty }

@@ -23,13 +23,13 @@ use tokio::{
 /// The prefix of a greeting.
 const MAGIC: &[u8] = b"hansard-load/1\n";
 /// The maximum frame size, which is ten times a full list of rooms or receipts.
-const FRAME_BYTES: usize = 8 << 20;
+const MAX_FRAME_BYTES: usize = 8 << 20;
 /// The maximum size of the first frame, which proves that the peer has the secret.
-const PROOF_BYTES: usize = 256;
+const MAX_PROOF_BYTES: usize = 256;
 /// The timeout for exchanging greetings and proofs.
-const HANDSHAKE: Duration = Duration::from_secs(30);
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(30);
 /// The minimum length of the secret. An eavesdropper on a handshake can try unlimited guesses offline.
-const SECRET_BYTES: usize = 16;
+const MIN_SECRET_BYTES: usize = 16;
 
 /// The secret that the controller and its workers share.
 #[derive(Clone)]
@@ -45,9 +45,11 @@ impl std::str::FromStr for Secret {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let secret = (text.len() >= SECRET_BYTES).then(|| Self(text.to_owned()));
+        let secret = (text.len() >= MIN_SECRET_BYTES).then(|| Self(text.to_owned()));
         secret.ok_or_else(|| {
-            format!("the secret must have at least {SECRET_BYTES} characters; generate one with `openssl rand -hex 16`")
+            format!(
+                "the secret must have at least {MIN_SECRET_BYTES} characters; generate one with `openssl rand -hex 16`"
+            )
         })
     }
 }
@@ -114,21 +116,21 @@ pub(super) async fn establish(stream: TcpStream, secret: &Secret, side: Side) ->
         let mut receiver = Receiver(reading, Cipher::new(secret, other, &theirs, &ours)?);
         let version = env!("CARGO_PKG_VERSION");
         sender.send(&version).await?;
-        let other: String = receiver.receive_at_most(PROOF_BYTES).await?;
+        let other: String = receiver.receive_at_most(MAX_PROOF_BYTES).await?;
         ensure!(
             other == version,
             "the peer runs version {other}, but this process runs {version}; use the same binary on all machines"
         );
         Ok((sender, receiver))
     };
-    tokio::time::timeout(HANDSHAKE, handshake).await.context("the handshake timed out")?
+    tokio::time::timeout(HANDSHAKE_TIMEOUT, handshake).await.context("the handshake timed out")?
 }
 
 impl Sender {
     pub(super) async fn send(&mut self, message: &impl Serialize) -> Result<()> {
         let (mut body, nonce) = (serde_json::to_vec(message)?, self.1.next_nonce());
-        let sealed = self.1.key.seal_in_place_append_tag(nonce, Aad::empty(), &mut body);
-        ensure!(sealed.is_ok() && body.len() <= FRAME_BYTES, "a frame of {} bytes is too large", body.len());
+        let encrypted = self.1.key.seal_in_place_append_tag(nonce, Aad::empty(), &mut body);
+        ensure!(encrypted.is_ok() && body.len() <= MAX_FRAME_BYTES, "a frame of {} bytes is too large", body.len());
         Ok(self.0.write_all(&[&(body.len() as u32).to_be_bytes()[..], &body].concat()).await?)
     }
 }
@@ -136,16 +138,16 @@ impl Sender {
 impl Receiver {
     /// Receives the next message. Not cancel-safe: dropping the future leaves the link unusable.
     pub(super) async fn receive<T: DeserializeOwned>(&mut self) -> Result<T> {
-        self.receive_at_most(FRAME_BYTES).await
+        self.receive_at_most(MAX_FRAME_BYTES).await
     }
 
-    async fn receive_at_most<T: DeserializeOwned>(&mut self, most: usize) -> Result<T> {
+    async fn receive_at_most<T: DeserializeOwned>(&mut self, max_bytes: usize) -> Result<T> {
         let length = self.0.read_u32().await.context("the connection was closed")? as usize;
-        ensure!(length <= most, "a frame of {length} bytes is too large");
+        ensure!(length <= max_bytes, "a frame of {length} bytes is too large");
         let (mut body, nonce) = (vec![0; length], self.1.next_nonce());
         self.0.read_exact(&mut body).await.context("the connection was closed")?;
-        let opened = self.1.key.open_in_place(nonce, Aad::empty(), &mut body);
-        let json = opened.map_err(|_| anyhow!("the peer uses a different secret"))?;
+        let decrypted = self.1.key.open_in_place(nonce, Aad::empty(), &mut body);
+        let json = decrypted.map_err(|_| anyhow!("the peer uses a different secret"))?;
         serde_json::from_slice(json).context("the peer runs a different build; use the same binary on all machines")
     }
 }

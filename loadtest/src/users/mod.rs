@@ -10,10 +10,10 @@ mod capacity;
 mod checker;
 mod clock;
 mod controller;
-mod dice;
 mod link;
 mod plan;
 mod protocol;
+mod rng;
 mod scenario;
 mod text;
 mod worker;
@@ -29,9 +29,9 @@ pub(crate) use worker::run as work;
 pub(crate) fn print_scenario(args: &ScenarioArgs) -> Result<()> {
     let mut out = std::io::stdout().lock();
     match &args.name {
-        Some(name) => write!(out, "{}", scenario::ready(name)?)?,
+        Some(name) => write!(out, "{}", scenario::built_in(name)?)?,
         None => {
-            for (name, _) in scenario::READY {
+            for (name, _) in scenario::BUILT_IN {
                 writeln!(out, "{name:16} {}", scenario::Source::find(name)?.read()?.description)?;
             }
         }

@@ -122,12 +122,12 @@ impl Access {
     }
 
     /// Returns the configuration for a full SDK client that uses these routers.
-    pub(super) fn config(&self, routers: impl Iterator<Item = usize>, token: String, patience: Duration) -> Config {
+    pub(super) fn config(&self, routers: impl Iterator<Item = usize>, token: String, timeout: Duration) -> Config {
         Config {
             agent: AGENT.to_owned(),
             ca_pem: self.ca_pem.clone(),
-            connect_deadline: patience,
-            deadline: patience,
+            connect_deadline: timeout,
+            deadline: timeout,
             ..Config::new(routers.map(|index| &self.routers[index].grpc), token)
         }
     }

@@ -28,7 +28,7 @@ pub(super) enum Draw {
 
 /// A SplitMix64 generator.
 #[derive(Clone, Debug)]
-pub(super) struct Dice(u64);
+pub(super) struct SeededRng(u64);
 
 /// The SplitMix64 finaliser, which scrambles a number's bits.
 pub(super) fn mix(mut z: u64) -> u64 {
@@ -37,7 +37,7 @@ pub(super) fn mix(mut z: u64) -> u64 {
     z ^ (z >> 31)
 }
 
-impl Dice {
+impl SeededRng {
     /// Creates the generator for one decision about a `subject` (usually a user) on one `occasion` (usually a time).
     pub(super) fn new(seed: u64, draw: Draw, subject: u32, occasion: u64) -> Self {
         Self(mix(mix(mix(seed) ^ ((draw as u64 + 1) << 32 | u64::from(subject))) ^ occasion))

@@ -4,8 +4,8 @@
 use std::fmt::Write;
 
 use super::{
-    dice::{Dice, Draw},
     plan::Plan,
+    rng::{Draw, SeededRng},
 };
 
 /// The length of the stamp in bytes.
@@ -33,14 +33,14 @@ impl Stamp {
 
     pub(super) fn text(self, plan: &Plan) -> String {
         let Self { person, number, intended } = self;
-        let mut dice = plan.dice(Draw::Text, person, intended);
+        let mut rng = plan.rng(Draw::Text, person, intended);
         let [shortest, longest] = plan.habit(person).text_bytes.map(u64::from);
-        let bytes = (shortest + dice.below(longest - shortest + 1)) as usize;
+        let bytes = (shortest + rng.below(longest - shortest + 1)) as usize;
         let mut text = String::with_capacity(bytes + 12);
         write!(text, "{person:08x}{number:08x}{intended:010x}").expect("writing to a string cannot fail");
         while text.len() < bytes {
             text.push(' ');
-            push_word(&mut text, &mut dice);
+            push_word(&mut text, &mut rng);
         }
         text.truncate(bytes - 1);
         text.push('.');
@@ -49,8 +49,8 @@ impl Stamp {
 }
 
 /// Appends a random word. As in natural language, a few words are very common and most are rare.
-pub(super) fn push_word(text: &mut String, dice: &mut Dice) {
-    let mut letters = Dice::new(0, Draw::Vocabulary, VOCABULARY.powf(dice.unit()) as u32, 0);
+pub(super) fn push_word(text: &mut String, rng: &mut SeededRng) {
+    let mut letters = SeededRng::new(0, Draw::Vocabulary, VOCABULARY.powf(rng.unit()) as u32, 0);
     for _ in 0..3 + letters.below(7) {
         text.push(char::from(b'a' + letters.below(26) as u8));
     }

@@ -19,12 +19,12 @@ use crate::{member::ClusterMember, shard::ShardHandle};
 /// The interval between reconciliation rounds.
 pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 /// The maximum number of branches that have not rejoined their origin yet to check per shard and round.
-const WAITING: usize = 64;
+const MAX_PENDING_PER_ROUND: usize = 64;
 /// The maximum number of rejoined branches to check per shard and round. They are checked in rotation indefinitely,
 /// because users keep leaving the origin rooms.
-const REJOINED: usize = 2;
+const MAX_REJOINED_PER_ROUND: usize = 2;
 /// The maximum number of branches to reconcile concurrently.
-const AT_ONCE: usize = 8;
+const CONCURRENCY: usize = 8;
 
 /// Reconciles branches periodically until the node stops.
 pub(crate) async fn run(member: &ClusterMember) {
@@ -32,12 +32,12 @@ pub(crate) async fn run(member: &ClusterMember) {
     loop {
         member.host.tick(PERIOD).await;
         // A restored cluster has no offices, but still has their branches.
-        let Some(view) = member.view().filter(|view| !view.offices.is_empty() || !view.before.is_empty()) else {
+        let Some(view) = member.view().filter(|view| !view.offices.is_empty() || !view.previous_ids.is_empty()) else {
             continue;
         };
         for place in &view.shards {
             let Some(shard) = member.host.get(place.shard).filter(|shard| shard.is_leader()) else { continue };
-            for (rejoined, limit) in [(false, WAITING), (true, REJOINED)] {
+            for (rejoined, limit) in [(false, MAX_PENDING_PER_ROUND), (true, MAX_REJOINED_PER_ROUND)] {
                 let cursor = resume_after.entry((place.shard, rejoined)).or_default();
                 let after = *cursor;
                 let page = shard.read_applied(move |rows| branches::list(rows, rejoined, after, limit)).await;
@@ -45,23 +45,23 @@ pub(crate) async fn run(member: &ClusterMember) {
                 *cursor = page.items.last().copied().filter(|_| page.more);
                 let (view, shard) = (&*view, &shard);
                 let compare = |branch| async move {
-                    if follow(member, view, shard, branch).await.is_none() {
+                    if reconcile(member, view, shard, branch).await.is_none() {
                         tracing::debug!(%branch, "failed to compare branch with its origin");
                     }
                 };
-                stream::iter(page.items).for_each_concurrent(AT_ONCE, compare).await;
+                stream::iter(page.items).for_each_concurrent(CONCURRENCY, compare).await;
             }
         }
     }
 }
 
 /// Reconciles one branch with its origin room. Returns `None` if it must be retried.
-async fn follow(member: &ClusterMember, view: &MetaView, shard: &ShardHandle, room: RoomId) -> Option<()> {
+async fn reconcile(member: &ClusterMember, view: &MetaView, shard: &ShardHandle, room: RoomId) -> Option<()> {
     // Read the branch's members before the origin's, so that a user who has just joined both is not removed.
-    let look = move |rows: &ShardRows| {
-        Ok((read::room_state(rows, room)?, read::present(rows, room)?, branches::name(rows, room)?))
+    let query = move |rows: &ShardRows| {
+        Ok((read::room_state(rows, room)?, read::current_members(rows, room)?, branches::name(rows, room)?))
     };
-    let (state, members, name) = shard.read_applied(look).await.ok()?;
+    let (state, members, name) = shard.read_applied(query).await.ok()?;
     let (origin, closed) = state.and_then(|state| Some((state.origin?, state.closed)))?;
     let members = if closed { &[][..] } else { &members[..] };
     let copied_name = branches::name_parts(&name).map(|(copy, _)| copy.to_owned());
@@ -71,14 +71,15 @@ async fn follow(member: &ClusterMember, view: &MetaView, shard: &ShardHandle, ro
     let (mut has_ended, mut is_name_erased) = (false, false);
     for members in members.chunks(MAX_PAGE).chain(members.is_empty().then_some(members)) {
         let people: Vec<_> = members.iter().map(|member| member.person).collect();
-        let told = origins::read(member, view, (origin.room, origin.since), &people).await.ok();
-        let told = told.filter(|told| !told.is_out_of_reach)?;
-        for action in told.origin.differences(room, members) {
+        let response = origins::read(member, view, (origin.room, origin.since), &people).await.ok();
+        let response = response.filter(|response| !response.is_out_of_reach)?;
+        for action in response.origin.differences(room, members) {
             shard.follow_origin(action).await.ok()?;
         }
-        has_ended = told.origin.has_ended();
+        has_ended = response.origin.has_ended();
         // Retention rewrites a name that is still in use before the entry that first set the name expires.
-        is_name_erased = told.is_name_erased && copied_name.as_ref().is_some_and(|copy| *copy != told.origin.name);
+        is_name_erased =
+            response.is_name_erased && copied_name.as_ref().is_some_and(|copy| *copy != response.origin.name);
     }
     if !origin.rejoined {
         (has_ended || origins::link(member, view, origin.room, room, name).await).then_some(())?;

@@ -19,16 +19,16 @@ pub(crate) const PERIOD: Duration = Duration::from_millis(500);
 
 /// The timeout for a voter's signatures. A majority is enough to publish a checkpoint. Later signatures are added as
 /// they arrive.
-const ANSWER: Duration = Duration::from_secs(1);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The maximum number of rounds in flight. Rounds overlap when a voter does not respond.
-const ROUNDS: usize = 4;
+const MAX_ROUNDS_IN_FLIGHT: usize = 4;
 
 /// The newest checkpoints of the shards that this node leads or has led.
 pub(crate) struct Checkpoints {
     /// This node's signing keys.
     pub(crate) keys: Keys,
-    newest: Mutex<BTreeMap<ShardId, Gathered>>,
+    newest: Mutex<BTreeMap<ShardId, PendingCheckpoint>>,
     /// For each shard, the time since which its audit log has had entries that no checkpoint covers, in microseconds
     /// UTC.
     uncovered_us: Mutex<BTreeMap<ShardId, i64>>,
@@ -45,7 +45,7 @@ pub(crate) struct Signed {
 
 /// A checkpoint whose signatures are being collected.
 #[derive(Clone)]
-struct Gathered {
+struct PendingCheckpoint {
     checkpoint: Checkpoint,
     /// The time at which the audit log had this size, in microseconds UTC.
     made_us: i64,
@@ -54,8 +54,8 @@ struct Gathered {
     signatures: BTreeMap<NodeId, Signature>,
 }
 
-impl Gathered {
-    fn counts(&self) -> bool {
+impl PendingCheckpoint {
+    fn has_majority(&self) -> bool {
         self.signatures.len() > self.voters.len() / 2
     }
 
@@ -76,7 +76,7 @@ impl Checkpoints {
     /// Returns the newest checkpoint of a shard that a majority of its voters have signed.
     pub(crate) fn newest(&self, shard: ShardId) -> Option<Signed> {
         let held = self.newest.lock();
-        let Gathered { checkpoint, made_us, signatures, .. } = held.get(&shard)?;
+        let PendingCheckpoint { checkpoint, made_us, signatures, .. } = held.get(&shard)?;
         let note = Note { text: checkpoint.to_string(), signatures: signatures.values().cloned().collect() };
         Some(Signed { checkpoint: *checkpoint, note: note.to_string(), made_us: *made_us })
     }
@@ -97,7 +97,7 @@ impl Checkpoints {
     }
 
     /// Records which shards are currently waiting for a checkpoint.
-    fn wait(&self, due: &BTreeMap<ShardId, Gathered>) {
+    fn mark_uncovered(&self, due: &BTreeMap<ShardId, PendingCheckpoint>) {
         let mut uncovered_us = self.uncovered_us.lock();
         uncovered_us.retain(|shard, _| due.contains_key(shard));
         for (shard, gathered) in due {
@@ -106,11 +106,11 @@ impl Checkpoints {
     }
 
     /// Whether a shard's newest checkpoint has this size and these voters, so that no new checkpoint is needed.
-    fn stands(&self, shard: ShardId, size: u64, voters: &BTreeMap<NodeId, Option<Verifier>>) -> bool {
+    fn is_current(&self, shard: ShardId, size: u64, voters: &BTreeMap<NodeId, Option<Verifier>>) -> bool {
         self.newest.lock().get(&shard).is_some_and(|held| held.checkpoint.size == size && held.voters == *voters)
     }
 
-    fn put(&self, gathered: &Gathered) {
+    fn publish(&self, gathered: &PendingCheckpoint) {
         let mut held = self.newest.lock();
         let shard = gathered.checkpoint.origin.shard;
         // Overlapping rounds may finish out of order.
@@ -133,8 +133,8 @@ pub(crate) async fn run(node: &ClusterMember, checkpoints: &Checkpoints) {
             () = &mut timer => {
                 timer.set(node.host.tick(PERIOD));
                 let due = due(node, checkpoints);
-                checkpoints.wait(&due);
-                if !due.is_empty() && rounds.len() < ROUNDS {
+                checkpoints.mark_uncovered(&due);
+                if !due.is_empty() && rounds.len() < MAX_ROUNDS_IN_FLIGHT {
                     rounds.push(round(node, checkpoints, due));
                 }
             }
@@ -151,7 +151,7 @@ pub(crate) fn voters(view: &MetaView, shard: ShardId) -> BTreeMap<NodeId, Option
 }
 
 /// Returns the shards that need a new checkpoint because their audit log has grown or their voters have changed.
-fn due(node: &ClusterMember, checkpoints: &Checkpoints) -> BTreeMap<ShardId, Gathered> {
+fn due(node: &ClusterMember, checkpoints: &Checkpoints) -> BTreeMap<ShardId, PendingCheckpoint> {
     let Some(view) = node.view().filter(|view| view.level() >= PROOFS) else { return BTreeMap::new() };
     let led = node
         .host
@@ -162,29 +162,29 @@ fn due(node: &ClusterMember, checkpoints: &Checkpoints) -> BTreeMap<ShardId, Gat
     led.filter_map(|replica| {
         let (shard, size) = (replica.id(), replica.progress().record_size());
         let voters = voters(&view, shard);
-        if size == 0 || checkpoints.stands(shard, size, &voters) {
+        if size == 0 || checkpoints.is_current(shard, size, &voters) {
             return None;
         }
         let head = replica.progress().record();
         let checkpoint = Checkpoint { origin: origin(&view, shard)?, size: head.size, root: head.root };
         let made_us = node.seams.clock.now_us();
-        Some((shard, Gathered { checkpoint, made_us, voters, signatures: BTreeMap::new() }))
+        Some((shard, PendingCheckpoint { checkpoint, made_us, voters, signatures: BTreeMap::new() }))
     })
     .collect()
 }
 
-async fn round(node: &ClusterMember, checkpoints: &Checkpoints, mut due: BTreeMap<ShardId, Gathered>) {
+async fn round(node: &ClusterMember, checkpoints: &Checkpoints, mut due: BTreeMap<ShardId, PendingCheckpoint>) {
     let own = node.local.id;
     let view = node.view();
     let signer = view.as_ref().and_then(|view| checkpoints.keys.signer(view.cluster?, &view.nodes.get(&own)?.key?));
     if let Some(signer) = signer {
         for gathered in due.values_mut() {
             let signature = signer.sign(&gathered.checkpoint.to_string());
-            take(checkpoints, gathered, own, &signature);
+            add_signature(checkpoints, gathered, own, &signature);
         }
     }
     let others: BTreeSet<NodeId> = due.values().flat_map(|gathered| gathered.voters.keys().copied()).collect();
-    let mut answers: FuturesUnordered<_> = others
+    let mut responses: FuturesUnordered<_> = others
         .into_iter()
         .filter(|other| *other != own)
         .map(|other| {
@@ -193,10 +193,10 @@ async fn round(node: &ClusterMember, checkpoints: &Checkpoints, mut due: BTreeMa
                 shard: bytes(gathered.checkpoint.origin.shard),
                 size: gathered.checkpoint.size,
             });
-            ask(node, other, records.collect())
+            request_signatures(node, other, records.collect())
         })
         .collect();
-    while let Some((other, records)) = answers.next().await {
+    while let Some((other, records)) = responses.next().await {
         for signed in records {
             let shard = ShardId::from_slice(&signed.shard).unwrap_or_default();
             let Some(gathered) = due.get_mut(&shard) else { continue };
@@ -205,26 +205,30 @@ async fn round(node: &ClusterMember, checkpoints: &Checkpoints, mut due: BTreeMa
                     (gathered.checkpoint.size, "compare both nodes' data directories with `hansard audit verify`");
                 tracing::error!(%shard, size, node = other, advice, "audit log differs from another replica's");
             } else {
-                take(checkpoints, gathered, other, &signed.signature);
+                add_signature(checkpoints, gathered, other, &signed.signature);
             }
         }
     }
 }
 
 /// Adds a signature, and publishes the checkpoint as soon as a majority has signed it.
-fn take(checkpoints: &Checkpoints, gathered: &mut Gathered, by: NodeId, signature: &[u8]) {
-    if gathered.add(by, signature) && gathered.counts() {
-        checkpoints.put(gathered);
+fn add_signature(checkpoints: &Checkpoints, gathered: &mut PendingCheckpoint, by: NodeId, signature: &[u8]) {
+    if gathered.add(by, signature) && gathered.has_majority() {
+        checkpoints.publish(gathered);
     }
 }
 
-async fn ask(node: &ClusterMember, other: NodeId, records: Vec<wire::RecordSize>) -> (NodeId, Vec<wire::SignedRecord>) {
-    let asked = async {
+async fn request_signatures(
+    node: &ClusterMember,
+    other: NodeId,
+    records: Vec<wire::RecordSize>,
+) -> (NodeId, Vec<wire::SignedRecord>) {
+    let call = async {
         let mut peer = node.peer_clients.client(&node.lookup(other)?.address).ok()?;
         let request = wire::SignRecordsRequest { cluster: node.binding.to_wire(), records };
-        let answer = tokio::time::timeout(ANSWER, peer.sign_records(request)).await;
+        let response = tokio::time::timeout(RESPONSE_TIMEOUT, peer.sign_records(request)).await;
         // If the node is down, or its release cannot sign, the next round retries.
-        Some(answer.ok()?.ok()?.into_inner().records)
+        Some(response.ok()?.ok()?.into_inner().records)
     };
-    (other, asked.await.unwrap_or_default())
+    (other, call.await.unwrap_or_default())
 }

@@ -29,7 +29,7 @@ impl Keys {
         let seeds = match store.seeds()? {
             Some(seeds) => seeds,
             None => {
-                let seeds = Seeds { newest: entropy.salt(), before: None };
+                let seeds = Seeds { newest: entropy.salt(), previous: None };
                 blocking(|| store.set_seeds(&seeds))?;
                 seeds
             }
@@ -40,7 +40,7 @@ impl Keys {
     /// Generates a new key. The previous key keeps signing until the new key is registered in `meta`.
     pub(crate) fn renew(&self, entropy: &dyn Entropy) -> Result<(), OpenError> {
         let mut seeds = self.seeds.lock();
-        let next = Seeds { newest: entropy.salt(), before: Some(seeds.newest) };
+        let next = Seeds { newest: entropy.salt(), previous: Some(seeds.newest) };
         blocking(|| self.store.set_seeds(&next))?;
         *seeds = next;
         Ok(())
@@ -48,15 +48,15 @@ impl Keys {
 
     /// Returns the signer for `known`, the key that is registered in `meta`.
     pub(crate) fn signer(&self, cluster: ClusterId, known: &NodeKey) -> Option<Signer> {
-        let Seeds { newest, before } = *self.seeds.lock();
+        let Seeds { newest, previous: before } = *self.seeds.lock();
         let name = node_name(cluster, self.store.identity().node);
         let signers = [Some(newest), before].into_iter().flatten().map(|seed| Signer::new(name.clone(), &seed));
         signers.into_iter().find(|signer| signer.verifier().key == *known)
     }
 
     /// Returns the action that registers the newest key in `meta`, or `None` if that key is already registered.
-    fn news(&self, cluster: ClusterId, known: Option<&NodeKey>) -> Option<MetaAction> {
-        let Seeds { newest, before } = *self.seeds.lock();
+    fn registration(&self, cluster: ClusterId, known: Option<&NodeKey>) -> Option<MetaAction> {
+        let Seeds { newest, previous: before } = *self.seeds.lock();
         let node = self.store.identity().node;
         let name = node_name(cluster, node);
         let key = Signer::new(name.clone(), &newest).verifier().key;
@@ -75,8 +75,8 @@ pub(crate) async fn announce(node: &ClusterMember, keys: &Keys) {
         node.host.tick(PERIOD).await;
         let Some(view) = node.view().filter(|view| view.level() >= PROOFS) else { continue };
         let (Some(cluster), Some(row)) = (view.cluster, view.nodes.get(&node.local.id)) else { continue };
-        let Some(news) = keys.news(cluster, row.key.as_ref()) else { continue };
-        if let Err(error) = meta::propose(node, meta::by_system(node, news)).await {
+        let Some(action) = keys.registration(cluster, row.key.as_ref()) else { continue };
+        if let Err(error) = meta::propose(node, meta::by_system(node, action)).await {
             tracing::warn!(%error, "failed to register this node's signing key in meta");
         }
     }

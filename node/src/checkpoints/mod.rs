@@ -7,7 +7,7 @@ mod sign;
 
 pub(crate) use gather::{Checkpoints, Signed, voters};
 pub(crate) use keys::Keys;
-pub(crate) use sign::answer;
+pub(crate) use sign::sign_records;
 
 use hansard_domain::{ShardId, meta::MetaView};
 use hansard_evidence::Origin;

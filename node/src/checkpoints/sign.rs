@@ -13,10 +13,10 @@ use super::{Keys, origin};
 use crate::{member::ClusterMember, shard::Replica};
 
 /// How long to wait for the local replica to apply as far as the leader has.
-const CATCHING_UP: Duration = Duration::from_millis(300);
+const CATCH_UP_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// Signs a checkpoint for each requested shard that this node hosts and has applied up to the requested size.
-pub(crate) async fn answer(
+pub(crate) async fn sign_records(
     node: &ClusterMember,
     keys: &Keys,
     request: wire::SignRecordsRequest,
@@ -25,7 +25,7 @@ pub(crate) async fn answer(
         let view = node.view()?;
         let known = view.nodes.get(&node.local.id)?.key?;
         let signer = &keys.signer(view.cluster?, &known)?;
-        let until = Instant::now() + CATCHING_UP;
+        let until = Instant::now() + CATCH_UP_TIMEOUT;
         let view = &view;
         let records = request.records.into_iter().map(|record| async move {
             let shard = ShardId::from_slice(&record.shard).ok()?;

@@ -7,10 +7,10 @@
 //! Without a majority, the local clock counts as wrong if it is far from the last agreed time and another node still
 //! reports that time. Otherwise it is unknown which clock is wrong, and all nodes continue.
 
-mod time_belief;
+mod trusted_time;
 
-pub use time_belief::DoubtedTime;
-pub(crate) use time_belief::TimeBelief;
+pub(crate) use trusted_time::TrustedTimeTracker;
+pub use trusted_time::UntrustedTime;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -20,7 +20,7 @@ use std::{
 
 use hansard_domain::NodeId;
 use hansard_domain::bug::{self, Bug};
-use hansard_domain::meta::accounts::audit::BelievedTime;
+use hansard_domain::meta::accounts::audit::TrustedTime;
 use hansard_runtime::{Clock, SystemClock};
 
 use crate::sync::Mutex;
@@ -28,31 +28,31 @@ use crate::sync::Mutex;
 /// A clock that differs from the majority's by more than this is wrong. The limit is far above NTP error and the
 /// latency of a `Greet` call (each under a second or two), but small compared with the age of a message when it is
 /// read.
-const FAR: Duration = Duration::from_secs(10);
+const MAX_SKEW: Duration = Duration::from_secs(10);
 
 /// No maintained clock is off by this much. Without a majority, two agreeing clocks are therefore enough to declare a
 /// clock with this skew wrong.
-const PLAINLY_FAR: Duration = Duration::from_secs(120);
+const EXTREME_SKEW: Duration = Duration::from_secs(120);
 
 /// How long a reading of another node's clock stays valid. Nodes greet each other far more often.
-const COUNTS: Duration = Duration::from_secs(10);
+const READING_TTL: Duration = Duration::from_secs(10);
 
 /// For this long after startup, a node issues no timestamp that a peer contradicts, unless a majority confirms the
 /// time. Missing nodes may return meanwhile, as after a power failure, and a wrong clock is usually wrong from the
 /// start.
-const HESITATES: Duration = Duration::from_secs(10);
+const STARTUP_CAUTION_PERIOD: Duration = Duration::from_secs(10);
 
 /// This node's clock, the latest readings of the other nodes' clocks, and the trusted cluster time.
 pub struct Clocks {
     clock: Arc<dyn Clock>,
     /// This machine's uptime when the process started, in microseconds.
-    begun_us: i64,
+    started_us: i64,
     others: Mutex<BTreeMap<NodeId, ClockReading>>,
     /// The time on which most reachable clocks last agreed, minus this machine's uptime, in microseconds. It stays
     /// valid while one of those clocks still reports it, because the others may have become unreachable.
     last_agreed: Mutex<Option<i64>>,
     /// The trusted cluster time, used for irreversible expiry. `None` until it has been evaluated once.
-    trusted: Mutex<Option<TimeBelief>>,
+    trusted: Mutex<Option<TrustedTimeTracker>>,
 }
 
 /// A reading of another node's clock.
@@ -84,8 +84,8 @@ impl Default for Clocks {
 
 impl Clocks {
     pub fn new(clock: Arc<dyn Clock>) -> Self {
-        let begun_us = clock.uptime_us();
-        Self { clock, begun_us, others: Mutex::default(), last_agreed: Mutex::default(), trusted: Mutex::default() }
+        let started_us = clock.uptime_us();
+        Self { clock, started_us, others: Mutex::default(), last_agreed: Mutex::default(), trusted: Mutex::default() }
     }
 
     /// Returns this machine's clock.
@@ -103,22 +103,22 @@ impl Clocks {
         if bug::is(Bug::WrongClockStamps) {
             return Ok(now_us);
         }
-        let hesitates = uptime_us.saturating_sub(self.begun_us) < HESITATES.as_micros() as i64;
-        let wrong = self.judged(&others, now_us.saturating_sub(uptime_us));
-        wrong.or_else(|| contradicted(&others).filter(|_| hesitates)).map_or(Ok(now_us), Err)
+        let is_starting = uptime_us.saturating_sub(self.started_us) < STARTUP_CAUTION_PERIOD.as_micros() as i64;
+        let wrong = self.check_skew(&others, now_us.saturating_sub(uptime_us));
+        wrong.or_else(|| contradicted(&others).filter(|_| is_starting)).map_or(Ok(now_us), Err)
     }
 
     /// Returns an error if the local clock disagrees with the current majority or with the last agreed time. `epoch_us`
     /// is the local time minus this machine's uptime.
-    fn judged(&self, others: &[i64], epoch_us: i64) -> Option<WrongClock> {
+    fn check_skew(&self, others: &[i64], epoch_us: i64) -> Option<WrongClock> {
         let mut last_agreed = self.last_agreed.lock();
         let is_contradicted = contradicted(others).is_some();
-        let still = last_agreed.and_then(|said_us| {
-            let ahead_us = epoch_us.saturating_sub(said_us);
-            let says_so = others.iter().any(|other| agree(*other, ahead_us));
-            (says_so && is_plain(ahead_us) && is_contradicted).then_some(WrongClock { ahead_us })
+        let remembered = last_agreed.and_then(|agreed_us| {
+            let ahead_us = epoch_us.saturating_sub(agreed_us);
+            let is_confirmed = others.iter().any(|other| agree(*other, ahead_us));
+            (is_confirmed && is_extreme(ahead_us) && is_contradicted).then_some(WrongClock { ahead_us })
         });
-        let wrong = judge(others).or(still);
+        let wrong = outvoted_skew(others).or(remembered);
         match wrong {
             Some(wrong) => *last_agreed = Some(epoch_us.saturating_sub(wrong.ahead_us)),
             None if !others.is_empty() && !is_contradicted => *last_agreed = Some(epoch_us),
@@ -134,28 +134,28 @@ impl Clocks {
 
     /// Updates the trusted cluster time, and returns the value that the cluster should now store, if any. `nodes` are
     /// all nodes that host shards, including this node. `stored` is the last stored value, or the initial value.
-    pub(crate) fn update_belief(&self, nodes: &BTreeSet<NodeId>, noted: BelievedTime) -> Option<BelievedTime> {
-        let (said, uptime_us) = (self.reached_by_most(nodes), self.clock.uptime_us());
+    pub(crate) fn update_trusted_time(&self, nodes: &BTreeSet<NodeId>, stored: TrustedTime) -> Option<TrustedTime> {
+        let (majority_time, uptime_us) = (self.majority_time(nodes), self.clock.uptime_us());
         let mut trusted = self.trusted.lock();
-        let now = TimeBelief::judge(*trusted, noted, said, uptime_us);
+        let now = TrustedTimeTracker::update(*trusted, stored, majority_time, uptime_us);
         *trusted = Some(now);
-        now.to_note(uptime_us)
+        now.to_store(uptime_us)
     }
 
     /// Returns the trusted time that the cluster last stored, as of the latest evaluation on this node.
-    pub(crate) fn noted(&self) -> Option<BelievedTime> {
-        self.trusted.lock().map(|trusted| trusted.noted())
+    pub(crate) fn stored(&self) -> Option<TrustedTime> {
+        self.trusted.lock().map(|trusted| trusted.stored())
     }
 
     /// Returns the latest time that a majority of `nodes` have reached, minus this machine's uptime. Returns `None`
     /// while too few nodes have reported their time.
-    fn reached_by_most(&self, nodes: &BTreeSet<NodeId>) -> Option<i64> {
+    fn majority_time(&self, nodes: &BTreeSet<NodeId>) -> Option<i64> {
         let (now_us, uptime_us) = (self.clock.now_us(), self.clock.uptime_us());
         let others = self.ahead(now_us, uptime_us).into_iter().filter(|(node, _)| nodes.contains(node));
-        let mut said: Vec<i64> = others.map(|(_, ahead_us)| now_us - uptime_us - ahead_us).collect();
-        said.push(now_us - uptime_us);
-        said.sort_unstable_by(|one, other| other.cmp(one));
-        said.get(nodes.len() / 2).copied()
+        let mut times: Vec<i64> = others.map(|(_, ahead_us)| now_us - uptime_us - ahead_us).collect();
+        times.push(now_us - uptime_us);
+        times.sort_unstable_by(|one, other| other.cmp(one));
+        times.get(nodes.len() / 2).copied()
     }
 
     /// Returns the trusted cluster time, which is used for irreversible expiry, in microseconds UTC. Returns `None`
@@ -168,36 +168,36 @@ impl Clocks {
     }
 
     /// Returns a lower bound of the current time, for objection periods of about a day.
-    pub fn surely_us(&self) -> Option<i64> {
-        self.trusted.lock().map(|trusted| trusted.surely_us(self.clock.uptime_us()))
+    pub fn lower_bound_us(&self) -> Option<i64> {
+        self.trusted.lock().map(|trusted| trusted.lower_bound_us(self.clock.uptime_us()))
     }
 
     /// Returns the time that most clocks report, if the cluster does not trust that time yet.
-    pub fn disbelieved(&self) -> Option<DoubtedTime> {
-        self.trusted.lock().and_then(|trusted| trusted.disbelieved(self.clock.uptime_us()))
+    pub fn untrusted_time(&self) -> Option<UntrustedTime> {
+        self.trusted.lock().and_then(|trusted| trusted.untrusted_time(self.clock.uptime_us()))
     }
 
     /// Records the time in a peer's response to a request sent at uptime `sent_us`. A `now_us` of 0 means that the peer
     /// reported no time.
-    pub(crate) fn answered(&self, node: NodeId, now_us: i64, asked_us: i64) {
+    pub(crate) fn observe_response(&self, node: NodeId, now_us: i64, sent_us: i64) {
         let at_us = self.clock.uptime_us();
         // The peer read its clock during the round trip; assume the midpoint.
-        self.told(node, now_us, asked_us + (at_us - asked_us) / 2);
+        self.insert_reading(node, now_us, sent_us + (at_us - sent_us) / 2);
     }
 
     /// Records the time in a peer's request. The request's transit time is unknown, so a reading from a response takes
     /// precedence.
-    pub(crate) fn asked(&self, node: NodeId, now_us: i64) {
+    pub(crate) fn observe_request(&self, node: NodeId, now_us: i64) {
         let at_us = self.clock.uptime_us();
-        if !self.others.lock().get(&node).is_some_and(|told| told.counts(at_us)) {
-            self.told(node, now_us, at_us);
+        if !self.others.lock().get(&node).is_some_and(|reading| reading.is_fresh(at_us)) {
+            self.insert_reading(node, now_us, at_us);
         }
     }
 
-    fn told(&self, node: NodeId, now_us: i64, at_us: i64) {
+    fn insert_reading(&self, node: NodeId, now_us: i64, at_us: i64) {
         let mut others = self.others.lock();
         // Drop expired readings, since their nodes may never return.
-        others.retain(|_, reading| reading.counts(at_us));
+        others.retain(|_, reading| reading.is_fresh(at_us));
         if now_us != 0 {
             others.insert(node, ClockReading { epoch_us: now_us.saturating_sub(at_us), at_us });
         }
@@ -206,8 +206,10 @@ impl Clocks {
     /// Returns how far the local clock is ahead of each other node's clock, in microseconds.
     fn ahead(&self, now_us: i64, uptime_us: i64) -> BTreeMap<NodeId, i64> {
         let others = self.others.lock();
-        let known = others.iter().filter(|(_, told)| told.counts(uptime_us));
-        known.map(|(node, told)| (*node, now_us.saturating_sub(told.epoch_us.saturating_add(uptime_us)))).collect()
+        let known = others.iter().filter(|(_, reading)| reading.is_fresh(uptime_us));
+        known
+            .map(|(node, reading)| (*node, now_us.saturating_sub(reading.epoch_us.saturating_add(uptime_us))))
+            .collect()
     }
 
     /// Returns each node's offset from the median clock, in microseconds; `me` is this node. Empty until a peer has
@@ -217,7 +219,7 @@ impl Clocks {
         if ahead.is_empty() {
             return ahead;
         }
-        let ours = middle(&mut ahead.values().copied().collect::<Vec<_>>());
+        let ours = median(&mut ahead.values().copied().collect::<Vec<_>>());
         ahead.values_mut().for_each(|theirs| *theirs = ours.saturating_sub(*theirs));
         ahead.insert(me, ours);
         ahead
@@ -225,13 +227,13 @@ impl Clocks {
 }
 
 impl ClockReading {
-    fn counts(&self, uptime_us: i64) -> bool {
-        uptime_us.saturating_sub(self.at_us) < COUNTS.as_micros() as i64
+    fn is_fresh(&self, uptime_us: i64) -> bool {
+        uptime_us.saturating_sub(self.at_us) < READING_TTL.as_micros() as i64
     }
 }
 
 /// Returns this clock's offset from the median, given its offset from each of the `others`.
-fn middle(others: &mut Vec<i64>) -> i64 {
+fn median(others: &mut Vec<i64>) -> i64 {
     others.push(0);
     others.sort_unstable();
     let (low, high) = (others[(others.len() - 1) / 2], others[others.len() / 2]);
@@ -240,32 +242,32 @@ fn middle(others: &mut Vec<i64>) -> i64 {
 
 /// Whether two times differ by no more than `MAX_SKEW`.
 fn agree(one_us: i64, other_us: i64) -> bool {
-    one_us.abs_diff(other_us) <= FAR.as_micros() as u64
+    one_us.abs_diff(other_us) <= MAX_SKEW.as_micros() as u64
 }
 
 /// Decides whether the local clock is wrong, given how far it is ahead of each other clock. It is wrong if a majority
 /// agrees on another time, or if more clocks agree on an extremely different time than agree with the local clock.
-fn judge(others: &[i64]) -> Option<WrongClock> {
+fn outvoted_skew(others: &[i64]) -> Option<WrongClock> {
     let mut all = others.to_vec();
-    let middle_us = middle(&mut all);
+    let median_us = median(&mut all);
     let agreeing = |time: i64| all.iter().filter(|clock| agree(**clock, time)).count();
-    if !agree(middle_us, 0) && agreeing(middle_us) > all.len() / 2 {
-        return Some(WrongClock { ahead_us: middle_us });
+    if !agree(median_us, 0) && agreeing(median_us) > all.len() / 2 {
+        return Some(WrongClock { ahead_us: median_us });
     }
-    let outvoted = |ahead_us: &i64| is_plain(*ahead_us) && agreeing(*ahead_us) > agreeing(0);
+    let outvoted = |ahead_us: &i64| is_extreme(*ahead_us) && agreeing(*ahead_us) > agreeing(0);
     others.iter().copied().filter(outvoted).min().map(|ahead_us| WrongClock { ahead_us })
 }
 
-fn is_plain(ahead_us: i64) -> bool {
-    ahead_us.unsigned_abs() > PLAINLY_FAR.as_micros() as u64
+fn is_extreme(ahead_us: i64) -> bool {
+    ahead_us.unsigned_abs() > EXTREME_SKEW.as_micros() as u64
 }
 
 /// Returns an error if another clock disagrees with the local clock and no majority confirms the local clock.
 fn contradicted(others: &[i64]) -> Option<WrongClock> {
     let far = |ahead_us: &&i64| !agree(**ahead_us, 0);
     let against = others.iter().filter(far).count();
-    let borne_out = 1 + others.len() - against > against;
-    others.iter().find(far).filter(|_| !borne_out).map(|ahead_us| WrongClock { ahead_us: *ahead_us })
+    let is_confirmed = 1 + others.len() - against > against;
+    others.iter().find(far).filter(|_| !is_confirmed).map(|ahead_us| WrongClock { ahead_us: *ahead_us })
 }
 
 #[cfg(test)]
@@ -287,7 +289,7 @@ mod tests {
     #[test]
     fn clock_is_wrong_only_if_outvoted() {
         let wrong = |others: &[i64]| {
-            judge(&others.iter().map(|s| s * SECOND).collect::<Vec<i64>>()).map(|wrong| wrong.ahead_us / SECOND)
+            outvoted_skew(&others.iter().map(|s| s * SECOND).collect::<Vec<i64>>()).map(|wrong| wrong.ahead_us / SECOND)
         };
         assert_eq!(wrong(&[]), None);
         assert_eq!(wrong(&[3_600]), None, "two clocks have no majority");
@@ -305,7 +307,7 @@ mod tests {
     fn clock_change_and_correction_are_detected_immediately() {
         let (clock, clocks) = clocks();
         for node in [2, 3] {
-            clocks.answered(node, NOW + SECOND, clock.uptime_us());
+            clocks.observe_response(node, NOW + SECOND, clock.uptime_us());
         }
         clock.advance(SECOND);
         assert_eq!(clocks.stamp(), Ok(NOW + 2 * SECOND));
@@ -320,15 +322,15 @@ mod tests {
     #[test]
     fn outvoted_clock_stays_wrong_while_one_peer_disagrees() {
         let (clock, clocks) = clocks();
-        clock.advance(HESITATES.as_micros() as i64);
+        clock.advance(STARTUP_CAUTION_PERIOD.as_micros() as i64);
         for node in [2, 3] {
-            clocks.answered(node, clock.now_us(), clock.uptime_us());
+            clocks.observe_response(node, clock.now_us(), clock.uptime_us());
         }
         let right_us = clock.now_us();
         clock.set(right_us + 3_600 * SECOND);
         assert!(clocks.wrong().is_some());
-        clock.advance(COUNTS.as_micros() as i64);
-        clocks.answered(2, clock.now_us() - 3_600 * SECOND, clock.uptime_us());
+        clock.advance(READING_TTL.as_micros() as i64);
+        clocks.observe_response(2, clock.now_us() - 3_600 * SECOND, clock.uptime_us());
         assert!(clocks.wrong().is_some(), "3 is silent, and no other node confirms it");
         clock.set(clock.now_us() - 3_600 * SECOND);
         assert_eq!(clocks.wrong(), None, "the clock was corrected");
@@ -337,15 +339,15 @@ mod tests {
     #[test]
     fn clock_jumping_from_agreed_time_is_wrong_without_majority() {
         let (clock, clocks) = clocks();
-        clock.advance(HESITATES.as_micros() as i64);
-        clocks.answered(2, clock.now_us(), clock.uptime_us());
-        clocks.answered(3, clock.now_us() + 31 * 3_600 * SECOND, clock.uptime_us());
+        clock.advance(STARTUP_CAUTION_PERIOD.as_micros() as i64);
+        clocks.observe_response(2, clock.now_us(), clock.uptime_us());
+        clocks.observe_response(3, clock.now_us() + 31 * 3_600 * SECOND, clock.uptime_us());
         assert_eq!(clocks.wrong(), None);
         clock.set(clock.now_us() + 42 * 3_600 * SECOND);
         assert_eq!(clocks.wrong(), Some(WrongClock { ahead_us: 42 * 3_600 * SECOND }), "no two agree any more");
-        clocks.answered(2, clock.now_us(), clock.uptime_us());
+        clocks.observe_response(2, clock.now_us(), clock.uptime_us());
         assert_eq!(clocks.wrong(), None, "both clocks have jumped");
-        clocks.answered(2, clock.now_us() + 3_600 * SECOND, clock.uptime_us());
+        clocks.observe_response(2, clock.now_us() + 3_600 * SECOND, clock.uptime_us());
         assert_eq!(clocks.wrong(), None, "only the other clock has jumped");
     }
 
@@ -353,12 +355,12 @@ mod tests {
     fn starting_node_needs_majority_if_peer_clock_disagrees() {
         let (clock, clocks) = clocks();
         assert!(clocks.stamp().is_ok(), "it is the only node");
-        clocks.answered(2, NOW - 3_600 * SECOND, clock.uptime_us());
+        clocks.observe_response(2, NOW - 3_600 * SECOND, clock.uptime_us());
         assert!(clocks.wrong().is_some());
-        clocks.answered(3, NOW + SECOND, clock.uptime_us());
+        clocks.observe_response(3, NOW + SECOND, clock.uptime_us());
         assert_eq!(clocks.wrong(), None, "two of three");
-        clock.advance(HESITATES.as_micros() as i64);
-        clocks.answered(2, NOW - 3_600 * SECOND, clock.uptime_us());
+        clock.advance(STARTUP_CAUTION_PERIOD.as_micros() as i64);
+        clocks.observe_response(2, NOW - 3_600 * SECOND, clock.uptime_us());
         assert_eq!(clocks.wrong(), None, "no node has joined, and two clocks have no majority");
     }
 
@@ -366,37 +368,37 @@ mod tests {
     #[test]
     fn trusted_time_is_the_time_a_majority_has_reached() {
         let (clock, clocks) = clocks();
-        let (all, noted) = (BTreeSet::from([1, 2, 3]), TimeBelief::since_entry(NOW));
+        let (all, noted) = (BTreeSet::from([1, 2, 3]), TrustedTimeTracker::since_entry(NOW));
         clock.set(NOW + 20 * 3_600 * SECOND);
-        clocks.update_belief(&all, noted);
+        clocks.update_trusted_time(&all, noted);
         assert_eq!(clocks.trusted_us(), Some(NOW), "no other node is reachable");
-        clocks.answered(3, NOW + 5 * SECOND, clock.uptime_us());
-        clocks.update_belief(&all, noted);
+        clocks.observe_response(3, NOW + 5 * SECOND, clock.uptime_us());
+        clocks.update_trusted_time(&all, noted);
         assert_eq!(clocks.trusted_us(), Some(NOW + 5 * SECOND), "two of three have reached that");
-        clocks.answered(2, NOW + 20 * 3_600 * SECOND, clock.uptime_us());
-        clocks.update_belief(&all, noted);
+        clocks.observe_response(2, NOW + 20 * 3_600 * SECOND, clock.uptime_us());
+        clocks.update_trusted_time(&all, noted);
         assert_eq!(clocks.trusted_us(), Some(NOW + 20 * 3_600 * SECOND), "two of three agree");
     }
 
     #[test]
     fn clock_reading_compensates_for_round_trip_time() {
         let (clock, clocks) = clocks();
-        let asked = clock.uptime_us();
+        let sent_us = clock.uptime_us();
         clock.advance(3 * SECOND);
-        clocks.answered(2, NOW + 2 * SECOND + SECOND / 2, asked);
+        clocks.observe_response(2, NOW + 2 * SECOND + SECOND / 2, sent_us);
         assert_eq!(clocks.all(1), [(1, 0), (2, 0)].into());
-        clocks.asked(2, NOW);
+        clocks.observe_request(2, NOW);
         assert_eq!(clocks.all(1), [(1, 0), (2, 0)].into(), "a request may have been delayed in transit");
     }
 
     #[test]
     fn expired_and_missing_clock_readings_are_ignored() {
         let (clock, clocks) = clocks();
-        clocks.asked(2, NOW - 3_600 * SECOND);
-        clocks.asked(3, NOW - 3_600 * SECOND);
-        clocks.asked(4, 0);
+        clocks.observe_request(2, NOW - 3_600 * SECOND);
+        clocks.observe_request(3, NOW - 3_600 * SECOND);
+        clocks.observe_request(4, 0);
         assert!(clocks.wrong().is_some());
-        clock.advance(COUNTS.as_micros() as i64);
+        clock.advance(READING_TTL.as_micros() as i64);
         assert_eq!(clocks.wrong(), None);
         assert!(clocks.all(1).is_empty());
     }

@@ -20,16 +20,16 @@ pub(crate) const PERIOD: Duration = Duration::from_millis(300);
 
 /// Runs until this node takes part in a cluster's meta group.
 pub(crate) async fn run(node: &ClusterMember) {
-    let mut said = String::new();
-    while !node.is_founded() {
-        let situation = situation(node).await;
+    let mut last_logged = String::new();
+    while !node.is_bootstrapped() {
+        let situation = discover(node).await;
         if node.lifecycle.fatal_error.borrow().is_some() {
             // The node is about to exit, and must not join first.
             return;
         }
         match decide(&situation) {
-            Decision::Found(nodes) => {
-                if let Err(error) = found(node, nodes).await {
+            Decision::Bootstrap(nodes) => {
+                if let Err(error) = bootstrap(node, nodes).await {
                     tracing::warn!(%error, "cluster bootstrap failed; retrying");
                 }
             }
@@ -41,9 +41,9 @@ pub(crate) async fn run(node: &ClusterMember) {
             Decision::Wait(why) => {
                 let why = unless_expired(node, why);
                 node.lifecycle.health.set_ready(Err(format!("waiting for the cluster: {why}")));
-                if why != said {
+                if why != last_logged {
                     tracing::info!(why, "waiting for the cluster");
-                    said = why;
+                    last_logged = why;
                 }
             }
         }
@@ -62,7 +62,7 @@ pub(super) fn unless_expired(node: &ClusterMember, why: String) -> String {
     }
 }
 
-async fn situation(node: &ClusterMember) -> Situation {
+async fn discover(node: &ClusterMember) -> Situation {
     let greetings = node.config.seeds.iter().map(|address| greet(node, address));
     Situation {
         id: node.local.id,
@@ -73,7 +73,7 @@ async fn situation(node: &ClusterMember) -> Situation {
     }
 }
 
-async fn found(node: &ClusterMember, nodes: Vec<NodeInfo>) -> Result<(), String> {
+async fn bootstrap(node: &ClusterMember, nodes: Vec<NodeInfo>) -> Result<(), String> {
     let cluster = node.binding.cluster().unwrap_or_else(|| ClusterId::from_bytes(node.random_bytes()));
     for other in nodes.iter().filter(|other| other.id != node.local.id) {
         let request = wire::HostShardRequest {
@@ -98,7 +98,7 @@ async fn join(node: &ClusterMember, cluster: ClusterId, members: &[NodeInfo]) ->
     node.binding.bind(cluster).map_err(|error| error.to_string())?;
     failpoint::pass(Point::JoinBound);
     for member in members {
-        node.note_identity(member.clone());
+        node.record_identity(member.clone());
     }
     register(node).await.map_err(|error| error.to_string())
 }

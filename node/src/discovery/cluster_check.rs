@@ -21,12 +21,15 @@ pub(crate) async fn run(node: &ClusterMember) {
         }
         if let Some(ours) = node.binding.cluster() {
             let seeds = join_all(node.config.seeds.iter().map(|seed| greet(node, seed))).await;
-            let answers: Vec<Greeting> = seeds.into_iter().flatten().collect();
+            let responses: Vec<Greeting> = seeds.into_iter().flatten().collect();
             // Refuse the first start after a restore while the old cluster runs, or users would write to both clusters.
             // On later starts, ignore the old cluster, which must be shut down instead.
-            let before =
-                node.view().filter(|_| node.lifecycle.has_served).map(|view| view.before.clone()).unwrap_or_default();
-            match judge(ours, &before, node.local.id, &answers) {
+            let before = node
+                .view()
+                .filter(|_| node.lifecycle.has_served)
+                .map(|view| view.previous_ids.clone())
+                .unwrap_or_default();
+            match check_seeds(ours, &before, node.local.id, &responses) {
                 Some(Ok(())) => return,
                 Some(Err(error)) => {
                     tracing::error!(%error, "fatal error; stopping this node");
@@ -42,7 +45,7 @@ pub(crate) async fn run(node: &ClusterMember) {
 
 /// Checks the seeds' responses, and returns `None` if they are inconclusive. One seed of our cluster outweighs any
 /// wrong seed in the list. Seeds of the clusters in `before`, from which our cluster was restored, are ignored.
-fn judge(ours: ClusterId, before: &[ClusterId], id: u64, seeds: &[Greeting]) -> Option<Result<(), RunError>> {
+fn check_seeds(ours: ClusterId, before: &[ClusterId], id: u64, seeds: &[Greeting]) -> Option<Result<(), RunError>> {
     let others = || seeds.iter().filter(|seed| seed.node.id != id);
     if others().any(|seed| seed.cluster == Some(ours)) {
         return Some(Ok(()));
@@ -70,11 +73,11 @@ mod tests {
     #[test]
     fn foreign_seed_is_fatal_unless_another_seed_confirms_cluster() {
         let before = [ClusterId::from_bytes([7; 16])];
-        let judge = |seeds: &[Greeting]| judge(ClusterId::from_bytes([1; 16]), &before, 1, seeds);
-        assert!(judge(&[seed(1, Some(1)), seed(3, None)]).is_none());
-        assert!(judge(&[seed(1, Some(1)), seed(2, Some(1)), seed(3, Some(2))]).unwrap().is_ok());
-        assert!(judge(&[seed(1, Some(1)), seed(3, Some(7))]).is_none(), "a node from before the restore");
-        let refused = judge(&[seed(1, Some(1)), seed(3, Some(2))]).unwrap().unwrap_err().to_string();
+        let check_seeds = |seeds: &[Greeting]| check_seeds(ClusterId::from_bytes([1; 16]), &before, 1, seeds);
+        assert!(check_seeds(&[seed(1, Some(1)), seed(3, None)]).is_none());
+        assert!(check_seeds(&[seed(1, Some(1)), seed(2, Some(1)), seed(3, Some(2))]).unwrap().is_ok());
+        assert!(check_seeds(&[seed(1, Some(1)), seed(3, Some(7))]).is_none(), "a node from before the restore");
+        let refused = check_seeds(&[seed(1, Some(1)), seed(3, Some(2))]).unwrap().unwrap_err().to_string();
         assert!(refused.contains("another cluster"), "{refused}");
     }
 }

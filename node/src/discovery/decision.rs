@@ -40,7 +40,7 @@ pub(crate) struct Situation {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Decision {
     /// Bootstrap the cluster with these nodes, which include this node.
-    Found(Vec<NodeInfo>),
+    Bootstrap(Vec<NodeInfo>),
     /// Join this cluster through these seeds, which are its members.
     Join(ClusterId, Vec<NodeInfo>),
     /// Wait, for the given reason.
@@ -50,16 +50,16 @@ pub(crate) enum Decision {
 /// Joins if the seeds belong to exactly one cluster and the data directory matches it. Considers bootstrapping if no
 /// seed belongs to a cluster.
 pub(crate) fn decide(situation: &Situation) -> Decision {
-    let answers: Vec<&Greeting> = situation.seeds.iter().flatten().collect();
-    let mut clusters: Vec<ClusterId> = answers.iter().filter_map(|answer| answer.cluster).collect();
+    let responses: Vec<&Greeting> = situation.seeds.iter().flatten().collect();
+    let mut clusters: Vec<ClusterId> = responses.iter().filter_map(|response| response.cluster).collect();
     clusters.sort_unstable();
     clusters.dedup();
     // Ignore clusters that a restore has replaced: one of their machines may have been switched on again.
-    clusters.retain(|cluster| !answers.iter().any(|answer| answer.before.contains(cluster)));
+    clusters.retain(|cluster| !responses.iter().any(|response| response.before.contains(cluster)));
     match (&clusters[..], situation.bound) {
-        ([], _) => found(situation, &answers),
-        ([only], None) => join(*only, &answers),
-        ([only], Some(bound)) if *only == bound => join(bound, &answers),
+        ([], _) => decide_bootstrap(situation, &responses),
+        ([only], None) => join(*only, &responses),
+        ([only], Some(bound)) if *only == bound => join(bound, &responses),
         ([other], Some(bound)) => Decision::Wait(format!(
             "this data directory belongs to cluster {bound}, but the seeds belong to {other}: check the seeds and \
              data directories"
@@ -70,12 +70,12 @@ pub(crate) fn decide(situation: &Situation) -> Decision {
     }
 }
 
-fn join(cluster: ClusterId, answers: &[&Greeting]) -> Decision {
-    let members = answers.iter().filter(|answer| answer.cluster == Some(cluster));
-    Decision::Join(cluster, members.map(|answer| answer.node.clone()).collect())
+fn join(cluster: ClusterId, responses: &[&Greeting]) -> Decision {
+    let members = responses.iter().filter(|response| response.cluster == Some(cluster));
+    Decision::Join(cluster, members.map(|response| response.node.clone()).collect())
 }
 
-fn found(situation: &Situation, answers: &[&Greeting]) -> Decision {
+fn decide_bootstrap(situation: &Situation, responses: &[&Greeting]) -> Decision {
     let wait = |why: String| Decision::Wait(why);
     let silent: Vec<&str> = situation.seeds.iter().filter_map(|seed| seed.as_ref().err()).map(String::as_str).collect();
     if !silent.is_empty() {
@@ -87,20 +87,21 @@ fn found(situation: &Situation, answers: &[&Greeting]) -> Decision {
             "no seed belongs to a cluster, and this node does not bootstrap one (bootstrap-expect is 0)".to_owned(),
         );
     }
-    if let Some(other) = answers.iter().find(|answer| answer.expect != situation.expect) {
+    if let Some(other) = responses.iter().find(|response| response.expect != situation.expect) {
         return wait(format!(
             "{} expects {} initial nodes, but this node expects {}: set the same bootstrap-expect on all nodes",
             other.node, other.expect, situation.expect
         ));
     }
-    if let Some(other) = answers.iter().find(|answer| answer.for_load_tests != situation.for_load_tests) {
+    if let Some(other) = responses.iter().find(|response| response.for_load_tests != situation.for_load_tests) {
         let (theirs, ours) = if other.for_load_tests { ("has", "does not") } else { ("does not have", "does") };
         return wait(format!(
             "{} {theirs} the setting for-load-tests, but this node {ours}: set it on all initial nodes or on none",
             other.node
         ));
     }
-    let nodes: BTreeMap<u64, NodeInfo> = answers.iter().map(|answer| (answer.node.id, answer.node.clone())).collect();
+    let nodes: BTreeMap<u64, NodeInfo> =
+        responses.iter().map(|response| (response.node.id, response.node.clone())).collect();
     if nodes.len() != situation.expect as usize {
         return wait(format!(
             "the seeds resolve to {} nodes, but bootstrap-expect is {}",
@@ -108,11 +109,11 @@ fn found(situation: &Situation, answers: &[&Greeting]) -> Decision {
             situation.expect
         ));
     }
-    let founder = nodes.values().next().expect("at least one is expected");
-    if founder.id == situation.id {
-        return Decision::Found(nodes.into_values().collect());
+    let bootstrap_node = nodes.values().next().expect("at least one is expected");
+    if bootstrap_node.id == situation.id {
+        return Decision::Bootstrap(nodes.into_values().collect());
     }
-    wait(format!("{founder} is bootstrapping the cluster"))
+    wait(format!("{bootstrap_node} is bootstrapping the cluster"))
 }
 
 #[cfg(test)]
@@ -145,7 +146,7 @@ mod tests {
     #[test]
     fn lowest_id_bootstraps_when_all_seeds_are_empty() {
         let seeds = || vec![empty(2), empty(1), empty(3)];
-        assert_eq!(decide_as(1, None, seeds()), Decision::Found(vec![node(1), node(2), node(3)]));
+        assert_eq!(decide_as(1, None, seeds()), Decision::Bootstrap(vec![node(1), node(2), node(3)]));
         assert!(matches!(decide_as(2, None, seeds()), Decision::Wait(_)));
     }
 
@@ -163,7 +164,7 @@ mod tests {
         let willing = |id| Ok(Greeting { for_load_tests: true, ..empty(id).unwrap() });
         let decide_with =
             |for_load_tests, seeds| decide(&Situation { id: 1, bound: None, expect: 3, for_load_tests, seeds });
-        assert!(matches!(decide_with(true, vec![willing(1), willing(2), willing(3)]), Decision::Found(_)));
+        assert!(matches!(decide_with(true, vec![willing(1), willing(2), willing(3)]), Decision::Bootstrap(_)));
         for (ours, seeds) in [(true, [willing(1), willing(2), empty(3)]), (false, [empty(1), empty(2), willing(3)])] {
             let Decision::Wait(why) = decide_with(ours, seeds.to_vec()) else { panic!("it waits") };
             assert!(why.contains("n3") && why.contains("for-load-tests"), "{why}");
@@ -187,7 +188,7 @@ mod tests {
 
     #[test]
     fn interrupted_bootstrap_resumes() {
-        assert!(matches!(decide_as(1, Some(7), vec![empty(1), empty(2), empty(3)]), Decision::Found(_)));
+        assert!(matches!(decide_as(1, Some(7), vec![empty(1), empty(2), empty(3)]), Decision::Bootstrap(_)));
     }
 
     #[test]

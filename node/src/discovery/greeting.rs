@@ -13,7 +13,7 @@ use crate::{
 };
 
 /// The timeout for a `Greet` call.
-const ANSWER: Duration = Duration::from_secs(2);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The version of the node-to-node protocol that this binary implements, as announced in `Greet`.
 pub(crate) const PROTOCOL: u32 = 1;
@@ -34,34 +34,35 @@ pub(crate) async fn greet(node: &ClusterMember, address: &str) -> Result<Greetin
         levels: Some(levels::to_wire(node)),
     };
     let mut client = node.peer_clients.client(address).map_err(|error| silent(error.to_string()))?;
-    let asked_us = clock.uptime_us();
-    let answer = tokio::time::timeout(ANSWER, client.greet(request)).await;
-    let answer = answer.map_err(|_| silent("timed out".to_owned()))?;
-    let answer = answer.map_err(|status| silent(cause(&status)))?.into_inner();
-    let took = Duration::from_micros(u64::try_from(clock.uptime_us() - asked_us).unwrap_or_default());
-    let greeted = NodeInfo::from(answer.node.ok_or_else(|| silent("the peer did not identify itself".to_owned()))?);
-    if !node.is_foreign(&answer.cluster) {
-        if node.note_identity(greeted.clone()) {
-            let leads = answer.leads.iter().filter_map(|led| Some((ShardId::from_slice(&led.shard).ok()?, led.term)));
-            node.registry.note_leadership(greeted.id, LeadershipReport { full: answer.full, leads: leads.collect() });
-            levels::check(node, answer.levels.as_ref());
-            key_check::check(node, &greeted.to_string(), &answer.cluster_key);
-            node.registry.note_levels(greeted.id, LevelSupport::read(answer.release, answer.levels));
-            node.registry.note_round_trip(greeted.id, took);
+    let sent_us = clock.uptime_us();
+    let response = tokio::time::timeout(RESPONSE_TIMEOUT, client.greet(request)).await;
+    let response = response.map_err(|_| silent("timed out".to_owned()))?;
+    let response = response.map_err(|status| silent(cause(&status)))?.into_inner();
+    let took = Duration::from_micros(u64::try_from(clock.uptime_us() - sent_us).unwrap_or_default());
+    let greeted = NodeInfo::from(response.node.ok_or_else(|| silent("the peer did not identify itself".to_owned()))?);
+    if !node.is_foreign(&response.cluster) {
+        if node.record_identity(greeted.clone()) {
+            let leads = response.leads.iter().filter_map(|led| Some((ShardId::from_slice(&led.shard).ok()?, led.term)));
+            node.registry
+                .record_leadership(greeted.id, LeadershipReport { full: response.full, leads: leads.collect() });
+            levels::check(node, response.levels.as_ref());
+            key_check::check(node, &greeted.to_string(), &response.cluster_key);
+            node.registry.record_levels(greeted.id, LevelSupport::read(response.release, response.levels));
+            node.registry.record_round_trip(greeted.id, took);
             if node.holds_shards(greeted.id) {
-                node.clocks.answered(greeted.id, answer.now_us, asked_us);
+                node.clocks.observe_response(greeted.id, response.now_us, sent_us);
             }
         }
-        for known in answer.known {
-            node.registry.hear_of(known.into());
+        for known in response.known {
+            node.registry.record_second_hand(known.into());
         }
     }
     Ok(Greeting {
         node: greeted,
-        cluster: ClusterId::from_slice(&answer.cluster).ok(),
-        before: answer.before.iter().filter_map(|before| ClusterId::from_slice(before).ok()).collect(),
-        expect: answer.bootstrap_expect,
-        for_load_tests: answer.for_load_tests,
+        cluster: ClusterId::from_slice(&response.cluster).ok(),
+        before: response.before.iter().filter_map(|before| ClusterId::from_slice(before).ok()).collect(),
+        expect: response.bootstrap_expect,
+        for_load_tests: response.for_load_tests,
     })
 }
 
@@ -81,7 +82,7 @@ fn cause(status: &tonic::Status) -> String {
 }
 
 /// Returns the initial feature level for a new cluster of these nodes.
-pub(crate) async fn founding_level(node: &ClusterMember, nodes: &[NodeInfo]) -> u64 {
+pub(crate) async fn bootstrap_level(node: &ClusterMember, nodes: &[NodeInfo]) -> u64 {
     let mut level = node.config.newest_level;
     for other in nodes.iter().filter(|other| other.id != node.local.id) {
         if node.registry.level_support(other.id).is_none() {
@@ -89,7 +90,7 @@ pub(crate) async fn founding_level(node: &ClusterMember, nodes: &[NodeInfo]) -> 
             let _ = greet(node, &other.address).await;
         }
         // A node that does not respond may run any release.
-        level = level.min(node.registry.level_support(other.id).map_or(FIRST, |serves| serves.newest));
+        level = level.min(node.registry.level_support(other.id).map_or(FIRST, |support| support.newest));
     }
     level
 }

@@ -13,11 +13,11 @@ pub(crate) fn newest_key_id(node: &ClusterMember) -> String {
 /// Checks that this node has the `key` that the peer `witness` encrypts with. A new node that lacks the key does not
 /// join. An existing member only warns, because a new key is rolled out one node at a time.
 pub(super) fn check(node: &ClusterMember, witness: &str, key: &str) {
-    let has_it = key.is_empty() || node.config.keys.as_ref().is_some_and(|ring| ring.has(key));
-    if has_it {
+    let has_key = key.is_empty() || node.config.keys.as_ref().is_some_and(|ring| ring.has(key));
+    if has_key {
         return;
     }
-    if !node.is_founded() {
+    if !node.is_bootstrapped() {
         let error = RunError::OtherKey { key: key.to_owned(), witness: witness.to_owned() };
         node.lifecycle.fatal_error.send_replace(Some(error));
     } else if !node.lifecycle.lacks_key.swap(true, Ordering::Relaxed) {

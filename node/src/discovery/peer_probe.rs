@@ -56,9 +56,9 @@ fn addresses(node: &ClusterMember, view: &MetaView) -> BTreeSet<String> {
 }
 
 /// Logs when the local clock becomes wrong, and when it is correct again.
-fn log_clock_change(node: &ClusterMember, told: &mut Option<WrongClock>) {
+fn log_clock_change(node: &ClusterMember, last_logged: &mut Option<WrongClock>) {
     let wrong = node.clocks.wrong();
-    match (wrong, &told) {
+    match (wrong, &last_logged) {
         (Some(wrong), None) => {
             tracing::error!(
                 ahead_s = wrong.ahead_us / 1_000_000,
@@ -68,5 +68,5 @@ fn log_clock_change(node: &ClusterMember, told: &mut Option<WrongClock>) {
         (None, Some(_)) => tracing::info!("this node's clock is back in sync with most nodes"),
         _ => return,
     }
-    *told = wrong;
+    *last_logged = wrong;
 }

@@ -39,14 +39,14 @@ pub(crate) struct LinkFeed {
     /// The queue of messages to the router.
     pub(crate) outbox: Arc<Outbox>,
     rooms: Mutex<HashMap<RoomId, ShardId>>,
-    lagging: Mutex<std::collections::VecDeque<Lag>>,
+    lagging: Mutex<std::collections::VecDeque<LaggingSubscription>>,
     wake: Notify,
-    fed: Notify,
+    dequeued: Notify,
 }
 
 /// A subscription that the pump must feed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Lag {
+pub(crate) struct LaggingSubscription {
     shard: ShardId,
     room: RoomId,
     subscription: u64,
@@ -55,7 +55,7 @@ pub(crate) struct Lag {
 impl LinkFeed {
     pub(crate) fn new(id: u64, outbox: Arc<Outbox>) -> Arc<Self> {
         let (rooms, lagging) = (Mutex::default(), Mutex::default());
-        Arc::new(Self { id, outbox, rooms, lagging, wake: Notify::new(), fed: Notify::new() })
+        Arc::new(Self { id, outbox, rooms, lagging, wake: Notify::new(), dequeued: Notify::new() })
     }
 
     /// Whether the router subscribes to this room's entries and typing indicators.
@@ -64,15 +64,15 @@ impl LinkFeed {
     }
 
     /// Applies backpressure: waits until the router has read enough to add more subscriptions, or the link is closed.
-    pub(crate) async fn listens(&self) {
-        self.outbox.listens().await;
+    pub(crate) async fn wait_for_capacity(&self) {
+        self.outbox.wait_for_capacity().await;
         loop {
-            let fed = self.fed.notified();
+            let dequeued = self.dequeued.notified();
             if self.lagging.lock().len() < MAX_SUBSCRIPTIONS {
                 return;
             }
             tokio::select! {
-                () = fed => {}
+                () = dequeued => {}
                 () = self.outbox.closed() => return,
             }
         }
@@ -80,14 +80,14 @@ impl LinkFeed {
 
     /// Queues a lagging subscription for the pump. A subscription is queued at most once, and stays queued even if it
     /// ends before its turn. [`listens`](Self::listens) bounds the queue's length.
-    fn lag(&self, lag: Lag) {
+    fn lag(&self, lag: LaggingSubscription) {
         self.lagging.lock().push_back(lag);
         self.wake.notify_one();
     }
 
-    fn next_lag(&self) -> Option<Lag> {
+    fn next_lag(&self) -> Option<LaggingSubscription> {
         let next = self.lagging.lock().pop_front();
-        self.fed.notify_waiters();
+        self.dequeued.notify_waiters();
         next
     }
 }
@@ -122,7 +122,7 @@ impl Fanout {
         {
             let mut rooms = link.rooms.lock();
             if rooms.len() >= MAX_SUBSCRIPTIONS {
-                link.outbox.ended(room, shard::too_many());
+                link.outbox.ended(room, shard::too_many_subscriptions());
                 return;
             }
             rooms.insert(room, shard);
@@ -166,7 +166,7 @@ impl Fanout {
     }
 
     /// Ends all subscriptions of a stopped shard, and removes its feed.
-    pub(crate) fn forget(&self, shard: ShardId) {
+    pub(crate) fn remove_shard(&self, shard: ShardId) {
         self.changes.restart(shard, (0, 0));
         let feed = self.shards.write().expect("no panic under the lock").remove(&shard);
         if let Some(feed) = feed {

@@ -6,7 +6,7 @@ use std::{sync::Arc, time::Duration};
 use super::{Fanout, LinkFeed, RoomSource, shard::Progress};
 
 /// The delay before a failed read is retried. Reads fail while the shard is stopping or changing its leader.
-const RETRY: Duration = Duration::from_millis(50);
+const RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// Feeds a link's lagging subscriptions until the link closes.
 pub(crate) async fn pump(fanout: Arc<Fanout>, link: Arc<LinkFeed>, source: Arc<dyn RoomSource>) {
@@ -25,7 +25,7 @@ pub(crate) async fn pump(fanout: Arc<Fanout>, link: Arc<LinkFeed>, source: Arc<d
             }
             Err(error) => {
                 tracing::debug!(shard = %lag.shard, %error, "failed to read a feed page; retrying");
-                tokio::time::sleep(RETRY).await;
+                tokio::time::sleep(RETRY_DELAY).await;
                 link.lag(lag);
             }
         }

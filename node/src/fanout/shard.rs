@@ -6,7 +6,7 @@ use hansard_domain::{RoomId, ShardId};
 use hansard_proto::{cluster::v1::Entry, reason, rpc::Status, status};
 use tonic::Code;
 
-use super::{Gauges, Lag, LinkFeed, Page};
+use super::{Gauges, LaggingSubscription, LinkFeed, Page};
 use crate::sync::Mutex;
 
 /// The subscriptions to one shard's rooms.
@@ -42,7 +42,7 @@ struct Subscription {
 }
 
 /// The pump's next read for a subscription.
-pub(crate) struct Turn {
+pub(crate) struct NextRead {
     /// The seq after which to read. If `None`, only the room's newest seq is read.
     pub(crate) after: Option<u64>,
 }
@@ -92,7 +92,7 @@ impl ShardFeed {
         let at = entry.subscriptions.iter().position(|subscription| subscription.link.id == link);
         if let Some(at) = at {
             let gone = entry.subscriptions.swap_remove(at);
-            self.count_out(&gone);
+            self.decrement_gauges(&gone);
         }
         if entry.subscriptions.is_empty() {
             state.rooms.remove(room);
@@ -145,14 +145,14 @@ impl ShardFeed {
     }
 
     /// Returns the pump's next read, or `None` if the subscription has ended.
-    pub(crate) fn turn(&self, lag: &Lag) -> Option<Turn> {
+    pub(crate) fn turn(&self, lag: &LaggingSubscription) -> Option<NextRead> {
         let mut state = self.state.lock();
         let subscription = state.find(lag)?.1;
-        Some(Turn { after: subscription.cursor })
+        Some(NextRead { after: subscription.cursor })
     }
 
     /// Delivers a page that the pump has read. A `page` of `None` means that the room is not in this shard.
-    pub(crate) fn page(&self, lag: &Lag, turn: &Turn, page: Option<Page>) -> Progress {
+    pub(crate) fn page(&self, lag: &LaggingSubscription, turn: &NextRead, page: Option<Page>) -> Progress {
         let mut state = self.state.lock();
         let Some((head, subscription)) = state.find(lag) else { return Progress::Settled };
         let Some(mut page) = page else {
@@ -162,13 +162,13 @@ impl ShardFeed {
             }
             return Progress::Settled;
         };
-        let asked = turn.after.unwrap_or(page.head);
+        let requested_after = turn.after.unwrap_or(page.head);
         // A room skips seqs after a forced failover. A feed must have no gaps, so it restarts after the skipped seqs,
         // and the router's followers learn of the gap from storage.
-        let after = page.entries.first().map_or(asked, |first| first.seq - 1);
+        let after = page.entries.first().map_or(requested_after, |first| first.seq - 1);
         let dense = page.entries.iter().zip(after + 1..).take_while(|(entry, seq)| entry.seq == *seq).count();
         page.entries.truncate(dense);
-        if !subscription.started || after != asked {
+        if !subscription.started || after != requested_after {
             subscription.started = true;
             subscription.link.outbox.subscribed(lag.room, after);
         }
@@ -188,12 +188,12 @@ impl ShardFeed {
         Progress::Settled
     }
 
-    fn lag(&self, room: RoomId, subscription: u64) -> Lag {
-        Lag { shard: self.id, room, subscription }
+    fn lag(&self, room: RoomId, subscription: u64) -> LaggingSubscription {
+        LaggingSubscription { shard: self.id, room, subscription }
     }
 
     fn end(&self, room: &RoomId, subscription: &Subscription, why: Status) {
-        self.count_out(subscription);
+        self.decrement_gauges(subscription);
         let mut rooms = subscription.link.rooms.lock();
         if rooms.get(room) == Some(&self.id) {
             rooms.remove(room);
@@ -202,7 +202,7 @@ impl ShardFeed {
         subscription.link.outbox.ended(*room, why);
     }
 
-    fn count_out(&self, subscription: &Subscription) {
+    fn decrement_gauges(&self, subscription: &Subscription) {
         Gauges::add(&self.gauges.subscriptions, -1);
         if !subscription.live {
             Gauges::add(&self.gauges.lagging, -1);
@@ -211,13 +211,13 @@ impl ShardFeed {
 }
 
 impl State {
-    fn find(&mut self, lag: &Lag) -> Option<(u64, &mut Subscription)> {
+    fn find(&mut self, lag: &LaggingSubscription) -> Option<(u64, &mut Subscription)> {
         let room = self.rooms.get_mut(&lag.room)?;
         let found = room.subscriptions.iter_mut().find(|subscription| subscription.id == lag.subscription);
         found.map(|subscription| (room.head, subscription))
     }
 
-    fn take(&mut self, lag: &Lag) -> Option<Subscription> {
+    fn take(&mut self, lag: &LaggingSubscription) -> Option<Subscription> {
         let room = self.rooms.get_mut(&lag.room)?;
         let at = room.subscriptions.iter().position(|subscription| subscription.id == lag.subscription)?;
         let gone = room.subscriptions.swap_remove(at);
@@ -242,6 +242,6 @@ fn room_unknown() -> Status {
     status::new(Code::NotFound, "ROOM_UNKNOWN", "no such room in this shard")
 }
 
-pub(super) fn too_many() -> Status {
+pub(super) fn too_many_subscriptions() -> Status {
     status::new(Code::ResourceExhausted, reason::OVERLOADED, "this link has reached the node's subscription limit")
 }

@@ -146,16 +146,16 @@ async fn router_that_resubscribes_without_reading_gets_backpressure() {
     let link = LinkFeed::new(7, outbox.clone());
     fanout.set_serving(SHARD, true, Some(1));
     for _ in 0..MAX_SUBSCRIPTIONS {
-        link.listens().now_or_never().expect("the queue has capacity");
+        link.wait_for_capacity().now_or_never().expect("the queue has capacity");
         fanout.subscribe(&link, SHARD, RoomId::from_bytes([1; 16]), Some(0));
     }
-    let mut listens = Box::pin(link.listens());
-    assert!(futures_util::poll!(&mut listens).is_pending());
+    let mut capacity = Box::pin(link.wait_for_capacity());
+    assert!(futures_util::poll!(&mut capacity).is_pending());
     link.next_lag().expect("a subscription");
-    listens.await;
+    capacity.await;
     fanout.subscribe(&link, SHARD, RoomId::from_bytes([1; 16]), Some(0));
-    let mut listens = Box::pin(link.listens());
-    assert!(futures_util::poll!(&mut listens).is_pending());
+    let mut capacity = Box::pin(link.wait_for_capacity());
+    assert!(futures_util::poll!(&mut capacity).is_pending());
     outbox.close();
-    listens.await;
+    capacity.await;
 }

@@ -27,14 +27,15 @@ pub(super) async fn waiting(node: &ClusterMember) -> Vec<wire::WaitingReplica> {
 pub(super) async fn admitted_by_later_voters(
     node: &ClusterMember,
     waiting: Vec<wire::WaitingReplica>,
-    has_noted: impl Fn(u64) -> bool + Sync,
+    has_recorded: impl Fn(u64) -> bool + Sync,
 ) -> Vec<Bytes> {
     let mut admitted = Vec::new();
     for wire::WaitingReplica { shard, membership_index } in waiting {
         let Some(replica) = ShardId::from_slice(&shard).ok().and_then(|shard| node.host.replica(shard)) else {
             continue;
         };
-        if replica.membership_index().await > membership_index && replica.is_majority(&has_noted).await == Some(true) {
+        if replica.membership_index().await > membership_index && replica.is_majority(&has_recorded).await == Some(true)
+        {
             admitted.push(shard);
         }
     }
@@ -43,12 +44,12 @@ pub(super) async fn admitted_by_later_voters(
 
 /// Whether a shard's current voters have recorded this node's incarnation. It suffices if the shard's leader has, since
 /// a majority elected it without this node, or if a majority of the voters listed in `meta` has.
-pub(super) fn is_current(node: &ClusterMember, shard: ShardId, has_noted: impl Fn(u64) -> bool) -> bool {
+pub(super) fn is_current(node: &ClusterMember, shard: ShardId, has_recorded: impl Fn(u64) -> bool) -> bool {
     let Some(view) = node.view() else { return false };
     let leads = |id: &u64| node.registry.leads(*id).iter().any(|(led, _)| *led == shard);
-    let led = view.nodes.keys().any(|id| *id != node.local.id && has_noted(*id) && leads(id));
+    let led = view.nodes.keys().any(|id| *id != node.local.id && has_recorded(*id) && leads(id));
     let placed = view
         .place(shard)
-        .is_some_and(|place| place.voters.iter().filter(|id| has_noted(**id)).count() > place.voters.len() / 2);
+        .is_some_and(|place| place.voters.iter().filter(|id| has_recorded(**id)).count() > place.voters.len() / 2);
     led || placed
 }

@@ -13,13 +13,13 @@ use tonic::{Code, Status};
 
 use super::{
     Ledger, admission,
-    claim::{Claim, Objection, from_life, from_objection, to_life, to_objection},
-    preflight::ANSWER,
+    claim::{Claim, Objection, incarnation_from_wire, incarnation_to_wire, objection_from_wire, objection_to_wire},
+    preflight::RESPONSE_TIMEOUT,
 };
 use crate::{error::RunError, member::ClusterMember, raft::NodeInfo};
 
 /// The interval between rounds while a replica is waiting to be admitted.
-const HASTE: Duration = Duration::from_millis(100);
+const ADMISSION_PERIOD: Duration = Duration::from_millis(100);
 
 /// The interval between rounds once all replicas are admitted. If a running node is replaced by a copy of itself, the
 /// loss of writes that were synced within the last interval goes undetected.
@@ -27,12 +27,12 @@ pub(crate) const PERIOD: Duration = Duration::from_secs(3);
 
 /// Announces this node's incarnation until the task is aborted or a peer objects.
 pub(crate) async fn run(node: &ClusterMember, ledger: &Ledger) {
-    while !node.host.holds() && !node.is_founded() {
-        tokio::time::sleep(HASTE).await;
+    while !node.host.suspended() && !node.is_bootstrapped() {
+        tokio::time::sleep(ADMISSION_PERIOD).await;
     }
     if let Err(error) = announce_and_admit(node, ledger).await {
         tracing::error!(%error, "fatal error; stopping this node");
-        node.host.hold();
+        node.host.suspend();
         node.lifecycle.fatal_error.send_replace(Some(error));
     }
 }
@@ -50,33 +50,33 @@ struct Witnesses {
 /// record the incarnation. A replica is admitted once a majority of its shard's voters has recorded it and every
 /// reachable peer has responded.
 async fn announce_and_admit(node: &ClusterMember, ledger: &Ledger) -> Result<(), RunError> {
-    let mut asked = Witnesses::default();
-    ask(node, ledger, others(node, ledger), true, &mut asked).await?;
-    let mut within_reach = Some(asked.nodes);
+    let mut checked = Witnesses::default();
+    announce(node, ledger, others(node, ledger), true, &mut checked).await?;
+    let mut reachable = Some(checked.nodes);
     let begun = ledger.begin(u64::from_be_bytes(node.random_bytes())).await;
     // After a failed write, the process is about to exit anyway.
     begun.map_err(|error| RunError::Host(error.to_string()))?;
-    let (mut noted, mut all_told_at) = (Witnesses::default(), Instant::now());
+    let (mut recorded, mut last_full_round) = (Witnesses::default(), Instant::now());
     loop {
         let mut others = others(node, ledger);
         // Peers that have already recorded the incarnation are updated only once per period, with the log's length and
         // the list of witnesses.
-        if all_told_at.elapsed() >= PERIOD {
-            all_told_at = Instant::now();
+        if last_full_round.elapsed() >= PERIOD {
+            last_full_round = Instant::now();
         } else {
-            others.retain(|other| !noted.nodes.contains(&other.id));
+            others.retain(|other| !recorded.nodes.contains(&other.id));
         }
-        if let Some(within_reach) = within_reach.take() {
-            others.retain(|other| within_reach.contains(&other.id));
+        if let Some(reachable) = reachable.take() {
+            others.retain(|other| reachable.contains(&other.id));
         }
-        ask(node, ledger, others, false, &mut noted).await?;
-        let counts = |id| id == node.local.id || noted.nodes.contains(&id);
-        let current = |shard| noted.admitted_shards.contains(&shard) || admission::is_current(node, shard, counts);
+        announce(node, ledger, others, false, &mut recorded).await?;
+        let counts = |id| id == node.local.id || recorded.nodes.contains(&id);
+        let current = |shard| recorded.admitted_shards.contains(&shard) || admission::is_current(node, shard, counts);
         let all = node.host.admit(counts, current).await;
-        if all && !noted.nodes.is_empty() {
+        if all && !recorded.nodes.is_empty() {
             ledger.confirmed().await.map_err(|error| RunError::Host(error.to_string()))?;
         }
-        tokio::time::sleep(if all { PERIOD } else { HASTE }).await;
+        tokio::time::sleep(if all { PERIOD } else { ADMISSION_PERIOD }).await;
     }
 }
 
@@ -101,34 +101,35 @@ fn others(node: &ClusterMember, ledger: &Ledger) -> Vec<NodeInfo> {
 
 /// Asks `others` to record this incarnation, or only to check it if `check_only` is set. Each node that does not object
 /// becomes a witness.
-async fn ask(
+async fn announce(
     node: &ClusterMember,
     ledger: &Ledger,
     others: Vec<NodeInfo>,
-    only_ask: bool,
+    check_only: bool,
     witnesses: &mut Witnesses,
 ) -> Result<(), RunError> {
     let claim = ledger.claim();
     let request = wire::NoteLifeRequest {
         node: Some(node.local.clone().into()),
         cluster: node.binding.to_wire(),
-        lives: claim.lives.iter().copied().map(from_life).collect(),
-        found: claim.found,
+        lives: claim.incarnations.iter().copied().map(incarnation_to_wire).collect(),
+        found: claim.log_end_at_start,
         synced: claim.synced,
-        only_ask,
-        waiting: if only_ask { Vec::new() } else { admission::waiting(node).await },
+        only_ask: check_only,
+        waiting: if check_only { Vec::new() } else { admission::waiting(node).await },
         noted_by: witnesses.nodes.iter().copied().collect(),
     };
     let (claim, request) = (&claim, &request);
-    let asked = others.into_iter().map(|other| async move {
+    let calls = others.into_iter().map(|other| async move {
         let mut client = node.peer_clients.client(&other.address).ok()?;
-        match tokio::time::timeout(ANSWER, client.note_life(request.clone())).await.ok()? {
-            Ok(answer) => {
-                let wire::NoteLifeResponse { node: answerer, objection, admitted_shards } = answer.into_inner();
-                let answerer = NodeInfo::from(answerer?);
-                let refused = |objection| claim.refused(node.local.id, answerer.to_string(), to_objection(objection));
+        match tokio::time::timeout(RESPONSE_TIMEOUT, client.note_life(request.clone())).await.ok()? {
+            Ok(response) => {
+                let wire::NoteLifeResponse { node: responder, objection, admitted_shards } = response.into_inner();
+                let responder = NodeInfo::from(responder?);
+                let refused =
+                    |objection| claim.refused(node.local.id, responder.to_string(), objection_from_wire(objection));
                 // Another node may have taken over the address, so check the responder's id.
-                let agreed = (answerer.id == other.id).then_some(Ok((other.id, admitted_shards)));
+                let agreed = (responder.id == other.id).then_some(Ok((other.id, admitted_shards)));
                 objection.map(refused).map(Err).or(agreed)
             }
             // The peer runs a release that does not track incarnations.
@@ -136,8 +137,8 @@ async fn ask(
             Err(_) => None,
         }
     });
-    for answer in join_all(asked).await.into_iter().flatten() {
-        let (witness, admitted_shards) = answer?;
+    for response in join_all(calls).await.into_iter().flatten() {
+        let (witness, admitted_shards) = response?;
         witnesses.nodes.insert(witness);
         witnesses.admitted_shards.extend(admitted_shards.iter().filter_map(|shard| ShardId::from_slice(shard).ok()));
     }
@@ -145,28 +146,41 @@ async fn ask(
 }
 
 /// Handles another node's announcement of its incarnation.
-pub(crate) async fn answer(
+pub(crate) async fn handle_announcement(
     node: &ClusterMember,
     ledger: &Ledger,
     request: wire::NoteLifeRequest,
 ) -> Result<wire::NoteLifeResponse, Status> {
-    let wire::NoteLifeRequest { node: asker, lives, found, synced, only_ask, waiting, noted_by, .. } = request;
-    let asker = asker.ok_or_else(|| Status::invalid_argument("the caller did not identify itself"))?;
-    let claim = Claim { lives: lives.into_iter().map(to_life).collect(), found, synced };
-    let objection = if node.has_retired(asker.id) {
+    let wire::NoteLifeRequest {
+        node: caller,
+        lives: incarnations,
+        found,
+        synced,
+        only_ask: check_only,
+        waiting,
+        noted_by,
+        ..
+    } = request;
+    let caller = caller.ok_or_else(|| Status::invalid_argument("the caller did not identify itself"))?;
+    let claim = Claim {
+        incarnations: incarnations.into_iter().map(incarnation_from_wire).collect(),
+        log_end_at_start: found,
+        synced,
+    };
+    let objection = if node.has_retired(caller.id) {
         Some(Objection::Retired)
-    } else if asker.id == node.local.id {
-        ledger.against_double(&claim)
+    } else if caller.id == node.local.id {
+        ledger.check_duplicate(&claim)
     } else {
         let gone = |id| node.has_retired(id);
-        let noted = ledger.note(asker.id, &asker.address, &claim, only_ask, gone).await;
-        noted.map_err(|error| Status::unavailable(error.to_string()))?
+        let recorded = ledger.record(caller.id, &caller.address, &claim, check_only, gone).await;
+        recorded.map_err(|error| Status::unavailable(error.to_string()))?
     };
-    let has_noted = |id| id == asker.id || id == node.local.id || noted_by.contains(&id);
-    let admitted_shards = match objection.is_none() && !only_ask {
-        true => admission::admitted_by_later_voters(node, waiting, has_noted).await,
+    let has_recorded = |id| id == caller.id || id == node.local.id || noted_by.contains(&id);
+    let admitted_shards = match objection.is_none() && !check_only {
+        true => admission::admitted_by_later_voters(node, waiting, has_recorded).await,
         false => Vec::new(),
     };
-    let (node, objection) = (Some(node.local.clone().into()), objection.map(from_objection));
+    let (node, objection) = (Some(node.local.clone().into()), objection.map(objection_to_wire));
     Ok(wire::NoteLifeResponse { node, objection, admitted_shards })
 }

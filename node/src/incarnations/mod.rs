@@ -11,6 +11,6 @@ mod ledger;
 mod preflight;
 
 pub(crate) use claim::Claim;
-pub(crate) use exchange::answer;
+pub(crate) use exchange::handle_announcement;
 pub(crate) use ledger::Ledger;
-pub(crate) use preflight::ask_before_opening;
+pub(crate) use preflight::check_before_opening;

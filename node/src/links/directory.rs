@@ -23,7 +23,7 @@ use crate::{
 
 /// How long leader changes are batched. They come in bursts when a node dies or moves, but calls wait for them, so the
 /// delay is short.
-const COALESCE: Duration = Duration::from_millis(10);
+const COALESCE_DELAY: Duration = Duration::from_millis(10);
 
 /// How often the leader of `meta` confirms that the directory is fresh. Routers stop admitting clients after 10 s
 /// without a confirmation.
@@ -31,13 +31,13 @@ pub(crate) const HEARTBEAT: Duration = Duration::from_millis(500);
 
 /// The timeout for the quorum's confirmation. Together with `HEARTBEAT`, it stays below the one second that `fresh`
 /// guarantees.
-const CONFIRM: Duration = Duration::from_millis(450);
+const CONFIRM_TIMEOUT: Duration = Duration::from_millis(450);
 
 /// The directory as it was last sent, and the links that receive it.
 pub(crate) struct DirectoryHub {
     links: Arc<Links>,
     state: Mutex<State>,
-    led: Notify,
+    leader_changed: Notify,
 }
 
 #[derive(Default)]
@@ -48,17 +48,17 @@ struct State {
 
 impl DirectoryHub {
     pub(crate) fn new(links: Arc<Links>) -> Self {
-        Self { links, state: Mutex::default(), led: Notify::new() }
+        Self { links, state: Mutex::default(), leader_changed: Notify::new() }
     }
 
     /// Registers a link and sends it the whole directory. This takes the same lock as updates, so the link misses none.
     pub(crate) fn open(&self, hello: &LinkHello, outbox: Arc<Outbox>) -> Option<Arc<Link>> {
         let state = self.state.lock();
         let link = self.links.open(hello, outbox)?;
-        let news = state.view.as_deref().map(directory_updates::all).unwrap_or_default();
-        let news = Directory { leaders: wire_leaders(&state.leaders), ..news };
-        link.outbox.begin_directory(state.view.clone().unwrap_or_default(), news);
-        self.tell(&self.links.addresses());
+        let update = state.view.as_deref().map(directory_updates::all).unwrap_or_default();
+        let update = Directory { leaders: wire_leaders(&state.leaders), ..update };
+        link.outbox.begin_directory(state.view.clone().unwrap_or_default(), update);
+        self.broadcast(&self.links.addresses());
         Some(link)
     }
 
@@ -66,11 +66,11 @@ impl DirectoryHub {
     pub(crate) fn close(&self, link: &Link) {
         let _state = self.state.lock();
         self.links.close(link);
-        self.tell(&self.links.addresses());
+        self.broadcast(&self.links.addresses());
     }
 
     /// Records a shard's leader as this node sees it.
-    pub(crate) fn lead(&self, shard: ShardId, term: u64, leader: Option<u64>) {
+    pub(crate) fn set_leader(&self, shard: ShardId, term: u64, leader: Option<u64>) {
         let mut state = self.state.lock();
         let before = state.leaders.get(&shard).copied();
         let now = match leader {
@@ -86,7 +86,7 @@ impl DirectoryHub {
             None => state.leaders.remove(&shard),
         };
         drop(state);
-        self.led.notify_one();
+        self.leader_changed.notify_one();
     }
 
     /// Returns a shard's term and leader, as far as this node knows.
@@ -103,29 +103,29 @@ impl DirectoryHub {
     fn applied(&self, view: Arc<MetaView>) {
         let mut state = self.state.lock();
         let before = state.view.replace(view.clone());
-        if let Some(news) = directory_updates::since(before.as_deref(), &view) {
-            self.tell(&news);
+        if let Some(update) = directory_updates::since(before.as_deref(), &view) {
+            self.broadcast(&update);
         }
     }
 
-    fn tell_leaders(&self) {
+    fn broadcast_leaders(&self) {
         let state = self.state.lock();
-        self.tell(&Directory { leaders: wire_leaders(&state.leaders), ..Directory::default() });
+        self.broadcast(&Directory { leaders: wire_leaders(&state.leaders), ..Directory::default() });
     }
 
-    fn tell_fresh(&self, view: Arc<MetaView>) {
+    fn broadcast_fresh(&self, view: Arc<MetaView>) {
         let revision = view.revision;
         // Send the confirmed state before the notice that it is fresh.
         self.applied(view);
-        self.tell(&Directory { revision, fresh: true, ..Directory::default() });
+        self.broadcast(&Directory { revision, fresh: true, ..Directory::default() });
     }
 
     /// Sends the office's status to the routers of this node's site. Routers that do not have the version `changed_us`
     /// of the office's revocations also receive those. Both are sent after all revocations from `meta`.
-    pub(crate) fn tell_office(
+    pub(crate) fn send_office_status(
         &self,
         node: &ClusterMember,
-        news: Option<OfficeNews>,
+        update: Option<OfficeNews>,
         changed_us: i64,
         revoked: impl Fn() -> OfficeRevocations,
     ) {
@@ -134,16 +134,16 @@ impl DirectoryHub {
         let _state = self.state.lock();
         for link in self.links.all().into_iter().filter(|link| link.site == node.local.site) {
             let is_new = link.office_revoked_us.swap(changed_us, Ordering::Relaxed) != changed_us;
-            if is_new || news.is_some() {
-                let (office, office_revoked) = (news.clone(), is_new.then(&revoked));
+            if is_new || update.is_some() {
+                let (office, office_revoked) = (update.clone(), is_new.then(&revoked));
                 link.outbox.directory(Directory { office, office_revoked, ..Directory::default() });
             }
         }
     }
 
-    fn tell(&self, news: &Directory) {
+    fn broadcast(&self, update: &Directory) {
         for link in self.links.all() {
-            link.outbox.directory(news.clone());
+            link.outbox.directory(update.clone());
         }
     }
 }
@@ -155,18 +155,18 @@ fn wire_leaders(leaders: &BTreeMap<ShardId, (u64, u64)>) -> Vec<Leader> {
 }
 
 /// Sends leader changes to routers in batches. Runs until it is aborted.
-pub(crate) async fn tell_leaders(directory: &DirectoryHub) {
+pub(crate) async fn broadcast_leaders(directory: &DirectoryHub) {
     loop {
-        directory.led.notified().await;
-        tokio::time::sleep(COALESCE).await;
-        directory.tell_leaders();
+        directory.leader_changed.notified().await;
+        tokio::time::sleep(COALESCE_DELAY).await;
+        directory.broadcast_leaders();
     }
 }
 
 /// Sends routers the changes that `meta` applies, and freshness heartbeats while this node leads `meta`. Runs until it
 /// is aborted.
 #[expect(clippy::disallowed_methods, reason = "ends with one confirmation")]
-pub(crate) async fn tell_meta(node: &ClusterMember, routers: &Arc<Routers>) {
+pub(crate) async fn broadcast_meta(node: &ClusterMember, routers: &Arc<Routers>) {
     let mut hosted = node.host.changed();
     let meta = loop {
         if let Some(meta) = node.host.meta() {
@@ -198,8 +198,8 @@ pub(crate) async fn tell_meta(node: &ClusterMember, routers: &Arc<Routers>) {
 }
 
 async fn confirm(routers: Arc<Routers>, meta: MetaShard) {
-    if let Ok(Ok(())) = tokio::time::timeout(CONFIRM, meta.read_index()).await {
+    if let Ok(Ok(())) = tokio::time::timeout(CONFIRM_TIMEOUT, meta.read_index()).await {
         let view = meta.view().borrow().clone();
-        routers.directory.tell_fresh(view);
+        routers.directory.broadcast_fresh(view);
     }
 }

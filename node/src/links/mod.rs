@@ -5,7 +5,7 @@ pub(crate) mod directory;
 mod presence;
 mod provider_keys;
 mod registry;
-mod turns;
+mod task_leases;
 
 pub(crate) use directory::DirectoryHub;
 pub(crate) use registry::{Link, Links};
@@ -19,7 +19,7 @@ pub(crate) struct Routers {
     pub(crate) fanout: Arc<Fanout>,
     pub(crate) links: Arc<Links>,
     pub(crate) directory: DirectoryHub,
-    pub(crate) turns: turns::Turns,
+    pub(crate) turns: task_leases::TaskLeases,
     pub(crate) provider_keys: provider_keys::ProviderKeyCache,
 }
 

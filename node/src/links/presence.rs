@@ -9,10 +9,10 @@ use hansard_proto::cluster::v1::Signal;
 use tokio::time::Instant;
 
 /// The maximum number of users whose presence is kept for routers that link later.
-const PRESENCES: usize = 131_072;
+const MAX_PRESENCES: usize = 131_072;
 
 /// The minimum interval between scans of a full table for expired presences.
-const SWEEP_PAUSE: Duration = Duration::from_secs(1);
+const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The `hansard.v1.Availability` value for an offline user.
 const OFFLINE: u32 = hansard_proto::v1::Availability::Offline as u32;
@@ -27,7 +27,7 @@ struct Presence {
 }
 
 impl Presence {
-    fn holds(&self, now: Instant) -> bool {
+    fn is_valid(&self, now: Instant) -> bool {
         self.until.is_none_or(|until| now < until)
     }
 }
@@ -42,7 +42,7 @@ pub(super) struct Presences {
 
 /// Classifies a signal. Returns the room of a typing indicator or read mark, `Some(None)` for presence, and `None` for
 /// an invalid signal.
-pub(super) fn check(signal: &Signal) -> Option<Option<RoomId>> {
+pub(super) fn classify(signal: &Signal) -> Option<Option<RoomId>> {
     if signal.person.len() != 16 {
         return None;
     }
@@ -56,13 +56,14 @@ pub(super) fn check(signal: &Signal) -> Option<Option<RoomId>> {
 
 impl Presences {
     /// Stores a user's latest presence. Returns whether the signal should be relayed.
-    pub(super) fn note(&mut self, link: u64, signal: &Signal, now: Instant) -> bool {
+    pub(super) fn record(&mut self, link: u64, signal: &Signal, now: Instant) -> bool {
         if signal.availability == OFFLINE {
-            let told = self.people.get(&signal.person).filter(|told| told.holds(now)).map(|told| told.link);
-            if told == Some(link) {
+            let stored =
+                self.people.get(&signal.person).filter(|stored| stored.is_valid(now)).map(|stored| stored.link);
+            if stored == Some(link) {
                 self.people.remove(&signal.person);
             }
-            return told.is_none_or(|owner| owner == link);
+            return stored.is_none_or(|owner| owner == link);
         }
         if !self.people.contains_key(&signal.person) && !self.make_room(now) {
             // An untracked presence cannot be withdrawn when its link closes, so relay it only if it expires by itself.
@@ -80,26 +81,26 @@ impl Presences {
 
     /// Evicts expired presences if the table is full, and returns whether another user fits.
     fn make_room(&mut self, now: Instant) -> bool {
-        if self.people.len() >= PRESENCES && self.next_sweep.is_none_or(|at| at <= now) {
-            self.next_sweep = Some(now + SWEEP_PAUSE);
-            self.people.retain(|_, told| told.holds(now));
+        if self.people.len() >= MAX_PRESENCES && self.next_sweep.is_none_or(|at| at <= now) {
+            self.next_sweep = Some(now + SWEEP_INTERVAL);
+            self.people.retain(|_, stored| stored.is_valid(now));
         }
-        self.people.len() < PRESENCES
+        self.people.len() < MAX_PRESENCES
     }
 
     /// Returns every presence that has not expired.
     pub(super) fn all(&self, now: Instant) -> impl Iterator<Item = Signal> + '_ {
-        self.people.values().filter(move |told| told.holds(now)).map(|told| told.signal.clone())
+        self.people.values().filter(move |stored| stored.is_valid(now)).map(|stored| stored.signal.clone())
     }
 
     /// Removes the presences that a link reported, and returns signals for the users who are offline as a result.
     pub(super) fn drop_link(&mut self, link: u64, now: Instant) -> Vec<Signal> {
         let mut gone = Vec::new();
-        self.people.retain(|person, told| {
-            if told.link == link && told.holds(now) {
+        self.people.retain(|person, stored| {
+            if stored.link == link && stored.is_valid(now) {
                 gone.push(Signal { person: person.clone(), availability: OFFLINE, ..Signal::default() });
             }
-            told.link != link
+            stored.link != link
         });
         gone
     }
@@ -116,8 +117,8 @@ mod tests {
     #[test]
     fn presence_is_removed_when_its_link_closes() {
         let (mut presences, now) = (Presences::default(), Instant::now());
-        assert!(presences.note(1, &presence(7, 1), now));
-        assert!(presences.note(2, &presence(8, 1), now));
+        assert!(presences.record(1, &presence(7, 1), now));
+        assert!(presences.record(2, &presence(8, 1), now));
         assert_eq!(presences.drop_link(1, now), [presence(7, OFFLINE)]);
         assert_eq!(presences.all(now).collect::<Vec<_>>(), [presence(8, 1)]);
     }
@@ -127,9 +128,9 @@ mod tests {
     fn presence_expires_unless_refreshed() {
         let (mut presences, now) = (Presences::default(), Instant::now());
         let rooms = vec![Bytes::copy_from_slice(&[2; 16])];
-        let for_a_while = Signal { holds_s: 15, ..presence(7, 1) };
-        assert!(presences.note(1, &Signal { rooms, ..for_a_while.clone() }, now));
-        assert_eq!(presences.all(now).collect::<Vec<_>>(), [for_a_while], "without the rooms");
+        let expiring = Signal { holds_s: 15, ..presence(7, 1) };
+        assert!(presences.record(1, &Signal { rooms, ..expiring.clone() }, now));
+        assert_eq!(presences.all(now).collect::<Vec<_>>(), [expiring], "without the rooms");
         let later = now + Duration::from_secs(15);
         assert_eq!((presences.all(later).count(), presences.drop_link(1, later)), (0, vec![]));
         assert!(presences.people.is_empty());
@@ -144,31 +145,31 @@ mod tests {
             holds_s,
             ..presence(0, 1)
         };
-        assert!((0..PRESENCES).all(|number| presences.note(1, &of(number, 15), now)));
+        assert!((0..MAX_PRESENCES).all(|number| presences.record(1, &of(number, 15), now)));
         let expired = now + Duration::from_secs(15);
-        assert!(presences.note(1, &of(PRESENCES, 15), expired - SWEEP_PAUSE / 2));
-        assert!(!presences.note(1, &of(PRESENCES, 0), expired), "it would never expire");
-        assert_eq!(presences.people.len(), PRESENCES);
-        assert!(presences.note(1, &of(PRESENCES, 0), expired + SWEEP_PAUSE));
+        assert!(presences.record(1, &of(MAX_PRESENCES, 15), expired - SWEEP_INTERVAL / 2));
+        assert!(!presences.record(1, &of(MAX_PRESENCES, 0), expired), "it would never expire");
+        assert_eq!(presences.people.len(), MAX_PRESENCES);
+        assert!(presences.record(1, &of(MAX_PRESENCES, 0), expired + SWEEP_INTERVAL));
         assert_eq!(presences.people.len(), 1);
     }
 
     #[test]
     fn offline_signal_from_previous_router_is_ignored() {
         let (mut presences, now) = (Presences::default(), Instant::now());
-        assert!(presences.note(1, &presence(7, 1), now));
-        assert!(presences.note(2, &presence(7, 1), now));
-        assert!(!presences.note(1, &presence(7, OFFLINE), now));
-        assert!(presences.note(2, &presence(7, OFFLINE), now));
+        assert!(presences.record(1, &presence(7, 1), now));
+        assert!(presences.record(2, &presence(7, 1), now));
+        assert!(!presences.record(1, &presence(7, OFFLINE), now));
+        assert!(presences.record(2, &presence(7, OFFLINE), now));
     }
 
     #[test]
     fn only_valid_typing_and_presence_signals_are_accepted() {
-        assert_eq!(check(&presence(1, 1)), Some(None));
+        assert_eq!(classify(&presence(1, 1)), Some(None));
         let typing = Signal { room: vec![2; 16].into(), ..presence(1, 0) };
-        assert_eq!(check(&typing), Some(Some(RoomId::from_bytes([2; 16]))));
-        assert_eq!(check(&Signal::default()), None);
-        assert_eq!(check(&Signal { room: vec![2; 3].into(), ..presence(1, 0) }), None);
-        assert_eq!(check(&Signal { read_seq: 7, ..presence(1, 1) }), None);
+        assert_eq!(classify(&typing), Some(Some(RoomId::from_bytes([2; 16]))));
+        assert_eq!(classify(&Signal::default()), None);
+        assert_eq!(classify(&Signal { room: vec![2; 3].into(), ..presence(1, 0) }), None);
+        assert_eq!(classify(&Signal { read_seq: 7, ..presence(1, 1) }), None);
     }
 }

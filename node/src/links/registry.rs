@@ -91,10 +91,10 @@ impl Links {
     pub(crate) fn signal(&self, from: &Link, signal: Signal) {
         // Routers up to release 0.2 send updates to a user's own state as read marks.
         let is_own = signal.own.is_some() || signal.read_seq > 0;
-        let room = if signal.own.is_some() { Some(None) } else { super::presence::check(&signal) };
+        let room = if signal.own.is_some() { Some(None) } else { super::presence::classify(&signal) };
         let Some(room) = room else { return };
         let mut state = self.state.lock();
-        if !is_own && room.is_none() && !state.presences.note(from.id, &signal, Instant::now()) {
+        if !is_own && room.is_none() && !state.presences.record(from.id, &signal, Instant::now()) {
             return;
         }
         for other in state.links.values().filter(|other| other.id != from.id) {
@@ -116,12 +116,12 @@ impl Links {
     /// Builds the directory update that lists the routers' client addresses, which clients get as alternates.
     pub(crate) fn addresses(&self) -> Directory {
         let state = self.state.lock();
-        let said = |address: fn(&Link) -> &String| {
-            let said: BTreeSet<_> =
-                state.links.values().map(|link| address(link)).filter(|said| !said.is_empty()).collect();
-            said.into_iter().cloned().collect()
+        let addresses = |address: fn(&Link) -> &String| {
+            let addresses: BTreeSet<_> =
+                state.links.values().map(|link| address(link)).filter(|addresses| !addresses.is_empty()).collect();
+            addresses.into_iter().cloned().collect()
         };
-        let (routers, ws_routers) = (said(|link| &link.client_address), said(|link| &link.client_ws_address));
+        let (routers, ws_routers) = (addresses(|link| &link.client_address), addresses(|link| &link.client_ws_address));
         let linked = |link: &Arc<Link>| LinkedRouter {
             site: link.site.clone(),
             client_address: link.client_address.clone(),

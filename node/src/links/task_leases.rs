@@ -12,26 +12,26 @@ use hansard_proto::cluster::v1 as wire;
 use tokio::time::Instant;
 
 /// The maximum number of leased tasks, which exceeds the number of tasks that exist.
-const TURNS: usize = 64;
+const MAX_TASKS: usize = 64;
 /// The maximum duration of a lease without renewal.
-const LONGEST: Duration = Duration::from_secs(600);
+const MAX_LEASE: Duration = Duration::from_secs(600);
 
 /// The router that holds each task's lease, and when the lease expires.
 #[derive(Default)]
-pub(crate) struct Turns(Mutex<HashMap<String, (Bytes, Instant)>>);
+pub(crate) struct TaskLeases(Mutex<HashMap<String, (Bytes, Instant)>>);
 
-impl Turns {
+impl TaskLeases {
     /// Acquires or renews a task's lease. Returns `true` if the lease was free or this router already held it.
-    pub(crate) fn take(&self, wanted: &wire::TakeTurn, now: Instant) -> bool {
-        let mut turns = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        turns.retain(|_, (_, until)| *until > now);
-        let own = match turns.get(&wanted.what) {
-            Some((router, _)) => *router == wanted.router,
-            None => turns.len() < TURNS,
+    pub(crate) fn take(&self, request: &wire::TakeTurn, now: Instant) -> bool {
+        let mut leases = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        leases.retain(|_, (_, until)| *until > now);
+        let own = match leases.get(&request.what) {
+            Some((router, _)) => *router == request.router,
+            None => leases.len() < MAX_TASKS,
         };
         if own {
-            let holds = Duration::from_secs(wanted.holds_s.into()).min(LONGEST);
-            turns.insert(wanted.what.clone(), (wanted.router.clone(), now + holds));
+            let holds = Duration::from_secs(request.holds_s.into()).min(MAX_LEASE);
+            leases.insert(request.what.clone(), (request.router.clone(), now + holds));
         }
         own
     }
@@ -44,10 +44,10 @@ mod tests {
     // Promise directory-is-followed.
     #[test]
     fn router_holds_task_lease_until_it_stops_renewing() {
-        let (turns, start) = (Turns::default(), Instant::now());
+        let (leases, start) = (TaskLeases::default(), Instant::now());
         let take = |router: u8, after_s: u64| {
-            let wanted = wire::TakeTurn { what: "ldap".to_owned(), router: vec![router; 16].into(), holds_s: 20 };
-            turns.take(&wanted, start + Duration::from_secs(after_s))
+            let request = wire::TakeTurn { what: "ldap".to_owned(), router: vec![router; 16].into(), holds_s: 20 };
+            leases.take(&request, start + Duration::from_secs(after_s))
         };
         assert!(take(1, 0) && !take(2, 10) && take(1, 15));
         assert!(!take(2, 30) && take(2, 36) && !take(1, 37));

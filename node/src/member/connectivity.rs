@@ -10,7 +10,7 @@ impl ClusterMember {
     /// Returns the cluster's other nodes at their current addresses, except for retired nodes.
     pub(crate) fn other_nodes(&self) -> Vec<NodeInfo> {
         let Some(view) = self.view() else { return Vec::new() };
-        let ids = view.living().map(|row| row.info.id).filter(|id| *id != self.local.id && !view.is_fenced(*id));
+        let ids = view.live_nodes().map(|row| row.info.id).filter(|id| *id != self.local.id && !view.is_fenced(*id));
         ids.filter_map(|id| self.lookup(id)).collect()
     }
 

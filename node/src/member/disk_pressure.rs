@@ -9,7 +9,7 @@ use crate::sync::Mutex;
 
 /// How long a disk must have had free space again before its node may become a leader. The node accepts messages
 /// meanwhile.
-const RELIEF: Duration = Duration::from_secs(60);
+const RECOVERY_PERIOD: Duration = Duration::from_secs(60);
 
 /// When the store last refused messages for lack of space.
 #[derive(Default)]
@@ -23,7 +23,7 @@ impl DiskPressure {
         if !accepting {
             *last = Some(now);
         }
-        last.is_some_and(|last| now.saturating_duration_since(last) < RELIEF)
+        last.is_some_and(|last| now.saturating_duration_since(last) < RECOVERY_PERIOD)
     }
 }
 

@@ -15,7 +15,7 @@ use crate::shard::{ReadError, Replica};
 pub(crate) const PERIOD: Duration = Duration::from_secs(2);
 
 /// A shard is unreachable when no leader has responded for this long: two polls, and longer than an election takes.
-const OUT_OF_REACH: Duration = Duration::from_secs(5);
+const UNREACHABLE_AFTER: Duration = Duration::from_secs(5);
 
 /// Polls the leaders periodically to track how stale this node's replicas are.
 pub(crate) async fn run(member: &ClusterMember) {
@@ -35,14 +35,14 @@ pub(crate) async fn run(member: &ClusterMember) {
 /// Whether a replica has had no contact with a leader for longer than an election takes. Always `false` without
 /// offices.
 pub(crate) fn is_out_of_reach(view: &MetaView, replica: &Replica) -> bool {
-    !view.offices.is_empty() && replica.unreached_for() > OUT_OF_REACH
+    !view.offices.is_empty() && replica.time_since_confirmation() > UNREACHABLE_AFTER
 }
 
 /// Returns the time up to which a replica has all acknowledged writes, in microseconds UTC. Returns `None` if that time
 /// is older than the lease of this node's office or, at a site without an office, the lease of the shard's home office.
 pub(crate) fn as_of_us(member: &ClusterMember, view: &MetaView, replica: &Replica) -> Option<i64> {
     let home = || view.offices.get(&view.place(replica.id())?.home.as_ref()?.site);
-    let lease = Duration::from_secs(view.offices.get(&member.config.site).or_else(home)?.alone_s);
+    let lease = Duration::from_secs(view.offices.get(&member.config.site).or_else(home)?.lease_s);
     let now_us = member.seams.clock.now_us();
     let age = replica.known_age().or_else(|| {
         // The replica has had no leader since it started, so use its newest entry's time. If the clock is behind that
@@ -55,11 +55,11 @@ pub(crate) fn as_of_us(member: &ClusterMember, view: &MetaView, replica: &Replic
 
 /// Returns the applied index of the shard's leader, after a quorum has confirmed its leadership. If another node leads,
 /// waits for at most `timeout`.
-pub(crate) async fn confirmed_index(member: &ClusterMember, replica: &Replica, within: Duration) -> Option<u64> {
+pub(crate) async fn confirmed_index(member: &ClusterMember, replica: &Replica, timeout: Duration) -> Option<u64> {
     match own_index(replica).await {
         Ok(index) => Some(index),
         Err(ReadError::NotLeader { leader }) => {
-            tokio::time::timeout(within, ask(member, replica.id(), leader?)).await.ok().flatten()
+            tokio::time::timeout(timeout, request_read_index(member, replica.id(), leader?)).await.ok().flatten()
         }
         Err(_) => None,
     }
@@ -75,9 +75,9 @@ pub(crate) async fn own_index(replica: &Replica) -> Result<u64, ReadError> {
     Ok(index)
 }
 
-async fn ask(member: &ClusterMember, shard: ShardId, leader: NodeId) -> Option<u64> {
+async fn request_read_index(member: &ClusterMember, shard: ShardId, leader: NodeId) -> Option<u64> {
     let mut peer = member.peer_clients.client(&member.lookup(leader)?.address).ok()?;
     let request = wire::ReadIndexRequest { shard: bytes(shard), cluster: member.binding.to_wire() };
-    let answer = peer.read_index(request).await.ok()?.into_inner();
-    answer.done.then_some(answer.index)
+    let response = peer.read_index(request).await.ok()?.into_inner();
+    response.done.then_some(response.index)
 }

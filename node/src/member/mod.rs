@@ -76,13 +76,13 @@ impl ClusterMember {
     }
 
     /// Whether this node is part of a bootstrapped cluster, which is the case once its replica of `meta` has voters.
-    pub(crate) fn is_founded(&self) -> bool {
+    pub(crate) fn is_bootstrapped(&self) -> bool {
         self.host.meta().is_some_and(|meta| !meta.status().voters.is_empty())
     }
 
     /// Returns the cluster id to send in `Greet`. Empty until the cluster is bootstrapped.
     pub(crate) fn greeted_cluster(&self) -> Bytes {
-        if self.is_founded() { self.binding.to_wire() } else { Bytes::new() }
+        if self.is_bootstrapped() { self.binding.to_wire() } else { Bytes::new() }
     }
 
     /// Returns the replica of `meta`, opening it if necessary.
@@ -110,14 +110,14 @@ impl ClusterMember {
 
     /// Records a node's own report of its identity and address. Returns `false` if the sender is this node or a
     /// duplicate of another node, whose reports must be ignored.
-    pub(crate) fn note_identity(&self, info: NodeInfo) -> bool {
+    pub(crate) fn record_identity(&self, info: NodeInfo) -> bool {
         let id = info.id;
-        let counts =
-            id != self.local.id && self.registry.note_identity(info.clone(), || self.peers.detector().lost(id));
-        if counts {
-            self.peers.moved(info);
+        let is_accepted =
+            id != self.local.id && self.registry.record_identity(info.clone(), || self.peers.detector().lost(id));
+        if is_accepted {
+            self.peers.update_if_known(info);
         }
-        counts
+        is_accepted
     }
 
     /// Whether `cluster` (16 bytes, or empty for none) is the id of another cluster. Reports from such a caller are not
@@ -135,7 +135,7 @@ impl ClusterMember {
 
     /// Whether `id` is this node or a node that was in contact recently.
     pub(crate) fn reachable(&self, id: u64) -> bool {
-        id == self.local.id || self.registry.is_heard(id)
+        id == self.local.id || self.registry.is_reachable(id)
     }
 
     /// Whether this node's disk is nearly full, or was within the last minute.

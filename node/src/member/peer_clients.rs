@@ -9,10 +9,10 @@ use tonic::transport::Channel;
 use crate::{raft::NodeInfo, sync::Mutex};
 
 /// The maximum number of cached channels.
-const CHANNELS: usize = 1_024;
+const MAX_CHANNELS: usize = 1_024;
 
 /// The timeout for a `HostShard` call.
-const HOST_SHARD: Duration = Duration::from_secs(5);
+const HOST_SHARD_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A bounded cache of channels, by address.
 pub(crate) struct PeerClients {
@@ -29,18 +29,18 @@ impl PeerClients {
 
     /// Whether this node's certificate has expired at `now_s`, a Unix time in seconds.
     pub(crate) fn has_expired(&self, now_s: i64) -> bool {
-        let end_s = self.tls.as_ref().and_then(|tls| tls.ends().own_s);
+        let end_s = self.tls.as_ref().and_then(|tls| tls.expiry().own_s);
         end_s.is_some_and(|end_s| i64::try_from(end_s).is_ok_and(|end_s| end_s <= now_s))
     }
 
     /// Returns a client for the node at this address.
     pub(crate) fn client(&self, address: &str) -> io::Result<PeerServiceClient<Channel>> {
         let mut channels = self.channels.lock();
-        if let Some(kept) = channels.get(address) {
-            return Ok(PeerServiceClient::new(kept.clone()));
+        if let Some(cached) = channels.get(address) {
+            return Ok(PeerServiceClient::new(cached.clone()));
         }
         let fresh = channel(self.transport.clone(), address, self.tls.clone(), Role::Node)?;
-        if channels.len() >= CHANNELS {
+        if channels.len() >= MAX_CHANNELS {
             channels.clear();
         }
         channels.insert(address.to_owned(), fresh.clone());
@@ -50,8 +50,8 @@ impl PeerClients {
     /// Asks a node to open a replica.
     pub(crate) async fn host_shard(&self, node: &NodeInfo, request: wire::HostShardRequest) -> Result<(), String> {
         let mut client = self.client(&node.address).map_err(|error| error.to_string())?;
-        let answer = tokio::time::timeout(HOST_SHARD, client.host_shard(request)).await;
-        match answer {
+        let response = tokio::time::timeout(HOST_SHARD_TIMEOUT, client.host_shard(request)).await;
+        match response {
             Ok(Ok(_)) => Ok(()),
             Ok(Err(status)) => Err(format!("{node}: {}", status.message())),
             Err(_) => Err(format!("{node} did not open the shard in time")),

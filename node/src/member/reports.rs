@@ -23,14 +23,14 @@ pub(crate) struct LevelSupport {
     /// The newest level that the node supports.
     pub(crate) newest: u64,
     /// The node's uptime at the time of the report.
-    pub(crate) up: Duration,
+    pub(crate) uptime: Duration,
 }
 
 impl LevelSupport {
     /// Parses the release and levels from a `Greet` message.
     pub(crate) fn read(release: String, levels: Option<wire::Levels>) -> LevelSupport {
         let wire::Levels { newest, up_s, .. } = levels.unwrap_or_default();
-        LevelSupport { release, newest: u64::from(newest).max(FIRST), up: Duration::from_secs(up_s) }
+        LevelSupport { release, newest: u64::from(newest).max(FIRST), uptime: Duration::from_secs(up_s) }
     }
 }
 
@@ -44,5 +44,5 @@ pub(crate) struct ReplicaReport {
     /// The Merkle root of the replica's audit log.
     pub(crate) root: Bytes,
     /// The number of entries by which the replica lags behind what this node had applied one round earlier.
-    pub(crate) lacks: u64,
+    pub(crate) lag_entries: u64,
 }

@@ -9,7 +9,7 @@ use tonic::{Status, transport::Channel};
 use super::ClusterMember;
 
 /// The timeout for a call to another node.
-const ANSWER: Duration = Duration::from_secs(4);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// Returns the reachable nodes among `nodes`, nearest first: this node, then the nodes at its site, then by round-trip
 /// time.
@@ -22,16 +22,16 @@ pub(crate) fn nearest_first(member: &ClusterMember, nodes: impl Iterator<Item = 
     nodes
 }
 
-pub(crate) async fn ask<T, F: Future<Output = Result<tonic::Response<T>, Status>>>(
+pub(crate) async fn call_peer<T, F: Future<Output = Result<tonic::Response<T>, Status>>>(
     member: &ClusterMember,
     node: NodeId,
     call: impl FnOnce(PeerServiceClient<Channel>) -> F,
 ) -> Result<T, Status> {
     let peer = member.lookup(node).and_then(|info| member.peer_clients.client(&info.address).ok());
-    let answer = tokio::time::timeout(ANSWER, call(peer.ok_or_else(elsewhere)?)).await;
-    answer.map_err(|_| elsewhere())?.map(tonic::Response::into_inner)
+    let response = tokio::time::timeout(RESPONSE_TIMEOUT, call(peer.ok_or_else(shard_unavailable)?)).await;
+    response.map_err(|_| shard_unavailable())?.map(tonic::Response::into_inner)
 }
 
-pub(crate) fn elsewhere() -> Status {
+pub(crate) fn shard_unavailable() -> Status {
     Status::unavailable("this node cannot currently serve the room's shard")
 }

@@ -32,7 +32,7 @@ pub(crate) fn command(node: &ClusterMember, actor: PersonId, request: RequestId,
 }
 
 /// Returns the fallback name for a node whose own name is taken, and logs a warning.
-pub(crate) fn other_name(node: &NodeInfo) -> String {
+pub(crate) fn fallback_name(node: &NodeInfo) -> String {
     let name = format!("{}-{:08x}", node.name, node.id >> 32);
     tracing::warn!(
         node = node.id,

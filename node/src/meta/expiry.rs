@@ -7,8 +7,8 @@ use hansard_domain::{
     limits::MAX_PAGE,
     meta::{
         MetaAction, MetaOutcome,
-        accounts::{AccountAction, Attribute, Attributes, open_acts, overdue_accounts},
-        book::{self, BookAction},
+        accounts::{AccountAction, Attribute, Attributes, open_approval_requests, overdue_accounts},
+        book::{self, PolicyAction},
     },
 };
 
@@ -23,17 +23,21 @@ pub(crate) async fn run(node: &ClusterMember) {
     loop {
         tokio::time::sleep(PERIOD).await;
         let Some(meta) = node.host.meta().filter(|meta| meta.leadership().borrow().serving) else { continue };
-        let Ok(open) = meta.read_applied(open_acts).await else { continue };
+        let Ok(open) = meta.read_applied(open_approval_requests).await else { continue };
         // Use the lower bound of the time, so that a clock jump cannot shorten the day allowed for objections.
-        let Some(now_us) = node.clocks.surely_us() else { continue };
-        for (act, _) in open.into_iter().filter(|(_, act)| act.alone_us != 0 && act.alone_us <= now_us) {
-            let confirm = by_system(node, MetaAction::Account(AccountAction::ConfirmAct(act)));
+        let Some(now_us) = node.clocks.lower_bound_us() else { continue };
+        for (approval, _) in
+            open.into_iter().filter(|(_, approval)| approval.auto_approve_us != 0 && approval.auto_approve_us <= now_us)
+        {
+            let confirm = by_system(node, MetaAction::Account(AccountAction::Approve(approval)));
             match meta.propose(confirm).await {
                 Ok(MetaOutcome::Refused(refusal)) => {
-                    tracing::warn!(act, %refusal, "approval request failed to take effect")
+                    tracing::warn!(act = approval, %refusal, "approval request failed to take effect")
                 }
-                Ok(_) => tracing::info!(act, "approval request took effect after its one-day delay"),
-                Err(error) => tracing::debug!(act, %error, "failed to apply a due approval request; retrying"),
+                Ok(_) => tracing::info!(act = approval, "approval request took effect after its one-day delay"),
+                Err(error) => {
+                    tracing::debug!(act = approval, %error, "failed to apply a due approval request; retrying")
+                }
             }
         }
         end_contacts(node, &meta, now_us).await;
@@ -43,8 +47,8 @@ pub(crate) async fn run(node: &ClusterMember) {
 
 /// Deactivates expired accounts, one page per round.
 async fn end_accounts(node: &ClusterMember, meta: &MetaShard, now_us: i64) {
-    let Ok(over) = meta.read_applied(move |rows| overdue_accounts(rows, MAX_PAGE, now_us)).await else { return };
-    for (person, revision) in over {
+    let Ok(expired) = meta.read_applied(move |rows| overdue_accounts(rows, MAX_PAGE, now_us)).await else { return };
+    for (person, revision) in expired {
         // The revision makes the change fail if the account has been extended meanwhile.
         let changes = Attributes::default().with(Attribute::Inactive, [1]);
         let lock = MetaAction::Account(AccountAction::ChangeAccount { person, revision, changes });
@@ -61,16 +65,16 @@ async fn end_accounts(node: &ClusterMember, meta: &MetaShard, now_us: i64) {
 /// Ends expired contacts, one page per round, so that the expiry appears in the audit log. Contacts that predate the
 /// expiry index are added to the index first.
 async fn end_contacts(node: &ClusterMember, meta: &MetaShard, now_us: i64) {
-    let has_book = meta.view().borrow().book_version > 0;
-    while has_book && matches!(meta.read_applied(book::are_indexed).await, Ok(false)) {
-        let index = by_system(node, MetaAction::Book(BookAction::IndexContacts));
+    let has_policy = meta.view().borrow().policy_version > 0;
+    while has_policy && matches!(meta.read_applied(book::are_indexed).await, Ok(false)) {
+        let index = by_system(node, MetaAction::Policy(PolicyAction::IndexContacts));
         if !matches!(meta.propose(index).await, Ok(MetaOutcome::Committed { .. })) {
             return;
         }
     }
-    let Ok(over) = meta.read_applied(move |rows| book::overdue(rows, MAX_PAGE, now_us)).await else { return };
-    for pair in over {
-        match meta.propose(by_system(node, MetaAction::Book(BookAction::EndContact(pair)))).await {
+    let Ok(expired) = meta.read_applied(move |rows| book::overdue(rows, MAX_PAGE, now_us)).await else { return };
+    for pair in expired {
+        match meta.propose(by_system(node, MetaAction::Policy(PolicyAction::EndContact(pair)))).await {
             Ok(MetaOutcome::Refused(refusal)) => tracing::warn!(%refusal, "contact expiry was refused"),
             Ok(_) => {}
             Err(error) => tracing::debug!(%error, "failed to expire a contact; retrying"),

@@ -15,7 +15,7 @@ use crate::{
 pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 /// The timeout for one renewal, which covers the call to the leader, its quorum check, and applying the outstanding
 /// entries.
-const ANSWER: Duration = Duration::from_secs(3);
+const RENEWAL_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Renews the lease periodically by contacting the leader of `meta`. Runs until the task is aborted.
 pub(crate) async fn renew(node: &ClusterMember) {
@@ -26,7 +26,7 @@ pub(crate) async fn renew(node: &ClusterMember) {
             continue;
         };
         let next = Instant::now() + PERIOD.min(silence / 4);
-        lease.renew(async { timeout(ANSWER.min(silence), catch_up(node, &meta)).await == Ok(Some(())) }).await;
+        lease.renew(async { timeout(RENEWAL_TIMEOUT.min(silence), catch_up(node, &meta)).await == Ok(Some(())) }).await;
         match (std::mem::replace(&mut was_silent, lease.is_silent()), was_silent) {
             (false, true) => tracing::warn!("meta is unreachable; office shards continue until their lease expires"),
             (true, false) => tracing::info!("meta is reachable again"),
@@ -38,7 +38,7 @@ pub(crate) async fn renew(node: &ClusterMember) {
 
 /// Waits until this node has applied everything that `meta` had committed before the call.
 async fn catch_up(node: &ClusterMember, meta: &MetaShard) -> Option<()> {
-    let index = confirmed_index(node, meta, ANSWER).await?;
+    let index = confirmed_index(node, meta, RENEWAL_TIMEOUT).await?;
     let mut applied = meta.progress().applied();
     applied.wait_for(|(_, applied)| *applied >= index).await.map(drop).ok()
 }
@@ -52,14 +52,14 @@ pub(crate) async fn keep_durable(node: &ClusterMember) {
     let mut flushed = 0;
     loop {
         let mut pause = node.host.tick(PERIOD);
-        let alone_s = node.view().and_then(|view| view.offices.get(&node.local.site).map(|office| office.alone_s));
+        let lease_s = node.view().and_then(|view| view.offices.get(&node.local.site).map(|office| office.lease_s));
         let applied = node.host.meta().map_or(0, |meta| meta.progress().applied().borrow().1);
         // A failed flush stops the node, and the store reports the error.
-        if let Some(alone_s) = alone_s
+        if let Some(lease_s) = lease_s
             && applied > flushed
             && blocking(|| node.store.flush()).is_ok()
         {
-            (flushed, pause) = (applied, sleep(silence(alone_s)));
+            (flushed, pause) = (applied, sleep(silence(lease_s)));
         }
         pause.await;
     }

@@ -20,7 +20,7 @@ pub(crate) const RELEASE: &str = env!("CARGO_PKG_VERSION");
 
 /// How long all nodes must have been running before the level rises automatically. Until then a rollback to the
 /// previous release is possible.
-const SETTLED: Duration = Duration::from_secs(24 * 3_600);
+const MIN_UPTIME: Duration = Duration::from_secs(24 * 3_600);
 
 /// The interval between checks.
 pub(crate) const PERIOD: Duration = Duration::from_secs(1);
@@ -61,8 +61,8 @@ pub(crate) fn admit(node: &ClusterMember, newest: u32) -> Result<(), String> {
 
 /// Raises the level once all nodes support a higher level and have been running for a day. Idles while another node
 /// leads `meta`, and runs until the task is aborted.
-pub(crate) async fn rise(node: &ClusterMember) {
-    let mut said = None;
+pub(crate) async fn raise_when_ready(node: &ClusterMember) {
+    let mut last_logged = None;
     loop {
         node.host.tick(PERIOD).await;
         let Some(meta) = node.host.meta().filter(|meta| meta.leadership().borrow().serving) else { continue };
@@ -70,16 +70,16 @@ pub(crate) async fn rise(node: &ClusterMember) {
         if view.cluster.is_none() || node.is_draining() {
             continue;
         }
-        let next = next(node, &view, SETTLED);
+        let next = next(node, &view, MIN_UPTIME);
         match &next {
-            Next::Rise(level) => {
+            Next::Raise(level) => {
                 if let Err(error) = raise(&meta, by_system(node, MetaAction::RaiseLevel(*level))).await {
                     tracing::warn!(%error, feature_level = level, "failed to raise the feature level; retrying");
                 }
             }
-            Next::Wait(why) if said.as_ref() != Some(why) => {
+            Next::Wait(why) if last_logged.as_ref() != Some(why) => {
                 tracing::info!(feature_level = view.level(), why, "feature level cannot be raised yet");
-                said = Some(why.clone());
+                last_logged = Some(why.clone());
             }
             Next::Wait(_) | Next::Newest => {}
         }
@@ -91,20 +91,20 @@ pub(crate) async fn rise(node: &ClusterMember) {
 ///
 /// # Errors
 /// Names the nodes that are unreachable or do not support the next level.
-pub(crate) fn at_once(node: &ClusterMember, view: &MetaView) -> Result<Option<u64>, String> {
+pub(crate) fn immediate_target(node: &ClusterMember, view: &MetaView) -> Result<Option<u64>, String> {
     match next(node, view, Duration::ZERO) {
         Next::Newest => Ok(None),
-        Next::Rise(level) => Ok(Some(level)),
+        Next::Raise(level) => Ok(Some(level)),
         Next::Wait(why) => Err(why),
     }
 }
 
 /// Returns the reason why the level has not been raised yet, as shown by `cluster status`. Empty if this node knows no
 /// higher level.
-pub(crate) fn waits_for(node: &ClusterMember, view: &MetaView) -> String {
-    match next(node, view, SETTLED) {
+pub(crate) fn wait_reason(node: &ClusterMember, view: &MetaView) -> String {
+    match next(node, view, MIN_UPTIME) {
         Next::Wait(why) => why,
-        Next::Rise(level) => format!("level {level} is about to take effect"),
+        Next::Raise(level) => format!("level {level} is about to take effect"),
         Next::Newest => String::new(),
     }
 }
@@ -115,7 +115,7 @@ pub(crate) async fn raise(meta: &MetaShard, command: MetaCommand) -> Result<Meta
     let MetaAction::RaiseLevel(level) = command.action else { unreachable!("only levels are raised") };
     let outcome = meta.propose(MetaCommand { level, ..command }).await?;
     if let MetaOutcome::Committed { .. } = outcome {
-        let brings = LEVELS.get(level as usize - 1).map(|level| level.brings);
+        let brings = LEVELS.get(level as usize - 1).map(|level| level.summary);
         tracing::info!(feature_level = level, brings, "cluster feature level raised");
     }
     Ok(outcome)
@@ -128,34 +128,34 @@ enum Next {
     /// The level cannot be raised yet, for this reason.
     Wait(String),
     /// All nodes support this level.
-    Rise(u64),
+    Raise(u64),
 }
 
-fn next(node: &ClusterMember, view: &MetaView, settled: Duration) -> Next {
+fn next(node: &ClusterMember, view: &MetaView, min_uptime: Duration) -> Next {
     let present = view.nodes.values().filter(|row| is_present(row)).map(|row| {
         let id = row.info.id;
-        let serves = if id == node.local.id {
+        let support = if id == node.local.id {
             Some(LevelSupport {
                 release: RELEASE.to_owned(),
                 newest: node.config.newest_level,
-                up: node.lifecycle.started.elapsed(),
+                uptime: node.lifecycle.started.elapsed(),
             })
         } else {
             node.registry.level_support(id).filter(|_| node.reachable(id))
         };
-        (row.info.name.as_str(), serves)
+        (row.info.name.as_str(), support)
     });
-    decide(view.level(), node.config.newest_level, present.collect(), settled)
+    decide(view.level(), node.config.newest_level, present.collect(), min_uptime)
 }
 
 /// Decides whether the level can rise. `nodes` has each node's name and, if it is reachable, the levels that it
 /// supports.
-fn decide(level: u64, newest: u64, nodes: Vec<(&str, Option<LevelSupport>)>, settled: Duration) -> Next {
+fn decide(level: u64, newest: u64, nodes: Vec<(&str, Option<LevelSupport>)>, min_uptime: Duration) -> Next {
     if level >= newest {
         return Next::Newest;
     }
     let next = level + 1;
-    let hindered = nodes.iter().filter_map(|(name, serves)| match serves {
+    let blockers = nodes.iter().filter_map(|(name, support)| match support {
         None => Some(format!("{name} is unreachable: start it, or decommission it")),
         Some(LevelSupport { newest, release, .. }) if *newest < next => {
             let release = if release.is_empty() { "an earlier release" } else { release };
@@ -164,19 +164,19 @@ fn decide(level: u64, newest: u64, nodes: Vec<(&str, Option<LevelSupport>)>, set
         }
         Some(_) => None,
     });
-    let hindered: Vec<String> = hindered.collect();
-    if !hindered.is_empty() {
-        return Next::Wait(hindered.join("; "));
+    let blockers: Vec<String> = blockers.collect();
+    if !blockers.is_empty() {
+        return Next::Wait(blockers.join("; "));
     }
     // Peers report their uptime in whole seconds, so naming the youngest node would change the reason at every check.
-    match nodes.iter().find(|(_, serves)| serves.as_ref().is_some_and(|serves| serves.up < settled)) {
+    match nodes.iter().find(|(_, support)| support.as_ref().is_some_and(|support| support.uptime < min_uptime)) {
         Some((name, _)) => {
-            let hours = settled.as_secs() / 3_600;
+            let hours = min_uptime.as_secs() / 3_600;
             Next::Wait(format!(
                 "{name} was started less than {hours} hours ago; run `hansard cluster upgrade` to skip the wait"
             ))
         }
-        _ => Next::Rise(nodes.iter().filter_map(|(_, serves)| Some(serves.as_ref()?.newest)).fold(newest, u64::min)),
+        _ => Next::Raise(nodes.iter().filter_map(|(_, support)| Some(support.as_ref()?.newest)).fold(newest, u64::min)),
     }
 }
 
@@ -186,11 +186,11 @@ mod tests {
 
     const DAY: Duration = Duration::from_secs(24 * 3_600);
 
-    fn serves(newest: u64, up: Duration) -> Option<LevelSupport> {
-        Some(LevelSupport { release: String::new(), newest, up })
+    fn support(newest: u64, up: Duration) -> Option<LevelSupport> {
+        Some(LevelSupport { release: String::new(), newest, uptime: up })
     }
 
-    fn waits(next: Next) -> String {
+    fn expect_wait(next: Next) -> String {
         match next {
             Next::Wait(why) => why,
             other => panic!("{other:?}"),
@@ -199,26 +199,27 @@ mod tests {
 
     #[test]
     fn level_is_raised_after_a_day_of_full_support() {
-        let nodes = |b, up| vec![("a", serves(2, DAY)), ("b", serves(b, up))];
-        assert_eq!(decide(1, 2, nodes(2, DAY), DAY), Next::Rise(2));
+        let nodes = |b, up| vec![("a", support(2, DAY)), ("b", support(b, up))];
+        assert_eq!(decide(1, 2, nodes(2, DAY), DAY), Next::Raise(2));
         assert_eq!(decide(2, 2, nodes(1, DAY), DAY), Next::Newest);
-        assert!(waits(decide(1, 2, nodes(1, DAY), DAY)).starts_with("b must run release 0.2"));
-        assert!(waits(decide(1, 2, nodes(2, Duration::ZERO), DAY)).contains("hansard cluster upgrade"));
-        assert_eq!(decide(1, 2, nodes(2, Duration::ZERO), Duration::ZERO), Next::Rise(2), "an operator does not wait");
-        let silent = vec![("a", serves(2, DAY)), ("b", None)];
-        assert!(waits(decide(1, 2, silent, Duration::ZERO)).starts_with("b is unreachable"));
+        assert!(expect_wait(decide(1, 2, nodes(1, DAY), DAY)).starts_with("b must run release 0.2"));
+        assert!(expect_wait(decide(1, 2, nodes(2, Duration::ZERO), DAY)).contains("hansard cluster upgrade"));
+        assert_eq!(decide(1, 2, nodes(2, Duration::ZERO), Duration::ZERO), Next::Raise(2), "an operator does not wait");
+        let silent = vec![("a", support(2, DAY)), ("b", None)];
+        assert!(expect_wait(decide(1, 2, silent, Duration::ZERO)).starts_with("b is unreachable"));
     }
 
     #[test]
     fn the_reason_to_wait_does_not_depend_on_which_node_is_younger() {
-        let reason = |a, b| waits(decide(1, 2, vec![("a", serves(2, DAY / a)), ("b", serves(2, DAY / b))], DAY));
+        let reason =
+            |a, b| expect_wait(decide(1, 2, vec![("a", support(2, DAY / a)), ("b", support(2, DAY / b))], DAY));
         assert_eq!(reason(2, 3), reason(3, 2));
     }
 
     #[test]
     fn level_jumps_to_newest_that_all_nodes_support() {
-        let nodes = vec![("a", serves(5, DAY)), ("b", serves(4, DAY))];
-        assert_eq!(decide(2, 5, nodes, DAY), Next::Rise(4));
+        let nodes = vec![("a", support(5, DAY)), ("b", support(4, DAY))];
+        assert_eq!(decide(2, 5, nodes, DAY), Next::Raise(4));
     }
 
     #[test]

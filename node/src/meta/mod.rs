@@ -10,6 +10,6 @@ mod proposing;
 mod reading;
 pub(crate) mod time;
 
-pub(crate) use commands::{by_system, command, is_present, listed, other_name};
+pub(crate) use commands::{by_system, command, fallback_name, is_present, listed};
 pub(crate) use proposing::{propose, register, targets as leaders_of_meta};
-pub(crate) use reading::{is_alone, read};
+pub(crate) use reading::{is_isolated, read};

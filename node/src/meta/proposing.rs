@@ -9,21 +9,21 @@ use hansard_domain::{
 use hansard_proto::cluster::v1 as wire;
 use tokio::time::Instant;
 
-use super::{commands::other_name, levels::number};
+use super::{commands::fallback_name, levels::number};
 use crate::{error::MetaError, member::ClusterMember, raft::NodeInfo};
 
 /// How long a proposal keeps trying to find a leader.
-const PATIENCE: Duration = Duration::from_secs(8);
+const PROPOSE_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// The timeout for one attempt on one node.
-const ATTEMPT: Duration = Duration::from_secs(3);
+const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The delay between rounds of attempts.
-const PAUSE: Duration = Duration::from_millis(150);
+const RETRY_DELAY: Duration = Duration::from_millis(150);
 
 /// Proposes a command, with retries. The command must be idempotent.
 pub(crate) async fn propose(node: &ClusterMember, command: MetaCommand) -> Result<MetaOutcome, MetaError> {
-    let until = Instant::now() + PATIENCE;
+    let until = Instant::now() + PROPOSE_TIMEOUT;
     let mut why = "meta has no leader".to_owned();
     let mut hint = None;
     loop {
@@ -43,7 +43,7 @@ pub(crate) async fn propose(node: &ClusterMember, command: MetaCommand) -> Resul
         if Instant::now() > until {
             return Err(MetaError::Unknown(why));
         }
-        tokio::time::sleep(PAUSE).await;
+        tokio::time::sleep(RETRY_DELAY).await;
     }
 }
 
@@ -73,13 +73,13 @@ async fn propose_at(
     let newest_level = number(node.config.newest_level);
     let request = wire::ProposeMetaRequest { cluster: node.binding.to_wire(), command: command.encode(), newest_level };
     let mut client = node.peer_clients.client(&target.address).map_err(|error| error.to_string())?;
-    let answer = tokio::time::timeout(ATTEMPT, client.propose_meta(request)).await;
-    let answer = answer.map_err(|_| format!("request to {target} timed out"))?;
-    let answer = answer.map_err(|status| format!("{target}: {}", status.message()))?.into_inner();
-    if answer.outcome.is_empty() {
-        return Ok(Err((answer.leader != 0).then_some(answer.leader)));
+    let response = tokio::time::timeout(ATTEMPT_TIMEOUT, client.propose_meta(request)).await;
+    let response = response.map_err(|_| format!("request to {target} timed out"))?;
+    let response = response.map_err(|status| format!("{target}: {}", status.message()))?.into_inner();
+    if response.outcome.is_empty() {
+        return Ok(Err((response.leader != 0).then_some(response.leader)));
     }
-    MetaOutcome::decode(&answer.outcome).map(Ok).map_err(|error| error.to_string())
+    MetaOutcome::decode(&response.outcome).map(Ok).map_err(|error| error.to_string())
 }
 
 /// Registers this node in `meta` under its name. If the name is taken, appends part of the node's id, because a wiped
@@ -87,7 +87,7 @@ async fn propose_at(
 pub(crate) async fn register(node: &ClusterMember) -> Result<(), MetaError> {
     match propose(node, command(node, node.local.name.clone())).await? {
         MetaOutcome::Refused(Refusal::NodeNameTaken) => {
-            expect_done(propose(node, command(node, other_name(&node.local))).await?)
+            expect_done(propose(node, command(node, fallback_name(&node.local))).await?)
         }
         outcome => expect_done(outcome),
     }

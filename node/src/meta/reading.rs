@@ -4,12 +4,12 @@ use hansard_storage::{ShardRows, StoreError};
 
 use crate::{
     member::ClusterMember,
-    shard::{ReadError, Standing},
+    shard::{LeaseState, ReadError},
 };
 
 /// Whether this node's office is isolated from `meta` and its lease has not expired.
-pub(crate) fn is_alone(node: &ClusterMember) -> bool {
-    matches!(node.host.standing(), Some(Standing::Alone { .. }))
+pub(crate) fn is_isolated(node: &ClusterMember) -> bool {
+    matches!(node.host.lease_state(), Some(LeaseState::Isolated { .. }))
 }
 
 /// Reads the rows of `meta` with a quorum check or, while the office is isolated, from the possibly stale local state.
@@ -22,5 +22,5 @@ pub(crate) async fn read<T: Send + 'static>(
     read: impl FnOnce(&ShardRows) -> Result<T, StoreError> + Send + 'static,
 ) -> Result<T, ReadError> {
     let replica = node.host.meta().ok_or(ReadError::NotLeader { leader: None })?;
-    if is_alone(node) { replica.read_applied(read).await } else { replica.read(read).await }
+    if is_isolated(node) { replica.read_applied(read).await } else { replica.read(read).await }
 }

@@ -6,7 +6,7 @@ use std::{
 };
 
 use hansard_runtime::Metrics;
-use hansard_storage::{Durations, disk_bytes};
+use hansard_storage::{DurationHistogram, disk_bytes};
 use prometheus_client::{
     collector::Collector,
     encoding::{DescriptorEncoder, EncodeMetric, NoLabelSet},
@@ -25,14 +25,14 @@ pub(crate) use shards::bytes as shard_bytes;
 
 /// Registers the counters.
 pub(crate) fn register_counters(metrics: &Metrics) -> Counters {
-    let made = Counters::default();
+    let counters = Counters::default();
     metrics.register(|registry| {
-        registry.register("node_proposals", "User commands committed", made.proposals.clone());
-        registry.register("node_refusals", "Router requests refused, by reason", made.refusals.clone());
-        registry.register("node_calls", "Requests received from routers", made.calls.clone());
-        registry.register("node_terms", "Raft terms started, across all shards on this node", made.terms.clone());
+        registry.register("node_proposals", "User commands committed", counters.proposals.clone());
+        registry.register("node_refusals", "Router requests refused, by reason", counters.refusals.clone());
+        registry.register("node_calls", "Requests received from routers", counters.calls.clone());
+        registry.register("node_terms", "Raft terms started, across all shards on this node", counters.terms.clone());
     });
-    made
+    counters
 }
 
 /// Registers the values that are read at each scrape.
@@ -65,11 +65,11 @@ impl Collector for NodeState {
             ("node_state_written_bytes", "Bytes written to the state engine", store.state_bytes_written),
             ("node_state_flushes", "State engine flushes", store.flushes),
             ("node_snapshot_sent_bytes", "Snapshot bytes sent to other nodes", transfers.sent_bytes()),
-            ("node_snapshot_taken_bytes", "Snapshot bytes received from other nodes", transfers.taken_bytes()),
+            ("node_snapshot_taken_bytes", "Snapshot bytes received from other nodes", transfers.received_bytes()),
             (
                 "node_history_sent_bytes",
                 "Bytes of old log entries sent to nodes that are catching up",
-                transfers.history_bytes(),
+                transfers.catch_up_bytes(),
             ),
         ] {
             let counter = ConstCounter::new(value);
@@ -83,7 +83,7 @@ impl Collector for NodeState {
                 "Lagging room subscriptions served from storage",
                 fanout.lagging.load(Ordering::Relaxed),
             ),
-            ("node_leaders", "Shards that this node leads", shards::led(&node) as i64),
+            ("node_leaders", "Shards that this node leads", shards::led_count(&node) as i64),
             ("node_log_bytes", "Log size on disk in bytes, across all shards", store.log_bytes as i64),
             ("node_log_queue_depth", "Operations queued for the log writer", store.queue_depth as i64),
             ("node_disk_free_bytes", "Free disk space in bytes", store.free_bytes as i64),
@@ -104,14 +104,14 @@ impl Collector for NodeState {
             gauge.encode(encoder.encode_descriptor(name, help, None, gauge.metric_type())?)?;
         }
         let ahead_us = node.member.clocks.all(node.member.local.id).get(&node.member.local.id).copied();
-        let leapt_us = node.member.clocks.disbelieved().map_or(0, |found| found.said_us - found.believed_us);
+        let jump_us = node.member.clocks.untrusted_time().map_or(0, |found| found.reported_us - found.trusted_us);
         for (name, help, us) in [
             ("node_clock_seconds", "This node's wall clock, Unix time", Some(node.member.seams.clock.now_us())),
             ("node_clock_ahead_seconds", "Offset of this node's clock from the median of all nodes", ahead_us),
             (
                 "node_clocks_disbelieved_seconds",
                 "How far most clocks are ahead of the trusted cluster time",
-                Some(leapt_us),
+                Some(jump_us),
             ),
         ] {
             let Some(us) = us else { continue };
@@ -134,7 +134,12 @@ impl Collector for NodeState {
     }
 }
 
-fn durations(encoder: &mut DescriptorEncoder<'_>, name: &str, help: &str, took: &Durations) -> Result<(), fmt::Error> {
+fn durations(
+    encoder: &mut DescriptorEncoder<'_>,
+    name: &str,
+    help: &str,
+    took: &DurationHistogram,
+) -> Result<(), fmt::Error> {
     let (sum, steps) = took.view();
     let count = steps.iter().map(|(_, count)| count).sum();
     let mut samples = encoder.encode_descriptor(name, help, Some(&Unit::Seconds), MetricType::Histogram)?;

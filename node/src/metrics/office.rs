@@ -7,19 +7,19 @@ use prometheus_client::{
     metrics::{MetricType, gauge::ConstGauge},
 };
 
-use crate::{member::ClusterMember, shard::Standing};
+use crate::{member::ClusterMember, shard::LeaseState};
 
 pub(super) fn encode(node: &ClusterMember, encoder: &mut DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
-    let standing = node.host.standing();
+    let standing = node.host.lease_state();
     let left = match standing {
-        Some(Standing::Alone { left, .. }) => Some(left.as_secs_f64()),
-        Some(Standing::Over { .. }) => Some(0.0),
+        Some(LeaseState::Isolated { left, .. }) => Some(left.as_secs_f64()),
+        Some(LeaseState::Expired { .. }) => Some(0.0),
         _ => None,
     };
-    let alone = standing.map(|_| f64::from(u8::from(left.is_some())));
-    let lease = node.view().and_then(|view| view.offices.get(&node.local.site).map(|office| office.alone_s as f64));
+    let isolated = standing.map(|_| f64::from(u8::from(left.is_some())));
+    let lease = node.view().and_then(|view| view.offices.get(&node.local.site).map(|office| office.lease_s as f64));
     for (name, help, value) in [
-        ("node_office_alone", "Whether this node's office is isolated from meta", alone),
+        ("node_office_alone", "Whether this node's office is isolated from meta", isolated),
         ("node_office_lease_seconds", "How long this node's office may operate while isolated", lease),
         ("node_office_lease_left_seconds", "Lease time remaining while the office is isolated", left),
     ] {

@@ -19,11 +19,11 @@ pub(super) fn encode(node: &ClusterMember, encoder: &mut DescriptorEncoder<'_>) 
     let help = "Whether this node can reach the labelled node; always 1 for itself";
     let mut samples = encoder.encode_descriptor("node_hears", help, None, kind)?;
     for row in present() {
-        let heard = ConstGauge::new(i64::from(node.reachable(row.info.id)));
+        let reachable = ConstGauge::new(i64::from(node.reachable(row.info.id)));
         // Label by id too, because nodes that registered before names had to be unique may share a name.
         let id = row.info.id.to_string();
         let labels = [("node", row.info.name.as_str()), ("id", id.as_str()), ("site", row.info.site.as_str())];
-        heard.encode(samples.encode_family(&labels)?)?;
+        reachable.encode(samples.encode_family(&labels)?)?;
     }
 
     let help = "Shards in the cluster, including meta";
@@ -32,7 +32,7 @@ pub(super) fn encode(node: &ClusterMember, encoder: &mut DescriptorEncoder<'_>) 
 
     let help = "Accounts blocked by the spam throttle until an operator releases them";
     let now_us = node.seams.clock.now_us();
-    let stopped = ConstGauge::new(view.stopped.values().filter(|ends_us| now_us < **ends_us).count() as i64);
+    let stopped = ConstGauge::new(view.throttled.values().filter(|ends_us| now_us < **ends_us).count() as i64);
     stopped.encode(encoder.encode_descriptor("node_accounts_stopped", help, None, kind)?)?;
 
     let mut nearest: BTreeMap<&str, f64> = BTreeMap::new();

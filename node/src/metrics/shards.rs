@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// Returns the number of shards that this node leads.
-pub(super) fn led(node: &Node) -> usize {
+pub(super) fn led_count(node: &Node) -> usize {
     node.member
         .host
         .shards()
@@ -61,13 +61,13 @@ const READINGS: [(&str, &str, Reading); 10] = [
         "node_shard_alone",
         "Whether the shard's audit log marks its home office as isolated; reported by the leader",
         |node, replica| {
-            node.member.host.get(replica.id()).filter(|_| replica.is_leader())?.standing()?;
-            office::state(&replica.rows()).ok().map(|state| i64::from(state.is_alone()))
+            node.member.host.get(replica.id()).filter(|_| replica.is_leader())?.lease_state()?;
+            office::state(&replica.rows()).ok().map(|state| i64::from(state.is_isolated()))
         },
     ),
     ("node_shard_waiting_acks", "Acknowledgements waiting for an off-site replica", |node, replica| {
         let shard = node.member.host.get(replica.id())?;
-        shard.standing().map(|_| shard.waiting_answers() as i64)
+        shard.lease_state().map(|_| shard.pending_responses() as i64)
     }),
 ];
 
@@ -76,11 +76,16 @@ pub(super) fn encode(node: &Node, state_bytes: u64, encoder: &mut DescriptorEnco
         node.member.host.shards().into_iter().filter_map(|shard| node.member.host.replica(shard)).collect();
     hosted.sort_unstable_by_key(Replica::id);
     for (name, help, read) in READINGS {
-        one_each(encoder, name, help, hosted.iter().map(|replica| (replica.id(), read(node, replica))))?;
+        encode_per_shard(encoder, name, help, hosted.iter().map(|replica| (replica.id(), read(node, replica))))?;
     }
     let help = "Estimated size of the shard's state on disk in bytes";
     let bytes = shares(state_bytes, &hosted);
-    one_each(encoder, "node_shard_bytes", help, hosted.iter().map(Replica::id).zip(bytes.into_iter().map(Some)))?;
+    encode_per_shard(
+        encoder,
+        "node_shard_bytes",
+        help,
+        hosted.iter().map(Replica::id).zip(bytes.into_iter().map(Some)),
+    )?;
 
     let Some(view) = node.member.view() else { return Ok(()) };
     let kind = ConstGauge::new(0i64).metric_type();
@@ -100,17 +105,17 @@ pub(super) fn encode(node: &Node, state_bytes: u64, encoder: &mut DescriptorEnco
     Ok(())
 }
 
-fn one_each(
+fn encode_per_shard(
     encoder: &mut DescriptorEncoder<'_>,
     name: &str,
     help: &str,
-    figures: impl Iterator<Item = (ShardId, Option<i64>)>,
+    values: impl Iterator<Item = (ShardId, Option<i64>)>,
 ) -> Result<(), fmt::Error> {
     let kind = ConstGauge::new(0i64).metric_type();
     let mut samples = encoder.encode_descriptor(name, help, None, kind)?;
-    for (shard, figure) in figures {
-        let Some(figure) = figure else { continue };
-        ConstGauge::new(figure).encode(samples.encode_family(&[("shard", shard.to_string())])?)?;
+    for (shard, value) in values {
+        let Some(value) = value else { continue };
+        ConstGauge::new(value).encode(samples.encode_family(&[("shard", shard.to_string())])?)?;
     }
     Ok(())
 }
@@ -137,8 +142,8 @@ fn shares(state_bytes: u64, hosted: &[Replica]) -> Vec<i64> {
 /// have entries of the same size as the others.
 fn spread(bytes: u64, shards: &[(u64, Option<f64>)]) -> Vec<i64> {
     let known: Vec<f64> = shards.iter().filter_map(|(_, weight)| *weight).collect();
-    let middle = if known.is_empty() { 1.0 } else { known.iter().sum::<f64>() / known.len() as f64 };
-    let weights: Vec<f64> = shards.iter().map(|(size, weight)| *size as f64 * weight.unwrap_or(middle)).collect();
+    let mean = if known.is_empty() { 1.0 } else { known.iter().sum::<f64>() / known.len() as f64 };
+    let weights: Vec<f64> = shards.iter().map(|(size, weight)| *size as f64 * weight.unwrap_or(mean)).collect();
     let all: f64 = weights.iter().sum();
     weights.iter().map(|weight| if all > 0.0 { (bytes as f64 * weight / all) as i64 } else { 0 }).collect()
 }

@@ -19,8 +19,8 @@ pub(super) fn encode(node: &Node, encoder: &mut DescriptorEncoder<'_>) -> Result
     let replicas = node.member.host.shards().into_iter().filter_map(|shard| node.member.host.replica(shard));
     for replica in replicas.filter(|replica| replica.id() != ShardId::META && replica.is_leader()) {
         // Blocking is acceptable, because there are only a few cursor rows.
-        for (still_us, cursor) in blocking(|| standing(node, &replica)) {
-            let gauge = ConstGauge::new(still_us / 1_000_000);
+        for (stalled_us, cursor) in blocking(|| stalled_cursors(node, &replica)) {
+            let gauge = ConstGauge::new(stalled_us / 1_000_000);
             gauge.encode(descriptor.encode_family(&[("worker", cursor.name), ("shard", cursor.of.to_string())])?)?;
         }
     }
@@ -29,7 +29,7 @@ pub(super) fn encode(node: &Node, encoder: &mut DescriptorEncoder<'_>) -> Result
 
 /// Returns the cursors that a replica stores, each with how long its worker has been stalled with work pending. Read
 /// errors are ignored because they stop the process anyway.
-pub(crate) fn standing(node: &Node, keeper: &Replica) -> Vec<(i64, Cursor)> {
+pub(crate) fn stalled_cursors(node: &Node, keeper: &Replica) -> Vec<(i64, Cursor)> {
     let now_us = node.member.seams.clock.now_us();
     let next_us = |cursor: &Cursor| {
         let followed = node.member.host.replica(cursor.of)?;
@@ -37,11 +37,11 @@ pub(crate) fn standing(node: &Node, keeper: &Replica) -> Vec<(i64, Cursor)> {
         Some(next.header.time_us)
     };
     let cursors = read::cursors(&keeper.rows()).unwrap_or_default().into_iter();
-    cursors.map(|cursor| (still_us(now_us, cursor.moved_us, next_us(&cursor)), cursor)).collect()
+    cursors.map(|cursor| (stalled_us(now_us, cursor.moved_us, next_us(&cursor)), cursor)).collect()
 }
 
 /// A stall counts only from the arrival of the next entry, since there was no work before it.
-fn still_us(now_us: i64, moved_us: i64, next_us: Option<i64>) -> i64 {
+fn stalled_us(now_us: i64, moved_us: i64, next_us: Option<i64>) -> i64 {
     next_us.map_or(0, |next_us| now_us.saturating_sub(next_us.max(moved_us)).max(0))
 }
 
@@ -65,10 +65,10 @@ mod tests {
     #[test]
     fn worker_stall_is_measured_from_first_pending_entry() {
         let (evening, night, morning) = (100, 200, 900);
-        assert_eq!(still_us(morning, evening, None), 0, "the worker has caught up");
-        assert_eq!(still_us(morning, evening, Some(morning - 1)), 1, "the first message after a quiet night");
-        assert_eq!(still_us(morning, evening, Some(night)), morning - night);
-        assert_eq!(still_us(morning, night, Some(evening)), morning - night, "the worker is processing a backlog");
-        assert_eq!(still_us(morning, evening, Some(morning + 1)), 0, "the previous leader's clock was ahead");
+        assert_eq!(stalled_us(morning, evening, None), 0, "the worker has caught up");
+        assert_eq!(stalled_us(morning, evening, Some(morning - 1)), 1, "the first message after a quiet night");
+        assert_eq!(stalled_us(morning, evening, Some(night)), morning - night);
+        assert_eq!(stalled_us(morning, night, Some(evening)), morning - night, "the worker is processing a backlog");
+        assert_eq!(stalled_us(morning, evening, Some(morning + 1)), 0, "the previous leader's clock was ahead");
     }
 }

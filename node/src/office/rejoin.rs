@@ -18,7 +18,7 @@ use super::Deferrals;
 use crate::{
     member::ClusterMember,
     meta,
-    shard::{ShardHandle, Standing},
+    shard::{LeaseState, ShardHandle},
 };
 
 /// The interval between checks of the shards that this node leads.
@@ -26,15 +26,15 @@ pub(crate) const PERIOD: Duration = Duration::from_millis(500);
 
 /// The maximum number of users whose commands are forwarded concurrently. Each command takes two trips to another
 /// office.
-const AT_ONCE: usize = 64;
+const CONCURRENCY: usize = 64;
 
 /// How long to wait for this node's replica to apply a command that `meta` has committed.
-const CATCHING_UP: Duration = Duration::from_secs(5);
+const APPLY_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// For how long after a partition a revocation still counts as made during the partition, in seconds. `meta` keeps only
 /// a user's latest revocation, so a revocation that this office forwards afterwards would hide an earlier one from
 /// another office.
-const PASSING_ON_S: i64 = 60;
+const FORWARDING_WINDOW_S: i64 = 60;
 
 /// Catches up periodically while `meta` is reachable. Runs until the task is aborted.
 pub(crate) async fn run(node: &ClusterMember, deferrals: &Deferrals) {
@@ -42,13 +42,14 @@ pub(crate) async fn run(node: &ClusterMember, deferrals: &Deferrals) {
     let mut checked: BTreeMap<ShardId, u64> = BTreeMap::new();
     loop {
         node.host.tick(PERIOD).await;
-        if node.view().is_none_or(|view| view.offices.is_empty()) || !node.host.lease().hears_meta() {
+        if node.view().is_none_or(|view| view.offices.is_empty()) || !node.host.lease().can_reach_meta() {
             continue;
         }
         for shard in node.host.shards().into_iter().filter_map(|shard| node.host.get(shard)) {
-            if shard.leadership().borrow().serving && matches!(shard.standing(), None | Some(Standing::Connected)) {
-                pass_on_all(node, deferrals, &shard).await;
-                note_who_spoke(node, &shard, &mut checked).await;
+            if shard.leadership().borrow().serving && matches!(shard.lease_state(), None | Some(LeaseState::Connected))
+            {
+                forward_all(node, deferrals, &shard).await;
+                record_revoked_senders(node, &shard, &mut checked).await;
             }
         }
     }
@@ -56,7 +57,7 @@ pub(crate) async fn run(node: &ClusterMember, deferrals: &Deferrals) {
 
 /// Forwards each user's deferred commands in order. Users whose commands only start sessions go last, so that
 /// revocations take effect first.
-async fn pass_on_all(node: &ClusterMember, deferrals: &Deferrals, shard: &ShardHandle) -> Option<()> {
+async fn forward_all(node: &ClusterMember, deferrals: &Deferrals, shard: &ShardHandle) -> Option<()> {
     if deferred::head(&shard.rows()).ok()?.count == 0 {
         return None;
     }
@@ -66,24 +67,24 @@ async fn pass_on_all(node: &ClusterMember, deferrals: &Deferrals, shard: &ShardH
     }
     let mut queues: Vec<_> = by_holder.into_values().collect();
     queues.sort_by_cached_key(|queue| queue.iter().all(|one| one.session().is_some()));
-    let pass_on_queue = |queue: Vec<Deferred>| async move {
+    let forward_queue = |queue: Vec<Deferred>| async move {
         for waiting in queue {
-            if !node.host.lease().hears_meta() || pass_on(node, shard, waiting).await.is_none() {
+            if !node.host.lease().can_reach_meta() || forward(node, shard, waiting).await.is_none() {
                 return;
             }
             deferrals.changed.notify_one();
         }
     };
-    stream::iter(queues).for_each_concurrent(AT_ONCE, pass_on_queue).await;
+    stream::iter(queues).for_each_concurrent(CONCURRENCY, forward_queue).await;
     Some(())
 }
 
 /// Forwards one deferred command. Returns `None` if the command stays deferred.
-async fn pass_on(node: &ClusterMember, shard: &ShardHandle, waiting: Deferred) -> Option<()> {
+async fn forward(node: &ClusterMember, shard: &ShardHandle, waiting: Deferred) -> Option<()> {
     let session = waiting.session();
-    let stands = session.is_none() || waiting.still_stands(&node.host.meta()?.rows()).ok()?;
+    let is_valid = session.is_none() || waiting.is_sign_in_valid(&node.host.meta()?.rows()).ok()?;
     let Deferred { index, actor, request, rule, action, .. } = waiting;
-    let done = stands && commit(node, MetaCommand { rule, ..meta::command(node, actor, request, action) }).await?;
+    let done = is_valid && commit(node, MetaCommand { rule, ..meta::command(node, actor, request, action) }).await?;
     if !done && let Some((id, session)) = session {
         // The office's routers already know the session, so revoke its token to notify them in the usual way.
         let end = MetaAction::RevokeToken { token: id.to_string(), expires_s: session.expires_s() };
@@ -100,7 +101,7 @@ async fn commit(node: &ClusterMember, command: MetaCommand) -> Option<bool> {
     match meta::propose(node, command).await.ok()? {
         MetaOutcome::Committed { revision, .. } => {
             let mut view = node.host.meta()?.view();
-            let applied = tokio::time::timeout(CATCHING_UP, view.wait_for(|view| view.revision >= revision)).await;
+            let applied = tokio::time::timeout(APPLY_TIMEOUT, view.wait_for(|view| view.revision >= revision)).await;
             applied.ok()?.ok().map(|_| true)
         }
         outcome => {
@@ -111,18 +112,26 @@ async fn commit(node: &ClusterMember, command: MetaCommand) -> Option<bool> {
 }
 
 /// Records each user who was revoked during the shard's last partition and posted in the shard during that partition.
-async fn note_who_spoke(node: &ClusterMember, shard: &ShardHandle, checked: &mut BTreeMap<ShardId, u64>) -> Option<()> {
-    let cut = office::state(&shard.rows()).ok()?.cut.filter(|cut| checked.get(&shard.id()) != Some(&cut.index))?;
-    let (from_us, until_us) = (cut.since_us, cut.back?.time_us);
-    let during = from_us.div_euclid(1_000_000)..=until_us.div_euclid(1_000_000) + PASSING_ON_S;
+async fn record_revoked_senders(
+    node: &ClusterMember,
+    shard: &ShardHandle,
+    checked: &mut BTreeMap<ShardId, u64>,
+) -> Option<()> {
+    let partition = office::state(&shard.rows())
+        .ok()?
+        .partition
+        .filter(|partition| checked.get(&shard.id()) != Some(&partition.index))?;
+    let (from_us, until_us) = (partition.since_us, partition.end?.time_us);
+    let during = from_us.div_euclid(1_000_000)..=until_us.div_euclid(1_000_000) + FORWARDING_WINDOW_S;
     let view = node.view()?;
     for (&person, _) in view.people.iter().filter(|(_, revoked)| during.contains(&revoked.not_before_s)) {
-        let spoke = shard.read_applied(move |rows| read::sent::spoke_between(rows, person, from_us, until_us));
-        if spoke.await.ok()? {
-            let (request, note) = (deferred::spoke_request(from_us, person), Action::NoteRevokedSpoke { person });
+        let has_posted = shard.read_applied(move |rows| read::sent::has_sent_between(rows, person, from_us, until_us));
+        if has_posted.await.ok()? {
+            let (request, note) =
+                (deferred::revoked_activity_request(from_us, person), Action::NoteRevokedSpoke { person });
             shard.record_for_meta(PersonId::SYSTEM, request, note, &Content::default()).await.ok()?;
         }
     }
-    checked.insert(shard.id(), cut.index);
+    checked.insert(shard.id(), partition.index);
     Some(())
 }

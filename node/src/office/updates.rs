@@ -8,7 +8,7 @@ use hansard_proto::{
     convert::bytes,
 };
 
-use super::{Deferrals, Waiting, first_shard, standing_in};
+use super::{Deferrals, DeferredCommands, acting_for_meta, first_shard};
 use crate::{
     links::{DirectoryHub, directory::HEARTBEAT},
     member::ClusterMember,
@@ -16,18 +16,18 @@ use crate::{
 };
 
 /// The timeout for the quorum, which is inside the office, to confirm its leader.
-const CONFIRM: Duration = Duration::from_secs(1);
+const CONFIRM_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Keeps `deferrals` up to date, and notifies the routers while this node leads the first shard. Runs until the task is
 /// aborted.
 pub(crate) async fn run(node: &ClusterMember, deferrals: &Deferrals, directory: &DirectoryHub) {
     loop {
         let _ = tokio::time::timeout_at(node.host.tick(HEARTBEAT).deadline(), deferrals.changed.notified()).await;
-        tell(node, deferrals, directory).await;
+        notify_routers(node, deferrals, directory).await;
     }
 }
 
-async fn tell(node: &ClusterMember, deferrals: &Deferrals, directory: &DirectoryHub) -> Option<()> {
+async fn notify_routers(node: &ClusterMember, deferrals: &Deferrals, directory: &DirectoryHub) -> Option<()> {
     let Some(first) = first_shard(node).and_then(|shard| node.host.get(shard)) else {
         deferrals.clear();
         return None;
@@ -36,13 +36,13 @@ async fn tell(node: &ClusterMember, deferrals: &Deferrals, directory: &Directory
     if !first.leadership().borrow().serving {
         return None;
     }
-    let mut news = None;
-    if standing_in(node).is_some() || !waiting.commands.is_empty() {
+    let mut update = None;
+    if acting_for_meta(node).is_some() || !waiting.commands.is_empty() {
         // Confirm leadership first, because a deposed leader could send a list that lacks the newest revocations.
-        tokio::time::timeout(CONFIRM, first.read_index()).await.ok()?.ok()?;
+        tokio::time::timeout(CONFIRM_TIMEOUT, first.read_index()).await.ok()?.ok()?;
         waiting = deferrals.refresh(&first).ok()?;
         let shard = bytes(first.id());
-        news = Some(match standing_in(node) {
+        update = Some(match acting_for_meta(node) {
             Some((_, lease)) => OfficeNews {
                 shard,
                 since_us: lease.since_us,
@@ -52,11 +52,11 @@ async fn tell(node: &ClusterMember, deferrals: &Deferrals, directory: &Directory
             None => OfficeNews { shard, ..OfficeNews::default() },
         });
     }
-    directory.tell_office(node, news, waiting.changed_us, || revocations(first.id(), &waiting));
+    directory.send_office_status(node, update, waiting.changed_us, || revocations(first.id(), &waiting));
     Some(())
 }
 
-fn revocations(shard: ShardId, waiting: &Waiting) -> OfficeRevocations {
+fn revocations(shard: ShardId, waiting: &DeferredCommands) -> OfficeRevocations {
     let tokens = waiting.revoked.tokens.iter().map(|token| revoked_token(token, 0));
     let people = waiting.revoked.people.iter().map(|(person, epoch)| revoked_person(*person, *epoch));
     OfficeRevocations { shard: bytes(shard), changed_us: waiting.changed_us, revoked: tokens.chain(people).collect() }

@@ -59,11 +59,11 @@ fn placement(view: &MetaView) -> Placement {
         voters: place.voters.clone(),
         home: place.home.as_ref().map(|home| home.site.clone()).unwrap_or_default(),
         observers: place.observers.clone(),
-        rescues: view.rescue_counts.get(&place.shard).map_or(0, |count| count.rescues),
+        rescues: view.failover_counts.get(&place.shard).map_or(0, |count| count.failovers),
     };
     let moved =
         view.moved.iter().map(|(room, to)| Moved { room: bytes(*room), shard: to.shard.into(), epoch: to.epoch });
-    let present = view.living().filter(|row| !view.is_fenced(row.info.id));
+    let present = view.live_nodes().filter(|row| !view.is_fenced(row.info.id));
     Placement {
         nodes: present.map(node).collect(),
         shards: view.shards.iter().map(shard).collect(),
@@ -110,9 +110,9 @@ mod tests {
         now.tokens.insert("new".into(), 9);
         now.people.insert(PersonId::from_bytes([5; 16]), PersonEpoch { epoch: 1, not_before_s: 7 });
         assert_eq!(since(Some(&before), &before), None);
-        let news = since(Some(&before), &now).unwrap();
-        assert_eq!((news.revision, news.placement.is_none(), news.revoked.len()), (4, true, 2));
-        assert_eq!(news.revoked[0].token_id, "new");
+        let update = since(Some(&before), &now).unwrap();
+        assert_eq!((update.revision, update.placement.is_none(), update.revoked.len()), (4, true, 2));
+        assert_eq!(update.revoked[0].token_id, "new");
         assert_eq!(since(None, &now).unwrap().revoked.len(), 3);
     }
 }

@@ -30,18 +30,18 @@ use crate::{
 /// a link.
 pub(crate) const MAX_SUBSCRIPTIONS: usize = 262_144;
 /// The maximum bytes of entries queued for one link. Above this, the link's subscriptions lag and are fed from storage.
-const FEED_BYTES: usize = 2 << 20;
+const MAX_FEED_BYTES: usize = 2 << 20;
 
 /// The pump resumes when fewer bytes of entries than this are queued. At half the limit, it works in a few large steps.
-const PUMP_BYTES: usize = FEED_BYTES / 2;
+const PUMP_RESUME_BYTES: usize = MAX_FEED_BYTES / 2;
 
 /// The maximum number of feed items queued for a link before new subscriptions wait. It equals the subscription limit
 /// because each subscription starts with one item.
-const FEEDS: usize = MAX_SUBSCRIPTIONS;
+const MAX_FEED_ITEMS: usize = MAX_SUBSCRIPTIONS;
 
 /// The maximum number of typing and presence signals queued for one link. Further signals are dropped, since late
 /// signals are useless.
-const SIGNALS: usize = 4_096;
+const MAX_SIGNALS: usize = 4_096;
 
 /// The maximum bytes of signals in one response, not counting the signal that crosses the limit. A presence signal may
 /// list many rooms.
@@ -52,7 +52,7 @@ const SIGNAL_BYTES: usize = 64 << 10;
 const RESPONSE_BYTES: usize = 256 << 10;
 
 /// The first version of the link protocol that sends commit acks as compact lists.
-const LISTS: u32 = 2;
+const COMMIT_LISTS_VERSION: u32 = 2;
 
 /// The estimated size of a commit ack in a list, in bytes: an id, a seq and a time.
 const COMMIT_BYTES: usize = 20;
@@ -112,7 +112,7 @@ impl Outbox {
     pub(crate) fn welcome(&self, welcome: LinkWelcome, protocol: u32) {
         self.change(|state| {
             state.welcome = Some(welcome);
-            state.lists = protocol >= LISTS;
+            state.lists = protocol >= COMMIT_LISTS_VERSION;
         });
     }
 
@@ -144,7 +144,7 @@ impl Outbox {
         entries.iter_mut().for_each(|entry| entry.content = Bytes::copy_from_slice(&entry.content));
         let bytes = weight(&entries);
         let mut state = self.state.lock();
-        if state.feed_bytes >= FEED_BYTES {
+        if state.feed_bytes >= MAX_FEED_BYTES {
             return Err(Full);
         }
         state.feed_bytes += bytes;
@@ -155,7 +155,7 @@ impl Outbox {
     }
 
     /// Queues the confirmation of a subscription. These are bounded because each subscription first waits for
-    /// [`Outbox::listens`].
+    /// [`Outbox::wait_for_capacity`].
     pub(crate) fn subscribed(&self, room: RoomId, after_seq: u64) {
         self.change(|state| state.feeds.push_back((room, Item::Subscribed(after_seq))));
     }
@@ -166,22 +166,22 @@ impl Outbox {
     }
 
     /// Queues the router's first directory update, with all earlier revocations.
-    pub(crate) fn begin_directory(&self, view: Arc<MetaView>, news: Directory) {
+    pub(crate) fn begin_directory(&self, view: Arc<MetaView>, update: Directory) {
         self.change(|state| {
             state.directory.begin(view);
-            state.directory.add(news);
+            state.directory.add(update);
         });
     }
 
     /// Queues a directory update, merging it with any pending update.
-    pub(crate) fn directory(&self, news: Directory) {
-        self.change(|state| state.directory.add(news));
+    pub(crate) fn directory(&self, update: Directory) {
+        self.change(|state| state.directory.add(update));
     }
 
     /// Queues a typing indicator, presence or read mark. Drops the signal if the queue is full.
     pub(crate) fn signal(&self, signal: Signal) {
         self.change(|state| {
-            if state.signals.len() < SIGNALS {
+            if state.signals.len() < MAX_SIGNALS {
                 state.signals.push_back(signal);
             }
         });
@@ -222,12 +222,12 @@ impl Outbox {
     }
 
     /// Applies backpressure: waits until the router has read enough to add more subscriptions, or the link is closed.
-    pub(crate) async fn listens(&self) {
+    pub(crate) async fn wait_for_capacity(&self) {
         loop {
             let taken = self.taken.notified();
             {
                 let state = self.state.lock();
-                if state.closed || state.feeds.len() < FEEDS {
+                if state.closed || state.feeds.len() < MAX_FEED_ITEMS {
                     return;
                 }
             }
@@ -244,7 +244,7 @@ impl Outbox {
                 if state.closed {
                     return false;
                 }
-                if state.feed_bytes < PUMP_BYTES {
+                if state.feed_bytes < PUMP_RESUME_BYTES {
                     return true;
                 }
             }
@@ -404,7 +404,7 @@ mod tests {
         while outbox.entries(room(1), vec![entry(taken + 1, 16 << 10)]).is_ok() {
             taken += 1;
         }
-        assert!(taken as usize * (16 << 10) <= FEED_BYTES + (16 << 10));
+        assert!(taken as usize * (16 << 10) <= MAX_FEED_BYTES + (16 << 10));
         let mut sent = 0;
         while sent < taken {
             let response = outbox.next().await.unwrap();
@@ -429,9 +429,9 @@ mod tests {
     async fn large_signals_are_split_across_responses() {
         let outbox = Outbox::default();
         let rooms = vec![Bytes::copy_from_slice(&[7; 16]); 64];
-        (0..SIGNALS).for_each(|_| outbox.signal(Signal { rooms: rooms.clone(), ..Signal::default() }));
+        (0..MAX_SIGNALS).for_each(|_| outbox.signal(Signal { rooms: rooms.clone(), ..Signal::default() }));
         let mut sent = 0;
-        while sent < SIGNALS {
+        while sent < MAX_SIGNALS {
             let response = outbox.next().await.unwrap();
             assert!(response.encoded_len() < SIGNAL_BYTES * 2);
             sent += response.signals.len();
@@ -441,21 +441,21 @@ mod tests {
     #[tokio::test]
     async fn router_that_subscribes_without_reading_gets_backpressure() {
         let outbox = Outbox::default();
-        for _ in 0..FEEDS {
-            outbox.listens().now_or_never().expect("the queue has capacity");
+        for _ in 0..MAX_FEED_ITEMS {
+            outbox.wait_for_capacity().now_or_never().expect("the queue has capacity");
             outbox.subscribed(room(1), 0);
         }
-        let mut listens = Box::pin(outbox.listens());
-        assert!(futures_util::poll!(&mut listens).is_pending());
+        let mut capacity = Box::pin(outbox.wait_for_capacity());
+        assert!(futures_util::poll!(&mut capacity).is_pending());
         assert!(outbox.next().await.unwrap().encoded_len() < RESPONSE_BYTES + ENTRY_OVERHEAD);
-        listens.await;
+        capacity.await;
     }
 
     #[tokio::test]
     async fn commit_acks_use_lists_if_router_supports_them() {
         let proposed = |repeated| Proposed { seq: 3, time_us: 4, repeated, provisional: false };
         let link = std::sync::Arc::new(tokio::sync::Semaphore::new(3));
-        for (protocol, in_lists) in [(LISTS, 2), (LISTS - 1, 0)] {
+        for (protocol, in_lists) in [(COMMIT_LISTS_VERSION, 2), (COMMIT_LISTS_VERSION - 1, 0)] {
             let outbox = Outbox::default();
             outbox.welcome(LinkWelcome::default(), protocol);
             for (id, repeated) in [(7, false), (8, true), (9, false)] {

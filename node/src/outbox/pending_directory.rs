@@ -24,78 +24,79 @@ const FIELD_BYTES: usize = 3;
 #[derive(Default)]
 pub(super) struct PendingDirectory {
     /// Revocations from before the link opened that have not been sent yet.
-    before: Option<Before>,
+    backlog: Option<RevocationCursor>,
     /// Revocations made since the link opened.
     revoked: VecDeque<Revocation>,
     /// All other changes, merged into one update.
-    news: Option<Directory>,
+    update: Option<Directory>,
 }
 
 impl PendingDirectory {
     /// Queues all existing revocations for a new link.
     pub(super) fn begin(&mut self, view: Arc<MetaView>) {
-        self.before = Some(Before { view, token: None, person: None });
+        self.backlog = Some(RevocationCursor { view, token: None, person: None });
     }
 
     /// Merges an update into the pending updates.
-    pub(super) fn add(&mut self, mut news: Directory) {
-        self.revoked.extend(std::mem::take(&mut news.revoked));
-        let Some(waiting) = &mut self.news else {
-            self.news = Some(news);
+    pub(super) fn add(&mut self, mut update: Directory) {
+        self.revoked.extend(std::mem::take(&mut update.revoked));
+        let Some(waiting) = &mut self.update else {
+            self.update = Some(update);
             return;
         };
-        waiting.revision = waiting.revision.max(news.revision);
-        waiting.fresh |= news.fresh;
-        waiting.for_load_tests |= news.for_load_tests;
-        waiting.feature_level = waiting.feature_level.max(news.feature_level);
-        if news.placement.is_some() {
-            waiting.placement = news.placement;
+        waiting.revision = waiting.revision.max(update.revision);
+        waiting.fresh |= update.fresh;
+        waiting.for_load_tests |= update.for_load_tests;
+        waiting.feature_level = waiting.feature_level.max(update.feature_level);
+        if update.placement.is_some() {
+            waiting.placement = update.placement;
         }
-        if !news.leaders.is_empty() {
-            waiting.leaders = news.leaders;
+        if !update.leaders.is_empty() {
+            waiting.leaders = update.leaders;
         }
-        if news.notice.is_some() {
-            waiting.notice = news.notice;
+        if update.notice.is_some() {
+            waiting.notice = update.notice;
         }
-        waiting.office = news.office.or(waiting.office.take());
-        waiting.office_revoked = news.office_revoked.or(waiting.office_revoked.take());
-        if !news.routers.is_empty() {
-            waiting.routers = news.routers;
-            waiting.ws_routers = news.ws_routers;
-            waiting.linked_routers = news.linked_routers;
+        waiting.office = update.office.or(waiting.office.take());
+        waiting.office_revoked = update.office_revoked.or(waiting.office_revoked.take());
+        if !update.routers.is_empty() {
+            waiting.routers = update.routers;
+            waiting.ws_routers = update.ws_routers;
+            waiting.linked_routers = update.linked_routers;
         }
     }
 
     /// Returns the next message, or `None` if no update is pending.
     pub(super) fn take(&mut self) -> Option<Directory> {
-        let news = self.news.as_mut()?;
+        let update = self.update.as_mut()?;
         let (mut revoked, mut bytes) = (Vec::new(), 0);
         while bytes < PART_BYTES
-            && let Some(next) = self.before.as_mut().and_then(Before::next).or_else(|| self.revoked.pop_front())
+            && let Some(next) =
+                self.backlog.as_mut().and_then(RevocationCursor::next).or_else(|| self.revoked.pop_front())
         {
             bytes += next.encoded_len() + FIELD_BYTES;
             revoked.push(next);
         }
         if bytes < PART_BYTES {
-            self.before = None;
-            return self.news.take().map(|news| Directory { revoked, ..news });
+            self.backlog = None;
+            return self.update.take().map(|update| Directory { revoked, ..update });
         }
         // Leader changes are sent with the first part, because calls are waiting for them.
-        Some(Directory { revoked, leaders: std::mem::take(&mut news.leaders), ..Directory::default() })
+        Some(Directory { revoked, leaders: std::mem::take(&mut update.leaders), ..Directory::default() })
     }
 }
 
 /// A cursor over a view's revocations, which yields the tokens first and then the users.
-struct Before {
+struct RevocationCursor {
     view: Arc<MetaView>,
     token: Option<String>,
     person: Option<PersonId>,
 }
 
-impl Before {
+impl RevocationCursor {
     fn next(&mut self) -> Option<Revocation> {
         let tokens = match &self.token {
-            Some(told) => self.view.tokens.range::<String, _>((Excluded(told), Unbounded)).next(),
+            Some(last_sent) => self.view.tokens.range::<String, _>((Excluded(last_sent), Unbounded)).next(),
             None => self.view.tokens.first_key_value(),
         };
         if let Some((token, expires_s)) = tokens {
@@ -103,7 +104,7 @@ impl Before {
             return Some(directory_updates::revoked_token(token, *expires_s));
         }
         let (person, epoch) = match &self.person {
-            Some(told) => self.view.people.range((Excluded(told), Unbounded)).next()?,
+            Some(last_sent) => self.view.people.range((Excluded(last_sent), Unbounded)).next()?,
             None => self.view.people.first_key_value()?,
         };
         self.person = Some(*person);
@@ -125,17 +126,17 @@ mod tests {
     };
 
     use super::*;
-    use crate::rpc::server::LINK_MESSAGE;
+    use crate::rpc::server::MAX_LINK_MESSAGE_BYTES;
 
     #[test]
     fn pending_updates_are_merged() {
-        let mut untold = PendingDirectory::default();
+        let mut pending = PendingDirectory::default();
         let revoked = |token: &str| vec![directory_updates::revoked_token(token, 9)];
-        untold.add(Directory { revision: 3, revoked: revoked("a"), ..Directory::default() });
-        untold.add(Directory { revision: 2, fresh: true, revoked: revoked("b"), ..Directory::default() });
-        let news = untold.take().unwrap();
-        assert_eq!((news.revision, news.fresh, news.revoked.len()), (3, true, 2));
-        assert_eq!(untold.take(), None);
+        pending.add(Directory { revision: 3, revoked: revoked("a"), ..Directory::default() });
+        pending.add(Directory { revision: 2, fresh: true, revoked: revoked("b"), ..Directory::default() });
+        let update = pending.take().unwrap();
+        assert_eq!((update.revision, update.fresh, update.revoked.len()), (3, true, 2));
+        assert_eq!(pending.take(), None);
     }
 
     // Promise revoked-within-a-second: A restarted router receives all revocations, however many there are, before it
@@ -152,17 +153,17 @@ mod tests {
                 .collect(),
             ..MetaView::default()
         };
-        let mut untold = PendingDirectory::default();
-        untold.begin(Arc::new(view));
-        untold.add(Directory { revision: 7, ..Directory::default() });
-        untold.add(Directory {
+        let mut pending = PendingDirectory::default();
+        pending.begin(Arc::new(view));
+        pending.add(Directory { revision: 7, ..Directory::default() });
+        pending.add(Directory {
             revision: 8,
             fresh: true,
             revoked: vec![directory_updates::revoked_token("now", 9)],
             ..Directory::default()
         });
         let (mut tokens, mut people, mut last) = (BTreeSet::new(), BTreeSet::new(), Directory::default());
-        while let Some(part) = untold.take() {
+        while let Some(part) = pending.take() {
             assert!(last.revision == 0 && !last.fresh, "a partial update has no revision and is not fresh");
             assert!(part.encoded_len() < PART_BYTES + 1_024);
             for revoked in &part.revoked {
@@ -200,6 +201,6 @@ mod tests {
             moved: (0..MAX_MOVED_ROOMS).map(moved).collect(),
             ..MetaView::default()
         };
-        assert!(directory_updates::all(&view).encoded_len() < LINK_MESSAGE);
+        assert!(directory_updates::all(&view).encoded_len() < MAX_LINK_MESSAGE_BYTES);
     }
 }

@@ -17,14 +17,14 @@ use crate::{links::DirectoryHub, member::ClusterMember};
 pub(crate) const PERIOD: Duration = Duration::from_millis(1_000);
 
 /// The number of rounds without a leader change after which the cluster counts as stable.
-const STABLE: u32 = 5;
+const STABLE_ROUNDS: u32 = 5;
 
 /// The pause between two leadership transfers on a node that must not lead.
-const BREATH: Duration = Duration::from_millis(20);
+const EVACUATION_PAUSE: Duration = Duration::from_millis(20);
 
 /// The number of rounds for which the clock must be wrong before the node gives up leadership. When all clocks are set
 /// at once, each node sees the others change at a different moment.
-const CERTAIN: u32 = 2;
+const WRONG_CLOCK_ROUNDS: u32 = 2;
 
 /// Balances leadership periodically, until the task is aborted.
 pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub) {
@@ -35,28 +35,30 @@ pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub) {
         if pause == PERIOD { node.host.tick(PERIOD) } else { tokio::time::sleep(pause) }.await;
         pause = PERIOD;
         wrong = if node.clocks.wrong().is_some() { wrong + 1 } else { 0 };
-        let leaves = node.is_full() || wrong >= CERTAIN;
+        let must_evacuate = node.is_full() || wrong >= WRONG_CLOCK_ROUNDS;
         let Some(view) = node.view().filter(|view| view.cluster.is_some()) else { continue };
         let now: BTreeMap<ShardId, NodeId> =
             leaders(node, directory).into_iter().map(|(shard, (_, leader))| (shard, leader)).collect();
         stable = if now == before { stable + 1 } else { 0 };
         before = now;
-        if node.is_draining() || !(leaves || stable >= STABLE) {
+        if node.is_draining() || !(must_evacuate || stable >= STABLE_ROUNDS) {
             continue;
         }
         let may_lead = |id| node.reachable(id) && node.may_lead(id);
-        let next = match leaves {
+        let next = match must_evacuate {
             true => next_evacuation(&with_meta_voters(node, &view), &before, me, tries, may_lead),
             // Every node computes the same transfer, and only the shard's current leader performs it.
             false => next_handover(&view, &before, may_lead).filter(|(shard, _)| before.get(shard) == Some(&me)),
         };
-        let Some((shard, heir)) = next else { continue };
-        match node.host.transfer_leader(shard, heir).await {
+        let Some((shard, successor)) = next else { continue };
+        match node.host.transfer_leader(shard, successor).await {
             Ok(()) => {
-                tracing::info!(%shard, heir, leaves, "transferred leadership");
-                pause = if leaves { BREATH } else { PERIOD };
+                tracing::info!(%shard, heir = successor, leaves = must_evacuate, "transferred leadership");
+                pause = if must_evacuate { EVACUATION_PAUSE } else { PERIOD };
             }
-            Err(error) => tracing::debug!(%shard, heir, leaves, %error, "leadership transfer failed"),
+            Err(error) => {
+                tracing::debug!(%shard, heir = successor, leaves = must_evacuate, %error, "leadership transfer failed")
+            }
         }
         (stable, tries) = (0, tries + 1);
     }
@@ -81,13 +83,13 @@ fn next_evacuation(
     tries: usize,
     may_lead: impl Fn(NodeId) -> bool,
 ) -> Option<(ShardId, NodeId)> {
-    let is_heir = |id: NodeId| {
+    let is_successor = |id: NodeId| {
         let active = view.nodes.get(&id).is_some_and(|node| node.state == NodeState::Active);
         id != me && active && may_lead(id)
     };
-    let mut ways = Vec::new();
+    let mut candidates = Vec::new();
     for place in view.places().filter(|place| leaders.get(&place.shard) == Some(&me)) {
-        ways.extend(place.voters.iter().filter(|voter| is_heir(**voter)).map(|voter| (place.shard, *voter)));
+        candidates.extend(place.voters.iter().filter(|voter| is_successor(**voter)).map(|voter| (place.shard, *voter)));
     }
-    ways.get(tries % ways.len().max(1)).copied()
+    candidates.get(tries % candidates.len().max(1)).copied()
 }

@@ -35,16 +35,16 @@ use crate::{
 pub(crate) const PERIOD: Duration = Duration::from_millis(500);
 
 /// The pause between two steps. It is short because filling or emptying a node takes one step per shard.
-const BREATH: Duration = Duration::from_millis(20);
+const STEP_PAUSE: Duration = Duration::from_millis(20);
 
 /// The number of rounds in an hour.
-const HOURLY: usize = 7_200;
+const ROUNDS_PER_HOUR: usize = 7_200;
 
 /// How long to search for a shard's leader when taking a step.
-const SEARCH: Duration = Duration::from_secs(8);
+const LEADER_SEARCH_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// How long to search for a shard's leader when auditing its voters.
-const AUDIT: Duration = Duration::from_secs(1);
+const AUDIT_SEARCH_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Takes placement steps while this node leads `meta`. Runs until the task is aborted.
 pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub, move_lock: &Mutex<()>) {
@@ -53,18 +53,18 @@ pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub, move_loc
         if pause == PERIOD { node.host.tick(PERIOD) } else { tokio::time::sleep(pause) }.await;
         pause = PERIOD;
         let Some(meta) = node.host.meta() else { continue };
-        let _alone = move_lock.lock().await;
+        let _guard = move_lock.lock().await;
         if !meta.leadership().borrow().serving || node.is_draining() {
             continue;
         }
         let view = || meta.view().borrow().clone();
         let done = if view().cluster.is_none() {
-            found(node, &meta).await.map(|()| true)
+            bootstrap(node, &meta).await.map(|()| true)
         } else {
             turn += 1;
-            if turn % HOURLY == 1 && view().living().count() >= CROWDED_NODES {
+            if turn % ROUNDS_PER_HOUR == 1 && view().live_nodes().count() >= CROWDED_NODES {
                 tracing::warn!(
-                    nodes = view().living().count(),
+                    nodes = view().live_nodes().count(),
                     most = MAX_NODES,
                     "the cluster is close to its node limit: decommission nodes that no longer exist"
                 );
@@ -74,7 +74,7 @@ pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub, move_loc
             step(node, directory, &meta, &view()).await
         };
         match done {
-            Ok(true) => pause = BREATH,
+            Ok(true) => pause = STEP_PAUSE,
             Ok(false) => {}
             Err(why) => {
                 tracing::warn!(why, "placement step failed; retrying");
@@ -85,18 +85,18 @@ pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub, move_loc
 }
 
 /// Writes the initial state to `meta`: the cluster's id, its nodes, and the shards spread over those nodes.
-async fn found(node: &ClusterMember, meta: &MetaShard) -> Result<(), String> {
+async fn bootstrap(node: &ClusterMember, meta: &MetaShard) -> Result<(), String> {
     let cluster = node.binding.cluster().ok_or("this node leads meta but has no cluster id")?;
     let shards = (0..node.config.shards).map(|_| ShardId::from_bytes(node.random_bytes())).collect();
     let nodes = meta.status().voters;
-    let level = greeting::founding_level(node, &nodes).await;
+    let level = greeting::bootstrap_level(node, &nodes).await;
     let for_load_tests = node.config.for_load_tests;
     if for_load_tests && level < LOAD_TESTS {
         return Err(format!("a load-test cluster requires all initial nodes to support feature level {LOAD_TESTS}"));
     }
     // Commands at the first feature level carry level 0: see `MetaView::raised_to`.
     let level = if level > FIRST { level } else { 0 };
-    let command = meta::by_system(node, steps::found(cluster, shards, nodes, for_load_tests));
+    let command = meta::by_system(node, steps::bootstrap_action(cluster, shards, nodes, for_load_tests));
     done(propose(node, MetaCommand { level, ..command }).await)?;
     tracing::info!(%cluster, shards = node.config.shards, feature_level = level, for_load_tests, "cluster bootstrap complete");
     Ok(())
@@ -111,7 +111,7 @@ async fn audit(node: &ClusterMember, directory: &DirectoryHub, view: &MetaView, 
         return;
     }
     // A shard without a leader is tried again on its next turn.
-    if let Err(why) = align_members(node, directory, view, place, AUDIT).await {
+    if let Err(why) = align_members(node, directory, view, place, AUDIT_SEARCH_TIMEOUT).await {
         tracing::debug!(shard = %place.shard, why, "failed to compare shard voters with the placement");
     }
 }
@@ -138,8 +138,8 @@ async fn step(
     if meta_voters::step(node, meta, view).await? {
         return Ok(true);
     }
-    if let Some(id) = steps::awaited(view, node.config.bootstrap_expect, |id| node.reachable(id)) {
-        put(node, MetaAction::ActivateNode(id)).await?;
+    if let Some(id) = steps::node_to_activate(view, node.config.bootstrap_expect, |id| node.reachable(id)) {
+        propose_action(node, MetaAction::ActivateNode(id)).await?;
         tracing::info!(node = id, "activated a node of the restored cluster");
         return Ok(true);
     }
@@ -157,10 +157,10 @@ async fn step(
             // votes must not be switched off.
             for place in &view.shards {
                 if is_member(node, directory, view, place.shard, id).await? {
-                    align_members(node, directory, view, place, SEARCH).await?;
+                    align_members(node, directory, view, place, LEADER_SEARCH_TIMEOUT).await?;
                 }
             }
-            put(node, MetaAction::RetireNode(id)).await?;
+            propose_action(node, MetaAction::RetireNode(id)).await?;
             tracing::info!(node = id, "node decommissioned; it can be shut down");
             Ok(())
         }
@@ -208,22 +208,22 @@ async fn move_shard(
     }
     let leader = directory.leader(shard).map(|(_, leader)| leader);
     if let Some(leader) = leader.filter(|leader| !voters.contains(leader)) {
-        let heirs = place.voters.iter().filter(|id| **id != leader && voters.contains(id) && node.reachable(**id));
-        let mut handed = Ok(());
-        for heir in heirs {
+        let successors = place.voters.iter().filter(|id| **id != leader && voters.contains(id) && node.reachable(**id));
+        let mut transferred = Ok(());
+        for successor in successors {
             // A successor that has not caught up is refused, so try the next one.
-            handed = adjust(node, directory, view, shard, Change::Leader(*heir), Duration::ZERO).await;
-            if handed.is_ok() {
+            transferred = adjust(node, directory, view, shard, Change::Leader(*successor), Duration::ZERO).await;
+            if transferred.is_ok() {
                 break;
             }
         }
-        handed?;
+        transferred?;
     }
-    align_members(node, directory, view, &wanted, SEARCH).await?;
+    align_members(node, directory, view, &wanted, LEADER_SEARCH_TIMEOUT).await?;
     let ShardPlace { voters, observers, epoch, .. } = wanted;
     match observers.is_empty() && place.observers.is_empty() {
-        true => put(node, MetaAction::SetPlacement { shard, voters, epoch }).await,
-        false => put(node, MetaAction::SetReplicas { shard, voters, observers, epoch }).await,
+        true => propose_action(node, MetaAction::SetPlacement { shard, voters, epoch }).await,
+        false => propose_action(node, MetaAction::SetReplicas { shard, voters, observers, epoch }).await,
     }
 }
 
@@ -268,11 +268,11 @@ pub(crate) async fn transfer_leader(
     shard: ShardId,
     to: u64,
 ) -> Result<(), String> {
-    adjust(node, directory, view, shard, Change::Leader(to), SEARCH).await
+    adjust(node, directory, view, shard, Change::Leader(to), LEADER_SEARCH_TIMEOUT).await
 }
 
 /// Proposes an action to `meta` on behalf of the cluster.
-pub(super) async fn put(node: &ClusterMember, action: MetaAction) -> Result<(), String> {
+pub(super) async fn propose_action(node: &ClusterMember, action: MetaAction) -> Result<(), String> {
     done(propose(node, meta::by_system(node, action)).await)
 }
 

@@ -14,15 +14,15 @@ use hansard_domain::{
     limits::{MAX_SHARDS, REPLICAS},
     meta::{
         MetaAction, MetaView, Node as NodeRow, NodeState, SiteName,
-        accounts::{self, AccountAction, Deed},
-        rescue::{Heir, Rescue, RescueAction},
+        accounts::{self, AccountAction, ApprovalAction},
+        rescue::{FailoverAction, OfficeFailover, Successor},
     },
 };
 use hansard_proto::{cluster::v1 as wire, convert::bytes};
 use hansard_runtime::Moment;
 use tonic::Status;
 
-use super::{controller::put, steps};
+use super::{controller::propose_action, steps};
 use crate::{
     error::RunError,
     member::ClusterMember,
@@ -34,7 +34,7 @@ use crate::{
 pub(crate) const PERIOD: Duration = Duration::from_millis(250);
 
 /// The timeout for a node to stop its replicas. After a timeout the request is repeated.
-const ANSWER: Duration = Duration::from_secs(10);
+const FENCE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// How far the successor's term is above the highest term that any off-site replica knows. The lost office would need
 /// thirteen years to catch up, at ten elections per second.
@@ -42,55 +42,55 @@ const TERMS_SKIPPED: u64 = 1 << 32;
 
 /// This node's state of the forced failovers in progress, by site.
 #[derive(Default)]
-pub(crate) struct Rescues(Mutex<BTreeMap<String, Countdown>>);
+pub(crate) struct Failovers(Mutex<BTreeMap<String, Countdown>>);
 
 struct Countdown {
     fenced_us: i64,
     /// When this process first saw the fence. The fence was committed no later than this.
     since: Moment,
     /// The reason why the last step failed. Empty if it succeeded, or if another node takes the steps.
-    obstacle: String,
+    blocker: String,
 }
 
-impl Rescues {
+impl Failovers {
     /// Returns an upper bound of the time that remains in a failover's waiting period.
-    fn left(&self, node: &ClusterMember, site: &str, rescue: &Rescue) -> Duration {
+    fn remaining(&self, node: &ClusterMember, site: &str, failover: &OfficeFailover) -> Duration {
         let (clock, mut seen) = (&*node.seams.clock, self.0.lock());
-        if seen.get(site).is_none_or(|seen| seen.fenced_us != rescue.fenced_us) {
-            let first = Countdown { fenced_us: rescue.fenced_us, since: Moment::now(clock), obstacle: String::new() };
+        if seen.get(site).is_none_or(|seen| seen.fenced_us != failover.fenced_us) {
+            let first = Countdown { fenced_us: failover.fenced_us, since: Moment::now(clock), blocker: String::new() };
             seen.insert(site.to_owned(), first);
         }
-        let wait_ms = if bug::is(Bug::RescueDoesNotWait) { 0 } else { rescue.wait_ms };
+        let wait_ms = if bug::is(Bug::RescueDoesNotWait) { 0 } else { failover.wait_ms };
         Duration::from_millis(wait_ms).saturating_sub(seen[site].since.uptime_elapsed(clock))
     }
 
-    fn note(&self, site: &str, obstacle: String) {
-        if let Some(seen) = self.0.lock().get_mut(site).filter(|seen| seen.obstacle != obstacle) {
-            if !obstacle.is_empty() {
-                tracing::warn!(office = site, waits_for = obstacle, "forced failover is blocked");
+    fn set_blocker(&self, site: &str, blocker: String) {
+        if let Some(seen) = self.0.lock().get_mut(site).filter(|seen| seen.blocker != blocker) {
+            if !blocker.is_empty() {
+                tracing::warn!(office = site, waits_for = blocker, "forced failover is blocked");
             }
-            seen.obstacle = obstacle;
+            seen.blocker = blocker;
         }
     }
 
     /// Returns the forced failovers in progress, and what each is waiting for.
     pub(crate) fn status(&self, node: &ClusterMember, view: &MetaView) -> Vec<wire::RescueStatus> {
-        let status = |(site, rescue): (&String, &Rescue)| {
-            let left = if rescue.begun { Duration::ZERO } else { self.left(node, site, rescue) };
-            let obstacle = self.0.lock().get(site).map(|seen| seen.obstacle.clone()).filter(|why| !why.is_empty());
-            let waits_for = match left.is_zero() {
-                true => obstacle.unwrap_or_else(|| "the off-site replicas to report their log positions".to_owned()),
+        let status = |(site, failover): (&String, &OfficeFailover)| {
+            let remaining = if failover.begun { Duration::ZERO } else { self.remaining(node, site, failover) };
+            let blocker = self.0.lock().get(site).map(|seen| seen.blocker.clone()).filter(|why| !why.is_empty());
+            let waits_for = match remaining.is_zero() {
+                true => blocker.unwrap_or_else(|| "the off-site replicas to report their log positions".to_owned()),
                 false => "the office's lease to expire".to_owned(),
             };
             wire::RescueStatus {
                 office: site.clone(),
-                gone: rescue.gone,
-                shards: rescue.shards.iter().map(|shard| name_of(view, *shard)).collect(),
+                gone: failover.destroyed,
+                shards: failover.shards.iter().map(|shard| name_of(view, *shard)).collect(),
                 waits_for,
-                left_ms: u64::try_from(left.as_millis()).unwrap_or(u64::MAX),
+                left_ms: u64::try_from(remaining.as_millis()).unwrap_or(u64::MAX),
             }
         };
-        under_way(view).map(status).chain(awaiting_voters(node, view)).collect()
+        in_progress(view).map(status).chain(awaiting_voters(node, view)).collect()
     }
 }
 
@@ -103,10 +103,10 @@ fn awaiting_voters(node: &ClusterMember, view: &MetaView) -> Vec<wire::RescueSta
     };
     let mut offices = BTreeMap::new();
     for shard in view.shards.iter().map(|place| place.shard).filter(|shard| view.awaits_voters(*shard)) {
-        let Some(rescued) = view.rescued.get(&shard) else { continue };
-        let status = offices.entry(rescued.site.as_str()).or_insert_with(|| wire::RescueStatus {
-            office: rescued.site.as_str().to_owned(),
-            gone: rescued.gone,
+        let Some(failed_over) = view.shard_failovers.get(&shard) else { continue };
+        let status = offices.entry(failed_over.site.as_str()).or_insert_with(|| wire::RescueStatus {
+            office: failed_over.site.as_str().to_owned(),
+            gone: failed_over.destroyed,
             waits_for: waits_for.clone(),
             ..Default::default()
         });
@@ -117,7 +117,7 @@ fn awaiting_voters(node: &ClusterMember, view: &MetaView) -> Vec<wire::RescueSta
 
 /// Warns once for each failed-over shard that runs with fewer than three voters because the cluster is too small.
 fn warn_of_few_voters(view: &MetaView, warned: &mut BTreeSet<ShardId>) {
-    for place in view.rescued.keys().filter_map(|shard| view.place(*shard)) {
+    for place in view.shard_failovers.keys().filter_map(|shard| view.place(*shard)) {
         let voters = place.voters.len();
         if voters < REPLICAS && !view.awaits_voters(place.shard) && warned.insert(place.shard) {
             let shard = name_of(view, place.shard);
@@ -126,28 +126,29 @@ fn warn_of_few_voters(view: &MetaView, warned: &mut BTreeSet<ShardId>) {
     }
 }
 
-fn under_way(view: &MetaView) -> impl Iterator<Item = (&String, &Rescue)> {
-    view.rescues.iter().filter(|(_, rescue)| !rescue.shards.is_empty())
+fn in_progress(view: &MetaView) -> impl Iterator<Item = (&String, &OfficeFailover)> {
+    view.failovers.iter().filter(|(_, failover)| !failover.shards.is_empty())
 }
 
 /// Whether an action requests or approves the forced failover of an office in which a majority of the nodes is still
 /// reachable.
-pub(crate) async fn is_of_living_office(
+pub(crate) async fn targets_reachable_office(
     node: &ClusterMember,
     meta: &MetaShard,
     action: &MetaAction,
 ) -> Result<bool, ReadError> {
-    let deed = match *action {
-        MetaAction::Account(AccountAction::AskAct(deed)) => Some(deed),
-        MetaAction::Account(AccountAction::ConfirmAct(number)) => {
-            meta.read(move |rows| accounts::act(rows, number)).await?.map(|act| act.deed)
+    let change = match *action {
+        MetaAction::Account(AccountAction::RequestApproval(change)) => Some(change),
+        MetaAction::Account(AccountAction::Approve(number)) => {
+            meta.read(move |rows| accounts::approval_request(rows, number)).await?.map(|approval| approval.action)
         }
         _ => None,
     };
-    let Some(Deed::Rescue { site, .. }) = deed else { return Ok(false) };
+    let Some(ApprovalAction::Failover { site, .. }) = change else { return Ok(false) };
     let view = meta.view().borrow().clone();
-    let there = || view.living().filter(|row| row.info.site == site.as_str() && row.state != NodeState::Standby);
-    Ok(there().filter(|row| node.reachable(row.info.id)).count() > there().count() / 2)
+    let office_nodes =
+        || view.live_nodes().filter(|row| row.info.site == site.as_str() && row.state != NodeState::Standby);
+    Ok(office_nodes().filter(|row| node.reachable(row.info.id)).count() > office_nodes().count() / 2)
 }
 
 /// Waits until a site is fenced, so that its routers must be refused. Never returns if that does not happen.
@@ -161,7 +162,7 @@ pub(crate) async fn until_fenced(node: &ClusterMember, site: &str) {
 }
 
 /// Advances forced failovers until the task is aborted. Stops this node if it is fenced.
-pub(crate) async fn run(node: &ClusterMember, rescues: &Rescues) {
+pub(crate) async fn run(node: &ClusterMember, failovers: &Failovers) {
     let mut warned = BTreeSet::new();
     loop {
         node.host.tick(PERIOD).await;
@@ -171,39 +172,40 @@ pub(crate) async fn run(node: &ClusterMember, rescues: &Rescues) {
             let error =
                 RunError::Retired { node: node.local.id, witness: "the forced failover of its office".to_owned() };
             tracing::error!(%error, "fatal error; stopping this node");
-            node.host.hold();
+            node.host.suspend();
             node.lifecycle.fatal_error.send_replace(Some(error));
             return;
         }
         warn_of_few_voters(&view, &mut warned);
-        for (site, rescue) in under_way(&view) {
-            let is_due = rescue.begun || rescues.left(node, site, rescue).is_zero();
+        for (site, failover) in in_progress(&view) {
+            let is_due = failover.begun || failovers.remaining(node, site, failover).is_zero();
             let leads = meta.leadership().borrow().serving;
-            let done = if is_due && leads { step(node, &view, site, rescue).await } else { Ok(()) };
-            rescues.note(site, done.err().unwrap_or_default());
+            let done = if is_due && leads { step(node, &view, site, failover).await } else { Ok(()) };
+            failovers.set_blocker(site, done.err().unwrap_or_default());
         }
     }
 }
 
 /// Completes the waiting period, or hands the shards over to their successors. An error describes what the failover is
 /// waiting for.
-async fn step(node: &ClusterMember, view: &MetaView, office: &str, rescue: &Rescue) -> Result<(), String> {
+async fn step(node: &ClusterMember, view: &MetaView, office: &str, failover: &OfficeFailover) -> Result<(), String> {
     let site = SiteName::new(office).expect("the approval request validated the name");
-    let commit = async |action| put(node, MetaAction::Rescue(action)).await.map_err(|why| format!("meta: {why}"));
-    if !rescue.begun {
-        return commit(RescueAction::Begin { site, fenced_us: rescue.fenced_us }).await;
+    let commit =
+        async |action| propose_action(node, MetaAction::Failover(action)).await.map_err(|why| format!("meta: {why}"));
+    if !failover.begun {
+        return commit(FailoverAction::Begin { site, fenced_us: failover.fenced_us }).await;
     }
-    let (ends, mut waits) = (fence_all(node, view, &rescue.shards).await?, Ok(()));
-    for &shard in &rescue.shards {
-        let Some(heir) = choose(view, shard, &ends) else {
+    let (ends, mut waits) = (fence_all(node, view, &failover.shards).await?, Ok(()));
+    for &shard in &failover.shards {
+        let Some(successor) = choose_successor(view, shard, &ends) else {
             let shard = name_of(view, shard);
             waits = Err(format!(
                 "a replica of shard {shard}, which no off-site node has: restore the cluster from a backup"
             ));
             continue;
         };
-        tracing::info!(office, %shard, heir = heir.node, index = heir.last.1, "failing over shard");
-        commit(RescueAction::HandOver { site, shard, heir }).await?;
+        tracing::info!(office, %shard, heir = successor.node, index = successor.last.1, "failing over shard");
+        commit(FailoverAction::HandOver { site, shard, successor }).await?;
     }
     waits
 }
@@ -216,7 +218,7 @@ async fn fence_all(
     shards: &[ShardId],
 ) -> Result<Vec<(NodeId, wire::LogEnd)>, String> {
     let is_placed = |id| shards.iter().any(|shard| view.place(*shard).is_some_and(|place| place.has_replica(id)));
-    let is_asked = |row: &&NodeRow| match row.state {
+    let must_respond = |row: &&NodeRow| match row.state {
         NodeState::Active => true,
         NodeState::Standby => is_placed(row.info.id),
         NodeState::Decommissioning => !view.is_fenced(row.info.id) && node.reachable(row.info.id),
@@ -226,12 +228,12 @@ async fn fence_all(
         cluster: node.binding.to_wire(),
         shards: shards.iter().copied().map(bytes).collect(),
     };
-    let asked: Vec<&NodeRow> = view.nodes.values().filter(is_asked).collect();
-    let answers = join_all(asked.iter().map(|row| ask(node, row.info.id, request.clone()))).await;
+    let targets: Vec<&NodeRow> = view.nodes.values().filter(must_respond).collect();
+    let responses = join_all(targets.iter().map(|row| request_fence(node, row.info.id, request.clone()))).await;
     let (mut ends, mut silent) = (Vec::new(), Vec::new());
-    for (row, answer) in asked.into_iter().zip(answers) {
-        match answer {
-            Some(answer) => ends.extend(answer.ends.into_iter().map(|end| (row.info.id, end))),
+    for (row, response) in targets.into_iter().zip(responses) {
+        match response {
+            Some(response) => ends.extend(response.ends.into_iter().map(|end| (row.info.id, end))),
             None => silent.push(row.info.name.as_str()),
         }
     }
@@ -241,18 +243,23 @@ async fn fence_all(
     }
 }
 
-async fn ask(node: &ClusterMember, id: NodeId, request: wire::FenceShardsRequest) -> Option<wire::FenceShardsResponse> {
-    let asked = async {
+async fn request_fence(
+    node: &ClusterMember,
+    id: NodeId,
+    request: wire::FenceShardsRequest,
+) -> Option<wire::FenceShardsResponse> {
+    let call = async {
         if id == node.local.id {
             return fence(node, request).await;
         }
         let address = node.lookup(id).ok_or_else(|| Status::unavailable("the node's address is unknown"))?.address;
         Ok(node.peer_clients.client(&address)?.fence_shards(request).await?.into_inner())
     };
-    let answer = tokio::time::timeout(ANSWER, asked).await.ok()?;
-    let answer = answer.inspect_err(|why| tracing::debug!(node = id, %why, "node has not fenced its replicas")).ok();
+    let response = tokio::time::timeout(FENCE_TIMEOUT, call).await.ok()?;
+    let response =
+        response.inspect_err(|why| tracing::debug!(node = id, %why, "node has not fenced its replicas")).ok();
     // Another node may have taken over the address, so check the responder's id.
-    answer.filter(|answer| answer.node == id)
+    response.filter(|response| response.node == id)
 }
 
 /// Handles a `FenceShards` request: stops the local replicas, and returns the ends of their logs.
@@ -275,12 +282,12 @@ pub(crate) async fn fence(
 
 /// Chooses the most up-to-date replica by Raft's log comparison. It has every committed entry that any other replica
 /// has.
-fn choose(view: &MetaView, shard: ShardId, ends: &[(NodeId, wire::LogEnd)]) -> Option<Heir> {
+fn choose_successor(view: &MetaView, shard: ShardId, ends: &[(NodeId, wire::LogEnd)]) -> Option<Successor> {
     let copies = || ends.iter().filter(|(_, end)| end.shard[..] == shard.as_bytes()[..]);
     let stays = |id: &NodeId| view.nodes.get(id).is_some_and(|row| row.state == NodeState::Active);
     let (node, end) = copies().max_by_key(|(id, end)| (end.last_term, end.last_index, stays(id)))?;
     let term = copies().map(|(_, end)| end.term).max()? + TERMS_SKIPPED;
-    Some(Heir {
+    Some(Successor {
         node: *node,
         last: (end.last_term, end.last_index),
         term,
@@ -302,8 +309,8 @@ mod tests {
             (node, wire::LogEnd { shard: bytes(shard), last_term, last_index, term })
         };
         let ends = [end(1, shard, 2, 90, 7), end(2, shard, 3, 41, 3), end(3, shard, 3, 40, 3), end(4, other, 9, 99, 9)];
-        let heir = choose(&view, shard, &ends).unwrap();
-        assert_eq!((heir.node, heir.last, heir.term), (2, (3, 41), 7 + TERMS_SKIPPED));
-        assert_eq!(choose(&view, shard, &ends[3..]), None);
+        let successor = choose_successor(&view, shard, &ends).unwrap();
+        assert_eq!((successor.node, successor.last, successor.term), (2, (3, 41), 7 + TERMS_SKIPPED));
+        assert_eq!(choose_successor(&view, shard, &ends[3..]), None);
     }
 }

@@ -31,27 +31,27 @@ pub(crate) struct Hosting {
     /// How long to keep a requested replica that the placement does not list.
     keep: Duration,
     started: Instant,
-    asked: Mutex<HashMap<ShardId, Instant>>,
+    requested_at: Mutex<HashMap<ShardId, Instant>>,
 }
 
 impl Hosting {
     pub(crate) fn new(keep: Duration) -> Self {
-        Self { keep, started: Instant::now(), asked: Mutex::default() }
+        Self { keep, started: Instant::now(), requested_at: Mutex::default() }
     }
 
     /// Records that another node has requested a replica of this shard on this node.
-    pub(crate) fn ask(&self, shard: ShardId) {
-        self.asked.lock().insert(shard, Instant::now());
+    pub(crate) fn record_request(&self, shard: ShardId) {
+        self.requested_at.lock().insert(shard, Instant::now());
     }
 
     /// Forgets the request for a removed replica. A request that arrived meanwhile is kept, so its new replica stays.
     fn forget(&self, shard: ShardId) {
-        self.asked.lock().retain(|other, asked| *other != shard || asked.elapsed() <= self.keep);
+        self.requested_at.lock().retain(|other, requested_at| *other != shard || requested_at.elapsed() <= self.keep);
     }
 
     fn may_remove(&self, shard: ShardId) -> bool {
-        let asked = self.asked.lock().get(&shard).copied().unwrap_or(self.started);
-        asked.elapsed() > self.keep
+        let requested_at = self.requested_at.lock().get(&shard).copied().unwrap_or(self.started);
+        requested_at.elapsed() > self.keep
     }
 }
 
@@ -96,11 +96,11 @@ async fn reconcile(node: &ClusterMember, hosting: &Hosting, routers: &Routers, v
         if !place.has_replica(node.local.id) {
             continue;
         }
-        if view.awaits_heir(shard) {
+        if view.awaits_successor(shard) {
             continue;
         }
         match node.host.start(shard).await {
-            Ok(replica) => found_group(node, view, place, &replica).await,
+            Ok(replica) => bootstrap_group(node, view, place, &replica).await,
             Err(error) => tracing::error!(%shard, %error, "failed to open replica"),
         }
     }
@@ -115,7 +115,7 @@ async fn reconcile(node: &ClusterMember, hosting: &Hosting, routers: &Routers, v
 
 /// Bootstraps the Raft group of a shard that was never moved, on its first voter only. From the second epoch on the
 /// group has its own replicated membership and is never bootstrapped again.
-async fn found_group(node: &ClusterMember, view: &MetaView, place: &ShardPlace, replica: &Replica) {
+async fn bootstrap_group(node: &ClusterMember, view: &MetaView, place: &ShardPlace, replica: &Replica) {
     let shard = place.shard;
     if place.epoch != FIRST_EPOCH || place.voters.first() != Some(&node.local.id) || !replica.status().voters.is_empty()
     {
@@ -147,7 +147,7 @@ async fn remove(node: &ClusterMember, hosting: &Hosting, routers: &Routers, view
         Ok(false) => return,
         Err(error) => tracing::warn!(%shard, %error, "failed to remove a moved replica; retrying"),
     }
-    routers.fanout.forget(shard);
+    routers.fanout.remove_shard(shard);
     hosting.forget(shard);
 }
 
@@ -177,7 +177,7 @@ async fn watch(routers: Arc<Routers>, counters: Counters, replica: Replica) {
         term = now.term;
         tracing::debug!(%shard, term = now.term, leader = now.leader, serving = now.serving, "leadership");
         routers.fanout.set_serving(shard, now.serving, now.leader);
-        routers.directory.lead(shard, now.term, now.leader.filter(|_| now.heard));
+        routers.directory.set_leader(shard, now.term, now.leader.filter(|_| now.in_contact));
         if leadership.changed().await.is_err() {
             break;
         }

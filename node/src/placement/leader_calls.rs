@@ -18,13 +18,13 @@ use crate::{
 
 /// The timeout for one membership change, which includes a new replica's catch-up. After a timeout the change is
 /// requested again, and resumes.
-const CHANGE: Duration = Duration::from_secs(60);
+const CHANGE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The timeout for a query to a shard's leader, and for finding that leader.
-const ANSWER: Duration = Duration::from_secs(2);
+const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The delay between two passes over the voters.
-const ROUND: Duration = Duration::from_millis(300);
+const RETRY_DELAY: Duration = Duration::from_millis(300);
 
 /// Looks up these nodes in `meta`.
 pub(super) fn infos(view: &MetaView, ids: &[NodeId]) -> Result<Vec<wire::NodeInfo>, String> {
@@ -50,7 +50,7 @@ pub(super) async fn adjust(
     change: Change,
     search: Duration,
 ) -> Result<(), String> {
-    ask_leader(node, directory, view, shard, LeaderRequest::Change(change), search).await.map(drop)
+    call_leader(node, directory, view, shard, LeaderRequest::Change(change), search).await.map(drop)
 }
 
 /// Whether a node is in a shard's committed Raft membership.
@@ -59,19 +59,19 @@ pub(super) async fn is_member(
     directory: &DirectoryHub,
     view: &MetaView,
     shard: ShardId,
-    who: NodeId,
+    member: NodeId,
 ) -> Result<bool, String> {
-    let members = ask_leader(node, directory, view, shard, LeaderRequest::Members, ANSWER).await?;
-    Ok(members.contains(&who))
+    let members = call_leader(node, directory, view, shard, LeaderRequest::Members, QUERY_TIMEOUT).await?;
+    Ok(members.contains(&member))
 }
 
 /// Sends a request to the presumed leader, then to all voters, and follows any leader hint that they return.
-async fn ask_leader(
+async fn call_leader(
     node: &ClusterMember,
     directory: &DirectoryHub,
     view: &MetaView,
     shard: ShardId,
-    question: LeaderRequest,
+    leader_request: LeaderRequest,
     search: Duration,
 ) -> Result<BTreeSet<NodeId>, String> {
     let until = Instant::now() + search;
@@ -80,11 +80,11 @@ async fn ask_leader(
     loop {
         let mut why = String::new();
         for target in hint.take().into_iter().chain(voters.iter().copied()) {
-            let answer = match target == node.local.id {
-                true => ask_here(node, shard, &question).await,
-                false => ask(node, target, shard, &question).await,
+            let response = match target == node.local.id {
+                true => call_local(node, shard, &leader_request).await,
+                false => call_remote(node, target, shard, &leader_request).await,
             };
-            match answer {
+            match response {
                 Ok(Ok(members)) => return Ok(members),
                 Ok(Err(0)) => {}
                 Ok(Err(leader)) => {
@@ -97,47 +97,52 @@ async fn ask_leader(
         if Instant::now() >= until {
             return Err(format!("no leader of shard {shard} completed the request: {why}"));
         }
-        tokio::time::sleep(ROUND).await;
+        tokio::time::sleep(RETRY_DELAY).await;
     }
 }
 
-async fn ask_here(node: &ClusterMember, shard: ShardId, question: &LeaderRequest) -> Result<LeaderReply, String> {
-    match question {
+async fn call_local(
+    node: &ClusterMember,
+    shard: ShardId,
+    leader_request: &LeaderRequest,
+) -> Result<LeaderReply, String> {
+    match leader_request {
         LeaderRequest::Change(change) => {
-            let done = in_time(CHANGE, membership::adjust(node, shard, change.clone())).await?;
+            let done = with_timeout(CHANGE_TIMEOUT, membership::adjust(node, shard, change.clone())).await?;
             Ok(done.map_or(Ok(BTreeSet::new()), Err))
         }
-        LeaderRequest::Members => in_time(ANSWER, membership::members(node, shard)).await,
+        LeaderRequest::Members => with_timeout(QUERY_TIMEOUT, membership::members(node, shard)).await,
     }
 }
 
-async fn ask(
+async fn call_remote(
     node: &ClusterMember,
     target: NodeId,
     shard: ShardId,
-    question: &LeaderRequest,
+    leader_request: &LeaderRequest,
 ) -> Result<LeaderReply, String> {
     let info = node.lookup(target).ok_or_else(|| format!("unknown node {target}"))?;
     let mut peer = node.peer_clients.client(&info.address).map_err(|error| error.to_string())?;
     let (shard, cluster) = (bytes(shard), node.binding.to_wire());
-    let answer = match question {
+    let response = match leader_request {
         LeaderRequest::Change(change) => {
             let request = wire::AdjustShardRequest { shard, cluster, change: Some(change.clone()) };
-            let answer = in_time(CHANGE, peer.adjust_shard(request)).await.map(Response::into_inner);
-            answer.map(|answer| (answer.done, answer.leader, Vec::new()))
+            let response = with_timeout(CHANGE_TIMEOUT, peer.adjust_shard(request)).await.map(Response::into_inner);
+            response.map(|response| (response.done, response.leader, Vec::new()))
         }
         LeaderRequest::Members => {
-            let answer = in_time(ANSWER, peer.shard_members(wire::ShardMembersRequest { shard, cluster })).await;
-            answer.map(Response::into_inner).map(|answer| (answer.done, answer.leader, answer.nodes))
+            let response =
+                with_timeout(QUERY_TIMEOUT, peer.shard_members(wire::ShardMembersRequest { shard, cluster })).await;
+            response.map(Response::into_inner).map(|response| (response.done, response.leader, response.nodes))
         }
     };
-    let (done, leader, members) = answer.map_err(|why| format!("{info}: {why}"))?;
+    let (done, leader, members) = response.map_err(|why| format!("{info}: {why}"))?;
     Ok(if done { Ok(members.into_iter().collect()) } else { Err(leader) })
 }
 
-async fn in_time<T>(within: Duration, answer: impl Future<Output = Result<T, Status>>) -> Result<T, String> {
-    let answer = tokio::time::timeout(within, answer).await.map_err(|_| "timed out".to_owned())?;
-    answer.map_err(|status| status.message().to_owned())
+async fn with_timeout<T>(timeout: Duration, response: impl Future<Output = Result<T, Status>>) -> Result<T, String> {
+    let response = tokio::time::timeout(timeout, response).await.map_err(|_| "timed out".to_owned())?;
+    response.map_err(|status| status.message().to_owned())
 }
 
 fn known_voters(node: &ClusterMember, shard: ShardId) -> Vec<NodeId> {

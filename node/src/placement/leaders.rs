@@ -14,23 +14,23 @@ pub(crate) type Leaders = BTreeMap<ShardId, (u64, NodeId)>;
 pub(crate) fn leaders(node: &ClusterMember, directory: &DirectoryHub) -> Leaders {
     let Some(view) = node.view() else { return Leaders::new() };
     let others = view.nodes.keys().filter(|id| **id != node.local.id && node.reachable(**id));
-    let told = others.flat_map(|id| node.registry.leads(*id).into_iter().map(|(shard, term)| (shard, term, *id)));
+    let reported = others.flat_map(|id| node.registry.leads(*id).into_iter().map(|(shard, term)| (shard, term, *id)));
     // A replica that has moved away stays open for a while, but no longer learns of new leaders.
     let votes = |shard| view.place(shard).is_some_and(|place| place.voters.contains(&node.local.id));
-    let mut leaders = all(directory.leaders(), told, |shard| votes(shard) && node.host.replica(shard).is_some());
+    let mut leaders = merge(directory.leaders(), reported, |shard| votes(shard) && node.host.replica(shard).is_some());
     leaders.retain(|shard, _| view.places().any(|place| place.shard == *shard));
     leaders
 }
 
 /// Merges the leaders that the local replicas know (`local`) with the shards that other nodes report to lead
 /// (`reported`). The newest term wins, except that the local voter of a `hosted` shard takes precedence.
-fn all(
-    heard: Leaders,
-    told: impl Iterator<Item = (ShardId, u64, NodeId)>,
+fn merge(
+    local: Leaders,
+    reported: impl Iterator<Item = (ShardId, u64, NodeId)>,
     hosted: impl Fn(ShardId) -> bool,
 ) -> Leaders {
-    let mut newest = heard;
-    for (shard, term, leader) in told.filter(|(shard, ..)| !hosted(*shard)) {
+    let mut newest = local;
+    for (shard, term, leader) in reported.filter(|(shard, ..)| !hosted(*shard)) {
         if newest.get(&shard).is_none_or(|(known, _)| term > *known) {
             newest.insert(shard, (term, leader));
         }
@@ -53,10 +53,10 @@ mod tests {
         let leads = [(shard(1), 5, 1), (shard(2), 5, 1), (shard(3), 5, 2), (shard(4), 5, 3)];
         let seen = |me: NodeId, hosted: [u8; 2]| {
             let here = |shard: ShardId| hosted.contains(&shard.as_bytes()[0]);
-            let heard =
+            let local =
                 leads.iter().filter(|(shard, ..)| here(*shard)).map(|(shard, term, leader)| (*shard, (*term, *leader)));
-            let told = leads.into_iter().filter(|(.., leader)| *leader != me);
-            all(heard.collect(), told, here)
+            let reported = leads.into_iter().filter(|(.., leader)| *leader != me);
+            merge(local.collect(), reported, here)
         };
         assert_eq!(seen(1, [1, 2]), seen(2, [1, 3]));
         assert_eq!(seen(1, [1, 2]), leads.map(|(shard, term, leader)| (shard, (term, leader))).into());
@@ -64,17 +64,21 @@ mod tests {
 
     #[test]
     fn newest_term_wins_unless_shard_has_local_voter() {
-        let told = [(shard(1), 4, 1), (shard(1), 6, 3), (shard(1), 5, 2), (shard(2), 4, 1)];
+        let reported = [(shard(1), 4, 1), (shard(1), 6, 3), (shard(1), 5, 2), (shard(2), 4, 1)];
         let here = |hosted: ShardId| hosted == shard(2);
-        assert_eq!(all(BTreeMap::new(), told.into_iter(), here), [(shard(1), (6, 3))].into(), "shard 2 is electing");
+        assert_eq!(
+            merge(BTreeMap::new(), reported.into_iter(), here),
+            [(shard(1), (6, 3))].into(),
+            "shard 2 is electing"
+        );
         let moved_away = [(shard(1), (4, 1)), (shard(2), (3, 2))];
         let known = [(shard(1), (6, 3)), (shard(2), (3, 2))].into();
         assert_eq!(
-            all(moved_away.into(), told.into_iter(), here),
+            merge(moved_away.into(), reported.into_iter(), here),
             known,
             "a removed replica of shard 1 has a stale leader"
         );
-        let heard = [(shard(2), (3, 2))];
-        assert_eq!(all(heard.into(), told.into_iter(), here), [(shard(1), (6, 3)), (shard(2), (3, 2))].into());
+        let local = [(shard(2), (3, 2))];
+        assert_eq!(merge(local.into(), reported.into_iter(), here), [(shard(1), (6, 3)), (shard(2), (3, 2))].into());
     }
 }

@@ -23,7 +23,7 @@ use crate::{
 };
 
 /// How long to wait for an unreachable new replica. A node that merely restarts returns sooner.
-const PATIENCE: Duration = Duration::from_secs(10);
+const UNREACHABLE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Changes the members or leader of a shard that this node leads. If this node is not the leader, returns `Some` with
 /// the presumed leader (0 if unknown).
@@ -56,14 +56,14 @@ async fn change_members(
     let voters: BTreeMap<NodeId, NodeInfo> = wanted.nodes.into_iter().map(|info| (info.id, info.into())).collect();
     let observers: Vec<NodeInfo> = wanted.observers.into_iter().map(NodeInfo::from).collect();
     let ids: BTreeSet<NodeId> = voters.keys().copied().collect();
-    let watching: BTreeSet<NodeId> = observers.iter().map(|info| info.id).collect();
+    let observer_ids: BTreeSet<NodeId> = observers.iter().map(|info| info.id).collect();
     let present: BTreeSet<NodeId> = replica.status().voters.iter().map(|voter| voter.id).collect();
     let placed: Vec<NodeId> =
         node.view().and_then(|view| Some(view.place(shard)?.replicas().collect())).unwrap_or_default();
-    let unplaced = watching.iter().filter(|id| !placed.contains(id) && !present.contains(id));
-    let (fresh, begun) = (ids.difference(&present).chain(unplaced).copied().collect::<Vec<_>>(), Instant::now());
-    let objection = || match is_wanted(node, shard, [&ids, &watching], epoch) && !is_leaving(node, &fresh) {
-        true => silent(node, &fresh, begun),
+    let unplaced = observer_ids.iter().filter(|id| !placed.contains(id) && !present.contains(id));
+    let (fresh, started) = (ids.difference(&present).chain(unplaced).copied().collect::<Vec<_>>(), Instant::now());
+    let objection = || match is_wanted(node, shard, [&ids, &observer_ids], epoch) && !is_leaving(node, &fresh) {
+        true => silent(node, &fresh, started),
         false => Some(MembershipError::Outdated),
     };
     for observer in observers.iter().filter(|info| fresh.contains(&info.id)) {
@@ -99,9 +99,10 @@ fn is_leaving(node: &ClusterMember, fresh: &[NodeId]) -> bool {
 }
 
 /// Returns an error if any of these nodes has been unreachable during the change for so long that waiting is pointless.
-fn silent(node: &ClusterMember, fresh: &[NodeId], begun: Instant) -> Option<MembershipError> {
-    let silent = |id: &&NodeId| begun.elapsed() > PATIENCE && !node.registry.heard_within(**id, PATIENCE);
-    fresh.iter().find(silent).map(|id| MembershipError::Silent { node: *id, after: PATIENCE })
+fn silent(node: &ClusterMember, fresh: &[NodeId], started: Instant) -> Option<MembershipError> {
+    let silent =
+        |id: &&NodeId| started.elapsed() > UNREACHABLE_TIMEOUT && !node.registry.seen_within(**id, UNREACHABLE_TIMEOUT);
+    fresh.iter().find(silent).map(|id| MembershipError::Silent { node: *id, after: UNREACHABLE_TIMEOUT })
 }
 
 fn other_leader(node: &ClusterMember, replica: &Replica) -> NodeId {

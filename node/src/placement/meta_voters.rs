@@ -42,7 +42,7 @@ pub(super) fn next_voters(
     active: &[Candidate],
     voters: &BTreeSet<u64>,
     leader: u64,
-    answers: impl Fn(u64) -> bool,
+    is_ready: impl Fn(u64) -> bool,
 ) -> Option<BTreeSet<u64>> {
     let nodes: BTreeMap<u64, &Candidate> = active.iter().map(|node| (node.id, node)).collect();
     let mut seated: BTreeMap<&str, usize> = BTreeMap::new();
@@ -53,7 +53,7 @@ pub(super) fn next_voters(
     let seats = seats(active.len());
     let best = active
         .iter()
-        .filter(|node| answers(node.id) && !voters.contains(&node.id))
+        .filter(|node| is_ready(node.id) && !voters.contains(&node.id))
         .min_by_key(|node| (at(&node.site), node.id));
     let with = |add: u64| voters.iter().copied().chain([add]).collect();
     let without = |gone: u64| -> BTreeSet<u64> { voters.iter().copied().filter(|id| *id != gone).collect() };
@@ -63,28 +63,28 @@ pub(super) fn next_voters(
         return Some(with(best.id));
     }
     let others = || voters.iter().copied().filter(|id| *id != leader);
-    if let Some(gone) = others().filter(|id| !nodes.contains_key(id)).min_by_key(|id| answers(*id)) {
+    if let Some(gone) = others().filter(|id| !nodes.contains_key(id)).min_by_key(|id| is_ready(*id)) {
         // Wait for an unreachable successor rather than shrink: with two voters, losing one more disk loses the quorum.
         let spare = active.iter().any(|node| !voters.contains(&node.id));
         let left = Some(without(gone)).filter(|_| voters.len() > seats || !spare);
-        return left.filter(|left| has_quorum(left, answers));
+        return left.filter(|left| has_quorum(left, is_ready));
     }
-    let crowd = |id: u64| nodes.get(&id).map_or(0, |node| at(&node.site));
+    let voters_at_site = |id: u64| nodes.get(&id).map_or(0, |node| at(&node.site));
     if voters.len() > seats {
-        let gone = others().min_by_key(|id| (answers(*id), Reverse((crowd(*id), *id))));
-        return gone.map(without).filter(|left| has_quorum(left, answers));
+        let gone = others().min_by_key(|id| (is_ready(*id), Reverse((voters_at_site(*id), *id))));
+        return gone.map(without).filter(|left| has_quorum(left, is_ready));
     }
-    let most = others().map(crowd).max().unwrap_or(0);
-    best.filter(|best| most > at(&best.site) + 1).map(|best| with(best.id))
+    let max_per_site = others().map(voters_at_site).max().unwrap_or(0);
+    best.filter(|best| max_per_site > at(&best.site) + 1).map(|best| with(best.id))
 }
 
 /// Whether a majority of these voters is ready.
-fn has_quorum(voters: &BTreeSet<u64>, answers: impl Fn(u64) -> bool) -> bool {
-    voters.iter().filter(|id| answers(**id)).count() > voters.len() / 2
+fn has_quorum(voters: &BTreeSet<u64>, is_ready: impl Fn(u64) -> bool) -> bool {
+    voters.iter().filter(|id| is_ready(**id)).count() > voters.len() / 2
 }
 
 /// Whether a node is reachable and, if it does not vote yet, caught up. A lagging new voter could stall meta.
-fn answers(node: &ClusterMember, meta: &MetaShard, voters: &BTreeSet<u64>, id: u64) -> bool {
+fn is_ready(node: &ClusterMember, meta: &MetaShard, voters: &BTreeSet<u64>, id: u64) -> bool {
     node.reachable(id) && (voters.contains(&id) || meta.keeps_up(id))
 }
 
@@ -112,17 +112,17 @@ pub(super) async fn step(node: &ClusterMember, meta: &MetaShard, view: &MetaView
             return Ok(true);
         }
     }
-    let answers = |id| answers(node, meta, &voters, id);
+    let is_ready = |id| is_ready(node, meta, &voters, id);
     let active: Vec<Candidate> =
         steps::active(view).map(|row| Candidate { id: row.info.id, site: row.info.site.clone() }).collect();
     if !active.iter().any(|candidate| candidate.id == node.local.id)
-        && let Some(heir) =
-            active.iter().find(|candidate| answers(candidate.id) && meta.may_hand_over(candidate.id).is_ok())
+        && let Some(successor) =
+            active.iter().find(|candidate| is_ready(candidate.id) && meta.may_hand_over(candidate.id).is_ok())
     {
-        meta.transfer_leader(heir.id).await.map_err(|error| error.to_string())?;
+        meta.transfer_leader(successor.id).await.map_err(|error| error.to_string())?;
         return Ok(true);
     }
-    let Some(next) = next_voters(&active, &voters, node.local.id, answers) else {
+    let Some(next) = next_voters(&active, &voters, node.local.id, is_ready) else {
         return record_voters(node, view, &voters).await;
     };
     tracing::info!(from = ?voters, to = ?next, "changing the voters of meta");
@@ -137,7 +137,7 @@ async fn record_voters(node: &ClusterMember, view: &MetaView, voters: &BTreeSet<
         return Ok(false);
     }
     let (voters, epoch) = (voters.iter().copied().collect(), place.epoch + 1);
-    super::controller::put(node, MetaAction::SetPlacement { shard: ShardId::META, voters, epoch }).await?;
+    super::controller::propose_action(node, MetaAction::SetPlacement { shard: ShardId::META, voters, epoch }).await?;
     Ok(true)
 }
 
@@ -154,16 +154,17 @@ pub(super) async fn move_meta(
         let takes_over = |voter: &&NodeInfo| {
             voters.contains(&voter.id) && node.reachable(voter.id) && meta.may_hand_over(voter.id).is_ok()
         };
-        let heir = status.voters.iter().find(takes_over).ok_or("no remaining voter is reachable and up to date")?;
-        return meta.transfer_leader(heir.id).await.map(|()| false).map_err(|error| error.to_string());
+        let successor =
+            status.voters.iter().find(takes_over).ok_or("no remaining voter is reachable and up to date")?;
+        return meta.transfer_leader(successor.id).await.map(|()| false).map_err(|error| error.to_string());
     }
     let voters: BTreeSet<u64> = voters.iter().copied().collect();
     let now: BTreeSet<u64> = meta.status().voters.iter().map(|voter| voter.id).collect();
-    let answers = |id| answers(node, meta, &now, id);
-    if let Some(behind) = voters.difference(&now).find(|id| !answers(**id)) {
+    let is_ready = |id| is_ready(node, meta, &now, id);
+    if let Some(behind) = voters.difference(&now).find(|id| !is_ready(**id)) {
         return Err(MembershipError::Behind { node: *behind }.to_string());
     }
-    if !has_quorum(&voters, answers) {
+    if !has_quorum(&voters, is_ready) {
         return Err("too few of the remaining voters are reachable; start them and try again".to_owned());
     }
     meta.set_voters(voters.clone()).await.map_err(|error| error.to_string())?;

@@ -2,13 +2,13 @@
 
 pub(crate) mod balance;
 pub(crate) mod controller;
+pub(crate) mod failover;
 pub(crate) mod hosting;
 mod leader_calls;
 mod leaders;
 pub(crate) mod membership;
 mod meta_voters;
 pub(crate) mod replica_reports;
-pub(crate) mod rescue;
 mod steps;
 
 pub(crate) use controller::{move_replica, transfer_leader};
@@ -18,7 +18,7 @@ pub(crate) use leaders::leaders;
 /// The state of a node's placement jobs.
 pub(crate) struct Placement {
     pub(crate) hosting: Hosting,
-    pub(crate) rescues: rescue::Rescues,
+    pub(crate) failovers: failover::Failovers,
     /// Held while replicas are moved, so that an operator and the controller do not undo each other's steps.
     pub(crate) move_lock: tokio::sync::Mutex<()>,
 }

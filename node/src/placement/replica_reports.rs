@@ -22,10 +22,10 @@ use crate::{
 pub(crate) const PERIOD: Duration = Duration::from_secs(3);
 
 /// The timeout for one poll.
-const ANSWER: Duration = Duration::from_secs(2);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// How long a report stays valid: until three further polls have gone unanswered.
-const COUNTS: Duration = Duration::from_secs(15);
+const REPORT_TTL: Duration = Duration::from_secs(15);
 
 /// Polls all reachable nodes periodically, until the task is aborted.
 pub(crate) async fn run(node: &ClusterMember) {
@@ -34,8 +34,8 @@ pub(crate) async fn run(node: &ClusterMember) {
         // A healthy follower learns of a commit in a fraction of this period.
         node.host.tick(PERIOD).await;
         let others = node.registry.all().into_iter().map(|other| other.id);
-        let others = others.filter(|id| *id != node.local.id && node.registry.is_heard(*id));
-        join_all(others.map(|id| ask(node, id, &due))).await;
+        let others = others.filter(|id| *id != node.local.id && node.registry.is_reachable(*id));
+        join_all(others.map(|id| poll_node(node, id, &due))).await;
     }
 }
 
@@ -44,37 +44,41 @@ fn applied(node: &ClusterMember) -> BTreeMap<ShardId, u64> {
     replicas.map(|replica| (replica.id(), replica.progress().applied().borrow().1)).collect()
 }
 
-async fn ask(node: &ClusterMember, other: NodeId, due: &BTreeMap<ShardId, u64>) {
+async fn poll_node(node: &ClusterMember, other: NodeId, due: &BTreeMap<ShardId, u64>) {
     let Some(info) = node.lookup(other) else { return };
     let Ok(mut client) = node.peer_clients.client(&info.address) else { return };
     let request = wire::ReplicasRequest { cluster: node.binding.to_wire() };
     // If the call fails, the node is unreachable or runs a release without this call.
-    let Ok(Ok(answer)) = tokio::time::timeout(ANSWER, client.replicas(request)).await else { return };
-    let answer = answer.into_inner();
-    let held = answer.replicas.into_iter().filter_map(|replica| {
+    let Ok(Ok(response)) = tokio::time::timeout(RESPONSE_TIMEOUT, client.replicas(request)).await else { return };
+    let response = response.into_inner();
+    let held = response.replicas.into_iter().filter_map(|replica| {
         let shard = ShardId::from_slice(&replica.shard).ok()?;
-        let lacks = due.get(&shard).map_or(0, |due| due.saturating_sub(replica.applied_index));
+        let lag_entries = due.get(&shard).map_or(0, |due| due.saturating_sub(replica.applied_index));
         let (applied, size, root) = (replica.applied_index, replica.record_size, replica.record_root);
-        Some((shard, ReplicaReport { applied, size, root, lacks }))
+        Some((shard, ReplicaReport { applied, size, root, lag_entries }))
     });
-    node.registry.note_replicas(other, held.collect(), answer.disk_free);
-    node.registry.note_failed_links(other, answer.failed_links);
+    node.registry.record_replicas(other, held.collect(), response.disk_free);
+    node.registry.record_failed_links(other, response.failed_links);
 }
 
 /// Builds the report for a local replica.
 pub(crate) fn local_report(replica: &Replica) -> ReplicaReport {
     let now = replica.status();
     let root = Bytes::copy_from_slice(&now.record.root);
-    ReplicaReport { applied: now.applied_index, size: now.record.size, root, lacks: replica.lag().apply }
+    ReplicaReport { applied: now.applied_index, size: now.record.size, root, lag_entries: replica.lag().apply }
 }
 
 /// Returns a node's free disk space in bytes, if it is known.
 pub(crate) fn disk_free(node: &ClusterMember, id: NodeId) -> Option<u64> {
-    if id == node.local.id { Some(node.store.stats().view().free_bytes) } else { node.registry.disk_free(id, COUNTS) }
+    if id == node.local.id {
+        Some(node.store.stats().view().free_bytes)
+    } else {
+        node.registry.disk_free(id, REPORT_TTL)
+    }
 }
 
 /// Handles another node's poll by reporting this node's replicas, free disk space and failed links.
-pub(crate) fn answer(node: &ClusterMember) -> wire::ReplicasResponse {
+pub(crate) fn handle_poll(node: &ClusterMember) -> wire::ReplicasResponse {
     let replicas = node.host.shards().into_iter().filter_map(|shard| node.host.replica(shard));
     let state = |replica: Replica| {
         let ReplicaReport { applied, size, root, .. } = local_report(&replica);
@@ -89,16 +93,18 @@ pub(crate) fn answer(node: &ClusterMember) -> wire::ReplicasResponse {
 
 /// Returns the other nodes' recent reports on their replicas of a shard.
 pub(crate) fn of_peers(node: &ClusterMember, shard: ShardId) -> BTreeMap<NodeId, ReplicaReport> {
-    node.registry.replica_reports(shard, COUNTS)
+    node.registry.replica_reports(shard, REPORT_TTL)
 }
 
 /// Returns the number of entries by which the slowest follower lags, according to this leader's replication progress or
 /// the follower's own report. Returns `None` if this replica is not the leader.
 pub(crate) fn replication_lag(node: &ClusterMember, replica: &Replica) -> Option<u64> {
-    let taken = replica.lag().replication?;
+    let replication_lag = replica.lag().replication?;
     let status = replica.status();
     let members: BTreeSet<NodeId> = status.voters.iter().chain(&status.learners).map(|member| member.id).collect();
-    let lacks =
-        of_peers(node, replica.id()).into_iter().filter(|(id, _)| members.contains(id)).map(|(_, held)| held.lacks);
-    Some(lacks.fold(taken, u64::max))
+    let lag_entries = of_peers(node, replica.id())
+        .into_iter()
+        .filter(|(id, _)| members.contains(id))
+        .map(|(_, held)| held.lag_entries);
+    Some(lag_entries.fold(replication_lag, u64::max))
 }

@@ -7,7 +7,7 @@ use hansard_domain::{
 };
 
 use crate::{
-    meta::{listed, other_name},
+    meta::{fallback_name, listed},
     raft::NodeInfo,
 };
 
@@ -20,8 +20,8 @@ pub(super) fn active(view: &MetaView) -> impl Iterator<Item = &NodeRow> {
 
 /// Returns a standby node to activate automatically. A restored cluster starts on one node, and activates further nodes
 /// until it has `expect` of them, so that the operator does not have to.
-pub(super) fn awaited(view: &MetaView, expect: u32, reachable: impl Fn(NodeId) -> bool) -> Option<NodeId> {
-    if view.before.is_empty() || active(view).count() >= expect as usize {
+pub(super) fn node_to_activate(view: &MetaView, expect: u32, reachable: impl Fn(NodeId) -> bool) -> Option<NodeId> {
+    if view.previous_ids.is_empty() || active(view).count() >= expect as usize {
         return None;
     }
     let standby = view.nodes.values().filter(|row| row.state == NodeState::Standby).map(|row| row.info.id);
@@ -45,7 +45,7 @@ pub(super) enum Next {
 }
 
 /// Builds the action that bootstraps a cluster with these nodes.
-pub(super) fn found(
+pub(super) fn bootstrap_action(
     cluster: ClusterId,
     shards: Vec<ShardId>,
     nodes: Vec<NodeInfo>,
@@ -54,12 +54,12 @@ pub(super) fn found(
     let meta = nodes.iter().map(|node| node.id).collect();
     let nodes = nodes.into_iter().fold(Vec::new(), |mut known: Vec<Listed>, node| {
         let node = match known.iter().any(|other| other.name == node.name) {
-            true => NodeInfo { name: other_name(&node), ..node },
+            true => NodeInfo { name: fallback_name(&node), ..node },
             false => node,
         };
         known.push(listed(node));
         known
     });
     let places = placement::initial(&nodes, shards.len());
-    MetaAction::Found { cluster, nodes, meta, shards: shards.into_iter().zip(places).collect(), for_load_tests }
+    MetaAction::Bootstrap { cluster, nodes, meta, shards: shards.into_iter().zip(places).collect(), for_load_tests }
 }

@@ -4,33 +4,33 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use hansard_domain::ShardId;
-use hansard_storage::{Partial, Store};
+use hansard_storage::{PartialSnapshot, Store};
 use tokio::time::{Instant, sleep};
 
 use super::blocking::blocking;
 
 /// How many times per `keep` period partial snapshots are checked for growth.
-const LOOKS: u32 = 5;
+const CHECKS_PER_KEEP: u32 = 5;
 
 /// Returns the interval between checks, given that a snapshot that stops growing is kept for `keep`.
 pub(crate) fn period(keep: Duration) -> Duration {
-    keep / LOOKS
+    keep / CHECKS_PER_KEEP
 }
 
 /// Drops partial snapshots that have not grown for `keep`. Runs until the task is aborted or storage fails.
 pub(crate) async fn drop_abandoned(store: Store, keep: Duration) {
-    let mut seen: HashMap<ShardId, (Partial, Instant)> = HashMap::new();
+    let mut seen: HashMap<ShardId, (PartialSnapshot, Instant)> = HashMap::new();
     loop {
         sleep(period(keep)).await;
         let now = Instant::now();
-        let here = store.partials();
-        seen.retain(|shard, (partial, _)| here.get(shard) == Some(partial));
-        for (shard, partial) in here {
+        let partials = store.partials();
+        seen.retain(|shard, (partial, _)| partials.get(shard) == Some(partial));
+        for (shard, partial) in partials {
             let (_, since) = *seen.entry(shard).or_insert((partial, now));
             if now - since < keep {
                 continue;
             }
-            tracing::info!(%shard, last = partial.last.1, chunks = partial.taken.chunks, "dropping an abandoned snapshot");
+            tracing::info!(%shard, last = partial.last.1, chunks = partial.progress.chunks, "dropping an abandoned snapshot");
             match blocking(|| store.abandon(shard, partial)) {
                 Ok(()) => drop(seen.remove(&shard)),
                 // Storage has already called the fatal error hook.
@@ -68,7 +68,8 @@ mod tests {
             writer.write(&chunk).expect("the chunk is written");
             drop(writer);
             sleep(KEEP - Duration::from_secs(11)).await;
-            writer = target.resume(target.partial().expect("a growing snapshot is kept")).expect("the transfer resumes");
+            writer =
+                target.resume(target.partial().expect("a growing snapshot is kept")).expect("the transfer resumes");
         }
         // A partial snapshot is never dropped while a writer has it open.
         sleep(KEEP * 3).await;

@@ -13,13 +13,13 @@ pub struct Admission {
     admitted: Arc<AtomicBool>,
     log: ShardLog,
     /// The term in which the shard resumed after its last forced failover, or 0.
-    rescued_term: u64,
+    failover_term: u64,
 }
 
 impl Admission {
     /// Creates the admission state of the replica that owns `log`. The replica is initially not admitted.
-    pub fn new(log: ShardLog, rescued_term: u64) -> Admission {
-        Admission { admitted: Arc::default(), log, rescued_term }
+    pub fn new(log: ShardLog, failover_term: u64) -> Admission {
+        Admission { admitted: Arc::default(), log, failover_term }
     }
 
     /// Admits or suspends the replica. A suspended replica only serves reads of its local data.
@@ -36,15 +36,15 @@ impl Admission {
     /// Whether the replica may stand for election. It may not while its log is behind the log of the replica that it
     /// replaced on this node. Nor may it while its log ends before a forced failover, because that log lists outdated
     /// voters.
-    pub(super) fn may_stand(&self) -> bool {
+    pub(super) fn may_campaign(&self) -> bool {
         self.is_admitted()
-            && self.log.floor().is_none()
-            && self.log.bounds().last.map_or(0, |(term, _)| term) >= self.rescued_term
+            && self.log.former_log_end().is_none()
+            && self.log.bounds().last.map_or(0, |(term, _)| term) >= self.failover_term
     }
 
     /// Returns the log id that a candidate's log must reach to get this replica's vote, or `None` once this replica's
     /// own log has reached it.
-    pub fn floor(&self) -> Option<LogId> {
-        self.log.floor().map(|(term, index)| log_id(term, index))
+    pub fn min_candidate_log_id(&self) -> Option<LogId> {
+        self.log.former_log_end().map(|(term, index)| log_id(term, index))
     }
 }

@@ -9,11 +9,11 @@ use hansard_domain::ShardId;
 /// Whether voter `one` comes before voter `other`, given equal logs. Each shard has a different order, so that a lost
 /// node's leaderships are spread over the remaining nodes.
 pub(crate) fn precedes(shard: ShardId, one: u64, other: u64) -> bool {
-    (draw(shard, one), one) < (draw(shard, other), other)
+    (rank(shard, one), one) < (rank(shard, other), other)
 }
 
 /// Returns a hash that is the same on every node: FNV-1a, with a finaliser that mixes all bits.
-fn draw(shard: ShardId, node: u64) -> u64 {
+fn rank(shard: ShardId, node: u64) -> u64 {
     let bytes = shard.as_bytes().iter().copied().chain(node.to_be_bytes());
     let mixed = bytes
         .fold(0xcbf2_9ce4_8422_2325, |hash: u64, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01b3));

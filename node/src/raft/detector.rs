@@ -17,13 +17,13 @@ use tokio::time::Instant;
 use crate::ticks::Ticks;
 
 /// The number of missed heartbeats after which a node is lost.
-pub(super) const SILENT_BEATS: u32 = 3;
+pub(super) const MISSED_HEARTBEATS: u32 = 3;
 /// The number of checks per heartbeat while a node is about to be lost.
-const CLOSE_CHECKS: u32 = 5;
+const FINE_CHECKS_PER_HEARTBEAT: u32 = 5;
 
 /// Returns the normal interval between checks, given that a node is lost after `silence`.
 pub(crate) fn period(silence: Duration) -> Duration {
-    silence / SILENT_BEATS
+    silence / MISSED_HEARTBEATS
 }
 
 /// The liveness of all other nodes.
@@ -48,7 +48,7 @@ impl Detector {
 
     /// Whether the node is lost.
     pub fn lost(&self, node: u64) -> bool {
-        self.signs(node).seen(|seen| (seen.refused && seen.streams == 0) || seen.silent >= self.silence)
+        self.liveness(node).seen(|seen| (seen.refused && seen.streams == 0) || seen.silent >= self.silence)
     }
 
     /// Waits until the node is lost.
@@ -67,36 +67,36 @@ impl Detector {
 
     /// Registers an open stream from the node, until the returned guard is dropped.
     pub fn opened(self: &Arc<Self>, node: u64) -> InboundStream {
-        let signs = self.signs(node);
-        signs.seen(|seen| seen.streams += 1);
-        signs.heard();
-        InboundStream { detector: self.clone(), signs }
+        let liveness = self.liveness(node);
+        liveness.seen(|seen| seen.streams += 1);
+        liveness.record_message();
+        InboundStream { detector: self.clone(), liveness }
     }
 
     /// Records a failed attempt to connect to the node.
     pub(super) fn not_connected(&self, node: u64, error: &(dyn Error + 'static)) {
         if is_refused(error) {
-            self.signs(node).seen(|seen| seen.refused = true);
+            self.liveness(node).seen(|seen| seen.refused = true);
             self.changed.send_replace(());
         }
     }
 
     /// Records that the stream to the node was opened.
     pub(super) fn connected(&self, node: u64) {
-        self.signs(node).seen(|seen| (seen.refused, seen.is_connected) = (false, true));
+        self.liveness(node).seen(|seen| (seen.refused, seen.is_connected) = (false, true));
     }
 
     /// Records that the stream to the node was closed.
     pub(super) fn disconnected(&self, node: u64) {
-        self.signs(node).seen(|seen| seen.is_connected = false);
+        self.liveness(node).seen(|seen| seen.is_connected = false);
     }
 
     /// Whether requests can reach the node. A node at a new address can call others before they can call it.
     pub(crate) fn can_reach(&self, node: u64) -> bool {
-        self.signs(node).seen(|seen| seen.is_connected) && !self.lost(node)
+        self.liveness(node).seen(|seen| seen.is_connected) && !self.lost(node)
     }
 
-    pub(super) fn signs(&self, node: u64) -> Arc<Liveness> {
+    pub(super) fn liveness(&self, node: u64) -> Arc<Liveness> {
         self.nodes.lock().expect("lock not poisoned").entry(node).or_default().clone()
     }
 
@@ -104,19 +104,19 @@ impl Detector {
     /// interval.
     fn check(&self, slept: Duration) -> bool {
         let nodes: Vec<_> = self.nodes.lock().expect("lock not poisoned").values().cloned().collect();
-        let mut is_close = false;
+        let mut is_nearly_lost = false;
         for node in nodes {
             let (before, after) = node.seen(|seen| {
                 let before = seen.silent;
-                seen.silent += seen.heard.take().map_or(slept, |at| at.elapsed().min(slept));
+                seen.silent += seen.last_message_at.take().map_or(slept, |at| at.elapsed().min(slept));
                 (before, seen.silent)
             });
             if before < self.silence && after >= self.silence {
                 self.changed.send_replace(());
             }
-            is_close |= after < self.silence && after + period(self.silence) >= self.silence;
+            is_nearly_lost |= after < self.silence && after + period(self.silence) >= self.silence;
         }
-        is_close
+        is_nearly_lost
     }
 }
 
@@ -127,7 +127,7 @@ async fn run(detector: Weak<Detector>, ticks: Ticks, heartbeat: Duration) {
         let until = ticks.after(now, period);
         tokio::time::sleep_until(until).await;
         let Some(detector) = detector.upgrade() else { return };
-        period = if detector.check(until - now) { heartbeat / CLOSE_CHECKS } else { heartbeat };
+        period = if detector.check(until - now) { heartbeat / FINE_CHECKS_PER_HEARTBEAT } else { heartbeat };
     }
 }
 
@@ -146,32 +146,32 @@ struct LivenessState {
     /// Whether a stream to the node is open.
     is_connected: bool,
     /// When the node's latest message arrived, if that was after the last check.
-    heard: Option<Instant>,
+    last_message_at: Option<Instant>,
     /// How long the node had been silent at the last check.
     silent: Duration,
 }
 
 impl Liveness {
     /// Records that a message arrived from the node.
-    pub(super) fn heard(&self) {
-        self.seen(|seen| (seen.heard, seen.silent) = (Some(Instant::now()), Duration::ZERO));
+    pub(super) fn record_message(&self) {
+        self.seen(|seen| (seen.last_message_at, seen.silent) = (Some(Instant::now()), Duration::ZERO));
     }
 
-    fn seen<T>(&self, look: impl FnOnce(&mut LivenessState) -> T) -> T {
-        look(&mut self.seen.lock().expect("lock not poisoned"))
+    fn seen<T>(&self, f: impl FnOnce(&mut LivenessState) -> T) -> T {
+        f(&mut self.seen.lock().expect("lock not poisoned"))
     }
 }
 
 /// An open stream from another node.
 pub struct InboundStream {
     detector: Arc<Detector>,
-    signs: Arc<Liveness>,
+    liveness: Arc<Liveness>,
 }
 
 impl InboundStream {
     /// Records that a message arrived on this stream.
-    pub(super) fn heard(&self) {
-        self.signs.heard();
+    pub(super) fn record_message(&self) {
+        self.liveness.record_message();
     }
 
     pub(super) fn detector(&self) -> &Arc<Detector> {
@@ -181,7 +181,7 @@ impl InboundStream {
 
 impl Drop for InboundStream {
     fn drop(&mut self) {
-        self.signs.seen(|seen| seen.streams -= 1);
+        self.liveness.seen(|seen| seen.streams -= 1);
         self.detector.changed.send_replace(());
     }
 }
@@ -243,13 +243,13 @@ mod tests {
     #[test]
     fn silent_node_is_lost_until_its_next_message() {
         let detector = Detector::new(SILENCE);
-        let (changed, signs, step) = (detector.changed(), detector.signs(7), SILENCE / 15);
+        let (changed, liveness, step) = (detector.changed(), detector.liveness(7), SILENCE / 15);
         assert!(!detector.check(step));
         assert!(detector.check(step * 13));
         assert!(!detector.lost(7) && !changed.has_changed().unwrap());
         assert!(!detector.check(step));
         assert!(detector.lost(7) && changed.has_changed().unwrap());
-        signs.heard();
+        liveness.record_message();
         assert!(!detector.lost(7), "a message counts before the next check");
         detector.check(step);
         assert!(!detector.lost(7));
@@ -263,7 +263,7 @@ mod tests {
             let detector = Detector::start(SILENCE, Ticks::starting_now());
             tokio::time::sleep(Duration::from_millis(offset)).await;
             let from = Instant::now();
-            detector.signs(7).heard();
+            detector.liveness(7).record_message();
             detector.until_lost(7).await;
             assert!((SILENCE..=SILENCE * 16 / 15).contains(&from.elapsed()), "{:?}", from.elapsed());
         }
@@ -272,7 +272,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_paused_process_does_not_blame_its_peers() {
         let detector = Detector::start(SILENCE, Ticks::starting_now());
-        detector.signs(7).heard();
+        detector.liveness(7).record_message();
         tokio::time::sleep(SILENCE / 2).await;
         tokio::time::advance(SILENCE * 100).await;
         tokio::time::sleep(SILENCE / 15).await;

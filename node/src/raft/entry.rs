@@ -76,11 +76,11 @@ impl Entry {
     }
 
     /// Attaches the in-memory decoded batch and tracing spans of a proposal that this node made.
-    pub fn with_memory_of(mut self, made_here: &Proposal) -> Entry {
+    pub fn with_local_proposal(mut self, local_proposal: &Proposal) -> Entry {
         if let Payload::Normal(proposal) = &mut self.payload {
-            debug_assert_eq!(proposal, made_here, "one index and term, one payload");
-            proposal.decoded = made_here.decoded.clone();
-            proposal.spans = made_here.spans.clone();
+            debug_assert_eq!(proposal, local_proposal, "one index and term, one payload");
+            proposal.decoded = local_proposal.decoded.clone();
+            proposal.spans = local_proposal.spans.clone();
         }
         self
     }

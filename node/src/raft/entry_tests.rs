@@ -52,9 +52,9 @@ fn invalid_payloads_fail_with_distinct_errors() {
     assert_eq!(decode_payload(Bytes::from_static(&[1, 9])), Err(PayloadError::Kind(9)));
     assert!(matches!(decode_payload(Bytes::from_static(&[1])), Err(PayloadError::Malformed(_))));
     assert!(matches!(decode_payload(Bytes::from_static(&[1, 0, 0])), Err(PayloadError::Malformed(_))));
-    let whole = golden("membership");
-    for cut in 2..whole.len() {
-        assert!(decode_payload(Bytes::copy_from_slice(&whole[..cut])).is_err(), "truncated at {cut}");
+    let encoded = golden("membership");
+    for length in 2..encoded.len() {
+        assert!(decode_payload(Bytes::copy_from_slice(&encoded[..length])).is_err(), "truncated at {length}");
     }
 }
 
@@ -67,16 +67,16 @@ fn entry_reuses_its_original_frame() {
 
 #[test]
 fn unsorted_or_duplicate_voters_are_rejected() {
-    let whole = golden("membership");
+    let encoded = golden("membership");
     // The offset of the second configuration's two ids. They follow the version, the kind, the number of
     // configurations, the first configuration (one voter) and the second one's voter count.
     let second = 2 + 1 + 2 + 8 + 2;
-    let mut turned = whole.clone();
-    turned[second..second + 16].rotate_left(8);
-    assert!(matches!(decode_payload(turned.into()), Err(PayloadError::Malformed(_))));
-    let mut twice = whole;
-    twice.copy_within(second..second + 8, second + 8);
-    assert!(matches!(decode_payload(twice.into()), Err(PayloadError::Malformed(_))));
+    let mut swapped = encoded.clone();
+    swapped[second..second + 16].rotate_left(8);
+    assert!(matches!(decode_payload(swapped.into()), Err(PayloadError::Malformed(_))));
+    let mut duplicated = encoded;
+    duplicated.copy_within(second..second + 8, second + 8);
+    assert!(matches!(decode_payload(duplicated.into()), Err(PayloadError::Malformed(_))));
 }
 
 #[test]
@@ -84,11 +84,11 @@ fn membership_too_large_to_encode_is_rejected() {
     use hansard_proto::cluster::v1 as wire;
     let node = wire::NodeInfo { id: 1, ..wire::NodeInfo::default() };
     let one = wire::VoterSet { nodes: vec![1] };
-    let kept = wire::Membership { voters: vec![one.clone()], nodes: vec![node.clone()], log_id: None };
-    assert!(convert::to_membership(kept.clone()).is_ok());
-    assert!(convert::to_membership(wire::Membership { voters: vec![one; 256], ..kept.clone() }).is_err());
+    let valid = wire::Membership { voters: vec![one.clone()], nodes: vec![node.clone()], log_id: None };
+    assert!(convert::to_membership(valid.clone()).is_ok());
+    assert!(convert::to_membership(wire::Membership { voters: vec![one; 256], ..valid.clone() }).is_err());
     let long = wire::NodeInfo { name: "x".repeat(65_536), ..node };
-    assert!(convert::to_membership(wire::Membership { nodes: vec![long], ..kept }).is_err());
+    assert!(convert::to_membership(wire::Membership { nodes: vec![long], ..valid }).is_err());
 }
 
 #[test]

@@ -10,9 +10,9 @@ use prost::Message;
 use super::entry::{PayloadError, decode_payload, encode_payload};
 use super::types::{Vote, log_id};
 use super::wire::{self as convert, WireError};
-use super::{membership, take_snapshot};
+use super::{membership, receive_snapshot};
 
-type Read = Result<Vec<u8>, Box<dyn std::error::Error + Send + Sync>>;
+type RoundTripResult = Result<Vec<u8>, Box<dyn std::error::Error + Send + Sync>>;
 
 /// Round-trips the payload of a log entry.
 ///
@@ -28,7 +28,7 @@ pub fn stored_membership(bytes: &[u8]) -> Result<Vec<u8>, PayloadError> {
 }
 
 /// Round-trips a peer's request, including its log entries.
-pub fn consensus_request(bytes: &[u8]) -> Read {
+pub fn consensus_request(bytes: &[u8]) -> RoundTripResult {
     let mut request = wire::ConsensusRequest::decode(bytes)?;
     request.call = match request.call.take() {
         None => None,
@@ -36,20 +36,20 @@ pub fn consensus_request(bytes: &[u8]) -> Read {
             let append = convert::to_append(append)?;
             convert::from_append(&append, append.leader_commit)
         })),
-        Some(Call::Vote(vote)) => Some(Call::Vote(vote_again(vote)?)),
-        Some(Call::PreVote(vote)) => Some(Call::PreVote(vote_again(vote)?)),
+        Some(Call::Vote(vote)) => Some(Call::Vote(round_trip_vote(vote)?)),
+        Some(Call::PreVote(vote)) => Some(Call::PreVote(round_trip_vote(vote)?)),
         Some(Call::HandOver(order)) => Some(Call::HandOver(convert::from_hand_over(&convert::to_hand_over(order)?))),
     };
     Ok(request.encode_to_vec())
 }
 
-fn vote_again(vote: wire::RequestVote) -> Result<wire::RequestVote, WireError> {
+fn round_trip_vote(vote: wire::RequestVote) -> Result<wire::RequestVote, WireError> {
     convert::to_vote_request(vote, Vote::new_committed(2, 1)).map(|request| convert::from_vote_request(&request))
 }
 
 /// Round-trips a peer's response. Append responses are decoded against a fixed last log id, and leadership transfer
 /// responses against a fixed leader.
-pub fn consensus_response(bytes: &[u8]) -> Read {
+pub fn consensus_response(bytes: &[u8]) -> RoundTripResult {
     let mut response = wire::ConsensusResponse::decode(bytes)?;
     let (leader, last) = (Vote::new_committed(2, 1), log_id(2, 9));
     response.answer = match response.answer.take() {
@@ -60,8 +60,8 @@ pub fn consensus_response(bytes: &[u8]) -> Read {
             Some(Answer::Vote(convert::from_vote_response(&convert::to_vote_response(voted)?)))
         }
         Some(Answer::HandOver(answer)) => {
-            let asked = openraft::raft::TransferLeaderRequest::new(leader, 3, Some(last));
-            let read = convert::to_handed_over(answer, &asked)?;
+            let request = openraft::raft::TransferLeaderRequest::new(leader, 3, Some(last));
+            let read = convert::to_handed_over(answer, &request)?;
             Some(Answer::HandOver(convert::from_handed_over(&read, &leader)))
         }
         other => other,
@@ -71,11 +71,11 @@ pub fn consensus_response(bytes: &[u8]) -> Read {
 
 /// Round-trips a snapshot message: the head, a chunk of rows or the tail. The head's membership must also be storable
 /// with an applied mark.
-pub fn snapshot_message(bytes: &[u8]) -> Read {
+pub fn snapshot_message(bytes: &[u8]) -> RoundTripResult {
     let message = wire::InstallSnapshotRequest::decode(bytes)?;
     let Some(Chunk::Head(head)) = message.chunk else { return Ok(message.encode_to_vec()) };
     let shard = head.shard.clone();
-    let read = take_snapshot::read_head(head)?;
+    let read = receive_snapshot::read_head(head)?;
     let membership = &read.meta.last_membership;
     membership::decode_stored(&membership::encode_stored(membership))?;
     let head = wire::SnapshotHead {

@@ -16,7 +16,7 @@ use super::{
 
 /// For how many lease periods after the last leader contact or vote a replica denies candidates that it precedes. An
 /// election over the slowest link takes less than one.
-const INSISTING: u32 = 2;
+const PRECEDENCE_LEASES: u32 = 2;
 
 /// Ends this replica's lease for the leader of `vote`, for the rest of that term. Does nothing if the term is over.
 ///
@@ -44,32 +44,32 @@ pub(super) async fn pre_vote(
     shard: ShardId,
     request: VoteRequest<Types>,
 ) -> Result<VoteResponse<Types>, RaftError<Types>> {
-    let (vote, heard) = group
+    let (vote, last_contact) = group
         .with_raft_state(|state| (*state.vote_ref(), state.vote_last_modified()))
         .await
         .map_err(RaftError::Fatal)?;
     let (me, leader) = (*group.node_id(), vote.leader_id.voted_for);
     let lease = Duration::from_millis(group.config().election_timeout_max);
-    let within = |time| heard.is_some_and(|at| at.elapsed() < time);
+    let within = |time| last_contact.is_some_and(|at| at.elapsed() < time);
     let lost = vote.committed && leader != me && detector.lost(leader);
     if lost {
         end(group, vote).await.map_err(RaftError::Fatal)?;
     } else if vote.committed && leader != me && within(lease) {
         return Ok(VoteResponse::new(vote, None, false));
     }
-    let (candidate, theirs) = (request.vote.leader_id, request.last_log_id);
-    let mut answer = group.pre_vote(request).await?;
+    let (candidate, candidate_log) = (request.vote.leader_id, request.last_log_id);
+    let mut response = group.pre_vote(request).await?;
     // The election is open if the leader is lost or no node has won this term. The second case has a time limit,
     // because this replica's messages may not be reaching the other nodes.
-    let open = lost || (!vote.committed && within(lease * INSISTING));
+    let open = lost || (!vote.committed && within(lease * PRECEDENCE_LEASES));
     if open && candidate.term > vote.leader_id.term && is_voter(group) {
-        let first = candidate_order::precedes(shard, me, candidate.voted_for) && within(lease * INSISTING);
-        if answer.last_log_id > theirs || (answer.last_log_id == theirs && first) {
-            answer.vote_granted = false;
+        let first = candidate_order::precedes(shard, me, candidate.voted_for) && within(lease * PRECEDENCE_LEASES);
+        if response.last_log_id > candidate_log || (response.last_log_id == candidate_log && first) {
+            response.vote_granted = false;
             group.trigger().elect(true).await.map_err(RaftError::Fatal)?;
         }
     }
-    Ok(answer)
+    Ok(response)
 }
 
 fn is_voter(group: &Group) -> bool {

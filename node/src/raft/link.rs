@@ -20,23 +20,23 @@ use tokio::sync::{AcquireError, OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::time::Instant;
 
 /// The maximum total size of queued appends. Above it, the link is not keeping up with its shards, and senders wait.
-const QUEUED_BYTES: usize = 8 << 20;
+const MAX_QUEUED_BYTES: usize = 8 << 20;
 /// The minimum size that an append is charged against `MAX_QUEUED_BYTES`, which limits the queue to 1,024 appends.
-const LEAST_BYTES: usize = 8 << 10;
+const MIN_APPEND_COST: usize = 8 << 10;
 /// The maximum number of queued urgent requests, enough for a few per shard.
-const URGENT: usize = 1_024;
+const MAX_QUEUED_URGENT: usize = 1_024;
 /// Bytes per second of the slowest link on which followers are expected to keep up: 4 Mbit/s. It is used to estimate
 /// how long unanswered requests may still be in transit.
-const SLOWEST: u64 = 512 << 10;
+const MIN_BYTES_PER_SECOND: u64 = 512 << 10;
 /// The upper limit of a request's estimated transit time.
-const LONGEST_WAY: Duration = Duration::from_secs(8);
+const MAX_TRANSIT_TIME: Duration = Duration::from_secs(8);
 /// After this long, an abandoned request is assumed to have been dropped by the peer.
-const FORGOTTEN: Duration = Duration::from_secs(30);
+const ABANDONED_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// An open stream to a peer.
 pub(super) struct Link {
-    room: Arc<Semaphore>,
-    urgent_room: Arc<Semaphore>,
+    capacity: Arc<Semaphore>,
+    urgent_capacity: Arc<Semaphore>,
     next_id: AtomicU64,
     /// `None` once the stream has closed.
     open: Mutex<Option<Open>>,
@@ -45,31 +45,31 @@ pub(super) struct Link {
 /// A request that has not been sent yet.
 struct Queued {
     request: wire::ConsensusRequest,
-    answer: oneshot::Sender<wire::ConsensusResponse>,
+    response: oneshot::Sender<wire::ConsensusResponse>,
     /// Receives the latest expected arrival time when the request is sent.
-    leaves: Option<oneshot::Sender<Instant>>,
+    arrival: Option<oneshot::Sender<Instant>>,
     bytes: usize,
     /// The request's share of the queue's capacity.
-    _room: OwnedSemaphorePermit,
+    _permit: OwnedSemaphorePermit,
 }
 
 /// A request that has been sent and awaits its response.
 struct Sent {
-    answer: oneshot::Sender<wire::ConsensusResponse>,
-    left: Instant,
+    response: oneshot::Sender<wire::ConsensusResponse>,
+    sent_at: Instant,
     bytes: usize,
 }
 
 #[derive(Default)]
 struct Open {
     /// Whether a heartbeat is due.
-    beat: bool,
+    heartbeat_due: bool,
     urgent: VecDeque<Queued>,
     /// Appends with entries, and requests that must not overtake them.
     ordered: VecDeque<Queued>,
     waiting: HashMap<u64, Sent>,
     /// The total bytes of the requests in `waiting`.
-    on_the_way: usize,
+    in_flight_bytes: usize,
     reader: Option<Waker>,
 }
 
@@ -77,16 +77,16 @@ struct Open {
 pub(super) struct Receipt {
     /// Yields, once the request is sent, the time by which it arrives even on the slowest link. `None` for an urgent
     /// request, which is useless if it is late.
-    pub(super) leaves: Option<oneshot::Receiver<Instant>>,
-    pub(super) answer: oneshot::Receiver<wire::ConsensusResponse>,
+    pub(super) arrival: Option<oneshot::Receiver<Instant>>,
+    pub(super) response: oneshot::Receiver<wire::ConsensusResponse>,
 }
 
 impl Link {
     /// Creates a link and the stream of its outgoing requests. The stream yields all queued requests without pausing.
     pub(super) fn new() -> (Arc<Link>, Outgoing) {
         let link = Arc::new(Link {
-            room: Arc::new(Semaphore::new(QUEUED_BYTES)),
-            urgent_room: Arc::new(Semaphore::new(URGENT)),
+            capacity: Arc::new(Semaphore::new(MAX_QUEUED_BYTES)),
+            urgent_capacity: Arc::new(Semaphore::new(MAX_QUEUED_URGENT)),
             next_id: AtomicU64::new(1),
             open: Mutex::new(Some(Open::default())),
         });
@@ -102,27 +102,28 @@ impl Link {
     pub(super) fn is_urgent(&self, shard: ShardId, call: &Call) -> bool {
         let Call::Append(append) = call else { return true };
         let previous = |append: &wire::Append| append.previous.as_ref().map(|id| id.index);
-        let stands_on = |queued: &Queued| match &queued.request.call {
+        let depends_on = |queued: &Queued| match &queued.request.call {
             Some(Call::Append(before)) if queued.request.shard[..] == shard.as_bytes()[..] => {
-                previous(before) < previous(append) && !queued.answer.is_closed()
+                previous(before) < previous(append) && !queued.response.is_closed()
             }
             _ => false,
         };
-        append.entries.is_empty() && !self.open().as_ref().is_some_and(|open| open.ordered.iter().any(stands_on))
+        append.entries.is_empty() && !self.open().as_ref().is_some_and(|open| open.ordered.iter().any(depends_on))
     }
 
     /// Queues a request. One caller's appends are sent in the order of its calls. Returns `None` if the stream has
     /// closed.
     pub(super) async fn send(&self, shard: ShardId, call: Call, urgent: bool) -> Option<Receipt> {
         let bytes = bytes_of(&call);
-        let room = if urgent { self.urgent_room.clone().acquire_owned().await } else { self.room(bytes).await };
-        let room = room.ok()?;
-        let (answer, awaited) = oneshot::channel();
-        let (told, leaves) = (!urgent).then(oneshot::channel).unzip();
+        let capacity =
+            if urgent { self.urgent_capacity.clone().acquire_owned().await } else { self.capacity(bytes).await };
+        let capacity = capacity.ok()?;
+        let (response, awaited) = oneshot::channel();
+        let (arrival_sender, arrival) = (!urgent).then(oneshot::channel).unzip();
         let id = self.next_id.fetch_add(1, Ordering::Relaxed);
         let shard = Bytes::copy_from_slice(shard.as_bytes());
         let request = wire::ConsensusRequest { id, shard, call: Some(call) };
-        let queued = Queued { request, answer, leaves: told, bytes, _room: room };
+        let queued = Queued { request, response, arrival: arrival_sender, bytes, _permit: capacity };
         let reader = {
             let mut open = self.open();
             let open = open.as_mut()?;
@@ -134,49 +135,49 @@ impl Link {
             open.reader.take()
         };
         wake(reader);
-        Some(Receipt { leaves, answer: awaited })
+        Some(Receipt { arrival, response: awaited })
     }
 
     /// Acquires queue capacity for an append, in the order of the calls.
-    async fn room(&self, bytes: usize) -> Result<OwnedSemaphorePermit, AcquireError> {
-        let bytes = u32::try_from(bytes.clamp(LEAST_BYTES, QUEUED_BYTES)).expect("the value is in range");
-        if let Ok(room) = self.room.clone().try_acquire_many_owned(bytes) {
-            return Ok(room);
+    async fn capacity(&self, bytes: usize) -> Result<OwnedSemaphorePermit, AcquireError> {
+        let bytes = u32::try_from(bytes.clamp(MIN_APPEND_COST, MAX_QUEUED_BYTES)).expect("the value is in range");
+        if let Ok(capacity) = self.capacity.clone().try_acquire_many_owned(bytes) {
+            return Ok(capacity);
         }
         if let Some(open) = self.open().as_mut() {
-            open.ordered.retain(|queued| !queued.answer.is_closed());
+            open.ordered.retain(|queued| !queued.response.is_closed());
         }
-        self.room.clone().acquire_many_owned(bytes).await
+        self.capacity.clone().acquire_many_owned(bytes).await
     }
 
     /// Schedules a heartbeat as the next message. It gets no response.
-    pub(super) fn beat(&self) {
+    pub(super) fn send_heartbeat(&self) {
         let reader = {
             let mut open = self.open();
             let Some(open) = open.as_mut() else { return };
-            open.forget(Instant::now());
-            open.beat = true;
+            open.expire_abandoned(Instant::now());
+            open.heartbeat_due = true;
             open.reader.take()
         };
         wake(reader);
     }
 
     /// Delivers a response to the caller that awaits it.
-    pub(super) fn answered(&self, answer: wire::ConsensusResponse) {
+    pub(super) fn on_response(&self, response: wire::ConsensusResponse) {
         let mut open = self.open();
         let Some(open) = open.as_mut() else { return };
-        if let Some(sent) = open.waiting.remove(&answer.id) {
-            open.on_the_way -= sent.bytes;
+        if let Some(sent) = open.waiting.remove(&response.id) {
+            open.in_flight_bytes -= sent.bytes;
             // The caller may have given up.
-            let _ = sent.answer.send(answer);
+            let _ = sent.response.send(response);
         }
     }
 
     /// Closes the link after its stream has ended, which fails all pending requests.
     pub(super) fn abandon(&self) {
         let open = self.open().take();
-        self.room.close();
-        self.urgent_room.close();
+        self.capacity.close();
+        self.urgent_capacity.close();
         wake(open.and_then(|mut open| open.reader.take()));
     }
 }
@@ -184,36 +185,36 @@ impl Link {
 impl Open {
     /// Returns the next request to send, skipping requests whose caller has given up.
     fn next(&mut self, now: Instant) -> Option<wire::ConsensusRequest> {
-        if std::mem::take(&mut self.beat) {
+        if std::mem::take(&mut self.heartbeat_due) {
             return Some(wire::ConsensusRequest::default());
         }
         while let Some(queued) = self.urgent.pop_front().or_else(|| self.ordered.pop_front()) {
-            if !queued.answer.is_closed() {
-                return Some(self.leave(queued, now));
+            if !queued.response.is_closed() {
+                return Some(self.mark_sent(queued, now));
             }
         }
         None
     }
 
-    fn leave(&mut self, queued: Queued, now: Instant) -> wire::ConsensusRequest {
-        let Queued { request, answer, leaves, bytes, .. } = queued;
-        self.on_the_way += bytes;
-        if let Some(leaves) = leaves {
+    fn mark_sent(&mut self, queued: Queued, now: Instant) -> wire::ConsensusRequest {
+        let Queued { request, response, arrival, bytes, .. } = queued;
+        self.in_flight_bytes += bytes;
+        if let Some(arrival) = arrival {
             // The caller may have just given up.
-            let _ = leaves.send(now + way(self.on_the_way));
+            let _ = arrival.send(now + transit_time(self.in_flight_bytes));
         }
-        self.waiting.insert(request.id, Sent { answer, left: now, bytes });
+        self.waiting.insert(request.id, Sent { response, sent_at: now, bytes });
         request
     }
 
     /// Drops abandoned requests that have had no response for `ABANDONED_TIMEOUT`. Until then their bytes count as in
     /// transit.
-    fn forget(&mut self, now: Instant) {
-        let on_the_way = &mut self.on_the_way;
+    fn expire_abandoned(&mut self, now: Instant) {
+        let in_flight_bytes = &mut self.in_flight_bytes;
         self.waiting.retain(|_, sent| {
-            let forgotten = sent.answer.is_closed() && sent.left + FORGOTTEN <= now;
-            *on_the_way -= if forgotten { sent.bytes } else { 0 };
-            !forgotten
+            let expired = sent.response.is_closed() && sent.sent_at + ABANDONED_TIMEOUT <= now;
+            *in_flight_bytes -= if expired { sent.bytes } else { 0 };
+            !expired
         });
     }
 }
@@ -251,8 +252,8 @@ fn bytes_of(call: &Call) -> usize {
 }
 
 /// The longest expected transit time of `bytes` bytes.
-fn way(bytes: usize) -> Duration {
-    Duration::from_millis(bytes as u64 * 1_000 / SLOWEST).min(LONGEST_WAY)
+fn transit_time(bytes: usize) -> Duration {
+    Duration::from_millis(bytes as u64 * 1_000 / MIN_BYTES_PER_SECOND).min(MAX_TRANSIT_TIME)
 }
 
 fn wake(reader: Option<Waker>) {
@@ -288,8 +289,8 @@ mod tests {
         std::iter::from_fn(|| outgoing.next().now_or_never().flatten()).map(|request| request.id).collect()
     }
 
-    fn answer(link: &Link, id: u64) {
-        link.answered(wire::ConsensusResponse { id, answer: None });
+    fn response(link: &Link, id: u64) {
+        link.on_response(wire::ConsensusResponse { id, answer: None });
     }
 
     // Promise resources-are-bounded: On a slow link, the queue is bounded by bytes, votes and heartbeats are sent
@@ -298,7 +299,7 @@ mod tests {
     async fn full_queue_blocks_appends_but_not_votes_or_heartbeats() {
         let (link, mut outgoing) = Link::new();
         let mut receipts = Vec::new();
-        for index in 0..(QUEUED_BYTES / APPEND) as u64 {
+        for index in 0..(MAX_QUEUED_BYTES / APPEND) as u64 {
             receipts.push(send(&link, SHARD, append(index, APPEND)).await);
         }
         let sender = link.clone();
@@ -306,22 +307,22 @@ mod tests {
         tokio::time::sleep(Duration::from_secs(9)).await;
         assert!(!more.is_finished(), "8 MiB are already queued");
         let vote = send(&link, OTHER, Call::Vote(wire::RequestVote::default())).await;
-        link.beat();
-        link.beat();
+        link.send_heartbeat();
+        link.send_heartbeat();
         let first: Vec<u64> = (0..3).filter_map(|_| outgoing.next().now_or_never().flatten()).map(|r| r.id).collect();
         assert_eq!(first, [0, 17, 1], "the heartbeat, the vote, and then appends in order");
         let more = more.await.expect("the queue has capacity");
         assert_eq!(written(&mut outgoing), (2..=16).chain([18]).collect::<Vec<_>>());
-        answer(&link, 17);
-        answer(&link, 18);
-        assert_eq!((vote.answer.await.map(|a| a.id), more.answer.await.map(|a| a.id)), (Ok(17), Ok(18)));
+        response(&link, 17);
+        response(&link, 18);
+        assert_eq!((vote.response.await.map(|a| a.id), more.response.await.map(|a| a.id)), (Ok(17), Ok(18)));
     }
 
     #[tokio::test(start_paused = true)]
     async fn number_of_queued_small_appends_is_bounded() {
         let (link, mut outgoing) = Link::new();
         let mut receipts = Vec::new();
-        for index in 0..(QUEUED_BYTES / LEAST_BYTES) as u64 {
+        for index in 0..(MAX_QUEUED_BYTES / MIN_APPEND_COST) as u64 {
             receipts.push(send(&link, SHARD, append(index, 1)).await);
         }
         assert!(link.send(SHARD, append(2_000, 1), false).now_or_never().is_none());
@@ -333,7 +334,7 @@ mod tests {
     async fn abandoned_requests_are_not_sent_and_free_capacity() {
         let (link, mut outgoing) = Link::new();
         let mut receipts = Vec::new();
-        for index in 0..(QUEUED_BYTES / APPEND) as u64 {
+        for index in 0..(MAX_QUEUED_BYTES / APPEND) as u64 {
             receipts.push(send(&link, SHARD, append(index, APPEND)).await);
         }
         let kept = receipts.pop().expect("appends were queued");
@@ -343,9 +344,9 @@ mod tests {
         let given_up = send(&link, SHARD, append(1, APPEND)).await;
         drop(given_up);
         assert_eq!(written(&mut outgoing), [16, 17]);
-        answer(&link, 16);
-        answer(&link, 17);
-        assert!(kept.answer.await.is_ok() && again.answer.await.is_ok());
+        response(&link, 16);
+        response(&link, 17);
+        assert!(kept.response.await.is_ok() && again.response.await.is_ok());
     }
 
     #[tokio::test(start_paused = true)]
@@ -353,9 +354,9 @@ mod tests {
         let (link, mut outgoing) = Link::new();
         let _entries = [send(&link, SHARD, append(10, 1)).await, send(&link, OTHER, append(50, 1)).await];
         let _heartbeats = [send(&link, SHARD, append(10, 0)).await, send(&link, OTHER, append(10, 0)).await];
-        let _news = send(&link, SHARD, append(11, 0)).await;
+        let _commit_notice = send(&link, SHARD, append(11, 0)).await;
         assert_eq!(written(&mut outgoing), [3, 4, 1, 2, 5]);
-        let _news = send(&link, SHARD, append(12, 0)).await;
+        let _commit_notice = send(&link, SHARD, append(12, 0)).await;
         let _entries = send(&link, OTHER, append(51, 1)).await;
         assert_eq!(written(&mut outgoing), [6, 7], "entries already sent do not hold back an empty append");
     }
@@ -367,37 +368,40 @@ mod tests {
         let mut first = send(&link, SHARD, append(0, APPEND)).await;
         let second = send(&link, SHARD, append(1, APPEND)).await;
         tokio::time::sleep(Duration::from_secs(9)).await;
-        let mut leaves = first.leaves.take().expect("appends have an arrival time");
-        assert!(leaves.try_recv().is_err(), "the append is still queued");
+        let mut arrival = first.arrival.take().expect("appends have an arrival time");
+        assert!(arrival.try_recv().is_err(), "the append is still queued");
         assert_eq!(written(&mut outgoing), [1, 2]);
         let now = Instant::now();
-        assert_eq!(leaves.await, Ok(now + Duration::from_secs(1)));
-        assert_eq!(second.leaves.expect("appends have an arrival time").await, Ok(now + Duration::from_secs(2)));
+        assert_eq!(arrival.await, Ok(now + Duration::from_secs(1)));
+        assert_eq!(second.arrival.expect("appends have an arrival time").await, Ok(now + Duration::from_secs(2)));
         // The first append gets its response. The second is abandoned, but still counts as in transit.
-        answer(&link, 1);
-        drop(second.answer);
+        response(&link, 1);
+        drop(second.response);
         let third = send(&link, SHARD, append(2, APPEND)).await;
         assert_eq!(written(&mut outgoing), [3]);
-        assert_eq!(third.leaves.expect("appends have an arrival time").await, Ok(now + Duration::from_secs(2)));
-        answer(&link, 3);
-        tokio::time::sleep(FORGOTTEN).await;
-        link.beat();
+        assert_eq!(third.arrival.expect("appends have an arrival time").await, Ok(now + Duration::from_secs(2)));
+        response(&link, 3);
+        tokio::time::sleep(ABANDONED_TIMEOUT).await;
+        link.send_heartbeat();
         let fourth = send(&link, SHARD, append(3, APPEND)).await;
         assert_eq!(written(&mut outgoing), [0, 4]);
-        assert_eq!(fourth.leaves.expect("appends have an arrival time").await, Ok(Instant::now() + Duration::from_secs(1)));
+        assert_eq!(
+            fourth.arrival.expect("appends have an arrival time").await,
+            Ok(Instant::now() + Duration::from_secs(1))
+        );
     }
 
     #[tokio::test(start_paused = true)]
     async fn closing_the_stream_fails_all_pending_requests() {
         let (link, mut outgoing) = Link::new();
-        let left = send(&link, SHARD, append(0, QUEUED_BYTES)).await;
+        let sent = send(&link, SHARD, append(0, MAX_QUEUED_BYTES)).await;
         assert_eq!(written(&mut outgoing), [1]);
-        let queued = send(&link, SHARD, append(1, QUEUED_BYTES)).await;
+        let queued = send(&link, SHARD, append(1, MAX_QUEUED_BYTES)).await;
         let sender = link.clone();
         let waits = tokio::spawn(async move { sender.send(SHARD, append(2, 1), false).await.is_none() });
         tokio::task::yield_now().await;
         drop(outgoing);
-        assert!(left.answer.await.is_err() && queued.answer.await.is_err());
+        assert!(sent.response.await.is_err() && queued.response.await.is_err());
         assert!(waits.await.expect("the task does not panic"));
         assert!(link.send(SHARD, Call::Vote(wire::RequestVote::default()), true).await.is_none());
     }

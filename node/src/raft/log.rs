@@ -17,7 +17,7 @@ use super::types::{LogId, Payload, Types, Vote, log_id};
 
 /// How many local proposals keep their decoded batch for apply. Only a few entries are in flight at a time, so this is
 /// exceeded only when apply falls behind; the entries are then decoded from the log.
-const REMEMBERED: usize = 64;
+const MAX_LOCAL_PROPOSALS: usize = 64;
 
 /// The maximum bytes of batches that one read for the state machine holds in memory. After a restart, the read can
 /// cover the whole log.
@@ -29,13 +29,13 @@ pub struct LogStore {
     log: ShardLog,
     /// The maximum bytes of entries in one read for replication.
     read_bytes: usize,
-    made_here: Arc<Mutex<VecDeque<(LogId, Proposal)>>>,
+    local_proposals: Arc<Mutex<VecDeque<(LogId, Proposal)>>>,
 }
 
 impl LogStore {
     /// Creates the adapter for `log`. One replication read returns at most about `read_bytes`.
     pub fn new(log: ShardLog, read_bytes: usize) -> LogStore {
-        LogStore { log, read_bytes, made_here: Arc::default() }
+        LogStore { log, read_bytes, local_proposals: Arc::default() }
     }
 
     fn remember(&self, entry: &Entry) {
@@ -43,17 +43,17 @@ impl LogStore {
         if proposal.decoded.is_none() {
             return;
         }
-        let mut made_here = self.made_here.lock().expect("lock not poisoned");
-        if made_here.len() == REMEMBERED {
-            made_here.pop_front();
+        let mut local_proposals = self.local_proposals.lock().expect("lock not poisoned");
+        if local_proposals.len() == MAX_LOCAL_PROPOSALS {
+            local_proposals.pop_front();
         }
-        made_here.push_back((entry.position(), proposal.clone()));
+        local_proposals.push_back((entry.position(), proposal.clone()));
     }
 
     fn recall(&self, id: LogId) -> Option<Proposal> {
-        let mut made_here = self.made_here.lock().expect("lock not poisoned");
-        let at = made_here.iter().position(|(other, _)| *other == id)?;
-        made_here.remove(at).map(|(_, proposal)| proposal)
+        let mut local_proposals = self.local_proposals.lock().expect("lock not poisoned");
+        let at = local_proposals.iter().position(|(other, _)| *other == id)?;
+        local_proposals.remove(at).map(|(_, proposal)| proposal)
     }
 
     fn read(&self, from: u64, to: u64, max_bytes: usize) -> io::Result<Vec<Entry>> {
@@ -162,7 +162,7 @@ impl Iterator for Pages {
             self.bytes += proposal.payload.len();
         }
         Some(Ok(match self.store.recall(entry.position()) {
-            Some(made_here) => entry.with_memory_of(&made_here),
+            Some(local_proposal) => entry.with_local_proposal(&local_proposal),
             None if self.bytes > APPLY_BYTES => entry.unloaded(),
             None => entry,
         }))

@@ -86,14 +86,14 @@ impl Machine {
             Machine::Rooms(shard) => {
                 let mut parts = batches.into_iter().map(room_batch).collect::<Result<Vec<_>, _>>()?;
                 if bug::is(Bug::ApplyReadsClock) {
-                    parts.iter_mut().for_each(stamp_here);
+                    parts.iter_mut().for_each(stamp_with_local_clock);
                 }
                 let counts: Vec<usize> = parts.iter().map(|batch| batch.commands.len()).collect();
                 let mut applied = shard.apply(rows, &parts.iter().map(Arc::as_ref).collect::<Vec<_>>())?;
                 let outcomes = split(std::mem::take(&mut applied.outcomes), &counts);
                 let outcomes = outcomes.into_iter().map(Outcomes::Room).collect();
-                let hansard_domain::Applied { changes, news, erased, .. } = applied;
-                Ok(Effects { changes, applied: Applied { batches: parts, news }, outcomes, erased })
+                let hansard_domain::Applied { changes, updates, erased, .. } = applied;
+                Ok(Effects { changes, applied: Applied { batches: parts, updates }, outcomes, erased })
             }
             Machine::Meta(meta, _) => {
                 let parts = batches.into_iter().map(meta_batch).collect::<Result<Vec<_>, _>>()?;
@@ -159,7 +159,7 @@ fn cached_rows(bytes: usize) -> (usize, usize) {
 }
 
 /// Injects a deliberate bug for tests: see [`Bug::ApplyReadsClock`].
-fn stamp_here(batch: &mut Arc<Batch>) {
+fn stamp_with_local_clock(batch: &mut Arc<Batch>) {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     Arc::make_mut(batch).commands.iter_mut().for_each(|command| command.stamp_us = now.as_micros() as i64);
 }

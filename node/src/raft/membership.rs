@@ -12,12 +12,12 @@ use super::types::{Membership, StoredMembership, log_id, parts};
 
 /// Whether a membership is small enough for [`encode`]. Real memberships are far below the limits.
 pub(super) fn fits(membership: &Membership) -> bool {
-    let (configs, most) = (membership.get_joint_config(), usize::from(u16::MAX));
-    let texts = |node: &Member| [&node.name, &node.site, &node.address].iter().all(|text| text.len() <= most);
+    let (configs, max_len) = (membership.get_joint_config(), usize::from(u16::MAX));
+    let texts_fit = |node: &Member| [&node.name, &node.site, &node.address].iter().all(|text| text.len() <= max_len);
     configs.len() <= usize::from(u8::MAX)
-        && configs.iter().all(|voters| voters.len() <= most)
-        && membership.nodes().count() <= most
-        && membership.nodes().all(|(_, node)| texts(node))
+        && configs.iter().all(|voters| voters.len() <= max_len)
+        && membership.nodes().count() <= max_len
+        && membership.nodes().all(|(_, node)| texts_fit(node))
 }
 
 /// Appends a membership to `out`.
@@ -92,7 +92,7 @@ fn read(rest: &mut &[u8]) -> Result<Membership, PayloadError> {
         let mut voters = BTreeSet::new();
         for _ in 0..take_u16(rest)? {
             let id = take_u64(rest)?;
-            ascends(voters.last(), id)?;
+            check_ascending(voters.last(), id)?;
             voters.insert(id);
         }
         joint.push(voters);
@@ -100,7 +100,7 @@ fn read(rest: &mut &[u8]) -> Result<Membership, PayloadError> {
     let mut nodes = BTreeMap::new();
     for _ in 0..take_u16(rest)? {
         let id = take_u64(rest)?;
-        ascends(nodes.last_key_value().map(|(last, _)| last), id)?;
+        check_ascending(nodes.last_key_value().map(|(last, _)| last), id)?;
         let node = Member { name: take_text(rest)?, site: take_text(rest)?, address: take_text(rest)? };
         nodes.insert(id, node);
     }
@@ -111,7 +111,7 @@ fn read(rest: &mut &[u8]) -> Result<Membership, PayloadError> {
         .map_err(|_| PayloadError::Malformed("membership has no voters, or a voter without a node"))
 }
 
-fn ascends(last: Option<&u64>, id: u64) -> Result<(), PayloadError> {
+fn check_ascending(last: Option<&u64>, id: u64) -> Result<(), PayloadError> {
     if last.is_none_or(|last| *last < id) {
         Ok(())
     } else {

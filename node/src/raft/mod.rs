@@ -24,13 +24,13 @@ mod peers;
 mod pipeline;
 mod progress;
 mod proposal;
+mod receive_snapshot;
 mod send_snapshot;
 pub mod service;
 mod sink;
 mod snapshot;
 mod snapshot_cache;
 mod state;
-mod take_snapshot;
 mod timings;
 mod transfers;
 mod tuning;
@@ -52,7 +52,7 @@ pub use sink::{Applied, ApplySink, NoSink};
 pub use state::{StartError, StateMachine};
 pub use timings::Timings;
 pub use transfers::Transfers;
-pub use tuning::{CLOSE, Tuning};
+pub use tuning::{CATCH_UP_LAG, Tuning};
 pub use wire::WireError;
 
 #[cfg(test)]

@@ -24,17 +24,17 @@ use super::{
     node_info::Member,
     peers::{Peer, PeerError, Peers, Pending},
     pipeline::Pipeline,
-    send_snapshot::Sending,
+    send_snapshot::SnapshotSender,
     snapshot::SnapshotHandle,
     snapshot_cache::Delivered,
     transfers::Transfers,
-    tuning::CLOSE,
+    tuning::CATCH_UP_LAG,
     types::{LogId, Snapshot, Types, Vote},
     wire,
 };
 use crate::ticks::Ticks;
 
-type AppendAnswers<'s> = BoxStream<'s, Result<AppendResult<Types>, RPCError<Types>>>;
+type AppendResponses<'s> = BoxStream<'s, Result<AppendResult<Types>, RPCError<Types>>>;
 
 /// Creates one shard's clients for other nodes.
 pub struct Network {
@@ -42,7 +42,7 @@ pub struct Network {
     peers: Arc<Peers>,
     transfers: Arc<Transfers>,
     window: usize,
-    within: Duration,
+    timeout: Duration,
     admission: Admission,
     delivered: Arc<Delivered>,
 }
@@ -55,10 +55,10 @@ impl Network {
         peers: Arc<Peers>,
         transfers: Arc<Transfers>,
         window: usize,
-        within: Duration,
+        timeout: Duration,
         admission: Admission,
     ) -> Network {
-        Network { shard, peers, transfers, window, within, admission, delivered: Arc::default() }
+        Network { shard, peers, transfers, window, timeout, admission, delivered: Arc::default() }
     }
 }
 
@@ -72,7 +72,7 @@ impl RaftNetworkFactory<Types> for Network {
             ticks: self.peers.ticks,
             transfers: self.transfers.clone(),
             window: self.window,
-            within: self.within,
+            timeout: self.timeout,
             admission: self.admission.clone(),
             delivered: self.delivered.clone(),
         }
@@ -86,7 +86,7 @@ pub struct Client {
     pub(super) ticks: Ticks,
     pub(super) transfers: Arc<Transfers>,
     pub(super) window: usize,
-    within: Duration,
+    timeout: Duration,
     admission: Admission,
     delivered: Arc<Delivered>,
 }
@@ -106,41 +106,43 @@ impl Client {
     pub(super) async fn send(
         &self,
         request: &AppendEntriesRequest<Types>,
-        tells: Option<LogId>,
+        commit: Option<LogId>,
     ) -> Result<InFlight, RPCError<Types>> {
         if !self.admission.is_admitted() {
             return Err(rpc_error(PeerError::NotAdmitted));
         }
         let sent = request.entries.last().map(Entry::position).or(request.prev_log_id);
-        let append = wire::from_append(request, tells);
+        let append = wire::from_append(request, commit);
         let bytes = append.entries.iter().map(Bytes::len).sum();
-        let pending = self.peer.send(self.shard, Call::Append(append), self.within).await.map_err(rpc_error)?;
+        let pending = self.peer.send(self.shard, Call::Append(append), self.timeout).await.map_err(rpc_error)?;
         let committed = request.leader_commit.as_ref().map_or(0, |committed| committed.index);
         Ok(InFlight { pending, sent, committed, bytes })
     }
 
     /// Waits for the response to an append.
-    pub(super) async fn appended(&self, in_flight: InFlight) -> Result<AppendResult<Types>, RPCError<Types>> {
+    pub(super) async fn append_response(&self, in_flight: InFlight) -> Result<AppendResult<Types>, RPCError<Types>> {
         let InFlight { pending, sent, committed, .. } = in_flight;
-        let Answer::Append(answer) = pending.answer().await.map_err(rpc_error)? else { return Err(foreign()) };
-        let answer = wire::to_appended(answer, sent).map_err(|e| network_error(&e))?;
-        match &answer {
-            Ok(Some(matched)) if matched.index + CLOSE >= committed => self.delivered.caught_up(self.peer.id()),
-            Ok(Some(_)) => self.delivered.gets_on(self.peer.id()),
+        let Answer::Append(response) = pending.into_response().await.map_err(rpc_error)? else {
+            return Err(unexpected_response());
+        };
+        let response = wire::to_appended(response, sent).map_err(|e| network_error(&e))?;
+        match &response {
+            Ok(Some(matched)) if matched.index + CATCH_UP_LAG >= committed => self.delivered.caught_up(self.peer.id()),
+            Ok(Some(_)) => self.delivered.record_progress(self.peer.id()),
             _ => {}
         }
-        Ok(answer)
+        Ok(response)
     }
 
     /// Requests a vote or a pre-vote. The wait is capped even if openraft would wait longer, since a response after the
     /// election timeout is useless.
-    async fn ask(&self, call: Call, option: &RPCOption) -> Result<VoteResponse<Types>, RPCError<Types>> {
-        if !self.admission.may_stand() {
+    async fn request_vote(&self, call: Call, option: &RPCOption) -> Result<VoteResponse<Types>, RPCError<Types>> {
+        if !self.admission.may_campaign() {
             return Err(rpc_error(PeerError::NotAdmitted));
         }
-        match self.peer.call(self.shard, call, option.soft_ttl().min(self.within)).await.map_err(rpc_error)? {
-            Answer::Vote(answer) => wire::to_vote_response(answer).map_err(|e| network_error(&e)),
-            _ => Err(foreign()),
+        match self.peer.call(self.shard, call, option.soft_ttl().min(self.timeout)).await.map_err(rpc_error)? {
+            Answer::Vote(response) => wire::to_vote_response(response).map_err(|e| network_error(&e)),
+            _ => Err(unexpected_response()),
         }
     }
 }
@@ -151,7 +153,7 @@ fn rpc_error(error: PeerError) -> RPCError<Types> {
         PeerError::Down { .. } | PeerError::NotAdmitted | PeerError::Unavailable { .. } => {
             RPCError::Unreachable(Unreachable::new(&error))
         }
-        PeerError::Late { .. } => RPCError::Network(NetworkError::new(&error)),
+        PeerError::TimedOut { .. } => RPCError::Network(NetworkError::new(&error)),
     }
 }
 
@@ -159,7 +161,7 @@ fn network_error(error: &(impl std::error::Error + 'static)) -> RPCError<Types> 
     RPCError::Network(NetworkError::new(error))
 }
 
-fn foreign() -> RPCError<Types> {
+fn unexpected_response() -> RPCError<Types> {
     RPCError::Network(NetworkError::from_string("unexpected response type from the peer"))
 }
 
@@ -172,22 +174,22 @@ impl RaftNetworkV2<Types> for Client {
         _: RPCOption,
     ) -> Result<AppendResult<Types>, RPCError<Types>> {
         let in_flight = self.send(&request, request.leader_commit).await?;
-        self.appended(in_flight).await
+        self.append_response(in_flight).await
     }
 
     fn stream_append<'s, S>(
         &'s mut self,
         input: S,
         _: RPCOption,
-    ) -> BoxFuture<'s, Result<AppendAnswers<'s>, RPCError<Types>>>
+    ) -> BoxFuture<'s, Result<AppendResponses<'s>, RPCError<Types>>>
     where
         S: Stream<Item = AppendEntriesRequest<Types>> + Send + Unpin + 'static,
     {
-        let answers = stream::unfold(Pipeline::new(self, input), |mut pipeline| async move {
-            let answer = pipeline.next().await?;
-            Some((answer, pipeline))
+        let responses = stream::unfold(Pipeline::new(self, input), |mut pipeline| async move {
+            let response = pipeline.next().await?;
+            Some((response, pipeline))
         });
-        Box::pin(async move { Ok(answers.boxed()) })
+        Box::pin(async move { Ok(responses.boxed()) })
     }
 
     async fn vote(
@@ -195,7 +197,7 @@ impl RaftNetworkV2<Types> for Client {
         request: VoteRequest<Types>,
         option: RPCOption,
     ) -> Result<VoteResponse<Types>, RPCError<Types>> {
-        self.ask(Call::Vote(wire::from_vote_request(&request)), &option).await
+        self.request_vote(Call::Vote(wire::from_vote_request(&request)), &option).await
     }
 
     async fn pre_vote(
@@ -203,7 +205,7 @@ impl RaftNetworkV2<Types> for Client {
         request: VoteRequest<Types>,
         option: RPCOption,
     ) -> Result<VoteResponse<Types>, RPCError<Types>> {
-        self.ask(Call::PreVote(wire::from_vote_request(&request)), &option).await
+        self.request_vote(Call::PreVote(wire::from_vote_request(&request)), &option).await
     }
 
     async fn full_snapshot(
@@ -216,7 +218,7 @@ impl RaftNetworkV2<Types> for Client {
         let Snapshot { meta, snapshot: SnapshotHandle::Outgoing(outgoing) } = snapshot else {
             return Err(StreamingError::Network(NetworkError::from_string("this snapshot has no rows to send")));
         };
-        let mut sending = Sending::new(self.shard, &self.peer, &meta)?;
+        let mut sending = SnapshotSender::new(self.shard, &self.peer, &meta)?;
         let mut cancel = std::pin::pin!(cancel);
         // Probe the peer first, so that an unreachable node neither blocks log purging nor takes a transfer slot.
         tokio::select! {
@@ -228,10 +230,10 @@ impl RaftNetworkV2<Types> for Client {
             // The timeout starts once a slot is acquired. While the transfer waits for one, the log is kept only for a
             // limited time.
             let _slot = self.transfers.slot(self.shard).await;
-            outgoing.gets_on();
+            outgoing.record_progress();
             let sending = sending.send(&self.transfers, vote, &outgoing);
-            let late = |_| Err(StreamingError::Network(NetworkError::from_string("snapshot transfer timed out")));
-            tokio::time::timeout(option.soft_ttl(), sending).await.unwrap_or_else(late)
+            let timed_out = |_| Err(StreamingError::Network(NetworkError::from_string("snapshot transfer timed out")));
+            tokio::time::timeout(option.soft_ttl(), sending).await.unwrap_or_else(timed_out)
         };
         let result = tokio::select! {
             closed = cancel => Err(StreamingError::Closed(closed)),
@@ -239,7 +241,7 @@ impl RaftNetworkV2<Types> for Client {
         };
         match &result {
             Ok(_) => {
-                self.delivered.to(self.peer.id(), &outgoing, self.transfers.keep);
+                self.delivered.hold_for(self.peer.id(), &outgoing, self.transfers.keep);
                 outgoing.sent();
             }
             Err(_) => outgoing.interrupted(self.transfers.keep),
@@ -253,9 +255,9 @@ impl RaftNetworkV2<Types> for Client {
         _: RPCOption,
     ) -> Result<TransferLeaderResponse<Types>, RPCError<Types>> {
         let call = Call::HandOver(wire::from_hand_over(&request));
-        match self.peer.call(self.shard, call, self.within).await.map_err(rpc_error)? {
-            Answer::HandOver(answer) => wire::to_handed_over(answer, &request).map_err(|e| network_error(&e)),
-            _ => Err(foreign()),
+        match self.peer.call(self.shard, call, self.timeout).await.map_err(rpc_error)? {
+            Answer::HandOver(response) => wire::to_handed_over(response, &request).map_err(|e| network_error(&e)),
+            _ => Err(unexpected_response()),
         }
     }
 }

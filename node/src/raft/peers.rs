@@ -19,18 +19,18 @@ use tokio::time::Instant;
 use tokio::time::error::Elapsed;
 use tonic::transport::Channel;
 
-use super::detector::{Detector, SILENT_BEATS};
+use super::detector::{Detector, MISSED_HEARTBEATS};
 use super::handshake::Handshake;
 use super::link::{Link, Receipt};
 use super::node_info::NodeInfo;
 use crate::ticks::Ticks;
 
 /// The initial delay before reconnecting, doubled up to [`MAX_BACKOFF`].
-const MIN_PAUSE: Duration = Duration::from_millis(50);
+const MIN_BACKOFF: Duration = Duration::from_millis(50);
 /// The maximum delay before reconnecting, so that a restarted node is found within a second.
-const MAX_PAUSE: Duration = Duration::from_secs(1);
+const MAX_BACKOFF: Duration = Duration::from_secs(1);
 /// How long an append may wait in the stream's queue. A full queue drains in about half that time on the slowest link.
-const MAX_QUEUED: Duration = Duration::from_secs(30);
+const MAX_QUEUE_TIME: Duration = Duration::from_secs(30);
 /// The maximum size of a message on a consensus stream. It allows for an append of 1 MiB of entries, one more entry,
 /// and framing.
 pub const MAX_MESSAGE_BYTES: usize = 4 * 1024 * 1024;
@@ -50,24 +50,16 @@ pub struct Dial {
 pub enum PeerError {
     /// No stream is open, or it broke. The request may have arrived.
     #[error("no link to node {node}")]
-    Down {
-        node: u64,
-    },
+    Down { node: u64 },
     /// The request timed out. It may still have arrived.
     #[error("no response from node {node} within {after:?}")]
-    Late {
-        node: u64,
-        after: Duration,
-    },
+    TimedOut { node: u64, after: Duration },
     /// This node's own replica is not admitted to consensus. Nothing was sent.
     #[error("this node's replica is not admitted to consensus yet")]
     NotAdmitted,
     /// The node does not serve the shard, and did not process the request.
     #[error("node {node} does not serve the shard: {reason}")]
-    Unavailable {
-        node: u64,
-        reason: String,
-    },
+    Unavailable { node: u64, reason: String },
 }
 
 /// This node's streams to all other nodes.
@@ -76,7 +68,7 @@ pub struct Peers {
     dial: Dial,
     detector: Arc<Detector>,
     /// The interval between heartbeats.
-    beat: Duration,
+    heartbeat_interval: Duration,
     pub(crate) ticks: Ticks,
     peers: Mutex<HashMap<u64, Arc<Peer>>>,
 }
@@ -86,8 +78,8 @@ impl Peers {
     /// as lost. This node sends three heartbeats in that time, so peers with the same setting do not count it as lost.
     pub fn new(local: NodeInfo, dial: Dial, silence: Duration) -> Arc<Peers> {
         let ticks = Ticks::starting_now();
-        let (detector, beat) = (Detector::start(silence, ticks), silence / SILENT_BEATS);
-        Arc::new(Peers { local, dial, detector, beat, ticks, peers: Mutex::default() })
+        let (detector, heartbeat_interval) = (Detector::start(silence, ticks), silence / MISSED_HEARTBEATS);
+        Arc::new(Peers { local, dial, detector, heartbeat_interval, ticks, peers: Mutex::default() })
     }
 
     pub fn local(&self) -> &NodeInfo {
@@ -111,7 +103,7 @@ impl Peers {
     }
 
     /// Like [`Peers::update`], but only if the node is already a peer.
-    pub fn moved(&self, node: NodeInfo) {
+    pub fn update_if_known(&self, node: NodeInfo) {
         let known = self.peers.lock().expect("lock not poisoned").get(&node.id).cloned();
         if let Some(peer) = known {
             peer.move_to(node);
@@ -148,7 +140,7 @@ impl Peers {
         let mut peers = self.peers.lock().expect("lock not poisoned");
         let peer = peers.entry(node.id).or_insert_with(|| {
             let peer = Arc::new(Peer::new(self.local.id, node.clone(), self.dial.clone()));
-            tokio::spawn(keep_connected(peer.clone(), self.detector.clone(), self.ticks, self.beat));
+            tokio::spawn(keep_connected(peer.clone(), self.detector.clone(), self.ticks, self.heartbeat_interval));
             peer
         });
         peer.clone()
@@ -220,16 +212,16 @@ impl Peer {
         &self,
         shard: ShardId,
         call: wire::consensus_request::Call,
-        within: Duration,
+        timeout: Duration,
     ) -> Result<Pending, PeerError> {
         let link = self.link().ok_or(PeerError::Down { node: self.id })?;
         let urgent = link.is_urgent(shard, &call);
-        let began = Instant::now();
-        let deadline = began + if urgent { within } else { MAX_QUEUED };
+        let started = Instant::now();
+        let deadline = started + if urgent { timeout } else { MAX_QUEUE_TIME };
         let queued = tokio::time::timeout_at(deadline, link.send(shard, call, urgent)).await;
-        let receipt = queued.map_err(|_| PeerError::Late { node: self.id, after: began.elapsed() })?;
+        let receipt = queued.map_err(|_| PeerError::TimedOut { node: self.id, after: started.elapsed() })?;
         let receipt = receipt.ok_or(PeerError::Down { node: self.id })?;
-        Ok(Pending { node: self.id, began, within, deadline, receipt, result: None })
+        Ok(Pending { node: self.id, started, timeout, deadline, receipt, result: None })
     }
 
     /// Sends a request and waits for its response.
@@ -237,17 +229,17 @@ impl Peer {
         &self,
         shard: ShardId,
         call: wire::consensus_request::Call,
-        within: Duration,
+        timeout: Duration,
     ) -> Result<wire::consensus_response::Answer, PeerError> {
-        self.send(shard, call, within).await?.answer().await
+        self.send(shard, call, timeout).await?.into_response().await
     }
 }
 
 /// A request that awaits its response.
 pub(super) struct Pending {
     node: u64,
-    began: Instant,
-    within: Duration,
+    started: Instant,
+    timeout: Duration,
     deadline: Instant,
     receipt: Receipt,
     result: Option<Result<wire::consensus_response::Answer, PeerError>>,
@@ -257,8 +249,8 @@ impl Pending {
     /// Waits until the response arrives or the request times out. Cancel safe.
     pub(super) async fn ready(&mut self) {
         if self.result.is_none() {
-            self.result = Some(match self.response().await {
-                Err(_) => Err(PeerError::Late { node: self.node, after: self.began.elapsed() }),
+            self.result = Some(match self.receive().await {
+                Err(_) => Err(PeerError::TimedOut { node: self.node, after: self.started.elapsed() }),
                 Ok(Err(_)) => Err(PeerError::Down { node: self.node }),
                 Ok(Ok(response)) => self.read(response),
             });
@@ -266,19 +258,19 @@ impl Pending {
     }
 
     /// Waits until the request has been sent, and then for its response.
-    async fn response(&mut self) -> Result<Result<wire::ConsensusResponse, RecvError>, Elapsed> {
-        if let Some(leaves) = &mut self.receipt.leaves {
+    async fn receive(&mut self) -> Result<Result<wire::ConsensusResponse, RecvError>, Elapsed> {
+        if let Some(leaves) = &mut self.receipt.arrival {
             // If the sender was dropped, the link has closed, and awaiting the response reports that.
             if let Ok(arrives) = tokio::time::timeout_at(self.deadline, leaves).await? {
-                self.deadline = arrives + self.within;
+                self.deadline = arrives + self.timeout;
             }
-            self.receipt.leaves = None;
+            self.receipt.arrival = None;
         }
-        tokio::time::timeout_at(self.deadline, &mut self.receipt.answer).await
+        tokio::time::timeout_at(self.deadline, &mut self.receipt.response).await
     }
 
     /// Waits for the response and returns its body.
-    pub(super) async fn answer(mut self) -> Result<wire::consensus_response::Answer, PeerError> {
+    pub(super) async fn into_response(mut self) -> Result<wire::consensus_response::Answer, PeerError> {
         self.ready().await;
         self.result.expect("`ready` sets the result")
     }
@@ -295,52 +287,57 @@ impl Pending {
 }
 
 /// Keeps a stream to the peer open, reconnecting until the peer is closed.
-async fn keep_connected(peer: Arc<Peer>, detector: Arc<Detector>, ticks: Ticks, beat: Duration) {
-    let (mut pause, mut logged) = (MIN_PAUSE, false);
+async fn keep_connected(peer: Arc<Peer>, detector: Arc<Detector>, ticks: Ticks, heartbeat_interval: Duration) {
+    let (mut backoff, mut logged) = (MIN_BACKOFF, false);
     while !peer.is_closed() {
-        match run_link(&peer, &detector, ticks, beat).await {
-            Ok(()) => (pause, logged) = (MIN_PAUSE, false),
+        match run_link(&peer, &detector, ticks, heartbeat_interval).await {
+            Ok(()) => (backoff, logged) = (MIN_BACKOFF, false),
             Err(error) => {
                 if is_wrong_reach(&error) && !std::mem::replace(&mut logged, true) {
                     tracing::error!(node = peer.id, error = error.message(), "cannot connect to node");
                 }
                 tracing::debug!(node = peer.id, %error, "failed to open consensus link");
                 detector.not_connected(peer.id, &error);
-                let woken = tokio::time::timeout(pause, peer.changed.notified()).await.is_ok();
-                pause = if woken { MIN_PAUSE } else { (pause * 2).min(MAX_PAUSE) };
+                let woken = tokio::time::timeout(backoff, peer.changed.notified()).await.is_ok();
+                backoff = if woken { MIN_BACKOFF } else { (backoff * 2).min(MAX_BACKOFF) };
             }
         }
     }
 }
 
 /// Opens a stream, then sends heartbeats and reads responses until it closes. Returns `Ok` if the stream was opened.
-async fn run_link(peer: &Arc<Peer>, detector: &Detector, ticks: Ticks, beat: Duration) -> Result<(), tonic::Status> {
+async fn run_link(
+    peer: &Arc<Peer>,
+    detector: &Detector,
+    ticks: Ticks,
+    heartbeat_interval: Duration,
+) -> Result<(), tonic::Status> {
     let channel = peer.channel().map_err(|error| tonic::Status::invalid_argument(error.to_string()))?;
     let mut client = PeerServiceClient::new(channel)
         .max_decoding_message_size(MAX_MESSAGE_BYTES)
         .max_encoding_message_size(MAX_MESSAGE_BYTES);
     let (link, requests) = Link::new();
-    let mut answers = client.consensus(peer.request(Coalesced::new(requests))).await?.into_inner();
+    let mut responses = client.consensus(peer.request(Coalesced::new(requests))).await?.into_inner();
     tracing::info!(node = peer.id, address = %peer.node().address, "consensus link is up");
     *peer.link.write().expect("lock not poisoned") = Some(link.clone());
     detector.connected(peer.id);
-    let signs = detector.signs(peer.id);
-    link.beat();
-    let mut timer = std::pin::pin!(ticks.next(beat));
+    let liveness = detector.liveness(peer.id);
+    link.send_heartbeat();
+    let mut timer = std::pin::pin!(ticks.next(heartbeat_interval));
     let ended = loop {
         tokio::select! {
-            answer = answers.message() => match answer {
+            answer = responses.message() => match answer {
                 Ok(Some(answer)) => {
-                    signs.heard();
-                    link.answered(answer);
+                    liveness.record_message();
+                    link.on_response(answer);
                 }
                 Ok(None) => break None,
                 Err(status) => break Some(status),
             },
             () = peer.changed.notified() => break None,
             () = &mut timer => {
-                link.beat();
-                timer.set(ticks.next(beat));
+                link.send_heartbeat();
+                timer.set(ticks.next(heartbeat_interval));
             }
         }
     };

@@ -15,7 +15,7 @@ pub struct Progress {
     /// The audit log's Merkle tree, kept as a frontier because the root costs a dozen hashes and is rarely needed.
     record: Mutex<Frontier>,
     /// The baseline for `entry_bytes`: the audit log's size and the row bytes written when this node began to apply.
-    began: Mutex<(u64, u64)>,
+    baseline: Mutex<(u64, u64)>,
     timings: Arc<Timings>,
 }
 
@@ -28,8 +28,8 @@ impl Default for Progress {
 impl Progress {
     /// Creates the progress of a replica that has applied nothing yet.
     pub fn new(timings: Arc<Timings>) -> Self {
-        let (record, began) = Default::default();
-        Self { applied: watch::Sender::new((0, 0)), record, began, timings }
+        let (record, baseline) = Default::default();
+        Self { applied: watch::Sender::new((0, 0)), record, baseline, timings }
     }
 
     /// Returns this node's commit and apply latencies.
@@ -38,13 +38,13 @@ impl Progress {
     }
 
     /// Sets the baseline for `entry_bytes`: the audit log's size, and the row bytes written so far.
-    pub(super) fn begin(&self, entries: u64, written: u64) {
-        *self.began.lock().expect("lock not poisoned") = (entries, written);
+    pub(super) fn set_baseline(&self, entries: u64, written: u64) {
+        *self.baseline.lock().expect("lock not poisoned") = (entries, written);
     }
 
     /// Returns the average row bytes per audit log entry since the baseline, or `None` if no entry was applied since.
     pub fn entry_bytes(&self, written: u64) -> Option<f64> {
-        let (entries, before) = *self.began.lock().expect("lock not poisoned");
+        let (entries, before) = *self.baseline.lock().expect("lock not poisoned");
         let size = self.record.lock().expect("lock not poisoned").size();
         let since = size.checked_sub(entries).filter(|since| *since > 0)?;
         Some(written.saturating_sub(before) as f64 / since as f64)

@@ -10,7 +10,7 @@ use hansard_domain::level::{FIRST, NEWEST};
 use hansard_failpoint::{self as failpoint, Point};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::install_snapshot_request::Chunk;
-use hansard_storage::{ChunkPrint, Partial, ShardStore, SnapshotProgress};
+use hansard_storage::{ChunkFingerprint, PartialSnapshot, ShardStore, SnapshotProgress};
 use tonic::Status;
 
 use super::blocking::blocking;
@@ -42,22 +42,23 @@ pub fn offer_snapshot<S: Stores>(
     let shard = read_shard(&offer.shard)?;
     let last = offer.last.ok_or_else(|| Status::invalid_argument("the snapshot has no last log id"))?;
     let (_, store) = find(shards, shard)?;
-    let here = store.partial().filter(|partial| partial.last == (last.term, last.index));
+    let received = store.partial().filter(|partial| partial.last == (last.term, last.index));
     let mut same = Vec::new();
-    for (print, place) in offer.prints.into_iter().zip(0..) {
+    for (print, position) in offer.prints.into_iter().zip(0..) {
         if same_chunk(&store, print)?.is_some() {
-            same.push(place);
+            same.push(position);
         }
     }
-    let (taken, comparable) = (here.map(|partial| from_taken(partial.taken)), store.comparable().into());
+    let (taken, comparable) =
+        (received.map(|partial| from_taken(partial.progress)), store.last_comparable_key().into());
     Ok(wire::OfferSnapshotResponse { taken, comparable, same })
 }
 
 /// Builds the chunk from local rows, if they match its fingerprint.
 fn same_chunk(store: &ShardStore, print: wire::SnapshotPrint) -> Result<Option<Bytes>, Status> {
     let hash = <[u8; 32]>::try_from(&print.sha256[..]).map_err(|_| Status::invalid_argument("invalid SHA-256 hash"))?;
-    let print = ChunkPrint { number: print.number, first: print.first.into(), last: print.last.into(), hash };
-    blocking(|| store.same_chunk(&print)).map_err(|error| Status::unavailable(error.to_string()))
+    let print = ChunkFingerprint { number: print.number, first: print.first.into(), last: print.last.into(), hash };
+    blocking(|| store.rebuild_chunk(&print)).map_err(|error| Status::unavailable(error.to_string()))
 }
 
 /// Receives a complete snapshot, verifies it, and installs it.
@@ -79,41 +80,41 @@ pub async fn install_snapshot<S: Stores>(
     blocking(|| store.raise_level(level)).map_err(|error| Status::unavailable(error.to_string()))?;
     let mut writer = blocking(|| match after {
         SnapshotProgress { chunks: 0, .. } => store.install(),
-        taken => store.resume(Partial { last, taken }),
+        taken => store.resume(PartialSnapshot { last, progress: taken }),
     })
     .map_err(|error| Status::unavailable(error.to_string()))?;
     let transfers = shards.transfers();
     let tail = loop {
         match next(&mut chunks).await? {
             Some(Chunk::Rows(rows)) => {
-                transfers.taking.pass(rows.len()).await;
+                transfers.receiving.pass(rows.len()).await;
                 blocking(|| writer.write(&rows)).map_err(|error| Status::data_loss(error.to_string()))?;
             }
             Some(Chunk::Same(print)) => {
                 let rows = same_chunk(&store, print)?;
                 let rows =
                     rows.ok_or_else(|| Status::unavailable("local rows changed during the snapshot transfer"))?;
-                transfers.taking.pass_same(rows.len()).await;
+                transfers.receiving.pass_unchanged(rows.len()).await;
                 blocking(|| writer.write(&rows)).map_err(|error| Status::data_loss(error.to_string()))?;
             }
             Some(Chunk::Tail(tail)) => break tail,
             _ => return Err(Status::data_loss("the snapshot has no trailer")),
         }
     };
-    if tail != send_snapshot::tail(writer.taken()) {
-        writer.give_up();
+    if tail != send_snapshot::tail(writer.progress()) {
+        writer.discard();
         return Err(Status::data_loss("the snapshot's trailer does not match its chunks"));
     }
     if writer.complete_at() != Some(last) {
-        writer.give_up();
+        writer.discard();
         return Err(Status::data_loss("the snapshot's rows are incomplete or do not match the log id in its header"));
     }
     failpoint::pass(Point::SnapshotReceived);
     let snapshot = Snapshot { meta, snapshot: SnapshotHandle::Incoming(Box::new(writer)) };
-    let answer = group.install_full_snapshot(vote, snapshot).await;
-    let answer = answer.map_err(|error| Status::unavailable(error.to_string()))?;
+    let response = group.install_full_snapshot(vote, snapshot).await;
+    let response = response.map_err(|error| Status::unavailable(error.to_string()))?;
     failpoint::pass(Point::SnapshotInstalled);
-    Ok(wire::InstallSnapshotResponse { vote: Some(convert::from_vote(&answer.vote)) })
+    Ok(wire::InstallSnapshotResponse { vote: Some(convert::from_vote(&response.vote)) })
 }
 
 async fn next(

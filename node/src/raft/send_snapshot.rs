@@ -9,7 +9,7 @@ use hansard_failpoint::{self as failpoint, Point};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::install_snapshot_request::Chunk;
 use hansard_proto::cluster::v1::peer_service_client::PeerServiceClient;
-use hansard_storage::{ChunkPrint, SnapshotProgress, SnapshotReader};
+use hansard_storage::{ChunkFingerprint, SnapshotProgress, SnapshotReader};
 use openraft::errors::{NetworkError, StreamingError, Unreachable};
 use openraft::raft::SnapshotResponse;
 use tokio::sync::mpsc;
@@ -28,36 +28,36 @@ use super::{
 
 /// The timeout for a snapshot offer. It allows for opening a connection over a link that other shards' entries
 /// saturate.
-const OFFER: Duration = Duration::from_secs(15);
+const OFFER_TIMEOUT: Duration = Duration::from_secs(15);
 /// The number of chunks read ahead of the network, at most 1 MiB each.
-const AHEAD: usize = 2;
+const READ_AHEAD_CHUNKS: usize = 2;
 /// How many chunks the receiver compares with its rows per round trip: 4 MiB, which it reads in a few milliseconds.
-const COMPARED: usize = 32;
+const CHUNKS_PER_OFFER: usize = 32;
 
 /// A snapshot transfer to a peer, over one connection.
-pub(super) struct Sending<'a> {
+pub(super) struct SnapshotSender<'a> {
     shard: ShardId,
     peer: &'a Peer,
     meta: &'a SnapshotMeta,
     client: PeerServiceClient<Channel>,
 }
 
-impl<'a> Sending<'a> {
+impl<'a> SnapshotSender<'a> {
     /// Prepares the transfer. The connection is opened on first use.
     pub(super) fn new(shard: ShardId, peer: &'a Peer, meta: &'a SnapshotMeta) -> Result<Self, StreamingError<Types>> {
         let channel = peer.channel().map_err(|error| StreamingError::Unreachable(Unreachable::new(&error)))?;
         let client = PeerServiceClient::new(channel).max_encoding_message_size(MAX_MESSAGE_BYTES);
-        Ok(Sending { shard, peer, meta, client })
+        Ok(SnapshotSender { shard, peer, meta, client })
     }
 
     /// Asks the peer how much of the snapshot it has received, and which of the fingerprinted chunks match its rows.
-    pub(super) async fn offer(&mut self, prints: &[ChunkPrint]) -> Result<Offered, StreamingError<Types>> {
+    pub(super) async fn offer(&mut self, fingerprints: &[ChunkFingerprint]) -> Result<Offered, StreamingError<Types>> {
         let offer = wire::OfferSnapshotRequest {
             shard: Bytes::copy_from_slice(self.shard.as_bytes()),
             last: self.meta.last_log_id.as_ref().map(convert::from_log_id),
-            prints: prints.iter().cloned().map(from_print).collect(),
+            prints: fingerprints.iter().cloned().map(from_print).collect(),
         };
-        let offered = tokio::time::timeout(OFFER, self.client.offer_snapshot(self.peer.request(offer))).await;
+        let offered = tokio::time::timeout(OFFER_TIMEOUT, self.client.offer_snapshot(self.peer.request(offer))).await;
         let offered = offered.map_err(|_| failed("snapshot offer timed out"))?;
         let wire::OfferSnapshotResponse { taken, comparable, same } = offered.map_err(unreachable)?.into_inner();
         Ok(Offered { taken: to_taken(taken), comparable, same })
@@ -75,19 +75,19 @@ impl<'a> Sending<'a> {
         }
         let Offered { taken, comparable, .. } = self.offer(&[]).await?;
         let (shard, peer) = (self.shard, self.peer);
-        let (chunks, stream) = mpsc::channel(AHEAD);
+        let (chunks, stream) = mpsc::channel(READ_AHEAD_CHUNKS);
         let reader = outgoing.source.reader_after(taken);
-        if reader.taken() != SnapshotProgress::default() {
+        if reader.progress() != SnapshotProgress::default() {
             tracing::info!(%shard, peer = peer.node().id, chunks = taken.chunks, "resuming snapshot transfer");
         }
-        let head = head(shard, &vote, self.meta, reader.taken(), outgoing.level);
+        let head = head(shard, &vote, self.meta, reader.progress(), outgoing.level);
         let mut client = self.client.clone();
         let calling = client.install_snapshot(peer.request(ReceiverStream::new(stream)));
         let feed = Feed { sending: self, transfers, outgoing, reader, comparable };
-        let (read, answer) = tokio::join!(feed.run(head, chunks), calling);
+        let (read, response) = tokio::join!(feed.run(head, chunks), calling);
         read?;
-        let answer = answer.map_err(unreachable)?.into_inner();
-        let vote = convert::to_vote(answer.vote).map_err(|error| failed(&error.to_string()))?;
+        let response = response.map_err(unreachable)?.into_inner();
+        let vote = convert::to_vote(response.vote).map_err(|error| failed(&error.to_string()))?;
         Ok(SnapshotResponse::new(vote))
     }
 }
@@ -134,14 +134,14 @@ pub(super) struct Offered {
     same: Vec<u32>,
 }
 
-pub(super) fn from_print(print: ChunkPrint) -> wire::SnapshotPrint {
-    let ChunkPrint { number, first, last, hash } = print;
+pub(super) fn from_print(print: ChunkFingerprint) -> wire::SnapshotPrint {
+    let ChunkFingerprint { number, first, last, hash } = print;
     wire::SnapshotPrint { number, first: first.into(), last: last.into(), sha256: Bytes::copy_from_slice(&hash) }
 }
 
 /// Reads a snapshot's chunks and feeds them to the stream.
 struct Feed<'s, 'a> {
-    sending: &'s mut Sending<'a>,
+    sending: &'s mut SnapshotSender<'a>,
     transfers: &'s Transfers,
     outgoing: &'s Outgoing,
     reader: SnapshotReader,
@@ -167,7 +167,7 @@ impl Feed<'_, '_> {
                 failpoint::pass(Point::SnapshotSend);
                 let chunk = match same {
                     Some(print) => {
-                        self.transfers.sending.pass_same(rows.len()).await;
+                        self.transfers.sending.pass_unchanged(rows.len()).await;
                         Chunk::Same(from_print(print))
                     }
                     None => {
@@ -179,38 +179,39 @@ impl Feed<'_, '_> {
                 if sent.is_err() {
                     break;
                 }
-                self.outgoing.gets_on();
+                self.outgoing.record_progress();
             }
         }
         // If this send fails, the receiver has closed the stream, and its response gives the reason.
-        let _ = chunks.send(message(Chunk::Tail(tail(self.reader.taken())))).await;
+        let _ = chunks.send(message(Chunk::Tail(tail(self.reader.progress())))).await;
         Ok(())
     }
 
     /// Reads the next chunks, each with its fingerprint if the receiver already has its rows. Returns an empty list
     /// after the last chunk.
-    async fn next(&mut self) -> Result<Vec<(Bytes, Option<ChunkPrint>)>, StreamingError<Types>> {
-        let (mut chunks, mut prints, mut places) = (Vec::new(), Vec::new(), Vec::new());
-        let most = if self.comparable.is_empty() { 1 } else { COMPARED };
-        while chunks.len() < most {
-            let unread = |error: &dyn std::fmt::Display| failed(&format!("the snapshot could not be read: {error}"));
-            let Some(rows) = blocking(|| self.reader.next_chunk()).map_err(|error| unread(&error))? else { break };
+    async fn next(&mut self) -> Result<Vec<(Bytes, Option<ChunkFingerprint>)>, StreamingError<Types>> {
+        let (mut chunks, mut fingerprints, mut positions) = (Vec::new(), Vec::new(), Vec::new());
+        let max_chunks = if self.comparable.is_empty() { 1 } else { CHUNKS_PER_OFFER };
+        while chunks.len() < max_chunks {
+            let read_failed =
+                |error: &dyn std::fmt::Display| failed(&format!("the snapshot could not be read: {error}"));
+            let Some(rows) = blocking(|| self.reader.next_chunk()).map_err(|error| read_failed(&error))? else { break };
             if !self.comparable.is_empty()
-                && let Some(print) = ChunkPrint::of(&rows).map_err(|error| unread(&error))?
+                && let Some(print) = ChunkFingerprint::of(&rows).map_err(|error| read_failed(&error))?
             {
                 if print.first > self.comparable {
                     // The receiver has no rows beyond this key, so comparing stops.
                     self.comparable.clear();
                 }
-                places.push(chunks.len());
-                prints.push(print);
+                positions.push(chunks.len());
+                fingerprints.push(print);
             }
             chunks.push((rows, None));
         }
-        if !prints.is_empty() {
-            let same = self.sending.offer(&prints).await?.same;
-            for at in same.into_iter().filter_map(|at| usize::try_from(at).ok()).filter(|at| *at < prints.len()) {
-                chunks[places[at]].1 = Some(prints[at].clone());
+        if !fingerprints.is_empty() {
+            let same = self.sending.offer(&fingerprints).await?.same;
+            for at in same.into_iter().filter_map(|at| usize::try_from(at).ok()).filter(|at| *at < fingerprints.len()) {
+                chunks[positions[at]].1 = Some(fingerprints[at].clone());
             }
         }
         Ok(chunks)

@@ -23,16 +23,16 @@ use tonic::Status;
 
 use super::detector::{Detector, InboundStream};
 use super::lease;
-pub use super::take_snapshot::{Stores, install_snapshot, offer_snapshot};
+pub use super::receive_snapshot::{Stores, install_snapshot, offer_snapshot};
 use super::types::{Group, LogId};
 use super::wire as convert;
 
 /// The maximum number of responses waiting to be written to a peer.
-const ANSWERS: usize = 1_024;
+const MAX_QUEUED_RESPONSES: usize = 1_024;
 /// The maximum number of appends in flight for one shard from one peer. Senders use a smaller window.
 const SHARD_WINDOW: usize = 64;
 /// The maximum number of votes and leadership transfers in flight from one peer.
-const OTHERS: usize = 256;
+const MAX_OTHER_REQUESTS: usize = 256;
 
 /// Finds the group of a shard that this node serves.
 pub trait Groups: Send + Sync + 'static {
@@ -40,28 +40,28 @@ pub trait Groups: Send + Sync + 'static {
     fn group(&self, shard: ShardId) -> Option<Group>;
 
     /// Returns the log id that a candidate's log must reach to get this node's vote.
-    fn floor(&self, shard: ShardId) -> Option<LogId>;
+    fn min_candidate_log_id(&self, shard: ShardId) -> Option<LogId>;
 }
 
 /// Serves one peer's consensus stream, which the failure detector counts as open until it ends.
 #[expect(clippy::disallowed_methods, reason = "ends with the peer's stream")]
 pub fn consensus<G: Groups>(
     groups: Arc<G>,
-    standing: InboundStream,
+    inbound: InboundStream,
     requests: impl Stream<Item = Result<wire::ConsensusRequest, Status>> + Send + Unpin + 'static,
 ) -> impl Stream<Item = Result<wire::ConsensusResponse, Status>> + Send + 'static {
-    let (answers, outgoing) = mpsc::channel(ANSWERS);
+    let (responses, outgoing) = mpsc::channel(MAX_QUEUED_RESPONSES);
     tokio::spawn(async move {
-        let others = Arc::new(Semaphore::new(OTHERS));
-        let mut dispatcher = Dispatcher { groups, standing, answers, appends: HashMap::new(), others };
+        let others = Arc::new(Semaphore::new(MAX_OTHER_REQUESTS));
+        let mut dispatcher = Dispatcher { groups, inbound, responses, appends: HashMap::new(), others };
         let mut requests = requests;
         while let Some(Ok(request)) = requests.next().await {
-            dispatcher.standing.heard();
+            dispatcher.inbound.record_message();
             if request == wire::ConsensusRequest::default() {
                 // An empty request is only a heartbeat.
                 continue;
             }
-            if dispatcher.take(request).await.is_err() {
+            if dispatcher.dispatch(request).await.is_err() {
                 return;
             }
         }
@@ -72,20 +72,20 @@ pub fn consensus<G: Groups>(
 /// The stream to the peer has ended.
 struct StreamClosed;
 
-type Answers = mpsc::Sender<wire::ConsensusResponse>;
+type ResponseSender = mpsc::Sender<wire::ConsensusResponse>;
 
 /// Dispatches a peer's requests to their shards.
 struct Dispatcher<G> {
     groups: Arc<G>,
-    standing: InboundStream,
-    answers: Answers,
+    inbound: InboundStream,
+    responses: ResponseSender,
     appends: HashMap<ShardId, mpsc::Sender<(u64, wire::Append)>>,
     others: Arc<Semaphore>,
 }
 
 impl<G: Groups> Dispatcher<G> {
     #[expect(clippy::disallowed_methods, reason = "ends with the request")]
-    async fn take(&mut self, request: wire::ConsensusRequest) -> Result<(), StreamClosed> {
+    async fn dispatch(&mut self, request: wire::ConsensusRequest) -> Result<(), StreamClosed> {
         let id = request.id;
         let Some(shard) = shard_id(&request.shard) else { return self.refuse(id, "invalid shard id").await };
         let Some(call) = request.call else { return self.refuse(id, "empty request").await };
@@ -99,12 +99,13 @@ impl<G: Groups> Dispatcher<G> {
                 let Ok(permit) = self.others.clone().try_acquire_owned() else {
                     return self.refuse(id, "too many requests in flight").await;
                 };
-                let (answers, detector) = (self.answers.clone(), self.standing.detector().clone());
-                let floor = self.groups.floor(shard);
+                let (responses, detector) = (self.responses.clone(), self.inbound.detector().clone());
+                let min_candidate_log_id = self.groups.min_candidate_log_id(shard);
                 tokio::spawn(async move {
-                    let answer =
-                        serve(&group, &detector, shard, floor, other).await.unwrap_or_else(Answer::Unavailable);
-                    let _ = answers.send(wire::ConsensusResponse { id, answer: Some(answer) }).await;
+                    let answer = serve(&group, &detector, shard, min_candidate_log_id, other)
+                        .await
+                        .unwrap_or_else(Answer::Unavailable);
+                    let _ = responses.send(wire::ConsensusResponse { id, answer: Some(answer) }).await;
                     drop(permit);
                 });
                 Ok(())
@@ -119,14 +120,14 @@ impl<G: Groups> Dispatcher<G> {
         id: u64,
         append: wire::Append,
     ) -> Result<(), StreamClosed> {
-        let queue = self.appends.entry(shard).or_insert_with(|| start_appends(group.clone(), self.answers.clone()));
+        let queue = self.appends.entry(shard).or_insert_with(|| start_appends(group.clone(), self.responses.clone()));
         let append = match queue.try_send((id, append)) {
             Ok(()) => return Ok(()),
             Err(mpsc::error::TrySendError::Full(_)) => return self.refuse(id, "too many appends in flight").await,
             Err(mpsc::error::TrySendError::Closed((_, append))) => append,
         };
         // The queue belonged to a group that has stopped. Start a new queue for the current group.
-        let queue = start_appends(group, self.answers.clone());
+        let queue = start_appends(group, self.responses.clone());
         let sent = queue.try_send((id, append));
         self.appends.insert(shard, queue);
         if sent.is_err() { self.refuse(id, "the shard is stopping").await } else { Ok(()) }
@@ -134,7 +135,7 @@ impl<G: Groups> Dispatcher<G> {
 
     async fn refuse(&self, id: u64, reason: &str) -> Result<(), StreamClosed> {
         let answer = Some(Answer::Unavailable(reason.to_owned()));
-        self.answers.send(wire::ConsensusResponse { id, answer }).await.map_err(|_| StreamClosed)
+        self.responses.send(wire::ConsensusResponse { id, answer }).await.map_err(|_| StreamClosed)
     }
 }
 
@@ -143,38 +144,38 @@ fn shard_id(bytes: &Bytes) -> Option<ShardId> {
 }
 
 #[expect(clippy::disallowed_methods, reason = "ends with the peer's stream")]
-fn start_appends(group: Group, answers: Answers) -> mpsc::Sender<(u64, wire::Append)> {
+fn start_appends(group: Group, responses: ResponseSender) -> mpsc::Sender<(u64, wire::Append)> {
     let (queue, appends) = mpsc::channel(SHARD_WINDOW);
-    tokio::spawn(run_appends(group, appends, answers));
+    tokio::spawn(run_appends(group, appends, responses));
     queue
 }
 
 /// Passes a shard's appends to its Raft group, and sends the responses in the same order.
-async fn run_appends(group: Group, mut appends: mpsc::Receiver<(u64, wire::Append)>, answers: Answers) {
-    let mut under_way = FuturesOrdered::new();
+async fn run_appends(group: Group, mut appends: mpsc::Receiver<(u64, wire::Append)>, responses: ResponseSender) {
+    let mut in_flight = FuturesOrdered::new();
     loop {
         tokio::select! {
             biased;
-            next = appends.recv(), if under_way.len() < SHARD_WINDOW => {
+            next = appends.recv(), if in_flight.len() < SHARD_WINDOW => {
                 let Some((id, append)) = next else { break };
                 let group = group.clone();
                 // The first poll hands the append to the group; polling in order keeps the appends in order.
                 let mut appended = Box::pin(append_one(group, id, append));
                 if let Some(done) = (&mut appended).now_or_never() {
-                    under_way.push_back(futures_util::future::Either::Left(std::future::ready(done)));
+                    in_flight.push_back(futures_util::future::Either::Left(std::future::ready(done)));
                 } else {
-                    under_way.push_back(futures_util::future::Either::Right(appended));
+                    in_flight.push_back(futures_util::future::Either::Right(appended));
                 }
             }
-            Some((answer, stopped)) = under_way.next() => {
-                if answers.send(answer).await.is_err() || stopped {
+            Some((answer, stopped)) = in_flight.next() => {
+                if responses.send(answer).await.is_err() || stopped {
                     return;
                 }
             }
         }
     }
-    while let Some((answer, _)) = under_way.next().await {
-        if answers.send(answer).await.is_err() {
+    while let Some((answer, _)) = in_flight.next().await {
+        if responses.send(answer).await.is_err() {
             return;
         }
     }
@@ -205,17 +206,17 @@ async fn serve(
     group: &Group,
     detector: &Detector,
     shard: ShardId,
-    floor: Option<LogId>,
+    min_candidate_log_id: Option<LogId>,
     call: Call,
 ) -> Result<Answer, String> {
     let is_pre_vote = matches!(call, Call::PreVote(_));
     match call {
         Call::Vote(request) | Call::PreVote(request) => {
-            let own = group.with_raft_state(|state| *state.vote_ref()).await.map_err(text)?;
-            let request = convert::to_vote_request(request, own).map_err(text)?;
-            let response = if request.last_log_id < floor {
+            let own_vote = group.with_raft_state(|state| *state.vote_ref()).await.map_err(text)?;
+            let request = convert::to_vote_request(request, own_vote).map_err(text)?;
+            let response = if request.last_log_id < min_candidate_log_id {
                 // Deny the vote: the log of the previous replica on this node counts as this replica's own.
-                VoteResponse::new(own, floor, false)
+                VoteResponse::new(own_vote, min_candidate_log_id, false)
             } else if is_pre_vote {
                 lease::pre_vote(group, detector, shard, request).await.map_err(text)?
             } else {

@@ -2,19 +2,19 @@
 
 use std::sync::Arc;
 
-use hansard_domain::{Batch, News, RoomEvent, ShardId, read::room_list::ListChange};
+use hansard_domain::{Batch, RoomEvent, RoomUpdates, ShardId, read::room_list::ListChange};
 
 /// The result of an apply, from which events are built on demand.
 #[derive(Debug, Default)]
 pub struct Applied {
     pub(super) batches: Vec<Arc<Batch>>,
-    pub(super) news: News,
+    pub(super) updates: RoomUpdates,
 }
 
 impl Applied {
     /// Returns the resulting room events, in order.
     pub fn events(&self) -> impl Iterator<Item = RoomEvent> {
-        self.news.events(&self.batches)
+        self.updates.events(&self.batches)
     }
 }
 

@@ -77,7 +77,7 @@ impl RaftSnapshotBuilder<Types> for SnapshotBuilder {
             blocking(|| rows.flush_to(mark.position())).map_err(io::Error::other)?;
             assert!(rows.durable() >= Some(mark.position()), "a flush covers what was applied before it");
         }
-        snapshot_cache::released(&self.cache, &self.store).await;
+        snapshot_cache::wait_until_released(&self.cache, &self.store).await;
         failpoint::pass(Point::SnapshotBuilt);
         Ok(Snapshot { meta: meta_of(self.mark.as_ref())?, snapshot: SnapshotHandle::Marked })
     }

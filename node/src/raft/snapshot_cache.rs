@@ -15,7 +15,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 /// How often to check whether the log must still be kept. At 100 MB/s the log grows by 100 MB in between.
-const LOOK: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// One shard's cached snapshot, if any. The cache is dropped with the shard's state machine, even if tasks still wait
 /// on it.
@@ -25,7 +25,7 @@ pub(super) struct SnapshotCache {
     kept: Mutex<Interrupted>,
     held: watch::Sender<usize>,
     /// When a follower last made progress with a snapshot, or with the log that follows it.
-    moved: Mutex<Instant>,
+    last_progress: Mutex<Instant>,
     /// How long the log is kept for a follower that makes no progress.
     keep: Duration,
     chunk_bytes: usize,
@@ -53,8 +53,8 @@ pub(super) struct Hold(Weak<SnapshotCache>);
 
 impl Hold {
     /// Returns the time since any follower last made progress.
-    fn stands_for(&self) -> Duration {
-        self.0.upgrade().map_or(Duration::MAX, |cache| cache.stands_for())
+    fn idle_time(&self) -> Duration {
+        self.0.upgrade().map_or(Duration::MAX, |cache| cache.idle_time())
     }
 }
 
@@ -73,12 +73,12 @@ pub(super) struct Delivered(Mutex<HashMap<u64, Arc<Hold>>>);
 impl Delivered {
     /// Keeps the log for a node that has installed a snapshot, until it catches up or makes no progress for `keep`.
     #[expect(clippy::disallowed_methods, reason = "ends with the hold on the log")]
-    pub(super) fn to(self: &Arc<Self>, node: u64, outgoing: &Outgoing, keep: Duration) {
+    pub(super) fn hold_for(self: &Arc<Self>, node: u64, outgoing: &Outgoing, keep: Duration) {
         let hold = outgoing.hold();
         let (delivered, this) = (Arc::downgrade(self), Arc::downgrade(&hold));
         tokio::spawn(async move {
-            while let Some(stands) = this.upgrade().map(|hold| hold.stands_for()).filter(|stands| *stands < keep) {
-                tokio::time::sleep(keep - stands).await;
+            while let Some(idle) = this.upgrade().map(|hold| hold.idle_time()).filter(|idle| *idle < keep) {
+                tokio::time::sleep(keep - idle).await;
             }
             if let Some(delivered) = delivered.upgrade() {
                 delivered.forget(node, |hold| Weak::as_ptr(&this) == Arc::as_ptr(hold));
@@ -89,10 +89,10 @@ impl Delivered {
     }
 
     /// Records that `node` has made progress with the log that follows its snapshot.
-    pub(super) fn gets_on(&self, node: u64) {
+    pub(super) fn record_progress(&self, node: u64) {
         let cache = lock(&self.0).get(&node).and_then(|hold| hold.0.upgrade());
         if let Some(cache) = cache {
-            cache.gets_on();
+            cache.record_progress();
         }
     }
 
@@ -103,9 +103,9 @@ impl Delivered {
 
     fn forget(&self, node: u64, which: impl Fn(&Arc<Hold>) -> bool) {
         let mut all = lock(&self.0);
-        let gone = if all.get(&node).is_some_and(which) { all.remove(&node) } else { None };
+        let removed = if all.get(&node).is_some_and(which) { all.remove(&node) } else { None };
         drop(all);
-        drop(gone);
+        drop(removed);
     }
 }
 
@@ -116,8 +116,15 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 impl SnapshotCache {
     /// Creates an empty cache. The log is kept for `keep` after the last progress, and chunks have `chunk_bytes` bytes.
     pub(super) fn new(keep: Duration, chunk_bytes: usize) -> Arc<SnapshotCache> {
-        let (held, moved) = (watch::Sender::new(0), Mutex::new(Instant::now()));
-        Arc::new(SnapshotCache { current: Mutex::default(), kept: Mutex::default(), held, moved, keep, chunk_bytes })
+        let (held, last_progress) = (watch::Sender::new(0), Mutex::new(Instant::now()));
+        Arc::new(SnapshotCache {
+            current: Mutex::default(),
+            kept: Mutex::default(),
+            held,
+            last_progress,
+            keep,
+            chunk_bytes,
+        })
     }
 
     /// Returns the cached snapshot if the log still continues from it, or else a new one of the current rows.
@@ -127,19 +134,19 @@ impl SnapshotCache {
         if let Some(outgoing) = current.upgrade().filter(|outgoing| Some(outgoing.source.mark().index) >= purged) {
             return Ok(outgoing);
         }
-        let source = store.snapshot_in(self.chunk_bytes)?;
+        let source = store.snapshot_with_chunk_size(self.chunk_bytes)?;
         let outgoing =
             Arc::new(Outgoing { source, level: store.level(), cache: Arc::downgrade(self), hold: OnceLock::new() });
         *current = Arc::downgrade(&outgoing);
         Ok(outgoing)
     }
 
-    fn gets_on(&self) {
-        *lock(&self.moved) = Instant::now();
+    fn record_progress(&self) {
+        *lock(&self.last_progress) = Instant::now();
     }
 
-    fn stands_for(&self) -> Duration {
-        lock(&self.moved).elapsed()
+    fn idle_time(&self) -> Duration {
+        lock(&self.last_progress).elapsed()
     }
 }
 
@@ -147,17 +154,17 @@ impl SnapshotCache {
 ///
 /// That is when no follower needs the log, when no follower has made progress for `keep`, or when the disk is short of
 /// space. A follower that loses the log this way gets the changed rows from a later snapshot; see
-/// [`ShardStore::same_chunk`].
-pub(super) async fn released(cache: &Weak<SnapshotCache>, store: &ShardStore) {
-    let begun = Instant::now();
+/// [`ShardStore::rebuild_chunk`].
+pub(super) async fn wait_until_released(cache: &Weak<SnapshotCache>, store: &ShardStore) {
+    let started = Instant::now();
     loop {
         // The cache is dropped with the shard's state machine.
-        let Some((mut held, stands, keep)) =
-            cache.upgrade().map(|cache| (cache.held.subscribe(), cache.stands_for(), cache.keep))
+        let Some((mut held, idle, keep)) =
+            cache.upgrade().map(|cache| (cache.held.subscribe(), cache.idle_time(), cache.keep))
         else {
             return;
         };
-        let waited = if bug::is(Bug::LogLeavesCopy) { begun.elapsed() } else { stands };
+        let waited = if bug::is(Bug::LogLeavesCopy) { started.elapsed() } else { idle };
         if *held.borrow() == 0 || waited >= keep {
             return;
         }
@@ -165,7 +172,9 @@ pub(super) async fn released(cache: &Weak<SnapshotCache>, store: &ShardStore) {
             tracing::warn!(shard = %store.id(), "not enough disk space to retain the log for a lagging replica");
             return;
         }
-        if let Ok(Err(_)) = tokio::time::timeout(LOOK.min(keep - waited), held.wait_for(|held| *held == 0)).await {
+        if let Ok(Err(_)) =
+            tokio::time::timeout(POLL_INTERVAL.min(keep - waited), held.wait_for(|held| *held == 0)).await
+        {
             return;
         }
     }
@@ -177,7 +186,7 @@ impl Outgoing {
     pub(super) fn hold(&self) -> Arc<Hold> {
         let hold = || {
             if let Some(cache) = self.cache.upgrade() {
-                cache.gets_on();
+                cache.record_progress();
                 cache.held.send_modify(|held| *held += 1);
             }
             Arc::new(Hold(self.cache.clone()))
@@ -186,9 +195,9 @@ impl Outgoing {
     }
 
     /// Records that a follower has accepted a chunk of this snapshot.
-    pub(super) fn gets_on(&self) {
+    pub(super) fn record_progress(&self) {
         if let Some(cache) = self.cache.upgrade() {
-            cache.gets_on();
+            cache.record_progress();
         }
     }
 
@@ -197,9 +206,9 @@ impl Outgoing {
         let Some(cache) = self.cache.upgrade() else { return };
         let mut kept = lock(&cache.kept);
         if kept.outgoing.as_ref().is_some_and(|kept| Arc::ptr_eq(kept, self)) {
-            let gone = kept.outgoing.take();
+            let removed = kept.outgoing.take();
             drop(kept);
-            drop(gone);
+            drop(removed);
         }
     }
 
@@ -215,9 +224,9 @@ impl Outgoing {
                 tokio::time::sleep(keep).await;
                 if let Some(cache) = weak.upgrade() {
                     let mut kept = lock(&cache.kept);
-                    let gone = if kept.interruptions == interruption { kept.outgoing.take() } else { None };
+                    let removed = if kept.interruptions == interruption { kept.outgoing.take() } else { None };
                     drop(kept);
-                    drop(gone);
+                    drop(removed);
                 }
             });
             kept.outgoing.replace(self)

@@ -52,7 +52,7 @@ pub struct StateMachine {
 
 /// The entries collected for one commit.
 #[derive(Default)]
-struct Group {
+struct CommitGroup {
     batches: Vec<Decoded>,
     bytes: usize,
     spans: Vec<tracing::Span>,
@@ -62,7 +62,7 @@ struct Group {
     membership: Option<StoredMembership>,
 }
 
-impl Group {
+impl CommitGroup {
     fn is_full(&self) -> bool {
         self.entries.len() >= MAX_ENTRIES_PER_COMMIT || self.bytes >= MAX_BYTES_PER_COMMIT
     }
@@ -108,12 +108,12 @@ impl StateMachine {
             self.applied = Some(log_id(mark.term, mark.index));
             self.sink.loaded(self.shard, (mark.term, mark.index));
             self.progress.advance(mark.term, mark.index, self.machine.record());
-            self.progress.begin(self.machine.record().size(), self.rows.written());
+            self.progress.set_baseline(self.machine.record().size(), self.rows.written());
         }
         Ok(())
     }
 
-    fn take(&self, (entry, responder): EntryResponder<Types>, group: &mut Group) -> io::Result<()> {
+    fn add_entry(&self, (entry, responder): EntryResponder<Types>, group: &mut CommitGroup) -> io::Result<()> {
         let position = entry.position();
         let has_batch = match entry.into_payload() {
             Payload::Blank => false,
@@ -142,13 +142,13 @@ impl StateMachine {
 
     /// Applies a group of entries and commits their rows with the applied mark. Only then does it respond to callers
     /// and publish events.
-    fn commit(&mut self, group: Group) -> io::Result<()> {
+    fn commit(&mut self, group: CommitGroup) -> io::Result<()> {
         let Some(last) = group.last else { return Ok(()) };
         let (term, index) = parts(&last);
         let entries = group.entries.len();
         let apply = |commit| tracing::debug_span!(parent: commit, "apply", shard = %self.shard, index, entries);
         let _applies: Vec<tracing::Span> = group.spans.iter().map(apply).collect();
-        let begun = Instant::now();
+        let started = Instant::now();
         let had_batches = !group.batches.is_empty();
         let effects = self.machine.apply(&self.rows, group.batches).map_err(invalid)?;
         if let Some(stored) = group.membership {
@@ -169,7 +169,7 @@ impl StateMachine {
             self.machine.committed();
         }
         self.progress.advance(term, index, self.machine.record());
-        self.progress.timings().applies.note(begun.elapsed());
+        self.progress.timings().applies.observe(started.elapsed());
         failpoint::pass(Point::Applied);
         let mut outcomes = effects.outcomes.into_iter();
         for (has_batch, responder) in group.entries {
@@ -179,7 +179,7 @@ impl StateMachine {
             }
         }
         self.sink.advanced(self.shard, (term, index), &list_changes);
-        if !effects.applied.news.is_empty() {
+        if !effects.applied.updates.is_empty() {
             self.sink.applied(self.shard, &effects.applied);
         }
         Ok(())
@@ -209,9 +209,9 @@ impl RaftStateMachine<Types> for StateMachine {
     where
         S: Stream<Item = Result<EntryResponder<Types>, io::Error>> + Unpin + Send,
     {
-        let mut group = Group::default();
+        let mut group = CommitGroup::default();
         while let Some(item) = entries.next().await {
-            self.take(item?, &mut group)?;
+            self.add_entry(item?, &mut group)?;
             if group.is_full() {
                 self.commit(std::mem::take(&mut group))?;
                 tokio::task::yield_now().await;

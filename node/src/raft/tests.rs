@@ -32,12 +32,12 @@ fn adapters(store: &Store, shard: ShardId) -> (LogStore, StateMachine) {
 /// entries that were never applied, and starting a log in the middle. It only remembers a purge, and fills the gap
 /// before a log's first entry with blanks. The other tests in this file purge for real.
 #[derive(Clone)]
-struct Forgiving {
+struct LenientLogStore {
     log: LogStore,
     purged: Arc<Mutex<Option<LogId>>>,
 }
 
-impl Forgiving {
+impl LenientLogStore {
     fn purged(&self) -> Option<LogId> {
         *self.purged.lock().unwrap()
     }
@@ -49,7 +49,7 @@ impl Forgiving {
     }
 }
 
-impl RaftLogReader<Types> for Forgiving {
+impl RaftLogReader<Types> for LenientLogStore {
     async fn try_get_log_entries<R: std::ops::RangeBounds<u64> + Clone + std::fmt::Debug + Send>(
         &mut self,
         range: R,
@@ -72,14 +72,14 @@ impl RaftLogReader<Types> for Forgiving {
     }
 }
 
-impl RaftLogStorage<Types> for Forgiving {
-    type LogReader = Forgiving;
+impl RaftLogStorage<Types> for LenientLogStore {
+    type LogReader = LenientLogStore;
     async fn get_log_state(&mut self) -> Result<LogState<Types>, io::Error> {
         let state = self.log.get_log_state().await?;
         let purged = self.purged();
         Ok(LogState { last_purged_log_id: purged, last_log_id: state.last_log_id.max(purged) })
     }
-    async fn get_log_reader(&mut self) -> Forgiving {
+    async fn get_log_reader(&mut self) -> LenientLogStore {
         self.clone()
     }
     async fn save_vote(&mut self, vote: &Vote) -> Result<(), io::Error> {
@@ -113,12 +113,14 @@ impl RaftLogStorage<Types> for Forgiving {
 
 struct Builder(Kind);
 
-impl StoreBuilder<Types, Forgiving, StateMachine, (Store, TestStore)> for Builder {
-    async fn build(&self) -> Result<((Store, TestStore), Forgiving, StateMachine), openraft::StorageError<Types>> {
-        let place = TestStore::new(self.0);
-        let store = place.open();
+impl StoreBuilder<Types, LenientLogStore, StateMachine, (Store, TestStore)> for Builder {
+    async fn build(
+        &self,
+    ) -> Result<((Store, TestStore), LenientLogStore, StateMachine), openraft::StorageError<Types>> {
+        let backing = TestStore::new(self.0);
+        let store = backing.open();
         let (log, machine) = adapters(&store, SHARD);
-        Ok(((store, place), Forgiving { log, purged: Arc::default() }, machine))
+        Ok(((store, backing), LenientLogStore { log, purged: Arc::default() }, machine))
     }
 }
 

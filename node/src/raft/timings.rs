@@ -1,12 +1,12 @@
 //! Latencies of commit and apply, over all replicas of a node.
 
-use hansard_storage::Durations;
+use hansard_storage::DurationHistogram;
 
 /// The commit and apply latencies of all shards on a node.
 #[derive(Debug, Default)]
 pub struct Timings {
     /// The time from a leader's proposal of an entry until it is committed and applied on the leader.
-    pub commits: Durations,
+    pub commits: DurationHistogram,
     /// The time to apply one group of entries and write their rows.
-    pub applies: Durations,
+    pub applies: DurationHistogram,
 }

@@ -12,27 +12,27 @@ use tokio::time::{Instant, sleep_until};
 /// The number of snapshots that a node sends concurrently. With two, one is read and sent while the other waits for its
 /// receiver's disk. More would not finish sooner, because all share one rate limit, and the last would only be more
 /// outdated on arrival.
-const SENT_AT_ONCE: usize = 2;
+const MAX_CONCURRENT_SNAPSHOTS: usize = 2;
 
 /// The rate multiplier for rows that the receiver already has. They cost a disk read at both ends, but no network.
-const SAME_PASS_FASTER: usize = 4;
+const UNCHANGED_RATE_FACTOR: usize = 4;
 
 /// The maximum time that catch-up entries wait behind those of other shards. With hundreds of shards behind, this cap
 /// lets the rate be exceeded.
-const LONGEST_PAUSE: Duration = Duration::from_secs(1);
+const MAX_CATCH_UP_PAUSE: Duration = Duration::from_secs(1);
 
 /// The bytes of catch-up entries allowed per byte of new entries, on top of the rate. Below one, a follower could never
 /// catch up with writes that exceed the rate.
-const OLD_FOR_NEW: u64 = 2;
+const CATCH_UP_CREDIT: u64 = 2;
 
 /// One node's limits on catch-up traffic.
 pub struct Transfers {
     /// Paces outgoing snapshots.
     pub(super) sending: Arc<Pacer>,
     /// Paces incoming snapshots.
-    pub(super) taking: Arc<Pacer>,
+    pub(super) receiving: Arc<Pacer>,
     /// Paces the log entries sent to followers that catch up.
-    history: Arc<Pacer>,
+    catch_up: Arc<Pacer>,
     slots: Arc<Semaphore>,
     /// How long sender and receiver keep an interrupted transfer, so that it can resume.
     pub(super) keep: Duration,
@@ -45,16 +45,16 @@ impl Transfers {
     /// entries sent. An interrupted transfer can resume within `keep`.
     pub fn new(bytes_per_second: u64, keep: Duration) -> Arc<Transfers> {
         let pacer = || Arc::new(Pacer::new(bytes_per_second));
-        let slots = Arc::new(Semaphore::new(SENT_AT_ONCE));
-        Arc::new(Transfers { sending: pacer(), taking: pacer(), history: pacer(), slots, keep, log: None })
+        let slots = Arc::new(Semaphore::new(MAX_CONCURRENT_SNAPSHOTS));
+        Arc::new(Transfers { sending: pacer(), receiving: pacer(), catch_up: pacer(), slots, keep, log: None })
     }
 
     /// Returns a handle that shares these limits, for the shard that owns `log`.
     pub fn of_shard(&self, log: ShardLog) -> Arc<Transfers> {
         Arc::new(Transfers {
             sending: self.sending.clone(),
-            taking: self.taking.clone(),
-            history: self.history.clone(),
+            receiving: self.receiving.clone(),
+            catch_up: self.catch_up.clone(),
             slots: self.slots.clone(),
             keep: self.keep,
             log: Some(log),
@@ -77,35 +77,35 @@ impl Transfers {
     }
 
     /// Returns the total snapshot bytes received, including those that were never installed.
-    pub fn taken_bytes(&self) -> u64 {
-        self.taking.passed.load(Ordering::Relaxed)
+    pub fn received_bytes(&self) -> u64 {
+        self.receiving.passed.load(Ordering::Relaxed)
     }
 
     /// Accounts for catch-up entries that were sent, and returns when the next may follow. An unthrottled catch-up
     /// would take disk and CPU time from live traffic.
-    pub(super) fn history(&self, now: Instant, bytes: usize) -> Instant {
-        let latest = now + LONGEST_PAUSE;
-        let next = self.history.turn(now, bytes) + self.history.time_of(bytes as u64);
+    pub(super) fn catch_up(&self, now: Instant, bytes: usize) -> Instant {
+        let latest = now + MAX_CATCH_UP_PAUSE;
+        let next = self.catch_up.turn(now, bytes) + self.catch_up.time_of(bytes as u64);
         // Excess over the rate is not carried forward, or the remaining transfers would pay for all of it.
-        self.history.free_by(latest);
-        self.history.passed.fetch_add(bytes as u64, Ordering::Relaxed);
+        self.catch_up.free_by(latest);
+        self.catch_up.passed.fetch_add(bytes as u64, Ordering::Relaxed);
         next.min(latest)
     }
 
     /// Accounts for catch-up entries that live writes are waiting for. They are not throttled and do not delay other
     /// transfers.
-    pub(super) fn awaited_history(&self, bytes: usize) {
-        self.history.passed.fetch_add(bytes as u64, Ordering::Relaxed);
+    pub(super) fn urgent_catch_up(&self, bytes: usize) {
+        self.catch_up.passed.fetch_add(bytes as u64, Ordering::Relaxed);
     }
 
     /// Accounts for new entries, which earn credit for catch-up entries: see [`CATCH_UP_CREDIT`].
     pub(super) fn live(&self, bytes: usize) {
-        self.history.earn(OLD_FOR_NEW * bytes as u64);
+        self.catch_up.earn(CATCH_UP_CREDIT * bytes as u64);
     }
 
     /// Returns the total bytes of catch-up entries sent.
-    pub fn history_bytes(&self) -> u64 {
-        self.history.passed.load(Ordering::Relaxed)
+    pub fn catch_up_bytes(&self) -> u64 {
+        self.catch_up.passed.load(Ordering::Relaxed)
     }
 
     /// Waits for a slot to send a shard's snapshot. `meta` needs no slot, because it is small and a node cannot find
@@ -141,8 +141,8 @@ impl Pacer {
     }
 
     /// Like `pass`, at a higher rate, for snapshot rows that the receiver already has.
-    pub(super) async fn pass_same(&self, bytes: usize) {
-        sleep_until(self.turn(Instant::now(), bytes / SAME_PASS_FASTER)).await;
+    pub(super) async fn pass_unchanged(&self, bytes: usize) {
+        sleep_until(self.turn(Instant::now(), bytes / UNCHANGED_RATE_FACTOR)).await;
     }
 
     fn turn(&self, now: Instant, bytes: usize) -> Instant {
@@ -178,7 +178,7 @@ mod tests {
     async fn concurrent_senders_share_the_rate_without_idle_credit() {
         let pacer = Arc::new(Pacer::new(1_000));
         tokio::time::sleep(Duration::from_secs(60)).await;
-        let begun = Instant::now();
+        let started = Instant::now();
         let senders: Vec<_> = (0..10)
             .map(|_| {
                 let pacer = pacer.clone();
@@ -193,7 +193,7 @@ mod tests {
             sender.await.expect("the task does not panic");
         }
         // Of the 5,000 bytes, the last 100 pass at the start of their time slot, so they add no wait.
-        let took = begun.elapsed();
+        let took = started.elapsed();
         assert!(took >= Duration::from_millis(4_900) && took < Duration::from_millis(5_000), "{took:?}");
     }
 
@@ -202,15 +202,15 @@ mod tests {
     async fn new_entries_earn_credit_for_catch_up_entries() {
         let transfers = Transfers::new(1_000, Duration::ZERO);
         let now = Instant::now();
-        let after = |bytes| transfers.history(now, bytes) - now;
+        let after = |bytes| transfers.catch_up(now, bytes) - now;
         assert_eq!(after(100), Duration::from_millis(100));
         assert_eq!(after(100), Duration::from_millis(200), "all shards share one rate");
         transfers.live(75);
         assert_eq!(after(100), Duration::from_millis(150), "75 new bytes earn 150 bytes of credit");
         transfers.live(10_000);
         assert_eq!(after(100), Duration::from_millis(100), "credit does not accumulate");
-        assert_eq!(after(1_000_000), LONGEST_PAUSE);
-        assert_eq!(transfers.history_bytes(), 1_000_400);
+        assert_eq!(after(1_000_000), MAX_CATCH_UP_PAUSE);
+        assert_eq!(transfers.catch_up_bytes(), 1_000_400);
     }
 
     // Promise moves-are-online.
@@ -222,20 +222,20 @@ mod tests {
         // times the rate.
         for _ in 0..30 {
             for _ in 0..100 {
-                assert!(transfers.history(now, 100) <= now + LONGEST_PAUSE);
+                assert!(transfers.catch_up(now, 100) <= now + MAX_CATCH_UP_PAUSE);
             }
-            now += LONGEST_PAUSE;
+            now += MAX_CATCH_UP_PAUSE;
         }
         // Now only one shard is still behind.
-        assert_eq!(transfers.history(now, 100), now + Duration::from_millis(100));
-        let shard = transfers.history(now, 100) - now;
-        transfers.awaited_history(1_000_000);
+        assert_eq!(transfers.catch_up(now, 100), now + Duration::from_millis(100));
+        let shard = transfers.catch_up(now, 100) - now;
+        transfers.urgent_catch_up(1_000_000);
         assert_eq!(
-            transfers.history(now, 100) - now,
+            transfers.catch_up(now, 100) - now,
             shard + Duration::from_millis(100),
             "urgent catch-up entries do not delay other shards"
         );
-        assert_eq!(transfers.history_bytes(), 30 * 100 * 100 + 300 + 1_000_000);
+        assert_eq!(transfers.catch_up_bytes(), 30 * 100 * 100 + 300 + 1_000_000);
     }
 
     // Promise moves-are-online.

@@ -6,7 +6,7 @@ use std::time::Duration;
 use openraft::{Config, ConfigError, SnapshotPolicy, StepDownPolicy};
 
 /// A follower that lacks more entries than this counts as catching up. It is half a second of a busy shard's entries.
-pub const CLOSE: u64 = 64;
+pub const CATCH_UP_LAG: u64 = 64;
 
 /// The timeouts and limits shared by all Raft groups of a node.
 #[derive(Clone, Debug)]

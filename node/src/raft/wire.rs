@@ -92,9 +92,9 @@ pub(super) fn from_appended(result: &AppendResult<Types>) -> wire::Appended {
 }
 
 /// Decodes the response to an append whose last log id was `sent`.
-pub(super) fn to_appended(answer: wire::Appended, sent: Option<LogId>) -> Result<AppendResult<Types>, WireError> {
+pub(super) fn to_appended(response: wire::Appended, sent: Option<LogId>) -> Result<AppendResult<Types>, WireError> {
     use wire::appended::Outcome;
-    Ok(match answer.outcome.ok_or_else(|| missing("outcome"))? {
+    Ok(match response.outcome.ok_or_else(|| missing("outcome"))? {
         Outcome::Upto(upto) => Ok(Some(to_log_id(upto))),
         Outcome::Done(_) => Ok(sent),
         Outcome::Conflict(at) => Err(AppendError::Conflict { log_id: to_log_id(at), hint: None }),
@@ -133,8 +133,8 @@ pub(super) fn from_vote_response(response: &VoteResponse<Types>) -> wire::Voted 
     }
 }
 
-pub(super) fn to_vote_response(answer: wire::Voted) -> Result<VoteResponse<Types>, WireError> {
-    Ok(VoteResponse::new(to_vote(answer.vote)?, answer.last.map(to_log_id), answer.granted))
+pub(super) fn to_vote_response(response: wire::Voted) -> Result<VoteResponse<Types>, WireError> {
+    Ok(VoteResponse::new(to_vote(response.vote)?, response.last.map(to_log_id), response.granted))
 }
 
 pub(super) fn from_hand_over(request: &TransferLeaderRequest<Types>) -> wire::HandOver {
@@ -161,17 +161,17 @@ pub(super) fn from_handed_over(response: &TransferLeaderResponse<Types>, own: &V
 
 /// Decodes the response to the leadership transfer `request`.
 pub(super) fn to_handed_over(
-    answer: wire::HandedOver,
-    asked: &TransferLeaderRequest<Types>,
+    response: wire::HandedOver,
+    request: &TransferLeaderRequest<Types>,
 ) -> Result<TransferLeaderResponse<Types>, WireError> {
-    let actual = to_vote(answer.vote)?;
-    let expected = *asked.from_leader();
-    Ok(if answer.accepted {
+    let actual = to_vote(response.vote)?;
+    let expected = *request.from_leader();
+    Ok(if response.accepted {
         Ok(())
     } else if actual != expected {
         Err(TransferLeaderError::VoteChanged { expected, actual })
     } else {
-        Err(TransferLeaderError::LogNotFlushed { expected: asked.last_log_id().copied(), actual: None })
+        Err(TransferLeaderError::LogNotFlushed { expected: request.last_log_id().copied(), actual: None })
     })
 }
 

@@ -15,14 +15,14 @@ use hansard_domain::meta::{MetaAction, MetaBatch, MetaCommand, MetaOutcome};
 use hansard_domain::restored::Statement;
 use hansard_domain::tree::Hash;
 use hansard_domain::{
-    Action, Batch, ClusterId, Command, Content, Cursor, HoldId, Outcome, PersonId, RequestId, RoomId, RuleId, Salt,
-    Sealed, ShardId, Table, read,
+    Action, Batch, ClusterId, Command, Content, Cursor, Envelope, HoldId, Outcome, PersonId, RequestId, RoomId, RuleId,
+    Salt, ShardId, Table, read,
 };
 use hansard_runtime::Entropy;
 use hansard_storage::{AppliedMark, ShardRows, ShardStore, StoreError, Vote, put_in_place};
 
 use super::{
-    Rebuild, RebuildError, WORK,
+    Rebuild, RebuildError, WORK_DIR,
     precautions::{self, Restored},
     replay::{apply, head, load},
 };
@@ -30,7 +30,7 @@ use crate::raft::{
     Decoded, Machine, Member, Outcomes, encode_stored,
     types::{Membership, StoredMembership, log_id},
 };
-use crate::shard::resume::{SLACK_S, ids, resumes};
+use crate::shard::resume::{SLACK_S, ids, resume_actions};
 
 /// Routers treat a token as revoked if it was issued up to this many seconds after the revocation. Revocations are
 /// backdated by this much, because users sign in again immediately.
@@ -56,9 +56,9 @@ pub struct RestoreOptions {
     /// The current time, in microseconds UTC.
     pub now_us: i64,
     /// Whether to revoke all tokens issued so far, since some may have been revoked after the restore point.
-    pub end_tokens: bool,
+    pub revoke_tokens: bool,
     /// Content that was erased after the restore point and must be erased again.
-    pub gone: Vec<Erasure>,
+    pub erasures: Vec<Erasure>,
     /// Whether `meta` may have had later entries, whose decisions are lost.
     pub lacks_decisions: bool,
 }
@@ -76,20 +76,20 @@ pub struct Erasure {
 #[derive(Clone, Debug)]
 pub enum Contents {
     /// The content of a room's entries, by seq.
-    Said(RoomId, Vec<u64>),
+    Posted(RoomId, Vec<u64>),
     /// Texts that were held for review and never posted, by their number in the shard's queue. If an item's leaf hash
     /// differs from the one given here, it is another text that reused the number after an earlier restore.
-    Unsaid(ShardId, BTreeMap<u64, Hash>),
+    Unposted(ShardId, BTreeMap<u64, Hash>),
     /// A user's avatar.
-    Face(PersonId),
+    Avatar(PersonId),
 }
 
 /// Returns the numbers of those `items` whose text is still stored in the shard.
-fn unsaid(shard: ShardId, rows: &ShardRows, items: &BTreeMap<u64, Hash>) -> Result<Vec<u64>, StoreError> {
+fn unposted(shard: ShardId, rows: &ShardRows, items: &BTreeMap<u64, Hash>) -> Result<Vec<u64>, StoreError> {
     let mut found = Vec::new();
-    for (item, told) in items {
+    for (item, hash) in items {
         let is_held = read::review(rows, *item)?.is_some_and(|review| !review.held.is_empty());
-        if is_held && read::leaf(rows, shard, *item)?.is_some_and(|leaf| leaf.hash() == *told) {
+        if is_held && read::leaf(rows, shard, *item)?.is_some_and(|leaf| leaf.hash() == *hash) {
             found.push(*item);
         }
     }
@@ -102,7 +102,7 @@ impl Rebuild {
     ///
     /// # Errors
     /// Fails if `meta` or another shard is missing, or on a storage error.
-    pub fn finish(self, told: &RestoreOptions, entropy: &dyn Entropy) -> Result<ClusterId, RebuildError> {
+    pub fn finish(self, options: &RestoreOptions, entropy: &dyn Entropy) -> Result<ClusterId, RebuildError> {
         let cluster = ClusterId::from_bytes(entropy.id());
         let meta = load(&self.store.shard(ShardId::META)?, self.cache_bytes)?;
         let Machine::Meta(state, _) = &meta else { unreachable!("META is meta") };
@@ -116,12 +116,12 @@ impl Rebuild {
                 place.shard
             )));
         }
-        let settling = Settling { rebuild: &self, told, entropy, before, drawn: entropy.next_u64() };
+        let finalizer = Finalizer { rebuild: &self, options, entropy, before, random: entropy.next_u64() };
         for shard in shards {
             let store = self.store.shard(shard)?;
             match shard {
-                ShardId::META => settling.cluster(&store, cluster)?,
-                _ => settling.rooms(&store)?,
+                ShardId::META => finalizer.cluster(&store, cluster)?,
+                _ => finalizer.rooms(&store)?,
             }
         }
         self.store.flush()?;
@@ -136,22 +136,22 @@ impl Rebuild {
         let Self { store, data, .. } = self;
         store.close()?;
         drop(store);
-        put_in_place(&data.join(WORK), &data)?;
+        put_in_place(&data.join(WORK_DIR), &data)?;
         Ok(cluster)
     }
 }
 
-struct Settling<'a> {
+struct Finalizer<'a> {
     rebuild: &'a Rebuild,
-    told: &'a RestoreOptions,
+    options: &'a RestoreOptions,
     entropy: &'a dyn Entropy,
     /// The cluster's id before the restore.
     before: ClusterId,
     /// The random number that is passed to [`resumes`].
-    drawn: u64,
+    random: u64,
 }
 
-impl Settling<'_> {
+impl Finalizer<'_> {
     fn draw(&self) -> (RequestId, Salt) {
         let mut salt = [0; 32];
         self.entropy.fill(&mut salt);
@@ -165,8 +165,8 @@ impl Settling<'_> {
             Machine::Meta(meta, _) => meta.last_us(),
         };
         // Cap the time at the present, since a clock may have been ahead and timestamps in an audit log never decrease.
-        let until_us = self.told.until_us.unwrap_or(last_us).min(self.told.now_us);
-        let (record, RestoreOptions { source, by, .. }) = (head(machine), self.told);
+        let until_us = self.options.until_us.unwrap_or(last_us).min(self.options.now_us);
+        let (record, RestoreOptions { source, by, .. }) = (head(machine), self.options);
         let statement = Statement {
             cluster: self.before,
             size: record.size,
@@ -213,7 +213,7 @@ impl Settling<'_> {
         let (until_us, statement) = self.statement(&machine);
         let rows = store.rows();
         let mut actions = vec![(Action::Restore {}, Content { reason: Some(statement), ..Content::default() })];
-        let resumed = resumes(&rows, self.told.now_us, until_us, self.drawn)?;
+        let resumed = resume_actions(&rows, self.options.now_us, until_us, self.random)?;
         actions.extend(resumed.into_iter().map(|action| (action, Content::default())));
         actions.append(&mut self.erasures(store.id(), &rows)?);
         // Reset workers' cursors, since their own state, such as files, is from another point in time. Backup workers
@@ -228,12 +228,12 @@ impl Settling<'_> {
                 Command {
                     request,
                     actor: worker.map_or(PersonId::SYSTEM, PersonId::of_worker),
-                    stamp_us: self.told.now_us,
+                    stamp_us: self.options.now_us,
                     level: NEWEST,
                     rule: RuleId::OperatorsRestore.number(),
-                    book: 0,
+                    policy: 0,
                     salt,
-                    content: Sealed::clear(content.encode()),
+                    content: Envelope::clear(content.encode()),
                     action: *action,
                     mentioned: Vec::new(),
                     review: None,
@@ -252,9 +252,9 @@ impl Settling<'_> {
 
     /// Builds the actions that erase restored contents which had been erased after the restore point.
     fn erasures(&self, shard: ShardId, rows: &ShardRows) -> Result<Vec<(Action, Content)>, RebuildError> {
-        let (holds, mut known, mut found) = (read::keeping::heeded_holds(rows)?, BTreeSet::new(), Vec::new());
-        for Erasure { contents, ground } in &self.told.gone {
-            if let Contents::Unsaid(of, items) = contents
+        let (holds, mut known, mut found) = (read::retention::holds_revision(rows)?, BTreeSet::new(), Vec::new());
+        for Erasure { contents, ground } in &self.options.erasures {
+            if let Contents::Unposted(of, items) = contents
                 && *of == shard
             {
                 for (&index, hash) in items {
@@ -269,21 +269,21 @@ impl Settling<'_> {
                     }
                 }
             }
-            let (room, mut there) = match contents {
-                Contents::Said(room, seqs) => (Some(*room), read::keeping::contents(rows, *room, seqs)?),
-                Contents::Unsaid(of, items) if *of == shard => (None, unsaid(shard, rows, items)?),
-                Contents::Unsaid(..) | Contents::Face(_) => continue,
+            let (room, mut present) = match contents {
+                Contents::Posted(room, seqs) => (Some(*room), read::retention::contents(rows, *room, seqs)?),
+                Contents::Unposted(of, items) if *of == shard => (None, unposted(shard, rows, items)?),
+                Contents::Unposted(..) | Contents::Avatar(_) => continue,
             };
             // Several backups may report the same erasure.
-            there.retain(|content| known.insert((room, *content)));
-            if there.is_empty() {
+            present.retain(|content| known.insert((room, *content)));
+            if present.is_empty() {
                 continue;
             }
             let action = match room {
                 None => Action::EraseUnsaid { holds },
                 Some(room) => Action::Erase { room, holds, changed: u64::MAX },
             };
-            let (gone, reason) = (Some(seqs_text(&there)), Some(ground.clone()));
+            let (gone, reason) = (Some(seqs_text(&present)), Some(ground.clone()));
             found.push((action, Content { gone, reason, ..Content::default() }));
         }
         Ok(found)
@@ -292,9 +292,9 @@ impl Settling<'_> {
     /// Like `erasures`, for the profile entries of `meta`. A restored cluster reuses indexes, so the hash must match
     /// too.
     fn profile_erasures(&self, rows: &ShardRows) -> Result<Vec<MetaAction>, StoreError> {
-        let (holds, mut found) = (read::keeping::heeded_holds(rows)?, BTreeMap::new());
-        for Erasure { contents, ground } in &self.told.gone {
-            let Contents::Unsaid(ShardId::META, entries) = contents else { continue };
+        let (holds, mut found) = (read::retention::holds_revision(rows)?, BTreeMap::new());
+        for Erasure { contents, ground } in &self.options.erasures {
+            let Contents::Unposted(ShardId::META, entries) = contents else { continue };
             for (index, hash) in entries {
                 let leaf = read::leaf(rows, ShardId::META, *index)?.filter(|leaf| leaf.hash() == *hash);
                 let entry = leaf.and_then(|leaf| social::ProfileEntry::of(&leaf.header, &leaf.body));
@@ -308,24 +308,25 @@ impl Settling<'_> {
         let mut machine = load(store, self.rebuild.cache_bytes)?;
         let (_, statement) = self.statement(&machine);
         let mut actions = vec![MetaAction::Restore { cluster, node: self.rebuild.node.clone(), statement }];
-        if self.told.end_tokens {
-            let not_before_s = self.told.now_us / 1_000_000 - TOKEN_LEEWAY_S;
+        if self.options.revoke_tokens {
+            let not_before_s = self.options.now_us / 1_000_000 - TOKEN_LEEWAY_S;
             let people = ids(&store.rows(), Table::Person)?.into_iter().map(PersonId::from_bytes);
             actions.extend(people.map(|person| MetaAction::RevokePerson { person, not_before_s }));
         }
         actions.append(&mut self.profile_erasures(&store.rows())?);
-        for Erasure { contents, ground } in &self.told.gone {
-            if let Contents::Face(person) = *contents
-                && (social::face(&store.rows(), person)?.is_some() || !push::stored(&store.rows(), person)?.is_empty())
+        for Erasure { contents, ground } in &self.options.erasures {
+            if let Contents::Avatar(person) = *contents
+                && (social::avatar(&store.rows(), person)?.is_some()
+                    || !push::stored(&store.rows(), person)?.is_empty())
             {
                 let erase = SocialAction::EraseFace { person, case: String::new(), ground: ground.clone() };
                 actions.push(MetaAction::Account(AccountAction::Social(erase)));
             }
         }
-        if self.told.lacks_decisions {
+        if self.options.lacks_decisions {
             // Add slack, since the contents may have been dated by a clock that was ahead.
-            let until_us = self.told.now_us + SLACK_S as i64 * 1_000_000;
-            let restored = Restored { cluster, source: &self.told.source, until_us };
+            let until_us = self.options.now_us + SLACK_S as i64 * 1_000_000;
+            let restored = Restored { cluster, source: &self.options.source, until_us };
             let hold = HoldId::from_bytes(self.entropy.id());
             actions.append(&mut precautions::precautions(&store.rows(), &restored, hold)?);
         }
@@ -334,7 +335,7 @@ impl Settling<'_> {
                 let (request, salt) = self.draw();
                 let (actor, rule) = (PersonId::SYSTEM, precautions::rule(action).number());
                 let action = action.clone();
-                MetaCommand { request, actor, stamp_us: self.told.now_us, level: NEWEST, rule, salt, action }
+                MetaCommand { request, actor, stamp_us: self.options.now_us, level: NEWEST, rule, salt, action }
             });
             Decoded::Meta(Arc::new(MetaBatch { commands: commands.collect() }))
         });

@@ -12,14 +12,14 @@ use hansard_runtime::net::{Tls, Transport};
 use tokio::time::{Instant, sleep, timeout};
 use tonic::Code;
 
-use super::{RebuildError, Remains};
+use super::{RebuildError, SurvivingData};
 use crate::member::PeerClients;
 
 /// The timeout for replaying one page. Its entries may all be in one room, in which case each needs its own commit.
 const PAGE_TIMEOUT: Duration = Duration::from_secs(300);
 /// How long to retry failing calls before the recovery stops.
-const PATIENCE: Duration = Duration::from_secs(30);
-const RETRY: Duration = Duration::from_millis(200);
+const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
+const RETRY_DELAY: Duration = Duration::from_millis(200);
 
 /// The result of replaying one lost change.
 #[derive(Clone, Debug)]
@@ -54,10 +54,14 @@ impl OfficeRecovery {
     ///
     /// # Errors
     /// Fails if a disk is unreadable, or if the cluster refuses a request or does not respond. It is safe to run again.
-    pub async fn run(&mut self, remains: &Remains, report: &mut dyn FnMut(LostChange)) -> Result<usize, RebuildError> {
+    pub async fn run(
+        &mut self,
+        remains: &SurvivingData,
+        report: &mut dyn FnMut(LostChange),
+    ) -> Result<usize, RebuildError> {
         let (cluster, mut shards) = (bytes(remains.view.cluster.unwrap_or_default()), 0);
-        for (&shard, left) in remains.shards.iter().filter(|(shard, _)| **shard != ShardId::META) {
-            let (cluster, node) = (cluster.clone(), remains.node(left.at));
+        for (&shard, copy) in remains.shards.iter().filter(|(shard, _)| **shard != ShardId::META) {
+            let (cluster, node) = (cluster.clone(), remains.node(copy.at));
             let empty = wire::ReplayLostRequest { cluster, shard: bytes(shard), node, ..Default::default() };
             let Some(mut from) = self.call(empty.clone()).await?.kept else { continue };
             shards += 1;
@@ -67,8 +71,8 @@ impl OfficeRecovery {
             revocations.retain(|deferred| deferred.session().is_none());
             for page in revocations.chunks(replay::PAGE) {
                 let revocations = page.iter().map(|deferred| deferred.encode().into()).collect();
-                let answer = self.call(wire::ReplayLostRequest { revocations, ..empty.clone() }).await?;
-                for (it, result) in page.iter().zip(answer.results) {
+                let response = self.call(wire::ReplayLostRequest { revocations, ..empty.clone() }).await?;
+                for (it, result) in page.iter().zip(response.results) {
                     report(LostChange {
                         kind: it.action.kind(),
                         actor: it.actor,
@@ -84,8 +88,8 @@ impl OfficeRecovery {
                     break;
                 }
                 let entries = page.iter().map(encode).collect();
-                let answer = self.call(wire::ReplayLostRequest { entries, ..empty.clone() }).await?;
-                for (it, result) in page.iter().map(|lost| &lost.entry.header).zip(answer.results) {
+                let response = self.call(wire::ReplayLostRequest { entries, ..empty.clone() }).await?;
+                for (it, result) in page.iter().map(|lost| &lost.entry.header).zip(response.results) {
                     report(LostChange { kind: it.kind, actor: it.actor, room: it.room, time_us: it.time_us, result });
                 }
             }
@@ -101,13 +105,13 @@ impl OfficeRecovery {
             let failed = |why: &str| RebuildError::Wrong(format!("{address}: {why}"));
             let mut client = self.clients.client(&address).map_err(|error| failed(&error.to_string()))?;
             let error = match timeout(PAGE_TIMEOUT, client.replay_lost(request.clone())).await {
-                Ok(Ok(answer)) if !answer.get_ref().leader.is_empty() => {
-                    let leader = answer.into_inner().leader;
+                Ok(Ok(response)) if !response.get_ref().leader.is_empty() => {
+                    let leader = response.into_inner().leader;
                     self.nodes.retain(|node| *node != leader || *node == address);
                     self.nodes.insert(1, leader);
                     failed("the node does not lead the shard")
                 }
-                Ok(Ok(answer)) if answer.get_ref().results.len() == expected => return Ok(answer.into_inner()),
+                Ok(Ok(response)) if response.get_ref().results.len() == expected => return Ok(response.into_inner()),
                 Ok(Ok(_)) => failed("the node has not learned of the failover yet"),
                 Ok(Err(status)) => match status.code() {
                     Code::Unavailable | Code::Unknown | Code::Cancelled | Code::Internal => failed(status.message()),
@@ -116,11 +120,11 @@ impl OfficeRecovery {
                 },
                 Err(_) => failed("the request to the node timed out"),
             };
-            if Instant::now() >= *deadline.get_or_insert(Instant::now() + PATIENCE) {
+            if Instant::now() >= *deadline.get_or_insert(Instant::now() + RETRY_TIMEOUT) {
                 return Err(error);
             }
             self.nodes.rotate_left(1);
-            sleep(RETRY).await;
+            sleep(RETRY_DELAY).await;
         }
     }
 }

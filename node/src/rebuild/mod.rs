@@ -38,7 +38,7 @@ use hansard_storage::{
 
 pub use finalize::{BACKUPS, Contents, Erasure, RestoreOptions, takes_backups};
 pub use lost_office::{LostChange, OfficeRecovery};
-pub use remains::{Left, Remains};
+pub use remains::{SurvivingCopy, SurvivingData};
 pub use replay::{Replay, Rows};
 
 use crate::config::NodeConfig;
@@ -46,16 +46,16 @@ use crate::error::RunError;
 use crate::raft::MachineError;
 
 /// The working folder of a rebuild. It is inside the data directory so that both are on the same disk.
-const WORK: &str = "rebuilding";
+const WORK_DIR: &str = "rebuilding";
 
 /// The files and folders that mark a directory as a node's data directory.
-const OWNED: [&str; 3] = ["IDENTITY", "log", "state"];
+const NODE_FILES: [&str; 3] = ["IDENTITY", "log", "state"];
 
 /// Refuses a data directory with an unfinished rebuild. A node would treat it as empty and bootstrap a new cluster.
-pub(crate) fn refuse_a_half(data: &Path) -> Result<(), RunError> {
+pub(crate) fn refuse_unfinished(data: &Path) -> Result<(), RunError> {
     // The identity file is moved into place last.
-    let is_half = data.join(WORK).exists() && !data.join(OWNED[0]).exists();
-    if is_half { Err(RunError::HalfMade(data.to_owned())) } else { Ok(()) }
+    let is_unfinished = data.join(WORK_DIR).exists() && !data.join(NODE_FILES[0]).exists();
+    if is_unfinished { Err(RunError::UnfinishedRestore(data.to_owned())) } else { Ok(()) }
 }
 
 /// The reason why a rebuild failed. The data directory is unchanged, except for its `rebuilding` folder.
@@ -87,16 +87,10 @@ pub enum RebuildError {
     Store(#[from] StoreError),
     /// The input is not a valid set of a shard's rows.
     #[error("cannot load the rows of shard {shard}: {source}")]
-    Rows {
-        shard: ShardId,
-        source: SnapshotError,
-    },
+    Rows { shard: ShardId, source: SnapshotError },
     /// The input is not a valid log of a shard.
     #[error("cannot load the log of shard {shard}: {why}")]
-    Log {
-        shard: ShardId,
-        why: String,
-    },
+    Log { shard: ShardId, why: String },
     /// A command did not have the expected effect.
     #[error("{0}")]
     Wrong(String),
@@ -146,7 +140,7 @@ impl Rebuild {
     /// As for [`begin`](Self::begin).
     pub fn check(config: &NodeConfig, bytes: u64) -> Result<(), RebuildError> {
         config.check()?;
-        if OWNED.iter().any(|name| config.data.join(name).exists()) {
+        if NODE_FILES.iter().any(|name| config.data.join(name).exists()) {
             return Err(RebuildError::Occupied(config.data.clone()));
         }
         space::check(&config.data, bytes)
@@ -159,7 +153,7 @@ impl Rebuild {
     /// Fails if the directory holds a node's data or is unusable, or if the disk is too small.
     pub fn begin(config: &NodeConfig, bytes: u64, entropy: &dyn Entropy) -> Result<Self, RebuildError> {
         Self::check(config, bytes)?;
-        let work = config.data.join(WORK);
+        let work = config.data.join(WORK_DIR);
         let io = |what: &str| {
             let what = format!("{what} {}", work.display());
             move |source| RebuildError::Io { what, source }
@@ -205,19 +199,19 @@ impl Rebuild {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn nothing(&self, shard: ShardId, first: u64) -> Result<Replay, RebuildError> {
-        Replay::from_nothing(self.store.shard(shard)?, self.cache_bytes, first)
+    pub fn empty_shard(&self, shard: ShardId, first: u64) -> Result<Replay, RebuildError> {
+        Replay::from_empty(self.store.shard(shard)?, self.cache_bytes, first)
     }
 
     /// Abandons the rebuild and removes its files.
     ///
     /// # Errors
     /// Fails on a file system error.
-    pub fn give_up(self) -> Result<(), RebuildError> {
+    pub fn abandon(self) -> Result<(), RebuildError> {
         let Self { store, data, .. } = self;
         store.close()?;
         drop(store);
-        let work = data.join(WORK);
+        let work = data.join(WORK_DIR);
         fs::remove_dir_all(&work)
             .map_err(|source| RebuildError::Io { what: format!("emptying {}", work.display()), source })
     }
@@ -236,15 +230,15 @@ mod tests {
         let begin = |bytes| Rebuild::begin(&NodeConfig::new("node", "site", &data), bytes, &OsEntropy);
         assert!(matches!(begin(u64::MAX), Err(RebuildError::Full { needed: u64::MAX, .. })));
         assert!(!data.exists(), "nothing was written");
-        let left = data.join(WORK).join("state/left");
+        let left = data.join(WORK_DIR).join("state/left");
         fs::create_dir_all(&left).unwrap();
         let Ok(first) = begin(0) else { panic!("there is enough space") };
         assert!(!left.exists(), "leftovers of an aborted rebuild are removed");
         assert_eq!(first.store.level(), NEWEST, "restored rows are encrypted if there is a key");
-        assert!(matches!(refuse_a_half(&data), Err(RunError::HalfMade(_))));
+        assert!(matches!(refuse_unfinished(&data), Err(RunError::UnfinishedRestore(_))));
         assert!(matches!(begin(0), Err(RebuildError::Open(OpenError::Locked(_)))));
-        first.give_up().unwrap();
+        first.abandon().unwrap();
         assert_eq!(fs::read_dir(&data).unwrap().count(), 0);
-        refuse_a_half(&data).unwrap();
+        refuse_unfinished(&data).unwrap();
     }
 }

@@ -8,13 +8,13 @@ use hansard_domain::{Change, Rows, Table};
 
 /// Stored rows, with changes laid over them in memory.
 pub(super) struct RowOverlay<R> {
-    below: R,
+    base: R,
     changed: BTreeMap<(Table, Vec<u8>), Option<Bytes>>,
 }
 
 impl<R> RowOverlay<R> {
-    pub(super) fn new(below: R) -> Self {
-        Self { below, changed: BTreeMap::new() }
+    pub(super) fn new(base: R) -> Self {
+        Self { base, changed: BTreeMap::new() }
     }
 
     pub(super) fn take(&mut self, changes: Vec<Change>) {
@@ -28,7 +28,7 @@ impl<R: Rows> Rows for RowOverlay<R> {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, R::Error> {
         match self.changed.get(&(table, key.to_vec())) {
             Some(value) => Ok(value.clone()),
-            None => self.below.get(table, key),
+            None => self.base.get(table, key),
         }
     }
 
@@ -46,24 +46,24 @@ impl<R: Rows> Rows for RowOverlay<R> {
         let range = (Bound::Included((table, from.to_vec())), Bound::Excluded((table, to.to_vec())));
         let mut range = self.changed.range(range);
         let mut next = || if reverse { range.next_back() } else { range.next() };
-        let (mut changed, mut go_on) = (next(), true);
+        let (mut changed, mut proceed) = (next(), true);
         let mut show = |key: &[u8], value: &Option<Bytes>| value.as_ref().is_none_or(|value| visit(key, value));
-        self.below.scan(table, from, to, reverse, &mut |key, value| {
+        self.base.scan(table, from, to, reverse, &mut |key, value| {
             while let Some(((_, own), changed_to)) =
                 changed.filter(|((_, own), _)| (&own[..] < key) != reverse || own == key)
             {
                 changed = next();
-                go_on = show(own, changed_to);
-                if own == key || !go_on {
-                    return go_on;
+                proceed = show(own, changed_to);
+                if own == key || !proceed {
+                    return proceed;
                 }
             }
-            go_on = show(key, &Some(Bytes::copy_from_slice(value)));
-            go_on
+            proceed = show(key, &Some(Bytes::copy_from_slice(value)));
+            proceed
         })?;
-        while let Some(((_, own), changed_to)) = changed.filter(|_| go_on) {
+        while let Some(((_, own), changed_to)) = changed.filter(|_| proceed) {
             changed = next();
-            go_on = show(own, changed_to);
+            proceed = show(own, changed_to);
         }
         Ok(())
     }
@@ -84,23 +84,23 @@ mod tests {
             key: Key::new(&[key]),
             value: value.map(Bytes::from_static),
         };
-        let mut below = MemRows::default();
-        below.commit(&[2, 4, 6, 8].map(|key| change(key, Some(b"old"))));
-        let mut ahead = RowOverlay::new(below.clone());
+        let mut base = MemRows::default();
+        base.commit(&[2, 4, 6, 8].map(|key| change(key, Some(b"old"))));
+        let mut ahead = RowOverlay::new(base.clone());
         let changes = vec![change(1, Some(b"new")), change(4, None), change(5, Some(b"new")), change(8, Some(b"new"))];
-        below.commit(&changes);
+        base.commit(&changes);
         ahead.take(changes);
         for reverse in [false, true] {
-            for most in 1..8 {
+            for limit in 1..8 {
                 let all = |rows: &dyn Fn(&mut Visit<'_>)| {
                     let mut seen = Vec::new();
                     rows(&mut |key, value| {
                         seen.push((key.to_vec(), value.to_vec()));
-                        seen.len() < most
+                        seen.len() < limit
                     });
                     seen
                 };
-                let wanted = all(&|visit| below.scan(Table::Room, &[1], &[9], reverse, visit).unwrap());
+                let wanted = all(&|visit| base.scan(Table::Room, &[1], &[9], reverse, visit).unwrap());
                 assert_eq!(all(&|visit| ahead.scan(Table::Room, &[1], &[9], reverse, visit).unwrap()), wanted);
             }
         }

@@ -5,7 +5,7 @@
 use hansard_domain::limits::MAX_HOLDS;
 use hansard_domain::meta::MetaAction;
 use hansard_domain::meta::accounts::audit::{AuditAction, Extent, RetentionTarget, holds, retention};
-use hansard_domain::meta::accounts::{AccountAction, open_acts};
+use hansard_domain::meta::accounts::{AccountAction, open_approval_requests};
 use hansard_domain::{ClusterId, HoldId, Rows, RuleId};
 
 /// The details of a restore that the precautions need.
@@ -24,14 +24,14 @@ pub(super) fn precautions<R: Rows>(
     restored: &Restored<'_>,
     hold: HoldId,
 ) -> Result<Vec<MetaAction>, R::Error> {
-    let alone = open_acts(rows)?.into_iter().filter(|(_, act)| act.alone_us != 0);
-    let refused = alone.map(|(act, _)| AccountAction::RefuseAct(act));
+    let automatic = open_approval_requests(rows)?.into_iter().filter(|(_, approval)| approval.auto_approve_us != 0);
+    let refused = automatic.map(|(approval, _)| AccountAction::Reject(approval));
     let rules = retention(rows)?.into_iter().filter(|(_, seconds)| *seconds > 0);
     let rules: Vec<RetentionTarget> = rules.map(|(of, _)| of).collect();
     let kept = if rules.is_empty() {
         Vec::new()
     } else if holds(rows)?.1.len() < MAX_HOLDS {
-        keep_all(restored, hold)
+        hold_everything(restored, hold)
     } else {
         // The limit of holds is reached, which must not fail the restore, so disable the retention rules instead.
         rules.into_iter().map(|of| AuditAction::SetRetention { of, rule: Some(0) }).collect()
@@ -40,7 +40,7 @@ pub(super) fn precautions<R: Rows>(
 }
 
 /// Opens a case for the restore, and places a legal hold on all restored messages.
-fn keep_all(restored: &Restored<'_>, hold: HoldId) -> Vec<AuditAction> {
+fn hold_everything(restored: &Restored<'_>, hold: HoldId) -> Vec<AuditAction> {
     let Restored { cluster, source, until_us } = restored;
     let case = format!("restore-{:.8}", cluster.to_string());
     let reason = format!(
@@ -67,7 +67,7 @@ pub(super) fn rule(action: &MetaAction) -> RuleId {
 #[cfg(test)]
 mod tests {
     use hansard_domain::level::NEWEST;
-    use hansard_domain::meta::accounts::{Attribute, Attributes, Deed};
+    use hansard_domain::meta::accounts::{ApprovalAction, Attribute, Attributes};
     use hansard_domain::meta::{Meta, MetaBatch, MetaCommand, MetaOutcome, NodeInfo};
     use hansard_domain::{MemRows, PersonId, RequestId, Salt, ShardId};
 
@@ -91,8 +91,9 @@ mod tests {
             let mut world = Self { rows, meta, drawn: 0 };
             let node = NodeInfo { id: 1, name: "n".into(), site: "s".into(), address: "a:1".into() };
             let (cluster, shards) = (ClusterId::from_bytes([8; 16]), vec![(ShardId::from_bytes([1; 16]), vec![1])]);
-            let found = MetaAction::Found { cluster, nodes: vec![node], meta: vec![1], shards, for_load_tests: false };
-            world.run(PersonId::SYSTEM, RuleId::ClusterKeepsItself, vec![found]);
+            let bootstrap =
+                MetaAction::Bootstrap { cluster, nodes: vec![node], meta: vec![1], shards, for_load_tests: false };
+            world.run(PersonId::SYSTEM, RuleId::ClusterKeepsItself, vec![bootstrap]);
             world
         }
 
@@ -136,12 +137,12 @@ mod tests {
         }
 
         /// Sets a retention period of one hour for all messages, with a second operator's approval.
-        fn keep_for_an_hour(&mut self) {
+        fn retain_for_an_hour(&mut self) {
             self.name_operator(ANN);
             let hour = AuditAction::SetRetention { of: RetentionTarget::Everything, rule: Some(3_600) };
-            let (ask, confirm) = (AccountAction::Audit(hour), AccountAction::ConfirmAct(1));
-            for (who, action) in [(ANN, ask), (BEN, confirm)] {
-                self.run(who, RuleId::OperatorsOperate, vec![MetaAction::Account(action)]);
+            let (request, confirm) = (AccountAction::Audit(hour), AccountAction::Approve(1));
+            for (actor, action) in [(ANN, request), (BEN, confirm)] {
+                self.run(actor, RuleId::OperatorsOperate, vec![MetaAction::Account(action)]);
             }
             let Ok(rules) = retention(&self.rows);
             assert_eq!(rules, [(RetentionTarget::Everything, 3_600)]);
@@ -154,7 +155,7 @@ mod tests {
     fn restore_places_hold_on_everything_if_retention_is_set() {
         let mut world = World::new();
         assert_eq!(world.precautions(), [], "no precautions are needed without retention");
-        world.keep_for_an_hour();
+        world.retain_for_an_hour();
         world.restore();
         let Ok((revision, held)) = holds(&world.rows);
         assert_eq!((revision, held.len()), (1, 1));
@@ -168,19 +169,19 @@ mod tests {
         let mut world = World::new();
         let ann = MetaAction::EnrollPerson { person: ANN, issuer: "i".into(), subject: "ann".into() };
         world.run(PersonId::SYSTEM, RuleId::ClusterKeepsItself, vec![ann]);
-        let operator = Deed::SetOperator { person: ANN, operator: true };
-        world.run(BEN, RuleId::OperatorsOperate, vec![MetaAction::Account(AccountAction::AskAct(operator))]);
-        let Ok(open) = open_acts(&world.rows);
-        assert!(open.len() == 1 && open[0].1.alone_us > NOW_US, "its delay has not passed: {open:?}");
+        let operator = ApprovalAction::SetOperator { person: ANN, operator: true };
+        world.run(BEN, RuleId::OperatorsOperate, vec![MetaAction::Account(AccountAction::RequestApproval(operator))]);
+        let Ok(open) = open_approval_requests(&world.rows);
+        assert!(open.len() == 1 && open[0].1.auto_approve_us > NOW_US, "its delay has not passed: {open:?}");
         world.restore();
-        let Ok(open) = open_acts(&world.rows);
+        let Ok(open) = open_approval_requests(&world.rows);
         assert_eq!(open, []);
     }
 
     #[test]
     fn restore_disables_retention_at_the_hold_limit() {
         let mut world = World::new();
-        world.keep_for_an_hour();
+        world.retain_for_an_hour();
         let place = |number: usize| {
             let mut hold = [0xff; 16];
             hold[..8].copy_from_slice(&(number as u64).to_be_bytes());

@@ -24,13 +24,13 @@ use crate::{
 };
 
 /// The number of log bytes to read at once.
-const PAGE: usize = 4 << 20;
+const PAGE_BYTES: usize = 4 << 20;
 /// The number of newest entries to search for a timestamp. Few entries lack one.
-const LOOKED_AT: u64 = 100;
+const TIMESTAMP_SEARCH_ENTRIES: u64 = 100;
 
 /// The best surviving copy of a shard.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Left {
+pub struct SurvivingCopy {
     /// The index of the directory that holds the copy, in the list that was given.
     pub at: usize,
     /// The term and index of the copy's newest log entry.
@@ -40,22 +40,22 @@ pub struct Left {
     /// The shard's voters.
     pub voters: BTreeSet<NodeId>,
     /// The voters whose directories are available.
-    pub here: BTreeSet<NodeId>,
+    pub available_voters: BTreeSet<NodeId>,
     /// Whether the directories cover a majority of the voters, so that nothing acknowledged is missing.
-    pub whole: bool,
+    pub has_quorum: bool,
 }
 
 /// The data directories that a recovery reads from.
-pub struct Remains {
+pub struct SurvivingData {
     directories: Vec<PathBuf>,
     stores: Vec<Store>,
     /// The state of `meta`, from its best surviving copy.
     pub view: MetaView,
     /// The best surviving copy of each shard.
-    pub shards: BTreeMap<ShardId, Left>,
+    pub shards: BTreeMap<ShardId, SurvivingCopy>,
 }
 
-impl Remains {
+impl SurvivingData {
     /// Opens the directories, using the cluster keys if they are encrypted. Changes nothing in them beyond what
     /// starting their node would change.
     ///
@@ -81,7 +81,7 @@ impl Remains {
         // An older copy of a node's data may lack what the node had acknowledged.
         let nodes: BTreeSet<NodeId> =
             stores.iter().filter(|store| !is_older_copy(store, &stores)).map(|store| store.identity().node).collect();
-        let mut shards: BTreeMap<ShardId, Left> = BTreeMap::new();
+        let mut shards: BTreeMap<ShardId, SurvivingCopy> = BTreeMap::new();
         let mut voters: BTreeMap<ShardId, Voters> = BTreeMap::new();
         // A node whose replica has moved away keeps nothing of the shard, so it does not count towards the shard's
         // majority.
@@ -90,30 +90,33 @@ impl Remains {
             let node = Some(store.identity().node).filter(|node| nodes.contains(node));
             for shard in store.shards() {
                 let store = store.shard(shard)?;
-                let Some((newest, told)) = look(&store)? else { continue };
+                let Some((newest, membership)) = inspect(&store)? else { continue };
                 // The newest membership decides which disks are needed, even if the disk that holds it has no complete
                 // copy.
-                if voters.get(&shard).is_none_or(|known| known.since < told.since) {
-                    voters.insert(shard, told);
+                if voters.get(&shard).is_none_or(|known| known.since < membership.since) {
+                    voters.insert(shard, membership);
                 }
-                if begins(&store).is_none() {
+                if first_unapplied(&store).is_none() {
                     continue;
                 }
                 holders.entry(shard).or_default().extend(node);
                 if shards.get(&shard).is_none_or(|best| best.newest < newest) {
-                    shards.insert(shard, Left { at, newest, newest_us: time_of(&store, newest.1)?, ..Left::default() });
+                    shards.insert(
+                        shard,
+                        SurvivingCopy { at, newest, newest_us: time_of(&store, newest.1)?, ..SurvivingCopy::default() },
+                    );
                 }
             }
         }
         let missing = || RebuildError::Wrong("none of these directories contains the meta shard".to_owned());
         let meta = shards.get(&ShardId::META).ok_or_else(missing)?;
         let view = view(&stores[meta.at].shard(ShardId::META)?, meta.newest.1)?;
-        for (shard, left) in &mut shards {
-            left.count(&voters[shard], &holders[shard]);
+        for (shard, copy) in &mut shards {
+            copy.count(&voters[shard], &holders[shard]);
             // A replica that is moving back to a node lists the old voters until its log has caught up, so check the
             // placement too.
             let placed = view.place(*shard).map(|place| place.voters.iter().copied().collect());
-            left.whole &= placed.is_none_or(|placed| is_majority(&holders[shard], &placed));
+            copy.has_quorum &= placed.is_none_or(|placed| is_majority(&holders[shard], &placed));
         }
         Ok(Self { directories: Vec::new(), stores, view, shards })
     }
@@ -131,8 +134,9 @@ impl Remains {
         let mut bytes = 0_u64;
         for (at, directory) in self.directories.iter().enumerate() {
             let node = self.node(at);
-            let copied = self.shards.values().filter(|left| left.at == at).count();
-            let held = self.shards.values().filter(|left| left.at == at || left.here.contains(&node)).count();
+            let copied = self.shards.values().filter(|copy| copy.at == at).count();
+            let held =
+                self.shards.values().filter(|copy| copy.at == at || copy.available_voters.contains(&node)).count();
             bytes = bytes.saturating_add(space::share(directory, copied, held)?);
         }
         Ok(bytes)
@@ -140,11 +144,11 @@ impl Remains {
 
     /// Returns the rows of a room shard as of the last entry of its best copy. Nothing is written.
     pub(super) fn newest_rows(&self, shard: ShardId) -> Result<RowOverlay<ShardRows>, RebuildError> {
-        let left = &self.shards[&shard];
-        let store = self.stores[left.at].shard(shard)?;
+        let copy = &self.shards[&shard];
+        let store = self.stores[copy.at].shard(shard)?;
         let mut rows = RowOverlay::new(store.rows());
         let mut machine = Shard::load(shard, &rows)?;
-        each_unapplied(&store, left.newest.1, &mut |batch| {
+        each_unapplied(&store, copy.newest.1, &mut |batch| {
             if let Decoded::Room(batch) = batch {
                 let applied = machine.apply(&rows, &[&*batch])?;
                 rows.take(applied.changes);
@@ -159,10 +163,10 @@ impl Remains {
     /// # Errors
     /// Fails if the shard is missing or damaged.
     pub fn copy(&self, shard: ShardId, into: &Rebuild) -> Result<(), RebuildError> {
-        let left = self.shards.get(&shard).ok_or_else(|| RebuildError::log(shard, &"no data remains"))?;
-        let store = self.stores[left.at].shard(shard)?;
-        let mut replay = match begins(&store) {
-            Some(first) if store.rows().applied().is_none() => into.nothing(shard, first)?,
+        let copy = self.shards.get(&shard).ok_or_else(|| RebuildError::log(shard, &"no data remains"))?;
+        let store = self.stores[copy.at].shard(shard)?;
+        let mut replay = match first_unapplied(&store) {
+            Some(first) if store.rows().applied().is_none() => into.empty_shard(shard, first)?,
             _ => {
                 let damaged = |source| RebuildError::Rows { shard, source };
                 let mut reader = store.snapshot().map_err(damaged)?;
@@ -173,7 +177,7 @@ impl Remains {
                 rows.end(None)?
             }
         };
-        each_entry(&store, replay.next(), left.newest.1, &mut |entry| replay.take(entry.encoded()))?;
+        each_entry(&store, replay.next(), copy.newest.1, &mut |entry| replay.take(entry.encoded()))?;
         replay.end().map(drop)
     }
 }
@@ -191,7 +195,7 @@ fn open(directory: &Path, cluster: Option<ClusterId>, keys: Option<Arc<Keyring>>
     // An existing store has its own ids, so these are never used.
     let fresh = FreshIdentity { store: [0; 16], node: 0 };
     // Disable the free space checks, since the surviving data may be on a full disk.
-    let options = Options { cluster, keys, ballast_bytes: 0, end_below: 0, ..Options::new(directory, fresh) };
+    let options = Options { cluster, keys, ballast_bytes: 0, exit_below: 0, ..Options::new(directory, fresh) };
     Ok(Store::open_real(options, RocksOptions::bounded(write_buffers, block_cache))?)
 }
 
@@ -203,11 +207,11 @@ struct Voters {
     sets: Vec<BTreeSet<NodeId>>,
 }
 
-impl Left {
+impl SurvivingCopy {
     fn count(&mut self, voters: &Voters, nodes: &BTreeSet<NodeId>) {
         self.voters = voters.sets.iter().flatten().copied().collect();
-        self.here = self.voters.intersection(nodes).copied().collect();
-        self.whole = !voters.sets.is_empty() && voters.sets.iter().all(|voters| is_majority(nodes, voters));
+        self.available_voters = self.voters.intersection(nodes).copied().collect();
+        self.has_quorum = !voters.sets.is_empty() && voters.sets.iter().all(|voters| is_majority(nodes, voters));
     }
 }
 
@@ -218,15 +222,22 @@ fn is_majority(nodes: &BTreeSet<NodeId>, voters: &BTreeSet<NodeId>) -> bool {
 /// Whether other nodes have recorded a later state of this node than its directory holds, so that they would refuse its
 /// start.
 fn is_older_copy(store: &Store, stores: &[Store]) -> bool {
-    let claim = Claim { lives: store.lives().own.clone(), found: store.found(), synced: store.found() };
+    let claim = Claim {
+        incarnations: store.incarnations().own.clone(),
+        log_end_at_start: store.last_lsn_at_open(),
+        synced: store.last_lsn_at_open(),
+    };
     let node = store.identity().node;
-    stores.iter().filter_map(|other| other.lives().noted.get(&node)).any(|noted| claim.objection(noted).is_some())
+    stores
+        .iter()
+        .filter_map(|other| other.incarnations().peers.get(&node))
+        .any(|noted| claim.objection(noted).is_some())
 }
 
 /// Returns the index of the first entry that is not in a shard's rows, or `None` if the rows and the log together do
 /// not cover the whole shard. If a node was killed before its first flush, its rows are empty and its log has
 /// everything.
-fn begins(store: &ShardStore) -> Option<u64> {
+fn first_unapplied(store: &ShardStore) -> Option<u64> {
     match store.rows().applied() {
         Some(mark) => Some(mark.index + 1),
         None if bug::is(Bug::RecoveryNeedsFlush) => None,
@@ -247,7 +258,8 @@ fn each_entry(
     visit: &mut dyn FnMut(&LogEntry) -> Result<(), RebuildError>,
 ) -> Result<(), RebuildError> {
     while next <= last {
-        let page = store.log().read(next, last + 1, PAGE).map_err(|error| RebuildError::log(store.id(), &error))?;
+        let page =
+            store.log().read(next, last + 1, PAGE_BYTES).map_err(|error| RebuildError::log(store.id(), &error))?;
         let Some(end) = page.last() else { break };
         next = end.index + 1;
         page.iter().try_for_each(&mut *visit)?;
@@ -257,7 +269,7 @@ fn each_entry(
 
 /// Returns the position of a store's newest entry and the voters of its newest membership, or `None` if it never had an
 /// entry.
-fn look(store: &ShardStore) -> Result<Option<(LogPosition, Voters)>, RebuildError> {
+fn inspect(store: &ShardStore) -> Result<Option<(LogPosition, Voters)>, RebuildError> {
     let unreadable = |error: PayloadError| RebuildError::log(store.id(), &error);
     let (mark, last) = (store.rows().applied(), store.log().bounds().last);
     let Some(newest) = last.max(mark.as_ref().map(AppliedMark::position)) else { return Ok(None) };
@@ -269,7 +281,7 @@ fn look(store: &ShardStore) -> Result<Option<(LogPosition, Voters)>, RebuildErro
     // Scan the log too: it holds entries that were applied but not flushed, and entries that other nodes may have
     // acknowledged.
     let kept = store.log().bounds().purged.map_or(0, |(_, index)| index + 1);
-    each_entry(store, begins(store).unwrap_or(kept), newest.1, &mut |entry| {
+    each_entry(store, first_unapplied(store).unwrap_or(kept), newest.1, &mut |entry| {
         if let Payload::Membership(members) = decode_payload(entry.payload.clone()).map_err(unreadable)?
             && (voters.sets.is_empty() || !bug::is(Bug::RecoveryByOldVoters))
         {
@@ -287,7 +299,7 @@ fn each_unapplied(
     visit: &mut dyn FnMut(Decoded) -> Result<(), RebuildError>,
 ) -> Result<(), RebuildError> {
     let shard = store.id();
-    each_entry(store, begins(store).unwrap_or(0), newest, &mut |entry| {
+    each_entry(store, first_unapplied(store).unwrap_or(0), newest, &mut |entry| {
         let payload = decode_payload(entry.payload.clone()).map_err(|error| RebuildError::log(shard, &error))?;
         let Payload::Normal(proposal) = payload else { return Ok(()) };
         visit(Decoded::read(shard, &proposal.payload).map_err(|error| RebuildError::machine(shard, error))?)
@@ -311,8 +323,8 @@ fn view(store: &ShardStore, newest: u64) -> Result<MetaView, RebuildError> {
 /// Returns when the newest batch in a log was proposed, in microseconds UTC.
 fn time_of(store: &ShardStore, newest: u64) -> Result<Option<i64>, RebuildError> {
     let shard = store.id();
-    for index in (newest.saturating_sub(LOOKED_AT)..=newest).rev() {
-        let entry = store.log().read(index, index + 1, PAGE).map_err(|error| RebuildError::log(shard, &error))?;
+    for index in (newest.saturating_sub(TIMESTAMP_SEARCH_ENTRIES)..=newest).rev() {
+        let entry = store.log().read(index, index + 1, PAGE_BYTES).map_err(|error| RebuildError::log(shard, &error))?;
         let Some(entry) = entry.into_iter().next() else { break };
         let payload = decode_payload(entry.payload).map_err(|error| RebuildError::log(shard, &error))?;
         let Payload::Normal(proposal) = payload else { continue };
@@ -347,7 +359,7 @@ mod tests {
         encode_payload(&Payload::Membership(members)).to_vec()
     }
 
-    fn founding() -> Vec<u8> {
+    fn bootstrap_payload() -> Vec<u8> {
         let node = |id: u64| NodeInfo { id, name: format!("n{id}"), site: "s".into(), address: format!("n{id}:1") };
         let shards = vec![(SHARD, vec![1, 2, 3])];
         let nodes = [1, 2, 3].map(node).to_vec();
@@ -358,7 +370,13 @@ mod tests {
             level: NEWEST,
             rule: RuleId::ClusterKeepsItself.number(),
             salt: Salt([7; 32]),
-            action: MetaAction::Found { cluster: CLUSTER, nodes, meta: vec![1, 2, 3], shards, for_load_tests: false },
+            action: MetaAction::Bootstrap {
+                cluster: CLUSTER,
+                nodes,
+                meta: vec![1, 2, 3],
+                shards,
+                for_load_tests: false,
+            },
         };
         let mut payload = batch_payload(0);
         payload.extend_from_slice(&MetaBatch { commands: vec![command] }.encode());
@@ -387,15 +405,15 @@ mod tests {
     #[test]
     fn recovery_reads_state_and_voters_from_unflushed_log() {
         let folder = tempfile::tempdir().unwrap();
-        let (meta, before) = ([voters(&[1, 2, 3]), founding()], [voters(&[1, 2, 3])]);
+        let (meta, before) = ([voters(&[1, 2, 3]), bootstrap_payload()], [voters(&[1, 2, 3])]);
         let after = [&before[..], &[voters(&[2, 3, 4])]].concat();
         let one = killed(folder.path(), 1, &[(ShardId::META, &meta), (SHARD, &before)]);
         let two = killed(folder.path(), 2, &[(ShardId::META, &meta), (SHARD, &after)]);
-        let remains = Remains::open(&[one, two], None).unwrap();
-        assert_eq!(remains.view.cluster, Some(CLUSTER));
+        let surviving = SurvivingData::open(&[one, two], None).unwrap();
+        assert_eq!(surviving.view.cluster, Some(CLUSTER));
         let found = |shard| {
-            let left: &Left = &remains.shards[&shard];
-            (left.at, left.here.clone(), left.voters.clone(), left.whole)
+            let copy: &SurvivingCopy = &surviving.shards[&shard];
+            (copy.at, copy.available_voters.clone(), copy.voters.clone(), copy.has_quorum)
         };
         assert_eq!(found(ShardId::META), (0, [1, 2].into(), [1, 2, 3].into(), true));
         assert_eq!(
@@ -406,41 +424,45 @@ mod tests {
 
         let data = folder.path().join("new");
         let rebuild = Rebuild::begin(&NodeConfig::new("new", "s", &data), 0, &OsEntropy).unwrap();
-        remains.shards.keys().for_each(|shard| remains.copy(*shard, &rebuild).unwrap());
-        let told = RestoreOptions {
+        surviving.shards.keys().for_each(|shard| surviving.copy(*shard, &rebuild).unwrap());
+        let options = RestoreOptions {
             source: "nodes n1, n2".to_owned(),
             by: ["Ann".to_owned(), "Ben".to_owned()],
             until_us: None,
             // The clock was ahead when the cluster was bootstrapped.
             now_us: 1_600_000_000_000_000,
-            end_tokens: true,
-            gone: Vec::new(),
+            revoke_tokens: true,
+            erasures: Vec::new(),
             lacks_decisions: true,
         };
-        let cluster = rebuild.finish(&told, &OsEntropy).unwrap();
-        let again = Remains::open(&[data], None).unwrap();
-        assert_eq!((again.view.cluster, again.view.before), (Some(cluster), vec![CLUSTER]));
+        let cluster = rebuild.finish(&options, &OsEntropy).unwrap();
+        let again = SurvivingData::open(&[data], None).unwrap();
+        assert_eq!((again.view.cluster, again.view.previous_ids), (Some(cluster), vec![CLUSTER]));
     }
 
     // Promise backups-restore.
     #[test]
     fn newest_observer_copy_is_used_but_not_counted_for_quorum() {
         let folder = tempfile::tempdir().unwrap();
-        let (meta, members) = ([voters(&[1, 2, 3]), founding()], voters(&[1, 2, 3]));
+        let (meta, members) = ([voters(&[1, 2, 3]), bootstrap_payload()], voters(&[1, 2, 3]));
         let voter = killed(folder.path(), 1, &[(ShardId::META, &meta), (SHARD, std::slice::from_ref(&members))]);
         let observer = killed(folder.path(), 4, &[(ShardId::META, &meta), (SHARD, &[members.clone(), members])]);
-        let left = &Remains::open(&[voter, observer], None).unwrap().shards[&SHARD];
-        assert_eq!((left.at, &left.here, left.whole), (1, &[1].into(), false));
+        let copy = &SurvivingData::open(&[voter, observer], None).unwrap().shards[&SHARD];
+        assert_eq!((copy.at, &copy.available_voters, copy.has_quorum), (1, &[1].into(), false));
     }
 
     // Promise backups-restore.
     #[test]
     fn node_whose_replica_moved_does_not_count_for_quorum() {
         let folder = tempfile::tempdir().unwrap();
-        let meta = [voters(&[1, 2, 3]), founding()];
+        let meta = [voters(&[1, 2, 3]), bootstrap_payload()];
         let away = killed(folder.path(), 1, &[(ShardId::META, &meta), (SHARD, &[voters(&[1, 2, 3])])]);
         let relieved = killed(folder.path(), 2, &[(ShardId::META, &meta)]);
-        let left = &Remains::open(&[away, relieved], None).unwrap().shards[&SHARD];
-        assert_eq!((&left.here, left.whole), (&[1].into(), false), "3 and the successor of 2 continued without 1");
+        let copy = &SurvivingData::open(&[away, relieved], None).unwrap().shards[&SHARD];
+        assert_eq!(
+            (&copy.available_voters, copy.has_quorum),
+            (&[1].into(), false),
+            "3 and the successor of 2 continued without 1"
+        );
     }
 }

@@ -14,12 +14,12 @@ use crate::raft::types::{Payload, StoredMembership};
 use crate::raft::{Decoded, Machine, RecordHead, encode_stored};
 
 /// The maximum number of batches to commit together.
-const GROUP: usize = 64;
+const MAX_GROUP_BATCHES: usize = 64;
 /// The maximum size of the batches that are committed together, in bytes.
-const GROUP_BYTES: usize = 4 << 20;
+const MAX_GROUP_BYTES: usize = 4 << 20;
 
 /// The maximum difference between correct clocks, in microseconds.
-const RIGHT_US: i64 = 10_000_000;
+const MAX_CLOCK_SKEW_US: i64 = 10_000_000;
 
 /// Loads a shard's rows from snapshot chunks.
 pub struct Rows {
@@ -82,28 +82,28 @@ pub struct Replay {
     waiting: Vec<Decoded>,
     bytes: usize,
     until_us: Option<i64>,
-    beyond: Option<Beyond>,
+    late: Option<LateEntries>,
     /// The index of the last entry to replay, once it is known.
     last: Option<u64>,
 }
 
 /// Tracks entries that appear to have been proposed after the restore point.
-struct Beyond {
+struct LateEntries {
     /// The earliest time of such entries.
-    least_us: i64,
+    earliest_us: i64,
     /// The last entry that is known to precede the restore point.
-    in_time: u64,
+    last_in_time: u64,
 }
 
 impl Replay {
-    pub(super) fn from_nothing(store: ShardStore, cache_bytes: usize, first: u64) -> Result<Self, RebuildError> {
+    pub(super) fn from_empty(store: ShardStore, cache_bytes: usize, first: u64) -> Result<Self, RebuildError> {
         let machine = load(&store, cache_bytes)?;
         let mark = AppliedMark { term: 0, index: 0, membership: encode_stored(&StoredMembership::default()).into() };
         Ok(Self::new(store, machine, mark, first, None))
     }
 
     fn new(store: ShardStore, machine: Machine, mark: AppliedMark, next: u64, until_us: Option<i64>) -> Self {
-        Self { store, machine, mark, next, waiting: Vec::new(), bytes: 0, until_us, beyond: None, last: None }
+        Self { store, machine, mark, next, waiting: Vec::new(), bytes: 0, until_us, late: None, last: None }
     }
 
     /// Returns the index of the next entry that the replay needs.
@@ -121,7 +121,7 @@ impl Replay {
         if entry.index < self.next || self.last.is_some_and(|last| entry.index > last) {
             return Ok(());
         }
-        if entry.index != self.next && self.beyond.is_none() {
+        if entry.index != self.next && self.late.is_none() {
             let why = format!("found entry {}, expected entry {}", entry.index, self.next);
             return Err(RebuildError::log(shard, &why));
         }
@@ -132,29 +132,29 @@ impl Replay {
         let batch = batch.map_err(|error| RebuildError::machine(shard, error))?;
         if let (None, Some(until_us), Some(stamp_us)) = (self.last, self.until_us, batch.as_ref().and_then(stamp_of)) {
             if stamp_us > until_us {
-                let in_time = entry.index.saturating_sub(1);
-                let beyond = self.beyond.get_or_insert(Beyond { least_us: stamp_us, in_time });
-                beyond.least_us = beyond.least_us.min(stamp_us);
-            } else if let Some(beyond) = &mut self.beyond
-                && beyond.least_us - stamp_us > RIGHT_US
+                let last_in_time = entry.index.saturating_sub(1);
+                let late = self.late.get_or_insert(LateEntries { earliest_us: stamp_us, last_in_time });
+                late.earliest_us = late.earliest_us.min(stamp_us);
+            } else if let Some(late) = &mut self.late
+                && late.earliest_us - stamp_us > MAX_CLOCK_SKEW_US
             {
-                beyond.in_time = entry.index;
+                late.last_in_time = entry.index;
             }
         }
-        if self.beyond.is_some() {
+        if self.late.is_some() {
             return Ok(());
         }
         self.bytes += proposal.map_or(0, |proposal| proposal.payload.len());
         self.waiting.extend(batch);
         (self.mark.term, self.mark.index, self.next) = (entry.term, entry.index, entry.index + 1);
-        if self.waiting.len() >= GROUP || self.bytes >= GROUP_BYTES { self.commit() } else { Ok(()) }
+        if self.waiting.len() >= MAX_GROUP_BATCHES || self.bytes >= MAX_GROUP_BYTES { self.commit() } else { Ok(()) }
     }
 
     /// Returns whether the caller must feed the log again from its beginning, and prepares for that pass. This is
     /// needed if a fast clock dated an entry after the restore point although some later entries precede that point.
     /// Nothing that was acknowledged before the restore point may be omitted.
-    pub fn goes_on(&mut self) -> bool {
-        self.last = self.beyond.take().map(|beyond| beyond.in_time).filter(|last| *last >= self.next);
+    pub fn needs_another_pass(&mut self) -> bool {
+        self.last = self.late.take().map(|late| late.last_in_time).filter(|last| *last >= self.next);
         self.last.is_some()
     }
 

@@ -5,16 +5,16 @@ use std::{fs, io};
 
 use hansard_storage::{Disk, FreshIdentity, Options, RealDisk};
 
-use super::{RebuildError, WORK};
+use super::{RebuildError, WORK_DIR};
 
 /// Fails unless the data directory's disk has room for `bytes`, plus the free space that a node needs to accept
 /// messages.
 pub(super) fn check(data: &Path, bytes: u64) -> Result<(), RebuildError> {
     let io = |source| RebuildError::Io { what: format!("checking the free space in {}", data.display()), source };
-    let there = data.ancestors().find(|dir| dir.exists()).unwrap_or(Path::new("."));
+    let existing = data.ancestors().find(|dir| dir.exists()).unwrap_or(Path::new("."));
     // Leftovers of an aborted attempt count as free, since they are removed before the next attempt.
-    let left = taken(&data.join(WORK)).map_err(io)?;
-    let free = RealDisk::new(there).free_bytes().map_err(io)?.saturating_add(left);
+    let leftovers = used_bytes(&data.join(WORK_DIR)).map_err(io)?;
+    let free = RealDisk::new(existing).free_bytes().map_err(io)?.saturating_add(leftovers);
     let options = Options::new(data, FreshIdentity { store: [0; 16], node: 0 });
     let needed = bytes.saturating_add(options.stop_accepting_below);
     if free < needed { Err(RebuildError::Full { data: data.to_owned(), free, needed }) } else { Ok(()) }
@@ -24,12 +24,12 @@ pub(super) fn check(data: &Path, bytes: u64) -> Result<(), RebuildError> {
 /// assumed to be the same size.
 pub(super) fn share(directory: &Path, copied: usize, held: usize) -> Result<u64, RebuildError> {
     let what = || format!("measuring the size of {}", directory.display());
-    let bytes = taken(directory).map_err(|source| RebuildError::Io { what: what(), source })?;
+    let bytes = used_bytes(directory).map_err(|source| RebuildError::Io { what: what(), source })?;
     Ok(bytes / held.max(1) as u64 * copied as u64)
 }
 
 /// Returns the total size of a data directory's tables, blob files and log, in bytes, or 0 if it has none.
-fn taken(data: &Path) -> io::Result<u64> {
+fn used_bytes(data: &Path) -> io::Result<u64> {
     let mut bytes = 0_u64;
     for part in ["state", "log"] {
         let files = match fs::read_dir(data.join(part)) {
@@ -62,7 +62,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let free = RealDisk::new(folder.path()).free_bytes().unwrap();
         assert!(matches!(check(folder.path(), free), Err(RebuildError::Full { .. })));
-        put(&folder.path().join(WORK).join("state/000009.blob"), 1 << 40);
+        put(&folder.path().join(WORK_DIR).join("state/000009.blob"), 1 << 40);
         check(folder.path(), free).unwrap();
     }
 

@@ -8,8 +8,8 @@ use hansard_domain::{
     meta::{
         self as domain, MetaAction, MetaCommand, MetaOutcome,
         accounts::{self, AccountAction, CredentialKind, NotesKind, audit::AuditAction},
-        book::BookAction,
-        rescue::OFFICE_ANSWERS,
+        book::PolicyAction,
+        rescue::OFFICE_REACHABLE,
     },
     read::Listing,
 };
@@ -23,79 +23,79 @@ use hansard_proto::{
 use hansard_storage::{ShardRows, StoreError};
 
 use super::{
-    calls::{Principal, limit, nobody},
+    calls::{Principal, limit, no_principal},
     deferrals,
-    people::{read_inside, read_meta, replica, view},
+    people::{read_internal, read_meta, replica, view},
     profile, refusals, reply, social,
     visibility::Visibility,
 };
-use crate::{error::invalid, meta, office, placement::rescue, state::Node};
+use crate::{error::invalid, meta, office, placement::failover, state::Node};
 
 /// The maximum number of index chunks that one search scans for users visible to the caller. A chunk has thousands of
 /// words.
-const PARTS: usize = 8;
+const MAX_SEARCH_CHUNKS: usize = 8;
 
 /// Applies an account change if the caller is authorised. The only change allowed without a principal is accepting an
 /// invitation.
 pub(super) async fn change(
     node: &Arc<Node>,
     principal: Option<Principal>,
-    wanted: &wire::ChangeMeta,
+    params: &wire::ChangeMeta,
 ) -> Result<wire::MetaChanged, Status> {
     let replica = replica(node)?;
-    let request: RequestId = id_of_bytes("request_id", &wanted.request_id)?;
-    let kind = u16::try_from(wanted.kind).ok().and_then(Kind::from_number).ok_or_else(|| invalid("no such kind"))?;
-    let action = MetaAction::of_people(kind, &wanted.content).map_err(|error| invalid(error.to_string()))?;
+    let request: RequestId = id_of_bytes("request_id", &params.request_id)?;
+    let kind = u16::try_from(params.kind).ok().and_then(Kind::from_number).ok_or_else(|| invalid("no such kind"))?;
+    let action = MetaAction::decode_user_action(kind, &params.content).map_err(|error| invalid(error.to_string()))?;
     // Replicas that run an earlier release could not decode this action.
-    if node.member.view().is_none_or(|view| view.level() < action.since()) {
+    if node.member.view().is_none_or(|view| view.level() < action.min_level()) {
         return Err(status::from_refusal(Refusal::LevelTooLow));
     }
-    let who = match (principal, &action) {
+    let caller = match (principal, &action) {
         (Some(Principal { person, operator, provision }), _) => {
             hansard_policy::Principal { person, operator, provision }
         }
         (None, MetaAction::Account(AccountAction::AcceptInvitation { person, .. })) => {
             hansard_policy::Principal { person: *person, operator: false, provision: false }
         }
-        (None, _) => return Err(nobody()),
+        (None, _) => return Err(no_principal()),
     };
-    let permit = match decide_meta(Some(&who), action.clone()) {
+    let permit = match decide_meta(Some(&caller), action.clone()) {
         Ok(permit) => permit,
         Err(refusal) => {
-            refusals::note(node, who.person, refusal).await;
+            refusals::record(node, caller.person, refusal).await;
             return Err(status::from_refusal(refusal));
         }
     };
-    let rule = if rescue::is_of_living_office(&node.member, &replica, &action).await.map_err(reply::reading)? {
-        OFFICE_ANSWERS
+    let rule = if failover::targets_reachable_office(&node.member, &replica, &action).await.map_err(reply::reading)? {
+        OFFICE_REACHABLE
     } else {
         permit.rule().number()
     };
     let command = MetaCommand { rule, ..meta::command(&node.member, permit.actor(), request, permit.into_action()) };
-    if let Some(office) = office::standing_in(&node.member) {
-        return deferrals::take(node, office, command).await;
+    if let Some(office) = office::acting_for_meta(&node.member) {
+        return deferrals::defer_command(node, office, command).await;
     }
-    if let (Some(who), MetaAction::Account(AccountAction::Social(action))) = (principal, &command.action) {
-        social::check(node, who, action).await?;
+    if let (Some(caller), MetaAction::Account(AccountAction::Social(action))) = (principal, &command.action) {
+        social::check(node, caller, action).await?;
     }
     let is_in_history = profile::record(node, &command).await?;
     let (time_us, repeated) = match replica.propose(command).await.map_err(reply::proposing)? {
         MetaOutcome::Committed { time_us, repeated, .. } => (time_us, repeated),
         MetaOutcome::Refused(refusal) => {
             if is_in_history && refusal.is_final() {
-                profile::note_refused(node, who.person, request, refusal).await;
+                profile::note_refused(node, caller.person, request, refusal).await;
             }
             return Err(status::from_refusal(refusal));
         }
         MetaOutcome::Enrolled { .. } => return Err(status::unknown_outcome("unexpected response type from meta")),
     };
-    let about = move |rows: &ShardRows| {
+    let read_result = move |rows: &ShardRows| {
         let action = match &action {
             MetaAction::Account(action) => action,
             // Proposing a policy creates an approval request.
-            MetaAction::Book(BookAction::Propose(_)) => {
-                let act = accounts::act_asked_at(rows, time_us)?;
-                let row = act.map(|act| accounts::act(rows, act)).transpose()?.flatten();
+            MetaAction::Policy(PolicyAction::Propose(_)) => {
+                let act = accounts::approval_requested_at(rows, time_us)?;
+                let row = act.map(|act| accounts::approval_request(rows, act)).transpose()?.flatten();
                 return Ok((None, act, row));
             }
             _ => return Ok((None, None, None)),
@@ -103,27 +103,27 @@ pub(super) async fn change(
         let person = match action {
             AccountAction::MakeAccount { issuer, subject, .. } => domain::find_person(rows, issuer, subject)?,
             AccountAction::AcceptInvitation { invitation, person, .. } => {
-                let made = domain::person(rows, *person)?;
+                let created = domain::person(rows, *person)?;
                 // If no account was created, the invitation set a new password for an existing account.
-                made.or(domain::find_person(rows, accounts::OWN_ISSUER, &invitation.to_string())?)
+                created.or(domain::find_person(rows, accounts::OWN_ISSUER, &invitation.to_string())?)
             }
             action => action.person().map(|person| domain::person(rows, person)).transpose()?.flatten(),
         };
         let act = match action {
             // Some of these actions create an approval request.
-            AccountAction::AskAct(_) | AccountAction::Audit(AuditAction::AskScope { .. }) => {
-                accounts::act_asked_at(rows, time_us)?
+            AccountAction::RequestApproval(_) | AccountAction::Audit(AuditAction::AskScope { .. }) => {
+                accounts::approval_requested_at(rows, time_us)?
             }
             AccountAction::Audit(
                 AuditAction::SetRetention { .. } | AuditAction::SetLeast { .. } | AuditAction::AskErasure { .. },
-            ) => accounts::act_asked_at(rows, time_us)?,
-            AccountAction::ConfirmAct(act) | AccountAction::RefuseAct(act) => Some(*act),
+            ) => accounts::approval_requested_at(rows, time_us)?,
+            AccountAction::Approve(act) | AccountAction::Reject(act) => Some(*act),
             _ => None,
         };
-        let row = act.map(|act| accounts::act(rows, act)).transpose()?.flatten();
+        let row = act.map(|act| accounts::approval_request(rows, act)).transpose()?.flatten();
         Ok((person, act, row))
     };
-    let (person, act, row) = replica.read_applied(about).await.map_err(reply::reading)?;
+    let (person, act, row) = replica.read_applied(read_result).await.map_err(reply::reading)?;
     let (act, act_row) = (act.unwrap_or_default(), row.map(|row| row.encode().into()).unwrap_or_default());
     Ok(wire::MetaChanged { time_us, repeated, person: person.map(view), act, act_row })
 }
@@ -131,21 +131,21 @@ pub(super) async fn change(
 /// Finds users by user name, external id or search query.
 pub(super) async fn find(
     node: &Arc<Node>,
-    who: Option<Principal>,
-    wanted: &wire::FindAccounts,
+    caller: Option<Principal>,
+    params: &wire::FindAccounts,
 ) -> Result<wire::PersonPage, Status> {
-    let (asked, limit, sight) = (wanted.clone(), limit(wanted.limit), Visibility::of(node, who));
-    let look = move |rows: &ShardRows| {
-        if asked.user_name.is_empty() && asked.external_id.is_empty() {
-            return search(rows, &sight, &asked.query, asked.after.to_vec(), limit);
+    let (criteria, limit, visibility) = (params.clone(), limit(params.limit), Visibility::of(node, caller));
+    let read_rows = move |rows: &ShardRows| {
+        if criteria.user_name.is_empty() && criteria.external_id.is_empty() {
+            return search(rows, &visibility, &criteria.query, criteria.after.to_vec(), limit);
         }
-        let found = match asked.user_name.is_empty() {
-            false => accounts::person_by_user_name(rows, &asked.user_name)?,
-            true => accounts::person_by_external_id(rows, &asked.external_id)?,
+        let found = match criteria.user_name.is_empty() {
+            false => accounts::person_by_user_name(rows, &criteria.user_name)?,
+            true => accounts::person_by_external_id(rows, &criteria.external_id)?,
         };
-        Ok(accounts::SearchPage { items: sight.found(found.into_iter().collect())?, next: Vec::new() })
+        Ok(accounts::SearchPage { items: visibility.filter_visible(found.into_iter().collect())?, next: Vec::new() })
     };
-    let found = read_meta(node, look).await?;
+    let found = read_meta(node, read_rows).await?;
     let people = found.items.into_iter().map(view).collect();
     Ok(wire::PersonPage { people, more: !found.next.is_empty(), next: found.next.into(), total: 0 })
 }
@@ -154,17 +154,17 @@ pub(super) async fn find(
 /// to avoid revealing a hidden one. If that is not possible, the search ends without a cursor.
 pub(super) fn search(
     rows: &ShardRows,
-    sight: &Visibility,
+    visibility: &Visibility,
     query: &str,
     mut after: Vec<u8>,
     limit: usize,
 ) -> Result<accounts::SearchPage<domain::PersonView>, StoreError> {
     let mut items = Vec::new();
-    for _ in 0..PARTS {
-        let left = limit - items.len();
-        let found = accounts::find_people(rows, query, &after, left, |person| sight.sees(person))?;
+    for _ in 0..MAX_SEARCH_CHUNKS {
+        let remaining = limit - items.len();
+        let found = accounts::find_people(rows, query, &after, remaining, |person| visibility.sees(person))?;
         items.extend(found.items);
-        if !sight.is_limited() || items.len() == limit || found.next.is_empty() {
+        if !visibility.is_limited() || items.len() == limit || found.next.is_empty() {
             return Ok(accounts::SearchPage { items, next: found.next });
         }
         after = found.next;
@@ -177,27 +177,27 @@ pub(super) fn search(
 pub(super) async fn credentials(
     node: &Arc<Node>,
     principal: Option<Principal>,
-    wanted: &wire::ReadCredentials,
+    params: &wire::ReadCredentials,
 ) -> Result<wire::CredentialPage, Status> {
     let replica = replica(node)?;
-    if let Some(person) = optional_id_of_bytes::<PersonId>("person", &wanted.person)? {
-        let found = credentials_of(node, principal.ok_or_else(nobody)?, person).await?;
-        let shown = |(id, row): (CredentialId, accounts::Credential)| {
+    if let Some(person) = optional_id_of_bytes::<PersonId>("person", &params.person)? {
+        let found = credentials_of(node, principal.ok_or_else(no_principal)?, person).await?;
+        let to_view = |(id, row): (CredentialId, accounts::Credential)| {
             // A listing does not need password hashes, so they are left out.
             let row = accounts::Credential { data: Default::default(), ..row };
             wire::CredentialView { id: bytes(id), row: row.encode().into(), person: None }
         };
-        return Ok(wire::CredentialPage { credentials: found.into_iter().map(shown).collect() });
+        return Ok(wire::CredentialPage { credentials: found.into_iter().map(to_view).collect() });
     }
-    if wanted.ids.len() > MAX_PAGE {
+    if params.ids.len() > MAX_PAGE {
         return Err(invalid(format!("a request can name at most {MAX_PAGE} credentials")));
     }
-    let mut ids: Vec<CredentialId> = wanted.ids.iter().map(|id| id_of_bytes("ids", id)).collect::<Result<_, _>>()?;
-    if !wanted.session.is_empty() {
-        let session = wanted.session.clone();
+    let mut ids: Vec<CredentialId> = params.ids.iter().map(|id| id_of_bytes("ids", id)).collect::<Result<_, _>>()?;
+    if !params.session.is_empty() {
+        let session = params.session.clone();
         ids.extend(read_meta(node, move |rows| accounts::credential_by_session(rows, &session)).await?);
     }
-    let look = |ids: Vec<CredentialId>| {
+    let read_rows = |ids: Vec<CredentialId>| {
         move |rows: &ShardRows| -> Result<Vec<_>, StoreError> {
             let mut found = Vec::with_capacity(ids.len());
             for id in ids {
@@ -210,17 +210,17 @@ pub(super) async fn credentials(
     };
     // Any replica can return a credential that it has. A miss must be confirmed by the leader, because this replica may
     // lag.
-    let mut found = match wanted.confirmed {
+    let mut found = match params.confirmed {
         true => Vec::new(),
-        false => replica.read_applied(look(ids.clone())).await.map_err(reply::reading)?,
+        false => replica.read_applied(read_rows(ids.clone())).await.map_err(reply::reading)?,
     };
     if found.len() < ids.len() {
-        found = read_meta(node, look(ids)).await?;
+        found = read_meta(node, read_rows(ids)).await?;
     }
     let now_s = node.member.seams.clock.now_us().div_euclid(1_000_000);
     let credentials = found.into_iter().map(|(id, row, person)| {
-        if is_first_use(&row, now_s) && !meta::is_alone(&node.member) {
-            note_use(node, id);
+        if should_record_use(&row, now_s) && !meta::is_isolated(&node.member) {
+            record_use(node, id);
         }
         wire::CredentialView { id: bytes(id), row: row.encode().into(), person: person.map(view) }
     });
@@ -230,36 +230,36 @@ pub(super) async fn credentials(
 /// Lists a user's credentials. The caller must be that user, the bot's owner or an operator.
 pub(super) async fn credentials_of(
     node: &Arc<Node>,
-    who: Principal,
+    caller: Principal,
     person: PersonId,
 ) -> Result<Vec<(CredentialId, accounts::Credential)>, Status> {
-    let look = move |rows: &ShardRows| {
+    let read_rows = move |rows: &ShardRows| {
         let known = domain::person(rows, person)?;
         let owner = known.and_then(|known| known.account.attributes.id(accounts::Attribute::Owner));
-        let own = who.person == person || owner == Some(who.person);
-        match own || who.operator {
+        let own = caller.person == person || owner == Some(caller.person);
+        match own || caller.operator {
             true => Ok(Some((accounts::credentials_of(rows, person)?, own))),
             false => Ok(None),
         }
     };
-    let found = read_meta(node, look).await?;
+    let found = read_meta(node, read_rows).await?;
     let (found, own) = found.ok_or_else(|| status::from_refusal(Refusal::NotOperator))?;
     if !own {
-        super::audit::note_look(node, who, format!("credentials of {person}")).await?;
+        super::audit::record_list_access(node, caller, format!("credentials of {person}")).await?;
     }
-    deferrals::as_in_office(node, person, found).await
+    deferrals::with_deferred_changes(node, person, found).await
 }
 
 /// Returns whether this is an unexpired session or token with no recorded use in the last 24 hours.
-fn is_first_use(row: &accounts::Credential, now_s: i64) -> bool {
-    let noted_s = row.attributes.number(accounts::Attribute::UsedS).unwrap_or(i64::MIN);
-    let comes_again = matches!(row.kind, CredentialKind::Browser | CredentialKind::Token);
-    comes_again && noted_s <= now_s - 24 * 3_600 && row.expires_s() > now_s
+fn should_record_use(row: &accounts::Credential, now_s: i64) -> bool {
+    let last_used_s = row.attributes.number(accounts::Attribute::UsedS).unwrap_or(i64::MIN);
+    let is_reusable = matches!(row.kind, CredentialKind::Browser | CredentialKind::Token);
+    is_reusable && last_used_s <= now_s - 24 * 3_600 && row.expires_s() > now_s
 }
 
 /// Records in the background that a credential was used, so that its owner can spot the unused ones.
 #[expect(clippy::disallowed_methods, reason = "ends with one proposal")]
-fn note_use(node: &Arc<Node>, id: CredentialId) {
+fn record_use(node: &Arc<Node>, id: CredentialId) {
     let node = node.clone();
     tokio::spawn(async move {
         let used = MetaAction::Account(AccountAction::UseCredential(id));
@@ -272,25 +272,26 @@ fn note_use(node: &Arc<Node>, id: CredentialId) {
 /// Reads groups by id, name, external id or word prefix, or lists a page of all groups.
 pub(super) async fn groups(
     node: &Arc<Node>,
-    who: Principal,
-    wanted: &wire::ReadGroups,
+    caller: Principal,
+    params: &wire::ReadGroups,
 ) -> Result<wire::GroupPage, Status> {
-    let ids: Vec<GroupId> = wanted.groups.iter().map(|id| id_of_bytes("groups", id)).collect::<Result<_, _>>()?;
+    let ids: Vec<GroupId> = params.groups.iter().map(|id| id_of_bytes("groups", id)).collect::<Result<_, _>>()?;
     if ids.len() > MAX_PAGE {
         return Err(invalid(format!("a request can name at most {MAX_PAGE} groups")));
     }
-    let (limit, asked) = (limit(wanted.limit), wanted.clone());
-    if !asked.query.is_empty() {
-        let found =
-            read_inside(node, who, move |rows, _| accounts::find_groups(rows, &asked.query, &asked.after, limit));
+    let (limit, criteria) = (limit(params.limit), params.clone());
+    if !criteria.query.is_empty() {
+        let found = read_internal(node, caller, move |rows, _| {
+            accounts::find_groups(rows, &criteria.query, &criteria.after, limit)
+        });
         let Some(found) = found.await? else { return Ok(wire::GroupPage::default()) };
         let (more, next) = (!found.next.is_empty(), found.next.into());
         return Ok(wire::GroupPage { groups: found.items.into_iter().map(group_view).collect(), more, next });
     }
-    let after = optional_id_of_bytes("after", &wanted.after)?;
-    let look = move |rows: &ShardRows, _: &Visibility| {
-        if !asked.name.is_empty() || !asked.external_id.is_empty() {
-            let found = accounts::find_group(rows, &asked.name, &asked.external_id)?;
+    let after = optional_id_of_bytes("after", &params.after)?;
+    let read_rows = move |rows: &ShardRows, _: &Visibility| {
+        if !criteria.name.is_empty() || !criteria.external_id.is_empty() {
+            let found = accounts::find_group(rows, &criteria.name, &criteria.external_id)?;
             return Ok(Listing { items: found.into_iter().collect(), more: false });
         }
         if ids.is_empty() {
@@ -302,7 +303,7 @@ pub(super) async fn groups(
         }
         Ok(Listing { items, more: false })
     };
-    let Some(found) = read_inside(node, who, look).await? else { return Ok(wire::GroupPage::default()) };
+    let Some(found) = read_internal(node, caller, read_rows).await? else { return Ok(wire::GroupPage::default()) };
     let groups = found.items.into_iter().map(group_view).collect();
     Ok(wire::GroupPage { groups, more: found.more, ..wire::GroupPage::default() })
 }
@@ -314,20 +315,20 @@ fn group_view((id, row): accounts::Group) -> wire::GroupView {
 /// Lists a group's members, or a user's groups.
 pub(super) async fn memberships(
     node: &Arc<Node>,
-    who: Principal,
-    wanted: &wire::ScanMemberships,
+    caller: Principal,
+    params: &wire::ScanMemberships,
 ) -> Result<wire::MembershipPage, Status> {
-    let of: PersonId = id_of_bytes("of", &wanted.of)?;
-    let after: Option<PersonId> = optional_id_of_bytes("after", &wanted.after)?;
-    let (groups, limit) = (wanted.groups, limit(wanted.limit));
-    let look = move |rows: &ShardRows, _: &Visibility| {
+    let of: PersonId = id_of_bytes("of", &params.of)?;
+    let after: Option<PersonId> = optional_id_of_bytes("after", &params.after)?;
+    let (groups, limit) = (params.groups, limit(params.limit));
+    let read_rows = move |rows: &ShardRows, _: &Visibility| {
         let after = after.as_ref().map(PersonId::as_bytes);
         match groups {
             true => accounts::groups_of(rows, of, after, limit),
             false => accounts::members_of(rows, GroupId::from_bytes(*of.as_bytes()), after, limit),
         }
     };
-    let Some(found) = read_inside(node, who, look).await? else { return Ok(wire::MembershipPage::default()) };
+    let Some(found) = read_internal(node, caller, read_rows).await? else { return Ok(wire::MembershipPage::default()) };
     let ids = found.items.into_iter().map(|id| bytes(PersonId::from_bytes(id))).collect();
     Ok(wire::MembershipPage { ids, more: found.more })
 }
@@ -337,28 +338,28 @@ pub(super) async fn memberships(
 pub(super) async fn notes(
     node: &Arc<Node>,
     principal: Principal,
-    wanted: &wire::ReadNotes,
+    params: &wire::ReadNotes,
 ) -> Result<wire::NotesPage, Status> {
-    let people: Vec<PersonId> = wanted.people.iter().map(|id| id_of_bytes("people", id)).collect::<Result<_, _>>()?;
+    let people: Vec<PersonId> = params.people.iter().map(|id| id_of_bytes("people", id)).collect::<Result<_, _>>()?;
     if people.len() > MAX_PAGE {
         return Err(invalid(format!("a request can name at most {MAX_PAGE} users")));
     }
-    let kind = u8::try_from(wanted.kind).ok().and_then(NotesKind::from_number);
+    let kind = u8::try_from(params.kind).ok().and_then(NotesKind::from_number);
     let kind = kind.ok_or_else(|| invalid("no such kind"))?;
-    let may = match kind {
+    let is_allowed = match kind {
         NotesKind::Settings => people.iter().all(|person| *person == principal.person),
         NotesKind::Directory => principal.provision || principal.operator,
         // These notes belong to the digest worker.
         NotesKind::Digest => false,
     };
-    if !may {
+    if !is_allowed {
         return Err(status::from_refusal(Refusal::NotAllowed));
     }
-    let look = move |rows: &ShardRows| {
+    let read_rows = move |rows: &ShardRows| {
         let found = people.iter().map(|person| accounts::notes(rows, *person, kind));
         found.collect::<Result<Vec<_>, _>>()
     };
-    let found = read_meta(node, look).await?;
+    let found = read_meta(node, read_rows).await?;
     let notes = found.into_iter().map(|(revision, text)| wire::NotesView { revision, text }).collect();
     Ok(wire::NotesPage { notes })
 }

@@ -6,7 +6,7 @@ use std::{sync::Arc, time::Duration};
 use hansard_domain::{
     PersonId, Refusal, RequestId, RoomId,
     limits::MAX_COLLECTED_AT_ONCE,
-    meta::accounts::audit::{self, AuditAction, Grant, Reach},
+    meta::accounts::audit::{self, AuditAction, Grant, ResolvedExtent},
     read,
 };
 use hansard_proto::{
@@ -34,10 +34,10 @@ pub(super) async fn reaches(
     auditor: PersonId,
     case: &str,
     time_us: i64,
-    wanted: Grant,
-) -> Result<Vec<Reach>, Status> {
+    grant: Grant,
+) -> Result<Vec<ResolvedExtent>, Status> {
     catch_up(&replica(node)?, time_us).await?;
-    known_reaches(node, auditor, case, time_us, wanted).await
+    known_reaches(node, auditor, case, time_us, grant).await
 }
 
 /// Like `reaches`, but does not wait: uses the scopes that this node has applied so far.
@@ -46,14 +46,14 @@ pub(super) async fn known_reaches(
     auditor: PersonId,
     case: &str,
     time_us: i64,
-    wanted: Grant,
-) -> Result<Vec<Reach>, Status> {
+    grant: Grant,
+) -> Result<Vec<ResolvedExtent>, Status> {
     let (meta, case) = (replica(node)?, case.to_owned());
-    let look = move |rows: &ShardRows| {
-        let scopes = audit::scopes(rows, auditor, &case, time_us, wanted)?;
-        scopes.iter().map(|scope| audit::reach(rows, scope)).collect::<Result<Option<Vec<Reach>>, _>>()
+    let query = move |rows: &ShardRows| {
+        let scopes = audit::scopes(rows, auditor, &case, time_us, grant)?;
+        scopes.iter().map(|scope| audit::resolve_scope(rows, scope)).collect::<Result<Option<Vec<ResolvedExtent>>, _>>()
     };
-    let reaches = meta.read_applied(look).await.map_err(reply::reading)?;
+    let reaches = meta.read_applied(query).await.map_err(reply::reading)?;
     reaches.ok_or_else(|| status::from_refusal(Refusal::TooMany))
 }
 
@@ -70,21 +70,21 @@ pub(super) fn check_seqs(seqs: &[u64]) -> Result<(), Status> {
 pub(super) async fn search(
     node: &Arc<Node>,
     principal: Principal,
-    wanted: &wire::SearchRecord,
-    within: Duration,
+    params: &wire::SearchRecord,
+    timeout: Duration,
 ) -> Result<wire::Found, Status> {
-    let until = Instant::now() + within;
-    let wire::SearchRecord { request_id, case, reason, what, search } = wanted.clone();
-    let look = AuditAction::Look { case: case.clone(), reason, room: None, what };
-    let time_us = commit(node, principal, id_of_bytes("request_id", &request_id)?, look).await?;
+    let deadline = Instant::now() + timeout;
+    let wire::SearchRecord { request_id, case, reason, what, search } = params.clone();
+    let action = AuditAction::Look { case: case.clone(), reason, room: None, what };
+    let time_us = commit(node, principal, id_of_bytes("request_id", &request_id)?, action).await?;
     let reaches = reaches(node, principal.person, &case, time_us, Grant::Reading).await?;
     let mut search = search.unwrap_or_default();
     // An edit is indexed with its original message, so the start of a scope cannot be used as a lower bound.
     let latest_us = reaches.iter().map(|reach| reach.until_us).max().unwrap_or_default();
     search.until_us = if search.until_us == 0 { latest_us } else { search.until_us.min(latest_us) };
     let (site, person) = (&node.member.config.site, bytes(principal.person));
-    let left = until.saturating_duration_since(Instant::now());
-    node.search_workers.ask(site, &person, &search, Some(wire::Looking { case, time_us }), left).await
+    let remaining = deadline.saturating_duration_since(Instant::now());
+    node.search_workers.search(site, &person, &search, Some(wire::Looking { case, time_us }), remaining).await
 }
 
 /// Exports the audit log entries of a room's messages, including all their versions.
@@ -92,41 +92,41 @@ pub(super) async fn export(
     node: &Arc<Node>,
     shard: &ShardHandle,
     principal: Principal,
-    wanted: &wire::ExportMessages,
+    params: &wire::ExportMessages,
 ) -> Result<wire::RecordEntries, Status> {
-    check_seqs(&wanted.seqs)?;
-    let room: RoomId = id_of_bytes("room", &wanted.room)?;
+    check_seqs(&params.seqs)?;
+    let room: RoomId = id_of_bytes("room", &params.room)?;
     // If no scope covers a DM or group DM, the response must not reveal that it exists.
     let now_us = node.member.seams.clock.now_us();
-    let seen = known_reaches(node, principal.person, &wanted.case, now_us, Grant::Reading).await?;
-    let seqs = wanted.seqs.clone();
-    let look = move |rows: &ShardRows| {
+    let seen = known_reaches(node, principal.person, &params.case, now_us, Grant::Reading).await?;
+    let seqs = params.seqs.clone();
+    let query = move |rows: &ShardRows| {
         let is_direct = read::audit::any_direct(rows, room, &seqs)?;
-        Ok((is_direct, is_direct && read::audit::speaks_of(rows, room, &seen)?))
+        Ok((is_direct, is_direct && read::audit::covers_room(rows, room, &seen)?))
     };
-    let (is_direct, direct) = shard.read(look).await.map_err(reply::reading)?;
-    let (case, reason, what) = (wanted.case.clone(), wanted.reason.clone(), wanted.what.clone());
+    let (is_direct, direct) = shard.read(query).await.map_err(reply::reading)?;
+    let (case, reason, what) = (params.case.clone(), params.reason.clone(), params.what.clone());
     let export = AuditAction::Export { case: case.clone(), reason, room: Some(room), what, direct };
-    let request: RequestId = id_of_bytes("request_id", &wanted.request_id)?;
+    let request: RequestId = id_of_bytes("request_id", &params.request_id)?;
     // The next leader may have applied different scopes, and would then propose a different action under the same
     // request id.
-    let request = if direct { RequestId::derive_answer(&[b"direct export", request.as_bytes()]) } else { request };
+    let request = if direct { RequestId::from_parts(&[b"direct export", request.as_bytes()]) } else { request };
     let committed = commit(node, principal, request, export).await;
-    let time_us = committed.map_err(|why| if direct { direct_refused(why) } else { why })?;
+    let time_us = committed.map_err(|error| if direct { explain_dm_refusal(error) } else { error })?;
     // A scope that this node has only just applied may also cover the DM without permitting its export.
     let grant = if is_direct { Grant::DirectExports } else { Grant::Reading };
     let reaches = reaches(node, principal.person, &case, time_us, grant).await?;
-    let (id, seqs) = (shard.id(), wanted.seqs.clone());
-    let look = move |rows: &ShardRows| read::audit::recorded(rows, id, room, &reaches, &seqs).map(Ok);
-    let found = calls::read(shard, look).await?;
+    let (id, seqs) = (shard.id(), params.seqs.clone());
+    let query = move |rows: &ShardRows| read::audit::recorded(rows, id, room, &reaches, &seqs).map(Ok);
+    let found = calls::read(shard, query).await?;
     Ok(wire::RecordEntries { entries: found.iter().map(|entry| entry.encode().into()).collect(), next: 0 })
 }
 
 /// Rewords an out-of-scope refusal to state which scope is needed to export a DM.
-fn direct_refused(why: Status) -> Status {
+fn explain_dm_refusal(error: Status) -> Status {
     let reason = Refusal::OutOfScope.reason();
-    if !status::has_reason(&why, reason) {
-        return why;
+    if !status::has_reason(&error, reason) {
+        return error;
     }
     let text = "your scopes in this case do not allow exporting direct messages or group DMs: a records officer can \
          request one that does with `hansard audit scope give --exports-direct`";

@@ -6,10 +6,10 @@ use std::sync::Arc;
 use hansard_domain::{
     PersonId, RequestId, RoomId,
     limits::MAX_PAGE,
-    meta::accounts::audit::{AuditAction, Grant, Reach, may_look},
+    meta::accounts::audit::{AuditAction, Grant, ResolvedExtent, may_access},
     read::{
         self,
-        audit::{AuditedEntry, LaterReader, Presence, RoomInScope, TalkPage, TalkRequest},
+        audit::{AuditedEntry, ConversationPage, ConversationRequest, LaterReader, Presence, RoomInScope},
     },
     stored_text::event,
 };
@@ -31,38 +31,48 @@ use super::{
 use crate::{shard::ShardHandle, state::Node};
 
 /// An audited access that has not been recorded yet.
-pub(super) struct PendingLook<'a> {
+pub(super) struct PendingAccess<'a> {
     pub(super) node: &'a Arc<Node>,
     pub(super) shard: ShardHandle,
-    pub(super) who: Principal,
+    pub(super) caller: Principal,
     /// The request id. All retries of a call use the same id, so they share one audit event.
     pub(super) request: RequestId,
     pub(super) case: String,
     pub(super) reason: String,
 }
 
-impl<'a> PendingLook<'a> {
+impl<'a> PendingAccess<'a> {
     /// Builds the access that a router's call requests.
     pub(super) fn of_call(
         node: &'a Arc<Node>,
         shard: ShardHandle,
-        who: Principal,
-        wanted: &wire::LookAtShard,
+        caller: Principal,
+        params: &wire::LookAtShard,
     ) -> Result<Self, Status> {
-        let request = id_of_bytes("request_id", &wanted.request_id)?;
-        Ok(Self { node, shard, who, request, case: wanted.case.clone(), reason: wanted.reason.clone() })
+        let request = id_of_bytes("request_id", &params.request_id)?;
+        Ok(Self { node, shard, caller, request, case: params.case.clone(), reason: params.reason.clone() })
     }
 
     /// Commits the access, and returns what the auditor's scopes with `grant` cover.
-    pub(super) async fn record(&self, room: Option<RoomId>, what: String, grant: Grant) -> Result<Vec<Reach>, Status> {
-        let look = AuditAction::Look { case: self.case.clone(), reason: self.reason.clone(), room, what };
-        audit::reaches(self.node, self.who, self.request, look, grant).await
+    pub(super) async fn record(
+        &self,
+        room: Option<RoomId>,
+        description: String,
+        grant: Grant,
+    ) -> Result<Vec<ResolvedExtent>, Status> {
+        let action =
+            AuditAction::Look { case: self.case.clone(), reason: self.reason.clone(), room, what: description };
+        audit::commit_access(self.node, self.caller, self.request, action, grant).await
     }
 
     /// Like `record`, for read access. First rejects an unauthorised caller who has been refused too often.
-    pub(super) async fn record_reading(&self, room: Option<RoomId>, what: String) -> Result<Vec<Reach>, Status> {
-        check_vain(self.node, self.who.person, &self.case, &self.reason).await?;
-        self.record(room, what, Grant::Reading).await
+    pub(super) async fn record_reading(
+        &self,
+        room: Option<RoomId>,
+        description: String,
+    ) -> Result<Vec<ResolvedExtent>, Status> {
+        reject_repeated_refusals(self.node, self.caller.person, &self.case, &self.reason).await?;
+        self.record(room, description, Grant::Reading).await
     }
 
     /// Returns the rooms in scope, and the room after which the next page begins.
@@ -73,14 +83,14 @@ impl<'a> PendingLook<'a> {
     ) -> Result<(Vec<RoomInScope>, Option<RoomId>), Status> {
         let reaches = self.record_reading(None, event::ROOMS.to_owned()).await?;
         let people = self.shard.people().clone();
-        let look = move |rows: &ShardRows| {
+        let query = move |rows: &ShardRows| {
             let (mut found, next) = read::audit::rooms(rows, &reaches, after, limit)?;
             for (view, _) in &mut found {
                 view.name = people.title(std::mem::take(&mut view.name), view.group.as_deref(), |_| Ok(false))?;
             }
             Ok(Ok((found, next)))
         };
-        calls::read(&self.shard, look).await
+        calls::read(&self.shard, query).await
     }
 
     /// Returns all versions of a message.
@@ -91,18 +101,19 @@ impl<'a> PendingLook<'a> {
 
     /// Returns a page of a conversation, and its members if `with_people` is set. An `at_us` of 0 in the request means
     /// the present.
-    pub(super) async fn talk(
+    pub(super) async fn conversation(
         self,
         room: RoomId,
-        mut request: TalkRequest,
+        mut request: ConversationRequest,
         with_people: bool,
-    ) -> Result<(TalkPage, Presence, Vec<LaterReader>), Status> {
-        let reaches = self.record_reading(Some(room), talk_words(&request, with_people)).await?;
+    ) -> Result<(ConversationPage, Presence, Vec<LaterReader>), Status> {
+        let reaches = self.record_reading(Some(room), describe_conversation_access(&request, with_people)).await?;
         if request.at_us == 0 {
             request.at_us = i64::MAX;
         }
         let scopes = reaches.clone();
-        let page = calls::read(&self.shard, move |rows| read::audit::talk(rows, room, &scopes, &request)).await?;
+        let page =
+            calls::read(&self.shard, move |rows| read::audit::conversation(rows, room, &scopes, &request)).await?;
         let presence = if with_people { presence(&self.shard, room, page.head).await? } else { Presence::default() };
         let (seq, mut later) = (page.head, Vec::<LaterReader>::new());
         let mut next = (with_people && request.at_us != i64::MAX).then_some(seq);
@@ -122,14 +133,15 @@ impl<'a> PendingLook<'a> {
 pub(super) async fn messages(
     node: &Arc<Node>,
     shard: &ShardHandle,
-    who: Principal,
-    wanted: &wire::LookAtShard,
+    caller: Principal,
+    params: &wire::LookAtShard,
 ) -> Result<wire::LookPage, Status> {
-    let (look, room) = (PendingLook::of_call(node, shard.clone(), who, wanted)?, id_of_bytes("room", &wanted.room)?);
-    audit_search::check_seqs(&wanted.seqs)?;
-    let named = wanted.seqs.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
-    let what = event::messages(&named, wanted.file);
-    let (reaches, seqs) = (look.record_reading(Some(room), what).await?, wanted.seqs.clone());
+    let (access, room) =
+        (PendingAccess::of_call(node, shard.clone(), caller, params)?, id_of_bytes("room", &params.room)?);
+    audit_search::check_seqs(&params.seqs)?;
+    let named = params.seqs.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
+    let description = event::messages(&named, params.file);
+    let (reaches, seqs) = (access.record_reading(Some(room), description).await?, params.seqs.clone());
     let found = calls::read(shard, move |rows| read::audit::written(rows, room, &reaches, &seqs).map(Ok)).await?;
     Ok(page_of(found))
 }
@@ -141,33 +153,33 @@ pub(super) fn page_of(entries: Vec<AuditedEntry>) -> wire::LookPage {
 }
 
 /// Describes an access to a conversation, for its audit event.
-fn talk_words(request: &TalkRequest, with_people: bool) -> String {
-    let mut said = event::conversation(request.after, request.before, request.limit);
+fn describe_conversation_access(request: &ConversationRequest, with_people: bool) -> String {
+    let mut description = event::conversation(request.after, request.before, request.limit);
     if request.at_us != 0 {
-        said += &format!("{}{}", event::AS_OF, timestamp(request.at_us));
+        description += &format!("{}{}", event::AS_OF, timestamp(request.at_us));
     }
     if request.as_written {
-        said += event::AS_WRITTEN;
+        description += event::AS_WRITTEN;
     }
     if with_people {
-        said += event::WITH_MEMBERS;
+        description += event::WITH_MEMBERS;
     }
-    said
+    description
 }
 
 /// Rejects a caller who was refused too often in this minute and is still not authorised. These refusals are only
 /// counted, rather than recorded individually in the audit log.
-async fn check_vain(node: &Arc<Node>, person: PersonId, case: &str, reason: &str) -> Result<(), Status> {
-    if !node.throttles.refused_looks.is_over_limit(person, Instant::now()) {
+async fn reject_repeated_refusals(node: &Arc<Node>, person: PersonId, case: &str, reason: &str) -> Result<(), Status> {
+    if !node.throttles.refused_accesses.is_over_limit(person, Instant::now()) {
         return Ok(());
     }
     let (case, reason, now_us) = (case.to_owned(), reason.to_owned(), node.member.seams.clock.now_us());
     // Any replica of meta will do; its leader is rarely on this node.
-    let may = replica(node)?.read_applied(move |rows| may_look(rows, person, &case, &reason, now_us)).await;
-    match may.map_err(reply::reading)? {
+    let allowed = replica(node)?.read_applied(move |rows| may_access(rows, person, &case, &reason, now_us)).await;
+    match allowed.map_err(reply::reading)? {
         Ok(()) => Ok(()),
         Err(refusal) => {
-            refusals::note(node, person, refusal).await;
+            refusals::record(node, person, refusal).await;
             Err(status::from_refusal(refusal))
         }
     }
@@ -176,12 +188,12 @@ async fn check_vain(node: &Arc<Node>, person: PersonId, case: &str, reason: &str
 /// Reconstructs a room's membership over time. Each read scans a bounded number of entries.
 async fn presence(shard: &ShardHandle, room: RoomId, head: u64) -> Result<Presence, Status> {
     let mut presence = Presence::default();
-    while presence.told < head {
-        let tell = move |rows: &ShardRows| {
-            presence.tell(rows, room, head)?;
+    while presence.replayed_seq < head {
+        let advance = move |rows: &ShardRows| {
+            presence.replay(rows, room, head)?;
             Ok(presence)
         };
-        presence = shard.read_applied(tell).await.map_err(reply::reading)?;
+        presence = shard.read_applied(advance).await.map_err(reply::reading)?;
     }
     Ok(presence)
 }

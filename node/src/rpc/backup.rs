@@ -19,40 +19,40 @@ use super::handshake;
 use crate::{backup_barrier, error::HandshakeError, raft::blocking::blocking, shard::Replica, state::Node};
 
 /// The maximum number of chunks that are read ahead of sending.
-const AHEAD: usize = 4;
+const READ_AHEAD_CHUNKS: usize = 4;
 
 /// The size limit for the log entries in one message, in bytes. The entry that crosses the limit is still included.
-const PAGE: usize = 1 << 20;
+const LOG_PAGE_BYTES: usize = 1 << 20;
 
 /// How long to wait for the local replica to apply the requested index.
-const CATCHING_UP: Duration = Duration::from_secs(10);
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The lowest average rate at which a client must read, in bytes per second. A reader pins a snapshot, and with it the
 /// space of everything deleted meanwhile. Even the slowest backups read faster.
-const SLOWEST: u64 = 256 << 10;
+const MIN_READ_RATE: u64 = 256 << 10;
 
 /// How far a reader may fall behind `MIN_READ_RATE`.
-const PATIENCE: Duration = Duration::from_secs(60);
+const MAX_READER_LAG: Duration = Duration::from_secs(60);
 
 /// The maximum number of shards whose rows are read concurrently, which is enough for two backups.
-const READERS: usize = 8;
+const MAX_READERS: usize = 8;
 
 pub(crate) struct Backup {
     node: Arc<Node>,
     readers: Arc<Semaphore>,
 }
 
-type Sent<T> = Pin<Box<dyn Stream<Item = Result<T, Status>> + Send>>;
+type ResponseStream<T> = Pin<Box<dyn Stream<Item = Result<T, Status>> + Send>>;
 
 impl Backup {
     pub(crate) fn new(node: Arc<Node>) -> Self {
-        Self { node, readers: Arc::new(Semaphore::new(READERS)) }
+        Self { node, readers: Arc::new(Semaphore::new(MAX_READERS)) }
     }
 
     /// Admits only callers with a worker certificate, which may read everything.
     fn admit<T>(&self, request: &Request<T>) -> Result<(), Status> {
         handshake::role(request.extensions(), Role::Worker)?;
-        self.node.member.binding.cluster().map(drop).ok_or_else(|| HandshakeError::Homeless.into())
+        self.node.member.binding.cluster().map(drop).ok_or_else(|| HandshakeError::NotJoined.into())
     }
 
     fn replica(&self, shard: &[u8]) -> Result<Replica, Status> {
@@ -64,8 +64,8 @@ impl Backup {
 
 #[tonic::async_trait]
 impl BackupService for Backup {
-    type ReadRowsStream = Sent<wire::ReadRowsResponse>;
-    type ReadLogStream = Sent<wire::ReadLogResponse>;
+    type ReadRowsStream = ResponseStream<wire::ReadRowsResponse>;
+    type ReadLogStream = ResponseStream<wire::ReadLogResponse>;
 
     async fn create_backup_key(
         &self,
@@ -89,17 +89,17 @@ impl BackupService for Backup {
         self.admit(&request)?;
         let node = &self.node;
         backup_barrier::check_offices(&node.member).map_err(Status::unavailable)?;
-        let stands = node
+        let positions = node
             .backup_barrier
             .hold(&node.member.host, request.into_inner().hold)
             .await
             .map_err(Status::unavailable)?;
-        let shards = stands.into_iter().map(|stand| wire::HeldShard {
-            shard: bytes(stand.shard),
-            term: stand.term,
-            index: stand.index,
-            record_size: stand.record.size,
-            record_root: stand.record.root.to_vec().into(),
+        let shards = positions.into_iter().map(|position| wire::HeldShard {
+            shard: bytes(position.shard),
+            term: position.term,
+            index: position.index,
+            record_size: position.record.size,
+            record_root: position.record.root.to_vec().into(),
         });
         Ok(Response::new(wire::HoldShardsResponse {
             shards: shards.collect(),
@@ -125,28 +125,30 @@ impl BackupService for Backup {
         self.admit(&request)?;
         let replica = self.replica(&request.into_inner().shard)?;
         let full = |_| {
-            Status::resource_exhausted(format!("this node is already serving {READERS} shard backups: try again later"))
+            Status::resource_exhausted(format!(
+                "this node is already serving {MAX_READERS} shard backups: try again later"
+            ))
         };
         let reading = self.readers.clone().try_acquire_owned().map_err(full)?;
         let unreadable =
             |error: &dyn std::fmt::Display| Status::unavailable(format!("cannot read from storage: {error}"));
         let mut reader = blocking(|| replica.store().snapshot()).map_err(|error| unreadable(&error))?;
-        let (sender, chunks) = mpsc::channel(AHEAD);
+        let (sender, chunks) = mpsc::channel(READ_AHEAD_CHUNKS);
         tokio::spawn(async move {
-            let (_reading, mut until) = (reading, Instant::now() + PATIENCE);
+            let (_reading, mut deadline) = (reading, Instant::now() + MAX_READER_LAG);
             loop {
                 let next = match blocking(|| reader.next_chunk()) {
                     Ok(Some(chunk)) => Ok(wire::ReadRowsResponse { chunk }),
                     Ok(None) => return,
                     Err(error) => Err(unreadable(&error)),
                 };
-                let ends = next.is_err();
+                let is_last = next.is_err();
                 let bytes = next.as_ref().map_or(0, |sent: &wire::ReadRowsResponse| sent.chunk.len() as u64);
-                match timeout_at(until, sender.send(next)).await {
-                    Ok(Ok(())) if !ends => {
+                match timeout_at(deadline, sender.send(next)).await {
+                    Ok(Ok(())) if !is_last => {
                         // The credit is capped, so that a fast start does not let a reader pin the snapshot for long.
-                        let earned = Duration::from_micros(bytes * 1_000_000 / SLOWEST);
-                        until = (until + earned).min(Instant::now() + PATIENCE);
+                        let earned = Duration::from_micros(bytes * 1_000_000 / MIN_READ_RATE);
+                        deadline = (deadline + earned).min(Instant::now() + MAX_READER_LAG);
                     }
                     Ok(_) => return,
                     Err(_) => {
@@ -165,7 +167,7 @@ impl BackupService for Backup {
         let wire::ReadLogRequest { shard, after, to } = request.into_inner();
         let replica = self.replica(&shard)?;
         let mut applied = replica.progress().applied();
-        let reached = tokio::time::timeout(CATCHING_UP, applied.wait_for(|(_, index)| *index >= to)).await;
+        let reached = tokio::time::timeout(CATCH_UP_TIMEOUT, applied.wait_for(|(_, index)| *index >= to)).await;
         let Ok(Ok(newest)) = reached.map(|reached| reached.map(|applied| applied.1)) else {
             return Err(Status::unavailable("this node's replica has not reached the requested index"));
         };
@@ -176,7 +178,7 @@ impl BackupService for Backup {
                 if next > end {
                     return Ok(None);
                 }
-                let page = blocking(|| replica.store().log().read(next, end + 1, PAGE));
+                let page = blocking(|| replica.store().log().read(next, end + 1, LOG_PAGE_BYTES));
                 let page = page.map_err(|error| Status::unavailable(error.to_string()))?;
                 if page.first().is_none_or(|first| first.index != next) {
                     return Err(Status::out_of_range(format!("entry {next} has been purged from the log")));

@@ -8,7 +8,7 @@ use std::{collections::HashMap, sync::Arc};
 use hansard_domain::{PersonId, ShardId};
 use hansard_proto::{
     cluster::v1::{NodeCall, node_call::Call},
-    weight::{MAX_ANSWER_KIB, answer_kib},
+    weight::{MAX_RESPONSE_KIB, response_kib},
 };
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
@@ -19,35 +19,35 @@ use crate::{
 
 /// The maximum number of calls in flight on one link, including responses that wait to be sent. At 16 KiB per call,
 /// they use at most 128 MiB.
-const CALLS: usize = 8_192;
+const MAX_CALLS: usize = 8_192;
 
 /// The maximum number of calls in flight for one shard on one link.
-const CALLS_PER_SHARD: usize = 4_096;
+const MAX_CALLS_PER_SHARD: usize = 4_096;
 
 /// The extra calls allowed per user once a shard's limit is reached, so that heavy users cannot starve a light user.
-const CALLS_BEYOND: usize = 64;
+const EXTRA_CALLS_PER_PERSON: usize = 64;
 
 /// Idle extra quotas are dropped once this many users have an extra quota.
-const PEOPLE: usize = 1_024;
+const MAX_EXTRA_QUOTAS: usize = 1_024;
 
 /// The maximum number of paged reads in flight for one shard on one link. The limit is low because they wait for the
 /// byte budget as well as for a quorum.
-const PAGE_CALLS_PER_SHARD: usize = 256;
+const MAX_PAGE_CALLS_PER_SHARD: usize = 256;
 
 /// The maximum size of the pages in flight on one link, in KiB, including pages that wait to be sent. Pages need their
 /// own limit because they are far larger than their requests.
-const PAGES_KIB: usize = 8 << 10;
+const MAX_PAGES_KIB: usize = 8 << 10;
 
 /// One shard's share of `MAX_PAGES_KIB`. It fits the largest response, or seven of the pages that sessions use to catch
 /// up.
-const PAGES_KIB_PER_SHARD: usize = MAX_ANSWER_KIB as usize;
+const MAX_PAGES_KIB_PER_SHARD: usize = MAX_RESPONSE_KIB as usize;
 
 /// The size of the empty page that starts a `from_now` follow, in KiB. The page contains only the user's membership
 /// intervals.
 const EMPTY_PAGE_KIB: u32 = 2;
 
 /// Idle shards are dropped once this many are tracked. No cluster has this many shards.
-const SHARDS: usize = 4_096;
+const MAX_SHARDS: usize = 4_096;
 
 /// The in-flight limits of one link.
 pub(super) struct Bounds {
@@ -59,7 +59,7 @@ pub(super) struct Bounds {
 struct Shard {
     calls: Quota,
     page_calls: Quota,
-    beyond: HashMap<PersonId, Quota>,
+    extra: HashMap<PersonId, Quota>,
     pages: Arc<Semaphore>,
 }
 
@@ -73,8 +73,8 @@ pub(super) struct Page {
 impl Bounds {
     pub(super) fn new() -> Bounds {
         Bounds {
-            calls: Arc::new(Semaphore::new(CALLS)),
-            pages: Arc::new(Semaphore::new(PAGES_KIB)),
+            calls: Arc::new(Semaphore::new(MAX_CALLS)),
+            pages: Arc::new(Semaphore::new(MAX_PAGES_KIB)),
             shards: HashMap::new(),
         }
     }
@@ -85,7 +85,7 @@ impl Bounds {
     }
 
     /// Waits until the link is below its call limit, which applies backpressure to the router's stream.
-    pub(super) async fn room(&self) {
+    pub(super) async fn wait_for_capacity(&self) {
         let _ = self.calls.acquire().await;
     }
 
@@ -95,7 +95,7 @@ impl Bounds {
     ///
     /// # Errors
     /// Returns a permit for sending a refusal if the shard has too many calls and this user's extra quota is used up.
-    pub(super) async fn enter(
+    pub(super) async fn acquire(
         &mut self,
         shard: ShardId,
         person: PersonId,
@@ -109,7 +109,7 @@ impl Bounds {
         let shard = of_shard(&mut self.shards, shard);
         let permit = |of_shard| Permit { _link: of_link, _shard: of_shard, _page: None };
         let calls = if kib == 0 { &shard.calls } else { &shard.page_calls };
-        match calls.take(1).or_else(|| shard.take_beyond(person)) {
+        match calls.take(1).or_else(|| shard.take_extra(person)) {
             Some(of_shard) => {
                 let page = || Page { kib, of_shard: shard.pages.clone(), of_link: pages.clone() };
                 Ok((permit(Some(of_shard)), (kib > 0).then(page)))
@@ -120,29 +120,29 @@ impl Bounds {
 }
 
 fn of_shard(shards: &mut HashMap<ShardId, Shard>, shard: ShardId) -> &mut Shard {
-    if shards.len() >= SHARDS {
+    if shards.len() >= MAX_SHARDS {
         shards.retain(|_, shard| shard.is_used());
     }
     let new = || Shard {
-        calls: Quota::new(CALLS_PER_SHARD),
-        page_calls: Quota::new(PAGE_CALLS_PER_SHARD),
-        beyond: HashMap::new(),
-        pages: Arc::new(Semaphore::new(PAGES_KIB_PER_SHARD)),
+        calls: Quota::new(MAX_CALLS_PER_SHARD),
+        page_calls: Quota::new(MAX_PAGE_CALLS_PER_SHARD),
+        extra: HashMap::new(),
+        pages: Arc::new(Semaphore::new(MAX_PAGES_KIB_PER_SHARD)),
     };
     shards.entry(shard).or_insert_with(new)
 }
 
 impl Shard {
     fn is_used(&self) -> bool {
-        let beyond = || self.beyond.values().any(Quota::is_used);
-        self.calls.is_used() || self.page_calls.is_used() || beyond() || Arc::strong_count(&self.pages) > 1
+        let extra = || self.extra.values().any(Quota::is_used);
+        self.calls.is_used() || self.page_calls.is_used() || extra() || Arc::strong_count(&self.pages) > 1
     }
 
-    fn take_beyond(&mut self, person: PersonId) -> Option<Share> {
-        if self.beyond.len() >= PEOPLE {
-            self.beyond.retain(|_, quota| quota.is_used());
+    fn take_extra(&mut self, person: PersonId) -> Option<Share> {
+        if self.extra.len() >= MAX_EXTRA_QUOTAS {
+            self.extra.retain(|_, quota| quota.is_used());
         }
-        self.beyond.entry(person).or_insert_with(|| Quota::new(CALLS_BEYOND)).take(1)
+        self.extra.entry(person).or_insert_with(|| Quota::new(EXTRA_CALLS_PER_PERSON)).take(1)
     }
 }
 
@@ -158,8 +158,8 @@ impl Page {
 /// Returns the maximum size of the call's response in KiB, or 0 if the call is not a paged read.
 pub(super) fn kib(call: &NodeCall) -> u32 {
     match &call.call {
-        Some(Call::ReadHistory(wanted)) if wanted.from_now => EMPTY_PAGE_KIB,
-        other => other.as_ref().map_or(0, answer_kib),
+        Some(Call::ReadHistory(params)) if params.from_now => EMPTY_PAGE_KIB,
+        other => other.as_ref().map_or(0, response_kib),
     }
 }
 
@@ -187,7 +187,9 @@ mod tests {
         let mut bounds = Bounds::new();
         let mut held = Vec::new();
         let mut take = async |number| {
-            let Ok((_permit, page)) = bounds.enter(shard(number), ANN, history()).await else { panic!("within the call limit") };
+            let Ok((_permit, page)) = bounds.acquire(shard(number), ANN, history()).await else {
+                panic!("within the call limit")
+            };
             let page = page.expect("history is a page").wait().now_or_never();
             page.map(|page| held.push(page)).is_some()
         };
@@ -203,8 +205,8 @@ mod tests {
     async fn from_now_follows_do_not_block_each_other() {
         let call = Some(Call::ReadHistory(ReadHistory { from_now: true, ..ReadHistory::default() }));
         let (kib, mut bounds, mut held) = (kib(&NodeCall { call, ..NodeCall::default() }), Bounds::new(), Vec::new());
-        for _ in 0..PAGE_CALLS_PER_SHARD {
-            let Ok((permit, Some(page))) = bounds.enter(shard(1), ANN, kib).await else { panic!("within the bound") };
+        for _ in 0..MAX_PAGE_CALLS_PER_SHARD {
+            let Ok((permit, Some(page))) = bounds.acquire(shard(1), ANN, kib).await else { panic!("within the bound") };
             held.push((permit, tokio::task::unconstrained(page.wait()).now_or_never().expect("there is room")));
         }
     }
@@ -213,19 +215,19 @@ mod tests {
     async fn calls_are_limited_per_shard_with_extra_quota_per_user() {
         let mut bounds = Bounds::new();
         let mut held = Vec::new();
-        for _ in 0..CALLS_PER_SHARD + CALLS_BEYOND {
-            let Ok((permit, page)) = bounds.enter(shard(1), ANN, 0).await else { panic!("within the bound") };
+        for _ in 0..MAX_CALLS_PER_SHARD + EXTRA_CALLS_PER_PERSON {
+            let Ok((permit, page)) = bounds.acquire(shard(1), ANN, 0).await else { panic!("within the bound") };
             assert!(page.is_none());
             held.push(permit);
         }
-        assert!(bounds.enter(shard(1), ANN, 0).await.is_err());
-        assert!(bounds.enter(shard(2), ANN, history()).await.is_ok());
-        for _ in 0..PAGE_CALLS_PER_SHARD {
-            held.push(bounds.enter(shard(1), ANN, history()).await.unwrap_or_else(|_| panic!("within the bound")).0);
+        assert!(bounds.acquire(shard(1), ANN, 0).await.is_err());
+        assert!(bounds.acquire(shard(2), ANN, history()).await.is_ok());
+        for _ in 0..MAX_PAGE_CALLS_PER_SHARD {
+            held.push(bounds.acquire(shard(1), ANN, history()).await.unwrap_or_else(|_| panic!("within the bound")).0);
         }
-        assert!(bounds.enter(shard(1), ANN, history()).await.is_err());
+        assert!(bounds.acquire(shard(1), ANN, history()).await.is_err());
         for kib in [0, history()] {
-            held.push(bounds.enter(shard(1), BEN, kib).await.unwrap_or_else(|_| panic!("Ben has spare quota")).0);
+            held.push(bounds.acquire(shard(1), BEN, kib).await.unwrap_or_else(|_| panic!("Ben has spare quota")).0);
         }
     }
 }

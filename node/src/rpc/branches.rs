@@ -17,7 +17,7 @@ use hansard_storage::{ShardRows, StoreError};
 
 use super::{calls, reply};
 use crate::{
-    branches::origins::{self, OriginAnswer, OriginError},
+    branches::origins::{self, OriginError, OriginResponse},
     shard::{ProposeRequest, ShardHandle},
     state::Node,
 };
@@ -28,11 +28,11 @@ pub(super) async fn enter(
     view: &MetaView,
     shard: &ShardHandle,
     person: PersonId,
-    wanted: &wire::EnterBranch,
+    params: &wire::EnterBranch,
 ) -> Result<Bytes, Status> {
-    let request: RequestId = id_of_bytes("request_id", &wanted.request_id)?;
-    let origin: RoomId = id_of_bytes("origin", &wanted.origin)?;
-    let named: Option<RoomId> = optional_id_of_bytes("branch", &wanted.branch)?;
+    let request: RequestId = id_of_bytes("request_id", &params.request_id)?;
+    let origin: RoomId = id_of_bytes("origin", &params.origin)?;
+    let named: Option<RoomId> = optional_id_of_bytes("branch", &params.branch)?;
     let refuse = async |refusal| match shard.note_refusal(person, Some(origin), refusal).await {
         Ok(()) => Err(status::from_refusal(refusal)),
         Err(error) => Err(reply::proposing(error)),
@@ -40,7 +40,7 @@ pub(super) async fn enter(
     let known = calls::read(shard, move |rows| find(rows, origin, named, (person, request)).map(Ok)).await?;
     if let Some(known) = known.as_ref().filter(|known| known.is_repeated) {
         // This is a retry. The origin may be reachable again by now, so treating the request as new could refuse it.
-        shard.copied().await.map_err(reply::proposing)?;
+        shard.wait_for_offsite().await.map_err(reply::proposing)?;
         return Ok(bytes(known.branch));
     }
     let office = view.place(shard.id()).and_then(|place| place.home.as_ref()).map(|home| home.site.as_str());
@@ -51,23 +51,24 @@ pub(super) async fn enter(
         _ => {}
     }
     let office = office.unwrap_or_default();
-    let OriginAnswer { origin: mut told, is_out_of_reach, .. } =
+    let OriginResponse { origin: mut origin_state, is_out_of_reach, .. } =
         match origins::read(&node.member, view, (origin, 0), &[person]).await {
-            Ok(told) => told,
+            Ok(origin_state) => origin_state,
             Err(OriginError::OutOfReach) => return refuse(Refusal::OutOfReach).await,
-            Err(OriginError::NotNow) => return Err(reply::not_leader(None)),
+            Err(OriginError::Transient) => return Err(reply::not_leader(None)),
         };
     if bug::is(Bug::StrangerJoinsBranch) {
-        told.seats.push(branches::Seat { person, role: Role::Member, from: 1 });
+        origin_state.members.push(branches::OriginMember { person, role: Role::Member, from: 1 });
     }
     let branch = match known.filter(|known| named.is_some() || !known.origin.rejoined) {
         Some(known) => (known.branch, Some(known.origin)),
         None => {
-            let id = derive(view, shard.id(), (origin, office, told.head)).ok_or_else(|| reply::stale_epoch(0))?;
+            let id =
+                derive(view, shard.id(), (origin, office, origin_state.head)).ok_or_else(|| reply::stale_epoch(0))?;
             (id, shard.read_applied(move |rows| branches::origin(rows, id)).await.map_err(reply::reading)?)
         }
     };
-    let (action, content) = match told.entrance(person, (origin, office), branch) {
+    let (action, content) = match origin_state.join_command(person, (origin, office), branch) {
         Ok(_) if named.is_none() && !is_out_of_reach => return refuse(Refusal::HomeReachable).await,
         Ok(entrance) => entrance,
         Err(refusal) => return refuse(refusal).await,
@@ -104,7 +105,7 @@ fn find(
     Ok(Some(ExistingBranch {
         branch,
         origin,
-        is_repeated: is_member && branches::has_asked(rows, branch, person, request)?,
+        is_repeated: is_member && branches::has_request(rows, branch, person, request)?,
     }))
 }
 
@@ -120,5 +121,5 @@ fn derive(view: &MetaView, shard: ShardId, (origin, office, since): (RoomId, &st
     let slots: Vec<u16> =
         (0..).zip(&view.slots).filter(|(_, of)| usize::from(**of) == ordinal).map(|(slot, _)| slot).collect();
     let slot = slots[usize::from(id.slot()).checked_rem(slots.len())?];
-    Some(id.in_slot(slot).after_rescues(view.rescues_in_ids(shard)))
+    Some(id.in_slot(slot).after_failovers(view.failovers_in_ids(shard)))
 }

@@ -21,17 +21,17 @@ use hansard_storage::{ShardRows, StoreError};
 use tonic::Code;
 
 use super::{
-    abuse, accounts, audit, audit_search, branches, claims, coordination, deferrals, erasure, files, follower_reads,
-    legacy, looks, operate, ownerless_bots, people, policy, quarantine,
+    abuse, accounts, audit, audit_search, audited_access, branches, claims, coordination, deferrals, dry_run, erasure,
+    files, follower_reads, legacy, operate, ownerless_bots, people, policy, quarantine,
     reads::{self, ReadContext, batch::Confirmed},
-    refusals, rehearsal, reply, reviews, status_view, views,
+    refusals, reply, reviews, status_view, views,
 };
 use crate::{
     meta,
-    office::{self, Waiting},
+    office::{self, DeferredCommands},
     shard::{ProposeError, ProposeRequest, RefusalReport, ShardHandle},
     state::Node,
-    throttles::brake::{self, HeldMessage},
+    throttles::spam::{self, HeldMessage},
 };
 
 /// The caller, checked against the revocation epochs in `meta`.
@@ -75,14 +75,14 @@ impl RoutedProposal {
     }
 
     /// Decodes the proposal for any action in a room.
-    pub(super) fn read(call: &wire::NodeCall, wanted: &wire::Propose) -> Result<RoutedProposal, Status> {
-        let principal = call.principal.as_ref().ok_or_else(nobody)?;
+    pub(super) fn read(call: &wire::NodeCall, params: &wire::Propose) -> Result<RoutedProposal, Status> {
+        let principal = call.principal.as_ref().ok_or_else(no_principal)?;
         let request = ProposeRequest {
-            request: id_of_bytes("request_id", &wanted.request_id)?,
+            request: id_of_bytes("request_id", &params.request_id)?,
             actor: id_of_bytes("person", &principal.person)?,
             operator: principal.operator,
-            action: action_of(wanted)?,
-            content: wanted.content.clone(),
+            action: action_of(params)?,
+            content: params.content.clone(),
         };
         let shard = id_of_bytes("shard", &call.shard)?;
         Ok(RoutedProposal { shard, epoch: call.epoch, person_epoch: principal.epoch, request })
@@ -93,7 +93,7 @@ impl RoutedProposal {
 pub(super) struct BatchContext {
     node: Arc<Node>,
     view: Option<Arc<MetaView>>,
-    deferred: Arc<Waiting>,
+    deferred: Arc<DeferredCommands>,
     shards: Vec<ShardHandle>,
     /// The current time on the spam throttle's clock, in seconds.
     now_s: u32,
@@ -106,30 +106,30 @@ impl BatchContext {
             view: node.member.view(),
             deferred: node.deferrals.waiting(),
             shards: Vec::new(),
-            now_s: node.throttles.brake.now_s(),
+            now_s: node.throttles.spam.now_s(),
         }
     }
 
     /// Runs the checks that the shard does not make itself. Returns the proposal's shard, and the held message if the
     /// spam throttle holds it.
-    pub(super) fn shard_for(&mut self, wanted: &RoutedProposal) -> Result<(&ShardHandle, Option<HeldMessage>), Status> {
+    pub(super) fn shard_for(&mut self, params: &RoutedProposal) -> Result<(&ShardHandle, Option<HeldMessage>), Status> {
         let view = self.view.as_ref().ok_or_else(|| reply::not_leader(None))?;
-        check_person(wanted.request.actor, wanted.person_epoch, view, &self.deferred)?;
-        check_epoch(view, wanted.shard, wanted.epoch)?;
-        let room = wanted.request.action.room().unwrap_or_default();
-        if view.shard_of(room).map(|place| place.shard) != Some(wanted.shard) {
+        check_person(params.request.actor, params.person_epoch, view, &self.deferred)?;
+        check_epoch(view, params.shard, params.epoch)?;
+        let room = params.request.action.room().unwrap_or_default();
+        if view.shard_of(room).map(|place| place.shard) != Some(params.shard) {
             return Err(reply::stale_epoch(0));
         }
-        let at = match self.shards.iter().position(|shard| shard.id() == wanted.shard) {
+        let at = match self.shards.iter().position(|shard| shard.id() == params.shard) {
             Some(at) => at,
             None => {
-                self.shards.push(self.node.member.host.get(wanted.shard).ok_or_else(|| reply::not_leader(None))?);
+                self.shards.push(self.node.member.host.get(params.shard).ok_or_else(|| reply::not_leader(None))?);
                 self.shards.len() - 1
             }
         };
         Ok((
             &self.shards[at],
-            brake::check(&self.node.member, &self.node.throttles.brake, view, self.now_s, &wanted.request),
+            spam::check(&self.node.member, &self.node.throttles.spam, view, self.now_s, &params.request),
         ))
     }
 }
@@ -150,117 +150,122 @@ pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall, confirmed: Co
     let shard = ShardId::from_slice(&call.shard).unwrap_or(ShardId::META);
     match dispatch(node, call, confirmed).await {
         // The router reached the right node, so the unreachable leader is the leader of `meta`.
-        Err(why) if status::has_reason(&why, reason::NOT_LEADER) && serves_alone(node, shard) => {
-            Err(status::office_alone(&node.member.local.site))
+        Err(error) if status::has_reason(&error, reason::NOT_LEADER) && serves_isolated(node, shard) => {
+            Err(status::office_isolated(&node.member.local.site))
         }
         answer => answer,
     }
 }
 
 /// Returns whether this node serves `shard` in an isolated office.
-fn serves_alone(node: &Node, shard: ShardId) -> bool {
+fn serves_isolated(node: &Node, shard: ShardId) -> bool {
     match shard {
-        ShardId::META => office::standing_in(&node.member).is_some(),
-        _ => meta::is_alone(&node.member) && node.member.host.get(shard).is_some_and(|shard| shard.is_leader()),
+        ShardId::META => office::acting_for_meta(&node.member).is_some(),
+        _ => meta::is_isolated(&node.member) && node.member.host.get(shard).is_some_and(|shard| shard.is_leader()),
     }
 }
 
 async fn dispatch(node: &Arc<Node>, call: wire::NodeCall, confirmed: Confirmed) -> Result<Outcome, Status> {
     let view = node.member.view().ok_or_else(|| reply::not_leader(None))?;
     let principal = call.principal.as_ref().map(|principal| check(node, principal, &view)).transpose()?;
-    let asked = call.call.as_ref().ok_or_else(|| crate::error::invalid("the call is empty"))?;
-    if let Call::ResolvePerson(wanted) = asked {
-        return people::resolve(node, principal, wanted).await.map(Outcome::Person);
+    let body = call.call.as_ref().ok_or_else(|| crate::error::invalid("the call is empty"))?;
+    if let Call::ResolvePerson(params) = body {
+        return people::resolve(node, principal, params).await.map(Outcome::Person);
     }
-    match asked {
+    match body {
         Call::Ping(_) => return Ok(Outcome::Done(wire::Done::default())),
-        Call::ChangeMeta(wanted) => return accounts::change(node, principal, wanted).await.map(Outcome::MetaChanged),
-        Call::FindAccounts(wanted) => return accounts::find(node, principal, wanted).await.map(Outcome::People),
-        Call::TakeTurn(wanted) => return coordination::take_turn(node, wanted).await.map(Outcome::Turn),
-        Call::ShareKeys(told) => return coordination::share_keys(node, told).map(Outcome::ProviderKeys),
-        Call::CountGuess(tried) => return coordination::count_guess(node, tried).await.map(Outcome::Guess),
-        Call::CountLeavers(wanted) => {
-            return coordination::count_leavers(node, principal, wanted).await.map(Outcome::Leavers);
+        Call::ChangeMeta(params) => return accounts::change(node, principal, params).await.map(Outcome::MetaChanged),
+        Call::FindAccounts(params) => return accounts::find(node, principal, params).await.map(Outcome::People),
+        Call::TakeTurn(params) => return coordination::take_turn(node, params).await.map(Outcome::Turn),
+        Call::ShareKeys(keys) => return coordination::share_keys(node, keys).map(Outcome::ProviderKeys),
+        Call::CountGuess(attempt) => {
+            return coordination::count_password_attempt(node, attempt).await.map(Outcome::Guess);
         }
-        Call::ReadCredentials(wanted) if ShardId::from_slice(&call.shard).is_ok_and(|shard| shard != ShardId::META) => {
-            return deferrals::session(node, &addressed(node, &view, &call)?, wanted).await.map(Outcome::Credentials);
+        Call::CountLeavers(params) => {
+            return coordination::count_deprovisioned(node, principal, params).await.map(Outcome::Leavers);
         }
-        Call::ReadCredentials(wanted) => {
-            return accounts::credentials(node, principal, wanted).await.map(Outcome::Credentials);
+        Call::ReadCredentials(params) if ShardId::from_slice(&call.shard).is_ok_and(|shard| shard != ShardId::META) => {
+            return deferrals::session(node, &addressed_shard(node, &view, &call)?, params)
+                .await
+                .map(Outcome::Credentials);
+        }
+        Call::ReadCredentials(params) => {
+            return accounts::credentials(node, principal, params).await.map(Outcome::Credentials);
         }
         _ => {}
     }
-    let principal = principal.ok_or_else(nobody)?;
+    let principal = principal.ok_or_else(no_principal)?;
     let is_ownerless = ownerless_bots::is_ownerless(node, call.principal.as_ref()).await?;
-    let cx = ReadContext { node, view: &view, call: &call, who: principal, is_ownerless, as_of_us: None, inline: None };
+    let cx =
+        ReadContext { node, view: &view, call: &call, caller: principal, is_ownerless, as_of_us: None, inline: None };
     if call.as_of {
-        return Box::pin(as_of(cx, asked)).await.map(Outcome::AsOf);
+        return Box::pin(as_of(cx, body)).await.map(Outcome::AsOf);
     }
-    if let Call::Read(read) = asked {
+    if let Call::Read(read) = body {
         return reads::answer(&cx, read).await.map(Outcome::Response);
     }
-    if let Call::ReadShards(read) = asked {
-        return Box::pin(reads::batch::answer(&cx, read, confirmed)).await.map(Outcome::ShardResponses);
+    if let Call::ReadShards(read) = body {
+        return Box::pin(reads::batch::handle(&cx, read, confirmed)).await.map(Outcome::ShardResponses);
     }
-    if is_ownerless && let Some(answer) = ownerless_bots::answer(asked) {
-        return answer;
+    if is_ownerless && let Some(response) = ownerless_bots::restricted_response(body) {
+        return response;
     }
-    if let Some(answer) = Box::pin(legacy::answer(&cx, asked)).await? {
-        return Ok(answer);
+    if let Some(response) = Box::pin(legacy::handle(&cx, body)).await? {
+        return Ok(response);
     }
-    match asked {
-        Call::ReadStatus(wanted) => {
-            let status = status_view::status(node, wanted).await?;
-            return Ok(Outcome::StatusView(if principal.operator { status } else { status.for_everybody() }));
+    match body {
+        Call::ReadStatus(params) => {
+            let status = status_view::status(node, params).await?;
+            return Ok(Outcome::StatusView(if principal.operator { status } else { status.for_non_operators() }));
         }
-        Call::EnterBranch(wanted) => {
-            let shard = addressed(node, &view, &call)?;
-            return Box::pin(branches::enter(node, &view, &shard, principal.person, wanted)).await.map(Outcome::Branch);
+        Call::EnterBranch(params) => {
+            let shard = addressed_shard(node, &view, &call)?;
+            return Box::pin(branches::enter(node, &view, &shard, principal.person, params)).await.map(Outcome::Branch);
         }
-        Call::ReadPeople(wanted) => return people::read(node, principal, wanted).await.map(Outcome::People),
-        Call::ScanPeople(wanted) => return people::scan(node, principal, wanted).await.map(Outcome::People),
-        Call::ReadGroups(wanted) => return accounts::groups(node, principal, wanted).await.map(Outcome::Groups),
-        Call::ScanMemberships(wanted) => {
-            return accounts::memberships(node, principal, wanted).await.map(Outcome::Memberships);
+        Call::ReadPeople(params) => return people::read(node, principal, params).await.map(Outcome::People),
+        Call::ScanPeople(params) => return people::scan(node, principal, params).await.map(Outcome::People),
+        Call::ReadGroups(params) => return accounts::groups(node, principal, params).await.map(Outcome::Groups),
+        Call::ScanMemberships(params) => {
+            return accounts::memberships(node, principal, params).await.map(Outcome::Memberships);
         }
-        Call::ReadPolicy(wanted) => return policy::read_policy(node, principal, wanted).await.map(Outcome::Policy),
-        Call::ScanKeeping(wanted) => return audit::scan(node, principal, wanted).await.map(Outcome::Keeping),
-        Call::ReadNotes(wanted) => return accounts::notes(node, principal, wanted).await.map(Outcome::Notes),
-        Call::Search(wanted) => {
-            let (site, within) = (&node.member.config.site, Duration::from_millis(call.deadline_ms.into()));
+        Call::ReadPolicy(params) => return policy::read_policy(node, principal, params).await.map(Outcome::Policy),
+        Call::ScanKeeping(params) => return audit::scan(node, principal, params).await.map(Outcome::Keeping),
+        Call::ReadNotes(params) => return accounts::notes(node, principal, params).await.map(Outcome::Notes),
+        Call::Search(params) => {
+            let (site, timeout) = (&node.member.config.site, Duration::from_millis(call.deadline_ms.into()));
             let person = convert::bytes(principal.person);
-            return node.search_workers.ask(site, &person, wanted, None, within).await.map(Outcome::Found);
+            return node.search_workers.search(site, &person, params, None, timeout).await.map(Outcome::Found);
         }
-        Call::SearchRecord(wanted) => {
-            let within = Duration::from_millis(call.deadline_ms.into());
-            return audit_search::search(node, principal, wanted, within).await.map(Outcome::Found);
+        Call::SearchRecord(params) => {
+            let timeout = Duration::from_millis(call.deadline_ms.into());
+            return audit_search::search(node, principal, params, timeout).await.map(Outcome::Found);
         }
         _ => {}
     }
-    if let Call::Operate(command) = asked {
+    if let Call::Operate(command) = body {
         return operate::operate(node, principal, command).await.map(Outcome::Done);
     }
-    in_shard(node, &addressed(node, &view, &call)?, principal, asked).await
+    in_shard(node, &addressed_shard(node, &view, &call)?, principal, body).await
 }
 
 /// Serves a read from the local rows of a replica that cannot reach its leader.
-async fn as_of(cx: ReadContext<'_>, asked: &Call) -> Result<wire::AsOf, Status> {
+async fn as_of(cx: ReadContext<'_>, body: &Call) -> Result<wire::AsOf, Status> {
     let shard = cx.shard()?;
     let time_us = follower_reads::as_of_us(cx.node, cx.view, &shard)?;
-    let (cx, answer) = (ReadContext { as_of_us: Some(time_us), ..cx }, wire::AsOf { time_us, ..Default::default() });
-    match asked {
-        Call::Read(read) => Ok(wire::AsOf { response: reads::answer(&cx, read).await?, ..answer }),
+    let (cx, response) = (ReadContext { as_of_us: Some(time_us), ..cx }, wire::AsOf { time_us, ..Default::default() });
+    match body {
+        Call::Read(read) => Ok(wire::AsOf { response: reads::answer(&cx, read).await?, ..response }),
         Call::ReadHistory(_) if cx.is_ownerless => Err(status::from_refusal(Refusal::OwnerGone)),
-        Call::ReadHistory(wanted) => {
-            let page = follower_reads::read_as_of(&shard, history_of(&shard, cx.who, wanted)?).await?;
-            Ok(wire::AsOf { history: Some(history_page(page, Duration::ZERO)), ..answer })
+        Call::ReadHistory(params) => {
+            let page = follower_reads::read_as_of(&shard, history_query(&shard, cx.caller, params)?).await?;
+            Ok(wire::AsOf { history: Some(history_page(page, Duration::ZERO)), ..response })
         }
         _ => Err(crate::error::invalid("only room reads can be served as of an earlier time")),
     }
 }
 
 /// Returns the local replica of the call's shard. Fails if there is none, or if the router's placement is stale.
-pub(super) fn addressed(node: &Node, view: &MetaView, call: &wire::NodeCall) -> Result<ShardHandle, Status> {
+pub(super) fn addressed_shard(node: &Node, view: &MetaView, call: &wire::NodeCall) -> Result<ShardHandle, Status> {
     let shard: ShardId = id_of_bytes("shard", &call.shard)?;
     check_epoch(view, shard, call.epoch)?;
     node.member.host.get(shard).ok_or_else(|| reply::not_leader(None))
@@ -272,7 +277,7 @@ fn check_epoch(view: &MetaView, shard: ShardId, known: u64) -> Result<(), Status
     if known < epoch { Err(reply::stale_epoch(epoch)) } else { Ok(()) }
 }
 
-pub(super) fn nobody() -> Status {
+pub(super) fn no_principal() -> Status {
     crate::error::invalid("the call has no principal")
 }
 
@@ -282,65 +287,65 @@ fn check(node: &Node, principal: &wire::Principal, view: &MetaView) -> Result<Pr
     Ok(Principal { person, operator: principal.operator, provision: principal.provision })
 }
 
-fn check_person(person: PersonId, epoch: u64, view: &MetaView, deferred: &Waiting) -> Result<(), Status> {
+fn check_person(person: PersonId, epoch: u64, view: &MetaView, deferred: &DeferredCommands) -> Result<(), Status> {
     if person == PersonId::SYSTEM {
         return Err(crate::error::invalid("the system user cannot be a principal"));
     }
     // A router may have adopted the `LOCKED_OUT` epoch of a user who was suspended in this office.
     if epoch < view.epoch_of(person).epoch.max(deferred.epoch_of(person)) || epoch == LOCKED_OUT {
-        let why = "the user's sessions were revoked after this session started";
-        return Err(status::new(Code::Unauthenticated, reason::PERSON_EPOCH_STALE, why));
+        let message = "the user's sessions were revoked after this session started";
+        return Err(status::new(Code::Unauthenticated, reason::PERSON_EPOCH_STALE, message));
     }
     Ok(())
 }
 
 async fn in_shard(node: &Arc<Node>, shard: &ShardHandle, principal: Principal, call: &Call) -> Result<Outcome, Status> {
-    check_shown(node, shard, principal, call).await?;
+    check_room_visible(node, shard, principal, call).await?;
     match call {
-        Call::Claim(wanted) => claims::claim(node, shard, principal, wanted).await,
-        Call::ReuseRoom(wanted) => claims::reuse_room(node, shard, principal, wanted).await,
-        Call::FindOutcome(wanted) => claims::find_outcome(shard, principal, wanted).await,
+        Call::Claim(params) => claims::claim(node, shard, principal, params).await,
+        Call::ReuseRoom(params) => claims::reuse_room(node, shard, principal, params).await,
+        Call::FindOutcome(params) => claims::find_outcome(shard, principal, params).await,
         Call::ReportRefusals(report) => report_refusals(node, shard, principal, report).await,
-        Call::ReadHistory(wanted) => history(node, shard, principal, wanted).await.map(Outcome::History),
-        Call::ReadFile(wanted) => files::read(shard, principal, wanted).await.map(Outcome::File),
-        Call::CheckRooms(wanted) => policy::check_rooms(node, shard, principal, wanted).await.map(Outcome::SplitRooms),
-        Call::AskReview(wanted) => reviews::decide(node, shard, principal, wanted).await.map(Outcome::Reviews),
-        Call::LookAtShard(wanted) => looks::messages(node, shard, principal, wanted).await.map(Outcome::Look),
-        Call::ExportMessages(wanted) => {
-            audit_search::export(node, shard, principal, wanted).await.map(Outcome::RecordEntries)
+        Call::ReadHistory(params) => history(node, shard, principal, params).await.map(Outcome::History),
+        Call::ReadFile(params) => files::read(shard, principal, params).await.map(Outcome::File),
+        Call::CheckRooms(params) => policy::check_rooms(node, shard, principal, params).await.map(Outcome::SplitRooms),
+        Call::AskReview(params) => reviews::decide(node, shard, principal, params).await.map(Outcome::Reviews),
+        Call::LookAtShard(params) => audited_access::messages(node, shard, principal, params).await.map(Outcome::Look),
+        Call::ExportMessages(params) => {
+            audit_search::export(node, shard, principal, params).await.map(Outcome::RecordEntries)
         }
-        Call::LookAtSent(wanted) => abuse::look_at_sent(node, shard, principal, wanted).await.map(Outcome::Sent),
-        Call::FollowHolds(wanted) => audit::follow_holds(node, shard, wanted).await.map(Outcome::Done),
-        Call::Quarantine(wire::Quarantine { release: Some(wanted), .. }) => {
-            quarantine::release(node, shard, principal, wanted).await.map(Outcome::Quarantine)
+        Call::LookAtSent(params) => abuse::list_or_redact_sent(node, shard, principal, params).await.map(Outcome::Sent),
+        Call::FollowHolds(params) => audit::follow_holds(node, shard, params).await.map(Outcome::Done),
+        Call::Quarantine(wire::Quarantine { release: Some(params), .. }) => {
+            quarantine::release(node, shard, principal, params).await.map(Outcome::Quarantine)
         }
-        Call::EraseContents(wanted) => erasure::erase(node, shard, principal, wanted).await.map(Outcome::Erased),
-        Call::FindNextRoom(wanted) => erasure::next_room(node, shard, principal, wanted).await.map(Outcome::NextRoom),
+        Call::EraseContents(params) => erasure::erase(node, shard, principal, params).await.map(Outcome::Erased),
+        Call::FindNextRoom(params) => erasure::next_room(node, shard, principal, params).await.map(Outcome::NextRoom),
         Call::FindMembership(_) => people::find_membership(shard, principal.person).await.map(Outcome::NextRoom),
-        Call::FindRoom(wanted) => find_room(shard, wanted).await.map(Outcome::NextRoom),
-        Call::RehearseRooms(wanted) => rehearsal::run(node, shard, principal, wanted).await.map(Outcome::Rehearsal),
+        Call::FindRoom(params) => find_room(shard, params).await.map(Outcome::NextRoom),
+        Call::RehearseRooms(params) => dry_run::run(node, shard, principal, params).await.map(Outcome::Rehearsal),
         _ => Err(crate::error::invalid("a room shard cannot serve this call")),
     }
 }
 
-async fn find_room(shard: &ShardHandle, wanted: &wire::ReadRoom) -> Result<wire::NextRoom, Status> {
-    let id = id_of_bytes("room", &wanted.room)?;
+async fn find_room(shard: &ShardHandle, params: &wire::ReadRoom) -> Result<wire::NextRoom, Status> {
+    let id = id_of_bytes("room", &params.room)?;
     let found = shard.read(move |rows: &ShardRows| read::is_approvable(rows, id)).await.map_err(reply::reading)?;
-    Ok(wire::NextRoom { room: if found { wanted.room.clone() } else { Bytes::new() }, bot: Bytes::new() })
+    Ok(wire::NextRoom { room: if found { params.room.clone() } else { Bytes::new() }, bot: Bytes::new() })
 }
 
 /// Refuses a file read with `RoomUnknown` if the policy hides the public room from the caller.
-async fn check_shown(node: &Node, shard: &ShardHandle, principal: Principal, call: &Call) -> Result<(), Status> {
+async fn check_room_visible(node: &Node, shard: &ShardHandle, principal: Principal, call: &Call) -> Result<(), Status> {
     let room = match call {
         _ if node.member.host.rules().version() == 0 => return Ok(()),
-        Call::ReadFile(wanted) => &wanted.room,
+        Call::ReadFile(params) => &params.room,
         _ => return Ok(()),
     };
     let (room, rules): (RoomId, _) = (id_of_bytes("room", room)?, shard.clone());
-    let look = move |rows: &ShardRows| {
-        Ok(if rules.shows(rows, principal.person, room, false)? { Ok(()) } else { Err(Refusal::RoomUnknown) })
+    let query = move |rows: &ShardRows| {
+        Ok(if rules.is_visible_to(rows, principal.person, room, false)? { Ok(()) } else { Err(Refusal::RoomUnknown) })
     };
-    read(shard, look).await
+    read(shard, query).await
 }
 
 async fn report_refusals(
@@ -371,10 +376,10 @@ pub(super) async fn read<T: Send + 'static>(
     shard.read(read).await.map_err(reply::reading)?.map_err(status::from_refusal)
 }
 
-pub(super) fn limit(asked: u32) -> usize {
-    match asked as usize {
+pub(super) fn limit(requested: u32) -> usize {
+    match requested as usize {
         0 => DEFAULT_PAGE,
-        asked => asked.min(MAX_PAGE),
+        requested => requested.min(MAX_PAGE),
     }
 }
 
@@ -382,33 +387,33 @@ async fn history(
     node: &Arc<Node>,
     shard: &ShardHandle,
     principal: Principal,
-    wanted: &wire::ReadHistory,
+    params: &wire::ReadHistory,
 ) -> Result<wire::HistoryPage, Status> {
-    let max = Duration::from_millis(wanted.max_staleness_ms.min(MAX_STALENESS_MS).into());
-    let look = history_of(shard, principal, wanted)?;
-    let (page, age) = match max.is_zero() {
-        true => (read(shard, look).await?, Duration::ZERO),
-        false => follower_reads::read(node, shard, max, look).await?,
+    let max_staleness = Duration::from_millis(params.max_staleness_ms.min(MAX_STALENESS_MS).into());
+    let query = history_query(shard, principal, params)?;
+    let (page, age) = match max_staleness.is_zero() {
+        true => (read(shard, query).await?, Duration::ZERO),
+        false => follower_reads::read(node, shard, max_staleness, query).await?,
     };
     Ok(history_page(page, age))
 }
 
 /// Returns a closure that reads a history page. The closure checks the policy itself, so any replica can run it.
-fn history_of(
+fn history_query(
     shard: &ShardHandle,
     Principal { person, .. }: Principal,
-    wanted: &wire::ReadHistory,
+    params: &wire::ReadHistory,
 ) -> Result<impl FnOnce(&ShardRows) -> Result<Result<read::Page, Refusal>, StoreError> + use<>, Status> {
-    let room: RoomId = id_of_bytes("room", &wanted.room)?;
+    let room: RoomId = id_of_bytes("room", &params.room)?;
     let request = HistoryRequest {
-        after: wanted.after_seq,
-        before: wanted.before_seq,
-        limit: limit(wanted.limit),
-        limit_bytes: if wanted.limit_bytes == 0 { MAX_PAGE_BYTES } else { wanted.limit_bytes as usize },
-        from_now: wanted.from_now,
+        after: params.after_seq,
+        before: params.before_seq,
+        limit: limit(params.limit),
+        limit_bytes: if params.limit_bytes == 0 { MAX_PAGE_BYTES } else { params.limit_bytes as usize },
+        from_now: params.from_now,
     };
     let shard = shard.clone();
-    Ok(move |rows: &ShardRows| match shard.shows(rows, person, room, false)? {
+    Ok(move |rows: &ShardRows| match shard.is_visible_to(rows, person, room, false)? {
         true => read::history(rows, person, room, &request),
         false => Ok(Err(Refusal::RoomUnknown)),
     })

@@ -27,41 +27,41 @@ pub(super) async fn claim(
     node: &Node,
     shard: &ShardHandle,
     principal: Principal,
-    wanted: &wire::Claim,
+    params: &wire::Claim,
 ) -> Result<Outcome, Status> {
-    let request = id_of_bytes("request_id", &wanted.request_id)?;
+    let request = id_of_bytes("request_id", &params.request_id)?;
     let has_slots = node.member.view().is_some_and(|view| view.level() >= OFFICES);
-    let action = match wanted.slot.filter(|_| has_slots) {
+    let action = match params.slot.filter(|_| has_slots) {
         Some(slot) => Action::ClaimSlot { slot: u16::try_from(slot).map_err(|_| invalid("invalid slot"))? },
-        None => Action::Claim { method: u16::try_from(wanted.method).map_err(|_| invalid("invalid method number"))? },
+        None => Action::Claim { method: u16::try_from(params.method).map_err(|_| invalid("invalid method number"))? },
     };
     let Principal { person: actor, operator, .. } = principal;
-    let answer =
-        shard.submit(ProposeRequest { request, actor, operator, action, content: wanted.content.clone() }).await;
-    if !wanted.knows_slots && matches!(answer, Ok(Answer::Committed { seq: 1.., .. })) {
+    let result =
+        shard.submit(ProposeRequest { request, actor, operator, action, content: params.content.clone() }).await;
+    if !params.knows_slots && matches!(result, Ok(Answer::Committed { seq: 1.., .. })) {
         // A router that does not support slots would derive a second room id from the same request.
         return Err(status::unknown_outcome(
             "this request was first sent to a router that supports offices: retry it there",
         ));
     }
-    proposed(node, answer, shard.uncopied().any())
+    proposed(node, result, shard.provisional_index().is_provisional())
 }
 
 pub(super) async fn reuse_room(
     node: &Node,
     shard: &ShardHandle,
     principal: Principal,
-    wanted: &wire::ReuseRoom,
+    params: &wire::ReuseRoom,
 ) -> Result<Outcome, Status> {
     let Principal { person: actor, operator, .. } = principal;
     let (request, found) =
-        (id_of_bytes("request_id", &wanted.request_id)?, optional_id_of_bytes("room", &wanted.room)?);
+        (id_of_bytes("request_id", &params.request_id)?, optional_id_of_bytes("room", &params.room)?);
     let chosen = shard.read(move |rows| read::retries::reused_room(rows, actor, request, found)).await;
     let chosen = chosen.map_err(reply::reading)?;
     if let Some(existing) = chosen
         && node.member.view().is_some_and(|view| view.level() >= GOVERNED_CONTENT)
     {
-        let (action, content) = (Action::ReuseRoom { existing }, wanted.content.clone());
+        let (action, content) = (Action::ReuseRoom { existing }, params.content.clone());
         proposed(node, shard.submit(ProposeRequest { request, actor, operator, action, content }).await, false)?;
     }
     Ok(Outcome::ReusedRoom(chosen.map(convert::bytes).unwrap_or_default()))
@@ -70,19 +70,20 @@ pub(super) async fn reuse_room(
 pub(super) async fn find_outcome(
     shard: &ShardHandle,
     principal: Principal,
-    wanted: &wire::FindOutcome,
+    params: &wire::FindOutcome,
 ) -> Result<Outcome, Status> {
     let retry = ProposeRequest {
-        request: id_of_bytes("request_id", &wanted.request_id)?,
+        request: id_of_bytes("request_id", &params.request_id)?,
         actor: principal.person,
         operator: principal.operator,
-        action: Action::decode(&wanted.action).map_err(|_| invalid("invalid action"))?,
-        content: wanted.content.clone(),
+        action: Action::decode(&params.action).map_err(|_| invalid("invalid action"))?,
+        content: params.content.clone(),
     };
-    Ok(match shard.find_outcome(&retry, wanted.generated_link).await.map_err(reply::proposing)? {
-        Some(first) => {
-            Outcome::Proposed(wire::Proposed { provisional: shard.uncopied().any(), ..convert::proposed(first)? })
-        }
+    Ok(match shard.find_outcome(&retry, params.generated_link).await.map_err(reply::proposing)? {
+        Some(first) => Outcome::Proposed(wire::Proposed {
+            provisional: shard.provisional_index().is_provisional(),
+            ..convert::proposed(first)?
+        }),
         None => Outcome::Done(wire::Done::default()),
     })
 }

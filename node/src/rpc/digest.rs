@@ -35,58 +35,58 @@ use crate::{
 /// The maximum number of users in one request to a shard. The limit is low because each user has rows in many rooms.
 const MAX_PEOPLE: usize = 100;
 
-fn refused(status: hansard_proto::rpc::Status) -> Status {
+fn to_tonic(status: hansard_proto::rpc::Status) -> Status {
     status::to_tonic(&status)
 }
 
-fn wrong(error: ConvertError) -> Status {
-    refused(error.into())
+fn invalid_request(error: ConvertError) -> Status {
+    to_tonic(error.into())
 }
 
 /// Returns a page of the active users who have an e-mail address. If the request names users, returns those users
 /// instead, with an empty address for any who must not receive e-mail.
 pub(super) async fn addressees(
     node: &Arc<Node>,
-    wanted: &wire::ListAddresseesRequest,
+    params: &wire::ListAddresseesRequest,
 ) -> Result<wire::ListAddresseesResponse, Status> {
-    if wanted.people.len() > MAX_PAGE {
+    if params.people.len() > MAX_PAGE {
         return Err(Status::invalid_argument(format!("a request can name at most {MAX_PAGE} users")));
     }
-    let after: Option<PersonId> = optional_id_of_bytes("after", &wanted.after).map_err(wrong)?;
-    let ids: Result<Vec<PersonId>, _> = wanted.people.iter().map(|id| id_of_bytes("people", id)).collect();
-    let ids = ids.map_err(wrong)?;
-    let elsewhere =
+    let after: Option<PersonId> = optional_id_of_bytes("after", &params.after).map_err(invalid_request)?;
+    let ids: Result<Vec<PersonId>, _> = params.people.iter().map(|id| id_of_bytes("people", id)).collect();
+    let ids = ids.map_err(invalid_request)?;
+    let redirect =
         |leader: Option<u64>| wire::ListAddresseesResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let Some(replica) = node.member.host.meta() else { return Ok(elsewhere(None)) };
-    let look = move |rows: &ShardRows| -> Result<_, StoreError> {
+    let Some(replica) = node.member.host.meta() else { return Ok(redirect(None)) };
+    let query = move |rows: &ShardRows| -> Result<_, StoreError> {
         if !ids.is_empty() {
             let found = ids.into_iter().filter_map(|id| domain::person(rows, id).transpose());
             let named = found.map(|view| {
                 let (view, email) = (view?, String::new());
-                let whole = addressee(rows, &view)?;
-                Ok(if is_written_to(&view) { whole } else { wire::Addressee { email, ..whole } })
+                let full = addressee(rows, &view)?;
+                Ok(if can_receive_email(&view) { full } else { wire::Addressee { email, ..full } })
             });
             return Ok((named.collect::<Result<Vec<_>, StoreError>>()?, Bytes::new()));
         }
         let page = domain::list_people(rows, after, MAX_PAGE)?;
         let next = page.items.last().filter(|_| page.more).map(|last| bytes(last.person)).unwrap_or_default();
-        let reached = page.items.into_iter().filter(is_written_to);
-        Ok((reached.map(|view| addressee(rows, &view)).collect::<Result<Vec<_>, _>>()?, next))
+        let reachable = page.items.into_iter().filter(can_receive_email);
+        Ok((reachable.map(|view| addressee(rows, &view)).collect::<Result<Vec<_>, _>>()?, next))
     };
-    match replica.read(look).await {
+    match replica.read(query).await {
         Ok((people, next)) => Ok(wire::ListAddresseesResponse { done: true, leader: 0, people, next }),
-        Err(ReadError::NotLeader { leader }) => Ok(elsewhere(leader)),
-        Err(error) => Err(refused(reply::reading(error))),
+        Err(ReadError::NotLeader { leader }) => Ok(redirect(leader)),
+        Err(error) => Err(to_tonic(reply::reading(error))),
     }
 }
 
-fn is_written_to(view: &domain::PersonView) -> bool {
+fn can_receive_email(view: &domain::PersonView) -> bool {
     let has = |attribute| view.account.attributes.has(attribute);
     has(Attribute::Email) && !has(Attribute::Inactive) && !has(Attribute::Bot)
 }
 
 fn addressee(rows: &ShardRows, view: &domain::PersonView) -> Result<wire::Addressee, StoreError> {
-    let (revision, told) = accounts::notes(rows, view.person, NotesKind::Digest)?;
+    let (revision, last_sent_us) = accounts::notes(rows, view.person, NotesKind::Digest)?;
     let text = |attribute| view.account.attributes.text(attribute).to_owned();
     let name = [text(Attribute::Name), text(Attribute::UserName), view.subject.clone()];
     Ok(wire::Addressee {
@@ -97,7 +97,7 @@ fn addressee(rows: &ShardRows, view: &domain::PersonView) -> Result<wire::Addres
         time_zone: text(Attribute::TimeZone),
         wish: text(Attribute::Digest),
         since_us: view.account.created_us,
-        told_us: told.parse().unwrap_or(0),
+        told_us: last_sent_us.parse().unwrap_or(0),
         revision,
     })
 }
@@ -105,21 +105,21 @@ fn addressee(rows: &ShardRows, view: &domain::PersonView) -> Result<wire::Addres
 /// Returns the given users' unread counts in the rooms of a shard.
 pub(super) async fn waiting(
     node: &Arc<Node>,
-    wanted: &wire::ReadWaitingRequest,
+    params: &wire::ReadWaitingRequest,
 ) -> Result<wire::ReadWaitingResponse, Status> {
-    if wanted.people.len() > MAX_PEOPLE {
+    if params.people.len() > MAX_PEOPLE {
         return Err(Status::invalid_argument(format!("a request can name at most {MAX_PEOPLE} users")));
     }
-    let shard: ShardId = id_of_bytes("shard", &wanted.shard).map_err(wrong)?;
-    let ids: Result<Vec<PersonId>, _> = wanted.people.iter().map(|id| id_of_bytes("people", id)).collect();
-    let ids = ids.map_err(wrong)?;
-    let elsewhere =
+    let shard: ShardId = id_of_bytes("shard", &params.shard).map_err(invalid_request)?;
+    let ids: Result<Vec<PersonId>, _> = params.people.iter().map(|id| id_of_bytes("people", id)).collect();
+    let ids = ids.map_err(invalid_request)?;
+    let redirect =
         |leader: Option<u64>| wire::ReadWaitingResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let Some(replica) = node.member.host.get(shard) else { return Ok(elsewhere(None)) };
+    let Some(replica) = node.member.host.get(shard) else { return Ok(redirect(None)) };
     let shard = replica.clone();
-    let look = move |rows: &ShardRows| -> Result<Vec<_>, StoreError> {
+    let query = move |rows: &ShardRows| -> Result<Vec<_>, StoreError> {
         let waiting = |person| {
-            let mut found = read::waiting(rows, person)?;
+            let mut found = read::unread_summary(rows, person)?;
             for room in &mut found.rooms {
                 let labels = [std::mem::take(&mut room.name), String::new()];
                 let [name, _] = shard.labels_for(rows, person, (room.room, u64::MAX), labels)?;
@@ -128,18 +128,18 @@ pub(super) async fn waiting(
                 let others = room.peer.take().map(|peer| vec![peer]).or_else(|| room.group.take());
                 room.name = shard.title_for(person, name, others.as_deref())?;
             }
-            Ok(of(person, found))
+            Ok(waiting_to_wire(person, found))
         };
         ids.into_iter().map(waiting).collect()
     };
-    match replica.read(look).await {
+    match replica.read(query).await {
         Ok(people) => Ok(wire::ReadWaitingResponse { done: true, leader: 0, people }),
-        Err(ReadError::NotLeader { leader }) => Ok(elsewhere(leader)),
-        Err(error) => Err(refused(reply::reading(error))),
+        Err(ReadError::NotLeader { leader }) => Ok(redirect(leader)),
+        Err(error) => Err(to_tonic(reply::reading(error))),
     }
 }
 
-fn of(person: PersonId, found: read::Waiting) -> wire::WaitingOf {
+fn waiting_to_wire(person: PersonId, found: read::UnreadSummary) -> wire::WaitingOf {
     let rooms = found.rooms.into_iter().map(|room| wire::WaitingRoom {
         name: room.name,
         peer: room.peer.map_or_else(Bytes::new, bytes),
@@ -155,42 +155,41 @@ fn of(person: PersonId, found: read::Waiting) -> wire::WaitingOf {
 }
 
 /// Records that a digest is being sent to a user. Only one of two concurrent attempts succeeds.
-pub(super) async fn note(
+pub(super) async fn record_digest(
     node: &Arc<Node>,
-    wanted: &wire::NoteDigestRequest,
+    params: &wire::NoteDigestRequest,
 ) -> Result<wire::NoteDigestResponse, Status> {
-    let person: PersonId = id_of_bytes("person", &wanted.person).map_err(wrong)?;
-    let elsewhere =
-        |leader: Option<u64>| wire::NoteDigestResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let Some(replica) = node.member.host.meta() else { return Ok(elsewhere(None)) };
-    let (revision, text) = (wanted.revision, wanted.told_us.to_string());
-    let keep = AccountAction::KeepNotes { person, kind: NotesKind::Digest, revision, text };
-    match replica.propose(meta::by_system(&node.member, MetaAction::Account(keep))).await {
+    let person: PersonId = id_of_bytes("person", &params.person).map_err(invalid_request)?;
+    let redirect = |leader: Option<u64>| wire::NoteDigestResponse { leader: leader.unwrap_or(0), ..Default::default() };
+    let Some(replica) = node.member.host.meta() else { return Ok(redirect(None)) };
+    let (revision, text) = (params.revision, params.told_us.to_string());
+    let action = AccountAction::SaveNotes { person, kind: NotesKind::Digest, revision, text };
+    match replica.propose(meta::by_system(&node.member, MetaAction::Account(action))).await {
         Ok(outcome) => {
             let noted = matches!(outcome, MetaOutcome::Committed { .. });
             Ok(wire::NoteDigestResponse { done: true, leader: 0, noted })
         }
-        Err(ProposeError::NotLeader { leader }) => Ok(elsewhere(leader)),
-        Err(error) => Err(refused(reply::proposing(error))),
+        Err(ProposeError::NotLeader { leader }) => Ok(redirect(leader)),
+        Err(error) => Err(to_tonic(reply::proposing(error))),
     }
 }
 
 /// Lists the users who have a due reminder in a shard.
-pub(super) async fn reminded(
+pub(super) async fn list_reminded(
     node: &Arc<Node>,
-    wanted: &wire::ListRemindedRequest,
+    params: &wire::ListRemindedRequest,
 ) -> Result<wire::ListRemindedResponse, Status> {
-    let elsewhere =
+    let redirect =
         |leader: Option<u64>| wire::ListRemindedResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let shard = node.member.host.get(id_of_bytes("shard", &wanted.shard).map_err(wrong)?);
-    let (Some(shard), now_us) = (shard, node.member.seams.clock.now_us()) else { return Ok(elsewhere(None)) };
+    let shard = node.member.host.get(id_of_bytes("shard", &params.shard).map_err(invalid_request)?);
+    let (Some(shard), now_us) = (shard, node.member.seams.clock.now_us()) else { return Ok(redirect(None)) };
     match shard.read(move |rows| due_reminders(rows, now_us)).await {
         Ok(due) => {
             let people: BTreeSet<PersonId> = due.iter().map(|reminder| reminder.person).collect();
             Ok(wire::ListRemindedResponse { done: true, leader: 0, people: people.into_iter().map(bytes).collect() })
         }
-        Err(ReadError::NotLeader { leader }) => Ok(elsewhere(leader)),
-        Err(error) => Err(refused(reply::reading(error))),
+        Err(ReadError::NotLeader { leader }) => Ok(redirect(leader)),
+        Err(error) => Err(to_tonic(reply::reading(error))),
     }
 }
 
@@ -198,24 +197,24 @@ pub(super) async fn reminded(
 /// this fails is offered again later.
 pub(super) async fn claim_reminders(
     node: &Arc<Node>,
-    wanted: &wire::ClaimRemindersRequest,
+    params: &wire::ClaimRemindersRequest,
 ) -> Result<wire::ClaimRemindersResponse, Status> {
-    let elsewhere =
+    let redirect =
         |leader: Option<u64>| wire::ClaimRemindersResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let person: PersonId = id_of_bytes("person", &wanted.person).map_err(wrong)?;
-    let shard = node.member.host.get(id_of_bytes("shard", &wanted.shard).map_err(wrong)?);
-    let (Some(shard), now_us) = (shard, node.member.seams.clock.now_us()) else { return Ok(elsewhere(None)) };
+    let person: PersonId = id_of_bytes("person", &params.person).map_err(invalid_request)?;
+    let shard = node.member.host.get(id_of_bytes("shard", &params.shard).map_err(invalid_request)?);
+    let (Some(shard), now_us) = (shard, node.member.seams.clock.now_us()) else { return Ok(redirect(None)) };
     let mut due = match shard.read(move |rows| due_reminders(rows, now_us)).await {
         Ok(due) => due,
-        Err(ReadError::NotLeader { leader }) => return Ok(elsewhere(leader)),
-        Err(error) => return Err(refused(reply::reading(error))),
+        Err(ReadError::NotLeader { leader }) => return Ok(redirect(leader)),
+        Err(error) => return Err(to_tonic(reply::reading(error))),
     };
-    let end = !wanted.end.is_empty();
+    let end = !params.end.is_empty();
     if end {
-        let named = wanted.end.iter().take(MAX_PAGE).map(|&wire::ClaimedReminder { ref room, seq, remind_us }| {
+        let named = params.end.iter().take(MAX_PAGE).map(|&wire::ClaimedReminder { ref room, seq, remind_us }| {
             Ok(Reminder { person, room: id_of_bytes("room", room)?, seq, remind_us })
         });
-        due = named.collect::<Result<_, _>>().map_err(wrong)?;
+        due = named.collect::<Result<_, _>>().map_err(invalid_request)?;
     }
     due.retain(|reminder| reminder.person == person);
     let claims = join_all(due.iter().map(|reminder| shard.claim_reminder(*reminder, end))).await;
@@ -228,35 +227,37 @@ pub(super) async fn claim_reminders(
 /// Creates the password reset link if an operator's reset is pending, and returns the addressee for the e-mail.
 pub(super) async fn mail_reset(
     node: &Arc<Node>,
-    wanted: &wire::MailResetRequest,
+    params: &wire::MailResetRequest,
 ) -> Result<wire::MailResetResponse, Status> {
-    let person: PersonId = id_of_bytes("person", &wanted.person).map_err(wrong)?;
+    let person: PersonId = id_of_bytes("person", &params.person).map_err(invalid_request)?;
     let hash: [u8; 32] =
-        wanted.secret_hash.as_ref().try_into().map_err(|_| Status::invalid_argument("secret_hash must be 32 bytes"))?;
-    let elsewhere = |leader: Option<u64>| wire::MailResetResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let Some(replica) = node.member.host.meta() else { return Ok(elsewhere(None)) };
-    let look = move |rows: &ShardRows| -> Result<_, StoreError> {
-        let mut open = accounts::open_acts(rows)?.into_iter();
-        let act = open.find(|(_, act)| act.deed == accounts::Deed::ResetPassword(person)).map(|(act, _)| act);
-        let is_made = accounts::credential(rows, accounts::id_of_hash(&hash))?.is_some();
-        Ok((act, is_made, domain::person(rows, person)?.map(|view| addressee(rows, &view)).transpose()?))
+        params.secret_hash.as_ref().try_into().map_err(|_| Status::invalid_argument("secret_hash must be 32 bytes"))?;
+    let redirect = |leader: Option<u64>| wire::MailResetResponse { leader: leader.unwrap_or(0), ..Default::default() };
+    let Some(replica) = node.member.host.meta() else { return Ok(redirect(None)) };
+    let query = move |rows: &ShardRows| -> Result<_, StoreError> {
+        let mut open = accounts::open_approval_requests(rows)?.into_iter();
+        let approval = open
+            .find(|(_, approval)| approval.action == accounts::ApprovalAction::ResetPassword(person))
+            .map(|(approval, _)| approval);
+        let link_exists = accounts::credential(rows, accounts::id_of_hash(&hash))?.is_some();
+        Ok((approval, link_exists, domain::person(rows, person)?.map(|view| addressee(rows, &view)).transpose()?))
     };
-    let (act, is_made, addressee) = match replica.read(look).await {
+    let (approval, link_exists, addressee) = match replica.read(query).await {
         Ok(found) => found,
-        Err(ReadError::NotLeader { leader }) => return Ok(elsewhere(leader)),
-        Err(error) => return Err(refused(reply::reading(error))),
+        Err(ReadError::NotLeader { leader }) => return Ok(redirect(leader)),
+        Err(error) => return Err(to_tonic(reply::reading(error))),
     };
-    let nobody = wire::MailResetResponse { done: true, ..Default::default() };
-    if is_made {
+    let no_addressee = wire::MailResetResponse { done: true, ..Default::default() };
+    if link_exists {
         // The link already exists: the response to an earlier attempt was lost.
-        return Ok(wire::MailResetResponse { addressee, ..nobody });
+        return Ok(wire::MailResetResponse { addressee, ..no_addressee });
     }
-    let Some(act) = act else { return Ok(nobody) };
-    let reset = MetaAction::Account(AccountAction::MailReset { act, hash });
+    let Some(approval) = approval else { return Ok(no_addressee) };
+    let reset = MetaAction::Account(AccountAction::MailReset { approval, hash });
     match replica.propose(meta::by_system(&node.member, reset)).await {
-        Ok(MetaOutcome::Committed { .. }) => Ok(wire::MailResetResponse { addressee, ..nobody }),
-        Ok(_) => Ok(nobody),
-        Err(ProposeError::NotLeader { leader }) => Ok(elsewhere(leader)),
-        Err(error) => Err(refused(reply::proposing(error))),
+        Ok(MetaOutcome::Committed { .. }) => Ok(wire::MailResetResponse { addressee, ..no_addressee }),
+        Ok(_) => Ok(no_addressee),
+        Err(ProposeError::NotLeader { leader }) => Ok(redirect(leader)),
+        Err(error) => Err(to_tonic(reply::proposing(error))),
     }
 }

@@ -26,19 +26,19 @@ use super::{handshake, link};
 use crate::{error::HandshakeError, outbox::Outbox, state::Node};
 
 /// How long to wait for a router's hello.
-const HELLO: Duration = Duration::from_secs(5);
+const HELLO_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The path of the service's only method.
-const LINK: &str = "/hansard.cluster.v1.EdgeService/Link";
+const LINK_PATH: &str = "/hansard.cluster.v1.EdgeService/Link";
 
 /// Serves `EdgeService`. Requests arrive as raw bytes, because most of them use a hand-written decoder.
 #[derive(Clone)]
 pub(crate) struct Edge {
     pub(crate) node: Arc<Node>,
     /// The maximum size of a message from a router, in bytes.
-    pub(crate) largest_in: usize,
+    pub(crate) max_request_bytes: usize,
     /// The maximum size of a message to a router, in bytes.
-    pub(crate) largest_out: usize,
+    pub(crate) max_response_bytes: usize,
 }
 
 type Responses = Pin<Box<dyn Stream<Item = Result<wire::LinkResponse, Status>> + Send>>;
@@ -57,12 +57,12 @@ impl Service<http::Request<Body>> for Edge {
     }
 
     fn call(&mut self, request: http::Request<Body>) -> Self::Future {
-        if request.uri().path() != LINK {
+        if request.uri().path() != LINK_PATH {
             return Box::pin(ready(Ok(Status::unimplemented("routers can only call Link").into_http())));
         }
         let mut grpc = Grpc::new(BytesIn::<wire::LinkResponse>::default())
-            .max_decoding_message_size(self.largest_in)
-            .max_encoding_message_size(self.largest_out);
+            .max_decoding_message_size(self.max_request_bytes)
+            .max_encoding_message_size(self.max_response_bytes);
         let node = self.node.clone();
         let link = service_fn(move |request| ready(link(&node, request)));
         Box::pin(async move { Ok(grpc.streaming(link, request).await) })
@@ -73,7 +73,7 @@ impl Service<http::Request<Body>> for Edge {
 fn link(node: &Arc<Node>, request: Request<Streaming<Bytes>>) -> Result<Response<Responses>, Status> {
     handshake::role(request.extensions(), Role::Router)?;
     if node.member.binding.cluster().is_none() {
-        return Err(HandshakeError::Homeless.into());
+        return Err(HandshakeError::NotJoined.into());
     }
     let peer = request.extensions().get().cloned();
     let mut requests = request.into_inner();
@@ -89,7 +89,7 @@ fn link(node: &Arc<Node>, request: Request<Streaming<Bytes>>) -> Result<Response
         }
         outbox.close();
     });
-    let responses = stream::unfold(Some(Sending(sending)), |sending| async move {
+    let responses = stream::unfold(Some(OutboxGuard(sending)), |sending| async move {
         let sending = sending?;
         let response = sending.0.next().await?;
         Some((Ok(response), Some(sending)))
@@ -98,16 +98,16 @@ fn link(node: &Arc<Node>, request: Request<Streaming<Bytes>>) -> Result<Response
 }
 
 /// The sending half of a link. gRPC drops it when the router disconnects, which abandons the outbox.
-struct Sending(Arc<Outbox>);
+struct OutboxGuard(Arc<Outbox>);
 
-impl Drop for Sending {
+impl Drop for OutboxGuard {
     fn drop(&mut self) {
         self.0.abandon();
     }
 }
 
 async fn hello(requests: &mut Streaming<Bytes>) -> Option<wire::LinkHello> {
-    let first = match tokio::time::timeout(HELLO, requests.message()).await {
+    let first = match tokio::time::timeout(HELLO_TIMEOUT, requests.message()).await {
         Ok(Ok(first)) => first,
         Ok(Err(error)) => {
             tracing::debug!(%error, "router link closed before its hello");

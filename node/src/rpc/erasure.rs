@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures_util::future::join_all;
-use hansard_domain::meta::accounts::{audit, owned_bots, social::has_acted};
+use hansard_domain::meta::accounts::{audit, owned_bots, social::has_sent_command};
 use hansard_domain::meta::{MetaCommand, MetaOutcome};
-use hansard_domain::read::{self, keeping::Erasable};
-use hansard_domain::{PersonId, Refusal, RequestId, RoomId, RuleId, level::SECOND_PEOPLE, limits::ENTRY_BASE};
+use hansard_domain::read::{self, retention::Erasable};
+use hansard_domain::{PersonId, Refusal, RequestId, RoomId, RuleId, level::TWO_PERSON_RULE, limits::ENTRY_BASE};
 use hansard_proto::{
     cluster::v1 as wire,
     convert::{bytes, id_of_bytes, optional_id_of_bytes},
@@ -34,10 +34,10 @@ pub(super) async fn next_room(
     node: &Arc<Node>,
     shard: &ShardHandle,
     principal: Principal,
-    wanted: &wire::FindNextRoom,
+    params: &wire::FindNextRoom,
 ) -> Result<wire::NextRoom, Status> {
     check_officer(node, principal).await?;
-    let (person, after) = (id_of_bytes("person", &wanted.person)?, optional_id_of_bytes("after", &wanted.after)?);
+    let (person, after) = (id_of_bytes("person", &params.person)?, optional_id_of_bytes("after", &params.after)?);
     let mut room = shard.read(move |rows| read::sent::next_room(rows, person, after)).await.map_err(reply::reading)?;
     let (view, id) = (node.member.view().ok_or_else(|| reply::not_leader(None))?, shard.id());
     let is_here = |room: &RoomId| view.shard_of(*room).is_some_and(|place| place.shard == id);
@@ -48,7 +48,7 @@ pub(super) async fn next_room(
     let profile = RoomId::of_profile(person);
     if is_here(&profile)
         && is_next(profile, room)
-        && replica(node)?.read_applied(move |rows| has_acted(rows, person)).await.map_err(reply::reading)?
+        && replica(node)?.read_applied(move |rows| has_sent_command(rows, person)).await.map_err(reply::reading)?
     {
         room = Some(profile);
     }
@@ -68,38 +68,38 @@ pub(super) async fn erase(
     node: &Arc<Node>,
     shard: &ShardHandle,
     principal: Principal,
-    wanted: &wire::EraseContents,
+    params: &wire::EraseContents,
 ) -> Result<wire::ErasedContents, Status> {
-    let who = principal.person;
+    let officer = principal.person;
     check_officer(node, principal).await?;
-    let (request, room) = (id_of_bytes("request_id", &wanted.request_id)?, id_of_bytes("room", &wanted.room)?);
-    let of: Option<PersonId> = optional_id_of_bytes("person", &wanted.person)?;
+    let (request, room) = (id_of_bytes("request_id", &params.request_id)?, id_of_bytes("room", &params.room)?);
+    let subject: Option<PersonId> = optional_id_of_bytes("person", &params.person)?;
     let now_us = node.member.seams.clock.now_us();
     // The room's leader may not lead `meta`. Catch up first, so that this node sees the approval, the audit events that
     // show who searched for whom, and all rules in force at that time.
-    catch_up(&replica(node)?, wanted.time_us).await?;
-    let look = move |rows: &ShardRows| audit::looked_for(rows, who, now_us);
-    let (found, seqs) = (replica(node)?.read_applied(look).await.map_err(reply::reading)?, wanted.seqs.clone());
-    let look = move |rows: &ShardRows| read::audit::is_own_case(rows, room, who, &found, (&seqs, of));
-    let takes_another = node.member.view().is_some_and(|view| view.level() >= SECOND_PEOPLE);
-    if takes_another && shard.read(look).await.map_err(reply::reading)? {
-        refusals::note(node, who, Refusal::AboutYou).await;
+    catch_up(&replica(node)?, params.time_us).await?;
+    let query = move |rows: &ShardRows| audit::open_scope_extents(rows, officer, now_us);
+    let (found, seqs) = (replica(node)?.read_applied(query).await.map_err(reply::reading)?, params.seqs.clone());
+    let query = move |rows: &ShardRows| read::audit::is_own_case(rows, room, officer, &found, (&seqs, subject));
+    let requires_other_officer = node.member.view().is_some_and(|view| view.level() >= TWO_PERSON_RULE);
+    if requires_other_officer && shard.read(query).await.map_err(reply::reading)? {
+        refusals::record(node, officer, Refusal::AboutYou).await;
         return Err(status::from_refusal(Refusal::AboutYou));
     }
-    let (owner, ground) = (of.filter(|person| room == RoomId::of_profile(*person)), wanted.ground.clone());
-    let found = if let Some(profile) = owner.zip(wanted.after_seq.checked_sub(ENTRY_BASE)) {
-        erase_profile(node, shard, who, profile, ground).await?
-    } else if let Some(person) = of.filter(|person| room == RoomId::of_first_level(*person, room.slot())) {
+    let (owner, ground) = (subject.filter(|person| room == RoomId::of_profile(*person)), params.ground.clone());
+    let found = if let Some(profile) = owner.zip(params.after_seq.checked_sub(ENTRY_BASE)) {
+        erase_profile(node, shard, officer, profile, ground).await?
+    } else if let Some(person) = subject.filter(|person| room == RoomId::of_first_level(*person, room.slot())) {
         shard
-            .erase_first_level(who, room, (person, wanted.after_seq.saturating_sub(ENTRY_BASE)), ground)
+            .erase_first_level(officer, room, (person, params.after_seq.saturating_sub(ENTRY_BASE)), ground)
             .await
             .map_err(reply::proposing)?
     } else {
-        let what = match of {
-            Some(person) => ErasureTarget::Of(person, wanted.after_seq),
-            None => refuse_profile_history(shard, room).await.map(|()| ErasureTarget::Messages(wanted.seqs.clone()))?,
+        let target = match subject {
+            Some(person) => ErasureTarget::Of(person, params.after_seq),
+            None => refuse_profile_history(shard, room).await.map(|()| ErasureTarget::Messages(params.seqs.clone()))?,
         };
-        let done = shard.erase(who, request, room, what, ground).await.map_err(reply::proposing)?;
+        let done = shard.erase(officer, request, room, target, ground).await.map_err(reply::proposing)?;
         let found = done.map_err(status::from_refusal)?;
         Erasable { next: found.next.or(owner.map(|_| ENTRY_BASE)), ..found }
     };

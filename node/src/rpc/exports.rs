@@ -27,8 +27,11 @@ use crate::{
 
 /// Records an export. A cluster at the first feature level has no access log, so the export proceeds without an audit
 /// event.
-pub(super) async fn note(node: &Arc<Node>, asked: wire::NoteExportRequest) -> Result<wire::NoteExportResponse, Status> {
-    let wire::NoteExportRequest { request, worker, case, reason, what, counting } = asked;
+pub(super) async fn record_export(
+    node: &Arc<Node>,
+    params: wire::NoteExportRequest,
+) -> Result<wire::NoteExportResponse, Status> {
+    let wire::NoteExportRequest { request, worker, case, reason, what, counting } = params;
     let request: RequestId =
         id_of_bytes("request", &request).map_err(|error| Status::invalid_argument(error.to_string()))?;
     if [&worker, &case, &reason, &what].iter().any(|text| text.len() > MAX_REASON_BYTES) {
@@ -36,9 +39,8 @@ pub(super) async fn note(node: &Arc<Node>, asked: wire::NoteExportRequest) -> Re
             "a text field is longer than {MAX_REASON_BYTES} bytes: shorten it"
         )));
     }
-    let elsewhere =
-        |leader: Option<u64>| wire::NoteExportResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let Some(replica) = node.member.host.meta() else { return Ok(elsewhere(None)) };
+    let redirect = |leader: Option<u64>| wire::NoteExportResponse { leader: leader.unwrap_or(0), ..Default::default() };
+    let Some(replica) = node.member.host.meta() else { return Ok(redirect(None)) };
     let counts = counting.is_some();
     if let Some(wire::Counting { from_us, until_us }) = counting {
         let (case, now_us) = (case.clone(), node.member.seams.clock.now_us());
@@ -54,17 +56,17 @@ pub(super) async fn note(node: &Arc<Node>, asked: wire::NoteExportRequest) -> Re
                      audit scope give --figures-alone`";
                 return Err(Status::permission_denied(text));
             }
-            Err(ReadError::NotLeader { leader }) => return Ok(elsewhere(leader)),
+            Err(ReadError::NotLeader { leader }) => return Ok(redirect(leader)),
             Err(error) => return Err(status::to_tonic(&reply::reading(error))),
         }
     }
-    let look = AuditAction::Look { case, reason, room: None, what };
-    let action = MetaAction::Account(AccountAction::Audit(look));
+    let access = AuditAction::Look { case, reason, room: None, what };
+    let action = MetaAction::Account(AccountAction::Audit(access));
     let command = meta::command(&node.member, PersonId::of_worker(&worker), request, action);
     let command = MetaCommand { rule: RuleId::ClusterKeepsItself.number(), ..command };
     match replica.propose(command).await {
         Ok(_) => Ok(wire::NoteExportResponse { done: true, leader: 0, counts }),
-        Err(ProposeError::NotLeader { leader }) => Ok(elsewhere(leader)),
+        Err(ProposeError::NotLeader { leader }) => Ok(redirect(leader)),
         Err(error) => Err(status::to_tonic(&reply::proposing(error))),
     }
 }

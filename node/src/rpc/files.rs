@@ -23,63 +23,63 @@ use crate::state::Node;
 pub(super) async fn read(
     shard: &ShardHandle,
     principal: Principal,
-    wanted: &wire::ReadFile,
+    params: &wire::ReadFile,
 ) -> Result<wire::FileView, Status> {
-    let room: RoomId = id_of_bytes("room", &wanted.room)?;
-    let (seq, place) = (wanted.seq, wanted.place as usize);
-    let look = move |rows: &ShardRows| read::file(rows, principal.person, room, seq, place);
-    let file = calls::read(shard, look).await?;
+    let room: RoomId = id_of_bytes("room", &params.room)?;
+    let (seq, place) = (params.seq, params.place as usize);
+    let query = move |rows: &ShardRows| read::file(rows, principal.person, room, seq, place);
+    let file = calls::read(shard, query).await?;
     Ok(wire::FileView { file: files_text(&[file]) })
 }
 
 /// Records a scanner's verdict on a file.
-pub(super) async fn judge(
+pub(super) async fn record_verdict(
     node: &Arc<Node>,
-    said: &wire::JudgeFileRequest,
+    params: &wire::JudgeFileRequest,
 ) -> Result<wire::JudgeFileResponse, tonic::Status> {
-    let (shard, room): (ShardId, RoomId) = (id("shard", &said.shard)?, id("room", &said.room)?);
-    let action = Action::JudgeFile { room, target: said.seq };
-    let content = Content { verdict: Some(said.verdict.clone()), ..Content::default() };
-    let fits = action.takes().check(&content, node.member.store.level());
-    fits.map_err(|refusal| status::to_tonic(&status::from_refusal(refusal)))?;
-    let elsewhere = |leader: Option<u64>| wire::JudgeFileResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let Some(shard) = node.member.host.get(shard) else { return Ok(elsewhere(None)) };
+    let (shard, room): (ShardId, RoomId) = (id("shard", &params.shard)?, id("room", &params.room)?);
+    let action = Action::JudgeFile { room, target: params.seq };
+    let content = Content { verdict: Some(params.verdict.clone()), ..Content::default() };
+    let validated = action.takes().check(&content, node.member.store.level());
+    validated.map_err(|refusal| status::to_tonic(&status::from_refusal(refusal)))?;
+    let redirect = |leader: Option<u64>| wire::JudgeFileResponse { leader: leader.unwrap_or(0), ..Default::default() };
+    let Some(shard) = node.member.host.get(shard) else { return Ok(redirect(None)) };
     // After a restore, the `files` worker resubmits a "no scanner" verdict for every file, including scanned files.
     // That verdict applies only to files that are still waiting for a scan.
-    if let Some(said_by_none) = Verdict::read(&said.verdict).filter(|verdict| verdict.scanner == NO_SCANNER) {
-        let (seq, place) = (said.seq, said_by_none.file);
+    if let Some(unscanned) = Verdict::read(&params.verdict).filter(|verdict| verdict.scanner == NO_SCANNER) {
+        let (seq, place) = (params.seq, unscanned.file);
         match shard.read(move |rows| read::file_state(rows, room, seq, place)).await {
             Ok(FileState::Waiting) => {}
             Ok(_) => return Ok(wire::JudgeFileResponse { done: true, ..Default::default() }),
-            Err(ReadError::NotLeader { leader }) => return Ok(elsewhere(leader)),
+            Err(ReadError::NotLeader { leader }) => return Ok(redirect(leader)),
             Err(error) => return Err(status::to_tonic(&reply::reading(error))),
         }
     }
-    match shard.judge_file(PersonId::of_worker(&said.worker), None, action, &content).await {
+    match shard.record_file_verdict(PersonId::of_worker(&params.worker), None, action, &content).await {
         Ok(Outcome::Committed { .. }) => Ok(wire::JudgeFileResponse { done: true, ..Default::default() }),
         Ok(Outcome::Refused(Refusal::RoomUnknown | Refusal::TargetUnknown | Refusal::FileUnknown)) => {
             Ok(wire::JudgeFileResponse { done: true, gone: true, ..Default::default() })
         }
         Ok(Outcome::Refused(refusal)) => Err(status::to_tonic(&status::from_refusal(refusal))),
-        Err(ProposeError::NotLeader { leader }) => Ok(elsewhere(leader)),
+        Err(ProposeError::NotLeader { leader }) => Ok(redirect(leader)),
         Err(error) => Err(status::to_tonic(&reply::proposing(error))),
     }
 }
 
 /// Lists the files of messages that were held and never posted.
-pub(super) async fn unsaid(
+pub(super) async fn list_unposted(
     node: &Arc<Node>,
-    asked: &wire::ListUnsaidFilesRequest,
+    params: &wire::ListUnsaidFilesRequest,
 ) -> Result<wire::ListUnsaidFilesResponse, tonic::Status> {
-    let elsewhere =
+    let redirect =
         |leader: Option<u64>| wire::ListUnsaidFilesResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let Some(shard) = node.member.host.get(id("shard", &asked.shard)?) else { return Ok(elsewhere(None)) };
-    let after = asked.after.map_or((false, 0), |after| (after.decided, after.item));
+    let Some(shard) = node.member.host.get(id("shard", &params.shard)?) else { return Ok(redirect(None)) };
+    let after = params.after.map_or((false, 0), |after| (after.decided, after.item));
     let attached = |item: &ReviewItem| Content::decode(&item.held).unwrap_or_default().attached();
-    let look = move |rows: &ShardRows| read::unsaid(rows, after, MAX_PAGE, |item| !attached(item).is_empty());
-    let (found, next) = match shard.read(look).await {
+    let query = move |rows: &ShardRows| read::unsent_texts(rows, after, MAX_PAGE, |item| !attached(item).is_empty());
+    let (found, next) = match shard.read(query).await {
         Ok(found) => found,
-        Err(ReadError::NotLeader { leader }) => return Ok(elsewhere(leader)),
+        Err(ReadError::NotLeader { leader }) => return Ok(redirect(leader)),
         Err(error) => return Err(status::to_tonic(&reply::reading(error))),
     };
     let files =
@@ -91,19 +91,19 @@ pub(super) async fn unsaid(
 /// Lists a user's messages that have any of the given files attached.
 pub(super) async fn attached(
     node: &Arc<Node>,
-    asked: wire::ListAttachedRequest,
+    params: wire::ListAttachedRequest,
 ) -> Result<wire::ListAttachedResponse, tonic::Status> {
-    let elsewhere =
+    let redirect =
         |leader: Option<u64>| wire::ListAttachedResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let (shard, person): (_, PersonId) = (id("shard", &asked.shard)?, id("person", &asked.person)?);
-    let files: BTreeSet<FileId> = asked.files.iter().filter_map(|file| FileId::from_slice(file).ok()).collect();
-    let Some(shard) = node.member.host.get(shard) else { return Ok(elsewhere(None)) };
-    let look = move |rows: &ShardRows| {
-        read::attached(rows, person, &files, Some(&*asked.after).filter(|after| !after.is_empty()))
+    let (shard, person): (_, PersonId) = (id("shard", &params.shard)?, id("person", &params.person)?);
+    let files: BTreeSet<FileId> = params.files.iter().filter_map(|file| FileId::from_slice(file).ok()).collect();
+    let Some(shard) = node.member.host.get(shard) else { return Ok(redirect(None)) };
+    let query = move |rows: &ShardRows| {
+        read::attached(rows, person, &files, Some(&*params.after).filter(|after| !after.is_empty()))
     };
-    let (found, next) = match shard.read(look).await {
+    let (found, next) = match shard.read(query).await {
         Ok(found) => found,
-        Err(ReadError::NotLeader { leader }) => return Ok(elsewhere(leader)),
+        Err(ReadError::NotLeader { leader }) => return Ok(redirect(leader)),
         Err(error) => return Err(status::to_tonic(&reply::reading(error))),
     };
     let messages = found.into_iter().map(|message| wire::MessageWithFiles {
@@ -117,5 +117,5 @@ pub(super) async fn attached(
 }
 
 fn id<T: WireId>(name: &'static str, wire: &[u8]) -> Result<T, tonic::Status> {
-    id_of_bytes(name, wire).map_err(|why| tonic::Status::invalid_argument(why.to_string()))
+    id_of_bytes(name, wire).map_err(|error| tonic::Status::invalid_argument(error.to_string()))
 }

@@ -16,7 +16,7 @@ use crate::{
 
 /// How long to wait for the leader to confirm a read index. This covers one round trip to the leader, and one from the
 /// leader to its quorum. After that, the caller must send the read to the leader.
-const ANSWER: Duration = Duration::from_millis(500);
+const CONFIRM_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Reads rows that are no older than `max_staleness`, and returns an upper bound on their age.
 ///
@@ -26,7 +26,7 @@ const ANSWER: Duration = Duration::from_millis(500);
 pub(super) async fn read<T: Send + 'static>(
     node: &Arc<Node>,
     replica: &Replica,
-    max: Duration,
+    max_staleness: Duration,
     read: impl FnOnce(&ShardRows) -> Result<Result<T, Refusal>, StoreError> + Send + 'static,
 ) -> Result<(T, Duration), Status> {
     // The leader is unreachable, so do not wait for a pending confirmation that will never arrive.
@@ -34,16 +34,16 @@ pub(super) async fn read<T: Send + 'static>(
         return Err(reply::not_leader(None));
     }
     let age = replica
-        .age_within(max, leader_contact::confirmed_index(&node.member, replica, ANSWER))
+        .age_within(max_staleness, leader_contact::confirmed_index(&node.member, replica, CONFIRM_TIMEOUT))
         .await
         .map_err(reply::reading)?;
-    let known = Moment::now(&*node.member.seams.clock);
+    let confirmed_at = Moment::now(&*node.member.seams.clock);
     let leader = replica.leadership().borrow().leader;
     let found = replica.read_applied(read).await.map_err(reply::reading)?;
     // Add the time that the read spent waiting in the queue and for the disk.
-    let age = age + known.elapsed(&*node.member.seams.clock);
+    let age = age + confirmed_at.elapsed(&*node.member.seams.clock);
     match found {
-        Ok(found) if age <= max => Ok((found, age)),
+        Ok(found) if age <= max_staleness => Ok((found, age)),
         _ => Err(reply::not_leader(leader)),
     }
 }
@@ -53,8 +53,9 @@ pub(super) async fn read<T: Send + 'static>(
 /// # Errors
 /// Fails if no leader confirms the index to wait for.
 pub(super) async fn catch_up(node: &Arc<Node>, replica: &Replica) -> Result<(), Status> {
-    let index =
-        leader_contact::confirmed_index(&node.member, replica, ANSWER).await.ok_or_else(|| reply::not_leader(None))?;
+    let index = leader_contact::confirmed_index(&node.member, replica, CONFIRM_TIMEOUT)
+        .await
+        .ok_or_else(|| reply::not_leader(None))?;
     let mut applied = replica.progress().applied();
     let reached = applied.wait_for(|(_, applied)| *applied >= index).await.map(drop);
     reached.map_err(|_| reply::reading(ReadError::Stopped))

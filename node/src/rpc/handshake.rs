@@ -9,10 +9,10 @@ use tonic::{Extensions, metadata::MetadataMap};
 use crate::{error::HandshakeError, raft::handshake, state::Node};
 
 /// Refuses a peer whose certificate does not have the required role.
-pub(super) fn role(extensions: &Extensions, wanted: Role) -> Result<(), HandshakeError> {
+pub(super) fn role(extensions: &Extensions, required: Role) -> Result<(), HandshakeError> {
     match extensions.get::<PeerInfo>() {
-        Some(peer) if peer.may_act_as(wanted) => Ok(()),
-        _ => Err(HandshakeError::WrongRole { wanted }),
+        Some(peer) if peer.may_act_as(required) => Ok(()),
+        _ => Err(HandshakeError::WrongRole { wanted: required }),
     }
 }
 
@@ -28,8 +28,8 @@ pub(super) fn stream(headers: &MetadataMap, node: &Node) -> Result<u64, Handshak
     let cluster: Option<ClusterId> = cluster.and_then(|hex| hex.parse().ok());
     node.member.binding.admit(cluster.ok_or(HandshakeError::NoCluster)?.as_bytes())?;
     match handshake::node(headers, handshake::TO) {
-        Some(wanted) if wanted != node.member.local.id => {
-            return Err(HandshakeError::WrongNode { ours: node.member.local.id, wanted });
+        Some(addressed) if addressed != node.member.local.id => {
+            return Err(HandshakeError::WrongNode { ours: node.member.local.id, wanted: addressed });
         }
         _ => {}
     }

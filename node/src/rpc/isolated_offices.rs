@@ -7,7 +7,7 @@ use hansard_proto::cluster::v1 as wire;
 
 use crate::{
     member::ClusterMember,
-    shard::{Standing, silence},
+    shard::{LeaseState, silence},
 };
 
 /// Returns this node's own office if it is isolated, or else the offices in which no node is reachable. An isolated
@@ -17,27 +17,27 @@ pub(super) fn offices(node: &ClusterMember, view: &MetaView) -> Vec<wire::CutOff
         let site = node.local.site.clone();
         vec![wire::CutOffice { site, alone: true, since_us, lease_left_s: Some(seconds(left)) }]
     };
-    match node.host.standing() {
-        Some(Standing::Alone { since_us, left }) => return own(since_us, left),
-        Some(Standing::Over { since_us }) => return own(since_us, Duration::ZERO),
+    match node.host.lease_state() {
+        Some(LeaseState::Isolated { since_us, left }) => return own(since_us, left),
+        Some(LeaseState::Expired { since_us }) => return own(since_us, Duration::ZERO),
         _ if node.host.lease().is_silent() => return Vec::new(),
         _ => {}
     }
     let others = view.offices.iter().filter(|(site, _)| **site != node.local.site);
-    let unheard = others.filter_map(|(site, office)| {
-        let nodes = view.living().filter(|row| row.info.site == *site);
+    let unreachable = others.filter_map(|(site, office)| {
+        let nodes = view.live_nodes().filter(|row| row.info.site == *site);
         let silent_for = nodes.map(|row| node.registry.silent_for(row.info.id)).collect::<Vec<_>>();
         let shortest = silent_for.iter().flatten().min().copied();
-        let is_cut = !silent_for.is_empty()
-            && shortest.unwrap_or_else(|| node.lifecycle.started.elapsed()) >= silence(office.alone_s);
-        is_cut.then(|| wire::CutOffice {
+        let is_partitioned = !silent_for.is_empty()
+            && shortest.unwrap_or_else(|| node.lifecycle.started.elapsed()) >= silence(office.lease_s);
+        is_partitioned.then(|| wire::CutOffice {
             site: site.clone(),
             alone: false,
             since_us: shortest.map_or(0, |time| node.seams.clock.now_us() - time.as_micros() as i64),
-            lease_left_s: shortest.map(|time| seconds(Duration::from_secs(office.alone_s).saturating_sub(time))),
+            lease_left_s: shortest.map(|time| seconds(Duration::from_secs(office.lease_s).saturating_sub(time))),
         })
     });
-    unheard.collect()
+    unreachable.collect()
 }
 
 /// Rounds up to whole seconds, so that 0 means that the lease has expired.

@@ -25,7 +25,7 @@ use crate::{
     fanout::{self, StoredRooms},
     links::Link,
     outbox::{Outbox, Permit},
-    placement::rescue,
+    placement::failover,
     shard::ProposeError,
     state::Node,
 };
@@ -46,15 +46,15 @@ struct Reader<'a> {
 }
 
 /// How long a new link waits for a node that has just joined to learn the cluster id, which is needed to locate rooms.
-const KNOWING: Duration = Duration::from_secs(2);
+const CLUSTER_ID_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Waits until the local replica of `meta` has applied the cluster's bootstrap, and returns its state. The bootstrap
 /// provides the cluster id that is needed to locate rooms. On `None`, the node reports no cluster and the router
 /// reconnects.
-async fn rooms_are_known(node: &Node) -> Option<Arc<MetaView>> {
+async fn wait_for_cluster_id(node: &Node) -> Option<Arc<MetaView>> {
     let (cluster, meta) = (node.member.binding.cluster()?, node.member.host.meta()?);
     let mut views = meta.view().clone();
-    let known = tokio::time::timeout(KNOWING, views.wait_for(|view| view.cluster == Some(cluster))).await;
+    let known = tokio::time::timeout(CLUSTER_ID_TIMEOUT, views.wait_for(|view| view.cluster == Some(cluster))).await;
     known.ok()?.ok().map(|view| view.clone())
 }
 
@@ -66,11 +66,11 @@ pub(super) async fn serve(
     mut requests: Streaming<Bytes>,
     outbox: &Arc<Outbox>,
 ) {
-    let view = rooms_are_known(node).await;
+    let view = wait_for_cluster_id(node).await;
     if view.as_ref().is_some_and(|view| view.is_site_fenced(&hello.site)) {
         return tracing::debug!(router = hello.router, site = hello.site, "refused a router from a failed-over office");
     }
-    let before = view.iter().flat_map(|view| &view.before);
+    let before = view.iter().flat_map(|view| &view.previous_ids);
     let welcome = wire::LinkWelcome {
         node: Some(node.member.local.clone().into()),
         cluster: view.as_ref().map(|_| node.member.binding.to_wire()).unwrap_or_default(),
@@ -86,7 +86,7 @@ pub(super) async fn serve(
     let rooms = Arc::new(StoredRooms(node.member.host.clone()));
     let pump = tokio::spawn(fanout::pump(node.routers.fanout.clone(), link.feed.clone(), rooms));
     let mut reader = Reader { node, link: link.clone(), bounds: Bounds::new() };
-    let (closed, fenced) = (outbox.closed(), rescue::until_fenced(&node.member, &hello.site));
+    let (closed, fenced) = (outbox.closed(), failover::until_fenced(&node.member, &hello.site));
     tokio::pin!(closed, fenced);
     loop {
         let request = tokio::select! {
@@ -94,14 +94,14 @@ pub(super) async fn serve(
             () = &mut closed => break,
             () = &mut fenced => break,
         };
-        let taken = match request {
+        let handled = match request {
             Ok(Some(request)) => {
-                reader.take(request).await.map_err(|error| tonic::Status::invalid_argument(error.to_string()))
+                reader.handle_request(request).await.map_err(|error| tonic::Status::invalid_argument(error.to_string()))
             }
             Ok(None) => break,
             Err(error) => Err(error),
         };
-        if let Err(error) = taken {
+        if let Err(error) = handled {
             tracing::debug!(%error, "router link failed");
             break;
         }
@@ -115,12 +115,12 @@ pub(super) async fn serve(
 impl Reader<'_> {
     /// Handles a `LinkRequest`. Chat messages make up nearly all traffic, so they are encoded first and take a fast
     /// path.
-    async fn take(&mut self, request: Bytes) -> Result<(), DecodeError> {
+    async fn handle_request(&mut self, request: Bytes) -> Result<(), DecodeError> {
         let (mut batch, mut rest) = (calls::BatchContext::new(self.node), &request[..]);
         while let Some(call) = hot::take_message(&mut rest) {
-            self.make_room(&mut batch).await;
-            if let Some((asked, _)) = self.enter(call.id, call.shard, call.person, 0, call.traceparent).await {
-                asked.propose(Ok(RoutedProposal::message(&call, &request)), call.deadline_ms, &mut batch);
+            self.wait_for_capacity(&mut batch).await;
+            if let Some((pending, _)) = self.admit(call.id, call.shard, call.person, 0, call.traceparent).await {
+                pending.propose(Ok(RoutedProposal::message(&call, &request)), call.deadline_ms, &mut batch);
             }
         }
         if rest.is_empty() {
@@ -128,16 +128,18 @@ impl Reader<'_> {
         }
         let request = wire::LinkRequest::decode(request.slice_ref(rest))?;
         for call in request.calls {
-            self.make_room(&mut batch).await;
+            self.wait_for_capacity(&mut batch).await;
             self.call(call, &mut batch).await;
         }
         if !request.subscribe.is_empty() {
-            self.link.feed.listens().await;
+            self.link.feed.wait_for_capacity().await;
         }
         let feed = &self.link.feed;
-        for wanted in request.subscribe {
-            if let (Ok(room), Ok(shard)) = (RoomId::from_slice(&wanted.room), ShardId::from_slice(&wanted.shard)) {
-                let after = (!wanted.from_now).then_some(wanted.after_seq);
+        for subscription in request.subscribe {
+            if let (Ok(room), Ok(shard)) =
+                (RoomId::from_slice(&subscription.room), ShardId::from_slice(&subscription.shard))
+            {
+                let after = (!subscription.from_now).then_some(subscription.after_seq);
                 self.node.routers.fanout.subscribe(feed, shard, room, after);
             }
         }
@@ -160,9 +162,9 @@ impl Reader<'_> {
 
     /// Waits until the link has capacity for a call. Reloads the batch context after waiting, because the cluster state
     /// may have changed.
-    async fn make_room(&mut self, batch: &mut calls::BatchContext) {
+    async fn wait_for_capacity(&mut self, batch: &mut calls::BatchContext) {
         if self.bounds.is_full() {
-            self.bounds.room().await;
+            self.bounds.wait_for_capacity().await;
             *batch = calls::BatchContext::new(self.node);
         }
     }
@@ -170,18 +172,20 @@ impl Reader<'_> {
     /// Starts a call as soon as the link's limits allow.
     async fn call(&mut self, call: wire::NodeCall, batch: &mut calls::BatchContext) {
         let shard = ShardId::from_slice(&call.shard).unwrap_or(ShardId::META);
-        let person = call.principal.as_ref().and_then(|who| PersonId::from_slice(&who.person).ok());
+        let person = call.principal.as_ref().and_then(|principal| PersonId::from_slice(&principal.person).ok());
         let person = person.unwrap_or(PersonId::SYSTEM);
-        let entered = self.enter(call.id, shard, person, kib(&call), &call.traceparent).await;
-        let Some((asked, page)) = entered else { return };
+        let entered = self.admit(call.id, shard, person, kib(&call), &call.traceparent).await;
+        let Some((pending, page)) = entered else { return };
         match &call.call {
-            Some(Call::Propose(wanted)) => asked.propose(RoutedProposal::read(&call, wanted), call.deadline_ms, batch),
-            _ => begin(asked.span.clone(), asked.answer(call, page)),
+            Some(Call::Propose(params)) => {
+                pending.propose(RoutedProposal::read(&call, params), call.deadline_ms, batch)
+            }
+            _ => poll_or_spawn(pending.span.clone(), pending.answer(call, page)),
         }
     }
 
     /// Admits a call. Returns `None` if it was refused because its shard has too many calls in flight.
-    async fn enter(
+    async fn admit(
         &mut self,
         id: u64,
         shard: ShardId,
@@ -190,7 +194,7 @@ impl Reader<'_> {
         traceparent: &str,
     ) -> Option<(PendingCall, Option<Page>)> {
         let outbox = self.link.outbox.clone();
-        match self.bounds.enter(shard, person, kib).await {
+        match self.bounds.acquire(shard, person, kib).await {
             Ok((permit, page)) => {
                 self.node.counters.called();
                 let span = calls::span(id, traceparent);
@@ -208,7 +212,7 @@ impl Reader<'_> {
 /// Polls the future once inline, so that proposals reach their shard in arrival order. Spawns a task if the future is
 /// still pending.
 #[expect(clippy::disallowed_methods, reason = "ends with the call")]
-fn begin(span: tracing::Span, work: impl Future<Output = ()> + Send + 'static) {
+fn poll_or_spawn(span: tracing::Span, work: impl Future<Output = ()> + Send + 'static) {
     let mut work = Box::pin(work.instrument(span));
     if work.as_mut().now_or_never().is_none() {
         tokio::spawn(work);
@@ -227,29 +231,29 @@ struct PendingCall {
 
 impl PendingCall {
     /// Proposes the command, or replies with the error from decoding it.
-    fn propose(self, wanted: Result<RoutedProposal, Status>, deadline_ms: u32, batch: &mut calls::BatchContext) {
+    fn propose(self, routed: Result<RoutedProposal, Status>, deadline_ms: u32, batch: &mut calls::BatchContext) {
         let span = self.span.clone();
         let entered = span.enter();
-        let ((shard, held), request) = match wanted.and_then(|wanted| Ok((batch.shard_for(&wanted)?, wanted.request))) {
+        let ((shard, held), request) = match routed.and_then(|routed| Ok((batch.shard_for(&routed)?, routed.request))) {
             Ok(proposal) => proposal,
             Err(status) => return self.reply(Err(status)),
         };
-        let uncopied = shard.uncopied();
+        let uncopied = shard.provisional_index();
         let answer = move |outcome| {
-            let answer = calls::proposed(&self.node, outcome, uncopied.any());
+            let answer = calls::proposed(&self.node, outcome, uncopied.is_provisional());
             self.reply(answer);
         };
         // Fast path: submit from the cache. If the shard must read its rows first, continue asynchronously.
         let (request, answer) = match held {
             Some(_) => (request, answer),
             None => match shard.submit_cached(request, answer) {
-                Err(not_known) => not_known,
+                Err(cache_miss) => cache_miss,
                 Ok(()) => return,
             },
         };
         let (shard, deadline) = (shard.clone(), deadline(deadline_ms));
         drop(entered);
-        begin(span, async move {
+        poll_or_spawn(span, async move {
             let work = async {
                 match held {
                     Some(held) => held.submit(&shard, request).await,
@@ -273,12 +277,12 @@ impl PendingCall {
             calls::answer(&self.node, call, confirmed).await
         };
         let answer = tokio::time::timeout(deadline, answer).await;
-        self.reply(answer.unwrap_or_else(|_| Err(late())));
+        self.reply(answer.unwrap_or_else(|_| Err(timed_out())));
     }
 
-    fn reply(self, answer: Result<Outcome, Status>) {
+    fn reply(self, result: Result<Outcome, Status>) {
         failpoint::pass(Point::LinkReply);
-        let outcome = match answer {
+        let outcome = match result {
             Ok(Outcome::Proposed(proposed)) => return self.outbox.proposed(self.id, proposed, self.permit),
             Ok(outcome) => outcome,
             Err(status) => {
@@ -302,11 +306,11 @@ fn refuse(id: u64, status: Status) -> wire::NodeReply {
 }
 
 fn overloaded() -> Status {
-    let why = "too many requests in flight for this shard; nothing was done";
-    status::retryable(Code::ResourceExhausted, reason::OVERLOADED, why, status::DEFAULT_RETRY)
+    let message = "too many requests in flight for this shard; nothing was done";
+    status::retryable(Code::ResourceExhausted, reason::OVERLOADED, message, status::DEFAULT_RETRY)
 }
 
-fn late() -> Status {
-    let why = "the request timed out; the outcome is unknown: retry with the same request id";
-    status::retryable(Code::DeadlineExceeded, reason::DEADLINE_EXCEEDED, why, status::DEFAULT_RETRY)
+fn timed_out() -> Status {
+    let message = "the request timed out; the outcome is unknown: retry with the same request id";
+    status::retryable(Code::DeadlineExceeded, reason::DEADLINE_EXCEEDED, message, status::DEFAULT_RETRY)
 }

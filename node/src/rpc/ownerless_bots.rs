@@ -20,11 +20,11 @@ use crate::state::Node;
 
 /// Returns the restricted response for an ownerless bot, or `None` if the call is handled normally. For public reads,
 /// the method table defines the restriction instead.
-pub(super) fn answer(call: &Call) -> Option<Result<Outcome, Status>> {
+pub(super) fn restricted_response(call: &Call) -> Option<Result<Outcome, Status>> {
     match call {
         // Respond as if the bot had left the room, which also ends any subscription on its behalf.
-        Call::ReadHistory(wanted) => {
-            let ended = wire::HistoryPage { to_seq: wanted.after_seq, ended: true, ..wire::HistoryPage::default() };
+        Call::ReadHistory(params) => {
+            let ended = wire::HistoryPage { to_seq: params.after_seq, ended: true, ..wire::HistoryPage::default() };
             Some(Ok(Outcome::History(ended)))
         }
         Call::ReadThread(_)
@@ -42,14 +42,14 @@ pub(super) fn answer(call: &Call) -> Option<Result<Outcome, Status>> {
 }
 
 /// Returns whether the caller is a bot whose owner is deactivated.
-pub(super) async fn is_ownerless(node: &Arc<Node>, who: Option<&wire::Principal>) -> Result<bool, Status> {
-    let owner = who.map(|who| optional_id_of_bytes::<PersonId>("owner", &who.owner)).transpose()?;
+pub(super) async fn is_ownerless(node: &Arc<Node>, caller: Option<&wire::Principal>) -> Result<bool, Status> {
+    let owner = caller.map(|caller| optional_id_of_bytes::<PersonId>("owner", &caller.owner)).transpose()?;
     let Some(owner) = owner.flatten() else { return Ok(false) };
     // This isolated office has suspended the owner, but `meta` does not know yet.
     if node.deferrals.waiting().epoch_of(owner) == LOCKED_OUT {
         return Ok(true);
     }
-    let look = move |rows: &ShardRows| person(rows, owner);
-    let owner = replica(node)?.read_applied(look).await.map_err(reply::reading)?;
+    let query = move |rows: &ShardRows| person(rows, owner);
+    let owner = replica(node)?.read_applied(query).await.map_err(reply::reading)?;
     Ok(owner.is_some_and(|owner| owner.account.attributes.has(Attribute::Inactive)))
 }

@@ -21,16 +21,16 @@ use crate::{
     drain_turns, incarnations,
     member::leader_contact,
     meta::levels,
-    placement::{membership, replica_reports, rescue},
+    placement::{failover, membership, replica_reports},
     raft::service,
     shard::{ProposeError, ReadError},
     state::Node,
-    throttles::brake,
+    throttles::spam,
 };
 
 pub(crate) struct Peer(pub(crate) Arc<Node>);
 
-type Answers = Pin<Box<dyn Stream<Item = Result<wire::ConsensusResponse, Status>> + Send>>;
+type ConsensusResponses = Pin<Box<dyn Stream<Item = Result<wire::ConsensusResponse, Status>> + Send>>;
 
 impl Peer {
     fn admit<T>(&self, request: &Request<T>) -> Result<(), Status> {
@@ -39,7 +39,7 @@ impl Peer {
 
     /// Refuses snapshots while the disk is nearly full. Until an incoming snapshot is complete, it is stored in
     /// addition to the rows that it replaces.
-    fn has_room(&self) -> Result<(), Status> {
+    fn check_disk_space(&self) -> Result<(), Status> {
         let full = || Status::unavailable("this node's disk is nearly full, so it cannot accept snapshots");
         self.0.member.store.accepting().then_some(()).ok_or_else(full)
     }
@@ -47,19 +47,19 @@ impl Peer {
 
 #[tonic::async_trait]
 impl PeerService for Peer {
-    type ConsensusStream = Answers;
+    type ConsensusStream = ConsensusResponses;
 
     async fn greet(&self, request: Request<wire::GreetRequest>) -> Result<Response<wire::GreetResponse>, Status> {
         self.admit(&request)?;
-        if let Some(asker) = &request.get_ref().node {
-            handshake::site(request.extensions().get(), &asker.site)?;
+        if let Some(caller) = &request.get_ref().node {
+            handshake::site(request.extensions().get(), &caller.site)?;
         }
         let node = &self.0;
-        let asked = request.into_inner();
-        if let Some(asker) = asked.node.filter(|_| !node.member.is_foreign(&asked.cluster)) {
-            let id = asker.id;
-            if node.member.note_identity(asker.into()) && node.member.holds_shards(id) {
-                node.member.clocks.asked(id, asked.now_us);
+        let greeting_request = request.into_inner();
+        if let Some(caller) = greeting_request.node.filter(|_| !node.member.is_foreign(&greeting_request.cluster)) {
+            let id = caller.id;
+            if node.member.record_identity(caller.into()) && node.member.holds_shards(id) {
+                node.member.clocks.observe_request(id, greeting_request.now_us);
             }
         }
         let mut known = node.member.registry.all();
@@ -81,19 +81,23 @@ impl PeerService for Peer {
             leads: led.collect(),
             now_us: node.member.seams.clock.now_us(),
             cluster_key: key_check::newest_key_id(&node.member),
-            before: node.member.view().map(|view| view.before.iter().copied().map(bytes).collect()).unwrap_or_default(),
+            before: node
+                .member
+                .view()
+                .map(|view| view.previous_ids.iter().copied().map(bytes).collect())
+                .unwrap_or_default(),
         }))
     }
 
     async fn consensus(
         &self,
         request: Request<Streaming<wire::ConsensusRequest>>,
-    ) -> Result<Response<Answers>, Status> {
+    ) -> Result<Response<ConsensusResponses>, Status> {
         self.admit(&request)?;
         let from = handshake::stream(request.metadata(), &self.0)?;
         let standing = self.0.member.peers.detector().opened(from);
-        let answers = service::consensus(self.0.member.host.clone(), standing, request.into_inner());
-        Ok(Response::new(Box::pin(answers)))
+        let responses = service::consensus(self.0.member.host.clone(), standing, request.into_inner());
+        Ok(Response::new(Box::pin(responses)))
     }
 
     async fn install_snapshot(
@@ -102,7 +106,7 @@ impl PeerService for Peer {
     ) -> Result<Response<wire::InstallSnapshotResponse>, Status> {
         self.admit(&request)?;
         handshake::stream(request.metadata(), &self.0)?;
-        let chunks = request.into_inner().map(|chunk| self.has_room().and(chunk));
+        let chunks = request.into_inner().map(|chunk| self.check_disk_space().and(chunk));
         let installed = service::install_snapshot(self.0.member.host.clone(), chunks).await?;
         Ok(Response::new(installed))
     }
@@ -113,7 +117,7 @@ impl PeerService for Peer {
     ) -> Result<Response<wire::OfferSnapshotResponse>, Status> {
         self.admit(&request)?;
         handshake::stream(request.metadata(), &self.0)?;
-        self.has_room()?;
+        self.check_disk_space()?;
         Ok(Response::new(service::offer_snapshot(&*self.0.member.host, request.into_inner())?))
     }
 
@@ -125,7 +129,7 @@ impl PeerService for Peer {
         let request = request.into_inner();
         let shard = shard_id(&request.shard)?;
         let node = &self.0;
-        if shard == ShardId::META && !node.member.is_founded() {
+        if shard == ShardId::META && !node.member.is_bootstrapped() {
             let cluster = hansard_domain::ClusterId::from_slice(&request.cluster);
             node.member
                 .binding
@@ -134,7 +138,7 @@ impl PeerService for Peer {
             return Ok(Response::new(wire::HostShardResponse {}));
         }
         node.member.binding.admit(&request.cluster)?;
-        node.placement.hosting.ask(shard);
+        node.placement.hosting.record_request(shard);
         if shard == ShardId::META {
             node.member.start_meta().await.map_err(Status::unavailable)?;
         } else {
@@ -153,17 +157,17 @@ impl PeerService for Peer {
         levels::admit(&self.0.member, request.newest_level).map_err(Status::failed_precondition)?;
         let mut command =
             MetaCommand::decode(&request.command).map_err(|error| Status::invalid_argument(error.to_string()))?;
-        let nothing =
+        let redirect =
             |leader: Option<u64>| wire::ProposeMetaResponse { leader: leader.unwrap_or(0), outcome: Bytes::new() };
-        let Some(meta) = self.0.member.host.meta() else { return Ok(Response::new(nothing(None))) };
+        let Some(meta) = self.0.member.host.meta() else { return Ok(Response::new(redirect(None))) };
         command.stamp_us = self.0.member.seams.clock.now_us();
         match meta.propose(command).await {
             Ok(outcome) => Ok(Response::new(wire::ProposeMetaResponse {
                 leader: self.0.member.local.id,
                 outcome: Bytes::from(outcome.encode()),
             })),
-            Err(ProposeError::NotLeader { leader }) => Ok(Response::new(nothing(leader))),
-            Err(ProposeError::WrongClock(_)) => Ok(Response::new(nothing(None))),
+            Err(ProposeError::NotLeader { leader }) => Ok(Response::new(redirect(leader))),
+            Err(ProposeError::WrongClock(_)) => Ok(Response::new(redirect(None))),
             Err(error) => Err(status::to_tonic(&status::unknown_outcome(error.to_string()))),
         }
     }
@@ -177,8 +181,8 @@ impl PeerService for Peer {
         self.0.member.binding.admit(&request.cluster)?;
         let shard = shard_id(&request.shard)?;
         let change = request.change.ok_or_else(|| Status::invalid_argument("the request specifies no change"))?;
-        let elsewhere = membership::adjust(&self.0.member, shard, change).await?;
-        Ok(Response::new(wire::AdjustShardResponse { done: elsewhere.is_none(), leader: elsewhere.unwrap_or(0) }))
+        let redirect = membership::adjust(&self.0.member, shard, change).await?;
+        Ok(Response::new(wire::AdjustShardResponse { done: redirect.is_none(), leader: redirect.unwrap_or(0) }))
     }
 
     async fn shard_members(
@@ -202,15 +206,15 @@ impl PeerService for Peer {
         self.admit(&request)?;
         let request = request.into_inner();
         self.0.member.binding.admit(&request.cluster)?;
-        let elsewhere =
+        let redirect =
             |leader: Option<u64>| wire::ReadIndexResponse { leader: leader.unwrap_or(0), ..Default::default() };
         let Some(replica) = self.0.member.host.replica(shard_id(&request.shard)?) else {
-            return Ok(Response::new(elsewhere(None)));
+            return Ok(Response::new(redirect(None)));
         };
         Ok(Response::new(match leader_contact::own_index(&replica).await {
             Ok(index) => wire::ReadIndexResponse { done: true, leader: 0, index },
-            Err(ReadError::NotLeader { leader }) => elsewhere(leader),
-            Err(_) => elsewhere(None),
+            Err(ReadError::NotLeader { leader }) => redirect(leader),
+            Err(_) => redirect(None),
         }))
     }
 
@@ -247,7 +251,7 @@ impl PeerService for Peer {
     ) -> Result<Response<wire::ReplicasResponse>, Status> {
         self.admit(&request)?;
         self.0.member.binding.admit(&request.into_inner().cluster)?;
-        Ok(Response::new(replica_reports::answer(&self.0.member)))
+        Ok(Response::new(replica_reports::handle_poll(&self.0.member)))
     }
 
     async fn replay_lost(
@@ -270,9 +274,9 @@ impl PeerService for Peer {
         let shard = shard_id(&request.shard)?;
         let person = PersonId::from_slice(&request.person);
         let person = person.map_err(|_| Status::invalid_argument("a user id must be 16 bytes"))?;
-        let elsewhere = refusals::note_here(&self.0, shard, person, refusals::of_reason(&request.reason)).await;
-        let elsewhere = elsewhere.map_err(|error| status::to_tonic(&reply::proposing(error)))?;
-        Ok(Response::new(wire::NoteRefusalResponse { done: elsewhere.is_none(), leader: elsewhere.unwrap_or(0) }))
+        let redirect = refusals::record_locally(&self.0, shard, person, refusals::of_reason(&request.reason)).await;
+        let redirect = redirect.map_err(|error| status::to_tonic(&reply::proposing(error)))?;
+        Ok(Response::new(wire::NoteRefusalResponse { done: redirect.is_none(), leader: redirect.unwrap_or(0) }))
     }
 
     async fn count_sending(
@@ -282,14 +286,14 @@ impl PeerService for Peer {
         self.admit(&request)?;
         let request = request.into_inner();
         self.0.member.binding.admit(&request.cluster)?;
-        let elsewhere =
+        let redirect =
             |leader: Option<u64>| wire::CountSendingResponse { leader: leader.unwrap_or(0), ..Default::default() };
-        let Some(meta) = self.0.member.host.meta() else { return Ok(Response::new(elsewhere(None))) };
-        let led = *meta.leadership().borrow();
-        if !brake::counts_here(&self.0.member, &meta) {
-            return Ok(Response::new(elsewhere(led.leader.filter(|leader| *leader != self.0.member.local.id))));
+        let Some(meta) = self.0.member.host.meta() else { return Ok(Response::new(redirect(None))) };
+        let leadership = *meta.leadership().borrow();
+        if !spam::counts_here(&self.0.member, &meta) {
+            return Ok(Response::new(redirect(leadership.leader.filter(|leader| *leader != self.0.member.local.id))));
         }
-        let refusal = brake::count(&self.0.member, &self.0.throttles.brake, &meta, &request).await;
+        let refusal = spam::count(&self.0.member, &self.0.throttles.spam, &meta, &request).await;
         let refusal = refusal.map_err(|()| Status::invalid_argument("the spam throttle cannot count this request"))?;
         let refusal = refusal.map_or(0, |refusal| refusal.number().into());
         Ok(Response::new(wire::CountSendingResponse { done: true, leader: 0, refusal }))
@@ -302,7 +306,7 @@ impl PeerService for Peer {
         self.admit(&request)?;
         let request = request.into_inner();
         self.0.member.binding.admit(&request.cluster)?;
-        Ok(Response::new(drain_turns::answer(&self.0.member, &self.0.drain_tickets, request.ticket)))
+        Ok(Response::new(drain_turns::handle_request(&self.0.member, &self.0.drain_tickets, request.ticket)))
     }
 
     async fn note_life(
@@ -312,7 +316,7 @@ impl PeerService for Peer {
         self.admit(&request)?;
         let request = request.into_inner();
         self.0.member.binding.admit(&request.cluster)?;
-        Ok(Response::new(incarnations::answer(&self.0.member, &self.0.incarnations, request).await?))
+        Ok(Response::new(incarnations::handle_announcement(&self.0.member, &self.0.incarnations, request).await?))
     }
 
     async fn fence_shards(
@@ -322,7 +326,7 @@ impl PeerService for Peer {
         self.admit(&request)?;
         let request = request.into_inner();
         self.0.member.binding.admit(&request.cluster)?;
-        rescue::fence(&self.0.member, request).await.map(Response::new)
+        failover::fence(&self.0.member, request).await.map(Response::new)
     }
 
     async fn sign_records(
@@ -335,7 +339,7 @@ impl PeerService for Peer {
         if request.records.len() > MAX_SHARDS + 1 {
             return Err(Status::invalid_argument("too many audit logs in the request"));
         }
-        Ok(Response::new(checkpoints::answer(&self.0.member, &self.0.checkpoints.keys, request).await))
+        Ok(Response::new(checkpoints::sign_records(&self.0.member, &self.0.checkpoints.keys, request).await))
     }
 }
 

@@ -5,13 +5,13 @@ use std::sync::Arc;
 use bytes::Bytes;
 use hansard_domain::{
     PersonId, Refusal, RequestId,
-    level::DAILY_BOUNDS,
+    level::DAILY_QUOTAS,
     limits::MAX_PAGE,
     meta::{
         self as domain, MetaAction, MetaOutcome,
         accounts::{self, AccountAction, Attribute},
     },
-    placement::Births,
+    placement::HomeSlots,
     read::{Listing, room_ids, sights},
 };
 use hansard_proto::{
@@ -39,58 +39,59 @@ use crate::{
 /// an existing user. `caller` is `None` for a user who is signing in.
 pub(super) async fn resolve(
     node: &Arc<Node>,
-    by: Option<Principal>,
-    wanted: &wire::ResolvePerson,
+    caller: Option<Principal>,
+    params: &wire::ResolvePerson,
 ) -> Result<wire::PersonView, Status> {
     let replica = replica(node)?;
-    let sight = Visibility::of(node, by);
-    if sight.is_limited() {
+    let visibility = Visibility::of(node, caller);
+    if visibility.is_limited() {
         // A user that the policy hides is reported as unknown, and a restricted caller's lookup never creates a user.
-        let found = known(node, wanted).await?;
+        let found = known(node, params).await?;
         let person = id_of_bytes("person", &found.person)?;
-        let sees = replica.read_applied(move |_| sight.sees(person)).await.map_err(reply::reading)?;
-        return if sees { Ok(found) } else { Err(status::from_refusal(Refusal::PersonUnknown)) };
+        let is_visible = replica.read_applied(move |_| visibility.sees(person)).await.map_err(reply::reading)?;
+        return if is_visible { Ok(found) } else { Err(status::from_refusal(Refusal::PersonUnknown)) };
     }
-    let (issuer, subject) = (wanted.issuer.clone(), wanted.subject.clone());
-    let (asked, former) = (wanted.clone(), wanted.former_subject.clone());
-    let look = move |rows: &ShardRows| {
-        let known = domain::find_person(rows, &asked.issuer, &asked.subject)?;
+    let (issuer, subject) = (params.issuer.clone(), params.subject.clone());
+    let (lookup, former) = (params.clone(), params.former_subject.clone());
+    let query = move |rows: &ShardRows| {
+        let known = domain::find_person(rows, &lookup.issuer, &lookup.subject)?;
         let before = match former.is_empty() {
             true => None,
-            false => domain::find_person(rows, &asked.issuer, &former)?,
+            false => domain::find_person(rows, &lookup.issuer, &former)?,
         };
         Ok((known, before))
     };
-    let found = if wanted.confirmed { meta::read(&node.member, look).await } else { replica.read_applied(look).await };
+    let found =
+        if params.confirmed { meta::read(&node.member, query).await } else { replica.read_applied(query).await };
     match found.map_err(reply::reading)? {
         (Some(known), before) if before.as_ref().is_none_or(|before| before.person == known.person) => {
-            let signs_in = by.is_none() && !wanted.only_known;
+            let signs_in = caller.is_none() && !params.only_known;
             if signs_in && known.account.attributes.has(Attribute::Awaited) {
                 // Record the first sign-in before admitting the user. After that, a change in the directory is not
                 // enough to give the account to someone else.
-                let (person, changes) = (known.person, accounts::arrival());
-                let arrives = AccountAction::ChangeAccount { person, revision: 0, changes };
-                return known_after(node, &replica, wanted, arrives).await;
+                let (person, changes) = (known.person, accounts::first_sign_in_change());
+                let first_sign_in = AccountAction::ChangeAccount { person, revision: 0, changes };
+                return change_and_resolve(node, &replica, params, first_sign_in).await;
             }
             return Ok(view(known));
         }
         (_, Some(before)) => {
             // The user exists under a former subject, so link the new subject to that account.
             let link = AccountAction::LinkSubject { person: before.person, issuer, subject };
-            return known_after(node, &replica, wanted, link).await;
+            return change_and_resolve(node, &replica, params, link).await;
         }
         (_, None) => {}
     }
-    if wanted.only_known {
-        return known(node, wanted).await;
+    if params.only_known {
+        return known(node, params).await;
     }
-    let births = node.member.view().map(|view| Births::of(&view)).unwrap_or_default();
-    let person = births.person(&wanted.site, PersonId::from_bytes(node.member.random_bytes()));
+    let births = node.member.view().map(|view| HomeSlots::of(&view)).unwrap_or_default();
+    let person = births.person(&params.site, PersonId::from_bytes(node.member.random_bytes()));
     let action = MetaAction::EnrollPerson { person, issuer: issuer.clone(), subject: subject.clone() };
-    let bounded = node.member.view().is_some_and(|view| view.level() >= DAILY_BOUNDS);
-    let actor = by.filter(|_| bounded).map_or(PersonId::SYSTEM, |by| by.person);
+    let bounded = node.member.view().is_some_and(|view| view.level() >= DAILY_QUOTAS);
+    let actor = caller.filter(|_| bounded).map_or(PersonId::SYSTEM, |caller| caller.person);
     let command = meta::command(&node.member, actor, RequestId::from_bytes(node.member.random_bytes()), action);
-    if by.is_some_and(|by| !by.operator && !by.provision) {
+    if caller.is_some_and(|caller| !caller.operator && !caller.provision) {
         // Confirm leadership before recording the subject, so that attempts in an isolated office do not fill the
         // profile history.
         replica.read(|_| Ok(())).await.map_err(reply::reading)?;
@@ -112,21 +113,21 @@ pub(super) async fn resolve(
 }
 
 /// Applies an account change as the system, then resolves the subject again.
-async fn known_after(
+async fn change_and_resolve(
     node: &Node,
     replica: &MetaShard,
-    wanted: &wire::ResolvePerson,
+    params: &wire::ResolvePerson,
     change: AccountAction,
 ) -> Result<wire::PersonView, Status> {
     match replica.propose(meta::by_system(&node.member, MetaAction::Account(change))).await.map_err(reply::proposing)? {
         MetaOutcome::Refused(refusal) => Err(status::from_refusal(refusal)),
-        _ => known(node, wanted).await,
+        _ => known(node, params).await,
     }
 }
 
 /// Looks up an existing user. A miss is never reported from a replica that may lag.
-async fn known(node: &Node, wanted: &wire::ResolvePerson) -> Result<wire::PersonView, Status> {
-    let (issuer, subject) = (wanted.issuer.clone(), wanted.subject.clone());
+async fn known(node: &Node, params: &wire::ResolvePerson) -> Result<wire::PersonView, Status> {
+    let (issuer, subject) = (params.issuer.clone(), params.subject.clone());
     let found = read_meta(node, move |rows| domain::find_person(rows, &issuer, &subject)).await?;
     found.map(view).ok_or_else(|| status::from_refusal(Refusal::PersonUnknown))
 }
@@ -134,19 +135,19 @@ async fn known(node: &Node, wanted: &wire::ResolvePerson) -> Result<wire::Person
 /// Reads users by id, omitting unknown ids.
 pub(super) async fn read(
     node: &Arc<Node>,
-    who: Principal,
-    wanted: &wire::ReadPeople,
+    caller: Principal,
+    params: &wire::ReadPeople,
 ) -> Result<wire::PersonPage, Status> {
-    if wanted.people.len() > MAX_PAGE {
+    if params.people.len() > MAX_PAGE {
         return Err(invalid(format!("a request can name at most {MAX_PAGE} users")));
     }
-    let ids: Vec<PersonId> = wanted.people.iter().map(|id| id_of_bytes("people", id)).collect::<Result<_, _>>()?;
-    let only_open = wanted.only_open;
-    let look = move |rows: &ShardRows, sight: &Visibility| match only_open {
-        true => sight.found(by_ids(rows, ids)?),
-        false => by_ids(rows, ids)?.into_iter().map(|person| sight.known(person)).collect(),
+    let ids: Vec<PersonId> = params.people.iter().map(|id| id_of_bytes("people", id)).collect::<Result<_, _>>()?;
+    let only_open = params.only_open;
+    let query = move |rows: &ShardRows, visibility: &Visibility| match only_open {
+        true => visibility.filter_visible(by_ids(rows, ids)?),
+        false => by_ids(rows, ids)?.into_iter().map(|person| visibility.restrict_profile(person)).collect(),
     };
-    let people = read_as(node, who, look).await?;
+    let people = read_as(node, caller, query).await?;
     Ok(wire::PersonPage { people: people.into_iter().map(view).collect(), ..wire::PersonPage::default() })
 }
 
@@ -161,12 +162,12 @@ pub(super) fn by_ids(
 /// Lists a page of users.
 pub(super) async fn scan(
     node: &Arc<Node>,
-    who: Principal,
-    wanted: &wire::ScanPeople,
+    caller: Principal,
+    params: &wire::ScanPeople,
 ) -> Result<wire::PersonPage, Status> {
-    let (after, limit, users) = (optional_id_of_bytes("after", &wanted.after)?, limit(wanted.limit), wanted.users);
-    let look = move |rows: &ShardRows, sight: &Visibility| {
-        let (mut people, last) = page(rows, sight, after, limit)?;
+    let (after, limit, users) = (optional_id_of_bytes("after", &params.after)?, limit(params.limit), params.users);
+    let query = move |rows: &ShardRows, visibility: &Visibility| {
+        let (mut people, last) = page(rows, visibility, after, limit)?;
         if users {
             people.retain(|person| {
                 let known = &person.account.attributes;
@@ -175,7 +176,7 @@ pub(super) async fn scan(
         }
         Ok((people, last, if users { accounts::count_users(rows)? } else { 0 }))
     };
-    let (people, last, total) = read_as(node, who, look).await?;
+    let (people, last, total) = read_as(node, caller, query).await?;
     let (more, next) = (last.is_some(), last.map(bytes).unwrap_or_default());
     Ok(wire::PersonPage { people: people.into_iter().map(view).collect(), more, next, total })
 }
@@ -184,40 +185,41 @@ pub(super) async fn scan(
 /// who may be hidden from the caller.
 pub(super) fn page(
     rows: &ShardRows,
-    sight: &Visibility,
+    visibility: &Visibility,
     after: Option<PersonId>,
     limit: usize,
 ) -> Result<(Vec<domain::PersonView>, Option<PersonId>), StoreError> {
     let Listing { items, more } = domain::list_people(rows, after, limit)?;
     let last = items.last().filter(|_| more).map(|person| person.person);
-    Ok((sight.found(items)?, last))
+    Ok((visibility.filter_visible(items)?, last))
 }
 
 /// Like [`read_meta`], but also passes the caller's visibility filter to `query`.
 pub(super) async fn read_as<T: Send + 'static>(
     node: &Node,
-    who: Principal,
-    look: impl FnOnce(&ShardRows, &Visibility) -> Result<T, StoreError> + Send + 'static,
+    caller: Principal,
+    query: impl FnOnce(&ShardRows, &Visibility) -> Result<T, StoreError> + Send + 'static,
 ) -> Result<T, Status> {
-    let sight = Visibility::of(node, Some(who));
-    read_meta(node, move |rows| look(rows, &sight)).await
+    let visibility = Visibility::of(node, Some(caller));
+    read_meta(node, move |rows| query(rows, &visibility)).await
 }
 
 /// See [`meta::read`].
 pub(super) async fn read_meta<T: Send + 'static>(
     node: &Node,
-    look: impl FnOnce(&ShardRows) -> Result<T, StoreError> + Send + 'static,
+    query: impl FnOnce(&ShardRows) -> Result<T, StoreError> + Send + 'static,
 ) -> Result<T, Status> {
-    meta::read(&node.member, look).await.map_err(reply::reading)
+    meta::read(&node.member, query).await.map_err(reply::reading)
 }
 
 /// Like [`read_as`], but returns `None` for external users. Use it for internal data, such as the company's groups.
-pub(super) async fn read_inside<T: Send + 'static>(
+pub(super) async fn read_internal<T: Send + 'static>(
     node: &Node,
-    who: Principal,
-    look: impl FnOnce(&ShardRows, &Visibility) -> Result<T, StoreError> + Send + 'static,
+    caller: Principal,
+    query: impl FnOnce(&ShardRows, &Visibility) -> Result<T, StoreError> + Send + 'static,
 ) -> Result<Option<T>, Status> {
-    read_as(node, who, |rows, sight| (!sight.is_from_outside()?).then(|| look(rows, sight)).transpose()).await
+    read_as(node, caller, |rows, visibility| (!visibility.is_external()?).then(|| query(rows, visibility)).transpose())
+        .await
 }
 
 pub(super) fn replica(node: &Node) -> Result<MetaShard, Status> {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use hansard_domain::level::GOVERNED_CONTENT;
 use hansard_domain::meta::accounts::social::{
-    ProfileItem, emoji_in, history_request, is_answered, profile_items, replaced_picture,
+    ProfileItem, emoji_in, has_outcome, history_request, profile_items, replaced_picture,
 };
 use hansard_domain::meta::accounts::{AccountAction, Attribute, audit, credential};
 use hansard_domain::meta::book::{ContentAction, Segments, Zone};
@@ -14,7 +14,7 @@ use hansard_proto::{cluster::v1 as wire, convert::bytes, rpc::Status, status};
 use hansard_storage::{ShardRows, StoreError};
 
 use super::{refusals, reply, visibility::picture_rules};
-use crate::member::shard_calls::{ask, elsewhere, nearest_first};
+use crate::member::shard_calls::{call_peer, nearest_first, shard_unavailable};
 use crate::meta;
 use crate::shard::{ProposeError, Rules};
 use crate::state::Node;
@@ -32,18 +32,18 @@ pub(super) async fn record(node: &Arc<Node>, command: &MetaCommand) -> Result<bo
     let check = move |rows: &ShardRows| {
         // Pictures are large, so the limits of `meta` must apply before the history stores one.
         let refusal = if stores_picture { dry_run(rows, &view, &checked)? } else { None };
-        if is_answered(rows, checked.actor, checked.request)? || ignores_names(rows, &checked.action)? {
+        if has_outcome(rows, checked.actor, checked.request)? || ignores_names(rows, &checked.action)? {
             return Ok(None);
         }
         let refusal = refusal.map(|refusal| (refusal, String::new()));
-        Ok(Some((objection(&rules, &checked)?.or(refusal), held_picture(rows, &checked)?)))
+        Ok(Some((policy_refusal(&rules, &checked)?.or(refusal), held_picture(rows, &checked)?)))
     };
     // A retry gets its original outcome, even if the policy has changed since.
     let Some((objection, held)) = meta::read(&node.member, check).await.map_err(reply::reading)? else {
         return Ok(false);
     };
     if let Some((refusal, note)) = objection {
-        refusals::note(node, command.actor, refusal).await;
+        refusals::record(node, command.actor, refusal).await;
         return Err(status::from_refusal_with(refusal, &note));
     }
     if command.level < GOVERNED_CONTENT {
@@ -98,17 +98,17 @@ fn screened(items: &[ProfileItem]) -> String {
 
 /// Applies the policy's file rules, and returns any refusal with the rule's note. Also applies content rules where the
 /// profile history cannot: below its feature level, and for an author who has no account, and so no zone, yet.
-fn objection(rules: &Rules, command: &MetaCommand) -> Result<Option<(Refusal, String)>, StoreError> {
-    let Some(book) = rules.book() else { return Ok(None) };
+fn policy_refusal(rules: &Rules, command: &MetaCommand) -> Result<Option<(Refusal, String)>, StoreError> {
+    let Some(policy) = rules.policy() else { return Ok(None) };
     let (text, writer) = if let MetaAction::Account(AccountAction::AcceptInvitation { attributes, .. }) =
         &command.action
     {
         ([Attribute::Name, Attribute::UserName].map(|name| attributes.text(name)).join("\n"), Segments::ANYBODY)
     } else {
-        let (items, writer) = (profile_items(command.actor, &command.action), rules.standings(&[command.actor])?[0]);
+        let (items, writer) = (profile_items(command.actor, &command.action), rules.segments_of(&[command.actor])?[0]);
         // A rule that applies to only some readers hides the picture from those readers instead of refusing it.
         let pictures = items.iter().filter_map(|item| Some((item.field, item.picture.as_ref()?)));
-        let mut barring = pictures.flat_map(|(field, picture)| picture_rules(&book, writer, field, picture));
+        let mut barring = pictures.flat_map(|(field, picture)| picture_rules(&policy, writer, field, picture));
         if let Some(rule) = barring.find(|rule| rule.to.has(Zone::Inside)) {
             return Ok(Some((Refusal::FileBarred, rule.note.clone())));
         }
@@ -117,9 +117,10 @@ fn objection(rules: &Rules, command: &MetaCommand) -> Result<Option<(Refusal, St
         }
         (screened(&items), writer)
     };
-    let found =
-        rules.screen().and_then(|screen| screen.judge(&screen.find(&Content::text(text)), writer, Segments::ANYBODY));
-    Ok(found.filter(|found| found.answer != ContentAction::Log).map(|found| (Refusal::ContentRefused, found.note)))
+    let found = rules
+        .screen()
+        .and_then(|screen| screen.evaluate(&screen.find(&Content::text(text)), writer, Segments::ANYBODY));
+    Ok(found.filter(|found| found.action != ContentAction::Log).map(|found| (Refusal::ContentRefused, found.note)))
 }
 
 /// Returns the picture that a command replaces or removes, if it must be preserved: a legal hold covers its author, or
@@ -155,11 +156,11 @@ async fn log(
     };
     let voters = member.view().and_then(|view| Some(view.shard_of(RoomId::of_profile(author))?.voters.clone()));
     for voter in nearest_first(member, voters.into_iter().flatten()) {
-        let answer = match voter == member.local.id {
+        let response = match voter == member.local.id {
             true => log_here(node, request).await,
-            false => ask(member, voter, |mut peer| async move { peer.log_profile(request.clone()).await }).await,
+            false => call_peer(member, voter, |mut peer| async move { peer.log_profile(request.clone()).await }).await,
         };
-        let Ok(wire::LogProfileResponse { refusal, note }) = answer else { continue };
+        let Ok(wire::LogProfileResponse { refusal, note }) = response else { continue };
         match u16::try_from(refusal).ok().and_then(Refusal::from_number) {
             None if refusal == 0 => return Ok(true),
             Some(Refusal::RequestReused) if content.automatic.is_some() => return Ok(false),
@@ -175,20 +176,20 @@ async fn log(
 /// Handles a [`log`] request. Fails unless this node leads the shard.
 pub(super) async fn log_here(
     node: &Node,
-    asked: &wire::LogProfileRequest,
+    params: &wire::LogProfileRequest,
 ) -> Result<wire::LogProfileResponse, tonic::Status> {
     let invalid = || tonic::Status::invalid_argument("invalid profile change");
-    let author = PersonId::from_slice(&asked.person).map_err(|_| invalid())?;
-    let request = RequestId::from_slice(&asked.request_id).map_err(|_| invalid())?;
-    let (room, content) = (RoomId::of_profile(author), Content::decode(&asked.content).map_err(|_| invalid())?);
+    let author = PersonId::from_slice(&params.person).map_err(|_| invalid())?;
+    let request = RequestId::from_slice(&params.request_id).map_err(|_| invalid())?;
+    let (room, content) = (RoomId::of_profile(author), Content::decode(&params.content).map_err(|_| invalid())?);
     Action::LogProfile { room }.takes().check(&content, GOVERNED_CONTENT).map_err(|_| invalid())?;
     let shard = node.member.view().and_then(|view| node.member.host.get(view.shard_of(room)?.shard));
     let (refusal, note) =
-        match shard.ok_or_else(elsewhere)?.log_profile(author, request, &content, &asked.screened).await {
+        match shard.ok_or_else(shard_unavailable)?.log_profile(author, request, &content, &params.screened).await {
             Ok(Outcome::Committed { .. }) => (0, String::new()),
             Ok(Outcome::Refused(refusal)) => (refusal.number(), String::new()),
-            Err(ProposeError::Told { refusal, note }) => (refusal.number(), note),
-            Err(_) => return Err(elsewhere()),
+            Err(ProposeError::RefusedWithNote { refusal, note }) => (refusal.number(), note),
+            Err(_) => return Err(shard_unavailable()),
         };
     Ok(wire::LogProfileResponse { refusal: refusal.into(), note })
 }

@@ -39,16 +39,15 @@ fn local_meta(node: &Node) -> Result<Replica, Status> {
 
 /// Commits an action for the push worker. Setting the sender that is already published, as a restarted worker does,
 /// adds no entry.
-pub(super) async fn change(node: &Node, wanted: &wire::ChangePushRequest) -> Result<wire::ChangePushResponse, Status> {
-    let kind = u16::try_from(wanted.kind).ok().and_then(Kind::from_number);
-    let action = match kind.map(|kind| AccountAction::from_content(kind, &wanted.content)) {
-        Some(Ok(AccountAction::Push(action))) if action.is_of_worker() => action,
+pub(super) async fn change(node: &Node, params: &wire::ChangePushRequest) -> Result<wire::ChangePushResponse, Status> {
+    let kind = u16::try_from(params.kind).ok().and_then(Kind::from_number);
+    let action = match kind.map(|kind| AccountAction::from_content(kind, &params.content)) {
+        Some(Ok(AccountAction::Push(action))) if action.is_from_worker() => action,
         _ => return Err(Status::invalid_argument("the push worker cannot perform this action")),
     };
     let done = wire::ChangePushResponse { done: true, ..Default::default() };
-    let elsewhere =
-        |leader: Option<u64>| wire::ChangePushResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let Some(replica) = node.member.host.meta() else { return Ok(elsewhere(None)) };
+    let redirect = |leader: Option<u64>| wire::ChangePushResponse { leader: leader.unwrap_or(0), ..Default::default() };
+    let Some(replica) = node.member.host.meta() else { return Ok(redirect(None)) };
     if node.member.view().is_none_or(|view| view.level() < PUSH) {
         return Ok(wire::ChangePushResponse { too_early: true, ..done });
     }
@@ -60,7 +59,7 @@ pub(super) async fn change(node: &Node, wanted: &wire::ChangePushRequest) -> Res
     match replica.propose(meta::by_system(&node.member, MetaAction::Account(AccountAction::Push(action)))).await {
         Ok(MetaOutcome::Refused(refusal)) => Err(status::to_tonic(&status::from_refusal(refusal))),
         Ok(_) => Ok(done),
-        Err(ProposeError::NotLeader { leader }) => Ok(elsewhere(leader)),
+        Err(ProposeError::NotLeader { leader }) => Ok(redirect(leader)),
         Err(error) => Err(status::to_tonic(&reply::proposing(error))),
     }
 }
@@ -70,16 +69,16 @@ pub(super) async fn change(node: &Node, wanted: &wire::ChangePushRequest) -> Res
 pub(super) async fn notified(
     node: &Node,
     replica: &Replica,
-    wanted: wire::ListNotifiedRequest,
+    params: wire::ListNotifiedRequest,
 ) -> Result<wire::ListNotifiedResponse, Status> {
     let (shard, meta) = (replica.id(), local_meta(node)?.rows());
-    let look = move |rows: &ShardRows| {
-        let mut entries = match wanted.to.saturating_sub(wanted.from).min(MAX_PAGE as u64) {
+    let query = move |rows: &ShardRows| {
+        let mut entries = match params.to.saturating_sub(params.from).min(MAX_PAGE as u64) {
             0 => Vec::new(),
-            count => read::record(rows, shard, wanted.from, count as usize, MAX_PAGE_BYTES)?,
+            count => read::record(rows, shard, params.from, count as usize, MAX_PAGE_BYTES)?,
         };
-        let next = wanted.from + entries.len() as u64;
-        entries.retain(|entry| entry.header.refused.is_none() && entry.header.time_us >= wanted.since_us);
+        let next = params.from + entries.len() as u64;
+        entries.retain(|entry| entry.header.refused.is_none() && entry.header.time_us >= params.since_us);
         let people: BTreeSet<_> = if shard == ShardId::META {
             entries.iter().filter(|entry| entry.header.kind == Kind::PushTested).map(|it| it.header.actor).collect()
         } else {
@@ -88,7 +87,7 @@ pub(super) async fn notified(
         };
         let urgent = notifications::urgently_notified(rows, &entries)?;
         let mut reminders = Vec::new();
-        for due in notifications::reminders_between(rows, wanted.reminders_from_us, wanted.reminders_until_us)? {
+        for due in notifications::reminders_between(rows, params.reminders_from_us, params.reminders_until_us)? {
             let imposed = notifications::is_imposed(rows, &due)?;
             reminders.push(wire::PushReminder { person: bytes(due.person), remind_us: due.remind_us, imposed });
         }
@@ -101,22 +100,22 @@ pub(super) async fn notified(
             in_use: push::in_use(&meta)?,
         })
     };
-    replica.read_applied(look).await.map_err(unavailable)
+    replica.read_applied(query).await.map_err(unavailable)
 }
 
 /// Returns the given users' push subscriptions, and the busy state and settings that may suppress a notification.
 pub(super) async fn subscribers(
     node: &Node,
-    wanted: &wire::ReadSubscribersRequest,
+    params: &wire::ReadSubscribersRequest,
 ) -> Result<wire::ReadSubscribersResponse, Status> {
     let now_us = node.member.seams.clock.now_us();
-    let people: Option<Vec<PersonId>> = wanted.people.iter().map(|id| PersonId::from_slice(id).ok()).collect();
+    let people: Option<Vec<PersonId>> = params.people.iter().map(|id| PersonId::from_slice(id).ok()).collect();
     let people = people.filter(|people| people.len() <= MAX_SUBSCRIBERS_AT_ONCE).ok_or_else(|| {
         Status::invalid_argument(format!(
             "`people` must contain at most {MAX_SUBSCRIBERS_AT_ONCE} ids of 16 bytes each"
         ))
     })?;
-    let look = move |rows: &ShardRows| {
+    let query = move |rows: &ShardRows| {
         let mut subscribers = Vec::new();
         for person in people {
             let found = push::subscriptions(rows, person, now_us)?;
@@ -131,7 +130,7 @@ pub(super) async fn subscribers(
         }
         Ok(wire::ReadSubscribersResponse { subscribers })
     };
-    local_meta(node)?.read_applied(look).await.map_err(unavailable)
+    local_meta(node)?.read_applied(query).await.map_err(unavailable)
 }
 
 fn is_busy(account: &Attributes, now_us: i64) -> bool {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hansard_domain::meta::accounts::voice_of;
+use hansard_domain::meta::accounts::principal_of;
 use hansard_domain::read::Quarantined;
 use hansard_domain::{
     Action, Content, FileState, Outcome, PersonId, Refusal, RoomId, Target, Verdict, read, stored_text::RELEASE_SCANNER,
@@ -32,7 +32,7 @@ pub(super) async fn list(
     limit: usize,
 ) -> Result<(Vec<Quarantined>, Vec<u8>), Status> {
     audit::check_officer(node, principal).await?;
-    audit::look_by_role(node, principal, "", "the files in quarantine".to_owned()).await?;
+    audit::record_access_by_role(node, principal, "", "the files in quarantine".to_owned()).await?;
     calls::read(shard, move |rows| read::quarantine(rows, &after, limit).map(Ok)).await
 }
 
@@ -41,43 +41,44 @@ pub(super) async fn release(
     node: &Arc<Node>,
     shard: &ShardHandle,
     principal: Principal,
-    wanted: &wire::ReleaseFile,
+    params: &wire::ReleaseFile,
 ) -> Result<wire::QuarantinePage, Status> {
     audit::check_officer(node, principal).await?;
-    let request = id_of_bytes("request_id", &wanted.request_id)?;
-    let room: RoomId = id_of_bytes("room", &wanted.room)?;
-    let (file, found) = (wanted.place as usize, wanted.reason.clone());
-    let said = Verdict { file, state: FileState::Clean, signatures_s: 0, scanner: RELEASE_SCANNER.to_owned(), found };
-    let said = said.to_string();
-    if Verdict::read(&said).is_none() {
+    let request = id_of_bytes("request_id", &params.request_id)?;
+    let room: RoomId = id_of_bytes("room", &params.room)?;
+    let (file, found) = (params.place as usize, params.reason.clone());
+    let verdict =
+        Verdict { file, state: FileState::Clean, signatures_s: 0, scanner: RELEASE_SCANNER.to_owned(), found };
+    let verdict = verdict.to_string();
+    if Verdict::read(&verdict).is_none() {
         return Err(invalid(
             "`file` must be the file's position in its message, starting at 1, and `reason` must be a single line",
         ));
     }
     let (action, content) =
-        (Action::ReleaseFile { room, target: wanted.seq }, Content { verdict: Some(said), ..Content::default() });
-    let who = principal.person;
-    if has_sent(node, shard, who, action).await? {
-        refusals::note(node, who, Refusal::OwnAct).await;
+        (Action::ReleaseFile { room, target: params.seq }, Content { verdict: Some(verdict), ..Content::default() });
+    let officer = principal.person;
+    if has_sent(node, shard, officer, action).await? {
+        refusals::record(node, officer, Refusal::OwnAct).await;
         let text = "you or one of your bots sent this file: another records officer or operator must release it";
         return Err(status::new(Code::FailedPrecondition, Refusal::OwnAct.reason(), text));
     }
-    let what = format!("released file {file} of message {} in room {room}", wanted.seq);
-    audit::look_by_role(node, principal, &wanted.reason, what).await?;
-    match shard.judge_file(who, Some(request), action, &content).await.map_err(reply::proposing)? {
+    let description = format!("released file {file} of message {} in room {room}", params.seq);
+    audit::record_access_by_role(node, principal, &params.reason, description).await?;
+    match shard.record_file_verdict(officer, Some(request), action, &content).await.map_err(reply::proposing)? {
         Outcome::Committed { .. } => Ok(wire::QuarantinePage::default()),
         Outcome::Refused(refusal) => Err(status::from_refusal(refusal)),
     }
 }
 
 /// Returns whether `officer` or one of their bots sent the message whose file is being released.
-async fn has_sent(node: &Arc<Node>, shard: &ShardHandle, who: PersonId, release: Action) -> Result<bool, Status> {
-    let look = move |rows: &ShardRows| Ok(Ok(read::facts(rows, who, &release)?.target));
+async fn has_sent(node: &Arc<Node>, shard: &ShardHandle, officer: PersonId, release: Action) -> Result<bool, Status> {
+    let query = move |rows: &ShardRows| Ok(Ok(read::facts(rows, officer, &release)?.target));
     // If the message does not exist, the shard refuses the release itself.
-    let Some(Target { author, .. }) = calls::read(shard, look).await? else { return Ok(false) };
+    let Some(Target { author, .. }) = calls::read(shard, query).await? else { return Ok(false) };
     let meta = replica(node)?;
     // A lagging replica may not know the owner of a new bot yet.
     follower_reads::catch_up(node, &meta).await?;
-    let compare = move |rows: &ShardRows| Ok(voice_of(rows, author)? == voice_of(rows, who)?);
+    let compare = move |rows: &ShardRows| Ok(principal_of(rows, author)? == principal_of(rows, officer)?);
     meta.read_applied(compare).await.map_err(reply::reading)
 }

@@ -34,10 +34,10 @@ const HEARTBEAT: Duration = Duration::from_secs(1);
 const LEVEL_LAG: Duration = Duration::from_secs(2);
 
 /// The maximum number of hash runs in one response, which is enough for the proofs of 100 entries.
-const MOST_RUNS: usize = 1_024;
+const MAX_RUNS: usize = 1_024;
 
 /// The maximum number of hashes in one response, which is 2 MiB.
-const MOST_HASHES: u64 = 65_536;
+const MAX_HASHES: u64 = 65_536;
 
 /// The maximum content bytes in one feed message. This is a fraction of the stream's flow-control window.
 const MESSAGE_BYTES: usize = MAX_PAGE_BYTES / 4;
@@ -52,7 +52,7 @@ impl Record {
     /// Admits only callers with a worker certificate, which may read everything and change nothing but cursors.
     fn admit<T>(&self, request: &Request<T>) -> Result<(), Status> {
         handshake::role(request.extensions(), Role::Worker)?;
-        self.0.member.binding.cluster().map(drop).ok_or_else(|| HandshakeError::Homeless.into())
+        self.0.member.binding.cluster().map(drop).ok_or_else(|| HandshakeError::NotJoined.into())
     }
 }
 
@@ -67,14 +67,14 @@ impl RecordService for Record {
     ) -> Result<Response<wire::ListReplicasResponse>, Status> {
         self.admit(&request)?;
         let node = &self.0;
-        let view = node.member.view().filter(|view| view.cluster.is_some()).ok_or(HandshakeError::Homeless)?;
+        let view = node.member.view().filter(|view| view.cluster.is_some()).ok_or(HandshakeError::NotJoined)?;
         let leaders = node.routers.directory.leaders();
         let present = view.nodes.keys().filter(|id| !node.member.has_retired(**id));
         let shards = view.places().map(|place| wire::ShardReplicas {
             shard: bytes(place.shard),
             nodes: place.voters.clone(),
             leader: leaders.get(&place.shard).map_or(0, |(_, leader)| *leader),
-            rescued_term: view.rescued.get(&place.shard).map_or(0, |rescued| rescued.heir.term),
+            rescued_term: view.shard_failovers.get(&place.shard).map_or(0, |rescued| rescued.successor.term),
             observers: place.observers.clone(),
         });
         Ok(Response::new(wire::ListReplicasResponse {
@@ -102,13 +102,13 @@ impl RecordService for Record {
     ) -> Result<Response<wire::ReadCursorsResponse>, Status> {
         self.admit(&request)?;
         let shard = shard_id(&request.into_inner().shard)?;
-        let elsewhere =
+        let redirect =
             |leader: Option<u64>| wire::ReadCursorsResponse { leader: leader.unwrap_or(0), ..Default::default() };
-        let Some(replica) = self.0.member.host.replica(shard) else { return Ok(Response::new(elsewhere(None))) };
+        let Some(replica) = self.0.member.host.replica(shard) else { return Ok(Response::new(redirect(None))) };
         let found = replica.read(|rows| Ok((read::record_size(rows)?, read::cursors(rows)?))).await;
         let (entries, cursors) = match found {
             Ok(found) => found,
-            Err(ReadError::NotLeader { leader }) => return Ok(Response::new(elsewhere(leader))),
+            Err(ReadError::NotLeader { leader }) => return Ok(Response::new(redirect(leader))),
             Err(error) => return Err(status::to_tonic(&reply::reading(error))),
         };
         let cursors = cursors.into_iter().map(|cursor| wire::WorkerCursor {
@@ -117,7 +117,7 @@ impl RecordService for Record {
             index: cursor.index,
             moved_us: cursor.moved_us,
         });
-        let (cursors, surely_us) = (cursors.collect(), self.0.member.clocks.surely_us().unwrap_or_default());
+        let (cursors, surely_us) = (cursors.collect(), self.0.member.clocks.lower_bound_us().unwrap_or_default());
         Ok(Response::new(wire::ReadCursorsResponse { done: true, leader: 0, entries, cursors, surely_us }))
     }
 
@@ -136,17 +136,17 @@ impl RecordService for Record {
         }
         let level = self.0.member.store.level();
         if level < action.level() {
-            let why = "workers need a later feature level: upgrade all nodes, then run `hansard cluster upgrade`";
-            return Err(Status::failed_precondition(why));
+            let message = "workers need a later feature level: upgrade all nodes, then run `hansard cluster upgrade`";
+            return Err(Status::failed_precondition(message));
         }
-        let fits = action.takes().check(&content, level);
-        fits.map_err(|refusal| status::to_tonic(&status::from_refusal(refusal)))?;
-        let elsewhere =
+        let validated = action.takes().check(&content, level);
+        validated.map_err(|refusal| status::to_tonic(&status::from_refusal(refusal)))?;
+        let redirect =
             |leader: Option<u64>| wire::MoveCursorResponse { leader: leader.unwrap_or(0), ..Default::default() };
-        let Some(shard) = self.0.member.host.get(keeper) else { return Ok(Response::new(elsewhere(None))) };
+        let Some(shard) = self.0.member.host.get(keeper) else { return Ok(Response::new(redirect(None))) };
         match shard.move_cursor(PersonId::of_worker(&cursor.worker), action, content.encode()).await {
             Ok(index) => Ok(Response::new(wire::MoveCursorResponse { done: true, leader: 0, index })),
-            Err(ProposeError::NotLeader { leader }) => Ok(Response::new(elsewhere(leader))),
+            Err(ProposeError::NotLeader { leader }) => Ok(Response::new(redirect(leader))),
             Err(error) => Err(status::to_tonic(&reply::proposing(error))),
         }
     }
@@ -156,7 +156,7 @@ impl RecordService for Record {
         request: Request<wire::JudgeFileRequest>,
     ) -> Result<Response<wire::JudgeFileResponse>, Status> {
         self.admit(&request)?;
-        files::judge(&self.0, request.get_ref()).await.map(Response::new)
+        files::record_verdict(&self.0, request.get_ref()).await.map(Response::new)
     }
 
     async fn list_unsaid_files(
@@ -164,7 +164,7 @@ impl RecordService for Record {
         request: Request<wire::ListUnsaidFilesRequest>,
     ) -> Result<Response<wire::ListUnsaidFilesResponse>, Status> {
         self.admit(&request)?;
-        files::unsaid(&self.0, request.get_ref()).await.map(Response::new)
+        files::list_unposted(&self.0, request.get_ref()).await.map(Response::new)
     }
 
     async fn list_unsaid(
@@ -172,7 +172,7 @@ impl RecordService for Record {
         request: Request<wire::ListUnsaidRequest>,
     ) -> Result<Response<wire::ListUnsaidResponse>, Status> {
         self.admit(&request)?;
-        reviews::unsaid(&self.0, request.get_ref()).await.map(Response::new)
+        reviews::list_unposted(&self.0, request.get_ref()).await.map(Response::new)
     }
 
     async fn list_attached(
@@ -188,7 +188,7 @@ impl RecordService for Record {
         request: Request<wire::ReadSightsRequest>,
     ) -> Result<Response<wire::ReadSightsResponse>, Status> {
         self.admit(&request)?;
-        search::sights(&self.0, request.into_inner()).await.map(Response::new)
+        search::visible_rooms(&self.0, request.into_inner()).await.map(Response::new)
     }
 
     async fn read_messages(
@@ -205,7 +205,7 @@ impl RecordService for Record {
     ) -> Result<Response<Searches>, Status> {
         self.admit(&request)?;
         let peer = request.extensions().get().cloned();
-        Ok(Response::new(ReceiverStream::new(search::offered(&self.0, peer, request.into_inner()))))
+        Ok(Response::new(ReceiverStream::new(search::serve_worker(&self.0, peer, request.into_inner()))))
     }
 
     async fn list_addressees(
@@ -229,7 +229,7 @@ impl RecordService for Record {
         request: Request<wire::NoteDigestRequest>,
     ) -> Result<Response<wire::NoteDigestResponse>, Status> {
         self.admit(&request)?;
-        digest::note(&self.0, request.get_ref()).await.map(Response::new)
+        digest::record_digest(&self.0, request.get_ref()).await.map(Response::new)
     }
 
     async fn change_push(
@@ -262,7 +262,7 @@ impl RecordService for Record {
         request: Request<wire::ListRemindedRequest>,
     ) -> Result<Response<wire::ListRemindedResponse>, Status> {
         self.admit(&request)?;
-        digest::reminded(&self.0, request.get_ref()).await.map(Response::new)
+        digest::list_reminded(&self.0, request.get_ref()).await.map(Response::new)
     }
 
     async fn claim_reminders(
@@ -278,7 +278,7 @@ impl RecordService for Record {
         request: Request<wire::NoteExportRequest>,
     ) -> Result<Response<wire::NoteExportResponse>, Status> {
         self.admit(&request)?;
-        exports::note(&self.0, request.into_inner()).await.map(Response::new)
+        exports::record_export(&self.0, request.into_inner()).await.map(Response::new)
     }
 
     async fn mail_reset(
@@ -314,29 +314,30 @@ impl RecordService for Record {
         request: Request<wire::ReadTreeRequest>,
     ) -> Result<Response<wire::ReadTreeResponse>, Status> {
         self.admit(&request)?;
-        let wire::ReadTreeRequest { shard, subtrees: wanted } = request.into_inner();
+        let wire::ReadTreeRequest { shard, subtrees: runs } = request.into_inner();
         let replica = self.0.member.host.replica(shard_id(&shard)?);
         let replica = replica.ok_or_else(|| Status::unavailable("this node has no replica of the shard"))?;
-        Ok(Response::new(wire::ReadTreeResponse { hashes: subtrees(&replica, wanted).await? }))
+        Ok(Response::new(wire::ReadTreeResponse { hashes: subtrees(&replica, runs).await? }))
     }
 }
 
 /// Returns the hashes of the requested subtrees that are already complete. Refuses oversized requests.
-async fn subtrees(replica: &Replica, wanted: Vec<wire::Subtrees>) -> Result<Vec<Bytes>, Status> {
-    let hashes: u64 = wanted.iter().map(|run| u64::from(run.count)).sum();
-    if wanted.len() > MOST_RUNS || hashes > MOST_HASHES || wanted.iter().any(|run| run.height >= u64::BITS) {
-        let why =
-            format!("a request can name at most {MOST_RUNS} runs and {MOST_HASHES} hashes, with heights below 64");
-        return Err(Status::invalid_argument(why));
+async fn subtrees(replica: &Replica, runs: Vec<wire::Subtrees>) -> Result<Vec<Bytes>, Status> {
+    let hashes: u64 = runs.iter().map(|run| u64::from(run.count)).sum();
+    if runs.len() > MAX_RUNS || hashes > MAX_HASHES || runs.iter().any(|run| run.height >= u64::BITS) {
+        let message =
+            format!("a request can name at most {MAX_RUNS} runs and {MAX_HASHES} hashes, with heights below 64");
+        return Err(Status::invalid_argument(message));
     }
     let (shard, size) = (replica.id(), replica.progress().record_size());
     let read = replica.read_applied(move |rows| {
         let run = |wire::Subtrees { height, first, count }| {
-            let there = (size >> height).saturating_sub(first).min(count.into()) as usize;
-            let hashes = if there == 0 { Vec::new() } else { read::subtrees(rows, shard, height, first, there)? };
+            let available = (size >> height).saturating_sub(first).min(count.into()) as usize;
+            let hashes =
+                if available == 0 { Vec::new() } else { read::subtrees(rows, shard, height, first, available)? };
             Ok(Bytes::from(hashes.concat()))
         };
-        wanted.into_iter().map(run).collect()
+        runs.into_iter().map(run).collect()
     });
     read.await.map_err(|error| Status::unavailable(error.to_string()))
 }
@@ -386,8 +387,8 @@ impl Follower {
 fn live_replica(node: &Node, shard: ShardId) -> Result<Replica, Status> {
     let replica = node.member.host.replica(shard).filter(|_| !node.member.is_draining());
     let replica = replica.ok_or_else(|| Status::unavailable("this node has no replica of the shard"))?;
-    let leads = replica.leadership().borrow().leader;
-    leads.map(|_| replica).ok_or_else(|| Status::unavailable("this node's replica has no known leader"))
+    let leader = replica.leadership().borrow().leader;
+    leader.map(|_| replica).ok_or_else(|| Status::unavailable("this node's replica has no known leader"))
 }
 
 fn shard_id(wire: &[u8]) -> Result<ShardId, Status> {

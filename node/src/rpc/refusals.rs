@@ -11,19 +11,19 @@ use crate::{meta, shard::ProposeError, state::Node};
 
 /// How long to search for the home shard's leader. After that, the user gets the refusal even though it was not
 /// recorded.
-const SEARCH: Duration = Duration::from_secs(2);
+const LEADER_SEARCH_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The delay between rounds of attempts.
-const PAUSE: Duration = Duration::from_millis(50);
+const RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// Records that a user's request was refused. Routers refuse and report most cases themselves, and this function covers
 /// the rest.
-pub(super) async fn note(node: &Arc<Node>, person: PersonId, reason: Refusal) {
+pub(super) async fn record(node: &Arc<Node>, person: PersonId, reason: Refusal) {
     let Some(view) = node.member.view() else { return };
     // An isolated office may be unable to reach the user's home shard, so use a local shard instead.
-    let near = view.shards_at(&node.member.local.site).next().filter(|_| meta::is_alone(&node.member));
-    let Some(home) = near.or_else(|| view.home_of(person)) else { return };
-    let why = match tokio::time::timeout(SEARCH, note_at_leader(node, home, person, reason)).await {
+    let local_shard = view.shards_at(&node.member.local.site).next().filter(|_| meta::is_isolated(&node.member));
+    let Some(home) = local_shard.or_else(|| view.home_of(person)) else { return };
+    let why = match tokio::time::timeout(LEADER_SEARCH_TIMEOUT, record_at_leader(node, home, person, reason)).await {
         Ok(Ok(())) => return,
         Ok(Err(why)) => why,
         Err(_) => "timed out finding the shard's leader".to_owned(),
@@ -33,13 +33,18 @@ pub(super) async fn note(node: &Arc<Node>, person: PersonId, reason: Refusal) {
 
 /// Tries the known leader, then the node that it redirects to, then all voters, until a node records the refusal. An
 /// attempt with an unknown outcome is not retried, because missing a refusal is better than counting it twice.
-async fn note_at_leader(node: &Arc<Node>, home: &ShardPlace, person: PersonId, reason: Refusal) -> Result<(), String> {
+async fn record_at_leader(
+    node: &Arc<Node>,
+    home: &ShardPlace,
+    person: PersonId,
+    reason: Refusal,
+) -> Result<(), String> {
     let mut hint = node.routers.directory.leader(home.shard).map(|(_, leader)| leader);
     loop {
         for target in hint.take().into_iter().chain(home.voters.iter().copied()) {
             hint = match target == node.member.local.id {
-                true => note_here(node, home.shard, person, reason).await.map_err(|error| error.to_string())?,
-                false => note_there(node, target, home.shard, person, reason).await?,
+                true => record_locally(node, home.shard, person, reason).await.map_err(|error| error.to_string())?,
+                false => record_remotely(node, target, home.shard, person, reason).await?,
             };
             match hint {
                 None => return Ok(()),
@@ -47,13 +52,13 @@ async fn note_at_leader(node: &Arc<Node>, home: &ShardPlace, person: PersonId, r
                 Some(_) => break,
             }
         }
-        tokio::time::sleep(PAUSE).await;
+        tokio::time::sleep(RETRY_DELAY).await;
     }
 }
 
 /// Records the refusal in the local replica. If this node is not the leader, returns `Some` with the leader's id, or
 /// with 0 if the leader is unknown.
-pub(super) async fn note_here(
+pub(super) async fn record_locally(
     node: &Arc<Node>,
     shard: ShardId,
     person: PersonId,
@@ -68,8 +73,8 @@ pub(super) async fn note_here(
     }
 }
 
-/// Like `note_here`, on another node. An unreachable node is treated as not leading.
-async fn note_there(
+/// Like `record_locally`, on another node. An unreachable node is treated as not leading.
+async fn record_remotely(
     node: &Arc<Node>,
     target: NodeId,
     shard: ShardId,
@@ -85,8 +90,8 @@ async fn note_there(
         reason: reason.reason().to_owned(),
     };
     match client.note_refusal(request).await {
-        Ok(answer) => {
-            let wire::NoteRefusalResponse { done, leader } = answer.into_inner();
+        Ok(response) => {
+            let wire::NoteRefusalResponse { done, leader } = response.into_inner();
             Ok((!done).then_some(leader))
         }
         Err(error) if not_reached(&error) => Ok(Some(0)),

@@ -21,9 +21,9 @@ use crate::state::Node;
 
 /// The maximum number of connections that a node relays at once. A pair of nodes needs about four, and a router needs
 /// one per node.
-const TUNNELS: usize = 512;
+const MAX_TUNNELS: usize = 512;
 /// The timeout for connecting to the target.
-const CONNECT: Duration = Duration::from_secs(2);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The service that accepts tunnel requests and connects them to the target node.
 #[derive(Clone)]
@@ -34,7 +34,7 @@ pub(super) struct Relay {
 
 impl Relay {
     pub(super) fn new(node: Arc<Node>) -> Self {
-        Self { node, tunnels: Arc::new(Semaphore::new(TUNNELS)) }
+        Self { node, tunnels: Arc::new(Semaphore::new(MAX_TUNNELS)) }
     }
 
     async fn open(self, request: http::Request<Body>) -> Result<http::Response<Body>, Status> {
@@ -47,7 +47,7 @@ impl Relay {
             target.ok_or_else(|| Status::permission_denied("the address does not belong to a node of this cluster"))?;
         let full = |_| Status::resource_exhausted("this node is relaying too many connections");
         let permit = self.tunnels.try_acquire_owned().map_err(full)?;
-        match tokio::time::timeout(CONNECT, self.node.member.relays.direct().connect(&target.address)).await {
+        match tokio::time::timeout(CONNECT_TIMEOUT, self.node.member.relays.direct().connect(&target.address)).await {
             Ok(Ok(connection)) => Ok(tunnel::serve(body, connection, permit)),
             _ => Err(Status::unavailable("the relay node cannot reach the target either")),
         }

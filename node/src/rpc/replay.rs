@@ -28,10 +28,10 @@ pub(super) async fn replay(
         return Err(Status::invalid_argument(format!("a call replays at most {PAGE} entries")));
     }
     let view = node.member.view().ok_or_else(|| unavailable("this node has not joined its cluster yet"))?;
-    if view.awaits_rescue(id) || view.awaits_voters(id) {
+    if view.awaits_failover(id) || view.awaits_voters(id) {
         return Err(unavailable("the failover has not finished; see `hansard cluster status`"));
     }
-    if !view.rescued.contains_key(&id) {
+    if !view.shard_failovers.contains_key(&id) {
         return Ok(wire::ReplayLostResponse::default());
     }
     let Some(shard) = node.member.host.get(id).filter(|shard| shard.is_leader()) else {
@@ -59,10 +59,11 @@ pub(super) async fn replay(
         rooms.entry(lost.entry.header.room).or_default().push((at, lost));
     }
     for person in revoked_authors {
-        let (request, note) = (deferred::spoke_request(since_us, person), Action::NoteRevokedSpoke { person });
+        let (request, note) =
+            (deferred::revoked_activity_request(since_us, person), Action::NoteRevokedSpoke { person });
         shard.record_for_meta(PersonId::SYSTEM, request, note, &Content::default()).await.map_err(unavailable)?;
     }
-    let replayed = try_join_all(rooms.into_values().map(|entries| in_room(&shard, entries, kept))).await?;
+    let replayed = try_join_all(rooms.into_values().map(|entries| replay_room(&shard, entries, kept))).await?;
     let mut results: Vec<_> = replayed.into_iter().flatten().collect::<BTreeMap<_, _>>().into_values().collect();
     for row in &request.revocations {
         results.push(revoke(node, Deferred::decode(row).map_err(malformed)?).await?);
@@ -71,7 +72,7 @@ pub(super) async fn replay(
 }
 
 /// Replays the entries of one room in order.
-async fn in_room(
+async fn replay_room(
     shard: &ShardHandle,
     entries: Vec<(usize, LostEntry)>,
     kept: u64,

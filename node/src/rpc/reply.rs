@@ -12,20 +12,20 @@ use crate::shard::{ProposeError, ReadError};
 const STORAGE_RETRY: Duration = Duration::from_secs(1);
 
 /// The retry delay while an office is isolated. It is long because every client with a pending message keeps retrying.
-const CUT_RETRY: Duration = Duration::from_secs(2);
+const PARTITION_RETRY: Duration = Duration::from_secs(2);
 
 /// The retry delay while a shard waits for its voters after a forced failover. That takes about a second if the
 /// replicas already exist.
-const RESCUE_RETRY: Duration = Duration::from_millis(500);
+const FAILOVER_RETRY: Duration = Duration::from_millis(500);
 
 /// Returns the status for a request that had no effect here and should be retried at the leader.
 pub(super) fn not_leader(leader: Option<u64>) -> Status {
-    elsewhere("this node does not lead the shard; nothing was done", leader)
+    redirect("this node does not lead the shard; nothing was done", leader)
 }
 
-fn elsewhere(why: &str, leader: Option<u64>) -> Status {
+fn redirect(message: &str, leader: Option<u64>) -> Status {
     let leader = leader.map(|node| node.to_string()).unwrap_or_default();
-    let status = status::with_metadata(Code::Unavailable, reason::NOT_LEADER, why, [("leader", leader)]);
+    let status = status::with_metadata(Code::Unavailable, reason::NOT_LEADER, message, [("leader", leader)]);
     status::add_retry(status, status::DEFAULT_RETRY)
 }
 
@@ -50,24 +50,24 @@ pub(super) fn proposing(error: ProposeError) -> Status {
             status::retryable(Code::ResourceExhausted, reason::STORAGE_FULL, error.to_string(), STORAGE_RETRY)
         }
         // Clients and routers of all releases treat `ResourceExhausted` as "nothing was done, retry".
-        ProposeError::LeaseOver => {
-            status::retryable(Code::ResourceExhausted, reason::LEASE_OVER, error.to_string(), CUT_RETRY)
+        ProposeError::LeaseExpired => {
+            status::retryable(Code::ResourceExhausted, reason::LEASE_OVER, error.to_string(), PARTITION_RETRY)
         }
         ProposeError::NoOffSiteCopy { .. } => {
-            status::retryable(Code::ResourceExhausted, reason::NO_OFF_SITE_COPY, error.to_string(), CUT_RETRY)
+            status::retryable(Code::ResourceExhausted, reason::NO_OFF_SITE_COPY, error.to_string(), PARTITION_RETRY)
         }
-        ProposeError::MetaUnheard => {
-            status::retryable(Code::ResourceExhausted, reason::META_UNHEARD, error.to_string(), CUT_RETRY)
+        ProposeError::MetaUnreachable => {
+            status::retryable(Code::ResourceExhausted, reason::META_UNHEARD, error.to_string(), PARTITION_RETRY)
         }
         ProposeError::AwaitsVoters => {
-            status::retryable(Code::ResourceExhausted, reason::RESCUE_UNDER_WAY, error.to_string(), RESCUE_RETRY)
+            status::retryable(Code::ResourceExhausted, reason::RESCUE_UNDER_WAY, error.to_string(), FAILOVER_RETRY)
         }
         ProposeError::RoomIdRetired => {
             status::new(Code::FailedPrecondition, reason::ROOM_ID_RETIRED, error.to_string())
         }
         // This node is about to transfer leadership, so a retry will find the next leader.
-        ProposeError::WrongClock(_) => elsewhere(&error.to_string(), None),
-        ProposeError::Told { refusal, note } => status::from_refusal_with(refusal, &note),
+        ProposeError::WrongClock(_) => redirect(&error.to_string(), None),
+        ProposeError::RefusedWithNote { refusal, note } => status::from_refusal_with(refusal, &note),
         ProposeError::Unknown { .. } => status::unknown_outcome(error.to_string()),
     }
 }

@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use bytes::Bytes;
 use hansard_domain::{
     ContentState, Interval, PersonId, RoomId, ShardId,
-    limits::{MAX_FOUND, MAX_STALENESS_MS},
+    limits::{MAX_SEARCH_PAGE, MAX_STALENESS_MS},
     meta::accounts::audit::Grant,
     read,
 };
@@ -28,31 +28,31 @@ use crate::{
 const HEARTBEAT: Duration = Duration::from_secs(1);
 
 /// A worker that is silent for this long gets no more queries. A healthy worker reports every second.
-const SILENCE: Duration = Duration::from_secs(5);
+const WORKER_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The maximum number of rooms in one response. Each takes about 40 bytes.
-const ROOMS: usize = 10_000;
+const MAX_ROOMS: usize = 10_000;
 
 /// Lists a user's rooms and their visible seq ranges from the local replica. Stale rows are safe here because
 /// [`messages`] decides which hits are shown.
-pub(super) async fn sights(
+pub(super) async fn visible_rooms(
     node: &Arc<Node>,
-    asked: wire::ReadSightsRequest,
+    params: wire::ReadSightsRequest,
 ) -> Result<wire::ReadSightsResponse, Status> {
-    let (shard, person): (ShardId, PersonId) = (id("shard", &asked.shard)?, id("person", &asked.person)?);
-    let after: Option<RoomId> = if asked.after.is_empty() { None } else { Some(id("after", &asked.after)?) };
-    let wanted: Vec<RoomId> = asked.rooms.iter().map(|room| id("rooms", room)).collect::<Result<_, _>>()?;
-    if wanted.len() > ROOMS {
-        return Err(Status::invalid_argument(format!("a request can name at most {ROOMS} rooms")));
+    let (shard, person): (ShardId, PersonId) = (id("shard", &params.shard)?, id("person", &params.person)?);
+    let after: Option<RoomId> = if params.after.is_empty() { None } else { Some(id("after", &params.after)?) };
+    let requested: Vec<RoomId> = params.rooms.iter().map(|room| id("rooms", room)).collect::<Result<_, _>>()?;
+    if requested.len() > MAX_ROOMS {
+        return Err(Status::invalid_argument(format!("a request can name at most {MAX_ROOMS} rooms")));
     }
     let replica = node.member.host.replica(shard).filter(|_| !node.member.is_draining());
     let replica = replica.ok_or_else(|| Status::unavailable("this node has no replica of the shard"))?;
-    if let Some(looking) = &asked.looking {
-        return in_scope(node, &replica, person, looking, (wanted, after)).await;
+    if let Some(access) = &params.looking {
+        return in_scope(node, &replica, person, access, (requested, after)).await;
     }
     let listed = replica.read_applied(move |rows| {
-        let wanted = (!wanted.is_empty()).then_some(&*wanted);
-        read::sights(rows, person, wanted, after, ROOMS)
+        let requested = (!requested.is_empty()).then_some(&*requested);
+        read::sights(rows, person, requested, after, MAX_ROOMS)
     });
     let listed = listed.await.map_err(|error| status::to_tonic(&reply::reading(error)))?;
     let range = |interval: &Interval| views::range(interval);
@@ -69,27 +69,27 @@ async fn in_scope(
     node: &Arc<Node>,
     replica: &Replica,
     auditor: PersonId,
-    looking: &wire::Looking,
-    (wanted, after): (Vec<RoomId>, Option<RoomId>),
+    access: &wire::Looking,
+    (requested, after): (Vec<RoomId>, Option<RoomId>),
 ) -> Result<wire::ReadSightsResponse, Status> {
-    let reaches = audit_search::reaches(node, auditor, &looking.case, looking.time_us, Grant::Reading).await;
-    let reaches = reaches.map_err(|why| status::to_tonic(&why))?;
-    let look = move |rows: &ShardRows| {
-        if wanted.is_empty() {
-            let (found, next) = read::audit::rooms(rows, &reaches, after, ROOMS)?;
+    let reaches = audit_search::reaches(node, auditor, &access.case, access.time_us, Grant::Reading).await;
+    let reaches = reaches.map_err(|refused| status::to_tonic(&refused))?;
+    let query = move |rows: &ShardRows| {
+        if requested.is_empty() {
+            let (found, next) = read::audit::rooms(rows, &reaches, after, MAX_ROOMS)?;
             return Ok((found.into_iter().map(|(view, _)| view.room).collect(), next));
         }
         let mut found: Vec<RoomId> = Vec::new();
-        for room in wanted {
-            if read::audit::speaks_of(rows, room, &reaches)? {
+        for room in requested {
+            if read::audit::covers_room(rows, room, &reaches)? {
                 found.push(room);
             }
         }
         Ok((found, None))
     };
-    let (found, next) = replica.read_applied(look).await.map_err(|error| status::to_tonic(&reply::reading(error)))?;
-    let whole = || vec![wire::SeqRange { from_seq: 1, to_seq: 0 }];
-    let rooms = found.into_iter().map(|room| wire::RoomSight { room: bytes(room), visible: whole() });
+    let (found, next) = replica.read_applied(query).await.map_err(|error| status::to_tonic(&reply::reading(error)))?;
+    let all_seqs = || vec![wire::SeqRange { from_seq: 1, to_seq: 0 }];
+    let rooms = found.into_iter().map(|room| wire::RoomSight { room: bytes(room), visible: all_seqs() });
     Ok(wire::ReadSightsResponse {
         rooms: rooms.collect(),
         more: next.is_some(),
@@ -100,46 +100,46 @@ async fn in_scope(
 /// Returns those of the requested messages that the user may see, or that the auditor's scopes cover.
 pub(super) async fn messages(
     node: &Arc<Node>,
-    asked: wire::ReadMessagesRequest,
+    params: wire::ReadMessagesRequest,
 ) -> Result<wire::ReadMessagesResponse, Status> {
-    let (shard, person): (ShardId, PersonId) = (id("shard", &asked.shard)?, id("person", &asked.person)?);
-    if asked.messages.len() > MAX_FOUND {
-        return Err(Status::invalid_argument(format!("a request can name at most {MAX_FOUND} messages")));
+    let (shard, person): (ShardId, PersonId) = (id("shard", &params.shard)?, id("person", &params.person)?);
+    if params.messages.len() > MAX_SEARCH_PAGE {
+        return Err(Status::invalid_argument(format!("a request can name at most {MAX_SEARCH_PAGE} messages")));
     }
-    let wanted: Vec<(RoomId, u64)> =
-        asked.messages.iter().map(|place| Ok((id("room", &place.room)?, place.seq))).collect::<Result<_, Status>>()?;
-    let elsewhere =
+    let requested: Vec<(RoomId, u64)> =
+        params.messages.iter().map(|place| Ok((id("room", &place.room)?, place.seq))).collect::<Result<_, Status>>()?;
+    let redirect =
         |leader: Option<u64>| wire::ReadMessagesResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let Some(replica) = node.member.host.replica(shard) else { return Ok(elsewhere(None)) };
-    let reaches = match &asked.looking {
-        Some(looking) => {
-            let reaches = audit_search::reaches(node, person, &looking.case, looking.time_us, Grant::Reading).await;
-            Some(reaches.map_err(|why| status::to_tonic(&why))?)
+    let Some(replica) = node.member.host.replica(shard) else { return Ok(redirect(None)) };
+    let reaches = match &params.looking {
+        Some(access) => {
+            let reaches = audit_search::reaches(node, person, &access.case, access.time_us, Grant::Reading).await;
+            Some(reaches.map_err(|refused| status::to_tonic(&refused))?)
         }
         None => None,
     };
-    let look = move |rows: &ShardRows| {
+    let query = move |rows: &ShardRows| {
         let Some(reaches) = reaches else {
-            let shown = read::messages(rows, person, &wanted)?;
+            let shown = read::messages(rows, person, &requested)?;
             return Ok(shown.into_iter().map(|(room, entry)| (room, (entry, ContentState::Shown))).collect());
         };
         let mut shown: Vec<(RoomId, read::audit::AuditedEntry)> = Vec::new();
-        for (room, seq) in wanted {
+        for (room, seq) in requested {
             let found = read::audit::written(rows, room, &reaches, &[seq])?;
             shown.extend(found.into_iter().map(|found| (room, found)));
         }
         Ok(shown)
     };
-    let max = Duration::from_millis(asked.max_staleness_ms.min(MAX_STALENESS_MS).into());
-    let shown = match max.is_zero() || asked.looking.is_some() {
-        true => match replica.read(look).await {
+    let max_staleness = Duration::from_millis(params.max_staleness_ms.min(MAX_STALENESS_MS).into());
+    let shown = match max_staleness.is_zero() || params.looking.is_some() {
+        true => match replica.read(query).await {
             Ok(shown) => shown,
-            Err(ReadError::NotLeader { leader }) => return Ok(elsewhere(leader)),
+            Err(ReadError::NotLeader { leader }) => return Ok(redirect(leader)),
             Err(error) => return Err(status::to_tonic(&reply::reading(error))),
         },
-        false => match follower_reads::read(node, &replica, max, move |rows| look(rows).map(Ok)).await {
+        false => match follower_reads::read(node, &replica, max_staleness, move |rows| query(rows).map(Ok)).await {
             Ok((shown, _)) => shown,
-            Err(_) => return Ok(elsewhere(None)),
+            Err(_) => return Ok(redirect(None)),
         },
     };
     let shown = shown.into_iter().map(|(room, (entry, state))| wire::ShownMessage {
@@ -152,20 +152,20 @@ pub(super) async fn messages(
 
 /// Registers a search worker and forwards queries to it until either side closes the stream.
 #[expect(clippy::disallowed_methods, reason = "ends with the worker's stream")]
-pub(super) fn offered(
+pub(super) fn serve_worker(
     node: &Arc<Node>,
     peer: Option<hansard_runtime::net::PeerInfo>,
-    mut told: Streaming<wire::AnswerSearchesRequest>,
+    mut incoming: Streaming<wire::AnswerSearchesRequest>,
 ) -> mpsc::Receiver<Result<wire::AnswerSearchesResponse, Status>> {
-    let (sender, questions) = mpsc::channel(1);
+    let (sender, queries) = mpsc::channel(1);
     let node = node.clone();
     tokio::spawn(async move {
-        let Ok(Ok(Some(hello))) = tokio::time::timeout(SILENCE, told.message()).await else { return };
+        let Ok(Ok(Some(hello))) = tokio::time::timeout(WORKER_TIMEOUT, incoming.message()).await else { return };
         if let Err(error) = super::handshake::site(peer.as_ref(), &hello.site) {
             tracing::warn!(worker = hello.worker, %error, "refused a search worker");
             return;
         }
-        let Some((searcher, mut asked)) = node.search_workers.open(&hello) else {
+        let Some((searcher, mut pending)) = node.search_workers.open(&hello) else {
             tracing::warn!(worker = hello.worker, "refused a search worker: too many are connected");
             return;
         };
@@ -173,30 +173,31 @@ pub(super) fn offered(
         let listen = async {
             let mut next = Some(hello);
             while let Some(message) = next {
-                node.search_workers.told(&searcher, message);
-                next = tokio::time::timeout(SILENCE, told.message()).await.ok().and_then(Result::ok).flatten();
+                node.search_workers.handle_message(&searcher, message);
+                next =
+                    tokio::time::timeout(WORKER_TIMEOUT, incoming.message()).await.ok().and_then(Result::ok).flatten();
             }
         };
-        let ask = async {
+        let forward = async {
             loop {
                 // A query with id 0 is a heartbeat.
-                let question = tokio::time::timeout(HEARTBEAT, asked.recv()).await;
-                let question = question.unwrap_or_else(|_| Some(wire::AnswerSearchesResponse::default()));
-                let Some(question) = question else { return };
-                if sender.send(Ok(question)).await.is_err() {
+                let query = tokio::time::timeout(HEARTBEAT, pending.recv()).await;
+                let query = query.unwrap_or_else(|_| Some(wire::AnswerSearchesResponse::default()));
+                let Some(query) = query else { return };
+                if sender.send(Ok(query)).await.is_err() {
                     return;
                 }
             }
         };
         tokio::select! {
             () = listen => {}
-            () = ask => {}
+            () = forward => {}
         }
         node.search_workers.close(&searcher);
     });
-    questions
+    queries
 }
 
 pub(super) fn id<T: WireId>(name: &'static str, wire: &[u8]) -> Result<T, Status> {
-    id_of_bytes(name, wire).map_err(|why| Status::invalid_argument(why.to_string()))
+    id_of_bytes(name, wire).map_err(|error| Status::invalid_argument(error.to_string()))
 }

@@ -18,27 +18,27 @@ use crate::state::Node;
 
 /// The maximum message size in either direction, in bytes. It fits a 1 MiB append or snapshot chunk with its envelope,
 /// or a batch of calls.
-const MESSAGE: usize = 4 << 20;
+const MAX_MESSAGE_BYTES: usize = 4 << 20;
 
 /// The maximum size of a message to a router, in bytes, which matches the routers' own limit. The placement is sent in
 /// one message, and can list up to a million moved rooms.
-pub(crate) const LINK_MESSAGE: usize = 64 << 20;
+pub(crate) const MAX_LINK_MESSAGE_BYTES: usize = 64 << 20;
 
 /// The interval of keepalive pings on an idle connection.
-const KEEPALIVE: Duration = Duration::from_secs(2);
+const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(2);
 
 /// How long to wait for the reply to a keepalive ping.
 const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// The maximum number of streams per connection. A peer uses one for Raft, one for snapshots and a few for calls. A
 /// router uses one.
-const STREAMS: u32 = 64;
+const MAX_STREAMS: u32 = 64;
 
 /// The maximum size of a request's headers, in bytes.
-const HEADERS: u32 = 16 << 10;
+const MAX_HEADER_BYTES: u32 = 16 << 10;
 
 /// The maximum number of streams that a peer may reset before the server has accepted them.
-const RESETS: usize = 32;
+const MAX_PENDING_RESETS: usize = 32;
 
 /// The flow-control window of one stream, in bytes. It lets a Raft stream saturate a WAN link with a latency of 240 ms.
 const STREAM_WINDOW: u32 = 4 << 20;
@@ -55,23 +55,25 @@ pub(crate) fn serve(
     drain: Drain,
 ) -> JoinHandle<()> {
     let peer = PeerServiceServer::new(Peer(node.clone()))
-        .max_decoding_message_size(MESSAGE)
-        .max_encoding_message_size(MESSAGE);
-    let record = RecordServiceServer::new(Record(node.clone())).max_encoding_message_size(MESSAGE);
-    let backup = BackupServiceServer::new(Backup::new(node.clone())).max_encoding_message_size(MESSAGE);
-    let edge = Edge { node: node.clone(), largest_in: MESSAGE, largest_out: LINK_MESSAGE };
+        .max_decoding_message_size(MAX_MESSAGE_BYTES)
+        .max_encoding_message_size(MAX_MESSAGE_BYTES);
+    let record = RecordServiceServer::new(Record(node.clone())).max_encoding_message_size(MAX_MESSAGE_BYTES);
+    let backup = BackupServiceServer::new(Backup::new(node.clone())).max_encoding_message_size(MAX_MESSAGE_BYTES);
+    let edge =
+        Edge { node: node.clone(), max_request_bytes: MAX_MESSAGE_BYTES, max_response_bytes: MAX_LINK_MESSAGE_BYTES };
     let local = Arc::new(node.member.local.clone());
-    let meant = move |call: Request<()>| check_reach(call.metadata(), &local.name, &local.address).map(|()| call);
+    let check_recipient =
+        move |call: Request<()>| check_reach(call.metadata(), &local.name, &local.address).map(|()| call);
     let server = Server::builder()
-        .http2_keepalive_interval(Some(KEEPALIVE))
+        .http2_keepalive_interval(Some(KEEPALIVE_INTERVAL))
         .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT))
-        .max_concurrent_streams(STREAMS)
+        .max_concurrent_streams(MAX_STREAMS)
         .initial_stream_window_size(STREAM_WINDOW)
         .initial_connection_window_size(CONNECTION_WINDOW)
         .max_frame_size(LINK_FRAME)
-        .http2_max_header_list_size(Some(HEADERS))
-        .http2_max_pending_accept_reset_streams(Some(RESETS))
-        .layer(InterceptorLayer::new(meant))
+        .http2_max_header_list_size(Some(MAX_HEADER_BYTES))
+        .http2_max_pending_accept_reset_streams(Some(MAX_PENDING_RESETS))
+        .layer(InterceptorLayer::new(check_recipient))
         .add_service(peer)
         .add_service(record)
         .add_service(backup)

@@ -16,7 +16,7 @@ use crate::{metrics::shard_bytes, state::Node};
 const RECENT_US: i64 = 30 * 86_400 * 1_000_000;
 
 /// Adds measurements to the status of each shard that has a replica on this node.
-pub(super) async fn all(node: &Arc<Node>, shards: &mut [ShardStatus]) -> Result<(), Status> {
+pub(super) async fn measure_all(node: &Arc<Node>, shards: &mut [ShardStatus]) -> Result<(), Status> {
     let bytes = shard_bytes(node);
     for status in shards {
         let Some(replica) = ShardId::from_slice(&status.shard).ok().and_then(|shard| node.member.host.replica(shard))

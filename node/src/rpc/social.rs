@@ -16,21 +16,21 @@ use super::{calls::Principal, people::read_as, refusals, visibility::Visibility}
 use crate::{shard::Rules, state::Node};
 
 /// Refuses an action that the policy forbids for the caller, and records the refusal.
-pub(super) async fn check(node: &Arc<Node>, who: Principal, action: &SocialAction) -> Result<(), Status> {
+pub(super) async fn check(node: &Arc<Node>, caller: Principal, action: &SocialAction) -> Result<(), Status> {
     let (action, rules) = (action.clone(), node.member.host.rules().clone());
     let now_us = node.member.seams.clock.now_us();
-    let judge = move |rows: &ShardRows, sight: &Visibility| {
-        let guard = Guard { rows, sight, rules: &rules, actor: who.person, now_us };
+    let find_refusal = move |rows: &ShardRows, visibility: &Visibility| {
+        let guard = Guard { rows, visibility, rules: &rules, actor: caller.person, now_us };
         guard.refusal(&action)
     };
-    let Some(refusal) = read_as(node, who, judge).await? else { return Ok(()) };
-    refusals::note(node, who.person, refusal).await;
+    let Some(refusal) = read_as(node, caller, find_refusal).await? else { return Ok(()) };
+    refusals::record(node, caller.person, refusal).await;
     Err(status::from_refusal(refusal))
 }
 
 struct Guard<'a> {
     rows: &'a ShardRows,
-    sight: &'a Visibility,
+    visibility: &'a Visibility,
     rules: &'a Rules,
     actor: PersonId,
     now_us: i64,
@@ -45,15 +45,15 @@ impl Guard<'_> {
             | SocialAction::EraseProfile { .. } => None,
             // A user may always leave a group, whatever zone or segment the policy now puts them in.
             SocialAction::ChangeMembers { add, remove, .. } if add.is_empty() && *remove == [self.actor] => None,
-            _ if self.sight.is_from_outside()? => Some(Refusal::InsideOnly),
+            _ if self.visibility.is_external()? => Some(Refusal::InsideOnly),
             SocialAction::CreateGroup { name, .. } | SocialAction::RenameGroup { name, .. }
-                if !social::may_be_named(self.rows, name)? =>
+                if !social::is_name_allowed(self.rows, name)? =>
             {
                 Some(Refusal::NameTaken)
             }
-            SocialAction::CreateGroup { members, .. } => self.adding(self.actor, members)?,
+            SocialAction::CreateGroup { members, .. } => self.refusal_for_adding(self.actor, members)?,
             SocialAction::ChangeMembers { group, add, .. } => match social::group(self.rows, *group)? {
-                Some(group) if self.sight.sees(group.creator)? => self.adding(group.creator, add)?,
+                Some(group) if self.visibility.sees(group.creator)? => self.refusal_for_adding(group.creator, add)?,
                 Some(_) => Some(Refusal::GroupUnknown),
                 None => None,
             },
@@ -65,14 +65,14 @@ impl Guard<'_> {
     }
 
     /// Returns the refusal, if any, for adding `people` to a group that `creator` created.
-    fn adding(&self, creator: PersonId, people: &[PersonId]) -> Result<Option<Refusal>, StoreError> {
+    fn refusal_for_adding(&self, creator: PersonId, people: &[PersonId]) -> Result<Option<Refusal>, StoreError> {
         // Without an active policy, the cache of users' segments and zones is not kept up to date, so it must not be
         // used.
         if self.rules.version() == 0 {
             return Ok(None);
         }
-        for (person, standing) in people.iter().zip(self.rules.standings(people)?) {
-            if !self.sight.sees(*person)? {
+        for (person, standing) in people.iter().zip(self.rules.segments_of(people)?) {
+            if !self.visibility.sees(*person)? {
                 return Ok(Some(Refusal::PersonUnknown));
             }
             if standing.has(Zone::Outside) {

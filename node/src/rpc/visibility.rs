@@ -10,7 +10,7 @@ use hansard_domain::{
             Account, Attribute, Attributes, OWN_ISSUER,
             social::{Picture, ProfileField},
         },
-        book::{Book, FileRule, Segments, Zone},
+        book::{FileRule, Policy, Segments, Zone},
     },
 };
 use hansard_storage::StoreError;
@@ -20,57 +20,61 @@ use crate::{shard::Rules, state::Node};
 
 /// The attributes that stay visible for a user whom the caller knows but may no longer contact, so that history stays
 /// readable.
-const KNOWN: &[Attribute] = &[Attribute::UserName, Attribute::Inactive, Attribute::Bot, Attribute::Zone];
+const RESTRICTED_ATTRIBUTES: &[Attribute] =
+    &[Attribute::UserName, Attribute::Inactive, Attribute::Bot, Attribute::Zone];
 
 /// Filters users for one caller.
 pub(super) struct Visibility {
     /// The rules and the caller to filter by. `None` means that everyone is visible.
-    by: Option<(Arc<Rules>, PersonId)>,
+    viewer: Option<(Arc<Rules>, PersonId)>,
     now_us: i64,
 }
 
 impl Visibility {
     /// Builds the filter for a caller. Operators, the directory's provisioner and a router without a principal see
     /// everyone.
-    pub(super) fn of(node: &Node, who: Option<Principal>) -> Visibility {
+    pub(super) fn of(node: &Node, caller: Option<Principal>) -> Visibility {
         let rules = node.member.host.rules();
-        let who = who.filter(|who| rules.version() > 0 && !who.operator && !who.provision);
-        Visibility { by: who.map(|who| (rules.clone(), who.person)), now_us: node.member.seams.clock.now_us() }
+        let caller = caller.filter(|caller| rules.version() > 0 && !caller.operator && !caller.provision);
+        Visibility {
+            viewer: caller.map(|caller| (rules.clone(), caller.person)),
+            now_us: node.member.seams.clock.now_us(),
+        }
     }
 
     /// Returns whether the policy restricts what the caller may see.
     pub(super) fn is_limited(&self) -> bool {
-        self.by.is_some()
+        self.viewer.is_some()
     }
 
     /// Returns whether the caller may see this user.
     pub(super) fn sees(&self, person: PersonId) -> Result<bool, StoreError> {
-        match &self.by {
-            Some((rules, who)) => Ok(!rules.may_meet([*who, person], self.now_us)?.bars()),
+        match &self.viewer {
+            Some((rules, caller)) => Ok(!rules.may_meet([*caller, person], self.now_us)?.bars()),
             None => Ok(true),
         }
     }
 
     /// Whether an information barrier separates the caller from a user.
     pub(super) fn is_across_barrier(&self, person: PersonId) -> Result<bool, StoreError> {
-        let Some((rules, who)) = &self.by else { return Ok(false) };
-        Ok(rules.may_meet([*who, person], self.now_us)? == Meeting::Never)
+        let Some((rules, caller)) = &self.viewer else { return Ok(false) };
+        Ok(rules.may_meet([*caller, person], self.now_us)? == Meeting::Never)
     }
 
     /// Keeps only the users that the caller may see.
-    pub(super) fn found(&self, people: Vec<PersonView>) -> Result<Vec<PersonView>, StoreError> {
-        let mut found = Vec::with_capacity(people.len());
+    pub(super) fn filter_visible(&self, people: Vec<PersonView>) -> Result<Vec<PersonView>, StoreError> {
+        let mut filter_visible = Vec::with_capacity(people.len());
         for person in people {
             if self.sees(person.person)? {
-                found.push(person);
+                filter_visible.push(person);
             }
         }
-        Ok(found)
+        Ok(filter_visible)
     }
 
     /// Filters the profile of a user whose id the caller knows from earlier contact. If the two may no longer
     /// communicate, only `RESTRICTED_ATTRIBUTES` and an assigned name remain.
-    pub(super) fn known(&self, person: PersonView) -> Result<PersonView, StoreError> {
+    pub(super) fn restrict_profile(&self, person: PersonView) -> Result<PersonView, StoreError> {
         if self.sees(person.person)? {
             return Ok(person);
         }
@@ -83,7 +87,7 @@ impl Visibility {
         if person.issuer == OWN_ISSUER && !all.has(Attribute::Managed) && self.is_across_barrier(person.person)? {
             changes.set(Attribute::UserName, "");
         }
-        let attributes = all.only(KNOWN).changed(&changes);
+        let attributes = all.only(RESTRICTED_ATTRIBUTES).changed(&changes);
         Ok(PersonView { account: Account { attributes, ..person.account }, ..person })
     }
 
@@ -94,17 +98,19 @@ impl Visibility {
         field: ProfileField,
         picture: &Picture,
     ) -> Result<bool, StoreError> {
-        let Some((rules, who)) = self.by.as_ref().filter(|(_, who)| *who != author) else { return Ok(true) };
-        let sides = rules.standings(&[author, *who])?;
-        Ok(rules
-            .book()
-            .is_none_or(|book| !picture_rules(&book, sides[0], field, picture).any(|rule| rule.to.meets(sides[1]))))
+        let Some((rules, caller)) = self.viewer.as_ref().filter(|(_, caller)| *caller != author) else {
+            return Ok(true);
+        };
+        let sides = rules.segments_of(&[author, *caller])?;
+        Ok(rules.policy().is_none_or(|policy| {
+            !picture_rules(&policy, sides[0], field, picture).any(|rule| rule.to.intersects(sides[1]))
+        }))
     }
 
     /// Whether the caller is external, and so must not see the company's groups.
-    pub(super) fn is_from_outside(&self) -> Result<bool, StoreError> {
-        match &self.by {
-            Some((rules, who)) => Ok(rules.standings(&[*who])?[0].has(Zone::Outside)),
+    pub(super) fn is_external(&self) -> Result<bool, StoreError> {
+        match &self.viewer {
+            Some((rules, caller)) => Ok(rules.segments_of(&[*caller])?[0].has(Zone::Outside)),
             None => Ok(false),
         }
     }
@@ -113,12 +119,12 @@ impl Visibility {
 /// Returns the file rules that apply to an avatar or emoji. Rules can target only these pictures with the pseudo media
 /// types `profile/avatar` and `profile/emoji`.
 pub(super) fn picture_rules<'a>(
-    book: &'a Book,
+    policy: &'a Policy,
     author: Segments,
     field: ProfileField,
     picture: &'a Picture,
 ) -> impl Iterator<Item = &'a FileRule> {
     let types = [picture.media_type(), if field == ProfileField::Avatar { "profile/avatar" } else { "profile/emoji" }];
-    let rules = book.chapters().files.iter().filter(move |rule| rule.from.meets(author));
+    let rules = policy.spec().files.iter().filter(move |rule| rule.from.intersects(author));
     rules.filter(move |rule| types.iter().any(|media_type| rule.covers(media_type, picture.data.len() as u64)))
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use bytes::BufMut;
 use hansard_domain::limits::{MAX_BATCH_COMMANDS, MAX_FOUND_RULES_BYTES, MAX_META_COMMANDS};
 use hansard_domain::meta::{MetaBatch, MetaCommand, MetaOutcome};
-use hansard_domain::{Action, Batch, Command, Outcome, PersonId, RequestId, Review, Salt, Sealed};
+use hansard_domain::{Action, Batch, Command, Envelope, Outcome, PersonId, RequestId, Review, Salt};
 use hansard_runtime::Entropy;
 
 use super::request::ProposeRequest;
@@ -29,9 +29,9 @@ impl Seams {
 
     /// Generates one random salt per command.
     fn salts(&self, commands: usize) -> Vec<Salt> {
-        let mut dice = vec![0; commands * 32];
-        self.entropy.fill(&mut dice);
-        dice.chunks_exact(32).map(|salt| Salt(salt.try_into().expect("chunks of 32"))).collect()
+        let mut random = vec![0; commands * 32];
+        self.entropy.fill(&mut random);
+        random.chunks_exact(32).map(|salt| Salt(salt.try_into().expect("chunks of 32"))).collect()
     }
 }
 
@@ -66,20 +66,20 @@ pub(super) struct Permitted {
     pub(super) rule: u16,
     /// The version of the policy that authorised the command, or 0 if there is no policy or no policy applies to the
     /// command.
-    pub(super) book: u64,
+    pub(super) policy_version: u64,
     /// The users to notify of a mention.
     pub(super) mentioned: Vec<PersonId>,
     /// The command's effect on the review queue, if any.
     pub(super) review: Option<Box<Review>>,
     /// An absent recipient's auto-reply. It goes into the same entry, so that both commit or neither does.
-    pub(super) answer: Option<Box<Permitted>>,
+    pub(super) auto_reply: Option<Box<Permitted>>,
 }
 
 impl Permitted {
     pub(super) fn new(request: ProposeRequest, level: u64, rule: u16) -> Permitted {
         let ProposeRequest { actor, request, action, content, operator: _ } = request;
-        let (mentioned, review, answer) = (Vec::new(), None, None);
-        Permitted { actor, request, action, content, level, rule, book: 0, mentioned, review, answer }
+        let (mentioned, review, auto_reply) = (Vec::new(), None, None);
+        Permitted { actor, request, action, content, level, rule, policy_version: 0, mentioned, review, auto_reply }
     }
 }
 
@@ -95,17 +95,17 @@ impl Item for Permitted {
     }
 
     fn size(&self) -> usize {
-        let answer = self.answer.as_ref().map_or(0, |answer| answer.size());
+        let auto_reply = self.auto_reply.as_ref().map_or(0, |auto_reply| auto_reply.size());
         let review = self.review.as_ref().map_or(0, |_| MAX_FOUND_RULES_BYTES);
-        COMMAND_OVERHEAD + self.content.len() + 16 * self.mentioned.len() + review + answer
+        COMMAND_OVERHEAD + self.content.len() + 16 * self.mentioned.len() + review + auto_reply
     }
 
     fn entry(mut items: Vec<Permitted>, stamp_us: i64, seams: &Seams) -> Proposal {
         // Auto-replies go last, so that the other outcomes keep their positions. A reply that does not fit into the
         // entry is dropped; the next message triggers it again.
-        let room = MAX_BATCH_COMMANDS - items.len();
-        let answers: Vec<_> = items.iter_mut().filter_map(|item| item.answer.take()).take(room).collect();
-        items.extend(answers.into_iter().map(|answer| *answer));
+        let spare = MAX_BATCH_COMMANDS - items.len();
+        let auto_replies: Vec<_> = items.iter_mut().filter_map(|item| item.auto_reply.take()).take(spare).collect();
+        items.extend(auto_replies.into_iter().map(|auto_reply| *auto_reply));
         let salts = seams.salts(items.len());
         let commands = items.into_iter().zip(salts).map(|(item, salt)| Command {
             request: item.request,
@@ -113,9 +113,9 @@ impl Item for Permitted {
             stamp_us,
             level: item.level,
             rule: item.rule,
-            book: item.book,
+            policy: item.policy_version,
             salt,
-            content: Sealed::clear(item.content),
+            content: Envelope::clear(item.content),
             action: item.action,
             mentioned: item.mentioned,
             review: item.review,

@@ -33,9 +33,13 @@ impl ShardHandle {
         let facts = read::facts(&rows, actor, &action).map_err(unreadable)?;
         let meeting = self.room_policy.meeting(&self.rules, &rows, epoch, (actor, &action), &facts, now);
         let meeting = meeting.map_err(unreadable)?;
-        match authorize(actor, &action, &Facts { meeting, ..self.now(epoch, &request, &facts) }) {
+        match authorize(actor, &action, &Facts { meeting, ..self.facts_for(epoch, &request, &facts) }) {
             Ok(rule) => {
-                self.put(Permitted { book: epoch.book, ..Permitted::new(request, now.level, rule.number()) }).await
+                self.put(Permitted {
+                    policy_version: epoch.policy_version,
+                    ..Permitted::new(request, now.level, rule.number())
+                })
+                .await
             }
             Err(refusal @ Refusal::LevelTooLow) => self.refuse(&request, refusal).await,
             Err(refusal) => self.deny(epoch, meeting.rule().map_or(0, RuleId::number), request, refusal).await,
@@ -64,8 +68,8 @@ impl ShardHandle {
         if let Err(refusal) = action.takes().check(&content, self.level().min(OFFICES)) {
             return Ok(Outcome::Refused(refusal));
         }
-        let request = RequestId::derive_answer(&[b"link to a branch", branch.as_bytes()]);
-        self.put(Permitted { request, ..self.own(action, &content, RuleId::BranchFollowsOrigin) }).await
+        let request = RequestId::from_parts(&[b"link to a branch", branch.as_bytes()]);
+        self.put(Permitted { request, ..self.system_command(action, &content, RuleId::BranchFollowsOrigin) }).await
     }
 
     /// Erases a branch's copy of its origin's name, unless a legal hold or a minimum retention period protects it.
@@ -74,7 +78,7 @@ impl ShardHandle {
     /// Fails if the proposal has no outcome. Retrying is safe.
     pub(crate) async fn erase_branch_name(&self, branch: RoomId) -> Result<(), ProposeError> {
         let name = ErasureTarget::Messages(vec![1]);
-        self.erase(PersonId::SYSTEM, self.draw(), branch, name, REASON.to_owned()).await.map(drop)
+        self.erase(PersonId::SYSTEM, self.random_id(), branch, name, REASON.to_owned()).await.map(drop)
     }
 
     /// Mirrors a change of the origin in its branch. A refusal is ignored, because the change is then either already
@@ -84,7 +88,7 @@ impl ShardHandle {
     /// Fails if the proposal has no outcome. The branch is then compared with its origin again.
     pub(crate) async fn follow_origin(&self, action: Action) -> Result<(), ProposeError> {
         let reason = matches!(action, Action::Remove { .. } | Action::Close { .. }).then(|| REASON.to_owned());
-        let item = self.own(action, &Content { reason, ..Content::default() }, RuleId::BranchFollowsOrigin);
+        let item = self.system_command(action, &Content { reason, ..Content::default() }, RuleId::BranchFollowsOrigin);
         self.propose_and_learn(self.epoch(), item).await.map(drop)
     }
 }

@@ -10,7 +10,7 @@ use super::handle::ShardHandle;
 use super::request::ProposeRequest;
 
 /// The maximum number of concurrent redactions.
-const AT_ONCE: usize = 256;
+const MAX_CONCURRENT_REDACTIONS: usize = 256;
 
 impl ShardHandle {
     /// Refuses a command that the spam throttle blocks, unless it was already committed. The refusal goes through the
@@ -19,16 +19,16 @@ impl ShardHandle {
     ///
     /// # Errors
     /// Fails if the proposal has no outcome; see [`ProposeError`].
-    pub async fn hold_back(&self, request: ProposeRequest, refusal: Refusal) -> Result<Outcome, ProposeError> {
+    pub async fn refuse_throttled(&self, request: ProposeRequest, refusal: Refusal) -> Result<Outcome, ProposeError> {
         let content = Content::decode(&request.content).unwrap_or_default();
         if check(self.level(), request.actor, &request.action, &content).is_err() {
             // The command is invalid anyway, so the normal path refuses it for that reason.
             return self.submit(request).await;
         }
         self.ready()?;
-        let rule = if refusal == Refusal::SendingSlowed { RuleId::BrakeSlows } else { RuleId::BrakeStops };
+        let rule = if refusal == Refusal::SendingSlowed { RuleId::ThrottleLimits } else { RuleId::ThrottleBlocks };
         let item = Permitted::new(request, self.level(), rule.number());
-        self.put(Permitted { book: self.epoch().book, ..item }).await
+        self.put(Permitted { policy_version: self.epoch().policy_version, ..item }).await
     }
 
     /// Redacts messages of a room for an operator, with one audit log entry each. Returns the seqs that were newly
@@ -48,13 +48,17 @@ impl ShardHandle {
         let content = Content { reason, ..Content::default() }.encode();
         let redactions = seqs.into_iter().map(|target| {
             let (action, content) = (Action::RedactMessage { room, target }, content.clone());
-            let wanted = ProposeRequest { actor: operator, operator: true, request: self.draw(), action, content };
+            let request =
+                ProposeRequest { actor: operator, operator: true, request: self.random_id(), action, content };
             let rule = RuleId::OperatorsRedact.number();
-            let item = Permitted { book: self.epoch().book, ..Permitted::new(wanted, self.level(), rule) };
-            async move { self.put_own(item).await.map(|outcome| (target, outcome)) }
+            let item = Permitted {
+                policy_version: self.epoch().policy_version,
+                ..Permitted::new(request, self.level(), rule)
+            };
+            async move { self.put_system(item).await.map(|outcome| (target, outcome)) }
         });
         let mut done = Vec::new();
-        let mut redactions = stream::iter(redactions).buffered(AT_ONCE);
+        let mut redactions = stream::iter(redactions).buffered(MAX_CONCURRENT_REDACTIONS);
         while let Some(redacted) = redactions.next().await {
             let (target, outcome) = redacted?;
             done.extend(matches!(outcome, Outcome::Committed { .. }).then_some(target));

@@ -14,7 +14,7 @@ use super::host::ShardHost;
 use crate::raft::blocking::blocking;
 
 /// The maximum interval between checks.
-const LOOK: Duration = Duration::from_secs(1);
+const MAX_POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// How long the data of removed replicas may stay on disk, in microseconds.
 ///
 /// It is normally overwritten in time, but this node does not learn of later erasures in those shards. Any data that
@@ -22,64 +22,64 @@ const LOOK: Duration = Duration::from_secs(1);
 const LEFT_BEHIND_US: i64 = 7 * 24 * 3_600 * 1_000_000;
 /// The maximum time that followers get to replicate the old log segments before the purge. A follower that lacks purged
 /// entries needs a snapshot.
-const FOLLOWERS: Duration = Duration::from_secs(10);
+const FOLLOWER_GRACE: Duration = Duration::from_secs(10);
 
 /// Returns the interval between checks, given that erased data may stay on disk for `within`.
 pub(crate) fn period(within: Duration) -> Duration {
-    LOOK.min(within / 10)
+    MAX_POLL_INTERVAL.min(within / 10)
 }
 
 impl ShardHost {
     /// Scrubs erased data from the disk within `within` of each erasure. Runs until it is aborted.
-    pub async fn forget(self: Arc<Self>, within: Duration) {
-        let look = period(within);
+    pub async fn scrub_erased_data(self: Arc<Self>, within: Duration) {
+        let poll_interval = period(within);
         // Erasures left over from before a restart have already waited, so the first scrub starts sooner.
-        let mut patience = within / 10;
+        let mut delay = within / 10;
         let mut since = None;
         loop {
-            sleep(look).await;
+            sleep(poll_interval).await;
             if let Err(error) = blocking(|| self.expire_left_behind()) {
                 tracing::error!(%error, "failed to check for data left by removed replicas");
             }
-            if !self.whole_store().has_to_forget() {
-                (patience, since) = (within / 2, None);
+            if !self.node_store().needs_scrub() {
+                (delay, since) = (within / 2, None);
                 continue;
             }
             // Waiting lets one scrub cover further erasures too.
-            if since.get_or_insert_with(Instant::now).elapsed() < patience {
+            if since.get_or_insert_with(Instant::now).elapsed() < delay {
                 continue;
             }
-            match self.forget_now(within / 2, look).await {
+            match self.scrub_now(within / 2, poll_interval).await {
                 Ok(took) => tracing::info!(?took, "removed erased data from disk"),
                 // The store has reported the failure and terminates the process.
                 Err(error) => tracing::error!(%error, "failed to remove erased data from disk"),
             }
-            (patience, since) = (within / 2, None);
+            (delay, since) = (within / 2, None);
         }
     }
 
     /// Schedules the data of removed replicas for scrubbing once it is older than `LEFT_BEHIND_US`.
     fn expire_left_behind(&self) -> Result<(), StoreError> {
-        let (store, Some(now_us)) = (self.whole_store(), self.trusted_us()) else { return Ok(()) };
-        match store.left()? {
-            Some(0) => store.date_left(now_us),
-            Some(since_us) if now_us - since_us > LEFT_BEHIND_US => store.forget_left(),
+        let (store, Some(now_us)) = (self.node_store(), self.trusted_us()) else { return Ok(()) };
+        match store.leftovers_since()? {
+            Some(0) => store.set_leftovers_since(now_us),
+            Some(since_us) if now_us - since_us > LEFT_BEHIND_US => store.schedule_leftover_scrub(),
             _ => Ok(()),
         }
     }
 
-    async fn forget_now(&self, within: Duration, look: Duration) -> Result<Duration, StoreError> {
-        let (begun, mut is_late) = (Instant::now(), false);
-        let forgetting = blocking(|| self.whole_store().begin_forgetting())?;
-        sleep(FOLLOWERS.min(within / 4)).await;
-        while !blocking(|| self.whole_store().has_forgotten(&forgetting))? {
-            let kept = self.whole_store().log_before(&forgetting);
+    async fn scrub_now(&self, within: Duration, poll_interval: Duration) -> Result<Duration, StoreError> {
+        let (started, mut is_late) = (Instant::now(), false);
+        let scrub = blocking(|| self.node_store().begin_scrub())?;
+        sleep(FOLLOWER_GRACE.min(within / 4)).await;
+        while !blocking(|| self.node_store().poll_scrub(&scrub))? {
+            let kept = self.node_store().entries_blocking_scrub(&scrub);
             for (shard, index) in &kept {
                 if let Some(replica) = self.replica(*shard) {
-                    replica.give_up(*index).await;
+                    replica.purge_log_to(*index).await;
                 }
             }
-            if begun.elapsed() > within && !std::mem::replace(&mut is_late, true) {
+            if started.elapsed() > within && !std::mem::replace(&mut is_late, true) {
                 let log_of = kept.len();
                 tracing::warn!(
                     log_of,
@@ -87,8 +87,8 @@ impl ShardHost {
                      files"
                 );
             }
-            sleep(look).await;
+            sleep(poll_interval).await;
         }
-        Ok(begun.elapsed())
+        Ok(started.elapsed())
     }
 }

@@ -20,28 +20,28 @@ use super::{
     error::ProposeError,
     handle::{ShardHandle, unreadable},
     request::ProposeRequest,
-    room_policy::{PolicyEpoch, SETTLED, leaving},
+    room_policy::{PolicyEpoch, SETTLE_TIME, excluded_members},
     rosters::Roster,
-    rules::Concerned,
+    rules::AffectedUsers,
 };
 
 /// The maximum number of concurrent removals.
-const AT_ONCE: usize = 256;
+const MAX_CONCURRENT_REMOVALS: usize = 256;
 /// The delay before a failed pass over the rooms is retried.
-const AGAIN: Duration = Duration::from_millis(500);
+const RETRY_DELAY: Duration = Duration::from_millis(500);
 /// The reason recorded with a removal.
 const REASON: &str = "company policy";
 
 impl ShardHandle {
     /// Returns the current term and policy version, under which commands are evaluated.
     pub(super) fn epoch(&self) -> PolicyEpoch {
-        PolicyEpoch { term: self.leads().term, book: self.rules.version() }
+        PolicyEpoch { term: self.leads().term, policy_version: self.rules.version() }
     }
 
     /// Enforces the policy in a room before it is written to, unless that was already done in this epoch.
     pub(super) async fn make_compliant(&self, epoch: PolicyEpoch, room: Option<RoomId>) -> Result<(), ProposeError> {
         let Some(room) = room.filter(|room| !self.room_policy.is_compliant(epoch, *room)) else { return Ok(()) };
-        self.part(epoch, vec![room], false).await?;
+        self.remove_excluded_members(epoch, vec![room], false).await?;
         self.room_policy.mark_compliant(epoch, room);
         Ok(())
     }
@@ -50,46 +50,58 @@ impl ShardHandle {
     ///
     /// With `use_rosters`, rooms whose roster shows no conflict are skipped. A check that runs once per epoch does not
     /// use rosters, because it would fill the cache with idle rooms.
-    async fn part(&self, epoch: PolicyEpoch, rooms: Vec<RoomId>, use_rosters: bool) -> Result<(), ProposeError> {
-        let Some(book) = self.rules.book() else { return Ok(()) };
+    async fn remove_excluded_members(
+        &self,
+        epoch: PolicyEpoch,
+        rooms: Vec<RoomId>,
+        use_rosters: bool,
+    ) -> Result<(), ProposeError> {
+        let Some(policy) = self.rules.policy() else { return Ok(()) };
         // A removal is never undone automatically, so contact expiry is checked against a lower bound of the current
         // time.
-        let (rules, now_us) = (self.rules.clone(), self.surely_us().unwrap_or(i64::MIN));
-        let look = move |rows: &ShardRows| {
-            let mut leave = Vec::new();
+        let (rules, now_us) = (self.rules.clone(), self.min_now_us().unwrap_or(i64::MIN));
+        let find_excluded = move |rows: &ShardRows| {
+            let mut excluded = Vec::new();
             for room in rooms {
                 let governed_as = read::branches::governed_as(rows, room)?;
                 let is_compliant =
-                    |roster: &mut Roster| roster.current.are_compatible(&rules, (&*book, governed_as), now_us);
+                    |roster: &mut Roster| roster.current.are_compatible(&rules, (&*policy, governed_as), now_us);
                 // A direct message is checked by its pair of users, not by its members.
                 if use_rosters
                     && read::room_state(rows, room)?.is_some_and(|state| state.pair.is_none())
-                    && (book.is_common(governed_as) || rules.rosters.with(rows, (epoch.term, room), is_compliant)?)
+                    && (policy.is_common(governed_as) || rules.rosters.with(rows, (epoch.term, room), is_compliant)?)
                 {
                     continue;
                 }
-                let may_talk = |pair| rules.may_share(governed_as, pair, now_us);
-                let people = leaving(rows, &book, room, |people| rules.standings(people), may_talk)?;
-                leave.extend(people.into_iter().map(|person| (room, person)));
+                let may_communicate = |pair| rules.may_share(governed_as, pair, now_us);
+                let people =
+                    excluded_members(rows, &policy, room, |people| rules.segments_of(people), may_communicate)?;
+                excluded.extend(people.into_iter().map(|person| (room, person)));
             }
-            Ok(leave)
+            Ok(excluded)
         };
-        let unread = |error| {
+        let read_failed = |error| {
             tracing::warn!(%error, "failed to check rooms against the policy");
             ProposeError::Unknown { reason: "cannot read from storage" }
         };
-        let leave = self.read_applied(look).await.map_err(unread)?;
-        let removals = leave.into_iter().map(|(room, person)| self.remove_by_book(epoch, room, person));
-        stream::iter(removals).buffer_unordered(AT_ONCE).fold(Ok(()), async |all, one| all.and(one)).await
+        let excluded = self.read_applied(find_excluded).await.map_err(read_failed)?;
+        let removals = excluded.into_iter().map(|(room, person)| self.remove_by_policy(epoch, room, person));
+        stream::iter(removals)
+            .buffer_unordered(MAX_CONCURRENT_REMOVALS)
+            .fold(Ok(()), async |all, one| all.and(one))
+            .await
     }
 
-    async fn remove_by_book(&self, epoch: PolicyEpoch, room: RoomId, person: PersonId) -> Result<(), ProposeError> {
+    async fn remove_by_policy(&self, epoch: PolicyEpoch, room: RoomId, person: PersonId) -> Result<(), ProposeError> {
         let content = Content { reason: Some(REASON.to_owned()), ..Content::default() }.encode();
         let action = Action::Remove { room, person };
         let request =
-            ProposeRequest { actor: PersonId::SYSTEM, operator: false, request: self.draw(), action, content };
+            ProposeRequest { actor: PersonId::SYSTEM, operator: false, request: self.random_id(), action, content };
         // The removal is issued by the active policy, not by a user.
-        let item = Permitted { book: epoch.book, ..Permitted::new(request, self.level(), RuleId::BookParts.number()) };
+        let item = Permitted {
+            policy_version: epoch.policy_version,
+            ..Permitted::new(request, self.level(), RuleId::PolicySeparates.number())
+        };
         // A refusal is ignored: if the user has already left, the goal is met.
         self.propose_and_learn(epoch, item).await.map(drop)
     }
@@ -97,9 +109,9 @@ impl ShardHandle {
     /// Adds an explanatory note to a refusal that is caused by another member of the room, not by the actor and the
     /// invitee.
     pub(super) fn explain(&self, actor: PersonId, action: &Action, outcome: Outcome) -> Result<Outcome, ProposeError> {
-        let told = matches!(outcome, Outcome::Refused(Refusal::KeptApart | Refusal::ContactNeeded));
+        let needs_note = matches!(outcome, Outcome::Refused(Refusal::KeptApart | Refusal::ContactNeeded));
         let note = match (*action, outcome) {
-            (Action::Invite { person, .. }, Outcome::Refused(refusal)) if told => {
+            (Action::Invite { person, .. }, Outcome::Refused(refusal)) if needs_note => {
                 let between = self.rules.may_meet([actor, person], self.now_us()).map_err(unreadable)?;
                 (!between.bars()).then_some((
                     refusal,
@@ -109,7 +121,7 @@ impl ShardHandle {
                     },
                 ))
             }
-            (Action::Join { .. }, Outcome::Refused(refusal)) if told => Some((
+            (Action::Join { .. }, Outcome::Refused(refusal)) if needs_note => Some((
                 refusal,
                 match refusal {
                     Refusal::ContactNeeded => "You need an approved contact with a member of this room",
@@ -119,7 +131,7 @@ impl ShardHandle {
             _ => None,
         };
         match note {
-            Some((refusal, note)) => Err(ProposeError::Told { refusal, note: note.to_owned() }),
+            Some((refusal, note)) => Err(ProposeError::RefusedWithNote { refusal, note: note.to_owned() }),
             None => Ok(outcome),
         }
     }
@@ -129,14 +141,14 @@ impl ShardHandle {
     ///
     /// With `now`, the check is for the room's current state, and a former member counts as a non-member. Otherwise it
     /// is for content that the user has already seen.
-    pub(crate) fn shows(
+    pub(crate) fn is_visible_to(
         &self,
         rows: &ShardRows,
         person: PersonId,
         room: RoomId,
         now: bool,
     ) -> Result<bool, StoreError> {
-        let Some(book) = self.rules.book() else { return Ok(true) };
+        let Some(policy) = self.rules.policy() else { return Ok(true) };
         let public = read::room_state(rows, room)?.is_some_and(|state| state.visibility == Visibility::Public);
         if !public || read::membership(rows, room, person)?.is_some_and(|member| !now || !member.has_left()) {
             return Ok(true);
@@ -145,7 +157,7 @@ impl ShardHandle {
             // A follower is not notified of admissions, so it refreshes its cached view of the room's members.
             self.room_policy.current_occupancy(&self.rules, rows, self.epoch(), room, |_| true)?;
         }
-        self.room_policy.is_open(&self.rules, rows, self.epoch(), (&book, room), person)
+        self.room_policy.is_discoverable(&self.rules, rows, self.epoch(), (&policy, room), person)
     }
 
     /// Whether a room has an external member.
@@ -154,38 +166,38 @@ impl ShardHandle {
     }
 
     /// Enforces the policy whenever this replica leads. Runs until the shard stops.
-    pub(super) async fn enforce_rule_book(self) {
-        let (mut leadership, mut news, mut done) = (self.leadership(), self.rules.news(), PolicyEpoch::default());
-        let mut moved: VecDeque<(Instant, Concerned)> = VecDeque::new();
+    pub(super) async fn enforce_policy(self) {
+        let (mut leadership, mut updates, mut done) = (self.leadership(), self.rules.updates(), PolicyEpoch::default());
+        let mut rechecks: VecDeque<(Instant, AffectedUsers)> = VecDeque::new();
         loop {
             let epoch = self.epoch();
-            if epoch.book > 0 && epoch != done && self.leads().serving {
-                match self.look_at_all(epoch).await {
+            if epoch.policy_version > 0 && epoch != done && self.leads().serving {
+                match self.enforce_in_all_rooms(epoch).await {
                     Ok(()) => done = epoch,
                     Err(error) => {
                         tracing::debug!(%error, "policy is not enforced in all rooms yet");
-                        tokio::time::sleep(AGAIN).await;
+                        tokio::time::sleep(RETRY_DELAY).await;
                     }
                 }
                 continue;
             }
-            let due = moved.front().map(|(due, _)| *due);
+            let due = rechecks.front().map(|(due, _)| *due);
             tokio::select! {
                 changed = leadership.changed() => if changed.is_err() { return },
                 () = tokio::time::sleep_until(due.unwrap_or_else(Instant::now)), if due.is_some() => {
-                    let people = moved.pop_front().map(|(_, people)| people).unwrap_or_default();
-                    if epoch == done && self.look_at_rooms_of(epoch, &people).await.is_err() {
+                    let people = rechecks.pop_front().map(|(_, people)| people).unwrap_or_default();
+                    if epoch == done && self.enforce_in_rooms_of(epoch, &people).await.is_err() {
                         done = PolicyEpoch::default();
                     }
                 }
-                told = news.recv() => match told {
-                    Ok(people) if epoch.book > 0 && self.leads().serving => {
+                update = updates.recv() => match update {
+                    Ok(people) if epoch.policy_version > 0 && self.leads().serving => {
                         self.room_policy.invalidate_occupancy();
-                        if let Err(error) = self.look_at_rooms_of(epoch, &people).await {
+                        if let Err(error) = self.enforce_in_rooms_of(epoch, &people).await {
                             tracing::debug!(%error, "policy is not enforced yet for users whose segments changed");
                             done = PolicyEpoch::default();
                         }
-                        moved.push_back((Instant::now() + SETTLED, people));
+                        rechecks.push_back((Instant::now() + SETTLE_TIME, people));
                     }
                     Err(RecvError::Lagged(_)) => done = PolicyEpoch::default(),
                     Ok(_) => {}
@@ -196,30 +208,33 @@ impl ShardHandle {
     }
 
     /// Commits the entry that activates the policy version in this shard, if it is missing, then checks every room.
-    async fn look_at_all(&self, epoch: PolicyEpoch) -> Result<(), ProposeError> {
-        let unread = |_| ProposeError::Unknown { reason: "cannot read from storage" };
-        if self.read_applied(hansard_domain::meta::book::version_of_shard).await.map_err(unread)? < epoch.book {
-            let (action, content) = (Action::TakeBook { version: epoch.book }, bytes::Bytes::new());
-            let barrier =
-                ProposeRequest { actor: PersonId::SYSTEM, operator: false, request: self.draw(), action, content };
+    async fn enforce_in_all_rooms(&self, epoch: PolicyEpoch) -> Result<(), ProposeError> {
+        let read_failed = |_| ProposeError::Unknown { reason: "cannot read from storage" };
+        if self.read_applied(hansard_domain::meta::book::version_of_shard).await.map_err(read_failed)?
+            < epoch.policy_version
+        {
+            let (action, content) = (Action::TakeBook { version: epoch.policy_version }, bytes::Bytes::new());
+            let activation =
+                ProposeRequest { actor: PersonId::SYSTEM, operator: false, request: self.random_id(), action, content };
             let rule = RuleId::ClusterKeepsItself.number();
-            let barrier = Permitted { book: epoch.book, ..Permitted::new(barrier, self.level(), rule) };
-            self.propose_and_learn(epoch, barrier).await?;
+            let activation =
+                Permitted { policy_version: epoch.policy_version, ..Permitted::new(activation, self.level(), rule) };
+            self.propose_and_learn(epoch, activation).await?;
         }
-        self.look_at(epoch, None).await?;
+        self.enforce_in_rooms(epoch, None).await?;
         self.room_policy.mark_all_compliant(epoch);
         Ok(())
     }
 
-    async fn look_at_rooms_of(&self, epoch: PolicyEpoch, people: &[PersonId]) -> Result<(), ProposeError> {
+    async fn enforce_in_rooms_of(&self, epoch: PolicyEpoch, people: &[PersonId]) -> Result<(), ProposeError> {
         for person in people {
-            self.look_at(epoch, Some(*person)).await?;
+            self.enforce_in_rooms(epoch, Some(*person)).await?;
         }
         Ok(())
     }
 
     /// Enforces the policy in the rooms of the user `of`, or in all rooms if `of` is `None`.
-    async fn look_at(&self, epoch: PolicyEpoch, of: Option<PersonId>) -> Result<(), ProposeError> {
+    async fn enforce_in_rooms(&self, epoch: PolicyEpoch, of: Option<PersonId>) -> Result<(), ProposeError> {
         let mut after = None;
         loop {
             let rooms = self.read_applied(move |rows| read::room_ids(rows, of, after, MAX_PAGE)).await;
@@ -228,7 +243,7 @@ impl ShardHandle {
                 return Err(ProposeError::Unknown { reason: "the policy or the leader changed" });
             }
             after = rooms.items.last().copied();
-            self.part(epoch, rooms.items, of.is_some()).await?;
+            self.remove_excluded_members(epoch, rooms.items, of.is_some()).await?;
             if !rooms.more {
                 return Ok(());
             }

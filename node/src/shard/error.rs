@@ -12,7 +12,7 @@ use crate::raft::StartError;
 #[derive(Clone, Debug, thiserror::Error, PartialEq, Eq)]
 pub enum ProposeError {
     /// Not proposed, because this replica is not the leader. Retry at the leader.
-    #[error("this node does not lead the shard; the leader is {}", known(.leader))]
+    #[error("this node does not lead the shard; the leader is {}", describe_leader(.leader))]
     NotLeader {
         /// The leader's node id, if known.
         leader: Option<u64>,
@@ -36,7 +36,7 @@ pub enum ProposeError {
         "the room's home office is isolated and its lease has expired; the room accepts no changes until the office \
          reconnects"
     )]
-    LeaseOver,
+    LeaseExpired,
     /// Not proposed, because the shard's office is isolated and in strict mode.
     #[error(
         "the office {office} is isolated and in strict mode, so its rooms accept no changes until the link is back"
@@ -51,7 +51,7 @@ pub enum ProposeError {
         "erasure is unavailable while the room's home office is isolated, because a legal hold may have been placed \
          elsewhere"
     )]
-    MetaUnheard,
+    MetaUnreachable,
     /// Not proposed, because the shard has too few voters after a forced failover: losing one more node would lose new
     /// entries. Retry once it has enough voters.
     #[error("the room is being failed over from a lost office; it accepts no changes until it has enough replicas")]
@@ -64,19 +64,14 @@ pub enum ProposeError {
     RoomIdRetired,
     /// A rule refused the command permanently, with a note for the requester.
     #[error("{refusal}: {note}")]
-    Told {
-        refusal: Refusal,
-        note: String,
-    },
+    RefusedWithNote { refusal: Refusal, note: String },
     /// The command may have been committed, or may still be. Retry with the same request id to get the definitive
     /// outcome.
     #[error("the outcome is unknown: {reason}; retry with the same request id")]
-    Unknown {
-        reason: &'static str,
-    },
+    Unknown { reason: &'static str },
 }
 
-fn known(leader: &Option<u64>) -> String {
+fn describe_leader(leader: &Option<u64>) -> String {
     leader.map_or_else(|| "unknown".to_owned(), |node| format!("node {node}"))
 }
 
@@ -84,7 +79,7 @@ fn known(leader: &Option<u64>) -> String {
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
     /// This replica is not the leader. Retry at the leader.
-    #[error("this node does not lead the shard; the leader is {}", known(.leader))]
+    #[error("this node does not lead the shard; the leader is {}", describe_leader(.leader))]
     NotLeader {
         /// The leader's node id, if known.
         leader: Option<u64>,
@@ -107,7 +102,7 @@ pub enum ReadError {
 #[derive(Debug, thiserror::Error)]
 pub enum MembershipError {
     /// Only the leader changes its shard's membership.
-    #[error("this node does not lead the shard; the leader is {}", known(.leader))]
+    #[error("this node does not lead the shard; the leader is {}", describe_leader(.leader))]
     NotLeader {
         /// The leader's node id, if known.
         leader: Option<u64>,
@@ -131,12 +126,10 @@ pub enum MembershipError {
     #[error(
         "node {node} is unreachable or lacks entries of the shard; try again when it has caught up, or choose another node"
     )]
-    Behind {
-        node: u64,
-    },
+    Behind { node: u64 },
     /// The operation timed out. A retry resumes where it stopped.
     #[error("{what} took longer than {after:?}; try again")]
-    Late {
+    TimedOut {
         /// The step that timed out.
         what: &'static str,
         after: Duration,
@@ -154,25 +147,16 @@ pub enum MembershipError {
 pub enum HostError {
     /// The shard's store cannot be opened or removed.
     #[error("shard {shard}: {source}")]
-    Store {
-        shard: ShardId,
-        source: StoreError,
-    },
+    Store { shard: ShardId, source: StoreError },
     /// The stored state cannot be loaded.
     #[error("shard {shard}: {source}")]
-    State {
-        shard: ShardId,
-        source: StartError,
-    },
+    State { shard: ShardId, source: StartError },
     /// The shard's Raft group cannot be started.
     #[error("shard {shard} cannot start its Raft group: {reason}")]
-    Group {
-        shard: ShardId,
-        reason: String,
-    },
+    Group { shard: ShardId, reason: String },
     /// A forced failover of the shard is in progress, and this replica cannot run yet.
     #[error("shard {shard} is being failed over: {why}")]
-    Rescue {
+    Failover {
         shard: ShardId,
         /// The condition that the replica is waiting for.
         why: String,

@@ -13,38 +13,39 @@ impl ShardHandle {
     ///
     /// # Errors
     /// Fails if the proposal has no outcome. Retrying is safe.
-    pub async fn judge_file(
+    pub async fn record_file_verdict(
         &self,
-        who: PersonId,
+        actor: PersonId,
         request: Option<RequestId>,
         action: Action,
         content: &Content,
     ) -> Result<Outcome, ProposeError> {
         self.ready()?;
-        let (request, content) = (request.unwrap_or_else(|| self.draw()), content.encode());
+        let (request, content) = (request.unwrap_or_else(|| self.random_id()), content.encode());
         let rule = match action {
             Action::ReleaseFile { .. } => RuleId::OfficersRelease,
             _ => RuleId::ScannersJudge,
         };
-        let request = ProposeRequest { actor: who, operator: false, request, action, content };
+        let request = ProposeRequest { actor, operator: false, request, action, content };
         // No permit is needed: the caller has checked the worker's certificate, or that the user is a records officer.
-        self.put_own(Permitted::new(request, self.level(), rule.number())).await
+        self.put_system(Permitted::new(request, self.level(), rule.number())).await
     }
 
     /// Returns the note for the sender if the policy forbids the message's files in the room.
-    pub(super) fn bars_files(
+    pub(super) fn check_files(
         &self,
         epoch: PolicyEpoch,
         rows: &ShardRows,
         (sender, action): (PersonId, &Action),
         content: &Content,
     ) -> Result<Option<String>, StoreError> {
-        let (Some(book), Some(room)) = (self.rules.book().filter(|_| content.files.is_some()), action.place()) else {
+        let (Some(policy), Some(room)) = (self.rules.policy().filter(|_| content.files.is_some()), action.place())
+        else {
             return Ok(None);
         };
-        let (files, own) = (content.attached(), self.rules.standings(&[sender])?[0]);
-        let rules = book.chapters().files.iter().filter(|rule| rule.from.meets(own));
-        for rule in rules.filter(|rule| files.iter().any(|file| rule.is_about(file))) {
+        let (files, own) = (content.attached(), self.rules.segments_of(&[sender])?[0]);
+        let rules = policy.spec().files.iter().filter(|rule| rule.from.intersects(own));
+        for rule in rules.filter(|rule| files.iter().any(|file| rule.applies_to(file))) {
             if self.has_others(epoch, rows, room, sender, rule.to)? {
                 return Ok(Some(rule.note.clone()));
             }
@@ -62,7 +63,7 @@ impl ShardHandle {
         wanted: Segments,
     ) -> Result<bool, StoreError> {
         // Fast path: the cached segments of most rooms rule out such a member.
-        if !self.room_policy.everybody(&self.rules, rows, epoch, room)?.meets(wanted) {
+        if !self.room_policy.member_segments(&self.rules, rows, epoch, room)?.intersects(wanted) {
             return Ok(false);
         }
         self.rules

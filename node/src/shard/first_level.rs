@@ -2,9 +2,9 @@
 
 use hansard_domain::level::GOVERNED_CONTENT;
 use hansard_domain::limits::ENTRY_BASE;
-use hansard_domain::meta::accounts::audit::Reach;
+use hansard_domain::meta::accounts::audit::ResolvedExtent;
 use hansard_domain::read::first_level;
-use hansard_domain::read::keeping::{Erasable, Least};
+use hansard_domain::read::retention::{Erasable, MinRetentionState};
 use hansard_domain::{Action, Content, Outcome, PersonId, RoomId, RuleId};
 
 use super::{batch::Permitted, erasure::ErasureTarget, error::ProposeError, handle::ShardHandle};
@@ -17,34 +17,37 @@ impl ShardHandle {
         officer: PersonId,
         address: RoomId,
         (person, from): (PersonId, u64),
-        ground: String,
+        reason: String,
     ) -> Result<Erasable, ProposeError> {
         let (shard, unavailable) = (self.id(), || ProposeError::NotLeader { leader: None });
-        let (holds, held) = self.held().await?.ok_or_else(unavailable)?;
-        let mut early = self.early(address, &ErasureTarget::Of(person, 0))?;
+        let (holds, held) = self.current_holds().await?.ok_or_else(unavailable)?;
+        let mut retention_check = self.min_retention_check(address, &ErasureTarget::Of(person, 0))?;
         let (texts, next) =
             self.read(move |rows| first_level::texts_of(rows, shard, person, from)).await.map_err(|_| unavailable())?;
         let mut kept = Erasable { next: next.map(|next| ENTRY_BASE + next), ..Erasable::default() };
-        let ground = Content { reason: Some(ground), ..Content::default() };
+        let reason = Content { reason: Some(reason), ..Content::default() };
         for (header, content) in texts {
-            let covers = |hold: &Reach| {
+            let covers = |hold: &ResolvedExtent| {
                 hold.people.as_ref().is_none_or(|people| people.contains(&person))
                     && hold.has_room(header.room.unwrap_or(address))
                     && hold.has_time(header.time_us)
                     && hold.has_word_in(&content)
             };
             let number = ENTRY_BASE + header.index;
-            match early.judge(person, header.time_us) {
+            match retention_check.check(person, header.time_us) {
                 _ if held.iter().any(covers) => kept.held.push(number),
-                Least::Over if self.level() >= GOVERNED_CONTENT => {
-                    let erase =
-                        self.own(Action::EraseEntry { index: header.index, holds }, &ground, RuleId::OfficersErase);
-                    if let Outcome::Refused(_) = self.put_own(Permitted { actor: officer, ..erase }).await? {
+                MinRetentionState::Ended if self.level() >= GOVERNED_CONTENT => {
+                    let erase = self.system_command(
+                        Action::EraseEntry { index: header.index, holds },
+                        &reason,
+                        RuleId::OfficersErase,
+                    );
+                    if let Outcome::Refused(_) = self.put_system(Permitted { actor: officer, ..erase }).await? {
                         return Err(ProposeError::Unknown { reason: "a legal hold or another erasure came first" });
                     }
                 }
-                Least::ByTwo => kept.early.push(number),
-                Least::Over | Least::Locked => kept.locked.push(number),
+                MinRetentionState::NeedsApproval => kept.early.push(number),
+                MinRetentionState::Ended | MinRetentionState::Locked => kept.locked.push(number),
             }
         }
         Ok(kept)

@@ -17,26 +17,26 @@ pub(super) struct Freshness {
     as_of: Mutex<Option<Moment>>,
     /// When a leader last gave a confirmation, whether or not the replica caught up with it. Initially the replica's
     /// start time.
-    reached: Mutex<Instant>,
+    last_confirmed: Mutex<Instant>,
     /// Ensures that only one reader requests a confirmation at a time.
-    asking: tokio::sync::Mutex<()>,
+    confirming: tokio::sync::Mutex<()>,
 }
 
 impl Freshness {
     /// Creates the tracker without any confirmation.
     pub(super) fn new(clock: Arc<dyn Clock>) -> Freshness {
-        let reached = Mutex::new(Instant::now());
-        Freshness { clock, as_of: Mutex::default(), reached, asking: tokio::sync::Mutex::default() }
+        let last_confirmed = Mutex::new(Instant::now());
+        Freshness { clock, as_of: Mutex::default(), last_confirmed, confirming: tokio::sync::Mutex::default() }
     }
 
     /// Records that a leader has just given a confirmation.
-    pub(super) fn note_reached(&self) {
-        *self.reached.lock().unwrap_or_else(PoisonError::into_inner) = Instant::now();
+    pub(super) fn record_confirmation(&self) {
+        *self.last_confirmed.lock().unwrap_or_else(PoisonError::into_inner) = Instant::now();
     }
 
     /// Returns the time since a leader last gave a confirmation.
-    pub(super) fn unreached_for(&self) -> Duration {
-        self.reached.lock().unwrap_or_else(PoisonError::into_inner).elapsed()
+    pub(super) fn time_since_confirmation(&self) -> Duration {
+        self.last_confirmed.lock().unwrap_or_else(PoisonError::into_inner).elapsed()
     }
 
     /// Returns an upper bound on the replica's staleness, or `None` if that exceeds `max`. If the cached bound is too
@@ -45,14 +45,14 @@ impl Freshness {
         if let Some(age) = self.age(max) {
             return Some(age);
         }
-        match self.asking.try_lock() {
-            Ok(_alone) => {
-                let asked = Moment::now(&*self.clock);
+        match self.confirming.try_lock() {
+            Ok(_guard) => {
+                let requested_at = Moment::now(&*self.clock);
                 if confirm.await {
-                    *self.as_of.lock().unwrap_or_else(PoisonError::into_inner) = Some(asked);
+                    *self.as_of.lock().unwrap_or_else(PoisonError::into_inner) = Some(requested_at);
                 }
             }
-            Err(_) => drop(self.asking.lock().await),
+            Err(_) => drop(self.confirming.lock().await),
         }
         self.age(max)
     }
@@ -92,8 +92,8 @@ mod tests {
         assert_eq!(fresh.within(SECOND * 9, slowly(false)).await, None, "no quorum confirmed it");
         assert_eq!(fresh.within(SECOND * 9, slowly(true)).await, Some(SECOND));
         pass(&clock, SECOND * 2);
-        let unasked = async { unreachable!("the cached bound is fresh enough") };
-        assert_eq!(fresh.within(SECOND * 3, unasked).await, Some(SECOND * 3));
+        let unused = async { unreachable!("the cached bound is fresh enough") };
+        assert_eq!(fresh.within(SECOND * 3, unused).await, Some(SECOND * 3));
         assert_eq!(fresh.within(SECOND * 2, slowly(true)).await, Some(SECOND));
         assert_eq!(fresh.within(SECOND / 2, slowly(true)).await, None, "the confirmation took longer than the bound");
     }
@@ -110,19 +110,23 @@ mod tests {
         assert_eq!(fresh.within(SECOND * 60, async { false }).await, None, "the machine slept for an hour");
         assert_eq!(fresh.within(SECOND * 60, async { true }).await, Some(Duration::ZERO));
         clock.set(clock.now_us() + hour.as_micros() as i64);
-        assert_eq!(fresh.within(SECOND * 60, async { false }).await, None, "the hypervisor paused the machine for an hour");
+        assert_eq!(
+            fresh.within(SECOND * 60, async { false }).await,
+            None,
+            "the hypervisor paused the machine for an hour"
+        );
     }
 
     #[tokio::test(start_paused = true)]
     async fn concurrent_readers_share_one_confirmation() {
         let (clock, fresh) = fresh();
-        let asked = async {
+        let confirmation = async {
             tokio::time::sleep(SECOND).await;
             pass(&clock, SECOND);
             true
         };
-        let unasked = async { unreachable!("another reader requests the confirmation") };
-        let (first, second) = tokio::join!(fresh.within(SECOND * 9, asked), fresh.within(SECOND * 9, unasked));
+        let unused = async { unreachable!("another reader requests the confirmation") };
+        let (first, second) = tokio::join!(fresh.within(SECOND * 9, confirmation), fresh.within(SECOND * 9, unused));
         assert_eq!((first, second), (Some(SECOND), Some(SECOND)));
     }
 }

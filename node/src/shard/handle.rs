@@ -7,8 +7,8 @@ use std::time::Duration;
 use futures_util::{StreamExt, stream};
 use hansard_domain::limits::MAX_BATCH_COMMANDS;
 use hansard_domain::{
-    Action, Command, Content, Facts, LoadedFacts, Outcome, PersonId, Refusal, RequestId, RoomId, RuleId, Salt, Sealed,
-    read,
+    Action, Command, Content, Envelope, Facts, LoadedFacts, Outcome, PersonId, Refusal, RequestId, RoomId, RuleId,
+    Salt, read,
 };
 use hansard_failpoint::{self as failpoint, Point};
 use hansard_policy::{Permit, check, decide};
@@ -33,7 +33,7 @@ use super::{
 /// The interval between sweeps. A refusal count is recorded at most this long after its minute ends.
 pub(crate) const SWEEP_PERIOD: Duration = Duration::from_secs(5);
 /// The timeout for recording refusal counts before a leadership transfer.
-const FAREWELL: Duration = Duration::from_secs(2);
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// This node's replica of a room shard. Clones refer to the same replica.
 #[derive(Clone)]
@@ -50,7 +50,7 @@ pub struct ShardHandle {
     pub(super) room_policy: Arc<RoomPolicy>,
     /// A random secret that is hashed with the request id to sample messages for review, so that a client cannot choose
     /// an id that evades sampling.
-    pub(super) dice: Arc<OnceLock<[u8; 16]>>,
+    pub(super) sampling_key: Arc<OnceLock<[u8; 16]>>,
 }
 
 impl Deref for ShardHandle {
@@ -74,7 +74,7 @@ impl ShardHandle {
         let proposals = Proposals::start(&replica, seams.clone(), pacer, Some(guard.clone()));
         let people = People::new(store.clone());
         let (refusals, permits, room_policy) = (Arc::default(), Arc::default(), Arc::default());
-        let dice = Arc::default();
+        let sampling_key = Arc::default();
         let handle = ShardHandle {
             replica,
             proposals,
@@ -86,35 +86,35 @@ impl ShardHandle {
             people,
             rules,
             room_policy,
-            dice,
+            sampling_key,
         };
         tokio::spawn(handle.clone().sweep());
-        tokio::spawn(handle.clone().enforce_rule_book());
-        tokio::spawn(handle.clone().record_cuts());
-        tokio::spawn(handle.guard.clone().release_answers());
+        tokio::spawn(handle.clone().enforce_policy());
+        tokio::spawn(handle.clone().record_partitions());
+        tokio::spawn(handle.guard.clone().release_responses());
         handle
     }
 
     /// The fast path: proposes immediately if cached facts permit the request, and calls `respond` with the outcome.
     /// Otherwise returns both arguments, for the caller to use [`ShardHandle::submit`].
-    pub fn submit_cached<A>(&self, request: ProposeRequest, answer: A) -> Result<(), (ProposeRequest, A)>
+    pub fn submit_cached<A>(&self, request: ProposeRequest, respond: A) -> Result<(), (ProposeRequest, A)>
     where
         A: FnOnce(Result<Outcome, ProposeError>) + Send + 'static,
     {
         let (epoch, actor, action) = (self.epoch(), request.actor, request.action);
         let admitted = self.ready().and_then(|()| self.guard.admits());
         let Some(permit) = admitted.ok().and_then(|()| self.cached_permit(epoch, &request)) else {
-            return Err((request, answer));
+            return Err((request, respond));
         };
         let permits = self.permits.clone();
-        let answer = Responder::new(move |result| {
+        let respond = Responder::new(move |result| {
             failpoint::pass(Point::RoomAnswer);
             if let Ok(outcome) = result {
                 permits.learn(epoch, actor, &action, outcome);
             }
-            answer(result);
+            respond(result);
         });
-        self.proposals.put(permitted(&permit, request), answer);
+        self.proposals.put(permitted(&permit, request), respond);
         Ok(())
     }
 
@@ -132,7 +132,7 @@ impl ShardHandle {
             request.action = Action::Schedule { room, target };
         }
         if let Err(error) = self.guard.admits() {
-            return self.first_answer_or(&request, error).await;
+            return self.earlier_outcome_or(&request, error).await;
         }
         self.refuse_retired_id(&request)?;
         let content = Content::decode(&request.content).ok().filter(|content| !content.is_privileged());
@@ -159,30 +159,30 @@ impl ShardHandle {
         self.make_compliant(epoch, action.place()).await?;
         let rows = self.rows();
         let facts = read::facts(&rows, actor, &action).map_err(unreadable)?;
-        let meeting = self.room_policy.meeting(&self.rules, &rows, epoch, (actor, &action), &facts, self.present());
+        let meeting = self.room_policy.meeting(&self.rules, &rows, epoch, (actor, &action), &facts, self.policy_time());
         let meeting = meeting.map_err(unreadable)?;
-        match decide(actor, &action, &content, &Facts { meeting, ..self.now(epoch, &request, &facts) }) {
+        match decide(actor, &action, &content, &Facts { meeting, ..self.facts_for(epoch, &request, &facts) }) {
             Ok(permit) => {
                 let mut item = permitted(&permit, request);
-                let barred = self.bars_files(epoch, &rows, (actor, &action), &content).map_err(unreadable)?;
+                let barred = self.check_files(epoch, &rows, (actor, &action), &content).map_err(unreadable)?;
                 if let Some(note) = barred {
                     item.rule = RuleId::FilesAreBarred.number();
-                    return self.stop(item, note).await;
+                    return self.refuse_with_note(item, note).await;
                 }
                 if let Some(note) = self.screen(epoch, &rows, &mut item, &content).map_err(unreadable)? {
-                    return self.stop(item, note).await;
+                    return self.refuse_with_note(item, note).await;
                 }
                 // Automatic messages skip the auto-reply lookup. Caching the permit then would make the next message
                 // skip it too.
                 if self.add_message_effects(epoch, &rows, &mut item, &content, &facts).map_err(unreadable)? {
-                    self.permits.keep(epoch, actor, &action, facts);
+                    self.permits.insert(epoch, actor, &action, facts);
                 }
                 self.propose_and_learn(epoch, item).await
             }
             Err(refusal) => {
-                let seen = read::first_answer(&rows, &unstamped(&request)).map_err(unreadable)?;
+                let seen = read::first_outcome(&rows, &unstamped(&request)).map_err(unreadable)?;
                 match seen {
-                    Some(first @ Outcome::Committed { .. }) => self.copied().await.map(|()| first),
+                    Some(first @ Outcome::Committed { .. }) => self.wait_for_offsite().await.map(|()| first),
                     Some(Outcome::Refused(first)) => self.refuse(&request, first).await,
                     None if check(self.store.level(), actor, &action, &content).is_err() => {
                         self.refuse(&request, refusal).await
@@ -200,8 +200,13 @@ impl ShardHandle {
     }
 
     /// Returns the facts for a request, at this node's feature level, which is never lower than the shard's.
-    pub(super) fn now<'a>(&self, epoch: PolicyEpoch, request: &ProposeRequest, facts: &'a LoadedFacts) -> Facts<'a> {
-        Facts { level: self.level(), operator: request.operator, book: epoch.book, ..facts.facts() }
+    pub(super) fn facts_for<'a>(
+        &self,
+        epoch: PolicyEpoch,
+        request: &ProposeRequest,
+        facts: &'a LoadedFacts,
+    ) -> Facts<'a> {
+        Facts { level: self.level(), operator: request.operator, policy: epoch.policy_version, ..facts.facts() }
     }
 
     /// Returns the active feature level, as known to this node.
@@ -209,7 +214,7 @@ impl ShardHandle {
         self.store.level()
     }
 
-    fn present(&self) -> PolicyTime {
+    fn policy_time(&self) -> PolicyTime {
         PolicyTime { us: self.now_us(), level: self.level() }
     }
 
@@ -227,8 +232,8 @@ impl ShardHandle {
     }
 
     /// Returns a lower bound on the current time, for decisions that must not be taken early.
-    pub(super) fn surely_us(&self) -> Option<i64> {
-        self.seams.clocks.surely_us()
+    pub(super) fn min_now_us(&self) -> Option<i64> {
+        self.seams.clocks.lower_bound_us()
     }
 
     /// Returns a permit based on the cached facts of the user's last send in this room.
@@ -237,11 +242,11 @@ impl ShardHandle {
         // Mentions and files need lookups in the rows, so such messages take the slow path.
         let content = Content::decode(&request.content)
             .ok()
-            .filter(|content| !content.mentions_somebody() && content.files.is_none())?;
-        if content.is_privileged() || self.is_remarkable(request, &content) {
+            .filter(|content| !content.has_mentions() && content.files.is_none())?;
+        if content.is_privileged() || self.needs_screening(request, &content) {
             return None;
         }
-        decide(request.actor, &request.action, &content, &self.now(epoch, request, &facts)).ok()
+        decide(request.actor, &request.action, &content, &self.facts_for(epoch, request, &facts)).ok()
     }
 
     pub(super) async fn propose_and_learn(&self, epoch: PolicyEpoch, item: Permitted) -> Result<Outcome, ProposeError> {
@@ -264,7 +269,7 @@ impl ShardHandle {
 
     pub(super) async fn put(&self, item: Permitted) -> Result<Outcome, ProposeError> {
         self.ready()?;
-        let outcome = self.proposals.propose(item, self.patience()).await;
+        let outcome = self.proposals.propose(item, self.timeout()).await;
         failpoint::pass(Point::RoomAnswer);
         outcome
     }
@@ -289,7 +294,7 @@ impl ShardHandle {
         };
         // No permit is needed: the shard itself issues this entry, not a user.
         let item = Permitted::new(request, self.store.level(), RuleId::RefusalsAreRecorded.number());
-        self.proposals.propose(item, self.patience()).await.map(drop)
+        self.proposals.propose(item, self.timeout()).await.map(drop)
     }
 
     /// Moves or deletes a worker's cursor, and returns its new position.
@@ -303,10 +308,10 @@ impl ShardHandle {
         content: bytes::Bytes,
     ) -> Result<u64, ProposeError> {
         self.ready()?;
-        let request = ProposeRequest { actor: worker, operator: false, request: self.draw(), action, content };
+        let request = ProposeRequest { actor: worker, operator: false, request: self.random_id(), action, content };
         // No permit is needed: the caller has checked the worker's certificate.
         let item = Permitted::new(request, self.store.level(), RuleId::WorkersMark.number());
-        match self.proposals.propose(item, self.patience()).await? {
+        match self.proposals.propose(item, self.timeout()).await? {
             Outcome::Committed { seq, .. } => Ok(seq),
             Outcome::Refused(_) => Err(ProposeError::Unknown { reason: "the shard refused the cursor" }),
         }
@@ -314,9 +319,9 @@ impl ShardHandle {
 
     /// Fails if this replica is not the serving leader, or if the disk is nearly full.
     pub(super) fn ready(&self) -> Result<(), ProposeError> {
-        let now = self.leads();
-        if !now.serving {
-            let leader = now.leader.filter(|&leader| leader != self.node());
+        let leadership = self.leads();
+        if !leadership.serving {
+            let leader = leadership.leader.filter(|&leader| leader != self.node());
             return Err(ProposeError::NotLeader { leader });
         }
         if !self.store.accepting() {
@@ -326,11 +331,11 @@ impl ShardHandle {
     }
 
     /// Generates a random request id for a command that this node originates.
-    pub(super) fn draw(&self) -> RequestId {
+    pub(super) fn random_id(&self) -> RequestId {
         RequestId::from_bytes(self.seams.entropy.id())
     }
 
-    fn patience(&self) -> Duration {
+    fn timeout(&self) -> Duration {
         self.replica.inner.tuning.propose_timeout
     }
 
@@ -353,7 +358,7 @@ impl ShardHandle {
         let verdict = self.count(person, room, reason, now_us);
         if verdict == Verdict::Record {
             let report = RefusalReport { person, room, reason, count: 1, first_us: now_us, last_us: now_us };
-            self.report_refusals(self.draw(), report).await?;
+            self.report_refusals(self.random_id(), report).await?;
         }
         Ok(verdict)
     }
@@ -383,13 +388,13 @@ impl ShardHandle {
         let counts = self.refusals.lock().expect("lock not poisoned").take();
         let recording =
             stream::iter(counts).for_each_concurrent(MAX_BATCH_COMMANDS, |report| self.record_or_lose(report));
-        if tokio::time::timeout(FAREWELL, recording).await.is_err() {
+        if tokio::time::timeout(FLUSH_TIMEOUT, recording).await.is_err() {
             tracing::warn!(shard = %self.id(), "timed out recording refusal counts");
         }
     }
 
     pub(super) async fn record_or_lose(&self, report: RefusalReport) {
-        if let Err(error) = self.record(self.draw(), report).await {
+        if let Err(error) = self.record(self.random_id(), report).await {
             tracing::warn!(%error, count = report.count, "failed to record refusal counts");
         }
     }
@@ -399,7 +404,7 @@ impl ShardHandle {
     pub(super) async fn refuse(&self, request: &ProposeRequest, refusal: Refusal) -> Result<Outcome, ProposeError> {
         if self.note(request.actor, request.action.room(), refusal).await? == Verdict::Counted {
             self.read_index().await.map_err(unconfirmed)?;
-            self.copied().await?;
+            self.wait_for_offsite().await?;
         }
         Ok(Outcome::Refused(refusal))
     }
@@ -422,28 +427,32 @@ impl ShardHandle {
         let (person, room) = (request.actor, request.action.room());
         match self.count(person, room, refusal, self.seams.now_us()) {
             Verdict::Record => {
-                self.put(Permitted { book: epoch.book, ..Permitted::new(request, self.level(), rule) }).await
+                self.put(Permitted {
+                    policy_version: epoch.policy_version,
+                    ..Permitted::new(request, self.level(), rule)
+                })
+                .await
             }
             Verdict::Counted => {
                 self.read_index().await.map_err(unconfirmed)?;
                 // Any earlier attempt that was in flight has been applied by now.
-                let first = read::first_answer(&self.rows(), &unstamped(&request)).map_err(unreadable)?;
-                self.copied().await?;
+                let first = read::first_outcome(&self.rows(), &unstamped(&request)).map_err(unreadable)?;
+                self.wait_for_offsite().await?;
                 Ok(first.unwrap_or(Outcome::Refused(refusal)))
             }
         }
     }
 
     /// Builds a maintenance command that the shard issues itself, as the system actor.
-    pub(super) fn own(&self, action: Action, content: &Content, rule: RuleId) -> Permitted {
-        let (actor, request) = (PersonId::SYSTEM, self.draw());
+    pub(super) fn system_command(&self, action: Action, content: &Content, rule: RuleId) -> Permitted {
+        let (actor, request) = (PersonId::SYSTEM, self.random_id());
         let wanted = ProposeRequest { actor, operator: false, request, action, content: content.encode() };
         Permitted::new(wanted, self.store.level(), rule.number())
     }
 
     /// Proposes a command that needs no permit.
-    pub(super) async fn put_own(&self, item: Permitted) -> Result<Outcome, ProposeError> {
-        self.proposals.propose(item, self.patience()).await
+    pub(super) async fn put_system(&self, item: Permitted) -> Result<Outcome, ProposeError> {
+        self.proposals.propose(item, self.timeout()).await
     }
 
     pub(crate) fn people(&self) -> &People {
@@ -454,7 +463,10 @@ impl ShardHandle {
 pub(super) fn permitted(permit: &Permit, request: ProposeRequest) -> Permitted {
     let fits = (permit.actor(), permit.action()) == (request.actor, &request.action);
     assert!(fits, "a permit is for one person and one action");
-    Permitted { book: permit.book(), ..Permitted::new(request, permit.level(), permit.rule().number()) }
+    Permitted {
+        policy_version: permit.policy_version(),
+        ..Permitted::new(request, permit.level(), permit.rule().number())
+    }
 }
 
 /// Builds the command that a request would become, with only the fields that request deduplication compares.
@@ -465,9 +477,9 @@ pub(super) fn unstamped(request: &ProposeRequest) -> Command {
         stamp_us: 0,
         level: 0,
         rule: 0,
-        book: 0,
+        policy: 0,
         salt: Salt([0; 32]),
-        content: Sealed::clear(request.content.clone()),
+        content: Envelope::clear(request.content.clone()),
         action: request.action,
         mentioned: Vec::new(),
         review: None,

@@ -11,41 +11,41 @@ use hansard_domain::office::{self, OfficeState};
 use hansard_domain::read;
 use openraft::async_runtime::watch::WatchReceiver;
 
-use super::beyond::{CopyProgress, PendingAnswers, Uncopied};
 use super::error::ProposeError;
-use super::office_lease::{Inherited, OfficeLease, Standing};
+use super::office_lease::{Inherited, LeaseState, OfficeLease};
+use super::offsite_ack::{OffsiteProgress, PendingResponses, ProvisionalIndex};
 use super::replica::Replica;
 use crate::raft::Detector;
 use crate::sync::Mutex;
 
 /// The error for too many pending responses. If the WAN link is up, they are replicated within the retry delay.
-const BEHIND: ProposeError = ProposeError::Overloaded { retry_after: Duration::from_millis(250) };
+const TOO_MANY_PENDING: ProposeError = ProposeError::Overloaded { retry_after: Duration::from_millis(250) };
 
 /// Enforces the lease and off-site acks for one replica of a room shard.
 pub(super) struct HomeGuard {
     pub(super) replica: Replica,
     pub(super) lease: Arc<OfficeLease>,
-    pub(super) pending: PendingAnswers,
-    pub(super) uncopied: Arc<Uncopied>,
+    pub(super) pending: PendingResponses,
+    pub(super) provisional_index: Arc<ProvisionalIndex>,
     /// Whether the off-site replicas are reachable but have accepted nothing for too long, as when their disks are
     /// full.
-    pub(super) copy_is_stuck: AtomicBool,
+    pub(super) offsite_is_stuck: AtomicBool,
     /// Whether the office is isolated and in strict mode. Atomic because every send reads it.
     pub(super) is_blocked: AtomicBool,
     detector: Arc<Detector>,
     /// The term in which this replica, as leader, found no office state in its rows. Only a leader writes that state,
     /// so the result holds for the whole term.
-    bare_in: AtomicU64,
+    no_home_term: AtomicU64,
     /// Whether the shard had a home office at the last check. Atomic because every send reads it.
     has_home: AtomicBool,
     inherited: Mutex<Option<Inherited>>,
 }
 
 /// The current office settings and state of a shard that has a home office.
-pub(super) struct Terms {
+pub(super) struct OfficeTerms {
     pub(super) site: String,
-    pub(super) alone_s: u64,
-    pub(super) beyond: bool,
+    pub(super) lease_s: u64,
+    pub(super) offsite_ack: bool,
     pub(super) strict: bool,
     /// The revision of `meta` that these settings come from.
     pub(super) revision: u64,
@@ -54,25 +54,26 @@ pub(super) struct Terms {
 
 /// The leader's view of the off-site replicas.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Outside {
+pub(super) struct OffsiteStatus {
     /// The highest log index that any off-site replica has on disk.
     pub(super) index: u64,
     /// Whether any off-site replica's node is reachable.
-    pub(super) is_heard: bool,
+    pub(super) is_reachable: bool,
 }
 
 impl HomeGuard {
     pub(super) fn new(replica: Replica, lease: Arc<OfficeLease>, detector: Arc<Detector>) -> Arc<Self> {
-        let (pending, uncopied, copy_is_stuck, is_blocked, bare_in, has_home, inherited) = Default::default();
+        let (pending, provisional_index, offsite_is_stuck, is_blocked, no_home_term, has_home, inherited) =
+            Default::default();
         Arc::new(Self {
             replica,
             lease,
             pending,
-            uncopied,
-            copy_is_stuck,
+            provisional_index,
+            offsite_is_stuck,
             is_blocked,
             detector,
-            bare_in,
+            no_home_term,
             has_home,
             inherited,
         })
@@ -82,34 +83,34 @@ impl HomeGuard {
     ///
     /// # Errors
     /// Fails if this node is fenced, or its rows cannot be read.
-    pub(super) fn terms(&self) -> Result<Option<Terms>, ProposeError> {
+    pub(super) fn terms(&self) -> Result<Option<OfficeTerms>, ProposeError> {
         let (view, leads) = (self.lease.view(), self.replica.leads());
         if self.lease.is_fenced(&view) {
-            return Err(ProposeError::LeaseOver);
+            return Err(ProposeError::LeaseExpired);
         }
         let home = view.place(self.replica.id()).and_then(|place| place.home.as_ref());
         let office = home.and_then(|home| view.offices.get(&home.site));
-        if office.is_none() && self.is_bare() {
+        if office.is_none() && self.has_no_home() {
             return Ok(None);
         }
         let state = self.state()?;
-        let is_bare = leads.serving && office.is_none() && state.alone_s == 0 && !state.is_alone();
-        self.bare_in.store(if is_bare { leads.term } else { 0 }, Ordering::Relaxed);
+        let has_no_home = leads.serving && office.is_none() && state.lease_s == 0 && !state.is_isolated();
+        self.no_home_term.store(if has_no_home { leads.term } else { 0 }, Ordering::Relaxed);
         // A node that was down before a partition has an older view of `meta` than earlier leaders had, and cannot
         // update it.
-        let rows_are_newer = state.alone_s > 0 && state.revision > view.revision;
+        let rows_are_newer = state.lease_s > 0 && state.revision > view.revision;
         if rows_are_newer {
-            self.lease.require(state.alone_s);
+            self.lease.require(state.lease_s);
         }
-        let (alone_s, revision) = match rows_are_newer && !self.lease.hears_meta() {
-            true => (state.alone_s, state.revision),
-            false => (office.map_or(0, |office| office.alone_s), view.revision),
+        let (lease_s, revision) = match rows_are_newer && !self.lease.can_reach_meta() {
+            true => (state.lease_s, state.revision),
+            false => (office.map_or(0, |office| office.lease_s), view.revision),
         };
-        self.has_home.store(alone_s > 0, Ordering::Relaxed);
-        Ok((alone_s > 0).then(|| Terms {
+        self.has_home.store(lease_s > 0, Ordering::Relaxed);
+        Ok((lease_s > 0).then(|| OfficeTerms {
             site: home.map_or(self.lease.site(), |home| home.site.as_str()).to_owned(),
-            alone_s,
-            beyond: office.is_none_or(|office| office.beyond),
+            lease_s,
+            offsite_ack: office.is_none_or(|office| office.offsite_ack),
             strict: office.is_some_and(|office| office.strict) && !bug::is(Bug::StrictIgnored),
             revision,
             state,
@@ -117,9 +118,9 @@ impl HomeGuard {
     }
 
     /// Whether the rows are known, without reading them, to hold no office state.
-    pub(super) fn is_bare(&self) -> bool {
+    pub(super) fn has_no_home(&self) -> bool {
         let leads = self.replica.leads();
-        leads.serving && self.bare_in.load(Ordering::Relaxed) == leads.term
+        leads.serving && self.no_home_term.load(Ordering::Relaxed) == leads.term
     }
 
     pub(super) fn state(&self) -> Result<OfficeState, ProposeError> {
@@ -127,18 +128,18 @@ impl HomeGuard {
     }
 
     /// Returns the state of the shard's lease on this node, or `None` if the shard has no home office.
-    pub(super) fn standing(&self) -> Option<Standing> {
+    pub(super) fn lease_state(&self) -> Option<LeaseState> {
         match self.terms() {
-            Ok(terms) => terms.map(|terms| self.standing_by(&terms)),
-            Err(_) => Some(Standing::Over { since_us: 0 }),
+            Ok(terms) => terms.map(|terms| self.lease_state_for(&terms)),
+            Err(_) => Some(LeaseState::Expired { since_us: 0 }),
         }
     }
 
-    pub(super) fn standing_by(&self, terms: &Terms) -> Standing {
-        let Terms { alone_s, state, .. } = terms;
-        self.lease.standing(*alone_s, state.is_alone(), || {
-            let last_us = read::last_us(&self.replica.rows()).ok().filter(|_| state.alone_s > 0)?;
-            Inherited::age(&mut self.inherited.lock(), self.lease.clock(), (state.heard_us, last_us), *alone_s)
+    pub(super) fn lease_state_for(&self, terms: &OfficeTerms) -> LeaseState {
+        let OfficeTerms { lease_s, state, .. } = terms;
+        self.lease.lease_state(*lease_s, state.is_isolated(), || {
+            let last_us = read::last_us(&self.replica.rows()).ok().filter(|_| state.lease_s > 0)?;
+            Inherited::age(&mut self.inherited.lock(), self.lease.clock(), (state.last_contact_us, last_us), *lease_s)
         })
     }
 
@@ -151,10 +152,10 @@ impl HomeGuard {
         if self.awaits_voters() {
             return Err(ProposeError::AwaitsVoters);
         }
-        match self.standing() {
-            None | Some(Standing::Connected | Standing::Alone { .. }) => Ok(()),
-            Some(Standing::Starting) => Err(ProposeError::NotLeader { leader: None }),
-            Some(Standing::Over { .. }) => Err(ProposeError::LeaseOver),
+        match self.lease_state() {
+            None | Some(LeaseState::Connected | LeaseState::Isolated { .. }) => Ok(()),
+            Some(LeaseState::Starting) => Err(ProposeError::NotLeader { leader: None }),
+            Some(LeaseState::Expired { .. }) => Err(ProposeError::LeaseExpired),
         }
     }
 
@@ -168,47 +169,47 @@ impl HomeGuard {
             return Err(ProposeError::NoOffSiteCopy { office: self.lease.site().to_owned() });
         }
         if self.pending.is_full() {
-            return Err(BEHIND);
+            return Err(TOO_MANY_PENDING);
         }
-        if self.lease.hears_meta() { Ok(()) } else { self.may_propose() }
+        if self.lease.can_reach_meta() { Ok(()) } else { self.may_propose() }
     }
 
     /// Returns how much of the log has the off-site replica that a final ack needs, or `None` if this replica can no
     /// longer determine that.
-    pub(super) fn copy_progress(&self) -> Option<CopyProgress> {
+    pub(super) fn offsite_progress(&self) -> Option<OffsiteProgress> {
         let progress = match self.terms().ok()? {
             // A retry gets its response from the rows, which may exist on this node only.
-            _ if self.awaits_voters() => CopyProgress { index: 0, may_skip: false },
+            _ if self.awaits_voters() => OffsiteProgress { index: 0, allows_provisional: false },
             Some(terms) => {
-                let outside = self.outside(&terms.site)?;
-                let may_skip = !terms.beyond || (!terms.strict && self.is_isolated(&terms, outside));
-                CopyProgress { index: outside.index, may_skip }
+                let offsite = self.offsite(&terms.site)?;
+                let allows_provisional = !terms.offsite_ack || (!terms.strict && self.is_isolated(&terms, offsite));
+                OffsiteProgress { index: offsite.index, allows_provisional }
             }
-            None => CopyProgress { index: u64::MAX, may_skip: false },
+            None => OffsiteProgress { index: u64::MAX, allows_provisional: false },
         };
-        self.uncopied.clear_through(progress.index);
+        self.provisional_index.clear_through(progress.index);
         Some(progress)
     }
 
     /// Whether off-site replication is currently impossible. The audit log must first have recorded the isolation. The
     /// end of an isolation is recorded at most once a minute, so the state of the link decides when acks wait again.
-    pub(super) fn is_isolated(&self, terms: &Terms, outside: Outside) -> bool {
-        let can_copy = outside.is_heard && !self.copy_is_stuck.load(Ordering::Relaxed);
-        terms.state.is_alone() && (!can_copy || bug::is(Bug::FlappingSkipsCopy))
+    pub(super) fn is_isolated(&self, terms: &OfficeTerms, offsite: OffsiteStatus) -> bool {
+        let can_replicate = offsite.is_reachable && !self.offsite_is_stuck.load(Ordering::Relaxed);
+        terms.state.is_isolated() && (!can_replicate || bug::is(Bug::FlappingSkipsCopy))
     }
 
     /// Returns the status of the members outside `site`, whether voters or not, including this replica. Returns `None`
     /// if this replica is not the leader.
-    pub(super) fn outside(&self, site: &str) -> Option<Outside> {
+    pub(super) fn offsite(&self, site: &str) -> Option<OffsiteStatus> {
         let group = &self.replica.inner.group;
         let members = group.server_metrics().borrow_watched().membership_config.clone();
         let data = group.data_metrics();
         let data = data.borrow_watched();
-        let (matched, mut outside) = (data.replication.as_ref()?, Outside::default());
+        let (matched, mut offsite) = (data.replication.as_ref()?, OffsiteStatus::default());
         for (id, _) in members.nodes().filter(|(_, member)| member.site != site) {
-            outside.index = outside.index.max(matched.get(id).and_then(Option::as_ref).map_or(0, |at| at.index));
-            outside.is_heard |= id == group.node_id() || !self.detector.lost(*id);
+            offsite.index = offsite.index.max(matched.get(id).and_then(Option::as_ref).map_or(0, |at| at.index));
+            offsite.is_reachable |= id == group.node_id() || !self.detector.lost(*id);
         }
-        Some(outside)
+        Some(offsite)
     }
 }

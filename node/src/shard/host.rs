@@ -34,7 +34,7 @@ use crate::raft::{
 };
 
 /// How often a slow startup logs its progress.
-const TELL_EVERY: Duration = Duration::from_secs(5);
+const LOG_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The dependencies of a [`ShardHost`].
 pub struct HostSeams {
@@ -62,7 +62,7 @@ pub struct ShardHost {
     lease: Arc<OfficeLease>,
     shards: Mutex<BTreeMap<ShardId, Hosted>>,
     /// Whether replicas are suspended until [`ShardHost::admit`] admits them.
-    holds: AtomicBool,
+    suspended: AtomicBool,
     /// Serialises starts and stops, since each opens or closes a store.
     pub(super) changing: tokio::sync::Mutex<()>,
     /// For each shard that ran here, a channel that closes when its state machine is dropped.
@@ -112,7 +112,7 @@ impl ShardHost {
             rules,
             lease,
             shards: Mutex::default(),
-            holds: AtomicBool::new(false),
+            suspended: AtomicBool::new(false),
             changing: tokio::sync::Mutex::default(),
             machines: Mutex::default(),
             changed: watch::Sender::new(0),
@@ -152,15 +152,15 @@ impl ShardHost {
     /// # Errors
     /// Fails if a shard cannot be read.
     pub async fn start_stored(&self) -> Result<(), HostError> {
-        let (shards, mut told) = (self.seams.store.shards(), Instant::now());
+        let (shards, mut logged_at) = (self.seams.store.shards(), Instant::now());
         for (opened, shard) in shards.iter().enumerate() {
-            if told.elapsed() >= TELL_EVERY {
+            if logged_at.elapsed() >= LOG_INTERVAL {
                 tracing::info!(opened, of = shards.len(), "opening stored shards");
-                told = Instant::now();
+                logged_at = Instant::now();
             }
             match self.open(*shard).await {
                 // A shard that is being failed over is opened later, when the failover is ready for it.
-                Ok(_) | Err(HostError::Rescue { .. }) => {}
+                Ok(_) | Err(HostError::Failover { .. }) => {}
                 Err(error) => return Err(error),
             }
         }
@@ -172,7 +172,7 @@ impl ShardHost {
     /// # Errors
     /// Currently never fails. Stopping a shard that is not running succeeds.
     pub async fn stop(&self, shard: ShardId) -> Result<(), HostError> {
-        let _one = self.changing.lock().await;
+        let _guard = self.changing.lock().await;
         self.close(shard).await;
         Ok(())
     }
@@ -193,7 +193,7 @@ impl ShardHost {
     /// # Errors
     /// Fails if the data cannot be deleted.
     pub async fn remove_unless(&self, shard: ShardId, wanted: impl FnOnce() -> bool) -> Result<bool, HostError> {
-        let _one = self.changing.lock().await;
+        let _guard = self.changing.lock().await;
         let hosted = {
             let mut shards = self.shards.lock().expect("lock not poisoned");
             if wanted() {
@@ -208,14 +208,14 @@ impl ShardHost {
 
     /// Suspends all replicas, including those started later. They serve reads of their local data, but neither vote nor
     /// accept entries.
-    pub fn hold(&self) {
-        self.holds.store(true, Ordering::Relaxed);
+    pub fn suspend(&self) {
+        self.suspended.store(true, Ordering::Relaxed);
         self.all().iter().for_each(|hosted| hosted.replica().admission().set(false));
     }
 
     /// Whether replicas are suspended by [`ShardHost::suspend`].
-    pub fn holds(&self) -> bool {
-        self.holds.load(Ordering::Relaxed)
+    pub fn suspended(&self) -> bool {
+        self.suspended.load(Ordering::Relaxed)
     }
 
     /// Admits each replica for which a majority of its voters satisfies `counts`. Returns whether all are admitted.
@@ -231,7 +231,7 @@ impl ShardHost {
         if meta {
             // Cleared first, so that a replica that starts concurrently is either admitted at once or seen by the loop
             // below.
-            self.holds.store(false, Ordering::Relaxed);
+            self.suspended.store(false, Ordering::Relaxed);
         }
         let mut all = meta;
         for hosted in self.all() {
@@ -253,7 +253,7 @@ impl ShardHost {
         let replicas = self.all();
         let detector = self.seams.peers.detector();
         futures_util::future::join_all(replicas.iter().map(|hosted| hand_over(hosted, detector, may_lead))).await;
-        let _one = self.changing.lock().await;
+        let _guard = self.changing.lock().await;
         for shard in self.shards() {
             self.close(shard).await;
         }
@@ -318,11 +318,11 @@ impl ShardHost {
     }
 
     /// Returns the shards that keep the log above its size limit, each with the last index that it must purge.
-    pub(super) fn log_beyond(&self) -> Vec<(ShardId, u64)> {
-        self.seams.store.log_beyond(self.seams.tuning.log_bytes)
+    pub(super) fn excess_log(&self) -> Vec<(ShardId, u64)> {
+        self.seams.store.entries_exceeding(self.seams.tuning.log_bytes)
     }
 
-    pub(super) fn whole_store(&self) -> &Store {
+    pub(super) fn node_store(&self) -> &Store {
         &self.seams.store
     }
 
@@ -352,18 +352,18 @@ impl ShardHost {
         if let Some(hosted) = self.hosted(shard) {
             return Ok(hosted);
         }
-        let _one = self.changing.lock().await;
+        let _guard = self.changing.lock().await;
         if let Some(hosted) = self.hosted(shard) {
             return Ok(hosted);
         }
         if *self.stopping.borrow() {
             return Err(HostError::ShuttingDown);
         }
-        let (store, rescued_term) = self.open_store(shard).await?;
-        let hosted = self.join(shard, store, rescued_term).await?;
+        let (store, failover_term) = self.open_store(shard).await?;
+        let hosted = self.join(shard, store, failover_term).await?;
         {
             let mut shards = self.shards.lock().expect("lock not poisoned");
-            hosted.replica().admission().set(!self.holds.load(Ordering::Relaxed));
+            hosted.replica().admission().set(!self.suspended.load(Ordering::Relaxed));
             shards.insert(shard, hosted.clone());
         }
         self.changed.send_modify(|count| *count += 1);
@@ -372,24 +372,24 @@ impl ShardHost {
 
     /// Starts this node's member of the shard's Raft group.
     #[expect(clippy::disallowed_methods, reason = "the job `rule-book`")]
-    async fn join(&self, shard: ShardId, store: ShardStore, rescued_term: u64) -> Result<Hosted, HostError> {
+    async fn join(&self, shard: ShardId, store: ShardStore, failover_term: u64) -> Result<Hosted, HostError> {
         let HostSeams { local, peers, clocks, entropy, sink, tuning, .. } = &self.seams;
         let config = tuning.config(&shard.to_string()).map_err(|error| HostError::Tuning(error.to_string()))?;
         let progress = Arc::new(Progress::new(self.timings.clone()));
-        let (view_told, view) = watch::channel(Arc::new(MetaView::default()));
+        let (view_tx, view) = watch::channel(Arc::new(MetaView::default()));
         self.machines.lock().expect("lock not poisoned").insert(shard, view.clone());
         // openraft treats the state that a group opens with as a durable snapshot, and may purge the log up to it.
         // After a restart that state is durable, but a group reopened in a running process may have unflushed rows.
         if let Some(mark) = store.rows().applied() {
             blocking(|| store.rows().flush_to(mark.position())).map_err(|source| HostError::Store { shard, source })?;
         }
-        let loaded = blocking(|| StateMachine::load(store.clone(), view_told, sink.clone(), progress.clone(), tuning));
+        let loaded = blocking(|| StateMachine::load(store.clone(), view_tx, sink.clone(), progress.clone(), tuning));
         let machine = loaded.map_err(|source| HostError::State { shard, source })?;
         let log = LogStore::new(store.log(), tuning.append_bytes);
         let (transfers, window) = (self.transfers.of_shard(store.log()), tuning.appends_in_flight);
-        let admission = Admission::new(store.log(), rescued_term);
-        let within = tuning.request_timeout;
-        let network = Network::new(shard, peers.clone(), transfers, window, within, admission.clone());
+        let admission = Admission::new(store.log(), failover_term);
+        let timeout = tuning.request_timeout;
+        let network = Network::new(shard, peers.clone(), transfers, window, timeout, admission.clone());
         let group = Group::new(local.id, config, network, log, machine).await;
         let group = group.map_err(|error| HostError::Group { shard, reason: error.to_string() })?;
         let names = Names::of(self.meta().map(|meta| meta.view()));
@@ -466,8 +466,8 @@ impl Groups for ShardHost {
         replica.admission().is_admitted().then(|| replica.inner.group.clone())
     }
 
-    fn floor(&self, shard: ShardId) -> Option<LogId> {
-        self.shards.lock().expect("lock not poisoned").get(&shard)?.replica().admission().floor()
+    fn min_candidate_log_id(&self, shard: ShardId) -> Option<LogId> {
+        self.shards.lock().expect("lock not poisoned").get(&shard)?.replica().admission().min_candidate_log_id()
     }
 }
 

@@ -9,15 +9,15 @@ use super::{handle::ShardHandle, rules::Rules};
 impl Rules {
     /// Whether a barrier separates any member of a room from the author of its name. `term` is the replica's Raft term.
     pub(crate) fn is_name_barred(&self, rows: &ShardRows, term: u64, room: RoomId) -> Result<bool, StoreError> {
-        let Some(book) = self.book().filter(|book| !book.is_common(room)) else { return Ok(false) };
+        let Some(policy) = self.policy().filter(|policy| !policy.is_common(room)) else { return Ok(false) };
         let [Some(author), _] = labels::unseen_authors(rows, room, u64::MAX, PersonId::SYSTEM)? else {
             return Ok(false);
         };
-        let barred = book.walled_from(self.standings(&[author])?[0]);
-        if barred.is_none() {
+        let barred = policy.separated_from(self.segments_of(&[author])?[0]);
+        if barred.is_empty() {
             return Ok(false);
         }
-        Ok(barred.meets(self.rosters.with(rows, (term, room), |roster| roster.current.union(self))?))
+        Ok(barred.intersects(self.rosters.with(rows, (term, room), |roster| roster.current.union(self))?))
     }
 }
 
@@ -40,8 +40,10 @@ impl ShardHandle {
         (room, head): (RoomId, u64),
         [name, topic]: [String; 2],
     ) -> Result<[String; 2], StoreError> {
-        let Some(book) = self.rules.book().filter(|book| !book.is_common(room)) else { return Ok([name, topic]) };
-        if name.is_empty() || book.walled_from(self.rules.standings(&[reader])?[0]).is_none() {
+        let Some(policy) = self.rules.policy().filter(|policy| !policy.is_common(room)) else {
+            return Ok([name, topic]);
+        };
+        if name.is_empty() || policy.separated_from(self.rules.segments_of(&[reader])?[0]).is_empty() {
             return Ok([name, topic]);
         }
         let is_barred = |author: Option<PersonId>| -> Result<bool, StoreError> {

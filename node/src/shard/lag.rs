@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use openraft::RaftMetrics;
 use openraft::async_runtime::watch::WatchReceiver;
 
-use crate::raft::CLOSE;
+use crate::raft::CATCH_UP_LAG;
 use crate::raft::types::{Group, LogId, Types};
 
 /// A replica's lags, in entries.
@@ -45,7 +45,7 @@ pub(super) fn of(group: &Group, applied: u64) -> Lag {
 /// is. True if this replica no longer leads, so that waiting ends.
 pub(super) fn is_close(now: &RaftMetrics<Types>, follower: u64) -> bool {
     let last = now.last_log_index.unwrap_or(0);
-    let close = |matched: &LogId| last <= matched.index + CLOSE;
+    let close = |matched: &LogId| last <= matched.index + CATCH_UP_LAG;
     now.replication
         .as_ref()
         .is_none_or(|followers| followers.get(&follower).and_then(Option::as_ref).is_some_and(close))

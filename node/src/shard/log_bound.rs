@@ -19,9 +19,9 @@ impl ShardHost {
     pub async fn bound_log(self: Arc<Self>) {
         loop {
             self.tick(PERIOD).await;
-            for (shard, index) in self.log_beyond() {
+            for (shard, index) in self.excess_log() {
                 if let Some(replica) = self.replica(shard) {
-                    replica.give_up(index).await;
+                    replica.purge_log_to(index).await;
                 }
             }
         }
@@ -30,7 +30,7 @@ impl ShardHost {
 
 impl Replica {
     /// Purges the log up to `index`. If no snapshot covers it yet, triggers one instead, and a later check purges.
-    pub(super) async fn give_up(&self, index: u64) {
+    pub(super) async fn purge_log_to(&self, index: u64) {
         let group = &self.inner.group;
         let snapshot = group.data_metrics().borrow_watched().snapshot;
         let done = if snapshot.is_some_and(|snapshot| snapshot.index >= index) {

@@ -15,7 +15,7 @@ use crate::raft::types::{Types, parts};
 use crate::raft::{Member, NodeInfo};
 
 /// How often `abort_reason` is polled while a new replica catches up.
-const OBJECTIONS: Duration = Duration::from_secs(1);
+const ABORT_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 type WriteError = RaftError<Types, ClientWriteError<Types>>;
 
@@ -48,36 +48,38 @@ impl Replica {
         &self,
         voters: Vec<NodeInfo>,
         observers: Vec<NodeInfo>,
-        objection: impl Fn() -> Option<MembershipError>,
+        abort_reason: impl Fn() -> Option<MembershipError>,
     ) -> Result<(), MembershipError> {
-        let check = || objection().map_or(Ok(()), Err);
+        let check = || abort_reason().map_or(Ok(()), Err);
         let wanted: BTreeSet<u64> = voters.iter().map(|node| node.id).collect();
         if wanted.is_empty() {
             return Err(MembershipError::Refused("a shard needs at least one voter".to_owned()));
         }
         let (now, learners) = (self.voter_sets(), self.members().1);
-        let voted: BTreeSet<u64> = now.iter().flatten().copied().collect();
+        let current_voters: BTreeSet<u64> = now.iter().flatten().copied().collect();
         let mut present: BTreeSet<u64> = learners.iter().map(|node| node.id).collect();
-        for node in voters.into_iter().filter(|node| !voted.contains(&node.id)) {
-            self.catch_up(node, &objection).await?;
+        for node in voters.into_iter().filter(|node| !current_voters.contains(&node.id)) {
+            self.catch_up(node, &abort_reason).await?;
         }
-        let watching: BTreeSet<u64> = observers.iter().map(|node| node.id).collect();
-        for node in observers.into_iter().filter(|node| !voted.contains(&node.id) && !present.contains(&node.id)) {
+        let observer_ids: BTreeSet<u64> = observers.iter().map(|node| node.id).collect();
+        for node in
+            observers.into_iter().filter(|node| !current_voters.contains(&node.id) && !present.contains(&node.id))
+        {
             check()?;
             self.add_observer(node).await?;
         }
         check()?;
         if now != [wanted.clone()] {
-            if voted.is_disjoint(&watching) {
+            if current_voters.is_disjoint(&observer_ids) {
                 self.change("changing the voters", ChangeMembers::ReplaceAllVoters(wanted.clone())).await?;
             } else {
                 // A voter that becomes an observer stays a member throughout, because it may be the only off-site
                 // replica.
                 self.set_voters(wanted.clone()).await?;
-                present.extend(voted);
+                present.extend(current_voters);
             }
         }
-        let left_over = &(&present - &wanted) - &watching;
+        let left_over = &(&present - &wanted) - &observer_ids;
         if !left_over.is_empty() {
             self.change("removing learners", ChangeMembers::RemoveNodes(left_over)).await?;
         }
@@ -94,12 +96,12 @@ impl Replica {
     pub async fn catch_up(
         &self,
         node: NodeInfo,
-        objection: impl Fn() -> Option<MembershipError>,
+        abort_reason: impl Fn() -> Option<MembershipError>,
     ) -> Result<(), MembershipError> {
-        objection().map_or(Ok(()), Err)?;
+        abort_reason().map_or(Ok(()), Err)?;
         tokio::select! {
             added = self.add_learner(node) => added,
-            error = objected(&objection) => Err(error),
+            error = until_aborted(&abort_reason) => Err(error),
         }
     }
 
@@ -142,18 +144,18 @@ impl Replica {
             let server = server.borrow_watched();
             server.membership_config.log_id().as_ref().map_or(0, |id| parts(id).1)
         };
-        let within = self.inner.tuning.propose_timeout;
+        let timeout = self.inner.tuning.propose_timeout;
         let mut applied = self.inner.progress.applied();
-        let late = |_| MembershipError::Late { what: "committing the voters", after: within };
-        let applied = tokio::time::timeout(within, applied.wait_for(|(_, applied)| *applied >= appended)).await;
+        let timed_out = |_| MembershipError::TimedOut { what: "committing the voters", after: timeout };
+        let applied = tokio::time::timeout(timeout, applied.wait_for(|(_, applied)| *applied >= appended)).await;
         applied
-            .map_err(late)?
+            .map_err(timed_out)?
             .map(drop)
             .map_err(|_| MembershipError::Stopped("the state machine has stopped".to_owned()))
     }
 
     async fn add_learner(&self, node: NodeInfo) -> Result<(), MembershipError> {
-        let within = self.inner.tuning.snapshot_timeout;
+        let timeout = self.inner.tuning.snapshot_timeout;
         let (id, group) = (node.id, &self.inner.group);
         let caught_up = async {
             group.add_learner(id, node.into(), true).await.map_err(membership_error)?;
@@ -162,8 +164,8 @@ impl Replica {
             let close = |now: &RaftMetrics<Types>| lag::is_close(now, id);
             group.wait(None).metrics(close, "a learner").await.map_err(|e| MembershipError::Stopped(e.to_string()))
         };
-        let late = |_| MembershipError::Late { what: "catching up a new replica", after: within };
-        tokio::time::timeout(within, caught_up).await.map_err(late)?.map(drop)
+        let timed_out = |_| MembershipError::TimedOut { what: "catching up a new replica", after: timeout };
+        tokio::time::timeout(timeout, caught_up).await.map_err(timed_out)?.map(drop)
     }
 
     pub(super) async fn change(
@@ -171,12 +173,12 @@ impl Replica {
         what: &'static str,
         change: ChangeMembers<u64, Member>,
     ) -> Result<(), MembershipError> {
-        self.published(what, self.inner.group.change_membership(change, false)).await
+        self.wait_until_published(what, self.inner.group.change_membership(change, false)).await
     }
 
     /// Waits for a membership change, and then until the metrics show it. openraft responds before it updates its
     /// metrics, so a caller that read them immediately could see the old or the joint voters.
-    pub(super) async fn published(
+    pub(super) async fn wait_until_published(
         &self,
         what: &'static str,
         change: impl Future<Output = Result<ClientWriteResponse<Types>, WriteError>>,
@@ -189,8 +191,8 @@ impl Replica {
             }
             Ok(())
         };
-        let within = self.inner.tuning.propose_timeout;
-        tokio::time::timeout(within, shown).await.map_err(|_| MembershipError::Late { what, after: within })?
+        let timeout = self.inner.tuning.propose_timeout;
+        tokio::time::timeout(timeout, shown).await.map_err(|_| MembershipError::TimedOut { what, after: timeout })?
     }
 
     /// Checks that leadership can be transferred to `to`, or that this node is `to` and already leads.
@@ -223,18 +225,18 @@ impl Replica {
         }
         let group = &self.inner.group;
         group.trigger().transfer_leader(to).await.map_err(|e| MembershipError::Stopped(e.to_string()))?;
-        let within: Duration = self.inner.tuning.election_max * 3;
+        let timeout: Duration = self.inner.tuning.election_max * 3;
         let other = |now: &super::Leadership| now.leader.is_some_and(|leader| leader != me);
-        let late = |_| MembershipError::Late { what: "transferring leadership", after: within };
-        self.wait_leadership(within, other).await.map(drop).map_err(late)
+        let timed_out = |_| MembershipError::TimedOut { what: "transferring leadership", after: timeout };
+        self.wait_leadership(timeout, other).await.map(drop).map_err(timed_out)
     }
 }
 
 /// Polls `abort_reason` until it returns an error, which may be never.
-async fn objected(objection: impl Fn() -> Option<MembershipError>) -> MembershipError {
+async fn until_aborted(abort_reason: impl Fn() -> Option<MembershipError>) -> MembershipError {
     loop {
-        tokio::time::sleep(OBJECTIONS).await;
-        if let Some(error) = objection() {
+        tokio::time::sleep(ABORT_POLL_INTERVAL).await;
+        if let Some(error) = abort_reason() {
             return error;
         }
     }

@@ -47,37 +47,38 @@ impl ShardHandle {
         facts: &LoadedFacts,
     ) -> Result<bool, StoreError> {
         let Some(room) = item.action.place() else { return Ok(true) };
-        if content.mentions_somebody()
-            && !matches!(item.action, Action::Schedule { .. } | Action::ScheduleWithToken { .. })
+        if content.has_mentions() && !matches!(item.action, Action::Schedule { .. } | Action::ScheduleWithToken { .. })
         {
             item.mentioned = self.people().mentioned(rows, room, content)?;
         }
-        let said = matches!(item.action, Action::SendMessage { .. } | Action::Reply { .. });
+        let is_message = matches!(item.action, Action::SendMessage { .. } | Action::Reply { .. });
         let other = facts.room.as_ref().and_then(|state| state.peer(item.actor));
-        let Some(other) = other.filter(|_| said) else { return Ok(true) };
+        let Some(other) = other.filter(|_| is_message) else { return Ok(true) };
         if content.automatic.is_none() {
-            item.answer = self.answer_of(epoch, rows, room, other)?.map(Box::new);
+            item.auto_reply = self.auto_reply_of(epoch, rows, room, other)?.map(Box::new);
         }
         Ok(content.automatic.is_none())
     }
 
     /// Builds the auto-reply of the absent user in a DM, unless it was already sent there.
-    fn answer_of(
+    fn auto_reply_of(
         &self,
         epoch: PolicyEpoch,
         rows: &ShardRows,
         room: RoomId,
         absent: PersonId,
     ) -> Result<Option<Permitted>, StoreError> {
-        let Some((request, content)) = self.people().answer(absent, self.now_us())? else { return Ok(None) };
+        let Some((request, content)) = self.people().auto_reply(absent, self.now_us())? else { return Ok(None) };
         let action = Action::SendMessage { room };
-        let answer = ProposeRequest { actor: absent, operator: false, request, action, content: content.encode() };
-        if read::first_answer(rows, &unstamped(&answer))?.is_some() {
+        let reply = ProposeRequest { actor: absent, operator: false, request, action, content: content.encode() };
+        if read::first_outcome(rows, &unstamped(&reply))?.is_some() {
             return Ok(None);
         }
         let facts = read::facts(rows, absent, &action)?;
-        let Ok(permit) = decide(absent, &action, &content, &self.now(epoch, &answer, &facts)) else { return Ok(None) };
-        let mut item = permitted(&permit, answer);
+        let Ok(permit) = decide(absent, &action, &content, &self.facts_for(epoch, &reply, &facts)) else {
+            return Ok(None);
+        };
+        let mut item = permitted(&permit, reply);
         // An absent user cannot be asked or warned, so a reply that a content rule stops is not sent.
         let stopped = self.screen(epoch, rows, &mut item, &content)?.is_some();
         Ok((!stopped).then_some(item))

@@ -6,10 +6,10 @@ use std::collections::HashMap;
 
 use hansard_domain::limits::MAX_PAGE;
 use hansard_domain::meta::accounts::audit::{
-    LeastTime, LeftGroup, RetentionTarget, erased_early, least_times, left_group, with_owners,
+    LeftGroup, MinRetention, RetentionTarget, early_erasure_cutoff_us, left_group, min_retention_rules, with_owners,
 };
 use hansard_domain::meta::accounts::groups_of;
-use hansard_domain::read::{branches, keeping::Least};
+use hansard_domain::read::{branches, retention::MinRetentionState};
 use hansard_domain::{GroupId, PersonId, RoomId};
 use hansard_storage::{ShardRows, StoreError};
 
@@ -20,10 +20,10 @@ use super::{
 };
 
 /// The minimum retention rules, with a cache of the rules that apply to each writer.
-pub(super) struct MinRetention {
-    rooms: HashMap<RoomId, LeastTime>,
-    groups: HashMap<GroupId, LeastTime>,
-    known: HashMap<PersonId, Writer>,
+pub(super) struct MinRetentionRules {
+    rooms: HashMap<RoomId, MinRetention>,
+    groups: HashMap<GroupId, MinRetention>,
+    writers: HashMap<PersonId, Writer>,
     meta: Option<ShardRows>,
     /// The rows of the shard that holds the rooms.
     rows: ShardRows,
@@ -34,18 +34,18 @@ pub(super) struct MinRetention {
 /// The minimum retention rules that apply to one writer.
 #[derive(Clone, Default)]
 struct Writer {
-    groups: Vec<LeastTime>,
+    groups: Vec<MinRetention>,
     left: Vec<LeftGroup>,
 }
 
-impl MinRetention {
+impl MinRetentionRules {
     pub(super) fn new(meta: Option<ShardRows>, rows: ShardRows) -> Result<Self, StoreError> {
-        let (rooms, groups, known) = (HashMap::new(), HashMap::new(), HashMap::new());
-        let mut all = Self { rooms, groups, known, meta, rows, last_room: None };
-        for (of, least) in all.meta.as_ref().map_or(Ok(Vec::new()), least_times)? {
+        let (rooms, groups, writers) = (HashMap::new(), HashMap::new(), HashMap::new());
+        let mut all = Self { rooms, groups, writers, meta, rows, last_room: None };
+        for (of, minimum) in all.meta.as_ref().map_or(Ok(Vec::new()), min_retention_rules)? {
             match of {
-                RetentionTarget::Room(room) => drop(all.rooms.insert(room, least)),
-                RetentionTarget::Group(group) => drop(all.groups.insert(group, least)),
+                RetentionTarget::Room(room) => drop(all.rooms.insert(room, minimum)),
+                RetentionTarget::Group(group) => drop(all.groups.insert(group, minimum)),
                 RetentionTarget::Everything => {}
             }
         }
@@ -63,16 +63,16 @@ impl MinRetention {
     }
 
     /// Returns the rules that apply to a message that `person` wrote in `room` at `time_us`.
-    fn rules(&mut self, room: RoomId, person: PersonId, time_us: i64) -> Result<Vec<LeastTime>, StoreError> {
-        let mut found: Vec<LeastTime> = self.rooms.get(&room).copied().into_iter().collect();
+    fn rules(&mut self, room: RoomId, person: PersonId, time_us: i64) -> Result<Vec<MinRetention>, StoreError> {
+        let mut found: Vec<MinRetention> = self.rooms.get(&room).copied().into_iter().collect();
         if !self.rooms.is_empty()
             && let Some(origin) = self.origin(room)?
         {
             found.extend(self.rooms.get(&origin));
         }
         let Some(meta) = &self.meta else { return Ok(found) };
-        let writer = match self.known.get(&person) {
-            Some(known) => known,
+        let writer = match self.writers.get(&person) {
+            Some(writers) => writers,
             None => {
                 let mut writer = Writer::default();
                 for id in with_owners(meta, person)? {
@@ -83,11 +83,11 @@ impl MinRetention {
                         writer.groups.extend(rules);
                     }
                 }
-                &*self.known.entry(person).or_insert(writer)
+                &*self.writers.entry(person).or_insert(writer)
             }
         };
         found.extend(&writer.groups);
-        found.extend(writer.left.iter().filter(|left| time_us < left.until_us).map(|left| left.least));
+        found.extend(writer.left.iter().filter(|left| time_us < left.until_us).map(|left| left.minimum));
         Ok(found)
     }
 
@@ -98,16 +98,16 @@ impl MinRetention {
     }
 
     /// Decides whether a message that `person` wrote in `room` at `time_us` may be erased at `now_us`.
-    pub(super) fn judge(
+    pub(super) fn check(
         &mut self,
         room: RoomId,
         (person, time_us): (PersonId, i64),
         now_us: i64,
-    ) -> Result<Least, StoreError> {
+    ) -> Result<MinRetentionState, StoreError> {
         Ok(strictest(self.rules(room, person, time_us)?, time_us, now_us))
     }
 
-    fn all_rules(&self) -> impl Iterator<Item = LeastTime> {
+    fn all_rules(&self) -> impl Iterator<Item = MinRetention> {
         self.rooms.values().chain(self.groups.values()).copied()
     }
 
@@ -118,17 +118,20 @@ impl MinRetention {
 }
 
 /// Decides whether `rules` allow a message written at `time_us` to be erased at `now_us`.
-fn strictest(rules: impl IntoIterator<Item = LeastTime>, time_us: i64, now_us: i64) -> Least {
-    let lasting = rules.into_iter().filter(|least| time_us.saturating_add(micros(*least)) > now_us);
-    lasting.map(|least| if least.strict { Least::Locked } else { Least::ByTwo }).max().unwrap_or(Least::Over)
+fn strictest(rules: impl IntoIterator<Item = MinRetention>, time_us: i64, now_us: i64) -> MinRetentionState {
+    let unexpired = rules.into_iter().filter(|minimum| time_us.saturating_add(micros(*minimum)) > now_us);
+    unexpired
+        .map(|minimum| if minimum.strict { MinRetentionState::Locked } else { MinRetentionState::NeedsApproval })
+        .max()
+        .unwrap_or(MinRetentionState::Ended)
 }
 
 /// Checks minimum retention for one erasure.
 pub(super) struct MinRetentionCheck {
-    times: MinRetention,
+    times: MinRetentionRules,
     room: RoomId,
     /// Two people have approved the early erasure of messages written before this time, in microseconds UTC.
-    let_go_us: i64,
+    approved_before_us: i64,
     now_us: i64,
     /// Set if the rules could not be read. The check's results must then not be used to erase anything.
     pub(super) failed: Option<StoreError>,
@@ -142,19 +145,25 @@ impl MinRetentionCheck {
 
     /// Like `check`, for an entry that may hold an emoji. Every rule's period then runs from the emoji's last possible
     /// use.
-    pub(super) fn judge_with_emoji(&mut self, person: PersonId, time_us: i64, last_use_us: Option<i64>) -> Least {
+    pub(super) fn check_with_emoji(
+        &mut self,
+        person: PersonId,
+        time_us: i64,
+        last_use_us: Option<i64>,
+    ) -> MinRetentionState {
         let by_use = last_use_us.map(|last_us| strictest(self.times.all_rules(), last_us, self.now_us));
-        let by_use = by_use.filter(|least| *least == Least::Locked || time_us >= self.let_go_us);
-        self.judge(person, time_us).max(by_use.unwrap_or(Least::Over))
+        let by_use =
+            by_use.filter(|minimum| *minimum == MinRetentionState::Locked || time_us >= self.approved_before_us);
+        self.check(person, time_us).max(by_use.unwrap_or(MinRetentionState::Ended))
     }
 
-    pub(super) fn judge(&mut self, person: PersonId, time_us: i64) -> Least {
-        match self.times.judge(self.room, (person, time_us), self.now_us) {
-            Ok(Least::ByTwo) if time_us < self.let_go_us => Least::Over,
-            Ok(least) => least,
+    pub(super) fn check(&mut self, person: PersonId, time_us: i64) -> MinRetentionState {
+        match self.times.check(self.room, (person, time_us), self.now_us) {
+            Ok(MinRetentionState::NeedsApproval) if time_us < self.approved_before_us => MinRetentionState::Ended,
+            Ok(minimum) => minimum,
             Err(error) => {
                 self.failed = Some(error);
-                Least::Locked
+                MinRetentionState::Locked
             }
         }
     }
@@ -163,24 +172,28 @@ impl MinRetentionCheck {
 impl ShardHandle {
     /// Builds the minimum retention check for an erasure in a room, allowing for an early erasure that two people have
     /// approved.
-    pub(super) fn early(&self, room: RoomId, wanted: &ErasureTarget) -> Result<MinRetentionCheck, ProposeError> {
+    pub(super) fn min_retention_check(
+        &self,
+        room: RoomId,
+        wanted: &ErasureTarget,
+    ) -> Result<MinRetentionCheck, ProposeError> {
         let meta = self.people().meta().map_err(unreadable)?;
         let (person, what) = match wanted {
             ErasureTarget::Messages(seqs) => (None, seqs.iter().map(u64::to_string).collect::<Vec<_>>().join(",")),
             ErasureTarget::Of(person, _) => (Some(*person), String::new()),
         };
-        let let_go = meta.as_ref().map_or(Ok(0), |meta| erased_early(meta, room, person, &what));
+        let approved_before = meta.as_ref().map_or(Ok(0), |meta| early_erasure_cutoff_us(meta, room, person, &what));
         Ok(MinRetentionCheck {
-            times: MinRetention::new(meta, self.rows()).map_err(unreadable)?,
+            times: MinRetentionRules::new(meta, self.rows()).map_err(unreadable)?,
             room,
-            let_go_us: let_go.map_err(unreadable)?,
+            approved_before_us: approved_before.map_err(unreadable)?,
             // While the time is uncertain, no retention period counts as expired.
-            now_us: self.surely_us().unwrap_or(i64::MIN),
+            now_us: self.min_now_us().unwrap_or(i64::MIN),
             failed: None,
         })
     }
 }
 
-fn micros(least: LeastTime) -> i64 {
-    i64::try_from(least.seconds).unwrap_or(i64::MAX).saturating_mul(1_000_000)
+fn micros(minimum: MinRetention) -> i64 {
+    i64::try_from(minimum.seconds).unwrap_or(i64::MAX).saturating_mul(1_000_000)
 }

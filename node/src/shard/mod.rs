@@ -8,10 +8,8 @@
 //! with the same request id.
 
 mod batch;
-mod beyond;
 mod branches;
 mod containment;
-pub(crate) mod cuts;
 mod deferral;
 pub(crate) mod disk_scrub;
 mod enforcement;
@@ -37,7 +35,9 @@ mod min_retention;
 mod names;
 mod observers;
 mod office_lease;
+mod offsite_ack;
 mod pacer;
+pub(crate) mod partitions;
 mod people;
 mod permit_cache;
 mod profile;
@@ -74,11 +74,11 @@ pub use host::{HostSeams, ShardHost};
 pub use leadership::Leadership;
 pub use meta::MetaShard;
 pub(crate) use names::name_of;
-pub use office_lease::Standing;
+pub use office_lease::LeaseState;
 pub(crate) use office_lease::silence;
 pub use replica::{Replica, ReplicaStatus};
 pub use request::{ProposeRequest, RefusalReport};
-pub(crate) use room_policy::leaving;
+pub(crate) use room_policy::excluded_members;
 pub(crate) use rules::Rules;
 
 #[cfg(test)]

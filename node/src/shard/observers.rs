@@ -16,10 +16,10 @@ impl Replica {
     /// # Errors
     /// Fails if this node is not the leader, or another change is in progress.
     pub async fn add_observer(&self, node: NodeInfo) -> Result<(), MembershipError> {
-        let within = self.inner.tuning.propose_timeout;
-        let added = tokio::time::timeout(within, self.inner.group.add_learner(node.id, node.into(), false)).await;
-        let late = |_| MembershipError::Late { what: "adding an observer", after: within };
-        added.map_err(late)?.map(drop).map_err(membership_error)
+        let timeout = self.inner.tuning.propose_timeout;
+        let added = tokio::time::timeout(timeout, self.inner.group.add_learner(node.id, node.into(), false)).await;
+        let timed_out = |_| MembershipError::TimedOut { what: "adding an observer", after: timeout };
+        added.map_err(timed_out)?.map(drop).map_err(membership_error)
     }
 
     /// Removes an observer.
@@ -50,6 +50,6 @@ impl Replica {
     }
 
     async fn change_votes(&self, change: ChangeMembers<u64, Member>) -> Result<(), MembershipError> {
-        self.published("changing the voters", self.inner.group.change_membership(change, true)).await
+        self.wait_until_published("changing the voters", self.inner.group.change_membership(change, true)).await
     }
 }

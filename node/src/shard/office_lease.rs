@@ -17,33 +17,33 @@ use crate::sync::Mutex;
 
 /// Irreversible actions require contact with `meta` within this time. `meta` is polled every second, and both its
 /// leader and that leader's quorum may be on another continent.
-const RECENTLY: Duration = Duration::from_secs(3);
+const RECENT_CONTACT: Duration = Duration::from_secs(3);
 
 /// After this long without contact to `meta`, an office counts as isolated whatever its lease, and routers admit no new
 /// clients.
-const ALONE_AFTER: Duration = Duration::from_secs(10);
+const ISOLATED_AFTER: Duration = Duration::from_secs(10);
 
 /// Returns how long an office with a lease of `lease_s` seconds may be without contact before it counts as isolated.
-pub(crate) fn silence(alone_s: u64) -> Duration {
-    ALONE_AFTER.min(Duration::from_secs(alone_s) / 4)
+pub(crate) fn silence(lease_s: u64) -> Duration {
+    ISOLATED_AFTER.min(Duration::from_secs(lease_s) / 4)
 }
 
 /// The state of an office's lease, for a node or for a shard. Times are microseconds UTC, and 0 if unknown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Standing {
+pub enum LeaseState {
     /// `meta` is reachable.
     Connected,
     /// `meta` has not responded since this process started, but it is too early to assume a network partition.
     Starting,
     /// `meta` is unreachable, but the lease is still valid.
-    Alone {
+    Isolated {
         /// The time of the last contact with `meta`.
         since_us: i64,
         /// The remaining lease time.
         left: Duration,
     },
     /// The lease has expired. Nothing is proposed until `meta` responds again.
-    Over {
+    Expired {
         /// The time of the last contact with `meta`.
         since_us: i64,
     },
@@ -54,23 +54,23 @@ pub(crate) struct OfficeLease {
     local: NodeInfo,
     clock: Arc<dyn Clock>,
     view: Mutex<watch::Receiver<Arc<MetaView>>>,
-    questions: Mutex<Questions>,
+    renewals: Mutex<Renewals>,
 }
 
 #[derive(Clone, Copy, Default)]
-struct Questions {
+struct Renewals {
     /// When this process first tried to renew the lease.
     first: Option<Moment>,
     /// When the latest successful renewal started.
     confirmed: Option<Moment>,
     /// The shortest lease, in seconds, found in a shard's rows. This node's replica of `meta` may not know of it.
-    of_rows_s: Option<u64>,
+    stored_lease_s: Option<u64>,
 }
 
 impl OfficeLease {
     pub(super) fn new(local: NodeInfo, clock: Arc<dyn Clock>) -> Self {
         let (_, view) = watch::channel(Arc::default());
-        Self { local, clock, view: Mutex::new(view), questions: Mutex::default() }
+        Self { local, clock, view: Mutex::new(view), renewals: Mutex::default() }
     }
 
     /// Uses `view` as the source of office settings from now on.
@@ -91,39 +91,39 @@ impl OfficeLease {
     }
 
     /// Registers a lease found in a shard's rows, so that `meta` is polled even if this node's view has no offices.
-    pub(super) fn require(&self, alone_s: u64) {
-        let mut questions = self.questions.lock();
-        questions.of_rows_s = Some(questions.of_rows_s.map_or(alone_s, |known| known.min(alone_s)));
+    pub(super) fn require(&self, lease_s: u64) {
+        let mut renewals = self.renewals.lock();
+        renewals.stored_lease_s = Some(renewals.stored_lease_s.map_or(lease_s, |known| known.min(lease_s)));
     }
 
     /// Returns the shortest time after which any office counts as isolated. Returns `None` without offices, in which
     /// case `meta` is not polled.
     pub(crate) fn shortest_silence(&self) -> Option<Duration> {
-        let of_rows_s = self.questions.lock().of_rows_s;
-        self.view().offices.values().map(|office| office.alone_s).chain(of_rows_s).min().map(silence)
+        let stored_lease_s = self.renewals.lock().stored_lease_s;
+        self.view().offices.values().map(|office| office.lease_s).chain(stored_lease_s).min().map(silence)
     }
 
     /// Returns the time after which this node's office counts as isolated. A node outside any office uses the shortest
     /// time of all offices.
     fn own_silence(&self) -> Option<Duration> {
-        let own = self.view().offices.get(self.site()).map(|office| silence(office.alone_s));
+        let own = self.view().offices.get(self.site()).map(|office| silence(office.lease_s));
         own.or_else(|| self.shortest_silence())
     }
 
     /// Renews the lease as of the start of this call, if `confirm` reports that this node has applied everything that
     /// `meta` has committed.
     pub(crate) async fn renew(&self, confirm: impl Future<Output = bool>) {
-        let asked = Moment::now(self.clock());
-        self.questions.lock().first.get_or_insert(asked);
+        let started = Moment::now(self.clock());
+        self.renewals.lock().first.get_or_insert(started);
         if confirm.await {
-            self.questions.lock().confirmed = Some(asked);
+            self.renewals.lock().confirmed = Some(started);
         }
     }
 
     /// Returns an upper bound on the time since the last contact with `meta`, or `None` if there has been no contact
     /// since this process started.
     pub(crate) fn age(&self) -> Option<Duration> {
-        let confirmed = self.questions.lock().confirmed;
+        let confirmed = self.renewals.lock().confirmed;
         if bug::is(Bug::LeaseByWallClock) {
             // The deliberate bug: this clock has no uptime, so only wall-clock time counts.
             return confirmed.map(|confirmed| confirmed.elapsed(&ManualClock::new(self.clock.now_us())));
@@ -133,8 +133,8 @@ impl OfficeLease {
 
     /// Whether this node has very recently confirmed that its replica of `meta` is up to date. Always true without
     /// offices.
-    pub(crate) fn hears_meta(&self) -> bool {
-        self.own_silence().is_none_or(|silence| self.age().is_some_and(|age| age < silence.min(RECENTLY)))
+    pub(crate) fn can_reach_meta(&self) -> bool {
+        self.own_silence().is_none_or(|silence| self.age().is_some_and(|age| age < silence.min(RECENT_CONTACT)))
     }
 
     /// Whether `meta` has been unreachable for long enough that the office counts as isolated. Always false without
@@ -144,7 +144,7 @@ impl OfficeLease {
     }
 
     pub(super) fn is_silent_for(&self, silence: Duration) -> bool {
-        let Questions { first, confirmed, .. } = *self.questions.lock();
+        let Renewals { first, confirmed, .. } = *self.renewals.lock();
         confirmed.or(first).is_some_and(|last| last.elapsed(self.clock()) >= silence)
     }
 
@@ -157,20 +157,20 @@ impl OfficeLease {
     /// Returns the state of a lease of `lease_s` seconds. `is_recorded` says that a shard's audit log already records
     /// the office as isolated. `inherited` returns the time since the last contact with `meta` according to that
     /// shard's rows.
-    pub(super) fn standing(
+    pub(super) fn lease_state(
         &self,
-        alone_s: u64,
+        lease_s: u64,
         is_recorded: bool,
         inherited: impl FnOnce() -> Option<Duration>,
-    ) -> Standing {
-        let (own, silence) = (self.age(), silence(alone_s));
+    ) -> LeaseState {
+        let (own, silence) = (self.age(), silence(lease_s));
         // The view is read after the confirmation, so that it includes everything that the confirmation covers.
         if self.is_fenced(&self.view()) {
-            return Standing::Over { since_us: 0 };
+            return LeaseState::Expired { since_us: 0 };
         }
         match own {
-            Some(age) if age < silence => return Standing::Connected,
-            None if !is_recorded && !self.is_silent_for(silence) => return Standing::Starting,
+            Some(age) if age < silence => return LeaseState::Connected,
+            None if !is_recorded && !self.is_silent_for(silence) => return LeaseState::Starting,
             _ => {}
         }
         let age = match (own, inherited()) {
@@ -180,9 +180,9 @@ impl OfficeLease {
             (own, inherited) => own.or(inherited),
         };
         let since_us = age.map_or(0, |age| self.clock.now_us().saturating_sub(micros(age)));
-        match age.and_then(|age| Duration::from_secs(alone_s).checked_sub(age)).filter(|left| !left.is_zero()) {
-            Some(left) => Standing::Alone { since_us, left },
-            None => Standing::Over { since_us },
+        match age.and_then(|age| Duration::from_secs(lease_s).checked_sub(age)).filter(|left| !left.is_zero()) {
+            Some(left) => LeaseState::Isolated { since_us, left },
+            None => LeaseState::Expired { since_us },
         }
     }
 }
@@ -191,11 +191,11 @@ impl OfficeLease {
 /// and tracked as a [`Moment`] from then on, so that setting the clock back cannot extend the lease.
 #[derive(Clone, Copy)]
 pub(super) struct Inherited {
-    heard_us: i64,
+    contact_us: i64,
     read_at: Moment,
     age_then: Duration,
     /// Whether the clock was behind the audit log, in which case it cannot show how long the machine was off.
-    is_void: bool,
+    is_invalid: bool,
 }
 
 impl Inherited {
@@ -204,19 +204,21 @@ impl Inherited {
     pub(super) fn age(
         known: &mut Option<Self>,
         clock: &dyn Clock,
-        (heard_us, last_us): (i64, i64),
-        alone_s: u64,
+        (contact_us, last_us): (i64, i64),
+        lease_s: u64,
     ) -> Option<Duration> {
-        let (now_us, last_us) = (clock.now_us(), last_us.max(heard_us));
+        let (now_us, last_us) = (clock.now_us(), last_us.max(contact_us));
         let first_read =
-            Self { heard_us, read_at: Moment::now(clock), age_then: between(heard_us, now_us), is_void: false };
-        let it = known.insert(known.filter(|known| known.heard_us == heard_us).unwrap_or(first_read));
+            Self { contact_us, read_at: Moment::now(clock), age_then: between(contact_us, now_us), is_invalid: false };
+        let inherited = known.insert(known.filter(|known| known.contact_us == contact_us).unwrap_or(first_read));
         if bug::is(Bug::RestartRenewsLease) {
-            return Some(it.read_at.elapsed(clock));
+            return Some(inherited.read_at.elapsed(clock));
         }
         // Tolerate some clock skew: half of the margin that a forced failover waits beyond the lease.
-        it.is_void |= between(now_us, last_us) > Duration::from_secs(alone_s) / 20;
-        (!it.is_void).then(|| it.age_then.saturating_add(it.read_at.elapsed(clock)).max(between(heard_us, last_us)))
+        inherited.is_invalid |= between(now_us, last_us) > Duration::from_secs(lease_s) / 20;
+        (!inherited.is_invalid).then(|| {
+            inherited.age_then.saturating_add(inherited.read_at.elapsed(clock)).max(between(contact_us, last_us))
+        })
     }
 }
 
@@ -250,64 +252,79 @@ mod tests {
     #[tokio::test]
     async fn lease_runs_from_renewal_start_despite_clock_changes() {
         let (clock, lease) = lease();
-        let standing = || lease.standing(LEASE_S, false, || None);
-        assert!(lease.hears_meta() && !lease.is_silent(), "there are no offices");
+        let lease_state = || lease.lease_state(LEASE_S, false, || None);
+        assert!(lease.can_reach_meta() && !lease.is_silent(), "there are no offices");
         lease.require(LEASE_S);
-        assert_eq!((standing(), lease.hears_meta()), (Standing::Starting, false));
+        assert_eq!((lease_state(), lease.can_reach_meta()), (LeaseState::Starting, false));
         let slowly = async {
             clock.advance(2 * SECOND);
             true
         };
         lease.renew(slowly).await;
-        assert_eq!((standing(), lease.hears_meta()), (Standing::Connected, true));
+        assert_eq!((lease_state(), lease.can_reach_meta()), (LeaseState::Connected, true));
         clock.advance(SECOND);
-        assert_eq!((standing(), lease.hears_meta()), (Standing::Connected, false), "erasures stop first");
+        assert_eq!((lease_state(), lease.can_reach_meta()), (LeaseState::Connected, false), "erasures stop first");
         clock.advance(7 * SECOND);
         lease.renew(async { false }).await;
-        assert_eq!((standing(), lease.is_silent()), (Standing::Alone { since_us: NOW, left: seconds(90) }, true));
+        assert_eq!(
+            (lease_state(), lease.is_silent()),
+            (LeaseState::Isolated { since_us: NOW, left: seconds(90) }, true)
+        );
         clock.set(NOW + 100 * SECOND);
-        assert_eq!(standing(), Standing::Over { since_us: NOW }, "the hypervisor paused the machine");
+        assert_eq!(lease_state(), LeaseState::Expired { since_us: NOW }, "the hypervisor paused the machine");
         clock.set(NOW);
         clock.advance(90 * SECOND);
-        assert!(matches!(standing(), Standing::Over { .. }), "the clock was set back");
+        assert!(matches!(lease_state(), LeaseState::Expired { .. }), "the clock was set back");
         lease.renew(async { true }).await;
-        assert_eq!(standing(), Standing::Connected);
+        assert_eq!(lease_state(), LeaseState::Connected);
     }
 
     #[tokio::test]
     async fn node_started_during_partition_inherits_remaining_lease() {
         let (clock, lease) = lease();
-        let alone = |age_s: i64| Standing::Alone {
+        let isolated = |age_s: i64| LeaseState::Isolated {
             since_us: clock.now_us() - age_s * SECOND,
             left: seconds(LEASE_S - age_s as u64),
         };
         lease.renew(async { false }).await;
-        assert_eq!(lease.standing(LEASE_S, true, || Some(seconds(40))), alone(40));
-        assert_eq!(lease.standing(LEASE_S, false, || Some(seconds(40))), Standing::Starting);
+        assert_eq!(lease.lease_state(LEASE_S, true, || Some(seconds(40))), isolated(40));
+        assert_eq!(lease.lease_state(LEASE_S, false, || Some(seconds(40))), LeaseState::Starting);
         clock.advance(10 * SECOND);
-        assert_eq!(lease.standing(LEASE_S, false, || Some(seconds(50))), alone(50));
-        assert_eq!(lease.standing(LEASE_S, true, || None), Standing::Over { since_us: 0 });
+        assert_eq!(lease.lease_state(LEASE_S, false, || Some(seconds(50))), isolated(50));
+        assert_eq!(lease.lease_state(LEASE_S, true, || None), LeaseState::Expired { since_us: 0 });
 
         lease.renew(async { true }).await;
         clock.advance(60 * SECOND);
-        assert_eq!(lease.standing(LEASE_S, true, || Some(seconds(55))), alone(60), "a small difference is attributed to clock skew");
-        assert_eq!(lease.standing(LEASE_S, true, || Some(seconds(20))), alone(30), "another node had more recent contact with meta");
+        assert_eq!(
+            lease.lease_state(LEASE_S, true, || Some(seconds(55))),
+            isolated(60),
+            "a small difference is attributed to clock skew"
+        );
+        assert_eq!(
+            lease.lease_state(LEASE_S, true, || Some(seconds(20))),
+            isolated(30),
+            "another node had more recent contact with meta"
+        );
     }
 
     // Promise lease-ends.
     #[test]
     fn clock_behind_the_audit_log_inherits_no_lease() {
         let (clock, mut known) = (ManualClock::new(NOW), None);
-        let (heard_us, last_us) = (NOW - 30 * SECOND, NOW + SECOND);
-        assert_eq!(Inherited::age(&mut known, &clock, (heard_us, last_us), LEASE_S), Some(seconds(31)));
+        let (contact_us, last_us) = (NOW - 30 * SECOND, NOW + SECOND);
+        assert_eq!(Inherited::age(&mut known, &clock, (contact_us, last_us), LEASE_S), Some(seconds(31)));
         clock.advance(20 * SECOND);
         clock.set(NOW);
-        assert_eq!(Inherited::age(&mut known, &clock, (heard_us, last_us), LEASE_S), Some(seconds(50)));
+        assert_eq!(Inherited::age(&mut known, &clock, (contact_us, last_us), LEASE_S), Some(seconds(50)));
 
         let mut restarted = None;
         clock.set(NOW - 10 * SECOND);
-        assert_eq!(Inherited::age(&mut restarted, &clock, (heard_us, last_us), LEASE_S), None);
+        assert_eq!(Inherited::age(&mut restarted, &clock, (contact_us, last_us), LEASE_S), None);
         clock.advance(20 * SECOND);
-        assert_eq!(Inherited::age(&mut restarted, &clock, (heard_us, last_us), LEASE_S), None, "the inherited age stays invalid");
+        assert_eq!(
+            Inherited::age(&mut restarted, &clock, (contact_us, last_us), LEASE_S),
+            None,
+            "the inherited age stays invalid"
+        );
     }
 }

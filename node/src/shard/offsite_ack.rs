@@ -20,36 +20,36 @@ use crate::sync::Mutex;
 
 /// The shard accepts no new requests while this many responses are pending. This allows 130,000 requests per second
 /// with an off-site replica 250 ms away.
-const MAX_WAITING: usize = 32_768;
+const MAX_PENDING: usize = 32_768;
 /// How often the shard's office settings are rechecked while responses are pending, since no event signals a change.
-const LOOK_AGAIN: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-const NO_COPY: ProposeError = ProposeError::Unknown { reason: "timed out waiting for an off-site replica" };
+const OFFSITE_TIMEOUT: ProposeError = ProposeError::Unknown { reason: "timed out waiting for an off-site replica" };
 
 /// How long a finality check waits for off-site replication to catch up.
 const FINALITY_WAIT: Duration = Duration::from_secs(1);
 
 /// How much of a shard's log has reached an off-site replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct CopyProgress {
+pub(super) struct OffsiteProgress {
     pub(super) index: u64,
     /// Whether later entries may also be acknowledged, provisionally.
-    pub(super) may_skip: bool,
+    pub(super) allows_provisional: bool,
 }
 
 /// The highest log index that was acknowledged provisionally and has not reached an off-site replica yet, or 0.
 #[derive(Default)]
-pub(crate) struct Uncopied(AtomicU64);
+pub(crate) struct ProvisionalIndex(AtomicU64);
 
-impl Uncopied {
+impl ProvisionalIndex {
     /// Whether a response that has just passed [`HomeGuard::wait_for_offsite`] is provisional. May give false
     /// positives, but never false negatives.
-    pub(crate) fn any(&self) -> bool {
+    pub(crate) fn is_provisional(&self) -> bool {
         self.0.load(Ordering::SeqCst) > 0 && !bug::is(Bug::ProvisionalUnmarked)
     }
 
-    pub(super) fn clear_through(&self, copied: u64) {
-        let cleared = |index| (1..=copied).contains(&index).then_some(0);
+    pub(super) fn clear_through(&self, replicated: u64) {
+        let cleared = |index| (1..=replicated).contains(&index).then_some(0);
         // An error means that there was nothing to clear.
         let _ = self.0.fetch_update(Ordering::SeqCst, Ordering::SeqCst, cleared);
     }
@@ -57,55 +57,55 @@ impl Uncopied {
 
 /// One shard's responses that are waiting for off-site replication.
 #[derive(Default)]
-pub(super) struct PendingAnswers {
+pub(super) struct PendingResponses {
     waiting: Mutex<Waiting>,
-    first_came: Notify,
+    became_non_empty: Notify,
 }
 
 #[derive(Default)]
 struct Waiting {
     /// Maps (log index, arrival order) to the number of responses and the sender that releases them.
-    entries: BTreeMap<(u64, u64), (usize, oneshot::Sender<CopyProgress>)>,
+    entries: BTreeMap<(u64, u64), (usize, oneshot::Sender<OffsiteProgress>)>,
     arrivals: u64,
-    answers: usize,
+    responses: usize,
 }
 
-impl PendingAnswers {
+impl PendingResponses {
     /// Returns the number of pending responses.
     pub(super) fn count(&self) -> usize {
-        self.waiting.lock().answers
+        self.waiting.lock().responses
     }
 
     pub(super) fn is_full(&self) -> bool {
-        self.count() >= MAX_WAITING
+        self.count() >= MAX_PENDING
     }
 
-    fn add(&self, index: u64, answers: usize) -> oneshot::Receiver<CopyProgress> {
-        let (copied, wait) = oneshot::channel();
+    fn add(&self, index: u64, responses: usize) -> oneshot::Receiver<OffsiteProgress> {
+        let (sender, wait) = oneshot::channel();
         let mut waiting = self.waiting.lock();
         if waiting.entries.is_empty() {
-            self.first_came.notify_one();
+            self.became_non_empty.notify_one();
         }
-        (waiting.arrivals, waiting.answers) = (waiting.arrivals + 1, waiting.answers + answers);
+        (waiting.arrivals, waiting.responses) = (waiting.arrivals + 1, waiting.responses + responses);
         let key = (index, waiting.arrivals);
-        waiting.entries.insert(key, (answers, copied));
+        waiting.entries.insert(key, (responses, sender));
         wait
     }
 
     /// Releases the responses that `progress` covers, and drops those whose caller has given up. With `None`, all
     /// pending responses fail with an unknown outcome.
-    fn release(&self, copied: Option<CopyProgress>) {
+    fn release(&self, progress: Option<OffsiteProgress>) {
         let mut waiting = self.waiting.lock();
         while let Some(first) = waiting.entries.first_entry() {
-            let is_copied = copied.map(|copied| first.key().0 <= copied.index || copied.may_skip);
-            if is_copied == Some(false) && !first.get().1.is_closed() {
+            let is_replicated = progress.map(|progress| first.key().0 <= progress.index || progress.allows_provisional);
+            if is_replicated == Some(false) && !first.get().1.is_closed() {
                 break;
             }
-            let (answers, tell) = first.remove();
-            waiting.answers -= answers;
-            if let (Some(true), Some(copied)) = (is_copied, copied) {
+            let (responses, sender) = first.remove();
+            waiting.responses -= responses;
+            if let (Some(true), Some(progress)) = (is_replicated, progress) {
                 // The waiter may have given up.
-                let _ = tell.send(copied);
+                let _ = sender.send(progress);
             }
         }
     }
@@ -116,38 +116,38 @@ impl HomeGuard {
     ///
     /// # Errors
     /// Fails with an unknown outcome: the entry is committed, but would be lost if the office were destroyed.
-    pub(super) async fn copied(&self, index: u64, answers: usize) -> Result<(), ProposeError> {
-        let mut progress = self.copy_progress().ok_or(NO_COPY)?;
+    pub(super) async fn wait_for_offsite(&self, index: u64, responses: usize) -> Result<(), ProposeError> {
+        let mut progress = self.offsite_progress().ok_or(OFFSITE_TIMEOUT)?;
         if bug::is(Bug::AckNotBeyond) {
             return Ok(());
         }
-        if progress.index < index && !progress.may_skip {
-            let wait = self.pending.add(index, answers);
+        if progress.index < index && !progress.allows_provisional {
+            let wait = self.pending.add(index, responses);
             // The entry may have been replicated between the check above and joining the queue.
-            self.pending.release(self.copy_progress());
+            self.pending.release(self.offsite_progress());
             let waited = tokio::time::timeout(self.replica.inner.tuning.propose_timeout, wait).await;
-            progress = waited.ok().and_then(Result::ok).ok_or(NO_COPY)?;
+            progress = waited.ok().and_then(Result::ok).ok_or(OFFSITE_TIMEOUT)?;
         }
         if progress.index < index {
-            self.uncopied.0.fetch_max(index, Ordering::SeqCst);
+            self.provisional_index.0.fetch_max(index, Ordering::SeqCst);
         }
         Ok(())
     }
 
     /// Releases pending responses as their entries are replicated off-site. Runs until the shard stops.
-    pub(super) async fn release_answers(self: Arc<Self>) {
+    pub(super) async fn release_responses(self: Arc<Self>) {
         let (mut leadership, mut data) = (self.replica.leadership(), self.replica.inner.group.data_metrics());
         loop {
-            let waits = self.pending.count() > 0;
+            let has_pending = self.pending.count() > 0;
             tokio::select! {
                 biased;
                 changed = leadership.changed() => if changed.is_err() { break },
-                changed = data.changed(), if waits => if changed.is_err() { break },
-                () = self.pending.first_came.notified() => {}
-                () = tokio::time::sleep(LOOK_AGAIN), if waits => {}
+                changed = data.changed(), if has_pending => if changed.is_err() { break },
+                () = self.pending.became_non_empty.notified() => {}
+                () = tokio::time::sleep(POLL_INTERVAL), if has_pending => {}
             }
             if self.pending.count() > 0 {
-                self.pending.release(self.copy_progress());
+                self.pending.release(self.offsite_progress());
             }
         }
         self.pending.release(None);
@@ -160,24 +160,24 @@ impl ShardHandle {
     ///
     /// # Errors
     /// Fails with an unknown outcome if no off-site replica confirms in time.
-    pub(crate) async fn copied(&self) -> Result<(), ProposeError> {
-        self.guard.copied(self.last_index(), 1).await
+    pub(crate) async fn wait_for_offsite(&self) -> Result<(), ProposeError> {
+        self.guard.wait_for_offsite(self.last_index(), 1).await
     }
 
     /// Returns a handle that shows whether this shard's acks are provisional.
-    pub(crate) fn uncopied(&self) -> Arc<Uncopied> {
-        self.guard.uncopied.clone()
+    pub(crate) fn provisional_index(&self) -> Arc<ProvisionalIndex> {
+        self.guard.provisional_index.clone()
     }
 
     /// Whether the current state of the rows has reached an off-site replica, waiting up to `FINALITY_WAIT` for that.
     pub(crate) async fn has_off_site_copy(&self) -> bool {
         let index = self.last_index();
-        let copied = async {
-            while self.guard.copy_progress().is_none_or(|progress| progress.index < index) {
-                tokio::time::sleep(LOOK_AGAIN).await;
+        let caught_up = async {
+            while self.guard.offsite_progress().is_none_or(|progress| progress.index < index) {
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
         };
-        tokio::time::timeout(FINALITY_WAIT, copied).await.is_ok()
+        tokio::time::timeout(FINALITY_WAIT, caught_up).await.is_ok()
     }
 
     /// Returns a log index that covers the current rows. Rows are committed before the applied index is published, so
@@ -189,12 +189,12 @@ impl ShardHandle {
 
     /// Responds to a request that was not admitted. If the lease has expired, a retry still gets the outcome of its
     /// first attempt. Any other request gets `error`.
-    pub(super) async fn first_answer_or(
+    pub(super) async fn earlier_outcome_or(
         &self,
         request: &ProposeRequest,
         error: ProposeError,
     ) -> Result<Outcome, ProposeError> {
-        if error != ProposeError::LeaseOver {
+        if error != ProposeError::LeaseExpired {
             return Err(error);
         }
         self.find_outcome(request, false).await?.ok_or(error)
@@ -215,7 +215,7 @@ impl ShardHandle {
         // Reusing the id for a different request would be a new refusal, which could not be recorded here.
         let first = first.filter(|first| *first != Outcome::Refused(Refusal::RequestReused));
         if first.is_some() {
-            self.copied().await?;
+            self.wait_for_offsite().await?;
         }
         Ok(first)
     }
@@ -229,16 +229,16 @@ mod tests {
 
     #[test]
     fn replicated_responses_are_released_and_free_capacity() {
-        let pending = PendingAnswers::default();
-        let (mut late, mut early, given_up) = (pending.add(9, MAX_WAITING - 3), pending.add(7, 2), pending.add(8, 1));
+        let pending = PendingResponses::default();
+        let (mut late, mut early, given_up) = (pending.add(9, MAX_PENDING - 3), pending.add(7, 2), pending.add(8, 1));
         assert!(pending.is_full());
-        let at = |index| CopyProgress { index, may_skip: false };
+        let at = |index| OffsiteProgress { index, allows_provisional: false };
         pending.release(Some(at(6)));
         assert_eq!(early.try_recv(), Err(TryRecvError::Empty));
         drop(given_up);
         pending.release(Some(at(7)));
         assert_eq!((early.try_recv(), late.try_recv()), (Ok(at(7)), Err(TryRecvError::Empty)));
-        assert_eq!(pending.count(), MAX_WAITING - 3);
+        assert_eq!(pending.count(), MAX_PENDING - 3);
         pending.release(None);
         assert_eq!((late.try_recv(), pending.count()), (Err(TryRecvError::Closed), 0));
     }

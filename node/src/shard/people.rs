@@ -4,12 +4,12 @@ use hansard_domain::content::ids;
 use hansard_domain::limits::{MAX_MENTIONED, MAX_NAME_BYTES, MAX_PAGE};
 use hansard_domain::meta::accounts::{self, Attribute, members_of, social};
 use hansard_domain::meta::{PersonView, brake, person};
-use hansard_domain::read::acknowledgements::Answers;
+use hansard_domain::read::acknowledgements::RecipientPage;
 use hansard_domain::{Content, GroupId, PersonId, RequestId, RoomId, ShardId, read};
 use hansard_storage::{ShardRows, Store, StoreError};
 
 /// The maximum number of group members checked for one message. Mentioning more counts as mentioning the whole room.
-const LOOKED_AT: usize = 10_000;
+const MAX_MEMBERS_CHECKED: usize = 10_000;
 
 /// Read access to the users in `meta`.
 #[derive(Clone)]
@@ -36,21 +36,21 @@ impl People {
         room: RoomId,
         content: &Content,
     ) -> Result<Vec<PersonId>, StoreError> {
-        let everybody = || Ok(vec![PersonId::SYSTEM]);
+        let whole_room = || Ok(vec![PersonId::SYSTEM]);
         if content.all.is_some() {
-            return everybody();
+            return whole_room();
         }
-        let is_inside = |person| -> Result<bool, StoreError> {
+        let is_member = |person| -> Result<bool, StoreError> {
             Ok(read::membership(rows, room, person)?.is_some_and(|member| member.is_current()))
         };
         let mut found = Vec::new();
         for person in content.people() {
-            if is_inside(person)? {
+            if is_member(person)? {
                 found.push(person);
             }
         }
         let Some(meta) = self.meta()?.filter(|_| content.groups.is_some()) else { return Ok(found) };
-        let mut left = LOOKED_AT;
+        let mut left = MAX_MEMBERS_CHECKED;
         for group in ids(content.groups.as_deref()).filter_map(|id| id.parse::<GroupId>().ok()) {
             let mut after = None;
             loop {
@@ -60,15 +60,15 @@ impl People {
                 };
                 after = page.items.last().copied();
                 if page.items.len() > left {
-                    return everybody();
+                    return whole_room();
                 }
                 left -= page.items.len();
                 for person in page.items.into_iter().map(PersonId::from_bytes) {
-                    if !found.contains(&person) && is_inside(person)? {
+                    if !found.contains(&person) && is_member(person)? {
                         found.push(person);
                     }
                     if found.len() > MAX_MENTIONED {
-                        return everybody();
+                        return whole_room();
                     }
                 }
                 if !page.more {
@@ -92,20 +92,20 @@ impl People {
     }
 
     /// Whether a user is deactivated or locked out.
-    pub(crate) fn has_gone(&self, somebody: PersonId) -> Result<bool, StoreError> {
+    pub(crate) fn is_deactivated(&self, user: PersonId) -> Result<bool, StoreError> {
         let Some(meta) = self.meta()? else { return Ok(false) };
-        Ok(person(&meta, somebody)?.is_some_and(|view| view.account.attributes.has(Attribute::Inactive)))
+        Ok(person(&meta, user)?.is_some_and(|view| view.account.attributes.has(Attribute::Inactive)))
     }
 
     /// Among the users who have not confirmed a message, drops bots and users who were deactivated before the request,
     /// and marks those who were deactivated after it.
-    pub(crate) fn drop_unaskable(&self, answers: &mut Answers) -> Result<(), StoreError> {
+    pub(crate) fn drop_ineligible_recipients(&self, confirmations: &mut RecipientPage) -> Result<(), StoreError> {
         let Some(meta) = self.meta()? else { return Ok(()) };
         // The time of a deactivation is not stored, but it changes the account and revokes its tokens.
         let deactivated_by_us =
             |view: &PersonView| view.account.changed_us.min(view.epoch.not_before_s.saturating_mul(1_000_000));
-        for mut recipient in std::mem::take(&mut answers.items) {
-            if recipient.answer.is_none()
+        for mut recipient in std::mem::take(&mut confirmations.items) {
+            if recipient.confirmation.is_none()
                 && let Some(view) = person(&meta, recipient.person)?
             {
                 recipient.deactivated = view.account.attributes.has(Attribute::Inactive);
@@ -114,7 +114,7 @@ impl People {
                     continue;
                 }
             }
-            answers.items.push(recipient);
+            confirmations.items.push(recipient);
         }
         Ok(())
     }
@@ -130,13 +130,13 @@ impl People {
         let Some(group) = group else { return Ok(name) };
         let Some(meta) = self.meta()? else { return Ok(name) };
         let mut names = Vec::new();
-        for somebody in group {
-            let Some(view) = person(&meta, *somebody)? else { continue };
+        for user in group {
+            let Some(view) = person(&meta, *user)? else { continue };
             let attributes = &view.account.attributes;
             let known = match is_hidden(view.person)? {
                 true if attributes.has(Attribute::Owner) => [""; 2],
                 true => [attributes.assigned_name(), ""],
-                false => [Attribute::Name, Attribute::UserName].map(|it| attributes.text(it)),
+                false => [Attribute::Name, Attribute::UserName].map(|attribute| attributes.text(attribute)),
             };
             names.push(known.into_iter().find(|name| !name.is_empty()).unwrap_or(&view.subject).to_owned());
         }
@@ -148,27 +148,27 @@ impl People {
 
     /// Returns an absent user's auto-reply to direct messages. Its request id is derived from the absence, so each
     /// absence produces only one reply per room.
-    pub(super) fn answer(&self, absent: PersonId, now_us: i64) -> Result<Option<(RequestId, Content)>, StoreError> {
+    pub(super) fn auto_reply(&self, absent: PersonId, now_us: i64) -> Result<Option<(RequestId, Content)>, StoreError> {
         let Some(meta) = self.meta()? else { return Ok(None) };
         let Some(view) = person(&meta, absent)? else { return Ok(None) };
-        let known = &view.account.attributes;
+        let attributes = &view.account.attributes;
         // No auto-reply is sent for an account that is inactive or blocked by the spam throttle.
-        let stopped = brake::stop(&meta, absent)?.is_some_and(|stop| stop.holds(now_us));
-        if known.has(Attribute::Inactive) || stopped {
+        let stopped = brake::stop(&meta, absent)?.is_some_and(|stop| stop.is_active(now_us));
+        if attributes.has(Attribute::Inactive) || stopped {
             return Ok(None);
         }
-        let answer = known.text(Attribute::AbsenceAnswer);
-        let over = known.number(Attribute::AbsentUntil).is_some_and(|until_us| until_us <= now_us)
-            || known.number(Attribute::AbsentFrom).is_some_and(|from_us| from_us > now_us);
-        if answer.is_empty() || over || !known.has(Attribute::Availability) {
+        let auto_reply = attributes.text(Attribute::AbsenceAnswer);
+        let is_outside_period = attributes.number(Attribute::AbsentUntil).is_some_and(|until_us| until_us <= now_us)
+            || attributes.number(Attribute::AbsentFrom).is_some_and(|from_us| from_us > now_us);
+        if auto_reply.is_empty() || is_outside_period || !attributes.has(Attribute::Availability) {
             return Ok(None);
         }
         let parts = [Attribute::Availability, Attribute::AbsentUntil, Attribute::AbsenceNote, Attribute::AbsenceAnswer];
-        let mut parts = parts.map(|part| known.get(part)).to_vec();
+        let mut parts = parts.map(|part| attributes.get(part)).to_vec();
         // The start time is included only if it is set, so that an absence without one keeps the request id it always
         // had.
-        parts.extend(Some(known.get(Attribute::AbsentFrom)).filter(|from| !from.is_empty()));
-        let request = RequestId::derive_answer(&parts);
-        Ok(Some((request, Content { automatic: Some(String::new()), ..Content::text(answer) })))
+        parts.extend(Some(attributes.get(Attribute::AbsentFrom)).filter(|from| !from.is_empty()));
+        let request = RequestId::from_parts(&parts);
+        Ok(Some((request, Content { automatic: Some(String::new()), ..Content::text(auto_reply) })))
     }
 }

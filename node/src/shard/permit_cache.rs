@@ -16,9 +16,9 @@ use super::room_policy::PolicyEpoch;
 
 /// The maximum number of (user, room) pairs cached per shard, at about 300 bytes each. On overflow the cache is
 /// cleared, and each pair's next send reads the rows once.
-const KEPT: usize = 8_192;
+const MAX_ENTRIES: usize = 8_192;
 /// How long facts are cached for a DM. The other user may have become absent, which only the rows show.
-const LOOK_AGAIN: Duration = Duration::from_secs(5);
+const DM_TTL: Duration = Duration::from_secs(5);
 
 /// The cached facts of one shard, by user and room.
 #[derive(Default)]
@@ -40,33 +40,33 @@ struct CachedFacts {
 impl PermitCache {
     /// Returns the facts cached at the user's last send in the action's room, unless they have expired.
     pub(super) fn get(&self, epoch: PolicyEpoch, actor: PersonId, action: &Action) -> Option<Arc<LoadedFacts>> {
-        let room = said_in(action)?;
+        let room = room_of_send(action)?;
         let known = self.with(epoch, |facts| facts.get(&(actor, room)).cloned())?;
-        let holds = known.until.is_none_or(|until| Instant::now() < until);
-        holds.then_some(known.facts)
+        let is_valid = known.until.is_none_or(|until| Instant::now() < until);
+        is_valid.then_some(known.facts)
     }
 
     /// Caches the facts that permitted `action`, if it is a plain send.
-    pub(super) fn keep(&self, epoch: PolicyEpoch, actor: PersonId, action: &Action, facts: LoadedFacts) {
-        let Some(room) = said_in(action) else { return };
+    pub(super) fn insert(&self, epoch: PolicyEpoch, actor: PersonId, action: &Action, facts: LoadedFacts) {
+        let Some(room) = room_of_send(action) else { return };
         self.with(epoch, |known| {
-            if known.len() >= KEPT {
+            if known.len() >= MAX_ENTRIES {
                 known.clear();
             }
             let direct = facts.room.as_ref().is_some_and(|room| room.pair.is_some());
-            let until = direct.then(|| Instant::now() + LOOK_AGAIN);
+            let until = direct.then(|| Instant::now() + DM_TTL);
             known.insert((actor, room), CachedFacts { facts: Arc::new(facts), until });
         });
     }
 
     /// Evicts the entry that an outcome shows to be stale.
     pub(super) fn learn(&self, epoch: PolicyEpoch, actor: PersonId, action: &Action, outcome: Outcome) {
-        let touched = match (*action, outcome) {
+        let stale_key = match (*action, outcome) {
             (Action::SendMessage { room }, Outcome::Refused(_)) | (Action::Leave { room }, _) => (actor, room),
             (Action::Remove { room, person } | Action::SetRole { room, person, .. }, _) => (person, room),
             _ => return,
         };
-        self.with(epoch, |facts| facts.remove(&touched));
+        self.with(epoch, |facts| facts.remove(&stale_key));
     }
 
     fn with<T>(&self, epoch: PolicyEpoch, work: impl FnOnce(&mut HashMap<(PersonId, RoomId), CachedFacts>) -> T) -> T {
@@ -78,7 +78,7 @@ impl PermitCache {
     }
 }
 
-fn said_in(action: &Action) -> Option<RoomId> {
+fn room_of_send(action: &Action) -> Option<RoomId> {
     match action {
         Action::SendMessage { room } => Some(*room),
         _ => None,
@@ -101,17 +101,17 @@ mod tests {
     fn membership_change_refusal_or_new_epoch_evicts_entry() {
         let known = PermitCache::default();
         let kept = |epoch| known.get(epoch, BEN, &SEND).is_some();
-        let now = PolicyEpoch { term: 7, book: 2 };
+        let now = PolicyEpoch { term: 7, policy_version: 2 };
         let changes: [(PolicyEpoch, PersonId, Action, Outcome); 6] = [
             (now, ANN, Action::Remove { room: ROOM, person: BEN }, DONE),
             (now, ANN, Action::SetRole { room: ROOM, person: BEN, role: Role::Guest }, DONE),
             (now, BEN, Action::Leave { room: ROOM }, DONE),
             (now, BEN, SEND, Outcome::Refused(Refusal::NotMember)),
             (PolicyEpoch { term: 8, ..now }, ANN, SEND, DONE),
-            (PolicyEpoch { book: 3, ..now }, ANN, SEND, DONE),
+            (PolicyEpoch { policy_version: 3, ..now }, ANN, SEND, DONE),
         ];
         for (epoch, actor, action, outcome) in changes {
-            known.keep(now, BEN, &SEND, LoadedFacts::default());
+            known.insert(now, BEN, &SEND, LoadedFacts::default());
             known.learn(now, BEN, &SEND, DONE);
             known.learn(now, ANN, &Action::Remove { room: ROOM, person: ANN }, DONE);
             assert!(kept(now));
@@ -123,11 +123,11 @@ mod tests {
     #[test]
     fn cache_is_cleared_when_full() {
         let known = PermitCache::default();
-        for n in 0..=KEPT as u64 {
+        for n in 0..=MAX_ENTRIES as u64 {
             let mut room = [0; 16];
             room[..8].copy_from_slice(&n.to_be_bytes());
             let send = Action::SendMessage { room: RoomId::from_bytes(room) };
-            known.keep(PolicyEpoch::default(), BEN, &send, LoadedFacts::default());
+            known.insert(PolicyEpoch::default(), BEN, &send, LoadedFacts::default());
         }
         assert_eq!(known.0.lock().unwrap().facts.len(), 1);
     }

@@ -5,13 +5,13 @@ use hansard_domain::limits::{ENTRY_BASE, MAX_PAGE, MAX_PAGE_BYTES};
 use hansard_domain::meta::MetaAction;
 use hansard_domain::meta::accounts::audit::{RetentionTarget, holds};
 use hansard_domain::meta::accounts::social::ProfileEntry;
-use hansard_domain::read::keeping::{Erasable, Least};
+use hansard_domain::read::retention::{Erasable, MinRetentionState};
 use hansard_domain::{Action, Content, Outcome, PersonId, Refusal, RequestId, RoomId, RuleId, ShardId, read};
 use hansard_storage::{ShardRows, StoreError};
 
 use super::{
     batch::Permitted,
-    erasure::{DAY_US, ErasureTarget, LATE},
+    erasure::{DAY_US, EXPIRY_DELAY_DIVISOR, ErasureTarget},
     error::{ProposeError, ReadError},
     handle::{ShardHandle, unreadable},
     meta::MetaShard,
@@ -22,9 +22,9 @@ use super::{
 /// The name of every profile history. It is stored in the audit log.
 const NAME: &str = "Profile history";
 /// The maximum number of pages of `meta`'s audit log that one step reads.
-const PAGES: usize = 50;
+const PAGES_PER_STEP: usize = 50;
 /// The maximum number of entries that one step erases or lists.
-const ENTRIES: usize = 32;
+const ENTRIES_PER_STEP: usize = 32;
 
 /// One step of the expiry of profile entries.
 pub(crate) struct ProfileExpiry {
@@ -52,12 +52,15 @@ impl ShardHandle {
         }
         let command = |request, action, content: &Content| {
             let request = ProposeRequest { actor, operator: false, request, action, content: content.encode() };
-            Permitted { book: epoch.book, ..Permitted::new(request, level, RuleId::PeopleKeepAccounts.number()) }
+            Permitted {
+                policy_version: epoch.policy_version,
+                ..Permitted::new(request, level, RuleId::PeopleKeepAccounts.number())
+            }
         };
         if read::room_state(&self.rows(), room).map_err(unreadable)?.is_none() {
             let name = Content { name: Some(NAME.to_owned()), ..Content::default() };
             if let refused @ Outcome::Refused(_) =
-                self.put(command(self.draw(), Action::OpenProfile { room }, &name)).await?
+                self.put(command(self.random_id(), Action::OpenProfile { room }, &name)).await?
             {
                 return Ok(refused);
             }
@@ -67,12 +70,12 @@ impl ShardHandle {
             && let Some(note) =
                 self.screen(epoch, &self.rows(), &mut item, &Content::text(screened)).map_err(unreadable)?
         {
-            return self.stop(item, note).await;
+            return self.refuse_with_note(item, note).await;
         }
         let outcome = self.put(item).await?;
         // If the original message was erased, there is no way to verify that this retry has the same content.
         if let Outcome::Committed { seq, repeated: true, .. } = outcome
-            && read::keeping::contents(&self.rows(), room, &[seq]).map_err(unreadable)?.is_empty()
+            && read::retention::contents(&self.rows(), room, &[seq]).map_err(unreadable)?.is_empty()
         {
             return Ok(Outcome::Refused(Refusal::RequestReused));
         }
@@ -86,11 +89,12 @@ impl ShardHandle {
         meta: &MetaShard,
         person: PersonId,
         from: u64,
-        ground: String,
+        reason: String,
     ) -> Result<(Vec<MetaAction>, Erasable), ProposeError> {
         let unavailable = || ProposeError::NotLeader { leader: None };
-        let (revision, held) = self.held().await?.ok_or_else(unavailable)?;
-        let mut early = self.early(RoomId::of_profile(person), &ErasureTarget::Of(person, 0))?;
+        let (revision, held) = self.current_holds().await?.ok_or_else(unavailable)?;
+        let mut retention_check =
+            self.min_retention_check(RoomId::of_profile(person), &ErasureTarget::Of(person, 0))?;
         let can_erase = self.level() >= GOVERNED_CONTENT;
         let check = move |rows: &ShardRows| {
             let (entries, next) = scan(rows, from, i64::MAX, |entry| Ok(entry.header.actor == person))?;
@@ -99,14 +103,14 @@ impl ShardHandle {
             for entry in entries {
                 let number = ENTRY_BASE + entry.header.index;
                 let last_use_us = entry.shows_emoji(rows)?.then_some(i64::MAX);
-                match early.judge_with_emoji(person, entry.header.time_us, last_use_us) {
+                match retention_check.check_with_emoji(person, entry.header.time_us, last_use_us) {
                     _ if entry.is_held(&held) || entry.shows_held_picture(rows, &held)? => kept.held.push(number),
-                    Least::Over if can_erase => erasures.push(entry.erasure(revision, &ground)),
-                    Least::ByTwo => kept.early.push(number),
-                    Least::Over | Least::Locked => kept.locked.push(number),
+                    MinRetentionState::Ended if can_erase => erasures.push(entry.erasure(revision, &reason)),
+                    MinRetentionState::NeedsApproval => kept.early.push(number),
+                    MinRetentionState::Ended | MinRetentionState::Locked => kept.locked.push(number),
                 }
             }
-            early.failed.map_or(Ok((erasures, kept)), Err)
+            retention_check.failed.map_or(Ok((erasures, kept)), Err)
         };
         meta.read_applied(check).await.map_err(|_| unavailable())
     }
@@ -124,12 +128,12 @@ impl MetaShard {
         let find = move |rows: &ShardRows| {
             let (revision, held) = holds(rows)?;
             let mut keep = Retention::new(&rules, Some(meta), rooms)?;
-            let (entries, next) = scan(rows, from, now_us.saturating_sub(keep.least_us()), |entry| {
+            let (entries, next) = scan(rows, from, now_us.saturating_sub(keep.min_period_us()), |entry| {
                 let (author, time_us) = (entry.header.actor, entry.header.time_us);
                 let is_old = time_us.saturating_add(keep.of(RoomId::of_profile(author), author, time_us)) <= now_us;
                 Ok(is_old && !entry.is_held(&held) && !entry.is_in_use(rows, now_us)?)
             })?;
-            let pause_us = if next.is_some() { 0 } else { (keep.least_us() / LATE).min(DAY_US) };
+            let pause_us = if next.is_some() { 0 } else { (keep.min_period_us() / EXPIRY_DELAY_DIVISOR).min(DAY_US) };
             let erasures = entries.iter().map(|entry| entry.erasure(revision, "")).collect();
             keep.failed.map_or(Ok(ProfileExpiry { erasures, next: next.unwrap_or(0), next_us: now_us + pause_us }), Err)
         };
@@ -145,14 +149,14 @@ fn scan(
     mut wanted: impl FnMut(&ProfileEntry) -> Result<bool, StoreError>,
 ) -> Result<(Vec<ProfileEntry>, Option<u64>), StoreError> {
     let mut found = Vec::new();
-    for _ in 0..PAGES {
+    for _ in 0..PAGES_PER_STEP {
         let page = read::record(rows, ShardId::META, next, MAX_PAGE, MAX_PAGE_BYTES)?;
         if page.first().is_none_or(|first| first.header.time_us > until_us) {
             return Ok((found, None));
         }
         next += page.len() as u64;
         for entry in page.iter().filter_map(|entry| ProfileEntry::of(&entry.header, &entry.body)) {
-            if found.len() == ENTRIES {
+            if found.len() == ENTRIES_PER_STEP {
                 return Ok((found, Some(entry.header.index)));
             }
             if wanted(&entry)? {

@@ -21,7 +21,7 @@ use super::{
     error::ProposeError,
     home_guard::HomeGuard,
     leadership::Leadership,
-    pacer::{Pacer, UnderWay},
+    pacer::{InFlightGuard, Pacer},
     queue::{Handle, Queue, Waiting, queue},
     replica::Replica,
     responder::Responder,
@@ -32,10 +32,11 @@ use crate::raft::{
 };
 
 /// The maximum number of entries in flight. Three hide the round trip and the sync; more would make entries small.
-const IN_FLIGHT: usize = 3;
+const MAX_IN_FLIGHT: usize = 3;
 /// The error for a command that was not proposed because of load. Capacity may free up a few entries later.
 const OVERLOADED: ProposeError = ProposeError::Overloaded { retry_after: Duration::from_millis(100) };
-const LEASE_ENDED: ProposeError = ProposeError::Unknown { reason: "the lease of the shard's home office has expired" };
+const LEASE_EXPIRED: ProposeError =
+    ProposeError::Unknown { reason: "the lease of the shard's home office has expired" };
 
 /// A handle to a shard's proposer.
 pub(super) struct Proposals<T: Item>(Arc<Handle<T>>);
@@ -62,8 +63,8 @@ impl<T: Item> Proposals<T> {
             seams,
             pacer,
             guard,
-            patience: replica.inner.tuning.propose_timeout,
-            in_flight: Arc::new(Semaphore::new(IN_FLIGHT)),
+            timeout: replica.inner.tuning.propose_timeout,
+            in_flight: Arc::new(Semaphore::new(MAX_IN_FLIGHT)),
             gate: replica.inner.gate.clone(),
             timings: replica.progress().timings().clone(),
         };
@@ -72,20 +73,20 @@ impl<T: Item> Proposals<T> {
     }
 
     /// Queues a command for proposal. `responder` receives the outcome, or the reason why there is none.
-    pub(super) fn put(&self, item: T, answer: Responder<T::Outcome>) {
-        let waiting = Waiting { item, answer, span: tracing::debug_span!("commit") };
+    pub(super) fn put(&self, item: T, responder: Responder<T::Outcome>) {
+        let waiting = Waiting { item, responder, span: tracing::debug_span!("commit") };
         match self.0.put(waiting) {
-            Ok(too_many) => too_many.into_iter().for_each(|waiting| waiting.answer.send(Err(OVERLOADED))),
-            Err(waiting) => waiting.answer.send(Err(ProposeError::NotLeader { leader: None })),
+            Ok(rejected) => rejected.into_iter().for_each(|waiting| waiting.responder.send(Err(OVERLOADED))),
+            Err(waiting) => waiting.responder.send(Err(ProposeError::NotLeader { leader: None })),
         }
     }
 
     /// Proposes a command and waits up to `timeout` for its outcome.
-    pub(super) async fn propose(&self, item: T, within: Duration) -> Result<T::Outcome, ProposeError> {
-        let (answer, outcome) = oneshot::channel();
+    pub(super) async fn propose(&self, item: T, timeout: Duration) -> Result<T::Outcome, ProposeError> {
+        let (sender, outcome) = oneshot::channel();
         // The caller may have given up.
-        self.put(item, Responder::new(|result| drop(answer.send(result))));
-        match tokio::time::timeout(within, outcome).await {
+        self.put(item, Responder::new(|result| drop(sender.send(result))));
+        match tokio::time::timeout(timeout, outcome).await {
             Ok(Ok(outcome)) => outcome,
             Ok(Err(_)) => Err(ProposeError::Unknown { reason: "the shard stopped" }),
             Err(_) => Err(ProposeError::Unknown { reason: "the commit timed out" }),
@@ -99,7 +100,7 @@ struct Proposer {
     seams: Seams,
     pacer: Arc<Pacer>,
     guard: Option<Arc<HomeGuard>>,
-    patience: Duration,
+    timeout: Duration,
     in_flight: Arc<Semaphore>,
     /// Each entry holds a read lock until it finishes, so the write lock quiesces the shard.
     gate: Arc<RwLock<()>>,
@@ -107,22 +108,22 @@ struct Proposer {
 }
 
 /// The slot and the gate lock that an entry holds until it finishes.
-type Pass = (OwnedSemaphorePermit, OwnedRwLockReadGuard<()>);
+type EntryGuards = (OwnedSemaphorePermit, OwnedRwLockReadGuard<()>);
 
 impl Proposer {
     async fn run<T: Item>(mut self, queue: Queue<T>) {
-        while queue.any().await {
+        while queue.wait_non_empty().await {
             match self.slot().await {
                 Ok(slot) => {
-                    let pass = (slot, self.gate.clone().read_owned().await);
+                    let guards = (slot, self.gate.clone().read_owned().await);
                     self.pacer.turn().await;
                     let batch = gather(queue.take(T::MAX_COMMANDS, MAX_BATCH_BYTES));
-                    let under_way = self.pacer.depart(batch.items.len());
-                    self.propose(batch, pass, under_way).await;
+                    let in_flight_guard = self.pacer.start_entry(batch.items.len());
+                    self.propose(batch, guards, in_flight_guard).await;
                 }
                 Err(error) => {
                     for waiting in queue.take(usize::MAX, usize::MAX) {
-                        waiting.answer.send(Err(error.clone()));
+                        waiting.responder.send(Err(error.clone()));
                     }
                 }
             }
@@ -144,41 +145,41 @@ impl Proposer {
             lost = self.leadership.wait_for(|now| !now.serving) => {
                 Err(ProposeError::NotLeader { leader: lost.ok().and_then(|now| now.leader) })
             }
-            () = tokio::time::sleep(self.patience) => Err(OVERLOADED),
+            () = tokio::time::sleep(self.timeout) => Err(OVERLOADED),
         }
     }
 
     #[expect(clippy::disallowed_methods, reason = "ends with one entry")]
-    async fn propose<T: Item>(&self, batch: Gathered<T>, pass: Pass, under_way: UnderWay) {
-        let Gathered { items, answers, spans } = batch;
+    async fn propose<T: Item>(&self, batch: Gathered<T>, guards: EntryGuards, in_flight_guard: InFlightGuard) {
+        let Gathered { items, responders, spans } = batch;
         // This is the last check of the clock before the entry's timestamp becomes permanent.
         let stamp_us = match self.seams.clocks.stamp() {
             Ok(stamp_us) => stamp_us,
-            Err(wrong) => return answer_all::<T>(answers, &ProposeError::WrongClock(wrong)),
+            Err(wrong) => return fail_all::<T>(responders, &ProposeError::WrongClock(wrong)),
         };
         // The lease is checked after stamping, so that no entry is dated later than the lease's expiry.
         match self.guard.as_ref().map_or(Ok(()), |guard| guard.may_propose()) {
             Ok(()) => {}
             // Report an unknown outcome, because some commands may be retries of committed ones, which only the rows
             // show.
-            Err(ProposeError::LeaseOver) => return answer_all::<T>(answers, &LEASE_ENDED),
-            Err(error) => return answer_all::<T>(answers, &error),
+            Err(ProposeError::LeaseExpired) => return fail_all::<T>(responders, &LEASE_EXPIRED),
+            Err(error) => return fail_all::<T>(responders, &error),
         }
         let entry = Proposal { spans, ..T::entry(items, stamp_us, &self.seams) };
-        let begun = Instant::now();
+        let started = Instant::now();
         let (responder, result) = OneshotResponder::<Types, _>::new_pair();
         if self.group.write(entry).responder(responder).await.is_err() {
-            answer_all::<T>(answers, &ProposeError::NotLeader { leader: None });
+            fail_all::<T>(responders, &ProposeError::NotLeader { leader: None });
             return;
         }
-        let (patience, timings, guard) = (self.patience, self.timings.clone(), self.guard.clone());
+        let (timeout, timings, guard) = (self.timeout, self.timings.clone(), self.guard.clone());
         let finish = async move {
-            let applied = finish::<T>(result, answers, patience).await;
-            timings.commits.note(begun.elapsed());
+            let applied = finish::<T>(result, responders, timeout).await;
+            timings.commits.observe(started.elapsed());
             // Release the slot now: the next entry need not wait for this one's off-site replication.
-            drop((pass, under_way));
+            drop((guards, in_flight_guard));
             if let Some(applied) = applied {
-                applied.answer(guard.as_deref()).await;
+                applied.respond(guard.as_deref()).await;
             }
         };
         tokio::spawn(finish);
@@ -188,45 +189,45 @@ impl Proposer {
 /// The commands of one entry, with their responders and the spans of the traced commands.
 struct Gathered<T: Item> {
     items: Vec<T>,
-    answers: Vec<Responder<T::Outcome>>,
+    responders: Vec<Responder<T::Outcome>>,
     spans: Vec<tracing::Span>,
 }
 
 fn gather<T: Item>(taken: Vec<Waiting<T>>) -> Gathered<T> {
-    let (mut items, mut answers, mut spans) =
+    let (mut items, mut responders, mut spans) =
         (Vec::with_capacity(taken.len()), Vec::with_capacity(taken.len()), Vec::new());
     for waiting in taken {
         if !waiting.span.is_disabled() {
             spans.push(waiting.span);
         }
         items.push(waiting.item);
-        answers.push(waiting.answer);
+        responders.push(waiting.responder);
     }
-    Gathered { items, answers, spans }
+    Gathered { items, responders, spans }
 }
 
 /// An applied entry, with the responders that await its outcomes.
 struct AppliedEntry<T: Item> {
     index: u64,
     outcomes: Vec<T::Outcome>,
-    answers: Vec<Responder<T::Outcome>>,
+    responders: Vec<Responder<T::Outcome>>,
 }
 
 impl<T: Item> AppliedEntry<T> {
     /// Sends the outcomes, after any off-site replication that the shard's home office requires.
-    async fn answer(self, guard: Option<&HomeGuard>) {
-        let AppliedEntry { index, outcomes, answers } = self;
-        assert!(outcomes.len() >= answers.len(), "each command has one outcome");
+    async fn respond(self, guard: Option<&HomeGuard>) {
+        let AppliedEntry { index, outcomes, responders } = self;
+        assert!(outcomes.len() >= responders.len(), "each command has one outcome");
         let is_repeat = |of: &T::Outcome| {
             matches!(<dyn Any>::downcast_ref::<Outcome>(of), Some(Outcome::Committed { repeated: true, .. }))
         };
         if let Some(guard) = guard
             && !(bug::is(Bug::RepeatNotBeyond) && outcomes.iter().all(is_repeat))
-            && let Err(error) = guard.copied(index, answers.len()).await
+            && let Err(error) = guard.wait_for_offsite(index, responders.len()).await
         {
-            return answer_all::<T>(answers, &error);
+            return fail_all::<T>(responders, &error);
         }
-        for (responder, outcome) in answers.into_iter().zip(outcomes) {
+        for (responder, outcome) in responders.into_iter().zip(outcomes) {
             responder.send(Ok(outcome));
         }
     }
@@ -236,22 +237,26 @@ impl<T: Item> AppliedEntry<T> {
 /// Even after a timeout, returns only once the entry has finished.
 async fn finish<T: Item>(
     result: impl Future<Output = Result<ClientWriteResult<Types>, impl Sized>>,
-    answers: Vec<Responder<T::Outcome>>,
-    patience: Duration,
+    responders: Vec<Responder<T::Outcome>>,
+    timeout: Duration,
 ) -> Option<AppliedEntry<T>> {
     let mut result = std::pin::pin!(result);
-    let Ok(result) = tokio::time::timeout(patience, &mut result).await else {
-        answer_all::<T>(answers, &ProposeError::Unknown { reason: "the commit timed out" });
+    let Ok(result) = tokio::time::timeout(timeout, &mut result).await else {
+        fail_all::<T>(responders, &ProposeError::Unknown { reason: "the commit timed out" });
         // Keep holding the slot, so that a leader without a quorum does not pile up entries.
         let _ = result.await;
         return None;
     };
     match result {
         Ok(Ok(response)) => {
-            return Some(AppliedEntry { index: response.log_id.index, outcomes: T::outcomes(response.data), answers });
+            return Some(AppliedEntry {
+                index: response.log_id.index,
+                outcomes: T::outcomes(response.data),
+                responders,
+            });
         }
-        Ok(Err(error)) => answer_all::<T>(answers, &propose_error(&error)),
-        Err(_) => answer_all::<T>(answers, &ProposeError::Unknown { reason: "the shard stopped" }),
+        Ok(Err(error)) => fail_all::<T>(responders, &propose_error(&error)),
+        Err(_) => fail_all::<T>(responders, &ProposeError::Unknown { reason: "the shard stopped" }),
     }
     None
 }
@@ -268,8 +273,8 @@ fn propose_error(error: &ClientWriteError<Types>) -> ProposeError {
     }
 }
 
-fn answer_all<T: Item>(answers: Vec<Responder<T::Outcome>>, error: &ProposeError) {
-    for answer in answers {
-        answer.send(Err(error.clone()));
+fn fail_all<T: Item>(responders: Vec<Responder<T::Outcome>>, error: &ProposeError) {
+    for responder in responders {
+        responder.send(Err(error.clone()));
     }
 }

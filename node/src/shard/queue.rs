@@ -12,19 +12,19 @@ use crate::sync::Mutex;
 
 /// The maximum bytes of queued commands: eight full entries. Above it, users with more than an equal share are asked to
 /// retry.
-const QUEUED_BYTES: usize = 8 * MAX_BATCH_BYTES;
+const MAX_QUEUED_BYTES: usize = 8 * MAX_BATCH_BYTES;
 
 /// A queued command and the responder for its outcome.
 pub(super) struct Waiting<T: Item> {
     pub(super) item: T,
-    pub(super) answer: Responder<T::Outcome>,
+    pub(super) responder: Responder<T::Outcome>,
     /// The span from queueing until apply. It is disabled if the command is not traced.
     pub(super) span: tracing::Span,
 }
 
 struct Shared<T: Item> {
     state: Mutex<State<T>>,
-    news: Notify,
+    changed: Notify,
 }
 
 struct State<T: Item> {
@@ -41,8 +41,8 @@ pub(super) struct Queue<T: Item>(Arc<Shared<T>>);
 
 /// Creates an empty queue. Commands that fit into the next entry need no fair scheduling.
 pub(super) fn queue<T: Item>() -> (Handle<T>, Queue<T>) {
-    let waiting = FairQueue::new(QUEUED_BYTES, MAX_BATCH_BYTES);
-    let shared = Arc::new(Shared { state: Mutex::new(State { waiting, closed: false }), news: Notify::new() });
+    let waiting = FairQueue::new(MAX_QUEUED_BYTES, MAX_BATCH_BYTES);
+    let shared = Arc::new(Shared { state: Mutex::new(State { waiting, closed: false }), changed: Notify::new() });
     (Handle(shared.clone()), Queue(shared))
 }
 
@@ -55,23 +55,23 @@ impl<T: Item> Handle<T> {
         if state.closed {
             return Err(waiting);
         }
-        let too_many = state.waiting.push(actor, size, waiting);
+        let rejected = state.waiting.push(actor, size, waiting);
         drop(state);
-        self.0.news.notify_one();
-        Ok(too_many)
+        self.0.changed.notify_one();
+        Ok(rejected)
     }
 }
 
 impl<T: Item> Drop for Handle<T> {
     fn drop(&mut self) {
         self.0.state.lock().closed = true;
-        self.0.news.notify_one();
+        self.0.changed.notify_one();
     }
 }
 
 impl<T: Item> Queue<T> {
     /// Waits until a command is queued. Returns false if the queue is closed and empty.
-    pub(super) async fn any(&self) -> bool {
+    pub(super) async fn wait_non_empty(&self) -> bool {
         loop {
             {
                 let state = self.0.state.lock();
@@ -79,15 +79,15 @@ impl<T: Item> Queue<T> {
                     return !state.waiting.is_empty();
                 }
             }
-            self.0.news.notified().await;
+            self.0.changed.notified().await;
         }
     }
 
     /// Takes up to `max_commands` commands and `bytes` bytes. The first command is taken even if it is larger.
-    pub(super) fn take(&self, most: usize, bytes: usize) -> Vec<Waiting<T>> {
+    pub(super) fn take(&self, max_commands: usize, bytes: usize) -> Vec<Waiting<T>> {
         let mut state = self.0.state.lock();
-        let (mut taken, mut left) = (Vec::with_capacity(most.min(state.waiting.len())), bytes);
-        while taken.len() < most
+        let (mut taken, mut left) = (Vec::with_capacity(max_commands.min(state.waiting.len())), bytes);
+        while taken.len() < max_commands
             && let Some(next) = state.waiting.next_weight().filter(|next| *next <= left || taken.is_empty())
         {
             left = left.saturating_sub(next);

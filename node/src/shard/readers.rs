@@ -14,7 +14,7 @@ use tokio::sync::{Semaphore, oneshot};
 const THREADS: usize = 8;
 
 /// The maximum number of running or queued reads. Further callers wait for a permit.
-const PLACES: usize = 5 * THREADS;
+const MAX_PENDING: usize = 5 * THREADS;
 
 type Read = Box<dyn FnOnce() + Send>;
 
@@ -22,33 +22,33 @@ type Read = Box<dyn FnOnce() + Send>;
 pub(super) struct Readers {
     /// `None` in a single-threaded runtime, as in simulations, where reads run inline to stay deterministic.
     reads: Option<crossbeam_channel::Sender<Read>>,
-    places: Arc<Semaphore>,
+    permits: Arc<Semaphore>,
 }
 
 impl Readers {
     /// Starts the threads, unless the current runtime is single-threaded.
     pub(super) fn start() -> Arc<Readers> {
         let threaded = Handle::try_current().is_ok_and(|now| now.runtime_flavor() != RuntimeFlavor::CurrentThread);
-        Arc::new(Readers { reads: threaded.then(threads), places: Arc::new(Semaphore::new(PLACES)) })
+        Arc::new(Readers { reads: threaded.then(threads), permits: Arc::new(Semaphore::new(MAX_PENDING)) })
     }
 
     /// Runs `read` on the pool. Returns `None` if it panicked.
     pub(super) async fn run<T: Send + 'static>(&self, read: impl FnOnce() -> T + Send + 'static) -> Option<T> {
         let Some(reads) = &self.reads else { return Some(read()) };
-        let place = self.places.clone().acquire_owned().await.expect("the semaphore is never closed");
-        let (tell, told) = oneshot::channel();
+        let permit = self.permits.clone().acquire_owned().await.expect("the semaphore is never closed");
+        let (sender, receiver) = oneshot::channel();
         let job = move || {
             // The caller may have given up.
-            let _ = tell.send(read());
-            drop(place);
+            let _ = sender.send(read());
+            drop(permit);
         };
         reads.try_send(Box::new(job)).expect("a permit guarantees queue space, and the threads outlive the sender");
-        told.await.ok()
+        receiver.await.ok()
     }
 }
 
 fn threads() -> crossbeam_channel::Sender<Read> {
-    let (reads, queue) = crossbeam_channel::bounded::<Read>(PLACES);
+    let (reads, queue) = crossbeam_channel::bounded::<Read>(MAX_PENDING);
     for _ in 0..THREADS {
         let queue = queue.clone();
         let work = move || {
@@ -74,12 +74,12 @@ mod tests {
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn many_reads_share_the_pool_without_blocking_the_runtime() {
         let (readers, gate) = (Readers::start(), Arc::new(Semaphore::new(0)));
-        let (now, most) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicUsize::new(0)));
+        let (now, peak) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicUsize::new(0)));
         let handle = Handle::current();
         let reads = join_all((0..200).map(|number| {
-            let (now, most, gate, handle) = (now.clone(), most.clone(), gate.clone(), handle.clone());
+            let (now, peak, gate, handle) = (now.clone(), peak.clone(), gate.clone(), handle.clone());
             readers.run(move || {
-                most.fetch_max(now.fetch_add(1, Ordering::SeqCst) + 1, Ordering::SeqCst);
+                peak.fetch_max(now.fetch_add(1, Ordering::SeqCst) + 1, Ordering::SeqCst);
                 handle.block_on(gate.acquire()).expect("the semaphore is open").forget();
                 now.fetch_sub(1, Ordering::SeqCst);
                 number
@@ -92,16 +92,16 @@ mod tests {
             }
             gate.add_permits(200);
         };
-        let (answers, ()) = tokio::join!(reads, open);
-        assert_eq!(answers, (0..200).map(Some).collect::<Vec<_>>());
-        assert_eq!(most.load(Ordering::SeqCst), THREADS);
+        let (results, ()) = tokio::join!(reads, open);
+        assert_eq!(results, (0..200).map(Some).collect::<Vec<_>>());
+        assert_eq!(peak.load(Ordering::SeqCst), THREADS);
     }
 
     // Promise resources-are-bounded.
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn pool_survives_cancelled_and_panicking_reads() {
         let readers = Readers::start();
-        for _ in 0..3 * PLACES {
+        for _ in 0..3 * MAX_PENDING {
             let given_up = readers.run(|| std::thread::sleep(std::time::Duration::from_millis(1)));
             let _ = tokio::time::timeout(std::time::Duration::ZERO, given_up).await;
             tokio::task::yield_now().await;

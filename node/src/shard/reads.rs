@@ -11,10 +11,10 @@ use super::error::ReadError;
 use super::replica::Consensus;
 
 /// The maximum number of reads that wait for a confirmation. Further reads are rejected.
-pub(super) const QUEUED: usize = 8_192;
+pub(super) const MAX_QUEUED: usize = 8_192;
 /// The maximum number of confirmation rounds in flight. With several, a reader that just misses a round need not wait
 /// for it to end.
-const ROUNDS: usize = 4;
+const MAX_ROUNDS: usize = 4;
 
 pub(super) type Reader = oneshot::Sender<Result<(), Unconfirmed>>;
 
@@ -39,11 +39,11 @@ impl From<Unconfirmed> for ReadError {
 /// Confirms reads until all handles of the shard are dropped. openraft waits for a quorum for at most one lease.
 #[expect(clippy::disallowed_methods, reason = "ends with one round of reads")]
 pub(super) async fn confirm(consensus: Consensus, mut queue: mpsc::Receiver<Reader>) {
-    let rounds = Arc::new(Semaphore::new(ROUNDS));
+    let rounds = Arc::new(Semaphore::new(MAX_ROUNDS));
     let mut waiting = Vec::new();
     loop {
         let Ok(round) = rounds.clone().acquire_owned().await else { return };
-        if queue.recv_many(&mut waiting, QUEUED).await == 0 {
+        if queue.recv_many(&mut waiting, MAX_QUEUED).await == 0 {
             return;
         }
         let readers = std::mem::take(&mut waiting);

@@ -10,11 +10,11 @@ use hansard_domain::{PersonId, Refusal, RoomId};
 use super::request::RefusalReport;
 
 /// The number of refusals per user and minute that are recorded individually.
-pub const ONE_BY_ONE: u32 = 10;
+pub const MAX_RECORDED_PER_MINUTE: u32 = 10;
 pub const MINUTE_US: i64 = 60_000_000;
 /// The maximum number of users tracked at a time. The refusals of further users are counted together under the system
 /// user.
-pub const PEOPLE: usize = 10_000;
+pub const MAX_TRACKED_PEOPLE: usize = 10_000;
 
 /// How one refusal is to be recorded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,12 +49,12 @@ pub struct Refusals {
 impl Refusals {
     /// Registers a refusal at `now_us`, and decides whether to record it individually.
     pub fn note(&mut self, person: PersonId, room: Option<RoomId>, reason: Refusal, now_us: i64) -> Verdict {
-        let crowded = self.people.len() >= PEOPLE && !self.people.contains_key(&person);
-        let minute = self.people.entry(if crowded { PersonId::SYSTEM } else { person }).or_default();
+        let is_full = self.people.len() >= MAX_TRACKED_PEOPLE && !self.people.contains_key(&person);
+        let minute = self.people.entry(if is_full { PersonId::SYSTEM } else { person }).or_default();
         if minute.recorded == 0 && minute.counts.is_empty() {
             minute.started_us = now_us;
         }
-        if !crowded && minute.recorded < ONE_BY_ONE {
+        if !is_full && minute.recorded < MAX_RECORDED_PER_MINUTE {
             minute.recorded += 1;
             return Verdict::Record;
         }
@@ -171,7 +171,7 @@ mod tests {
     #[test]
     fn users_above_the_tracking_limit_share_one_count() {
         let mut refusals = Refusals::default();
-        for n in 0..PEOPLE as u128 {
+        for n in 0..MAX_TRACKED_PEOPLE as u128 {
             refusals.note(PersonId::from_bytes((n + 1).to_be_bytes()), None, Refusal::NotMember, 0);
         }
         let stranger = PersonId::from_bytes([0xff; 16]);

@@ -16,7 +16,7 @@ impl ShardHandle {
     /// # Errors
     /// Fails if the proposal has no outcome. Retrying is safe.
     pub(crate) async fn replay(&self, lost: &LostEntry, kept: u64) -> Result<Plan, ProposeError> {
-        let (header, failovers) = (&lost.entry.header, self.guard.lease.view().rescues_in_ids(self.id()));
+        let (header, failovers) = (&lost.entry.header, self.guard.lease.view().failovers_in_ids(self.id()));
         let plan = Survivor { rows: &self.rows(), kept, failovers }.plan(lost).map_err(unreadable)?;
         let Plan::Propose(request, action, ref content) = plan else { return Ok(plan) };
         let operator = header.rule == RuleId::OperatorsRedact.number();
@@ -24,8 +24,11 @@ impl ShardHandle {
         let outcome = match action {
             Action::CreateBranch { .. } | Action::JoinBranch { .. } => self.enter_branch(wanted).await,
             Action::RedactMessage { .. } if operator => {
-                self.put(Permitted { book: self.epoch().book, ..Permitted::new(wanted, self.level(), header.rule) })
-                    .await
+                self.put(Permitted {
+                    policy_version: self.epoch().policy_version,
+                    ..Permitted::new(wanted, self.level(), header.rule)
+                })
+                .await
             }
             _ => Box::pin(self.submit_admitted(wanted, Content::clone(content))).await,
         };
@@ -34,16 +37,22 @@ impl ShardHandle {
                 // The lost office already sent this scheduled message, so cancel the schedule; its author need not
                 // confirm it.
                 if let (Some(seq), Some(room)) = (header.request.scheduled_seq(), action.place()) {
-                    let cancel =
-                        self.own(Action::CancelScheduled { room, seq }, &Content::default(), RuleId::OperatorsRestore);
-                    self.put(Permitted { actor: header.actor, book: self.epoch().book, ..cancel }).await?;
+                    let cancel = self.system_command(
+                        Action::CancelScheduled { room, seq },
+                        &Content::default(),
+                        RuleId::OperatorsRestore,
+                    );
+                    self.put(Permitted { actor: header.actor, policy_version: self.epoch().policy_version, ..cancel })
+                        .await?;
                 }
                 Ok(plan)
             }
             // The sender's device has already resent the request.
             Ok(Outcome::Committed { .. } | Outcome::Refused(Refusal::RequestReused)) => Ok(Plan::Present),
             Ok(Outcome::Refused(Refusal::PolicyChanged)) => Err(ProposeError::Unknown { reason: "the policy changed" }),
-            Ok(Outcome::Refused(refusal)) | Err(ProposeError::Told { refusal, .. }) => Ok(replay::refused(refusal)),
+            Ok(Outcome::Refused(refusal)) | Err(ProposeError::RefusedWithNote { refusal, .. }) => {
+                Ok(replay::refused(refusal))
+            }
             Err(error) => Err(error),
         }
     }
@@ -52,7 +61,7 @@ impl ShardHandle {
     /// Skipped seqs stay skipped, so every retry becomes the same request.
     pub(super) fn without_lost_thread(&self, action: Action) -> Result<Action, ProposeError> {
         let Action::Reply { room, target } = action else { return Ok(action) };
-        let has_failed_over = self.guard.lease.view().rescue_counts.contains_key(&self.id());
+        let has_failed_over = self.guard.lease.view().failover_counts.contains_key(&self.id());
         let is_lost = has_failed_over && failover::is_skipped(&self.rows(), room, target).map_err(unreadable)?;
         Ok(if is_lost { Action::SendMessage { room } } else { action })
     }

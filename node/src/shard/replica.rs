@@ -21,11 +21,11 @@ use super::readers::Readers;
 use super::reads::{self, Reader, Unconfirmed};
 use super::succession::Succession;
 use crate::raft::types::{Group, Types};
-use crate::raft::{Admission, CLOSE, Detector, NodeInfo, Progress, RecordHead, Tuning};
+use crate::raft::{Admission, CATCH_UP_LAG, Detector, NodeInfo, Progress, RecordHead, Tuning};
 use crate::ticks::Ticks;
 
 /// How long a stale read waits for apply to reach the leader's index. Beyond that, asking the leader is faster.
-const CATCHING_UP: Duration = Duration::from_millis(500);
+const CATCH_UP_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// This node's membership in a shard's Raft group, and the state that its tasks share.
 #[derive(Clone)]
@@ -89,8 +89,8 @@ impl Replica {
         tuning: Tuning,
     ) -> Replica {
         let Consensus { group, progress, admission, names, ticks, .. } = consensus.clone();
-        let (told, leadership) = watch::channel(Leadership::default());
-        let (reads, queue) = mpsc::channel(reads::QUEUED);
+        let (leadership_tx, leadership) = watch::channel(Leadership::default());
+        let (reads, queue) = mpsc::channel(reads::MAX_QUEUED);
         let watch = leadership::Watch {
             shard: id,
             names,
@@ -99,12 +99,12 @@ impl Replica {
             detector: detector.clone(),
             ticks,
             tick: tuning.heartbeat,
-            patience: tuning.election_max,
+            quorum_timeout: tuning.election_max,
         };
-        tokio::spawn(leadership::keep(watch, told));
+        tokio::spawn(leadership::track(watch, leadership_tx));
         let succession =
             Succession { shard: id, group: group.clone(), detector: detector.clone(), turn: tuning.heartbeat };
-        tokio::spawn(succession.keep(leadership.clone()));
+        tokio::spawn(succession.run(leadership.clone()));
         tokio::spawn(heartbeats::run(group.clone(), leadership.clone(), ticks));
         tokio::spawn(reads::confirm(consensus, queue));
         Replica {
@@ -143,7 +143,7 @@ impl Replica {
     /// Whether this node leads and a quorum has responded recently. A partitioned leader does not qualify.
     pub fn is_leader(&self) -> bool {
         let now = self.leads();
-        now.leader == Some(self.node()) && now.heard
+        now.leader == Some(self.node()) && now.in_contact
     }
 
     pub(crate) fn leads(&self) -> Leadership {
@@ -152,7 +152,7 @@ impl Replica {
 
     /// Quiesces the shard: waits until all entries proposed here have finished, and blocks new ones until the guard is
     /// dropped.
-    pub(crate) async fn stand_still(&self) -> OwnedRwLockWriteGuard<()> {
+    pub(crate) async fn quiesce(&self) -> OwnedRwLockWriteGuard<()> {
         self.inner.gate.clone().write_owned().await
     }
 
@@ -206,14 +206,14 @@ impl Replica {
     pub async fn age_within(
         &self,
         max: Duration,
-        ask: impl Future<Output = Option<u64>>,
+        leader_index: impl Future<Output = Option<u64>>,
     ) -> Result<Duration, ReadError> {
         let confirm = async {
-            let Some(index) = ask.await else { return false };
-            self.inner.freshness.note_reached();
+            let Some(index) = leader_index.await else { return false };
+            self.inner.freshness.record_confirmation();
             let mut applied = self.inner.progress.applied();
             let reached = applied.wait_for(|(_, applied)| *applied >= index);
-            matches!(tokio::time::timeout(CATCHING_UP, reached).await, Ok(Ok(_)))
+            matches!(tokio::time::timeout(CATCH_UP_TIMEOUT, reached).await, Ok(Ok(_)))
         };
         let leader = self.leads().leader.filter(|leader| *leader != self.node());
         self.inner.freshness.within(max, confirm).await.ok_or(ReadError::NotLeader { leader })
@@ -226,8 +226,8 @@ impl Replica {
     }
 
     /// Returns the time since a leader last responded to a request made by [`Replica::age_within`].
-    pub(crate) fn unreached_for(&self) -> Duration {
-        self.inner.freshness.unreached_for()
+    pub(crate) fn time_since_confirmation(&self) -> Duration {
+        self.inner.freshness.time_since_confirmation()
     }
 
     /// Reads the locally applied rows, whether or not this replica leads. May wait for a reader thread and for the
@@ -266,7 +266,7 @@ impl Replica {
     /// Whether a follower of this leader has all but the last few entries, so that it may vote and take over the
     /// leadership.
     pub fn keeps_up(&self, follower: u64) -> bool {
-        lag::missing(&self.inner.group, follower).is_some_and(|missing| missing <= CLOSE)
+        lag::missing(&self.inner.group, follower).is_some_and(|missing| missing <= CATCH_UP_LAG)
     }
 
     /// Returns the state that controls whether this replica may take part in consensus.
@@ -282,8 +282,8 @@ impl Replica {
         let voters =
             |state: &RaftState<Types>| state.membership_state.effective().membership().get_joint_config().clone();
         let Ok(halves) = group.with_raft_state(voters).await else { return Some(false) };
-        let decides = |voters: &BTreeSet<u64>| voters.iter().filter(|id| counts(**id)).count() > voters.len() / 2;
-        halves.iter().filter(|voters| !voters.is_empty()).map(decides).reduce(|one, other| one && other)
+        let has_majority = |voters: &BTreeSet<u64>| voters.iter().filter(|id| counts(**id)).count() > voters.len() / 2;
+        halves.iter().filter(|voters| !voters.is_empty()).map(has_majority).reduce(|one, other| one && other)
     }
 
     /// Returns the index of the last membership change in the log, or 0 if there is none or the group has stopped.
@@ -311,11 +311,11 @@ impl Replica {
     /// Fails after `timeout`, or when the shard stops.
     pub async fn wait_leadership(
         &self,
-        within: Duration,
+        timeout: Duration,
         wanted: impl FnMut(&Leadership) -> bool,
     ) -> Result<Leadership, ReadError> {
         let mut leadership = self.leadership();
-        match tokio::time::timeout(within, leadership.wait_for(wanted)).await {
+        match tokio::time::timeout(timeout, leadership.wait_for(wanted)).await {
             Ok(Ok(seen)) => Ok(*seen),
             Ok(Err(_)) => Err(ReadError::Stopped),
             Err(_) => Err(ReadError::NoQuorum),

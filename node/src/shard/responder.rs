@@ -9,22 +9,22 @@ pub(super) struct Responder<T>(Option<Box<Callback<T>>>);
 
 impl<T> Responder<T> {
     /// Wraps `callback`, which must not block.
-    pub(super) fn new(tell: impl FnOnce(Result<T, ProposeError>) + Send + 'static) -> Self {
-        Responder(Some(Box::new(tell)))
+    pub(super) fn new(callback: impl FnOnce(Result<T, ProposeError>) + Send + 'static) -> Self {
+        Responder(Some(Box::new(callback)))
     }
 
     /// Delivers the outcome.
     pub(super) fn send(mut self, result: Result<T, ProposeError>) {
-        if let Some(tell) = self.0.take() {
-            tell(result);
+        if let Some(callback) = self.0.take() {
+            callback(result);
         }
     }
 }
 
 impl<T> Drop for Responder<T> {
     fn drop(&mut self) {
-        if let Some(tell) = self.0.take() {
-            tell(Err(ProposeError::Unknown { reason: "the shard stopped" }));
+        if let Some(callback) = self.0.take() {
+            callback(Err(ProposeError::Unknown { reason: "the shard stopped" }));
         }
     }
 }
@@ -37,14 +37,14 @@ mod tests {
 
     #[test]
     fn dropped_responder_reports_an_unknown_outcome() {
-        let (told, hears) = mpsc::channel();
-        let answer = || {
-            let told = told.clone();
-            Responder::new(move |result: Result<u8, _>| told.send(result).unwrap())
+        let (sender, receiver) = mpsc::channel();
+        let responder = || {
+            let sender = sender.clone();
+            Responder::new(move |result: Result<u8, _>| sender.send(result).unwrap())
         };
-        answer().send(Ok(7));
-        drop(answer());
-        let heard: Vec<_> = hears.try_iter().collect();
-        assert_eq!(heard, [Ok(7), Err(ProposeError::Unknown { reason: "the shard stopped" })]);
+        responder().send(Ok(7));
+        drop(responder());
+        let received: Vec<_> = receiver.try_iter().collect();
+        assert_eq!(received, [Ok(7), Err(ProposeError::Unknown { reason: "the shard stopped" })]);
     }
 }

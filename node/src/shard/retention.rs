@@ -13,16 +13,16 @@ use hansard_domain::meta::accounts::{Attribute, groups_of};
 use hansard_domain::{GroupId, PersonId, RoomId};
 use hansard_storage::{ShardRows, StoreError};
 
-use super::min_retention::MinRetention;
+use super::min_retention::MinRetentionRules;
 
 /// The retention rules, with a cache of each writer's period. All times are microseconds.
 pub(super) struct Retention {
     rooms: HashMap<RoomId, i64>,
     groups: HashMap<GroupId, i64>,
-    else_us: i64,
+    default_us: i64,
     /// Each writer's retention period, cached from their groups.
-    known: HashMap<PersonId, i64>,
-    least: MinRetention,
+    writers: HashMap<PersonId, i64>,
+    minimum: MinRetentionRules,
     meta: Option<ShardRows>,
     /// Set if a lookup failed. The periods returned must then not be used to erase anything.
     pub(super) failed: Option<StoreError>,
@@ -34,26 +34,26 @@ impl Retention {
         meta: Option<ShardRows>,
         rows: ShardRows,
     ) -> Result<Retention, StoreError> {
-        let (rooms, groups, known) = (HashMap::new(), HashMap::new(), HashMap::new());
-        let least = MinRetention::new(meta.clone(), rows)?;
-        let mut keep = Retention { rooms, groups, else_us: i64::MAX, known, least, meta, failed: None };
+        let (rooms, groups, writers) = (HashMap::new(), HashMap::new(), HashMap::new());
+        let minimum = MinRetentionRules::new(meta.clone(), rows)?;
+        let mut retention = Retention { rooms, groups, default_us: i64::MAX, writers, minimum, meta, failed: None };
         for (of, seconds) in rules {
             let us = match i64::try_from(*seconds) {
                 Ok(0) | Err(_) => i64::MAX,
                 Ok(seconds) => seconds.saturating_mul(1_000_000),
             };
             match of {
-                RetentionTarget::Everything => keep.else_us = us,
-                RetentionTarget::Room(room) => drop(keep.rooms.insert(*room, us)),
-                RetentionTarget::Group(group) => drop(keep.groups.insert(*group, us)),
+                RetentionTarget::Everything => retention.default_us = us,
+                RetentionTarget::Room(room) => drop(retention.rooms.insert(*room, us)),
+                RetentionTarget::Group(group) => drop(retention.groups.insert(*group, us)),
             }
         }
-        Ok(keep)
+        Ok(retention)
     }
 
     /// The shortest retention period that can apply in a room.
     pub(super) fn shortest_us(&mut self, room: RoomId) -> i64 {
-        self.by_room(room).unwrap_or_else(|| self.groups.values().copied().fold(self.else_us, i64::min))
+        self.by_room(room).unwrap_or_else(|| self.groups.values().copied().fold(self.default_us, i64::min))
     }
 
     fn by_room(&mut self, room: RoomId) -> Option<i64> {
@@ -61,7 +61,7 @@ impl Retention {
         if own.is_some() || self.rooms.is_empty() {
             return own;
         }
-        match self.least.origin(room) {
+        match self.minimum.origin(room) {
             Ok(origin) => self.rooms.get(&origin?).copied(),
             Err(error) => {
                 self.failed = Some(error);
@@ -71,8 +71,8 @@ impl Retention {
     }
 
     /// The shortest retention period of any rule.
-    pub(super) fn least_us(&self) -> i64 {
-        self.rooms.values().chain(self.groups.values()).copied().fold(self.else_us, i64::min)
+    pub(super) fn min_period_us(&self) -> i64 {
+        self.rooms.values().chain(self.groups.values()).copied().fold(self.default_us, i64::min)
     }
 
     /// The longest time for which any message is kept.
@@ -81,33 +81,33 @@ impl Retention {
             .values()
             .chain(self.groups.values())
             .copied()
-            .fold(self.else_us, i64::max)
-            .max(self.least.longest_us())
+            .fold(self.default_us, i64::max)
+            .max(self.minimum.longest_us())
     }
 
     /// Returns the retention period of a message that `person` wrote in `room` at `time_us`. The period is unlimited if
     /// the user's groups cannot be read.
     pub(super) fn of(&mut self, room: RoomId, person: PersonId, time_us: i64) -> i64 {
-        let least_us = self.least.of(room, person, time_us).unwrap_or_else(|error| {
+        let min_period_us = self.minimum.of(room, person, time_us).unwrap_or_else(|error| {
             self.failed = Some(error);
             i64::MAX
         });
-        self.by_rule(room, person).max(least_us)
+        self.by_rule(room, person).max(min_period_us)
     }
 
     fn by_rule(&mut self, room: RoomId, person: PersonId) -> i64 {
         if let Some(room_us) = self.by_room(room) {
             return room_us;
         }
-        let Some(meta) = self.meta.as_ref().filter(|_| !self.groups.is_empty()) else { return self.else_us };
-        if let Some(known) = self.known.get(&person) {
-            return *known;
+        let Some(meta) = self.meta.as_ref().filter(|_| !self.groups.is_empty()) else { return self.default_us };
+        if let Some(writers) = self.writers.get(&person) {
+            return *writers;
         }
         let found = self.by_owners(meta, person).unwrap_or_else(|error| {
             self.failed = Some(error);
             i64::MAX
         });
-        self.known.insert(person, found);
+        self.writers.insert(person, found);
         found
     }
 
@@ -124,9 +124,9 @@ impl Retention {
             && hansard_domain::meta::person(meta, person)?
                 .is_some_and(|view| view.account.attributes.has(Attribute::Inactive))
         {
-            return Ok(self.groups.values().copied().fold(self.else_us, i64::max));
+            return Ok(self.groups.values().copied().fold(self.default_us, i64::max));
         }
-        let theirs = groups.into_iter().filter_map(|id| self.groups.get(&GroupId::from_bytes(id)));
-        Ok(theirs.copied().max().unwrap_or(self.else_us))
+        let periods = groups.into_iter().filter_map(|id| self.groups.get(&GroupId::from_bytes(id)));
+        Ok(periods.copied().max().unwrap_or(self.default_us))
     }
 }

@@ -15,12 +15,12 @@ impl ShardHandle {
     /// accepted its first command.
     pub(super) fn refuse_retired_id(&self, request: &ProposeRequest) -> Result<(), ProposeError> {
         let Action::CreateRoom { room, .. } = request.action else { return Ok(()) };
-        if room.is_after_rescues(self.guard.lease.view().rescues_in_ids(self.id())) {
+        if room.is_after_failovers(self.guard.lease.view().failovers_in_ids(self.id())) {
             return Ok(());
         }
         let rows = self.rows();
-        let is_kept = read::room_head(&rows, room).map_err(unreadable)?.is_some()
-            || read::first_answer(&rows, &unstamped(request)).map_err(unreadable)?.is_some();
-        if is_kept { Ok(()) } else { Err(ProposeError::RoomIdRetired) }
+        let exists = read::room_head(&rows, room).map_err(unreadable)?.is_some()
+            || read::first_outcome(&rows, &unstamped(request)).map_err(unreadable)?.is_some();
+        if exists { Ok(()) } else { Err(ProposeError::RoomIdRetired) }
     }
 }

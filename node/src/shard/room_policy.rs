@@ -4,29 +4,29 @@ use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use hansard_domain::level::SECOND_PEOPLE;
-use hansard_domain::meta::book::{Book, Segments, Zone};
+use hansard_domain::level::TWO_PERSON_RULE;
+use hansard_domain::meta::book::{Policy, Segments, Zone};
 use hansard_domain::read::branches::governed_as;
 use hansard_domain::{Action, LoadedFacts, Meeting, Member, PersonId, RoomId, Visibility, read};
-use hansard_policy::book::{Present, finds_public, who_leaves};
+use hansard_policy::rules::{RoomMember, can_discover_public_room, members_to_evict};
 use hansard_storage::{ShardRows, StoreError};
 use tokio::time::Instant;
 
 use super::entrants::Entrants;
-use super::history_policy::{is_kept_from_files, reads_back, reads_shared};
+use super::history_policy::{has_file_restrictions, may_read_history, may_read_shared_history};
 use super::rosters::Roster;
 use super::rules::Rules;
 
 /// The maximum number of rooms per cache, at about 100 bytes each. On overflow the cache is cleared.
-const KEPT: usize = 65_536;
+const MAX_CACHED_ROOMS: usize = 65_536;
 /// After this long, a user who was admitted to a room is either in its rows or never will be.
-pub(super) const SETTLED: Duration = Duration::from_secs(15);
+pub(super) const SETTLE_TIME: Duration = Duration::from_secs(15);
 
 /// A leader's term and the policy version. Cached decisions are valid within one epoch only.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(super) struct PolicyEpoch {
     pub(super) term: u64,
-    pub(super) book: u64,
+    pub(super) policy_version: u64,
 }
 
 /// The time and the feature level at which rules are evaluated.
@@ -44,26 +44,26 @@ pub(super) struct RoomPolicy(Mutex<RoomPolicyState>);
 struct RoomPolicyState {
     epoch: PolicyEpoch,
     /// Whether all rooms have been checked, and none has a member whom the policy excludes.
-    all: bool,
+    all_compliant: bool,
     /// The rooms known to be compliant, until `all_compliant` is set.
-    whole: HashSet<RoomId>,
+    compliant: HashSet<RoomId>,
     occupancies: HashMap<RoomId, Occupancy>,
     /// Each room's recently admitted users, and the time of the last admission.
     entrants: HashMap<RoomId, (Arc<Mutex<Entrants>>, Instant)>,
     /// When rooms without a recent admission were last removed from `entrants`.
     pruned: Option<Instant>,
     /// Counts the changes to users' segments.
-    moves: u64,
+    segment_changes: u64,
 }
 
 impl RoomPolicyState {
     /// Records an admission to a room, and returns the entrants to which the caller adds the user.
     fn record_admission(&mut self, room: RoomId, now: Instant) -> Arc<Mutex<Entrants>> {
-        if self.pruned.is_none_or(|at| at.elapsed() > SETTLED) {
-            self.entrants.retain(|_, (_, last)| last.elapsed() <= SETTLED);
+        if self.pruned.is_none_or(|at| at.elapsed() > SETTLE_TIME) {
+            self.entrants.retain(|_, (_, last)| last.elapsed() <= SETTLE_TIME);
             self.pruned = Some(now);
         }
-        if self.entrants.len() >= KEPT {
+        if self.entrants.len() >= MAX_CACHED_ROOMS {
             self.entrants.clear();
         }
         let (entrants, last) = self.entrants.entry(room).or_insert_with(|| (Arc::default(), now));
@@ -79,37 +79,37 @@ struct Occupancy {
     /// When a user was last admitted, or else when the value was read.
     grown: Instant,
     /// Whether users have changed segments since the read, so that `segments` may be incomplete and must be read again.
-    old: bool,
+    is_stale: bool,
 }
 
 impl RoomPolicy {
     /// Whether the room is known to have no member whom the policy excludes.
     pub(super) fn is_compliant(&self, epoch: PolicyEpoch, room: RoomId) -> bool {
-        epoch.book == 0 || self.with(epoch, |judged| judged.all || judged.whole.contains(&room))
+        epoch.policy_version == 0 || self.with(epoch, |cache| cache.all_compliant || cache.compliant.contains(&room))
     }
 
     /// Records that the room was checked, and that all excluded members have left.
     pub(super) fn mark_compliant(&self, epoch: PolicyEpoch, room: RoomId) {
-        self.with(epoch, |judged| {
-            if judged.whole.len() >= KEPT {
-                judged.whole.clear();
+        self.with(epoch, |cache| {
+            if cache.compliant.len() >= MAX_CACHED_ROOMS {
+                cache.compliant.clear();
             }
-            judged.whole.insert(room);
+            cache.compliant.insert(room);
         });
     }
 
     /// Records that all rooms were checked.
     pub(super) fn mark_all_compliant(&self, epoch: PolicyEpoch) {
-        self.with(epoch, |judged| (judged.all, judged.whole) = (true, HashSet::new()));
+        self.with(epoch, |cache| (cache.all_compliant, cache.compliant) = (true, HashSet::new()));
     }
 
     /// Invalidates the cached occupancies after users have changed segments. Occupancies that grew recently are only
     /// marked stale, because a newly admitted user may not be in the rows yet and must still count.
     pub(super) fn invalidate_occupancy(&self) {
-        let mut judged = self.lock();
-        judged.moves += 1;
-        judged.occupancies.retain(|_, occupancy| occupancy.grown.elapsed() <= SETTLED);
-        judged.occupancies.values_mut().for_each(|occupancy| occupancy.old = true);
+        let mut cache = self.lock();
+        cache.segment_changes += 1;
+        cache.occupancies.retain(|_, occupancy| occupancy.grown.elapsed() <= SETTLE_TIME);
+        cache.occupancies.values_mut().for_each(|occupancy| occupancy.is_stale = true);
     }
 
     /// Returns the policy's decision on whether the users that an action would bring together may communicate.
@@ -122,8 +122,8 @@ impl RoomPolicy {
         facts: &LoadedFacts,
         now: PolicyTime,
     ) -> Result<Meeting, StoreError> {
-        let Some(book) = rules.book() else { return Ok(Meeting::Free) };
-        let is_in = facts.actor.as_ref().is_some_and(Member::is_current);
+        let Some(policy) = rules.policy() else { return Ok(Meeting::Free) };
+        let is_member = facts.actor.as_ref().is_some_and(Member::is_current);
         let is_public = facts.room.as_ref().is_some_and(|state| state.visibility == Visibility::Public);
         match *action {
             Action::CreateRoom { room, peer: Some(peer), .. } => {
@@ -131,40 +131,44 @@ impl RoomPolicy {
                 if !meeting.bars() {
                     // A DM that the policy had emptied has no members until now, so both users count as entering.
                     for person in [actor, peer] {
-                        self.comes_in(rules, rows, epoch, room, person, Segments::NONE)?;
+                        self.admit_unless_barred(rules, rows, epoch, room, person, Segments::NONE)?;
                     }
                 }
                 Ok(meeting)
             }
-            Action::Invite { room, person, .. } if is_in => {
+            Action::Invite { room, person, .. } if is_member => {
                 let meeting = rules.may_meet([actor, person], now.us)?;
                 if meeting.bars() && !rules.may_share(room, [actor, person], now.us)? {
                     return Ok(meeting);
                 }
-                let entering = self.enters(rules, rows, epoch, (&book, room, is_public), person, now)?;
+                let entering = self.check_entry(rules, rows, epoch, (&policy, room, is_public), person, now)?;
                 Ok(if entering.bars() || meeting == Meeting::Free { entering } else { Meeting::Contact })
             }
-            Action::Join { room } if !is_in && facts.actor.as_ref().is_some_and(|member| member.invited.is_some()) => {
-                self.enters(rules, rows, epoch, (&book, room, is_public), actor, now)
+            Action::Join { room }
+                if !is_member && facts.actor.as_ref().is_some_and(|member| member.invited.is_some()) =>
+            {
+                self.check_entry(rules, rows, epoch, (&policy, room, is_public), actor, now)
             }
-            Action::Join { room } if !is_in && is_public => match rules.standings(&[actor])?[0].has(Zone::Outside) {
-                true => Ok(Meeting::Never),
-                false => self.enters(rules, rows, epoch, (&book, room, true), actor, now),
-            },
+            Action::Join { room } if !is_member && is_public => {
+                match rules.segments_of(&[actor])?[0].has(Zone::Outside) {
+                    true => Ok(Meeting::Never),
+                    false => self.check_entry(rules, rows, epoch, (&policy, room, true), actor, now),
+                }
+            }
             Action::CreateBranch { room, .. } => {
-                self.comes_in(rules, rows, epoch, room, actor, Segments::NONE).map(|_| Meeting::Free)
+                self.admit_unless_barred(rules, rows, epoch, room, actor, Segments::NONE).map(|_| Meeting::Free)
             }
-            Action::JoinBranch { room, .. } if !is_in => {
+            Action::JoinBranch { room, .. } if !is_member => {
                 // Users who join a branch later can read its history, as in a public room. A user with file
                 // restrictions may not, because in the origin their presence would have kept some files out.
-                match self.enters(rules, rows, epoch, (&book, room, true), actor, now)? {
-                    Meeting::Free if is_kept_from_files(rules, &book, actor)? => Ok(Meeting::FromNow),
+                match self.check_entry(rules, rows, epoch, (&policy, room, true), actor, now)? {
+                    Meeting::Free if has_file_restrictions(rules, &policy, actor)? => Ok(Meeting::FromNow),
                     meeting => Ok(meeting),
                 }
             }
-            _ => match action.place().filter(|_| !is_in && is_public) {
+            _ => match action.place().filter(|_| !is_member && is_public) {
                 Some(room) => {
-                    let open = self.is_open(rules, rows, epoch, (&book, room), actor)?;
+                    let open = self.is_discoverable(rules, rows, epoch, (&policy, room), actor)?;
                     Ok(if open { Meeting::Free } else { Meeting::Never })
                 }
                 _ => Ok(Meeting::Free),
@@ -173,44 +177,47 @@ impl RoomPolicy {
     }
 
     /// Decides whether the policy lets `person` join the room's members, and whether they may read its history.
-    fn enters(
+    fn check_entry(
         &self,
         rules: &Rules,
         rows: &ShardRows,
         epoch: PolicyEpoch,
-        (book, room, is_public): (&Book, RoomId, bool),
+        (policy, room, is_public): (&Policy, RoomId, bool),
         person: PersonId,
         now: PolicyTime,
     ) -> Result<Meeting, StoreError> {
-        let own = rules.standings(&[person])?[0];
-        let (walled, governed_as) = (book.walled_from(own), governed_as(rows, room)?);
-        if !book.is_common(governed_as)
-            && walled.meets(self.current_occupancy(rules, rows, epoch, room, |all| walled.meets(all))?)
+        let own = rules.segments_of(&[person])?[0];
+        let (barred, governed_as) = (policy.separated_from(own), governed_as(rows, room)?);
+        if !policy.is_common(governed_as)
+            && barred.intersects(self.current_occupancy(rules, rows, epoch, room, |all| barred.intersects(all))?)
         {
             return Ok(Meeting::Never);
         }
         // Usually no member needs an approved contact, so the members are read only if one might.
-        let asks = book.asks_for(own).meets(self.everybody(rules, rows, epoch, room)?);
-        let members = |roster: &mut Roster| roster.current.needs_approval(rules, (book, governed_as), person, now.us);
-        let entrants = || self.entrants_need_approval(rules, epoch, (book, room, governed_as), person, now.us);
+        let may_need_approval =
+            policy.needs_contact_with(own).intersects(self.member_segments(rules, rows, epoch, room)?);
+        let members = |roster: &mut Roster| roster.current.needs_approval(rules, (policy, governed_as), person, now.us);
+        let entrants = || self.entrants_need_approval(rules, epoch, (policy, room, governed_as), person, now.us);
         // Entrants are checked first, so that an entrant whose period ends meanwhile is found among the members.
         if entrants()?
-            || (asks && !book.is_common(governed_as) && rules.rosters.with(rows, (epoch.term, room), members)?)
+            || (may_need_approval
+                && !policy.is_common(governed_as)
+                && rules.rosters.with(rows, (epoch.term, room), members)?)
         {
             return Ok(Meeting::Ask);
         }
-        if !self.lets_in(rules, rows, epoch, (book, room), person)? {
+        if !self.try_admit(rules, rows, epoch, (policy, room), person)? {
             return Ok(Meeting::Never);
         }
         // Check again, because another user may have been admitted concurrently.
         if entrants()? {
             return Ok(Meeting::Ask);
         }
-        let history = (book, epoch.term, room);
-        if !is_public && reads_shared(rules, rows, history, person, now.us)? {
+        let history = (policy, epoch.term, room);
+        if !is_public && may_read_shared_history(rules, rows, history, person, now.us)? {
             return Ok(Meeting::FromStart);
         }
-        let all = !is_public || now.level < SECOND_PEOPLE || reads_back(rules, rows, history, person, now.us)?;
+        let all = !is_public || now.level < TWO_PERSON_RULE || may_read_history(rules, rows, history, person, now.us)?;
         Ok(if all { Meeting::Free } else { Meeting::FromNow })
     }
 
@@ -219,80 +226,80 @@ impl RoomPolicy {
         &self,
         rules: &Rules,
         epoch: PolicyEpoch,
-        (book, room, governed_as): (&Book, RoomId, RoomId),
+        (policy, room, governed_as): (&Policy, RoomId, RoomId),
         person: PersonId,
         now_us: i64,
     ) -> Result<bool, StoreError> {
-        let shared = self.with(epoch, |judged| judged.entrants.get(&room).map(|(entrants, _)| entrants.clone()));
-        let Some(shared) = shared.filter(|_| !book.is_common(governed_as)) else { return Ok(false) };
+        let shared = self.with(epoch, |cache| cache.entrants.get(&room).map(|(entrants, _)| entrants.clone()));
+        let Some(shared) = shared.filter(|_| !policy.is_common(governed_as)) else { return Ok(false) };
         let mut entrants = shared.lock().expect("lock not poisoned");
-        entrants.unexpired().needs_approval(rules, (book, governed_as), person, now_us)
+        entrants.unexpired().needs_approval(rules, (policy, governed_as), person, now_us)
     }
 
     /// Whether a non-member can find a public room, which requires that no barrier separates them from a member.
     /// External users cannot find any public room.
-    pub(super) fn is_open(
+    pub(super) fn is_discoverable(
         &self,
         rules: &Rules,
         rows: &ShardRows,
         epoch: PolicyEpoch,
-        (book, room): (&Book, RoomId),
+        (policy, room): (&Policy, RoomId),
         person: PersonId,
     ) -> Result<bool, StoreError> {
-        let segments = rules.standings(&[person])?[0];
+        let segments = rules.segments_of(&[person])?[0];
         if segments.has(Zone::Outside) {
             return Ok(false);
         }
-        if book.is_common(room) || book.walled_from(segments).is_none() {
+        if policy.is_common(room) || policy.separated_from(segments).is_empty() {
             return Ok(true);
         }
-        let hides = |all| !finds_public(book, segments, all);
+        let hides = |all| !can_discover_public_room(policy, segments, all);
         Ok(!hides(self.current_occupancy(rules, rows, epoch, room, hides)?))
     }
 
     /// Admits `person` unless a barrier separates them from a member. They count as a member from then on, so that two
     /// users who must not communicate cannot be admitted concurrently.
-    fn lets_in(
+    fn try_admit(
         &self,
         rules: &Rules,
         rows: &ShardRows,
         epoch: PolicyEpoch,
-        (book, room): (&Book, RoomId),
+        (policy, room): (&Policy, RoomId),
         person: PersonId,
     ) -> Result<bool, StoreError> {
-        let walled = match book.is_common(governed_as(rows, room)?) {
+        let barred = match policy.is_common(governed_as(rows, room)?) {
             true => Segments::NONE,
-            false => book.walled_from(rules.standings(&[person])?[0]),
+            false => policy.separated_from(rules.segments_of(&[person])?[0]),
         };
-        self.comes_in(rules, rows, epoch, room, person, walled)
+        self.admit_unless_barred(rules, rows, epoch, room, person, barred)
     }
 
     /// Like `try_admit`, with the segments that the user must not communicate with given as `barred`.
-    fn comes_in(
+    fn admit_unless_barred(
         &self,
         rules: &Rules,
         rows: &ShardRows,
         epoch: PolicyEpoch,
         room: RoomId,
         person: PersonId,
-        walled: Segments,
+        barred: Segments,
     ) -> Result<bool, StoreError> {
-        let segments = rules.standings(&[person])?[0];
+        let segments = rules.segments_of(&[person])?[0];
         loop {
-            self.current_occupancy(rules, rows, epoch, room, |all| walled.meets(all))?;
-            let let_in = self.with(epoch, |judged| {
+            self.current_occupancy(rules, rows, epoch, room, |all| barred.intersects(all))?;
+            let let_in = self.with(epoch, |cache| {
                 // If the occupancy was evicted or went stale meanwhile, the loop reads it again.
-                let occupancy = judged.occupancies.get_mut(&room).filter(|occupancy| !occupancy.old)?;
-                if walled.meets(occupancy.segments) {
+                let occupancy = cache.occupancies.get_mut(&room).filter(|occupancy| !occupancy.is_stale)?;
+                if barred.intersects(occupancy.segments) {
                     return Some(None);
                 }
                 let now = Instant::now();
-                *occupancy = Occupancy { segments: occupancy.segments.and(segments), grown: now, old: false };
-                Some(Some(judged.record_admission(room, now)))
+                *occupancy = Occupancy { segments: occupancy.segments.union(segments), grown: now, is_stale: false };
+                Some(Some(cache.record_admission(room, now)))
             });
             let Some(let_in) = let_in else { continue };
             let Some(entrants) = let_in else { return Ok(false) };
-            entrants.lock().expect("lock not poisoned").admit(person, SETTLED);
+            entrants.lock().expect("lock not poisoned").admit(person, SETTLE_TIME);
             return Ok(true);
         }
     }
@@ -308,20 +315,20 @@ impl RoomPolicy {
         matters: impl Fn(Segments) -> bool,
     ) -> Result<Segments, StoreError> {
         let known = self.occupancy(rules, rows, epoch, room)?;
-        if !matters(known.segments) || known.grown.elapsed() <= SETTLED {
+        if !matters(known.segments) || known.grown.elapsed() <= SETTLE_TIME {
             return Ok(known.segments);
         }
-        self.with(epoch, |judged| {
+        self.with(epoch, |cache| {
             // Evict the cached value, unless a user was admitted meanwhile.
-            if judged.occupancies.get(&room).is_some_and(|occupancy| occupancy.grown == known.grown) {
-                judged.occupancies.remove(&room);
+            if cache.occupancies.get(&room).is_some_and(|occupancy| occupancy.grown == known.grown) {
+                cache.occupancies.remove(&room);
             }
         });
         Ok(self.occupancy(rules, rows, epoch, room)?.segments)
     }
 
     /// Returns the union of the segments of a room's members, which may include former members.
-    pub(super) fn everybody(
+    pub(super) fn member_segments(
         &self,
         rules: &Rules,
         rows: &ShardRows,
@@ -339,21 +346,22 @@ impl RoomPolicy {
         epoch: PolicyEpoch,
         room: RoomId,
     ) -> Result<Occupancy, StoreError> {
-        let (known, moves) = self.with(epoch, |judged| (judged.occupancies.get(&room).copied(), judged.moves));
-        if let Some(known) = known.filter(|known| !known.old) {
+        let (known, segment_changes) =
+            self.with(epoch, |cache| (cache.occupancies.get(&room).copied(), cache.segment_changes));
+        if let Some(known) = known.filter(|known| !known.is_stale) {
             return Ok(known);
         }
         let segments = rules.rosters.with(rows, (epoch.term, room), |roster| roster.current.union(rules))?;
-        let found = Occupancy { segments, grown: Instant::now(), old: false };
-        Ok(self.with(epoch, |judged| {
-            if judged.occupancies.len() >= KEPT {
-                judged.occupancies.clear();
+        let found = Occupancy { segments, grown: Instant::now(), is_stale: false };
+        Ok(self.with(epoch, |cache| {
+            if cache.occupancies.len() >= MAX_CACHED_ROOMS {
+                cache.occupancies.clear();
             }
-            let occupancy = judged.occupancies.entry(room).or_insert(found);
+            let occupancy = cache.occupancies.entry(room).or_insert(found);
             // Merge rather than replace, so that users admitted concurrently still count.
-            occupancy.segments = occupancy.segments.and(segments);
+            occupancy.segments = occupancy.segments.union(segments);
             // If users changed segments during the read, the result may be incomplete.
-            occupancy.old = judged.moves != moves;
+            occupancy.is_stale = cache.segment_changes != segment_changes;
             *occupancy
         }))
     }
@@ -367,7 +375,7 @@ impl RoomPolicy {
         (epoch, leads): (PolicyEpoch, bool),
         room: RoomId,
     ) -> Result<bool, StoreError> {
-        if epoch.book == 0 {
+        if epoch.policy_version == 0 {
             return Ok(false);
         }
         let matters = |all: Segments| !leads || all.has(Zone::Outside);
@@ -375,11 +383,11 @@ impl RoomPolicy {
     }
 
     fn with<T>(&self, epoch: PolicyEpoch, work: impl FnOnce(&mut RoomPolicyState) -> T) -> T {
-        let mut judged = self.lock();
-        if judged.epoch != epoch {
-            *judged = RoomPolicyState { epoch, ..RoomPolicyState::default() };
+        let mut cache = self.lock();
+        if cache.epoch != epoch {
+            *cache = RoomPolicyState { epoch, ..RoomPolicyState::default() };
         }
-        work(&mut judged)
+        work(&mut cache)
     }
 
     fn lock(&self) -> MutexGuard<'_, RoomPolicyState> {
@@ -389,38 +397,38 @@ impl RoomPolicy {
 
 /// Returns the members that must leave a room under `policy`; in a DM, both or neither. `segments_of` returns users'
 /// segments, and `may_communicate` checks a pair of users.
-pub(crate) fn leaving(
+pub(crate) fn excluded_members(
     rows: &ShardRows,
-    book: &Book,
+    policy: &Policy,
     room: RoomId,
-    standings: impl FnOnce(&[PersonId]) -> Result<Vec<Segments>, StoreError>,
-    mut may_talk: impl FnMut([PersonId; 2]) -> Result<bool, StoreError>,
+    segments_of: impl FnOnce(&[PersonId]) -> Result<Vec<Segments>, StoreError>,
+    mut may_communicate: impl FnMut([PersonId; 2]) -> Result<bool, StoreError>,
 ) -> Result<Vec<PersonId>, StoreError> {
     let Some(state) = read::room_state(rows, room)?.filter(|state| state.open && !state.closed) else {
         return Ok(Vec::new());
     };
-    let members = read::present(rows, room)?;
+    let members = read::current_members(rows, room)?;
     let people: Vec<PersonId> = members.iter().map(|member| member.person).collect();
     if let Some(pair) = state.pair {
-        return Ok(if people.is_empty() || may_talk(pair)? { Vec::new() } else { people });
+        return Ok(if people.is_empty() || may_communicate(pair)? { Vec::new() } else { people });
     }
-    if people.len() < 2 || book.is_common(state.origin.map_or(room, |origin| origin.room)) {
+    if people.len() < 2 || policy.is_common(state.origin.map_or(room, |origin| origin.room)) {
         return Ok(Vec::new());
     }
-    let present = members.iter().zip(standings(&people)?);
-    let present = present.map(|(member, segments)| Present {
+    let present = members.iter().zip(segments_of(&people)?);
+    let present = present.map(|(member, segments)| RoomMember {
         person: member.person,
         role: member.role,
         since: member.since,
         segments,
     });
-    who_leaves(book, present.collect(), may_talk)
+    members_to_evict(policy, present.collect(), may_communicate)
 }
 
 #[cfg(test)]
 mod tests {
     use hansard_domain::ShardId;
-    use hansard_domain::meta::book::{Chapters, Effect, Rule, Segment};
+    use hansard_domain::meta::book::{Effect, PolicySpec, Rule, Segment};
 
     use super::*;
     use crate::raft::test_store::{Kind, TestStore};
@@ -429,20 +437,22 @@ mod tests {
     fn barrier_blocks_concurrent_admission_of_both_sides() {
         let [one, other] = [1, 2].map(|number| PersonId::from_bytes([number; 16]));
         let sides = [Segments::of(0), Segments::of(1)];
-        let rules = vec![Rule { name: "wall".into(), effect: Effect::Wall, between: sides, note: String::new() }];
+        let rules = vec![Rule { name: "wall".into(), effect: Effect::Barrier, between: sides, note: String::new() }];
         let segments = ["one", "other"].map(|name| Segment { name: name.into(), ..Segment::default() }).into();
-        let book = Book::new(Chapters { segments, rules, ..Chapters::default() }).expect("a policy");
-        let place = TestStore::new(Kind::Simulated);
-        let store = place.open();
+        let policy = Policy::new(PolicySpec { segments, rules, ..PolicySpec::default() }).expect("a policy");
+        let backing = TestStore::new(Kind::Simulated);
+        let store = backing.open();
         let rows = store.shard(ShardId::from_bytes([7; 16])).expect("a shard").rows();
-        let rules = Rules::of(store, book.clone(), [(one, sides[0]), (other, sides[1])]);
-        let (judge, room) = (RoomPolicy::default(), RoomId::from_bytes([9; 16]));
+        let rules = Rules::of(store, policy.clone(), [(one, sides[0]), (other, sides[1])]);
+        let (room_policy, room) = (RoomPolicy::default(), RoomId::from_bytes([9; 16]));
         let enters = |term, person| {
-            judge.lets_in(&rules, &rows, PolicyEpoch { term, book: 1 }, (&book, room), person).expect("rows are read")
+            room_policy
+                .try_admit(&rules, &rows, PolicyEpoch { term, policy_version: 1 }, (&policy, room), person)
+                .expect("rows are read")
         };
         assert!(enters(1, one) && enters(1, one));
         assert!(!enters(1, other), "the first user counts before reaching the rows");
-        judge.invalidate_occupancy();
+        room_policy.invalidate_occupancy();
         assert!(!enters(1, other), "the admission survives a segment change");
         assert!(enters(2, other), "the next leader has the new members' rows");
         assert!(!enters(2, one));
@@ -452,15 +462,16 @@ mod tests {
     fn common_room_counts_admitted_user_immediately() {
         let [one, guest] = [1, 2].map(|number| PersonId::from_bytes([number; 16]));
         let (room, outside) = (RoomId::from_bytes([9; 16]), Segments::zone(Zone::Outside));
-        let book = Book::new(Chapters { common_rooms: vec![room], ..Chapters::default() }).expect("a policy");
-        let place = TestStore::new(Kind::Simulated);
-        let store = place.open();
+        let policy = Policy::new(PolicySpec { common_rooms: vec![room], ..PolicySpec::default() }).expect("a policy");
+        let backing = TestStore::new(Kind::Simulated);
+        let store = backing.open();
         let rows = store.shard(ShardId::from_bytes([7; 16])).expect("a shard").rows();
-        let rules = Rules::of(store, book.clone(), [(one, Segments::zone(Zone::Inside)), (guest, outside)]);
-        let (judge, epoch) = (RoomPolicy::default(), PolicyEpoch { term: 1, book: 1 });
-        let is_outside = || judge.everybody(&rules, &rows, epoch, room).expect("rows are read").meets(outside);
+        let rules = Rules::of(store, policy.clone(), [(one, Segments::zone(Zone::Inside)), (guest, outside)]);
+        let (room_policy, epoch) = (RoomPolicy::default(), PolicyEpoch { term: 1, policy_version: 1 });
+        let is_outside =
+            || room_policy.member_segments(&rules, &rows, epoch, room).expect("rows are read").intersects(outside);
         assert!(!is_outside());
-        assert!(judge.lets_in(&rules, &rows, epoch, (&book, room), guest).expect("rows are read"));
+        assert!(room_policy.try_admit(&rules, &rows, epoch, (&policy, room), guest).expect("rows are read"));
         assert!(is_outside(), "file and content rules for external users apply immediately");
     }
 }

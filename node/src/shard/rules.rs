@@ -9,10 +9,10 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 
 use hansard_domain::limits::{MAX_PAGE, MAX_PAGE_BYTES};
 use hansard_domain::meta::MetaView;
-use hansard_domain::meta::book::{self, Book, Segments};
+use hansard_domain::meta::book::{self, Policy, Segments};
 use hansard_domain::read::{record, record_size};
 use hansard_domain::{Meeting, PersonId, RoomId, ShardId};
-use hansard_policy::book::Screen;
+use hansard_policy::rules::Screen;
 use hansard_storage::{ShardRows, Store, StoreError};
 use tokio::sync::{broadcast, watch};
 
@@ -20,14 +20,14 @@ use super::rosters::Rosters;
 use crate::raft::blocking::blocking;
 
 /// The maximum number of cached users, at about 60 bytes each. On overflow the cache is cleared.
-const KEPT: usize = 262_144;
+const MAX_CACHED_PEOPLE: usize = 262_144;
 /// How many notifications about users a shard may lag behind. A shard that lags more checks all its rooms.
-const NEWS: usize = 64;
+const UPDATES_CAPACITY: usize = 64;
 /// How many changes to users are logged, at 16 bytes each. An index that lags more looks up all its users again.
 const MAX_CHANGES: usize = 16_384;
 
 /// The users whose segments may have changed. An empty list means that a new policy was activated.
-pub(super) type Concerned = Arc<Vec<PersonId>>;
+pub(super) type AffectedUsers = Arc<Vec<PersonId>>;
 
 /// The active policy and its cache of users' segments, shared by all shards of a node.
 pub(crate) struct Rules {
@@ -35,16 +35,16 @@ pub(crate) struct Rules {
     /// The version of the active policy, or 0 without one. Atomic because every send reads it.
     version: AtomicU64,
     /// Whether the policy has content rules. Atomic because every send reads it.
-    screens: AtomicBool,
+    has_content_rules: AtomicBool,
     screen: RwLock<Option<Arc<Screen>>>,
     state: Mutex<State>,
-    news: broadcast::Sender<Concerned>,
+    updates: broadcast::Sender<AffectedUsers>,
     pub(super) rosters: Rosters,
 }
 
 #[derive(Default)]
 struct State {
-    book: Arc<Book>,
+    policy: Arc<Policy>,
     people: HashMap<PersonId, Segments>,
     /// The cached bots, by owner. A bot changes segments together with its owner.
     bots: HashMap<PersonId, Vec<PersonId>>,
@@ -79,9 +79,9 @@ impl State {
 
 impl Rules {
     pub(super) fn new(store: Store) -> Arc<Rules> {
-        let (version, state, news) = (AtomicU64::new(0), Mutex::default(), broadcast::Sender::new(NEWS));
-        let (screens, screen, rosters) = (AtomicBool::new(false), RwLock::default(), Rosters::default());
-        Arc::new(Rules { store, version, screens, screen, state, news, rosters })
+        let (version, state, updates) = (AtomicU64::new(0), Mutex::default(), broadcast::Sender::new(UPDATES_CAPACITY));
+        let (has_content_rules, screen, rosters) = (AtomicBool::new(false), RwLock::default(), Rosters::default());
+        Arc::new(Rules { store, version, has_content_rules, screen, state, updates, rosters })
     }
 
     /// Changes a user's segments, as an entry of meta would.
@@ -100,9 +100,13 @@ impl Rules {
 
     /// Creates rules with `policy` as version 1, and with the given users' segments.
     #[cfg(test)]
-    pub(super) fn of(store: Store, book: Book, people: impl IntoIterator<Item = (PersonId, Segments)>) -> Arc<Rules> {
+    pub(super) fn of(
+        store: Store,
+        policy: Policy,
+        people: impl IntoIterator<Item = (PersonId, Segments)>,
+    ) -> Arc<Rules> {
         let rules = Rules::new(store);
-        *rules.state() = State { book: Arc::new(book), people: people.into_iter().collect(), ..State::default() };
+        *rules.state() = State { policy: Arc::new(policy), people: people.into_iter().collect(), ..State::default() };
         rules.version.store(1, Ordering::Release);
         rules
     }
@@ -113,31 +117,31 @@ impl Rules {
     }
 
     /// Returns the active policy, if there is one.
-    pub(crate) fn book(&self) -> Option<Arc<Book>> {
-        (self.version() > 0).then(|| self.state().book.clone())
+    pub(crate) fn policy(&self) -> Option<Arc<Policy>> {
+        (self.version() > 0).then(|| self.state().policy.clone())
     }
 
     /// Returns the policy's compiled content rules, if it has any.
     pub(crate) fn screen(&self) -> Option<Arc<Screen>> {
-        if !self.screens.load(Ordering::Acquire) {
+        if !self.has_content_rules.load(Ordering::Acquire) {
             return None;
         }
         self.screen.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// Compiles a policy's content rules, once for all shards.
-    fn prepare(&self, book: &Book) {
-        let screen = blocking(|| Screen::new(book)).unwrap_or_else(|error| {
+    fn compile_content_rules(&self, policy: &Policy) {
+        let screen = blocking(|| Screen::new(policy)).unwrap_or_else(|error| {
             // This is unexpected: the same rules were compiled when the policy was proposed.
             tracing::error!(%error, "this release cannot compile the content rules, so they now match every message: fix the policy");
-            Some(Screen::failing_closed(book))
+            Some(Screen::failing_closed(policy))
         });
-        self.screens.store(screen.is_some(), Ordering::Release);
+        self.has_content_rules.store(screen.is_some(), Ordering::Release);
         *self.screen.write().unwrap_or_else(PoisonError::into_inner) = screen.map(Arc::new);
     }
 
-    pub(super) fn news(&self) -> broadcast::Receiver<Concerned> {
-        self.news.subscribe()
+    pub(super) fn updates(&self) -> broadcast::Receiver<AffectedUsers> {
+        self.updates.subscribe()
     }
 
     /// Tracks the policy and users in the local replica of `meta`, until that replica stops.
@@ -145,8 +149,8 @@ impl Rules {
         let mut next = 0;
         loop {
             let now = view.borrow_and_update().clone();
-            if now.book_version > 0 {
-                match self.learn(&now, next) {
+            if now.policy_version > 0 {
+                match self.process_meta(&now, next) {
                     Ok(end) => next = end,
                     Err(error) => tracing::error!(%error, "failed to read meta; keeping the current policy"),
                 }
@@ -158,20 +162,20 @@ impl Rules {
     }
 
     /// Processes `meta`'s audit log from index `next` on, and returns the first index not yet processed.
-    fn learn(&self, now: &MetaView, mut next: u64) -> Result<u64, StoreError> {
+    fn process_meta(&self, view: &MetaView, mut next: u64) -> Result<u64, StoreError> {
         let Some(rows) = self.meta()? else { return Ok(next) };
-        if self.version() != now.book_version {
+        if self.version() != view.policy_version {
             // The cached segments were computed under the previous policy.
             next = record_size(&rows)?;
-            self.prepare(&now.book);
+            self.compile_content_rules(&view.policy);
             let mut state = self.state();
             state.invalidate_all();
-            state.book = now.book.clone();
+            state.policy = view.policy.clone();
             state.processed = next;
             drop(state);
-            self.version.store(now.book_version, Ordering::Release);
-            tracing::info!(version = now.book_version, "new policy is active");
-            self.tell(Vec::new());
+            self.version.store(view.policy_version, Ordering::Release);
+            tracing::info!(version = view.policy_version, "new policy is active");
+            self.notify(Vec::new());
             return Ok(next);
         }
         loop {
@@ -181,25 +185,25 @@ impl Rules {
                 return Ok(next);
             }
             next += entries.len() as u64;
-            let mut concerned: Vec<PersonId> = Vec::new();
+            let mut affected: Vec<PersonId> = Vec::new();
             for entry in &entries {
-                concerned.extend(book::concerned(&rows, entry)?);
+                affected.extend(book::affected_users(&rows, entry)?);
             }
-            if !concerned.is_empty() {
+            if !affected.is_empty() {
                 let mut state = self.state();
-                let bots = concerned.iter().filter_map(|owner| state.bots.get(owner));
+                let bots = affected.iter().filter_map(|owner| state.bots.get(owner));
                 let bots: Vec<PersonId> = bots.flatten().copied().collect();
-                concerned.extend(bots);
-                concerned.iter().for_each(|person| state.invalidate(*person));
+                affected.extend(bots);
+                affected.iter().for_each(|person| state.invalidate(*person));
                 drop(state);
-                self.tell(concerned);
+                self.notify(affected);
             }
         }
     }
 
-    fn tell(&self, concerned: Vec<PersonId>) {
+    fn notify(&self, affected: Vec<PersonId>) {
         // Sending fails only if no shard is subscribed.
-        let _ = self.news.send(Arc::new(concerned));
+        let _ = self.updates.send(Arc::new(affected));
     }
 
     /// Returns the locally applied rows of `meta`, or `None` in tests that run without `meta`.
@@ -211,13 +215,13 @@ impl Rules {
     }
 
     /// Returns the segments of each of `people`, in the same order.
-    pub(crate) fn standings(&self, people: &[PersonId]) -> Result<Vec<Segments>, StoreError> {
-        let (book, revision, known) = {
+    pub(crate) fn segments_of(&self, people: &[PersonId]) -> Result<Vec<Segments>, StoreError> {
+        let (policy, revision, known) = {
             let state = self.state();
             #[cfg(test)]
             state.lookups.fetch_add(people.len() as u64, Ordering::Relaxed);
             let known: Vec<_> = people.iter().map(|person| state.people.get(person).copied()).collect();
-            (state.book.clone(), state.revision, known)
+            (state.policy.clone(), state.revision, known)
         };
         if known.iter().all(Option::is_some) {
             return Ok(known.into_iter().flatten().collect());
@@ -228,7 +232,7 @@ impl Rules {
             all.push(match known {
                 Some(known) => known,
                 None => {
-                    let (found, owner) = book::standing_of(&rows, &book, *person)?;
+                    let (found, owner) = book::segments_and_owner(&rows, &policy, *person)?;
                     // An invited user's names are screened before the account exists, and so before it has a zone.
                     if hansard_domain::meta::person(&rows, *person)?.is_some() {
                         new.push((*person, found, owner));
@@ -238,8 +242,8 @@ impl Rules {
             });
         }
         let mut state = self.state();
-        if Arc::ptr_eq(&state.book, &book) && state.revision == revision {
-            if state.people.len() + new.len() > KEPT {
+        if Arc::ptr_eq(&state.policy, &policy) && state.revision == revision {
+            if state.people.len() + new.len() > MAX_CACHED_PEOPLE {
                 state.invalidate_all();
             }
             for (person, found, owner) in new {
@@ -258,7 +262,7 @@ impl Rules {
     /// Returns each user's segments, and whether [`Rules::changed_since`] will report their next change. That is
     /// certain only for cached users: the owner of an uncached bot is unknown, for example.
     pub(super) fn tracked_segments(&self, users: &[PersonId]) -> Result<Vec<(Segments, bool)>, StoreError> {
-        let segments = self.standings(users)?;
+        let segments = self.segments_of(users)?;
         let state = self.state();
         Ok(users.iter().zip(segments).map(|(user, own)| (own, state.people.get(user) == Some(&own))).collect())
     }
@@ -283,22 +287,23 @@ impl Rules {
     /// When a user's approval for an entire room expires, or `None` if the user has no valid approval.
     pub(super) fn approved_until(&self, room: RoomId, user: PersonId, now_us: i64) -> Result<Option<i64>, StoreError> {
         let Some(rows) = self.meta()? else { return Ok(None) };
-        let approval = book::contact(&rows, [user, book::as_contact(room)])?.filter(|contact| contact.holds(now_us));
+        let approval =
+            book::contact(&rows, [user, book::as_contact(room)])?.filter(|contact| contact.is_active(now_us));
         Ok(approval.map(|contact| if contact.until_us == 0 { i64::MAX } else { contact.until_us }))
     }
 
     /// Decides whether two users may communicate. Every operation that brings users together or shows them to each
     /// other calls this.
     pub(crate) fn may_meet(&self, pair: [PersonId; 2], now_us: i64) -> Result<Meeting, StoreError> {
-        let Some(book) = self.book().filter(|_| pair[0] != pair[1]) else { return Ok(Meeting::Free) };
-        let sides = self.standings(&pair)?;
-        match book.may_meet(sides[0], sides[1], false).meeting {
+        let Some(policy) = self.policy().filter(|_| pair[0] != pair[1]) else { return Ok(Meeting::Free) };
+        let sides = self.segments_of(&pair)?;
+        match policy.may_meet(sides[0], sides[1], false).meeting {
             Meeting::Ask => {}
             meeting => return Ok(meeting),
         }
         let Some(rows) = self.meta()? else { return Ok(Meeting::Ask) };
-        let contact = book::contact(&rows, pair)?.is_some_and(|contact| contact.holds(now_us));
-        Ok(book.may_meet(sides[0], sides[1], contact).meeting)
+        let contact = book::contact(&rows, pair)?.is_some_and(|contact| contact.is_active(now_us));
+        Ok(policy.may_meet(sides[0], sides[1], contact).meeting)
     }
 
     /// Like `may_meet`, for two present or future members of a room. One of them may be approved for the whole room.

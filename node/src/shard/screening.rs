@@ -10,8 +10,8 @@ use hansard_domain::meta::book::{ContentAction, Segments};
 use hansard_domain::{
     Action, Content, Decided, Facts, Outcome, PersonId, Refusal, RequestId, Review, RoomId, RuleId, read,
 };
-use hansard_policy::book::Screen;
 use hansard_policy::decide;
+use hansard_policy::rules::Screen;
 use hansard_storage::{ShardRows, StoreError};
 
 use super::{
@@ -24,11 +24,11 @@ use super::{
 
 impl ShardHandle {
     /// Whether a content rule or review sampling may apply to a message, which must then take the slow path.
-    pub(super) fn is_remarkable(&self, request: &ProposeRequest, content: &Content) -> bool {
+    pub(super) fn needs_screening(&self, request: &ProposeRequest, content: &Content) -> bool {
         let Some(screen) = self.rules.screen() else { return false };
         // A failed lookup also selects the slow path, which repeats it.
         !screen.find(content).is_empty()
-            || !matches!(self.drawn(&screen, request.actor, request.request, &request.action), Ok(None))
+            || !matches!(self.sampled_share(&screen, request.actor, request.request, &request.action), Ok(None))
     }
 
     /// Applies the content rules to a text, and attaches any review to the command. Returns the note for the writer if
@@ -41,70 +41,70 @@ impl ShardHandle {
         content: &Content,
     ) -> Result<Option<String>, StoreError> {
         let Some(screen) = self.rules.screen() else { return Ok(None) };
-        let Some(room) = item.action.place().filter(|_| Screen::looks_at(&item.action)) else { return Ok(None) };
+        let Some(room) = item.action.place().filter(|_| Screen::applies_to(&item.action)) else { return Ok(None) };
         let found = screen.find(content);
         if !found.is_empty() {
-            let writer = self.rules.standings(&[item.actor])?[0];
-            let matters = |readers| screen.judge(&found, writer, readers).is_some();
-            let readers = match Screen::is_for_anybody(&item.action) {
+            let writer = self.rules.segments_of(&[item.actor])?[0];
+            let matters = |readers| screen.evaluate(&found, writer, readers).is_some();
+            let readers = match Screen::has_open_audience(&item.action) {
                 true => Segments::ANYBODY,
                 false => self.room_policy.current_occupancy(&self.rules, rows, epoch, room, matters)?,
             };
             // For a scheduled message, `Ask` and `Refuse` rules apply immediately. `Log` and `Hold` rules apply when it
             // is sent.
-            let is_due = |answer: &ContentAction| match answer {
+            let is_due = |effect: &ContentAction| match effect {
                 _ if !matches!(item.action, Action::Schedule { .. } | Action::ScheduleWithToken { .. }) => true,
                 ContentAction::Log | ContentAction::Hold => false,
                 ContentAction::Ask => content.confirmed.is_none(),
                 ContentAction::Refuse => true,
             };
-            if let Some(found) = screen.judge(&found, writer, readers).filter(|found| is_due(&found.answer)) {
+            if let Some(found) = screen.evaluate(&found, writer, readers).filter(|found| is_due(&found.action)) {
                 item.review = Some(Box::new(Review::Found(found.rules)));
-                let rule = match found.answer {
+                let rule = match found.action {
                     ContentAction::Log => return Ok(None),
                     ContentAction::Ask if content.confirmed.is_some() => return Ok(None),
-                    ContentAction::Ask if Screen::can_wait(&item.action) => RuleId::ContentIsAsked,
-                    ContentAction::Hold if Screen::can_wait(&item.action) => RuleId::ContentIsHeld,
+                    ContentAction::Ask if Screen::can_be_held(&item.action) => RuleId::ContentWarns,
+                    ContentAction::Hold if Screen::can_be_held(&item.action) => RuleId::ContentIsHeld,
                     ContentAction::Ask | ContentAction::Hold | ContentAction::Refuse => RuleId::ContentIsRefused,
                 };
                 item.rule = rule.number();
                 return Ok(Some(found.note));
             }
         }
-        let drawn = self.drawn(&screen, item.actor, item.request, &item.action)?;
-        item.review = drawn.map(|share| Box::new(Review::Drawn(share)));
+        let sampled_share = self.sampled_share(&screen, item.actor, item.request, &item.action)?;
+        item.review = sampled_share.map(|share| Box::new(Review::Drawn(share)));
         Ok(None)
     }
 
     /// Returns the name of the policy's sampling share under which a message is selected for review, if any. The result
     /// depends on the request id, so a retry gets the same result.
-    fn drawn(
+    fn sampled_share(
         &self,
         screen: &Screen,
         writer: PersonId,
         request: RequestId,
         action: &Action,
     ) -> Result<Option<String>, StoreError> {
-        if !screen.draws()
+        if !screen.has_sampling()
             || !matches!(action, Action::SendMessage { .. } | Action::Reply { .. } | Action::LogProfile { .. })
         {
             return Ok(None);
         }
-        let mut dice = DefaultHasher::new();
-        self.dice.get_or_init(|| *self.draw().as_bytes()).hash(&mut dice);
-        request.as_bytes().hash(&mut dice);
-        let writer = self.rules.standings(&[writer])?[0];
-        Ok(screen.draw(writer, dice.finish()).map(str::to_owned))
+        let mut hasher = DefaultHasher::new();
+        self.sampling_key.get_or_init(|| *self.random_id().as_bytes()).hash(&mut hasher);
+        request.as_bytes().hash(&mut hasher);
+        let writer = self.rules.segments_of(&[writer])?[0];
+        Ok(screen.sample(writer, hasher.finish()).map(str::to_owned))
     }
 
     /// Refuses a command that the policy blocks, under the command's rule. The refusal goes through the log, so that
     /// apply decides and remembers it: an earlier attempt may have passed under another policy or with other members in
     /// the room, or may still be in flight.
-    pub(super) async fn stop(&self, item: Permitted, note: String) -> Result<Outcome, ProposeError> {
+    pub(super) async fn refuse_with_note(&self, item: Permitted, note: String) -> Result<Outcome, ProposeError> {
         match self.put(item).await? {
             Outcome::Refused(
                 refusal @ (Refusal::Confirm | Refusal::HeldForReview | Refusal::ContentRefused | Refusal::FileBarred),
-            ) => Err(ProposeError::Told { refusal, note }),
+            ) => Err(ProposeError::RefusedWithNote { refusal, note }),
             outcome => Ok(outcome),
         }
     }
@@ -128,10 +128,10 @@ impl ShardHandle {
         let request = RequestId::derive_release(request);
         if let Some(Decided { request: first, time_us, .. }) = held.decided {
             let repeated = Outcome::Committed { seq: held.seq, time_us, repeated: true };
-            self.copied().await?;
+            self.wait_for_offsite().await?;
             return Ok(if first == request { repeated } else { Outcome::Refused(Refusal::ReviewDecided) });
         }
-        if self.people().has_gone(held.writer).map_err(unreadable)? {
+        if self.people().is_deactivated(held.writer).map_err(unreadable)? {
             // Nothing is published in a deactivated user's name. The reviewer gets the refusal, and can reject the
             // message.
             return Ok(Outcome::Refused(Refusal::PersonInactive));
@@ -142,7 +142,7 @@ impl ShardHandle {
         let (writer, action, epoch) = (held.writer, held.action, self.epoch());
         self.make_compliant(epoch, action.place()).await?;
         let facts = read::facts(&rows, writer, &action).map_err(unreadable)?;
-        let facts = Facts { level: self.level(), book: epoch.book, ..facts.facts() };
+        let facts = Facts { level: self.level(), policy: epoch.policy_version, ..facts.facts() };
         let permit = match decide(writer, &action, &content, &facts) {
             Ok(permit) => permit,
             // The writer has left the room, or the edited message is gone. The reviewer gets the refusal, and the
@@ -150,19 +150,19 @@ impl ShardHandle {
             Err(refusal) => return Ok(Outcome::Refused(refusal)),
         };
         // The room's members or the policy may have changed since the message was held.
-        if let Some(note) = self.bars_files(epoch, &rows, (writer, &action), &content).map_err(unreadable)? {
-            return Err(ProposeError::Told { refusal: Refusal::FileBarred, note });
+        if let Some(note) = self.check_files(epoch, &rows, (writer, &action), &content).map_err(unreadable)? {
+            return Err(ProposeError::RefusedWithNote { refusal: Refusal::FileBarred, note });
         }
         let wanted = ProposeRequest { actor: writer, operator: false, request, action, content: content.encode() };
         let mut item = permitted(&permit, wanted);
         // A reviewer overrides a rule that holds a text, but not one that refuses it for the room's current readers.
-        let told = self.screen(epoch, &rows, &mut item, &content).map_err(unreadable)?;
-        if let Some(note) = told.filter(|_| item.rule == RuleId::ContentIsRefused.number()) {
-            return Err(ProposeError::Told { refusal: Refusal::ContentRefused, note });
+        let blocking_note = self.screen(epoch, &rows, &mut item, &content).map_err(unreadable)?;
+        if let Some(note) = blocking_note.filter(|_| item.rule == RuleId::ContentIsRefused.number()) {
+            return Err(ProposeError::RefusedWithNote { refusal: Refusal::ContentRefused, note });
         }
         item.rule = permit.rule().number();
         item.review = Some(Box::new(Review::Release { item: number, by, note }));
-        if let Some(room) = action.place().filter(|_| content.mentions_somebody()) {
+        if let Some(room) = action.place().filter(|_| content.has_mentions()) {
             item.mentioned = self.people().mentioned(&rows, room, &content).map_err(unreadable)?;
         }
         self.put(item).await

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use hansard_domain::meta::book::{Book, Segments};
+use hansard_domain::meta::book::{Policy, Segments};
 use hansard_domain::{Meeting, PersonId, RoomId};
 use hansard_storage::StoreError;
 
@@ -114,29 +114,32 @@ impl SegmentIndex {
     /// The union of all users' segments.
     pub(super) fn union(&mut self, rules: &Rules) -> Result<Segments, StoreError> {
         self.refresh(rules)?;
-        Ok(self.groups.keys().copied().fold(Segments::NONE, Segments::and))
+        Ok(self.groups.keys().copied().fold(Segments::NONE, Segments::union))
     }
 
     /// Whether any user other than `user` is in one of the `wanted` segments.
     pub(super) fn has_others(&mut self, rules: &Rules, user: PersonId, wanted: Segments) -> Result<bool, StoreError> {
         self.refresh(rules)?;
-        Ok(self.groups.iter().any(|(segments, group)| segments.meets(wanted) && group.except(user).next().is_some()))
+        Ok(self
+            .groups
+            .iter()
+            .any(|(segments, group)| segments.intersects(wanted) && group.except(user).next().is_some()))
     }
 
     /// Whether `user` lacks an approval that is needed to share the room with these users.
     pub(super) fn needs_approval(
         &mut self,
         rules: &Rules,
-        (book, room): (&Book, RoomId),
+        (policy, room): (&Policy, RoomId),
         user: PersonId,
         now_us: i64,
     ) -> Result<bool, StoreError> {
         self.refresh(rules)?;
-        let own = rules.standings(&[user])?[0];
-        let asks_for = book.asks_for(own);
-        for (theirs, group) in self.groups.iter_mut().filter(|(theirs, _)| asks_for.meets(**theirs)) {
+        let own = rules.segments_of(&[user])?[0];
+        let needs_contact_with = policy.needs_contact_with(own);
+        for (theirs, group) in self.groups.iter_mut().filter(|(theirs, _)| needs_contact_with.intersects(**theirs)) {
             let may_share = |other| rules.may_share(room, [user, other], now_us);
-            let is_allowed = match book.may_meet(own, *theirs, false).meeting {
+            let is_allowed = match policy.may_meet(own, *theirs, false).meeting {
                 Meeting::Never => group.except(user).next().is_none(),
                 Meeting::Ask => {
                     rules.approved_until(room, user, now_us)?.is_some()
@@ -155,17 +158,17 @@ impl SegmentIndex {
     pub(super) fn is_readable_by(
         &mut self,
         rules: &Rules,
-        (book, room): (&Book, RoomId),
+        (policy, room): (&Policy, RoomId),
         reader: PersonId,
         now_us: i64,
     ) -> Result<bool, StoreError> {
         self.refresh(rules)?;
-        let (own, is_common) = (rules.standings(&[reader])?[0], book.is_common(room));
+        let (own, is_common) = (rules.segments_of(&[reader])?[0], policy.is_common(room));
         for (theirs, group) in &self.groups {
-            if group.except(reader).next().is_some() && book.screens_for(*theirs, own) {
+            if group.except(reader).next().is_some() && policy.screens_for(*theirs, own) {
                 return Ok(false);
             }
-            if is_common || book.may_meet(*theirs, own, false).meeting == Meeting::Free {
+            if is_common || policy.may_meet(*theirs, own, false).meeting == Meeting::Free {
                 continue;
             }
             // This stops at the first writer who is not one of the reader's contacts.
@@ -182,14 +185,14 @@ impl SegmentIndex {
     pub(super) fn are_compatible(
         &mut self,
         rules: &Rules,
-        (book, room): (&Book, RoomId),
+        (policy, room): (&Policy, RoomId),
         now_us: i64,
     ) -> Result<bool, StoreError> {
         let all = self.union(rules)?;
-        if book.walled_from(all).meets(all) {
+        if policy.separated_from(all).intersects(all) {
             return Ok(false);
         }
-        if !book.chapters().contacts_in_rooms || !book.asks_for(all).meets(all) {
+        if !policy.spec().contacts_in_rooms || !policy.needs_contact_with(all).intersects(all) {
             return Ok(true);
         }
         let mut unapproved = Vec::new();
@@ -200,7 +203,7 @@ impl SegmentIndex {
         }
         Ok(unapproved.iter().all(|(one, count)| {
             let mut partners = unapproved.iter().filter(|(other, _)| other != one || *count > 1);
-            partners.all(|(other, _)| !book.may_meet(*one, *other, false).meeting.bars())
+            partners.all(|(other, _)| !policy.may_meet(*one, *other, false).meeting.bars())
         }))
     }
 }

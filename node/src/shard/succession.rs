@@ -34,11 +34,11 @@ pub(super) struct Succession {
 
 impl Succession {
     /// Stands for election whenever the leader is lost, until the group stops.
-    pub(super) async fn keep(self, mut leadership: watch::Receiver<Leadership>) {
+    pub(super) async fn run(self, mut leadership: watch::Receiver<Leadership>) {
         let mut nodes = self.detector.changed();
         loop {
-            if let Some(lost) = self.lost()
-                && self.stand(lost).await.is_err()
+            if let Some(lost_leader) = self.lost_leader()
+                && self.campaign(lost_leader).await.is_err()
             {
                 return;
             }
@@ -50,24 +50,24 @@ impl Succession {
     }
 
     /// Returns the leader's vote if the leader's node is lost.
-    fn lost(&self) -> Option<Vote> {
+    fn lost_leader(&self) -> Option<Vote> {
         let vote = self.group.server_metrics().borrow_watched().vote;
         let leader = vote.leader_id.voted_for;
         (vote.committed && leader != *self.group.node_id() && self.detector.lost(leader)).then_some(vote)
     }
 
     /// Stands for election repeatedly, until the term is over or the leader is reachable again.
-    async fn stand(&self, lost: Vote) -> Result<(), Fatal<Types>> {
-        let Some(place) = self.place(lost) else { return Ok(()) };
-        tokio::time::sleep(self.turn * place).await;
-        if self.lost() != Some(lost) {
+    async fn campaign(&self, lost_leader: Vote) -> Result<(), Fatal<Types>> {
+        let Some(position) = self.position(lost_leader) else { return Ok(()) };
+        tokio::time::sleep(self.turn * position).await;
+        if self.lost_leader() != Some(lost_leader) {
             return Ok(());
         }
-        let (term, leader) = (lost.leader_id.term, lost.leader_id.voted_for);
+        let (term, leader) = (lost_leader.leader_id.term, lost_leader.leader_id.voted_for);
         tracing::info!(shard = %self.shard, term, leader, "leader lost; starting an election");
         let mut pause = FIRST_PAUSE;
-        while self.lost() == Some(lost) {
-            lease::end(&self.group, lost).await?;
+        while self.lost_leader() == Some(lost_leader) {
+            lease::end(&self.group, lost_leader).await?;
             self.group.trigger().elect(true).await?;
             tokio::time::sleep(pause).await;
             pause = (pause * 2).min(self.turn);
@@ -76,20 +76,20 @@ impl Succession {
     }
 
     /// This replica's position in the candidate order, or `None` if it is not a voter.
-    fn place(&self, lost: Vote) -> Option<u32> {
+    fn position(&self, lost_leader: Vote) -> Option<u32> {
         let server = self.group.server_metrics();
         let voters: Vec<u64> = server.borrow_watched().membership_config.voter_ids().collect();
-        place(self.shard, &voters, lost.leader_id.voted_for, *self.group.node_id())
+        position(self.shard, &voters, lost_leader.leader_id.voted_for, *self.group.node_id())
     }
 }
 
 /// Returns the position of `me` in the candidate order of `voters`, leaving out the `lost` leader.
-fn place(shard: ShardId, voters: &[u64], lost: u64, me: u64) -> Option<u32> {
-    let mut heirs: Vec<u64> = voters.iter().copied().filter(|voter| *voter != lost).collect();
-    heirs.sort_unstable();
-    heirs.dedup();
-    heirs.contains(&me).then_some(())?;
-    u32::try_from(heirs.iter().filter(|heir| candidate_order::precedes(shard, **heir, me)).count()).ok()
+fn position(shard: ShardId, voters: &[u64], lost: u64, me: u64) -> Option<u32> {
+    let mut candidates: Vec<u64> = voters.iter().copied().filter(|voter| *voter != lost).collect();
+    candidates.sort_unstable();
+    candidates.dedup();
+    candidates.contains(&me).then_some(())?;
+    u32::try_from(candidates.iter().filter(|candidate| candidate_order::precedes(shard, **candidate, me)).count()).ok()
 }
 
 #[cfg(test)]
@@ -100,11 +100,11 @@ mod tests {
     fn each_remaining_voter_has_a_distinct_position() {
         for shard in 0..=255 {
             let shard = ShardId::from_bytes([shard; 16]);
-            let mut places: Vec<u32> =
-                [9, 3, 5, 7].iter().filter_map(|&me| place(shard, &[9, 3, 5, 7, 3], 5, me)).collect();
-            places.sort_unstable();
-            assert_eq!(places, [0, 1, 2]);
-            assert_eq!(place(shard, &[9, 3, 5], 5, 1), None, "a learner");
+            let mut positions: Vec<u32> =
+                [9, 3, 5, 7].iter().filter_map(|&me| position(shard, &[9, 3, 5, 7, 3], 5, me)).collect();
+            positions.sort_unstable();
+            assert_eq!(positions, [0, 1, 2]);
+            assert_eq!(position(shard, &[9, 3, 5], 5, 1), None, "a learner");
         }
     }
 }

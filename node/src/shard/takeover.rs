@@ -12,9 +12,9 @@ use bytes::Bytes;
 use hansard_domain::level::FAILOVER_REPORTS;
 use hansard_domain::limits::MAX_BATCH_COMMANDS;
 use hansard_domain::meta::MetaView;
-use hansard_domain::meta::rescue::RescuedShard;
-use hansard_domain::read::scheduled::{due_timers, sending};
-use hansard_domain::restored::{Statement, rescue_source};
+use hansard_domain::meta::rescue::ShardFailover;
+use hansard_domain::read::scheduled::{due_timers, send_request};
+use hansard_domain::restored::{Statement, failover_source};
 use hansard_domain::{Action, Content, PersonId, Refusal, RequestId, RuleId, Shard, ShardId, Task, Timer};
 use hansard_storage::{LogEntry, LogPosition, ShardRows, ShardStore, StoreError, Vote};
 use openraft::storage::{RaftLogReader, RaftStateMachine};
@@ -24,7 +24,7 @@ use super::batch::{Item, Permitted, Seams};
 use super::error::HostError;
 use super::host::ShardHost;
 use super::request::ProposeRequest;
-use super::resume::resumes;
+use super::resume::resume_actions;
 use crate::raft::blocking::blocking;
 use crate::raft::entry::encode_payload;
 use crate::raft::types::{Membership, Payload};
@@ -47,10 +47,10 @@ impl ShardHost {
     /// # Errors
     /// Fails if this node does not know yet that the shard awaits a successor, or if storage fails.
     pub(crate) async fn fence(&self, shard: ShardId) -> Result<Option<LogEnd>, HostError> {
-        let _one = self.changing.lock().await;
+        let _guard = self.changing.lock().await;
         // Until other nodes have noted this start, the local data may be an outdated copy.
-        if self.holds() || !self.lease().view().awaits_heir(shard) {
-            return Err(HostError::Rescue { shard, why: "this node has not caught up with meta yet".to_owned() });
+        if self.suspended() || !self.lease().view().awaits_successor(shard) {
+            return Err(HostError::Failover { shard, why: "this node has not caught up with meta yet".to_owned() });
         }
         self.close(shard).await;
         let failed = |source| HostError::Store { shard, source };
@@ -61,7 +61,7 @@ impl ShardHost {
         }
         let store = self.seams.store.shard(shard).map_err(failed)?;
         let vote = store.log().vote();
-        store.log().barrier().await.map_err(|error| HostError::Rescue { shard, why: error.to_string() })?;
+        store.log().barrier().await.map_err(|error| HostError::Failover { shard, why: error.to_string() })?;
         Ok(last_entry(&store).map(|last| LogEnd { last, term: last.0.max(vote.map_or(0, |vote| vote.term)) }))
     }
 
@@ -69,40 +69,45 @@ impl ShardHost {
     /// resumed after its last forced failover, or 0.
     pub(super) async fn open_store(&self, shard: ShardId) -> Result<(ShardStore, u64), HostError> {
         let view = self.lease().view();
-        if view.awaits_heir(shard) {
-            return Err(HostError::Rescue { shard, why: "a surviving replica is being selected".to_owned() });
+        if view.awaits_successor(shard) {
+            return Err(HostError::Failover { shard, why: "a surviving replica is being selected".to_owned() });
         }
         let store = blocking(|| self.seams.store.shard(shard)).map_err(|source| HostError::Store { shard, source })?;
-        let Some(rescued) = view.rescued.get(&shard) else { return Ok((store, 0)) };
-        let heir = &rescued.heir;
-        if store.log().vote().is_none_or(|vote| vote.term < heir.term) {
-            let failed = |error: io::Error| HostError::Rescue { shard, why: error.to_string() };
-            if heir.node == self.seams.local.id && last_entry(&store) >= Some(heir.last) {
-                self.take_over(&store, &view, rescued).await.map_err(failed)?;
-                tracing::info!(%shard, office = rescued.site.as_str(), index = heir.last.1, "shard failed over to this node");
+        let Some(failover) = view.shard_failovers.get(&shard) else { return Ok((store, 0)) };
+        let successor = &failover.successor;
+        if store.log().vote().is_none_or(|vote| vote.term < successor.term) {
+            let failed = |error: io::Error| HostError::Failover { shard, why: error.to_string() };
+            if successor.node == self.seams.local.id && last_entry(&store) >= Some(successor.last) {
+                self.take_over(&store, &view, failover).await.map_err(failed)?;
+                tracing::info!(%shard, office = failover.site.as_str(), index = successor.last.1, "shard failed over to this node");
             }
             // This vote makes the replica reject all leaders from before the failover.
-            store.log().save_vote(Vote { term: heir.term, node: heir.node, committed: false }).await.map_err(failed)?;
+            store
+                .log()
+                .save_vote(Vote { term: successor.term, node: successor.node, committed: false })
+                .await
+                .map_err(failed)?;
         }
-        Ok((store, heir.term))
+        Ok((store, successor.term))
     }
 
     /// Appends the entries with which the shard resumes. They are in the log before the replica runs, so no command
     /// precedes them, and followers receive them by normal replication.
-    async fn take_over(&self, store: &ShardStore, view: &MetaView, rescued: &RescuedShard) -> io::Result<()> {
-        let (log, heir) = (store.log(), &rescued.heir);
-        if log.bounds().last < Some(heir.last) {
+    async fn take_over(&self, store: &ShardStore, view: &MetaView, failover: &ShardFailover) -> io::Result<()> {
+        let (log, successor) = (store.log(), &failover.successor);
+        if log.bounds().last < Some(successor.last) {
             // A snapshot was installed, but the log has not been purged up to it yet.
             blocking(|| self.seams.store.flush()).map_err(io::Error::other)?;
-            log.purge(heir.last).await?;
+            log.purge(successor.last).await?;
         }
         // An earlier attempt may have left some of its entries.
-        log.truncate_after(Some(heir.last.1)).await?;
-        self.apply_up_to(store, heir.last.1).await?;
-        let mut payloads = vec![encode_payload(&Payload::Membership(members(view, store.id(), heir.node)?))];
-        payloads.append(&mut blocking(|| self.first_commands(store, view, rescued))?);
-        let entries = payloads.iter().zip(heir.last.1 + 1..);
-        let entries: Vec<LogEntry> = entries.map(|(payload, index)| LogEntry::new(heir.term, index, payload)).collect();
+        log.truncate_after(Some(successor.last.1)).await?;
+        self.apply_up_to(store, successor.last.1).await?;
+        let mut payloads = vec![encode_payload(&Payload::Membership(members(view, store.id(), successor.node)?))];
+        payloads.append(&mut blocking(|| self.first_commands(store, view, failover))?);
+        let entries = payloads.iter().zip(successor.last.1 + 1..);
+        let entries: Vec<LogEntry> =
+            entries.map(|(payload, index)| LogEntry::new(successor.term, index, payload)).collect();
         let (done, durable) = oneshot::channel();
         log.append(&entries, Box::new(move |result| drop(done.send(result))));
         durable.await.map_err(io::Error::other)?
@@ -128,7 +133,7 @@ impl ShardHost {
 
     /// Builds the first batches after a failover. They record the point from which the audit log resumes, and make each
     /// room skip the seqs that may have been issued.
-    fn first_commands(&self, store: &ShardStore, view: &MetaView, rescued: &RescuedShard) -> io::Result<Vec<Bytes>> {
+    fn first_commands(&self, store: &ShardStore, view: &MetaView, failover: &ShardFailover) -> io::Result<Vec<Bytes>> {
         let seams = Seams { clocks: self.seams.clocks.clone(), entropy: self.seams.entropy.clone() };
         let now_us = seams.clocks.stamp().map_err(|wrong| io::Error::other(wrong.to_string()))?;
         let rows = store.rows();
@@ -139,15 +144,15 @@ impl ShardHost {
             size: state.record_size(),
             root: state.record_root(),
             until_us,
-            source: rescue_source(rescued.site.as_str(), rescued.gone, &rescued.heir.lost),
-            by: rescued.by.map(|person| person.to_string()),
+            source: failover_source(failover.site.as_str(), failover.destroyed, &failover.successor.lost),
+            by: failover.by.map(|person| person.to_string()),
         };
         let mut actions =
             vec![(Action::Restore {}, Content { reason: Some(statement.to_string()), ..Content::default() })];
-        let rooms = resumes(&rows, now_us, until_us, seams.entropy.next_u64()).map_err(io::Error::other)?;
+        let rooms = resume_actions(&rows, now_us, until_us, seams.entropy.next_u64()).map_err(io::Error::other)?;
         let (mut loss, mut held) = (Content::default(), Vec::new());
         if view.level() >= FAILOVER_REPORTS {
-            (loss.lost_office, loss.lost_since) = (Some(rescued.site.as_str().to_owned()), Some(until_us.to_string()));
+            (loss.lost_office, loss.lost_since) = (Some(failover.site.as_str().to_owned()), Some(until_us.to_string()));
             held = hold_scheduled(&rows).map_err(io::Error::other)?;
         }
         actions.extend(rooms.into_iter().map(|action| (action, loss.clone())).chain(held));
@@ -168,7 +173,7 @@ fn hold_scheduled(rows: &ShardRows) -> Result<Vec<(Action, Content)>, StoreError
     let (refusal, mut held) = (Refusal::ScheduleUnconfirmed, Vec::new());
     for Timer { task, room, seq, .. } in due_timers(rows, i64::MAX, usize::MAX)? {
         if task == Task::Send
-            && let Some(message) = sending(rows, room, seq)?
+            && let Some(message) = send_request(rows, room, seq)?
         {
             let action = Action::SettleScheduled { room, person: message.author, seq, refusal: refusal.number() };
             held.push((action, Content { reason: Some(refusal.reason().to_owned()), ..Content::default() }));
@@ -183,10 +188,10 @@ fn last_entry(store: &ShardStore) -> Option<LogPosition> {
 }
 
 /// Builds a membership with the successor as the only voter, and the shard's other replicas as learners.
-fn members(view: &MetaView, shard: ShardId, heir: u64) -> io::Result<Membership> {
-    let replicas = view.place(shard).into_iter().flat_map(|place| place.replicas()).chain([heir]);
+fn members(view: &MetaView, shard: ShardId, successor: u64) -> io::Result<Membership> {
+    let replicas = view.place(shard).into_iter().flat_map(|place| place.replicas()).chain([successor]);
     let nodes = replicas.filter_map(|id| view.nodes.get(&id)).map(|node| node.info.clone());
     let nodes: BTreeMap<u64, Member> =
         nodes.map(|node| (node.id, Member { name: node.name, site: node.site, address: node.address })).collect();
-    Membership::new(vec![BTreeSet::from([heir])], nodes).map_err(|error| io::Error::other(error.to_string()))
+    Membership::new(vec![BTreeSet::from([successor])], nodes).map_err(|error| io::Error::other(error.to_string()))
 }

@@ -18,7 +18,7 @@ impl ShardHandle {
     ) -> Result<(), ProposeError> {
         let action = Action::SettleScheduled { room, person: author, seq, refusal: refusal.map_or(0, Refusal::number) };
         let content = Content { reason: refusal.map(|refusal| refusal.reason().to_owned()), ..Content::default() };
-        self.put(self.own(action, &content, RuleId::ClusterKeepsItself)).await.map(drop)
+        self.put(self.system_command(action, &content, RuleId::ClusterKeepsItself)).await.map(drop)
     }
 
     /// Reminds all users who have not confirmed a message, a few hundred at a time, and calls `reminded` for each.
@@ -27,12 +27,12 @@ impl ShardHandle {
         Timer { room, seq, .. }: Timer,
         reminded: impl Fn(PersonId),
     ) -> Result<(), ProposeError> {
-        let own = |action| self.own(action, &Content::default(), RuleId::ClusterKeepsItself);
+        let own = |action| self.system_command(action, &Content::default(), RuleId::ClusterKeepsItself);
         let (mut after, mut anybody) = (None, false);
         loop {
             let page = self.read_applied(move |rows| to_remind(rows, (room, seq), after, MAX_MENTIONED)).await;
             let mut page = page.map_err(|_| ProposeError::Unknown { reason: "cannot read from storage" })?;
-            self.people().drop_unaskable(&mut page).map_err(unreadable)?;
+            self.people().drop_ineligible_recipients(&mut page).map_err(unreadable)?;
             page.items.retain(|recipient| !recipient.deactivated);
             let people = page.items.iter().map(|recipient| recipient.person);
             if !page.items.is_empty() {

@@ -9,9 +9,9 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// How long a directory remembers wrong passwords, unless it is configured for longer than the Windows default.
-const FORGOTTEN: Duration = Duration::from_secs(31 * 60);
+const RESET_AFTER: Duration = Duration::from_secs(31 * 60);
 /// The maximum number of accounts to track, and separately the maximum number of known sign-in addresses.
-const REMEMBERED: usize = 65_536;
+const MAX_TRACKED: usize = 65_536;
 
 /// The recent attempts of each account.
 #[derive(Debug, Default)]
@@ -21,7 +21,7 @@ pub(crate) struct DirectoryLockouts(Mutex<Attempts>);
 struct Attempts {
     accounts: HashMap<String, Tries>,
     /// The addresses from which each account's owner has signed in.
-    homes: HashSet<(String, String)>,
+    known_addresses: HashSet<(String, String)>,
 }
 
 /// The attempt counts of one account.
@@ -38,12 +38,12 @@ struct Count(u32, Instant);
 
 impl Count {
     /// Checks that another attempt is allowed. The error is the time to wait.
-    fn check(&mut self, most: u32, now: Instant) -> Result<(), Duration> {
+    fn check(&mut self, max_attempts: u32, now: Instant) -> Result<(), Duration> {
         let since = now.saturating_duration_since(self.1);
-        if since >= FORGOTTEN {
+        if since >= RESET_AFTER {
             self.0 = 0;
         }
-        if self.0 < most { Ok(()) } else { Err(FORGOTTEN - since) }
+        if self.0 < max_attempts { Ok(()) } else { Err(RESET_AFTER - since) }
     }
 
     fn add(&mut self, now: Instant) {
@@ -54,20 +54,20 @@ impl Count {
 impl DirectoryLockouts {
     /// Counts an attempt before it reaches the directory. The error is the time to wait. Unknown addresses share
     /// `max_attempts` attempts, so that as many remain for the owner.
-    pub(crate) fn begin(&self, account: &str, address: &str, most: u32, now: Instant) -> Result<(), Duration> {
+    pub(crate) fn begin(&self, account: &str, address: &str, max_attempts: u32, now: Instant) -> Result<(), Duration> {
         let known = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if known.accounts.len() >= REMEMBERED && !known.accounts.contains_key(account) {
-            known.accounts.retain(|_, tries| now.saturating_duration_since(tries.all.1) < FORGOTTEN);
-            if known.accounts.len() >= REMEMBERED {
+        if known.accounts.len() >= MAX_TRACKED && !known.accounts.contains_key(account) {
+            known.accounts.retain(|_, tries| now.saturating_duration_since(tries.all.1) < RESET_AFTER);
+            if known.accounts.len() >= MAX_TRACKED {
                 known.accounts.clear();
             }
         }
-        let is_home = known.homes.contains(&(account.to_owned(), address.to_owned()));
+        let is_known_address = known.known_addresses.contains(&(account.to_owned(), address.to_owned()));
         let none = Count(0, now);
         let tries = known.accounts.entry(account.to_owned()).or_insert(Tries { elsewhere: none, all: none });
-        tries.all.check(most.saturating_mul(2), now)?;
-        if !is_home {
-            tries.elsewhere.check(most, now)?;
+        tries.all.check(max_attempts.saturating_mul(2), now)?;
+        if !is_known_address {
+            tries.elsewhere.check(max_attempts, now)?;
             tries.elsewhere.add(now);
         }
         tries.all.add(now);
@@ -75,13 +75,13 @@ impl DirectoryLockouts {
     }
 
     /// Records a correct password, which also resets the directory's own count of failures.
-    pub(crate) fn was_right(&self, account: &str, address: &str) {
+    pub(crate) fn record_success(&self, account: &str, address: &str) {
         let known = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
         known.accounts.remove(account);
-        if known.homes.len() >= REMEMBERED {
-            known.homes.clear();
+        if known.known_addresses.len() >= MAX_TRACKED {
+            known.known_addresses.clear();
         }
-        known.homes.insert((account.to_owned(), address.to_owned()));
+        known.known_addresses.insert((account.to_owned(), address.to_owned()));
     }
 }
 
@@ -93,7 +93,7 @@ mod tests {
     #[test]
     fn wrong_passwords_never_reach_directory_lockout_threshold() {
         let (lockouts, start) = (DirectoryLockouts::default(), Instant::now());
-        lockouts.was_right("ann", "home");
+        lockouts.record_success("ann", "home");
         // Simulate Active Directory's own count, with the threshold from Microsoft's baseline and CIS.
         let (mut counted, mut last) = (0, start);
         for minute in 0..24 * 60 {
@@ -111,13 +111,13 @@ mod tests {
     #[test]
     fn limit_spares_owners_known_address_and_other_accounts() {
         let (lockouts, start) = (DirectoryLockouts::default(), Instant::now());
-        lockouts.was_right("ann", "home");
+        lockouts.record_success("ann", "home");
         let tried = (0..100).take_while(|_| lockouts.begin("ann", "elsewhere", 3, start).is_ok()).count();
         assert_eq!(tried, 3);
-        assert_eq!(lockouts.begin("ann", "a third place", 3, start), Err(FORGOTTEN));
+        assert_eq!(lockouts.begin("ann", "a third place", 3, start), Err(RESET_AFTER));
         lockouts.begin("ann", "home", 3, start).unwrap();
         lockouts.begin("ben", "elsewhere", 3, start).unwrap();
-        lockouts.was_right("ann", "home");
+        lockouts.record_success("ann", "home");
         lockouts.begin("ann", "elsewhere", 3, start).expect("a correct password resets the count");
     }
 }

@@ -12,14 +12,14 @@ use tokio::time::Instant;
 use hansard_runtime::bucket::Bucket;
 
 /// Wrong passwords allowed for one account: the burst, and the rate per minute.
-const ACCOUNT: (u32, u32) = (10, 1);
+const ACCOUNT_LIMIT: (u32, u32) = (10, 1);
 /// Wrong passwords allowed from one address: the burst, and the rate per minute.
-const ADDRESS: (u32, u32) = (100, 20);
+const ADDRESS_LIMIT: (u32, u32) = (100, 20);
 /// The number of tokens that one attempt costs. Buckets refill per second, so a cost of 60 turns their rate into a rate
 /// per minute.
-const GUESS: u32 = 60;
+const ATTEMPT_COST: u32 = 60;
 /// The maximum number of buckets in each table.
-const REMEMBERED: usize = 65_536;
+const MAX_TRACKED: usize = 65_536;
 
 /// Token buckets by account and by address.
 #[derive(Debug, Default)]
@@ -31,51 +31,51 @@ struct Buckets {
     accounts: HashMap<String, Bucket>,
     addresses: HashMap<String, Bucket>,
     /// Buckets for attempts on an account from an address where its owner has signed in.
-    homes: HashMap<(String, String), Bucket>,
+    known_addresses: HashMap<(String, String), Bucket>,
 }
 
 impl PasswordAttempts {
     /// Counts an attempt before the password is checked. The error is the time to wait.
     pub(crate) fn begin(&self, account: &str, address: &str, now: Instant) -> Result<(), Duration> {
         let known = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let home = known.homes.get_mut(&(account.to_owned(), address.to_owned()));
+        let home = known.known_addresses.get_mut(&(account.to_owned(), address.to_owned()));
         let of_account = match home {
             Some(home) => home,
-            None => bucket(&mut known.accounts, account.to_owned(), ACCOUNT, now),
+            None => bucket(&mut known.accounts, account.to_owned(), ACCOUNT_LIMIT, now),
         };
-        of_account.take(GUESS, now)?;
-        bucket(&mut known.addresses, address.to_owned(), ADDRESS, now).take(GUESS, now)
+        of_account.take(ATTEMPT_COST, now)?;
+        bucket(&mut known.addresses, address.to_owned(), ADDRESS_LIMIT, now).take(ATTEMPT_COST, now)
     }
 
     /// Records a correct password: refunds the attempt, and remembers the address as one of the owner's.
-    pub(crate) fn was_right(&self, account: &str, address: &str, now: Instant) {
+    pub(crate) fn record_success(&self, account: &str, address: &str, now: Instant) {
         let known = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(of_address) = known.addresses.get_mut(address) {
-            of_address.give(GUESS);
+            of_address.refund(ATTEMPT_COST);
         }
-        let home = known.homes.remove(&(account.to_owned(), address.to_owned()));
+        let home = known.known_addresses.remove(&(account.to_owned(), address.to_owned()));
         if let (None, Some(of_account)) = (home, known.accounts.get_mut(account)) {
-            of_account.give(GUESS);
+            of_account.refund(ATTEMPT_COST);
         }
-        bucket(&mut known.homes, (account.to_owned(), address.to_owned()), ACCOUNT, now);
+        bucket(&mut known.known_addresses, (account.to_owned(), address.to_owned()), ACCOUNT_LIMIT, now);
     }
 }
 
 fn bucket<K: Eq + Hash>(
     all: &mut HashMap<K, Bucket>,
     key: K,
-    (burst, a_minute): (u32, u32),
+    (burst, per_minute): (u32, u32),
     now: Instant,
 ) -> &mut Bucket {
-    if all.len() >= REMEMBERED && !all.contains_key(&key) {
+    if all.len() >= MAX_TRACKED && !all.contains_key(&key) {
         // Evict full buckets, which carry no information. If there are none, clear the table: an attacker who fills it
         // only resets the attempt counts.
         all.retain(|_, bucket| !bucket.is_full(now));
-        if all.len() >= REMEMBERED {
+        if all.len() >= MAX_TRACKED {
             all.clear();
         }
     }
-    all.entry(key).or_insert_with(|| Bucket::new(a_minute, burst * GUESS, now))
+    all.entry(key).or_insert_with(|| Bucket::new(per_minute, burst * ATTEMPT_COST, now))
 }
 
 #[cfg(test)]
@@ -87,9 +87,9 @@ mod tests {
     fn account_limit_spares_owners_known_address() {
         let (guesses, start) = (PasswordAttempts::default(), Instant::now());
         guesses.begin("alice", "home", start).unwrap();
-        guesses.was_right("alice", "home", start);
+        guesses.record_success("alice", "home", start);
         let tried = (0..100).take_while(|_| guesses.begin("alice", "elsewhere", start).is_ok()).count();
-        assert_eq!(tried, ACCOUNT.0 as usize);
+        assert_eq!(tried, ACCOUNT_LIMIT.0 as usize);
         let wait = guesses.begin("alice", "a third place", start).unwrap_err();
         assert!(wait <= Duration::from_secs(60), "the lockout is not permanent: {wait:?}");
         guesses.begin("alice", "a third place", start + wait).unwrap();
@@ -100,20 +100,20 @@ mod tests {
     #[test]
     fn address_limit_counts_only_wrong_passwords() {
         let (guesses, start) = (PasswordAttempts::default(), Instant::now());
-        for person in 0..10 * ADDRESS.0 {
+        for person in 0..10 * ADDRESS_LIMIT.0 {
             guesses.begin(&person.to_string(), "office", start).expect("a whole office signs in");
-            guesses.was_right(&person.to_string(), "office", start);
+            guesses.record_success(&person.to_string(), "office", start);
         }
         let tried = (0..10_000).take_while(|n| guesses.begin(&format!("x{n}"), "office", start).is_ok()).count();
-        assert_eq!(tried, ADDRESS.0 as usize);
+        assert_eq!(tried, ADDRESS_LIMIT.0 as usize);
     }
 
     #[test]
     fn number_of_tracked_accounts_is_bounded() {
         let (guesses, start) = (PasswordAttempts::default(), Instant::now());
-        for number in 0..2 * REMEMBERED {
+        for number in 0..2 * MAX_TRACKED {
             let _ = guesses.begin(&number.to_string(), &number.to_string(), start);
         }
-        assert!(guesses.0.lock().unwrap().accounts.len() <= REMEMBERED);
+        assert!(guesses.0.lock().unwrap().accounts.len() <= MAX_TRACKED);
     }
 }

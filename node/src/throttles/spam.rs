@@ -12,10 +12,12 @@ use std::time::Duration;
 use futures_util::FutureExt;
 use hansard_domain::level::ACCOUNTS;
 use hansard_domain::meta::accounts::Attribute;
-use hansard_domain::meta::brake::{self, BrakeAction};
+use hansard_domain::meta::brake::{self, ThrottleAction};
 use hansard_domain::meta::{MetaAction, MetaOutcome, MetaView, NodeState, person};
 use hansard_domain::{Action, Outcome, PersonId, Refusal, RoomId, read};
-use hansard_policy::brake::{BrakeDecision, Carried, CountRequest, Counts, LimitReached, PAUSE_S, Watch, most};
+use hansard_policy::throttle::{
+    CountRequest, Counts, Fingerprint, IDLE_RESET_S, LimitReached, SenderTracker, ThrottleDecision, room_limit,
+};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::convert::bytes;
 use tokio::sync::Mutex as Turn;
@@ -30,20 +32,20 @@ use crate::{
 };
 
 /// How long to search for the leader of `meta`. The message is held meanwhile, and the client retries after a timeout.
-const PATIENCE: Duration = Duration::from_secs(3);
+const LEADER_SEARCH_TIMEOUT: Duration = Duration::from_secs(3);
 /// The timeout for one attempt on one node.
-const ATTEMPT: Duration = Duration::from_secs(1);
+const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(1);
 /// The delay between rounds of attempts.
-const PAUSE: Duration = Duration::from_millis(50);
+const RETRY_DELAY: Duration = Duration::from_millis(50);
 /// The maximum number of items in one count request to the leader of `meta`.
-const MOST_CARRIED: usize = 32;
+const MAX_ITEMS: usize = 32;
 
 /// Keeps a user's messages in a room in order while one of them waits for the leader of `meta`.
 type Queue = Arc<Turn<()>>;
 
 /// The spam throttle's state: this node's observations, and the cluster-wide counts while this node leads `meta`.
-pub(crate) struct Brake {
-    watch: Mutex<Watch>,
+pub(crate) struct SpamThrottle {
+    watch: Mutex<SenderTracker>,
     counts: Mutex<Counts>,
     queues: Mutex<HashMap<(PersonId, RoomId), Queue>>,
     /// The number of queues. While it is zero, the map need not be locked.
@@ -54,21 +56,21 @@ pub(crate) struct Brake {
 /// A message that must wait for the throttle's decision, or behind another such message.
 pub(crate) struct HeldMessage {
     node: Arc<ClusterMember>,
-    brake: Arc<Brake>,
+    throttle: Arc<SpamThrottle>,
     person: PersonId,
     room: RoomId,
-    look: BrakeDecision,
+    decision: ThrottleDecision,
     queue: Queue,
 }
 
-impl Default for Brake {
+impl Default for SpamThrottle {
     fn default() -> Self {
         let (watch, counts, queues, waiting) = Default::default();
         Self { watch, counts, queues, waiting, started: Instant::now() }
     }
 }
 
-impl Brake {
+impl SpamThrottle {
     /// Returns the throttle's monotonic time, in seconds.
     pub(crate) fn now_s(&self) -> u32 {
         u32::try_from(self.started.elapsed().as_secs()).unwrap_or(u32::MAX)
@@ -78,7 +80,7 @@ impl Brake {
 /// Checks a proposal against the spam throttle. Returns `None` if it passes immediately, as nearly all proposals do.
 pub(crate) fn check(
     node: &Arc<ClusterMember>,
-    brake: &Arc<Brake>,
+    throttle: &Arc<SpamThrottle>,
     view: &MetaView,
     now_s: u32,
     request: &ProposeRequest,
@@ -91,30 +93,30 @@ pub(crate) fn check(
         return None;
     }
     let person = request.actor;
-    let slowed = !view.stopped.is_empty() && view.is_stopped(person, node.seams.clock.now_us());
-    let look = brake.watch.lock().look(person, room, &request.content, slowed, now_s);
-    if look == BrakeDecision::Pass && brake.waiting.load(Ordering::Acquire) == 0 {
+    let slowed = !view.throttled.is_empty() && view.is_throttled(person, node.seams.clock.now_us());
+    let decision = throttle.watch.lock().check(person, room, &request.content, slowed, now_s);
+    if decision == ThrottleDecision::Pass && throttle.waiting.load(Ordering::Acquire) == 0 {
         return None;
     }
-    let mut queues = brake.queues.lock();
-    let queue = match look {
-        BrakeDecision::Pass => queues.get(&(person, room))?.clone(),
+    let mut queues = throttle.queues.lock();
+    let queue = match decision {
+        ThrottleDecision::Pass => queues.get(&(person, room))?.clone(),
         _ => queues.entry((person, room)).or_default().clone(),
     };
-    brake.waiting.store(queues.len(), Ordering::Release);
-    Some(HeldMessage { node: node.clone(), brake: brake.clone(), person, room, look, queue })
+    throttle.waiting.store(queues.len(), Ordering::Release);
+    Some(HeldMessage { node: node.clone(), throttle: throttle.clone(), person, room, decision, queue })
 }
 
 impl Drop for HeldMessage {
     /// The last message in a queue removes the queue.
     fn drop(&mut self) {
-        let brake = &self.brake;
-        let mut queues = brake.queues.lock();
+        let throttle = &self.throttle;
+        let mut queues = throttle.queues.lock();
         // One reference is held by the map, and the other by this message.
         if Arc::strong_count(&self.queue) <= 2 {
             queues.remove(&(self.person, self.room));
         }
-        brake.waiting.store(queues.len(), Ordering::Release);
+        throttle.waiting.store(queues.len(), Ordering::Release);
     }
 }
 
@@ -126,11 +128,11 @@ impl HeldMessage {
     /// Fails if there is no outcome. See [`ProposeError`] for what the caller may conclude.
     pub(crate) async fn submit(self, shard: &ShardHandle, request: ProposeRequest) -> Result<Outcome, ProposeError> {
         let turn = self.queue.clone().lock_owned().await;
-        let refusal = self.judge(shard).await?;
+        let refusal = self.decide(shard).await?;
         let mut work = Box::pin(async {
             match refusal {
                 None => shard.submit(request).await,
-                Some(refusal) => shard.hold_back(request, refusal).await,
+                Some(refusal) => shard.refuse_throttled(request, refusal).await,
             }
         });
         // Once the message is proposed its order is fixed, so the next message may proceed.
@@ -143,42 +145,48 @@ impl HeldMessage {
     }
 
     /// Returns the refusal if the throttle blocks the message.
-    async fn judge(&self, shard: &ShardHandle) -> Result<Option<Refusal>, ProposeError> {
-        let HeldMessage { node, brake, person, room, look, .. } = self;
-        let mut asks = match look {
-            BrakeDecision::Pass => return Ok(None),
-            BrakeDecision::Refused(number) => return Ok(Refusal::from_number(*number)),
-            BrakeDecision::Ask(asks) => asks.clone(),
+    async fn decide(&self, shard: &ShardHandle) -> Result<Option<Refusal>, ProposeError> {
+        let HeldMessage { node, throttle, person, room, decision, .. } = self;
+        let mut requests = match decision {
+            ThrottleDecision::Pass => return Ok(None),
+            ThrottleDecision::Refused(number) => return Ok(Refusal::from_number(*number)),
+            ThrottleDecision::Count(requests) => requests.clone(),
         };
         // Sending the same reply to many users is not worm behaviour, unless the reply contains a link or a file.
-        if asks.iter().any(|asks| asks.carried.is_text) {
-            let since_us = node.seams.clock.now_us() - i64::from(PAUSE_S) * 1_000_000;
-            let answers = read::answers(&shard.rows(), *room, *person, since_us);
-            if answers.map_err(|_| ProposeError::Unknown { reason: "cannot read from storage" })? {
-                asks.retain(|asks| !asks.carried.is_text);
+        if requests.iter().any(|requests| requests.fingerprint.is_text) {
+            let since_us = node.seams.clock.now_us() - i64::from(IDLE_RESET_S) * 1_000_000;
+            let is_reply = read::is_responding(&shard.rows(), *room, *person, since_us);
+            if is_reply.map_err(|_| ProposeError::Unknown { reason: "cannot read from storage" })? {
+                requests.retain(|requests| !requests.fingerprint.is_text);
             }
         }
-        if asks.is_empty() {
+        if requests.is_empty() {
             return Ok(None);
         }
-        let whats: Vec<u64> = asks.iter().map(|asks| asks.carried.what).collect();
-        let refusal = ask(node, brake, *person, *room, asks).await?;
+        let fingerprints: Vec<u64> = requests.iter().map(|requests| requests.fingerprint.hash).collect();
+        let refusal = request_count(node, throttle, *person, *room, requests).await?;
 
-        brake.watch.lock().learn(*person, *room, &whats, refusal.map(Refusal::number), brake.now_s());
+        throttle.watch.lock().record_response(
+            *person,
+            *room,
+            &fingerprints,
+            refusal.map(Refusal::number),
+            throttle.now_s(),
+        );
         Ok(refusal)
     }
 }
 
 /// Sends a count request to the node that keeps the counts, and returns the refusal, if any.
-async fn ask(
+async fn request_count(
     node: &ClusterMember,
-    brake: &Brake,
+    throttle: &SpamThrottle,
     person: PersonId,
     room: RoomId,
-    asks: Vec<CountRequest>,
+    requests: Vec<CountRequest>,
 ) -> Result<Option<Refusal>, ProposeError> {
-    let carried = asks.into_iter().map(|CountRequest { carried, rooms }| wire::Carried {
-        what: carried.what,
+    let carried = requests.into_iter().map(|CountRequest { fingerprint: carried, rooms }| wire::Carried {
+        what: carried.hash,
         host: carried.host,
         rooms: rooms.iter().flat_map(|room| room.as_bytes()).copied().collect(),
     });
@@ -188,17 +196,17 @@ async fn ask(
         room: bytes(room),
         carried: carried.collect(),
     };
-    let until = Instant::now() + PATIENCE;
+    let until = Instant::now() + LEADER_SEARCH_TIMEOUT;
     let mut hint = None;
     loop {
         if let Some(meta) = node.host.meta().filter(|meta| counts_here(node, meta)) {
-            return count(node, brake, &meta, &request).await.map_err(|()| later());
+            return count(node, throttle, &meta, &request).await.map_err(|()| retry_later());
         }
-        for target in counters(node, hint.take()) {
+        for target in counting_nodes(node, hint.take()) {
             let Ok(mut client) = node.peer_clients.client(&target.address) else { continue };
-            match tokio::time::timeout(ATTEMPT, client.count_sending(request.clone())).await {
-                Ok(Ok(answer)) => {
-                    let wire::CountSendingResponse { done, leader, refusal } = answer.into_inner();
+            match tokio::time::timeout(ATTEMPT_TIMEOUT, client.count_sending(request.clone())).await {
+                Ok(Ok(response)) => {
+                    let wire::CountSendingResponse { done, leader, refusal } = response.into_inner();
                     if done {
                         return Ok(u16::try_from(refusal).ok().and_then(Refusal::from_number));
                     }
@@ -207,34 +215,34 @@ async fn ask(
                 Ok(Err(error)) => tracing::debug!(%error, node = %target, "spam throttle count request failed"),
                 Err(_) => {}
             }
-            if hint.is_some() && !meta::is_alone(node) {
+            if hint.is_some() && !meta::is_isolated(node) {
                 break;
             }
         }
         if Instant::now() > until {
-            return Err(later());
+            return Err(retry_later());
         }
-        tokio::time::sleep(PAUSE).await;
+        tokio::time::sleep(RETRY_DELAY).await;
     }
 }
 
 /// Whether this node keeps the throttle's counts.
 pub(crate) fn counts_here(node: &ClusterMember, meta: &MetaShard) -> bool {
     let leads = meta.leadership().borrow().serving;
-    leads || office::standing_in(node).is_some()
+    leads || office::acting_for_meta(node).is_some()
 }
 
 /// Returns the nodes that may keep the throttle's counts.
-fn counters(node: &ClusterMember, hint: Option<u64>) -> Vec<NodeInfo> {
+fn counting_nodes(node: &ClusterMember, hint: Option<u64>) -> Vec<NodeInfo> {
     let mut nodes = meta::leaders_of_meta(node, hint);
-    if meta::is_alone(node) {
+    if meta::is_isolated(node) {
         nodes.retain(|other| other.site == node.local.site);
     }
     nodes
 }
 
-fn later() -> ProposeError {
-    ProposeError::Overloaded { retry_after: PAUSE * 10 }
+fn retry_later() -> ProposeError {
+    ProposeError::Overloaded { retry_after: RETRY_DELAY * 10 }
 }
 
 /// Updates the cluster-wide counts, as the leader of `meta`. Returns the refusal if the message must be blocked.
@@ -243,38 +251,38 @@ fn later() -> ProposeError {
 /// Fails if the request is invalid, or if the rows of `meta` are unreadable.
 pub(crate) async fn count(
     node: &ClusterMember,
-    brake: &Brake,
+    throttle: &SpamThrottle,
     meta: &MetaShard,
-    asked: &wire::CountSendingRequest,
+    request: &wire::CountSendingRequest,
 ) -> Result<Option<Refusal>, ()> {
-    let (who, room) = (PersonId::from_slice(&asked.person), RoomId::from_slice(&asked.room));
-    let (Ok(who), Ok(room), false) = (who, room, asked.carried.len() > MOST_CARRIED) else { return Err(()) };
+    let (sender, room) = (PersonId::from_slice(&request.person), RoomId::from_slice(&request.room));
+    let (Ok(sender), Ok(room), false) = (sender, room, request.carried.len() > MAX_ITEMS) else { return Err(()) };
     let (view, now_us) = (meta.view().borrow().clone(), node.seams.clock.now_us());
     let rows = meta.rows();
-    let known = brake::stop(&rows, who).and_then(|stop| Ok((stop, person(&rows, who)?)));
+    let known = brake::stop(&rows, sender).and_then(|stop| Ok((stop, person(&rows, sender)?)));
     let (stop, known) = known.map_err(|error| tracing::error!(%error, "failed to read meta"))?;
     let reach = known.and_then(|known| known.account.attributes.number(Attribute::Reach));
     let reach = reach.and_then(|reach| u64::try_from(reach).ok());
     let nodes = view.nodes.values().filter(|node| node.state == NodeState::Active).count();
-    let is = |what: u64| stop.as_ref().filter(|stop| stop.what == what);
-    let slowed = stop.as_ref().is_some_and(|stop| stop.holds(now_us));
-    for carried in &asked.carried {
+    let stop_for = |what: u64| stop.as_ref().filter(|stop| stop.fingerprint == what);
+    let slowed = stop.as_ref().is_some_and(|stop| stop.is_active(now_us));
+    for carried in &request.carried {
         let what = carried.what;
-        if is(what).is_some_and(|stop| stop.holds(now_us)) {
+        if stop_for(what).is_some_and(|stop| stop.is_active(now_us)) {
             return Ok(Some(Refusal::SendingStopped));
         }
-        if is(what).is_some_and(|stop| stop.is_released(now_us)) || (what == Carried::ANYTHING && !slowed) {
+        if stop_for(what).is_some_and(|stop| stop.is_released(now_us)) || (what == Fingerprint::ANYTHING && !slowed) {
             continue;
         }
         let rooms: Vec<RoomId> = carried.rooms.chunks_exact(16).filter_map(|id| RoomId::from_slice(id).ok()).collect();
-        let most = most(what, reach, nodes);
-        let counted = brake.counts.lock().add(who, what, &rooms, room, most, brake.now_s());
+        let limit = room_limit(what, reach, nodes);
+        let counted = throttle.counts.lock().add(sender, what, &rooms, room, limit, throttle.now_s());
         match counted {
             Ok(()) => {}
-            Err(_) if what == Carried::ANYTHING => return Ok(Some(Refusal::SendingSlowed)),
-            Err(LimitReached { talks, news }) => {
-                if news {
-                    commit_stop(node, brake, meta, who, carried, talks).await;
+            Err(_) if what == Fingerprint::ANYTHING => return Ok(Some(Refusal::SendingSlowed)),
+            Err(LimitReached { rooms: conversations, is_first_report: is_new }) => {
+                if is_new {
+                    commit_stop(node, throttle, meta, sender, carried, conversations).await;
                 }
                 return Ok(Some(Refusal::SendingStopped));
             }
@@ -286,24 +294,27 @@ pub(crate) async fn count(
 /// Commits a block, so that operators see it and every node knows of it.
 async fn commit_stop(
     node: &ClusterMember,
-    brake: &Brake,
+    throttle: &SpamThrottle,
     meta: &MetaShard,
     person: PersonId,
     carried: &wire::Carried,
-    talks: usize,
+    conversations: usize,
 ) {
     let (what, host) = (carried.what, carried.host.clone());
-    let stop = BrakeAction::Stop { person, what, host, talks: talks as u64 };
-    match meta.propose(meta::by_system(node, MetaAction::Brake(stop))).await {
+    let stop = ThrottleAction::Stop { person, fingerprint: what, host, conversations: conversations as u64 };
+    match meta.propose(meta::by_system(node, MetaAction::Throttle(stop))).await {
         Ok(MetaOutcome::Refused(refusal)) => {
             tracing::warn!(%refusal, "spam throttle blocked a message, but operators could not be notified")
         }
         Ok(_) => {
-            tracing::warn!(talks, "spam throttle blocked an account's bulk messages: see `hansard operator stopped`")
+            tracing::warn!(
+                talks = conversations,
+                "spam throttle blocked an account's bulk messages: see `hansard operator stopped`"
+            )
         }
         Err(error) => {
             tracing::debug!(%error, "failed to record a spam throttle block; retrying with the next message");
-            brake.counts.lock().untold(person, what);
+            throttle.counts.lock().mark_unreported(person, what);
         }
     }
 }

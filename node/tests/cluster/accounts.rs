@@ -13,17 +13,17 @@ use hansard_proto::{
 
 use crate::{
     harness::Cluster,
-    router::{Router, draw, operator, principal},
+    router::{Router, operator, principal, random_bytes},
 };
 
 pub(crate) async fn change(
     router: &Router,
-    who: Option<wire::Principal>,
+    caller: Option<wire::Principal>,
     action: &AccountAction,
 ) -> Result<wire::MetaChanged, Status> {
-    let (request_id, kind) = (bytes(RequestId::from_bytes(draw())), action.kind().number().into());
+    let (request_id, kind) = (bytes(RequestId::from_bytes(random_bytes())), action.kind().number().into());
     let call = Call::ChangeMeta(wire::ChangeMeta { request_id, kind, content: action.content() });
-    match router.call(ShardId::META, who, call).await? {
+    match router.call(ShardId::META, caller, call).await? {
         Outcome::MetaChanged(done) => Ok(done),
         other => panic!("unexpected response: {other:?}"),
     }
@@ -41,9 +41,9 @@ async fn node_invitation_creates_the_first_operator_only_once() {
         data: "$argon2id$".into(),
     };
     let (ann, ben) = (PersonId::from_bytes([1; 16]), PersonId::from_bytes([2; 16]));
-    let made = change(&router, None, &accept(ann, "ann")).await.unwrap().person.unwrap();
-    let account = Account::decode(&made.account).unwrap();
-    assert!(account.attributes.has(Attribute::Operator) && made.person == bytes(ann));
+    let created = change(&router, None, &accept(ann, "ann")).await.unwrap().person.unwrap();
+    let account = Account::decode(&created.account).unwrap();
+    assert!(account.attributes.has(Attribute::Operator) && created.person == bytes(ann));
     let again = change(&router, None, &accept(ben, "ben")).await.unwrap_err();
     assert_eq!(status::reason_of(&again).unwrap(), "CREDENTIAL_UNKNOWN");
 

@@ -17,7 +17,7 @@ async fn cluster_recovers_after_all_addresses_change() {
     let mut cluster = Cluster::start(3).await;
     let router = Router::new(&cluster);
     let room = router.create_room(ALICE).await;
-    assert_eq!(router.say(ALICE, room, "before").await, 2);
+    assert_eq!(router.send_message(ALICE, room, "before").await, 2);
     for node in cluster.nodes.iter_mut().filter_map(Option::take) {
         node.shutdown().await;
     }
@@ -30,7 +30,7 @@ async fn cluster_recovers_after_all_addresses_change() {
     }
     cluster.ready().await;
     let router = Router::new(&cluster);
-    assert_eq!(router.say(ALICE, room, "after").await, 3);
+    assert_eq!(router.send_message(ALICE, room, "after").await, 3);
     cluster.shutdown().await;
 }
 
@@ -46,7 +46,7 @@ async fn peers_discover_the_new_address_of_a_moved_node() {
     let (id, address) = (cluster.id(2), cluster.address(2));
     let router = Router::new(&cluster);
     let room = router.create_room(ALICE).await;
-    assert_eq!(router.say(ALICE, room, "after").await, 2);
+    assert_eq!(router.send_message(ALICE, room, "after").await, 2);
     let status = router.status(&cluster.address(0)).await.expect("the node returns its status");
     let moved = status.nodes.into_iter().filter_map(|node| node.node).find(|node| node.id == id);
     assert_eq!(moved.expect("the moved node is listed").address, address);

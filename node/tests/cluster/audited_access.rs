@@ -19,10 +19,10 @@ use hansard_runtime::{Clock, SystemClock};
 
 use crate::{
     accounts::change,
-    clocks::Ahead,
+    clocks::FastClock,
     harness::{Cluster, seams},
     people::resolve,
-    router::{Router, draw, operator, principal},
+    router::{Router, operator, principal, random_bytes},
 };
 
 const PETE: PersonId = PersonId::from_bytes([9; 16]);
@@ -30,12 +30,12 @@ const PETE: PersonId = PersonId::from_bytes([9; 16]);
 const AHEAD_US: i64 = 6_000_000;
 
 /// Creates a DM with one message, and pins the leadership of its shard to `node`.
-async fn talk_at(router: &Router, node: u64) -> (RoomId, ShardId) {
-    let [ann, ben] = [draw(), draw()].map(PersonId::from_bytes);
-    let room = RoomId::from_bytes(draw());
+async fn create_dm_at(router: &Router, node: u64) -> (RoomId, ShardId) {
+    let [ann, ben] = [random_bytes(), random_bytes()].map(PersonId::from_bytes);
+    let room = RoomId::from_bytes(random_bytes());
     let open = Action::CreateRoom { room, visibility: Visibility::Direct, peer: Some(ben) };
-    router.propose(ann, RequestId::from_bytes(draw()), open, Default::default()).await.unwrap();
-    assert_eq!(router.say(ann, room, "aside").await, 2);
+    router.propose(ann, RequestId::from_bytes(random_bytes()), open, Default::default()).await.unwrap();
+    assert_eq!(router.send_message(ann, room, "aside").await, 2);
     let shard = router.shard_of(room).await;
     router.pin_leader(shard, node).await;
     (room, shard)
@@ -60,17 +60,17 @@ async fn dm_is_not_exported_under_scope_unknown_to_the_node() {
     router.pin_leader(ShardId::META, meta).await;
     cluster.wait_applied().await;
     cluster.kill(at).await;
-    let ahead = Seams { clock: Arc::new(Ahead(AtomicI64::new(AHEAD_US))), ..seams() };
+    let ahead = Seams { clock: Arc::new(FastClock(AtomicI64::new(AHEAD_US))), ..seams() };
     cluster.nodes[at] = Some(run(cluster.configs[at].clone(), ahead).await.unwrap());
     cluster.ready().await;
-    let (room, shard) = talk_at(&router, cluster.id(at)).await;
+    let (room, shard) = create_dm_at(&router, cluster.id(at)).await;
 
     let (case, reason) = ("2026-17".to_owned(), "who knew".to_owned());
     // Exceed the number of refused accesses that get their own audit log entries.
     for _ in 0..12 {
-        let (request_id, case, reason) = (draw().to_vec().into(), case.clone(), reason.clone());
-        let look = wire::LookAtShard { request_id, case, reason, room: bytes(room), ..Default::default() };
-        let refused = router.call(shard, principal(dana), Call::LookAtShard(look)).await.unwrap_err();
+        let (request_id, case, reason) = (random_bytes().to_vec().into(), case.clone(), reason.clone());
+        let access = wire::LookAtShard { request_id, case, reason, room: bytes(room), ..Default::default() };
+        let refused = router.call(shard, principal(dana), Call::LookAtShard(access)).await.unwrap_err();
         assert_eq!(status::reason_of(&refused).as_deref(), Some("CASE_UNKNOWN"));
     }
 
@@ -79,26 +79,26 @@ async fn dm_is_not_exported_under_scope_unknown_to_the_node() {
     let mut found = None;
     for _ in 0..20 {
         // By the fast node's clock this scope has already expired, but by the clock of the leader of `meta` it has not.
-        let ask = AuditAction::AskScope {
-            scope: ScopeId::from_bytes(draw()),
+        let request_scope = AuditAction::AskScope {
+            scope: ScopeId::from_bytes(random_bytes()),
             case: case.clone(),
             auditor: dana,
             extent: Extent { rooms: vec![room], ..Extent::default() },
             ends_us: SystemClock.now_us() + AHEAD_US - 500_000,
             grant: Grant::Reading,
         };
-        let act = change(&router, operator(olga), &AccountAction::Audit(ask)).await.unwrap().act;
-        change(&router, operator(PETE), &AccountAction::ConfirmAct(act)).await.unwrap();
-        let (request_id, case, reason) = (draw().to_vec().into(), case.clone(), reason.clone());
+        let approval = change(&router, operator(olga), &AccountAction::Audit(request_scope)).await.unwrap().act;
+        change(&router, operator(PETE), &AccountAction::Approve(approval)).await.unwrap();
+        let (request_id, case, reason) = (random_bytes().to_vec().into(), case.clone(), reason.clone());
         let (what, seqs) = ("messages 2".to_owned(), vec![2]);
         let export = wire::ExportMessages { request_id, case, reason, what, room: bytes(room), seqs };
         match router.call(shard, principal(dana), Call::ExportMessages(export)).await {
-            Ok(Outcome::RecordEntries(answer)) => {
-                found = Some(answer);
+            Ok(Outcome::RecordEntries(response)) => {
+                found = Some(response);
                 break;
             }
             // On a slow machine the scope may have expired by every clock, so try again.
-            Err(why) if status::has_reason(&why, "SCOPE_ENDED") => {}
+            Err(error) if status::has_reason(&error, "SCOPE_ENDED") => {}
             other => panic!("expected entries or SCOPE_ENDED: {other:?}"),
         }
     }

@@ -24,14 +24,14 @@ async fn three_empty_nodes_bootstrap_a_cluster_that_survives_restart() {
         assert_eq!((shard.voters.len(), shard.epoch), (3, 1));
     }
     let room = router.create_room(ALICE).await;
-    assert_eq!(router.say(ALICE, room, "before").await, 2);
+    assert_eq!(router.send_message(ALICE, room, "before").await, 2);
     let id = cluster.id(0);
     cluster.nodes[0].take().unwrap().shutdown().await;
-    assert_eq!(router.say(ALICE, room, "while one is away").await, 3);
+    assert_eq!(router.send_message(ALICE, room, "while one is away").await, 3);
     cluster.restart(0).await;
     cluster.ready().await;
     assert_eq!(cluster.id(0), id, "a node keeps its id with its disk");
-    assert_eq!(router.say(ALICE, room, "after").await, 4);
+    assert_eq!(router.send_message(ALICE, room, "after").await, 4);
     cluster.shutdown().await;
 }
 
@@ -62,7 +62,7 @@ async fn wiped_node_rejoins_as_standby_with_a_new_id() {
     }
     let standby = hansard_proto::v1::NodeState::Standby as u32;
     assert_eq!(found.expect("the new node is listed").state, standby);
-    assert_eq!(router.say(ALICE, room, "nothing was lost").await, 2);
+    assert_eq!(router.send_message(ALICE, room, "nothing was lost").await, 2);
     cluster.shutdown().await;
 }
 

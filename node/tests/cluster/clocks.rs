@@ -19,9 +19,9 @@ const HOUR_US: i64 = 3_600_000_000;
 
 /// The system clock, set forward by an adjustable number of microseconds.
 #[derive(Default)]
-pub(crate) struct Ahead(pub(crate) AtomicI64);
+pub(crate) struct FastClock(pub(crate) AtomicI64);
 
-impl Clock for Ahead {
+impl Clock for FastClock {
     fn now_us(&self) -> i64 {
         SystemClock.now_us() + self.0.load(Ordering::SeqCst)
     }
@@ -32,12 +32,12 @@ impl Clock for Ahead {
 }
 
 /// Waits until the value of a node's metric satisfies `condition`.
-async fn metric(cluster: &Cluster, at: usize, name: &str, wanted: impl Fn(f64) -> bool) {
+async fn wait_for_metric(cluster: &Cluster, at: usize, name: &str, condition: impl Fn(f64) -> bool) {
     let mut last = String::new();
     for _ in 0..600 {
         last = cluster.probe(at, "/metrics").await;
         let value = last.lines().find_map(|line| line.strip_prefix(name)?.trim().parse().ok());
-        if value.is_some_and(&wanted) {
+        if value.is_some_and(&condition) {
             return;
         }
         tokio::time::sleep(std::time::Duration::from_millis(100)).await;
@@ -49,26 +49,26 @@ async fn metric(cluster: &Cluster, at: usize, name: &str, wanted: impl Fn(f64) -
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn node_with_wrong_clock_leads_no_shards_until_corrected() {
     let mut cluster = Cluster::start(3).await;
-    let clock = Arc::new(Ahead::default());
+    let clock = Arc::new(FastClock::default());
     cluster.kill(0).await;
     let wrong = Seams { clock: clock.clone(), ..seams() };
     cluster.nodes[0] = Some(run(cluster.configs[0].clone(), wrong).await.unwrap());
     cluster.ready().await;
-    metric(&cluster, 0, "hansard_node_leaders", |leads| leads > 0.0).await;
+    wait_for_metric(&cluster, 0, "hansard_node_leaders", |leads| leads > 0.0).await;
 
     clock.0.store(HOUR_US, Ordering::SeqCst);
     let router = Router::new(&cluster);
     let room = router.create_room(ALICE).await;
-    assert_eq!(router.say(ALICE, room, "what time is it?").await, 2);
-    metric(&cluster, 0, "hansard_node_leaders", |leads| leads == 0.0).await;
-    metric(&cluster, 0, "hansard_node_clock_ahead_seconds", |ahead| (ahead - 3_600.0).abs() < 5.0).await;
-    metric(&cluster, 1, "hansard_node_clock_ahead_seconds", |ahead| ahead.abs() < 5.0).await;
+    assert_eq!(router.send_message(ALICE, room, "what time is it?").await, 2);
+    wait_for_metric(&cluster, 0, "hansard_node_leaders", |leads| leads == 0.0).await;
+    wait_for_metric(&cluster, 0, "hansard_node_clock_ahead_seconds", |ahead| (ahead - 3_600.0).abs() < 5.0).await;
+    wait_for_metric(&cluster, 1, "hansard_node_clock_ahead_seconds", |ahead| ahead.abs() < 5.0).await;
     let status = router.status(&cluster.address(1)).await.expect("the node returns its status");
     let node = status.nodes.iter().find(|node| node.node.as_ref().is_some_and(|node| node.id == cluster.id(0)));
     let ahead_us = node.and_then(|node| node.clock_ahead_us).expect("the node reported its clock");
     assert!((ahead_us - HOUR_US).abs() < 5_000_000, "{ahead_us}");
 
     clock.0.store(0, Ordering::SeqCst);
-    metric(&cluster, 0, "hansard_node_leaders", |leads| leads > 0.0).await;
+    wait_for_metric(&cluster, 0, "hansard_node_leaders", |leads| leads > 0.0).await;
     cluster.shutdown().await;
 }

@@ -8,7 +8,7 @@ use hansard_proto::{cluster::v1::RoomFeed, convert, reason, status};
 use crate::{
     harness::Cluster,
     link::Link,
-    router::{Router, draw, text},
+    router::{Router, random_bytes, text},
 };
 
 const ALICE: PersonId = PersonId::from_bytes([1; 16]);
@@ -59,7 +59,7 @@ async fn feed_delivers_every_entry_once_when_leader_is_killed() {
         })
         .collect();
     for seq in 2..=LAST {
-        assert_eq!(router.say(ALICE, room, &format!("message {seq}")).await, seq, "acked once, in order");
+        assert_eq!(router.send_message(ALICE, room, &format!("message {seq}")).await, seq, "acked once, in order");
         if seq == 100 {
             let leader = router.leader(shard).await.unwrap();
             let at = (0..3).find(|at| cluster.address(*at) == leader.address).unwrap();
@@ -86,19 +86,19 @@ async fn stalled_link_catches_up_without_gaps_or_duplicates() {
     let long = "x".repeat(16_000);
     const LAST: u64 = 2_501;
     let mut waiting = Vec::new();
-    let near = router.link(&cluster.address(0)).await.unwrap();
+    let sender_link = router.link(&cluster.address(0)).await.unwrap();
     for _ in 2..=LAST {
-        let request = RequestId::from_bytes(draw());
+        let request = RequestId::from_bytes(random_bytes());
         let call = convert::propose(request, &Action::SendMessage { room }, text(&long)).unwrap();
-        let (near, epoch) = (near.clone(), 1);
+        let (sender_link, epoch) = (sender_link.clone(), 1);
         waiting.push(tokio::spawn(async move {
             let call = hansard_proto::cluster::v1::node_call::Call::Propose(call);
             loop {
-                match near.call(shard, epoch, crate::router::principal(ALICE), call.clone()).await {
+                match sender_link.call(shard, epoch, crate::router::principal(ALICE), call.clone()).await {
                     Err(error) if status::has_reason(&error, reason::OVERLOADED) => {
                         tokio::time::sleep(SECOND / 20).await
                     }
-                    answer => return answer,
+                    response => return response,
                 }
             }
         }));
@@ -118,7 +118,7 @@ async fn stalled_link_catches_up_without_gaps_or_duplicates() {
         seen.extend(feed.entries.iter().map(|entry| entry.seq));
     }
     assert_eq!(seen, (1..=LAST).collect::<Vec<_>>());
-    assert_eq!(router.say(ALICE, room, "live again").await, LAST + 1);
+    assert_eq!(router.send_message(ALICE, room, "live again").await, LAST + 1);
     let live = link.feed(SECOND * 10).await.unwrap();
     assert_eq!(live.entries.iter().map(|entry| entry.seq).collect::<Vec<_>>(), [LAST + 1]);
     cluster.shutdown().await;
@@ -131,23 +131,23 @@ async fn subscription_at_follower_or_to_unknown_room_ends_with_reason() {
     let room = router.create_room(ALICE).await;
     let shard = router.shard_of(room).await;
     let leader = router.leader(shard).await.unwrap();
-    let elsewhere = (0..3).map(|at| cluster.address(at)).find(|address| *address != leader.address).unwrap();
+    let follower_address = (0..3).map(|at| cluster.address(at)).find(|address| *address != leader.address).unwrap();
     let ended = |feed: RoomFeed| feed.ended.expect("the feed ended");
-    let link = Link::open(&elsewhere).await.unwrap();
+    let link = Link::open(&follower_address).await.unwrap();
     link.subscribe(room, shard, None).await;
-    let why = ended(link.feed(SECOND * 5).await.unwrap());
-    assert_eq!(status::reason_of(&why).unwrap(), reason::NOT_LEADER);
-    assert_eq!(status::info_of(&why).unwrap().metadata["leader"], leader.id.to_string());
+    let end_status = ended(link.feed(SECOND * 5).await.unwrap());
+    assert_eq!(status::reason_of(&end_status).unwrap(), reason::NOT_LEADER);
+    assert_eq!(status::info_of(&end_status).unwrap().metadata["leader"], leader.id.to_string());
 
     let link = Link::open(&leader.address).await.unwrap();
     link.subscribe(RoomId::from_bytes([0xee; 16]), shard, None).await;
-    let why = ended(link.feed(SECOND * 5).await.unwrap());
-    assert_eq!(status::reason_of(&why).unwrap(), "ROOM_UNKNOWN");
+    let end_status = ended(link.feed(SECOND * 5).await.unwrap());
+    assert_eq!(status::reason_of(&end_status).unwrap(), "ROOM_UNKNOWN");
 
     link.subscribe(room, shard, None).await;
-    let stands = link.feed(SECOND * 5).await.unwrap();
-    assert_eq!(stands.subscribed.unwrap().after_seq, 1, "from now on, after the room's creation");
-    router.say(ALICE, room, "hello").await;
+    let subscribed = link.feed(SECOND * 5).await.unwrap();
+    assert_eq!(subscribed.subscribed.unwrap().after_seq, 1, "from now on, after the room's creation");
+    router.send_message(ALICE, room, "hello").await;
     assert_eq!(link.feed(SECOND * 5).await.unwrap().entries[0].seq, 2);
     cluster.shutdown().await;
 }

@@ -40,8 +40,8 @@ fn open(options: Options) -> Result<Store, OpenError> {
 /// Returns an address that stays free until its node listens on it, and while that node is down. Each address has its
 /// own loopback IP, because a port on 127.0.0.1 could be assigned to another socket in the meantime.
 pub(crate) fn free_address() -> String {
-    static GIVEN: AtomicU32 = AtomicU32::new(0);
-    let (process, number) = (std::process::id(), GIVEN.fetch_add(1, Ordering::Relaxed));
+    static NEXT_HOST: AtomicU32 = AtomicU32::new(0);
+    let (process, number) = (std::process::id(), NEXT_HOST.fetch_add(1, Ordering::Relaxed));
     let any_port = format!("127.{}.{}.{}:0", 1 + (process >> 8) % 250, process % 256, 1 + number % 250);
     std::net::TcpListener::bind(any_port).unwrap().local_addr().unwrap().to_string()
 }
@@ -150,9 +150,9 @@ impl Cluster {
         let mut stream = tokio::net::TcpStream::connect(address).await.unwrap();
         let request = format!("GET {path} HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n");
         stream.write_all(request.as_bytes()).await.unwrap();
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).await.unwrap();
-        answer.split_once("\r\n\r\n").expect("a head and a body").1.to_owned()
+        let mut response = String::new();
+        stream.read_to_string(&mut response).await.unwrap();
+        response.split_once("\r\n\r\n").expect("a head and a body").1.to_owned()
     }
 
     pub(crate) fn address(&self, at: usize) -> String {
@@ -169,12 +169,12 @@ impl Cluster {
 }
 
 /// Waits until `done` returns true. Panics after a minute, which is enough even for a very slow machine.
-pub(crate) async fn eventually(what: &str, mut done: impl FnMut() -> bool) {
+pub(crate) async fn eventually(description: &str, mut done: impl FnMut() -> bool) {
     for _ in 0..1_200 {
         if done() {
             return;
         }
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
-    panic!("timed out after a minute waiting until {what}");
+    panic!("timed out after a minute waiting until {description}");
 }

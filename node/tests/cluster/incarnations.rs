@@ -41,12 +41,12 @@ fn copy_of(dir: &Path) -> TempDir {
 }
 
 /// Returns the size and modification time of every file in a directory, to detect writes.
-fn traces(dir: &Path) -> BTreeMap<PathBuf, (u64, SystemTime)> {
-    let trace = |path: PathBuf| {
+fn fingerprints(dir: &Path) -> BTreeMap<PathBuf, (u64, SystemTime)> {
+    let fingerprint = |path: PathBuf| {
         let file = fs::metadata(&path).unwrap();
         (path, (file.len(), file.modified().unwrap()))
     };
-    files(dir).into_iter().map(trace).collect()
+    files(dir).into_iter().map(fingerprint).collect()
 }
 
 // Promise stale-nodes-stay-out: A node whose data was restored from an older copy refuses to start, and leaves that
@@ -61,23 +61,23 @@ async fn older_data_copy_is_refused_until_node_rejoins_with_new_id() {
     let older = copy_of(&cluster.configs[2].data);
     cluster.restart(2).await;
     cluster.ready().await;
-    assert_eq!(router.say(ALICE, room, "after the copy").await, 2);
+    assert_eq!(router.send_message(ALICE, room, "after the copy").await, 2);
     cluster.nodes[2].take().unwrap().shutdown().await;
     cluster.configs[2].data = older.path().to_owned();
-    let before = traces(older.path());
+    let before = fingerprints(older.path());
     let refused = cluster.try_start(2).await.err().expect("the start is refused");
     assert!(matches!(refused, RunError::OlderCopy { node, .. } if node == id), "{refused}");
-    assert_eq!(traces(older.path()), before, "nothing was touched");
+    assert_eq!(fingerprints(older.path()), before, "nothing was touched");
 
     cluster.configs[2].rejoin = Some(id);
     cluster.restart(2).await;
-    let anew = cluster.id(2);
-    assert_ne!(anew, id);
+    let new_id = cluster.id(2);
+    assert_ne!(new_id, id);
     assert!(older.path().join(format!("kept-{id}/IDENTITY")).exists(), "the old data is kept");
     cluster.nodes[2].take().unwrap().shutdown().await;
     cluster.restart(2).await;
-    assert_eq!(cluster.id(2), anew, "leaving `rejoin` set does not change the id again");
-    assert_eq!(router.say(ALICE, room, "all the while").await, 3);
+    assert_eq!(cluster.id(2), new_id, "leaving `rejoin` set does not change the id again");
+    assert_eq!(router.send_message(ALICE, room, "all the while").await, 3);
     cluster.shutdown().await;
 }
 
@@ -96,16 +96,16 @@ async fn peers_refuse_a_stale_copy_of_a_running_node() {
         }
     };
     for seq in 2..12 {
-        assert_eq!(router.say(ALICE, room, "after the copy").await, seq);
+        assert_eq!(router.send_message(ALICE, room, "after the copy").await, seq);
     }
     // Build the request that a node started from the copy would send, and wait until both peers object to it.
-    let life = copied.lives.own.last().expect("the node has recorded an incarnation");
-    let question = wire::NoteLifeRequest {
+    let incarnation = copied.incarnations.own.last().expect("the node has recorded an incarnation");
+    let request = wire::NoteLifeRequest {
         node: Some(wire::NodeInfo { id: cluster.id(2), ..Default::default() }),
         cluster: copied.identity.cluster.unwrap().as_bytes().to_vec().into(),
-        lives: vec![wire::Life { number: life.number, id: life.id }],
-        found: copied.found,
-        synced: copied.found,
+        lives: vec![wire::Life { number: incarnation.number, id: incarnation.id }],
+        found: copied.last_lsn,
+        synced: copied.last_lsn,
         only_ask: true,
         ..Default::default()
     };
@@ -114,13 +114,13 @@ async fn peers_refuse_a_stale_copy_of_a_running_node() {
             PeerServiceClient::new(channel(Arc::new(TcpTransport), &cluster.address(at), None, Role::Node).unwrap());
         let mut objection = None;
         for _ in 0..600 {
-            objection = peer.note_life(question.clone()).await.unwrap().into_inner().objection;
+            objection = peer.note_life(request.clone()).await.unwrap().into_inner().objection;
             if objection.is_some() {
                 break;
             }
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
-        assert!(matches!(objection, Some(Objection::HadSynced(synced)) if synced > copied.found), "{objection:?}");
+        assert!(matches!(objection, Some(Objection::HadSynced(synced)) if synced > copied.last_lsn), "{objection:?}");
     }
     cluster.kill(2).await;
     cluster.configs[2].data = older.path().to_owned();
@@ -137,10 +137,11 @@ async fn decommissioned_node_stops_and_cannot_restart() {
     let room = router.create_room(ALICE).await;
     let id = cluster.id(2);
     router.operate(Command::DecommissionNode(id)).await.unwrap();
-    let leaver = cluster.nodes[2].take().unwrap();
-    let why = tokio::time::timeout(Duration::from_secs(60), leaver.misplaced()).await.expect("the node is notified");
-    assert!(why.contains("was decommissioned"), "{why}");
-    leaver.shutdown().await;
+    let leaving = cluster.nodes[2].take().unwrap();
+    let message =
+        tokio::time::timeout(Duration::from_secs(60), leaving.fatal_error()).await.expect("the node is notified");
+    assert!(message.contains("was decommissioned"), "{message}");
+    leaving.shutdown().await;
     let refused = cluster.try_start(2).await.err().expect("the start is refused");
     assert!(matches!(refused, RunError::Retired { node, .. } if node == id), "{refused}");
     // Its Raft streams are refused even if it skips the start-up check, like a process that kept running behind a
@@ -160,7 +161,7 @@ async fn decommissioned_node_stops_and_cannot_restart() {
         tokio::time::sleep(Duration::from_millis(50)).await;
     };
     assert!(refused.message().contains("was decommissioned"), "{refused}");
-    assert_eq!(router.say(ALICE, room, "without it").await, 2);
+    assert_eq!(router.send_message(ALICE, room, "without it").await, 2);
     cluster.shutdown().await;
 }
 
@@ -170,23 +171,23 @@ async fn voter_that_missed_membership_change_forms_quorum_with_new_voter() {
     let mut router = Router::new(&cluster);
     let room = router.create_room(ALICE).await;
     let newcomer = cluster.add().await;
-    router.learn_of(cluster.address(newcomer));
+    router.add_node(cluster.address(newcomer));
     // The new node is at the leaving node's site, so it takes over only that node's replicas.
-    let (leaver, lost, away) = (0, 1, 2);
+    let (leaving, lost, offline) = (0, 1, 2);
     // The join is refused until the new node has registered itself.
     let deadline = Instant::now() + Duration::from_secs(60);
     while let Err(refused) = router.operate(Command::JoinNode(cluster.id(newcomer))).await {
         assert!(Instant::now() < deadline, "{refused:?}");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
-    cluster.nodes[away].take().unwrap().shutdown().await;
-    router.operate(Command::DecommissionNode(cluster.id(leaver))).await.unwrap();
-    let leaver = cluster.nodes[leaver].take().unwrap();
-    tokio::time::timeout(Duration::from_secs(120), leaver.misplaced()).await.expect("all its replicas have moved");
-    leaver.shutdown().await;
-    assert_eq!(router.say(ALICE, room, "while one is away").await, 2);
+    cluster.nodes[offline].take().unwrap().shutdown().await;
+    router.operate(Command::DecommissionNode(cluster.id(leaving))).await.unwrap();
+    let leaving = cluster.nodes[leaving].take().unwrap();
+    tokio::time::timeout(Duration::from_secs(120), leaving.fatal_error()).await.expect("all its replicas have moved");
+    leaving.shutdown().await;
+    assert_eq!(router.send_message(ALICE, room, "while one is away").await, 2);
     cluster.kill(lost).await;
-    cluster.restart(away).await;
-    assert_eq!(router.say(ALICE, room, "two of three are enough").await, 3);
+    cluster.restart(offline).await;
+    assert_eq!(router.send_message(ALICE, room, "two of three are enough").await, 3);
     cluster.shutdown().await;
 }

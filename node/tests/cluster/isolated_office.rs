@@ -1,8 +1,8 @@
 //! Tests for an isolated office: its acks, its lease, and its audit log entries.
 
-#[path = "cut_off/branches.rs"]
+#[path = "isolated_office/branches.rs"]
 mod branches;
-#[path = "cut_off/sign_in.rs"]
+#[path = "isolated_office/sign_in.rs"]
 mod sign_in;
 
 use std::{sync::Arc, time::Duration};
@@ -12,7 +12,7 @@ use hansard_domain::{
     meta::{
         Form, OfficePlan, SiteName,
         accounts::{
-            AccountAction, Attribute, Attributes, Deed,
+            AccountAction, ApprovalAction, Attribute, Attributes,
             audit::{AuditAction, Extent},
         },
     },
@@ -33,9 +33,9 @@ use tokio::{sync::watch, time::Instant};
 use crate::{
     accounts::change,
     harness::{Cluster, eventually, seams},
-    line::{Line, Sleeper},
+    line::{OffsetClock, WanLink},
     people::resolve,
-    router::{PATIENCE, Router, draw, operator, principal, text},
+    router::{RETRY_TIMEOUT, Router, operator, principal, random_bytes, text},
 };
 
 const ALICE: PersonId = PersonId::from_bytes([1; 16]);
@@ -44,63 +44,66 @@ const HOME: [usize; 2] = [0, 3];
 const LEASE_S: i64 = 3_600;
 
 /// A cluster of four nodes, with a room in a shard whose home office is Boston. Boston has two of the nodes.
-struct Company {
+struct Fixture {
     cluster: Cluster,
     router: Arc<Router>,
-    is_cut: watch::Sender<bool>,
-    clock: Arc<Sleeper>,
+    is_partitioned: watch::Sender<bool>,
+    clock: Arc<OffsetClock>,
     officer: PersonId,
     shard: ShardId,
     room: RoomId,
 }
 
-impl Company {
+impl Fixture {
     async fn start() -> Self {
         let cluster = Cluster::planned(4, |_| {});
-        let (router, is_cut) = (Arc::new(Router::new(&cluster)), watch::Sender::new(false));
+        let (router, is_partitioned) = (Arc::new(Router::new(&cluster)), watch::Sender::new(false));
         let (officer, shard, room) = (ALICE, ShardId::META, RoomId::default());
-        let mut it = Self { cluster, router, is_cut, clock: Arc::default(), officer, shard, room };
+        let mut company = Self { cluster, router, is_partitioned, clock: Arc::default(), officer, shard, room };
         for at in 0..4 {
-            it.run(at).await;
+            company.run(at).await;
         }
-        it.cluster.ready().await;
-        let second = it.enroll_operator("ben").await;
-        it.officer = it.enroll_operator("ann").await;
-        let (site, alone_s) = (SiteName::new("boston").unwrap(), LEASE_S as u64);
-        let sign_in_s = alone_s / 4;
+        company.cluster.ready().await;
+        let second = company.enroll_operator("ben").await;
+        company.officer = company.enroll_operator("ann").await;
+        let (site, lease_s) = (SiteName::new("boston").unwrap(), LEASE_S as u64);
+        let sign_in_s = lease_s / 4;
         let plan = OfficePlan {
             site,
             shards: 1,
             form: Form::Near,
-            alone_s,
+            lease_s,
             sign_in_s,
-            beyond: true,
+            offsite_ack: true,
             strict: None,
             copies: false,
         };
-        let asked = it.change(AccountAction::AskAct(Deed::SetOffice(plan))).await;
-        change(&it.router, operator(second), &AccountAction::ConfirmAct(asked.act)).await.unwrap();
-        let home = HOME.map(|at| it.cluster.id(at));
+        let approval = company.change(AccountAction::RequestApproval(ApprovalAction::SetOffice(plan))).await;
+        change(&company.router, operator(second), &AccountAction::Approve(approval.act)).await.unwrap();
+        let home = HOME.map(|at| company.cluster.id(at));
         let is_home = |shard: &wire::ShardStatus| {
-            let has_come = home.iter().all(|id| shard.voters.contains(id)) && home.contains(&shard.leader);
-            shard.home == "boston" && has_come && shard.learners.is_empty()
+            let has_home_voters = home.iter().all(|id| shard.voters.contains(id)) && home.contains(&shard.leader);
+            shard.home == "boston" && has_home_voters && shard.learners.is_empty()
         };
-        let at_home = |at| it.status(at).shards.into_iter().find(is_home);
+        let at_home = |at| company.status(at).shards.into_iter().find(is_home);
         eventually("a shard has moved to its home office", || HOME.into_iter().all(|at| at_home(at).is_some())).await;
-        let place = it.status(0).shards.into_iter().find(|shard| shard.home == "boston").unwrap();
-        it.shard = ShardId::from_slice(&place.shard).unwrap();
-        while it.room == RoomId::default() || it.router.shard_of(it.room).await != it.shard {
-            it.room = RoomId::from_bytes(draw());
+        let place = company.status(0).shards.into_iter().find(|shard| shard.home == "boston").unwrap();
+        company.shard = ShardId::from_slice(&place.shard).unwrap();
+        while company.room == RoomId::default() || company.router.shard_of(company.room).await != company.shard {
+            company.room = RoomId::from_bytes(random_bytes());
         }
-        let create = Action::CreateRoom { room: it.room, visibility: Visibility::Public, peer: None };
+        let create = Action::CreateRoom { room: company.room, visibility: Visibility::Public, peer: None };
         let name = Content { name: Some("a room".to_owned()), ..Content::default() }.encode();
-        it.router.propose(ALICE, RequestId::from_bytes(draw()), create, name).await.unwrap();
-        it
+        company.router.propose(ALICE, RequestId::from_bytes(random_bytes()), create, name).await.unwrap();
+        company
     }
 
     async fn run(&mut self, at: usize) {
         let far = (0..4).filter(|other| HOME.contains(other) != HOME.contains(&at));
-        let line = Line { across: far.map(|far| self.cluster.address(far)).collect(), is_cut: self.is_cut.subscribe() };
+        let line = WanLink {
+            across: far.map(|far| self.cluster.address(far)).collect(),
+            is_partitioned: self.is_partitioned.subscribe(),
+        };
         let seams = Seams { transport: Arc::new(line), clock: self.clock.clone(), ..seams() };
         self.cluster.nodes[at] = Some(run(self.cluster.configs[at].clone(), seams).await.unwrap());
     }
@@ -123,26 +126,26 @@ impl Company {
     }
 
     /// Sends a message until its outcome is known, and returns its seq. The same `number` gives the same request id.
-    fn say(&self, number: u8) -> impl Future<Output = Result<u64, Status>> + use<> {
+    fn send_message(&self, number: u8) -> impl Future<Output = Result<u64, Status>> + use<> {
         let (router, send) = (self.router.clone(), Action::SendMessage { room: self.room });
         async move { Ok(router.propose(ALICE, RequestId::from_bytes([number; 16]), send, text("hello")).await?.seq) }
     }
 
-    async fn cuts(&self, who: Option<wire::Principal>) -> Result<Vec<v1::Cut>, Status> {
-        let (method, request_id) = (v1::ListCutsRequest::PATH.to_owned(), draw().to_vec().into());
+    async fn partitions(&self, caller: Option<wire::Principal>) -> Result<Vec<v1::Cut>, Status> {
+        let (method, request_id) = (v1::ListCutsRequest::PATH.to_owned(), random_bytes().to_vec().into());
         let read = wire::Read { method, request_id, ..wire::Read::default() };
-        match self.router.call(self.shard, who, Call::Read(read)).await? {
+        match self.router.call(self.shard, caller, Call::Read(read)).await? {
             Outcome::Response(page) => Ok(v1::ListCutsResponse::decode(page).unwrap().cuts),
             other => panic!("no partitions: {other:?}"),
         }
     }
 
-    async fn is_alone(&self) -> bool {
-        self.cuts(operator(self.officer)).await.unwrap().last().is_some_and(|cut| cut.back.is_none())
+    async fn is_isolated(&self) -> bool {
+        self.partitions(operator(self.officer)).await.unwrap().last().is_some_and(|partition| partition.back.is_none())
     }
 
     async fn erase(&self, seq: u64) -> Result<wire::ErasedContents, Status> {
-        let (room, request_id, ground) = (bytes(self.room), draw().to_vec().into(), "GDPR 17".into());
+        let (room, request_id, ground) = (bytes(self.room), random_bytes().to_vec().into(), "GDPR 17".into());
         let erase = wire::EraseContents { room, seqs: vec![seq], ground, request_id, ..Default::default() };
         match self.router.call(self.shard, operator(self.officer), Call::EraseContents(erase)).await? {
             Outcome::Erased(erased) => Ok(erased),
@@ -160,83 +163,93 @@ impl Company {
     }
 }
 
-async fn until<T>(what: &str, mut there: impl AsyncFnMut() -> Option<T>) -> T {
-    let late = Instant::now() + 2 * PATIENCE;
+async fn until<T>(description: &str, mut probe: impl AsyncFnMut() -> Option<T>) -> T {
+    let deadline = Instant::now() + 2 * RETRY_TIMEOUT;
     loop {
-        if let Some(found) = there().await {
+        if let Some(found) = probe().await {
             return found;
         }
-        assert!(Instant::now() < late, "timed out waiting until {what}");
+        assert!(Instant::now() < deadline, "timed out waiting until {description}");
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
 }
 
-fn assert_not_for_good(refused: &Status, why: &str) {
-    assert!(status::has_reason(refused, why) && status::retry_after(refused).is_some(), "{refused:?}");
+fn assert_retryable(refused: &Status, expected: &str) {
+    assert!(status::has_reason(refused, expected) && status::retry_after(refused).is_some(), "{refused:?}");
 }
 
 // Promise lease-ends.
 // Promise acks-outlive-a-fire.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn isolated_office_accepts_messages_until_lease_expires_despite_restart() {
-    let mut it = Company::start().await;
-    until("the office can reach meta", async || (!it.is_alone().await).then_some(())).await;
-    assert_eq!(it.say(2).await.unwrap(), 2);
+    let mut company = Fixture::start().await;
+    until("the office can reach meta", async || (!company.is_isolated().await).then_some(())).await;
+    assert_eq!(company.send_message(2).await.unwrap(), 2);
 
     // Send more messages than the proposer has slots. All are committed and readable, but none is acked without an
     // off-site replica, not even a retry.
-    it.is_cut.send_replace(true);
+    company.is_partitioned.send_replace(true);
     let mut sends = Vec::new();
     for seq in 3..=7 {
-        sends.push((seq, tokio::spawn(it.say(seq))));
-        until("the message is readable", async || (it.head().await == u64::from(seq)).then_some(())).await;
+        sends.push((seq, tokio::spawn(company.send_message(seq))));
+        until("the message is readable", async || (company.head().await == u64::from(seq)).then_some(())).await;
     }
-    sends.push((3, tokio::spawn(it.say(3))));
-    it.head().await;
+    sends.push((3, tokio::spawn(company.send_message(3))));
+    company.head().await;
     let is_acked = sends.iter().any(|(_, send)| send.is_finished());
-    assert!(!is_acked || it.is_alone().await, "acked without an off-site replica before the isolation was logged");
-    it.clock.sleep(10);
+    assert!(
+        !is_acked || company.is_isolated().await,
+        "acked without an off-site replica before the isolation was logged"
+    );
+    company.clock.advance(10);
     for (seq, send) in sends {
         assert_eq!(send.await.unwrap().unwrap(), u64::from(seq));
-        assert!(it.is_alone().await);
+        assert!(company.is_isolated().await);
     }
-    let alone =
-        async || it.cluster.probe(0, "/readyz").await.starts_with("ok: this office has been isolated").then_some(());
-    until("the node reports that it is isolated", alone).await;
-    assert!(matches!(&it.status(0).cut_off[..], [office] if office.alone && office.lease_left_s > Some(0)));
-    let session = it.sign_in().await.expect("sign-in works for a quarter of the lease");
+    let reports_isolated = async || {
+        company.cluster.probe(0, "/readyz").await.starts_with("ok: this office has been isolated").then_some(())
+    };
+    until("the node reports that it is isolated", reports_isolated).await;
+    assert!(matches!(&company.status(0).cut_off[..], [office] if office.alone && office.lease_left_s > Some(0)));
+    let session = company.sign_in().await.expect("sign-in works for a quarter of the lease");
 
     // The other offices place a legal hold, which the isolated office cannot know about.
     let case = || "2026-14".to_owned();
-    it.change(AccountAction::Audit(AuditAction::SaveCase { number: case(), title: case(), closed: false })).await;
-    let (hold, extent) = (HoldId::from_bytes(draw()), Extent { rooms: vec![it.room], ..Extent::default() });
-    it.change(AccountAction::Audit(AuditAction::PlaceHold { hold, case: case(), reason: case(), extent })).await;
-    assert_not_for_good(&it.erase(2).await.unwrap_err(), reason::META_UNHEARD);
+    company.change(AccountAction::Audit(AuditAction::SaveCase { number: case(), title: case(), closed: false })).await;
+    let (hold, extent) =
+        (HoldId::from_bytes(random_bytes()), Extent { rooms: vec![company.room], ..Extent::default() });
+    company.change(AccountAction::Audit(AuditAction::PlaceHold { hold, case: case(), reason: case(), extent })).await;
+    assert_retryable(&company.erase(2).await.unwrap_err(), reason::META_UNHEARD);
 
     // The whole office is down for half of the lease, and then serves for the other half.
     for at in HOME {
-        it.cluster.kill(at).await;
+        company.cluster.kill(at).await;
     }
-    it.clock.sleep(LEASE_S / 2);
+    company.clock.advance(LEASE_S / 2);
     for at in HOME {
-        it.run(at).await;
+        company.run(at).await;
     }
-    assert_eq!(it.say(8).await.unwrap(), 8);
-    assert_not_for_good(&it.sign_in().await.unwrap_err(), reason::OFFICE_ALONE);
-    it.sign_out(session).await;
-    it.clock.sleep(LEASE_S / 2);
-    assert_not_for_good(&it.say(9).await.unwrap_err(), reason::LEASE_OVER);
-    assert_eq!((it.say(8).await.unwrap(), it.head().await), (8, 8), "a retry of a committed request gets its original seq");
-    let over = async || it.cluster.probe(0, "/readyz").await.contains("lease has expired").then_some(());
-    until("the node reports that the lease has expired", over).await;
+    assert_eq!(company.send_message(8).await.unwrap(), 8);
+    assert_retryable(&company.sign_in().await.unwrap_err(), reason::OFFICE_ALONE);
+    company.sign_out(session).await;
+    company.clock.advance(LEASE_S / 2);
+    assert_retryable(&company.send_message(9).await.unwrap_err(), reason::LEASE_OVER);
+    assert_eq!(
+        (company.send_message(8).await.unwrap(), company.head().await),
+        (8, 8),
+        "a retry of a committed request gets its original seq"
+    );
+    let reports_expired =
+        async || company.cluster.probe(0, "/readyz").await.contains("lease has expired").then_some(());
+    until("the node reports that the lease has expired", reports_expired).await;
 
-    it.is_cut.send_replace(false);
-    assert_eq!(until("the request is accepted", async || it.say(9).await.ok()).await, 9);
-    let erased = until("erasures resume", async || it.erase(2).await.ok()).await;
+    company.is_partitioned.send_replace(false);
+    assert_eq!(until("the request is accepted", async || company.send_message(9).await.ok()).await, 9);
+    let erased = until("erasures resume", async || company.erase(2).await.ok()).await;
     assert_eq!((erased.erased, erased.held_seqs), (0, vec![2]));
-    until("the audit log shows the end of the isolation", async || (!it.is_alone().await).then_some(())).await;
-    let cut = it.cuts(operator(it.officer)).await.unwrap().pop().unwrap();
-    assert!(cut.reason.starts_with("boston has been isolated since 20"), "{cut:?}");
-    assert!(status::has_reason(&it.cuts(principal(ALICE)).await.unwrap_err(), "NOT_RECORDS_OFFICER"));
-    it.cluster.shutdown().await;
+    until("the audit log shows the end of the isolation", async || (!company.is_isolated().await).then_some(())).await;
+    let partition = company.partitions(operator(company.officer)).await.unwrap().pop().unwrap();
+    assert!(partition.reason.starts_with("boston has been isolated since 20"), "{partition:?}");
+    assert!(status::has_reason(&company.partitions(principal(ALICE)).await.unwrap_err(), "NOT_RECORDS_OFFICER"));
+    company.cluster.shutdown().await;
 }

@@ -12,28 +12,28 @@ use hansard_runtime::{
 use tokio::sync::watch;
 
 /// One node's transport. During a partition, its connections to the addresses in `across` break, and new ones fail.
-pub(crate) struct Line {
+pub(crate) struct WanLink {
     pub(crate) across: Vec<String>,
-    pub(crate) is_cut: watch::Receiver<bool>,
+    pub(crate) is_partitioned: watch::Receiver<bool>,
 }
 
-impl Transport for Line {
+impl Transport for WanLink {
     fn connect(&self, address: &str) -> BoxFuture<'static, io::Result<BoxIo>> {
         let connecting = TcpTransport.connect(address);
         if !self.across.iter().any(|far| far == address) {
             return connecting;
         }
-        let mut is_cut = self.is_cut.clone();
+        let mut is_partitioned = self.is_partitioned.clone();
         Box::pin(async move {
-            if *is_cut.borrow() {
+            if *is_partitioned.borrow() {
                 return Err(io::ErrorKind::HostUnreachable.into());
             }
-            let (mut far, (mut line, near)) = (connecting.await?, tokio::io::duplex(64 << 10));
+            let (mut far, (mut pipe, near)) = (connecting.await?, tokio::io::duplex(64 << 10));
             tokio::spawn(async move {
                 tokio::select! {
                     biased;
-                    _ = is_cut.wait_for(|is_cut| *is_cut) => {}
-                    _ = tokio::io::copy_bidirectional(&mut line, &mut far) => {}
+                    _ = is_partitioned.wait_for(|is_partitioned| *is_partitioned) => {}
+                    _ = tokio::io::copy_bidirectional(&mut pipe, &mut far) => {}
                 }
             });
             Ok(Box::new(near) as BoxIo)
@@ -47,15 +47,15 @@ impl Transport for Line {
 
 /// The system's wall and uptime clocks, both advanced by an offset, as if the machine had been suspended.
 #[derive(Default)]
-pub(crate) struct Sleeper(AtomicI64);
+pub(crate) struct OffsetClock(AtomicI64);
 
-impl Sleeper {
-    pub(crate) fn sleep(&self, seconds: i64) {
+impl OffsetClock {
+    pub(crate) fn advance(&self, seconds: i64) {
         self.0.fetch_add(seconds * 1_000_000, Ordering::SeqCst);
     }
 }
 
-impl Clock for Sleeper {
+impl Clock for OffsetClock {
     fn now_us(&self) -> i64 {
         SystemClock.now_us() + self.0.load(Ordering::SeqCst)
     }

@@ -95,15 +95,15 @@ impl Link {
                         let _ = waiter.send(reply.outcome.unwrap());
                     }
                 }
-                if let Some(news) = response.directory {
-                    of_fresh.fetch_add(u64::from(news.fresh), std::sync::atomic::Ordering::SeqCst);
-                    learn(&mut of_directory.lock().unwrap(), news);
+                if let Some(update) = response.directory {
+                    of_fresh.fetch_add(u64::from(update.fresh), std::sync::atomic::Ordering::SeqCst);
+                    merge_directory(&mut of_directory.lock().unwrap(), update);
                 }
                 for fed in response.feeds {
                     let _ = feed.send(fed).await;
                 }
-                for told in response.signals {
-                    let _ = signal.send(told).await;
+                for received in response.signals {
+                    let _ = signal.send(received).await;
                 }
             }
             of_waiting.lock().unwrap().clear();
@@ -142,8 +142,8 @@ impl Link {
     /// Like `call`, but takes a prepared call and fills in only its id and deadline.
     pub(crate) async fn call_with(&self, call: NodeCall) -> Result<Outcome, Status> {
         let id = self.next.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
-        let (answer, wait) = oneshot::channel();
-        self.waiting.lock().unwrap().insert(id, answer);
+        let (reply_sender, wait) = oneshot::channel();
+        self.waiting.lock().unwrap().insert(id, reply_sender);
         let call = NodeCall { id, deadline_ms: 5_000, ..call };
         self.send(LinkRequest { calls: vec![call], ..LinkRequest::default() }).await;
         match tokio::time::timeout(Duration::from_secs(6), wait).await {
@@ -164,21 +164,21 @@ impl Link {
     }
 
     /// Returns the next feed message, or `None` after `timeout`.
-    pub(crate) async fn feed(&self, within: Duration) -> Option<RoomFeed> {
-        tokio::time::timeout(within, self.feeds.lock().await.recv()).await.ok().flatten()
+    pub(crate) async fn feed(&self, timeout: Duration) -> Option<RoomFeed> {
+        tokio::time::timeout(timeout, self.feeds.lock().await.recv()).await.ok().flatten()
     }
 }
 
-fn learn(known: &mut Directory, news: Directory) {
-    known.revision = known.revision.max(news.revision);
-    if news.placement.is_some() {
-        known.placement = news.placement;
+fn merge_directory(known: &mut Directory, update: Directory) {
+    known.revision = known.revision.max(update.revision);
+    if update.placement.is_some() {
+        known.placement = update.placement;
     }
-    if !news.leaders.is_empty() {
-        known.leaders = news.leaders;
+    if !update.leaders.is_empty() {
+        known.leaders = update.leaders;
     }
-    if !news.routers.is_empty() {
-        known.routers = news.routers;
+    if !update.routers.is_empty() {
+        known.routers = update.routers;
     }
-    known.revoked.extend(news.revoked);
+    known.revoked.extend(update.revoked);
 }

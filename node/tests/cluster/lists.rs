@@ -11,18 +11,19 @@ use prost::Message;
 
 use crate::{
     harness::Cluster,
-    router::{Router, draw, principal},
+    router::{Router, principal, random_bytes},
 };
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_call_serves_a_list_from_all_shards_of_a_node() {
     let cluster = Cluster::start(1).await;
-    let (router, user) = (Router::new(&cluster), PersonId::from_bytes(draw()));
+    let (router, user) = (Router::new(&cluster), PersonId::from_bytes(random_bytes()));
     for _ in 0..6 {
         router.create_room(user).await;
     }
     // The node does not have the first shard, whose request also applies to the others.
-    let mut shards = vec![wire::ShardRequest { shard: draw().to_vec().into(), epoch: 0, request: Some(Bytes::new()) }];
+    let mut shards =
+        vec![wire::ShardRequest { shard: random_bytes().to_vec().into(), epoch: 0, request: Some(Bytes::new()) }];
     for place in router.placement().await.shards {
         let read = Call::Read(wire::Read { method: v1::ListRoomsRequest::PATH.to_owned(), ..Default::default() });
         // This call waits until the shard has a leader.

@@ -12,7 +12,7 @@ use hansard_proto::{
 use crate::{
     harness::{Cluster, eventually},
     link::Link,
-    router::{Router, draw, principal, text},
+    router::{Router, principal, random_bytes, text},
 };
 
 const ALICE: PersonId = PersonId::from_bytes([1; 16]);
@@ -62,21 +62,21 @@ async fn revocation_reaches_every_link_and_blocks_the_user() {
     router.operate(Command::RevokePerson(bob.person.clone())).await.unwrap();
     let acked = tokio::time::Instant::now();
     eventually("all links have the revocation", || {
-        links.iter().all(|link| link.directory.lock().unwrap().revoked.iter().any(|told| told.person == bob.person))
+        links.iter().all(|link| link.directory.lock().unwrap().revoked.iter().any(|entry| entry.person == bob.person))
     })
     .await;
     assert!(acked.elapsed() < within(Duration::from_secs(1)), "within a second of the ack");
     let late = Link::open(&cluster.address(1)).await.unwrap();
     eventually("a new link receives the full directory", || {
-        late.directory.lock().unwrap().revoked.iter().any(|told| told.person == bob.person && told.epoch == 1)
+        late.directory.lock().unwrap().revoked.iter().any(|entry| entry.person == bob.person && entry.epoch == 1)
     })
     .await;
-    let request = RequestId::from_bytes(draw());
+    let request = RequestId::from_bytes(random_bytes());
     let refused = router.propose(bob_id, request, Action::SendMessage { room }, text("still here")).await.unwrap_err();
     assert_eq!(status::reason_of(&refused).unwrap(), reason::PERSON_EPOCH_STALE);
     router.operate(Command::RevokeToken(wire::RevokeTokenId { token_id: "jti-1".into(), expires_s: 0 })).await.unwrap();
     eventually("a revoked token is reported", || {
-        links.iter().all(|link| link.directory.lock().unwrap().revoked.iter().any(|told| told.token_id == "jti-1"))
+        links.iter().all(|link| link.directory.lock().unwrap().revoked.iter().any(|entry| entry.token_id == "jti-1"))
     })
     .await;
     eventually("a node reports that the directory is fresh", || {
@@ -91,7 +91,7 @@ async fn revocation_reaches_every_link_and_blocks_the_user() {
 async fn calls_without_operator_role_or_current_epoch_are_refused() {
     let cluster = Cluster::start(1).await;
     let router = Router::new(&cluster);
-    let command = wire::Operate { request_id: draw().to_vec().into(), command: Some(Command::JoinNode(1)) };
+    let command = wire::Operate { request_id: random_bytes().to_vec().into(), command: Some(Command::JoinNode(1)) };
     let refused = router.call(ShardId::META, principal(ALICE), Call::Operate(command)).await.unwrap_err();
     assert_eq!(status::reason_of(&refused).unwrap(), "NOT_OPERATOR");
     let unknown = router.operate(Command::JoinNode(1)).await.unwrap_err();
@@ -103,8 +103,8 @@ async fn calls_without_operator_role_or_current_epoch_are_refused() {
     let stale = link.call(shard, 0, principal(ALICE), read.clone()).await.unwrap_err();
     assert_eq!(status::reason_of(&stale).unwrap(), reason::STALE_EPOCH);
     assert!(matches!(link.call(shard, 1, principal(ALICE), read.clone()).await, Ok(Outcome::Room(_))));
-    let nobody = link.call(shard, 1, None, read).await.unwrap_err();
-    assert_eq!(status::reason_of(&nobody).unwrap(), reason::INVALID_ARGUMENT);
+    let anonymous = link.call(shard, 1, None, read).await.unwrap_err();
+    assert_eq!(status::reason_of(&anonymous).unwrap(), reason::INVALID_ARGUMENT);
     cluster.shutdown().await;
 }
 
@@ -121,23 +121,24 @@ async fn refusal_by_any_node_is_recorded_once_in_home_shard() {
         let Some(n) = homes.iter().position(|home| *home == shard) else { continue };
         let person = PersonId::from_bytes([n as u8 + 1; 16]);
         for at in 0..3 {
-            let before = recorded(&router, shard).await;
+            let before = record_size(&router, shard).await;
             let link = Link::open(&cluster.address(at)).await.unwrap();
-            let command = wire::Operate { request_id: draw().to_vec().into(), command: Some(Command::JoinNode(1)) };
+            let command =
+                wire::Operate { request_id: random_bytes().to_vec().into(), command: Some(Command::JoinNode(1)) };
             let refused = link.call(ShardId::META, 0, principal(person), Call::Operate(command)).await.unwrap_err();
             assert_eq!(status::reason_of(&refused).unwrap(), "NOT_OPERATOR");
-            assert_eq!(recorded(&router, shard).await, before + 1, "refused by node {at}");
+            assert_eq!(record_size(&router, shard).await, before + 1, "refused by node {at}");
         }
     }
     cluster.shutdown().await;
 }
 
 /// Returns the size of a shard's audit log, as reported by its leader.
-async fn recorded(router: &Router, shard: ShardId) -> u64 {
+async fn record_size(router: &Router, shard: ShardId) -> u64 {
     let leader = router.leader(shard).await.expect("a leader");
     let status = router.status(&leader.address).await.expect("a status");
-    let told = status.shards.iter().find(|told| told.shard == convert::bytes(shard)).expect("it hosts the shard");
-    told.record_size
+    let entry = status.shards.iter().find(|entry| entry.shard == convert::bytes(shard)).expect("it hosts the shard");
+    entry.record_size
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
@@ -155,13 +156,13 @@ async fn signals_reach_interested_routers_and_end_with_their_link() {
     let present = Signal { person: convert::bytes(ALICE), availability: 1, ..Signal::default() };
     let signals = vec![elsewhere, typing.clone(), present.clone()];
     one.send(LinkRequest { signals, ..LinkRequest::default() }).await;
-    let mut heard = two.signals.lock().await;
-    assert_eq!(heard.recv().await.unwrap(), typing, "typing in unfollowed rooms is not forwarded");
-    assert_eq!(heard.recv().await.unwrap(), present);
+    let mut received = two.signals.lock().await;
+    assert_eq!(received.recv().await.unwrap(), typing, "typing in unfollowed rooms is not forwarded");
+    assert_eq!(received.recv().await.unwrap(), present);
     let late = Link::open_as(&cluster.address(0), "late").await.unwrap();
     assert_eq!(late.signals.lock().await.recv().await.unwrap(), present);
     drop(one);
-    let gone = heard.recv().await.unwrap();
+    let gone = received.recv().await.unwrap();
     assert_eq!((gone.person, gone.availability), (present.person, 4));
     cluster.shutdown().await;
 }

@@ -27,16 +27,16 @@ use crate::{harness::Cluster, router::Router};
 const ALICE: PersonId = PersonId::from_bytes([1; 16]);
 
 /// Waits until the cluster status of the node at `address` satisfies `condition`.
-async fn wait(router: &Router, address: &str, what: &str, wanted: impl Fn(&Status) -> bool) -> Status {
+async fn wait(router: &Router, address: &str, description: &str, condition: impl Fn(&Status) -> bool) -> Status {
     let mut last = None;
     for _ in 0..1_200 {
         last = router.status(address).await;
-        if let Some(status) = last.as_ref().filter(|status| wanted(status)) {
+        if let Some(status) = last.as_ref().filter(|status| condition(status)) {
             return status.clone();
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    panic!("timed out waiting until {what}: {last:#?}");
+    panic!("timed out waiting until {description}: {last:#?}");
 }
 
 fn state(status: &Status, id: u64) -> u32 {
@@ -51,15 +51,15 @@ async fn nodes_join_and_leave_without_losing_messages() {
     let mut router = Router::new(&cluster);
     let room = router.create_room(ALICE).await;
     let fourth = cluster.add().await;
-    router.learn_of(cluster.address(fourth));
+    router.add_node(cluster.address(fourth));
     let router = Arc::new(router);
     let stop = Arc::new(AtomicBool::new(false));
-    let talking = {
+    let sender = {
         let (router, stop) = (router.clone(), stop.clone());
         tokio::spawn(async move {
             let mut last = 1;
             while !stop.load(Ordering::SeqCst) {
-                let seq = router.say(ALICE, room, "while nodes come and go").await;
+                let seq = router.send_message(ALICE, room, "while nodes come and go").await;
                 assert_eq!(seq, last + 1, "nothing is lost, duplicated or reordered");
                 last = seq;
             }
@@ -67,7 +67,8 @@ async fn nodes_join_and_leave_without_losing_messages() {
         })
     };
     let (address, id) = (cluster.address(0), cluster.id(fourth));
-    wait(&router, &address, "the fourth node is on standby", |status| state(status, id) == NodeState::Standby as u32).await;
+    wait(&router, &address, "the fourth node is on standby", |status| state(status, id) == NodeState::Standby as u32)
+        .await;
     router.operate(Command::JoinNode(id)).await.unwrap();
     wait(&router, &address, "the fourth node holds its share", |status| {
         status.shards.iter().any(|shard| shard.name != "meta" && shard.voters.contains(&id))
@@ -83,9 +84,9 @@ async fn nodes_join_and_leave_without_losing_messages() {
     cluster.nodes[1].take().unwrap().shutdown().await;
     tokio::time::sleep(Duration::from_secs(1)).await;
     stop.store(true, Ordering::SeqCst);
-    let last = talking.await.unwrap();
+    let last = sender.await.unwrap();
     assert!(last > 10, "messages flowed: {last}");
-    assert_eq!(router.say(ALICE, room, "after it all").await, last + 1);
+    assert_eq!(router.send_message(ALICE, room, "after it all").await, last + 1);
     cluster.shutdown().await;
 }
 
@@ -100,28 +101,28 @@ async fn operator_leader_transfer_persists_until_rebalance() {
         status.shards.len() == 4 && status.shards.iter().all(|shard| shard.leader != 0)
     })
     .await;
-    let [sick, heir] = [cluster.id(0), cluster.id(1)];
+    let [former, successor] = [cluster.id(0), cluster.id(1)];
     for shard in &status.shards {
-        let wanted = MoveShard { shard: shard.name.clone(), from_node: 0, to_node: heir };
-        router.operate(Command::TransferLeader(wanted)).await.unwrap();
+        let transfer = MoveShard { shard: shard.name.clone(), from_node: 0, to_node: successor };
+        router.operate(Command::TransferLeader(transfer)).await.unwrap();
     }
     let led_by = |status: &Status, id: u64| status.shards.iter().filter(|shard| shard.leader == id).count();
     cluster.wait_applied().await;
-    let is_ordered = |status: &Status| status.shards.iter().all(|shard| shard.ordered_leader == heir);
-    wait(&router, &address, "the successor leads all", |status| led_by(status, heir) == 4).await;
+    let is_ordered = |status: &Status| status.shards.iter().all(|shard| shard.ordered_leader == successor);
+    wait(&router, &address, "the successor leads all", |status| led_by(status, successor) == 4).await;
     // Check for longer than the balancer waits before it moves a leader.
     for _ in 0..14 {
         tokio::time::sleep(Duration::from_millis(500)).await;
         let status = router.status(&address).await.expect("a status");
-        assert!(led_by(&status, heir) == 4 && led_by(&status, sick) == 0, "{status:#?}");
+        assert!(led_by(&status, successor) == 4 && led_by(&status, former) == 0, "{status:#?}");
         assert!(is_ordered(&status), "{status:#?}");
     }
     for shard in &status.shards {
         router.operate(Command::RebalanceShard(shard.name.clone())).await.unwrap();
     }
-    wait(&router, &address, "others lead again", |status| led_by(status, heir) < 4).await;
-    let nobody = MoveShard { shard: "1".into(), from_node: 0, to_node: 1 };
-    let refused = router.operate(Command::TransferLeader(nobody)).await.expect_err("there is no such node");
+    wait(&router, &address, "others lead again", |status| led_by(status, successor) < 4).await;
+    let to_unknown_node = MoveShard { shard: "1".into(), from_node: 0, to_node: 1 };
+    let refused = router.operate(Command::TransferLeader(to_unknown_node)).await.expect_err("there is no such node");
     assert!(status::has_reason(&refused, "NODE_UNKNOWN"), "{refused:?}");
     cluster.shutdown().await;
 }
@@ -138,8 +139,8 @@ async fn node_with_nearly_full_disk_gives_up_leadership() {
     cluster.restart_full(1).await;
     cluster.ready().await;
     let full = cluster.id(1);
-    let wanted = MoveShard { shard: "1".into(), from_node: 0, to_node: full };
-    router.operate(Command::TransferLeader(wanted)).await.expect("the transfer succeeds");
+    let transfer = MoveShard { shard: "1".into(), from_node: 0, to_node: full };
+    router.operate(Command::TransferLeader(transfer)).await.expect("the transfer succeeds");
     let without = |status: &Status| led(status) && status.shards.iter().all(|shard| shard.leader != full);
     wait(&router, &address, "the full node leads no shard", without).await;
     // Check for longer than the balancer waits. Two nodes lead all shards, but the full node must not be given any.
@@ -149,7 +150,7 @@ async fn node_with_nearly_full_disk_gives_up_leadership() {
         assert!(status.shards.iter().all(|shard| shard.leader != full), "{status:#?}");
     }
     let room = router.create_room(ALICE).await;
-    assert_eq!(router.say(ALICE, room, "there is room elsewhere").await, 2);
+    assert_eq!(router.send_message(ALICE, room, "there is room elsewhere").await, 2);
     cluster.shutdown().await;
 }
 
@@ -164,7 +165,8 @@ async fn restarted_node_leads_only_after_leadership_delay() {
     cluster.configs[1].leadership_delay = delay;
     let restarted = tokio::time::Instant::now();
     cluster.restart(1).await;
-    wait(&router, &address, "the node leads again", |status| status.shards.iter().any(|shard| shard.leader == id)).await;
+    wait(&router, &address, "the node leads again", |status| status.shards.iter().any(|shard| shard.leader == id))
+        .await;
     assert!(restarted.elapsed() >= delay, "it leads after {:?}", restarted.elapsed());
     cluster.shutdown().await;
 }
@@ -180,7 +182,8 @@ async fn full_node_refuses_writes_with_storage_full() {
     cluster.restart_full(0).await;
     cluster.ready().await;
     let (request, content) = (RequestId::from_bytes([3; 16]), Content::text("is there room?").encode());
-    let refused = router.propose(ALICE, request, Action::SendMessage { room }, content).await.expect_err("the disk is full");
+    let refused =
+        router.propose(ALICE, request, Action::SendMessage { room }, content).await.expect_err("the disk is full");
     assert!(status::has_reason(&refused, "STORAGE_FULL") && status::retry_after(&refused).is_some(), "{refused:?}");
     cluster.shutdown().await;
 }
@@ -204,8 +207,8 @@ async fn adjust(
     for _ in 0..100 {
         for at in 0..cluster.configs.len() {
             let mut peer = peer(cluster, at);
-            let answer = peer.adjust_shard(request.clone()).await.map_err(|status| status.code())?.into_inner();
-            if answer.done {
+            let response = peer.adjust_shard(request.clone()).await.map_err(|status| status.code())?.into_inner();
+            if response.done {
                 return Ok(());
             }
         }
@@ -219,9 +222,9 @@ async fn members(cluster: &Cluster, status: &Status, shard: &ShardStatus) -> Opt
     let request = ShardMembersRequest { shard: shard.shard.clone(), cluster: status.cluster.clone() };
     for at in 0..cluster.configs.len() {
         let mut peer = peer(cluster, at);
-        let answer = peer.shard_members(request.clone()).await.map(tonic::Response::into_inner);
-        if let Some(answer) = answer.ok().filter(|answer| answer.done) {
-            return Some(answer.nodes.into_iter().collect());
+        let response = peer.shard_members(request.clone()).await.map(tonic::Response::into_inner);
+        if let Some(response) = response.ok().filter(|response| response.done) {
+            return Some(response.nodes.into_iter().collect());
         }
     }
     None

@@ -99,22 +99,23 @@ async fn certificate_role_decides_which_services_are_allowed() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn site_must_match_the_office_in_the_certificate() {
     let (ca, dir, data) = (Ca::new(), tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-    let of = |role: Role, office: &str| {
+    let certificate_for = |role: Role, office: &str| {
         ca.named(dir.path(), &format!("{role}-{office}"), vec![role.dns_name().to_owned(), office_name(office)])
     };
     let address = [free_address()];
     let in_boston = |tls| NodeConfig { tls: Some(tls), ..config(0, &data, &address[0], &address, 1) };
-    let refusal = run(in_boston(of(Role::Node, "denver")), seams()).await.err().unwrap().to_string();
+    let refusal = run(in_boston(certificate_for(Role::Node, "denver")), seams()).await.err().unwrap().to_string();
     assert!(refusal.contains("set site to denver"), "{refusal}");
-    let node = run(in_boston(of(Role::Node, "boston")), seams()).await.unwrap();
+    let node = run(in_boston(certificate_for(Role::Node, "boston")), seams()).await.unwrap();
     eventually("the node bootstraps a cluster", || node.ready()).await;
 
     // The test router claims to be in Boston.
-    let link =
-        async |office| Link::open_with(&address[0], "r", Some(Tls::load(&of(Role::Router, office)).unwrap())).await;
+    let link = async |office| {
+        Link::open_with(&address[0], "r", Some(Tls::load(&certificate_for(Role::Router, office)).unwrap())).await
+    };
     assert!(link("boston").await.is_ok());
     assert!(link("denver").await.is_err());
-    let tls = Some(Tls::load(&of(Role::Node, "denver")).unwrap());
+    let tls = Some(Tls::load(&certificate_for(Role::Node, "denver")).unwrap());
     let mut client = PeerServiceClient::new(channel(Arc::new(TcpTransport), &address[0], tls, Role::Node).unwrap());
     let caller = wire::NodeInfo { id: 7, site: "boston".into(), ..Default::default() };
     let refusal = client.greet(wire::GreetRequest { node: Some(caller), ..Default::default() }).await.unwrap_err();
@@ -127,20 +128,22 @@ async fn site_must_match_the_office_in_the_certificate() {
 async fn reach_overrides_connect_nodes_and_wrong_override_is_reported() {
     // Nothing listens on the advertised addresses.
     let (advertised, real) = ([free_address(), free_address()], [free_address(), free_address()]);
-    let line = |meant: usize, way: usize| format!("{}={}", advertised[meant], real[way]);
+    let reach_entry = |target: usize, via: usize| format!("{}={}", advertised[target], real[via]);
     let reach = |lines: &[String]| Arc::new(Reach::new(Arc::new(TcpTransport), lines).unwrap());
     let dirs = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];
     let mut nodes = Vec::new();
     for at in 0..2 {
         let advertise = Some(advertised[at].clone());
         let config = NodeConfig { advertise, ..config(at, &dirs[at], &real[at], &advertised, 2) };
-        nodes.push(run(config, Seams { transport: reach(&[line(0, 0), line(1, 1)]), ..seams() }).await.unwrap());
+        nodes.push(
+            run(config, Seams { transport: reach(&[reach_entry(0, 0), reach_entry(1, 1)]), ..seams() }).await.unwrap(),
+        );
     }
     eventually("two nodes bootstrap a cluster via overrides", || nodes.iter().all(|node| node.ready())).await;
-    let astray = channel(reach(&[line(0, 1)]), &advertised[0], None, Role::Node).unwrap();
-    let refusal = PeerServiceClient::new(astray).greet(wire::GreetRequest::default()).await.unwrap_err();
+    let misrouted = channel(reach(&[reach_entry(0, 1)]), &advertised[0], None, Role::Node).unwrap();
+    let refusal = PeerServiceClient::new(misrouted).greet(wire::GreetRequest::default()).await.unwrap_err();
     assert!(is_wrong_reach(&refusal), "{refusal}");
-    assert!(refusal.message().contains(&line(0, 1)) && refusal.message().contains("leads to n1"), "{refusal}");
+    assert!(refusal.message().contains(&reach_entry(0, 1)) && refusal.message().contains("leads to n1"), "{refusal}");
     for node in nodes {
         node.shutdown().await;
     }
@@ -150,9 +153,9 @@ async fn get(address: &str, path: &str) -> String {
     let mut stream = tokio::net::TcpStream::connect(address).await.unwrap();
     let request = format!("GET {path} HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n");
     stream.write_all(request.as_bytes()).await.unwrap();
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).await.unwrap();
-    answer
+    let mut response = String::new();
+    stream.read_to_string(&mut response).await.unwrap();
+    response
 }
 
 // Promise secrets-stay-secret.
@@ -176,7 +179,7 @@ async fn probes_and_metrics_use_a_separate_listener() {
     ] {
         assert!(text.contains(&format!("hansard_{name}")), "{name} is missing in {text}");
     }
-    let clock = text.lines().find_map(|line| line.strip_prefix("hansard_node_clock_seconds ")).unwrap();
+    let clock = text.lines().find_map(|reach_entry| reach_entry.strip_prefix("hansard_node_clock_seconds ")).unwrap();
     let clock = (clock.parse::<f64>().unwrap() * 1e6).round() as i64;
     assert!((before..=after).contains(&clock), "{clock} is not between {before} and {after}");
     assert!(text.ends_with("# EOF\n"));

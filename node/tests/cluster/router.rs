@@ -15,14 +15,14 @@ use tokio::{sync::Mutex, time::Instant};
 use crate::{harness::Cluster, link::Link};
 
 /// How long a call is retried.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(40);
+pub(crate) const RETRY_TIMEOUT: Duration = Duration::from_secs(40);
 
 pub(crate) struct Router {
     addresses: Vec<String>,
     links: Mutex<BTreeMap<String, std::sync::Arc<Link>>>,
 }
 
-pub(crate) fn draw() -> [u8; 16] {
+pub(crate) fn random_bytes() -> [u8; 16] {
     let mut bytes = [0; 16];
     OsEntropy.fill(&mut bytes);
     bytes
@@ -67,7 +67,7 @@ impl Router {
     }
 
     pub(crate) async fn placement(&self) -> wire::Placement {
-        let until = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + RETRY_TIMEOUT;
         loop {
             let mut newest: Option<(u64, wire::Placement)> = None;
             for link in self.all().await {
@@ -80,7 +80,7 @@ impl Router {
             }
             match newest {
                 Some((_, placement)) if !placement.shards.is_empty() => return placement,
-                _ => assert!(Instant::now() < until, "no node reports the placement"),
+                _ => assert!(Instant::now() < deadline, "no node reports the placement"),
             }
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
@@ -97,12 +97,12 @@ impl Router {
 
     /// Returns a shard's leader, according to the highest term that any node reports.
     pub(crate) async fn leader(&self, shard: ShardId) -> Option<NodeInfo> {
-        let wanted = convert::bytes(shard);
+        let shard_bytes = convert::bytes(shard);
         let mut newest: Option<(u64, u64)> = None;
         for link in self.all().await {
             let directory = link.directory.lock().unwrap();
-            let told = directory.leaders.iter().find(|leader| leader.shard == wanted);
-            newest = newest.max(told.map(|leader| (leader.term, leader.node)));
+            let reported = directory.leaders.iter().find(|leader| leader.shard == shard_bytes);
+            newest = newest.max(reported.map(|leader| (leader.term, leader.node)));
         }
         let (_, id) = newest?;
         self.placement().await.nodes.into_iter().find(|node| node.id == id)
@@ -110,15 +110,15 @@ impl Router {
 
     /// Makes a node the leader of a shard, and keeps the balancer from moving the leadership during the test.
     pub(crate) async fn pin_leader(&self, shard: ShardId, node: u64) {
-        let until = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + RETRY_TIMEOUT;
         loop {
-            let wanted = wire::MoveShard { shard: shard.to_string(), from_node: 0, to_node: node };
+            let transfer = wire::MoveShard { shard: shard.to_string(), from_node: 0, to_node: node };
             // The transfer is refused until the node has caught up.
-            let outcome = self.operate(wire::operate::Command::TransferLeader(wanted)).await;
+            let outcome = self.operate(wire::operate::Command::TransferLeader(transfer)).await;
             if outcome.is_ok() && self.leader(shard).await.is_some_and(|leader| leader.id == node) {
                 return;
             }
-            assert!(Instant::now() < until, "node {node} did not become the leader of {shard}: {outcome:?}");
+            assert!(Instant::now() < deadline, "node {node} did not become the leader of {shard}: {outcome:?}");
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
     }
@@ -130,7 +130,7 @@ impl Router {
         principal: Option<wire::Principal>,
         call: Call,
     ) -> Result<Outcome, Status> {
-        let until = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + RETRY_TIMEOUT;
         loop {
             let placement = self.placement().await;
             let place = placement.shards.iter().find(|place| place.shard == convert::bytes(shard));
@@ -141,10 +141,10 @@ impl Router {
             {
                 match link.call(shard, epoch, principal.clone(), call.clone()).await {
                     Err(error) if status::is_unknown_outcome(&error) => last = error,
-                    answer => return answer,
+                    response => return response,
                 }
             }
-            if Instant::now() > until {
+            if Instant::now() > deadline {
                 return Err(last);
             }
             tokio::time::sleep(Duration::from_millis(50)).await;
@@ -168,22 +168,22 @@ impl Router {
 
     /// Creates a public room owned by `person`.
     pub(crate) async fn create_room(&self, person: PersonId) -> RoomId {
-        let room = RoomId::from_bytes(draw());
+        let room = RoomId::from_bytes(random_bytes());
         let content = Content { name: Some("a room".to_owned()), ..Content::default() }.encode();
         let action = Action::CreateRoom { room, visibility: Visibility::Public, peer: None };
-        let created = self.propose(person, RequestId::from_bytes(draw()), action, content).await.unwrap();
+        let created = self.propose(person, RequestId::from_bytes(random_bytes()), action, content).await.unwrap();
         assert_eq!(created.seq, 1);
         room
     }
 
-    pub(crate) async fn say(&self, person: PersonId, room: RoomId, said: &str) -> u64 {
-        let request = RequestId::from_bytes(draw());
-        self.propose(person, request, Action::SendMessage { room }, text(said)).await.unwrap().seq
+    pub(crate) async fn send_message(&self, person: PersonId, room: RoomId, message: &str) -> u64 {
+        let request = RequestId::from_bytes(random_bytes());
+        self.propose(person, request, Action::SendMessage { room }, text(message)).await.unwrap().seq
     }
 
     /// Sends an operator command to the leader of `meta`.
     pub(crate) async fn operate(&self, command: wire::operate::Command) -> Result<Outcome, Status> {
-        let command = wire::Operate { request_id: draw().to_vec().into(), command: Some(command) };
+        let command = wire::Operate { request_id: random_bytes().to_vec().into(), command: Some(command) };
         self.call(ShardId::META, operator(PersonId::from_bytes([9; 16])), Call::Operate(command)).await
     }
 
@@ -196,14 +196,14 @@ impl Router {
     pub(crate) async fn read_status(&self, address: &str, confirmed: bool) -> Option<Result<wire::Status, Status>> {
         let link = self.link(address).await?;
         let person = operator(PersonId::from_bytes([9; 16]));
-        let asked = Call::ReadStatus(wire::ReadStatus { confirmed, ..Default::default() });
-        Some(link.call(ShardId::META, 0, person, asked).await.map(|answer| match answer {
+        let call = Call::ReadStatus(wire::ReadStatus { confirmed, ..Default::default() });
+        Some(link.call(ShardId::META, 0, person, call).await.map(|response| match response {
             Outcome::StatusView(status) => status,
             other => panic!("no status: {other:?}"),
         }))
     }
 
-    pub(crate) fn learn_of(&mut self, address: String) {
+    pub(crate) fn add_node(&mut self, address: String) {
         self.addresses.push(address);
     }
 }

@@ -4,19 +4,19 @@ use hansard_proto::cluster::v1::{RevokeTokenId, ShardStatus, Status, operate::Co
 
 use crate::{
     harness::Cluster,
-    router::{PATIENCE, Router},
+    router::{RETRY_TIMEOUT, Router},
 };
 
 /// Asks each node in turn for a confirmed status. Returns the index of the node that provides one, and the status.
 async fn confirmed(cluster: &Cluster, router: &Router) -> (usize, Status) {
-    let until = tokio::time::Instant::now() + PATIENCE;
+    let deadline = tokio::time::Instant::now() + RETRY_TIMEOUT;
     loop {
         for at in 0..cluster.nodes.len() {
             if let Some(Ok(status)) = router.read_status(&cluster.address(at), true).await {
                 return (at, status);
             }
         }
-        assert!(tokio::time::Instant::now() < until, "the status was not confirmed in time");
+        assert!(tokio::time::Instant::now() < deadline, "the status was not confirmed in time");
     }
 }
 
@@ -58,7 +58,7 @@ async fn confirmed_status_is_current_and_requires_a_quorum() {
 async fn status_reports_the_progress_of_each_replica() {
     let cluster = Cluster::start(3).await;
     let router = Router::new(&cluster);
-    let until = tokio::time::Instant::now() + PATIENCE;
+    let deadline = tokio::time::Instant::now() + RETRY_TIMEOUT;
     loop {
         let (_, status) = confirmed(&cluster, &router).await;
         let keeps_up = |shard: &ShardStatus| {
@@ -68,7 +68,7 @@ async fn status_reports_the_progress_of_each_replica() {
         if status.shards.iter().all(keeps_up) {
             break;
         }
-        assert!(tokio::time::Instant::now() < until, "{:?}", status.shards);
+        assert!(tokio::time::Instant::now() < deadline, "{:?}", status.shards);
         tokio::time::sleep(std::time::Duration::from_millis(200)).await;
     }
     cluster.shutdown().await;
@@ -81,18 +81,18 @@ async fn node_without_quorum_stops_reporting_leadership() {
     for lost in [1, 2] {
         cluster.kill(lost).await;
     }
-    let until = tokio::time::Instant::now() + PATIENCE;
+    let deadline = tokio::time::Instant::now() + RETRY_TIMEOUT;
     loop {
         let metrics = cluster.probe(0, "/metrics").await;
         let value = |line: &str| line.rsplit(' ').next().and_then(|value| value.parse::<f64>().ok());
-        let of =
+        let values_of =
             |name: &str| metrics.lines().filter(|line| line.starts_with(name)).filter_map(value).collect::<Vec<_>>();
-        let (leads, known) = (of("hansard_node_shard_leads{"), of("hansard_node_known_leaders "));
+        let (leads, known) = (values_of("hansard_node_shard_leads{"), values_of("hansard_node_known_leaders "));
         assert_eq!((leads.len(), known.len()), (4, 1), "{metrics}");
         if leads.iter().chain(&known).all(|value| *value == 0.0) {
             break;
         }
-        assert!(tokio::time::Instant::now() < until, "it leads {leads:?}, and knows {known:?} leaders");
+        assert!(tokio::time::Instant::now() < deadline, "it leads {leads:?}, and knows {known:?} leaders");
         tokio::time::sleep(std::time::Duration::from_millis(200)).await;
     }
     let status = router_status(&cluster).await;

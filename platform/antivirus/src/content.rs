@@ -7,18 +7,18 @@ use bytes::Bytes;
 /// A source that yields a file's bytes in chunks.
 pub trait Content: Send {
     /// Returns the next chunk, or `None` at the end of the file.
-    fn piece(&mut self) -> impl Future<Output = io::Result<Option<Bytes>>> + Send;
+    fn next_chunk(&mut self) -> impl Future<Output = io::Result<Option<Bytes>>> + Send;
 }
 
 impl<C: Content> Content for &mut C {
-    async fn piece(&mut self) -> io::Result<Option<Bytes>> {
-        (**self).piece().await
+    async fn next_chunk(&mut self) -> io::Result<Option<Bytes>> {
+        (**self).next_chunk().await
     }
 }
 
 /// Content that is already in memory.
 impl Content for std::vec::IntoIter<Bytes> {
-    async fn piece(&mut self) -> io::Result<Option<Bytes>> {
+    async fn next_chunk(&mut self) -> io::Result<Option<Bytes>> {
         Ok(self.next())
     }
 }

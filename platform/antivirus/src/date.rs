@@ -4,7 +4,7 @@ const MONTHS: [&str; 12] = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Au
 
 /// Parses a date such as `Mon Dec 21 08:00:00 2026` into Unix seconds. clamd reports local time without a time zone.
 /// The date is treated as UTC, since an error of a few hours does not matter here.
-pub(crate) fn seconds(text: &str) -> Option<i64> {
+pub(crate) fn parse_unix_seconds(text: &str) -> Option<i64> {
     let mut parts = text.split_ascii_whitespace().skip(1);
     let month = parts.next()?;
     let month = MONTHS.iter().position(|name| *name == month)? as i64;
@@ -27,11 +27,11 @@ mod tests {
 
     #[test]
     fn dates_parse_to_unix_seconds() {
-        assert_eq!(seconds("Thu Jan  1 00:00:00 1970"), Some(0));
-        assert_eq!(seconds("Thu Feb 29 23:59:59 2024"), Some(1_709_251_199));
-        assert_eq!(seconds("Mon Dec 21 08:00:00 2026"), Some(1_797_840_000));
+        assert_eq!(parse_unix_seconds("Thu Jan  1 00:00:00 1970"), Some(0));
+        assert_eq!(parse_unix_seconds("Thu Feb 29 23:59:59 2024"), Some(1_709_251_199));
+        assert_eq!(parse_unix_seconds("Mon Dec 21 08:00:00 2026"), Some(1_797_840_000));
         for text in ["", "Mon Dec", "Mon Foo 21 08:00:00 2026", "Mon Dec 21 08:00 2026", "Mon Dec 21 08:00:00 -1"] {
-            assert_eq!(seconds(text), None, "{text}");
+            assert_eq!(parse_unix_seconds(text), None, "{text}");
         }
     }
 }

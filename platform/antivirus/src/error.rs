@@ -19,7 +19,7 @@ pub enum ScanError {
 
 /// A scanner did not pass the self-test.
 #[derive(Debug, thiserror::Error)]
-pub enum ProofError {
+pub enum SelfTestError {
     /// The scanner reported a test file as clean that it should have flagged. It must not be used.
     #[error("{scanner} reports {what} as clean, so it could miss viruses: {remedy}")]
     Unfit {

@@ -25,33 +25,33 @@ impl<C: Content> InspectedContent<C> {
     /// Reads the rest of the file, and returns the result of [`PackingDetector::finish`].
     pub(crate) async fn finish(mut self) -> io::Result<(Packings, Option<PackingDetector>)> {
         while !self.has_ended {
-            self.piece().await?;
+            self.next_chunk().await?;
         }
         let mut failed = Packings::default();
         failed.add(Packing::Damaged);
-        Ok(apart(self.detector.take(), PackingDetector::finish).await?.unwrap_or((failed, None)))
+        Ok(run_blocking(self.detector.take(), PackingDetector::finish).await?.unwrap_or((failed, None)))
     }
 }
 
 impl<C: Content> Content for InspectedContent<C> {
-    async fn piece(&mut self) -> io::Result<Option<Bytes>> {
-        let Some(piece) = self.content.piece().await? else {
+    async fn next_chunk(&mut self) -> io::Result<Option<Bytes>> {
+        let Some(piece) = self.content.next_chunk().await? else {
             self.has_ended = true;
             return Ok(None);
         };
         let bytes = piece.clone();
         let take = move |mut detector: PackingDetector| {
-            detector.take(&bytes);
+            detector.feed(&bytes);
             detector
         };
-        self.detector = apart(self.detector.take(), take).await?;
+        self.detector = run_blocking(self.detector.take(), take).await?;
         Ok(Some(piece))
     }
 }
 
 /// Runs `work` on a blocking thread, because even a small chunk can take seconds to unpack. Returns `None` if a decoder
 /// has panicked, so that the panic affects only this file.
-async fn apart<T: Send + 'static>(
+async fn run_blocking<T: Send + 'static>(
     detector: Option<PackingDetector>,
     work: impl FnOnce(PackingDetector) -> T + Send + 'static,
 ) -> io::Result<Option<T>> {

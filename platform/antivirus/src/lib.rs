@@ -27,6 +27,6 @@ mod zip;
 
 pub use address::{Address, AddressError};
 pub use content::Content;
-pub use error::{ProofError, ScanError};
+pub use error::{ScanError, SelfTestError};
 pub use scanner::{Scanner, Signatures, Verdict};
-pub use self_test::harmless;
+pub use self_test::eicar_test_file;

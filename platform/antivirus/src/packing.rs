@@ -7,7 +7,7 @@ use std::io::Read;
 use bzip2::read::BzEncoder;
 use flate2::read::ZlibEncoder;
 
-use crate::self_test::harmless;
+use crate::self_test::eicar_test_file;
 use crate::zip;
 
 /// A way of packing a file that a scanner may skip without reporting it.
@@ -38,7 +38,7 @@ pub(crate) enum Packing {
     /// An archive that cannot be unpacked completely.
     Damaged,
     /// An archive that is too deeply nested or too large to inspect.
-    TooMuch,
+    LimitExceeded,
 }
 
 impl Packing {
@@ -57,13 +57,13 @@ impl Packing {
         Self::Cabinet,
         Self::Opaque,
         Self::Damaged,
-        Self::TooMuch,
+        Self::LimitExceeded,
     ];
 
     /// Returns the EICAR test file packed in this way. Returns `None` if a single sample cannot represent the packing,
     /// in which case no scanner is assumed to open it.
     pub(crate) fn sample(self) -> Option<Vec<u8>> {
-        let virus = harmless();
+        let virus = eicar_test_file();
         match self {
             Self::Rar => Some(rar(&virus)),
             Self::ZipByLzma => Some(zip_by_lzma()),
@@ -78,7 +78,7 @@ impl Packing {
                 Some([&head[..], &block[..3], &virus].concat())
             }
             Self::Bzip2Streams => {
-                let stream = |half| all_of(BzEncoder::new(half, bzip2::Compression::fast()));
+                let stream = |half| read_all(BzEncoder::new(half, bzip2::Compression::fast()));
                 Some(virus.chunks(virus.len() / 2).flat_map(stream).collect())
             }
             Self::PdfAttachment => Some(pdf()),
@@ -90,7 +90,7 @@ impl Packing {
             | Self::Cabinet
             | Self::Opaque
             | Self::Damaged
-            | Self::TooMuch => None,
+            | Self::LimitExceeded => None,
         }
     }
 }
@@ -111,7 +111,7 @@ impl fmt::Display for Packing {
             Self::Cabinet => "a CAB archive that is incomplete, or compressed with LZX or Quantum",
             Self::Opaque => "an archive in a format that can hide content from the scanner",
             Self::Damaged => "an archive that cannot be fully unpacked",
-            Self::TooMuch => "nested archives that are too deep or too large to inspect",
+            Self::LimitExceeded => "nested archives that are too deep or too large to inspect",
         })
     }
 }
@@ -125,13 +125,13 @@ impl Packings {
         self.0 |= 1 << packing as u8;
     }
 
-    pub(crate) fn has(self, packing: Packing) -> bool {
+    pub(crate) fn contains(self, packing: Packing) -> bool {
         self.0 & (1 << packing as u8) != 0
     }
 
     /// Returns the first packing of this set that is not in `others`.
-    pub(crate) fn beyond(self, others: Self) -> Option<Packing> {
-        Packing::ALL.into_iter().find(|packing| self.has(*packing) && !others.has(*packing))
+    pub(crate) fn first_not_in(self, others: Self) -> Option<Packing> {
+        Packing::ALL.into_iter().find(|packing| self.contains(*packing) && !others.contains(*packing))
     }
 }
 
@@ -147,16 +147,16 @@ const LZMA: [u8; 82] = [
 /// Builds a ZIP archive of the EICAR test file, compressed with LZMA (method 14) with an end marker.
 fn zip_by_lzma() -> Vec<u8> {
     let packed = [&[9, 4, 5, 0], &LZMA[..]].concat();
-    let (name, virus) = (b"eicar.com", harmless());
-    let mut about = Vec::new();
-    [63_u16, 2, 14, 0, 0x5c21].iter().for_each(|part| about.extend(part.to_le_bytes()));
+    let (name, virus) = (b"eicar.com", eicar_test_file());
+    let mut header = Vec::new();
+    [63_u16, 2, 14, 0, 0x5c21].iter().for_each(|part| header.extend(part.to_le_bytes()));
     [zip::crc32(&virus), packed.len() as u32, virus.len() as u32]
         .iter()
-        .for_each(|part| about.extend(part.to_le_bytes()));
-    about.extend((name.len() as u16).to_le_bytes());
-    about.extend([0; 2]);
-    let member = [&b"PK\x03\x04"[..], &about, name, &packed].concat();
-    let directory = [&b"PK\x01\x02\x3f\x03"[..], &about, &[0; 14], name].concat();
+        .for_each(|part| header.extend(part.to_le_bytes()));
+    header.extend((name.len() as u16).to_le_bytes());
+    header.extend([0; 2]);
+    let member = [&b"PK\x03\x04"[..], &header, name, &packed].concat();
+    let directory = [&b"PK\x01\x02\x3f\x03"[..], &header, &[0; 14], name].concat();
     let mut end = b"PK\x05\x06\0\0\0\0\x01\0\x01\0".to_vec();
     end.extend((directory.len() as u32).to_le_bytes());
     end.extend((member.len() as u32).to_le_bytes());
@@ -164,7 +164,7 @@ fn zip_by_lzma() -> Vec<u8> {
     [member, directory, end].concat()
 }
 
-fn all_of(mut encoder: impl Read) -> Vec<u8> {
+fn read_all(mut encoder: impl Read) -> Vec<u8> {
     let mut packed = Vec::new();
     encoder.read_to_end(&mut packed).expect("compressing in memory cannot fail");
     packed
@@ -173,14 +173,14 @@ fn all_of(mut encoder: impl Read) -> Vec<u8> {
 /// Builds a PDF document without pages that has the EICAR test file attached. The attachment's checksum precedes its
 /// filter.
 fn pdf() -> Vec<u8> {
-    let packed = all_of(ZlibEncoder::new(&harmless()[..], flate2::Compression::default()));
+    let packed = read_all(ZlibEncoder::new(&eicar_test_file()[..], flate2::Compression::default()));
     let parameters = "/Params << /CheckSum <44d88612fea8a8f36de82e1278abb02f> /Size 68 >>";
-    let about = format!("<< {parameters} /Type /EmbeddedFile /Length {} /Filter /FlateDecode >>", packed.len());
+    let dictionary = format!("<< {parameters} /Type /EmbeddedFile /Length {} /Filter /FlateDecode >>", packed.len());
     let objects = [
         b"<< /Type /Catalog /Pages 2 0 R /Names << /EmbeddedFiles << /Names [ (eicar.com) 3 0 R ] >> >> >>".to_vec(),
         b"<< /Type /Pages /Count 0 /Kids [ ] >>".to_vec(),
         b"<< /Type /Filespec /F (eicar.com) /EF << /F 4 0 R >> >>".to_vec(),
-        [about.as_bytes(), b"\nstream\n", &packed, b"\nendstream"].concat(),
+        [dictionary.as_bytes(), b"\nstream\n", &packed, b"\nendstream"].concat(),
     ];
     let (mut file, mut table) = (b"%PDF-1.4\n".to_vec(), "xref\n0 5\n0000000000 65535 f \n".to_owned());
     for (object, number) in objects.iter().zip(1..) {

@@ -17,9 +17,9 @@ use crate::unpack::PackingDetector;
 use crate::wire::{self, Failure};
 
 /// The maximum number of characters that are kept of a text from the scanner, such as a threat name.
-const NAME: usize = 200;
+const MAX_TEXT_CHARS: usize = 200;
 /// The start of the verdict's text when a scanner blocks a file without naming a threat.
-const HELD_BACK: &str = "blocked by the scanner with";
+const BLOCKED_PREFIX: &str = "blocked by the scanner with";
 
 /// The result of scanning a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -33,39 +33,40 @@ pub enum Verdict {
 }
 
 impl Verdict {
-    pub(crate) fn unscannable(why: &str) -> Self {
-        Self::Unscannable(line(why))
+    pub(crate) fn unscannable(reason: &str) -> Self {
+        Self::Unscannable(single_line(reason))
     }
 
     /// The verdict when the scanner returns `response` instead of the file. The cause may be a virus or a password.
-    pub(crate) fn held_back(answer: &str) -> Self {
-        Self::Infected(line(&format!("{HELD_BACK} {answer}")))
+    pub(crate) fn blocked(response: &str) -> Self {
+        Self::Infected(single_line(&format!("{BLOCKED_PREFIX} {response}")))
     }
 
-    fn is_held_back(&self) -> bool {
-        matches!(self, Self::Infected(name) if name.starts_with(HELD_BACK))
+    fn is_blocked(&self) -> bool {
+        matches!(self, Self::Infected(name) if name.starts_with(BLOCKED_PREFIX))
     }
 
     /// Turns `Clean` into `Unscannable` unless the scanner received the whole file. Other verdicts also hold for a
     /// partial scan.
-    pub(crate) fn of_all(self, whole: bool) -> Self {
+    pub(crate) fn downgrade_if_partial(self, sent_all: bool) -> Self {
         match self {
-            Self::Clean if !whole => Self::unscannable("the scanner skips files of this type or size"),
-            said => said,
+            Self::Clean if !sent_all => Self::unscannable("the scanner skips files of this type or size"),
+            verdict => verdict,
         }
     }
 }
 
 /// Converts a reported threat name into a verdict. clamd also uses threat names for files that it could not scan.
-pub(crate) fn found(name: &str) -> Verdict {
-    let unseen = ["Heuristics.Limits.Exceeded", "Heuristics.Encrypted."].iter().any(|kind| name.starts_with(kind));
-    if unseen { Verdict::unscannable(name) } else { Verdict::Infected(line(name)) }
+pub(crate) fn threat_verdict(name: &str) -> Verdict {
+    let is_unscannable =
+        ["Heuristics.Limits.Exceeded", "Heuristics.Encrypted."].iter().any(|kind| name.starts_with(kind));
+    if is_unscannable { Verdict::unscannable(name) } else { Verdict::Infected(single_line(name)) }
 }
 
 /// Replaces control characters with spaces, and truncates the text to [`MAX_TEXT_CHARS`].
-fn line(text: &str) -> String {
-    let shown = text.chars().map(|letter| if letter.is_control() { ' ' } else { letter });
-    shown.take(NAME).collect::<String>().trim().to_owned()
+fn single_line(text: &str) -> String {
+    let shown = text.chars().map(|c| if c.is_control() { ' ' } else { c });
+    shown.take(MAX_TEXT_CHARS).collect::<String>().trim().to_owned()
 }
 
 /// Identifies a scanner and its database of virus signatures.
@@ -83,11 +84,11 @@ pub struct Signatures {
 #[derive(Debug)]
 pub struct Scanner {
     address: Address,
-    largest: u64,
+    max_file_bytes: u64,
     /// The ICAP service's latest response to `OPTIONS`.
     service: Mutex<Option<ServiceOptions>>,
     /// The packings that the scanner opened in the self-test.
-    opens: Mutex<Packings>,
+    supported_packings: Mutex<Packings>,
     /// Whether the scanner named the virus in the self-test, instead of only blocking the file.
     names_viruses: AtomicBool,
 }
@@ -95,12 +96,12 @@ pub struct Scanner {
 impl Scanner {
     /// Creates a client without connecting. Files larger than `max_file_bytes` are reported as unscannable. Run the
     /// [self-test](Self::self_test) before scanning any file.
-    pub fn new(address: Address, largest: u64) -> Self {
+    pub fn new(address: Address, max_file_bytes: u64) -> Self {
         Self {
             address,
-            largest,
+            max_file_bytes,
             service: Mutex::default(),
-            opens: Mutex::default(),
+            supported_packings: Mutex::default(),
             names_viruses: AtomicBool::new(false),
         }
     }
@@ -109,8 +110,8 @@ impl Scanner {
         &self.address
     }
 
-    pub fn largest(&self) -> u64 {
-        self.largest
+    pub fn max_file_bytes(&self) -> u64 {
+        self.max_file_bytes
     }
 
     /// Queries the scanner's current signature version.
@@ -118,16 +119,16 @@ impl Scanner {
     /// # Errors
     /// Fails if the scanner is unavailable.
     pub async fn signatures(&self) -> Result<Signatures, ScanError> {
-        let asked = match &self.address {
+        let result = match &self.address {
             Address::Icap { host, service } => {
-                self.ask_service(ServiceAddress { host, service }).await.map(|service| {
-                    let scanner = if service.name.is_empty() { "ICAP".to_owned() } else { line(&service.name) };
+                self.fetch_options(ServiceAddress { host, service }).await.map(|service| {
+                    let scanner = if service.name.is_empty() { "ICAP".to_owned() } else { single_line(&service.name) };
                     Signatures { scanner, version: service.tag, date_s: None }
                 })
             }
             address => clamd::signatures(address).await,
         };
-        asked.map_err(|trouble| self.error(trouble))
+        result.map_err(|failure| self.error(failure))
     }
 
     /// Scans a file of `size` bytes. `open` returns the content from the start, and is called again if the file
@@ -136,30 +137,30 @@ impl Scanner {
     /// # Errors
     /// Fails if the scanner is unavailable or the file cannot be read. The file must then be scanned again.
     pub async fn scan<C: Content>(&self, size: u64, mut open: impl FnMut() -> C) -> Result<Verdict, ScanError> {
-        if size > self.largest {
-            return Ok(Verdict::Unscannable(format!("the file is larger than {} bytes", self.largest)));
+        if size > self.max_file_bytes {
+            return Ok(Verdict::Unscannable(format!("the file is larger than {} bytes", self.max_file_bytes)));
         }
         if size == 0 {
             return Ok(Verdict::Clean);
         }
         let mut content =
-            InspectedContent::new(ExactSizeContent { content: open(), left: size }, PackingDetector::new());
-        let verdict = self.ask(size, &mut content).await?;
-        let mut opens = *self.opens.lock().unwrap_or_else(PoisonError::into_inner);
+            InspectedContent::new(ExactSizeContent { content: open(), remaining: size }, PackingDetector::new());
+        let verdict = self.scan_raw(size, &mut content).await?;
+        let mut supported_packings = *self.supported_packings.lock().unwrap_or_else(PoisonError::into_inner);
         match &verdict {
             // Most scanners report files that they cannot open as clean. The self-test has shown that this scanner
             // flags encrypted archives, so they need no check here.
-            Verdict::Clean => opens.add(Packing::Password),
-            Verdict::Infected(how) if verdict.is_held_back() && self.names_viruses.load(Ordering::Relaxed) => {
-                return Ok(Verdict::unscannable(how));
+            Verdict::Clean => supported_packings.add(Packing::Password),
+            Verdict::Infected(reason) if verdict.is_blocked() && self.names_viruses.load(Ordering::Relaxed) => {
+                return Ok(Verdict::unscannable(reason));
             }
             // A blocked file counts as infected, unless its packing explains why it was blocked.
-            _ if verdict.is_held_back() => {}
+            _ if verdict.is_blocked() => {}
             _ => return Ok(verdict),
         }
         loop {
-            let (packings, again) = content.finish().await.map_err(ScanError::Content)?;
-            match (packings.beyond(opens), again) {
+            let (packings, next_pass) = content.finish().await.map_err(ScanError::Content)?;
+            match (packings.first_not_in(supported_packings), next_pass) {
                 (Some(packing), _) if verdict == Verdict::Clean => {
                     return Ok(Verdict::Unscannable(packing.to_string()));
                 }
@@ -169,7 +170,7 @@ impl Scanner {
                     )));
                 }
                 (None, Some(detector)) => {
-                    content = InspectedContent::new(ExactSizeContent { content: open(), left: size }, detector)
+                    content = InspectedContent::new(ExactSizeContent { content: open(), remaining: size }, detector)
                 }
                 (None, None) => return Ok(verdict),
             }
@@ -178,64 +179,64 @@ impl Scanner {
 
     /// Returns whether the scanner blocks `virus`, and records whether the scanner also names the threat.
     pub(crate) async fn try_virus(&self, virus: &[u8]) -> Result<bool, ScanError> {
-        let verdict = self.ask(virus.len() as u64, vec![Bytes::copy_from_slice(virus)].into_iter()).await?;
-        let is_stopped = matches!(verdict, Verdict::Infected(_));
-        self.names_viruses.store(is_stopped && !verdict.is_held_back(), Ordering::Relaxed);
-        Ok(is_stopped)
+        let verdict = self.scan_raw(virus.len() as u64, vec![Bytes::copy_from_slice(virus)].into_iter()).await?;
+        let is_detected = matches!(verdict, Verdict::Infected(_));
+        self.names_viruses.store(is_detected && !verdict.is_blocked(), Ordering::Relaxed);
+        Ok(is_detected)
     }
 
     /// Returns the scanner's own verdict, without checking the file's packing.
-    async fn ask(&self, size: u64, content: impl Content) -> Result<Verdict, ScanError> {
+    async fn scan_raw(&self, size: u64, content: impl Content) -> Result<Verdict, ScanError> {
         let scanned = match &self.address {
             Address::Icap { host, service } => self.scan_by_icap(ServiceAddress { host, service }, size, content).await,
             address => clamd::scan(address, content).await,
         };
-        scanned.map_err(|trouble| self.error(trouble))
+        scanned.map_err(|failure| self.error(failure))
     }
 
     /// Tests which packings the scanner opens. A clean verdict for a file with any other packing is not trusted.
     pub(crate) async fn try_packings(&self) -> Result<(), ScanError> {
         let is_clean = async |file: Vec<u8>| {
-            let verdict = self.ask(file.len() as u64, vec![Bytes::from(file)].into_iter()).await?;
+            let verdict = self.scan_raw(file.len() as u64, vec![Bytes::from(file)].into_iter()).await?;
             Ok::<_, ScanError>(verdict == Verdict::Clean)
         };
-        let mut opens = Packings::default();
+        let mut supported_packings = Packings::default();
         for packing in Packing::ALL {
             let Some(sample) = packing.sample() else { continue };
             // Some samples contain the virus uncompressed. If the scanner still finds it when the format's signature is
             // overwritten, the result does not show that it opens the format.
             let unsigned = [&b"none"[..], &sample[4..]].concat();
             if !is_clean(sample).await? && is_clean(unsigned).await? {
-                opens.add(packing);
+                supported_packings.add(packing);
             }
         }
-        *self.opens.lock().unwrap_or_else(PoisonError::into_inner) = opens;
+        *self.supported_packings.lock().unwrap_or_else(PoisonError::into_inner) = supported_packings;
         Ok(())
     }
 
     async fn scan_by_icap(
         &self,
-        place: ServiceAddress<'_>,
+        address: ServiceAddress<'_>,
         size: u64,
         content: impl Content,
     ) -> Result<Verdict, Failure> {
-        let known = self.service.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        let service = match known {
+        let cached = self.service.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let service = match cached {
             Some(service) => service,
-            None => self.ask_service(place).await?,
+            None => self.fetch_options(address).await?,
         };
-        icap::scan(place, wire::connect(&self.address).await?, service.preview, size, content).await
+        icap::scan(address, wire::connect(&self.address).await?, service.preview, size, content).await
     }
 
-    async fn ask_service(&self, place: ServiceAddress<'_>) -> Result<ServiceOptions, Failure> {
-        let service = icap::options(place, wire::connect(&self.address).await?).await?;
+    async fn fetch_options(&self, address: ServiceAddress<'_>) -> Result<ServiceOptions, Failure> {
+        let service = icap::options(address, wire::connect(&self.address).await?).await?;
         *self.service.lock().unwrap_or_else(PoisonError::into_inner) = Some(service.clone());
         Ok(service)
     }
 
-    fn error(&self, trouble: Failure) -> ScanError {
-        match trouble {
-            Failure::Scanner(why) => ScanError::Unavailable { scanner: self.address.to_string(), why },
+    fn error(&self, failure: Failure) -> ScanError {
+        match failure {
+            Failure::Scanner(reason) => ScanError::Unavailable { scanner: self.address.to_string(), why: reason },
             Failure::Content(error) => ScanError::Content(error),
         }
     }
@@ -245,15 +246,15 @@ impl Scanner {
 /// is not.
 struct ExactSizeContent<C> {
     content: C,
-    left: u64,
+    remaining: u64,
 }
 
 impl<C: Content> Content for ExactSizeContent<C> {
-    async fn piece(&mut self) -> io::Result<Option<Bytes>> {
-        let piece = self.content.piece().await?;
+    async fn next_chunk(&mut self) -> io::Result<Option<Bytes>> {
+        let piece = self.content.next_chunk().await?;
         let length = piece.as_ref().map_or(0, |piece| piece.len() as u64);
-        match self.left.checked_sub(length) {
-            Some(left) if piece.is_some() || left == 0 => self.left = left,
+        match self.remaining.checked_sub(length) {
+            Some(remaining) if piece.is_some() || remaining == 0 => self.remaining = remaining,
             _ => {
                 return Err(io::Error::new(
                     io::ErrorKind::InvalidData,

@@ -11,19 +11,19 @@ use bytes::Bytes;
 
 use crate::address::Address;
 use crate::content::Content;
-use crate::error::ProofError;
+use crate::error::SelfTestError;
 use crate::scanner::{Scanner, Verdict};
 use crate::zip::{self, Archive, Member};
 
 /// A depth of nested archives that is greater than scanners unpack.
-const DEEP: usize = 30;
+const NESTING_DEPTH: usize = 30;
 
 /// The maximum size of a ZIP archive without ZIP64, the format that all scanners support.
-const LARGEST_ARCHIVE: u64 = u32::MAX as u64;
+const MAX_ARCHIVE_BYTES: u64 = u32::MAX as u64;
 
 /// Returns the harmless EICAR test file. It is stored reversed, so that scanners do not flag this source file or the
 /// binary.
-pub fn harmless() -> Vec<u8> {
+pub fn eicar_test_file() -> Vec<u8> {
     let mut file = std::hint::black_box(*b"*H+H$!ELIF-TSET-SURIVITNA-DRADNATS-RACIE$}7)CC7)^P(45XZP\\4[PA@%P!O5X");
     file.reverse();
     file.to_vec()
@@ -36,8 +36,8 @@ impl Scanner {
     ///
     /// # Errors
     /// Fails if the scanner reports a test file as clean, or if the scanner is unavailable.
-    pub async fn prove(&self) -> Result<Option<String>, ProofError> {
-        let virus = harmless();
+    pub async fn self_test(&self) -> Result<Option<String>, SelfTestError> {
+        let virus = eicar_test_file();
         if !self.try_virus(&virus).await? {
             return Err(self.unfit(
                 "the EICAR test file",
@@ -45,13 +45,13 @@ impl Scanner {
                 "The scanner has no signatures.",
             ));
         }
-        let encrypted = zip::of("eicar.com", &[&[0; 12], &virus[..]].concat(), true);
-        if self.scan(encrypted.len() as u64, pieces(encrypted)).await? == Verdict::Clean {
+        let encrypted = zip::single_file("eicar.com", &[&[0; 12], &virus[..]].concat(), true);
+        if self.scan(encrypted.len() as u64, in_memory(encrypted)).await? == Verdict::Clean {
             let remedy = "Set `AlertEncrypted yes` in clamd.conf.";
             return Err(self.unfit("an encrypted archive", remedy, "Configure it to block encrypted files."));
         }
-        let deep = (0..DEEP).fold(virus.clone(), |file, _| zip::of("inner", &file, false));
-        if self.scan(deep.len() as u64, pieces(deep)).await? == Verdict::Clean {
+        let deep = (0..NESTING_DEPTH).fold(virus.clone(), |file, _| zip::single_file("inner", &file, false));
+        if self.scan(deep.len() as u64, in_memory(deep)).await? == Verdict::Clean {
             let remedy = "Set `AlertExceedsMax yes` in clamd.conf.";
             return Err(self.unfit(
                 "a virus in deeply nested archives",
@@ -60,7 +60,7 @@ impl Scanner {
             ));
         }
         self.try_packings().await?;
-        let (size, large) = large(&virus, self.largest().min(LARGEST_ARCHIVE));
+        let (size, large) = large(&virus, self.max_file_bytes().min(MAX_ARCHIVE_BYTES));
         match self.scan(size, || large.clone()).await? {
             Verdict::Infected(_) => Ok(None),
             Verdict::Unscannable(why) => Ok(Some(why)),
@@ -72,24 +72,24 @@ impl Scanner {
         }
     }
 
-    fn unfit(&self, what: &str, clamd: &str, other: &str) -> ProofError {
+    fn unfit(&self, what: &str, clamd: &str, other: &str) -> SelfTestError {
         let remedy = match self.address() {
             Address::Icap { .. } => format!("{other} If it uses clamd: {clamd}"),
             _ => clamd.to_owned(),
         };
-        ProofError::Unfit { scanner: self.address().to_string(), what: what.to_owned(), remedy }
+        SelfTestError::Unfit { scanner: self.address().to_string(), what: what.to_owned(), remedy }
     }
 }
 
-fn pieces(file: Vec<u8>) -> impl Fn() -> std::vec::IntoIter<Bytes> {
+fn in_memory(file: Vec<u8>) -> impl Fn() -> std::vec::IntoIter<Bytes> {
     let file = Bytes::from(file);
     move || vec![file.clone()].into_iter()
 }
 
 /// Builds an archive of at most `max_bytes`, which contains zeros followed by the virus. Also returns its size.
-fn large(virus: &[u8], most: u64) -> (u64, LargeFile) {
+fn large(virus: &[u8], max_bytes: u64) -> (u64, LargeFile) {
     // The headers and the central directory take fewer than 400 bytes.
-    let count = most.saturating_sub(virus.len() as u64 + 400);
+    let count = max_bytes.saturating_sub(virus.len() as u64 + 400);
     let mut archive = Archive::new();
     let zeros = Member { name: "zeros", bytes: count as u32, crc: zip::crc32_of_zeros(count), encrypted: false };
     let head = archive.member(&zeros);
@@ -107,7 +107,7 @@ struct LargeFile {
 }
 
 impl Content for LargeFile {
-    async fn piece(&mut self) -> io::Result<Option<Bytes>> {
+    async fn next_chunk(&mut self) -> io::Result<Option<Bytes>> {
         static ZEROS: [u8; 64 << 10] = [0; 64 << 10];
         if self.head.is_none() && self.zeros > 0 {
             let length = self.zeros.min(ZEROS.len() as u64);
@@ -124,8 +124,8 @@ mod tests {
 
     #[test]
     fn binary_does_not_contain_eicar_string() {
-        let (virus, own) = (harmless(), std::fs::read(std::env::current_exe().unwrap()).unwrap());
+        let (virus, executable) = (eicar_test_file(), std::fs::read(std::env::current_exe().unwrap()).unwrap());
         assert!(virus.starts_with(b"X5O!P%@AP") && virus.len() == 68);
-        assert!(!own.windows(virus.len()).any(|part| part == virus));
+        assert!(!executable.windows(virus.len()).any(|part| part == virus));
     }
 }

@@ -12,14 +12,14 @@ use tokio::time::timeout;
 use crate::address::Address;
 
 /// The timeout for connecting, for sending one chunk, and for the response to a short request.
-const PATIENCE: Duration = Duration::from_secs(60);
+const IO_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The timeout for the verdict after the whole file is sent. clamd gives up on a file after two minutes, but other
 /// files may be queued ahead of it.
-const LOOKING: Duration = Duration::from_secs(600);
+const SCAN_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// The maximum length of one line of a response.
-const ANSWER: u64 = 16 << 10;
+const MAX_LINE_BYTES: u64 = 16 << 10;
 
 pub(crate) type Reader = Box<dyn AsyncBufRead + Send + Unpin>;
 pub(crate) type Writer = Box<dyn AsyncWrite + Send + Unpin>;
@@ -40,8 +40,8 @@ impl From<io::Error> for Failure {
 }
 
 /// Returns the error for a response that does not follow the scanner's protocol.
-pub(crate) fn garbage(answer: &[u8]) -> Failure {
-    let shown: String = String::from_utf8_lossy(answer).chars().take(100).collect();
+pub(crate) fn invalid_response(response: &[u8]) -> Failure {
+    let shown: String = String::from_utf8_lossy(response).chars().take(100).collect();
     Failure::Scanner(format!("unexpected response {shown:?}; check the scanner's address and protocol"))
 }
 
@@ -60,28 +60,28 @@ pub(crate) async fn connect(address: &Address) -> Result<(Reader, Writer), Failu
             }
         })
     };
-    Ok(within(PATIENCE, opening).await??)
+    Ok(with_timeout(IO_TIMEOUT, opening).await??)
 }
 
 /// Writes all of `bytes`.
 pub(crate) async fn send(writer: &mut Writer, mut bytes: impl Buf) -> Result<(), Failure> {
-    Ok(within(PATIENCE, writer.write_all_buf(&mut bytes)).await??)
+    Ok(with_timeout(IO_TIMEOUT, writer.write_all_buf(&mut bytes)).await??)
 }
 
 /// Writes `chunk` between its framing bytes `head` and `end`.
-pub(crate) async fn send_piece(writer: &mut Writer, head: &[u8], piece: Bytes, end: &[u8]) -> Result<(), Failure> {
-    send(writer, Buf::chain(head, piece).chain(end)).await
+pub(crate) async fn send_chunk(writer: &mut Writer, head: &[u8], chunk: Bytes, end: &[u8]) -> Result<(), Failure> {
+    send(writer, Buf::chain(head, chunk).chain(end)).await
 }
 
 /// Reads up to the delimiter `end`, and returns the bytes before it.
 pub(crate) async fn read_to(reader: &mut Reader, end: u8) -> Result<Vec<u8>, Failure> {
-    let mut found = Vec::new();
-    reader.take(ANSWER).read_until(end, &mut found).await?;
-    match found.pop() {
-        Some(last) if last == end => Ok(found),
+    let mut line = Vec::new();
+    reader.take(MAX_LINE_BYTES).read_until(end, &mut line).await?;
+    match line.pop() {
+        Some(last) if last == end => Ok(line),
         Some(last) => {
-            found.push(last);
-            Err(garbage(&found))
+            line.push(last);
+            Err(invalid_response(&line))
         }
         None => Err(Failure::Scanner("connection closed without a response".to_owned())),
     }
@@ -89,8 +89,8 @@ pub(crate) async fn read_to(reader: &mut Reader, end: u8) -> Result<Vec<u8>, Fai
 
 /// Reads and discards exactly `bytes` bytes.
 pub(crate) async fn skip(reader: &mut Reader, bytes: u64) -> Result<(), Failure> {
-    let came = tokio::io::copy(&mut reader.take(bytes), &mut tokio::io::sink()).await?;
-    if came == bytes {
+    let skipped = tokio::io::copy(&mut reader.take(bytes), &mut tokio::io::sink()).await?;
+    if skipped == bytes {
         Ok(())
     } else {
         Err(Failure::Scanner("connection closed in the middle of the response".to_owned()))
@@ -101,26 +101,26 @@ pub(crate) async fn skip(reader: &mut Reader, bytes: u64) -> Result<(), Failure>
 /// the file while it is still being sent. Also returns whether the whole file was sent.
 pub(crate) async fn exchange<T>(
     sending: impl Future<Output = Result<(), Failure>>,
-    hearing: impl Future<Output = Result<T, Failure>>,
+    receiving: impl Future<Output = Result<T, Failure>>,
 ) -> Result<(T, bool), Failure> {
     let sending = pin!(sending);
-    let mut hearing = pin!(hearing);
+    let mut receiving = pin!(receiving);
     let sent = tokio::select! {
         biased;
         sent = sending => sent,
-        early = &mut hearing => return Ok((early?, false)),
+        early = &mut receiving => return Ok((early?, false)),
     };
     if let Err(Failure::Content(error)) = sent {
         return Err(Failure::Content(error));
     }
-    Ok((within(LOOKING, hearing).await??, sent.is_ok()))
+    Ok((with_timeout(SCAN_TIMEOUT, receiving).await??, sent.is_ok()))
 }
 
 /// Waits for the response to a short request.
-pub(crate) async fn answer<T>(hearing: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
-    within(PATIENCE, hearing).await?
+pub(crate) async fn await_response<T>(receiving: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
+    with_timeout(IO_TIMEOUT, receiving).await?
 }
 
-async fn within<T>(time: Duration, work: impl Future<Output = T>) -> Result<T, Failure> {
+async fn with_timeout<T>(time: Duration, work: impl Future<Output = T>) -> Result<T, Failure> {
     timeout(time, work).await.map_err(|_| Failure::Scanner(format!("no response for {} s", time.as_secs())))
 }

@@ -54,7 +54,7 @@ impl Archive {
 }
 
 /// Builds an archive that contains one file.
-pub(crate) fn of(name: &str, content: &[u8], encrypted: bool) -> Vec<u8> {
+pub(crate) fn single_file(name: &str, content: &[u8], encrypted: bool) -> Vec<u8> {
     let mut archive = Archive::new();
     let member = Member { name, bytes: content.len() as u32, crc: crc32(content), encrypted };
     [archive.member(&member), content.to_vec(), archive.end()].concat()

@@ -9,7 +9,7 @@ use std::{env, fs, io, io::Write, process, thread};
 use super::{CONTROL, Point};
 
 /// How often the control file is read.
-const GLANCE: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// How long the `delay` action holds back an ack. It is longer than a short client timeout, and shorter than a long
 /// one.
 const DELAY: Duration = Duration::from_millis(1_500);
@@ -32,23 +32,23 @@ pub fn pass(point: Point) {
 /// # Errors
 /// Returns `EIO` if the point is configured to fail.
 pub fn io(point: Point) -> io::Result<()> {
-    fail::fail_point!(point.name(), LISTENING.load(Ordering::Relaxed), |what| fire(
+    fail::fail_point!(point.name(), LISTENING.load(Ordering::Relaxed), |action| fire(
         point,
-        what.as_deref().unwrap_or_default()
+        action.as_deref().unwrap_or_default()
     ));
     Ok(())
 }
 
 /// Performs `action`. It is first logged to stderr, so that the test can see that the point fired.
-fn fire(point: Point, what: &str) -> io::Result<()> {
+fn fire(point: Point, action: &str) -> io::Result<()> {
     // Use a single write, because other threads also write to stderr.
-    let line = format!("fail point {}: {what}\n", point.name());
+    let line = format!("fail point {}: {action}\n", point.name());
     io::stderr().write_all(line.as_bytes())?;
-    match what {
+    match action {
         "crash" => process::abort(),
         "error" => return Err(io::Error::from_raw_os_error(INPUT_OUTPUT_ERROR)),
         "delay" => thread::sleep(DELAY),
-        _ => panic!("invalid fail point action {what:?}: expected crash, error or delay"),
+        _ => panic!("invalid fail point action {action:?}: expected crash, error or delay"),
     }
     Ok(())
 }
@@ -69,7 +69,7 @@ pub fn listen() -> bool {
     arm(&path, &mut armed);
     thread::spawn(move || {
         loop {
-            thread::sleep(GLANCE);
+            thread::sleep(POLL_INTERVAL);
             arm(&path, &mut armed);
         }
     });

@@ -10,24 +10,24 @@ use crate::{Files, folder, name};
 
 const CLAIM: &str = "claim";
 /// The marker object next to a file whose message was held for review and has since been posted.
-const SAID: &str = "said";
+const POSTED: &str = "said";
 /// The folders of markers for files that are in no posted message: unsent uploads, and files of held messages.
 const UPLOADS: &str = "uploads";
-const UNSAID: &str = "unsaid";
+const HELD: &str = "unsaid";
 /// The number of claims that are read concurrently.
-const AT_ONCE: usize = 16;
+const CLAIM_READ_CONCURRENCY: usize = 16;
 /// The claim on a file that is being deleted, in place of a message.
-const NOBODY: &[u8] = b"nobody";
+const DELETION_CLAIM: &[u8] = b"nobody";
 
 /// The outcome of claiming a file for a message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Claimed {
+pub enum ClaimOutcome {
     /// The file now belongs to the message.
-    Now,
+    Acquired,
     /// The file already belonged to the message, so this is a retry.
-    Before,
+    AlreadyOwned,
     /// The file belongs to another message or is being deleted, or a new claim was not allowed.
-    Never,
+    Unavailable,
 }
 
 /// A file that is not in any posted message.
@@ -49,14 +49,14 @@ impl Files {
         file: &[u8; 16],
         message: &[&[u8; 16]; 2],
         may_be_new: bool,
-    ) -> Result<Claimed, FilesError> {
-        let whom = whom(message);
+    ) -> Result<ClaimOutcome, FilesError> {
+        let owner = claim_value(message);
         if may_be_new {
-            return self.claim_for(file, whom).await;
+            return self.claim_for(file, owner).await;
         }
         match self.objects.read(&name(file, CLAIM)).await {
-            Ok(claimed) if claimed == whom => Ok(Claimed::Before),
-            Ok(_) | Err(ObjectsError::Missing(_)) => Ok(Claimed::Never),
+            Ok(claimed) if claimed == owner => Ok(ClaimOutcome::AlreadyOwned),
+            Ok(_) | Err(ObjectsError::Missing(_)) => Ok(ClaimOutcome::Unavailable),
             Err(error) => Err(error.into()),
         }
     }
@@ -68,18 +68,18 @@ impl Files {
     pub async fn release(&self, file: &[u8; 16], message: &[&[u8; 16]; 2]) -> Result<(), FilesError> {
         let claim = name(file, CLAIM);
         match self.objects.read(&claim).await {
-            Ok(claimed) if claimed == whom(message) => Ok(self.objects.delete(&claim).await?),
+            Ok(claimed) if claimed == claim_value(message) => Ok(self.objects.delete(&claim).await?),
             Ok(_) | Err(ObjectsError::Missing(_)) => Ok(()),
             Err(error) => Err(error.into()),
         }
     }
 
-    async fn claim_for(&self, file: &[u8; 16], whom: Bytes) -> Result<Claimed, FilesError> {
+    async fn claim_for(&self, file: &[u8; 16], owner: Bytes) -> Result<ClaimOutcome, FilesError> {
         let claim = name(file, CLAIM);
-        match self.objects.create(&claim, whom.clone()).await {
-            Ok(()) => Ok(Claimed::Now),
-            Err(ObjectsError::Exists(_)) if self.objects.read(&claim).await? == whom => Ok(Claimed::Before),
-            Err(ObjectsError::Exists(_)) => Ok(Claimed::Never),
+        match self.objects.create(&claim, owner.clone()).await {
+            Ok(()) => Ok(ClaimOutcome::Acquired),
+            Err(ObjectsError::Exists(_)) if self.objects.read(&claim).await? == owner => Ok(ClaimOutcome::AlreadyOwned),
+            Err(ObjectsError::Exists(_)) => Ok(ClaimOutcome::Unavailable),
             Err(error) => Err(error.into()),
         }
     }
@@ -101,14 +101,14 @@ impl Files {
         let list: Vec<String> = files.iter().map(|file| hex(file)).collect();
         self.objects.replace(&message(room, seq), Bytes::from(list.join("\n"))).await?;
         for file in files {
-            let of = Abandoned { uploader: *sender, file };
+            let pending = Abandoned { uploader: *sender, file };
             if was_held {
                 // Another process may be setting the file aside concurrently. This marker stops `discard` from deleting
                 // it later.
-                self.objects.replace(&name(&file, SAID), Bytes::from_static(b"\n")).await?;
-                self.objects.delete(&of.place(UNSAID)).await?;
+                self.objects.replace(&name(&file, POSTED), Bytes::from_static(b"\n")).await?;
+                self.objects.delete(&pending.marker_name(HELD)).await?;
             }
-            self.objects.delete(&of.place(UPLOADS)).await?;
+            self.objects.delete(&pending.marker_name(UPLOADS)).await?;
         }
         Ok(())
     }
@@ -137,21 +137,21 @@ impl Files {
     /// # Errors
     /// Fails if the store fails.
     pub async fn abandoned(&self, before_s: i64) -> Result<Vec<Abandoned>, FilesError> {
-        self.without_room(UPLOADS, before_s).await
+        self.list_markers(UPLOADS, before_s).await
     }
 
     /// Lists the files that were marked by [`Files::set_aside`].
     ///
     /// # Errors
     /// Fails if the store fails.
-    pub async fn unsaid(&self) -> Result<Vec<Abandoned>, FilesError> {
-        self.without_room(UNSAID, i64::MAX).await
+    pub async fn held(&self) -> Result<Vec<Abandoned>, FilesError> {
+        self.list_markers(HELD, i64::MAX).await
     }
 
     /// Counts the upload markers whose files have no claim, stopping at `limit`. A claimed file's marker may not have
     /// been removed yet, or may remain for years in a store that was copied without deletions.
-    pub(crate) async fn unclaimed(&self, noted: &[ObjectInfo], most: usize) -> Result<usize, FilesError> {
-        let files: Vec<[u8; 16]> = noted.iter().filter_map(|found| unhex(found.name.rsplit('/').next()?)).collect();
+    pub(crate) async fn count_unclaimed(&self, markers: &[ObjectInfo], limit: usize) -> Result<usize, FilesError> {
+        let files: Vec<[u8; 16]> = markers.iter().filter_map(|found| unhex(found.name.rsplit('/').next()?)).collect();
         let claims = files.into_iter().map(|file| async move {
             match self.objects.read(&name(&file, CLAIM)).await {
                 Ok(_) => Ok(false),
@@ -159,8 +159,8 @@ impl Files {
                 Err(error) => Err(FilesError::from(error)),
             }
         });
-        let (mut claims, mut count) = (stream::iter(claims).buffered(AT_ONCE), 0);
-        while count < most
+        let (mut claims, mut count) = (stream::iter(claims).buffered(CLAIM_READ_CONCURRENCY), 0);
+        while count < limit
             && let Some(is_free) = claims.next().await
         {
             count += usize::from(is_free?);
@@ -168,7 +168,7 @@ impl Files {
         Ok(count)
     }
 
-    async fn without_room(&self, folder: &str, before_s: i64) -> Result<Vec<Abandoned>, FilesError> {
+    async fn list_markers(&self, folder: &str, before_s: i64) -> Result<Vec<Abandoned>, FilesError> {
         let found = self.objects.list(folder).await?.into_iter().filter(|found| found.written_s < before_s);
         let read = |name: &str| {
             let (uploader, file) = name.strip_prefix(folder)?.strip_prefix('/')?.split_once('/')?;
@@ -182,9 +182,9 @@ impl Files {
     ///
     /// # Errors
     /// Fails if the store fails. The call can be retried.
-    pub async fn set_aside(&self, of: &Abandoned) -> Result<(), FilesError> {
-        self.objects.replace(&of.place(UNSAID), Bytes::from_static(b"\n")).await?;
-        Ok(self.objects.delete(&of.place(UPLOADS)).await?)
+    pub async fn set_aside(&self, pending: &Abandoned) -> Result<(), FilesError> {
+        self.objects.replace(&pending.marker_name(HELD), Bytes::from_static(b"\n")).await?;
+        Ok(self.objects.delete(&pending.marker_name(UPLOADS)).await?)
     }
 
     /// Deletes a file that is in no message, and returns whether it did. A claimed file is kept unless
@@ -193,22 +193,24 @@ impl Files {
     ///
     /// # Errors
     /// Fails if the store fails. The call can be retried.
-    pub async fn discard(&self, of: &Abandoned, claimed_in_vain: bool) -> Result<bool, FilesError> {
-        if self.claim_for(&of.file, Bytes::from_static(NOBODY)).await? == Claimed::Never && !claimed_in_vain {
+    pub async fn discard(&self, pending: &Abandoned, claim_is_stale: bool) -> Result<bool, FilesError> {
+        if self.claim_for(&pending.file, Bytes::from_static(DELETION_CLAIM)).await? == ClaimOutcome::Unavailable
+            && !claim_is_stale
+        {
             return Ok(false);
         }
-        let is_said = match self.objects.read(&name(&of.file, SAID)).await {
+        let is_posted = match self.objects.read(&name(&pending.file, POSTED)).await {
             Ok(_) => true,
             Err(ObjectsError::Missing(_)) => false,
             Err(error) => return Err(error.into()),
         };
-        if !is_said {
-            self.delete(&of.file).await?;
+        if !is_posted {
+            self.delete(&pending.file).await?;
         }
-        for folder in [UNSAID, UPLOADS] {
-            self.objects.delete(&of.place(folder)).await?;
+        for folder in [HELD, UPLOADS] {
+            self.objects.delete(&pending.marker_name(folder)).await?;
         }
-        Ok(!is_said)
+        Ok(!is_posted)
     }
 
     /// Deletes all objects of a file. The metadata is deleted first, so that the file can no longer be sent.
@@ -224,13 +226,13 @@ impl Files {
 
 impl Abandoned {
     /// Returns the name of the file's marker object in `folder`.
-    fn place(&self, folder: &str) -> String {
+    fn marker_name(&self, folder: &str) -> String {
         format!("{folder}/{}/{}", hex(&self.uploader), hex(&self.file))
     }
 }
 
 /// Returns the content of the claim object for a message.
-fn whom(message: &[&[u8; 16]; 2]) -> Bytes {
+fn claim_value(message: &[&[u8; 16]; 2]) -> Bytes {
     let [room, request] = message.map(|id| hex(id));
     Bytes::from(format!("{room} {request}"))
 }
@@ -242,13 +244,13 @@ fn message(room: &[u8; 16], seq: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::testkit::{about, store};
+    use crate::testkit::{metadata, store};
     use crate::ticket::Ticket;
-    use crate::upload::UPLOADS;
+    use crate::upload::MAX_PENDING_UPLOADS;
 
     async fn uploaded(files: &Files) -> Ticket {
-        let ticket = Ticket::draw();
-        files.begin(&ticket, &about(5)).await.unwrap();
+        let ticket = Ticket::generate();
+        files.begin(&ticket, &metadata(5)).await.unwrap();
         let mut upload = files.upload(&ticket).await.unwrap();
         upload.write(b"hello").await.unwrap();
         upload.flush().await.unwrap();
@@ -261,34 +263,34 @@ mod tests {
     async fn file_belongs_to_one_message_and_is_erased_with_it() {
         let (_folder, files) = store();
         let (ticket, other) = (uploaded(&files).await, uploaded(&files).await);
-        let (room, sender) = ([1; 16], about(0).uploader);
+        let (room, sender) = ([1; 16], metadata(0).uploader);
         let claims = [
-            ([1; 16], false, Claimed::Never),
-            ([1; 16], true, Claimed::Now),
-            ([1; 16], false, Claimed::Before),
-            ([2; 16], true, Claimed::Never),
+            ([1; 16], false, ClaimOutcome::Unavailable),
+            ([1; 16], true, ClaimOutcome::Acquired),
+            ([1; 16], false, ClaimOutcome::AlreadyOwned),
+            ([2; 16], true, ClaimOutcome::Unavailable),
         ];
-        for (request, may_be_new, taken) in claims {
-            assert_eq!(files.claim(&ticket.id, &[&room, &request], may_be_new).await.unwrap(), taken);
+        for (request, may_be_new, expected) in claims {
+            assert_eq!(files.claim(&ticket.id, &[&room, &request], may_be_new).await.unwrap(), expected);
         }
         files.release(&ticket.id, &[&room, &[2; 16]]).await.unwrap();
         assert_eq!(
             files.claim(&ticket.id, &[&room, &[2; 16]], true).await.unwrap(),
-            Claimed::Never,
+            ClaimOutcome::Unavailable,
             "wrong owner released it"
         );
         files.release(&ticket.id, &[&room, &[1; 16]]).await.unwrap();
-        assert_eq!(files.claim(&ticket.id, &[&room, &[2; 16]], true).await.unwrap(), Claimed::Now);
-        let unsent = |file| Abandoned { uploader: sender, file };
-        assert!(!files.discard(&unsent(ticket.id), false).await.unwrap(), "a claimed file is kept");
+        assert_eq!(files.claim(&ticket.id, &[&room, &[2; 16]], true).await.unwrap(), ClaimOutcome::Acquired);
+        let pending_upload = |file| Abandoned { uploader: sender, file };
+        assert!(!files.discard(&pending_upload(ticket.id), false).await.unwrap(), "a claimed file is kept");
         for _ in 0..2 {
             files.keep(&room, 3, &sender, false, [ticket.id].into_iter()).await.unwrap();
         }
-        assert_eq!(files.abandoned(i64::MAX).await.unwrap(), [unsent(other.id)]);
+        assert_eq!(files.abandoned(i64::MAX).await.unwrap(), [pending_upload(other.id)]);
         assert!(files.abandoned(0).await.unwrap().is_empty());
         assert_eq!([files.erase(&room, 4).await.unwrap(), files.erase(&room, 3).await.unwrap()], [0, 1]);
         assert!(matches!(files.info(&ticket).await, Err(FilesError::Missing)));
-        assert!(files.discard(&unsent(other.id), false).await.unwrap());
+        assert!(files.discard(&pending_upload(other.id), false).await.unwrap());
         assert!(files.objects.list("").await.unwrap().is_empty(), "nothing is left");
     }
 
@@ -296,36 +298,39 @@ mod tests {
     async fn claimed_files_do_not_count_towards_upload_limit() {
         let (_folder, files) = store();
         for sent in [true, false] {
-            for _ in 0..UPLOADS {
-                let ticket = Ticket::draw();
-                files.begin(&ticket, &about(5)).await.unwrap();
+            for _ in 0..MAX_PENDING_UPLOADS {
+                let ticket = Ticket::generate();
+                files.begin(&ticket, &metadata(5)).await.unwrap();
                 if sent {
                     files.claim(&ticket.id, &[&[1; 16], &ticket.id], true).await.unwrap();
                 }
             }
         }
-        assert!(matches!(files.begin(&Ticket::draw(), &about(5)).await, Err(FilesError::TooManyUploads)));
+        assert!(matches!(files.begin(&Ticket::generate(), &metadata(5)).await, Err(FilesError::TooManyUploads)));
     }
 
     // Promise erased-is-gone.
     #[tokio::test]
     async fn held_file_is_kept_if_posted_and_deleted_if_rejected() {
         let (_folder, files) = store();
-        let (said, rejected) = (uploaded(&files).await, uploaded(&files).await);
-        let (room, sender) = ([1; 16], about(0).uploader);
-        let unsaid = [said.id, rejected.id].map(|file| Abandoned { uploader: sender, file });
-        for of in &unsaid {
-            assert_eq!(files.claim(&of.file, &[&room, &of.file], true).await.unwrap(), Claimed::Now);
-            files.set_aside(of).await.unwrap();
+        let (posted, rejected) = (uploaded(&files).await, uploaded(&files).await);
+        let (room, sender) = ([1; 16], metadata(0).uploader);
+        let held = [posted.id, rejected.id].map(|file| Abandoned { uploader: sender, file });
+        for pending in &held {
+            assert_eq!(
+                files.claim(&pending.file, &[&room, &pending.file], true).await.unwrap(),
+                ClaimOutcome::Acquired
+            );
+            files.set_aside(pending).await.unwrap();
         }
         assert!(files.abandoned(i64::MAX).await.unwrap().is_empty(), "held files do not block uploads");
-        assert_eq!(files.unsaid().await.unwrap().len(), 2);
-        files.keep(&room, 3, &sender, true, [said.id].into_iter()).await.unwrap();
-        assert_eq!(files.unsaid().await.unwrap(), unsaid[1..]);
-        files.set_aside(&unsaid[0]).await.unwrap();
-        assert!(!files.discard(&unsaid[0], true).await.unwrap(), "a posted file is never discarded");
-        assert!(files.discard(&unsaid[1], true).await.unwrap());
-        assert!(files.unsaid().await.unwrap().is_empty() && files.info(&said).await.is_ok());
+        assert_eq!(files.held().await.unwrap().len(), 2);
+        files.keep(&room, 3, &sender, true, [posted.id].into_iter()).await.unwrap();
+        assert_eq!(files.held().await.unwrap(), held[1..]);
+        files.set_aside(&held[0]).await.unwrap();
+        assert!(!files.discard(&held[0], true).await.unwrap(), "a posted file is never discarded");
+        assert!(files.discard(&held[1], true).await.unwrap());
+        assert!(files.held().await.unwrap().is_empty() && files.info(&posted).await.is_ok());
         assert!(matches!(files.info(&rejected).await, Err(FilesError::Missing)));
     }
 }

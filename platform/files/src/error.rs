@@ -2,7 +2,7 @@
 
 use hansard_objects::ObjectsError;
 
-use crate::upload::UPLOADS;
+use crate::upload::MAX_PENDING_UPLOADS;
 
 /// Why an operation on a file failed.
 #[derive(Debug, thiserror::Error)]
@@ -19,8 +19,8 @@ pub enum FilesError {
     TooManyParts,
     /// Another request stored a part at the same offset first.
     #[error("another request is writing to this upload: query its current offset")]
-    Overtaken,
-    #[error("you have {UPLOADS} uploads that are not attached to a message: send or delete some first")]
+    ConcurrentWrite,
+    #[error("you have {MAX_PENDING_UPLOADS} uploads that are not attached to a message: send or delete some first")]
     TooManyUploads,
     /// The stored data fails authentication, or has the wrong size or format.
     #[error("the stored file is damaged")]

@@ -15,13 +15,13 @@
 //!
 //! All state is in the object store, so any process can resume work that another process began.
 
-mod about;
 mod claims;
+mod encryption;
 mod error;
 mod icon;
+mod metadata;
 mod preview;
 mod reader;
-mod seal;
 #[cfg(test)]
 mod testkit;
 mod ticket;
@@ -32,22 +32,22 @@ use std::sync::Arc;
 use hansard_objects::{Credentials, Location, Objects};
 use tokio::sync::OnceCell;
 
-pub use about::{About, Info};
-pub use claims::{Abandoned, Claimed};
+pub use claims::{Abandoned, ClaimOutcome};
 pub use error::FilesError;
 pub use hansard_objects::{ObjectsError, Size};
 pub use icon::{Icon, icon};
+pub use metadata::{Info, UploadMetadata};
 pub use preview::{has_preview, preview_type};
-pub use reader::Opened;
+pub use reader::FileReader;
 pub use ticket::Ticket;
-pub use upload::{UPLOADS, Upload};
+pub use upload::{MAX_PENDING_UPLOADS, Upload};
 
 /// A file store. Clones share their connections.
 #[derive(Clone, Debug)]
 pub struct Files {
     objects: Objects,
     /// Set once the store has passed the check for conditional writes.
-    proven: Arc<OnceCell<()>>,
+    conditions_checked: Arc<OnceCell<()>>,
 }
 
 impl Files {
@@ -56,9 +56,12 @@ impl Files {
     ///
     /// # Errors
     /// Fails if the location or the credentials are invalid, or the directory is unusable.
-    pub fn open(place: &str) -> Result<Self, ObjectsError> {
-        let place: Location = place.parse()?;
-        Ok(Self { objects: Objects::open(&place, Credentials::from_environment)?, proven: Arc::default() })
+    pub fn open(location: &str) -> Result<Self, ObjectsError> {
+        let location: Location = location.parse()?;
+        Ok(Self {
+            objects: Objects::open(&location, Credentials::from_environment)?,
+            conditions_checked: Arc::default(),
+        })
     }
 
     /// Checks that the store honours `If-None-Match: *`, which ensures that only one message can claim a file. Some
@@ -66,20 +69,20 @@ impl Files {
     ///
     /// # Errors
     /// Fails if the store ignores the condition, or if a request fails.
-    pub async fn prove(&self) -> Result<(), ObjectsError> {
-        let prove = async || {
-            let name = format!("tried/{}", ticket::hex(&Ticket::draw().id));
+    pub async fn check_conditional_writes(&self) -> Result<(), ObjectsError> {
+        let check_conditional_writes = async || {
+            let name = format!("tried/{}", ticket::hex(&Ticket::generate().id));
             self.objects.check_conditions(&name).await
         };
-        self.proven.get_or_try_init(prove).await.copied()
+        self.conditions_checked.get_or_try_init(check_conditional_writes).await.copied()
     }
 
     /// Validates the location and the credentials, without creating anything or contacting the store.
     ///
     /// # Errors
     /// Fails if the store could not be opened with them.
-    pub fn check(place: &str) -> Result<(), ObjectsError> {
-        Objects::check(&place.parse()?, Credentials::from_environment)
+    pub fn check(location: &str) -> Result<(), ObjectsError> {
+        Objects::check(&location.parse()?, Credentials::from_environment)
     }
 
     /// Returns the total size of the store, and how much of it was written since `since_s` (Unix seconds). This takes
@@ -92,8 +95,8 @@ impl Files {
     }
 
     /// Returns the number of calls to the store that have failed or been slow since it was opened.
-    pub fn troubles(&self) -> u64 {
-        self.objects.troubles()
+    pub fn failure_count(&self) -> u64 {
+        self.objects.failure_count()
     }
 
     /// Returns the store's location, without credentials.
@@ -108,6 +111,6 @@ fn folder(file: &[u8; 16]) -> String {
 }
 
 /// Returns the full name of one of a file's objects.
-fn name(file: &[u8; 16], what: &str) -> String {
-    format!("{}/{what}", folder(file))
+fn name(file: &[u8; 16], object: &str) -> String {
+    format!("{}/{object}", folder(file))
 }

@@ -4,7 +4,7 @@ use crate::ticket::{hex, unhex};
 
 /// The metadata that the client declares when an upload begins.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct About {
+pub struct UploadMetadata {
     /// The file name. It must not contain a line break.
     pub name: String,
     /// The size of the file.
@@ -12,13 +12,13 @@ pub struct About {
     /// The id of the uploading user.
     pub uploader: [u8; 16],
     /// The start of the upload, in Unix seconds.
-    pub begun_s: i64,
+    pub started_s: i64,
 }
 
 /// The metadata of a completely uploaded file.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Info {
-    pub about: About,
+    pub metadata: UploadMetadata,
     /// The SHA-256 hash of the unencrypted content.
     pub sha256: [u8; 32],
     /// The media type detected from the content, such as `image/png`.
@@ -27,36 +27,36 @@ pub struct Info {
     pub(crate) parts: Vec<u64>,
 }
 
-impl About {
-    pub(crate) fn write(&self) -> String {
-        let Self { name, bytes, uploader, begun_s } = self;
-        format!("{bytes} {} {begun_s} {name}", hex(uploader))
+impl UploadMetadata {
+    pub(crate) fn encode(&self) -> String {
+        let Self { name, bytes, uploader, started_s } = self;
+        format!("{bytes} {} {started_s} {name}", hex(uploader))
     }
 
-    pub(crate) fn read(text: &str) -> Option<Self> {
+    pub(crate) fn decode(text: &str) -> Option<Self> {
         let mut parts = text.splitn(4, ' ');
         Some(Self {
             bytes: parts.next()?.parse().ok()?,
             uploader: unhex(parts.next()?)?,
-            begun_s: parts.next()?.parse().ok()?,
+            started_s: parts.next()?.parse().ok()?,
             name: parts.next()?.to_owned(),
         })
     }
 }
 
 impl Info {
-    pub(crate) fn write(&self) -> String {
+    pub(crate) fn encode(&self) -> String {
         let parts: Vec<String> = self.parts.iter().map(u64::to_string).collect();
-        format!("{}\n{} {}\n{}", self.about.write(), hex(&self.sha256), self.media_type, parts.join(" "))
+        format!("{}\n{} {}\n{}", self.metadata.encode(), hex(&self.sha256), self.media_type, parts.join(" "))
     }
 
-    pub(crate) fn read(text: &str) -> Option<Self> {
+    pub(crate) fn decode(text: &str) -> Option<Self> {
         let mut lines = text.split('\n');
-        let about = About::read(lines.next()?)?;
+        let metadata = UploadMetadata::decode(lines.next()?)?;
         let (sha256, media_type) = lines.next()?.split_once(' ')?;
         let parts = lines.next()?.split(' ').filter(|part| !part.is_empty()).map(str::parse);
         let parts = parts.collect::<Result<_, _>>().ok()?;
-        Some(Self { about, sha256: unhex(sha256)?, media_type: media_type.to_owned(), parts })
+        Some(Self { metadata, sha256: unhex(sha256)?, media_type: media_type.to_owned(), parts })
     }
 }
 
@@ -98,8 +98,13 @@ fn document(head: &[u8], tail: &[u8]) -> Option<&'static str> {
 
 /// Returns the member names from the ZIP headers that start with `signature`. `length` and `name` are the offsets of
 /// the name's length and of the name within a header.
-fn entries<'a>(bytes: &'a [u8], mark: &'static [u8], length: usize, name: usize) -> impl Iterator<Item = &'a [u8]> {
-    let headers = bytes.windows(mark.len()).enumerate().filter(move |(_, found)| *found == mark);
+fn entries<'a>(
+    bytes: &'a [u8],
+    signature: &'static [u8],
+    length: usize,
+    name: usize,
+) -> impl Iterator<Item = &'a [u8]> {
+    let headers = bytes.windows(signature.len()).enumerate().filter(move |(_, found)| *found == signature);
     headers.filter_map(move |(at, _)| {
         let length = bytes.get(at + length..at + length + 2)?.try_into().ok()?;
         bytes.get(at + name..at + name + usize::from(u16::from_le_bytes(length)))
@@ -121,17 +126,17 @@ mod tests {
 
     #[test]
     fn metadata_round_trips() {
-        let about = About { name: "a  b.txt ".into(), bytes: 5, uploader: [7; 16], begun_s: -3 };
+        let metadata = UploadMetadata { name: "a  b.txt ".into(), bytes: 5, uploader: [7; 16], started_s: -3 };
         for parts in [vec![], vec![0, 4]] {
-            let info = Info { about: about.clone(), sha256: [8; 32], media_type: "text/plain".into(), parts };
-            assert_eq!(Info::read(&info.write()), Some(info));
+            let info = Info { metadata: metadata.clone(), sha256: [8; 32], media_type: "text/plain".into(), parts };
+            assert_eq!(Info::decode(&info.encode()), Some(info));
         }
-        assert_eq!(Info::read(&about.write()), None);
+        assert_eq!(Info::decode(&metadata.encode()), None);
     }
 
     #[test]
     fn media_type_is_detected_from_content() {
-        for (head, wanted) in [
+        for (head, expected) in [
             (&b"\x89PNG\r\n\x1a\n"[..], "image/png"),
             (b"%PDF-1.7", "application/pdf"),
             (b"<!DOCTYPE html><script>", "text/html"),
@@ -140,15 +145,15 @@ mod tests {
             (b"\x00\x01", "application/octet-stream"),
             (b"", "application/octet-stream"),
         ] {
-            assert_eq!(media_type(head, head), wanted, "{head:?}");
+            assert_eq!(media_type(head, head), expected, "{head:?}");
         }
     }
 
     /// Builds the local headers and the central directory of a ZIP archive with these member names.
     fn archive(parts: &[&str]) -> (Vec<u8>, Vec<u8>) {
-        let header = |mark: &[u8], length: usize, name: usize, part: &str| {
+        let header = |signature: &[u8], length: usize, name: usize, part: &str| {
             let mut bytes = vec![0; name];
-            bytes[..4].copy_from_slice(mark);
+            bytes[..4].copy_from_slice(signature);
             bytes[length] = part.len().try_into().unwrap();
             [bytes, part.into()].concat()
         };

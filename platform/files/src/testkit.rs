@@ -1,7 +1,7 @@
 //! A file store in a local directory, for this crate's tests.
 
 use crate::Files;
-use crate::about::About;
+use crate::metadata::UploadMetadata;
 
 pub(crate) fn store() -> (tempfile::TempDir, Files) {
     let folder = tempfile::tempdir().unwrap();
@@ -9,8 +9,8 @@ pub(crate) fn store() -> (tempfile::TempDir, Files) {
     (folder, files)
 }
 
-pub(crate) fn about(bytes: usize) -> About {
-    About { name: "notes.txt".into(), bytes: bytes as u64, uploader: [7; 16], begun_s: 1 }
+pub(crate) fn metadata(bytes: usize) -> UploadMetadata {
+    UploadMetadata { name: "notes.txt".into(), bytes: bytes as u64, uploader: [7; 16], started_s: 1 }
 }
 
 /// Generates lowercase letters in an irregular pattern, so that a read at the wrong offset is noticed.

@@ -17,7 +17,7 @@ impl Ticket {
     ///
     /// # Panics
     /// Panics if the system's random number generator fails.
-    pub fn draw() -> Self {
+    pub fn generate() -> Self {
         let mut ticket = Self { id: [0; 16], key: [0; 32] };
         rand::fill(&mut ticket.id).expect("the system RNG works");
         rand::fill(&mut ticket.key).expect("the system RNG works");
@@ -53,8 +53,8 @@ pub(crate) fn hex(bytes: &[u8]) -> String {
 
 /// Decodes exactly `N` bytes from lowercase hexadecimal.
 pub(crate) fn unhex<const N: usize>(text: &str) -> Option<[u8; N]> {
-    let small = |byte: u8| byte.is_ascii_digit() || (b'a'..=b'f').contains(&byte);
-    if text.len() != 2 * N || !text.bytes().all(small) {
+    let is_lower_hex = |byte: u8| byte.is_ascii_digit() || (b'a'..=b'f').contains(&byte);
+    if text.len() != 2 * N || !text.bytes().all(is_lower_hex) {
         return None;
     }
     let mut out = [0; N];
@@ -70,7 +70,7 @@ mod tests {
 
     #[test]
     fn ticket_round_trips_and_debug_hides_key() {
-        let ticket = Ticket::draw();
+        let ticket = Ticket::generate();
         assert_eq!(ticket.to_string().parse(), Ok(ticket));
         assert!(!format!("{ticket:?}").contains(&hex(&ticket.key)));
         let text = ticket.to_string();

@@ -63,20 +63,20 @@ fn fits_depth(mut bytes: &[u8], depth: usize) -> bool {
 /// # Errors
 /// Fails with `ErrorKind::Other` if the data is not an LDAP message, or exceeds the size or depth limit.
 pub(crate) async fn read_message(server: &mut (impl AsyncRead + Unpin)) -> io::Result<Option<Vec<u8>>> {
-    let no_ldap = || io::Error::other("invalid LDAP message");
+    let invalid = || io::Error::other("invalid LDAP message");
     let mut message = Vec::new();
     if (&mut *server).take(2).read_to_end(&mut message).await? == 0 {
         return Ok(None);
     }
-    let [SEQUENCE, first] = message[..] else { return Err(no_ldap()) };
-    message.resize(2 + length_bytes(first).ok_or_else(no_ldap)?, 0);
+    let [SEQUENCE, first] = message[..] else { return Err(invalid()) };
+    message.resize(2 + length_bytes(first).ok_or_else(invalid)?, 0);
     server.read_exact(&mut message[2..]).await?;
     let content_bytes = length(first, &message[2..]);
     if content_bytes > MAX_MESSAGE_BYTES {
-        return Err(no_ldap());
+        return Err(invalid());
     }
     if server.take(content_bytes as u64).read_to_end(&mut message).await? < content_bytes {
         return Err(io::ErrorKind::UnexpectedEof.into());
     }
-    if is_shallow(&message) { Ok(Some(message)) } else { Err(no_ldap()) }
+    if is_shallow(&message) { Ok(Some(message)) } else { Err(invalid()) }
 }

@@ -53,10 +53,7 @@ pub enum DirectoryError {
     #[error("invalid {0} {1:?}: expected an LDAP filter, such as (objectClass=person)")]
     Filter(&'static str, String),
     #[error("cannot read the CA certificates in {path}: {why}; set ldap_ca to a PEM file")]
-    Roots {
-        path: PathBuf,
-        why: String,
-    },
+    Roots { path: PathBuf, why: String },
     #[error("no LDAP server is available; {url}: {why}")]
     Unreachable {
         /// The last server that was tried.
@@ -87,15 +84,15 @@ pub enum DirectoryError {
 impl From<LdapError> for DirectoryError {
     fn from(error: LdapError) -> Self {
         match error {
-            LdapError::LdapResult { result } => Self::Refused { code: result.rc, why: said(&result.text) },
+            LdapError::LdapResult { result } => Self::Refused { code: result.rc, why: diagnostic_line(&result.text) },
             other => Self::Broken(other.to_string()),
         }
     }
 }
 
 /// Formats a server's diagnostic message as a single line of at most 200 characters.
-pub(crate) fn said(text: &str) -> String {
-    let line: String = text.chars().map(|letter| if letter.is_control() { ' ' } else { letter }).take(200).collect();
+pub(crate) fn diagnostic_line(text: &str) -> String {
+    let line: String = text.chars().map(|c| if c.is_control() { ' ' } else { c }).take(200).collect();
     if line.trim().is_empty() { "no reason given".to_owned() } else { line.trim().to_owned() }
 }
 
@@ -104,8 +101,8 @@ impl Config {
         if self.urls.is_empty() {
             return Err(DirectoryError::Empty("ldap_urls"));
         }
-        if let Some(wrong) = self.urls.iter().find(|url| !is_server(url)) {
-            return Err(DirectoryError::Url(wrong.clone()));
+        if let Some(invalid) = self.urls.iter().find(|url| !is_server(url)) {
+            return Err(DirectoryError::Url(invalid.clone()));
         }
         if self.base.is_empty() {
             return Err(DirectoryError::Empty("ldap_base"));
@@ -161,11 +158,11 @@ mod tests {
         {
             assert!(!is_server(url), "{url}");
         }
-        let nameless = Config { user: "cn=reader".to_owned(), ..config() };
-        assert!(matches!(nameless.check(), Err(DirectoryError::Empty("ldap_password"))));
+        let no_password = Config { user: "cn=reader".to_owned(), ..config() };
+        assert!(matches!(no_password.check(), Err(DirectoryError::Empty("ldap_password"))));
         for filter in ["cn=x", "(cn=x", "(&)x"] {
-            let wrong = Config { people: Some(filter.to_owned()), ..config() };
-            assert!(matches!(wrong.check(), Err(DirectoryError::Filter("ldap_people", _))), "{filter}");
+            let invalid = Config { people: Some(filter.to_owned()), ..config() };
+            assert!(matches!(invalid.check(), Err(DirectoryError::Filter("ldap_people", _))), "{filter}");
         }
         assert!(!format!("{:?}", Secret("s3".to_owned())).contains("s3"));
     }

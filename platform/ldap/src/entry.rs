@@ -41,7 +41,7 @@ impl Entry {
     }
 
     /// Returns the text of the first of `attributes` that is not empty.
-    pub(crate) fn one_of(&self, attributes: &[&str]) -> &str {
+    pub(crate) fn first_text(&self, attributes: &[&str]) -> &str {
         attributes.iter().map(|attribute| self.text(attribute)).find(|text| !text.is_empty()).unwrap_or_default()
     }
 
@@ -75,7 +75,7 @@ impl Entry {
 
     /// Returns the DNS name of the entry's domain, such as `example.com`.
     pub(crate) fn domain(&self) -> String {
-        let dn = plain(&self.dn);
+        let dn = normalize_dn(&self.dn);
         dn.split(',').filter_map(|part| part.strip_prefix("dc=")).collect::<Vec<_>>().join(".")
     }
 
@@ -94,7 +94,7 @@ impl Entry {
 }
 
 /// Normalises a DN for comparison. Servers can return the same DN with different case and spacing.
-pub(crate) fn plain(dn: &str) -> String {
+pub(crate) fn normalize_dn(dn: &str) -> String {
     dn.split(',').map(|part| part.trim_start().to_lowercase()).collect::<Vec<_>>().join(",")
 }
 

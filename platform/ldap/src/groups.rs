@@ -6,9 +6,9 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 
 use crate::Directory;
 use crate::config::DirectoryError;
-use crate::entry::{Entry, plain};
+use crate::entry::{Entry, normalize_dn};
 use crate::link::Link;
-use crate::person::MARKS;
+use crate::person::CHANGE_MARKS;
 use crate::snapshot::PersonEntry;
 
 /// The maximum number of imported groups. The same limit applies separately to nested groups.
@@ -36,11 +36,11 @@ pub struct KnownGroups {
     /// The server that was read. Change marks are only comparable within one server.
     server: String,
     /// The change marks of the imported groups, by id.
-    taken: BTreeMap<String, String>,
+    imported: BTreeMap<String, String>,
     /// The change marks of the nested groups that are not imported, by DN.
-    inner: BTreeMap<String, String>,
+    nested: BTreeMap<String, String>,
     /// A hash of all users' primary groups.
-    primary: u64,
+    primary_groups_hash: u64,
 }
 
 impl Directory {
@@ -59,41 +59,46 @@ impl Directory {
         if names.groups.is_empty() {
             return Ok(None);
         }
-        let few: Vec<&str> = std::iter::once(names.id).chain(MARKS).collect();
-        let mut now =
-            KnownGroups { server: link.server(kind).await?, primary: primary(people), ..KnownGroups::default() };
-        let take = |entry: Entry| drop(now.taken.insert(entry.id(names.id), entry.one_of(&MARKS).to_owned()));
-        link.search(base, names.groups, &few, MAX_GROUPS, take).await?;
-        let any = kind.any_group(names.groups);
-        if now == (KnownGroups { inner: BTreeMap::new(), ..known.clone() }) && known.are_marked() {
-            for dn in known.inner.keys() {
-                let entry = inner_entry(&mut link, dn, &any, &MARKS).await?.unwrap_or_default();
-                now.inner.insert(dn.clone(), entry.one_of(&MARKS).to_owned());
+        let mark_attributes: Vec<&str> = std::iter::once(names.id).chain(CHANGE_MARKS).collect();
+        let mut now = KnownGroups {
+            server: link.server(kind).await?,
+            primary_groups_hash: primary_groups_hash(people),
+            ..KnownGroups::default()
+        };
+        let on_entry =
+            |entry: Entry| drop(now.imported.insert(entry.id(names.id), entry.first_text(&CHANGE_MARKS).to_owned()));
+        link.search(base, names.groups, &mark_attributes, MAX_GROUPS, on_entry).await?;
+        let any_group_filter = kind.any_group(names.groups);
+        if now == (KnownGroups { nested: BTreeMap::new(), ..known.clone() }) && known.are_marked() {
+            for dn in known.nested.keys() {
+                let entry = nested_entry(&mut link, dn, &any_group_filter, &CHANGE_MARKS).await?.unwrap_or_default();
+                now.nested.insert(dn.clone(), entry.first_text(&CHANGE_MARKS).to_owned());
             }
             if now == *known {
                 return Ok(None);
             }
         }
-        let wanted: Vec<&str> =
-            [names.id, "cn", "objectSid", "gidNumber"].into_iter().chain(MEMBERS).chain(MARKS).collect();
+        let attributes: Vec<&str> =
+            [names.id, "cn", "objectSid", "gidNumber"].into_iter().chain(MEMBERS).chain(CHANGE_MARKS).collect();
         let mut found = Vec::new();
-        link.search(base, names.groups, &wanted, MAX_GROUPS, |entry| found.push(entry)).await?;
+        link.search(base, names.groups, &attributes, MAX_GROUPS, |entry| found.push(entry)).await?;
         let mut count = 0;
         for entry in &mut found {
             read_members(&mut link, entry, &mut count).await?;
         }
-        let mut inner = NestedGroups { link, base, any, wanted, names: None, count };
-        let inner = inner.of(&found, people).await?;
-        now.inner = inner.iter().map(|entry| (entry.dn.clone(), entry.one_of(&MARKS).to_owned())).collect();
+        let mut nested = NestedGroups { link, base, any_group_filter, attributes, names: None, count };
+        let nested = nested.load(&found, people).await?;
+        now.nested =
+            nested.iter().map(|entry| (entry.dn.clone(), entry.first_text(&CHANGE_MARKS).to_owned())).collect();
         *known = now;
-        Ok(Some(joined(names.id, &found, &inner, people)))
+        Ok(Some(resolve_members(names.id, &found, &nested, people)))
     }
 }
 
 impl KnownGroups {
     /// Returns whether every group has a change mark, without which changes cannot be detected.
     fn are_marked(&self) -> bool {
-        self.taken.values().chain(self.inner.values()).all(|mark| !mark.is_empty())
+        self.imported.values().chain(self.nested.values()).all(|mark| !mark.is_empty())
     }
 }
 
@@ -102,8 +107,8 @@ struct NestedGroups<'a> {
     link: Link,
     base: &'a str,
     /// A filter that matches all groups.
-    any: String,
-    wanted: Vec<&'a str>,
+    any_group_filter: String,
+    attributes: Vec<&'a str>,
     /// The DNs of all groups under the base, loaded on first use. Most members are not groups, so this saves one
     /// request for each of them.
     names: Option<HashSet<String>>,
@@ -111,34 +116,37 @@ struct NestedGroups<'a> {
 }
 
 impl NestedGroups<'_> {
-    async fn of(&mut self, found: &[Entry], people: &[PersonEntry]) -> Result<Vec<Entry>, DirectoryError> {
-        let mut seen: HashSet<String> = people.iter().map(|there| plain(&there.dn)).collect();
-        seen.extend(found.iter().map(|entry| plain(&entry.dn)));
+    async fn load(&mut self, found: &[Entry], people: &[PersonEntry]) -> Result<Vec<Entry>, DirectoryError> {
+        let mut seen: HashSet<String> = people.iter().map(|user| normalize_dn(&user.dn)).collect();
+        seen.extend(found.iter().map(|entry| normalize_dn(&entry.dn)));
         let mut next: Vec<String> = found.iter().flat_map(members).map(str::to_owned).collect();
-        let mut inner = Vec::new();
+        let mut nested = Vec::new();
         while let Some(dn) = next.pop() {
-            if !seen.insert(plain(&dn)) || !self.may_be_group(&plain(&dn)).await? {
+            if !seen.insert(normalize_dn(&dn)) || !self.may_be_group(&normalize_dn(&dn)).await? {
                 continue;
             }
-            let Some(mut entry) = inner_entry(&mut self.link, &dn, &self.any, &self.wanted).await? else { continue };
-            if inner.len() == MAX_GROUPS {
+            let Some(mut entry) = nested_entry(&mut self.link, &dn, &self.any_group_filter, &self.attributes).await?
+            else {
+                continue;
+            };
+            if nested.len() == MAX_GROUPS {
                 return Err(DirectoryError::TooMany(MAX_GROUPS));
             }
             read_members(&mut self.link, &mut entry, &mut self.count).await?;
             next.extend(members(&entry).map(str::to_owned));
-            inner.push(entry);
+            nested.push(entry);
         }
-        Ok(inner)
+        Ok(nested)
     }
 
     async fn may_be_group(&mut self, dn: &str) -> Result<bool, DirectoryError> {
-        if !dn.ends_with(&plain(self.base)) {
+        if !dn.ends_with(&normalize_dn(self.base)) {
             return Ok(true);
         }
         if self.names.is_none() {
             let mut names = HashSet::new();
-            let take = |entry: Entry| names.extend([plain(&entry.dn)]);
-            self.link.search(self.base, &self.any, &["1.1"], MAX_NAMES, take).await?;
+            let on_entry = |entry: Entry| names.extend([normalize_dn(&entry.dn)]);
+            self.link.search(self.base, &self.any_group_filter, &["1.1"], MAX_NAMES, on_entry).await?;
             self.names = Some(names);
         }
         Ok(self.names.as_ref().is_some_and(|names| names.contains(dn)))
@@ -147,13 +155,18 @@ impl NestedGroups<'_> {
 
 /// Reads a group that is a member of another group. Returns `None` if the server refuses, since the entry may be hidden
 /// from the reading account or be on another server.
-async fn inner_entry(link: &mut Link, dn: &str, any: &str, wanted: &[&str]) -> Result<Option<Entry>, DirectoryError> {
-    match link.entry(dn, any, wanted).await {
+async fn nested_entry(
+    link: &mut Link,
+    dn: &str,
+    any_group_filter: &str,
+    attributes: &[&str],
+) -> Result<Option<Entry>, DirectoryError> {
+    match link.entry(dn, any_group_filter, attributes).await {
         Err(DirectoryError::Refused { code, why }) => {
             tracing::debug!(code, why, "failed to read an LDAP group member");
             Ok(None)
         }
-        told => told,
+        result => result,
     }
 }
 
@@ -172,8 +185,8 @@ async fn read_members(link: &mut Link, entry: &mut Entry, count: &mut usize) -> 
             return Err(DirectoryError::TooMany(MAX_MEMBERS));
         }
         if let Some(next) = next {
-            let wanted = format!("member;range={next}-*");
-            let more = link.entry(&entry.dn, "(objectClass=*)", &[&wanted]).await?.unwrap_or_default();
+            let attributes = format!("member;range={next}-*");
+            let more = link.entry(&entry.dn, "(objectClass=*)", &[&attributes]).await?.unwrap_or_default();
             let ranges = more.values.into_iter().filter(|(name, part)| range_end(name).is_some() && !part.is_empty());
             entry.values.extend(ranges);
         }
@@ -190,8 +203,8 @@ fn range_end(name: &str) -> Option<Option<usize>> {
 }
 
 /// Returns a hash that changes when any user's primary group changes.
-fn primary(people: &[PersonEntry]) -> u64 {
-    let mut all: Vec<_> = people.iter().map(|there| (&there.primary_group, &there.id)).collect();
+fn primary_groups_hash(people: &[PersonEntry]) -> u64 {
+    let mut all: Vec<_> = people.iter().map(|user| (&user.primary_group, &user.id)).collect();
     all.sort_unstable();
     let mut hash = DefaultHasher::new();
     all.hash(&mut hash);
@@ -200,27 +213,28 @@ fn primary(people: &[PersonEntry]) -> u64 {
 
 /// Returns the groups in `found` with their direct and indirect members. `nested` holds the nested groups that are not
 /// imported themselves.
-fn joined(id: &str, found: &[Entry], inner: &[Entry], people: &[PersonEntry]) -> Vec<Group> {
-    let by_dn: HashMap<String, &str> = people.iter().map(|there| (plain(&there.dn), there.id.as_str())).collect();
-    let by_uid: HashMap<String, &str> =
-        people.iter().map(|there| (there.uid.to_lowercase(), there.id.as_str())).collect();
+fn resolve_members(id: &str, found: &[Entry], nested: &[Entry], people: &[PersonEntry]) -> Vec<Group> {
+    let by_dn: HashMap<String, &str> = people.iter().map(|user| (normalize_dn(&user.dn), user.id.as_str())).collect();
+    let by_uid: HashMap<String, &str> = people.iter().map(|user| (user.uid.to_lowercase(), user.id.as_str())).collect();
     let mut by_primary: HashMap<&[u8], Vec<&str>> = HashMap::new();
-    for there in people.iter().filter(|there| !there.primary_group.is_empty()) {
-        by_primary.entry(&there.primary_group).or_default().push(&there.id);
+    for user in people.iter().filter(|user| !user.primary_group.is_empty()) {
+        by_primary.entry(&user.primary_group).or_default().push(&user.id);
     }
-    let groups: HashMap<String, &Entry> = found.iter().chain(inner).map(|entry| (plain(&entry.dn), entry)).collect();
+    let groups: HashMap<String, &Entry> =
+        found.iter().chain(nested).map(|entry| (normalize_dn(&entry.dn), entry)).collect();
     let named = found.iter().filter(|entry| !entry.id(id).is_empty() && !entry.text("cn").is_empty());
     let with_members = named.map(|group| {
-        let (mut all, mut seen, mut next) = (BTreeSet::<&str>::new(), HashSet::from([plain(&group.dn)]), vec![group]);
+        let (mut all, mut seen, mut next) =
+            (BTreeSet::<&str>::new(), HashSet::from([normalize_dn(&group.dn)]), vec![group]);
         while let Some(entry) = next.pop() {
             all.extend(entry.texts("memberUid").filter_map(|name| by_uid.get(&name.to_lowercase())).copied());
             // [MS-ADA3], 2.120: users who have this primary group are members, although the group does not list them.
             all.extend(by_primary.get(entry.group_number()).into_iter().flatten());
-            for dn in members(entry).map(plain) {
+            for dn in members(entry).map(normalize_dn) {
                 match (by_dn.get(&dn), groups.get(&dn)) {
                     (Some(person), _) => drop(all.insert(*person)),
                     // Group nesting can have cycles.
-                    (None, Some(inner)) if seen.insert(dn) => next.push(inner),
+                    (None, Some(nested)) if seen.insert(dn) => next.push(nested),
                     _ => {}
                 }
             }
@@ -236,7 +250,7 @@ mod tests {
     use super::*;
     use crate::entry::entry;
 
-    fn there(id: &str) -> PersonEntry {
+    fn user_entry(id: &str) -> PersonEntry {
         PersonEntry {
             id: id.to_owned(),
             uid: id.to_owned(),
@@ -266,9 +280,9 @@ mod tests {
             entry("cn=nameless,dc=x", &[("cn", b"Nameless")]),
         ];
         // A group that the group filter does not match.
-        let inner = [entry("cn=boston,ou=other,dc=x", &[("member", b"uid=cleo,ou=people,dc=x")])];
-        let people = ["ann", "ben", "cleo"].map(there);
-        let groups = joined("id", &found, &inner, &people);
+        let nested = [entry("cn=boston,ou=other,dc=x", &[("member", b"uid=cleo,ou=people,dc=x")])];
+        let people = ["ann", "ben", "cleo"].map(user_entry);
+        let groups = resolve_members("id", &found, &nested, &people);
         assert_eq!(groups.len(), 3);
         assert_eq!(
             groups.iter().map(members).collect::<Vec<_>>(),
@@ -276,7 +290,7 @@ mod tests {
         );
         let mut found = found;
         found[2].values.insert("member".to_owned(), vec![b"CN=Boston,OU=Other,DC=x".to_vec()]);
-        assert_eq!(members(&joined("id", &found, &inner, &people)[2]), ["ann", "cleo"]);
+        assert_eq!(members(&resolve_members("id", &found, &nested, &people)[2]), ["ann", "cleo"]);
     }
 
     // Promise directory-is-followed.
@@ -292,19 +306,19 @@ mod tests {
             entry("cn=others,dc=y", &[("id", b"3"), ("cn", b"Users of another domain"), ("objectSid", &others)]),
             entry("cn=posix,dc=x", &[("id", b"4"), ("cn", b"Posix"), ("gidNumber", b"500")]),
         ];
-        let inner = [entry("cn=domain users,dc=x", &[("objectSid", &users)])];
+        let nested = [entry("cn=domain users,dc=x", &[("objectSid", &users)])];
         let of =
             |number: &[u8]| entry("", &[("objectSid", &sid(7, 1_200)), ("primaryGroupID", number)]).primary_group();
         let by_number = entry("", &[("gidNumber", b"500")]).primary_group();
         let people =
             [("ann", of(b"1104")), ("ben", of(b"513")), ("cleo", of(b"513")), ("dan", by_number), ("eve", vec![])];
-        let mut people = people.map(|(id, primary_group)| PersonEntry { primary_group, ..there(id) });
-        let groups = joined("id", &found, &inner, &people);
+        let mut people = people.map(|(id, primary_group)| PersonEntry { primary_group, ..user_entry(id) });
+        let groups = resolve_members("id", &found, &nested, &people);
         let members: Vec<_> = groups.iter().map(members).collect();
         assert_eq!(members, [vec!["ann"], vec!["ben", "cleo"], vec![], vec!["dan"]]);
-        let before = primary(&people);
+        let before = primary_groups_hash(&people);
         people[1].primary_group = of(b"1104");
-        assert_ne!(primary(&people), before, "the hash detects a new primary group");
+        assert_ne!(primary_groups_hash(&people), before, "the hash detects a new primary group");
     }
 
     #[test]

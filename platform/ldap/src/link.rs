@@ -14,18 +14,18 @@ use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use rustls::{ClientConfig, RootCertStore};
 
-use crate::config::{DirectoryError, said};
+use crate::config::{DirectoryError, diagnostic_line};
 use crate::entry::Entry;
 use crate::person::Kind;
 use crate::wire::{self, Driver};
 use crate::{Config, Directory, ber};
 
 /// The timeout for connecting, including the TLS handshake. It is short, because the next server may be available.
-const CONNECT: Duration = Duration::from_secs(5);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// The timeout for a response, or for the next entry of a search result.
-const ANSWER: Duration = Duration::from_secs(20);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
 /// The number of entries per page, which is Active Directory's maximum.
-const PAGE: i32 = 1_000;
+const PAGE_SIZE: i32 = 1_000;
 /// The path of the system's trusted CA certificates on Debian.
 const SYSTEM_ROOTS: &str = "/etc/ssl/certs/ca-certificates.crt";
 
@@ -42,32 +42,34 @@ impl Directory {
     pub(crate) async fn connect(&self) -> Result<(Link, Kind), DirectoryError> {
         let config = &self.config;
         let tls = tls(config)?;
-        let mut last = DirectoryError::Empty("ldap_urls");
+        let mut last_error = DirectoryError::Empty("ldap_urls");
         for url in &config.urls {
             let why = match self.connect_to(url, tls.clone()).await {
                 Err(DirectoryError::Broken(why)) => why,
                 Err(error @ DirectoryError::NotLdap) => error.to_string(),
-                told => return told,
+                result => return result,
             };
             tracing::debug!(url, why, "LDAP server is unavailable");
-            last = DirectoryError::Unreachable { url: url.clone(), why };
+            last_error = DirectoryError::Unreachable { url: url.clone(), why };
         }
-        Err(last)
+        Err(last_error)
     }
 
     async fn connect_to(&self, url: &str, tls: Arc<ClientConfig>) -> Result<(Link, Kind), DirectoryError> {
         let mut link = Link::open(&self.config, url, tls).await?;
         link.bind_reader(&self.config).await?;
-        let kind = *self.kind.get_or_try_init(|| Kind::ask(&mut link)).await?;
+        let kind = *self.kind.get_or_try_init(|| Kind::detect(&mut link)).await?;
         Ok((link, kind))
     }
 }
 
 impl Link {
     async fn open(config: &Config, url: &str, tls: Arc<ClientConfig>) -> Result<Self, DirectoryError> {
-        let (ldap, driver) = match tokio::time::timeout(CONNECT, wire::open(url, config.plaintext, tls)).await {
-            Ok(opened) => opened.map_err(line_error)?,
-            Err(_) => return Err(DirectoryError::Broken(format!("no response within {} s", CONNECT.as_secs()))),
+        let (ldap, driver) = match tokio::time::timeout(CONNECT_TIMEOUT, wire::open(url, config.plaintext, tls)).await {
+            Ok(opened) => opened.map_err(connection_error)?,
+            Err(_) => {
+                return Err(DirectoryError::Broken(format!("no response within {} s", CONNECT_TIMEOUT.as_secs())));
+            }
         };
         Ok(Self { url: url.to_owned(), ldap, driver: Some(driver) })
     }
@@ -76,8 +78,8 @@ impl Link {
     pub(crate) async fn server(&mut self, kind: Kind) -> Result<String, DirectoryError> {
         let mut name = String::new();
         if kind == Kind::ActiveDirectory {
-            let said = self.entry("", "(objectClass=*)", &["dsServiceName"]).await?.unwrap_or_default();
-            name = said.text("dsServiceName").to_owned();
+            let root_dse = self.entry("", "(objectClass=*)", &["dsServiceName"]).await?.unwrap_or_default();
+            name = root_dse.text("dsServiceName").to_owned();
         }
         Ok(if name.is_empty() { self.url.clone() } else { name })
     }
@@ -100,9 +102,10 @@ impl Link {
             return Ok((49, "the password is empty".to_owned()));
         }
         let Self { ldap, driver, .. } = self;
-        let bound = async { ldap.with_timeout(ANSWER).simple_bind(dn, password).await.map_err(DirectoryError::from) };
-        let bound = heard(driver, bound).await?;
-        Ok((bound.rc, said(&bound.text)))
+        let bound =
+            async { ldap.with_timeout(RESPONSE_TIMEOUT).simple_bind(dn, password).await.map_err(DirectoryError::from) };
+        let bound = await_response(driver, bound).await?;
+        Ok((bound.rc, diagnostic_line(&bound.text)))
     }
 
     /// Calls `on_entry` for each entry under `base` that matches the filter, using paged results. Fails if there are
@@ -112,23 +115,23 @@ impl Link {
         base: &str,
         filter: &str,
         attributes: &[&str],
-        most: usize,
-        mut take: impl FnMut(Entry),
+        max_entries: usize,
+        mut on_entry: impl FnMut(Entry),
     ) -> Result<(), DirectoryError> {
         let Self { ldap, driver, .. } = self;
         let pages = async {
             let (mut cookie, mut count) = (Vec::new(), 0);
             loop {
-                ldap.with_timeout(ANSWER).with_controls(PagedResults { size: PAGE, cookie });
+                ldap.with_timeout(RESPONSE_TIMEOUT).with_controls(PagedResults { size: PAGE_SIZE, cookie });
                 let wanted = attributes.to_vec();
                 let mut found = ldap.streaming_search(base, Scope::Subtree, filter, wanted).await?;
                 while let Some(entry) = found.next().await? {
                     count += 1;
-                    if count > most {
-                        return Err(DirectoryError::TooMany(most));
+                    if count > max_entries {
+                        return Err(DirectoryError::TooMany(max_entries));
                     }
                     if let Some(entry) = Entry::read(entry) {
-                        take(entry);
+                        on_entry(entry);
                     }
                 }
                 // A truncated result fails here, so that the missing users are not treated as deprovisioned.
@@ -148,7 +151,7 @@ impl Link {
                 }
             }
         };
-        heard(driver, pages).await
+        await_response(driver, pages).await
     }
 
     /// Returns up to `limit` entries that match the filter, at or under `base`.
@@ -161,7 +164,7 @@ impl Link {
     ) -> Result<Vec<Entry>, DirectoryError> {
         let Self { ldap, driver, .. } = self;
         let first = async {
-            ldap.with_timeout(ANSWER).with_search_options(SearchOptions::new().sizelimit(limit));
+            ldap.with_timeout(RESPONSE_TIMEOUT).with_search_options(SearchOptions::new().sizelimit(limit));
             let wanted = attributes.to_vec();
             let mut found = ldap.streaming_search(base, scope, filter, wanted).await?;
             let mut entries = Vec::new();
@@ -172,10 +175,10 @@ impl Link {
             match done.rc {
                 // Success, sizeLimitExceeded or noSuchObject.
                 0 | 4 | 32 => Ok(entries),
-                code => Err(DirectoryError::Refused { code, why: said(&done.text) }),
+                code => Err(DirectoryError::Refused { code, why: diagnostic_line(&done.text) }),
             }
         };
-        heard(driver, first).await
+        await_response(driver, first).await
     }
 
     /// Returns the entry with this DN, if it exists and matches the filter.
@@ -191,27 +194,27 @@ impl Link {
 
 /// Waits for a request's response, and converts panics to errors. ldap3 panics on data that it cannot parse, either in
 /// this task or in the driver task, which then stops responding.
-async fn heard<T>(
+async fn await_response<T>(
     driver: &mut Option<Driver>,
-    asked: impl Future<Output = Result<T, DirectoryError>>,
+    request: impl Future<Output = Result<T, DirectoryError>>,
 ) -> Result<T, DirectoryError> {
-    let why = match AssertUnwindSafe(asked).catch_unwind().await {
+    let why = match AssertUnwindSafe(request).catch_unwind().await {
         Err(_) => return Err(DirectoryError::NotLdap),
         Ok(Err(DirectoryError::Broken(why))) => why,
-        Ok(told) => return told,
+        Ok(result) => return result,
     };
     let Some(driver) = driver.take() else { return Err(DirectoryError::Broken(why)) };
     // If the driver has already stopped, its result gives the cause.
     driver.abort();
     Err(match driver.await {
         Err(ended) if ended.is_panic() => DirectoryError::NotLdap,
-        Ok(Err(error)) => line_error(error),
+        Ok(Err(error)) => connection_error(error),
         Ok(Ok(())) => DirectoryError::Broken("the server closed the connection".to_owned()),
         Err(_) => DirectoryError::Broken(why),
     })
 }
 
-fn line_error(error: LdapError) -> DirectoryError {
+fn connection_error(error: LdapError) -> DirectoryError {
     match error {
         // Decoding errors have the kind `Other`. Connection errors all have more specific kinds.
         LdapError::Io { source } if source.kind() == ErrorKind::Other => DirectoryError::NotLdap,

@@ -14,7 +14,7 @@ pub(crate) const MAX_ID_BYTES: usize = 256;
 const FROM_1601_S: i64 = 11_644_473_600;
 /// The attributes that change whenever an entry changes, in Active Directory, OpenLDAP and other servers. Their value
 /// is the entry's change mark.
-pub(crate) const MARKS: [&str; 3] = ["uSNChanged", "entryCSN", "modifyTimestamp"];
+pub(crate) const CHANGE_MARKS: [&str; 3] = ["uSNChanged", "entryCSN", "modifyTimestamp"];
 
 /// The default group filter for directories other than Active Directory.
 const GROUPS: &str = "(|(objectClass=groupOfNames)(objectClass=groupOfUniqueNames)(objectClass=posixGroup))";
@@ -48,7 +48,7 @@ pub struct Person {
     /// Whether the account is locked or disabled in the directory.
     pub inactive: bool,
     /// When the account expires, in Unix seconds.
-    pub ends_s: Option<i64>,
+    pub expires_s: Option<i64>,
 }
 
 /// The attribute names and search filters to use for a directory.
@@ -62,17 +62,17 @@ pub(crate) struct AttributeNames<'a> {
 
 impl Kind {
     /// Returns a filter that matches all groups, including those that `imported_filter` matches.
-    pub(crate) fn any_group(self, taken: &str) -> String {
+    pub(crate) fn any_group(self, imported_filter: &str) -> String {
         match self {
             Self::ActiveDirectory => "(objectClass=group)".to_owned(),
-            Self::Other => format!("(|{GROUPS}{taken})"),
+            Self::Other => format!("(|{GROUPS}{imported_filter})"),
         }
     }
 
     /// Detects the kind from the server's root DSE.
-    pub(crate) async fn ask(link: &mut Link) -> Result<Self, DirectoryError> {
-        let said = link.entry("", "(objectClass=*)", &["supportedCapabilities"]).await?.unwrap_or_default();
-        Ok(match said.texts("supportedCapabilities").any(|capability| capability == ACTIVE_DIRECTORY) {
+    pub(crate) async fn detect(link: &mut Link) -> Result<Self, DirectoryError> {
+        let root_dse = link.entry("", "(objectClass=*)", &["supportedCapabilities"]).await?.unwrap_or_default();
+        Ok(match root_dse.texts("supportedCapabilities").any(|capability| capability == ACTIVE_DIRECTORY) {
             true => Self::ActiveDirectory,
             false => Self::Other,
         })
@@ -127,7 +127,7 @@ impl<'a> AttributeNames<'a> {
     /// Returns the user's sign-in name. It has fallbacks, because an Active Directory account need not have a
     /// `userPrincipalName`.
     pub(crate) fn user_name_of(&self, entry: &Entry) -> String {
-        entry.one_of(&[self.user_name, "sAMAccountName", "uid", "mail"]).to_owned()
+        entry.first_text(&[self.user_name, "sAMAccountName", "uid", "mail"]).to_owned()
     }
 
     /// Converts an entry to a user. Returns `None` if the entry lacks a valid id or a user name.
@@ -136,10 +136,11 @@ impl<'a> AttributeNames<'a> {
         if id.is_empty() || id.len() > MAX_ID_BYTES || user_name.is_empty() {
             return None;
         }
-        let one = |attributes: &[&str]| entry.one_of(attributes).to_owned();
-        let (given_name, family_name) = (one(&["givenName"]), one(&["sn"]));
-        let whole = format!("{given_name} {family_name}").trim().to_owned();
-        let name = [one(&["displayName", "cn"]), whole, user_name.clone()].into_iter().find(|name| !name.is_empty());
+        let text_of = |attributes: &[&str]| entry.first_text(attributes).to_owned();
+        let (given_name, family_name) = (text_of(&["givenName"]), text_of(&["sn"]));
+        let full_name = format!("{given_name} {family_name}").trim().to_owned();
+        let name =
+            [text_of(&["displayName", "cn"]), full_name, user_name.clone()].into_iter().find(|name| !name.is_empty());
         let control: i64 = entry.text("userAccountControl").parse().unwrap_or(0);
         // This value means a permanent lock by an administrator. Any other value is a temporary lockout.
         let locked = entry.text("pwdAccountLockedTime") == "000001010000Z";
@@ -149,13 +150,13 @@ impl<'a> AttributeNames<'a> {
             name: name.unwrap_or_default(),
             given_name,
             family_name,
-            title: one(&["title"]),
-            department: one(&["department", "departmentNumber", "ou"]),
-            office: one(&["physicalDeliveryOfficeName", "l"]),
-            email: one(&["mail"]),
-            language: one(&["preferredLanguage"]),
+            title: text_of(&["title"]),
+            department: text_of(&["department", "departmentNumber", "ou"]),
+            office: text_of(&["physicalDeliveryOfficeName", "l"]),
+            email: text_of(&["mail"]),
+            language: text_of(&["preferredLanguage"]),
             inactive: control & DISABLED != 0 || locked || entry.text("nsAccountLock").eq_ignore_ascii_case("true"),
-            ends_s: ends_s(entry.text("accountExpires")),
+            expires_s: expires_s(entry.text("accountExpires")),
         })
     }
 }
@@ -163,12 +164,12 @@ impl<'a> AttributeNames<'a> {
 impl Person {
     /// Returns whether the user may sign in at `now_s` (Unix seconds).
     pub fn is_active(&self, now_s: i64) -> bool {
-        !self.inactive && self.ends_s.is_none_or(|ends_s| ends_s > now_s)
+        !self.inactive && self.expires_s.is_none_or(|expires_s| expires_s > now_s)
     }
 }
 
 /// Converts `accountExpires`, in units of 100 ns since 1601, to Unix seconds. 0 and `i64::MAX` mean never.
-fn ends_s(text: &str) -> Option<i64> {
+fn expires_s(text: &str) -> Option<i64> {
     let ticks: i64 = text.parse().ok()?;
     (ticks > 0 && ticks < i64::MAX).then(|| ticks / 10_000_000 - FROM_1601_S)
 }
@@ -194,7 +195,7 @@ mod tests {
         );
         let ann = names.person(&ann).unwrap();
         assert_eq!((ann.name.as_str(), ann.user_name.as_str(), ann.inactive), ("Ann Müller", "ann@example.com", true));
-        let ends = ann.ends_s.unwrap();
+        let ends = ann.expires_s.unwrap();
         assert_eq!(ends, 1_705_276_800);
         let ann = Person { inactive: false, ..ann };
         assert!(ann.is_active(ends - 1) && !ann.is_active(ends));
@@ -202,8 +203,8 @@ mod tests {
         let names = Kind::Other.names(&config);
         let ben = entry("uid=ben", &[("entryUUID", b"0a"), ("uid", b"ben"), ("givenName", b"Ben"), ("sn", b"Ott")]);
         let ben = names.person(&ben).unwrap();
-        assert_eq!((ben.id.as_str(), ben.name.as_str(), ben.ends_s), ("0a", "Ben Ott", None));
+        assert_eq!((ben.id.as_str(), ben.name.as_str(), ben.expires_s), ("0a", "Ben Ott", None));
         assert_eq!(names.person(&entry("uid=x", &[("uid", b"x")])), None, "the entry has no stable id");
-        assert_eq!((ends_s("0"), ends_s("9223372036854775807"), ends_s("")), (None, None, None));
+        assert_eq!((expires_s("0"), expires_s("9223372036854775807"), expires_s("")), (None, None, None));
     }
 }

@@ -10,15 +10,15 @@ use crate::person::{Kind, Person};
 
 /// The result codes of a refused sign-in: invalidCredentials, constraintViolation (a locked account),
 /// unwillingToPerform and insufficientAccessRights.
-const NOT_LET_IN: [u32; 4] = [49, 19, 53, 50];
+const REFUSAL_CODES: [u32; 4] = [49, 19, 53, 50];
 /// Active Directory's diagnostics for a correct password that has expired, or must be changed at the next sign-in.
-const TO_CHANGE: [&str; 2] = ["data 532,", "data 773,"];
+const MUST_CHANGE_DIAGNOSTICS: [&str; 2] = ["data 532,", "data 773,"];
 
 /// The outcome of an attempt to sign in.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum SignIn {
     /// The password is correct.
-    In {
+    Accepted {
         person: Box<Person>,
         /// Whether the user matches the operator filter.
         operator: bool,
@@ -53,16 +53,16 @@ impl Directory {
         let names = kind.names(&self.config);
         let wanted = names.attributes();
         let by_short_name = |name: &str| format!("(sAMAccountName={})", ldap_escape(name));
-        let mut by = format!("({}={})", names.user_name, ldap_escape(name));
+        let mut name_filter = format!("({}={})", names.user_name, ldap_escape(name));
         if kind == Kind::ActiveDirectory {
-            by = format!("(|{by}{})", by_short_name(name));
+            name_filter = format!("(|{name_filter}{})", by_short_name(name));
         }
-        let place = (self.config.base.as_str(), Scope::Subtree);
-        let mut found = link.first(place, &format!("(&{}{by})", names.people), &wanted, 2).await?;
+        let search_base = (self.config.base.as_str(), Scope::Subtree);
+        let mut found = link.first(search_base, &format!("(&{}{name_filter})", names.people), &wanted, 2).await?;
         if let (true, Kind::ActiveDirectory, Some((short, domain))) = (found.is_empty(), kind, name.rsplit_once('@')) {
             // As on Windows, `sAMAccountName@domain` is accepted as an implicit user principal name.
             let filter = format!("(&{}{})", names.people, by_short_name(short));
-            found = link.first(place, &filter, &wanted, 2).await?;
+            found = link.first(search_base, &filter, &wanted, 2).await?;
             found.retain(|entry| entry.domain().eq_ignore_ascii_case(domain));
         }
         let [entry] = &found[..] else {
@@ -96,15 +96,15 @@ impl Claimant {
     /// Fails if the directory is unavailable.
     pub async fn check(mut self, password: &str) -> Result<SignIn, DirectoryError> {
         match self.link.bind(&self.dn, password).await? {
-            (0, _) => Ok(SignIn::In { person: self.person, operator: self.operator }),
-            (code, why) if NOT_LET_IN.contains(&code) => Ok(refused(&why)),
+            (0, _) => Ok(SignIn::Accepted { person: self.person, operator: self.operator }),
+            (code, why) if REFUSAL_CODES.contains(&code) => Ok(refused(&why)),
             (code, why) => Err(DirectoryError::Refused { code, why }),
         }
     }
 }
 
 fn refused(why: &str) -> SignIn {
-    match TO_CHANGE.iter().any(|code| why.contains(code)) {
+    match MUST_CHANGE_DIAGNOSTICS.iter().any(|code| why.contains(code)) {
         true => SignIn::MustChange,
         false => SignIn::Refused,
     }
@@ -117,12 +117,15 @@ mod tests {
     #[test]
     fn only_expired_or_reset_passwords_give_must_change() {
         // Microsoft, "Common Active Directory bind errors".
-        let said = |data| {
+        let diagnostic = |data| {
             format!("80090308: LdapErr: DSID-0C090439, comment: AcceptSecurityContext error, data {data}, v4563")
         };
-        assert_eq!((refused(&said("773")), refused(&said("532"))), (SignIn::MustChange, SignIn::MustChange));
+        assert_eq!(
+            (refused(&diagnostic("773")), refused(&diagnostic("532"))),
+            (SignIn::MustChange, SignIn::MustChange)
+        );
         for data in ["52e", "525", "533", "775"] {
-            assert_eq!(refused(&said(data)), SignIn::Refused, "{data}");
+            assert_eq!(refused(&diagnostic(data)), SignIn::Refused, "{data}");
         }
         assert_eq!(refused("no reason given"), SignIn::Refused);
     }

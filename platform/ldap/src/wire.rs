@@ -14,7 +14,7 @@ use tokio::task::JoinHandle;
 use tokio_rustls::TlsConnector;
 
 use crate::ber;
-use crate::config::said;
+use crate::config::diagnostic_line;
 
 /// The StartTLS request (RFC 4511, 4.14.1), encoded as the connection's first message.
 const START_TLS: &[u8] = b"\x30\x1d\x02\x01\x01\x77\x18\x80\x161.3.6.1.4.1.1466.20037";
@@ -50,19 +50,19 @@ fn host_and_port(url: &str) -> (&str, u16) {
 async fn start_tls(server: &mut TcpStream) -> io::Result<()> {
     server.write_all(START_TLS).await?;
     let closed = || io::Error::new(ErrorKind::UnexpectedEof, "the server closed the connection");
-    let answer = ber::read_message(server).await?.ok_or_else(closed)?;
-    match result_of(&answer).ok_or_else(|| io::Error::other("invalid response to StartTLS"))? {
+    let reply = ber::read_message(server).await?.ok_or_else(closed)?;
+    match result_of(&reply).ok_or_else(|| io::Error::other("invalid response to StartTLS"))? {
         ([0], _) => Ok(()),
         (_, why) => {
-            let why = format!("the server refused StartTLS: {}", said(&String::from_utf8_lossy(why)));
+            let why = format!("the server refused StartTLS: {}", diagnostic_line(&String::from_utf8_lossy(why)));
             Err(io::Error::new(ErrorKind::Unsupported, why))
         }
     }
 }
 
 /// Returns the result code and the diagnostic message of an ExtendedResponse.
-fn result_of(answer: &[u8]) -> Option<(&[u8], &[u8])> {
-    let (_, message, _) = ber::split(answer)?;
+fn result_of(reply: &[u8]) -> Option<(&[u8], &[u8])> {
+    let (_, message, _) = ber::split(reply)?;
     let (_, _id, rest) = ber::split(message)?;
     let (_, response, _) = ber::split(rest).filter(|(tag, ..)| *tag == EXTENDED_RESPONSE)?;
     let (_, code, rest) = ber::split(response)?;
@@ -95,7 +95,7 @@ async fn attach(server: impl AsyncRead + AsyncWrite + Send + 'static) -> Result<
 /// Forwards requests unchanged, and responses one validated message at a time, until either side closes.
 async fn relay(server: impl AsyncRead + AsyncWrite, mut ldap3: UnixStream) -> io::Result<()> {
     let ((from_server, mut to_server), (mut from_ldap3, mut to_ldap3)) = (tokio::io::split(server), ldap3.split());
-    let answers = async {
+    let responses = async {
         let mut from_server = BufReader::new(from_server);
         while let Some(message) = ber::read_message(&mut from_server).await? {
             to_ldap3.write_all(&message).await?;
@@ -103,7 +103,7 @@ async fn relay(server: impl AsyncRead + AsyncWrite, mut ldap3: UnixStream) -> io
         Ok(())
     };
     tokio::select! {
-        ended = answers => ended,
+        ended = responses => ended,
         ended = tokio::io::copy(&mut from_ldap3, &mut to_server) => ended.map(drop),
     }
 }

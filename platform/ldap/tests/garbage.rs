@@ -7,7 +7,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 
 /// Responses to a connection's first request, each with the expected error text.
-const ANSWERS: [(&[u8], &str); 6] = [
+const RESPONSES: [(&[u8], &str); 6] = [
     // The start of a 4 GiB message.
     (&[0x30, 0x84, 0xff, 0xff, 0xff, 0xff], "not valid LDAP"),
     // A message without an operation, on which ldap3 panics in the driver task.
@@ -34,12 +34,12 @@ fn directory_at(listener: &TcpListener, plaintext: bool) -> Directory {
 }
 
 /// Returns the client's error when the server sends `response` to the connection's first request.
-async fn said_of(answer: &[u8], listener: &TcpListener, directory: &Directory) -> String {
+async fn error_for(response: &[u8], listener: &TcpListener, directory: &Directory) -> String {
     let server = async {
         let (mut connection, _) = listener.accept().await.unwrap();
         assert!(connection.read(&mut [0; 1024]).await.unwrap() > 0);
-        if !answer.is_empty() {
-            connection.write_all(answer).await.unwrap();
+        if !response.is_empty() {
+            connection.write_all(response).await.unwrap();
             // Wait for the client to close the connection.
             while connection.read(&mut [0; 1024]).await.is_ok_and(|bytes| bytes > 0) {}
         }
@@ -54,20 +54,20 @@ async fn said_of(answer: &[u8], listener: &TcpListener, directory: &Directory) -
 async fn invalid_response_fails_at_once_and_next_request_reconnects() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let directory = directory_at(&listener, true);
-    for (answer, told) in ANSWERS {
-        let error = said_of(answer, &listener, &directory).await;
-        assert!(error.contains(told), "{answer:02x?}: {error}");
+    for (response, expected) in RESPONSES {
+        let error = error_for(response, &listener, &directory).await;
+        assert!(error.contains(expected), "{response:02x?}: {error}");
     }
 }
 
 // Promise bad-input-is-refused.
 #[tokio::test]
 async fn deeply_nested_response_does_not_overflow_stack() {
-    let sequence = |within: u32| [&[0x30, 0x84][..], &(6 * within).to_be_bytes()].concat();
+    let sequence = |depth: u32| [&[0x30, 0x84][..], &(6 * depth).to_be_bytes()].concat();
     let nested: Vec<u8> = (0..500_000).rev().flat_map(sequence).collect();
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     for plaintext in [true, false] {
-        let error = said_of(&nested, &listener, &directory_at(&listener, plaintext)).await;
+        let error = error_for(&nested, &listener, &directory_at(&listener, plaintext)).await;
         assert!(error.contains("not valid LDAP"), "{error}");
     }
 }
@@ -76,6 +76,6 @@ async fn deeply_nested_response_does_not_overflow_stack() {
 async fn refused_starttls_fails_before_password_is_sent() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let refusal = b"\x30\x0f\x02\x01\x01\x78\x0a\x0a\x01\x02\x04\x00\x04\x03why";
-    let error = said_of(refusal, &listener, &directory_at(&listener, false)).await;
+    let error = error_for(refusal, &listener, &directory_at(&listener, false)).await;
     assert!(error.contains("the server refused StartTLS: why"), "{error}");
 }

@@ -10,7 +10,7 @@ use super::*;
 
 /// A fault that the mock injects into a write.
 #[derive(Clone, Copy, Debug, PartialEq)]
-enum Mishap {
+enum Fault {
     /// The connection breaks before the object is stored. With `BreaksAfter`, it breaks before the response is sent.
     BreaksBefore,
     BreaksAfter,
@@ -22,32 +22,32 @@ enum Mishap {
 #[derive(Default)]
 struct Bucket {
     objects: HashMap<String, Vec<u8>>,
-    mishaps: VecDeque<Mishap>,
+    faults: VecDeque<Fault>,
     ignores_conditions: bool,
     refuses_checksums: bool,
 }
 
 impl Bucket {
     /// Returns the response's status and body, or `None` to break the connection. `head` must be in lowercase.
-    fn answer(&mut self, head: &str, body: Vec<u8>) -> Option<(u16, Vec<u8>)> {
+    fn respond(&mut self, head: &str, body: Vec<u8>) -> Option<(u16, Vec<u8>)> {
         let mut words = head.split(' ');
         let (method, name) = (words.next()?, words.next()?.to_owned());
         let status = match method {
             "put" if self.refuses_checksums && head.contains("\nx-amz-checksum-sha256:") => {
                 return Some((400, b"Unsupported header 'x-amz-checksum-sha256' received".to_vec()));
             }
-            "put" => match self.mishaps.pop_front() {
-                Some(Mishap::BreaksBefore) => return None,
-                Some(Mishap::Conflict) => 409,
+            "put" => match self.faults.pop_front() {
+                Some(Fault::BreaksBefore) => return None,
+                Some(Fault::Conflict) => 409,
                 _ if head.contains("if-none-match: *")
                     && !self.ignores_conditions
                     && self.objects.contains_key(&name) =>
                 {
                     412
                 }
-                mishap => {
+                fault => {
                     self.objects.insert(name, body);
-                    mishap.is_none().then_some(200)?
+                    fault.is_none().then_some(200)?
                 }
             },
             "get" => return Some(self.objects.get(&name).map_or((404, Vec::new()), |object| (200, object.clone()))),
@@ -65,16 +65,16 @@ impl Bucket {
         let length = head.lines().find_map(|line| line.strip_prefix("content-length: ")?.parse().ok());
         let mut body = vec![0; length.unwrap_or(0)];
         reader.read_exact(&mut body).ok()?;
-        let (status, body) = bucket.lock().unwrap().answer(&head, body)?;
-        let about = "connection: close\r\netag: \"1\"\r\nlast-modified: Mon, 01 Jan 2024 00:00:00 GMT";
-        write!(stream, "HTTP/1.1 {status} So\r\n{about}\r\ncontent-length: {}\r\n\r\n", body.len()).ok()?;
+        let (status, body) = bucket.lock().unwrap().respond(&head, body)?;
+        let headers = "connection: close\r\netag: \"1\"\r\nlast-modified: Mon, 01 Jan 2024 00:00:00 GMT";
+        write!(stream, "HTTP/1.1 {status} So\r\n{headers}\r\ncontent-length: {}\r\n\r\n", body.len()).ok()?;
         stream.write_all(&body).ok()
     }
 
     /// Starts the server and opens it as a store, with `options` appended to the URL.
     fn open(self, options: &str) -> Objects {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let place = format!("s3://chat?endpoint=http://{}{options}", listener.local_addr().unwrap());
+        let url = format!("s3://chat?endpoint=http://{}{options}", listener.local_addr().unwrap());
         let bucket = Mutex::new(self);
         thread::spawn(move || {
             for stream in listener.incoming().flatten() {
@@ -82,7 +82,7 @@ impl Bucket {
             }
         });
         let credentials = Credentials { id: "id".to_owned(), secret: "secret".to_owned(), session: None };
-        Objects::open(&place.parse().unwrap(), || Ok(credentials)).unwrap()
+        Objects::open(&url.parse().unwrap(), || Ok(credentials)).unwrap()
     }
 }
 
@@ -90,12 +90,12 @@ const CONTENT: Bytes = Bytes::from_static(b"content");
 
 #[tokio::test]
 async fn create_retries_after_faults_and_never_overwrites() {
-    for mishap in [Mishap::BreaksBefore, Mishap::BreaksAfter, Mishap::Conflict] {
-        let objects = Bucket { mishaps: [mishap].into(), ..Bucket::default() }.open("");
-        objects.create("a", CONTENT).await.unwrap_or_else(|error| panic!("{mishap:?}: {error}"));
+    for fault in [Fault::BreaksBefore, Fault::BreaksAfter, Fault::Conflict] {
+        let objects = Bucket { faults: [fault].into(), ..Bucket::default() }.open("");
+        objects.create("a", CONTENT).await.unwrap_or_else(|error| panic!("{fault:?}: {error}"));
         let again = objects.create("a", Bytes::from_static(b"other")).await;
-        assert!(matches!(again, Err(ObjectsError::Exists(_))), "{mishap:?}: {again:?}");
-        assert_eq!(objects.read("a").await.unwrap(), CONTENT, "{mishap:?}");
+        assert!(matches!(again, Err(ObjectsError::Exists(_))), "{fault:?}: {again:?}");
+        assert_eq!(objects.read("a").await.unwrap(), CONTENT, "{fault:?}");
     }
 }
 
@@ -111,10 +111,10 @@ async fn delete_works_without_bulk_delete_support() {
 async fn store_that_ignores_conditions_is_detected() {
     let good = Bucket::default().open("");
     good.check_conditions("tried").await.unwrap();
-    assert_eq!(good.troubles(), 0);
+    assert_eq!(good.failure_count(), 0);
     let bad = Bucket { ignores_conditions: true, ..Bucket::default() }.open("");
     assert!(bad.check_conditions("tried").await.unwrap_err().to_string().contains("If-None-Match"));
-    assert_eq!(bad.troubles(), 1, "the failure is counted for alerts");
+    assert_eq!(bad.failure_count(), 1, "the failure is counted for alerts");
     assert!(matches!(bad.read("tried").await, Err(ObjectsError::Missing(_))));
 }
 

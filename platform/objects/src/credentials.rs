@@ -28,15 +28,15 @@ impl Credentials {
     /// # Errors
     /// Fails if no credentials are found, or the file cannot be read.
     pub fn from_environment() -> Result<Self, ObjectsError> {
-        let of = |name: &str| env::var(name).ok().filter(|value| !value.is_empty());
-        if let (Some(id), Some(secret)) = (of("AWS_ACCESS_KEY_ID"), of("AWS_SECRET_ACCESS_KEY")) {
-            return Ok(Self { id, secret, session: of("AWS_SESSION_TOKEN") });
+        let var = |name: &str| env::var(name).ok().filter(|value| !value.is_empty());
+        if let (Some(id), Some(secret)) = (var("AWS_ACCESS_KEY_ID"), var("AWS_SECRET_ACCESS_KEY")) {
+            return Ok(Self { id, secret, session: var("AWS_SESSION_TOKEN") });
         }
-        let file = of("AWS_SHARED_CREDENTIALS_FILE").map(PathBuf::from);
-        let file = file.or_else(|| Some(PathBuf::from(of("HOME")?).join(".aws/credentials")).filter(|f| f.exists()));
-        let none = "a bucket needs credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_SHARED_CREDENTIALS_FILE";
-        let file = file.ok_or_else(|| ObjectsError::Credentials(none.to_owned()))?;
-        Self::from_file(&file, &of("AWS_PROFILE").unwrap_or_else(|| "default".to_owned()))
+        let file = var("AWS_SHARED_CREDENTIALS_FILE").map(PathBuf::from);
+        let file = file.or_else(|| Some(PathBuf::from(var("HOME")?).join(".aws/credentials")).filter(|f| f.exists()));
+        let missing = "a bucket needs credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_SHARED_CREDENTIALS_FILE";
+        let file = file.ok_or_else(|| ObjectsError::Credentials(missing.to_owned()))?;
+        Self::from_file(&file, &var("AWS_PROFILE").unwrap_or_else(|| "default".to_owned()))
     }
 
     /// Reads a profile from an AWS credentials file.
@@ -47,8 +47,8 @@ impl Credentials {
         let shown = file.display();
         let text = hansard_text::read(file)
             .map_err(|error| ObjectsError::Credentials(format!("reading credentials from {shown}: {error}")))?;
-        let none = || ObjectsError::Credentials(format!("{shown} has no keys under [{profile}]"));
-        Self::parse(&text, profile).ok_or_else(none)
+        let missing = || ObjectsError::Credentials(format!("{shown} has no keys under [{profile}]"));
+        Self::parse(&text, profile).ok_or_else(missing)
     }
 
     fn parse(text: &str, profile: &str) -> Option<Self> {

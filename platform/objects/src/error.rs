@@ -16,48 +16,48 @@ pub enum ObjectsError {
     #[error("object {0} already exists")]
     Exists(String),
     /// The store refused the request, and a retry would not help.
-    #[error("{place} refused the request for {name}: {why}")]
+    #[error("{location} refused the request for {name}: {why}")]
     Refused {
         /// The store's location.
-        place: String,
+        location: String,
         /// The object's name.
         name: String,
         why: String,
     },
     /// The request failed, but a retry may succeed.
-    #[error("the request to {place} for {name} failed: {why}")]
+    #[error("the request to {location} for {name} failed: {why}")]
     Failed {
         /// The store's location.
-        place: String,
+        location: String,
         /// The object's name.
         name: String,
         why: String,
         /// Whether the request timed out.
-        silent: bool,
+        timed_out: bool,
     },
 }
 
 impl ObjectsError {
-    pub(crate) fn of(place: &str, name: &str, error: object_store::Error) -> Self {
+    pub(crate) fn from_store_error(location: &str, name: &str, error: object_store::Error) -> Self {
         use object_store::Error::{AlreadyExists, NotFound, PermissionDenied, Precondition, Unauthenticated};
-        let (place, name, why) = (place.to_owned(), name.to_owned(), lowest(&error));
-        let silent = is_silence(&error);
+        let (location, name, why) = (location.to_owned(), name.to_owned(), format_chain(&error));
+        let timed_out = is_timeout(&error);
         match error {
             NotFound { .. } => Self::Missing(name),
             AlreadyExists { .. } | Precondition { .. } => Self::Exists(name),
-            PermissionDenied { .. } | Unauthenticated { .. } => Self::Refused { place, name, why },
+            PermissionDenied { .. } | Unauthenticated { .. } => Self::Refused { location, name, why },
             _ if why.contains("x-amz-checksum") => {
                 let why =
                     format!("{why}; if the store does not support these checksums, add &checksums=false to its URL");
-                Self::Refused { place, name, why }
+                Self::Refused { location, name, why }
             }
-            _ => Self::Failed { place, name, why, silent },
+            _ => Self::Failed { location, name, why, timed_out },
         }
     }
 }
 
 /// Returns whether the error was caused by an I/O timeout.
-fn is_silence(error: &(dyn std::error::Error + 'static)) -> bool {
+fn is_timeout(error: &(dyn std::error::Error + 'static)) -> bool {
     let mut causes = std::iter::successors(Some(error), |error| error.source());
     causes.any(|cause| {
         let io = cause.downcast_ref::<std::io::Error>();
@@ -66,15 +66,15 @@ fn is_silence(error: &(dyn std::error::Error + 'static)) -> bool {
 }
 
 /// Formats the error with its chain of causes, since the innermost cause is the most informative.
-fn lowest(error: &dyn std::error::Error) -> String {
+fn format_chain(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
-    let mut below = error.source();
-    while let Some(cause) = below {
+    let mut source = error.source();
+    while let Some(cause) = source {
         let cause_text = cause.to_string();
         if !text.contains(&cause_text) {
             text = format!("{text}: {cause_text}");
         }
-        below = cause.source();
+        source = cause.source();
     }
     text
 }

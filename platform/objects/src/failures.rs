@@ -9,16 +9,16 @@ use tokio::time::{Instant, timeout};
 
 /// The time after which a pending call is counted and logged as slow. Large objects on a slow link can take longer than
 /// this.
-const LONG: Duration = Duration::from_secs(15);
+const SLOW_CALL: Duration = Duration::from_secs(15);
 
 /// The minimum interval between two warnings about the same store, since many calls may be waiting.
-const QUIET: Duration = Duration::from_secs(60);
+const LOG_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Counts one store's failed and slow calls, and limits how often slow ones are logged.
 #[derive(Default)]
 pub(crate) struct FailureCounter {
     count: AtomicU64,
-    told: Mutex<Option<Instant>>,
+    last_logged: Mutex<Option<Instant>>,
 }
 
 impl FailureCounter {
@@ -31,10 +31,10 @@ impl FailureCounter {
     }
 
     fn is_due(&self) -> bool {
-        let mut told = self.told.lock().unwrap_or_else(PoisonError::into_inner);
-        let is_due = told.is_none_or(|at| at.elapsed() >= QUIET);
+        let mut last_logged = self.last_logged.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_due = last_logged.is_none_or(|at| at.elapsed() >= LOG_INTERVAL);
         if is_due {
-            *told = Some(Instant::now());
+            *last_logged = Some(Instant::now());
         }
         is_due
     }
@@ -42,12 +42,17 @@ impl FailureCounter {
     /// Awaits `call`, and counts and logs it if it is slow.
     pub(crate) async fn watch<T>(&self, place: &str, name: &str, call: impl Future<Output = T>) -> T {
         let mut call = pin!(call);
-        if let Ok(done) = timeout(LONG, &mut call).await {
+        if let Ok(done) = timeout(SLOW_CALL, &mut call).await {
             return done;
         }
         self.add();
         if self.is_due() {
-            tracing::warn!(place, name, "object store has not responded within {} s; still waiting", LONG.as_secs());
+            tracing::warn!(
+                place,
+                name,
+                "object store has not responded within {} s; still waiting",
+                SLOW_CALL.as_secs()
+            );
         }
         call.await
     }
@@ -59,11 +64,11 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn slow_call_is_counted_while_still_pending() {
-        let troubles = FailureCounter::default();
-        troubles.watch("s3://here", "a", tokio::time::sleep(LONG / 2)).await;
-        assert_eq!(troubles.count(), 0);
-        let waits = troubles.watch("s3://here", "a", std::future::pending::<()>());
-        assert!(timeout(LONG + LONG / 2, waits).await.is_err());
-        assert_eq!(troubles.count(), 1);
+        let failures = FailureCounter::default();
+        failures.watch("s3://here", "a", tokio::time::sleep(SLOW_CALL / 2)).await;
+        assert_eq!(failures.count(), 0);
+        let hanging = failures.watch("s3://here", "a", std::future::pending::<()>());
+        assert!(timeout(SLOW_CALL + SLOW_CALL / 2, hanging).await.is_err());
+        assert_eq!(failures.count(), 1);
     }
 }

@@ -28,11 +28,11 @@ use tower::Service;
 use crate::idle_timeout::IdleTimeout;
 
 /// The timeout for establishing a connection, including the TLS handshake.
-const CONNECT: Duration = Duration::from_secs(10);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The size of the socket's send buffer. On a slow link, a larger buffer takes minutes to drain, and the connection
 /// appears idle meanwhile.
-const SEND_BUFFER: u32 = 256 << 10;
+const SEND_BUFFER_BYTES: u32 = 256 << 10;
 
 /// Creates the HTTP client of a store.
 #[derive(Debug, Default)]
@@ -74,12 +74,12 @@ impl HttpService for Http {
         Self: 'async_trait,
     {
         Box::pin(async move {
-            let answer = self.0.request(request).await.map_err(|error| {
+            let response = self.0.request(request).await.map_err(|error| {
                 let kind = if error.is_connect() { HttpErrorKind::Connect } else { HttpErrorKind::Interrupted };
                 HttpError::new(kind, error)
             })?;
             let broken = |error| HttpError::new(HttpErrorKind::Interrupted, error);
-            Ok(answer.map(|body| HttpResponseBody::new(body.map_err(broken))))
+            Ok(response.map(|body| HttpResponseBody::new(body.map_err(broken))))
         })
     }
 }
@@ -102,8 +102,8 @@ impl Service<Uri> for Dial {
     fn call(&mut self, uri: Uri) -> Self::Future {
         let tls = self.tls.clone();
         Box::pin(async move {
-            let late = |_| io::Error::from(io::ErrorKind::TimedOut);
-            tokio::time::timeout(CONNECT, connect(uri, tls)).await.map_err(late)?
+            let timed_out = |_| io::Error::from(io::ErrorKind::TimedOut);
+            tokio::time::timeout(CONNECT_TIMEOUT, connect(uri, tls)).await.map_err(timed_out)?
         })
     }
 }
@@ -124,19 +124,19 @@ async fn connect(uri: Uri, tls: TlsConnector) -> io::Result<TokioIo<Stream>> {
 
 /// Connects to the first of the host's addresses that accepts the connection.
 async fn dial(host: &str, port: u16) -> io::Result<TcpStream> {
-    let mut last = io::Error::new(io::ErrorKind::NotFound, "the host name did not resolve to any address");
+    let mut last_error = io::Error::new(io::ErrorKind::NotFound, "the host name did not resolve to any address");
     for address in tokio::net::lookup_host((host, port)).await? {
         let socket = if address.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
-        socket.set_send_buffer_size(SEND_BUFFER)?;
+        socket.set_send_buffer_size(SEND_BUFFER_BYTES)?;
         match socket.connect(address).await {
             Ok(stream) => {
                 stream.set_nodelay(true)?;
                 return Ok(stream);
             }
-            Err(error) => last = error,
+            Err(error) => last_error = error,
         }
     }
-    Err(last)
+    Err(last_error)
 }
 
 trait Io: AsyncRead + AsyncWrite + Send + Unpin {}

@@ -10,26 +10,26 @@ use tokio::time::{Instant, Sleep, sleep};
 
 /// The maximum time without a byte transferred in either direction. This does not limit a whole request, which may be
 /// slow on a slow link.
-const SILENCE: Duration = Duration::from_secs(30);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A connection that fails once it has been idle for too long.
 pub(crate) struct IdleTimeout<T> {
     io: T,
-    silence: Pin<Box<Sleep>>,
+    timer: Pin<Box<Sleep>>,
 }
 
 impl<T> IdleTimeout<T> {
     pub(crate) fn new(io: T) -> Self {
-        Self { io, silence: Box::pin(sleep(SILENCE)) }
+        Self { io, timer: Box::pin(sleep(IDLE_TIMEOUT)) }
     }
 
     /// Resets the timer if the I/O made progress, and fails a pending operation once the timer expires.
-    fn watch<R>(&mut self, cx: &mut Context<'_>, moved: Poll<io::Result<R>>) -> Poll<io::Result<R>> {
-        if moved.is_ready() {
-            self.silence.as_mut().reset(Instant::now() + SILENCE);
-            return moved;
+    fn watch<R>(&mut self, cx: &mut Context<'_>, progress: Poll<io::Result<R>>) -> Poll<io::Result<R>> {
+        if progress.is_ready() {
+            self.timer.as_mut().reset(Instant::now() + IDLE_TIMEOUT);
+            return progress;
         }
-        self.silence.as_mut().poll(cx).map(|()| Err(io::ErrorKind::TimedOut.into()))
+        self.timer.as_mut().poll(cx).map(|()| Err(io::ErrorKind::TimedOut.into()))
     }
 }
 
@@ -64,16 +64,16 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn slow_connection_survives_and_idle_one_times_out() {
         let (near, mut far) = tokio::io::duplex(1);
-        let (mut near, begun) = (IdleTimeout::new(near), Instant::now());
+        let (mut near, started) = (IdleTimeout::new(near), Instant::now());
         let slow = async {
             for _ in 0..5 {
-                sleep(SILENCE * 9 / 10).await;
+                sleep(IDLE_TIMEOUT * 9 / 10).await;
                 far.read_u8().await.unwrap();
             }
         };
         let (written, ()) = tokio::join!(near.write_all(b"abcdef"), slow);
         written.unwrap();
-        assert!(begun.elapsed() > 4 * SILENCE);
+        assert!(started.elapsed() > 4 * IDLE_TIMEOUT);
         assert_eq!(near.read_u8().await.unwrap_err().kind(), io::ErrorKind::TimedOut);
     }
 }

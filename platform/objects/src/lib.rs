@@ -34,17 +34,17 @@ use failures::FailureCounter;
 pub use location::Location;
 
 /// The timeout for one call including its retries, and for each page of a listing.
-const CALL: Duration = Duration::from_secs(180);
+const CALL_TIMEOUT: Duration = Duration::from_secs(180);
 
 /// The timeout for writing one object. It is long because many writes may share a slow link. An idle connection times
 /// out much earlier.
-const WRITE: Duration = Duration::from_secs(3_600);
+const WRITE_TIMEOUT: Duration = Duration::from_secs(3_600);
 
 /// The maximum number of attempts to create an object, after broken connections or conflicts with another writer.
-const WRITES: usize = 4;
+const MAX_CREATE_ATTEMPTS: usize = 4;
 
 /// The delay between attempts to create an object.
-const PAUSE: Duration = Duration::from_secs(1);
+const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// The name, size and modification time of a stored object.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -69,8 +69,8 @@ pub struct Size {
 pub struct Objects {
     store: Arc<dyn ObjectStore>,
     prefix: Path,
-    shown: String,
-    troubles: Arc<FailureCounter>,
+    location_text: String,
+    failures: Arc<FailureCounter>,
 }
 
 impl Objects {
@@ -104,8 +104,8 @@ impl Objects {
         credentials: impl FnOnce() -> Result<Credentials, ObjectsError>,
         is_tidy: bool,
     ) -> Result<Self, ObjectsError> {
-        let shown = location.to_string();
-        let bad = |error: &dyn std::fmt::Display| ObjectsError::Location(format!("{shown}: {error}"));
+        let location_text = location.to_string();
+        let bad = |error: &dyn std::fmt::Display| ObjectsError::Location(format!("{location_text}: {error}"));
         let (store, prefix): (Arc<dyn ObjectStore>, _) = match location {
             Location::Directory(path) => {
                 if !path.is_dir() {
@@ -144,7 +144,7 @@ impl Objects {
                 (Arc::new(store), Path::parse(prefix).map_err(|error| bad(&error))?)
             }
         };
-        Ok(Self { store, prefix, shown, troubles: Arc::default() })
+        Ok(Self { store, prefix, location_text, failures: Arc::default() })
     }
 
     /// Checks that a store could be opened, without creating anything or contacting it.
@@ -163,13 +163,13 @@ impl Objects {
     }
 
     /// Returns the number of calls that have failed or been slow since the store was opened.
-    pub fn troubles(&self) -> u64 {
-        self.troubles.count()
+    pub fn failure_count(&self) -> u64 {
+        self.failures.count()
     }
 
     /// Returns the store's location, without credentials.
     pub fn location(&self) -> &str {
-        &self.shown
+        &self.location_text
     }
 
     /// Creates an object that does not exist yet. The object is complete and durable when this returns.
@@ -183,17 +183,17 @@ impl Objects {
             tries += 1;
             match self.put(name, bytes.clone(), PutMode::Create).await {
                 // A request that timed out is not retried.
-                Err(ObjectsError::Failed { silent: false, .. }) if tries < WRITES => may_be_ours = true,
+                Err(ObjectsError::Failed { timed_out: false, .. }) if tries < MAX_CREATE_ATTEMPTS => may_be_ours = true,
                 Err(ObjectsError::Exists(taken)) => match self.read(name).await {
-                    Ok(there) if may_be_ours && there == bytes => return Ok(()),
+                    Ok(existing) if may_be_ours && existing == bytes => return Ok(()),
                     // A concurrent write caused a conflict (409) and then failed, so retry.
-                    Err(ObjectsError::Missing(_)) if tries < WRITES => {}
+                    Err(ObjectsError::Missing(_)) if tries < MAX_CREATE_ATTEMPTS => {}
                     Ok(_) | Err(ObjectsError::Missing(_)) => return Err(ObjectsError::Exists(taken)),
                     Err(error) => return Err(error),
                 },
                 written => return written,
             }
-            tokio::time::sleep(PAUSE).await;
+            tokio::time::sleep(RETRY_DELAY).await;
         }
     }
 
@@ -208,7 +208,7 @@ impl Objects {
     async fn put(&self, name: &str, bytes: Bytes, mode: PutMode) -> Result<(), ObjectsError> {
         let path = self.path(name)?;
         let put = self.store.put_opts(&path, PutPayload::from(bytes), mode.into());
-        self.within(WRITE, name, put).await.map(drop)
+        self.with_timeout(WRITE_TIMEOUT, name, put).await.map(drop)
     }
 
     /// Checks that the store honours `If-None-Match: *`, on which [`Objects::create`] relies. Some stores silently
@@ -224,11 +224,11 @@ impl Objects {
             Err(ObjectsError::Exists(_)) => Ok(()),
             Err(error) => Err(error),
             Ok(()) => {
-                self.troubles.add();
+                self.failures.add();
                 Err(ObjectsError::Location(format!(
                     "{} ignores If-None-Match and overwrites objects: use a store that supports conditional writes, \
                      or a directory",
-                    self.shown
+                    self.location_text
                 )))
             }
         }
@@ -240,7 +240,7 @@ impl Objects {
     /// Fails with [`ObjectsError::Missing`] if the object does not exist, or if the store fails.
     pub async fn read(&self, name: &str) -> Result<Bytes, ObjectsError> {
         let path = self.path(name)?;
-        self.within(CALL, name, async { self.store.get(&path).await?.bytes().await }).await
+        self.with_timeout(CALL_TIMEOUT, name, async { self.store.get(&path).await?.bytes().await }).await
     }
 
     /// Reads a byte range of an object.
@@ -249,7 +249,7 @@ impl Objects {
     /// Fails if the object is missing ([`ObjectsError::Missing`]) or too short, or if the store fails.
     pub async fn read_range(&self, name: &str, range: Range<u64>) -> Result<Bytes, ObjectsError> {
         let path = self.path(name)?;
-        self.within(CALL, name, self.store.get_range(&path, range)).await
+        self.with_timeout(CALL_TIMEOUT, name, self.store.get_range(&path, range)).await
     }
 
     /// Lists the objects in the folder `under` recursively, sorted by name. An empty `under` means the whole store.
@@ -258,14 +258,14 @@ impl Objects {
     /// # Errors
     /// Fails if the store fails.
     pub async fn list(&self, under: &str) -> Result<Vec<ObjectInfo>, ObjectsError> {
-        let (own, mut found): (&str, _) = (self.prefix.as_ref(), Vec::new());
-        let take = |object: ObjectMeta| {
-            if let Some(name) = object.location.as_ref().strip_prefix(own) {
+        let (own_prefix, mut found): (&str, _) = (self.prefix.as_ref(), Vec::new());
+        let on_object = |object: ObjectMeta| {
+            if let Some(name) = object.location.as_ref().strip_prefix(own_prefix) {
                 let (name, written_s) = (name.trim_start_matches('/').to_owned(), object.last_modified.timestamp());
                 found.push(ObjectInfo { name, bytes: object.size, written_s });
             }
         };
-        self.visit(under, take).await?;
+        self.visit(under, on_object).await?;
         found.sort_by(|one, other| one.name.cmp(&other.name));
         Ok(found)
     }
@@ -277,19 +277,19 @@ impl Objects {
     /// Fails if the store fails.
     pub async fn size(&self, under: &str, since_s: i64) -> Result<Size, ObjectsError> {
         let mut size = Size::default();
-        let take = |object: ObjectMeta| {
+        let on_object = |object: ObjectMeta| {
             size.bytes += object.size;
             size.recent_bytes += if object.last_modified.timestamp() >= since_s { object.size } else { 0 };
         };
-        self.visit(under, take).await?;
+        self.visit(under, on_object).await?;
         Ok(size)
     }
 
-    async fn visit(&self, under: &str, mut take: impl FnMut(ObjectMeta)) -> Result<(), ObjectsError> {
-        let path = self.under(under)?;
+    async fn visit(&self, under: &str, mut on_object: impl FnMut(ObjectMeta)) -> Result<(), ObjectsError> {
+        let path = self.list_prefix(under)?;
         let mut listing = self.store.list(path.as_ref());
-        while let Some(object) = self.within(CALL, under, listing.try_next()).await? {
-            take(object);
+        while let Some(object) = self.with_timeout(CALL_TIMEOUT, under, listing.try_next()).await? {
+            on_object(object);
         }
         Ok(())
     }
@@ -300,8 +300,8 @@ impl Objects {
     /// # Errors
     /// Fails if the store fails.
     pub async fn folders(&self, under: &str) -> Result<Vec<String>, ObjectsError> {
-        let path = self.under(under)?;
-        let listed = self.within(CALL, under, self.store.list_with_delimiter(path.as_ref())).await?;
+        let path = self.list_prefix(under)?;
+        let listed = self.with_timeout(CALL_TIMEOUT, under, self.store.list_with_delimiter(path.as_ref())).await?;
         let names = listed.common_prefixes.iter().filter_map(|folder| folder.filename());
         let mut names: Vec<String> = names.map(str::to_owned).collect();
         names.sort();
@@ -309,7 +309,7 @@ impl Objects {
     }
 
     /// Returns the full prefix for listing a folder, or `None` to list the whole store.
-    fn under(&self, parts: &str) -> Result<Option<Path>, ObjectsError> {
+    fn list_prefix(&self, parts: &str) -> Result<Option<Path>, ObjectsError> {
         let path = if parts.is_empty() { self.prefix.clone() } else { self.path(parts)? };
         Ok(Some(path).filter(|path| !path.as_ref().is_empty()))
     }
@@ -320,7 +320,7 @@ impl Objects {
     /// Fails if the store fails, or if a lock protects the object.
     pub async fn delete(&self, name: &str) -> Result<(), ObjectsError> {
         let path = self.path(name)?;
-        match self.within(CALL, name, self.store.delete(&path)).await {
+        match self.with_timeout(CALL_TIMEOUT, name, self.store.delete(&path)).await {
             Err(ObjectsError::Missing(_)) => Ok(()),
             deleted => deleted,
         }
@@ -334,27 +334,28 @@ impl Objects {
         if !name.split('/').all(part) {
             return Err(ObjectsError::Name(name.to_owned()));
         }
-        let whole = if self.prefix.as_ref().is_empty() { name.to_owned() } else { format!("{}/{name}", self.prefix) };
-        Path::parse(whole).map_err(|_| ObjectsError::Name(name.to_owned()))
+        let full_name =
+            if self.prefix.as_ref().is_empty() { name.to_owned() } else { format!("{}/{name}", self.prefix) };
+        Path::parse(full_name).map_err(|_| ObjectsError::Name(name.to_owned()))
     }
 
-    async fn within<T>(
+    async fn with_timeout<T>(
         &self,
         limit: Duration,
         name: &str,
         call: impl Future<Output = Result<T, object_store::Error>>,
     ) -> Result<T, ObjectsError> {
-        let done = match tokio::time::timeout(limit, self.troubles.watch(&self.shown, name, call)).await {
-            Ok(done) => done.map_err(|error| ObjectsError::of(&self.shown, name, error)),
+        let done = match tokio::time::timeout(limit, self.failures.watch(&self.location_text, name, call)).await {
+            Ok(done) => done.map_err(|error| ObjectsError::from_store_error(&self.location_text, name, error)),
             Err(_) => Err(ObjectsError::Failed {
-                place: self.shown.clone(),
+                location: self.location_text.clone(),
                 name: name.to_owned(),
                 why: format!("no response within {} s", limit.as_secs()),
-                silent: true,
+                timed_out: true,
             }),
         };
         if let Err(ObjectsError::Failed { .. } | ObjectsError::Refused { .. }) = &done {
-            self.troubles.add();
+            self.failures.add();
         }
         done
     }
@@ -362,7 +363,7 @@ impl Objects {
 
 impl std::fmt::Debug for Objects {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_tuple("Objects").field(&self.shown).finish()
+        f.debug_tuple("Objects").field(&self.location_text).finish()
     }
 }
 
@@ -381,9 +382,9 @@ mod tests {
     #[tokio::test]
     async fn directory_store_creates_reads_lists_and_deletes_objects() {
         let folder = tempfile::tempdir().unwrap();
-        let place: Location = folder.path().join("objects").to_str().unwrap().parse().unwrap();
-        let none = || panic!("a directory needs no credentials");
-        let objects = Objects::open_tidy(&place, none).unwrap();
+        let location: Location = folder.path().join("objects").to_str().unwrap().parse().unwrap();
+        let no_credentials = || panic!("a directory needs no credentials");
+        let objects = Objects::open_tidy(&location, no_credentials).unwrap();
         let mode = std::fs::metadata(folder.path().join("objects")).unwrap().permissions().mode();
         assert_eq!(mode & 0o777, 0o700, "only the owner can read them");
         objects.create("a/one", Bytes::from_static(b"0123456789")).await.unwrap();
@@ -405,15 +406,15 @@ mod tests {
         assert!(matches!(objects.read("a/one").await, Err(ObjectsError::Missing(_))));
         objects.delete("a/two").await.unwrap();
         assert_eq!(std::fs::read_dir(folder.path().join("objects")).unwrap().count(), 0, "the empty folder is removed");
-        let shared = Objects::open(&place, none).unwrap();
+        let shared = Objects::open(&location, no_credentials).unwrap();
         shared.create("b/one", Bytes::new()).await.unwrap();
         shared.delete("b/one").await.unwrap();
         assert!(folder.path().join("objects/b").is_dir(), "a writer may be using it");
         for name in ["", "/a", "a//b", "../a", "a/..", "a b", "a%2f", "ä"] {
             assert!(matches!(objects.read(name).await, Err(ObjectsError::Name(_))), "{name:?}");
         }
-        let lost: Location = folder.path().join("not/mounted").to_str().unwrap().parse().unwrap();
-        assert!(Objects::open(&lost, none).is_err());
+        let unmounted: Location = folder.path().join("not/mounted").to_str().unwrap().parse().unwrap();
+        assert!(Objects::open(&unmounted, no_credentials).is_err());
     }
 
     #[tokio::test(start_paused = true)]
@@ -421,16 +422,16 @@ mod tests {
         let each_takes = |wait_list_per_entry| {
             let config = ThrottleConfig { wait_list_per_entry, ..ThrottleConfig::default() };
             let store = Arc::new(ThrottledStore::new(InMemory::new(), config));
-            Objects { store, prefix: Path::default(), shown: "slow".to_owned(), troubles: Arc::default() }
+            Objects { store, prefix: Path::default(), location_text: "slow".to_owned(), failures: Arc::default() }
         };
-        for (wait, ends) in [(CALL / 2, true), (CALL * 2, false)] {
+        for (wait, completes) in [(CALL_TIMEOUT / 2, true), (CALL_TIMEOUT * 2, false)] {
             let objects = each_takes(wait);
             for name in ["a/1", "a/2", "b/3"] {
                 objects.create(name, Bytes::from_static(b"x")).await.unwrap();
             }
             match objects.list("").await {
-                Ok(found) => assert!(ends && found.len() == 3, "{found:?}"),
-                Err(error) => assert!(!ends && error.to_string().contains("no response within"), "{error}"),
+                Ok(found) => assert!(completes && found.len() == 3, "{found:?}"),
+                Err(error) => assert!(!completes && error.to_string().contains("no response within"), "{error}"),
             }
         }
     }

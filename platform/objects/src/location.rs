@@ -45,10 +45,10 @@ impl FromStr for Location {
 }
 
 fn bucket(rest: &str) -> Result<Location, String> {
-    let (place, query) = rest.split_once('?').unwrap_or((rest, ""));
-    let (bucket, prefix) = place.split_once('/').unwrap_or((place, ""));
-    let named = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b".-".contains(&byte);
-    if bucket.is_empty() || !bucket.bytes().all(named) {
+    let (path, query) = rest.split_once('?').unwrap_or((rest, ""));
+    let (bucket, prefix) = path.split_once('/').unwrap_or((path, ""));
+    let is_name_byte = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b".-".contains(&byte);
+    if bucket.is_empty() || !bucket.bytes().all(is_name_byte) {
         return Err("a bucket name must consist of lower-case letters, digits, dots and dashes".to_owned());
     }
     let (mut region, mut endpoint, mut plaintext, mut checksums) = (None, None, false, true);

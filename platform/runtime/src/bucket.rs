@@ -10,23 +10,23 @@ pub struct Bucket {
     level: f64,
     per_second: f64,
     burst: f64,
-    at: Instant,
+    updated_at: Instant,
 }
 
 impl Bucket {
     /// Creates a full bucket.
     pub fn new(per_second: u32, burst: u32, now: Instant) -> Self {
         let burst = f64::from(burst.max(1));
-        Self { level: burst, per_second: f64::from(per_second.max(1)), burst, at: now }
+        Self { level: burst, per_second: f64::from(per_second.max(1)), burst, updated_at: now }
     }
 
     /// Takes `cost` tokens, capped at the burst size. If too few are available, takes none and returns the time to wait
     /// for them.
     pub fn take(&mut self, cost: u32, now: Instant) -> Result<(), Duration> {
         let cost = f64::from(cost).min(self.burst);
-        let passed = now.saturating_duration_since(self.at).as_secs_f64();
-        self.level = (self.level + passed * self.per_second).min(self.burst);
-        self.at = now;
+        let elapsed = now.saturating_duration_since(self.updated_at).as_secs_f64();
+        self.level = (self.level + elapsed * self.per_second).min(self.burst);
+        self.updated_at = now;
         if self.level < cost {
             return Err(Duration::from_secs_f64((cost - self.level) / self.per_second));
         }
@@ -36,22 +36,22 @@ impl Bucket {
 
     /// Takes `cost` tokens even if that leaves a debt, and returns the time until the debt is repaid. The debt is
     /// capped at `max_wait`.
-    pub fn owe(&mut self, cost: u32, longest: Duration, now: Instant) -> Duration {
-        let passed = now.saturating_duration_since(self.at).as_secs_f64();
-        let least = -longest.as_secs_f64() * self.per_second;
-        self.level = ((self.level + passed * self.per_second).min(self.burst) - f64::from(cost)).max(least);
-        self.at = now;
-        Duration::from_secs_f64((-self.level).max(0.0) / self.per_second).min(longest)
+    pub fn take_on_credit(&mut self, cost: u32, max_wait: Duration, now: Instant) -> Duration {
+        let elapsed = now.saturating_duration_since(self.updated_at).as_secs_f64();
+        let min_level = -max_wait.as_secs_f64() * self.per_second;
+        self.level = ((self.level + elapsed * self.per_second).min(self.burst) - f64::from(cost)).max(min_level);
+        self.updated_at = now;
+        Duration::from_secs_f64((-self.level).max(0.0) / self.per_second).min(max_wait)
     }
 
     /// Returns whether the bucket has refilled completely.
     pub fn is_full(&self, now: Instant) -> bool {
-        let passed = now.saturating_duration_since(self.at).as_secs_f64();
-        self.level + passed * self.per_second >= self.burst
+        let elapsed = now.saturating_duration_since(self.updated_at).as_secs_f64();
+        self.level + elapsed * self.per_second >= self.burst
     }
 
     /// Returns tokens that were taken for an operation that did not happen.
-    pub fn give(&mut self, cost: u32) {
+    pub fn refund(&mut self, cost: u32) {
         self.level = (self.level + f64::from(cost)).min(self.burst);
     }
 }
@@ -75,11 +75,11 @@ mod tests {
 
     #[test]
     fn debt_is_capped_and_repaid_over_time() {
-        let (start, longest) = (Instant::now(), Duration::from_secs(1));
+        let (start, max_wait) = (Instant::now(), Duration::from_secs(1));
         let mut bucket = Bucket::new(10, 2, start);
-        assert_eq!([(); 3].map(|()| bucket.owe(1, longest, start).as_millis()), [0, 0, 100]);
-        assert_eq!(bucket.owe(1_000, longest, start), longest);
-        assert_eq!(bucket.owe(1, longest, start + longest * 2), Duration::ZERO);
+        assert_eq!([(); 3].map(|()| bucket.take_on_credit(1, max_wait, start).as_millis()), [0, 0, 100]);
+        assert_eq!(bucket.take_on_credit(1_000, max_wait, start), max_wait);
+        assert_eq!(bucket.take_on_credit(1, max_wait, start + max_wait * 2), Duration::ZERO);
     }
 
     #[test]
@@ -87,9 +87,9 @@ mod tests {
         let start = Instant::now();
         let mut bucket = Bucket::new(1, 3, start);
         bucket.take(3, start).unwrap();
-        bucket.give(2);
+        bucket.refund(2);
         bucket.take(2, start).unwrap();
-        bucket.give(9);
+        bucket.refund(9);
         bucket.take(3, start).unwrap();
         bucket.take(1, start).unwrap_err();
     }

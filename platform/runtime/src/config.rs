@@ -45,7 +45,7 @@ impl Kind {
     }
 
     /// Describes how to write such a value in the file, for error messages.
-    const fn written(self) -> &'static str {
+    const fn syntax_hint(self) -> &'static str {
         match self {
             Self::Text | Self::Secret => "a quoted string",
             Self::Number => "a whole number without quotes",
@@ -75,10 +75,7 @@ impl Key {
 pub enum ConfigError {
     /// The file is missing or unreadable.
     #[error("cannot read {path}: {reason}")]
-    Read {
-        path: PathBuf,
-        reason: String,
-    },
+    Read { path: PathBuf, reason: String },
     #[error("{path} is not a TOML file: {reason}")]
     Syntax {
         path: PathBuf,
@@ -154,10 +151,10 @@ pub(crate) fn merge_file(merged: &mut Table, keys: &[Key], path: &Path, text: &s
     let table: Table = toml::from_str(text)
         .map_err(|error| ConfigError::Syntax { path: path.to_owned(), reason: error.to_string() })?;
     for (name, value) in table {
-        let key = known(keys, &name).ok_or_else(|| unknown(keys, &name, &path.display().to_string()))?;
+        let key = find_key(keys, &name).ok_or_else(|| unknown(keys, &name, &path.display().to_string()))?;
         let value = if name == key.name { value } else { read_secret(&value)? };
         if !key.kind.fits(&value) {
-            let (found, wanted) = (value.type_str(), key.kind.written());
+            let (found, wanted) = (value.type_str(), key.kind.syntax_hint());
             return Err(ConfigError::Kind { key: name, path: path.to_owned(), found, wanted });
         }
         merged.insert(key.name.to_owned(), value);
@@ -175,7 +172,7 @@ pub(crate) fn merge_environment(
         let Some(name) = variable.strip_prefix(ENV_PREFIX).map(str::to_ascii_lowercase) else {
             continue;
         };
-        let key = match known(keys, &name) {
+        let key = match find_key(keys, &name) {
             Some(key) => key,
             None if foreign.contains(&name.as_str()) || is_service_link(&name) => continue,
             None => return Err(unknown(keys, &name, "the environment")),
@@ -187,7 +184,7 @@ pub(crate) fn merge_environment(
     Ok(())
 }
 
-fn known<'a>(keys: &'a [Key], name: &str) -> Option<&'a Key> {
+fn find_key<'a>(keys: &'a [Key], name: &str) -> Option<&'a Key> {
     keys.iter()
         .find(|key| key.name == name)
         .or_else(|| keys.iter().find(|key| key.kind == Kind::Secret && name.strip_suffix("_file") == Some(key.name)))
@@ -206,16 +203,16 @@ fn read_secret(path: &Value) -> Result<Value, ConfigError> {
 }
 
 fn parse(kind: Kind, variable: &str, text: &str) -> Result<Value, ConfigError> {
-    let wrong = |wanted| ConfigError::Value { key: variable.to_owned(), value: text.to_owned(), wanted };
+    let invalid = |wanted| ConfigError::Value { key: variable.to_owned(), value: text.to_owned(), wanted };
     Ok(match kind {
         Kind::Text | Kind::Secret => Value::String(text.to_owned()),
-        Kind::Number => Value::Integer(text.trim().parse().map_err(|_| wrong("a whole number"))?),
-        Kind::Flag => Value::Boolean(text.trim().parse().map_err(|_| wrong("true or false"))?),
+        Kind::Number => Value::Integer(text.trim().parse().map_err(|_| invalid("a whole number"))?),
+        Kind::Flag => Value::Boolean(text.trim().parse().map_err(|_| invalid("true or false"))?),
         Kind::List => {
             let items = text.split(',').map(str::trim).filter(|item| !item.is_empty());
             Value::Array(items.map(|item| Value::String(item.to_owned())).collect())
         }
-        Kind::Table => return Err(wrong("a table, which can only be set in the --config file")),
+        Kind::Table => return Err(invalid("a table, which can only be set in the --config file")),
     })
 }
 

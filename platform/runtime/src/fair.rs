@@ -8,13 +8,13 @@ use std::hash::Hash;
 /// in any unit.
 #[derive(Debug)]
 pub struct FairQueue<K, T> {
-    most: usize,
+    capacity: usize,
     /// The weight that the consumer takes in one batch. Up to this weight, fairness does not matter, so items wait in
     /// the cheaper `shared` queue.
-    together: usize,
-    first: Line<T>,
+    batch_weight: usize,
+    shared: Lane<T>,
     /// The items that arrived after `shared` had filled up, by holder.
-    lines: HashMap<K, Line<T>>,
+    lanes: HashMap<K, Lane<T>>,
     /// The holders that have a lane, in the order in which they are served.
     turns: VecDeque<K>,
     /// The total weight in `lanes`, which excludes `shared`.
@@ -23,18 +23,18 @@ pub struct FairQueue<K, T> {
 }
 
 #[derive(Debug)]
-struct Line<T> {
+struct Lane<T> {
     items: VecDeque<(usize, T)>,
     weight: usize,
 }
 
-impl<T> Default for Line<T> {
+impl<T> Default for Lane<T> {
     fn default() -> Self {
         Self { items: VecDeque::new(), weight: 0 }
     }
 }
 
-impl<T> Line<T> {
+impl<T> Lane<T> {
     fn push(&mut self, weight: usize, item: T) {
         self.weight += weight;
         self.items.push_back((weight, item));
@@ -47,7 +47,7 @@ impl<T> Line<T> {
     }
 
     /// Removes the newest item.
-    fn unpush(&mut self) -> Option<(usize, T)> {
+    fn pop_newest(&mut self) -> Option<(usize, T)> {
         let (weight, item) = self.items.pop_back()?;
         self.weight -= weight;
         Some((weight, item))
@@ -56,9 +56,17 @@ impl<T> Line<T> {
 
 impl<K: Clone + Eq + Hash, T> FairQueue<K, T> {
     /// Creates a queue for a total weight of `capacity`. The consumer takes `batch_weight` at a time.
-    pub fn new(most: usize, together: usize) -> Self {
-        let (lines, turns) = (HashMap::new(), VecDeque::new());
-        Self { most, together: together.min(most / 2), first: Line::default(), lines, turns, weight: 0, len: 0 }
+    pub fn new(capacity: usize, batch_weight: usize) -> Self {
+        let (lanes, turns) = (HashMap::new(), VecDeque::new());
+        Self {
+            capacity,
+            batch_weight: batch_weight.min(capacity / 2),
+            shared: Lane::default(),
+            lanes,
+            turns,
+            weight: 0,
+            len: 0,
+        }
     }
 
     /// Adds an item, and returns the items that were evicted to make room. These are the newest items of holders that
@@ -66,36 +74,36 @@ impl<K: Clone + Eq + Hash, T> FairQueue<K, T> {
     #[must_use = "the dropped item's sender must be notified"]
     pub fn push(&mut self, holder: K, weight: usize, item: T) -> Vec<T> {
         self.len += 1;
-        if self.turns.is_empty() && self.first.weight + weight <= self.together {
-            self.first.push(weight, item);
+        if self.turns.is_empty() && self.shared.weight + weight <= self.batch_weight {
+            self.shared.push(weight, item);
             return Vec::new();
         }
-        let line = self.lines.entry(holder.clone()).or_insert_with(|| {
+        let lane = self.lanes.entry(holder.clone()).or_insert_with(|| {
             self.turns.push_back(holder.clone());
-            Line::default()
+            Lane::default()
         });
-        line.push(weight, item);
+        lane.push(weight, item);
         self.weight += weight;
-        let mut out = Vec::new();
-        while self.first.weight + self.weight > self.most {
-            out.extend(self.give_way(&holder));
+        let mut evicted = Vec::new();
+        while self.shared.weight + self.weight > self.capacity {
+            evicted.extend(self.evict(&holder));
         }
-        out
+        evicted
     }
 
     /// Removes the next item: from the shared queue first, and then from each holder in turn.
     pub fn pop(&mut self) -> Option<T> {
-        if let Some((_, item)) = self.first.pop() {
+        if let Some((_, item)) = self.shared.pop() {
             self.len -= 1;
             return Some(item);
         }
         let holder = self.turns.pop_front()?;
-        let line = self.lines.get_mut(&holder)?;
-        let (weight, item) = line.pop()?;
+        let lane = self.lanes.get_mut(&holder)?;
+        let (weight, item) = lane.pop()?;
         self.weight -= weight;
         self.len -= 1;
-        if line.items.is_empty() {
-            self.lines.remove(&holder);
+        if lane.items.is_empty() {
+            self.lanes.remove(&holder);
         } else {
             self.turns.push_back(holder);
         }
@@ -104,7 +112,7 @@ impl<K: Clone + Eq + Hash, T> FairQueue<K, T> {
 
     /// Returns the weight of the item that [`Self::pop`] would return.
     pub fn next_weight(&self) -> Option<usize> {
-        let next = self.first.items.front().or_else(|| self.lines.get(self.turns.front()?)?.items.front());
+        let next = self.shared.items.front().or_else(|| self.lanes.get(self.turns.front()?)?.items.front());
         next.map(|(weight, _)| *weight)
     }
 
@@ -119,17 +127,17 @@ impl<K: Clone + Eq + Hash, T> FairQueue<K, T> {
 
     /// Evicts the newest item of a holder that has more than an equal share of the capacity. The holder `newest` is
     /// preferred, if it qualifies.
-    fn give_way(&mut self, newest: &K) -> Option<T> {
-        let part = (self.most - self.first.weight) / self.turns.len().max(1);
-        let has_more = |holder: &&K| self.lines.get(*holder).is_some_and(|line| line.weight > part);
+    fn evict(&mut self, newest: &K) -> Option<T> {
+        let share = (self.capacity - self.shared.weight) / self.turns.len().max(1);
+        let has_more = |holder: &&K| self.lanes.get(*holder).is_some_and(|lane| lane.weight > share);
         // The total exceeds the capacity, so at least one holder exceeds its share.
         let holder = Some(newest).filter(has_more).or_else(|| self.turns.iter().find(has_more))?.clone();
-        let line = self.lines.get_mut(&holder)?;
-        let (weight, item) = line.unpush()?;
+        let lane = self.lanes.get_mut(&holder)?;
+        let (weight, item) = lane.pop_newest()?;
         self.weight -= weight;
         self.len -= 1;
-        if line.items.is_empty() {
-            self.lines.remove(&holder);
+        if lane.items.is_empty() {
+            self.lanes.remove(&holder);
             self.turns.retain(|other| *other != holder);
         }
         Some(item)
@@ -166,7 +174,7 @@ mod tests {
         );
         assert_eq!(drain(&mut queue), [0, 1, 2, 10, 20, 3, 11, 4, 5]);
         assert!(queue.push("a", 1, 7).is_empty(), "the shared queue is used again");
-        assert_eq!(queue.first.items.len(), 1);
+        assert_eq!(queue.shared.items.len(), 1);
     }
 
     // Promise clients-are-isolated: A user who sends at the maximum rate does not block others. Users take turns, and
@@ -183,6 +191,6 @@ mod tests {
         assert_eq!(queue.push("b", 1, 102), [102], "both holders are at their share");
         assert_eq!(queue.push("c", 20, 200), [200], "the item exceeds the capacity");
         assert_eq!(drain(&mut queue), [0, 1, 2, 100, 3, 101, 4, 5]);
-        assert_eq!((queue.weight, queue.first.weight, queue.lines.len()), (0, 0, 0));
+        assert_eq!((queue.weight, queue.shared.weight, queue.lanes.len()), (0, 0, 0));
     }
 }

@@ -44,7 +44,7 @@ struct Flags {
     live: AtomicBool,
     draining: AtomicBool,
     /// The latest reason for not being ready.
-    lacks: Mutex<String>,
+    unready_reason: Mutex<String>,
     /// The text that `/readyz` appends to "ok".
     remark: Mutex<String>,
     jobs: OnceLock<Vec<Job>>,
@@ -58,7 +58,7 @@ impl Health {
             ready: AtomicBool::new(false),
             live: AtomicBool::new(true),
             draining: AtomicBool::new(false),
-            lacks: Mutex::new("starting up".to_owned()),
+            unready_reason: Mutex::new("starting up".to_owned()),
             remark: Mutex::default(),
             jobs: OnceLock::new(),
         };
@@ -80,13 +80,13 @@ impl Health {
     pub fn set_ready(&self, ready: Result<(), String>) {
         self.set(&self.flags.ready, ready.is_ok());
         let why = ready.err().unwrap_or_default();
-        let mut lacks = self.flags.lacks.lock().unwrap_or_else(PoisonError::into_inner);
-        if *lacks != why {
+        let mut unready_reason = self.flags.unready_reason.lock().unwrap_or_else(PoisonError::into_inner);
+        if *unready_reason != why {
             match why.as_str() {
                 "" => tracing::info!("ready"),
                 why => tracing::info!(why, "not ready"),
             }
-            *lacks = why;
+            *unready_reason = why;
         }
     }
 
@@ -117,14 +117,14 @@ impl Health {
     }
 
     /// Returns the reason that the process is not [ready](Self::ready), or `None` if it is ready.
-    pub fn lacks(&self) -> Option<String> {
+    pub fn unready_reason(&self) -> Option<String> {
         if self.ready() {
             return None;
         }
         if self.flags.draining.load(Ordering::SeqCst) {
             return Some("shutting down".to_owned());
         }
-        Some(self.flags.lacks.lock().unwrap_or_else(PoisonError::into_inner).clone())
+        Some(self.flags.unready_reason.lock().unwrap_or_else(PoisonError::into_inner).clone())
     }
 
     /// Returns `false` if the process is stuck.
@@ -138,7 +138,7 @@ impl Health {
         }
     }
 
-    fn of_service(&self, service: &str) -> ServingStatus {
+    fn service_status(&self, service: &str) -> ServingStatus {
         let good = match service {
             "startup" => self.started(),
             "liveness" => self.live(),
@@ -151,7 +151,7 @@ impl Health {
     async fn report(self, reporter: HealthReporter) {
         loop {
             for service in SERVICES {
-                reporter.set_service_status(service, self.of_service(service)).await;
+                reporter.set_service_status(service, self.service_status(service)).await;
             }
             self.changed.notified().await;
         }
@@ -219,13 +219,13 @@ pub async fn serve_health(
 }
 
 fn router(health: Health, metrics: Metrics) -> Router {
-    let answer = |good: bool| {
+    let respond = |good: bool| {
         if good { (StatusCode::OK, "ok\n") } else { (StatusCode::SERVICE_UNAVAILABLE, "no\n") }
     };
-    let probe = move |of: fn(&Health) -> bool| {
-        get(move |State(health): State<Health>| async move { answer(of(&health)).into_response() })
+    let probe = move |check: fn(&Health) -> bool| {
+        get(move |State(health): State<Health>| async move { respond(check(&health)).into_response() })
     };
-    let ready = get(async |State(health): State<Health>| match health.lacks() {
+    let ready = get(async |State(health): State<Health>| match health.unready_reason() {
         None => match health.flags.remark.lock().unwrap_or_else(PoisonError::into_inner).as_str() {
             "" => (StatusCode::OK, "ok\n".to_owned()),
             remark => (StatusCode::OK, format!("ok: {remark}\n")),
@@ -260,16 +260,16 @@ mod tests {
     use crate::net::{Role, TcpTransport, channel};
 
     async fn get(address: &str, path: &str) -> String {
-        ask(address, path, "*/*").await
+        get_accepting(address, path, "*/*").await
     }
 
-    async fn ask(address: &str, path: &str, accept: &str) -> String {
+    async fn get_accepting(address: &str, path: &str, accept: &str) -> String {
         let mut stream = tokio::net::TcpStream::connect(address).await.unwrap();
         let request = format!("GET {path} HTTP/1.1\r\nhost: x\r\naccept: {accept}\r\nconnection: close\r\n\r\n");
         stream.write_all(request.as_bytes()).await.unwrap();
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).await.unwrap();
-        answer
+        let mut response = String::new();
+        stream.read_to_string(&mut response).await.unwrap();
+        response
     }
 
     #[tokio::test]
@@ -283,12 +283,15 @@ mod tests {
         assert!(get(&address, "/readyz").await.ends_with("no: starting up\n"));
         health.set_started();
         health.set_ready(Err("shard 3 has no leader".to_owned()));
-        let answer = get(&address, "/readyz").await;
-        assert!(answer.starts_with("HTTP/1.1 503") && answer.ends_with("no: shard 3 has no leader\n"), "{answer}");
+        let response = get(&address, "/readyz").await;
+        assert!(
+            response.starts_with("HTTP/1.1 503") && response.ends_with("no: shard 3 has no leader\n"),
+            "{response}"
+        );
         health.set_ready(Ok(()));
         assert!(get(&address, "/startupz").await.starts_with("HTTP/1.1 200"));
         assert!(get(&address, "/readyz").await.starts_with("HTTP/1.1 200"));
-        let (new, old) = (get(&address, "/metrics").await, ask(&address, "/metrics", "text/plain").await);
+        let (new, old) = (get(&address, "/metrics").await, get_accepting(&address, "/metrics", "text/plain").await);
         assert!(
             new.contains("application/openmetrics-text") && new.contains("# TYPE process_cpu_seconds counter\n"),
             "{new}"

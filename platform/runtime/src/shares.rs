@@ -9,7 +9,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, timeout_at};
 
 /// The minimum number of tracked holders at which the idle ones are pruned.
-const REMEMBERED: usize = 4_096;
+const PRUNE_THRESHOLD: usize = 4_096;
 
 /// One of a holder's shares, which is released on drop.
 pub type Share = OwnedSemaphorePermit;
@@ -17,7 +17,7 @@ pub type Share = OwnedSemaphorePermit;
 /// Limits how many shares each holder has at a time.
 #[derive(Debug)]
 pub struct Shares<K> {
-    most: usize,
+    max_per_holder: usize,
     state: Mutex<State<K>>,
 }
 
@@ -26,37 +26,37 @@ struct State<K> {
     holders: HashMap<K, Arc<Semaphore>>,
     /// The number of holders at which the idle ones are next pruned. It is at least twice the number left by the last
     /// pruning, so the amortised cost is negligible.
-    forget_at: usize,
+    prune_at: usize,
 }
 
 impl<K: Eq + Hash> Shares<K> {
     /// Allows each holder `max_per_holder` shares at a time.
-    pub fn new(most: usize) -> Self {
-        Self { most, state: Mutex::new(State { holders: HashMap::new(), forget_at: REMEMBERED }) }
+    pub fn new(max_per_holder: usize) -> Self {
+        Self { max_per_holder, state: Mutex::new(State { holders: HashMap::new(), prune_at: PRUNE_THRESHOLD }) }
     }
 
     /// Takes a share, or returns `None` if the holder is at its limit.
     pub fn take(&self, holder: K) -> Option<Share> {
-        self.of(holder).try_acquire_owned().ok()
+        self.semaphore_of(holder).try_acquire_owned().ok()
     }
 
     /// Waits for a share, in FIFO order. Returns `None` if none is free before `deadline`.
     pub async fn wait(&self, holder: K, deadline: Instant) -> Option<Share> {
-        let of_holder = self.of(holder);
-        match of_holder.clone().try_acquire_owned() {
+        let semaphore = self.semaphore_of(holder);
+        match semaphore.clone().try_acquire_owned() {
             Ok(share) => Some(share),
-            Err(_) => timeout_at(deadline, of_holder.acquire_owned()).await.ok()?.ok(),
+            Err(_) => timeout_at(deadline, semaphore.acquire_owned()).await.ok()?.ok(),
         }
     }
 
-    fn of(&self, holder: K) -> Arc<Semaphore> {
+    fn semaphore_of(&self, holder: K) -> Arc<Semaphore> {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-        if state.holders.len() >= state.forget_at {
+        if state.holders.len() >= state.prune_at {
             // Every share and every waiter keeps a reference to the semaphore.
-            state.holders.retain(|_, of_holder| Arc::strong_count(of_holder) > 1);
-            state.forget_at = REMEMBERED.max(2 * state.holders.len());
+            state.holders.retain(|_, semaphore| Arc::strong_count(semaphore) > 1);
+            state.prune_at = PRUNE_THRESHOLD.max(2 * state.holders.len());
         }
-        state.holders.entry(holder).or_insert_with(|| Arc::new(Semaphore::new(self.most))).clone()
+        state.holders.entry(holder).or_insert_with(|| Arc::new(Semaphore::new(self.max_per_holder))).clone()
     }
 }
 
@@ -83,18 +83,18 @@ mod tests {
         let shares = Shares::new(1);
         let held = shares.take(1).unwrap();
         assert!(shares.wait(1, Instant::now() + Duration::from_millis(5)).await.is_none());
-        let mut waits = std::pin::pin!(shares.wait(1, Instant::now() + Duration::from_secs(60)));
-        assert!(waits.as_mut().now_or_never().is_none());
+        let mut waiter = std::pin::pin!(shares.wait(1, Instant::now() + Duration::from_secs(60)));
+        assert!(waiter.as_mut().now_or_never().is_none());
         drop(held);
-        assert!(waits.await.is_some());
+        assert!(waiter.await.is_some());
     }
 
     #[test]
     fn idle_holders_are_pruned() {
         let shares = Shares::new(1);
         let held = shares.take(usize::MAX).unwrap();
-        (0..3 * REMEMBERED).for_each(|holder| drop(shares.take(holder)));
-        assert!(shares.state.lock().unwrap().holders.len() <= REMEMBERED);
+        (0..3 * PRUNE_THRESHOLD).for_each(|holder| drop(shares.take(holder)));
+        assert!(shares.state.lock().unwrap().holders.len() <= PRUNE_THRESHOLD);
         assert!(shares.take(usize::MAX).is_none(), "an active holder is not pruned");
         drop(held);
     }

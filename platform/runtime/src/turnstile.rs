@@ -19,8 +19,8 @@ pub struct Turnstile {
 impl Turnstile {
     /// Creates a turnstile at which up to `capacity` tasks can wait. It runs in its own task until the last clone is
     /// dropped.
-    pub fn new(places: usize) -> Self {
-        let (queue, waiting) = mpsc::channel(places);
+    pub fn new(capacity: usize) -> Self {
+        let (queue, waiting) = mpsc::channel(capacity);
         tokio::spawn(turn(waiting));
         Self { queue }
     }

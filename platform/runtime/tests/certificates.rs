@@ -17,22 +17,22 @@ use tokio_rustls::TlsConnector;
 const ROUTER: &[&str] = &["router.hansard.internal"];
 
 /// Returns whether a router and a node accept each other's certificates.
-async fn meet(router: &TlsPaths, node: &TlsPaths) -> bool {
+async fn handshake_succeeds(router: &TlsPaths, node: &TlsPaths) -> bool {
     let (router, node) = (Tls::load(router).unwrap(), Tls::load(node).unwrap());
     let (here, there) = tokio::io::duplex(64 << 10);
     let (here, there): (BoxIo, BoxIo) = (Box::new(here), Box::new(there));
-    let (asks, answers) = tokio::join!(router.connect(here, "node1:7400", Role::Node), node.accept(there));
-    asks.is_ok() && answers.is_ok_and(|(_, holder)| holder.is_some_and(|holder| holder.role == Role::Router))
+    let (connected, accepted) = tokio::join!(router.connect(here, "node1:7400", Role::Node), node.accept(there));
+    connected.is_ok() && accepted.is_ok_and(|(_, holder)| holder.is_some_and(|holder| holder.role == Role::Router))
 }
 
 /// Tries handshakes in both directions between a process whose certificate and trusted CA date from before a CA
 /// renewal, and a process from after it.
-async fn meet_over_a_renewal(before: &Ca, after: &Ca) -> [bool; 2] {
+async fn handshakes_across_renewal(before: &Ca, after: &Ca) -> [bool; 2] {
     let dir = tempfile::tempdir().unwrap();
-    let of = |name, ca, names| identity(dir.path(), name, ca, ca, names);
-    let old = (of("old-router", before, ROUTER), of("old-node", before, NODE));
-    let new = (of("new-router", after, ROUTER), of("new-node", after, NODE));
-    [meet(&old.0, &new.1).await, meet(&new.0, &old.1).await]
+    let paths_of = |name, ca, names| identity(dir.path(), name, ca, ca, names);
+    let old = (paths_of("old-router", before, ROUTER), paths_of("old-node", before, NODE));
+    let new = (paths_of("new-router", after, ROUTER), paths_of("new-node", after, NODE));
+    [handshake_succeeds(&old.0, &new.1).await, handshake_succeeds(&new.0, &old.1).await]
 }
 
 // Promise links-are-encrypted.
@@ -41,8 +41,8 @@ async fn meet_over_a_renewal(before: &Ca, after: &Ca) -> [bool; 2] {
 async fn ca_renewal_with_same_key_keeps_links_working() {
     let key = KeyPair::generate().unwrap();
     let before = ca_of(KeyPair::from_pem(&key.serialize_pem()).unwrap());
-    assert_eq!(meet_over_a_renewal(&before, &ca_of(key)).await, [true, true]);
-    assert_eq!(meet_over_a_renewal(&before, &ca()).await, [false, false], "a new CA key breaks the links");
+    assert_eq!(handshakes_across_renewal(&before, &ca_of(key)).await, [true, true]);
+    assert_eq!(handshakes_across_renewal(&before, &ca()).await, [false, false], "a new CA key breaks the links");
 }
 
 // Promise links-are-encrypted.
@@ -53,14 +53,14 @@ async fn make_secrets_ties_certificates_to_their_office() {
     let make = |offices| Command::new(&script).args(["--offices", offices]).arg(dir.path()).arg("chat").output();
     assert!(String::from_utf8_lossy(&make("boston,../x").unwrap().stderr).contains("../x"));
     assert!(make("boston,bangalore").unwrap().status.success());
-    let of = |name: &str| {
+    let paths_of = |name: &str| {
         let file = |end| dir.path().join(format!("{name}.{end}"));
         TlsPaths::mutual(file("crt"), file("key"), dir.path().join("ca.crt"))
     };
-    assert!(meet(&of("boston/router"), &of("bangalore/node")).await);
+    assert!(handshake_succeeds(&paths_of("boston/router"), &paths_of("bangalore/node")).await);
     assert!(dir.path().join("boston/secrets.yaml").is_file());
-    of("bangalore/node").check_site("bangalore").unwrap();
-    let refusal = of("bangalore/node").check_site("boston").unwrap_err().to_string();
+    paths_of("bangalore/node").check_site("bangalore").unwrap();
+    let refusal = paths_of("bangalore/node").check_site("boston").unwrap_err().to_string();
     assert!(refusal.contains("bangalore/node.crt") && refusal.contains("set site to bangalore"), "{refusal}");
 }
 
@@ -84,9 +84,9 @@ async fn make_secrets_certificates_work_for_processes_and_clients() {
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../deploy/k8s/make-secrets.sh");
     let made = Command::new(script).arg(dir.path()).arg(file("jwks.json")).arg(NAME).output().unwrap();
     assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
-    let between =
+    let internal_paths =
         |role: &str| TlsPaths::mutual(file(&format!("{role}.crt")), file(&format!("{role}.key")), file("ca.crt"));
-    assert!(meet(&between("router"), &between("node")).await);
+    assert!(handshake_succeeds(&internal_paths("router"), &internal_paths("node")).await);
 
     let public = Tls::load(&TlsPaths::public(file("public.crt"), file("public.key"))).unwrap();
     let mut roots = RootCertStore::empty();
@@ -98,8 +98,8 @@ async fn make_secrets_certificates_work_for_processes_and_clients() {
         .with_no_client_auth();
     let (here, there) = tokio::io::duplex(64 << 10);
     let client = TlsConnector::from(Arc::new(client));
-    let (asks, answers) =
+    let (connected, accepted) =
         tokio::join!(client.connect(ServerName::try_from(NAME).unwrap(), here), public.accept(Box::new(there)));
-    asks.expect("clients accept it with --ca");
-    answers.unwrap();
+    connected.expect("clients accept it with --ca");
+    accepted.unwrap();
 }

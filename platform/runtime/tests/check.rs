@@ -23,8 +23,8 @@ fn check_error_names_the_invalid_file() {
     assert!(refused(&foreign, Role::Node).contains("foreign.pem"));
     let missing = TlsPaths { key: directory.path().join("none.key"), ..good.clone() };
     assert!(refused(&missing, Role::Node).contains("none.key"));
-    let misfit = TlsPaths { key: foreign.key.clone(), ..good.clone() };
-    assert!(refused(&misfit, Role::Node).contains("key belongs to the certificate"));
+    let wrong_key = TlsPaths { key: foreign.key.clone(), ..good.clone() };
+    assert!(refused(&wrong_key, Role::Node).contains("key belongs to the certificate"));
 }
 
 // Promise faults-are-visible.
@@ -40,8 +40,8 @@ fn expired_certificate_is_refused_for_mutual_and_public_use() {
     std::fs::write(&mutual.key, key.serialize_pem()).unwrap();
     let public = TlsPaths::public(&mutual.cert, &mutual.key);
     for paths in [&mutual, &public] {
-        let said = refused(paths, Role::Node);
-        assert!(said.contains("old.pem") && said.contains("expired"), "{said}");
+        let message = refused(paths, Role::Node);
+        assert!(message.contains("old.pem") && message.contains("expired"), "{message}");
     }
     let fresh = identity(directory.path(), "fresh", &ca, &ca, &["chat.example"]);
     TlsPaths::public(&fresh.cert, &fresh.key).check(Role::Router).unwrap();

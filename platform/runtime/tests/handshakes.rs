@@ -8,8 +8,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hansard_runtime::net::{
-    BoxFuture, BoxIo, HANDSHAKE_TIMEOUT, Incoming, Listener, MAX_HANDSHAKES, MAX_HANDSHAKES_PER_ADDRESS,
-    MAX_STRANGERS_PER_ADDRESS, Role, STRANGER_TIMEOUT, Tls, incoming, public_incoming,
+    ADMISSION_TIMEOUT, BoxFuture, BoxIo, HANDSHAKE_TIMEOUT, Incoming, Listener, MAX_HANDSHAKES,
+    MAX_HANDSHAKES_PER_ADDRESS, MAX_UNADMITTED_PER_ADDRESS, Role, Tls, incoming, public_incoming,
 };
 use support::{NODE, ca, identity};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream};
@@ -18,9 +18,9 @@ use tokio::time::Instant;
 use tokio_stream::StreamExt;
 
 /// A listener whose connections and peer addresses are supplied by the test.
-struct Crowd(mpsc::UnboundedReceiver<(BoxIo, String)>);
+struct FakeListener(mpsc::UnboundedReceiver<(BoxIo, String)>);
 
-impl Listener for Crowd {
+impl Listener for FakeListener {
     fn accept(&mut self) -> BoxFuture<'_, io::Result<(BoxIo, String)>> {
         Box::pin(async move { self.0.recv().await.ok_or_else(|| io::ErrorKind::NotConnected.into()) })
     }
@@ -31,19 +31,19 @@ impl Listener for Crowd {
 }
 
 /// A listener under test, and the channel through which the test connects to it.
-struct Stage {
+struct Harness {
     dialed: mpsc::UnboundedSender<(BoxIo, String)>,
     incoming: Incoming,
 }
 
-impl Stage {
-    fn new(tls: Option<Arc<Tls>>) -> Stage {
-        Stage::of(|crowd| incoming(crowd, tls))
+impl Harness {
+    fn new(tls: Option<Arc<Tls>>) -> Harness {
+        Harness::with_listener(|crowd| incoming(crowd, tls))
     }
 
-    fn of(listen: impl FnOnce(Box<dyn Listener>) -> Incoming) -> Stage {
+    fn with_listener(listen: impl FnOnce(Box<dyn Listener>) -> Incoming) -> Harness {
         let (dialed, crowd) = mpsc::unbounded_channel();
-        Stage { dialed, incoming: listen(Box::new(Crowd(crowd))) }
+        Harness { dialed, incoming: listen(Box::new(FakeListener(crowd))) }
     }
 
     /// Opens a connection from `address` without sending anything.
@@ -59,7 +59,7 @@ impl Stage {
     }
 
     /// Completes a handshake from `address`.
-    async fn greet(&mut self, tls: &Tls, address: &str) {
+    async fn handshake(&mut self, tls: &Tls, address: &str) {
         let _client = tls.connect(Box::new(self.dial(address)), "node1:7400", Role::Node).await.unwrap();
         assert_eq!(self.incoming.next().await.unwrap().unwrap().info().address, address);
     }
@@ -80,83 +80,83 @@ async fn closed(stream: &mut DuplexStream) {
 #[tokio::test(start_paused = true)]
 async fn stalled_handshakes_do_not_delay_other_addresses() {
     let tls = node();
-    let (mut stage, begun) = (Stage::new(Some(tls.clone())), Instant::now());
-    let mut silent = stage.silent("10.0.0.1", 2 * MAX_HANDSHAKES);
-    stage.greet(&tls, "10.0.0.2:1").await;
+    let (mut harness, started) = (Harness::new(Some(tls.clone())), Instant::now());
+    let mut silent = harness.silent("10.0.0.1", 2 * MAX_HANDSHAKES);
+    harness.handshake(&tls, "10.0.0.2:1").await;
     let over = &mut silent[MAX_HANDSHAKES_PER_ADDRESS..];
     for stream in &mut *over {
         closed(stream).await;
     }
-    assert_eq!(begun.elapsed(), Duration::ZERO, "silent connections do not delay others");
-    assert_eq!(stage.incoming.refused().get(), over.len() as u64);
+    assert_eq!(started.elapsed(), Duration::ZERO, "silent connections do not delay others");
+    assert_eq!(harness.incoming.refused().get(), over.len() as u64);
 }
 
 // Promise clients-are-isolated.
 #[tokio::test(start_paused = true)]
 async fn an_address_gets_its_share_back_when_its_handshakes_end() {
     let tls = node();
-    let (mut stage, begun) = (Stage::new(Some(tls.clone())), Instant::now());
-    let mut silent = stage.silent("10.0.0.1", MAX_HANDSHAKES_PER_ADDRESS);
-    closed(&mut stage.dial("10.0.0.1:1000")).await;
+    let (mut harness, started) = (Harness::new(Some(tls.clone())), Instant::now());
+    let mut silent = harness.silent("10.0.0.1", MAX_HANDSHAKES_PER_ADDRESS);
+    closed(&mut harness.dial("10.0.0.1:1000")).await;
     silent[0].write_all(b"this is no TLS").await.unwrap();
     closed(&mut silent[0]).await;
-    stage.greet(&tls, "10.0.0.1:1001").await;
-    assert_eq!(begun.elapsed(), Duration::ZERO, "a refusal, a failure and a success take no time");
+    harness.handshake(&tls, "10.0.0.1:1001").await;
+    assert_eq!(started.elapsed(), Duration::ZERO, "a refusal, a failure and a success take no time");
 
     for stream in &mut silent {
         closed(stream).await;
     }
-    assert!(begun.elapsed() >= HANDSHAKE_TIMEOUT, "the others waited for the timeout");
+    assert!(started.elapsed() >= HANDSHAKE_TIMEOUT, "the others waited for the timeout");
     let ended = MAX_HANDSHAKES_PER_ADDRESS as u64 + 1;
-    assert_eq!(stage.incoming.refused().get(), ended);
-    let _again = stage.silent("10.0.0.1", MAX_HANDSHAKES_PER_ADDRESS);
-    closed(&mut stage.dial("10.0.0.1:1002")).await;
-    assert_eq!(stage.incoming.refused().get(), ended + 1, "the share is as large as before");
+    assert_eq!(harness.incoming.refused().get(), ended);
+    let _again = harness.silent("10.0.0.1", MAX_HANDSHAKES_PER_ADDRESS);
+    closed(&mut harness.dial("10.0.0.1:1002")).await;
+    assert_eq!(harness.incoming.refused().get(), ended + 1, "the share is as large as before");
 }
 
 #[tokio::test(start_paused = true)]
 async fn plaintext_listener_has_no_handshake_limit() {
-    let mut stage = Stage::new(None);
-    let crowd = stage.silent("10.0.0.1", 2 * MAX_HANDSHAKES);
+    let mut harness = Harness::new(None);
+    let crowd = harness.silent("10.0.0.1", 2 * MAX_HANDSHAKES);
     for _ in &crowd {
-        assert!(!stage.incoming.next().await.unwrap().unwrap().info().encrypted);
+        assert!(!harness.incoming.next().await.unwrap().unwrap().info().encrypted);
     }
-    assert_eq!(stage.incoming.refused().get(), 0);
+    assert_eq!(harness.incoming.refused().get(), 0);
 }
 
 // Promise clients-are-isolated: Unadmitted connections are limited per address and time out. A token that waits for an
 // unknown key does not occupy a call slot.
 #[tokio::test(start_paused = true)]
 async fn unadmitted_connections_are_limited_and_time_out() {
-    let mut stage = Stage::of(|crowd| public_incoming(crowd, None));
-    let (mut crowd, begun) = (stage.silent("10.0.0.1", MAX_STRANGERS_PER_ADDRESS), Instant::now());
-    let mut taken = Vec::new();
+    let mut harness = Harness::with_listener(|crowd| public_incoming(crowd, None));
+    let (mut crowd, started) = (harness.silent("10.0.0.1", MAX_UNADMITTED_PER_ADDRESS), Instant::now());
+    let mut accepted = Vec::new();
     for _ in &crowd {
-        taken.push(stage.incoming.next().await.unwrap().unwrap());
+        accepted.push(harness.incoming.next().await.unwrap().unwrap());
     }
-    closed(&mut stage.dial("10.0.0.1:9")).await;
-    let _other = stage.dial("10.0.0.2:9");
-    assert_eq!(stage.incoming.next().await.unwrap().unwrap().info().address, "10.0.0.2:9");
-    taken[0].info().admittance.admit();
-    let _next = stage.dial("10.0.0.1:10");
-    assert_eq!(stage.incoming.next().await.unwrap().unwrap().info().address, "10.0.0.1:10");
-    assert_eq!((begun.elapsed(), stage.incoming.refused().get()), (Duration::ZERO, 1));
+    closed(&mut harness.dial("10.0.0.1:9")).await;
+    let _other = harness.dial("10.0.0.2:9");
+    assert_eq!(harness.incoming.next().await.unwrap().unwrap().info().address, "10.0.0.2:9");
+    accepted[0].info().admittance.admit();
+    let _next = harness.dial("10.0.0.1:10");
+    assert_eq!(harness.incoming.next().await.unwrap().unwrap().info().address, "10.0.0.1:10");
+    assert_eq!((started.elapsed(), harness.incoming.refused().get()), (Duration::ZERO, 1));
 
     let read = async |peer: &mut _| tokio::io::AsyncReadExt::read(peer, &mut [0; 8]).await.unwrap();
-    assert_eq!(read(&mut taken[1]).await, 0, "an unadmitted connection reads EOF");
-    assert!(begun.elapsed() >= STRANGER_TIMEOUT);
+    assert_eq!(read(&mut accepted[1]).await, 0, "an unadmitted connection reads EOF");
+    assert!(started.elapsed() >= ADMISSION_TIMEOUT);
     crowd[0].write_all(b"here").await.unwrap();
-    assert_eq!(read(&mut taken[0]).await, 4, "an admitted connection stays open");
+    assert_eq!(read(&mut accepted[0]).await, 4, "an admitted connection stays open");
 }
 
 #[tokio::test(start_paused = true)]
 async fn public_listener_queues_handshakes_over_address_limit() {
-    let (tls, begun) = (node(), Instant::now());
-    let mut stage = Stage::of(|crowd| public_incoming(crowd, Some(tls.clone())));
-    let _silent = stage.silent("10.0.0.1", MAX_HANDSHAKES_PER_ADDRESS);
-    stage.greet(&tls, "10.0.0.2:1").await;
-    assert_eq!(begun.elapsed(), Duration::ZERO, "others don't wait");
-    stage.greet(&tls, "10.0.0.1:1000").await;
-    assert!((HANDSHAKE_TIMEOUT..2 * HANDSHAKE_TIMEOUT).contains(&begun.elapsed()), "{:?}", begun.elapsed());
-    assert_eq!(stage.incoming.refused().get(), MAX_HANDSHAKES_PER_ADDRESS as u64, "only silent peers are refused");
+    let (tls, started) = (node(), Instant::now());
+    let mut harness = Harness::with_listener(|crowd| public_incoming(crowd, Some(tls.clone())));
+    let _silent = harness.silent("10.0.0.1", MAX_HANDSHAKES_PER_ADDRESS);
+    harness.handshake(&tls, "10.0.0.2:1").await;
+    assert_eq!(started.elapsed(), Duration::ZERO, "others don't wait");
+    harness.handshake(&tls, "10.0.0.1:1000").await;
+    assert!((HANDSHAKE_TIMEOUT..2 * HANDSHAKE_TIMEOUT).contains(&started.elapsed()), "{:?}", started.elapsed());
+    assert_eq!(harness.incoming.refused().get(), MAX_HANDSHAKES_PER_ADDRESS as u64, "only silent peers are refused");
 }

@@ -91,7 +91,7 @@ async fn internal_links_require_tls_1_3() {
     let mut listener = listen(Some(node)).await;
     let mut roots = RootCertStore::empty();
     roots.add(CertificateDer::from_pem_file(router.ca.as_ref().unwrap()).unwrap()).unwrap();
-    let shake = async |version: &'static rustls::SupportedProtocolVersion| {
+    let handshake = async |version: &'static rustls::SupportedProtocolVersion| {
         let config = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::aws_lc_rs::default_provider()))
             .with_protocol_versions(&[version])
             .unwrap()
@@ -105,9 +105,9 @@ async fn internal_links_require_tls_1_3() {
         let name = ServerName::try_from(NODE[0]).unwrap();
         TlsConnector::from(Arc::new(config)).connect(name, io).await
     };
-    let old = shake(&rustls::version::TLS12).await.unwrap_err();
+    let old = handshake(&rustls::version::TLS12).await.unwrap_err();
     assert!(old.to_string().contains("ProtocolVersion"), "{old}");
-    let _new = shake(&rustls::version::TLS13).await.unwrap();
+    let _new = handshake(&rustls::version::TLS13).await.unwrap();
     let peer = listener.next().await.unwrap().unwrap();
     assert_eq!(peer.connect_info().role, Some(Role::Router));
 }

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::{fs, io};
 
 /// The UTF-8 byte order mark.
-const MARK: &[u8] = b"\xef\xbb\xbf";
+const UTF8_BOM: &[u8] = b"\xef\xbb\xbf";
 
 /// Reads a text file that is in UTF-8 or UTF-16.
 ///
@@ -22,8 +22,8 @@ pub fn read(path: &Path) -> io::Result<String> {
 pub fn read_from(mut source: impl io::Read) -> io::Result<String> {
     let mut bytes = Vec::new();
     source.read_to_end(&mut bytes)?;
-    let wrong = "the file is neither UTF-8 nor UTF-16; save it as UTF-8";
-    let text = String::from_utf8(utf8(bytes)).map_err(|_| io::Error::new(io::ErrorKind::InvalidData, wrong))?;
+    let message = "the file is neither UTF-8 nor UTF-16; save it as UTF-8";
+    let text = String::from_utf8(utf8(bytes)).map_err(|_| io::Error::new(io::ErrorKind::InvalidData, message))?;
     // Some Mac programs end lines with only a carriage return.
     Ok(if text.contains('\n') { text } else { text.replace('\r', "\n") })
 }
@@ -44,8 +44,8 @@ pub fn utf8(mut bytes: Vec<u8>) -> Vec<u8> {
     {
         bytes = text.into_bytes();
     }
-    if bytes.starts_with(MARK) {
-        bytes.drain(..MARK.len());
+    if bytes.starts_with(UTF8_BOM) {
+        bytes.drain(..UTF8_BOM.len());
     }
     bytes
 }
@@ -61,7 +61,7 @@ mod tests {
         let (little, big) = (utf16(u16::to_le_bytes), utf16(u16::to_be_bytes));
         for saved in [
             text.as_bytes().to_vec(),
-            [MARK, text.as_bytes()].concat(),
+            [UTF8_BOM, text.as_bytes()].concat(),
             [b"\xff\xfe", &little[..]].concat(),
             [b"\xfe\xff", &big[..]].concat(),
             little,

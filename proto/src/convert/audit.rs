@@ -5,17 +5,17 @@
 use bytes::Bytes;
 use data_encoding::HEXLOWER;
 use hansard_domain::meta::accounts::audit::{
-    Acceptance, Case, Collection, Extent, Grant, Hold, Notice, RetentionTarget, Scope, read_least,
+    Acceptance, Case, Collection, Extent, Grant, Hold, Notice, RetentionTarget, Scope, decode_min_retention,
 };
-use hansard_domain::meta::brake::{LEAVERS, Stop};
+use hansard_domain::meta::brake::{MASS_DEACTIVATION, SendBlock};
 use hansard_domain::{Content, ContentState, File, HoldId, PersonId, ReviewItem, ScopeId};
 
-pub use super::deed::deed;
-use super::{clamped_timestamp, named, optional_timestamp};
+pub use super::audit_event::audit_event;
+use super::{clamped_timestamp, optional_timestamp, person_text};
 use crate::v1;
 
 /// A function that converts the key and value of a `meta` row into an API message.
-pub type ShowRow<T> = fn(&[u8], &[u8]) -> Option<T>;
+pub type RowConverter<T> = fn(&[u8], &[u8]) -> Option<T>;
 
 pub fn case(_key: &[u8], row: &[u8]) -> Option<v1::Case> {
     let case = Case::decode(row).ok()?;
@@ -23,7 +23,7 @@ pub fn case(_key: &[u8], row: &[u8]) -> Option<v1::Case> {
         number: case.number,
         title: case.title,
         people: case.people.iter().map(ToString::to_string).collect(),
-        opened_by: named(case.opened_by),
+        opened_by: person_text(case.opened_by),
         opened: optional_timestamp(case.opened_us),
         closed: optional_timestamp(case.closed_us),
     })
@@ -39,11 +39,11 @@ pub fn scope(key: &[u8], row: &[u8]) -> Option<v1::AuditScope> {
         extent: Some(extent(&scope.extent)),
         ends: optional_timestamp(scope.ends_us),
         state: scope.state as i32,
-        asked_by: scope.asked_by.to_string(),
-        asked: optional_timestamp(scope.asked_us),
+        asked_by: scope.requested_by.to_string(),
+        asked: optional_timestamp(scope.requested_us),
         exports_direct: scope.grant == Grant::DirectExports,
         reviews_alone: scope.grant == Grant::Reviews,
-        figures_alone: scope.grant == Grant::Figures,
+        figures_alone: scope.grant == Grant::Statistics,
     })
 }
 
@@ -55,7 +55,7 @@ pub fn hold(key: &[u8], row: &[u8]) -> Option<v1::Hold> {
         case: hold.case,
         reason: hold.reason,
         extent: Some(extent(&hold.extent)),
-        placed_by: named(hold.placed_by),
+        placed_by: person_text(hold.placed_by),
         placed: optional_timestamp(hold.placed_us),
         lifted: optional_timestamp(hold.lifted_us),
     })
@@ -74,7 +74,8 @@ fn extent(extent: &Extent) -> v1::Extent {
 
 /// Converts a collection of messages.
 pub fn collection(_key: &[u8], row: &[u8]) -> Option<v1::Collection> {
-    let Collection { case, name, note, made_by, made_us, messages } = Collection::decode(row).ok()?;
+    let Collection { case, name, note, created_by: made_by, created_us: made_us, messages } =
+        Collection::decode(row).ok()?;
     Some(v1::Collection { case, name, note, messages, made_by: made_by.to_string(), made: optional_timestamp(made_us) })
 }
 
@@ -109,40 +110,40 @@ pub fn retention(key: &[u8], row: &[u8]) -> Option<v1::Retention> {
         RetentionTarget::Room(room) => v1::retention::Of::Room(room.to_string()),
         RetentionTarget::Group(group) => v1::retention::Of::Group(group.to_string()),
     };
-    Some(v1::Retention { of: Some(of), keep: keep(seconds) })
+    Some(v1::Retention { of: Some(of), keep: retention_period(seconds) })
 }
 
 /// Converts a minimum retention period.
-pub fn least_time(key: &[u8], row: &[u8]) -> Option<v1::LeastTime> {
-    let (of, least) = read_least(key, row)?;
+pub fn min_retention(key: &[u8], row: &[u8]) -> Option<v1::LeastTime> {
+    let (of, minimum) = decode_min_retention(key, row)?;
     let of = match of {
         RetentionTarget::Room(room) => Some(v1::least_time::Of::Room(room.to_string())),
         RetentionTarget::Group(group) => Some(v1::least_time::Of::Group(group.to_string())),
         RetentionTarget::Everything => None,
     };
-    Some(v1::LeastTime { of, keep: keep(least.seconds), strict: least.strict })
+    Some(v1::LeastTime { of, keep: retention_period(minimum.seconds), strict: minimum.strict })
 }
 
 /// Converts a retention period. `None` means that messages are kept for ever.
-pub fn keep(seconds: u64) -> Option<prost_types::Duration> {
+pub fn retention_period(seconds: u64) -> Option<prost_types::Duration> {
     let seconds = i64::try_from(seconds).ok().filter(|seconds| *seconds > 0)?;
     Some(prost_types::Duration { seconds, nanos: 0 })
 }
 
 /// Converts the spam throttle's block on a sender.
-pub fn stopped(person: PersonId, stop: &Stop) -> v1::StoppedSending {
+pub fn blocked_sender(person: PersonId, stop: &SendBlock) -> v1::StoppedSending {
     v1::StoppedSending {
-        person: named(person),
+        person: person_text(person),
         since: Some(clamped_timestamp(stop.since_us)),
         until: Some(clamped_timestamp(stop.ends_us())),
-        leavers: stop.what == LEAVERS,
+        leavers: stop.fingerprint == MASS_DEACTIVATION,
         host: stop.host.clone(),
-        talks: stop.talks,
+        talks: stop.conversations,
     }
 }
 
 /// Converts an entry for an auditor. `state` is the number of a [`ContentState`].
-pub fn talk_entry(event: v1::Event, state: u32) -> v1::TalkEntry {
+pub fn conversation_entry(event: v1::Event, state: u32) -> v1::TalkEntry {
     let state = match state {
         number if number == ContentState::Edited as u32 => v1::ContentState::Edited,
         number if number == ContentState::Redacted as u32 => v1::ContentState::Redacted,
@@ -153,18 +154,18 @@ pub fn talk_entry(event: v1::Event, state: u32) -> v1::TalkEntry {
 
 /// Converts a quarantined file. `position` is the file's position in `message`. The file's state comes from
 /// `verdict_event`.
-pub fn quarantined(place: u32, file: v1::File, message: v1::Event, judged: v1::Event) -> v1::QuarantinedFile {
+pub fn quarantined(position: u32, file: v1::File, message: v1::Event, verdict_event: v1::Event) -> v1::QuarantinedFile {
     // The verdict may have been erased in the meantime.
-    let verdict = judged.file_verdict.unwrap_or_default();
+    let verdict = verdict_event.file_verdict.unwrap_or_default();
     v1::QuarantinedFile {
         room: message.room,
         seq: message.seq,
-        file: place,
+        file: position,
         what: Some(v1::File { state: verdict.state, ..file }),
         sender: message.sender,
         sent: message.time,
         verdict: Some(verdict),
-        judged: judged.time,
+        judged: verdict_event.time,
     }
 }
 
@@ -199,7 +200,7 @@ pub fn review(QueuedReview { number, item, content, room_name, peer }: QueuedRev
     let decided = item.decided;
     Some(v1::ReviewItem {
         id: format!("{room}.{number}"),
-        reason: item.why as i32,
+        reason: item.reason as i32,
         rules: item.rules.lines().map(str::to_owned).collect(),
         room: room.to_string(),
         writer: item.writer.to_string(),
@@ -215,6 +216,6 @@ pub fn review(QueuedReview { number, item, content, room_name, peer }: QueuedRev
         note: decided.map(|decided| decided.note).unwrap_or_default(),
         files,
         room_name,
-        peer: peer.map(named).unwrap_or_default(),
+        peer: peer.map(person_text).unwrap_or_default(),
     })
 }

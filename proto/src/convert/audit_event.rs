@@ -1,17 +1,17 @@
 //! Converts audit events, and describes each in a line of text.
 
 use bytes::Bytes;
-use hansard_domain::meta::accounts::audit::{AuditAction, LeastTime, RecordDeed, RetentionTarget};
-use hansard_domain::meta::accounts::{AccountAction, Attribute, Deed};
+use hansard_domain::meta::accounts::audit::{AuditAction, AuditEvent, MinRetention, RetentionTarget};
+use hansard_domain::meta::accounts::{AccountAction, ApprovalAction, Attribute};
 use hansard_domain::meta::book::Zone;
 use hansard_domain::{ErasureId, read::RecordEntry, stored_text::display_event};
 
-use super::{clamped_timestamp, named, optional_timestamp};
+use super::{clamped_timestamp, optional_timestamp, person_text};
 use crate::v1;
 
 /// Converts a row of the audit event list. Returns `None` if the row cannot be decoded.
-pub fn deed(_key: &[u8], row: &[u8]) -> Option<v1::RecordDeed> {
-    let RecordDeed { case, act, entry } = RecordDeed::decode(&Bytes::copy_from_slice(row)).ok()?;
+pub fn audit_event(_key: &[u8], row: &[u8]) -> Option<v1::RecordDeed> {
+    let AuditEvent { case, approval: change, entry } = AuditEvent::decode(&Bytes::copy_from_slice(row)).ok()?;
     let action = entry.content().and_then(|content| AuditAction::from_content(entry.header.kind, &content).ok());
     let (reason, room, what) = match &action {
         Some(AuditAction::Look { reason, room, what, .. }) => (reason.clone(), *room, display_event(what)),
@@ -25,8 +25,10 @@ pub fn deed(_key: &[u8], row: &[u8]) -> Option<v1::RecordDeed> {
             (String::new(), None, format!("scope {scope} for {auditor}"))
         }
         Some(AuditAction::EndScope { scope }) => (String::new(), None, format!("scope {scope}")),
-        Some(AuditAction::SetRetention { of, rule }) => (String::new(), None, retention_words(*of, *rule)),
-        Some(AuditAction::SetLeast { of, least }) => (String::new(), None, least_words(*of, *least)),
+        Some(AuditAction::SetRetention { of, rule }) => (String::new(), None, describe_retention(*of, *rule)),
+        Some(AuditAction::SetLeast { of, least: minimum }) => {
+            (String::new(), None, describe_min_retention(*of, *minimum))
+        }
         Some(AuditAction::AskErasure { ground, room, person, what, .. }) => {
             let id = ErasureId::derive(*room, *person, what);
             let what = person.map_or_else(|| format!("messages {what}"), |person| format!("all messages of {person}"));
@@ -39,13 +41,17 @@ pub fn deed(_key: &[u8], row: &[u8]) -> Option<v1::RecordDeed> {
             let how = if *out { "removed from" } else { "added to" };
             (note.clone(), None, format!("{} messages {how} collection {name}", messages.len()))
         }
-        None => (String::new(), None, act.map(act_words).or_else(|| account_words(&entry)).unwrap_or_default()),
+        None => (
+            String::new(),
+            None,
+            change.map(describe_change).or_else(|| describe_account_change(&entry)).unwrap_or_default(),
+        ),
     };
     Some(v1::RecordDeed {
         index: entry.header.index,
         time: optional_timestamp(entry.header.time_us),
         kind: entry.header.kind.name().to_owned(),
-        person: named(entry.header.actor),
+        person: person_text(entry.header.actor),
         case,
         reason,
         room: room.map(|room| room.to_string()).unwrap_or_default(),
@@ -54,7 +60,7 @@ pub fn deed(_key: &[u8], row: &[u8]) -> Option<v1::RecordDeed> {
 }
 
 /// Describes an account change made by an operator or by the company's directory.
-fn account_words(entry: &RecordEntry) -> Option<String> {
+fn describe_account_change(entry: &RecordEntry) -> Option<String> {
     let action = AccountAction::from_content(entry.header.kind, &entry.content()?).ok()?;
     if let AccountAction::LinkSubject { person, subject, .. } = action {
         return Some(format!("{person} signs in as {subject} (additional subject)"));
@@ -64,9 +70,9 @@ fn account_words(entry: &RecordEntry) -> Option<String> {
         format!("suspended {person}")
     } else if changes.has(Attribute::Inactive) {
         format!("deactivated {person}")
-    } else if changes.speaks_of(Attribute::Inactive) {
+    } else if changes.mentions(Attribute::Inactive) {
         format!("reactivated {person}")
-    } else if changes.speaks_of(Attribute::Ends) {
+    } else if changes.mentions(Attribute::Ends) {
         let ends = changes.number(Attribute::Ends).map(clamped_timestamp);
         format!(
             "set the account of {person} to {}",
@@ -79,32 +85,32 @@ fn account_words(entry: &RecordEntry) -> Option<String> {
 }
 
 /// Describes the change that an approval request makes. Returns an empty string for changes unrelated to compliance.
-fn act_words(act: Deed) -> String {
-    match act {
-        Deed::GiveScope(scope) => format!("scope {scope}"),
-        Deed::LiftHold(hold) => format!("lift hold {hold}"),
-        Deed::KeepLess { of, rule } => retention_words(of, rule),
-        Deed::SetLeast { of, least } => least_words(of, least),
-        Deed::EraseEarly(erasure) => format!("early erasure {erasure}"),
-        Deed::ResetPassword(person) => format!("password reset link for {person}"),
-        Deed::LockOut(person) => format!("deactivate {person} (requested by the directory)"),
-        Deed::ChangeSignIns(directory) => format!("allow {directory} to change sign-in names for one day"),
-        Deed::SetOperator { .. }
-        | Deed::SetOfficer { .. }
-        | Deed::PutUpBook { .. }
-        | Deed::BelieveTime { .. }
-        | Deed::SetOffice(_)
-        | Deed::Rescue { .. }
-        | Deed::EndTokens(_) => String::new(),
+fn describe_change(change: ApprovalAction) -> String {
+    match change {
+        ApprovalAction::GrantScope(scope) => format!("scope {scope}"),
+        ApprovalAction::LiftHold(hold) => format!("lift hold {hold}"),
+        ApprovalAction::ShortenRetention { target: of, rule } => describe_retention(of, rule),
+        ApprovalAction::SetMinRetention { target: of, minimum } => describe_min_retention(of, minimum),
+        ApprovalAction::EraseEarly(erasure) => format!("early erasure {erasure}"),
+        ApprovalAction::ResetPassword(person) => format!("password reset link for {person}"),
+        ApprovalAction::LockOut(person) => format!("deactivate {person} (requested by the directory)"),
+        ApprovalAction::ChangeSignIns(directory) => format!("allow {directory} to change sign-in names for one day"),
+        ApprovalAction::SetOperator { .. }
+        | ApprovalAction::SetOfficer { .. }
+        | ApprovalAction::ActivatePolicy { .. }
+        | ApprovalAction::TrustClocks { .. }
+        | ApprovalAction::SetOffice(_)
+        | ApprovalAction::Failover { .. }
+        | ApprovalAction::EndTokens(_) => String::new(),
     }
 }
 
-fn least_words(of: RetentionTarget, least: Option<LeastTime>) -> String {
-    let strict = if least.is_some_and(|least| least.strict) { ", strict" } else { "" };
-    format!("minimum retention for {}{strict}", retention_words(of, least.map(|least| least.seconds)))
+fn describe_min_retention(of: RetentionTarget, minimum: Option<MinRetention>) -> String {
+    let strict = if minimum.is_some_and(|minimum| minimum.strict) { ", strict" } else { "" };
+    format!("minimum retention for {}{strict}", describe_retention(of, minimum.map(|minimum| minimum.seconds)))
 }
 
-fn retention_words(of: RetentionTarget, rule: Option<u64>) -> String {
+fn describe_retention(of: RetentionTarget, rule: Option<u64>) -> String {
     let of = match of {
         RetentionTarget::Everything => "everything".to_owned(),
         RetentionTarget::Room(room) => format!("room {room}"),

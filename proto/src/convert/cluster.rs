@@ -6,7 +6,7 @@ impl Status {
     /// Returns the status without node addresses, free disk space and shard progress. A shard's progress would reveal
     /// the activity in rooms of which the caller is not a member.
     #[must_use]
-    pub fn for_everybody(mut self) -> Self {
+    pub fn for_non_operators(mut self) -> Self {
         for status in &mut self.nodes {
             status.disk_free = None;
             status.node.iter_mut().for_each(|node| node.address.clear());

@@ -14,19 +14,19 @@ use crate::{cluster::v1 as wire, v1};
 impl From<Entry> for wire::Entry {
     fn from(entry: Entry) -> Self {
         let content = entry.content.clone();
-        wire::Entry { content, ..head(&entry) }
+        wire::Entry { content, ..without_content(&entry) }
     }
 }
 
 impl From<&Entry> for wire::Entry {
     fn from(entry: &Entry) -> Self {
         let content = entry.content.clone();
-        wire::Entry { content, ..head(entry) }
+        wire::Entry { content, ..without_content(entry) }
     }
 }
 
 /// Converts all fields except the content, which the caller shares instead of copying.
-fn head(entry: &Entry) -> wire::Entry {
+fn without_content(entry: &Entry) -> wire::Entry {
     wire::Entry {
         seq: entry.seq,
         time_us: entry.time_us,
@@ -136,7 +136,12 @@ fn with_content(mut event: v1::Event, content: &[u8], files: FileStates) -> Resu
         return Ok(event);
     }
     let content = Content::decode(content).map_err(|error| ConvertError::new("content", error.to_string()))?;
-    event.files = content.attached().into_iter().zip(1..).map(|(of, place)| file(of, files.of(place))).collect();
+    event.files = content
+        .attached()
+        .into_iter()
+        .zip(1..)
+        .map(|(attached, position)| file(attached, files.of(position)))
+        .collect();
     event.due = content.due_us().map(timestamp);
     event.text = content.text.unwrap_or_default();
     event.name = content.name.unwrap_or_default();
@@ -172,8 +177,8 @@ fn file_state(state: FileState) -> i32 {
     state as i32 + 1
 }
 
-fn file_verdict(said: Verdict) -> v1::FileVerdict {
-    let Verdict { file, state, signatures_s, scanner, found } = said;
+fn file_verdict(verdict: Verdict) -> v1::FileVerdict {
+    let Verdict { file, state, signatures_s, scanner, found } = verdict;
     let signatures = (signatures_s > 0).then(|| timestamp(signatures_s.saturating_mul(1_000_000)));
     v1::FileVerdict { file: file as u32, state: file_state(state), scanner, found, signatures }
 }
@@ -236,9 +241,9 @@ mod tests {
                 let _ = Entry::try_from(&wire);
                 let _ = event_from_wire(RoomId::default(), &wire);
             }
-            let odd = wire::Entry { content: content.into(), actor: id.into(), kind: u32::MAX, ..wire::Entry::default() };
-            let _ = Entry::try_from(&odd);
-            let _ = event_from_wire(RoomId::default(), &odd);
+            let invalid = wire::Entry { content: content.into(), actor: id.into(), kind: u32::MAX, ..wire::Entry::default() };
+            let _ = Entry::try_from(&invalid);
+            let _ = event_from_wire(RoomId::default(), &invalid);
         }
     }
 

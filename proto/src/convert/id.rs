@@ -71,7 +71,7 @@ pub fn optional_id_of_bytes<T: WireId>(field: &'static str, bytes: &[u8]) -> Res
 }
 
 /// Formats a user's id, or returns an empty string for the cluster itself.
-pub fn named(person: PersonId) -> String {
+pub fn person_text(person: PersonId) -> String {
     if person == PersonId::SYSTEM { String::new() } else { person.to_string() }
 }
 

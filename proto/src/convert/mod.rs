@@ -4,8 +4,8 @@
 //! from the wire is validated here. A [`ConvertError`] names the invalid field, and becomes an `INVALID_ARGUMENT`.
 
 pub mod audit;
+mod audit_event;
 mod cluster;
-mod deed;
 mod entry;
 mod gap;
 mod id;
@@ -17,9 +17,9 @@ mod role;
 mod time;
 
 pub use entry::{event, event_from_wire};
-pub use id::{WireId, bytes, id_of_bytes, id_of_text, named, optional_id_of_bytes, text};
+pub use id::{WireId, bytes, id_of_bytes, id_of_text, optional_id_of_bytes, person_text, text};
 pub use outcome::{outcome_of, proposed};
-pub use propose::{ENCODED_ACTIONS, action_of, propose, propose_encoded, spelled_out};
+pub use propose::{ENCODED_ACTIONS, action_of, propose, propose_encoded, to_legacy_form};
 pub use role::{role_of, role_of_number, visibility_of, visibility_of_number};
 pub use time::{SECONDS, clamped_timestamp, duration, micros, optional_timestamp, timestamp, timestamp_s};
 
@@ -29,17 +29,17 @@ use crate::{reason, rpc::Status, status};
 
 /// A field of a message has an invalid value.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{field}: {what}")]
+#[error("{field}: {problem}")]
 pub struct ConvertError {
     /// The field's name, as in the `.proto` file.
     pub field: &'static str,
     /// A description of the problem.
-    pub what: String,
+    pub problem: String,
 }
 
 impl ConvertError {
-    pub fn new(field: &'static str, what: impl Into<String>) -> Self {
-        Self { field, what: what.into() }
+    pub fn new(field: &'static str, problem: impl Into<String>) -> Self {
+        Self { field, problem: problem.into() }
     }
 }
 

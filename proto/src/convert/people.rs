@@ -4,23 +4,24 @@ use hansard_domain::meta::PersonView;
 use hansard_domain::meta::accounts::audit::RetentionTarget;
 use hansard_domain::meta::accounts::social::Digest;
 use hansard_domain::meta::accounts::{
-    Act, ActState, Attribute, Credential, CredentialKind, DIRECTORY_SUBJECT, Deed, Group, OWN_ISSUER,
+    ApprovalAction, ApprovalRequest, ApprovalState, Attribute, Credential, CredentialKind, DIRECTORY_SUBJECT, Group,
+    OWN_ISSUER,
 };
-use hansard_domain::meta::book::{Ask, Pair};
+use hansard_domain::meta::book::{ContactRequest, Pair};
 use hansard_domain::{CredentialId, PersonId};
 
-use super::audit::keep;
-use super::{clamped_timestamp, named, optional_timestamp, timestamp_s};
+use super::audit::retention_period;
+use super::{clamped_timestamp, optional_timestamp, person_text, timestamp_s};
 use crate::v1;
 
 /// Converts a user as `caller` sees them. A future absence is visible only to the absent user.
 pub fn seen_by(caller: PersonId, person: &PersonView, now_us: i64) -> v1::Person {
-    if person.person == caller { oneself(person, now_us) } else { self::person(person, now_us) }
+    if person.person == caller { own_profile(person, now_us) } else { self::person(person, now_us) }
 }
 
 /// Converts a user as other users see them. Omits an absence that has ended or not yet begun at `now_us`.
 pub fn person(person: &PersonView, now_us: i64) -> v1::Person {
-    let mut shown = oneself(person, now_us);
+    let mut shown = own_profile(person, now_us);
     let begins_s = shown.absence.as_ref().and_then(|absence| absence.from).map_or(i64::MIN, |from| from.seconds);
     if begins_s > now_us.div_euclid(1_000_000) {
         shown.absence = None;
@@ -29,22 +30,25 @@ pub fn person(person: &PersonView, now_us: i64) -> v1::Person {
 }
 
 /// Converts a user's own profile, including a future absence.
-pub fn oneself(person: &PersonView, now_us: i64) -> v1::Person {
-    let known = &person.account.attributes;
-    let text = |attribute| known.text(attribute).to_owned();
-    let until_us = known.number(Attribute::AbsentUntil);
+pub fn own_profile(person: &PersonView, now_us: i64) -> v1::Person {
+    let attributes = &person.account.attributes;
+    let text = |attribute| attributes.text(attribute).to_owned();
+    let until_us = attributes.number(Attribute::AbsentUntil);
     // A deactivated user shows no absence, not even its note.
-    let says = known.has(Attribute::Availability) && !known.has(Attribute::Inactive);
-    let absent = says && until_us.is_none_or(|until_us| until_us > now_us);
+    let has_absence = attributes.has(Attribute::Availability) && !attributes.has(Attribute::Inactive);
+    let absent = has_absence && until_us.is_none_or(|until_us| until_us > now_us);
     let absence = || v1::Absence {
-        availability: known.number(Attribute::Availability).and_then(|it| i32::try_from(it).ok()).unwrap_or_default(),
-        from: known.number(Attribute::AbsentFrom).map(clamped_timestamp),
+        availability: attributes
+            .number(Attribute::Availability)
+            .and_then(|it| i32::try_from(it).ok())
+            .unwrap_or_default(),
+        from: attributes.number(Attribute::AbsentFrom).map(clamped_timestamp),
         until: until_us.map(clamped_timestamp),
         note: text(Attribute::AbsenceNote),
         answer: text(Attribute::AbsenceAnswer),
     };
     v1::Person {
-        id: named(person.person),
+        id: person_text(person.person),
         subject: person.subject.clone(),
         issuer: person.issuer.clone(),
         name: text(Attribute::Name),
@@ -54,15 +58,15 @@ pub fn oneself(person: &PersonView, now_us: i64) -> v1::Person {
         department: text(Attribute::Department),
         email: text(Attribute::Email),
         time_zone: text(Attribute::TimeZone),
-        inactive: known.has(Attribute::Inactive),
-        bot: known.has(Attribute::Bot),
-        owner: known.id(Attribute::Owner).map(|owner| owner.to_string()).unwrap_or_default(),
+        inactive: attributes.has(Attribute::Inactive),
+        bot: attributes.has(Attribute::Bot),
+        owner: attributes.id(Attribute::Owner).map(|owner| owner.to_string()).unwrap_or_default(),
         absence: absent.then(absence),
-        operator: known.has(Attribute::Operator),
-        zone: known.number(Attribute::Zone).and_then(|it| i32::try_from(it).ok()).unwrap_or_default(),
-        records_officer: known.has(Attribute::Officer),
-        ends: known.number(Attribute::Ends).map(clamped_timestamp),
-        face: Digest::of_face(known).map(|digest| digest.to_string()).unwrap_or_default(),
+        operator: attributes.has(Attribute::Operator),
+        zone: attributes.number(Attribute::Zone).and_then(|it| i32::try_from(it).ok()).unwrap_or_default(),
+        records_officer: attributes.has(Attribute::Officer),
+        ends: attributes.number(Attribute::Ends).map(clamped_timestamp),
+        face: Digest::of_avatar(attributes).map(|digest| digest.to_string()).unwrap_or_default(),
     }
 }
 
@@ -78,15 +82,15 @@ pub fn listed(people: &[PersonView], for_operator: bool, now_us: i64) -> Vec<v1:
 /// half is enough to resume.
 pub fn token_after(last: Option<PersonId>, shown: &[PersonView]) -> String {
     let Some(last) = last else { return String::new() };
-    let mut place = *last.as_bytes();
+    let mut position = *last.as_bytes();
     if !shown.iter().any(|person| person.person == last) {
-        place[8..].fill(0xff);
+        position[8..].fill(0xff);
     }
-    PersonId::from_bytes(place).to_string()
+    PersonId::from_bytes(position).to_string()
 }
 
 /// Returns the name by which a policy refers to a user: the user name, or the id if there is no user name.
-pub fn name_in_book(person: &PersonView) -> String {
+pub fn name_in_policy(person: &PersonView) -> String {
     match person.account.attributes.text(Attribute::UserName) {
         "" => person.person.to_string(),
         name => name.to_owned(),
@@ -94,20 +98,20 @@ pub fn name_in_book(person: &PersonView) -> String {
 }
 
 pub fn credential(id: CredentialId, row: &Credential) -> v1::Credential {
-    let known = &row.attributes;
+    let attributes = &row.attributes;
     let label = match row.kind {
         // Label an invitation with the invitee's name and email, since users search by those.
-        CredentialKind::Invitation => [Attribute::Name, Attribute::Email].map(|it| known.text(it)).join(" "),
-        _ => known.text(Attribute::Label).to_owned(),
+        CredentialKind::Invitation => [Attribute::Name, Attribute::Email].map(|it| attributes.text(it)).join(" "),
+        _ => attributes.text(Attribute::Label).to_owned(),
     };
     v1::Credential {
         id: id.to_string(),
         kind: row.kind as i32,
         label: label.trim().to_owned(),
         created: Some(clamped_timestamp(row.created_us)),
-        expires: known.number(Attribute::ExpiresS).map(timestamp_s),
-        last_used: known.number(Attribute::UsedS).map(timestamp_s),
-        scopes: known.text(Attribute::Scopes).split_ascii_whitespace().map(str::to_owned).collect(),
+        expires: attributes.number(Attribute::ExpiresS).map(timestamp_s),
+        last_used: attributes.number(Attribute::UsedS).map(timestamp_s),
+        scopes: attributes.text(Attribute::Scopes).split_ascii_whitespace().map(str::to_owned).collect(),
         person: row.person.to_string(),
     }
 }
@@ -122,7 +126,7 @@ pub fn group((id, row): &Group) -> v1::Group {
 
 /// Converts a contact between two users, or between a user and a room.
 pub fn contact((pair, contact): &Pair) -> v1::Contact {
-    let [mut person, mut other] = pair.map(named);
+    let [mut person, mut other] = pair.map(person_text);
     let room = contact.room.map(|room| room.to_string()).unwrap_or_default();
     if !room.is_empty() {
         // One side of the pair holds the room's id instead of a user's.
@@ -139,79 +143,85 @@ pub fn contact((pair, contact): &Pair) -> v1::Contact {
 }
 
 /// Converts a contact request.
-pub fn contact_ask(number: u64, ask: Ask) -> v1::ContactAsk {
+pub fn contact_request(number: u64, request: ContactRequest) -> v1::ContactAsk {
     v1::ContactAsk {
         id: number.to_string(),
-        asker: ask.asker.to_string(),
-        name: ask.name,
-        person: named(ask.person),
-        reason: ask.reason,
-        asked: Some(clamped_timestamp(ask.asked_us)),
-        state: ask.state as i32,
+        asker: request.requester.to_string(),
+        name: request.name,
+        person: person_text(request.person),
+        reason: request.reason,
+        asked: Some(clamped_timestamp(request.requested_us)),
+        state: request.state as i32,
     }
 }
 
 /// Converts an approval request.
-pub fn act(number: u64, request: Act) -> v1::Act {
+pub fn approval_request(number: u64, request: ApprovalRequest) -> v1::Act {
     v1::Act {
         id: number.to_string(),
-        what: Some(v1::Deed { deed: deed(request.deed) }),
-        set_office: if let Deed::SetOffice(plan) = &request.deed { Some(super::office::planned(plan)) } else { None },
-        strict: if let Deed::SetOffice(plan) = &request.deed { plan.strict } else { None },
-        rescue: match request.deed {
-            Deed::Rescue { site, gone } => Some(v1::Rescue { office: site.as_str().to_owned(), gone }),
+        what: Some(v1::Deed { deed: requested_change(request.action) }),
+        set_office: if let ApprovalAction::SetOffice(plan) = &request.action {
+            Some(super::office::planned(plan))
+        } else {
+            None
+        },
+        strict: if let ApprovalAction::SetOffice(plan) = &request.action { plan.strict } else { None },
+        rescue: match request.action {
+            ApprovalAction::Failover { site, destroyed: gone } => {
+                Some(v1::Rescue { office: site.as_str().to_owned(), gone })
+            }
             _ => None,
         },
-        asked_by: named(request.asked_by),
-        asked: optional_timestamp(request.asked_us),
-        alone_at: optional_timestamp(request.alone_us),
+        asked_by: person_text(request.requested_by),
+        asked: optional_timestamp(request.requested_us),
+        alone_at: optional_timestamp(request.auto_approve_us),
         state: match request.state {
-            ActState::Used => ActState::Done as i32,
+            ApprovalState::Used => ApprovalState::Done as i32,
             state => state as i32,
         },
-        ended_by: named(request.ended_by),
-        ended: optional_timestamp(request.ended_us),
+        ended_by: person_text(request.decided_by),
+        ended: optional_timestamp(request.decided_us),
     }
 }
 
 /// Converts the change that an approval request makes. Returns `None` for changes that have their own field in
 /// `v1::Act`.
-fn deed(change: Deed) -> Option<v1::deed::Deed> {
+fn requested_change(change: ApprovalAction) -> Option<v1::deed::Deed> {
     Some(match change {
-        Deed::SetOffice(_) | Deed::Rescue { .. } => return None,
-        Deed::SetOperator { person, operator } => {
+        ApprovalAction::SetOffice(_) | ApprovalAction::Failover { .. } => return None,
+        ApprovalAction::SetOperator { person, operator } => {
             v1::deed::Deed::SetOperator(v1::SetOperator { person: person.to_string(), operator })
         }
-        Deed::SetOfficer { person, officer } => {
+        ApprovalAction::SetOfficer { person, officer } => {
             v1::deed::Deed::SetOfficer(v1::SetOfficer { person: person.to_string(), officer })
         }
-        Deed::GiveScope(scope) => v1::deed::Deed::GiveScope(scope.to_string()),
-        Deed::LiftHold(hold) => v1::deed::Deed::LiftHold(hold.to_string()),
-        Deed::KeepLess { of, rule } => {
+        ApprovalAction::GrantScope(scope) => v1::deed::Deed::GiveScope(scope.to_string()),
+        ApprovalAction::LiftHold(hold) => v1::deed::Deed::LiftHold(hold.to_string()),
+        ApprovalAction::ShortenRetention { target: of, rule } => {
             let (of, group) = match of {
                 RetentionTarget::Everything => (String::new(), false),
                 RetentionTarget::Room(room) => (room.to_string(), false),
                 RetentionTarget::Group(group) => (group.to_string(), true),
             };
-            v1::deed::Deed::KeepLess(v1::KeepLess { of, group, keep: rule.and_then(keep) })
+            v1::deed::Deed::KeepLess(v1::KeepLess { of, group, keep: rule.and_then(retention_period) })
         }
-        Deed::ResetPassword(person) => v1::deed::Deed::ResetPassword(person.to_string()),
-        Deed::EndTokens(person) => v1::deed::Deed::EndTokens(person.to_string()),
-        Deed::LockOut(person) => v1::deed::Deed::LockOut(person.to_string()),
-        Deed::ChangeSignIns(directory) => v1::deed::Deed::ChangeSignIns(directory.to_string()),
-        Deed::PutUpBook { version } => v1::deed::Deed::PutUpBook(v1::PutUpBook { version }),
-        Deed::SetLeast { of, least } => {
+        ApprovalAction::ResetPassword(person) => v1::deed::Deed::ResetPassword(person.to_string()),
+        ApprovalAction::EndTokens(person) => v1::deed::Deed::EndTokens(person.to_string()),
+        ApprovalAction::LockOut(person) => v1::deed::Deed::LockOut(person.to_string()),
+        ApprovalAction::ChangeSignIns(directory) => v1::deed::Deed::ChangeSignIns(directory.to_string()),
+        ApprovalAction::ActivatePolicy { version } => v1::deed::Deed::PutUpBook(v1::PutUpBook { version }),
+        ApprovalAction::SetMinRetention { target: of, minimum } => {
             let (of, group) = match of {
                 RetentionTarget::Everything => (String::new(), false),
                 RetentionTarget::Room(room) => (room.to_string(), false),
                 RetentionTarget::Group(group) => (group.to_string(), true),
             };
-            let strict = least.is_some_and(|least| least.strict);
-            let keep = least.and_then(|least| keep(least.seconds));
+            let strict = minimum.is_some_and(|minimum| minimum.strict);
+            let keep = minimum.and_then(|minimum| retention_period(minimum.seconds));
             v1::deed::Deed::KeepAtLeast(v1::KeepAtLeast { of, group, keep, strict })
         }
-        Deed::EraseEarly(erasure) => v1::deed::Deed::EraseEarly(erasure.to_string()),
-        Deed::BelieveTime { time_us } => {
+        ApprovalAction::EraseEarly(erasure) => v1::deed::Deed::EraseEarly(erasure.to_string()),
+        ApprovalAction::TrustClocks { time_us } => {
             v1::deed::Deed::BelieveTime(v1::BelieveTime { time: optional_timestamp(time_us) })
         }
     })

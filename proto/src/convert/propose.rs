@@ -20,10 +20,10 @@ pub fn propose_encoded(request: RequestId, action: &Action, content: Bytes) -> P
 
 /// Converts a proposal to the legacy form, for peers that do not support encoded actions. Returns `None` if that form
 /// cannot express the action.
-pub fn spelled_out(wanted: &Propose) -> Option<Propose> {
-    let action = action_of(wanted).ok()?;
-    let request = RequestId::from_slice(&wanted.request_id).ok()?;
-    propose(request, &action, wanted.content.clone())
+pub fn to_legacy_form(proposal: &Propose) -> Option<Propose> {
+    let action = action_of(proposal).ok()?;
+    let request = RequestId::from_slice(&proposal.request_id).ok()?;
+    propose(request, &action, proposal.content.clone())
 }
 
 /// An action's fields in the legacy form, except the room. Unused fields are `None` or 0.
@@ -76,16 +76,17 @@ pub fn action_of(propose: &Propose) -> Result<Action, ConvertError> {
         let action = Action::decode(&propose.encoded_action);
         let action = action.map_err(|error| ConvertError::new("encoded_action", error.to_string()))?;
         let Propose { room, action: number, person, target_seq, role, visibility, .. } = propose;
-        let alone = room.is_empty() && person.is_empty() && [*number, *role, *visibility] == [0; 3] && *target_seq == 0;
+        let legacy_fields_empty =
+            room.is_empty() && person.is_empty() && [*number, *role, *visibility] == [0; 3] && *target_seq == 0;
         return match action.place() {
-            Some(_) if alone => Ok(action),
+            Some(_) if legacy_fields_empty => Ok(action),
             Some(_) => {
                 Err(ConvertError::new("encoded_action", "the action is set both encoded and as separate fields"))
             }
             None => Err(ConvertError::new("encoded_action", "not a room action")),
         };
     }
-    let action = read(propose)?;
+    let action = decode_legacy(propose)?;
     let canonical = fields(&action).expect("only room actions are decoded");
     let person: &[u8] = canonical.person.as_ref().map_or(&[], |person| person.as_bytes());
     let extra = [
@@ -100,7 +101,7 @@ pub fn action_of(propose: &Propose) -> Result<Action, ConvertError> {
     }
 }
 
-fn read(propose: &Propose) -> Result<Action, ConvertError> {
+fn decode_legacy(propose: &Propose) -> Result<Action, ConvertError> {
     let room: RoomId = id_of_bytes("room", &propose.room)?;
     let target = propose.target_seq;
     let number = u16::try_from(propose.action).unwrap_or_default();
@@ -160,10 +161,10 @@ mod tests {
             let content = Bytes::from_static(b"\x01\x01x");
             let encoded = propose_encoded(RequestId::default(), &action, content.clone());
             assert_eq!(action_of(&encoded), Ok(action));
-            let before = propose(RequestId::default(), &action, content);
-            assert_eq!(before.is_some(), action.level() == FIRST, "{action:?}");
-            assert_eq!(spelled_out(&encoded), before);
-            assert!(before.is_none_or(|before| action_of(&before) == Ok(action)), "{action:?}");
+            let legacy = propose(RequestId::default(), &action, content);
+            assert_eq!(legacy.is_some(), action.level() == FIRST, "{action:?}");
+            assert_eq!(to_legacy_form(&encoded), legacy);
+            assert!(legacy.is_none_or(|legacy| action_of(&legacy) == Ok(action)), "{action:?}");
         }
     }
 

@@ -46,9 +46,9 @@ pub fn micros(field: &'static str, time: &prost_types::Timestamp) -> Result<i64,
 
 /// Converts a duration into its protobuf form, capped at 10,000 years.
 pub fn duration(duration: Duration) -> prost_types::Duration {
-    const LONGEST: u64 = 315_576_000_000;
+    const MAX_SECONDS: u64 = 315_576_000_000;
     prost_types::Duration {
-        seconds: duration.as_secs().min(LONGEST).cast_signed(),
+        seconds: duration.as_secs().min(MAX_SECONDS).cast_signed(),
         nanos: duration.subsec_nanos().cast_signed(),
     }
 }

@@ -5,7 +5,7 @@ const VARINT: u32 = 0;
 const LEN: u32 = 2;
 
 /// Maps a byte to its value as a lower-case hexadecimal digit, or to 0xff if it is not such a digit.
-const VALUES: [u8; 256] = {
+const HEX_VALUES: [u8; 256] = {
     let mut values = [0xff; 256];
     let mut value = 0;
     while value < 16 {
@@ -32,7 +32,7 @@ pub(super) fn take<'a>(from: &mut &'a [u8], number: u32) -> Option<&'a [u8]> {
 
 /// Like [`take`], but returns an empty slice if the field is absent.
 #[inline]
-pub(super) fn take_if_there<'a>(from: &mut &'a [u8], number: u32) -> Option<&'a [u8]> {
+pub(super) fn take_optional<'a>(from: &mut &'a [u8], number: u32) -> Option<&'a [u8]> {
     if from.first().copied() == Some(tag(number, LEN)) { take(from, number) } else { Some(&[]) }
 }
 
@@ -75,7 +75,7 @@ pub(super) fn id_of_digits(digits: &[u8]) -> Option<[u8; 16]> {
     let digits = <&[u8; 32]>::try_from(digits).ok()?;
     let (mut id, mut bad) = ([0; 16], 0);
     for (byte, pair) in id.iter_mut().zip(digits.chunks_exact(2)) {
-        let (high, low) = (VALUES[usize::from(pair[0])], VALUES[usize::from(pair[1])]);
+        let (high, low) = (HEX_VALUES[usize::from(pair[0])], HEX_VALUES[usize::from(pair[1])]);
         bad |= high | low;
         *byte = high << 4 | (low & 15);
     }
@@ -83,18 +83,18 @@ pub(super) fn id_of_digits(digits: &[u8]) -> Option<[u8; 16]> {
 }
 
 /// A stack buffer for small fields. Writing them straight to the output would check its capacity for every byte.
-pub(super) struct Short {
-    bytes: [u8; SHORT],
+pub(super) struct FieldBuffer {
+    bytes: [u8; CAPACITY],
     len: usize,
 }
 
 /// Enough bytes for all fields of a frame except its variable-length texts.
-const SHORT: usize = 192;
+const CAPACITY: usize = 192;
 
-impl Short {
+impl FieldBuffer {
     #[inline]
-    pub(super) fn new() -> Short {
-        Short { bytes: [0; SHORT], len: 0 }
+    pub(super) fn new() -> FieldBuffer {
+        FieldBuffer { bytes: [0; CAPACITY], len: 0 }
     }
 
     /// Returns the bytes written since the last call, and resets the buffer.
@@ -171,12 +171,12 @@ impl Short {
 /// Returns the encoded size of a length-delimited field, including its tag and length, or 0 if it is empty.
 #[inline]
 pub(super) fn bytes_len(bytes: usize) -> usize {
-    if bytes == 0 { 0 } else { len_len(bytes) }
+    if bytes == 0 { 0 } else { delimited_len(bytes) }
 }
 
 /// Returns the encoded size of a length-delimited field, including its tag and length, even if it is empty.
 #[inline]
-pub(super) fn len_len(bytes: usize) -> usize {
+pub(super) fn delimited_len(bytes: usize) -> usize {
     1 + varint_len(bytes as u64) + bytes
 }
 
@@ -206,9 +206,9 @@ mod tests {
     proptest! {
         #[test]
         fn varint_field_round_trips(value: u64) {
-            let mut short = Short::new();
-            short.number(3, value);
-            let mut rest = short.take();
+            let mut buffer = FieldBuffer::new();
+            buffer.number(3, value);
+            let mut rest = buffer.take();
             prop_assert_eq!(rest.len(), number_len(value));
             prop_assert_eq!(take_number(&mut rest, 3), Some(value));
             prop_assert!(rest.is_empty());
@@ -216,9 +216,9 @@ mod tests {
 
         #[test]
         fn only_32_lowercase_hex_digits_parse_as_id(id: [u8; 16], digits in "[0-9a-fA-Fg-]{31,33}") {
-            let mut short = Short::new();
-            short.digits(1, &id);
-            prop_assert_eq!(id_of_digits(&short.take()[2..]), Some(id));
+            let mut buffer = FieldBuffer::new();
+            buffer.digits(1, &id);
+            prop_assert_eq!(id_of_digits(&buffer.take()[2..]), Some(id));
             let plain = digits.len() == 32 && digits.bytes().all(|digit| digit.is_ascii_digit() || (b'a'..=b'f').contains(&digit));
             prop_assert_eq!(id_of_digits(digits.as_bytes()).is_some(), plain);
         }

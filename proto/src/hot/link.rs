@@ -3,7 +3,7 @@
 use bytes::BufMut;
 use hansard_domain::{Kind, PersonId, RequestId, RoomId, ShardId};
 
-use super::fields::{Short, bytes_len, len_len, number_len, take, take_id, take_if_there, take_number};
+use super::fields::{FieldBuffer, bytes_len, delimited_len, number_len, take, take_id, take_number, take_optional};
 
 /// The field numbers of `LinkRequest.calls` and `NodeCall.propose`.
 const CALLS: u32 = 2;
@@ -44,32 +44,32 @@ pub fn put_call(out: &mut impl BufMut, call: &ProposeCall<'_>) {
     let body = number_len(call.id)
         + 18
         + number_len(call.epoch)
-        + len_len(principal)
+        + delimited_len(principal)
         + bytes_len(call.traceparent.len())
         + number_len(call.deadline_ms.into())
-        + len_len(propose);
-    let mut short = Short::new();
-    short.head(CALLS, body);
-    short.number(1, call.id);
-    short.id(2, call.shard.as_bytes());
-    short.number(3, call.epoch);
-    short.head(4, principal);
-    short.id(1, call.person.as_bytes());
-    short.number(2, call.person_epoch);
-    short.number(3, call.operator.into());
+        + delimited_len(propose);
+    let mut buffer = FieldBuffer::new();
+    buffer.head(CALLS, body);
+    buffer.number(1, call.id);
+    buffer.id(2, call.shard.as_bytes());
+    buffer.number(3, call.epoch);
+    buffer.head(4, principal);
+    buffer.id(1, call.person.as_bytes());
+    buffer.number(2, call.person_epoch);
+    buffer.number(3, call.operator.into());
     if !call.traceparent.is_empty() {
-        short.head(5, call.traceparent.len());
-        out.put_slice(short.take());
+        buffer.head(5, call.traceparent.len());
+        out.put_slice(buffer.take());
         out.put_slice(call.traceparent.as_bytes());
     }
-    short.number(6, call.deadline_ms.into());
-    short.head(PROPOSE, propose);
-    short.id(1, call.room.as_bytes());
-    short.id(2, call.request.as_bytes());
-    short.number(3, call.action.into());
-    short.number(5, call.target_seq);
-    short.text_head(8, call.content.len());
-    out.put_slice(short.take());
+    buffer.number(6, call.deadline_ms.into());
+    buffer.head(PROPOSE, propose);
+    buffer.id(1, call.room.as_bytes());
+    buffer.id(2, call.request.as_bytes());
+    buffer.number(3, call.action.into());
+    buffer.number(5, call.target_seq);
+    buffer.text_head(8, call.content.len());
+    out.put_slice(buffer.take());
     out.put_slice(call.content);
 }
 
@@ -82,13 +82,13 @@ pub fn take_message<'a>(request: &mut &'a [u8]) -> Option<ProposeCall<'a>> {
     let mut principal = take(&mut call, 4)?;
     let person = take_id(&mut principal, 1)?;
     let (person_epoch, operator) = (take_number(&mut principal, 2)?, take_number(&mut principal, 3)? != 0);
-    let (traceparent, deadline_ms) = (take_if_there(&mut call, 5)?, take_number(&mut call, 6)?);
+    let (traceparent, deadline_ms) = (take_optional(&mut call, 5)?, take_number(&mut call, 6)?);
     let mut propose = take(&mut call, PROPOSE)?;
     let (room, request_id) = (take_id(&mut propose, 1)?, take_id(&mut propose, 2)?);
     let action = take_number(&mut propose, 3)?;
-    let content = take_if_there(&mut propose, 8)?;
-    let more = [call, principal, propose].iter().any(|rest| !rest.is_empty());
-    if more || action != u64::from(Kind::Message.number()) {
+    let content = take_optional(&mut propose, 8)?;
+    let has_extra_fields = [call, principal, propose].iter().any(|rest| !rest.is_empty());
+    if has_extra_fields || action != u64::from(Kind::Message.number()) {
         return None;
     }
     let call = ProposeCall {

@@ -3,7 +3,7 @@
 use hansard_domain::{RequestId, RoomId};
 use prost_types::Timestamp;
 
-use super::fields::{Short, bytes_len, id_of_digits, len_len, number_len, take, take_number};
+use super::fields::{FieldBuffer, bytes_len, delimited_len, id_of_digits, number_len, take, take_number};
 use crate::convert::timestamp;
 
 /// The field numbers of `ConnectRequest.send` and `ConnectResponse.ack`.
@@ -34,15 +34,15 @@ pub struct AckFrame<'a> {
 /// Encodes a send frame. `room` is not validated.
 pub fn send(request: &[u8; 16], room: &str, text: &str) -> Vec<u8> {
     let body = 34 + bytes_len(room.len()) + bytes_len(text.len());
-    let mut out = Vec::with_capacity(len_len(body));
-    let mut short = Short::new();
-    short.head(SEND, body);
-    short.digits(1, request);
-    short.text_head(2, room.len());
-    out.extend_from_slice(short.take());
+    let mut out = Vec::with_capacity(delimited_len(body));
+    let mut buffer = FieldBuffer::new();
+    buffer.head(SEND, body);
+    buffer.digits(1, request);
+    buffer.text_head(2, room.len());
+    out.extend_from_slice(buffer.take());
     out.extend_from_slice(room.as_bytes());
-    short.text_head(3, text.len());
-    out.extend_from_slice(short.take());
+    buffer.text_head(3, text.len());
+    out.extend_from_slice(buffer.take());
     out.extend_from_slice(text.as_bytes());
     out
 }
@@ -67,16 +67,16 @@ pub fn ack(request: RequestId, room: RoomId, seq: u64, time_us: i64) -> Vec<u8> 
     let time = timestamp(time_us);
     let (seconds, nanos) = (time.seconds.cast_unsigned(), i64::from(time.nanos).cast_unsigned());
     let time = number_len(seconds) + number_len(nanos);
-    let body = 34 + 34 + number_len(seq) + len_len(time);
-    let mut short = Short::new();
-    short.head(ACK, body);
-    short.digits(1, request.as_bytes());
-    short.digits(2, room.as_bytes());
-    short.number(3, seq);
-    short.head(4, time);
-    short.number(1, seconds);
-    short.number(2, nanos);
-    short.take().to_vec()
+    let body = 34 + 34 + number_len(seq) + delimited_len(time);
+    let mut buffer = FieldBuffer::new();
+    buffer.head(ACK, body);
+    buffer.digits(1, request.as_bytes());
+    buffer.digits(2, room.as_bytes());
+    buffer.number(3, seq);
+    buffer.head(4, time);
+    buffer.number(1, seconds);
+    buffer.number(2, nanos);
+    buffer.take().to_vec()
 }
 
 /// Decodes an ack frame. Returns `None` unless its encoding and ids are canonical.
@@ -131,8 +131,8 @@ mod tests {
             let (request, room) = (RequestId::from_bytes(request), RoomId::from_bytes(room));
             let time = timestamp(time_us);
             let (request_id, time_of) = (request.to_string(), Some(time));
-            let said = Ack { request_id, room: room.to_string(), seq, time: time_of, ..Ack::default() };
-            let frame = Some(connect_response::Frame::Ack(said));
+            let message = Ack { request_id, room: room.to_string(), seq, time: time_of, ..Ack::default() };
+            let frame = Some(connect_response::Frame::Ack(message));
             let bytes = ack(request, room, seq, time_us);
             prop_assert_eq!(&bytes, &ConnectResponse { frame }.encode_to_vec());
             prop_assert_eq!(read_ack(&bytes), Some(AckFrame { request, room: &room.to_string(), seq, time }));
@@ -149,8 +149,8 @@ mod tests {
             frame.truncate(frame.len() - cut.index(3));
             if let Some(SendFrame { request, room, text }) = read_send(&frame) {
                 let (request_id, room) = (request.to_string(), room.to_string());
-                let said = Send { request_id, room, text: text.to_owned(), ..Send::default() };
-                let same = ConnectRequest { frame: Some(connect_request::Frame::Send(said)) };
+                let message = Send { request_id, room, text: text.to_owned(), ..Send::default() };
+                let same = ConnectRequest { frame: Some(connect_request::Frame::Send(message)) };
                 prop_assert_eq!(ConnectRequest::decode(frame.as_slice()), Ok(same));
             }
             let mut frame = ack(RequestId::from_bytes([3; 16]), RoomId::from_bytes([4; 16]), 5, 6_000_007);
@@ -158,8 +158,8 @@ mod tests {
             frame[at] = byte;
             if let Some(AckFrame { request, room, seq, time }) = read_ack(&frame) {
                 let (request_id, room) = (request.to_string(), room.to_owned());
-                let said = Ack { request_id, room, seq, time: Some(time), ..Ack::default() };
-                let same = ConnectResponse { frame: Some(connect_response::Frame::Ack(said)) };
+                let message = Ack { request_id, room, seq, time: Some(time), ..Ack::default() };
+                let same = ConnectResponse { frame: Some(connect_response::Frame::Ack(message)) };
                 prop_assert_eq!(ConnectResponse::decode(frame.as_slice()), Ok(same));
             }
         }
@@ -170,7 +170,10 @@ mod tests {
         let id = "0a".repeat(16);
         let plain = send(id.clone(), id.clone(), "x".into());
         assert!(read_send(&plain).is_some());
-        assert!(read_send(&[plain.clone(), plain].concat()).is_none(), "in protobuf, the last occurrence of a field wins");
+        assert!(
+            read_send(&[plain.clone(), plain].concat()).is_none(),
+            "in protobuf, the last occurrence of a field wins"
+        );
         assert!(read_send(&send(id.to_uppercase(), id.clone(), "x".into())).is_none());
         assert!(read_send(&send(id.clone(), id, String::new())).is_none());
         let ping = ConnectRequest { frame: Some(connect_request::Frame::Ping(Ping { nonce: 1 })) };

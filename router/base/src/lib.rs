@@ -9,7 +9,7 @@ pub mod http_util;
 pub mod inbox;
 pub mod limits;
 pub mod metrics;
-pub mod own_news;
+pub mod own_update;
 pub mod pace;
 pub mod principal;
 pub mod reason;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use hansard_domain::limits::{MAX_NAME_BYTES, MAX_PAGE, MAX_PAGE_BYTES, MAX_SEALED_BYTES, MAX_TOPIC_BYTES};
+use hansard_domain::limits::{MAX_ENVELOPE_BYTES, MAX_NAME_BYTES, MAX_PAGE, MAX_PAGE_BYTES, MAX_TOPIC_BYTES};
 use serde::{Deserialize, Serialize};
 
 /// How long a new connection may take to send `hello`.
@@ -68,7 +68,7 @@ pub const INBOX_SIGNALS: usize = 128;
 /// Bytes in the largest frame sent: a JSON page of history or rooms, in which each control character takes six bytes.
 /// Protobuf frames are far smaller.
 pub const REPLY_BYTES: usize = {
-    let history = JSON_ESCAPE * (MAX_PAGE_BYTES + MAX_SEALED_BYTES);
+    let history = JSON_ESCAPE * (MAX_PAGE_BYTES + MAX_ENVELOPE_BYTES);
     let rooms = JSON_ESCAPE * MAX_PAGE * (MAX_NAME_BYTES + MAX_TOPIC_BYTES);
     MAX_PAGE * JSON_ITEM_BYTES + if history > rooms { history } else { rooms }
 };
@@ -126,7 +126,7 @@ pub const WINDOW_CALLS_PER_SHARD: usize = 3_584;
 /// are refused.
 pub const HELD_BYTES: usize = 4 << 20;
 /// The minimum weight of a held call in bytes, which accounts for its bookkeeping.
-pub const HELD_LEAST_BYTES: usize = 1 << 10;
+pub const HELD_MIN_BYTES: usize = 1 << 10;
 /// Items in one batch on a link.
 pub const BATCH_ITEMS: usize = 1_024;
 /// Bytes in one batch on a link; well below gRPC's 4 MiB decoding limit.
@@ -139,7 +139,7 @@ pub const STATUS_CONFIRM: Duration = Duration::from_secs(3);
 /// How long each node has to report its unconfirmed status after [`STATUS_CONFIRM`] has elapsed.
 pub const STATUS_KNOWN: Duration = Duration::from_secs(1);
 /// How long each node has to measure its shards. Counting a million rooms takes a second or two.
-pub const MEASURE: Duration = Duration::from_secs(20);
+pub const MEASURE_TIMEOUT: Duration = Duration::from_secs(20);
 /// The minimum and maximum delay between attempts of a call.
 pub const RETRY_PAUSE: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(200));
 /// The minimum and maximum delay between attempts to open a link.
@@ -151,7 +151,7 @@ pub const DIRECTORY_STALE: Duration = Duration::from_secs(10);
 pub const DIRECTORY_DEAD: Duration = Duration::from_secs(30);
 /// How long the directory keeps a state that no linked node confirms, before it adopts the nodes' state. It outlasts an
 /// election.
-pub const DIRECTORY_DOUBT: Duration = Duration::from_secs(3);
+pub const DIRECTORY_CONFIRM_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// How long a cached credential is trusted, in seconds: far less than the time for which its revocation is announced.
 pub const CREDENTIAL_TRUST_S: i64 = 600;
@@ -174,7 +174,7 @@ pub const JWKS_TRUST_US: i64 = 86_400 * 1_000_000;
 pub const JWKS_BYTES: usize = 256 << 10;
 
 /// The maximum number of (user, reason) pairs with unreported refusals. Further refusals are counted only in metrics.
-pub const REFUSALS: usize = 4_096;
+pub const MAX_PENDING_REFUSALS: usize = 4_096;
 /// The maximum number of refusal reports sent in one round.
 pub const REFUSALS_ROUND: usize = 64;
 /// The interval between rounds of refusal reports.
@@ -229,7 +229,7 @@ pub const HEAD_TIMEOUT: Duration = Duration::from_secs(10);
 pub const KEEP_ALIVE: Duration = Duration::from_secs(620);
 /// How long an HTTP/1 client may read nothing of a pending response. It outlasts a session's own timeouts, which report
 /// a reason.
-pub const ANSWER_STALLED: Duration = Duration::from_secs(60);
+pub const RESPONSE_STALL_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The rate limit cost of a follow, in frames. It also applies to each cursor in a hello. One burst covers the maximum
 /// number of follows of a session.

@@ -62,7 +62,7 @@ pub struct Metrics {
     /// Seconds since the keys were last fetched from the provider.
     pub keys_age: Gauge<f64, std::sync::atomic::AtomicU64>,
     /// File store calls that failed or were slow.
-    pub file_store_troubles: Counter,
+    pub file_store_failures: Counter,
     /// Sessions that the router closed.
     pub ended: Family<ReasonLabel, Counter>,
     /// Calls to nodes that failed.
@@ -92,13 +92,13 @@ pub struct Metrics {
     /// Refusals that were not reported, because too many were pending or no node accepted the report.
     pub(crate) refusals_dropped: Counter,
     /// Successful LDAP syncs.
-    pub ldap_looks: Counter,
+    pub ldap_syncs: Counter,
     /// LDAP syncs and sign-ins that failed with an error from the directory or the cluster.
     pub ldap_failures: Counter,
     /// Users in the LDAP directory at this router's last sync.
     pub ldap_people: Gauge,
     /// Users who are missing from the LDAP directory, but were not deactivated because there are too many.
-    pub ldap_leavers_held: Gauge,
+    pub ldap_blocked_deactivations: Gauge,
     /// File bytes uploaded by users.
     pub file_bytes_in: Counter,
     /// File bytes downloaded by users.
@@ -119,7 +119,7 @@ impl Metrics {
             sign_ins_refused: Family::default(),
             issuer_wrong: Gauge::default(),
             keys_age: Gauge::default(),
-            file_store_troubles: Counter::default(),
+            file_store_failures: Counter::default(),
             ended: Family::default(),
             upstream_failures: Family::default(),
             upstream_retries: Counter::default(),
@@ -134,10 +134,10 @@ impl Metrics {
             directory_revision: Gauge::default(),
             jwks_failures: Counter::default(),
             refusals_dropped: Counter::default(),
-            ldap_looks: Counter::default(),
+            ldap_syncs: Counter::default(),
             ldap_failures: Counter::default(),
             ldap_people: Gauge::default(),
-            ldap_leavers_held: Gauge::default(),
+            ldap_blocked_deactivations: Gauge::default(),
             file_bytes_in: Counter::default(),
             file_bytes_out: Counter::default(),
         };
@@ -157,7 +157,7 @@ impl Metrics {
             to.register("sign_ins_refused", "Failed sign-ins", metrics.sign_ins_refused.clone());
             to.register("issuer_wrong", "Whether the issuer setting is wrong", metrics.issuer_wrong.clone());
             to.register("keys_age_seconds", "Age of the identity provider's keys", metrics.keys_age.clone());
-            to.register("file_store_troubles", "Failed file store calls", metrics.file_store_troubles.clone());
+            to.register("file_store_troubles", "Failed file store calls", metrics.file_store_failures.clone());
             to.register("sessions_ended", "Sessions ended by the router", metrics.ended.clone());
             to.register("upstream_failures", "Failed calls to nodes", metrics.upstream_failures.clone());
             to.register("upstream_retries", "Retried calls to nodes", metrics.upstream_retries.clone());
@@ -176,10 +176,10 @@ impl Metrics {
             to.register("directory_revision", "Last received revision of meta", metrics.directory_revision.clone());
             to.register("jwks_failures", "Failed JWKS fetches", metrics.jwks_failures.clone());
             to.register("refusals_dropped", "Refusals missing from the audit log", metrics.refusals_dropped.clone());
-            to.register("ldap_looks", "Completed LDAP syncs", metrics.ldap_looks.clone());
+            to.register("ldap_looks", "Completed LDAP syncs", metrics.ldap_syncs.clone());
             to.register("ldap_failures", "Failed LDAP operations", metrics.ldap_failures.clone());
             to.register("ldap_people", "Users in the LDAP directory", metrics.ldap_people.clone());
-            to.register("ldap_leavers_held", "Blocked LDAP deactivations", metrics.ldap_leavers_held.clone());
+            to.register("ldap_leavers_held", "Blocked LDAP deactivations", metrics.ldap_blocked_deactivations.clone());
             to.register("file_bytes_in", "File bytes uploaded", metrics.file_bytes_in.clone());
             to.register("file_bytes_out", "File bytes downloaded", metrics.file_bytes_out.clone());
         });
@@ -198,9 +198,9 @@ impl Metrics {
     }
 
     /// Records the latency of a finished call to a node, and counts it if it failed.
-    pub fn upstream(&self, answer: &Result<Outcome, Status>, took: Duration) {
-        self.upstream_seconds.observe(took.as_secs_f64());
-        if let Err(status) = answer {
+    pub fn upstream(&self, result: &Result<Outcome, Status>, latency: Duration) {
+        self.upstream_seconds.observe(latency.as_secs_f64());
+        if let Err(status) = result {
             Self::count(&self.upstream_failures, status);
         }
     }

@@ -12,7 +12,7 @@ pub const ROOM_CREATED_SEQ: u64 = 1;
 
 /// A change of a user's own state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum OwnNews {
+pub enum OwnUpdate {
     /// The user's read mark has moved.
     ReadMark {
         room: RoomId,
@@ -20,9 +20,7 @@ pub enum OwnNews {
         seq: u64,
     },
     /// The user was added to a room, or another user opened a DM with them.
-    Added {
-        room: RoomId,
-    },
+    Added { room: RoomId },
     /// The user has left a room to which they keep access, so no entry ends their follows.
     Left {
         room: RoomId,
@@ -38,7 +36,7 @@ pub enum OwnNews {
     },
 }
 
-impl OwnNews {
+impl OwnUpdate {
     /// Asks a client to call `SyncRooms` again.
     pub const RESYNC: Self = Self::Changed { state: OwnState::RoomList, room: None };
 
@@ -63,8 +61,8 @@ impl OwnNews {
         let Some(own) = &signal.own else {
             // The signal comes from a release up to 0.2, or has passed through a node of such a release.
             let (room, seq) = (convert::room(&signal.room).filter(|_| signal.read_seq > 0)?, signal.read_seq);
-            let news = if signal.left { Self::Left { room, seq } } else { Self::ReadMark { room, seq } };
-            return Some((convert::person(&signal.person)?, news));
+            let update = if signal.left { Self::Left { room, seq } } else { Self::ReadMark { room, seq } };
+            return Some((convert::person(&signal.person)?, update));
         };
         Self::from_wire(own)
     }
@@ -72,13 +70,13 @@ impl OwnNews {
     /// Decodes a change. Returns `None` for kinds that only later releases know.
     pub fn from_wire(own: &wire::OwnNews) -> Option<(PersonId, Self)> {
         let room = convert::room(&own.room);
-        let news = match own.what? {
+        let update = match own.what? {
             What::ReadSeq(seq) => Self::ReadMark { room: room?, seq },
             What::Added(_) => Self::Added { room: room? },
             What::LeftSeq(seq) => Self::Left { room: room?, seq },
             What::Changed(state) => Self::Changed { state: state.try_into().ok()?, room },
         };
-        Some((convert::person(&own.person)?, news))
+        Some((convert::person(&own.person)?, update))
     }
 }
 
@@ -90,20 +88,20 @@ mod tests {
     #[test]
     fn updates_round_trip_and_old_releases_forward_known_kinds() {
         let (person, room) = (PersonId::from_bytes([1; 16]), RoomId::from_bytes([2; 16]));
-        let (mark, left) = (OwnNews::ReadMark { room, seq: 7 }, OwnNews::Left { room, seq: 9 });
-        for (news, by_earlier) in [
+        let (mark, left) = (OwnUpdate::ReadMark { room, seq: 7 }, OwnUpdate::Left { room, seq: 9 });
+        for (update, via_old_release) in [
             (mark, Some(mark)),
             (left, Some(left)),
-            (OwnNews::Added { room }, Some(OwnNews::ReadMark { room, seq: 1 })),
-            (OwnNews::Changed { state: OwnState::RoomNotify, room: Some(room) }, None),
-            (OwnNews::Changed { state: OwnState::Settings, room: None }, None),
+            (OwnUpdate::Added { room }, Some(OwnUpdate::ReadMark { room, seq: 1 })),
+            (OwnUpdate::Changed { state: OwnState::RoomNotify, room: Some(room) }, None),
+            (OwnUpdate::Changed { state: OwnState::Settings, room: None }, None),
         ] {
-            let signal = news.to_signal(person);
-            assert_eq!(OwnNews::from_signal(&signal), Some((person, news)));
-            let passed_on = Signal { own: None, ..signal };
-            assert_eq!(OwnNews::from_signal(&passed_on), by_earlier.map(|news| (person, news)));
+            let signal = update.to_signal(person);
+            assert_eq!(OwnUpdate::from_signal(&signal), Some((person, update)));
+            let forwarded = Signal { own: None, ..signal };
+            assert_eq!(OwnUpdate::from_signal(&forwarded), via_old_release.map(|update| (person, update)));
         }
         let typing = Signal { person: bytes(person), room: bytes(room), ..Signal::default() };
-        assert_eq!(OwnNews::from_signal(&typing), None);
+        assert_eq!(OwnUpdate::from_signal(&typing), None);
     }
 }

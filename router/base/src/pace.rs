@@ -13,7 +13,7 @@ use crate::limits::Rates;
 /// The burst allowed after a pause, in seconds' worth of the message rate.
 const BURST_S: u32 = 20;
 /// The longest delay imposed on a message; shorter than clients' call timeout.
-const LONGEST: Duration = Duration::from_secs(10);
+const MAX_DELAY: Duration = Duration::from_secs(10);
 
 /// The average number of messages per second that one account may send on this router. 0 means unlimited.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -33,16 +33,16 @@ impl Default for MessageRates {
 
 /// The message rate limit for one kind of client.
 #[derive(Debug)]
-struct Writing {
+struct MessageLimiter {
     bucket: Bucket,
-    waits: bool,
+    is_enforced: bool,
 }
 
-impl Writing {
+impl MessageLimiter {
     fn new(per_second: u32, now: Instant) -> Self {
         // Without a limit, floods are still detected against the default rate for browsers.
         let pace = if per_second > 0 { per_second } else { MessageRates::default().browsers };
-        Self { bucket: Bucket::new(pace, pace.saturating_mul(BURST_S), now), waits: per_second > 0 }
+        Self { bucket: Bucket::new(pace, pace.saturating_mul(BURST_S), now), is_enforced: per_second > 0 }
     }
 }
 
@@ -59,8 +59,8 @@ pub struct Paced {
 #[derive(Debug)]
 pub struct Pace {
     frames: Bucket,
-    browsers: Writing,
-    programs: Writing,
+    browsers: MessageLimiter,
+    programs: MessageLimiter,
 }
 
 impl Pace {
@@ -68,8 +68,8 @@ impl Pace {
     pub fn new(rates: &Rates, messages: &MessageRates, now: Instant) -> Self {
         Self {
             frames: Bucket::new(rates.person_per_second, rates.person_burst, now),
-            browsers: Writing::new(messages.browsers, now),
-            programs: Writing::new(messages.programs, now),
+            browsers: MessageLimiter::new(messages.browsers, now),
+            programs: MessageLimiter::new(messages.programs, now),
         }
     }
 
@@ -79,15 +79,15 @@ impl Pace {
     }
 
     /// Charges one message to the bucket for browsers or for programs.
-    pub fn write(&mut self, by_program: bool, now: Instant) -> Paced {
-        let writing = if by_program { &mut self.programs } else { &mut self.browsers };
-        let owed = writing.bucket.owe(1, LONGEST, now);
-        Paced { is_flood: !owed.is_zero(), wait: if writing.waits { owed } else { Duration::ZERO } }
+    pub fn charge_message(&mut self, by_program: bool, now: Instant) -> Paced {
+        let limiter = if by_program { &mut self.programs } else { &mut self.browsers };
+        let owed = limiter.bucket.take_on_credit(1, MAX_DELAY, now);
+        Paced { is_flood: !owed.is_zero(), wait: if limiter.is_enforced { owed } else { Duration::ZERO } }
     }
 }
 
 /// Whether the action sends or edits a message.
-pub fn is_typed(action: &Action) -> bool {
+pub fn is_message_write(action: &Action) -> bool {
     matches!(action, Action::SendMessage { .. } | Action::Reply { .. } | Action::EditMessage { .. })
 }
 
@@ -102,22 +102,28 @@ mod tests {
     fn floods_delay_browsers_by_default_and_programs_if_configured() {
         let now = Instant::now();
         let (rates, standard) = (Rates::default(), MessageRates::default());
-        let at_once = standard.browsers * BURST_S;
+        let burst = standard.browsers * BURST_S;
         let mut pace = Pace::new(&rates, &standard, now);
         let passes = Paced { is_flood: false, wait: Duration::ZERO };
-        assert!((0..at_once).all(|_| pace.write(false, now) == passes && pace.write(true, now) == passes));
-        let browser = pace.write(false, now);
+        assert!(
+            (0..burst).all(|_| pace.charge_message(false, now) == passes && pace.charge_message(true, now) == passes)
+        );
+        let browser = pace.charge_message(false, now);
         assert!(browser.is_flood && browser.wait > Duration::ZERO && browser.wait <= Duration::from_millis(50));
-        assert_eq!(pace.write(true, now), Paced { is_flood: true, wait: Duration::ZERO });
+        assert_eq!(pace.charge_message(true, now), Paced { is_flood: true, wait: Duration::ZERO });
         // The delay is capped, however many sessions the user sends from.
-        assert!((0..FAST).all(|_| pace.write(false, now).wait <= LONGEST));
-        assert_eq!(pace.write(false, now + Duration::from_secs(60)), passes, "the bucket refills after a pause");
+        assert!((0..FAST).all(|_| pace.charge_message(false, now).wait <= MAX_DELAY));
+        assert_eq!(
+            pace.charge_message(false, now + Duration::from_secs(60)),
+            passes,
+            "the bucket refills after a pause"
+        );
 
         let bound = MessageRates { browsers: 0, programs: 100 };
         let mut pace = Pace::new(&rates, &bound, now);
-        assert!((0..FAST).all(|_| pace.write(false, now).wait.is_zero()));
-        assert!((0..100 * BURST_S).all(|_| pace.write(true, now) == passes));
-        assert!(pace.write(true, now).wait > Duration::ZERO);
+        assert!((0..FAST).all(|_| pace.charge_message(false, now).wait.is_zero()));
+        assert!((0..100 * BURST_S).all(|_| pace.charge_message(true, now) == passes));
+        assert!(pace.charge_message(true, now).wait > Duration::ZERO);
         assert!(pace.take(1, now).is_ok(), "frames have a separate bucket");
     }
 }

@@ -53,12 +53,12 @@ impl Scopes {
     pub const ALL: Self = Self { chat: true, provision: false, operate: true, trunk: false, account: true };
 
     /// The scope names that a token may carry.
-    pub const WORDS: [&str; 4] = ["chat", "provision", "operate", "trunk"];
+    pub const NAMES: [&str; 4] = ["chat", "provision", "operate", "trunk"];
 
     /// Parses space-separated scope names; an empty list means unrestricted.
-    pub fn read(words: &str) -> Self {
-        let has = |scope: &str| words.split_ascii_whitespace().any(|word| word == scope);
-        match words.trim().is_empty() {
+    pub fn parse(names: &str) -> Self {
+        let has = |scope: &str| names.split_ascii_whitespace().any(|name| name == scope);
+        match names.trim().is_empty() {
             true => Self::ALL,
             false => Self {
                 chat: has("chat"),
@@ -82,10 +82,10 @@ impl Scopes {
     }
 
     /// The scope names as shown to clients; empty for an unrestricted token.
-    pub fn words(self) -> Vec<String> {
+    pub fn names(self) -> Vec<String> {
         let Self { chat, provision, operate, trunk, account } = self;
-        let said = Self::WORDS.iter().zip([chat, provision, operate, trunk]).filter(|(_, has)| *has && !account);
-        said.map(|(word, _)| (*word).to_owned()).collect()
+        let granted = Self::NAMES.iter().zip([chat, provision, operate, trunk]).filter(|(_, has)| *has && !account);
+        granted.map(|(name, _)| (*name).to_owned()).collect()
     }
 }
 

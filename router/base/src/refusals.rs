@@ -15,14 +15,14 @@ use hansard_runtime::{Clock, Entropy};
 use tonic::Code;
 
 use crate::directory::Target;
-use crate::limits::{REFUSALS, REFUSALS_INTERVAL, REFUSALS_ROUND};
+use crate::limits::{MAX_PENDING_REFUSALS, REFUSALS_INTERVAL, REFUSALS_ROUND};
 use crate::metrics::Metrics;
 use crate::principal::Principal;
 use crate::upstream::Upstream;
 use crate::{reason, refuse};
 
 #[derive(Debug, Clone)]
-struct Counted {
+struct RefusalCount {
     who: Principal,
     count: u64,
     first_us: i64,
@@ -34,27 +34,27 @@ struct Counted {
 struct Report {
     request: RequestId,
     reason: String,
-    counted: Counted,
+    counted: RefusalCount,
     /// Whether an earlier attempt may have been recorded.
     unknown: bool,
 }
 
 #[derive(Debug, Default)]
 struct Waiting {
-    counts: HashMap<(PersonId, String), Counted>,
+    counts: HashMap<(PersonId, String), RefusalCount>,
     /// Reports with an unknown outcome, which are resent to resolve it.
     unknown: VecDeque<Report>,
 }
 
 impl Waiting {
     fn is_full(&self) -> bool {
-        self.counts.len() + self.unknown.len() >= REFUSALS
+        self.counts.len() + self.unknown.len() >= MAX_PENDING_REFUSALS
     }
 }
 
 /// The outcome of a failed attempt to send a report.
 #[derive(Debug, PartialEq, Eq)]
-enum Fate {
+enum FailureKind {
     /// The report was certainly not recorded.
     NotDone,
     /// The report may have been recorded.
@@ -88,7 +88,7 @@ impl Refusals {
             self.metrics.refusals_dropped.inc();
             return;
         }
-        let counted = waiting.counts.entry(key).or_insert_with(|| Counted {
+        let counted = waiting.counts.entry(key).or_insert_with(|| RefusalCount {
             who: who.clone(),
             count: 0,
             first_us: now_us,
@@ -110,7 +110,7 @@ impl Refusals {
     /// be delivered wait for the next round.
     pub async fn report(&self, upstream: &Upstream) {
         let send = |report: Report| async move {
-            let Counted { who, count, first_us, last_us } = &report.counted;
+            let RefusalCount { who, count, first_us, last_us } = &report.counted;
             let call = Call::ReportRefusals(ReportRefusals {
                 reason: report.reason.clone(),
                 count: *count,
@@ -118,8 +118,8 @@ impl Refusals {
                 last_us: *last_us,
                 request_id: bytes(report.request),
             });
-            let answer = upstream.call(Some(who), Target::Home(who.person), call).await;
-            if let Err(failed) = answer {
+            let result = upstream.call(Some(who), Target::Home(who.person), call).await;
+            if let Err(failed) = result {
                 self.failed(report, &failed);
             }
         };
@@ -129,9 +129,9 @@ impl Refusals {
     /// Picks the reports of the next round; at most half of its capacity goes to retries.
     fn round(&self) -> Vec<Report> {
         let mut waiting = self.waiting();
-        let again = waiting.unknown.len().min(REFUSALS_ROUND / 2);
-        let mut round: Vec<_> = waiting.unknown.drain(..again).collect();
-        let mut keys: Vec<_> = waiting.counts.keys().take(REFUSALS_ROUND - again).cloned().collect();
+        let retries = waiting.unknown.len().min(REFUSALS_ROUND / 2);
+        let mut round: Vec<_> = waiting.unknown.drain(..retries).collect();
+        let mut keys: Vec<_> = waiting.counts.keys().take(REFUSALS_ROUND - retries).cloned().collect();
         // Sorted so that the same random seed yields the same requests.
         keys.sort_unstable();
         for key in keys {
@@ -144,21 +144,21 @@ impl Refusals {
 
     /// Requeues a failed report. A report that may have been recorded is kept unchanged. A report that certainly was
     /// not recorded is merged back into the running counts.
-    fn failed(&self, report: Report, why: &Status) {
+    fn failed(&self, report: Report, error: &Status) {
         let mut waiting = self.waiting();
         let full = waiting.is_full();
-        match fate(why) {
-            Fate::Refused => self.drop_report(&report, why),
+        match failure_kind(error) {
+            FailureKind::Refused => self.drop_report(&report, error),
             // A rejection of this attempt says nothing about the outcome of earlier ones.
-            Fate::Unknown | Fate::NotDone if report.unknown => waiting.unknown.push_back(report),
-            Fate::Unknown if full => self.drop_report(&report, why),
-            Fate::Unknown => waiting.unknown.push_back(Report { unknown: true, ..report }),
-            Fate::NotDone => match waiting.counts.get_mut(&(report.counted.who.person, report.reason.clone())) {
+            FailureKind::Unknown | FailureKind::NotDone if report.unknown => waiting.unknown.push_back(report),
+            FailureKind::Unknown if full => self.drop_report(&report, error),
+            FailureKind::Unknown => waiting.unknown.push_back(Report { unknown: true, ..report }),
+            FailureKind::NotDone => match waiting.counts.get_mut(&(report.counted.who.person, report.reason.clone())) {
                 Some(newer) => {
                     newer.count += report.counted.count;
                     newer.first_us = report.counted.first_us;
                 }
-                None if full => self.drop_report(&report, why),
+                None if full => self.drop_report(&report, error),
                 None => {
                     let Report { reason, counted, .. } = report;
                     waiting.counts.insert((counted.who.person, reason), counted);
@@ -167,9 +167,9 @@ impl Refusals {
         }
     }
 
-    fn drop_report(&self, report: &Report, why: &Status) {
+    fn drop_report(&self, report: &Report, error: &Status) {
         self.metrics.refusals_dropped.inc_by(report.counted.count);
-        tracing::debug!(code = why.code, count = report.counted.count, "failed to report refusals");
+        tracing::debug!(code = error.code, count = report.counted.count, "failed to report refusals");
     }
 
     fn waiting(&self) -> MutexGuard<'_, Waiting> {
@@ -178,12 +178,12 @@ impl Refusals {
 }
 
 /// Classifies the error of a failed report.
-fn fate(why: &Status) -> Fate {
-    match status::code_of(why) {
-        _ if status::has_reason(why, reason::NO_LEADER) || refuse::is_alone(why) => Fate::NotDone,
-        Code::ResourceExhausted if status::retry_after(why).is_some() => Fate::NotDone,
-        _ if status::is_unknown_outcome(why) => Fate::Unknown,
-        _ => Fate::Refused,
+fn failure_kind(error: &Status) -> FailureKind {
+    match status::code_of(error) {
+        _ if status::has_reason(error, reason::NO_LEADER) || refuse::is_office_isolated(error) => FailureKind::NotDone,
+        Code::ResourceExhausted if status::retry_after(error).is_some() => FailureKind::NotDone,
+        _ if status::is_unknown_outcome(error) => FailureKind::Unknown,
+        _ => FailureKind::Refused,
     }
 }
 
@@ -251,8 +251,8 @@ mod tests {
         // This attempt is rejected, but the earlier attempt may have been recorded.
         let [overloaded, ..] = not_done();
         refusals.failed(round.pop().expect("the first report is retried"), &overloaded);
-        let again = one(&refusals);
-        assert_eq!((again.request, again.counted.count), (request, 1));
+        let retried = one(&refusals);
+        assert_eq!((retried.request, retried.counted.count), (request, 1));
         assert_eq!(refusals.metrics.refusals_dropped.get(), 0);
     }
 
@@ -260,16 +260,16 @@ mod tests {
     #[test]
     fn unrecorded_report_is_merged_back_into_the_counts() {
         let (refusals, clock) = refusals();
-        for (told, why) in (1..).zip(not_done()) {
-            clock.set(told);
+        for (now_us, error) in (1..).zip(not_done()) {
+            clock.set(now_us);
             refusals.add(&principal(1), &refused());
             let report = one(&refusals);
             refusals.add(&principal(1), &refused());
-            refusals.failed(report, &why);
+            refusals.failed(report, &error);
             let merged = one(&refusals);
-            let Counted { count, first_us, last_us, .. } = merged.counted;
-            assert_eq!((count, first_us, last_us), (2, told, told), "{why:?}");
-            refusals.failed(merged, &why);
+            let RefusalCount { count, first_us, last_us, .. } = merged.counted;
+            assert_eq!((count, first_us, last_us), (2, now_us, now_us), "{error:?}");
+            refusals.failed(merged, &error);
             assert_eq!(one(&refusals).counted.count, 2);
         }
         assert_eq!(refusals.metrics.refusals_dropped.get(), 0);
@@ -286,13 +286,13 @@ mod tests {
             refusals.add(&principal(number), &refused());
         }
         let round = refusals.round();
-        for number in 2..=REFUSALS as u64 + 2 {
+        for number in 2..=MAX_PENDING_REFUSALS as u64 + 2 {
             refusals.add(&principal(number), &refused());
         }
         assert_eq!(refusals.metrics.refusals_dropped.get(), 2, "one refusal exceeds the capacity");
         let [overloaded, ..] = not_done();
-        for (report, why) in round.into_iter().zip([overloaded, status::unknown_outcome("the link broke")]) {
-            refusals.failed(report, &why);
+        for (report, error) in round.into_iter().zip([overloaded, status::unknown_outcome("the link broke")]) {
+            refusals.failed(report, &error);
         }
         assert_eq!(refusals.metrics.refusals_dropped.get(), 4);
         assert!(refusals.waiting().is_full());

@@ -18,28 +18,28 @@ pub const REVOKED_TEXT: &str = "the token was revoked";
 #[derive(Debug, Clone, PartialEq)]
 pub enum Fault {
     /// This router refused the request. The refusal is reported to the user's home shard.
-    Here(Status),
+    Router(Status),
     /// A node refused the request and records that itself, or the outcome is unknown.
-    There(Status),
+    Node(Status),
 }
 
 impl Fault {
     /// Returns the status to send to the client.
     pub fn into_status(self) -> Status {
         match self {
-            Self::Here(status) | Self::There(status) => status,
+            Self::Router(status) | Self::Node(status) => status,
         }
     }
 
     pub fn has_reason(&self, reason: &str) -> bool {
-        let (Self::Here(status) | Self::There(status)) = self;
+        let (Self::Router(status) | Self::Node(status)) = self;
         status::has_reason(status, reason)
     }
 }
 
 impl From<InvalidField> for Fault {
     fn from(invalid: InvalidField) -> Self {
-        Self::Here(invalid.into())
+        Self::Router(invalid.into())
     }
 }
 
@@ -77,12 +77,12 @@ pub fn unavailable(reason: &str, message: impl Into<String>) -> Status {
 }
 
 /// Returns whether a call failed because the isolated office cannot reach the shard that the call needs.
-pub fn is_alone(status: &Status) -> bool {
+pub fn is_office_isolated(status: &Status) -> bool {
     status::has_reason(status, reason::OFFICE_ALONE)
 }
 
 /// Reports that a unary call timed out, so its outcome is unknown.
-pub fn unanswered() -> Status {
+pub fn timed_out() -> Status {
     let text = "the request timed out; the outcome is unknown: retry with the same request id";
     status::retryable(Code::DeadlineExceeded, reason::DEADLINE_EXCEEDED, text, status::DEFAULT_RETRY)
 }
@@ -94,8 +94,8 @@ pub fn body_too_slow(within: Duration) -> Status {
 }
 
 /// Reports that a node's response has an unexpected type.
-pub fn wrong_answer() -> Fault {
-    Fault::There(status::new(Code::Internal, reason::INTERNAL, "unexpected response type from a node"))
+pub fn unexpected_response() -> Fault {
+    Fault::Node(status::new(Code::Internal, reason::INTERNAL, "unexpected response type from a node"))
 }
 
 /// Refuses an invalid client frame.

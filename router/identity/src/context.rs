@@ -32,7 +32,7 @@ pub struct Identity {
     /// This router's WebSocket URL, from which SCIM derives its own if there is no `public_url`.
     pub advertise_ws: String,
     /// The maximum number of users that the company's directory may deactivate within an hour.
-    pub most_leavers: usize,
+    pub max_deprovisioned: usize,
     pub metrics: Arc<Metrics>,
     /// The wall clock.
     pub clock: Arc<dyn Clock>,

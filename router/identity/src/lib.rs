@@ -5,8 +5,8 @@
 pub mod accounts;
 pub mod auth;
 pub mod context;
+pub mod deprovision;
 pub mod ldap;
-pub mod leavers;
 pub mod page_starts;
 pub mod scim;
 pub mod sign_in;

@@ -9,9 +9,9 @@ use bytes::Bytes;
 use tokio::time::Instant;
 
 /// How many page boundaries are cached: enough for a large company.
-const REMEMBERED: usize = 4_096;
+const MAX_ENTRIES: usize = 4_096;
 /// How long a cached boundary is valid. Positions shift as users join and leave.
-const LASTS: Duration = Duration::from_secs(600);
+const TTL: Duration = Duration::from_secs(600);
 
 /// Maps a 1-based position in the list to the id of the preceding user, and the time when it was cached.
 #[derive(Debug, Default)]
@@ -20,19 +20,19 @@ pub struct PageStarts(Mutex<BTreeMap<usize, (Bytes, Instant)>>);
 impl PageStarts {
     /// The nearest cached position at or before `start`, and the id after which it begins.
     pub fn before(&self, start: usize) -> (usize, Bytes) {
-        let places = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut known = places.range(..=start).rev().filter(|(_, (_, since))| since.elapsed() < LASTS);
+        let starts = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = starts.range(..=start).rev().filter(|(_, (_, since))| since.elapsed() < TTL);
         known.next().map_or((1, Bytes::new()), |(at, (after, _))| (*at, after.clone()))
     }
 
     /// Caches that the page at position `next` begins after the id `after`.
-    pub fn note(&self, next: usize, after: Bytes) {
-        let mut places = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        places.retain(|_, (_, since)| since.elapsed() < LASTS);
-        if places.len() >= REMEMBERED {
-            places.clear();
+    pub fn insert(&self, next: usize, after: Bytes) {
+        let mut starts = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        starts.retain(|_, (_, since)| since.elapsed() < TTL);
+        if starts.len() >= MAX_ENTRIES {
+            starts.clear();
         }
-        places.insert(next, (after, Instant::now()));
+        starts.insert(next, (after, Instant::now()));
     }
 }
 
@@ -42,11 +42,11 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn page_resumes_from_cached_boundary_until_it_expires() {
-        let places = PageStarts::default();
-        assert_eq!(places.before(1), (1, Bytes::new()));
-        places.note(101, Bytes::from_static(b"x"));
-        assert_eq!((places.before(101).0, places.before(250).0, places.before(100).0), (101, 101, 1));
-        tokio::time::advance(LASTS).await;
-        assert_eq!(places.before(101).0, 1);
+        let starts = PageStarts::default();
+        assert_eq!(starts.before(1), (1, Bytes::new()));
+        starts.insert(101, Bytes::from_static(b"x"));
+        assert_eq!((starts.before(101).0, starts.before(250).0, starts.before(100).0), (101, 101, 1));
+        tokio::time::advance(TTL).await;
+        assert_eq!(starts.before(101).0, 1);
     }
 }

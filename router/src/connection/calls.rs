@@ -19,7 +19,7 @@ pub(super) struct Calls {
 
 impl Calls {
     pub(super) fn push(&mut self, call: Call) {
-        let long = unary::answers_at_length(&call.method);
+        let long = unary::has_large_response(&call.method);
         if long { &mut self.long } else { &mut self.waiting }.push_back(call);
     }
 
@@ -45,7 +45,7 @@ impl Calls {
     }
 
     /// Releases the bytes that were reserved for a call's reply.
-    pub(super) fn answered(&mut self, reserve: usize) {
+    pub(super) fn release(&mut self, reserve: usize) {
         self.reserved -= reserve;
     }
 }
@@ -74,7 +74,7 @@ mod tests {
         assert_eq!(at_once, OUTBOUND_HARD_BYTES / CALL_RESERVE);
         calls.push(call("hansard.v1.RoomService/JoinRoom"));
         assert_eq!(calls.start(0).unwrap().1, 0, "waiting list calls block no other call");
-        calls.answered(CALL_RESERVE);
+        calls.release(CALL_RESERVE);
         assert!(calls.start(CALL_RESERVE).is_none(), "the queued response uses the released space");
         assert!(calls.start(CALL_RESERVE - 1).is_some());
     }

@@ -34,7 +34,7 @@ const ENTRIES_AT_ONCE: usize = 64;
 /// The maximum number of steps that a busy session runs before yielding to other tasks.
 const STEPS_AT_ONCE: usize = 8;
 /// How long an ended session tries to send its remaining frames and the reason for closing.
-const LAST_WORDS: Duration = Duration::from_secs(2);
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A session and all its pending work. Dropping the driver releases the session's resources on the router.
 pub(crate) struct Driver {
@@ -49,14 +49,14 @@ pub(crate) struct Driver {
     timer: Option<Pin<Box<Sleep>>>,
     /// When the sweep wakes this session next.
     swept_at: Option<Instant>,
-    leaving: Option<Box<Leaving>>,
+    closing: Option<Box<Closing>>,
 }
 
 /// The state of a connection whose session has ended, while its last frames are sent.
-struct Leaving {
+struct Closing {
     /// The reason for closing, until it has been passed to the transport.
     end: Option<End>,
-    by: Instant,
+    deadline: Instant,
 }
 
 /// How to continue after a step that did not end the session.
@@ -79,7 +79,7 @@ impl Driver {
             unflushed: false,
             timer: None,
             swept_at: None,
-            leaving: None,
+            closing: None,
         }
     }
 
@@ -93,13 +93,13 @@ impl Driver {
     pub(crate) fn poll(&mut self, cx: &mut Context<'_>, transport: &mut impl Transport) -> Poll<()> {
         let mut effects = Vec::new();
         for _ in 0..STEPS_AT_ONCE {
-            if self.leaving.is_some() {
-                return self.poll_leave(cx, transport);
+            if self.closing.is_some() {
+                return self.poll_close(cx, transport);
             }
             match self.step(cx, transport, &mut effects) {
                 ControlFlow::Continue(Next::Wait) => return Poll::Pending,
                 ControlFlow::Continue(Next::Step) => {}
-                ControlFlow::Break(end) => self.begin_leaving(end),
+                ControlFlow::Break(end) => self.begin_closing(end),
             }
         }
         cx.waker().wake_by_ref();
@@ -115,10 +115,12 @@ impl Driver {
         effects: &mut Vec<Effect>,
     ) -> ControlFlow<Option<End>, Next> {
         let now = Instant::now();
-        let (had_room, listened) = (self.has_room(), self.listens(now));
+        let (had_room, was_reading) = (self.has_room(), self.should_read(now));
         self.take_inbox(cx, had_room, effects);
         self.performer.poll_work(cx, &mut self.session, effects);
-        let Ok(unread) = self.read(cx, transport, listened, now, effects) else { return self.client_gone(effects) };
+        let Ok(unread) = self.read(cx, transport, was_reading, now, effects) else {
+            return self.on_disconnected(effects);
+        };
         self.tick(now, effects);
         if had_room {
             let room = OUTBOUND_FRAMES.saturating_sub(self.outbound.len());
@@ -128,15 +130,15 @@ impl Driver {
             return ControlFlow::Break(Some(end));
         }
         if let Poll::Ready(Err(Disconnected)) = self.poll_write(cx, transport) {
-            return self.client_gone(effects);
+            return self.on_disconnected(effects);
         }
-        self.read_deadline.waits(self.outbound.len(), self.outbound.bytes(), self.unflushed, || now);
+        self.read_deadline.record_pending(self.outbound.len(), self.outbound.bytes(), self.unflushed, || now);
         self.performer.start_calls(&self.outbound);
         self.join_sweep();
         let is_due = self.poll_timer(cx, self.next_tick()).is_ready();
         let can_deliver = self.has_room() && (!had_room || self.session.can_pump());
-        let can_read = self.listens(now) && (!listened || unread == Next::Step);
-        let more = self.performer.settle() || is_due || can_deliver || can_read;
+        let can_read = self.should_read(now) && (!was_reading || unread == Next::Step);
+        let more = self.performer.release_if_idle() || is_due || can_deliver || can_read;
         ControlFlow::Continue(if more { Next::Step } else { Next::Wait })
     }
 
@@ -146,18 +148,18 @@ impl Driver {
     }
 
     /// Whether to read from the client: the outbound queue is below its hard limits, and reading is not paused.
-    fn listens(&self, now: Instant) -> bool {
+    fn should_read(&self, now: Instant) -> bool {
         self.outbound.len() < OUTBOUND_HARD_FRAMES
             && self.outbound.bytes() < OUTBOUND_HARD_BYTES
             && self.performer.paused.is_none_or(|until| until <= now)
     }
 
     fn take_inbox(&mut self, cx: &Context<'_>, has_room: bool, effects: &mut Vec<Effect>) {
-        let left = self.performer.inbox.poll(cx.waker(), has_room);
-        self.performer.answered(left.answers, &mut self.session, effects);
-        left.news.into_iter().for_each(|room| self.session.on_news(room));
-        left.soft.into_iter().for_each(|soft| self.session.on_soft(soft, effects));
-        if let Some(CloseOrder { status, after }) = left.order.map(|order| *order) {
+        let pending = self.performer.inbox.poll(cx.waker(), has_room);
+        self.performer.on_proposal_outcomes(pending.outcomes, &mut self.session, effects);
+        pending.updated_rooms.into_iter().for_each(|room| self.session.on_update(room));
+        pending.soft.into_iter().for_each(|soft| self.session.on_soft(soft, effects));
+        if let Some(CloseOrder { status, after }) = pending.order.map(|order| *order) {
             self.session.end(Some(status), after, effects);
         }
     }
@@ -167,12 +169,12 @@ impl Driver {
         &mut self,
         cx: &mut Context<'_>,
         transport: &mut impl Transport,
-        listens: bool,
+        should_read: bool,
         now: Instant,
         effects: &mut Vec<Effect>,
     ) -> Result<Next, Disconnected> {
-        if !listens {
-            self.session.excuse_silence(now);
+        if !should_read {
+            self.session.reset_idle_timer(now);
             return Ok(Next::Wait);
         }
         self.performer.paused = None;
@@ -180,7 +182,7 @@ impl Driver {
             let Poll::Ready(frame) = transport.poll_frame(cx) else { return Ok(Next::Wait) };
             let frame = frame.ok_or(Disconnected)?;
             let is_fault = frame.is_err();
-            if !matches!(frame, Ok(ClientFrame::Nothing)) {
+            if !matches!(frame, Ok(ClientFrame::Keepalive)) {
                 self.performer.connection.frames_in.inc();
             }
             self.session.on_frame(now, frame, effects);
@@ -197,7 +199,7 @@ impl Driver {
         if !is_swept && self.next_tick().is_none_or(|at| now < at) {
             return;
         }
-        if let Some(text) = self.read_deadline.lost(now) {
+        if let Some(text) = self.read_deadline.violation(now) {
             let stalled = status::new(Code::Aborted, reason::CLIENT_STALLED, text);
             self.session.end(Some(stalled), Some(Duration::ZERO), effects);
         }
@@ -255,32 +257,33 @@ impl Driver {
 
     /// Performs the effects of the frames that the client sent before it disconnected. If one of them ended the
     /// session, the reason is still returned for sending.
-    fn client_gone(&mut self, effects: &mut Vec<Effect>) -> ControlFlow<Option<End>, Next> {
+    fn on_disconnected(&mut self, effects: &mut Vec<Effect>) -> ControlFlow<Option<End>, Next> {
         self.session.on_closed(effects);
         let end = self.performer.perform(effects, &mut self.outbound);
         ControlFlow::Break(end.filter(|end| end.status.is_some()))
     }
 
-    fn begin_leaving(&mut self, end: Option<End>) {
+    fn begin_closing(&mut self, end: Option<End>) {
         match end.as_ref().and_then(|end| end.status.as_ref()) {
             Some(status) => Metrics::count(&self.performer.connection.edge.metrics.ended, status),
             None => self.outbound = Outbound::default(),
         }
         self.outbound.probe = false;
-        self.leaving = Some(Box::new(Leaving { end, by: Instant::now() + LAST_WORDS }));
+        self.closing = Some(Box::new(Closing { end, deadline: Instant::now() + CLOSE_TIMEOUT }));
     }
 
     /// Sends the queued frames, so that earlier acks are not lost, and then the reason for closing. Both are
     /// best-effort.
-    fn poll_leave(&mut self, cx: &mut Context<'_>, transport: &mut impl Transport) -> Poll<()> {
-        let by = self.leaving.as_ref().map(|leaving| leaving.by);
-        let is_late = by.is_some_and(|by| by <= Instant::now()) || self.poll_timer(cx, by).is_ready();
+    fn poll_close(&mut self, cx: &mut Context<'_>, transport: &mut impl Transport) -> Poll<()> {
+        let deadline = self.closing.as_ref().map(|closing| closing.deadline);
+        let is_late =
+            deadline.is_some_and(|deadline| deadline <= Instant::now()) || self.poll_timer(cx, deadline).is_ready();
         match self.poll_write(cx, transport) {
             Poll::Ready(Err(Disconnected)) => return Poll::Ready(()),
             Poll::Pending if !is_late => return Poll::Pending,
             Poll::Ready(Ok(())) | Poll::Pending => self.outbound = Outbound::default(),
         }
-        if let Some(end) = self.leaving.as_mut().and_then(|leaving| leaving.end.take()) {
+        if let Some(end) = self.closing.as_mut().and_then(|closing| closing.end.take()) {
             transport.close(&end);
         }
         // If there is no reason to send, this flushes the transport's own reply to the client's close.

@@ -21,7 +21,7 @@ pub(super) struct Flight {
 /// The proposals in flight. Their number is bounded by the session's limit on sends.
 #[derive(Debug, Default)]
 pub(super) struct Flights {
-    places: Vec<Option<Flight>>,
+    slots: Vec<Option<Flight>>,
     free: Vec<u32>,
 }
 
@@ -29,30 +29,30 @@ impl Flights {
     /// Allocates a slot number for a proposal. The caller must either `put` a proposal there or release it with `take`.
     pub(super) fn number(&mut self) -> u32 {
         self.free.pop().unwrap_or_else(|| {
-            self.places.push(None);
-            self.places.len() as u32 - 1
+            self.slots.push(None);
+            self.slots.len() as u32 - 1
         })
     }
 
     /// Stores a proposal under its allocated number.
     pub(super) fn put(&mut self, number: u32, flight: Flight) {
-        self.places[number as usize] = Some(flight);
+        self.slots[number as usize] = Some(flight);
     }
 
     /// Removes and returns the proposal in a slot, if any, and frees the slot number for reuse.
     pub(super) fn take(&mut self, number: u32) -> Option<Flight> {
-        let flight = self.places.get_mut(number as usize)?.take();
+        let flight = self.slots.get_mut(number as usize)?.take();
         self.free.push(number);
         flight
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.free.len() >= self.places.len()
+        self.free.len() >= self.slots.len()
     }
 
     /// Removes and returns all proposals.
     pub(super) fn drain(&mut self) -> impl Iterator<Item = Flight> {
         self.free.clear();
-        self.places.drain(..).flatten()
+        self.slots.drain(..).flatten()
     }
 }

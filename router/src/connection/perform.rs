@@ -18,11 +18,11 @@ use hansard_proto::v1::{Pong, Welcome};
 use hansard_router_base::directory::{NoticeStanding, Target};
 use hansard_router_base::inbox::{Inbox, ProposalOutcome};
 use hansard_router_base::limits::{FIRST_PAGE_BYTES, FIRST_PAGE_ENTRIES, PAGE_BYTES, PAGE_ENTRIES};
-use hansard_router_base::own_news::OwnNews;
+use hansard_router_base::own_update::OwnUpdate;
 use hansard_router_base::pace::Pace;
 use hansard_router_base::principal::Principal;
 use hansard_router_base::requests::proposal::{Committed, Proposal};
-use hansard_router_base::upstream::{Caller, Conn, FailedTry};
+use hansard_router_base::upstream::{Caller, Conn, FailedAttempt};
 use hansard_router_base::{reason, refuse};
 use hansard_router_session::codec::Tag;
 use hansard_router_session::codec::spelling::Spelling;
@@ -78,7 +78,7 @@ pub(super) struct Performer {
 
 impl Performer {
     pub(super) fn new(connection: Arc<Connection>) -> Self {
-        let inbox = Arc::new(Inbox::new(connection.edge.sessions.number()));
+        let inbox = Arc::new(Inbox::new(connection.edge.sessions.next_number()));
         Self { connection, inbox, work: None, principal: None, pace: None, paused: None }
     }
 
@@ -100,7 +100,7 @@ impl Performer {
     }
 
     /// Frees the work state if no work is pending. Returns whether there is work that has never been polled.
-    pub(super) fn settle(&mut self) -> bool {
+    pub(super) fn release_if_idle(&mut self) -> bool {
         self.work.take_if(|work| work.futures.is_empty() && work.flights.is_empty() && work.calls.is_empty());
         self.work.as_ref().is_some_and(|work| work.unpolled)
     }
@@ -123,7 +123,7 @@ impl Performer {
                     | Frame::Pong(Pong { alone, feature_level, .. }) = &mut *frame
                     {
                         *feature_level = u32::try_from(self.connection.edge.directory.feature_level()).unwrap_or(0);
-                        *alone = self.connection.edge.office_alone();
+                        *alone = self.connection.edge.office_isolation();
                     }
                     out.push(self.connection.codec.encode_bounded(*frame));
                 }
@@ -135,18 +135,18 @@ impl Performer {
                 Effect::Call(call) => self.work().calls.push(call),
                 Effect::Page(request) => self.page(request),
                 Effect::End(end) => return Some(end),
-                effect => self.tell(effect),
+                effect => self.perform_sync(effect),
             }
         }
         None
     }
 
     /// Performs an effect that completes synchronously. Does nothing if the session is not authenticated.
-    fn tell(&self, effect: Effect) {
+    fn perform_sync(&self, effect: Effect) {
         let (edge, Some(who)) = (&self.connection.edge, &self.principal) else { return };
         match effect {
             Effect::Attach(room) => edge.presence.attach(room, who.person, &self.inbox),
-            Effect::Saw(room, seq, people) => edge.presence.saw(room, who.person, seq, people),
+            Effect::ObservedMembers(room, seq, people) => edge.presence.observe_members(room, who.person, seq, people),
             Effect::Detach(room) => edge.hubs.detach(room, self.inbox.session, edge.upstream.as_ref()),
             Effect::Typing(_) | Effect::Presence { .. } if edge.presence.is_disabled => {}
             Effect::Typing(room) => edge.typing(room, who.person),
@@ -159,55 +159,55 @@ impl Performer {
     /// Passes the result of one finished operation to the session.
     fn done(&mut self, done: Done, session: &mut Session, effects: &mut Vec<Effect>) {
         match done {
-            Done::Admitted(answer) => {
-                if let Ok(admission) = &answer {
+            Done::Admitted(result) => {
+                if let Ok(admission) = &result {
                     self.principal = Some(admission.principal.clone());
                     self.pace = Some(admission.rate.clone());
                 }
-                session.on_admitted(Instant::now(), answer, effects);
+                session.on_admitted(Instant::now(), result, effects);
             }
             Done::Committed(tag, commit) => self.committed(tag, commit, session, effects),
-            Done::Reply(id, reserve, answer) => {
-                self.work().calls.answered(reserve);
-                session.on_reply(id, answer, effects);
+            Done::Reply(id, reserve, result) => {
+                self.work().calls.release(reserve);
+                session.on_reply(id, result, effects);
             }
-            Done::Page(request, answer) => session.on_page(Instant::now(), request, answer, effects),
+            Done::Page(request, result) => session.on_page(Instant::now(), request, result, effects),
         }
     }
 
     /// Handles the nodes' responses to proposals. Commits are passed to the session, and other outcomes go to the retry
     /// logic.
-    pub(super) fn answered(
+    pub(super) fn on_proposal_outcomes(
         &mut self,
-        answers: Vec<(u32, ProposalOutcome)>,
+        outcomes: Vec<(u32, ProposalOutcome)>,
         session: &mut Session,
         effects: &mut Vec<Effect>,
     ) {
-        if answers.is_empty() {
+        if outcomes.is_empty() {
             return;
         }
         let now = Instant::now();
-        for (number, answer) in answers {
+        for (number, result) in outcomes {
             let Some(flight) = self.work().flights.take(number) else { continue };
-            match answer {
+            match result {
                 ProposalOutcome::Committed(committed) => {
-                    self.connection.edge.upstream.submitted(now - flight.started);
-                    self.committed(flight.tag, (is_mark(&flight.proposal), Ok(committed)), session, effects);
+                    self.connection.edge.upstream.record_first_attempt_commit(now - flight.started);
+                    self.committed(flight.tag, (is_read_mark(&flight.proposal), Ok(committed)), session, effects);
                 }
-                ProposalOutcome::Otherwise(answer) => {
+                ProposalOutcome::Other(result) => {
                     let Flight { tag, proposal, started, ticket, span } = flight;
-                    self.go_on(tag, proposal, started, ticket.first(*answer), span);
+                    self.retry(tag, proposal, started, ticket.into_failed_attempt(*result), span);
                 }
             }
         }
     }
 
-    fn committed(&self, tag: Tag, (mark, answer): Commit, session: &mut Session, effects: &mut Vec<Effect>) {
-        if let (true, Ok(committed), Some(who)) = (mark, &answer, &self.principal) {
-            let mark = OwnNews::ReadMark { room: tag.room, seq: committed.seq };
-            self.connection.edge.tell_own(who.person, Some(self.inbox.session), mark);
+    fn committed(&self, tag: Tag, (mark, result): Commit, session: &mut Session, effects: &mut Vec<Effect>) {
+        if let (true, Ok(committed), Some(who)) = (mark, &result, &self.principal) {
+            let mark = OwnUpdate::ReadMark { room: tag.room, seq: committed.seq };
+            self.connection.edge.notify_own_sessions(who.person, Some(self.inbox.session), mark);
         }
-        session.on_committed(tag, answer, effects);
+        session.on_committed(tag, result, effects);
     }
 
     /// Releases everything that the session held.
@@ -221,7 +221,7 @@ impl Performer {
             self.connection.edge.hubs.detach(room, self.inbox.session, self.connection.edge.upstream.as_ref());
         }
         if let Some(person) = self.connection.edge.sessions.leave(self.inbox.session) {
-            self.connection.edge.presence.gone(person);
+            self.connection.edge.presence.on_last_session_closed(person);
         }
     }
 
@@ -252,17 +252,18 @@ impl Performer {
             }
             Err(first) => {
                 work.flights.take(number);
-                self.go_on(tag, proposal, started, first, span);
+                self.retry(tag, proposal, started, first, span);
             }
         }
     }
 
     /// Retries a proposal whose first attempt failed, or reports why it cannot be retried.
-    fn go_on(&mut self, tag: Tag, proposal: Proposal, started: Instant, first: FailedTry, span: tracing::Span) {
+    fn retry(&mut self, tag: Tag, proposal: Proposal, started: Instant, first: FailedAttempt, span: tracing::Span) {
         let Some(who) = self.principal.clone() else { return };
-        let (edge, mark) = (self.connection.edge.clone(), is_mark(&proposal));
-        let work =
-            async move { Done::Committed(tag, (mark, edge.upstream.go_on(&who, proposal, started, first).await)) };
+        let (edge, mark) = (self.connection.edge.clone(), is_read_mark(&proposal));
+        let work = async move {
+            Done::Committed(tag, (mark, edge.upstream.retry_proposal(&who, proposal, started, first).await))
+        };
         self.start(work.instrument(span));
     }
 
@@ -279,8 +280,8 @@ impl Performer {
         // Trace only known method names: any other name is arbitrary text from the caller.
         let span = tracing::debug_span!("call", method = unary::method(&call.method).unwrap_or("unknown"));
         let work = async move {
-            let answer = unary::call_any(&edge, &who, session, &call.method, call.body).await;
-            Done::Reply(call.id, reserve, answer)
+            let result = unary::call_any(&edge, &who, session, &call.method, call.body).await;
+            Done::Reply(call.id, reserve, result)
         };
         self.start(work.instrument(span));
     }
@@ -293,14 +294,14 @@ impl Performer {
     }
 }
 
-fn is_mark(proposal: &Proposal) -> bool {
+fn is_read_mark(proposal: &Proposal) -> bool {
     matches!(proposal.action, Action::MarkRead { .. })
 }
 
 async fn admit(connection: &Connection, inbox: Arc<Inbox>, token: &str) -> Result<Admission, Status> {
     let Connection { edge, peer, carrier, .. } = connection;
     let host = peer.host();
-    edge.hellos.turn(&host, edge.entropy.as_ref()).await?;
+    edge.hellos.wait_for_turn(&host, edge.entropy.as_ref()).await?;
     let checked = edge.identity.auth.check(token, &host).await?;
     let mut principal = edge.identity.auth.identify(checked, &edge.upstream).await?;
     if !principal.scopes.chat {
@@ -308,7 +309,7 @@ async fn admit(connection: &Connection, inbox: Arc<Inbox>, token: &str) -> Resul
         return Err(status::new(Code::PermissionDenied, reason::SCOPE_MISSING, text));
     }
     notice::check(&edge.directory, &edge.upstream, &principal).await?;
-    if let NoticeStanding::Until(until_s) = edge.directory.judge(&principal) {
+    if let NoticeStanding::Until(until_s) = edge.directory.notice_standing(&principal) {
         principal.expires_s = principal.expires_s.min(until_s);
     }
     let (session, principal) = (inbox.session, Arc::new(principal));
@@ -351,7 +352,7 @@ async fn page(edge: &Edge, who: &Principal, request: PageRequest) -> Result<Page
     });
     match edge.upstream.call(Some(who), Target::Room(room), call).await? {
         Outcome::History(page) => Ok(Page::from_wire(room, &page)),
-        _ => Err(refuse::wrong_answer().into_status()),
+        _ => Err(refuse::unexpected_response().into_status()),
     }
 }
 

@@ -30,7 +30,7 @@ impl ReadDeadline {
 
     /// Records what is still queued after writing as much as possible. `unflushed` means that the transport still
     /// buffers data. `now` is called only when the time is needed.
-    pub(super) fn waits(&mut self, frames: usize, bytes: usize, unflushed: bool, now: impl Fn() -> Instant) {
+    pub(super) fn record_pending(&mut self, frames: usize, bytes: usize, unflushed: bool, now: impl Fn() -> Instant) {
         let is_pending = frames > 0 || unflushed;
         self.stalled = is_pending.then(|| self.stalled.unwrap_or_else(&now));
         self.backlog = match self.backlog {
@@ -41,7 +41,7 @@ impl ReadDeadline {
     }
 
     /// The reason to disconnect the client, if a deadline has passed.
-    pub(super) fn lost(&self, now: Instant) -> Option<&'static str> {
+    pub(super) fn violation(&self, now: Instant) -> Option<&'static str> {
         if self.stalled.is_some_and(|since| now >= since + STALLED_TIMEOUT) {
             return Some("the client has read nothing for 30 s");
         }
@@ -64,35 +64,35 @@ mod tests {
     use super::*;
 
     /// An interval between reads that is just below the stall timeout.
-    const SIP: Duration = Duration::from_secs(29);
+    const SLOW_READ_INTERVAL: Duration = Duration::from_secs(29);
 
     #[test]
     fn client_that_reads_nothing_misses_deadline() {
-        let (mut patience, now) = (ReadDeadline::default(), Instant::now());
-        patience.waits(1, 1, false, || now);
-        let due = patience.next_tick().unwrap();
+        let (mut deadline, now) = (ReadDeadline::default(), Instant::now());
+        deadline.record_pending(1, 1, false, || now);
+        let due = deadline.next_tick().unwrap();
         assert_eq!(due, now + STALLED_TIMEOUT);
-        assert!(patience.lost(due - Duration::from_millis(1)).is_none() && patience.lost(due).is_some());
-        patience.taken();
-        patience.waits(0, 0, true, || now);
-        assert!(patience.next_tick().is_some(), "the transport has not flushed the frame");
-        patience.flushed();
-        patience.waits(0, 0, false, || now);
-        assert!(patience.next_tick().is_none());
+        assert!(deadline.violation(due - Duration::from_millis(1)).is_none() && deadline.violation(due).is_some());
+        deadline.taken();
+        deadline.record_pending(0, 0, true, || now);
+        assert!(deadline.next_tick().is_some(), "the transport has not flushed the frame");
+        deadline.flushed();
+        deadline.record_pending(0, 0, false, || now);
+        assert!(deadline.next_tick().is_none());
     }
 
     // Promise clients-are-isolated: A client with a large backlog is disconnected if it only reads a little at long
     // intervals.
     #[test]
     fn slow_reader_with_large_backlog_misses_deadline() {
-        let (mut patience, began) = (ReadDeadline::default(), Instant::now());
+        let (mut deadline, began) = (ReadDeadline::default(), Instant::now());
         let mut now = began;
         // Each frame that is read is replaced by a new one, so the backlog stays the same.
-        while patience.lost(now).is_none() {
+        while deadline.violation(now).is_none() {
             assert!(now < began + BACKLOG_TIMEOUT * 2);
-            patience.taken();
-            patience.waits(4, BACKLOG_BYTES * 2, false, || now);
-            now += SIP;
+            deadline.taken();
+            deadline.record_pending(4, BACKLOG_BYTES * 2, false, || now);
+            now += SLOW_READ_INTERVAL;
         }
         assert!(now >= began + BACKLOG_TIMEOUT);
     }
@@ -101,12 +101,12 @@ mod tests {
     #[test]
     fn slow_reader_is_tolerated_if_backlog_is_small_or_drains() {
         for (frames, bytes) in [(256, BACKLOG_BYTES), (3, BACKLOG_BYTES * 2)] {
-            let (mut patience, mut now) = (ReadDeadline::default(), Instant::now());
+            let (mut deadline, mut now) = (ReadDeadline::default(), Instant::now());
             for _ in 0..100 {
-                patience.waits(frames, bytes, true, || now);
-                now += SIP;
-                assert!(patience.lost(now).is_none(), "{frames} frames of {bytes} bytes");
-                patience.taken();
+                deadline.record_pending(frames, bytes, true, || now);
+                now += SLOW_READ_INTERVAL;
+                assert!(deadline.violation(now).is_none(), "{frames} frames of {bytes} bytes");
+                deadline.taken();
             }
         }
     }

@@ -3,7 +3,7 @@
 use hansard_domain::file::{files_text, is_media_type};
 use hansard_domain::limits::MAX_FILES;
 use hansard_domain::{Content, File, FileId, FileKey, Refusal, RequestId, RoomId};
-use hansard_files::{Claimed, Info};
+use hansard_files::{ClaimOutcome, Info};
 use hansard_proto::{status, v1};
 use hansard_router_base::principal::Principal;
 use hansard_router_base::reason;
@@ -14,7 +14,7 @@ use hansard_runtime::Clock;
 use tonic::Code;
 
 use super::fault;
-use super::uploads::{LIFE_S, ticket};
+use super::uploads::{LIFETIME_S, ticket};
 use crate::file_store::{self, Store};
 
 /// Builds the proposal for a message with attachments. If the message has no text, the file names become its text, so
@@ -35,9 +35,9 @@ pub(crate) async fn with_files(
     let (store, message) = (file_store::required(store)?, [room.as_bytes(), request.as_bytes()]);
     let (mut found, mut taken) = (Vec::<File>::with_capacity(refs.len()), Vec::new());
     for upload in refs {
-        match take(store, clock, who, upload, &message).await {
+        match claim_upload(store, clock, who, upload, &message).await {
             Ok((file, claimed)) => {
-                taken.extend((claimed == Claimed::Now).then(|| upload.clone()));
+                taken.extend((claimed == ClaimOutcome::Acquired).then(|| upload.clone()));
                 if !found.iter().any(|other| other.id == file.id) {
                     found.push(file);
                 }
@@ -69,24 +69,24 @@ pub(crate) async fn release_files(store: Option<&Store>, room: RoomId, request: 
 }
 
 /// Claims one upload for a message.
-async fn take(
+async fn claim_upload(
     store: &Store,
     clock: &dyn Clock,
     who: &Principal,
     upload: &str,
     message: &[&[u8; 16]; 2],
-) -> Result<(File, Claimed), Fault> {
+) -> Result<(File, ClaimOutcome), Fault> {
     let ticket = ticket(upload)?;
-    let Info { about, sha256, media_type, .. } = store.files.info(&ticket).await.map_err(fault)?;
+    let Info { metadata: about, sha256, media_type, .. } = store.files.info(&ticket).await.map_err(fault)?;
     if about.uploader != *who.person.as_bytes() {
-        return Err(Fault::Here(status::from_refusal(Refusal::FileUnknown)));
+        return Err(Fault::Router(status::from_refusal(Refusal::FileUnknown)));
     }
     // An expired upload is being deleted, unless this message has already claimed it: a retry may come much later.
-    let is_new = about.begun_s.saturating_add(LIFE_S) > clock.now_us().div_euclid(1_000_000);
+    let is_new = about.started_s.saturating_add(LIFETIME_S) > clock.now_us().div_euclid(1_000_000);
     let claimed = store.files.claim(&ticket.id, message, is_new).await.map_err(fault)?;
-    if claimed == Claimed::Never {
+    if claimed == ClaimOutcome::Unavailable {
         let text = "this upload has expired or is attached to another message: upload the file again";
-        return Err(Fault::Here(status::new(Code::AlreadyExists, reason::FILE_SENT, text)));
+        return Err(Fault::Router(status::new(Code::AlreadyExists, reason::FILE_SENT, text)));
     }
     let known = is_media_type(&media_type);
     let file = File {

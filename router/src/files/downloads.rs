@@ -10,7 +10,7 @@ use axum::response::{IntoResponse, Response};
 use data_encoding::HEXLOWER;
 use futures_util::StreamExt;
 use hansard_domain::file::files;
-use hansard_domain::read::opened;
+use hansard_domain::read::if_clean;
 use hansard_domain::{Content, File, FileStates, Refusal, RequestId, RoomId};
 use hansard_export::ExportError;
 use hansard_files::{FilesError, Ticket, preview_type};
@@ -24,7 +24,7 @@ use hansard_proto::v1::Look;
 use hansard_router_base::directory::Target;
 use hansard_router_base::principal::Principal;
 use hansard_router_base::reason;
-use hansard_router_base::refuse::{Fault, wrong_answer};
+use hansard_router_base::refuse::{Fault, unexpected_response};
 use hansard_router_identity::sign_in::field;
 use hansard_runtime::shares::Share;
 use http::header::{
@@ -43,7 +43,7 @@ use crate::edge::Edge;
 use crate::file_store::Store;
 
 /// Response headers that stop a file's content from running with the privileges of this origin.
-const GUARDED: [(HeaderName, &str); 4] = [
+const SECURITY_HEADERS: [(HeaderName, &str); 4] = [
     (X_CONTENT_TYPE_OPTIONS, "nosniff"),
     (CONTENT_SECURITY_POLICY, "sandbox; default-src 'none'"),
     (HeaderName::from_static("cross-origin-resource-policy"), "same-origin"),
@@ -53,7 +53,7 @@ const GUARDED: [(HeaderName, &str); 4] = [
 
 /// Holds a download's slots, and counts its bytes, while it is in progress.
 struct DownloadGuard {
-    _places: [Share; 2],
+    _slots: [Share; 2],
     sent: Counter,
 }
 
@@ -75,27 +75,27 @@ pub(super) async fn read(
     head: &Parts,
     [room, seq, place]: [&str; 3],
 ) -> Result<Response, Fault> {
-    let none = || Fault::Here(status::from_refusal(Refusal::FileUnknown));
+    let none = || Fault::Router(status::from_refusal(Refusal::FileUnknown));
     let room = fields::room(room).map_err(|_| none())?;
     let (seq, place) = (seq.parse().map_err(|_| none())?, place.parse().map_err(|_| none())?);
     let query = head.uri.query().unwrap_or_default();
     let file = match field(query, "case") {
-        Some(case) => looked_at(edge, who, (room, seq, place), case, field(query, "reason")).await?,
-        None => asked(edge, who, (room, seq, place)).await?,
+        Some(case) => audited_file(edge, who, (room, seq, place), case, field(query, "reason")).await?,
+        None => visible_file(edge, who, (room, seq, place)).await?,
     };
     let ticket = Ticket { id: *file.id.as_bytes(), key: file.key.0 };
     let wants_preview = query.split('&').any(|part| part == "preview" || part == "preview=");
     let tag = format!("\"{}{}\"", HEXLOWER.encode(&file.sha256), if wants_preview { "-preview" } else { "" });
     let has = |name: HeaderName| head.headers.get(name).and_then(|value| value.to_str().ok());
-    if has(IF_NONE_MATCH).is_some_and(|known| is_among(known, &tag)) {
-        return Ok((StatusCode::NOT_MODIFIED, GUARDED, [(ETAG, tag)]).into_response());
+    if has(IF_NONE_MATCH).is_some_and(|known| etag_matches(known, &tag)) {
+        return Ok((StatusCode::NOT_MODIFIED, SECURITY_HEADERS, [(ETAG, tag)]).into_response());
     }
-    let places = store.downloads.wait(who.person).await?;
+    let slots = store.downloads.wait(who.person).await?;
     let info = store.files.info(&ticket).await.map_err(fault)?;
     if wants_preview {
         let preview = store.files.preview(&ticket, &info).await.map_err(fault)?;
         let about = [(CONTENT_TYPE, preview_type(&preview).to_owned()), (ETAG, tag)];
-        return Ok((GUARDED, about, preview).into_response());
+        return Ok((SECURITY_HEADERS, about, preview).into_response());
     }
     let wanted = match has(IF_RANGE).is_none_or(|known| known == tag) {
         true => range::read(has(RANGE), file.bytes),
@@ -104,13 +104,13 @@ pub(super) async fn read(
     let (code, part) = match wanted {
         RequestedRange::All => (StatusCode::OK, 0..file.bytes),
         RequestedRange::Part(part) => (StatusCode::PARTIAL_CONTENT, part),
-        RequestedRange::Nothing => {
+        RequestedRange::Unsatisfiable => {
             let whole = [(CONTENT_RANGE, format!("bytes */{}", file.bytes))];
-            return Ok((StatusCode::RANGE_NOT_SATISFIABLE, GUARDED, whole).into_response());
+            return Ok((StatusCode::RANGE_NOT_SATISFIABLE, SECURITY_HEADERS, whole).into_response());
         }
     };
-    let held = DownloadGuard { _places: places, sent: edge.metrics.file_bytes_out.clone() };
-    let pieces = store.files.opened(&ticket, &info).read(part.clone()).map(move |piece| {
+    let held = DownloadGuard { _slots: slots, sent: edge.metrics.file_bytes_out.clone() };
+    let pieces = store.files.reader(&ticket, &info).read(part.clone()).map(move |piece| {
         held.count(&piece);
         piece
     });
@@ -121,28 +121,28 @@ pub(super) async fn read(
         (ACCEPT_RANGES, "bytes".to_owned()),
         (ETAG, tag),
     ];
-    let mut answer = (code, GUARDED, about, Body::from_stream(pieces)).into_response();
+    let mut response = (code, SECURITY_HEADERS, about, Body::from_stream(pieces)).into_response();
     if code == StatusCode::PARTIAL_CONTENT {
         let range = format!("bytes {}-{}/{}", part.start, part.end - 1, file.bytes);
-        answer.headers_mut().insert(CONTENT_RANGE, HeaderValue::try_from(range).expect("digits are ASCII"));
+        response.headers_mut().insert(CONTENT_RANGE, HeaderValue::try_from(range).expect("digits are ASCII"));
     }
-    Ok(answer)
+    Ok(response)
 }
 
 /// Writes a file to the export of an auditor whose scope covers its message.
 pub(crate) async fn copy_in_scope(
     edge: &Edge,
     who: &Principal,
-    look: &Look,
+    access: &Look,
     place: (RoomId, u64, u32),
     into: &mut impl Write,
 ) -> Result<(), Fault> {
     let store = edge.store()?;
-    let file = looked_at(edge, who, place, look.case.clone(), Some(look.reason.clone())).await?;
+    let file = audited_file(edge, who, place, access.case.clone(), Some(access.reason.clone())).await?;
     let ticket = Ticket { id: *file.id.as_bytes(), key: file.key.0 };
-    let _places = store.downloads.wait(who.person).await?;
+    let _slots = store.downloads.wait(who.person).await?;
     let info = store.files.info(&ticket).await.map_err(fault)?;
-    let mut pieces = pin!(store.files.opened(&ticket, &info).read(0..file.bytes));
+    let mut pieces = pin!(store.files.reader(&ticket, &info).read(0..file.bytes));
     while let Some(piece) = pieces.next().await {
         into.write_all(&piece.map_err(fault)?).map_err(ExportError::from).map_err(export_fault)?;
     }
@@ -150,15 +150,15 @@ pub(crate) async fn copy_in_scope(
 }
 
 /// Returns the file if the user may currently see its message.
-async fn asked(edge: &Edge, who: &Principal, (room, seq, place): (RoomId, u64, u32)) -> Result<File, Fault> {
+async fn visible_file(edge: &Edge, who: &Principal, (room, seq, place): (RoomId, u64, u32)) -> Result<File, Fault> {
     let call = Call::ReadFile(ReadFile { room: bytes(room), seq, place });
-    let answer = edge.upstream.call(Some(who), Target::Room(room), call).await.map_err(Fault::There)?;
-    let Outcome::File(view) = answer else { return Err(wrong_answer()) };
-    files(&view.file).and_then(|files| files.into_iter().next()).ok_or_else(wrong_answer)
+    let response = edge.upstream.call(Some(who), Target::Room(room), call).await.map_err(Fault::Node)?;
+    let Outcome::File(view) = response else { return Err(unexpected_response()) };
+    files(&view.file).and_then(|files| files.into_iter().next()).ok_or_else(unexpected_response)
 }
 
 /// Returns the file for an auditor whose scope covers the message. The access is recorded before anything is shown.
-async fn looked_at(
+async fn audited_file(
     edge: &Edge,
     who: &Principal,
     (room, seq, place): (RoomId, u64, u32),
@@ -167,9 +167,9 @@ async fn looked_at(
 ) -> Result<File, Fault> {
     if !who.scopes.account {
         let text = "this token cannot be used for audited access: sign in instead";
-        return Err(Fault::Here(status::new(Code::PermissionDenied, reason::SCOPE_MISSING, text)));
+        return Err(Fault::Router(status::new(Code::PermissionDenied, reason::SCOPE_MISSING, text)));
     }
-    let why = fields::why(&why.unwrap_or_default())?.to_owned();
+    let why = fields::stated_reason(&why.unwrap_or_default())?.to_owned();
     let call = Call::LookAtShard(LookAtShard {
         request_id: bytes(RequestId::from_bytes(edge.entropy.id())),
         case,
@@ -179,28 +179,30 @@ async fn looked_at(
         file: place,
         ..LookAtShard::default()
     });
-    let answer = edge.upstream.call(Some(who), Target::Room(room), call).await.map_err(Fault::There)?;
-    let Outcome::Look(page) = answer else { return Err(wrong_answer()) };
+    let response = edge.upstream.call(Some(who), Target::Room(room), call).await.map_err(Fault::Node)?;
+    let Outcome::Look(page) = response else { return Err(unexpected_response()) };
     let entry = page.entries.into_iter().filter_map(|found| found.entry).find(|entry| entry.seq == seq);
-    let unknown = || Fault::Here(status::from_refusal(Refusal::FileUnknown));
+    let unknown = || Fault::Router(status::from_refusal(Refusal::FileUnknown));
     let entry = entry.ok_or_else(unknown)?;
     let at = (place as usize).checked_sub(1).ok_or_else(unknown)?;
     let file = Content::decode(&entry.content).unwrap_or_default().attached().into_iter().nth(at);
     let states = FileStates::from_number(entry.file_states.into()).unwrap_or_default();
-    let opened = opened(file.ok_or_else(unknown)?, states.of(place as usize));
-    opened.map_err(|refusal| Fault::Here(status::from_refusal(refusal)))
+    let opened = if_clean(file.ok_or_else(unknown)?, states.of(place as usize));
+    opened.map_err(|refusal| Fault::Router(status::from_refusal(refusal)))
 }
 
 /// Whether an `If-None-Match` list contains this tag. Weak tags match too, because proxies that change the content
 /// encoding weaken tags (RFC 9110, 13.1.2).
-fn is_among(known: &str, tag: &str) -> bool {
+fn etag_matches(known: &str, tag: &str) -> bool {
     known.trim() == "*" || known.split(',').any(|one| one.trim().trim_start_matches("W/") == tag)
 }
 
 /// Builds the `Content-Disposition` value: an ASCII fallback name for all clients, and the exact name for those that
 /// support it (RFC 6266, appendix D).
 fn disposition(name: &str) -> String {
-    let plain = |letter: char| if letter.is_ascii_alphanumeric() || " .-_()".contains(letter) { letter } else { '_' };
+    let plain = |character: char| {
+        if character.is_ascii_alphanumeric() || " .-_()".contains(character) { character } else { '_' }
+    };
     let plain: String = name.chars().map(plain).collect();
     format!("attachment; filename=\"{plain}\"; filename*=UTF-8''{}", utf8_percent_encode(name, NON_ALPHANUMERIC))
 }
@@ -220,8 +222,8 @@ mod tests {
     #[test]
     fn if_none_match_accepts_weak_listed_and_wildcard_tags() {
         for known in ["\"ab\"", "W/\"ab\"", "\"x\", W/\"ab\"", "*"] {
-            assert!(is_among(known, "\"ab\""), "{known}");
+            assert!(etag_matches(known, "\"ab\""), "{known}");
         }
-        assert!(!is_among("\"abc\"", "\"ab\"") && !is_among("", "\"ab\""));
+        assert!(!etag_matches("\"abc\"", "\"ab\"") && !etag_matches("", "\"ab\""));
     }
 }

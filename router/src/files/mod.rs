@@ -46,23 +46,23 @@ const PATH: &str = "/v1/files";
 const TUS: (HeaderName, HeaderValue) = (HeaderName::from_static("tus-resumable"), HeaderValue::from_static("1.0.0"));
 
 /// How long a request waits for an unresponsive store.
-const PATIENCE: Duration = Duration::from_secs(45);
+const STORE_TIMEOUT: Duration = Duration::from_secs(45);
 /// The time limit for listing the store to measure its size. It is shorter than the timeout of a call.
-const MEASURING: Duration = Duration::from_secs(10);
+const MEASURE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Returns the routes under [`PATH`].
 pub(crate) fn routes() -> Router<Arc<Edge>> {
-    Router::new().route(PATH, any(answer)).route("/v1/files/{*rest}", any(answer))
+    Router::new().route(PATH, any(handle)).route("/v1/files/{*rest}", any(handle))
 }
 
-async fn answer(State(edge): State<Arc<Edge>>, request: Request<Body>) -> Response {
+async fn handle(State(edge): State<Arc<Edge>>, request: Request<Body>) -> Response {
     let (head, body) = request.into_parts();
     let mut reply = if head.method == http::Method::OPTIONS {
-        uploads::options(edge.store.as_ref().map(|store| store.most_bytes))
+        uploads::options(edge.store.as_ref().map(|store| store.max_bytes))
     } else {
         match admit(&edge, &head).await {
             Ok(who) => dispatch(&edge, &who, &head, body).await.unwrap_or_else(|fault| {
-                if let Fault::Here(refused) = &fault {
+                if let Fault::Router(refused) = &fault {
                     edge.refusals.add(&who, refused);
                 }
                 response::refused(&fault.into_status())
@@ -78,7 +78,7 @@ async fn answer(State(edge): State<Arc<Edge>>, request: Request<Body>) -> Respon
 async fn admit(edge: &Edge, head: &Parts) -> Result<Principal, Status> {
     let visitor = match bearer(&head.headers) {
         Some(_) => None,
-        None => sign_in::visitor(&edge.sign_in, head).await?,
+        None => sign_in::authenticate_cookie(&edge.sign_in, head).await?,
     };
     let who = match visitor {
         Some(who) => who,
@@ -99,13 +99,13 @@ async fn dispatch(edge: &Arc<Edge>, who: &Principal, head: &Parts, body: Body) -
     let path: Vec<&str> = head.uri.path()[PATH.len()..].split('/').skip(1).collect();
     if let ("PATCH", [upload]) = (head.method.as_str(), &path[..]) {
         // An upload may take as long as its body needs to arrive.
-        return uploads::go_on(edge, who, head, upload, body).await;
+        return uploads::append(edge, who, head, upload, body).await;
     }
     let done = async {
         match (head.method.as_str(), &path[..]) {
             ("POST", [] | [""]) => uploads::begin(edge, store, who, head).await,
-            ("HEAD", [upload]) => uploads::tell(store, who, upload).await,
-            ("DELETE", [upload]) => uploads::give_up(store, who, upload).await,
+            ("HEAD", [upload]) => uploads::progress(store, who, upload).await,
+            ("DELETE", [upload]) => uploads::cancel(store, who, upload).await,
             ("GET" | "HEAD", [room, seq, place]) => downloads::read(edge, store, who, head, [room, seq, place]).await,
             _ => Ok((
                 StatusCode::METHOD_NOT_ALLOWED,
@@ -115,21 +115,21 @@ async fn dispatch(edge: &Arc<Edge>, who: &Principal, head: &Parts, body: Body) -
         }
     };
     let silent = || refuse::unavailable(reason::STORE_FAILED, "the file store is not responding: try again later");
-    timeout(PATIENCE, done).await.unwrap_or_else(|_| Err(Fault::Here(silent())))
+    timeout(STORE_TIMEOUT, done).await.unwrap_or_else(|_| Err(Fault::Router(silent())))
 }
 
 /// Returns the store's total size, and how much of it was added since `since_s`.
 pub(crate) async fn measure(store: &Store, since_s: i64) -> Result<Size, Fault> {
     let text = "too many files to count within one request: use `hansard cluster forecast --files` instead";
-    let too_many = |_| Fault::Here(status::new(Code::InvalidArgument, reason::TOO_MANY_ITEMS, text));
-    let size = timeout(MEASURING, store.files.size(since_s)).await.map_err(too_many)?;
+    let too_many = |_| Fault::Router(status::new(Code::InvalidArgument, reason::TOO_MANY_ITEMS, text));
+    let size = timeout(MEASURE_TIMEOUT, store.files.size(since_s)).await.map_err(too_many)?;
     size.map_err(|error| fault(FilesError::Store(error)))
 }
 
 /// Converts an export error to the status for the client.
 pub(crate) fn export_fault(error: ExportError) -> Fault {
     let text = error.to_string();
-    Fault::Here(match error {
+    Fault::Router(match error {
         ExportError::Refused(_) | ExportError::NotFound(_) => {
             status::new(Code::InvalidArgument, reason::INVALID_ARGUMENT, text)
         }
@@ -141,13 +141,13 @@ pub(crate) fn export_fault(error: ExportError) -> Fault {
 /// Converts a file store error to the status for the client.
 fn fault(error: FilesError) -> Fault {
     let text = error.to_string();
-    Fault::Here(match error {
+    Fault::Router(match error {
         FilesError::Missing => status::from_refusal(Refusal::FileUnknown),
         FilesError::Incomplete => status::new(Code::FailedPrecondition, reason::UPLOAD_INCOMPLETE, text),
         FilesError::TooLong | FilesError::TooManyParts => {
             status::new(Code::InvalidArgument, reason::INVALID_ARGUMENT, text)
         }
-        FilesError::Overtaken => status::new(Code::Aborted, reason::UPLOAD_OFFSET, text),
+        FilesError::ConcurrentWrite => status::new(Code::Aborted, reason::UPLOAD_OFFSET, text),
         FilesError::TooManyUploads => status::new(Code::ResourceExhausted, reason::TOO_MANY_UPLOADS, text),
         FilesError::NoPreview => status::new(Code::NotFound, reason::NO_PREVIEW, text),
         FilesError::Damaged | FilesError::Store(_) => {

@@ -10,7 +10,7 @@ pub(super) enum RequestedRange {
     /// A non-empty byte range.
     Part(Range<u64>),
     /// The range lies outside the file.
-    Nothing,
+    Unsatisfiable,
 }
 
 /// Parses the header's value for a file whose size is `bytes`.
@@ -23,7 +23,7 @@ pub(super) fn read(header: Option<&str>, bytes: u64) -> RequestedRange {
         (Err(_), Ok(last)) if from.is_empty() => bytes.saturating_sub(last)..bytes,
         _ => return RequestedRange::All,
     };
-    if range.is_empty() { RequestedRange::Nothing } else { RequestedRange::Part(range) }
+    if range.is_empty() { RequestedRange::Unsatisfiable } else { RequestedRange::Part(range) }
 }
 
 #[cfg(test)]
@@ -38,9 +38,9 @@ mod tests {
             ("bytes=7-", RequestedRange::Part(7..10)),
             ("bytes=-3", RequestedRange::Part(7..10)),
             ("bytes=-99", RequestedRange::Part(0..10)),
-            ("bytes=10-", RequestedRange::Nothing),
-            ("bytes=-0", RequestedRange::Nothing),
-            ("bytes=18446744073709551615-18446744073709551615", RequestedRange::Nothing),
+            ("bytes=10-", RequestedRange::Unsatisfiable),
+            ("bytes=-0", RequestedRange::Unsatisfiable),
+            ("bytes=18446744073709551615-18446744073709551615", RequestedRange::Unsatisfiable),
             ("bytes=5-2", RequestedRange::All),
             ("bytes=0-1,4-5", RequestedRange::All),
             ("lines=1-2", RequestedRange::All),
@@ -48,6 +48,6 @@ mod tests {
         ] {
             assert_eq!(read(Some(header), 10), wanted, "{header}");
         }
-        assert_eq!((read(None, 10), read(Some("bytes=0-"), 0)), (RequestedRange::All, RequestedRange::Nothing));
+        assert_eq!((read(None, 10), read(Some("bytes=0-"), 0)), (RequestedRange::All, RequestedRange::Unsatisfiable));
     }
 }

@@ -10,11 +10,11 @@ use chrono::DateTime;
 use data_encoding::BASE64;
 use futures_util::StreamExt;
 use hansard_domain::limits::MAX_FILE_NAME_BYTES;
-use hansard_files::{Abandoned, About, FilesError, Ticket, Upload};
+use hansard_files::{Abandoned, FilesError, Ticket, Upload, UploadMetadata};
 use hansard_proto::status;
 use hansard_router_base::principal::Principal;
 use hansard_router_base::reason;
-use hansard_router_base::refuse::{self, Fault, field, too_long, wrong_answer};
+use hansard_router_base::refuse::{self, Fault, field, too_long, unexpected_response};
 use hansard_router_identity::accounts::truncate;
 use http::header::{CACHE_CONTROL, CONTENT_TYPE, LOCATION};
 use http::request::Parts;
@@ -24,15 +24,15 @@ use tonic::Code;
 
 use super::{PATH, TUS, fault};
 use crate::edge::Edge;
-use crate::file_store::{Store, WAIT};
+use crate::file_store::{SLOT_TIMEOUT, Store};
 
 /// An upload's lifetime in seconds. After that, it can no longer be attached to a message, and is soon deleted.
-pub(super) const LIFE_S: i64 = 24 * 3_600;
+pub(super) const LIFETIME_S: i64 = 24 * 3_600;
 /// How long an upload may go without receiving any bytes.
-const SILENCE: Duration = Duration::from_secs(30);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The maximum number of bytes that are read and discarded from a refused request's body.
-const DISCARDED: usize = 8 << 20;
+const MAX_DISCARDED_BYTES: usize = 8 << 20;
 
 const OFFSET: HeaderName = HeaderName::from_static("upload-offset");
 const LENGTH: HeaderName = HeaderName::from_static("upload-length");
@@ -40,48 +40,48 @@ const METADATA: HeaderName = HeaderName::from_static("upload-metadata");
 const EXPIRES: HeaderName = HeaderName::from_static("upload-expires");
 
 /// Answers an `OPTIONS` request with the server's upload capabilities.
-pub(super) fn options(most_bytes: Option<u64>) -> Response {
-    let told = [
+pub(super) fn options(max_bytes: Option<u64>) -> Response {
+    let headers = [
         (HeaderName::from_static("tus-version"), "1.0.0".to_owned()),
         (HeaderName::from_static("tus-extension"), "creation,expiration,termination".to_owned()),
-        (HeaderName::from_static("tus-max-size"), most_bytes.unwrap_or(0).to_string()),
+        (HeaderName::from_static("tus-max-size"), max_bytes.unwrap_or(0).to_string()),
     ];
-    (StatusCode::NO_CONTENT, told).into_response()
+    (StatusCode::NO_CONTENT, headers).into_response()
 }
 
 pub(super) async fn begin(edge: &Edge, store: &Store, who: &Principal, head: &Parts) -> Result<Response, Fault> {
     check_version(head)?;
     let bytes = number(head, &LENGTH)?;
-    if bytes > store.most_bytes {
-        let most = usize::try_from(store.most_bytes).unwrap_or(usize::MAX);
-        return Err(too_long(reason::FILE_TOO_LARGE, "upload-length", bytes as usize, most, "bytes"));
+    if bytes > store.max_bytes {
+        let limit = usize::try_from(store.max_bytes).unwrap_or(usize::MAX);
+        return Err(too_long(reason::FILE_TOO_LARGE, "upload-length", bytes as usize, limit, "bytes"));
     }
     let begun_s = edge.clock.now_us().div_euclid(1_000_000);
     let metadata = head.headers.get(&METADATA).and_then(|value| value.to_str().ok()).unwrap_or_default();
-    let about = About { name: name(metadata), bytes, uploader: *who.person.as_bytes(), begun_s };
-    let ticket = Ticket::draw();
-    let turn = store.begins.wait(who.person, Instant::now() + WAIT).await;
-    let _turn = turn.ok_or_else(|| Fault::Here(refuse::overloaded("upload requests", 1)))?;
+    let about = UploadMetadata { name: name(metadata), bytes, uploader: *who.person.as_bytes(), started_s: begun_s };
+    let ticket = Ticket::generate();
+    let turn = store.creation_locks.wait(who.person, Instant::now() + SLOT_TIMEOUT).await;
+    let _turn = turn.ok_or_else(|| Fault::Router(refuse::overloaded("upload requests", 1)))?;
     store.files.begin(&ticket, &about).await.map_err(fault)?;
-    let told = [(LOCATION, format!("{PATH}/{ticket}")), (EXPIRES, expires(&about))];
-    Ok((StatusCode::CREATED, told).into_response())
+    let headers = [(LOCATION, format!("{PATH}/{ticket}")), (EXPIRES, expires(&about))];
+    Ok((StatusCode::CREATED, headers).into_response())
 }
 
 /// Responds with an upload's current offset.
-pub(super) async fn tell(store: &Store, who: &Principal, upload: &str) -> Result<Response, Fault> {
-    let upload = own(store, who, upload).await?;
-    let told = [
+pub(super) async fn progress(store: &Store, who: &Principal, upload: &str) -> Result<Response, Fault> {
+    let upload = own_upload(store, who, upload).await?;
+    let headers = [
         (OFFSET, upload.offset().to_string()),
-        (LENGTH, upload.about().bytes.to_string()),
-        (EXPIRES, expires(upload.about())),
+        (LENGTH, upload.metadata().bytes.to_string()),
+        (EXPIRES, expires(upload.metadata())),
         (CACHE_CONTROL, "no-store".to_owned()),
     ];
-    Ok((StatusCode::OK, told).into_response())
+    Ok((StatusCode::OK, headers).into_response())
 }
 
 /// Appends bytes to an upload. It finishes in its own task, so that received bytes are stored even if the client
 /// disconnects.
-pub(super) async fn go_on(
+pub(super) async fn append(
     edge: &Arc<Edge>,
     who: &Principal,
     head: &Parts,
@@ -98,82 +98,82 @@ pub(super) async fn go_on(
     #[expect(clippy::disallowed_methods, reason = "serves one request")]
     let stored = tokio::spawn(async move {
         let store = edge.store()?;
-        let _places = store.uploads.wait(who.person).await?;
-        let upload = match at(store, &who, &upload, offset).await {
+        let _slots = store.uploads.wait(who.person).await?;
+        let upload = match upload_at_offset(store, &who, &upload, offset).await {
             Ok(upload) => upload,
             Err(refused) => {
                 discard(body).await;
                 return Err(refused);
             }
         };
-        let now = take(upload, body).await?;
-        edge.metrics.file_bytes_in.inc_by(now - offset);
-        Ok(now)
+        let new_offset = store_body(upload, body).await?;
+        edge.metrics.file_bytes_in.inc_by(new_offset - offset);
+        Ok(new_offset)
     });
-    let now = stored.await.unwrap_or_else(|_| Err(wrong_answer()))?;
-    Ok((StatusCode::NO_CONTENT, [(OFFSET, now.to_string())]).into_response())
+    let new_offset = stored.await.unwrap_or_else(|_| Err(unexpected_response()))?;
+    Ok((StatusCode::NO_CONTENT, [(OFFSET, new_offset.to_string())]).into_response())
 }
 
 /// Returns the upload if its stored offset matches the one that the client gave.
-async fn at(store: &Store, who: &Principal, upload: &str, offset: u64) -> Result<Upload, Fault> {
-    let upload = own(store, who, upload).await?;
+async fn upload_at_offset(store: &Store, who: &Principal, upload: &str, offset: u64) -> Result<Upload, Fault> {
+    let upload = own_upload(store, who, upload).await?;
     if upload.offset() == offset {
         return Ok(upload);
     }
     let text = format!("the upload is at offset {}, not {offset}", upload.offset());
-    Err(Fault::Here(status::new(Code::Aborted, reason::UPLOAD_OFFSET, text)))
+    Err(Fault::Router(status::new(Code::Aborted, reason::UPLOAD_OFFSET, text)))
 }
 
 /// Drains part of a refused request's body, so that the client sees the refusal instead of a broken connection.
 async fn discard(body: Body) {
-    let (mut chunks, mut left) = (body.into_data_stream(), DISCARDED);
+    let (mut chunks, mut left) = (body.into_data_stream(), MAX_DISCARDED_BYTES);
     while left > 0
-        && let Ok(Some(Ok(chunk))) = timeout(SILENCE / 10, chunks.next()).await
+        && let Ok(Some(Ok(chunk))) = timeout(IDLE_TIMEOUT / 10, chunks.next()).await
     {
         left = left.saturating_sub(chunk.len());
     }
 }
 
 /// Stores the request body and returns the upload's new offset.
-async fn take(mut upload: Upload, body: Body) -> Result<u64, Fault> {
+async fn store_body(mut upload: Upload, body: Body) -> Result<u64, Fault> {
     let mut chunks = body.into_data_stream();
     let ended = loop {
-        match timeout(SILENCE, chunks.next()).await {
+        match timeout(IDLE_TIMEOUT, chunks.next()).await {
             Ok(Some(Ok(chunk))) => upload.write(&chunk).await.map_err(fault)?,
             Ok(Some(Err(error))) => {
                 break Err(refuse::frame(reason::INVALID_ARGUMENT, format!("cannot read the request body: {error}")));
             }
             Ok(None) => break Ok(()),
-            Err(_) => break Err(refuse::body_too_slow(SILENCE)),
+            Err(_) => break Err(refuse::body_too_slow(IDLE_TIMEOUT)),
         }
     };
     upload.flush().await.map_err(fault)?;
-    ended.map_err(Fault::Here)?;
-    let now = upload.offset();
-    if upload.is_whole() {
+    ended.map_err(Fault::Router)?;
+    let new_offset = upload.offset();
+    if upload.is_complete() {
         upload.finish().await.map_err(fault)?;
     }
-    Ok(now)
+    Ok(new_offset)
 }
 
 /// Deletes an upload that is not attached to a message.
-pub(super) async fn give_up(store: &Store, who: &Principal, upload: &str) -> Result<Response, Fault> {
+pub(super) async fn cancel(store: &Store, who: &Principal, upload: &str) -> Result<Response, Fault> {
     let ticket = ticket(upload)?;
-    own(store, who, upload).await?;
+    own_upload(store, who, upload).await?;
     let of = Abandoned { uploader: *who.person.as_bytes(), file: ticket.id };
     match store.files.discard(&of, false).await.map_err(fault)? {
         true => Ok(StatusCode::NO_CONTENT.into_response()),
         false => {
             let text = "the file is attached to a message: delete the message instead";
-            Err(Fault::Here(status::new(Code::AlreadyExists, reason::FILE_SENT, text)))
+            Err(Fault::Router(status::new(Code::AlreadyExists, reason::FILE_SENT, text)))
         }
     }
 }
 
 /// Returns the upload if it belongs to the caller. Nothing is revealed about other users' uploads.
-async fn own(store: &Store, who: &Principal, upload: &str) -> Result<Upload, Fault> {
+async fn own_upload(store: &Store, who: &Principal, upload: &str) -> Result<Upload, Fault> {
     let upload = store.files.upload(&ticket(upload)?).await.map_err(fault)?;
-    let is_own = upload.about().uploader == *who.person.as_bytes();
+    let is_own = upload.metadata().uploader == *who.person.as_bytes();
     if is_own { Ok(upload) } else { Err(fault(FilesError::Missing)) }
 }
 
@@ -195,7 +195,7 @@ fn number(head: &Parts, name: &HeaderName) -> Result<u64, Fault> {
 }
 
 /// Unicode bidirectional control characters. With one of them, `fdp.exe` is displayed as `exe.pdf`.
-const TURNING: [RangeInclusive<char>; 4] =
+const BIDI_CONTROLS: [RangeInclusive<char>; 4] =
     ['\u{61c}'..='\u{61c}', '\u{200e}'..='\u{200f}', '\u{202a}'..='\u{202e}', '\u{2066}'..='\u{2069}'];
 
 /// Extracts the file name from tus metadata, which is a list of keys with Base64 values.
@@ -206,8 +206,9 @@ fn name(metadata: &str) -> String {
     let named = String::from_utf8_lossy(&named.unwrap_or_default()).into_owned();
     // Some clients send a full path.
     let last = named.rsplit(['/', '\\']).next().unwrap_or_default();
-    let turns = |letter: &char| TURNING.iter().any(|marks| marks.contains(letter));
-    let line: String = last.chars().filter(|letter| !letter.is_control() && !turns(letter)).collect();
+    let is_bidi_control = |character: &char| BIDI_CONTROLS.iter().any(|marks| marks.contains(character));
+    let line: String =
+        last.chars().filter(|character| !character.is_control() && !is_bidi_control(character)).collect();
     match truncate(line.trim(), MAX_FILE_NAME_BYTES).trim() {
         "" => "file".to_owned(),
         name => name.to_owned(),
@@ -215,8 +216,8 @@ fn name(metadata: &str) -> String {
 }
 
 /// Formats an upload's expiry time as an HTTP date.
-fn expires(about: &About) -> String {
-    let at = DateTime::from_timestamp(about.begun_s.saturating_add(LIFE_S), 0).unwrap_or_default();
+fn expires(about: &UploadMetadata) -> String {
+    let at = DateTime::from_timestamp(about.started_s.saturating_add(LIFETIME_S), 0).unwrap_or_default();
     at.format("%a, %d %b %Y %H:%M:%S GMT").to_string()
 }
 
@@ -226,7 +227,8 @@ mod tests {
 
     #[test]
     fn file_names_lose_paths_and_control_characters() {
-        let said = |name: &str| super::name(&format!("filetype dGV4dA==, filename {}", BASE64.encode(name.as_bytes())));
+        let parse_name =
+            |name: &str| super::name(&format!("filetype dGV4dA==, filename {}", BASE64.encode(name.as_bytes())));
         for (sent, kept) in [
             ("Grüße.txt", "Grüße.txt"),
             ("../../etc/passwd", "passwd"),
@@ -237,15 +239,15 @@ mod tests {
             (" / ", "file"),
             ("", "file"),
         ] {
-            assert_eq!(said(sent), kept, "{sent:?}");
+            assert_eq!(parse_name(sent), kept, "{sent:?}");
         }
-        assert!(said(&"ü".repeat(200)).len() <= MAX_FILE_NAME_BYTES);
+        assert!(parse_name(&"ü".repeat(200)).len() <= MAX_FILE_NAME_BYTES);
         assert_eq!([super::name(""), super::name("filename"), super::name("filename ?")], ["file"; 3]);
     }
 
     #[test]
     fn expiry_is_formatted_as_http_date() {
-        let about = About { name: String::new(), bytes: 0, uploader: [0; 16], begun_s: 1_766_275_200 };
+        let about = UploadMetadata { name: String::new(), bytes: 0, uploader: [0; 16], started_s: 1_766_275_200 };
         assert_eq!(expires(&about), "Mon, 22 Dec 2025 00:00:00 GMT");
     }
 }

@@ -98,9 +98,9 @@ impl Calls {
     /// Returns the status if the router refuses the call.
     pub fn call(&self, method: &str, body: Option<Any>) -> Option<Result<Any, Status>> {
         let _inside = self.runtime.enter();
-        let answer = pin!(unary::call_any(&self.edge, &self.who, 1, method, body));
-        match answer.poll(&mut Context::from_waker(Waker::noop())) {
-            std::task::Poll::Ready(answer) => Some(answer),
+        let response = pin!(unary::call_any(&self.edge, &self.who, 1, method, body));
+        match response.poll(&mut Context::from_waker(Waker::noop())) {
+            std::task::Poll::Ready(response) => Some(response),
             std::task::Poll::Pending => None,
         }
     }

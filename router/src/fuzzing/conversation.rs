@@ -26,7 +26,7 @@ pub struct Conversation {
 
 /// An action that the router takes for a client.
 #[derive(Debug)]
-pub enum Deed {
+pub enum RouterAction {
     /// The router proposes a change to a node.
     Propose,
     /// The router makes a unary call.
@@ -34,9 +34,9 @@ pub enum Deed {
     /// The router reads a page of a room's history.
     Page(RoomId),
     /// The router publishes the client's presence or typing. Holds the frame that others receive, or `None` for typing.
-    Tell(Option<ConnectResponse>),
+    Broadcast(Option<ConnectResponse>),
     /// The router sends a frame to the client.
-    Answer(ConnectResponse),
+    Respond(ConnectResponse),
     /// The router ends the session. Holds the final frame, if there is one.
     End(Option<ConnectResponse>),
 }
@@ -58,30 +58,30 @@ impl Conversation {
     }
 
     /// Handles an encoded client frame, and returns the router's actions.
-    pub fn say(&mut self, frame: &[u8]) -> Vec<Deed> {
+    pub fn handle_frame(&mut self, frame: &[u8]) -> Vec<RouterAction> {
         let mut effects = Vec::new();
         self.session.on_frame(self.now, self.codec.decode(frame), &mut effects);
         if effects.iter().any(|effect| matches!(effect, Effect::Admit(_))) {
             self.session.on_admitted(self.now, Ok(self.admission()), &mut effects);
         }
-        self.deeds(effects)
+        self.actions(effects)
     }
 
     /// Answers the oldest pending page request with this page. Does nothing if none is pending.
-    pub fn page(&mut self, page: &HistoryPage) -> Vec<Deed> {
+    pub fn page(&mut self, page: &HistoryPage) -> Vec<RouterAction> {
         let Some(request) = self.pages.pop_front() else { return vec![] };
         let mut effects = Vec::new();
         self.session.on_page(self.now, request, Ok(Page::from_wire(request.room, page)), &mut effects);
-        self.deeds(effects)
+        self.actions(effects)
     }
 
-    fn deeds(&mut self, mut effects: Vec<Effect>) -> Vec<Deed> {
+    fn actions(&mut self, mut effects: Vec<Effect>) -> Vec<RouterAction> {
         self.session.pump(usize::MAX, &NoRings, &mut effects);
-        effects.into_iter().filter_map(|effect| self.deed(effect)).collect()
+        effects.into_iter().filter_map(|effect| self.action(effect)).collect()
     }
 
     /// Encodes a frame as it would be sent to the client.
-    pub fn written(&self, frame: ConnectResponse) -> Vec<u8> {
+    pub fn encode(&self, frame: ConnectResponse) -> Vec<u8> {
         frame.frame.map(|frame| self.codec.encode(frame).to_vec()).unwrap_or_default()
     }
 
@@ -109,33 +109,33 @@ impl Conversation {
         }
     }
 
-    fn deed(&mut self, effect: Effect) -> Option<Deed> {
-        let answer = |frame| ConnectResponse { frame: Some(frame) };
+    fn action(&mut self, effect: Effect) -> Option<RouterAction> {
+        let response = |frame| ConnectResponse { frame: Some(frame) };
         Some(match effect {
-            Effect::Propose(..) => Deed::Propose,
-            Effect::Call(call) => Deed::Call(call),
+            Effect::Propose(..) => RouterAction::Propose,
+            Effect::Call(call) => RouterAction::Call(call),
             Effect::Page(request) => {
                 self.pages.push_back(request);
-                Deed::Page(request.room)
+                RouterAction::Page(request.room)
             }
-            Effect::Typing(_) => Deed::Tell(None),
+            Effect::Typing(_) => RouterAction::Broadcast(None),
             Effect::Presence { availability, answer_at_s } => {
                 // Render the presence as another user's session would receive it, using this session as a stand-in.
                 let soft = SoftEvent::Presence { person: PersonId::from_bytes([8; 16]), availability, answer_at_s };
-                let mut told = Vec::new();
-                self.session.on_soft(soft, &mut told);
-                let frame = told.into_iter().find_map(|effect| match effect {
+                let mut effects = Vec::new();
+                self.session.on_soft(soft, &mut effects);
+                let frame = effects.into_iter().find_map(|effect| match effect {
                     Effect::Send(frame) => Some(*frame),
                     _ => None,
                 });
-                Deed::Tell(frame.map(answer))
+                RouterAction::Broadcast(frame.map(response))
             }
-            Effect::Send(frame) => Deed::Answer(answer(*frame)),
-            Effect::End(end) => Deed::End(end.farewell().map(answer)),
+            Effect::Send(frame) => RouterAction::Respond(response(*frame)),
+            Effect::End(end) => RouterAction::End(end.reconnect_frame().map(response)),
             Effect::Admit(_)
             | Effect::Attach(_)
             | Effect::Detach(_)
-            | Effect::Saw(..)
+            | Effect::ObservedMembers(..)
             | Effect::Probe
             | Effect::Refused(_)
             | Effect::Ack(..)

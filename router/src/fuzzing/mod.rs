@@ -15,16 +15,16 @@ use hansard_router_identity::scim;
 use hansard_runtime::SystemClock;
 
 pub use calls::Calls;
-pub use conversation::{Conversation, Deed};
+pub use conversation::{Conversation, RouterAction};
 
 use crate::unary::page::PageCursor;
 use crate::websocket::reader::{Message, Reader};
 
 /// Parses a client's bytes as WebSocket messages, feeding the reader `chunk_size` bytes at a time. Returns each message
 /// with its opcode, and whether a protocol violation stopped the parsing.
-pub fn websocket_messages(bytes: &[u8], at_once: usize) -> (Vec<(u8, Vec<u8>)>, bool) {
+pub fn websocket_messages(bytes: &[u8], chunk_size: usize) -> (Vec<(u8, Vec<u8>)>, bool) {
     let (mut reader, mut messages) = (Reader::default(), Vec::new());
-    for piece in bytes.chunks(at_once) {
+    for piece in bytes.chunks(chunk_size) {
         reader.add(piece);
         loop {
             messages.push(match reader.take() {
@@ -44,7 +44,7 @@ pub fn websocket_messages(bytes: &[u8], at_once: usize) -> (Vec<(u8, Vec<u8>)>, 
 /// Verifies tokens against a fixed set of keys.
 pub struct Verifier {
     keys: KeySet,
-    wanted: TokenRules,
+    rules: TokenRules,
 }
 
 /// The identity that a verified token asserts.
@@ -64,8 +64,8 @@ impl Verifier {
     pub fn new(jwks: &[u8], issuer: &str, audience: &str) -> Result<Self, KeysError> {
         let operators = OperatorRule { claim: config::operator_claim(), values: config::operator_values() };
         let (issuer, audience, person_claim) = (issuer.to_owned(), audience.to_owned(), config::person_claim());
-        let wanted = TokenRules { issuer, audience, person_claim, operators, leeway: Leeway::OF_CALLS };
-        Ok(Self { keys: KeySet::read("the input", jwks)?, wanted })
+        let rules = TokenRules { issuer, audience, person_claim, operators, leeway: Leeway::OF_CALLS };
+        Ok(Self { keys: KeySet::read("the input", jwks)?, rules })
     }
 
     /// Returns the ids of the keys that have one.
@@ -78,8 +78,8 @@ impl Verifier {
     /// # Errors
     /// Returns the reason why the token is rejected.
     pub fn check(&self, token: &str, now_us: i64) -> Result<Holder, Box<dyn Error>> {
-        let token = Unverified::read(token)?;
-        let Checked { subject, operator, expires_s, .. } = self.keys.verify(&token)?.check(&self.wanted, now_us)?;
+        let token = Unverified::parse(token)?;
+        let Checked { subject, operator, expires_s, .. } = self.keys.verify(&token)?.check(&self.rules, now_us)?;
         Ok(Holder { subject, operator, expires_s })
     }
 }

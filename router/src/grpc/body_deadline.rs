@@ -13,15 +13,15 @@ use tonic::codegen::StdError;
 /// A body that fails once its deadline has passed.
 pub(super) struct DeadlineBody<B> {
     body: Pin<Box<B>>,
-    within: Duration,
+    timeout: Duration,
     /// Created only when the body has to be awaited, as most bodies have already arrived.
     timer: Option<Pin<Box<Sleep>>>,
 }
 
 impl<B> DeadlineBody<B> {
     /// Wraps `body` so that it fails unless it is complete within `timeout` of its first poll.
-    pub(super) fn new(body: B, within: Duration) -> Self {
-        Self { body: Box::pin(body), within, timer: None }
+    pub(super) fn new(body: B, timeout: Duration) -> Self {
+        Self { body: Box::pin(body), timeout, timer: None }
     }
 }
 
@@ -37,9 +37,9 @@ where
         if let Poll::Ready(frame) = self.body.as_mut().poll_frame(cx) {
             return Poll::Ready(frame.map(|frame| frame.map_err(Into::into)));
         }
-        let within = self.within;
-        let timer = self.timer.get_or_insert_with(|| Box::pin(sleep(within)));
-        timer.as_mut().poll(cx).map(|()| Some(Err(status::to_tonic(&refuse::body_too_slow(within)).into())))
+        let timeout = self.timeout;
+        let timer = self.timer.get_or_insert_with(|| Box::pin(sleep(timeout)));
+        timer.as_mut().poll(cx).map(|()| Some(Err(status::to_tonic(&refuse::body_too_slow(timeout)).into())))
     }
 
     fn is_end_stream(&self) -> bool {

@@ -34,7 +34,7 @@ where
 {
     ServiceBuilder::new()
         // Convert timeouts to gRPC statuses.
-        .layer_fn(Answered)
+        .layer_fn(ErrorToStatus)
         // For a session this limits only the time until its streams start. For a unary call it limits the whole call.
         .timeout(UNARY_TIMEOUT)
         // Admission: open a span, verify the token, take a slot, identify the caller, apply the rate limit and take a
@@ -45,9 +45,9 @@ where
 
 /// Converts errors of the inner layers to gRPC statuses.
 #[derive(Clone)]
-struct Answered<S>(S);
+struct ErrorToStatus<S>(S);
 
-impl<S, B> Service<Request<B>> for Answered<S>
+impl<S, B> Service<Request<B>> for ErrorToStatus<S>
 where
     S: Service<Request<B>, Response = Response<Body>, Error = BoxError>,
     S::Future: Send + 'static,
@@ -62,14 +62,14 @@ where
     }
 
     fn call(&mut self, request: Request<B>) -> ResponseFuture {
-        let answer = self.0.call(request);
-        Box::pin(async move { Ok(answer.await.unwrap_or_else(|error| refused(&error))) })
+        let response = self.0.call(request);
+        Box::pin(async move { Ok(response.await.unwrap_or_else(|error| refused(&error))) })
     }
 }
 
 fn refused(error: &BoxError) -> Response<Body> {
     let status = if error.is::<timeout::error::Elapsed>() {
-        refuse::unanswered()
+        refuse::timed_out()
     } else {
         status::new(Code::Internal, reason::INTERNAL, "the call failed inside the router")
     };

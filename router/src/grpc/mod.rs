@@ -58,7 +58,7 @@ pub(crate) async fn serve(
     edge: Arc<Edge>,
     incoming: Incoming,
     drain: Drain,
-    reflects: bool,
+    enable_reflection: bool,
 ) -> Result<(), tonic::transport::Error> {
     let (reporter, health) = tonic_health::server::health_reporter();
     let follow_drain = {
@@ -74,7 +74,7 @@ pub(crate) async fn serve(
     let calls = layers::stack(edge.clone(), Calls { edge });
     // File transfers are served here too, so that a client can reuse its gRPC connection.
     let mut routes = Routes::from(files.fallback_service(calls)).add_service(health);
-    if reflects {
+    if enable_reflection {
         routes = reflection::add_to(routes);
     }
     server(CONNECTION_AGE).add_routes(routes).serve_with_incoming_shutdown(incoming, drain.started_owned()).await
@@ -123,8 +123,8 @@ where
 
     fn call(&mut self, request: http::Request<B>) -> ResponseFuture {
         let edge = self.edge.clone();
-        let most = unary::request_bytes(request.uri().path());
-        let mut grpc = Grpc::new(BytesCodec).max_decoding_message_size(most);
+        let max_bytes = unary::request_bytes(request.uri().path());
+        let mut grpc = Grpc::new(BytesCodec).max_decoding_message_size(max_bytes);
         if request.uri().path() == OPEN_TRUNK {
             let open = service_fn(move |request| trunk::open(edge.clone(), request));
             let mut grpc = grpc.max_decoding_message_size(TRUNK_MESSAGE_BYTES);
@@ -144,8 +144,8 @@ where
             let (edge, who, method) = (edge.clone(), who.clone(), method.clone());
             async move {
                 let who = who.ok_or_else(|| Status::internal("the call bypassed the authentication layer"))?;
-                let answer = unary::call_bytes(&edge, &who, &method, request.into_inner()).await;
-                answer.map(Response::new).map_err(|status| status::to_tonic(&status))
+                let response = unary::call_bytes(&edge, &who, &method, request.into_inner()).await;
+                response.map(Response::new).map_err(|status| status::to_tonic(&status))
             }
         });
         let request = request.map(|body| DeadlineBody::new(body, UNARY_BODY_TIMEOUT));

@@ -21,9 +21,9 @@ struct State {
     items: VecDeque<Item>,
     bytes: usize,
     /// Wakes the HTTP/2 task, which waits while the queue is empty.
-    taker: Option<Waker>,
+    receiver: Option<Waker>,
     /// Wakes the session task, which waits while the queue is full.
-    giver: Option<Waker>,
+    sender: Option<Waker>,
     closed: bool,
 }
 
@@ -58,7 +58,7 @@ fn wake(waker: Option<Waker>) {
 impl QueueSender {
     /// Ready when the queue has space for a frame. If it is full, the receiver is woken to empty it.
     pub(super) fn poll_ready(&self, cx: &mut Context<'_>) -> Poll<Result<(), Disconnected>> {
-        let taker = {
+        let receiver = {
             let mut state = lock(&self.0);
             if state.closed {
                 return Poll::Ready(Err(Disconnected));
@@ -66,10 +66,10 @@ impl QueueSender {
             if state.items.len() < GRPC_FRAMES && state.bytes < GRPC_BYTES {
                 return Poll::Ready(Ok(()));
             }
-            state.giver = Some(cx.waker().clone());
-            state.taker.take()
+            state.sender = Some(cx.waker().clone());
+            state.receiver.take()
         };
-        wake(taker);
+        wake(receiver);
         Poll::Pending
     }
 
@@ -90,9 +90,9 @@ impl QueueSender {
         if state.closed {
             return Err(Disconnected);
         }
-        let taker = if state.items.is_empty() { None } else { state.taker.take() };
+        let receiver = if state.items.is_empty() { None } else { state.receiver.take() };
         drop(state);
-        wake(taker);
+        wake(receiver);
         Ok(())
     }
 }
@@ -101,9 +101,9 @@ impl Drop for QueueSender {
     fn drop(&mut self) {
         let mut state = lock(&self.0);
         state.closed = true;
-        let taker = state.taker.take();
+        let receiver = state.receiver.take();
         drop(state);
-        wake(taker);
+        wake(receiver);
     }
 }
 
@@ -114,22 +114,22 @@ impl Stream for QueueReceiver {
         if let Some(item) = self.taken.pop_front() {
             return Poll::Ready(Some(item));
         }
-        let (mut taken, giver) = {
+        let (mut taken, sender) = {
             let mut state = lock(&self.shared);
             if state.items.is_empty() {
                 if state.closed {
                     return Poll::Ready(None);
                 }
-                state.taker = Some(cx.waker().clone());
+                state.receiver = Some(cx.waker().clone());
                 drop(state);
                 // Idle connections hold no buffers.
                 self.taken = VecDeque::new();
                 return Poll::Pending;
             }
             state.bytes = 0;
-            (std::mem::take(&mut state.items), state.giver.take())
+            (std::mem::take(&mut state.items), state.sender.take())
         };
-        wake(giver);
+        wake(sender);
         let first = taken.pop_front();
         self.taken = taken;
         Poll::Ready(first)
@@ -141,9 +141,9 @@ impl Drop for QueueReceiver {
         let mut state = lock(&self.shared);
         state.closed = true;
         state.items.clear();
-        let giver = state.giver.take();
+        let sender = state.sender.take();
         drop(state);
-        wake(giver);
+        wake(sender);
     }
 }
 
@@ -155,59 +155,59 @@ mod tests {
 
     use super::*;
 
-    async fn ready(giver: &QueueSender) -> Result<(), Disconnected> {
-        poll_fn(|cx| giver.poll_ready(cx)).await
+    async fn ready(sender: &QueueSender) -> Result<(), Disconnected> {
+        poll_fn(|cx| sender.poll_ready(cx)).await
     }
 
     #[tokio::test]
     async fn items_arrive_in_order_until_sender_is_dropped() {
-        let (giver, mut taker) = queue();
-        assert!(taker.next().now_or_never().is_none());
+        let (sender, mut receiver) = queue();
+        assert!(receiver.next().now_or_never().is_none());
         for n in 0..3 {
-            ready(&giver).await.unwrap();
-            giver.push(Ok(Bytes::from(vec![n]))).unwrap();
+            ready(&sender).await.unwrap();
+            sender.push(Ok(Bytes::from(vec![n]))).unwrap();
         }
-        giver.push(Err(Status::aborted("over"))).unwrap();
-        drop(giver);
+        sender.push(Err(Status::aborted("over"))).unwrap();
+        drop(sender);
         for n in 0..3 {
-            assert_eq!(taker.next().await.unwrap().unwrap(), vec![n]);
+            assert_eq!(receiver.next().await.unwrap().unwrap(), vec![n]);
         }
-        assert!(taker.next().await.unwrap().is_err() && taker.next().await.is_none());
+        assert!(receiver.next().await.unwrap().is_err() && receiver.next().await.is_none());
     }
 
     #[tokio::test]
     async fn full_queue_blocks_sender_until_receiver_reads_or_drops() {
-        let (giver, mut taker) = queue();
+        let (sender, mut receiver) = queue();
         #[expect(clippy::disallowed_methods, reason = "a test")]
         let reader = tokio::spawn(async move {
-            let first = taker.next().await;
-            (first, taker)
+            let first = receiver.next().await;
+            (first, receiver)
         });
         tokio::task::yield_now().await;
         for _ in 0..GRPC_FRAMES {
-            ready(&giver).await.unwrap();
-            giver.push(Ok(Bytes::new())).unwrap();
+            ready(&sender).await.unwrap();
+            sender.push(Ok(Bytes::new())).unwrap();
         }
         // There was no flush: a full queue must wake the receiver by itself.
-        ready(&giver).await.unwrap();
-        let (first, taker) = reader.await.unwrap();
+        ready(&sender).await.unwrap();
+        let (first, receiver) = reader.await.unwrap();
         assert!(first.is_some());
         for _ in 0..GRPC_FRAMES {
-            giver.push(Ok(Bytes::new())).unwrap();
+            sender.push(Ok(Bytes::new())).unwrap();
         }
         #[expect(clippy::disallowed_methods, reason = "a test")]
-        let waits = tokio::spawn(async move { ready(&giver).await });
+        let waits = tokio::spawn(async move { ready(&sender).await });
         tokio::task::yield_now().await;
-        drop(taker);
+        drop(receiver);
         assert_eq!(waits.await.unwrap(), Err(Disconnected));
     }
 
     #[tokio::test]
     async fn queue_is_full_at_byte_limit() {
-        let (giver, mut taker) = queue();
-        giver.push(Ok(Bytes::from(vec![0; GRPC_BYTES]))).unwrap();
-        assert!(ready(&giver).now_or_never().is_none());
-        assert!(taker.next().await.is_some());
-        assert!(ready(&giver).now_or_never().is_some());
+        let (sender, mut receiver) = queue();
+        sender.push(Ok(Bytes::from(vec![0; GRPC_BYTES]))).unwrap();
+        assert!(ready(&sender).now_or_never().is_none());
+        assert!(receiver.next().await.is_some());
+        assert!(ready(&sender).now_or_never().is_some());
     }
 }

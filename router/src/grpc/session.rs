@@ -70,10 +70,10 @@ impl Transport for Streams {
 
     fn close(&mut self, end: &End) {
         // Errors are ignored: they only mean that the client has already disconnected.
-        if let Some(frame) = end.farewell().filter(|_| end.welcomed) {
+        if let Some(frame) = end.reconnect_frame().filter(|_| end.welcomed) {
             let _ = self.outbound.push(Ok(Codec::Proto.encode(frame)));
         }
-        if let Some(status) = end.status.as_ref().filter(|_| !(end.welcomed && end.invites_back())) {
+        if let Some(status) = end.status.as_ref().filter(|_| !(end.welcomed && end.should_reconnect())) {
             let _ = self.outbound.push(Err(to_tonic(status)));
         }
     }

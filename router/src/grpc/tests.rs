@@ -12,7 +12,7 @@ use super::*;
 
 const PING: u8 = 6;
 const ACK: u8 = 1;
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Opens a connection and only answers pings, until the server closes it.
 async fn linger(address: &str) -> std::io::Result<()> {
@@ -43,7 +43,7 @@ async fn max_age_closes_only_connections_without_streams() {
     let watched = HealthClient::new(channel).watch(HealthCheckRequest::default()).await.unwrap();
     let mut watched = watched.into_inner();
     assert!(watched.message().await.unwrap().is_some());
-    let ended = tokio::time::timeout(PATIENCE, linger(&address)).await.expect("the server closes the idle connection");
+    let ended = tokio::time::timeout(TIMEOUT, linger(&address)).await.expect("the server closes the idle connection");
     assert!(ended.is_err(), "the client reads until the connection closes");
     // The watch's connection is older than the closed one, so it has also exceeded the maximum age.
     assert!(watched.message().now_or_never().is_none(), "the watch stream stays open");

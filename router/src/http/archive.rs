@@ -24,7 +24,7 @@ use hansard_router_base::http_util::{body, response};
 use hansard_router_base::limits::{ARCHIVE_BYTES, ARCHIVE_TIMEOUT, UNARY_TIMEOUT};
 use hansard_router_base::principal::Principal;
 use hansard_router_base::reason;
-use hansard_router_base::refuse::{self, Fault, field, wrong_answer};
+use hansard_router_base::refuse::{self, Fault, field, unexpected_response};
 use hansard_runtime::net::PeerInfo;
 use hansard_runtime::text;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
@@ -46,7 +46,7 @@ pub(super) const PATH: &str = "/v1/collections/archive";
 const REQUEST_BYTES: usize = 1 << 20;
 
 /// The maximum length of the archive's folder name, in characters.
-const FOLDER_LETTERS: usize = 100;
+const MAX_FOLDER_CHARS: usize = 100;
 
 /// Response header with the number of files omitted because they may not be opened.
 const LEFT_OUT: HeaderName = HeaderName::from_static("hansard-files-left-out");
@@ -74,15 +74,15 @@ struct ArchiveRequest {
 }
 
 /// The exporter's access to the cluster from inside this router, on behalf of one auditor.
-struct Within<'a> {
+struct LocalCluster<'a> {
     edge: &'a Edge,
     who: &'a Principal,
     /// The total size of the exported messages received so far. The export holds them in memory until it ends.
-    answered: Cell<usize>,
+    received_bytes: Cell<usize>,
 }
 
 /// Handles a request for an archive.
-pub(super) async fn answer(
+pub(super) async fn handle(
     State(edge): State<Arc<Edge>>,
     Extension(peer): Extension<PeerInfo>,
     request: Request<Body>,
@@ -91,15 +91,15 @@ pub(super) async fn answer(
 }
 
 async fn archive(edge: Arc<Edge>, peer: &PeerInfo, request: Request<Body>) -> Result<Response, Status> {
-    let (who, [place, _of_person]) =
+    let (who, [router_slot, _person_slot]) =
         admission::admit(&edge.identity, &edge.call_slots, request.headers(), Some(peer), false).await?;
     let options = options(&body::read(request.into_body(), REQUEST_BYTES).await?).map_err(Fault::into_status)?;
     // Check access to the collection first, so that a caller without it cannot occupy the only archive slot.
     let (look, collection) = (Some(options.look.clone()), options.collection.clone());
     let first = hansard_proto::v1::ListCollectedRequest { look, collection, page_size: 1, ..Default::default() };
     let listed = unary::call_bytes(&edge, &who, "hansard.v1.AuditService/ListCollected", first.encode_to_vec().into());
-    timeout(UNARY_TIMEOUT, listed).await.map_err(|_| refuse::unanswered())??;
-    let (of_archive, folder) = (edge.call_slots.take_archive()?, folder_of(&options.collection));
+    timeout(UNARY_TIMEOUT, listed).await.map_err(|_| refuse::timed_out())??;
+    let (archive_slot, folder) = (edge.call_slots.take_archive()?, folder_of(&options.collection));
     let (mut done, made) = oneshot::channel();
     let (runtime, inside) = (Handle::current(), folder.clone());
     // Use a blocking thread: hashing and encoding megabytes would delay the sessions on a runtime thread.
@@ -107,16 +107,17 @@ async fn archive(edge: Arc<Edge>, peer: &PeerInfo, request: Request<Body>) -> Re
         let made = runtime.block_on(async {
             tokio::select! {
                 biased;
-                () = done.closed() => Err(Fault::There(refuse::unanswered())),
+                () = done.closed() => Err(Fault::Node(refuse::timed_out())),
                 () = sleep(ARCHIVE_TIMEOUT) => Err(too_large()),
-                made = make(&edge, &who, &options, &inside) => made,
+                made = build_archive(&edge, &who, &options, &inside) => made,
             }
         });
         // The send fails only if the request is no longer waiting for the result.
-        let _ = done.send((made, of_archive));
+        let _ = done.send((made, archive_slot));
     });
-    let (made, of_archive) = made.await.map_err(|_| refuse::unanswered())?;
-    let (archive, Written { left_out, elsewhere, .. }) = made.map_err(Fault::into_status)?;
+    let (made, archive_slot) = made.await.map_err(|_| refuse::timed_out())?;
+    let (archive, Written { omitted: left_out, unmasked_occurrences: elsewhere, .. }) =
+        made.map_err(Fault::into_status)?;
     let encoded = |text: &str| utf8_percent_encode(text, NON_ALPHANUMERIC).to_string();
     let head = [
         (CONTENT_TYPE, "application/zip".to_owned()),
@@ -125,22 +126,22 @@ async fn archive(edge: Arc<Edge>, peer: &PeerInfo, request: Request<Body>) -> Re
         (LEFT_OUT, left_out.len().to_string()),
         (ELSEWHERE, encoded(&elsewhere.unwrap_or_default())),
     ];
-    Ok((head, Body::new(PermitBody::new(archive, [place, of_archive]))).into_response())
+    Ok((head, Body::new(PermitBody::new(archive, [router_slot, archive_slot]))).into_response())
 }
 
 fn options(body: &[u8]) -> Result<Options, Fault> {
-    let asked: ArchiveRequest =
+    let request: ArchiveRequest =
         serde_json::from_slice(body).map_err(|error| field(reason::INVALID_ARGUMENT, "body", error.to_string()))?;
-    let prefix = (!asked.numbers.is_empty()).then(|| production::prefix(&asked.numbers)).transpose();
+    let prefix = (!request.numbers.is_empty()).then(|| production::prefix(&request.numbers)).transpose();
     let prefix = prefix.map_err(|why| field(reason::INVALID_ARGUMENT, "numbers", format!("`numbers`: {why}")))?;
     Ok(Options {
-        look: Look { case: asked.case, reason: asked.reason },
-        collection: asked.collection,
-        formats: asked.formats,
-        files: asked.files,
-        numbers: prefix.map(|prefix| Numbers { prefix, first: asked.first_number.unwrap_or(1).into() }),
-        notes: !asked.without_notes,
-        blacken: mask_table(asked.blacken, asked.mask_file)?.map(|table| (table, "the mask table".to_owned())),
+        look: Look { case: request.case, reason: request.reason },
+        collection: request.collection,
+        formats: request.formats,
+        files: request.files,
+        numbers: prefix.map(|prefix| Numbers { prefix, first: request.first_number.unwrap_or(1).into() }),
+        notes: !request.without_notes,
+        mask_table: mask_table(request.blacken, request.mask_file)?.map(|table| (table, "the mask table".to_owned())),
     })
 }
 
@@ -155,8 +156,13 @@ fn mask_table(table: Option<String>, file: Option<String>) -> Result<Option<Stri
     text::read_from(bytes.as_slice()).map(Some).map_err(|error| invalid(&error.to_string()))
 }
 
-async fn make(edge: &Edge, who: &Principal, options: &Options, folder: &str) -> Result<(Vec<u8>, Written), Fault> {
-    let (cluster, memory) = (Within { edge, who, answered: Cell::new(0) }, Memory::new(ARCHIVE_BYTES));
+async fn build_archive(
+    edge: &Edge,
+    who: &Principal,
+    options: &Options,
+    folder: &str,
+) -> Result<(Vec<u8>, Written), Fault> {
+    let (cluster, memory) = (LocalCluster { edge, who, received_bytes: Cell::new(0) }, Memory::new(ARCHIVE_BYTES));
     let written = collection::write(&cluster, Folder::Memory(&memory), options).await;
     if memory.is_full() {
         return Err(too_large());
@@ -167,7 +173,7 @@ async fn make(edge: &Edge, who: &Principal, options: &Options, folder: &str) -> 
 
 /// Turns a collection's name into a folder name that is valid on any system.
 fn folder_of(collection: &str) -> String {
-    let name: String = collection.to_lowercase().chars().take(FOLDER_LETTERS).collect();
+    let name: String = collection.to_lowercase().chars().take(MAX_FOLDER_CHARS).collect();
     let words: Vec<&str> = name.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).collect();
     if words.is_empty() { "collection".to_owned() } else { words.join("-") }
 }
@@ -175,7 +181,7 @@ fn folder_of(collection: &str) -> String {
 fn too_large() -> Fault {
     let text = "this collection is too large to download: exclude files or formats, or use `hansard audit export`";
     let limit = [("limit", ARCHIVE_BYTES.to_string())];
-    Fault::Here(status::with_metadata(Code::InvalidArgument, reason::FILE_TOO_LARGE, text, limit))
+    Fault::Router(status::with_metadata(Code::InvalidArgument, reason::FILE_TOO_LARGE, text, limit))
 }
 
 /// Wraps a [`Fault`], so that the exporter can convert its own errors to it.
@@ -193,7 +199,7 @@ impl From<ExportError> for ArchiveFault {
     }
 }
 
-impl Cluster for Within<'_> {
+impl Cluster for LocalCluster<'_> {
     type Error = ArchiveFault;
 
     async fn call<Request: Message + Name, Response: Message + Name + Default>(
@@ -202,15 +208,15 @@ impl Cluster for Within<'_> {
         request: &Request,
     ) -> Result<Response, ArchiveFault> {
         let called = unary::call_bytes(self.edge, self.who, method, request.encode_to_vec().into());
-        let reply = timeout(UNARY_TIMEOUT, called).await.unwrap_or_else(|_| Err(refuse::unanswered()));
-        let reply = reply.map_err(Fault::There)?;
+        let reply = timeout(UNARY_TIMEOUT, called).await.unwrap_or_else(|_| Err(refuse::timed_out()));
+        let reply = reply.map_err(Fault::Node)?;
         if method.ends_with("/ExportMessages") {
-            self.answered.set(self.answered.get() + reply.len());
+            self.received_bytes.set(self.received_bytes.get() + reply.len());
         }
-        if self.answered.get() > ARCHIVE_BYTES as usize {
+        if self.received_bytes.get() > ARCHIVE_BYTES as usize {
             return Err(too_large().into());
         }
-        Response::decode(reply).map_err(|_| wrong_answer().into())
+        Response::decode(reply).map_err(|_| unexpected_response().into())
     }
 
     async fn download(
@@ -225,7 +231,7 @@ impl Cluster for Within<'_> {
         let refused = fault.into_status();
         // The file may not be opened, either because of a scanner's verdict or because it has none yet.
         let is_closed = status::reason_of(&refused).is_some_and(|reason| reason.starts_with("FILE_"));
-        if is_closed { Ok(Some(refused.message)) } else { Err(Fault::There(refused).into()) }
+        if is_closed { Ok(Some(refused.message)) } else { Err(Fault::Node(refused).into()) }
     }
 }
 

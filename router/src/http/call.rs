@@ -23,11 +23,11 @@ use crate::{admission, unary};
 /// The path pattern in the route table.
 pub(super) const PATH: &str = "/v1/call/{service}/{method}";
 /// The path prefix before the method name.
-const BEFORE: &str = "/v1/call/";
+const PREFIX: &str = "/v1/call/";
 /// The package that may be left out of a service's name.
 const PACKAGE: &str = "hansard.v1.";
 
-pub(super) async fn answer(
+pub(super) async fn handle(
     State(edge): State<Arc<Edge>>,
     Extension(peer): Extension<PeerInfo>,
     request: Request<Body>,
@@ -36,25 +36,25 @@ pub(super) async fn answer(
     // Trace only known method names: any other name is arbitrary text from the caller.
     let span = tracing::info_span!("http", method = unary::method(&method).unwrap_or("unknown"));
     admission::link_trace(&span, request.headers());
-    let result = timeout(UNARY_TIMEOUT, called(&edge, &peer, &method, request)).instrument(span).await;
-    match result.unwrap_or_else(|_| Err(refuse::unanswered())) {
+    let result = timeout(UNARY_TIMEOUT, call_method(&edge, &peer, &method, request)).instrument(span).await;
+    match result.unwrap_or_else(|_| Err(refuse::timed_out())) {
         Ok(held) => response::json(StatusCode::OK, Body::new(held)),
         Err(status) => response::refused(&status),
     }
 }
 
-async fn called(edge: &Edge, peer: &PeerInfo, method: &str, request: Request<Body>) -> Result<PermitBody, Status> {
-    let (who, places) =
+async fn call_method(edge: &Edge, peer: &PeerInfo, method: &str, request: Request<Body>) -> Result<PermitBody, Status> {
+    let (who, slots) =
         admission::admit(&edge.identity, &edge.call_slots, request.headers(), Some(peer), method == unary::STATUS)
             .await?;
     let body = body::read(request.into_body(), unary::request_bytes(method)).await?;
     let json = unary::call_json(edge, &who, method, body).await?;
-    Ok(PermitBody::new(json, places))
+    Ok(PermitBody::new(json, slots))
 }
 
 /// Returns the fully qualified method name for a request path.
 fn method(path: &str) -> Cow<'_, str> {
-    let name = path.strip_prefix(BEFORE).unwrap_or(path);
+    let name = path.strip_prefix(PREFIX).unwrap_or(path);
     if name.starts_with(PACKAGE) { name.into() } else { format!("{PACKAGE}{name}").into() }
 }
 

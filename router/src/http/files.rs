@@ -20,44 +20,44 @@ const PAGE: &str = "index.html";
 /// The name prefix of web worker scripts.
 const WORKER: &str = "assets/worker";
 /// Path prefixes for APIs and assets. A browser that navigates there is not served the web client.
-const PROGRAMS: [&str; 3] = ["/v1/", "/scim/", "/assets/"];
+const NON_PAGE_PREFIXES: [&str; 3] = ["/v1/", "/scim/", "/assets/"];
 /// The text served when the web client was not built into the binary.
 const MISSING: &str = "This router has no web client because web/dist was empty at build time. Run `make web` and rebuild.\nThe API \
      and the CLI still work.\n";
 /// The `Cache-Control` value for immutable files, which browsers may cache for a year.
-const FOR_EVER: &str = "public, max-age=31536000, immutable";
+const CACHE_FOREVER: &str = "public, max-age=31536000, immutable";
 
 /// Handles every request that matches no other route.
-pub(super) async fn answer(State(edge): State<Arc<Edge>>, method: Method, uri: Uri, headers: HeaderMap) -> Response {
+pub(super) async fn handle(State(edge): State<Arc<Edge>>, method: Method, uri: Uri, headers: HeaderMap) -> Response {
     if method != Method::GET && method != Method::HEAD {
-        return nothing();
+        return not_found();
     }
     let path = uri.path();
     if let Some(file) = hansard_web::file(path.trim_start_matches('/')) {
-        return serve(file, &headers, connecting(file, &edge));
+        return serve(file, &headers, connect_policy(file, &edge));
     }
-    if path != "/" && !is_visit(path, &headers) {
-        return nothing();
+    if path != "/" && !is_navigation(path, &headers) {
+        return not_found();
     }
     match hansard_web::file(PAGE) {
-        Some(page) => serve(page, &headers, connecting(page, &edge)),
+        Some(page) => serve(page, &headers, connect_policy(page, &edge)),
         None => (StatusCode::NOT_FOUND, MISSING).into_response(),
     }
 }
 
-fn nothing() -> Response {
+fn not_found() -> Response {
     (StatusCode::NOT_FOUND, format!("Not found. The WebSocket endpoint is {}.\n", websocket::PATH)).into_response()
 }
 
 /// Whether this is a browser navigation to a route inside the web client, such as a room.
-fn is_visit(path: &str, headers: &HeaderMap) -> bool {
+fn is_navigation(path: &str, headers: &HeaderMap) -> bool {
     let wants_page =
         headers.get_all(ACCEPT).iter().any(|value| value.as_bytes().windows(9).any(|part| part == b"text/html"));
-    wants_page && !PROGRAMS.iter().any(|start| path.starts_with(start))
+    wants_page && !NON_PAGE_PREFIXES.iter().any(|start| path.starts_with(start))
 }
 
 /// The content security policy for files whose scripts connect to routers: the page and its session worker.
-fn connecting(file: &File, edge: &Edge) -> Option<HeaderValue> {
+fn connect_policy(file: &File, edge: &Edge) -> Option<HeaderValue> {
     let connects = file.name == PAGE || file.name.starts_with(WORKER);
     connects.then(|| policy::with_routers(&edge.directory.ws_alternates(&edge.site, &edge.advertise_ws).urls))
 }
@@ -71,8 +71,8 @@ fn serve(file: &File, headers: &HeaderMap, policy: Option<HeaderValue>) -> Respo
         format!("-{:016x}", hash.finish())
     });
     let tag = format!("W/\"{}{}\"", file.tag, version.unwrap_or_default());
-    let (encoding, bytes) = form(file, headers);
-    let mut response = if is_known(&tag, headers) {
+    let (encoding, bytes) = pick_encoding(file, headers);
+    let mut response = if is_cached(&tag, headers) {
         StatusCode::NOT_MODIFIED.into_response()
     } else {
         let mut response = bytes.into_response();
@@ -83,7 +83,7 @@ fn serve(file: &File, headers: &HeaderMap, policy: Option<HeaderValue>) -> Respo
         response
     };
     let head = response.headers_mut();
-    let keep = if file.is_immutable() && policy.is_none() { FOR_EVER } else { "no-cache" };
+    let keep = if file.is_immutable() && policy.is_none() { CACHE_FOREVER } else { "no-cache" };
     head.insert(CACHE_CONTROL, HeaderValue::from_static(keep));
     head.insert(VARY, HeaderValue::from_static("accept-encoding"));
     head.insert(ETAG, HeaderValue::try_from(tag).expect("a tag is hexadecimal"));
@@ -94,7 +94,7 @@ fn serve(file: &File, headers: &HeaderMap, policy: Option<HeaderValue>) -> Respo
 }
 
 /// Picks the smallest encoding of a file that the client accepts.
-fn form(file: &File, headers: &HeaderMap) -> (Option<&'static str>, &'static [u8]) {
+fn pick_encoding(file: &File, headers: &HeaderMap) -> (Option<&'static str>, &'static [u8]) {
     let forms = [("br", file.brotli), ("gzip", file.gzip)];
     let taken =
         forms.into_iter().find_map(|(name, bytes)| Some((Some(name), bytes.filter(|_| accepts(name, headers))?)));
@@ -111,7 +111,7 @@ fn accepts(encoding: &str, headers: &HeaderMap) -> bool {
 }
 
 /// Whether the client has this content cached, according to its `If-None-Match` header.
-fn is_known(tag: &str, headers: &HeaderMap) -> bool {
+fn is_cached(tag: &str, headers: &HeaderMap) -> bool {
     let weak = tag.trim_start_matches("W/");
     items(headers, IF_NONE_MATCH).any(|item| item == "*" || item.trim_start_matches("W/") == weak)
 }
@@ -128,7 +128,7 @@ mod tests {
     const FILE: File =
         File { name: "assets/a-1.js", tag: "aa", plain: b"plain", brotli: Some(b"br"), gzip: Some(b"gz") };
 
-    fn ask(pairs: &[(::http::HeaderName, &'static str)]) -> HeaderMap {
+    fn header_map(pairs: &[(::http::HeaderName, &'static str)]) -> HeaderMap {
         pairs.iter().map(|(name, value)| (name.clone(), HeaderValue::from_static(value))).collect()
     }
 
@@ -142,7 +142,7 @@ mod tests {
             ("brotli", None),
             ("", None),
         ] {
-            let response = serve(&FILE, &ask(&[(ACCEPT_ENCODING, accepts)]), None);
+            let response = serve(&FILE, &header_map(&[(ACCEPT_ENCODING, accepts)]), None);
             let encoding = response.headers().get(CONTENT_ENCODING).map(|value| value.to_str().unwrap());
             assert_eq!(encoding, wanted, "{accepts:?}");
             assert_eq!(response.headers()[VARY], "accept-encoding");
@@ -152,10 +152,13 @@ mod tests {
     #[test]
     fn matching_etag_returns_not_modified() {
         let first = serve(&FILE, &HeaderMap::new(), None);
-        assert_eq!((first.status(), &first.headers()[CACHE_CONTROL]), (StatusCode::OK, &FOR_EVER.parse().unwrap()));
+        assert_eq!(
+            (first.status(), &first.headers()[CACHE_CONTROL]),
+            (StatusCode::OK, &CACHE_FOREVER.parse().unwrap())
+        );
         assert_eq!(first.headers()[ETAG], "W/\"aa\"");
         for (known, wanted) in [("W/\"aa\"", 304), ("\"b\", \"aa\"", 304), ("*", 304), ("W/\"b\"", 200), ("aa", 200)] {
-            let response = serve(&FILE, &ask(&[(IF_NONE_MATCH, known)]), None);
+            let response = serve(&FILE, &header_map(&[(IF_NONE_MATCH, known)]), None);
             assert_eq!(response.status(), wanted, "{known}");
             assert_eq!(response.headers()[ETAG], "W/\"aa\"");
         }
@@ -170,11 +173,14 @@ mod tests {
 
     #[test]
     fn only_html_requests_for_client_routes_are_navigations() {
-        let browser = ask(&[(ACCEPT, "text/html,application/xhtml+xml;q=0.9,*/*;q=0.8")]);
-        assert!(is_visit("/rooms/42", &browser) && is_visit("/join", &browser));
+        let browser = header_map(&[(ACCEPT, "text/html,application/xhtml+xml;q=0.9,*/*;q=0.8")]);
+        assert!(is_navigation("/rooms/42", &browser) && is_navigation("/join", &browser));
         for path in ["/v1/none", "/scim/v2/None", "/assets/gone-1.js"] {
-            assert!(!is_visit(path, &browser), "{path}");
+            assert!(!is_navigation(path, &browser), "{path}");
         }
-        assert!(!is_visit("/rooms/42", &ask(&[(ACCEPT, "*/*")])) && !is_visit("/rooms/42", &HeaderMap::new()));
+        assert!(
+            !is_navigation("/rooms/42", &header_map(&[(ACCEPT, "*/*")]))
+                && !is_navigation("/rooms/42", &HeaderMap::new())
+        );
     }
 }

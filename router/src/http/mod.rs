@@ -27,7 +27,7 @@ use tower::{Layer, ServiceExt};
 
 use crate::edge::Edge;
 use crate::websocket::Accepted;
-use heads::{Answering, Heads};
+use heads::{Heads, RequestState};
 use stall::Stall;
 
 /// Serves until the drain has begun; sessions are ended by the router's own drain.
@@ -48,24 +48,24 @@ pub(crate) async fn serve(edge: Arc<Edge>, mut incoming: Incoming, mut drain: Dr
 }
 
 async fn serve_one(edge: Arc<Edge>, io: PeerIo, routes: Router, mut drain: Drain) {
-    let (info, answering) = (io.info().clone(), Answering::default());
-    let (admittance, answered) = (info.admittance.clone(), answering.clone());
+    let (info, request_state) = (io.info().clone(), RequestState::default());
+    let (admittance, handler_state) = (info.admittance.clone(), request_state.clone());
     let websocket = Arc::new(OnceLock::new());
     let accepted = websocket.clone();
     let routes = Extension(info).layer(routes);
     let routes = tower::service_fn(move |request: Request<hyper::body::Incoming>| {
-        let (routes, admittance, answering) = (routes.clone(), admittance.clone(), answered.clone());
+        let (routes, admittance, request_state) = (routes.clone(), admittance.clone(), handler_state.clone());
         let accepted = accepted.clone();
         async move {
-            answering.begin();
-            let answer: Response = routes.oneshot(request).await?;
-            if let Some(websocket) = answer.extensions().get::<Accepted>() {
+            request_state.begin();
+            let response: Response = routes.oneshot(request).await?;
+            if let Some(websocket) = response.extensions().get::<Accepted>() {
                 accepted.get_or_init(|| *websocket);
             } else {
-                answering.end();
-                admittance.keep();
+                request_state.end();
+                admittance.keep_open();
             }
-            Ok::<_, Infallible>(answer)
+            Ok::<_, Infallible>(response)
         }
     });
     let mut connection = http1::Builder::new()
@@ -73,7 +73,7 @@ async fn serve_one(edge: Arc<Edge>, io: PeerIo, routes: Router, mut drain: Drain
         // This timeout also covers the idle time between requests. `Heads` times heads that have started to arrive.
         .header_read_timeout(KEEP_ALIVE)
         .max_buf_size(HEADER_BYTES as usize)
-        .serve_connection(TokioIo::new(Heads::new(Stall::new(io), answering)), TowerToHyperService::new(routes));
+        .serve_connection(TokioIo::new(Heads::new(Stall::new(io), request_state)), TowerToHyperService::new(routes));
     let ended = tokio::select! {
         ended = &mut connection => ended,
         () = drain.wait() => {

@@ -10,18 +10,18 @@ use hansard_runtime::shares::Share;
 use hyper::body::{Body, Frame, SizeHint};
 
 /// The maximum number of bytes passed to the connection at a time.
-const PART: usize = 32 << 10;
+const CHUNK_BYTES: usize = 32 << 10;
 
 /// The unsent rest of a response, and the slots that it holds.
 #[derive(Debug)]
 pub(super) struct PermitBody {
     rest: Bytes,
-    _places: [Share; 2],
+    _slots: [Share; 2],
 }
 
 impl PermitBody {
-    pub(super) fn new(answer: impl Into<Bytes>, places: [Share; 2]) -> Self {
-        Self { rest: answer.into(), _places: places }
+    pub(super) fn new(body: impl Into<Bytes>, slots: [Share; 2]) -> Self {
+        Self { rest: body.into(), _slots: slots }
     }
 }
 
@@ -30,7 +30,7 @@ impl Body for PermitBody {
     type Error = Infallible;
 
     fn poll_frame(mut self: Pin<&mut Self>, _cx: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
-        let part = self.rest.len().min(PART);
+        let part = self.rest.len().min(CHUNK_BYTES);
         Poll::Ready((part > 0).then(|| Ok(Frame::data(self.rest.split_to(part)))))
     }
 

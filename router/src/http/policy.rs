@@ -4,11 +4,11 @@ use ::http::header::{CONTENT_SECURITY_POLICY, REFERRER_POLICY, X_CONTENT_TYPE_OP
 use ::http::{HeaderMap, HeaderName, HeaderValue};
 
 /// The content security policy. It ends with `connect-src`, so that allowed origins can be appended.
-const BEFORE: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob: data:; font-src 'self'; \
+const BASE_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob: data:; font-src 'self'; \
     media-src 'self'; worker-src 'self'; manifest-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'; \
     require-trusted-types-for 'script'; trusted-types hansard; connect-src 'self'";
 
-const OTHERS: [(HeaderName, HeaderValue); 4] = [
+const OTHER_HEADERS: [(HeaderName, HeaderValue); 4] = [
     (X_FRAME_OPTIONS, HeaderValue::from_static("DENY")),
     (X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")),
     (REFERRER_POLICY, HeaderValue::from_static("same-origin")),
@@ -20,14 +20,14 @@ pub(super) fn with_routers(urls: &[String]) -> HeaderValue {
     let mut origins: Vec<&str> = urls.iter().filter_map(|url| origin(url)).collect();
     origins.sort_unstable();
     origins.dedup();
-    let places: String = origins.iter().flat_map(|origin| [" ", origin]).collect();
-    HeaderValue::try_from(format!("{BEFORE}{places}")).unwrap_or(HeaderValue::from_static(BEFORE))
+    let sources: String = origins.iter().flat_map(|origin| [" ", origin]).collect();
+    HeaderValue::try_from(format!("{BASE_POLICY}{sources}")).unwrap_or(HeaderValue::from_static(BASE_POLICY))
 }
 
 /// Adds the security headers that the response does not already set.
 pub(super) fn add_to(headers: &mut HeaderMap) {
-    let policy = (CONTENT_SECURITY_POLICY, HeaderValue::from_static(BEFORE));
-    for (name, value) in OTHERS.into_iter().chain([policy]) {
+    let policy = (CONTENT_SECURITY_POLICY, HeaderValue::from_static(BASE_POLICY));
+    for (name, value) in OTHER_HEADERS.into_iter().chain([policy]) {
         headers.entry(name).or_insert(value);
     }
 }
@@ -56,6 +56,6 @@ mod tests {
         let policy = with_routers(&urls.map(str::to_owned));
         let policy = policy.to_str().unwrap();
         assert!(policy.ends_with("; connect-src 'self' ws://127.0.0.1:1 wss://b.example:7501"), "{policy}");
-        assert_eq!(with_routers(&[]), BEFORE);
+        assert_eq!(with_routers(&[]), BASE_POLICY);
     }
 }

@@ -17,19 +17,19 @@ use crate::websocket;
 pub(super) fn table(edge: Arc<Edge>) -> Router {
     Router::new()
         .route(websocket::PATH, any(websocket::connect))
-        .route(call::PATH, post(call::answer).fallback(response::only_post))
-        .route(archive::PATH, post(archive::answer).fallback(response::only_post))
-        .route(scim::PATH, any(scim::answer))
+        .route(call::PATH, post(call::handle).fallback(response::only_post))
+        .route(archive::PATH, post(archive::handle).fallback(response::only_post))
+        .route(scim::PATH, any(scim::handle))
         .merge(sign_in::routes().with_state(edge.sign_in.clone()))
         .merge(crate::files::routes())
-        .fallback(files::answer)
-        .layer(map_response(guard))
+        .fallback(files::handle)
+        .layer(map_response(add_security_headers))
         .with_state(edge)
 }
 
-async fn guard(mut answer: Response) -> Response {
-    if answer.status() != StatusCode::SWITCHING_PROTOCOLS {
-        policy::add_to(answer.headers_mut());
+async fn add_security_headers(mut response: Response) -> Response {
+    if response.status() != StatusCode::SWITCHING_PROTOCOLS {
+        policy::add_to(response.headers_mut());
     }
-    answer
+    response
 }

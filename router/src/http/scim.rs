@@ -23,28 +23,32 @@ use crate::edge::Edge;
 /// The path pattern in the route table.
 pub(super) const PATH: &str = "/scim/v2/{*rest}";
 
-pub(super) async fn answer(
+pub(super) async fn handle(
     State(edge): State<Arc<Edge>>,
     Extension(peer): Extension<PeerInfo>,
     request: Request<Body>,
 ) -> Response {
     let (head, body) = request.into_parts();
     let admitted = async {
-        let (who, places) =
+        let (who, slots) =
             admission::admit(&edge.identity, &edge.call_slots, &head.headers, Some(&peer), false).await?;
-        Ok::<_, Status>((who, places, body::read(body, scim::BODY_BYTES).await?))
+        Ok::<_, Status>((who, slots, body::read(body, scim::BODY_BYTES).await?))
     };
-    let (who, _places, body): (Result<Principal, Status>, Option<[Share; 2]>, _) = match admitted.await {
-        Ok((who, places, body)) => (Ok(who), Some(places), body),
+    let (who, _slots, body): (Result<Principal, Status>, Option<[Share; 2]>, _) = match admitted.await {
+        Ok((who, slots, body)) => (Ok(who), Some(slots), body),
         Err(status) => (Err(status), None, Vec::new()),
     };
     let (method, uri) = (head.method.clone(), head.uri.clone());
     let request = Request::from_parts(head, body.into());
-    let response = match timeout(UNARY_TIMEOUT, scim::answer(&edge.identity, who, request)).await {
+    let response = match timeout(UNARY_TIMEOUT, scim::handle(&edge.identity, who, request)).await {
         Ok(response) => response,
         Err(_) => {
-            let request = Request::builder().method(method).uri(uri).body(Vec::new().into()).expect("the method and URI come from a valid request");
-            scim::answer(&edge.identity, Err(refuse::unanswered()), request).await
+            let request = Request::builder()
+                .method(method)
+                .uri(uri)
+                .body(Vec::new().into())
+                .expect("the method and URI come from a valid request");
+            scim::handle(&edge.identity, Err(refuse::timed_out()), request).await
         }
     };
     response.map(Body::from)

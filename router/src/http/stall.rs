@@ -4,7 +4,7 @@ use std::io;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
-use hansard_router_base::limits::ANSWER_STALLED;
+use hansard_router_base::limits::RESPONSE_STALL_TIMEOUT;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::{Sleep, sleep};
 
@@ -25,7 +25,7 @@ impl<T: AsyncWrite + Unpin> Stall<T> {
     }
 
     /// Polls a write operation, and fails it if it has been stalled for too long.
-    fn timely<R>(
+    fn poll_with_timeout<R>(
         &mut self,
         cx: &mut Context<'_>,
         write: impl FnOnce(Pin<&mut T>, &mut Context<'_>) -> Poll<io::Result<R>>,
@@ -34,7 +34,7 @@ impl<T: AsyncWrite + Unpin> Stall<T> {
             self.timer = None;
             return Poll::Ready(written);
         }
-        let timer = self.timer.get_or_insert_with(|| Box::pin(sleep(ANSWER_STALLED)));
+        let timer = self.timer.get_or_insert_with(|| Box::pin(sleep(RESPONSE_STALL_TIMEOUT)));
         ready!(timer.as_mut().poll(cx));
         Poll::Ready(Err(io::ErrorKind::TimedOut.into()))
     }
@@ -48,7 +48,7 @@ impl<T: AsyncRead + Unpin> AsyncRead for Stall<T> {
 
 impl<T: AsyncWrite + Unpin> AsyncWrite for Stall<T> {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
-        self.timely(cx, |io, cx| io.poll_write(cx, buf))
+        self.poll_with_timeout(cx, |io, cx| io.poll_write(cx, buf))
     }
 
     fn poll_write_vectored(
@@ -56,7 +56,7 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for Stall<T> {
         cx: &mut Context<'_>,
         bufs: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        self.timely(cx, |io, cx| io.poll_write_vectored(cx, bufs))
+        self.poll_with_timeout(cx, |io, cx| io.poll_write_vectored(cx, bufs))
     }
 
     fn is_write_vectored(&self) -> bool {
@@ -64,7 +64,7 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for Stall<T> {
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.timely(cx, |io, cx| io.poll_flush(cx))
+        self.poll_with_timeout(cx, |io, cx| io.poll_flush(cx))
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
@@ -85,13 +85,13 @@ mod tests {
         let (mut near, begun) = (Stall::new(near), Instant::now());
         let slow = async {
             for _ in 0..3 {
-                sleep(ANSWER_STALLED * 9 / 10).await;
+                sleep(RESPONSE_STALL_TIMEOUT * 9 / 10).await;
                 far.read_u8().await.unwrap();
             }
         };
         let (written, ()) = tokio::join!(near.write_all(b"abcd"), slow);
         written.unwrap();
-        assert!(begun.elapsed() > 2 * ANSWER_STALLED);
+        assert!(begun.elapsed() > 2 * RESPONSE_STALL_TIMEOUT);
         assert_eq!(near.write_all(b"e").await.unwrap_err().kind(), io::ErrorKind::TimedOut);
     }
 }

@@ -5,20 +5,20 @@ use hansard_proto::cluster::v1::{Directory as DirectoryMessage, RoomFeed, Signal
 use hansard_router_base::conn_id::ConnId;
 use hansard_router_base::convert;
 use hansard_router_base::inbox::SoftEvent;
-use hansard_router_base::own_news::OwnNews;
+use hansard_router_base::own_update::OwnUpdate;
 
 use crate::edge::Edge;
 use crate::notice;
 
 /// Discards the state that depends on a link that has broken.
 pub(super) fn link_down(edge: &Edge, conn: ConnId) {
-    edge.directory.unlinked(conn);
+    edge.directory.remove_report(conn);
     edge.hubs.on_disconnect(conn);
 }
 
 /// Merges a directory update, and acts on the changes.
 pub(super) fn directory(edge: &Edge, conn: ConnId, message: DirectoryMessage) {
-    edge.directory.heard(conn, &message);
+    edge.directory.record_report(conn, &message);
     let changes = edge.directory.merge(message);
     for token in &changes.tokens {
         edge.sessions.revoke_token(token);
@@ -37,7 +37,7 @@ pub(super) fn directory(edge: &Edge, conn: ConnId, message: DirectoryMessage) {
         edge.upstream.leader_changed(*shard, *leader);
     }
     if changes.notice {
-        notice::published(&edge.directory, &edge.sessions);
+        notice::on_published(&edge.directory, &edge.sessions);
     }
     if changes.placement {
         edge.upstream.placement_changed();
@@ -50,22 +50,22 @@ pub(super) fn directory(edge: &Edge, conn: ConnId, message: DirectoryMessage) {
 /// Hands a room's new entries to its hub.
 pub(super) fn feed(edge: &Edge, conn: ConnId, feed: RoomFeed) {
     let Some(room) = convert::room(&feed.room) else { return };
-    let fed = edge.hubs.on_feed(conn, room, feed, edge.upstream.as_ref());
-    if fed.hole {
+    let outcome = edge.hubs.on_feed(conn, room, feed, edge.upstream.as_ref());
+    if outcome.hole {
         edge.metrics.feed_holes.inc();
     }
-    edge.presence.joined(room, fed.members);
+    edge.presence.joined(room, outcome.members);
 }
 
 /// Dispatches a signal: a change to a user's own state, typing in a room, or otherwise presence.
 pub(super) fn signal(edge: &Edge, signal: Signal) {
-    if let Some((person, news)) = OwnNews::from_signal(&signal) {
-        return edge.sessions.tell(person, None, &SoftEvent::Own(news));
+    if let Some((person, update)) = OwnUpdate::from_signal(&signal) {
+        return edge.sessions.notify(person, None, &SoftEvent::Own(update));
     }
     let Some(person) = convert::person(&signal.person).filter(|_| signal.read_seq == 0) else { return };
     match convert::room(&signal.room) {
         Some(room) => {
-            edge.heard_typing(room, person);
+            edge.deliver_typing(room, person);
         }
         None => edge.presence.on_signal(person, &signal),
     }

@@ -18,14 +18,14 @@ use crate::edge::Edge;
 const ALIAS_PAUSE: Duration = Duration::from_secs(30);
 
 /// Maintains a link to the node at `address`, reconnecting for ever.
-pub(super) async fn keep(edge: Arc<Edge>, address: String) {
+pub(super) async fn maintain(edge: Arc<Edge>, address: String) {
     let upstream = &edge.upstream;
     let mut pause = LINK_PAUSE.0;
     loop {
-        let error = match once(&edge, &address).await {
-            Ok(lived) => {
+        let error = match run_link(&edge, &address).await {
+            Ok(reason) => {
                 pause = LINK_PAUSE.0;
-                lived
+                reason
             }
             Err(error) => error,
         };
@@ -58,7 +58,7 @@ pub(super) async fn keep(edge: Arc<Edge>, address: String) {
 }
 
 /// Runs one link. `Ok` means that it was established and later broke, and holds the reason.
-async fn once(edge: &Edge, address: &str) -> Result<LinkError, LinkError> {
+async fn run_link(edge: &Edge, address: &str) -> Result<LinkError, LinkError> {
     let OpenLink { stream, name, site, conn } = edge.upstream.connect(address).await?;
     let _registered = Registered::new(edge, conn.clone()).ok_or(LinkError::Alias)?;
     tracing::info!(%address, node = conn.id.node, name, site, "connected to node");
@@ -85,7 +85,7 @@ async fn read(conn: &Conn, mut stream: Streaming<Bytes>, edge: &Edge) -> LinkErr
         if let Some(directory) = batch.directory {
             dispatch::directory(edge, conn.id, directory);
         }
-        conn.answer(batch.committed.unwrap_or_default(), batch.replies);
+        conn.deliver_responses(batch.committed.unwrap_or_default(), batch.replies);
         for feed in batch.feeds {
             dispatch::feed(edge, conn.id, feed);
         }

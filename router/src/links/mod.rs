@@ -20,7 +20,7 @@ pub(crate) async fn keep(edge: Arc<Edge>, seeds: Vec<String>) {
     loop {
         let wanted: HashSet<String> = seeds.iter().cloned().chain(edge.directory.addresses()).collect();
         #[expect(clippy::disallowed_methods, reason = "one task for each node, owned by the job `links`")]
-        links.review(&wanted, |address| tokio::spawn(link::keep(edge.clone(), address)).abort_handle());
+        links.review(&wanted, |address| tokio::spawn(link::maintain(edge.clone(), address)).abort_handle());
         let _ = tokio::time::timeout(REVIEW_INTERVAL, edge.upstream.review_due()).await;
     }
 }

@@ -22,7 +22,7 @@ pub(crate) type Presence = (i32, i64);
 /// The presence of a user who has no session left.
 const OFFLINE: Presence = (Availability::Offline as i32, 0);
 /// Lifetime of a presence that its router announces once and never repeats. It is longer than a working day.
-const SAID_ONCE: Duration = Duration::from_secs(12 * 3_600);
+const UNREPEATED_TTL: Duration = Duration::from_secs(12 * 3_600);
 /// The pause between sweeps for expired presences, per known presence: one second for 100,000. This keeps the sweep's
 /// CPU share small and constant. With that many presences, each is valid for minutes anyway.
 const SWEEP_PAUSE: Duration = Duration::from_micros(10);
@@ -34,7 +34,7 @@ pub(crate) struct Change {
     /// The new presence.
     pub(crate) presence: Presence,
     /// Whether to notify local followers of the rooms that the user is a member of.
-    pub(crate) tell: bool,
+    pub(crate) notify_local: bool,
     /// Whether to announce the change to the other routers.
     pub(crate) announce: bool,
 }
@@ -44,20 +44,20 @@ pub(crate) struct Change {
 pub(crate) struct RemotePresence {
     pub(crate) presence: Presence,
     /// When the user set the presence, in milliseconds since 1970; 0 if unknown.
-    pub(crate) said_ms: i64,
+    pub(crate) set_at_ms: i64,
     /// How long the presence stays valid unless repeated; zero if its router never repeats it.
-    pub(crate) holds: Duration,
+    pub(crate) ttl: Duration,
 }
 
 #[derive(Debug, Clone, Copy)]
 struct PresenceEntry {
     presence: Presence,
-    said_ms: i64,
+    set_at_ms: i64,
     until: Instant,
 }
 
 #[derive(Debug)]
-struct Passed {
+struct Throttle {
     /// When a change for this user was last forwarded.
     at: Instant,
     /// The newest change since then, held back by the rate limit.
@@ -68,18 +68,18 @@ struct Passed {
 #[derive(Debug)]
 pub(crate) struct Presences {
     /// The maximum number of users tracked.
-    most: usize,
+    capacity: usize,
     /// The earliest time of the next sweep for expired presences.
     next_sweep: Option<Instant>,
     known: HashMap<PersonId, PresenceEntry>,
     /// Rate limit state for the users whose presence changed recently.
-    passed: HashMap<PersonId, Passed>,
+    throttle: HashMap<PersonId, Throttle>,
 }
 
 impl Presences {
     /// Creates an empty table for at most `capacity` users.
-    pub(crate) fn new(most: usize) -> Self {
-        Self { most, next_sweep: None, known: HashMap::new(), passed: HashMap::new() }
+    pub(crate) fn new(capacity: usize) -> Self {
+        Self { capacity, next_sweep: None, known: HashMap::new(), throttle: HashMap::new() }
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -88,46 +88,56 @@ impl Presences {
 
     /// Returns a user's presence, and when it was set.
     pub(crate) fn get(&self, person: PersonId) -> Option<(Presence, i64)> {
-        self.known.get(&person).map(|known| (known.presence, known.said_ms))
+        self.known.get(&person).map(|known| (known.presence, known.set_at_ms))
     }
 
     /// Records a presence that a user set on this router. Returns the change to forward now, if any.
-    pub(crate) fn say(&mut self, person: PersonId, presence: Presence, now_ms: i64, now: Instant) -> Option<Change> {
+    pub(crate) fn set_local(
+        &mut self,
+        person: PersonId,
+        presence: Presence,
+        now_ms: i64,
+        now: Instant,
+    ) -> Option<Change> {
         // Order this after the previous presence, even if that came from a router whose clock is ahead.
-        let said_ms = self.known.get(&person).map_or(now_ms, |known| now_ms.max(known.said_ms + 1));
-        let tell = self.remember(person, PresenceEntry { presence, said_ms, until: now + SAID_ONCE });
-        self.pace(Change { person, presence, tell, announce: true }, now)
+        let set_at_ms = self.known.get(&person).map_or(now_ms, |known| now_ms.max(known.set_at_ms + 1));
+        let notify_local = self.remember(person, PresenceEntry { presence, set_at_ms, until: now + UNREPEATED_TTL });
+        self.rate_limit(Change { person, presence, notify_local, announce: true }, now)
     }
 
     /// Records a presence announced by another router. Returns the change to forward now, if any.
-    pub(crate) fn hear(&mut self, person: PersonId, heard: RemotePresence, now: Instant) -> Option<Change> {
-        let RemotePresence { presence, said_ms, holds } = heard;
-        let holds = if holds.is_zero() { SAID_ONCE } else { holds };
-        let tell = self.remember(person, PresenceEntry { presence, said_ms, until: now + holds });
-        if tell { self.pace(Change { person, presence, tell, announce: false }, now) } else { None }
+    pub(crate) fn set_remote(&mut self, person: PersonId, remote: RemotePresence, now: Instant) -> Option<Change> {
+        let RemotePresence { presence, set_at_ms, ttl } = remote;
+        let ttl = if ttl.is_zero() { UNREPEATED_TTL } else { ttl };
+        let notify_local = self.remember(person, PresenceEntry { presence, set_at_ms, until: now + ttl });
+        if notify_local {
+            self.rate_limit(Change { person, presence, notify_local, announce: false }, now)
+        } else {
+            None
+        }
     }
 
     /// Re-announces a local user's presence because its audience has grown. Returns the change to forward now, if any.
-    pub(crate) fn say_again(&mut self, person: PersonId, now: Instant) -> Option<Change> {
+    pub(crate) fn reannounce(&mut self, person: PersonId, now: Instant) -> Option<Change> {
         let (presence, _) = self.get(person)?;
-        self.pace(Change { person, presence, tell: false, announce: true }, now)
+        self.rate_limit(Change { person, presence, notify_local: false, announce: true }, now)
     }
 
     /// Records that a user's last local session has ended. Returns the change to forward now, if any.
-    pub(crate) fn gone(&mut self, person: PersonId, now: Instant) -> Option<Change> {
+    pub(crate) fn set_offline(&mut self, person: PersonId, now: Instant) -> Option<Change> {
         self.known.remove(&person)?;
-        self.pace(Change { person, presence: OFFLINE, tell: true, announce: true }, now)
+        self.rate_limit(Change { person, presence: OFFLINE, notify_local: true, announce: true }, now)
     }
 
     /// Returns the held-back changes whose delay has passed.
     pub(crate) fn due(&mut self, now: Instant) -> Vec<Change> {
         let mut due = Vec::new();
-        self.passed.retain(|_, passed| {
-            if is_recent(passed, now) {
+        self.throttle.retain(|_, throttle| {
+            if is_recent(throttle, now) {
                 return true;
             }
-            let change = passed.held.take();
-            passed.at = now;
+            let change = throttle.held.take();
+            throttle.at = now;
             due.extend(change);
             change.is_some()
         });
@@ -136,7 +146,7 @@ impl Presences {
     }
 
     /// Expires presences that no router has repeated in time, except those of users connected to this router.
-    pub(crate) fn over(&mut self, is_here: impl Fn(PersonId) -> bool, now: Instant) -> Vec<Change> {
+    pub(crate) fn expire(&mut self, is_connected: impl Fn(PersonId) -> bool, now: Instant) -> Vec<Change> {
         if self.next_sweep.is_some_and(|at| now < at) {
             return Vec::new();
         }
@@ -146,25 +156,25 @@ impl Presences {
             if now < known.until {
                 return true;
             }
-            if is_here(*person) {
-                known.until = now + SAID_ONCE;
+            if is_connected(*person) {
+                known.until = now + UNREPEATED_TTL;
                 return true;
             }
-            expired.push(Change { person: *person, presence: OFFLINE, tell: true, announce: false });
+            expired.push(Change { person: *person, presence: OFFLINE, notify_local: true, announce: false });
             false
         });
-        expired.into_iter().filter_map(|change| self.pace(change, now)).collect()
+        expired.into_iter().filter_map(|change| self.rate_limit(change, now)).collect()
     }
 
     /// Stores a presence. Returns whether it changed.
     fn remember(&mut self, person: PersonId, mut now: PresenceEntry) -> bool {
         if let Some(known) = self.known.get(&person) {
-            match now.said_ms {
-                0 => now.said_ms = known.said_ms,
-                said if said < known.said_ms => return false,
+            match now.set_at_ms {
+                0 => now.set_at_ms = known.set_at_ms,
+                set_at if set_at < known.set_at_ms => return false,
                 _ => {}
             }
-        } else if self.known.len() >= self.most {
+        } else if self.known.len() >= self.capacity {
             return false;
         }
         if now.presence.0 == OFFLINE.0 {
@@ -176,28 +186,28 @@ impl Presences {
 
     /// Applies the per-user rate limit. A change that comes too soon is held back, and replaces any earlier held
     /// change.
-    fn pace(&mut self, mut change: Change, now: Instant) -> Option<Change> {
-        let Some(passed) = self.passed.get_mut(&change.person) else {
-            if self.passed.len() < self.most {
-                self.passed.insert(change.person, Passed { at: now, held: None });
+    fn rate_limit(&mut self, mut change: Change, now: Instant) -> Option<Change> {
+        let Some(throttle) = self.throttle.get_mut(&change.person) else {
+            if self.throttle.len() < self.capacity {
+                self.throttle.insert(change.person, Throttle { at: now, held: None });
             }
             return Some(change);
         };
-        if let Some(held) = passed.held.take() {
-            change.tell |= held.tell;
+        if let Some(held) = throttle.held.take() {
+            change.notify_local |= held.notify_local;
             change.announce |= held.announce;
         }
-        if is_recent(passed, now) {
-            passed.held = Some(change);
+        if is_recent(throttle, now) {
+            throttle.held = Some(change);
             return None;
         }
-        passed.at = now;
+        throttle.at = now;
         Some(change)
     }
 }
 
-fn is_recent(passed: &Passed, now: Instant) -> bool {
-    now.saturating_duration_since(passed.at) < PRESENCE_INTERVAL
+fn is_recent(throttle: &Throttle, now: Instant) -> bool {
+    now.saturating_duration_since(throttle.at) < PRESENCE_INTERVAL
 }
 
 #[cfg(test)]
@@ -207,10 +217,10 @@ mod tests {
     const ME: PersonId = PersonId::from_bytes([1; 16]);
     const BUSY: Presence = (2, 0);
     const LATER: Presence = (2, 1_900_000_000);
-    const HOLDS: Duration = Duration::from_secs(15);
+    const TTL: Duration = Duration::from_secs(15);
 
-    fn heard(presence: Presence, said_ms: i64) -> RemotePresence {
-        RemotePresence { presence, said_ms, holds: HOLDS }
+    fn remote(presence: Presence, set_at_ms: i64) -> RemotePresence {
+        RemotePresence { presence, set_at_ms, ttl: TTL }
     }
 
     // Promise presence-is-current: A user's presence is forwarded at most once a second, ending with the newest value,
@@ -218,36 +228,40 @@ mod tests {
     #[test]
     fn one_change_per_second_is_forwarded_and_newest_wins() {
         let (mut presences, now) = (Presences::new(9), Instant::now());
-        let first = presences.say(ME, BUSY, 1, now);
-        assert_eq!(first, Some(Change { person: ME, presence: BUSY, tell: true, announce: true }));
+        let first = presences.set_local(ME, BUSY, 1, now);
+        assert_eq!(first, Some(Change { person: ME, presence: BUSY, notify_local: true, announce: true }));
         for n in 0..100 {
-            assert_eq!(presences.say(ME, (2, n), 1, now + Duration::from_millis(5)), None);
+            assert_eq!(presences.set_local(ME, (2, n), 1, now + Duration::from_millis(5)), None);
         }
-        assert_eq!(presences.hear(ME, heard(LATER, 1_000), now + Duration::from_millis(9)), None);
+        assert_eq!(presences.set_remote(ME, remote(LATER, 1_000), now + Duration::from_millis(9)), None);
         assert_eq!(presences.get(ME), Some((LATER, 1_000)), "a new follower receives the newest");
         assert_eq!(presences.due(now + PRESENCE_INTERVAL / 2), []);
-        let held = Change { person: ME, presence: LATER, tell: true, announce: true };
+        let held = Change { person: ME, presence: LATER, notify_local: true, announce: true };
         let then = now + PRESENCE_INTERVAL;
         assert_eq!(presences.due(then), [held]);
-        assert_eq!(presences.say(ME, BUSY, 1, then + Duration::from_millis(1)), None, "releasing a held change restarts the interval");
+        assert_eq!(
+            presences.set_local(ME, BUSY, 1, then + Duration::from_millis(1)),
+            None,
+            "releasing a held change restarts the interval"
+        );
         // `due` was not called in between, so the new change replaces the held one.
-        let newest = presences.say(ME, LATER, 1, then + PRESENCE_INTERVAL);
+        let newest = presences.set_local(ME, LATER, 1, then + PRESENCE_INTERVAL);
         assert_eq!(newest, Some(held));
         assert_eq!(presences.due(then + PRESENCE_INTERVAL * 2), []);
-        assert!(presences.passed.is_empty(), "an idle user has no rate limit state");
+        assert!(presences.throttle.is_empty(), "an idle user has no rate limit state");
     }
 
     #[test]
     fn connects_and_disconnects_are_rate_limited() {
         let (mut presences, now) = (Presences::new(9), Instant::now());
-        assert_eq!(presences.gone(ME, now), None, "nothing was known");
-        assert!(presences.say(ME, BUSY, 1, now).is_some());
+        assert_eq!(presences.set_offline(ME, now), None, "nothing was known");
+        assert!(presences.set_local(ME, BUSY, 1, now).is_some());
         for _ in 0..10 {
-            assert_eq!(presences.gone(ME, now), None);
-            assert_eq!(presences.say(ME, BUSY, 1, now), None);
+            assert_eq!(presences.set_offline(ME, now), None);
+            assert_eq!(presences.set_local(ME, BUSY, 1, now), None);
         }
-        assert_eq!(presences.gone(ME, now), None);
-        let offline = Change { person: ME, presence: OFFLINE, tell: true, announce: true };
+        assert_eq!(presences.set_offline(ME, now), None);
+        let offline = Change { person: ME, presence: OFFLINE, notify_local: true, announce: true };
         assert_eq!(presences.due(now + PRESENCE_INTERVAL), [offline]);
         assert_eq!(presences.get(ME), None);
     }
@@ -255,23 +269,30 @@ mod tests {
     #[test]
     fn repeated_presence_extends_ttl_without_a_change() {
         let (mut presences, now) = (Presences::new(9), Instant::now());
-        assert!(presences.hear(ME, heard(BUSY, 5), now).is_some_and(|change| change.tell && !change.announce));
-        let later = now + HOLDS - PRESENCE_INTERVAL;
-        assert_eq!(presences.hear(ME, heard(BUSY, 5), later), None);
-        assert_eq!(presences.over(|_| false, now + HOLDS), []);
-        let here = presences.say(ME, BUSY, 6, later);
-        assert!(here.is_some_and(|change| !change.tell && change.announce), "another router may have missed it");
+        assert!(
+            presences
+                .set_remote(ME, remote(BUSY, 5), now)
+                .is_some_and(|change| change.notify_local && !change.announce)
+        );
+        let later = now + TTL - PRESENCE_INTERVAL;
+        assert_eq!(presences.set_remote(ME, remote(BUSY, 5), later), None);
+        assert_eq!(presences.expire(|_| false, now + TTL), []);
+        let here = presences.set_local(ME, BUSY, 6, later);
+        assert!(
+            here.is_some_and(|change| !change.notify_local && change.announce),
+            "another router may have missed it"
+        );
     }
 
     // Promise presence-is-current.
     #[test]
     fn unrepeated_presence_expires_unless_user_is_local() {
         let (mut presences, now) = (Presences::new(9), Instant::now());
-        presences.hear(ME, heard(BUSY, 5), now);
-        assert_eq!(presences.over(|_| true, now + HOLDS), []);
-        assert_eq!(presences.over(|_| false, now + HOLDS), [], "the TTL restarts");
-        let offline = Change { person: ME, presence: OFFLINE, tell: true, announce: false };
-        assert_eq!(presences.over(|_| false, now + HOLDS + SAID_ONCE), [offline]);
+        presences.set_remote(ME, remote(BUSY, 5), now);
+        assert_eq!(presences.expire(|_| true, now + TTL), []);
+        assert_eq!(presences.expire(|_| false, now + TTL), [], "the TTL restarts");
+        let offline = Change { person: ME, presence: OFFLINE, notify_local: true, announce: false };
+        assert_eq!(presences.expire(|_| false, now + TTL + UNREPEATED_TTL), [offline]);
         assert_eq!(presences.get(ME), None);
     }
 
@@ -280,25 +301,33 @@ mod tests {
     fn table_is_bounded_and_sweep_interval_grows_with_size() {
         let (mut presences, now) = (Presences::new(1_000), Instant::now());
         for number in 0..2_000_u128 {
-            presences.hear(PersonId::from_bytes(number.to_be_bytes()), heard(BUSY, 5), now);
+            presences.set_remote(PersonId::from_bytes(number.to_be_bytes()), remote(BUSY, 5), now);
         }
-        let searched = now + HOLDS - SWEEP_PAUSE;
-        assert_eq!(presences.over(|_| false, searched), []);
-        assert_eq!(presences.over(|_| false, now + HOLDS), []);
-        assert_eq!(presences.over(|_| false, searched + SWEEP_PAUSE * 1_000).len(), 1_000);
+        let searched = now + TTL - SWEEP_PAUSE;
+        assert_eq!(presences.expire(|_| false, searched), []);
+        assert_eq!(presences.expire(|_| false, now + TTL), []);
+        assert_eq!(presences.expire(|_| false, searched + SWEEP_PAUSE * 1_000).len(), 1_000);
     }
 
     #[test]
     fn newest_presence_wins_regardless_of_source() {
         let (mut presences, now) = (Presences::new(9), Instant::now());
-        presences.hear(ME, heard(BUSY, 50), now);
-        assert_eq!(presences.hear(ME, heard(LATER, 49), now + PRESENCE_INTERVAL), None, "from a router that lags");
+        presences.set_remote(ME, remote(BUSY, 50), now);
+        assert_eq!(
+            presences.set_remote(ME, remote(LATER, 49), now + PRESENCE_INTERVAL),
+            None,
+            "from a router that lags"
+        );
         assert_eq!(presences.get(ME), Some((BUSY, 50)));
-        presences.say(ME, LATER, 20, now + PRESENCE_INTERVAL);
+        presences.set_local(ME, LATER, 20, now + PRESENCE_INTERVAL);
         assert_eq!(presences.get(ME), Some((LATER, 51)), "this router's clock is behind");
-        let offline = RemotePresence { presence: OFFLINE, said_ms: 0, holds: Duration::ZERO };
-        assert!(presences.hear(ME, offline, now + PRESENCE_INTERVAL * 2).is_some());
+        let offline = RemotePresence { presence: OFFLINE, set_at_ms: 0, ttl: Duration::ZERO };
+        assert!(presences.set_remote(ME, offline, now + PRESENCE_INTERVAL * 2).is_some());
         assert_eq!(presences.get(ME), None, "a node reports that the user's router is gone");
-        assert_eq!(presences.hear(ME, offline, now + PRESENCE_INTERVAL * 4), None, "a second node's report is not a change");
+        assert_eq!(
+            presences.set_remote(ME, offline, now + PRESENCE_INTERVAL * 4),
+            None,
+            "a second node's report is not a change"
+        );
     }
 }

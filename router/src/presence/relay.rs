@@ -21,7 +21,7 @@ use super::repeats::Repeats;
 use super::{Change, OFFLINE, Presence, Presences, RemotePresence};
 
 /// The maximum number of room members whose presence is sent to a new follower.
-const PRESENCES_TOLD: usize = 64;
+const MAX_INITIAL_PRESENCES: usize = 64;
 
 /// Holds this router's presence table, and forwards changes to local followers and to the nodes.
 pub(crate) struct PresenceRelay {
@@ -39,41 +39,43 @@ impl PresenceRelay {
     /// Creates a relay with an empty table for at most `capacity` users.
     pub(crate) fn new(
         is_disabled: bool,
-        most: usize,
+        capacity: usize,
         hubs: Arc<Hubs>,
         sessions: Arc<Sessions>,
         upstream: Arc<Upstream>,
         clock: Arc<dyn Clock>,
     ) -> Self {
-        let presences = Mutex::new(Presences::new(most));
+        let presences = Mutex::new(Presences::new(capacity));
         let repeats = Mutex::new(Repeats::new(Instant::now()));
         Self { is_disabled, presences, repeats, hubs, sessions, upstream, clock }
     }
 
     /// Sets the availability of a user connected to this router.
     pub(crate) fn set(&self, person: PersonId, availability: i32, answer_at_s: i64) {
-        let change = self.presences().say(person, (availability, answer_at_s), self.now_ms(), Instant::now());
-        self.pass(change);
+        let change = self.presences().set_local(person, (availability, answer_at_s), self.now_ms(), Instant::now());
+        self.forward(change);
     }
 
     /// Handles the end of a user's last session on this router.
-    pub(crate) fn gone(&self, person: PersonId) {
-        let change = self.presences().gone(person, Instant::now());
-        self.pass(change);
+    pub(crate) fn on_last_session_closed(&self, person: PersonId) {
+        let change = self.presences().set_offline(person, Instant::now());
+        self.forward(change);
     }
 
     /// Adds a follower, and sends it the current presence of the room's members.
     pub(crate) fn attach(&self, room: RoomId, person: PersonId, inbox: &Arc<Inbox>) {
         self.hubs.attach(room, person, inbox.clone());
         if !self.presences().is_empty() {
-            self.presence_events(self.hubs.members(room), PRESENCES_TOLD).into_iter().for_each(|soft| inbox.soft(soft));
+            self.presence_events(self.hubs.members(room), MAX_INITIAL_PRESENCES)
+                .into_iter()
+                .for_each(|soft| inbox.soft(soft));
         }
     }
 
     /// Records that a follower was a member at this seq, along with the other members seen in its pages.
-    pub(crate) fn saw(&self, room: RoomId, person: PersonId, seq: u64, mut people: People) {
-        people.is_in(person, seq);
-        let members = self.hubs.see(room, &people);
+    pub(crate) fn observe_members(&self, room: RoomId, person: PersonId, seq: u64, mut people: People) {
+        people.record_member(person, seq);
+        let members = self.hubs.observe_members(room, &people);
         self.joined(room, members);
     }
 
@@ -84,10 +86,10 @@ impl PresenceRelay {
             return;
         }
         for person in members.iter().filter(|person| self.sessions.has(**person)) {
-            let change = self.presences().say_again(*person, Instant::now());
-            self.pass(change);
+            let change = self.presences().reannounce(*person, Instant::now());
+            self.forward(change);
         }
-        self.presence_events(members, usize::MAX).into_iter().for_each(|soft| self.hubs.tell(room, &soft));
+        self.presence_events(members, usize::MAX).into_iter().for_each(|soft| self.hubs.broadcast(room, &soft));
     }
 
     /// Handles a presence signal from another router, or from a node on behalf of a router that is gone.
@@ -97,29 +99,32 @@ impl PresenceRelay {
             // The user went offline elsewhere but is still connected here. Re-announce them with a later timestamp.
             let Some((here, _)) = self.presences().get(person) else { return };
             let now_ms = self.now_ms().max(signal.said_ms.saturating_add(1));
-            let change = self.presences().say(person, here, now_ms, Instant::now());
-            return self.pass(change);
+            let change = self.presences().set_local(person, here, now_ms, Instant::now());
+            return self.forward(change);
         }
         let rooms = signal.rooms.iter().zip(&signal.member_seqs).take(PRESENCE_ROOMS);
         let rooms = rooms.filter_map(|(room, seq)| Some((convert::room(room)?, *seq)));
-        let new: Vec<_> = rooms.filter(|(room, seq)| self.hubs.see_one(*room, person, *seq)).collect();
+        let new: Vec<_> = rooms.filter(|(room, seq)| self.hubs.observe_member(*room, person, *seq)).collect();
         let holds = Duration::from_secs(signal.holds_s.into());
-        let change =
-            self.presences().hear(person, RemotePresence { presence, said_ms: signal.said_ms, holds }, Instant::now());
+        let change = self.presences().set_remote(
+            person,
+            RemotePresence { presence, set_at_ms: signal.said_ms, ttl: holds },
+            Instant::now(),
+        );
         if change.is_none() {
             let known = self.presence_events(vec![person], 1);
-            new.iter().for_each(|(room, _)| known.iter().for_each(|soft| self.hubs.tell(*room, soft)));
+            new.iter().for_each(|(room, _)| known.iter().for_each(|soft| self.hubs.broadcast(*room, soft)));
         }
-        self.pass(change);
+        self.forward(change);
     }
 
     /// Forwards held-back changes that are due, expires presences that were not repeated, and repeats local ones.
     pub(crate) fn tick(&self) {
         let now = Instant::now();
         let due = self.presences().due(now);
-        self.pass(due);
-        let over = self.presences().over(|person| self.sessions.has(person), now);
-        self.pass(over);
+        self.forward(due);
+        let expired = self.presences().expire(|person| self.sessions.has(person), now);
+        self.forward(expired);
         while let Some(person) = self.next_repeat(now) {
             let here = self.presences().get(person).filter(|_| self.sessions.has(person));
             let Some((presence, _)) = here else { continue };
@@ -139,15 +144,19 @@ impl PresenceRelay {
     }
 
     /// Returns the known presences of these users as events, at most `limit` of them.
-    fn presence_events(&self, people: Vec<PersonId>, most: usize) -> Vec<SoftEvent> {
+    fn presence_events(&self, people: Vec<PersonId>, limit: usize) -> Vec<SoftEvent> {
         let presences = self.presences();
-        people.into_iter().filter_map(|person| Some(presence_of(person, presences.get(person)?.0))).take(most).collect()
+        people
+            .into_iter()
+            .filter_map(|person| Some(presence_of(person, presences.get(person)?.0)))
+            .take(limit)
+            .collect()
     }
 
-    fn pass(&self, changes: impl IntoIterator<Item = Change>) {
-        for Change { person, presence, tell, announce } in changes {
+    fn forward(&self, changes: impl IntoIterator<Item = Change>) {
+        for Change { person, presence, notify_local: tell, announce } in changes {
             if tell {
-                self.hubs.tell_of(person, &presence_of(person, presence));
+                self.hubs.broadcast_about(person, &presence_of(person, presence));
             }
             if announce {
                 self.announce(person, presence);
@@ -159,16 +168,16 @@ impl PresenceRelay {
     /// node.
     fn announce(&self, person: PersonId, presence: Presence) {
         let (signal, now) = (self.signal_of(person, presence), Instant::now());
-        let (bytes, ends) = (signal.encoded_len(), presence.0 == OFFLINE.0);
-        let may_tell = {
+        let (bytes, is_offline) = (signal.encoded_len(), presence.0 == OFFLINE.0);
+        let may_send = {
             let mut repeats = self.repeats();
-            if !ends {
+            if !is_offline {
                 repeats.add(person, bytes, now);
             }
-            repeats.may_tell(bytes, now)
+            repeats.may_announce(bytes, now)
         };
-        match ends {
-            _ if !may_tell => {}
+        match is_offline {
+            _ if !may_send => {}
             true => self.upstream.signal_all(&signal),
             false => self.upstream.signal(Target::Home(person), signal),
         }
@@ -177,14 +186,14 @@ impl PresenceRelay {
     /// Builds a presence signal. It lists the rooms that receive the presence, unless the user is going offline.
     fn signal_of(&self, person: PersonId, (availability, answer_at_s): Presence) -> Signal {
         let said_ms = self.presences().get(person).map_or_else(|| self.now_ms(), |(_, said_ms)| said_ms);
-        let rooms = if availability == OFFLINE.0 { Vec::new() } else { self.hubs.concerned(person) };
+        let rooms = if availability == OFFLINE.0 { Vec::new() } else { self.hubs.presence_rooms(person) };
         Signal {
             person: bytes(person),
             availability: u32::try_from(availability).unwrap_or(0),
             answer_at_s,
             member_seqs: rooms.iter().map(|(_, seq)| *seq).collect(),
             rooms: rooms.into_iter().map(|(room, _)| bytes(room)).collect(),
-            holds_s: u32::try_from(self.repeats().hold().as_secs()).unwrap_or(u32::MAX),
+            holds_s: u32::try_from(self.repeats().ttl().as_secs()).unwrap_or(u32::MAX),
             said_ms,
             ..Signal::default()
         }

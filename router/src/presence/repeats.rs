@@ -10,7 +10,7 @@ use hansard_runtime::bucket::Bucket;
 use tokio::time::Instant;
 
 /// How many repetitions may be missed before an announced presence expires.
-const MISSED: u32 = 3;
+const MAX_MISSED: u32 = 3;
 
 #[derive(Debug)]
 struct Turn {
@@ -47,7 +47,7 @@ impl Repeats {
 
     /// Whether the rate limit allows announcing a change now. If not, the user's next repetition carries it, or the old
     /// presence expires on the other routers.
-    pub(crate) fn may_tell(&mut self, bytes: usize, now: Instant) -> bool {
+    pub(crate) fn may_announce(&mut self, bytes: usize, now: Instant) -> bool {
         self.changes.take(cost(bytes), now).is_ok()
     }
 
@@ -75,9 +75,9 @@ impl Repeats {
     }
 
     /// How long a presence announced now stays valid. Users added later are queued behind it, so they do not delay it.
-    pub(crate) fn hold(&self) -> Duration {
+    pub(crate) fn ttl(&self) -> Duration {
         let round = Duration::from_secs_f64(self.bytes as f64 / f64::from(PRESENCE_REPEAT_BYTES));
-        PRESENCE_REPEAT.max(round) * MISSED
+        PRESENCE_REPEAT.max(round) * MAX_MISSED
     }
 }
 
@@ -97,16 +97,16 @@ mod tests {
 
     /// Polls at the router's interval for `time`. Returns the users that were announced, and the total bytes.
     fn run(repeats: &mut Repeats, from: Instant, time: Duration) -> (Vec<PersonId>, usize) {
-        let (mut told, mut now) = (Vec::new(), from);
+        let (mut announced, mut now) = (Vec::new(), from);
         while now < from + time {
             while let Some(person) = repeats.next(now) {
-                told.push(person);
+                announced.push(person);
                 repeats.add(person, BYTES, now);
             }
             now += Duration::from_millis(250);
         }
-        let bytes = told.len() * BYTES;
-        (told, bytes)
+        let bytes = announced.len() * BYTES;
+        (announced, bytes)
     }
 
     // Promise resources-are-bounded: Presence traffic between routers is limited in bytes per second, regardless of the
@@ -117,12 +117,12 @@ mod tests {
             let start = Instant::now();
             let mut repeats = Repeats::new(start);
             (0..people).for_each(|number| repeats.add(person(number), BYTES, start));
-            let hold = repeats.hold();
-            let (told, bytes) = run(&mut repeats, start, hold);
-            let bound = f64::from(PRESENCE_REPEAT_BYTES) * (hold.as_secs_f64() + 1.0);
-            assert!(bytes as f64 <= bound, "{people} people: {bytes} bytes in {hold:?}");
-            let each: HashSet<_> = told.iter().collect();
-            assert_eq!(each.len(), people, "within {hold:?}");
+            let ttl = repeats.ttl();
+            let (announced, bytes) = run(&mut repeats, start, ttl);
+            let bound = f64::from(PRESENCE_REPEAT_BYTES) * (ttl.as_secs_f64() + 1.0);
+            assert!(bytes as f64 <= bound, "{people} people: {bytes} bytes in {ttl:?}");
+            let each: HashSet<_> = announced.iter().collect();
+            assert_eq!(each.len(), people, "within {ttl:?}");
         }
     }
 

@@ -2,10 +2,10 @@
 
 use hansard_domain::limits::CREDENTIAL_LIFE_S;
 use hansard_domain::meta::accounts::{
-    AccountAction, Attribute, Attributes, CredentialKind, Deed, DigestWish, MAX_AFTER_HOURS, NotesKind, OWN_ISSUER,
-    id_of_hash,
+    AccountAction, ApprovalAction, Attribute, Attributes, CredentialKind, DigestSettings, MAX_AFTER_HOURS, NotesKind,
+    OWN_ISSUER, id_of_hash,
 };
-use hansard_domain::meta::book::{BookAction, Zone};
+use hansard_domain::meta::book::{PolicyAction, Zone};
 use hansard_domain::{CredentialId, PersonId, Refusal, RequestId};
 use hansard_proto::audit_fields::time_us;
 use hansard_proto::cluster::v1 as wire;
@@ -17,7 +17,7 @@ use hansard_proto::{status, v1};
 use hansard_router_base::directory::Target;
 use hansard_router_base::principal::Scopes;
 use hansard_router_base::reason;
-use hansard_router_base::refuse::{Fault, field, wrong_answer};
+use hansard_router_base::refuse::{Fault, field, unexpected_response};
 use tonic::Code;
 
 use super::{Cx, policy, views};
@@ -28,17 +28,17 @@ const MAX_EMAIL: usize = 254;
 impl Cx<'_> {
     /// Commits an account command.
     pub(super) async fn change(&self, request: RequestId, action: &AccountAction) -> Result<wire::MetaChanged, Fault> {
-        self.edge.identity.accounts().change(Some(self.who), request, action).await.map_err(Fault::There)
+        self.edge.identity.accounts().change(Some(self.who), request, action).await.map_err(Fault::Node)
     }
 
     /// Commits a policy or contact command.
-    pub(super) async fn change_book(
+    pub(super) async fn change_policy(
         &self,
         request: RequestId,
-        action: &BookAction,
+        action: &PolicyAction,
     ) -> Result<wire::MetaChanged, Fault> {
         let (kind, content) = (action.kind(), action.content());
-        self.edge.identity.accounts().change_meta(Some(self.who), request, kind, content).await.map_err(Fault::There)
+        self.edge.identity.accounts().change_meta(Some(self.who), request, kind, content).await.map_err(Fault::Node)
     }
 
     /// Commits an account command, and returns the affected user as others now see them.
@@ -48,85 +48,86 @@ impl Cx<'_> {
         action: &AccountAction,
     ) -> Result<Option<v1::Person>, Fault> {
         let done = self.change(request, action).await?;
-        let person = done.person.ok_or_else(wrong_answer)?;
+        let person = done.person.ok_or_else(unexpected_response)?;
         Ok(Some(people::seen_by(self.who.person, &views::person(&person), self.edge.clock.now_us())))
     }
 }
 
-pub(super) async fn get(cx: &Cx<'_>, _asked: v1::GetAccountRequest) -> Result<v1::GetAccountResponse, Fault> {
+pub(super) async fn get(cx: &Cx<'_>, _req: v1::GetAccountRequest) -> Result<v1::GetAccountResponse, Fault> {
     let read = wire::ReadNotes { people: vec![bytes(cx.who.person)], kind: NotesKind::Settings as u32 };
     let own = Call::ReadPeople(wire::ReadPeople { people: vec![bytes(cx.who.person)], only_open: false });
-    let outcomes = tokio::try_join!(cx.ask(Target::Meta, own), cx.ask(Target::Meta, Call::ReadNotes(read)))?;
-    let (Outcome::People(page), Outcome::Notes(notes)) = outcomes else { return Err(wrong_answer()) };
+    let outcomes =
+        tokio::try_join!(cx.call_node(Target::Meta, own), cx.call_node(Target::Meta, Call::ReadNotes(read)))?;
+    let (Outcome::People(page), Outcome::Notes(notes)) = outcomes else { return Err(unexpected_response()) };
     let notes = notes.notes.into_iter().next().unwrap_or_default();
     let person = page.people.first().map(views::person);
     Ok(v1::GetAccountResponse {
-        person: person.as_ref().map(|person| people::oneself(person, cx.edge.clock.now_us())),
+        person: person.as_ref().map(|person| people::own_profile(person, cx.edge.clock.now_us())),
         digest: person.map(|person| digest(&person.account.attributes)),
         operator: cx.who.operator,
         settings: notes.text,
         settings_revision: notes.revision,
-        scopes: cx.who.scopes.words(),
+        scopes: cx.who.scopes.names(),
     })
 }
 
 /// Extracts a user's settings for digest e-mails about waiting messages.
 fn digest(known: &Attributes) -> v1::DigestSettings {
-    let DigestWish { off, after_hours, quiet: (from, until) } = DigestWish::read(known.text(Attribute::Digest));
+    let DigestSettings { off, after_hours, quiet: (from, until) } = DigestSettings::read(known.text(Attribute::Digest));
     v1::DigestSettings { off, after_hours: after_hours.into(), quiet_from: from.into(), quiet_until: until.into() }
 }
 
-pub(super) async fn set_settings(cx: &Cx<'_>, asked: v1::SetSettingsRequest) -> Result<v1::SetSettingsResponse, Fault> {
-    let (request, person, kind) = (fields::request(&asked.request_id)?, cx.who.person, NotesKind::Settings);
-    let text = fields::settings(&asked.settings)?.to_owned();
-    let keep = AccountAction::KeepNotes { person, kind, revision: asked.revision, text };
+pub(super) async fn set_settings(cx: &Cx<'_>, req: v1::SetSettingsRequest) -> Result<v1::SetSettingsResponse, Fault> {
+    let (request, person, kind) = (fields::request(&req.request_id)?, cx.who.person, NotesKind::Settings);
+    let text = fields::settings(&req.settings)?.to_owned();
+    let keep = AccountAction::SaveNotes { person, kind, revision: req.revision, text };
     cx.change(request, &keep).await?;
-    cx.changed(v1::OwnState::Settings, None);
-    Ok(v1::SetSettingsResponse { revision: asked.revision + 1 })
+    cx.notify_changed(v1::OwnState::Settings, None);
+    Ok(v1::SetSettingsResponse { revision: req.revision + 1 })
 }
 
-pub(super) async fn set_digest(cx: &Cx<'_>, asked: v1::SetDigestRequest) -> Result<v1::SetDigestResponse, Fault> {
-    let (request, wanted) = (fields::request(&asked.request_id)?, asked.digest.unwrap_or_default());
+pub(super) async fn set_digest(cx: &Cx<'_>, req: v1::SetDigestRequest) -> Result<v1::SetDigestResponse, Fault> {
+    let (request, wanted) = (fields::request(&req.request_id)?, req.digest.unwrap_or_default());
     let number = |number: i32| u16::try_from(number).unwrap_or(u16::MAX);
     let (after_hours, from, until) = (wanted.after_hours, wanted.quiet_from, wanted.quiet_until);
-    let wish = DigestWish { off: wanted.off, after_hours: number(after_hours), quiet: (number(from), number(until)) };
-    if !wish.is_possible() {
+    let wish =
+        DigestSettings { off: wanted.off, after_hours: number(after_hours), quiet: (number(from), number(until)) };
+    if !wish.is_valid() {
         let text =
             format!("in `digest`, hours must be at most {MAX_AFTER_HOURS}, and minutes of the day must be 0 to 1439");
         return Err(field(reason::INVALID_ARGUMENT, "digest", text));
     }
     let changes = Attributes::default().with(Attribute::Digest, wish.to_text());
     cx.change(request, &AccountAction::ChangeAccount { person: cx.who.person, revision: 0, changes }).await?;
-    cx.changed(v1::OwnState::Settings, None);
+    cx.notify_changed(v1::OwnState::Settings, None);
     Ok(v1::SetDigestResponse {})
 }
 
-pub(super) async fn create_token(cx: &Cx<'_>, asked: v1::CreateTokenRequest) -> Result<v1::CreateTokenResponse, Fault> {
+pub(super) async fn create_token(cx: &Cx<'_>, req: v1::CreateTokenRequest) -> Result<v1::CreateTokenResponse, Fault> {
     let (request, person) =
-        (fields::request(&asked.request_id)?, fields::person_or(cx.who.person, "person", &asked.person)?);
-    let label = fields::line("label", &asked.label, 128)?;
-    if let Some(unknown) = asked.scopes.iter().find(|scope| !Scopes::WORDS.contains(&scope.as_str())) {
+        (fields::request(&req.request_id)?, fields::person_or(cx.who.person, "person", &req.person)?);
+    let label = fields::line("label", &req.label, 128)?;
+    if let Some(unknown) = req.scopes.iter().find(|scope| !Scopes::NAMES.contains(&scope.as_str())) {
         let unknown: String = unknown.chars().take(32).collect();
         let text = format!(
             "unknown value {unknown:?} in `scopes`; expected \"chat\", \"provision\", \"operate\" or \"trunk\""
         );
         return Err(field(reason::INVALID_ARGUMENT, "scopes", text));
     }
-    let expires_s = fields::end("expires", asked.expires)?;
+    let expires_s = fields::expiry("expires", req.expires)?;
     let latest_s = cx.edge.clock.now_us().div_euclid(1_000_000) + CREDENTIAL_LIFE_S;
     if expires_s.is_some_and(|expires_s| expires_s > latest_s) {
         return Err(field(reason::INVALID_ARGUMENT, "expires", "`expires` must be within 400 days"));
     }
     let missing = || field(reason::INVALID_ARGUMENT, "expires", "`expires` is missing: every token must expire");
-    let attributes =
-        Attributes::default().with(Attribute::Label, label).with(Attribute::Scopes, asked.scopes.join(" "));
-    let credential = secret(
+    let attributes = Attributes::default().with(Attribute::Label, label).with(Attribute::Scopes, req.scopes.join(" "));
+    let credential = create_credential(
         cx,
         request,
         CredentialKind::Token,
         person,
         attributes,
-        &asked.secret_hash,
+        &req.secret_hash,
         expires_s.ok_or_else(missing)?,
     );
     Ok(v1::CreateTokenResponse { credential: credential.await? })
@@ -134,31 +135,31 @@ pub(super) async fn create_token(cx: &Cx<'_>, asked: v1::CreateTokenRequest) -> 
 
 pub(super) async fn create_invitation(
     cx: &Cx<'_>,
-    asked: v1::CreateInvitationRequest,
+    req: v1::CreateInvitationRequest,
 ) -> Result<v1::CreateInvitationResponse, Fault> {
-    invite(cx, asked, Attributes::default()).await
+    invite(cx, req, Attributes::default()).await
 }
 
-pub(super) async fn invite_guest(cx: &Cx<'_>, asked: v1::InviteGuestRequest) -> Result<v1::InviteGuestResponse, Fault> {
+pub(super) async fn invite_guest(cx: &Cx<'_>, req: v1::InviteGuestRequest) -> Result<v1::InviteGuestResponse, Fault> {
     cx.only_operators()?;
-    let invitation = asked.invitation.unwrap_or_default();
+    let invitation = req.invitation.unwrap_or_default();
     if invitation.operator || !invitation.person.is_empty() {
         let text = "a guest must be a new user and cannot be an operator: use CreateInvitation instead";
         return Err(field(reason::INVALID_ARGUMENT, "invitation", text));
     }
     let missing =
         || field(reason::INVALID_ARGUMENT, "account_ends", "`account_ends` is missing: a guest account must expire");
-    let ends = account_end(cx, "account_ends", Some(asked.account_ends.ok_or_else(missing)?))?;
+    let ends = account_end(cx, "account_ends", Some(req.account_ends.ok_or_else(missing)?))?;
     Ok(v1::InviteGuestResponse { credential: invite(cx, invitation, ends).await?.credential })
 }
 
-pub(super) async fn set_end(cx: &Cx<'_>, asked: v1::SetAccountEndRequest) -> Result<v1::SetAccountEndResponse, Fault> {
-    let (request, person) = (fields::request(&asked.request_id)?, fields::person("person", &asked.person)?);
+pub(super) async fn set_end(cx: &Cx<'_>, req: v1::SetAccountEndRequest) -> Result<v1::SetAccountEndResponse, Fault> {
+    let (request, person) = (fields::request(&req.request_id)?, fields::person("person", &req.person)?);
     cx.only_operators()?;
     if person == cx.who.person {
         return Err(field(reason::INVALID_ARGUMENT, "person", "you cannot change the expiry of your own account"));
     }
-    let change = AccountAction::ChangeAccount { person, revision: 0, changes: account_end(cx, "ends", asked.ends)? };
+    let change = AccountAction::ChangeAccount { person, revision: 0, changes: account_end(cx, "ends", req.ends)? };
     Ok(v1::SetAccountEndResponse { person: cx.change_person(request, &change).await? })
 }
 
@@ -177,20 +178,20 @@ fn account_end(cx: &Cx<'_>, name: &str, ends: Option<prost_types::Timestamp>) ->
 /// Creates an invitation. `more` holds additional attributes for the account.
 async fn invite(
     cx: &Cx<'_>,
-    asked: v1::CreateInvitationRequest,
+    req: v1::CreateInvitationRequest,
     more: Attributes,
 ) -> Result<v1::CreateInvitationResponse, Fault> {
-    let request = fields::request(&asked.request_id)?;
-    let name = fields::line("name", &asked.name, 256)?;
-    let email = fields::line("email", &asked.email, MAX_EMAIL)?;
+    let request = fields::request(&req.request_id)?;
+    let name = fields::line("name", &req.name, 256)?;
+    let email = fields::line("email", &req.email, MAX_EMAIL)?;
     let mut attributes = more.with(Attribute::Name, name).with(Attribute::Email, email);
-    attributes.set_flag(Attribute::Operator, asked.operator);
-    attributes.set_number(Attribute::Zone, zone(asked.zone)?);
-    let expires_s = fields::end("expires", asked.expires)?.unwrap_or(0);
+    attributes.set_flag(Attribute::Operator, req.operator);
+    attributes.set_number(Attribute::Zone, zone(req.zone)?);
+    let expires_s = fields::expiry("expires", req.expires)?.unwrap_or(0);
     let mut display_name = None;
-    if !asked.person.is_empty() {
-        let guest = fields::person("person", &asked.person)?;
-        let known = cx.read(Target::Meta, &v1::GetPeopleRequest { ids: vec![asked.person] }).await?;
+    if !req.person.is_empty() {
+        let guest = fields::person("person", &req.person)?;
+        let known = cx.read(Target::Meta, &v1::GetPeopleRequest { ids: vec![req.person] }).await?;
         attributes.set(Attribute::Guest, guest.as_bytes());
         let known = known.people.first();
         // An invitation cannot be erased, so it must not copy a name that the user may have chosen.
@@ -202,7 +203,7 @@ async fn invite(
     }
     let guest = attributes.id(Attribute::Guest);
     let (kind, person) = (CredentialKind::Invitation, cx.who.person);
-    let create = |attributes| secret(cx, request, kind, person, attributes, &asked.secret_hash, expires_s);
+    let create = |attributes| create_credential(cx, request, kind, person, attributes, &req.secret_hash, expires_s);
     let credential = match (create(attributes.clone()).await, display_name) {
         // The first attempt may have gone through a router of 0.3.0 or earlier, which included the name.
         (Err(fault), Some(name)) if fault.has_reason(Refusal::RequestReused.reason()) => {
@@ -212,22 +213,25 @@ async fn invite(
     };
     match (credential, guest) {
         (Err(fault), Some(guest)) if fault.has_reason(Refusal::SecondPerson.reason()) => {
-            Err(ask_reset(cx, request, guest).await?)
+            Err(request_reset_approval(cx, request, guest).await?)
         }
         (credential, _) => Ok(v1::CreateInvitationResponse { credential: credential? }),
     }
 }
 
 /// Requests a second operator's approval of a password reset link. Returns the refusal that the caller gets meanwhile.
-async fn ask_reset(cx: &Cx<'_>, request: RequestId, guest: PersonId) -> Result<Fault, Fault> {
-    let request = RequestId::derive_answer(&[b"second person", request.as_bytes()]);
+async fn request_reset_approval(cx: &Cx<'_>, request: RequestId, guest: PersonId) -> Result<Fault, Fault> {
+    let request = RequestId::from_parts(&[b"second person", request.as_bytes()]);
     let reason = Refusal::SecondPerson.reason();
-    let approval = match act(cx, request, &AccountAction::AskAct(Deed::ResetPassword(guest))).await {
-        Ok(act) => act.ok_or_else(wrong_answer)?,
-        // The request is already waiting for approval.
-        Err(fault) if fault.has_reason(reason) => return Ok(fault),
-        Err(fault) => return Err(fault),
-    };
+    let approval =
+        match commit_with_approval(cx, request, &AccountAction::RequestApproval(ApprovalAction::ResetPassword(guest)))
+            .await
+        {
+            Ok(act) => act.ok_or_else(unexpected_response)?,
+            // The request is already waiting for approval.
+            Err(fault) if fault.has_reason(reason) => return Ok(fault),
+            Err(fault) => return Err(fault),
+        };
     let then = "then request the link again, which you can do once within a day. If the cluster sends e-mail and the user's \
          address is at least a week old, the link is e-mailed within a minute to that address only";
     let text = match approval.alone_at {
@@ -242,11 +246,11 @@ async fn ask_reset(cx: &Cx<'_>, request: RequestId, guest: PersonId) -> Result<F
             approval.id
         ),
     };
-    Ok(Fault::Here(status::with_metadata(Code::FailedPrecondition, reason, text, [("act", approval.id)])))
+    Ok(Fault::Router(status::with_metadata(Code::FailedPrecondition, reason, text, [("act", approval.id)])))
 }
 
 /// Creates a credential from the hash of a client-generated secret. `expires_s` is 0 if `meta` sets the expiry.
-async fn secret(
+async fn create_credential(
     cx: &Cx<'_>,
     request: RequestId,
     kind: CredentialKind,
@@ -263,18 +267,18 @@ async fn secret(
     let make = AccountAction::MakeCredential { id, kind, person, attributes, data: "".into() };
     cx.change(request, &make).await?;
     let read = wire::ReadCredentials { ids: vec![bytes(id)], ..wire::ReadCredentials::default() };
-    let Outcome::Credentials(page) = cx.ask(Target::Meta, Call::ReadCredentials(read)).await? else {
-        return Err(wrong_answer());
+    let Outcome::Credentials(page) = cx.call_node(Target::Meta, Call::ReadCredentials(read)).await? else {
+        return Err(unexpected_response());
     };
     page.credentials.first().map(views::credential).transpose()
 }
 
 pub(super) async fn end_credential(
     cx: &Cx<'_>,
-    asked: v1::EndCredentialRequest,
+    req: v1::EndCredentialRequest,
 ) -> Result<v1::EndCredentialResponse, Fault> {
-    let request = fields::request(&asked.request_id)?;
-    let id: Result<CredentialId, _> = asked.id.parse();
+    let request = fields::request(&req.request_id)?;
+    let id: Result<CredentialId, _> = req.id.parse();
     let id = id.map_err(|error| field(reason::BAD_ID, "id", format!("`id` is {error}")))?;
     if request.is_sign_out() {
         return Err(field(reason::BAD_ID, "request_id", "`request_id` is reserved: use a random id"));
@@ -283,9 +287,9 @@ pub(super) async fn end_credential(
     Ok(v1::EndCredentialResponse {})
 }
 
-pub(super) async fn create_bot(cx: &Cx<'_>, asked: v1::CreateBotRequest) -> Result<v1::CreateBotResponse, Fault> {
-    let request = fields::request(&asked.request_id)?;
-    let (name, person) = (fields::name(&asked.name)?, PersonId::derive(cx.who.person, request));
+pub(super) async fn create_bot(cx: &Cx<'_>, req: v1::CreateBotRequest) -> Result<v1::CreateBotResponse, Fault> {
+    let request = fields::request(&req.request_id)?;
+    let (name, person) = (fields::name(&req.name)?, PersonId::derive(cx.who.person, request));
     let mut attributes = Attributes::default().with(Attribute::Name, name);
     attributes.set_flag(Attribute::Bot, true);
     attributes.set(Attribute::Owner, cx.who.person.as_bytes());
@@ -294,13 +298,10 @@ pub(super) async fn create_bot(cx: &Cx<'_>, asked: v1::CreateBotRequest) -> Resu
     Ok(v1::CreateBotResponse { person: cx.change_person(request, &make).await? })
 }
 
-pub(super) async fn set_bot_owner(
-    cx: &Cx<'_>,
-    asked: v1::SetBotOwnerRequest,
-) -> Result<v1::SetBotOwnerResponse, Fault> {
-    let (request, person) = (fields::request(&asked.request_id)?, fields::person("bot", &asked.bot)?);
+pub(super) async fn set_bot_owner(cx: &Cx<'_>, req: v1::SetBotOwnerRequest) -> Result<v1::SetBotOwnerResponse, Fault> {
+    let (request, person) = (fields::request(&req.request_id)?, fields::person("bot", &req.bot)?);
     cx.only_operators()?;
-    let owner = fields::person("owner", &asked.owner)?;
+    let owner = fields::person("owner", &req.owner)?;
     let changes = Attributes::default().with(Attribute::Owner, owner.as_bytes());
     let change = AccountAction::ChangeAccount { person, revision: 0, changes };
     Ok(v1::SetBotOwnerResponse { bot: cx.change_person(request, &change).await? })
@@ -308,15 +309,15 @@ pub(super) async fn set_bot_owner(
 
 pub(super) async fn set_person_active(
     cx: &Cx<'_>,
-    asked: v1::SetPersonActiveRequest,
+    req: v1::SetPersonActiveRequest,
 ) -> Result<v1::SetPersonActiveResponse, Fault> {
-    let (request, person) = (fields::request(&asked.request_id)?, fields::person("person", &asked.person)?);
+    let (request, person) = (fields::request(&req.request_id)?, fields::person("person", &req.person)?);
     if person == cx.who.person {
         let text = "you cannot deactivate or reactivate your own account: ask another operator";
         return Err(field(reason::INVALID_ARGUMENT, "person", text));
     }
     let mut changes = Attributes::default();
-    changes.set_flag(Attribute::Inactive, !asked.active);
+    changes.set_flag(Attribute::Inactive, !req.active);
     let change = AccountAction::ChangeAccount { person, revision: 0, changes };
     Ok(v1::SetPersonActiveResponse { person: cx.change_person(request, &change).await? })
 }
@@ -333,12 +334,12 @@ fn zone(number: i32) -> Result<Option<i64>, Fault> {
 
 pub(super) async fn set_person_zone(
     cx: &Cx<'_>,
-    asked: v1::SetPersonZoneRequest,
+    req: v1::SetPersonZoneRequest,
 ) -> Result<v1::SetPersonZoneResponse, Fault> {
-    let (request, person) = (fields::request(&asked.request_id)?, fields::person("person", &asked.person)?);
+    let (request, person) = (fields::request(&req.request_id)?, fields::person("person", &req.person)?);
     cx.only_operators()?;
     let mut changes = Attributes::default();
-    changes.set_number(Attribute::Zone, zone(asked.zone)?);
+    changes.set_number(Attribute::Zone, zone(req.zone)?);
     let change = AccountAction::ChangeAccount { person, revision: 0, changes };
     let before = policy::rules_of(cx, person).await;
     let shown = cx.change_person(request, &change).await?;
@@ -350,20 +351,20 @@ pub(super) async fn set_person_zone(
     Ok(v1::SetPersonZoneResponse { person: shown, ended_rules, new_rules })
 }
 
-pub(super) async fn ask_act(cx: &Cx<'_>, asked: v1::AskActRequest) -> Result<v1::AskActResponse, Fault> {
-    let request = fields::request(&asked.request_id)?;
-    let change = match asked.what.and_then(|what| what.deed) {
+pub(super) async fn request_approval(cx: &Cx<'_>, req: v1::AskActRequest) -> Result<v1::AskActResponse, Fault> {
+    let request = fields::request(&req.request_id)?;
+    let change = match req.what.and_then(|what| what.deed) {
         Some(v1::deed::Deed::SetOperator(wanted)) => {
             let person = fields::person("what.set_operator.person", &wanted.person)?;
-            Deed::SetOperator { person, operator: wanted.operator }
+            ApprovalAction::SetOperator { person, operator: wanted.operator }
         }
-        Some(v1::deed::Deed::PutUpBook(wanted)) => Deed::PutUpBook { version: wanted.version },
+        Some(v1::deed::Deed::PutUpBook(wanted)) => ApprovalAction::ActivatePolicy { version: wanted.version },
         Some(v1::deed::Deed::SetOfficer(wanted)) => {
             let person = fields::person("what.set_officer.person", &wanted.person)?;
-            Deed::SetOfficer { person, officer: wanted.officer }
+            ApprovalAction::SetOfficer { person, officer: wanted.officer }
         }
         Some(v1::deed::Deed::BelieveTime(wanted)) => {
-            Deed::BelieveTime { time_us: time_us("what.believe_time.time", wanted.time)? }
+            ApprovalAction::TrustClocks { time_us: time_us("what.believe_time.time", wanted.time)? }
         }
         // Other kinds of approval request are created by their own methods.
         _ => {
@@ -374,38 +375,42 @@ pub(super) async fn ask_act(cx: &Cx<'_>, asked: v1::AskActRequest) -> Result<v1:
             ));
         }
     };
-    Ok(v1::AskActResponse { act: act(cx, request, &AccountAction::AskAct(change)).await? })
+    Ok(v1::AskActResponse { act: commit_with_approval(cx, request, &AccountAction::RequestApproval(change)).await? })
 }
 
-pub(super) async fn confirm_act(cx: &Cx<'_>, asked: v1::ConfirmActRequest) -> Result<v1::ConfirmActResponse, Fault> {
-    let (request, number) = (fields::request(&asked.request_id)?, fields::number("id", &asked.id)?);
-    Ok(v1::ConfirmActResponse { act: act(cx, request, &AccountAction::ConfirmAct(number)).await? })
+pub(super) async fn approve(cx: &Cx<'_>, req: v1::ConfirmActRequest) -> Result<v1::ConfirmActResponse, Fault> {
+    let (request, number) = (fields::request(&req.request_id)?, fields::number("id", &req.id)?);
+    Ok(v1::ConfirmActResponse { act: commit_with_approval(cx, request, &AccountAction::Approve(number)).await? })
 }
 
-pub(super) async fn refuse_act(cx: &Cx<'_>, asked: v1::RefuseActRequest) -> Result<v1::RefuseActResponse, Fault> {
-    let (request, number) = (fields::request(&asked.request_id)?, fields::number("id", &asked.id)?);
-    Ok(v1::RefuseActResponse { act: act(cx, request, &AccountAction::RefuseAct(number)).await? })
+pub(super) async fn reject(cx: &Cx<'_>, req: v1::RefuseActRequest) -> Result<v1::RefuseActResponse, Fault> {
+    let (request, number) = (fields::request(&req.request_id)?, fields::number("id", &req.id)?);
+    Ok(v1::RefuseActResponse { act: commit_with_approval(cx, request, &AccountAction::Reject(number)).await? })
 }
 
 /// Commits an action that may need a second user's approval. Returns the approval request, if there is one.
-pub(super) async fn act(cx: &Cx<'_>, request: RequestId, action: &AccountAction) -> Result<Option<v1::Act>, Fault> {
+pub(super) async fn commit_with_approval(
+    cx: &Cx<'_>,
+    request: RequestId,
+    action: &AccountAction,
+) -> Result<Option<v1::Act>, Fault> {
     let done = cx.change(request, action).await?;
-    act_done(cx, &done).await
+    approval_from_result(cx, &done).await
 }
 
 /// Returns the approval request that a command concerned, preferably from the command's result: if the request changed
 /// the caller's role, their old session can no longer query it.
-pub(super) async fn act_done(cx: &Cx<'_>, done: &wire::MetaChanged) -> Result<Option<v1::Act>, Fault> {
+pub(super) async fn approval_from_result(cx: &Cx<'_>, done: &wire::MetaChanged) -> Result<Option<v1::Act>, Fault> {
     match done.act {
         0 => Ok(None),
         // Nodes of earlier releases return only the approval request's number.
-        act if done.act_row.is_empty() => act_of(cx, act).await,
-        act => views::act(act, &done.act_row).map(Some),
+        act if done.act_row.is_empty() => read_approval(cx, act).await,
+        act => views::approval_request(act, &done.act_row).map(Some),
     }
 }
 
 /// Reads the approval request with this number.
-pub(super) async fn act_of(cx: &Cx<'_>, act: u64) -> Result<Option<v1::Act>, Fault> {
+pub(super) async fn read_approval(cx: &Cx<'_>, act: u64) -> Result<Option<v1::Act>, Fault> {
     // The list is sorted newest first, so the wanted request is the first item of the page that starts below its number
     // + 1.
     let wanted = v1::ListActsRequest { only_open: false, page_size: 1, page_token: (act + 1).to_string() };

@@ -18,8 +18,8 @@ pub(super) struct Oldest(AtomicI64);
 
 impl Oldest {
     /// Calls a shard. If the response is stale, records its time.
-    pub(super) async fn ask(&self, cx: &Cx<'_>, target: Target, call: Call) -> Result<Outcome, Fault> {
-        match cx.edge.upstream.call_as_of(cx.who, target, call).await.map_err(Fault::There)? {
+    pub(super) async fn call_node(&self, cx: &Cx<'_>, target: Target, call: Call) -> Result<Outcome, Fault> {
+        match cx.edge.upstream.call_as_of(cx.who, target, call).await.map_err(Fault::Node)? {
             Outcome::AsOf(AsOf { time_us, response, history }) => {
                 self.0.fetch_min(time_us, Ordering::Relaxed);
                 Ok(history.map_or(Outcome::Response(response), Outcome::History))
@@ -29,23 +29,23 @@ impl Oldest {
     }
 }
 
-pub(super) async fn read(cx: &Cx<'_>, asked: v1::ReadAsOfRequest) -> Result<v1::ReadAsOfResponse, Fault> {
+pub(super) async fn read(cx: &Cx<'_>, req: v1::ReadAsOfRequest) -> Result<v1::ReadAsOfResponse, Fault> {
     let oldest = Oldest(AtomicI64::new(i64::MAX));
     let cx = &Cx { as_of: Some(&oldest), ..*cx };
-    let mut read = match asked.read {
-        Some(ReadRequest::GetRoom(asked)) => ReadResponse::GetRoom(Box::pin(asked.serve(cx)).await?),
-        Some(ReadRequest::ListRooms(asked)) => ReadResponse::ListRooms(Box::pin(asked.serve(cx)).await?),
-        Some(ReadRequest::ListMembers(asked)) => ReadResponse::ListMembers(Box::pin(asked.serve(cx)).await?),
-        Some(ReadRequest::ListHistory(asked)) => ReadResponse::ListHistory(Box::pin(asked.serve(cx)).await?),
-        Some(ReadRequest::ListUnread(asked)) => ReadResponse::ListUnread(Box::pin(asked.serve(cx)).await?),
-        Some(ReadRequest::ListThread(asked)) => ReadResponse::ListThread(Box::pin(asked.serve(cx)).await?),
-        Some(ReadRequest::ListPins(asked)) => ReadResponse::ListPins(Box::pin(asked.serve(cx)).await?),
-        Some(ReadRequest::ListMentions(asked)) => ReadResponse::ListMentions(Box::pin(asked.serve(cx)).await?),
-        Some(ReadRequest::ListSaved(asked)) => ReadResponse::ListSaved(Box::pin(asked.serve(cx)).await?),
-        Some(ReadRequest::ListInbox(asked)) => ReadResponse::ListInbox(Box::pin(asked.serve(cx)).await?),
-        Some(ReadRequest::SyncRooms(asked)) => {
+    let mut read = match req.read {
+        Some(ReadRequest::GetRoom(req)) => ReadResponse::GetRoom(Box::pin(req.serve(cx)).await?),
+        Some(ReadRequest::ListRooms(req)) => ReadResponse::ListRooms(Box::pin(req.serve(cx)).await?),
+        Some(ReadRequest::ListMembers(req)) => ReadResponse::ListMembers(Box::pin(req.serve(cx)).await?),
+        Some(ReadRequest::ListHistory(req)) => ReadResponse::ListHistory(Box::pin(req.serve(cx)).await?),
+        Some(ReadRequest::ListUnread(req)) => ReadResponse::ListUnread(Box::pin(req.serve(cx)).await?),
+        Some(ReadRequest::ListThread(req)) => ReadResponse::ListThread(Box::pin(req.serve(cx)).await?),
+        Some(ReadRequest::ListPins(req)) => ReadResponse::ListPins(Box::pin(req.serve(cx)).await?),
+        Some(ReadRequest::ListMentions(req)) => ReadResponse::ListMentions(Box::pin(req.serve(cx)).await?),
+        Some(ReadRequest::ListSaved(req)) => ReadResponse::ListSaved(Box::pin(req.serve(cx)).await?),
+        Some(ReadRequest::ListInbox(req)) => ReadResponse::ListInbox(Box::pin(req.serve(cx)).await?),
+        Some(ReadRequest::SyncRooms(req)) => {
             cx.edge.sessions.start_room_sync(cx.session);
-            ReadResponse::SyncRooms(Box::pin(asked.serve(cx)).await?)
+            ReadResponse::SyncRooms(Box::pin(req.serve(cx)).await?)
         }
         None => return Err(field(reason::INVALID_ARGUMENT, "read", "specify one read, such as `list_history`")),
     };

@@ -6,64 +6,68 @@ use hansard_domain::{RequestId, RoomId};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
-use hansard_proto::convert::{audit::talk_entry, bytes};
+use hansard_proto::convert::{audit::conversation_entry, bytes};
 use hansard_proto::{audit_fields, v1};
 use hansard_router_base::convert;
 use hansard_router_base::directory::Target;
-use hansard_router_base::refuse::{Fault, wrong_answer};
+use hansard_router_base::refuse::{Fault, unexpected_response};
 
 use super::Cx;
-use super::search::{excerpt, in_record};
+use super::search::{audit_search, excerpt};
 use super::walk::{RECORDED_READS, Walk};
 
 /// The maximum number of room ids, and likewise user ids, listed in the audit entry of a search.
-const NAMED: usize = 10;
+const MAX_LISTED_IDS: usize = 10;
 
 /// Builds an audited access request from its case and reason.
-pub(super) fn because(cx: &Cx<'_>, look: Option<v1::Look>) -> Result<wire::LookAtShard, Fault> {
-    let v1::Look { case, reason } = audit_fields::look(look)?;
+pub(super) fn access_request(cx: &Cx<'_>, look: Option<v1::Look>) -> Result<wire::LookAtShard, Fault> {
+    let v1::Look { case, reason } = audit_fields::audited_access(look)?;
     let request_id = bytes(RequestId::from_bytes(cx.edge.entropy.id()));
     Ok(wire::LookAtShard { request_id, case, reason, ..wire::LookAtShard::default() })
 }
 
-pub(super) async fn look(cx: &Cx<'_>, target: Target, wanted: wire::LookAtShard) -> Result<wire::LookPage, Fault> {
-    match cx.ask(target, Call::LookAtShard(wanted)).await? {
+pub(super) async fn audited_read(
+    cx: &Cx<'_>,
+    target: Target,
+    wanted: wire::LookAtShard,
+) -> Result<wire::LookPage, Fault> {
+    match cx.call_node(target, Call::LookAtShard(wanted)).await? {
         Outcome::Look(page) => Ok(page),
-        _ => Err(wrong_answer()),
+        _ => Err(unexpected_response()),
     }
 }
 
 pub(super) fn entry(room: RoomId, of: &wire::LookEntry) -> Result<v1::TalkEntry, Fault> {
-    let entry = of.entry.as_ref().ok_or_else(wrong_answer)?;
-    Ok(talk_entry(convert::event(room, entry), of.state))
+    let entry = of.entry.as_ref().ok_or_else(unexpected_response)?;
+    Ok(conversation_entry(convert::event(room, entry), of.state))
 }
 
 pub(super) async fn list_rooms(
     cx: &Cx<'_>,
-    asked: v1::ListScopedRoomsRequest,
+    req: v1::ListScopedRoomsRequest,
 ) -> Result<v1::ListScopedRoomsResponse, Fault> {
     let read = |shard, page_size, page_token| {
-        let request = v1::ListScopedRoomsRequest { page_size, page_token, ..asked.clone() };
+        let request = v1::ListScopedRoomsRequest { page_size, page_token, ..req.clone() };
         async move { cx.read(shard, &request).await.map(|page| (page.rooms, page.next_page_token)) }
     };
     let walk = Walk { shards: cx.edge.directory.shards(), reads: RECORDED_READS, first_token: "" };
-    let (rooms, next_page_token) = walk.page(asked.page_size, &asked.page_token, read).await?;
+    let (rooms, next_page_token) = walk.page(req.page_size, &req.page_token, read).await?;
     Ok(v1::ListScopedRoomsResponse { rooms, next_page_token })
 }
 
-pub(super) async fn search(cx: &Cx<'_>, asked: v1::SearchRecordRequest) -> Result<v1::SearchRecordResponse, Fault> {
-    let wire::LookAtShard { request_id, case, reason, .. } = because(cx, asked.look)?;
-    let wanted = asked.search.unwrap_or_default();
+pub(super) async fn search(cx: &Cx<'_>, req: v1::SearchRecordRequest) -> Result<v1::SearchRecordResponse, Fault> {
+    let wire::LookAtShard { request_id, case, reason, .. } = access_request(cx, req.look)?;
+    let wanted = req.search.unwrap_or_default();
     let text = wanted.text.clone();
     // A search that is refused as invalid is not recorded as an audited access.
-    let Some(search) = in_record(cx, wanted).await? else { return Ok(v1::SearchRecordResponse::default()) };
-    let what = searched(&text, &search);
+    let Some(search) = audit_search(cx, wanted).await? else { return Ok(v1::SearchRecordResponse::default()) };
+    let what = describe_search(&text, &search);
     let call = Call::SearchRecord(wire::SearchRecord { request_id, case, reason, what, search: Some(search) });
-    let Outcome::Found(found) = cx.edge.upstream.ask_any(cx.who, call).await.map_err(Fault::There)? else {
-        return Err(wrong_answer());
+    let Outcome::Found(found) = cx.edge.upstream.call_any(cx.who, call).await.map_err(Fault::Node)? else {
+        return Err(unexpected_response());
     };
     let hits = found.messages.into_iter().filter_map(|message| {
-        let entry = talk_entry(convert::event(convert::room(&message.room)?, &message.entry?), message.state);
+        let entry = conversation_entry(convert::event(convert::room(&message.room)?, &message.entry?), message.state);
         Some(v1::RecordHit { entry: Some(entry), excerpt: excerpt(message.excerpt) })
     });
     Ok(v1::SearchRecordResponse {
@@ -74,24 +78,28 @@ pub(super) async fn search(cx: &Cx<'_>, asked: v1::SearchRecordRequest) -> Resul
 }
 
 /// Describes a search in words, for the audit log.
-fn searched(text: &str, search: &wire::Search) -> String {
-    let mut said = vec![format!("search for {text}")];
-    let mut say = |what: &str, ids: &[Bytes]| {
-        let named: Vec<String> = ids.iter().take(NAMED).map(convert::person_text).collect();
-        let more = if ids.len() > NAMED { format!(" and {} more", ids.len() - NAMED) } else { String::new() };
+fn describe_search(text: &str, search: &wire::Search) -> String {
+    let mut parts = vec![format!("search for {text}")];
+    let mut add_ids = |what: &str, ids: &[Bytes]| {
+        let named: Vec<String> = ids.iter().take(MAX_LISTED_IDS).map(convert::person_text).collect();
+        let more = if ids.len() > MAX_LISTED_IDS {
+            format!(" and {} more", ids.len() - MAX_LISTED_IDS)
+        } else {
+            String::new()
+        };
         if !named.is_empty() {
-            said.push(format!("{what} {}{more}", named.join(", ")));
+            parts.push(format!("{what} {}{more}", named.join(", ")));
         }
     };
-    say("in rooms", &search.rooms);
-    say("by users", &search.senders);
+    add_ids("in rooms", &search.rooms);
+    add_ids("by users", &search.senders);
     for (what, us) in [("from", search.from_us), ("until", search.until_us)] {
         if us > 0 {
-            said.push(format!("{what} {}", convert::timestamp(us)));
+            parts.push(format!("{what} {}", convert::timestamp(us)));
         }
     }
     if !search.after.is_empty() {
-        said.push("the next page".to_owned());
+        parts.push("the next page".to_owned());
     }
-    said.join("; ")
+    parts.join("; ")
 }

@@ -9,9 +9,9 @@ use prost_types::Timestamp;
 
 use super::{Cx, lists};
 
-pub(super) async fn get(cx: &Cx<'_>, asked: v1::GetBacklogRequest) -> Result<v1::GetBacklogResponse, Fault> {
+pub(super) async fn get(cx: &Cx<'_>, req: v1::GetBacklogRequest) -> Result<v1::GetBacklogResponse, Fault> {
     let targets = (0..cx.edge.directory.shards()).map(Target::Ordinal).collect();
-    Ok(sum(lists::read_all(cx, targets, &asked).await?))
+    Ok(sum(lists::read_all(cx, targets, &req).await?))
 }
 
 fn sum(shards: Vec<v1::GetBacklogResponse>) -> v1::GetBacklogResponse {

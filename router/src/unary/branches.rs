@@ -7,15 +7,15 @@ use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::bytes;
 use hansard_proto::{fields, status, v1};
 use hansard_router_base::directory::Target;
-use hansard_router_base::own_news::OwnNews;
+use hansard_router_base::own_update::OwnUpdate;
 use hansard_router_base::reason;
-use hansard_router_base::refuse::{Fault, field, wrong_answer};
+use hansard_router_base::refuse::{Fault, field, unexpected_response};
 
 use super::Cx;
 
-pub(super) async fn enter(cx: &Cx<'_>, asked: v1::BranchRoomRequest) -> Result<v1::BranchRoomResponse, Fault> {
-    let (request, origin) = (fields::request(&asked.request_id)?, fields::room(&asked.room)?);
-    let named = (!asked.branch.is_empty()).then(|| asked.branch.parse::<RoomId>()).transpose().map_err(|_| {
+pub(super) async fn enter(cx: &Cx<'_>, req: v1::BranchRoomRequest) -> Result<v1::BranchRoomResponse, Fault> {
+    let (request, origin) = (fields::request(&req.request_id)?, fields::room(&req.room)?);
+    let named = (!req.branch.is_empty()).then(|| req.branch.parse::<RoomId>()).transpose().map_err(|_| {
         field(reason::INVALID_ARGUMENT, "branch", "`branch` must be empty, or an id from a `branch_linked` entry")
     })?;
     let target = match named {
@@ -23,12 +23,12 @@ pub(super) async fn enter(cx: &Cx<'_>, asked: v1::BranchRoomRequest) -> Result<v
         // All routers of the office use its first shard, so that this shard's log orders concurrent requests.
         None => cx.edge.directory.shards_at(&cx.edge.site).first().copied().map(Target::Ordinal),
     };
-    let target = target.ok_or_else(|| Fault::Here(status::from_refusal(Refusal::NoHomeShard)))?;
+    let target = target.ok_or_else(|| Fault::Router(status::from_refusal(Refusal::NoHomeShard)))?;
     let branch = named.map(bytes).unwrap_or_default();
     let call = Call::EnterBranch(EnterBranch { request_id: bytes(request), origin: bytes(origin), branch });
-    let Outcome::Branch(branch) = cx.ask(target, call).await? else { return Err(wrong_answer()) };
-    let room = RoomId::from_slice(&branch).map_err(|_| wrong_answer())?;
-    cx.edge.tell_own(cx.who.person, Some(cx.session), OwnNews::Added { room });
+    let Outcome::Branch(branch) = cx.call_node(target, call).await? else { return Err(unexpected_response()) };
+    let room = RoomId::from_slice(&branch).map_err(|_| unexpected_response())?;
+    cx.edge.notify_own_sessions(cx.who.person, Some(cx.session), OwnUpdate::Added { room });
     let found = cx.read(Target::Room(room), &v1::GetRoomRequest { room: room.to_string() }).await?;
     Ok(v1::BranchRoomResponse { room: found.room })
 }

@@ -13,7 +13,7 @@ use hansard_proto::{convert, fields, status, v1};
 use hansard_router_base::config::CallConfig;
 use hansard_router_base::directory::Target;
 use hansard_router_base::reason;
-use hansard_router_base::refuse::{Fault, field, too_long, wrong_answer};
+use hansard_router_base::refuse::{Fault, field, too_long, unexpected_response};
 use hansard_router_base::requests::proposal::Proposal;
 use jsonwebtoken::{EncodingKey, Header};
 use serde_json::json;
@@ -36,17 +36,17 @@ pub(super) fn settings(
     }))
 }
 
-pub(super) async fn start(cx: &Cx<'_>, asked: v1::StartCallRequest) -> Result<v1::StartCallResponse, Fault> {
-    let (request, room) = (fields::request(&asked.request_id)?, fields::room(&asked.room)?);
+pub(super) async fn start(cx: &Cx<'_>, req: v1::StartCallRequest) -> Result<v1::StartCallResponse, Fault> {
+    let (request, room) = (fields::request(&req.request_id)?, fields::room(&req.room)?);
     // Derive the meeting from these ids, so that a retry gets the same meeting, and no request gets another room's.
-    let (ids, own_link) = ([room.as_bytes(), cx.who.person.as_bytes(), request.as_bytes()], asked.link.trim());
+    let (ids, own_link) = ([room.as_bytes(), cx.who.person.as_bytes(), request.as_bytes()], req.link.trim());
     if own_link.len() > MAX_CALL_LINK_BYTES {
         return Err(too_long(reason::TEXT_TOO_LONG, "link", own_link.len(), MAX_CALL_LINK_BYTES, "bytes"));
     }
-    let message = |text: String| invitation(request, room, text, asked.confirmed);
+    let message = |text: String| invitation(request, room, text, req.confirmed);
     let started = async { cx.commit(message(allowed_link(cx, room, own_link, &ids).await?)).await };
     let commit = match started.await {
-        Err(fault) if matches!(fault, Fault::Here(_)) || fault.has_reason(Refusal::RequestReused.reason()) => {
+        Err(fault) if matches!(fault, Fault::Router(_)) || fault.has_reason(Refusal::RequestReused.reason()) => {
             let text = if own_link.is_empty() { CallConfig::meeting_name(&ids) } else { own_link.to_owned() };
             Some(first_commit(cx, message(text), own_link.is_empty()).await?.ok_or(fault)?)
         }
@@ -68,7 +68,7 @@ async fn allowed_link(cx: &Cx<'_>, room: RoomId, own_link: &str, ids: &[&[u8; 16
     }
     let link = match own_link {
         "" => calls.new_link(ids),
-        link => calls.takes_own_link(link).then(|| link.to_owned()),
+        link => calls.allows_custom_link(link).then(|| link.to_owned()),
     };
     let link = link.ok_or_else(|| {
         let wanted = match calls.link_hosts.join(", ") {
@@ -85,7 +85,7 @@ async fn allowed_link(cx: &Cx<'_>, room: RoomId, own_link: &str, ids: &[&[u8; 16
 async fn first_commit(cx: &Cx<'_>, retry: Proposal, generated_link: bool) -> Result<Option<v1::Commit>, Fault> {
     let (request_id, action) = (convert::bytes(retry.request), retry.action.encode().into());
     let call = Call::FindOutcome(FindOutcome { request_id, action, content: retry.content, generated_link });
-    match cx.ask(Target::Room(retry.room), call).await {
+    match cx.call_node(Target::Room(retry.room), call).await {
         Ok(Outcome::Proposed(first)) => Ok(Some(v1::Commit {
             room: retry.room.to_string(),
             seq: first.seq,
@@ -98,19 +98,19 @@ async fn first_commit(cx: &Cx<'_>, retry: Proposal, generated_link: bool) -> Res
     }
 }
 
-pub(super) async fn join(cx: &Cx<'_>, asked: v1::JoinCallRequest) -> Result<v1::JoinCallResponse, Fault> {
-    let (request, room) = (fields::request(&asked.request_id)?, fields::room(&asked.room)?);
-    let (target, calls) = (fields::seq("seq", asked.seq)?, &cx.edge.calls);
-    let read = v1::ListThreadRequest { room: asked.room, root_seq: target, page_size: 1, ..Default::default() };
+pub(super) async fn join(cx: &Cx<'_>, req: v1::JoinCallRequest) -> Result<v1::JoinCallResponse, Fault> {
+    let (request, room) = (fields::request(&req.request_id)?, fields::room(&req.room)?);
+    let (target, calls) = (fields::seq("seq", req.seq)?, &cx.edge.calls);
+    let read = v1::ListThreadRequest { room: req.room, root_seq: target, page_size: 1, ..Default::default() };
     let (link, mut allowed) = match Box::pin(read.serve(cx)).await.map(|mut page| page.events.pop()) {
         Ok(Some(message)) if message.call => (message.text, Ok(())),
-        Ok(_) => (String::new(), Err(Fault::Here(status::from_refusal(Refusal::NoCall)))),
-        Err(Fault::There(why)) if status::refusal_of(&why).is_some() => (String::new(), Err(Fault::There(why))),
+        Ok(_) => (String::new(), Err(Fault::Router(status::from_refusal(Refusal::NoCall)))),
+        Err(Fault::Node(why)) if status::refusal_of(&why).is_some() => (String::new(), Err(Fault::Node(why))),
         Err(fault) => return Err(fault),
     };
     let meeting = calls.meeting_of(&link);
     if allowed.is_ok() {
-        allowed = match meeting.is_some() || calls.takes_own_link(&link) {
+        allowed = match meeting.is_some() || calls.allows_custom_link(&link) {
             true => refuse_outsiders(cx, room).await,
             false => Err(barred("your company no longer uses this call's provider: start a new call")),
         };
@@ -127,7 +127,7 @@ pub(super) async fn join(cx: &Cx<'_>, asked: v1::JoinCallRequest) -> Result<v1::
     };
     // The token's lifetime starts at the entry's time. Otherwise a former member could retry an old request for a new
     // token.
-    let joined_s = commit.as_ref().and_then(|commit| commit.time).ok_or_else(wrong_answer)?.seconds;
+    let joined_s = commit.as_ref().and_then(|commit| commit.time).ok_or_else(unexpected_response)?.seconds;
     let url = match signed {
         Some((meeting, name)) => with_parameter(&link, &format!("jwt={}", jitsi_token(cx, meeting, &name, joined_s))),
         None => link,
@@ -149,11 +149,12 @@ async fn refuse_outsiders(cx: &Cx<'_>, room: RoomId) -> Result<(), Fault> {
 }
 
 fn barred(why: &str) -> Fault {
-    Fault::Here(status::new(Code::FailedPrecondition, Refusal::CallBarred.reason(), why))
+    Fault::Router(status::new(Code::FailedPrecondition, Refusal::CallBarred.reason(), why))
 }
 
 async fn own_name(cx: &Cx<'_>) -> Result<String, Fault> {
-    let person = Box::pin(v1::GetPeopleRequest::default().serve(cx)).await?.people.pop().ok_or_else(wrong_answer)?;
+    let person =
+        Box::pin(v1::GetPeopleRequest::default().serve(cx)).await?.people.pop().ok_or_else(unexpected_response)?;
     Ok([person.name, person.user_name].into_iter().find(|name| !name.is_empty()).unwrap_or(person.subject))
 }
 

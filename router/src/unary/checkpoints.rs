@@ -6,8 +6,8 @@ use hansard_router_base::refuse::Fault;
 
 use super::{Cx, lists};
 
-pub(super) async fn get(cx: &Cx<'_>, asked: v1::GetCheckpointsRequest) -> Result<v1::GetCheckpointsResponse, Fault> {
+pub(super) async fn get(cx: &Cx<'_>, req: v1::GetCheckpointsRequest) -> Result<v1::GetCheckpointsResponse, Fault> {
     let targets = std::iter::once(Target::Meta).chain((0..cx.edge.directory.shards()).map(Target::Ordinal)).collect();
-    let shards = lists::read_all(cx, targets, &asked).await?;
+    let shards = lists::read_all(cx, targets, &req).await?;
     Ok(v1::GetCheckpointsResponse { checkpoints: shards.into_iter().flat_map(|shard| shard.checkpoints).collect() })
 }

@@ -1,7 +1,7 @@
 //! `ClusterService`.
 
 use bytes::Bytes;
-use hansard_domain::meta::accounts::{AccountAction, Deed};
+use hansard_domain::meta::accounts::{AccountAction, ApprovalAction};
 use hansard_domain::{ClusterId, Refusal, ShardId, limits::MAX_TOKEN_ID_BYTES};
 use hansard_files::Size;
 use hansard_proto::cluster::v1::node_call::Call;
@@ -16,9 +16,9 @@ use hansard_proto::v1;
 use hansard_proto::v1::revoke_token_request::Target as Revoke;
 use hansard_proto::{convert as wire, status as errors};
 use hansard_router_base::directory::Target;
-use hansard_router_base::limits::{MEASURE, STATUS_CONFIRM, STATUS_KNOWN};
+use hansard_router_base::limits::{MEASURE_TIMEOUT, STATUS_CONFIRM, STATUS_KNOWN};
 use hansard_router_base::reason;
-use hansard_router_base::refuse::{Fault, field, unavailable, wrong_answer};
+use hansard_router_base::refuse::{Fault, field, unavailable, unexpected_response};
 use tonic::Code;
 
 use super::Cx;
@@ -29,17 +29,18 @@ const MAX_SHARD_BYTES: usize = 64;
 
 pub(super) async fn status(
     cx: &Cx<'_>,
-    _asked: v1::GetClusterStatusRequest,
+    _req: v1::GetClusterStatusRequest,
 ) -> Result<v1::GetClusterStatusResponse, Fault> {
-    let confirmed = cx.ask(Target::Meta, Call::ReadStatus(ReadStatus { confirmed: true, ..ReadStatus::default() }));
+    let confirmed =
+        cx.call_node(Target::Meta, Call::ReadStatus(ReadStatus { confirmed: true, ..ReadStatus::default() }));
     let (view, unconfirmed) = match tokio::time::timeout(STATUS_CONFIRM, confirmed).await {
         Ok(Ok(Outcome::StatusView(view))) => (view, false),
-        Ok(Ok(_)) => return Err(wrong_answer()),
+        Ok(Ok(_)) => return Err(unexpected_response()),
         Ok(Err(fault)) if !is_unavailable(&fault) => return Err(fault),
         // Fall back to an unconfirmed status, since the status is needed most when something is broken.
         Ok(Err(_)) | Err(_) => (best_known(cx).await?, true),
     };
-    Ok(shown(if cx.who.operator { view } else { view.for_everybody() }, unconfirmed))
+    Ok(shown(if cx.who.operator { view } else { view.for_non_operators() }, unconfirmed))
 }
 
 /// Converts the cluster's status to the form that clients receive.
@@ -56,11 +57,11 @@ pub fn shown(view: Status, unconfirmed: bool) -> v1::GetClusterStatusResponse {
         level_since: (view.level_since_us != 0).then(|| wire::timestamp(view.level_since_us)),
         upgrade_waits_for: view.upgrade_waits_for,
         for_load_tests: view.for_load_tests,
-        rescues: view.rescues.into_iter().map(super::rescue::shown).collect(),
+        rescues: view.rescues.into_iter().map(super::failover::shown).collect(),
         offices: view.offices,
         strict_offices: view.strict_offices,
         failed_links: view.failed_links,
-        cut_off: view.cut_off.into_iter().map(shown_cut).collect(),
+        cut_off: view.cut_off.into_iter().map(shown_partitioned_office).collect(),
         doubted_time: view.doubted_time.map(|doubted| v1::DoubtedTime {
             clocks: Some(wire::timestamp(doubted.said_us)),
             believed: Some(wire::timestamp(doubted.believed_us)),
@@ -72,26 +73,23 @@ pub fn shown(view: Status, unconfirmed: bool) -> v1::GetClusterStatusResponse {
 /// Returns the most up-to-date status among the nodes that respond.
 async fn best_known(cx: &Cx<'_>) -> Result<Status, Fault> {
     let call = Call::ReadStatus(ReadStatus::default());
-    let answers = cx.edge.upstream.ask_all(Some(cx.who), call, STATUS_KNOWN).await;
-    let views = answers.into_iter().filter_map(|answer| match answer {
+    let outcomes = cx.edge.upstream.call_all(Some(cx.who), call, STATUS_KNOWN).await;
+    let views = outcomes.into_iter().filter_map(|outcome| match outcome {
         Outcome::StatusView(view) => Some(view),
         _ => None,
     });
-    let nobody = || unavailable(reason::NO_LEADER, "no node returned the cluster status; try again");
-    views.max_by_key(|view| view.revision).ok_or_else(|| Fault::There(nobody()))
+    let no_response = || unavailable(reason::NO_LEADER, "no node returned the cluster status; try again");
+    views.max_by_key(|view| view.revision).ok_or_else(|| Fault::Node(no_response()))
 }
 
 /// Asks each node to measure its shards. For each shard, the most advanced replica's response is used.
-pub(super) async fn measure(
-    cx: &Cx<'_>,
-    _asked: v1::MeasureClusterRequest,
-) -> Result<v1::MeasureClusterResponse, Fault> {
+pub(super) async fn measure(cx: &Cx<'_>, _req: v1::MeasureClusterRequest) -> Result<v1::MeasureClusterResponse, Fault> {
     cx.only_operators()?;
     let call = Call::ReadStatus(ReadStatus { measured: true, ..ReadStatus::default() });
-    let answers = cx.edge.upstream.ask_all(Some(cx.who), call, MEASURE).await;
+    let outcomes = cx.edge.upstream.call_all(Some(cx.who), call, MEASURE_TIMEOUT).await;
     let mut shards: Vec<ShardStatus> = Vec::new();
-    for answer in answers {
-        let Outcome::StatusView(view) = answer else { continue };
+    for outcome in outcomes {
+        let Outcome::StatusView(view) = outcome else { continue };
         for shard in view.shards.into_iter().filter(|shard| shard.measures.is_some()) {
             match shards.iter_mut().find(|known| known.shard == shard.shard) {
                 Some(known) if known.record_size >= shard.record_size => {}
@@ -107,10 +105,10 @@ pub(super) async fn measure(
 
 pub(super) async fn measure_files(
     cx: &Cx<'_>,
-    asked: v1::MeasureFilesRequest,
+    req: v1::MeasureFilesRequest,
 ) -> Result<v1::MeasureFilesResponse, Fault> {
     cx.only_operators()?;
-    let since_s = (cx.edge.clock.now_us() / 1_000_000).saturating_sub_unsigned(asked.recent_seconds);
+    let since_s = (cx.edge.clock.now_us() / 1_000_000).saturating_sub_unsigned(req.recent_seconds);
     let Size { bytes, recent_bytes } = files::measure(cx.edge.store()?, since_s).await?;
     Ok(v1::MeasureFilesResponse { bytes, recent_bytes })
 }
@@ -130,77 +128,79 @@ fn shown_measures(shard: &ShardStatus) -> v1::ShardMeasures {
 }
 
 fn is_unavailable(fault: &Fault) -> bool {
-    let (Fault::Here(status) | Fault::There(status)) = fault;
+    let (Fault::Router(status) | Fault::Node(status)) = fault;
     errors::code_of(status) == Code::Unavailable
 }
 
-pub(super) async fn join_node(cx: &Cx<'_>, asked: v1::JoinNodeRequest) -> Result<v1::JoinNodeResponse, Fault> {
-    operate(cx, &asked.request_id, || Ok(Command::JoinNode(node("node", asked.node)?))).await?;
+pub(super) async fn join_node(cx: &Cx<'_>, req: v1::JoinNodeRequest) -> Result<v1::JoinNodeResponse, Fault> {
+    operate(cx, &req.request_id, || Ok(Command::JoinNode(node("node", req.node)?))).await?;
     Ok(v1::JoinNodeResponse {})
 }
 
 pub(super) async fn decommission_node(
     cx: &Cx<'_>,
-    asked: v1::DecommissionNodeRequest,
+    req: v1::DecommissionNodeRequest,
 ) -> Result<v1::DecommissionNodeResponse, Fault> {
-    operate(cx, &asked.request_id, || Ok(Command::DecommissionNode(node("node", asked.node)?))).await?;
+    operate(cx, &req.request_id, || Ok(Command::DecommissionNode(node("node", req.node)?))).await?;
     Ok(v1::DecommissionNodeResponse {})
 }
 
 pub(super) async fn transfer_leader(
     cx: &Cx<'_>,
-    asked: v1::TransferLeaderRequest,
+    req: v1::TransferLeaderRequest,
 ) -> Result<v1::TransferLeaderResponse, Fault> {
     let to = || {
-        let (shard, to_node) = (shard(&asked.shard)?, node("to_node", asked.to_node)?);
+        let (shard, to_node) = (shard(&req.shard)?, node("to_node", req.to_node)?);
         Ok(Command::TransferLeader(MoveShard { shard, from_node: 0, to_node }))
     };
-    operate(cx, &asked.request_id, to).await?;
+    operate(cx, &req.request_id, to).await?;
     Ok(v1::TransferLeaderResponse {})
 }
 
-pub(super) async fn move_replica(cx: &Cx<'_>, asked: v1::MoveReplicaRequest) -> Result<v1::MoveReplicaResponse, Fault> {
+pub(super) async fn move_replica(cx: &Cx<'_>, req: v1::MoveReplicaRequest) -> Result<v1::MoveReplicaResponse, Fault> {
     let to = || {
-        let (from_node, to_node) = (node("from_node", asked.from_node)?, node("to_node", asked.to_node)?);
-        Ok(Command::MoveReplica(MoveShard { shard: shard(&asked.shard)?, from_node, to_node }))
+        let (from_node, to_node) = (node("from_node", req.from_node)?, node("to_node", req.to_node)?);
+        Ok(Command::MoveReplica(MoveShard { shard: shard(&req.shard)?, from_node, to_node }))
     };
-    operate(cx, &asked.request_id, to).await?;
+    operate(cx, &req.request_id, to).await?;
     Ok(v1::MoveReplicaResponse {})
 }
 
 pub(super) async fn rebalance(
     cx: &Cx<'_>,
-    asked: v1::RebalanceShardRequest,
+    req: v1::RebalanceShardRequest,
 ) -> Result<v1::RebalanceShardResponse, Fault> {
-    operate(cx, &asked.request_id, || Ok(Command::RebalanceShard(shard(&asked.shard)?))).await?;
+    operate(cx, &req.request_id, || Ok(Command::RebalanceShard(shard(&req.shard)?))).await?;
     Ok(v1::RebalanceShardResponse {})
 }
 
-pub(super) async fn set_office(cx: &Cx<'_>, asked: v1::SetOfficeRequest) -> Result<v1::SetOfficeResponse, Fault> {
+pub(super) async fn set_office(cx: &Cx<'_>, req: v1::SetOfficeRequest) -> Result<v1::SetOfficeResponse, Fault> {
     cx.only_operators()?;
-    let request = fields::request(&asked.request_id)?;
-    let plan = wire::office::plan_of(&asked.office.unwrap_or_default(), asked.strict)
-        .map_err(|error| Fault::Here(error.into()))?;
-    let act = super::account::act(cx, request, &AccountAction::AskAct(Deed::SetOffice(plan))).await?;
+    let request = fields::request(&req.request_id)?;
+    let plan = wire::office::plan_of(&req.office.unwrap_or_default(), req.strict)
+        .map_err(|error| Fault::Router(error.into()))?;
+    let act = super::account::commit_with_approval(
+        cx,
+        request,
+        &AccountAction::RequestApproval(ApprovalAction::SetOffice(plan)),
+    )
+    .await?;
     Ok(v1::SetOfficeResponse { act })
 }
 
-pub(super) async fn upgrade(
-    cx: &Cx<'_>,
-    asked: v1::UpgradeClusterRequest,
-) -> Result<v1::UpgradeClusterResponse, Fault> {
-    match operate(cx, &asked.request_id, || Ok(Command::Upgrade(true))).await {
+pub(super) async fn upgrade(cx: &Cx<'_>, req: v1::UpgradeClusterRequest) -> Result<v1::UpgradeClusterResponse, Fault> {
+    match operate(cx, &req.request_id, || Ok(Command::Upgrade(true))).await {
         // An older node decodes a command that it does not know as an empty one.
-        Err(Fault::There(status)) if errors::reason_of(&status).as_deref() == Some(reason::INVALID_ARGUMENT) => {
+        Err(Fault::Node(status)) if errors::reason_of(&status).as_deref() == Some(reason::INVALID_ARGUMENT) => {
             let text = "the node that leads meta runs an earlier release: upgrade it first";
-            Err(Fault::There(errors::new(Code::FailedPrecondition, reason::UPGRADE_WAITS, text)))
+            Err(Fault::Node(errors::new(Code::FailedPrecondition, reason::UPGRADE_WAITS, text)))
         }
         done => done.map(|_| v1::UpgradeClusterResponse {}),
     }
 }
 
-pub(super) async fn revoke_token(cx: &Cx<'_>, asked: v1::RevokeTokenRequest) -> Result<v1::RevokeTokenResponse, Fault> {
-    let what = || match &asked.target {
+pub(super) async fn revoke_token(cx: &Cx<'_>, req: v1::RevokeTokenRequest) -> Result<v1::RevokeTokenResponse, Fault> {
+    let what = || match &req.target {
         Some(Revoke::TokenId(id)) if (1..=MAX_TOKEN_ID_BYTES).contains(&id.len()) => {
             Ok(Command::RevokeToken(RevokeTokenId { token_id: id.clone(), expires_s: 0 }))
         }
@@ -218,7 +218,7 @@ pub(super) async fn revoke_token(cx: &Cx<'_>, asked: v1::RevokeTokenRequest) -> 
             "specify what to revoke: `token_id` (the token's `jti`), `token` (with its `expires`), or `person`",
         )),
     };
-    revocation_result(operate(cx, &asked.request_id, what).await?)
+    revocation_result(operate(cx, &req.request_id, what).await?)
 }
 
 /// A pending revocation must be an error: programs written for 0.2.0 take any response to mean that it took effect.
@@ -231,7 +231,7 @@ fn revocation_result(approval_request: u64) -> Result<v1::RevokeTokenResponse, F
          last day, so a second operator must run: hansard operator approve {approval_request}"
     );
     let metadata = [("act", approval_request.to_string())];
-    Err(Fault::There(errors::with_metadata(Code::FailedPrecondition, Refusal::SecondPerson.reason(), text, metadata)))
+    Err(Fault::Node(errors::with_metadata(Code::FailedPrecondition, Refusal::SecondPerson.reason(), text, metadata)))
 }
 
 /// Runs an operator's command. Returns the number of the approval request that it created, or 0 if there is none.
@@ -239,9 +239,9 @@ async fn operate(cx: &Cx<'_>, request: &str, command: impl FnOnce() -> Result<Co
     cx.only_operators()?;
     let request_id: Bytes = bytes(fields::request(request)?);
     let call = Call::Operate(Operate { request_id, command: Some(command()?) });
-    match cx.ask(Target::Meta, call).await? {
+    match cx.call_node(Target::Meta, call).await? {
         Outcome::Done(done) => Ok(done.act),
-        _ => Err(wrong_answer()),
+        _ => Err(unexpected_response()),
     }
 }
 
@@ -249,7 +249,7 @@ impl Cx<'_> {
     /// Refuses callers that are not operators.
     pub(super) fn only_operators(&self) -> Result<(), Fault> {
         let refused = Refusal::NotOperator;
-        let refusal = || Fault::Here(errors::new(Code::PermissionDenied, refused.reason(), refused.to_string()));
+        let refusal = || Fault::Router(errors::new(Code::PermissionDenied, refused.reason(), refused.to_string()));
         if self.who.operator { Ok(()) } else { Err(refusal()) }
     }
 }
@@ -313,7 +313,7 @@ fn shown_shard(shard: &ShardStatus) -> v1::Shard {
     }
 }
 
-fn shown_cut(office: CutOffice) -> v1::CutOffice {
+fn shown_partitioned_office(office: CutOffice) -> v1::CutOffice {
     let CutOffice { site, alone, since_us, lease_left_s } = office;
     let span = |seconds| prost_types::Duration { seconds: i64::try_from(seconds).unwrap_or(i64::MAX), nanos: 0 };
     v1::CutOffice { site, alone, since: wire::optional_timestamp(since_us), lease_left: lease_left_s.map(span) }

@@ -8,7 +8,7 @@ use hansard_domain::limits::{
     MAX_CASE_BYTES, MAX_COLLECTED_AT_ONCE, MAX_NAME_BYTES, MAX_REASON_BYTES, MAX_TAG_BYTES, MAX_TAGS,
 };
 use hansard_domain::meta::accounts::AccountAction;
-use hansard_domain::meta::accounts::audit::{AuditAction, Collected, Listed, MessageAt};
+use hansard_domain::meta::accounts::audit::{AuditAction, Collected, ListKind, MessageAt};
 use hansard_domain::{CollectionId, Refusal, RequestId, RoomId};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
@@ -18,14 +18,14 @@ use hansard_proto::fields;
 use hansard_proto::{status, v1};
 use hansard_router_base::directory::Target;
 use hansard_router_base::reason;
-use hansard_router_base::refuse::{Fault, field, too_long, wrong_answer};
+use hansard_router_base::refuse::{Fault, field, too_long, unexpected_response};
 
 use super::Cx;
-use super::audit::{one, scan};
-use super::audit_reads::{because, entry, look};
+use super::audit::{read_row, scan};
+use super::audit_reads::{access_request, audited_read, entry};
 
 /// The number of rooms that are read concurrently.
-const AT_ONCE: usize = 8;
+const CONCURRENT_ROOMS: usize = 8;
 
 /// The seqs of a page's messages, grouped by room.
 type ByRoom = BTreeMap<RoomId, Vec<u64>>;
@@ -43,8 +43,8 @@ fn name(field_name: &str, text: &str) -> Result<String, Fault> {
 
 fn places(messages: &[v1::MessagePlace]) -> Result<Vec<MessageAt>, Fault> {
     if messages.len() > MAX_COLLECTED_AT_ONCE {
-        let most = MAX_COLLECTED_AT_ONCE;
-        return Err(too_long(reason::TOO_MANY_ITEMS, "messages", messages.len(), most, "items"));
+        let max_items = MAX_COLLECTED_AT_ONCE;
+        return Err(too_long(reason::TOO_MANY_ITEMS, "messages", messages.len(), max_items, "items"));
     }
     let place = |place: &v1::MessagePlace| {
         Ok(MessageAt { room: fields::room(&place.room)?, seq: fields::seq("messages.seq", place.seq)? })
@@ -67,142 +67,142 @@ fn place(MessageAt { room, seq }: MessageAt) -> v1::MessagePlace {
 /// Reads the entries at these positions, omitting those that the caller's scopes do not cover.
 async fn in_scope(
     cx: &Cx<'_>,
-    why: &wire::LookAtShard,
+    access: &wire::LookAtShard,
     places: &[MessageAt],
 ) -> Result<BTreeMap<(RoomId, u64), v1::TalkEntry>, Fault> {
-    let looks = by_room(places).into_iter().map(|(room, seqs)| async move {
+    let reads = by_room(places).into_iter().map(|(room, seqs)| async move {
         let request_id = bytes(RequestId::from_bytes(cx.edge.entropy.id()));
-        let wanted = wire::LookAtShard { request_id, room: bytes(room), seqs, ..why.clone() };
-        let page = look(cx, Target::Room(room), wanted).await?;
+        let wanted = wire::LookAtShard { request_id, room: bytes(room), seqs, ..access.clone() };
+        let page = audited_read(cx, Target::Room(room), wanted).await?;
         page.entries
             .iter()
             .map(|of| Ok(((room, of.entry.as_ref().map_or(0, |it| it.seq)), entry(room, of)?)))
             .collect::<Result<Vec<_>, Fault>>()
     });
-    let pages: Vec<Vec<_>> = stream::iter(looks).buffer_unordered(AT_ONCE).try_collect().await?;
+    let pages: Vec<Vec<_>> = stream::iter(reads).buffer_unordered(CONCURRENT_ROOMS).try_collect().await?;
     Ok(pages.into_iter().flatten().collect())
 }
 
-async fn found(cx: &Cx<'_>, case: &str, name: &str) -> Result<Option<v1::Collection>, Fault> {
-    one(cx, Listed::Collections, CollectionId::derive(case, name).as_bytes(), collection).await.map(Some)
+async fn read_collection(cx: &Cx<'_>, case: &str, name: &str) -> Result<Option<v1::Collection>, Fault> {
+    read_row(cx, ListKind::Collections, CollectionId::derive(case, name).as_bytes(), collection).await.map(Some)
 }
 
-pub(super) async fn save(cx: &Cx<'_>, asked: v1::SaveCollectionRequest) -> Result<v1::SaveCollectionResponse, Fault> {
-    let (request, name) = (fields::request(&asked.request_id)?, name("name", &asked.name)?);
-    let case = fields::line("case", &asked.case, MAX_CASE_BYTES)?.to_owned();
-    let note = fields::paragraph("note", &asked.note, MAX_REASON_BYTES)?.to_owned();
+pub(super) async fn save(cx: &Cx<'_>, req: v1::SaveCollectionRequest) -> Result<v1::SaveCollectionResponse, Fault> {
+    let (request, name) = (fields::request(&req.request_id)?, name("name", &req.name)?);
+    let case = fields::line("case", &req.case, MAX_CASE_BYTES)?.to_owned();
+    let note = fields::paragraph("note", &req.note, MAX_REASON_BYTES)?.to_owned();
     let save = AuditAction::SaveCollection { case: case.clone(), name: name.clone(), note };
     cx.change(request, &AccountAction::Audit(save)).await?;
-    Ok(v1::SaveCollectionResponse { collection: found(cx, &case, &name).await? })
+    Ok(v1::SaveCollectionResponse { collection: read_collection(cx, &case, &name).await? })
 }
 
 pub(super) async fn collect(
     cx: &Cx<'_>,
-    asked: v1::CollectMessagesRequest,
+    req: v1::CollectMessagesRequest,
 ) -> Result<v1::CollectMessagesResponse, Fault> {
-    let (request, name) = (fields::request(&asked.request_id)?, name("collection", &asked.collection)?);
-    let (why, messages) = (because(cx, asked.look)?, places(&asked.messages)?);
+    let (request, name) = (fields::request(&req.request_id)?, name("collection", &req.collection)?);
+    let (access, messages) = (access_request(cx, req.look)?, places(&req.messages)?);
     if messages.is_empty() {
         return Err(field(reason::INVALID_ARGUMENT, "messages", "`messages` is empty: specify at least one message"));
     }
-    let note = fields::paragraph("note", &asked.note, MAX_REASON_BYTES)?.to_owned();
-    if asked.tags.len() > MAX_TAGS {
-        return Err(too_long(reason::TOO_MANY_ITEMS, "tags", asked.tags.len(), MAX_TAGS, "items"));
+    let note = fields::paragraph("note", &req.note, MAX_REASON_BYTES)?.to_owned();
+    if req.tags.len() > MAX_TAGS {
+        return Err(too_long(reason::TOO_MANY_ITEMS, "tags", req.tags.len(), MAX_TAGS, "items"));
     }
-    for tag in &asked.tags {
+    for tag in &req.tags {
         if fields::line("tags", tag, MAX_TAG_BYTES)?.is_empty() {
             return Err(field(reason::INVALID_ARGUMENT, "tags", "`tags` contains an empty tag: remove it"));
         }
     }
-    if !asked.remove {
-        let seen = in_scope(cx, &why, &messages).await?;
+    if !req.remove {
+        let seen = in_scope(cx, &access, &messages).await?;
         if let Some(MessageAt { room, seq }) = messages.iter().find(|at| !seen.contains_key(&(at.room, at.seq))) {
             let text = format!("seq {seq} of room {room} does not exist, or your scopes in this case do not cover it");
-            return Err(Fault::Here(status::new(tonic::Code::NotFound, Refusal::TargetUnknown.reason(), text)));
+            return Err(Fault::Router(status::new(tonic::Code::NotFound, Refusal::TargetUnknown.reason(), text)));
         }
     }
-    let (case, out) = (why.case, asked.remove);
-    let collect =
-        AuditAction::Collect { case: case.clone(), name: name.clone(), messages, out, note, tags: asked.tags };
+    let (case, out) = (access.case, req.remove);
+    let collect = AuditAction::Collect { case: case.clone(), name: name.clone(), messages, out, note, tags: req.tags };
     cx.change(request, &AccountAction::Audit(collect)).await?;
-    Ok(v1::CollectMessagesResponse { collection: found(cx, &case, &name).await? })
+    Ok(v1::CollectMessagesResponse { collection: read_collection(cx, &case, &name).await? })
 }
 
 /// Returns a page of a collection's items, and the token of the next page.
-async fn inside(
+async fn collection_page(
     cx: &Cx<'_>,
     (case, name): (&str, &str),
     page_size: i32,
     token: &str,
 ) -> Result<(Vec<(MessageAt, Collected)>, String), Fault> {
-    let most = MAX_COLLECTED_AT_ONCE as u32;
+    let max_items = MAX_COLLECTED_AT_ONCE as u32;
     let limit = match page_size {
-        0 => most,
-        _ => fields::page_size(page_size)?.min(most),
+        0 => max_items,
+        _ => fields::page_size(page_size)?.min(max_items),
     };
     let id = CollectionId::derive(case, name).as_bytes().to_vec().into();
     let wanted = wire::ScanKeeping { id, limit, ..wire::ScanKeeping::default() };
-    let message = |key: &[u8], row: &[u8]| MessageAt::of_key(key).zip(Collected::decode(row).ok());
-    scan(cx, Listed::Collected, wanted, token, message).await
+    let message = |key: &[u8], row: &[u8]| MessageAt::from_key(key).zip(Collected::decode(row).ok());
+    scan(cx, ListKind::Collected, wanted, token, message).await
 }
 
 pub(super) async fn list_collected(
     cx: &Cx<'_>,
-    asked: v1::ListCollectedRequest,
+    req: v1::ListCollectedRequest,
 ) -> Result<v1::ListCollectedResponse, Fault> {
-    let (why, name) = (because(cx, asked.look)?, name("collection", &asked.collection)?);
-    let (page, next_page_token) = inside(cx, (&why.case, &name), asked.page_size, &asked.page_token).await?;
+    let (access, name) = (access_request(cx, req.look)?, name("collection", &req.collection)?);
+    let (page, next_page_token) = collection_page(cx, (&access.case, &name), req.page_size, &req.page_token).await?;
     let places: Vec<MessageAt> = page.iter().map(|(at, _)| at.clone()).collect();
-    let mut entries = in_scope(cx, &why, &places).await?;
-    let message = |(at, said): (MessageAt, Collected)| v1::CollectedMessage {
+    let mut entries = in_scope(cx, &access, &places).await?;
+    let message = |(at, collected): (MessageAt, Collected)| v1::CollectedMessage {
         entry: entries.remove(&(at.room, at.seq)),
         place: Some(place(at)),
-        note: said.note,
-        tags: said.tags,
-        collected_by: said.by.to_string(),
-        collected: optional_timestamp(said.time_us),
+        note: collected.note,
+        tags: collected.tags,
+        collected_by: collected.by.to_string(),
+        collected: optional_timestamp(collected.time_us),
     };
     Ok(v1::ListCollectedResponse { messages: page.into_iter().map(message).collect(), next_page_token })
 }
 
-pub(super) async fn export(cx: &Cx<'_>, asked: v1::ExportMessagesRequest) -> Result<v1::ExportMessagesResponse, Fault> {
-    let (why, messages) = (because(cx, asked.look)?, places(&asked.messages)?);
-    if messages.is_empty() == asked.collection.is_empty() {
+pub(super) async fn export(cx: &Cx<'_>, req: v1::ExportMessagesRequest) -> Result<v1::ExportMessagesResponse, Fault> {
+    let (access, messages) = (access_request(cx, req.look)?, places(&req.messages)?);
+    if messages.is_empty() == req.collection.is_empty() {
         return Err(field(
             reason::INVALID_ARGUMENT,
             "collection",
             "specify either `collection` or `messages`, but not both",
         ));
     }
-    let (messages, what, next_page_token) = match asked.collection.is_empty() {
+    let (messages, what, next_page_token) = match req.collection.is_empty() {
         true => (messages, "messages".to_owned(), String::new()),
         false => {
-            let name = name("collection", &asked.collection)?;
-            let (page, next) = inside(cx, (&why.case, &name), 0, &asked.page_token).await?;
+            let name = name("collection", &req.collection)?;
+            let (page, next) = collection_page(cx, (&access.case, &name), 0, &req.page_token).await?;
             (page.into_iter().map(|(at, _)| at).collect(), format!("collection {name}: messages"), next)
         }
     };
-    let (why, what) = (&why, &what);
+    let (access, what) = (&access, &what);
     let exports = by_room(&messages).into_iter().map(|(room, seqs)| async move {
         let request_id = bytes(RequestId::from_bytes(cx.edge.entropy.id()));
         let named = seqs.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
-        let (case, reason) = (why.case.clone(), why.reason.clone());
+        let (case, reason) = (access.case.clone(), access.reason.clone());
         let export =
             wire::ExportMessages { request_id, case, reason, what: format!("{what} {named}"), room: bytes(room), seqs };
-        match cx.ask(Target::Room(room), Call::ExportMessages(export)).await? {
+        match cx.call_node(Target::Room(room), Call::ExportMessages(export)).await? {
             Outcome::RecordEntries(fetched) => Ok(fetched.entries),
-            _ => Err(wrong_answer()),
+            _ => Err(unexpected_response()),
         }
     });
-    let fetched: Vec<Vec<_>> = stream::iter(exports).buffered(AT_ONCE).try_collect().await?;
+    let fetched: Vec<Vec<_>> = stream::iter(exports).buffered(CONCURRENT_ROOMS).try_collect().await?;
     let entries: Vec<bytes::Bytes> = fetched.into_iter().flatten().collect();
-    let there: Vec<_> = entries.iter().filter_map(exported).collect();
-    let missing = messages.into_iter().filter(|at| !there.contains(&(at.room, at.seq))).map(place).collect();
+    let exported_positions: Vec<_> = entries.iter().filter_map(entry_position).collect();
+    let missing =
+        messages.into_iter().filter(|at| !exported_positions.contains(&(at.room, at.seq))).map(place).collect();
     Ok(v1::ExportMessagesResponse { entries, missing, next_page_token })
 }
 
 /// Returns the room and seq of an encoded audit log entry.
-fn exported(entry: &bytes::Bytes) -> Option<(RoomId, u64)> {
+fn entry_position(entry: &bytes::Bytes) -> Option<(RoomId, u64)> {
     let header = hansard_domain::read::RecordEntry::decode(entry).ok()?.header;
     header.room.zip(header.seq)
 }

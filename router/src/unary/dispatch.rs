@@ -6,10 +6,10 @@ use hansard_proto::{fields, v1, with_methods};
 use hansard_router_base::directory::Target;
 use hansard_router_base::refuse::Fault;
 
-use super::{Body, Cx, EncodedResponse, Serve, answer, read};
+use super::{Body, Cx, EncodedResponse, Serve, encode_response, read};
 use super::{
-    account, as_of, audit, audit_reads, backlog, branches, calls, changes, checkpoints, cluster, collect, erasure,
-    group_talks, lists, messages, operators, people, policy, proofs, push, quarantine, rehearsal, rescue, retention,
+    account, as_of, audit, audit_reads, backlog, branches, calls, changes, checkpoints, cluster, collect, dry_run,
+    erasure, failover, group_dms, lists, messages, operators, people, policy, proofs, push, quarantine, retention,
     reviews, rooms, search, social, timed,
 };
 
@@ -45,7 +45,7 @@ macro_rules! dispatch {
 
         pub(super) async fn dispatch(cx: &Cx<'_>, method: &Method, body: Body) -> Result<EncodedResponse, Fault> {
             match method.path {
-                $(v1::$request::PATH => Ok(answer(&Box::pin(read::<v1::$request>(body)?.serve(cx)).await?)),)*
+                $(v1::$request::PATH => Ok(encode_response(&Box::pin(read::<v1::$request>(body)?.serve(cx)).await?)),)*
                 _ => unreachable!("every method has a row in the table"),
             }
         }
@@ -81,7 +81,7 @@ handlers! {
     CloseRoomRequest => changes::close as CloseRoomResponse,
     NameRoomOwnerRequest => changes::name_owner as NameRoomOwnerResponse,
     SetRoomNotifyRequest => rooms::set_notify,
-    OpenGroupTalkRequest => group_talks::open,
+    OpenGroupTalkRequest => group_dms::open,
     RenameRoomRequest => changes::rename as RenameRoomResponse,
     ArchiveRoomRequest => changes::archive as ArchiveRoomResponse,
     MakeRoomPrivateRequest => changes::make_private as MakeRoomPrivateResponse,
@@ -101,7 +101,7 @@ handlers! {
     MarkMentionReadRequest => messages::mark_mention_read,
     ScheduleMessageRequest => timed::schedule,
     CancelScheduledRequest => timed::cancel,
-    AskAcknowledgementRequest => timed::ask_acknowledgement,
+    AskAcknowledgementRequest => timed::request_acknowledgement,
     AcknowledgeRequest => timed::acknowledge,
     RemindUnacknowledgedRequest => timed::remind,
     FollowThreadRequest => messages::follow_thread,
@@ -112,8 +112,8 @@ handlers! {
     ResolvePersonRequest => people::resolve,
     SetAbsenceRequest => people::set_absence,
     SetProfileRequest => people::set_profile,
-    SetFaceRequest => social::set_face,
-    RemoveFaceRequest => social::remove_face,
+    SetFaceRequest => social::set_avatar,
+    RemoveFaceRequest => social::remove_avatar,
     CreateCustomGroupRequest => social::create_group,
     RenameCustomGroupRequest => social::rename_group,
     ChangeCustomGroupMembersRequest => social::change_members,
@@ -133,15 +133,15 @@ handlers! {
     CreateInvitationRequest => account::create_invitation,
     SetPersonActiveRequest => account::set_person_active,
     SetPersonZoneRequest => account::set_person_zone,
-    AskActRequest => account::ask_act,
-    ConfirmActRequest => account::confirm_act,
-    RefuseActRequest => account::refuse_act,
+    AskActRequest => account::request_approval,
+    ConfirmActRequest => account::approve,
+    RefuseActRequest => account::reject,
     SearchMessagesRequest => search::messages,
     ProposePolicyRequest => policy::propose,
     CheckPolicyRequest => policy::check,
-    RehearsePolicyRequest => rehearsal::page,
+    RehearsePolicyRequest => dry_run::page,
     ExplainPolicyRequest => policy::explain,
-    AskContactRequest => policy::ask_contact,
+    AskContactRequest => policy::request_contact,
     AllowContactRequest => policy::allow_contact,
     RefuseContactRequest => policy::refuse_contact,
     EndContactRequest => policy::end_contact,
@@ -151,7 +151,7 @@ handlers! {
     TransferLeaderRequest => cluster::transfer_leader,
     MoveReplicaRequest => cluster::move_replica,
     RebalanceShardRequest => cluster::rebalance,
-    RescueOfficeRequest => rescue::ask,
+    RescueOfficeRequest => failover::request_failover,
     SetOfficeRequest => cluster::set_office,
     UpgradeClusterRequest => cluster::upgrade,
     RevokeTokenRequest => cluster::revoke_token,
@@ -160,13 +160,13 @@ handlers! {
     MeasureFilesRequest => cluster::measure_files,
     GetBacklogRequest => backlog::get,
     SaveCaseRequest => audit::save_case,
-    AskScopeRequest => audit::ask_scope,
+    AskScopeRequest => audit::request_scope,
     EndScopeRequest => audit::end_scope,
     ListScopedRoomsRequest => audit_reads::list_rooms,
     PlaceHoldRequest => audit::place_hold,
     LiftHoldRequest => audit::lift_hold,
     SetRetentionRequest => retention::set_retention,
-    SetLeastTimeRequest => retention::set_least_time,
+    SetLeastTimeRequest => retention::set_min_retention,
     EraseMessagesRequest => erasure::erase_messages,
     ErasePersonRequest => erasure::step,
     ListQuarantineRequest => quarantine::list,
@@ -181,7 +181,7 @@ handlers! {
     ListRecordHashesRequest => proofs::hashes,
     ListReviewsRequest => reviews::list,
     DecideReviewRequest => reviews::decide,
-    CutPersonRequest => operators::cut,
+    CutPersonRequest => operators::suspend,
     ReadmitPersonRequest => operators::readmit,
     ListSentRequest => operators::list_sent,
     RedactSentRequest => operators::redact_sent,

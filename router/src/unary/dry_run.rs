@@ -7,33 +7,35 @@ use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::v1;
 use hansard_router_base::directory::Target;
-use hansard_router_base::refuse::{Fault, field, wrong_answer};
+use hansard_router_base::refuse::{Fault, field, unexpected_response};
 use hansard_router_base::{convert, reason};
 
-use super::audit_reads::because;
+use super::audit_reads::access_request;
 use super::page::PageCursor;
 use super::{Cx, policy};
 
 const DAYS: RangeInclusive<u32> = 1..=366;
 
-pub(super) async fn page(cx: &Cx<'_>, asked: v1::RehearsePolicyRequest) -> Result<v1::RehearsePolicyResponse, Fault> {
+pub(super) async fn page(cx: &Cx<'_>, req: v1::RehearsePolicyRequest) -> Result<v1::RehearsePolicyResponse, Fault> {
     cx.only_operators()?;
-    if !DAYS.contains(&asked.days) {
+    if !DAYS.contains(&req.days) {
         return Err(field(reason::INVALID_ARGUMENT, "days", "`days` must be 1 to 366"));
     }
-    let wire::LookAtShard { case, reason, .. } = because(cx, asked.look)?;
-    let (place, shards) = (PageCursor::read(&asked.page_token)?, cx.edge.directory.shards());
-    let book = policy::resolve(cx, &asked.text).await?.encode().into();
-    if place.shard >= shards {
+    let wire::LookAtShard { case, reason, .. } = access_request(cx, req.look)?;
+    let (cursor, shards) = (PageCursor::read(&req.page_token)?, cx.edge.directory.shards());
+    let encoded_policy = policy::resolve(cx, &req.text).await?.encode().into();
+    if cursor.shard >= shards {
         return Ok(v1::RehearsePolicyResponse::default());
     }
-    let wanted = wire::RehearseRooms { book, after: place.after_bytes(), days: asked.days, case, reason };
-    let Outcome::Rehearsal(page) = cx.ask(Target::Ordinal(place.shard), Call::RehearseRooms(wanted)).await? else {
-        return Err(wrong_answer());
+    let wanted =
+        wire::RehearseRooms { book: encoded_policy, after: cursor.after_bytes(), days: req.days, case, reason };
+    let Outcome::Rehearsal(page) = cx.call_node(Target::Ordinal(cursor.shard), Call::RehearseRooms(wanted)).await?
+    else {
+        return Err(unexpected_response());
     };
     let next = match convert::room(&page.next) {
-        Some(after) => PageCursor { after: Some(after), ..place },
-        None => PageCursor { shard: place.shard + 1, after: None },
+        Some(after) => PageCursor { after: Some(after), ..cursor },
+        None => PageCursor { shard: cursor.shard + 1, after: None },
     };
     let room = |wire::RehearsedRoom { room, stopped, unread }| v1::RehearsedRoom {
         room: room.as_ref().map(policy::split_room),

@@ -10,52 +10,52 @@ use hansard_proto::convert::bytes;
 use hansard_proto::fields;
 use hansard_proto::v1;
 use hansard_router_base::directory::Target;
-use hansard_router_base::refuse::{Fault, field, wrong_answer};
+use hansard_router_base::refuse::{Fault, field, unexpected_response};
 use hansard_router_base::{convert, reason};
 
 use super::page::PageCursor;
 use super::{Cx, audit, social};
 
 /// Erases part of one room. The page token holds the previous room, and the seq after which this room continues.
-pub(super) async fn step(cx: &Cx<'_>, asked: v1::ErasePersonRequest) -> Result<v1::ErasePersonResponse, Fault> {
-    let (request, person) = (fields::request(&asked.request_id)?, fields::person("person", &asked.person)?);
-    if fields::why(&asked.ground)?.trim().is_empty() {
+pub(super) async fn step(cx: &Cx<'_>, req: v1::ErasePersonRequest) -> Result<v1::ErasePersonResponse, Fault> {
+    let (request, person) = (fields::request(&req.request_id)?, fields::person("person", &req.person)?);
+    if fields::stated_reason(&req.ground)?.trim().is_empty() {
         return Err(field(
             reason::INVALID_ARGUMENT,
             "ground",
             "`ground` is missing: an erasure requires a legal basis",
         ));
     }
-    let (place, after_seq) = asked.page_token.split_once('/').unwrap_or((&asked.page_token, "0"));
+    let (cursor, after_seq) = req.page_token.split_once('/').unwrap_or((&req.page_token, "0"));
     let wrong = |_| Fault::from(fields::bad_page_token());
-    let (place, after_seq) = (PageCursor::read(place)?, after_seq.parse().map_err(wrong)?);
-    let Some((place, room, bot)) = next_room(cx, person, place).await? else {
-        let erase = SocialAction::EraseFace { person, case: asked.case, ground: asked.ground };
-        let request = RequestId::derive_answer(&[stored_text::AVATAR_ERASURE_DOMAIN, request.as_bytes()]);
-        let face_held = match social::change(cx, request, erase).await {
+    let (cursor, after_seq) = (PageCursor::read(cursor)?, after_seq.parse().map_err(wrong)?);
+    let Some((cursor, room, bot)) = next_room(cx, person, cursor).await? else {
+        let erase = SocialAction::EraseFace { person, case: req.case, ground: req.ground };
+        let request = RequestId::from_parts(&[stored_text::AVATAR_ERASURE_DOMAIN, request.as_bytes()]);
+        let avatar_held = match social::change(cx, request, erase).await {
             Ok(_) => false,
             Err(fault) if fault.has_reason(Refusal::Held.reason()) => true,
             // Avatars do not exist at this feature level, so there is none to erase.
             Err(fault) if fault.has_reason(Refusal::LevelTooLow.reason()) => false,
             Err(fault) => return Err(fault),
         };
-        return Ok(v1::ErasePersonResponse { face_held, ..v1::ErasePersonResponse::default() });
+        return Ok(v1::ErasePersonResponse { face_held: avatar_held, ..v1::ErasePersonResponse::default() });
     };
     let bot = bot.map(|bot| bot.to_string());
     let in_room = v1::EraseMessagesRequest {
         // Derive a separate request id for each room, which stays the same across retries.
-        request_id: RequestId::derive_answer(&[b"erasure", request.as_bytes(), room.as_bytes()]).to_string(),
+        request_id: RequestId::from_parts(&[b"erasure", request.as_bytes(), room.as_bytes()]).to_string(),
         room: room.to_string(),
         seqs: Vec::new(),
-        person: bot.clone().unwrap_or(asked.person),
-        ground: asked.ground,
-        case: asked.case,
+        person: bot.clone().unwrap_or(req.person),
+        ground: req.ground,
+        case: req.case,
         after_seq,
     };
     let done = audit::erase_messages(cx, in_room).await?;
     let next_page_token = match done.next_seq {
-        0 => PageCursor { after: Some(room), ..place }.write(),
-        next_seq => format!("{}/{next_seq}", place.write()),
+        0 => PageCursor { after: Some(room), ..cursor }.write(),
+        next_seq => format!("{}/{next_seq}", cursor.write()),
     };
     Ok(v1::ErasePersonResponse {
         room: room.to_string(),
@@ -70,9 +70,9 @@ pub(super) async fn step(cx: &Cx<'_>, asked: v1::ErasePersonRequest) -> Result<v
 /// it also lists the messages that remain for other reasons. `ErasePerson` is newer, and keeps the lists separate.
 pub(super) async fn erase_messages(
     cx: &Cx<'_>,
-    asked: v1::EraseMessagesRequest,
+    req: v1::EraseMessagesRequest,
 ) -> Result<v1::EraseMessagesResponse, Fault> {
-    let mut done = audit::erase_messages(cx, asked).await?;
+    let mut done = audit::erase_messages(cx, req).await?;
     done.held_seqs.extend(done.early_seqs.iter().chain(&done.locked_seqs));
     done.held_seqs.sort_unstable();
     Ok(done)
@@ -82,17 +82,18 @@ pub(super) async fn erase_messages(
 async fn next_room(
     cx: &Cx<'_>,
     person: PersonId,
-    mut place: PageCursor,
+    mut cursor: PageCursor,
 ) -> Result<Option<(PageCursor, RoomId, Option<PersonId>)>, Fault> {
-    while place.shard < cx.edge.directory.shards() {
-        let wanted = FindNextRoom { person: bytes(person), after: place.after_bytes() };
-        let Outcome::NextRoom(found) = cx.ask(Target::Ordinal(place.shard), Call::FindNextRoom(wanted)).await? else {
-            return Err(wrong_answer());
+    while cursor.shard < cx.edge.directory.shards() {
+        let wanted = FindNextRoom { person: bytes(person), after: cursor.after_bytes() };
+        let Outcome::NextRoom(found) = cx.call_node(Target::Ordinal(cursor.shard), Call::FindNextRoom(wanted)).await?
+        else {
+            return Err(unexpected_response());
         };
         if let Some(room) = convert::room(&found.room) {
-            return Ok(Some((place, room, convert::person(&found.bot))));
+            return Ok(Some((cursor, room, convert::person(&found.bot))));
         }
-        place = PageCursor { shard: place.shard + 1, after: None };
+        cursor = PageCursor { shard: cursor.shard + 1, after: None };
     }
     Ok(None)
 }

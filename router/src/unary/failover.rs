@@ -1,7 +1,7 @@
 //! The forced failover of a destroyed office.
 
 use hansard_domain::meta::SiteName;
-use hansard_domain::meta::accounts::{AccountAction, Deed};
+use hansard_domain::meta::accounts::{AccountAction, ApprovalAction};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::{fields, v1};
 use hansard_router_base::reason;
@@ -9,9 +9,11 @@ use hansard_router_base::refuse::{Fault, field};
 
 use super::{Cx, account};
 
-pub(super) async fn ask(cx: &Cx<'_>, asked: v1::RescueOfficeRequest) -> Result<v1::RescueOfficeResponse, Fault> {
-    let (request, v1::Rescue { office, gone }) =
-        (fields::request(&asked.request_id)?, asked.rescue.unwrap_or_default());
+pub(super) async fn request_failover(
+    cx: &Cx<'_>,
+    req: v1::RescueOfficeRequest,
+) -> Result<v1::RescueOfficeResponse, Fault> {
+    let (request, v1::Rescue { office, gone }) = (fields::request(&req.request_id)?, req.rescue.unwrap_or_default());
     cx.only_operators()?;
     let unnamed = || {
         field(
@@ -20,8 +22,10 @@ pub(super) async fn ask(cx: &Cx<'_>, asked: v1::RescueOfficeRequest) -> Result<v
             "specify the office by its site name, as shown in the cluster status",
         )
     };
-    let deed = Deed::Rescue { site: SiteName::new(&office).ok_or_else(unnamed)?, gone };
-    Ok(v1::RescueOfficeResponse { act: account::act(cx, request, &AccountAction::AskAct(deed)).await? })
+    let change = ApprovalAction::Failover { site: SiteName::new(&office).ok_or_else(unnamed)?, destroyed: gone };
+    Ok(v1::RescueOfficeResponse {
+        act: account::commit_with_approval(cx, request, &AccountAction::RequestApproval(change)).await?,
+    })
 }
 
 /// Converts the status of a failover in progress to the form that clients receive.

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
-use hansard_domain::limits::{MAX_GROUP_TALK, MAX_PAGE};
+use hansard_domain::limits::{MAX_GROUP_DM_MEMBERS, MAX_PAGE};
 use hansard_domain::{Action, Content, PersonId, Refusal, RequestId, Role, RoomId, Visibility, stored_text};
 use hansard_proto::cluster::v1::ReuseRoom;
 use hansard_proto::cluster::v1::node_call::Call;
@@ -13,24 +13,24 @@ use hansard_proto::convert::bytes;
 use hansard_proto::rpc::Status;
 use hansard_proto::{fields, status, v1};
 use hansard_router_base::directory::Target;
-use hansard_router_base::own_news::OwnNews;
+use hansard_router_base::own_update::OwnUpdate;
 use hansard_router_base::reason;
-use hansard_router_base::refuse::{Fault, field, wrong_answer};
+use hansard_router_base::refuse::{Fault, field, unexpected_response};
 use hansard_router_base::requests::proposal::Proposal;
 
 use super::{Cx, Serve, rooms};
 
 /// The maximum number of pages of the caller's rooms that are searched for a group DM with the same members.
-const PAGES: usize = 10;
+const MAX_SEARCHED_PAGES: usize = 10;
 
-pub(super) async fn open(cx: &Cx<'_>, asked: v1::OpenGroupTalkRequest) -> Result<v1::OpenGroupTalkResponse, Fault> {
-    let request = fields::request(&asked.request_id)?;
-    let mut people = BTreeSet::from_iter(fields::people("people", &asked.people)?);
+pub(super) async fn open(cx: &Cx<'_>, req: v1::OpenGroupTalkRequest) -> Result<v1::OpenGroupTalkResponse, Fault> {
+    let request = fields::request(&req.request_id)?;
+    let mut people = BTreeSet::from_iter(fields::people("people", &req.people)?);
     let is_for_notes = people.remove(&cx.who.person) && people.is_empty();
-    if !is_for_notes && !(2..MAX_GROUP_TALK).contains(&(people.len() as u64)) {
+    if !is_for_notes && !(2..MAX_GROUP_DM_MEMBERS).contains(&(people.len() as u64)) {
         let wanted = format!(
             "a group DM needs 2 to {} other users: use a direct message for one, or create a room for more",
-            MAX_GROUP_TALK - 1
+            MAX_GROUP_DM_MEMBERS - 1
         );
         return Err(field(reason::INVALID_ARGUMENT, "people", wanted));
     }
@@ -64,8 +64,8 @@ async fn reuse_or_create(
     }
     if !people.is_empty() && refused.len() == ids.len() {
         // All invitations were refused. Leave the room, so that an empty group DM does not stay in the caller's list.
-        cx.commit(step(request, cx.who.person, room, Action::Leave { room })).await?;
-        return Err(Fault::There(refused.swap_remove(0).1));
+        cx.commit(member_proposal(request, cx.who.person, room, Action::Leave { room })).await?;
+        return Err(Fault::Node(refused.swap_remove(0).1));
     }
     let left_out = refused.into_iter().map(|(person, why)| v1::LeftOut {
         person: person.to_string(),
@@ -84,9 +84,9 @@ async fn reused_room(
 ) -> Result<Option<RoomId>, Fault> {
     let room = found.map(bytes).unwrap_or_default();
     let call = Call::ReuseRoom(ReuseRoom { request_id: bytes(request), content: claimed.encode(), room });
-    match cx.ask(Target::Home(cx.who.person), call).await {
+    match cx.call_node(Target::Home(cx.who.person), call).await {
         Ok(Outcome::ReusedRoom(room)) => Ok(RoomId::from_slice(&room).ok()),
-        Ok(_) => Err(wrong_answer()),
+        Ok(_) => Err(unexpected_response()),
         // Nodes before 0.4 do not know this call.
         Err(fault) if fault.has_reason(reason::INVALID_ARGUMENT) => Ok(found),
         Err(fault) => Err(fault),
@@ -106,7 +106,7 @@ async fn view(cx: &Cx<'_>, room: RoomId) -> Result<Option<v1::Room>, Fault> {
 /// Finds the caller's group DM with exactly these other members. `people` must be sorted.
 async fn find(cx: &Cx<'_>, people: &[String]) -> Result<Option<v1::Room>, Fault> {
     let mut page_token = String::new();
-    for _ in 0..PAGES {
+    for _ in 0..MAX_SEARCHED_PAGES {
         let list = v1::ListRoomsRequest { page_size: MAX_PAGE as i32, page_token, ..Default::default() };
         let page = Box::pin(list.serve(cx)).await?;
         let found = page.rooms.into_iter().find(|room| room.group_talk && room.peers == people && !room.closed);
@@ -122,10 +122,10 @@ async fn find(cx: &Cx<'_>, people: &[String]) -> Result<Option<v1::Room>, Fault>
 async fn invite(cx: &Cx<'_>, request: RequestId, room: RoomId, person: PersonId) -> Result<Option<Status>, Fault> {
     let is_final =
         |refusal: Refusal| refusal.is_final() && refusal != Refusal::RateLimited || refusal == Refusal::TooManyToday;
-    match cx.commit(step(request, person, room, Action::Invite { room, person, role: Role::Member })).await {
-        Ok(_) => cx.edge.tell_own(person, None, OwnNews::Added { room }),
+    match cx.commit(member_proposal(request, person, room, Action::Invite { room, person, role: Role::Member })).await {
+        Ok(_) => cx.edge.notify_own_sessions(person, None, OwnUpdate::Added { room }),
         Err(fault) if fault.has_reason(Refusal::AlreadyMember.reason()) => {}
-        Err(Fault::There(why)) if status::refusal_of(&why).is_some_and(is_final) => return Ok(Some(why)),
+        Err(Fault::Node(why)) if status::refusal_of(&why).is_some_and(is_final) => return Ok(Some(why)),
         Err(fault) => return Err(fault),
     }
     Ok(None)
@@ -133,9 +133,9 @@ async fn invite(cx: &Cx<'_>, request: RequestId, room: RoomId, person: PersonId)
 
 /// Builds the proposal for one user's part of the request. Its id keeps the request id's timestamp, so that later
 /// request ids sort after it.
-fn step(request: RequestId, person: PersonId, room: RoomId, action: Action) -> Proposal {
+fn member_proposal(request: RequestId, person: PersonId, room: RoomId, action: Action) -> Proposal {
     let mut id =
-        *RequestId::derive_answer(&[stored_text::GROUP_DM_DOMAIN, request.as_bytes(), person.as_bytes()]).as_bytes();
+        *RequestId::from_parts(&[stored_text::GROUP_DM_DOMAIN, request.as_bytes(), person.as_bytes()]).as_bytes();
     id[..6].copy_from_slice(&request.as_bytes()[..6]);
     Proposal { request: RequestId::from_bytes(id), room, action, content: Bytes::new() }
 }

@@ -13,7 +13,7 @@ use hansard_proto::lists::{List, Order, Page, merge};
 use hansard_proto::methods::Unary;
 use hansard_proto::{fields, reason};
 use hansard_router_base::directory::Target;
-use hansard_router_base::refuse::{Fault, wrong_answer};
+use hansard_router_base::refuse::{Fault, unexpected_response};
 use hansard_router_base::upstream::{BatchedRead, ShardReply};
 use prost::Message;
 
@@ -49,7 +49,7 @@ impl Nodes<'_> {
     async fn read(&self, target: Target, request: Bytes) -> Result<Bytes, Fault> {
         let read = self.cx.read_encoded(target, self.method, request.to_vec());
         let Some(incomplete) = self.incomplete else { return read.await };
-        if self.cx.as_of.is_some() || !self.cx.edge.upstream.has_lost_home_of(target) {
+        if self.cx.as_of.is_some() || !self.cx.edge.upstream.is_home_unreachable(target) {
             match read.await {
                 Err(fault) if fault.has_reason(reason::OFFICE_ALONE) => {}
                 Err(fault) if fault.has_reason(Refusal::OutOfReach.reason()) => {}
@@ -69,7 +69,7 @@ impl Source for Nodes<'_> {
 
     fn by_node(&self, requests: Requests, limit: usize) -> BoxFuture<'_, Result<Vec<ShardReply>, Fault>> {
         let read = BatchedRead { method: self.method, requests, limit, as_of: self.cx.as_of.is_some() };
-        Box::pin(async move { self.cx.edge.upstream.read_shards(self.cx.who, read).await.map_err(Fault::There) })
+        Box::pin(async move { self.cx.edge.upstream.read_shards(self.cx.who, read).await.map_err(Fault::Node) })
     }
 
     fn by_shard(&self, requests: Requests) -> BoxStream<'_, Result<Bytes, Fault>> {
@@ -114,7 +114,7 @@ fn encode(message: &impl Message) -> Bytes {
 }
 
 fn decode<T: Message + Default>(response: Bytes) -> Result<T, Fault> {
-    T::decode(response).map_err(|_| wrong_answer())
+    T::decode(response).map_err(|_| unexpected_response())
 }
 
 fn decode_all<T: Message + Default>(responses: Vec<Bytes>) -> Result<Vec<T>, Fault> {
@@ -134,7 +134,7 @@ async fn gather(source: &dyn Source, requests: Requests, limit: usize) -> Result
     for reply in replies {
         responses.push(match reply {
             ShardReply::Response(response) => response,
-            ShardReply::Skipped | ShardReply::Failed => retries.next().await.ok_or_else(wrong_answer)??,
+            ShardReply::Skipped | ShardReply::Failed => retries.next().await.ok_or_else(unexpected_response)??,
         });
     }
     Ok(responses)
@@ -182,14 +182,14 @@ async fn shard_by_shard<M: List>(
     let replies = source.by_node(requests.clone(), share).await?;
     let mut retries = source.by_shard(select(requests, &replies, |reply| *reply == ShardReply::Failed));
     let mut replies: BTreeMap<usize, ShardReply> = shards.into_iter().zip(replies).collect();
-    let (mut joined, mut asked_again) = (Vec::new(), BTreeSet::<Option<NodeId>>::new());
+    let (mut joined, mut requested_again) = (Vec::new(), BTreeSet::<Option<NodeId>>::new());
     while shard < leaders.len() {
         let (leader, left) = (leaders[shard], size - joined.len());
         let (response, was_rationed) = match replies.remove(&shard) {
-            Some(ShardReply::Response(response)) => (response, share < size && !asked_again.contains(&leader)),
-            Some(ShardReply::Failed) => (retries.next().await.ok_or_else(wrong_answer)??, false),
+            Some(ShardReply::Response(response)) => (response, share < size && !requested_again.contains(&leader)),
+            Some(ShardReply::Failed) => (retries.next().await.ok_or_else(unexpected_response)??, false),
             Some(ShardReply::Skipped) | None => {
-                asked_again.insert(leader);
+                requested_again.insert(leader);
                 let rest: Vec<usize> = (shard..leaders.len())
                     .filter(|other| leaders[*other] == leader)
                     .filter(|other| matches!(replies.get(other), Some(ShardReply::Skipped) | None))
@@ -202,7 +202,7 @@ async fn shard_by_shard<M: List>(
                     (response, false)
                 } else {
                     requests.truncate(1);
-                    (source.by_shard(requests).next().await.ok_or_else(wrong_answer)??, false)
+                    (source.by_shard(requests).next().await.ok_or_else(unexpected_response)??, false)
                 }
             }
         };

@@ -11,8 +11,8 @@ use hansard_proto::convert::bytes;
 use hansard_proto::fields;
 use hansard_proto::{status, v1};
 use hansard_router_base::directory::Target;
-use hansard_router_base::own_news::OwnNews;
-use hansard_router_base::refuse::{Fault, field, wrong_answer};
+use hansard_router_base::own_update::OwnUpdate;
+use hansard_router_base::refuse::{Fault, field, unexpected_response};
 use hansard_router_base::requests::proposal::Proposal;
 use hansard_router_base::requests::proposals;
 use hansard_router_base::{convert, reason};
@@ -20,7 +20,7 @@ use hansard_router_base::{convert, reason};
 use super::{Cx, lists};
 use crate::files;
 
-pub(super) async fn send(cx: &Cx<'_>, asked: v1::SendMessageRequest) -> Result<v1::SendMessageResponse, Fault> {
+pub(super) async fn send(cx: &Cx<'_>, req: v1::SendMessageRequest) -> Result<v1::SendMessageResponse, Fault> {
     let v1::SendMessageRequest {
         request_id,
         room,
@@ -32,7 +32,7 @@ pub(super) async fn send(cx: &Cx<'_>, asked: v1::SendMessageRequest) -> Result<v
         automatic,
         files,
         confirmed,
-    } = asked;
+    } = req;
     let send =
         v1::Send { request_id, room, text, thread_seq, mentions, mention_all, mention_groups, automatic, confirmed };
     let proposal = match files.is_empty() {
@@ -41,7 +41,7 @@ pub(super) async fn send(cx: &Cx<'_>, asked: v1::SendMessageRequest) -> Result<v
     };
     let (room, request) = (proposal.room, proposal.request);
     let commit = cx.commit(proposal).await;
-    if let Err(Fault::There(refused)) = &commit
+    if let Err(Fault::Node(refused)) = &commit
         && !files.is_empty()
         && !status::is_unknown_outcome(refused)
         // A held message keeps its files, as it may be released. So does an earlier message with this request id.
@@ -52,16 +52,16 @@ pub(super) async fn send(cx: &Cx<'_>, asked: v1::SendMessageRequest) -> Result<v
     Ok(v1::SendMessageResponse { commit: commit? })
 }
 
-pub(super) async fn list_history(cx: &Cx<'_>, asked: v1::ListHistoryRequest) -> Result<v1::ListHistoryResponse, Fault> {
-    let room = fields::room(&asked.room)?;
-    let limit = fields::page_size(asked.page_size)?;
-    fields::one_way(asked.after_seq, asked.before_seq)?;
-    let max_staleness_ms = fields::max_staleness(asked.max_staleness)?;
+pub(super) async fn list_history(cx: &Cx<'_>, req: v1::ListHistoryRequest) -> Result<v1::ListHistoryResponse, Fault> {
+    let room = fields::room(&req.room)?;
+    let limit = fields::page_size(req.page_size)?;
+    fields::single_direction(req.after_seq, req.before_seq)?;
+    let max_staleness_ms = fields::max_staleness(req.max_staleness)?;
     let target = Target::Room(room);
     let newest = ReadHistory {
         room: bytes(room),
-        after_seq: asked.after_seq,
-        before_seq: asked.before_seq,
+        after_seq: req.after_seq,
+        before_seq: req.before_seq,
         limit,
         limit_bytes: MAX_PAGE_BYTES as u32,
         from_now: false,
@@ -71,17 +71,17 @@ pub(super) async fn list_history(cx: &Cx<'_>, asked: v1::ListHistoryRequest) -> 
         0 => None,
         _ => {
             let call = Call::ReadHistory(ReadHistory { max_staleness_ms, ..newest.clone() });
-            cx.edge.upstream.ask_near(cx.who, target, call).await
+            cx.edge.upstream.read_near(cx.who, target, call).await
         }
     };
-    let answer = match near {
-        Some(answer) => answer,
-        None => cx.ask(target, Call::ReadHistory(newest)).await?,
+    let outcome = match near {
+        Some(outcome) => outcome,
+        None => cx.call_node(target, Call::ReadHistory(newest)).await?,
     };
-    let Outcome::History(page) = answer else { return Err(wrong_answer()) };
+    let Outcome::History(page) = outcome else { return Err(unexpected_response()) };
     Ok(v1::ListHistoryResponse {
         events: page.entries.iter().map(|entry| convert::event(room, entry)).collect(),
-        gaps: page.gaps.iter().map(|gap| convert::gap(&asked.room, gap)).collect(),
+        gaps: page.gaps.iter().map(|gap| convert::gap(&req.room, gap)).collect(),
         from_seq: page.from_seq,
         to_seq: page.to_seq,
         head_seq: page.head_seq,
@@ -91,35 +91,35 @@ pub(super) async fn list_history(cx: &Cx<'_>, asked: v1::ListHistoryRequest) -> 
     })
 }
 
-pub(super) async fn mark_read(cx: &Cx<'_>, asked: v1::MarkReadRequest) -> Result<v1::MarkReadResponse, Fault> {
-    let proposal = proposals::mark_read(&asked.request_id, &asked.room, asked.seq)?;
+pub(super) async fn mark_read(cx: &Cx<'_>, req: v1::MarkReadRequest) -> Result<v1::MarkReadResponse, Fault> {
+    let proposal = proposals::mark_read(&req.request_id, &req.room, req.seq)?;
     let room = proposal.room;
-    let committed = cx.edge.upstream.propose(cx.who, proposal).await.map_err(Fault::There)?;
-    cx.edge.tell_own(cx.who.person, Some(cx.session), OwnNews::ReadMark { room, seq: committed.seq });
+    let committed = cx.edge.upstream.propose(cx.who, proposal).await.map_err(Fault::Node)?;
+    cx.edge.notify_own_sessions(cx.who.person, Some(cx.session), OwnUpdate::ReadMark { room, seq: committed.seq });
     Ok(v1::MarkReadResponse { seq: committed.seq })
 }
 
-pub(super) async fn mark_unread(cx: &Cx<'_>, asked: v1::MarkUnreadRequest) -> Result<v1::MarkUnreadResponse, Fault> {
-    let action = |room| Action::MarkUnread { room, seq: asked.seq };
-    change_unread(cx, &asked.request_id, &asked.room, action).await?;
+pub(super) async fn mark_unread(cx: &Cx<'_>, req: v1::MarkUnreadRequest) -> Result<v1::MarkUnreadResponse, Fault> {
+    let action = |room| Action::MarkUnread { room, seq: req.seq };
+    change_unread(cx, &req.request_id, &req.room, action).await?;
     Ok(v1::MarkUnreadResponse {})
 }
 
 pub(super) async fn mark_replies_read(
     cx: &Cx<'_>,
-    asked: v1::MarkRepliesReadRequest,
+    req: v1::MarkRepliesReadRequest,
 ) -> Result<v1::MarkRepliesReadResponse, Fault> {
-    let action = |room| Action::MarkRepliesRead { room, root: asked.root_seq, seq: asked.seq };
-    change_unread(cx, &asked.request_id, &asked.room, action).await?;
+    let action = |room| Action::MarkRepliesRead { room, root: req.root_seq, seq: req.seq };
+    change_unread(cx, &req.request_id, &req.room, action).await?;
     Ok(v1::MarkRepliesReadResponse {})
 }
 
 pub(super) async fn mark_mention_read(
     cx: &Cx<'_>,
-    asked: v1::MarkMentionReadRequest,
+    req: v1::MarkMentionReadRequest,
 ) -> Result<v1::MarkMentionReadResponse, Fault> {
-    let seq = fields::seq("seq", asked.seq)?;
-    change_unread(cx, &asked.request_id, &asked.room, |room| Action::MarkMentionRead { room, seq }).await?;
+    let seq = fields::seq("seq", req.seq)?;
+    change_unread(cx, &req.request_id, &req.room, |room| Action::MarkMentionRead { room, seq }).await?;
     Ok(v1::MarkMentionReadResponse {})
 }
 
@@ -132,43 +132,42 @@ async fn change_unread(
 ) -> Result<(), Fault> {
     let (request, room) = (fields::request(request_id)?, fields::room(room)?);
     cx.commit(Proposal { request, room, action: action(room), content: Bytes::new() }).await?;
-    cx.changed(v1::OwnState::UnreadMark, Some(room));
+    cx.notify_changed(v1::OwnState::UnreadMark, Some(room));
     Ok(())
 }
 
 pub(super) async fn follow_thread(
     cx: &Cx<'_>,
-    asked: v1::FollowThreadRequest,
+    req: v1::FollowThreadRequest,
 ) -> Result<v1::FollowThreadResponse, Fault> {
-    let target = fields::seq("root_seq", asked.root_seq)?;
-    let action = |room| Action::FollowThread { room, target, stop: asked.stop };
-    change_unread(cx, &asked.request_id, &asked.room, action).await?;
+    let target = fields::seq("root_seq", req.root_seq)?;
+    let action = |room| Action::FollowThread { room, target, stop: req.stop };
+    change_unread(cx, &req.request_id, &req.room, action).await?;
     Ok(v1::FollowThreadResponse {})
 }
 
-pub(super) async fn save(cx: &Cx<'_>, asked: v1::SaveMessageRequest) -> Result<v1::SaveMessageResponse, Fault> {
-    let (request, room) = (fields::request(&asked.request_id)?, fields::room(&asked.room)?);
-    let seq = fields::seq("seq", asked.seq)?;
-    let remind_us = match asked.remind_at {
+pub(super) async fn save(cx: &Cx<'_>, req: v1::SaveMessageRequest) -> Result<v1::SaveMessageResponse, Fault> {
+    let (request, room) = (fields::request(&req.request_id)?, fields::room(&req.room)?);
+    let seq = fields::seq("seq", req.seq)?;
+    let remind_us = match req.remind_at {
         None => 0,
         Some(at) if at.seconds > 0 && convert::SECONDS.contains(&at.seconds) => at.seconds * 1_000_000,
         Some(_) => {
             return Err(field(reason::INVALID_ARGUMENT, "remind_at", "`remind_at` must be in the years 1970 to 9999"));
         }
     };
-    let action =
-        if asked.remove { Action::Unsave { room, seq } } else { Action::Save { room, target: seq, remind_us } };
+    let action = if req.remove { Action::Unsave { room, seq } } else { Action::Save { room, target: seq, remind_us } };
     cx.commit(Proposal { request, room, action, content: Bytes::new() }).await?;
-    cx.changed(v1::OwnState::Saved, Some(room));
+    cx.notify_changed(v1::OwnState::Saved, Some(room));
     Ok(v1::SaveMessageResponse {})
 }
 
-pub(super) async fn list_unread(cx: &Cx<'_>, asked: v1::ListUnreadRequest) -> Result<v1::ListUnreadResponse, Fault> {
-    if asked.rooms.is_empty() {
-        return lists::serve(cx, &asked).await;
+pub(super) async fn list_unread(cx: &Cx<'_>, req: v1::ListUnreadRequest) -> Result<v1::ListUnreadResponse, Fault> {
+    if req.rooms.is_empty() {
+        return lists::serve(cx, &req).await;
     }
-    fields::page_size(asked.page_size)?;
-    unread_of(cx, fields::rooms(&asked.rooms)?).await
+    fields::page_size(req.page_size)?;
+    unread_of(cx, fields::rooms(&req.rooms)?).await
 }
 
 /// Returns the unread counts of these rooms, in the given order.

@@ -12,8 +12,10 @@ mod checkpoints;
 mod cluster;
 mod collect;
 mod dispatch;
+mod dry_run;
 mod erasure;
-mod group_talks;
+mod failover;
+mod group_dms;
 mod legacy;
 mod lists;
 mod messages;
@@ -24,8 +26,6 @@ mod policy;
 mod proofs;
 mod push;
 mod quarantine;
-mod rehearsal;
-mod rescue;
 mod retention;
 mod reviews;
 mod room_ids;
@@ -49,10 +49,10 @@ use hansard_proto::rpc::Status;
 use hansard_proto::weight::Weight;
 use hansard_proto::{convert, fields, json, status, v1};
 use hansard_router_base::directory::Target;
-use hansard_router_base::own_news::OwnNews;
+use hansard_router_base::own_update::OwnUpdate;
 use hansard_router_base::principal::Principal;
 use hansard_router_base::reason;
-use hansard_router_base::refuse::{Fault, field, wrong_answer};
+use hansard_router_base::refuse::{Fault, field, unexpected_response};
 use hansard_router_base::requests::proposal::Proposal;
 use prost::{Message, Name};
 use prost_types::Any;
@@ -133,7 +133,7 @@ pub(crate) async fn call_json(edge: &Edge, who: &Principal, method: &str, body: 
 
 /// Returns the maximum size of a request for this method, in bytes.
 pub(crate) fn request_bytes(path: &str) -> usize {
-    Method::find(path).map_or(MAX_FRAME_BYTES, Method::request_bytes)
+    Method::find(path).map_or(MAX_FRAME_BYTES, Method::max_request_bytes)
 }
 
 /// The path without its leading slash, if there is such a method.
@@ -142,12 +142,12 @@ pub(crate) fn method(path: &str) -> Option<&'static str> {
 }
 
 /// Whether the method's response may be large, because it is a list or grows with the request.
-pub(crate) fn answers_at_length(path: &str) -> bool {
+pub(crate) fn has_large_response(path: &str) -> bool {
     Method::find(path).is_some_and(|method| method.weight != Weight::Small)
 }
 
 async fn call(cx: Cx<'_>, path: &str, body: Body) -> Result<EncodedResponse, Status> {
-    let called = match admitted(&cx, path).await {
+    let result = match authorize(&cx, path).await {
         Ok(method) => {
             if method.path == v1::SyncRoomsRequest::PATH {
                 // Subscribing before the read leaves no gap between the two.
@@ -155,10 +155,10 @@ async fn call(cx: Cx<'_>, path: &str, body: Body) -> Result<EncodedResponse, Sta
             }
             dispatch::dispatch(&cx, method, body).await
         }
-        Err(refused) => Err(Fault::Here(refused)),
+        Err(refused) => Err(Fault::Router(refused)),
     };
-    called.map_err(|fault| {
-        if let Fault::Here(refused) = &fault {
+    result.map_err(|fault| {
+        if let Fault::Router(refused) = &fault {
             cx.edge.refusals.add(cx.who, refused);
         }
         fault.into_status()
@@ -167,7 +167,7 @@ async fn call(cx: Cx<'_>, path: &str, body: Body) -> Result<EncodedResponse, Sta
 
 /// Returns the method if it exists, the token's scopes allow it, and the caller has accepted any notice that it
 /// requires.
-async fn admitted(cx: &Cx<'_>, path: &str) -> Result<&'static Method, Status> {
+async fn authorize(cx: &Cx<'_>, path: &str) -> Result<&'static Method, Status> {
     let Some(method) = Method::find(path) else {
         let known = "see docs/integrate/protocol-reference.md for the available methods";
         let text = format!("unknown method {:?}; {known}", path.chars().take(128).collect::<String>());
@@ -188,33 +188,33 @@ impl Cx<'_> {
     /// Forwards a public read request to a node.
     async fn read<M: Unary>(&self, target: Target, request: &M) -> Result<M::Response, Fault> {
         let response = self.read_encoded(target, M::PATH, request.encode_to_vec()).await?;
-        M::Response::decode(response).map_err(|_| wrong_answer())
+        M::Response::decode(response).map_err(|_| unexpected_response())
     }
 
     /// The part of [`Cx::read`] that does not depend on the request type, so that it is compiled only once.
     async fn read_encoded(&self, target: Target, method: &str, request: Vec<u8>) -> Result<Bytes, Fault> {
         let request_id = Bytes::copy_from_slice(&self.edge.entropy.id());
         let read = Read { method: method.to_owned(), request: request.into(), request_id };
-        match self.ask(target, Call::Read(read.clone())).await {
+        match self.call_node(target, Call::Read(read.clone())).await {
             Ok(Outcome::Response(response)) => Ok(response),
-            Ok(_) => Err(wrong_answer()),
+            Ok(_) => Err(unexpected_response()),
             Err(fault) if fault.has_reason(reason::METHOD_UNKNOWN) => Box::pin(legacy::read(self, target, read)).await,
             // Nodes do not record refused reads, and a list queries many nodes, so the router records the refusal once.
-            Err(Fault::There(status)) if fields::is_invalid_field(&status) => Err(Fault::Here(status)),
+            Err(Fault::Node(status)) if fields::is_invalid_field(&status) => Err(Fault::Router(status)),
             Err(fault) => Err(fault),
         }
     }
 
     /// Notifies the caller's other devices that they should reload part of the user's own state.
-    fn changed(&self, state: v1::OwnState, room: Option<RoomId>) {
-        self.edge.tell_own(self.who.person, Some(self.session), OwnNews::Changed { state, room });
+    fn notify_changed(&self, state: v1::OwnState, room: Option<RoomId>) {
+        self.edge.notify_own_sessions(self.who.person, Some(self.session), OwnUpdate::Changed { state, room });
     }
 
     /// Makes an internal call to the node that serves `target`.
-    async fn ask(&self, target: Target, call: Call) -> Result<Outcome, Fault> {
+    async fn call_node(&self, target: Target, call: Call) -> Result<Outcome, Fault> {
         match self.as_of {
-            Some(oldest) => Box::pin(oldest.ask(self, target, call)).await,
-            None => self.edge.upstream.call(Some(self.who), target, call).await.map_err(Fault::There),
+            Some(oldest) => Box::pin(oldest.call_node(self, target, call)).await,
+            None => self.edge.upstream.call(Some(self.who), target, call).await.map_err(Fault::Node),
         }
     }
 
@@ -224,7 +224,7 @@ impl Cx<'_> {
             tokio::time::sleep(wait).await;
         }
         let room = proposal.room.to_string();
-        let committed = self.edge.upstream.propose(self.who, proposal).await.map_err(Fault::There)?;
+        let committed = self.edge.upstream.propose(self.who, proposal).await.map_err(Fault::Node)?;
         Ok(Some(v1::Commit {
             room,
             seq: committed.seq,
@@ -263,7 +263,7 @@ fn invalid_body(why: String) -> Fault {
     field(reason::INVALID_ARGUMENT, "body", why)
 }
 
-fn answer<M: Message + Name>(message: &M) -> EncodedResponse {
+fn encode_response<M: Message + Name>(message: &M) -> EncodedResponse {
     EncodedResponse { bytes: message.encode_to_vec(), full_name: M::full_name }
 }
 

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use hansard_domain::RoomId;
 use hansard_domain::limits::MAX_PAGE;
 use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes};
-use hansard_domain::meta::brake::BrakeAction;
+use hansard_domain::meta::brake::ThrottleAction;
 use hansard_proto::audit_fields::time_us;
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
@@ -14,29 +14,29 @@ use hansard_proto::convert::{bytes, timestamp};
 use hansard_proto::fields;
 use hansard_proto::v1;
 use hansard_router_base::directory::Target;
-use hansard_router_base::refuse::{Fault, field, wrong_answer};
+use hansard_router_base::refuse::{Fault, field, unexpected_response};
 use hansard_router_base::{convert, reason};
 
 use super::page::PageCursor;
 use super::{Cx, lists};
 
 /// The maximum number of rooms that one call scans.
-const LOOKED_AT: u32 = 200;
+const ROOMS_PER_CALL: u32 = 200;
 /// The default time window for finding the most active senders.
-const BUSY_US: i64 = 3_600 * 1_000_000;
+const DEFAULT_WINDOW_US: i64 = 3_600 * 1_000_000;
 /// How many of the most active senders are returned.
-const BUSIEST: usize = 10;
+const DEFAULT_BUSIEST_LIMIT: usize = 10;
 /// The highest spam throttle limit that can be set, in conversations. It is about a large company's headcount.
-const MOST_TALKS: u32 = 100_000;
+const MAX_THROTTLE_LIMIT: u32 = 100_000;
 
-pub(super) async fn cut(cx: &Cx<'_>, asked: v1::CutPersonRequest) -> Result<v1::CutPersonResponse, Fault> {
-    let (request, person) = (fields::request(&asked.request_id)?, fields::person("person", &asked.person)?);
+pub(super) async fn suspend(cx: &Cx<'_>, req: v1::CutPersonRequest) -> Result<v1::CutPersonResponse, Fault> {
+    let (request, person) = (fields::request(&req.request_id)?, fields::person("person", &req.person)?);
     cx.only_operators()?;
     if person == cx.who.person {
         let text = "you cannot suspend your own account: ask another operator";
         return Err(field(reason::INVALID_ARGUMENT, "person", text));
     }
-    let why = fields::why(&asked.reason)?;
+    let why = fields::stated_reason(&req.reason)?;
     if why.trim().is_empty() {
         return Err(field(reason::INVALID_ARGUMENT, "reason", "`reason` is missing: the audit log requires one"));
     }
@@ -45,50 +45,54 @@ pub(super) async fn cut(cx: &Cx<'_>, asked: v1::CutPersonRequest) -> Result<v1::
     Ok(v1::CutPersonResponse { person: cx.change_person(request, &change).await? })
 }
 
-pub(super) async fn readmit(cx: &Cx<'_>, asked: v1::ReadmitPersonRequest) -> Result<v1::ReadmitPersonResponse, Fault> {
-    let (request, person) = (fields::request(&asked.request_id)?, fields::person("person", &asked.person)?);
+pub(super) async fn readmit(cx: &Cx<'_>, req: v1::ReadmitPersonRequest) -> Result<v1::ReadmitPersonResponse, Fault> {
+    let (request, person) = (fields::request(&req.request_id)?, fields::person("person", &req.person)?);
     cx.only_operators()?;
     let changes = Attributes::default().with(Attribute::Inactive, []).with(Attribute::Cut, []);
     let change = AccountAction::ChangeAccount { person, revision: 0, changes };
     Ok(v1::ReadmitPersonResponse { person: cx.change_person(request, &change).await? })
 }
 
-pub(super) async fn list_sent(cx: &Cx<'_>, asked: v1::ListSentRequest) -> Result<v1::ListSentResponse, Fault> {
-    let reason = fields::why(&asked.reason)?.to_owned();
-    let wanted = wire::LookAtSent { reason, ..look(&asked.person, asked.since)? };
-    let (rooms, next_page_token) = sent(cx, wanted, &asked.page_token).await?;
+pub(super) async fn list_sent(cx: &Cx<'_>, req: v1::ListSentRequest) -> Result<v1::ListSentResponse, Fault> {
+    let reason = fields::stated_reason(&req.reason)?.to_owned();
+    let wanted = wire::LookAtSent { reason, ..sent_query(&req.person, req.since)? };
+    let (rooms, next_page_token) = sent_page(cx, wanted, &req.page_token).await?;
     Ok(v1::ListSentResponse { rooms, next_page_token })
 }
 
-pub(super) async fn redact_sent(cx: &Cx<'_>, asked: v1::RedactSentRequest) -> Result<v1::RedactSentResponse, Fault> {
-    let reason = fields::why(&asked.reason)?.to_owned();
-    let wanted = wire::LookAtSent { redact: true, reason, ..look(&asked.person, asked.since)? };
-    let (rooms, next_page_token) = sent(cx, wanted, &asked.page_token).await?;
+pub(super) async fn redact_sent(cx: &Cx<'_>, req: v1::RedactSentRequest) -> Result<v1::RedactSentResponse, Fault> {
+    let reason = fields::stated_reason(&req.reason)?.to_owned();
+    let wanted = wire::LookAtSent { redact: true, reason, ..sent_query(&req.person, req.since)? };
+    let (rooms, next_page_token) = sent_page(cx, wanted, &req.page_token).await?;
     Ok(v1::RedactSentResponse { rooms, next_page_token })
 }
 
-fn look(person: &str, since: Option<prost_types::Timestamp>) -> Result<wire::LookAtSent, Fault> {
+fn sent_query(person: &str, since: Option<prost_types::Timestamp>) -> Result<wire::LookAtSent, Fault> {
     let person = bytes(fields::person("person", person)?);
     let since =
         since.ok_or_else(|| field(reason::INVALID_ARGUMENT, "since", "`since` is missing: specify a start time"))?;
     let since_us = since.seconds.saturating_mul(1_000_000).saturating_add(i64::from(since.nanos) / 1_000);
-    Ok(wire::LookAtSent { person, since_us, limit: LOOKED_AT, ..wire::LookAtSent::default() })
+    Ok(wire::LookAtSent { person, since_us, limit: ROOMS_PER_CALL, ..wire::LookAtSent::default() })
 }
 
 /// Returns one page of the rooms that a user has sent messages to, shard by shard, and the next page token.
-async fn sent(cx: &Cx<'_>, wanted: wire::LookAtSent, page_token: &str) -> Result<(Vec<v1::SentInRoom>, String), Fault> {
+async fn sent_page(
+    cx: &Cx<'_>,
+    wanted: wire::LookAtSent,
+    page_token: &str,
+) -> Result<(Vec<v1::SentInRoom>, String), Fault> {
     cx.only_operators()?;
-    let place = PageCursor::read(page_token)?;
-    if place.shard >= cx.edge.directory.shards() {
+    let cursor = PageCursor::read(page_token)?;
+    if cursor.shard >= cx.edge.directory.shards() {
         return Ok(Default::default());
     }
-    let wanted = wire::LookAtSent { after: place.after_bytes(), ..wanted };
-    let Outcome::Sent(page) = cx.ask(Target::Ordinal(place.shard), Call::LookAtSent(wanted)).await? else {
-        return Err(wrong_answer());
+    let wanted = wire::LookAtSent { after: cursor.after_bytes(), ..wanted };
+    let Outcome::Sent(page) = cx.call_node(Target::Ordinal(cursor.shard), Call::LookAtSent(wanted)).await? else {
+        return Err(unexpected_response());
     };
     let next = match RoomId::from_slice(&page.next) {
-        Ok(after) => PageCursor { shard: place.shard, after: Some(after) },
-        Err(_) => PageCursor { shard: place.shard + 1, after: None },
+        Ok(after) => PageCursor { shard: cursor.shard, after: Some(after) },
+        Err(_) => PageCursor { shard: cursor.shard + 1, after: None },
     };
     let rooms = page.rooms.into_iter().map(|it| v1::SentInRoom {
         room: convert::room_text(&it.room),
@@ -100,41 +104,38 @@ async fn sent(cx: &Cx<'_>, wanted: wire::LookAtSent, page_token: &str) -> Result
     Ok((rooms.collect(), if last { String::new() } else { next.write() }))
 }
 
-pub(super) async fn release(
-    cx: &Cx<'_>,
-    asked: v1::ReleaseSendingRequest,
-) -> Result<v1::ReleaseSendingResponse, Fault> {
-    let (request, person) = (fields::request(&asked.request_id)?, fields::person("person", &asked.person)?);
+pub(super) async fn release(cx: &Cx<'_>, req: v1::ReleaseSendingRequest) -> Result<v1::ReleaseSendingResponse, Fault> {
+    let (request, person) = (fields::request(&req.request_id)?, fields::person("person", &req.person)?);
     cx.only_operators()?;
-    let release = BrakeAction::Release { person };
+    let release = ThrottleAction::Release { person };
     let changed =
         cx.edge.identity.accounts().change_meta(Some(cx.who), request, release.kind(), release.content()).await;
-    changed.map(|_| v1::ReleaseSendingResponse {}).map_err(Fault::There)
+    changed.map(|_| v1::ReleaseSendingResponse {}).map_err(Fault::Node)
 }
 
-pub(super) async fn set_reach(cx: &Cx<'_>, asked: v1::SetReachRequest) -> Result<v1::SetReachResponse, Fault> {
-    let (request, person) = (fields::request(&asked.request_id)?, fields::person("person", &asked.person)?);
+pub(super) async fn set_reach(cx: &Cx<'_>, req: v1::SetReachRequest) -> Result<v1::SetReachResponse, Fault> {
+    let (request, person) = (fields::request(&req.request_id)?, fields::person("person", &req.person)?);
     cx.only_operators()?;
-    if asked.talks > MOST_TALKS {
-        let text = format!("`talks` must be 0 to {MOST_TALKS}");
+    if req.talks > MAX_THROTTLE_LIMIT {
+        let text = format!("`talks` must be 0 to {MAX_THROTTLE_LIMIT}");
         return Err(field(reason::INVALID_ARGUMENT, "talks", text));
     }
     let mut changes = Attributes::default();
-    changes.set_number(Attribute::Reach, (asked.talks > 0).then_some(i64::from(asked.talks)));
+    changes.set_number(Attribute::Reach, (req.talks > 0).then_some(i64::from(req.talks)));
     cx.change(request, &AccountAction::ChangeAccount { person, revision: 0, changes }).await?;
     Ok(v1::SetReachResponse {})
 }
 
-pub(super) async fn list_busiest(cx: &Cx<'_>, asked: v1::ListBusiestRequest) -> Result<v1::ListBusiestResponse, Fault> {
+pub(super) async fn list_busiest(cx: &Cx<'_>, req: v1::ListBusiestRequest) -> Result<v1::ListBusiestResponse, Fault> {
     cx.only_operators()?;
-    let limit = match asked.limit as usize {
-        0 => BUSIEST,
+    let limit = match req.limit as usize {
+        0 => DEFAULT_BUSIEST_LIMIT,
         limit if limit <= MAX_PAGE => limit,
         _ => return Err(field(reason::INVALID_ARGUMENT, "limit", format!("`limit` must be 0 to {MAX_PAGE}"))),
     };
     // Every shard gets the same query, so that it is recorded as a single audited access.
-    let since_us = match time_us("since", asked.since)? {
-        0 => cx.edge.clock.now_us() - BUSY_US,
+    let since_us = match time_us("since", req.since)? {
+        0 => cx.edge.clock.now_us() - DEFAULT_WINDOW_US,
         since_us => since_us,
     };
     // Request full pages: a user may be among the busiest overall without being so in any single shard.

@@ -47,8 +47,8 @@ mod tests {
 
     #[test]
     fn page_tokens_round_trip_and_malformed_ones_are_refused() {
-        let place = PageCursor { shard: 7, after: Some(room(1)) };
-        assert_eq!(PageCursor::read(&place.write()).unwrap(), place);
+        let cursor = PageCursor { shard: 7, after: Some(room(1)) };
+        assert_eq!(PageCursor::read(&cursor.write()).unwrap(), cursor);
         for bad in ["x", "1", "1.zz", "-1.", "."] {
             assert!(PageCursor::read(bad).is_err(), "{bad}");
         }

@@ -9,70 +9,70 @@ use hansard_proto::convert::people;
 use hansard_proto::fields;
 use hansard_proto::{status, v1};
 use hansard_router_base::directory::Target;
-use hansard_router_base::refuse::{Fault, field, wrong_answer};
+use hansard_router_base::refuse::{Fault, field, unexpected_response};
 use hansard_router_base::{convert, reason};
 use tonic::Code;
 
 use super::{Cx, views};
 
-pub(super) async fn resolve(cx: &Cx<'_>, asked: v1::ResolvePersonRequest) -> Result<v1::ResolvePersonResponse, Fault> {
+pub(super) async fn resolve(cx: &Cx<'_>, req: v1::ResolvePersonRequest) -> Result<v1::ResolvePersonResponse, Fault> {
     // The subject makes this call idempotent: it gets one permanent id, whatever the request id.
-    fields::request(&asked.request_id)?;
-    let subject = fields::subject(&asked.subject)?.to_owned();
+    fields::request(&req.request_id)?;
+    let subject = fields::subject(&req.subject)?.to_owned();
     // An existing user is found even if their subject would not be valid for a new user.
-    let new = if asked.only_known { None } else { Some(fields::new_subject(&asked.subject)) };
+    let new = if req.only_known { None } else { Some(fields::new_subject(&req.subject)) };
     let (issuer, only_known) = (cx.who.issuer.to_string(), !matches!(new, Some(Ok(_))));
     let call = Call::ResolvePerson(ResolvePerson { issuer, subject, only_known, ..ResolvePerson::default() });
-    let mut answer = cx.ask(Target::Meta, call).await.map_err(unknown);
+    let mut outcome = cx.call_node(Target::Meta, call).await.map_err(localise_unknown_person);
     // Invited users have no known subject, so try the user name. If a policy is active, no new id is assigned here.
-    if matches!(&answer, Err(fault) if fault.has_reason(reason::PERSON_UNKNOWN)) {
-        let named = FindAccounts { user_name: asked.subject.clone(), ..FindAccounts::default() };
-        let Outcome::People(named) = cx.ask(Target::Meta, Call::FindAccounts(named)).await? else {
-            return Err(wrong_answer());
+    if matches!(&outcome, Err(fault) if fault.has_reason(reason::PERSON_UNKNOWN)) {
+        let named = FindAccounts { user_name: req.subject.clone(), ..FindAccounts::default() };
+        let Outcome::People(named) = cx.call_node(Target::Meta, Call::FindAccounts(named)).await? else {
+            return Err(unexpected_response());
         };
-        answer = named.people.into_iter().next().map(Outcome::Person).map_or(answer, Ok);
+        outcome = named.people.into_iter().next().map(Outcome::Person).map_or(outcome, Ok);
     }
-    let Outcome::Person(person) = answer.map_err(|fault| match new {
+    let Outcome::Person(person) = outcome.map_err(|fault| match new {
         Some(Err(bad)) if fault.has_reason(reason::PERSON_UNKNOWN) => bad.into(),
         _ => fault,
     })?
     else {
-        return Err(wrong_answer());
+        return Err(unexpected_response());
     };
     Ok(v1::ResolvePersonResponse { person: Some(people::person(&views::person(&person), cx.edge.clock.now_us())) })
 }
 
 /// Finds the user with this subject or user name, among the users that the caller may look up.
-pub(super) async fn found(cx: &Cx<'_>, name: &str) -> Result<Option<PersonId>, Fault> {
+pub(super) async fn find_by_name(cx: &Cx<'_>, name: &str) -> Result<Option<PersonId>, Fault> {
     let (issuer, subject) = (cx.who.issuer.to_string(), name.to_owned());
     let call = ResolvePerson { issuer, subject, only_known: true, ..ResolvePerson::default() };
-    match cx.ask(Target::Meta, Call::ResolvePerson(call)).await {
+    match cx.call_node(Target::Meta, Call::ResolvePerson(call)).await {
         Ok(Outcome::Person(person)) => return Ok(convert::person(&person.person)),
-        Ok(_) => return Err(wrong_answer()),
+        Ok(_) => return Err(unexpected_response()),
         Err(fault) if fault.has_reason(reason::PERSON_UNKNOWN) => {}
         Err(fault) => return Err(fault),
     }
     let named = FindAccounts { user_name: name.to_owned(), ..FindAccounts::default() };
-    let Outcome::People(page) = cx.ask(Target::Meta, Call::FindAccounts(named)).await? else {
-        return Err(wrong_answer());
+    let Outcome::People(page) = cx.call_node(Target::Meta, Call::FindAccounts(named)).await? else {
+        return Err(unexpected_response());
     };
     Ok(page.people.first().and_then(|person| convert::person(&person.person)))
 }
 
 /// Turns a node's `PERSON_UNKNOWN` refusal into a local one. Nodes do not record these refusals, but this router does.
-fn unknown(fault: Fault) -> Fault {
+fn localise_unknown_person(fault: Fault) -> Fault {
     match fault {
-        Fault::There(refused) if status::has_reason(&refused, reason::PERSON_UNKNOWN) => {
+        Fault::Node(refused) if status::has_reason(&refused, reason::PERSON_UNKNOWN) => {
             let (text, metadata) = ("no user has this subject", [("field", "subject".to_owned())]);
-            Fault::Here(status::with_metadata(Code::NotFound, reason::PERSON_UNKNOWN, text, metadata))
+            Fault::Router(status::with_metadata(Code::NotFound, reason::PERSON_UNKNOWN, text, metadata))
         }
         other => other,
     }
 }
 
-pub(super) async fn set_absence(cx: &Cx<'_>, asked: v1::SetAbsenceRequest) -> Result<v1::SetAbsenceResponse, Fault> {
-    let request = fields::request(&asked.request_id)?;
-    let absence = asked.absence.unwrap_or_default();
+pub(super) async fn set_absence(cx: &Cx<'_>, req: v1::SetAbsenceRequest) -> Result<v1::SetAbsenceResponse, Fault> {
+    let request = fields::request(&req.request_id)?;
+    let absence = req.absence.unwrap_or_default();
     let absent = matches!(absence.availability(), v1::Availability::Busy | v1::Availability::Away);
     let absence = if absent { absence } else { v1::Absence::default() };
     let micros = |name: &'static str, at: Option<prost_types::Timestamp>| match at {
@@ -95,14 +95,14 @@ pub(super) async fn set_absence(cx: &Cx<'_>, asked: v1::SetAbsenceRequest) -> Re
     Ok(v1::SetAbsenceResponse { person: cx.change_person(request, &change).await? })
 }
 
-pub(super) async fn set_profile(cx: &Cx<'_>, asked: v1::SetProfileRequest) -> Result<v1::SetProfileResponse, Fault> {
-    let request = fields::request(&asked.request_id)?;
+pub(super) async fn set_profile(cx: &Cx<'_>, req: v1::SetProfileRequest) -> Result<v1::SetProfileResponse, Fault> {
+    let request = fields::request(&req.request_id)?;
     let mut changes = Attributes::default();
     for (attribute, name, text, limit) in [
-        (Attribute::Office, "office", &asked.office, 128),
-        (Attribute::TimeZone, "time_zone", &asked.time_zone, 64),
-        (Attribute::Title, "title", &asked.title, 128),
-        (Attribute::Name, "name", &asked.name, 256),
+        (Attribute::Office, "office", &req.office, 128),
+        (Attribute::TimeZone, "time_zone", &req.time_zone, 64),
+        (Attribute::Title, "title", &req.title, 128),
+        (Attribute::Name, "name", &req.name, 256),
     ] {
         if let Some(text) = text {
             changes.set(attribute, fields::line(name, text, limit)?);

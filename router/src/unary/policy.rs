@@ -5,9 +5,9 @@ use std::collections::HashMap;
 use bytes::Bytes;
 use hansard_domain::limits::{MAX_PAGE, MAX_REASON_BYTES, MAX_SUBJECT_BYTES};
 use hansard_domain::meta::accounts::Attribute;
-use hansard_domain::meta::book::{Book, BookAction};
+use hansard_domain::meta::book::{Policy, PolicyAction};
 use hansard_domain::{GroupId, PersonId, Refusal, RoomId};
-use hansard_policy::book::{Draft, TextError};
+use hansard_policy::rules::{Draft, TextError};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
@@ -16,31 +16,31 @@ use hansard_proto::convert::bytes;
 use hansard_proto::fields;
 use hansard_proto::{status, v1};
 use hansard_router_base::directory::Target;
-use hansard_router_base::refuse::{Fault, wrong_answer};
+use hansard_router_base::refuse::{Fault, unexpected_response};
 use hansard_router_base::{convert, reason};
 use tonic::Code;
 
-use super::account::act_done;
+use super::account::approval_from_result;
 use super::page::PageCursor;
 use super::{Cx, views};
 
 const DAY_US: i64 = 24 * 3_600 * 1_000_000;
 
-pub(super) async fn ask_policy(cx: &Cx<'_>, about: About) -> Result<wire::PolicyView, Fault> {
-    match cx.ask(Target::Meta, Call::ReadPolicy(wire::ReadPolicy { about: Some(about) })).await? {
+pub(super) async fn query_policy(cx: &Cx<'_>, about: About) -> Result<wire::PolicyView, Fault> {
+    match cx.call_node(Target::Meta, Call::ReadPolicy(wire::ReadPolicy { about: Some(about) })).await? {
         Outcome::Policy(view) => Ok(view),
-        _ => Err(wrong_answer()),
+        _ => Err(unexpected_response()),
     }
 }
 
 /// Returns the rules that apply to a user, if the node is recent enough to report them.
 pub(super) async fn rules_of(cx: &Cx<'_>, person: PersonId) -> Vec<String> {
-    ask_policy(cx, About::RulesOf(bytes(person))).await.map(|view| view.rules).unwrap_or_default()
+    query_policy(cx, About::RulesOf(bytes(person))).await.map(|view| view.rules).unwrap_or_default()
 }
 
 /// Decodes a policy. Empty bytes decode to an empty policy.
-pub(super) fn read_book(bytes: &Bytes) -> Result<Book, Fault> {
-    if bytes.is_empty() { Ok(Book::default()) } else { Book::decode(bytes).map_err(|_| wrong_answer()) }
+pub(super) fn decode_policy(bytes: &Bytes) -> Result<Policy, Fault> {
+    if bytes.is_empty() { Ok(Policy::default()) } else { Policy::decode(bytes).map_err(|_| unexpected_response()) }
 }
 
 /// Reads a page of groups with their names. Also returns the position of the next page, if there is one.
@@ -48,8 +48,8 @@ pub(super) async fn groups_of(
     cx: &Cx<'_>,
     wanted: wire::ReadGroups,
 ) -> Result<(Vec<(GroupId, String)>, Option<Bytes>), Fault> {
-    let Outcome::Groups(page) = cx.ask(Target::Meta, Call::ReadGroups(wanted)).await? else {
-        return Err(wrong_answer());
+    let Outcome::Groups(page) = cx.call_node(Target::Meta, Call::ReadGroups(wanted)).await? else {
+        return Err(unexpected_response());
     };
     let last = page.groups.last().filter(|_| page.more).map(|view| view.group.clone());
     let named = page.groups.iter().map(|view| {
@@ -60,7 +60,7 @@ pub(super) async fn groups_of(
 }
 
 /// Parses a policy's text and resolves its names to the current groups and users.
-pub(super) async fn resolve(cx: &Cx<'_>, text: &str) -> Result<Book, Fault> {
+pub(super) async fn resolve(cx: &Cx<'_>, text: &str) -> Result<Policy, Fault> {
     let draft = Draft::read(text).map_err(invalid)?;
     let mut groups = HashMap::new();
     if draft.groups().next().is_some() {
@@ -77,13 +77,13 @@ pub(super) async fn resolve(cx: &Cx<'_>, text: &str) -> Result<Book, Fault> {
     for name in draft.people() {
         people.extend(find_person(cx, name).await?.map(|person| (name.to_owned(), person)));
     }
-    let book = draft.book(|name| groups.get(&name.to_lowercase()).copied(), |name| people.get(name).copied());
-    book.map_err(invalid)
+    let policy = draft.resolve(|name| groups.get(&name.to_lowercase()).copied(), |name| people.get(name).copied());
+    policy.map_err(invalid)
 }
 
 fn invalid(error: TextError) -> Fault {
     let metadata = [("field", "text".to_owned()), ("line", error.line.to_string()), ("key", error.key.clone())];
-    Fault::Here(status::with_metadata(Code::InvalidArgument, reason::BOOK_INVALID, error.to_string(), metadata))
+    Fault::Router(status::with_metadata(Code::InvalidArgument, reason::BOOK_INVALID, error.to_string(), metadata))
 }
 
 /// Finds a user by id, user name or subject, regardless of who the caller is.
@@ -91,10 +91,10 @@ async fn find_person(cx: &Cx<'_>, name: &str) -> Result<Option<PersonId>, Fault>
     let upstream = &cx.edge.upstream;
     if let Ok(id) = name.parse::<PersonId>() {
         let wanted = wire::ReadPeople { people: vec![bytes(id)], ..wire::ReadPeople::default() };
-        let found = cx.ask(Target::Meta, Call::ReadPeople(wanted)).await?;
+        let found = cx.call_node(Target::Meta, Call::ReadPeople(wanted)).await?;
         return Ok(matches!(found, Outcome::People(page) if !page.people.is_empty()).then_some(id));
     }
-    let named = cx.edge.identity.accounts().by_user_name(name).await.map_err(Fault::There)?;
+    let named = cx.edge.identity.accounts().by_user_name(name).await.map_err(Fault::Node)?;
     if let Some(named) = named {
         return Ok(Some(named.person));
     }
@@ -102,48 +102,48 @@ async fn find_person(cx: &Cx<'_>, name: &str) -> Result<Option<PersonId>, Fault>
     let wanted = wire::ResolvePerson { issuer, subject, only_known: true, ..wire::ResolvePerson::default() };
     match upstream.call(None, Target::Meta, Call::ResolvePerson(wanted)).await {
         Ok(Outcome::Person(view)) => Ok(convert::person(&view.person)),
-        Ok(_) => Err(wrong_answer()),
+        Ok(_) => Err(unexpected_response()),
         Err(refused) if status::has_reason(&refused, reason::PERSON_UNKNOWN) => Ok(None),
-        Err(refused) => Err(Fault::There(refused)),
+        Err(refused) => Err(Fault::Node(refused)),
     }
 }
 
-pub(super) async fn propose(cx: &Cx<'_>, asked: v1::ProposePolicyRequest) -> Result<v1::ProposePolicyResponse, Fault> {
-    let request = fields::request(&asked.request_id)?;
+pub(super) async fn propose(cx: &Cx<'_>, req: v1::ProposePolicyRequest) -> Result<v1::ProposePolicyResponse, Fault> {
+    let request = fields::request(&req.request_id)?;
     cx.only_operators()?;
-    let book = resolve(cx, &asked.text).await?;
-    let done = cx.change_book(request, &BookAction::Propose(Box::new(book))).await?;
-    Ok(v1::ProposePolicyResponse { act: act_done(cx, &done).await? })
+    let policy = resolve(cx, &req.text).await?;
+    let done = cx.change_policy(request, &PolicyAction::Propose(Box::new(policy))).await?;
+    Ok(v1::ProposePolicyResponse { act: approval_from_result(cx, &done).await? })
 }
 
-pub(super) async fn check(cx: &Cx<'_>, asked: v1::CheckPolicyRequest) -> Result<v1::CheckPolicyResponse, Fault> {
+pub(super) async fn check(cx: &Cx<'_>, req: v1::CheckPolicyRequest) -> Result<v1::CheckPolicyResponse, Fault> {
     cx.only_operators()?;
-    let place = PageCursor::read(&asked.page_token)?;
-    let book = match asked.text.is_empty() {
-        true => read_book(&ask_policy(cx, About::Version(0)).await?.book)?,
-        false => resolve(cx, &asked.text).await?,
+    let cursor = PageCursor::read(&req.page_token)?;
+    let policy = match req.text.is_empty() {
+        true => decode_policy(&query_policy(cx, About::Version(0)).await?.book)?,
+        false => resolve(cx, &req.text).await?,
     };
-    if place.shard >= cx.edge.directory.shards() {
+    if cursor.shard >= cx.edge.directory.shards() {
         return Ok(v1::CheckPolicyResponse::default());
     }
-    let wanted = wire::CheckRooms { book: book.encode().into(), after: place.after_bytes() };
-    let Outcome::SplitRooms(page) = cx.ask(Target::Ordinal(place.shard), Call::CheckRooms(wanted)).await? else {
-        return Err(wrong_answer());
+    let wanted = wire::CheckRooms { book: policy.encode().into(), after: cursor.after_bytes() };
+    let Outcome::SplitRooms(page) = cx.call_node(Target::Ordinal(cursor.shard), Call::CheckRooms(wanted)).await? else {
+        return Err(unexpected_response());
     };
-    let draft = if asked.page_token.is_empty() {
-        let draft = if asked.text.is_empty() { Vec::new() } else { book.encode() };
-        match ask_policy(cx, About::Draft(draft.into())).await {
+    let draft = if req.page_token.is_empty() {
+        let draft = if req.text.is_empty() { Vec::new() } else { policy.encode() };
+        match query_policy(cx, About::Draft(draft.into())).await {
             // A node of an earlier release does not know this query. Any other failure must be returned, since an empty
             // view would mean that no rule ends.
             Err(fault) if fault.has_reason(hansard_proto::reason::INVALID_ARGUMENT) => wire::PolicyView::default(),
-            answer => answer?,
+            result => result?,
         }
     } else {
         wire::PolicyView::default()
     };
     let next = match page.more {
-        true => PageCursor { shard: place.shard, after: convert::room(&page.last) },
-        false => PageCursor { shard: place.shard + 1, after: None },
+        true => PageCursor { shard: cursor.shard, after: convert::room(&page.last) },
+        false => PageCursor { shard: cursor.shard + 1, after: None },
     };
     let last = next.shard >= cx.edge.directory.shards();
     let next_page_token = if last { String::new() } else { next.write() };
@@ -169,12 +169,12 @@ pub(super) fn split_room(room: &wire::SplitRoom) -> v1::SplitRoom {
     }
 }
 
-pub(super) async fn explain(cx: &Cx<'_>, asked: v1::ExplainPolicyRequest) -> Result<v1::ExplainPolicyResponse, Fault> {
-    let person = fields::person("person", &asked.person)?;
-    let other = fields::person_or(cx.who.person, "other", &asked.other)?;
-    let at_us = asked.at.map_or(0, |at| at.seconds.saturating_mul(1_000_000) + i64::from(at.nanos / 1_000));
+pub(super) async fn explain(cx: &Cx<'_>, req: v1::ExplainPolicyRequest) -> Result<v1::ExplainPolicyResponse, Fault> {
+    let person = fields::person("person", &req.person)?;
+    let other = fields::person_or(cx.who.person, "other", &req.other)?;
+    let at_us = req.at.map_or(0, |at| at.seconds.saturating_mul(1_000_000) + i64::from(at.nanos / 1_000));
     let pair = wire::PairAt { people: vec![bytes(person), bytes(other)], at_us };
-    let view = ask_policy(cx, About::Pair(pair)).await?;
+    let view = query_policy(cx, About::Pair(pair)).await?;
     Ok(v1::ExplainPolicyResponse {
         meeting: i32::try_from(view.meeting).unwrap_or(0),
         rule: view.rule,
@@ -189,32 +189,32 @@ fn content_rule(wire::ContentRuleView { name, answer, note }: wire::ContentRuleV
     v1::ContentRuleNote { name, answer, note }
 }
 
-pub(super) async fn ask_contact(cx: &Cx<'_>, asked: v1::AskContactRequest) -> Result<v1::AskContactResponse, Fault> {
-    let request = fields::request(&asked.request_id)?;
-    let name = fields::line("name", &asked.name, MAX_SUBJECT_BYTES)?;
-    let reason = fields::paragraph("reason", &asked.reason, MAX_REASON_BYTES)?;
+pub(super) async fn request_contact(cx: &Cx<'_>, req: v1::AskContactRequest) -> Result<v1::AskContactResponse, Fault> {
+    let request = fields::request(&req.request_id)?;
+    let name = fields::line("name", &req.name, MAX_SUBJECT_BYTES)?;
+    let reason = fields::paragraph("reason", &req.reason, MAX_REASON_BYTES)?;
     // The response is the same whether or not the name matches a user.
     let person = find_person(cx, name).await?.unwrap_or(PersonId::SYSTEM);
-    let ask = BookAction::AskContact { person, name: name.to_owned(), reason: reason.to_owned() };
-    cx.change_book(request, &ask).await?;
+    let ask = PolicyAction::RequestContact { person, name: name.to_owned(), reason: reason.to_owned() };
+    cx.change_policy(request, &ask).await?;
     Ok(v1::AskContactResponse {})
 }
 
 pub(super) async fn allow_contact(
     cx: &Cx<'_>,
-    asked: v1::AllowContactRequest,
+    req: v1::AllowContactRequest,
 ) -> Result<v1::AllowContactResponse, Fault> {
-    let request = fields::request(&asked.request_id)?;
-    let person = fields::person("person", &asked.person)?;
-    let room = if asked.room.is_empty() { None } else { Some(fields::room(&asked.room)?) };
-    let pair = [person, if room.is_some() { person } else { fields::person("other", &asked.other)? }];
-    let ask = if asked.ask.is_empty() { 0 } else { fields::number("ask", &asked.ask)? };
-    let until_us = match fields::end("until", asked.until)? {
+    let request = fields::request(&req.request_id)?;
+    let person = fields::person("person", &req.person)?;
+    let room = if req.room.is_empty() { None } else { Some(fields::room(&req.room)?) };
+    let pair = [person, if room.is_some() { person } else { fields::person("other", &req.other)? }];
+    let ask = if req.ask.is_empty() { 0 } else { fields::number("ask", &req.ask)? };
+    let until_us = match fields::expiry("until", req.until)? {
         Some(until_s) => until_s.saturating_mul(1_000_000),
         None => {
             // Round to midnight UTC, so that a retry produces the same command.
             let pair = wire::PairAt { people: vec![bytes(pair[0]), bytes(cx.who.person)], at_us: 0 };
-            match i64::from(ask_policy(cx, About::Pair(pair)).await?.contact_days) {
+            match i64::from(query_policy(cx, About::Pair(pair)).await?.contact_days) {
                 0 => 0,
                 days => (cx.edge.clock.now_us().div_euclid(DAY_US) + days + 1) * DAY_US,
             }
@@ -224,26 +224,27 @@ pub(super) async fn allow_contact(
         check_room(cx, room).await?;
     }
     let allow = match room {
-        Some(room) => BookAction::AllowInRoom { person, room, until_us },
-        None => BookAction::AllowContact { pair, until_us, ask },
+        Some(room) => PolicyAction::AllowInRoom { person, room, until_us },
+        None => PolicyAction::AllowContact { pair, until_us, request: ask },
     };
-    cx.change_book(request, &allow).await?;
+    cx.change_policy(request, &allow).await?;
     Ok(v1::AllowContactResponse {})
 }
 
 /// Refuses a room id that does not exist. An invented id could otherwise smuggle text to the approved user.
 async fn check_room(cx: &Cx<'_>, room: RoomId) -> Result<(), Fault> {
-    match cx.ask(Target::Room(room), Call::FindRoom(wire::ReadRoom { room: bytes(room) })).await {
+    match cx.call_node(Target::Room(room), Call::FindRoom(wire::ReadRoom { room: bytes(room) })).await {
         Ok(Outcome::NextRoom(found)) if found.room.is_empty() => {
             if !cx.who.operator {
                 // This read refuses everyone but approvers. Other users must not learn whether the room exists.
-                ask_policy(cx, About::Contacts(wire::ScanContacts { all: true, after: Vec::new(), limit: 1 })).await?;
+                query_policy(cx, About::Contacts(wire::ScanContacts { all: true, after: Vec::new(), limit: 1 }))
+                    .await?;
             }
 
-            Err(Fault::Here(status::from_refusal(Refusal::RoomUnknown)))
+            Err(Fault::Router(status::from_refusal(Refusal::RoomUnknown)))
         }
         Ok(Outcome::NextRoom(_)) => Ok(()),
-        Ok(_) => Err(wrong_answer()),
+        Ok(_) => Err(unexpected_response()),
         // A node of an earlier release does not know this call.
         Err(fault) if fault.has_reason(hansard_proto::reason::INVALID_ARGUMENT) => Ok(()),
         Err(fault) => Err(fault),
@@ -252,16 +253,16 @@ async fn check_room(cx: &Cx<'_>, room: RoomId) -> Result<(), Fault> {
 
 pub(super) async fn refuse_contact(
     cx: &Cx<'_>,
-    asked: v1::RefuseContactRequest,
+    req: v1::RefuseContactRequest,
 ) -> Result<v1::RefuseContactResponse, Fault> {
-    let (request, ask) = (fields::request(&asked.request_id)?, fields::number("ask", &asked.ask)?);
-    cx.change_book(request, &BookAction::RefuseContact(ask)).await?;
+    let (request, ask) = (fields::request(&req.request_id)?, fields::number("ask", &req.ask)?);
+    cx.change_policy(request, &PolicyAction::RefuseContact(ask)).await?;
     Ok(v1::RefuseContactResponse {})
 }
 
-pub(super) async fn end_contact(cx: &Cx<'_>, asked: v1::EndContactRequest) -> Result<v1::EndContactResponse, Fault> {
-    let (request, person) = (fields::request(&asked.request_id)?, fields::person("person", &asked.person)?);
-    let other = fields::person_or(cx.who.person, "other", &asked.other)?;
-    cx.change_book(request, &BookAction::EndContact([person, other])).await?;
+pub(super) async fn end_contact(cx: &Cx<'_>, req: v1::EndContactRequest) -> Result<v1::EndContactResponse, Fault> {
+    let (request, person) = (fields::request(&req.request_id)?, fields::person("person", &req.person)?);
+    let other = fields::person_or(cx.who.person, "other", &req.other)?;
+    cx.change_policy(request, &PolicyAction::EndContact([person, other])).await?;
     Ok(v1::EndContactResponse {})
 }

@@ -8,11 +8,11 @@ use super::Cx;
 
 pub(super) async fn hashes(
     cx: &Cx<'_>,
-    asked: v1::ListRecordHashesRequest,
+    req: v1::ListRecordHashesRequest,
 ) -> Result<v1::ListRecordHashesResponse, Fault> {
-    let shard = audit_fields::shard("shard", &asked.shard)?;
-    let of = |target: &Target| cx.edge.directory.route(*target).is_some_and(|route| route.shard == shard);
+    let shard = audit_fields::shard("shard", &req.shard)?;
+    let is_wanted_shard = |target: &Target| cx.edge.directory.route(*target).is_some_and(|route| route.shard == shard);
     let mut targets = std::iter::once(Target::Meta).chain((0..cx.edge.directory.shards()).map(Target::Ordinal));
-    let target = targets.find(of).ok_or_else(|| audit_fields::unknown_shard("shard"))?;
-    cx.read(target, &asked).await
+    let target = targets.find(is_wanted_shard).ok_or_else(|| audit_fields::unknown_shard("shard"))?;
+    cx.read(target, &req).await
 }

@@ -10,41 +10,38 @@ use hansard_router_base::refuse::{Fault, field};
 
 use super::{Cx, social};
 
-pub(super) async fn subscribe(
-    cx: &Cx<'_>,
-    asked: v1::SubscribePushRequest,
-) -> Result<v1::SubscribePushResponse, Fault> {
+pub(super) async fn subscribe(cx: &Cx<'_>, req: v1::SubscribePushRequest) -> Result<v1::SubscribePushResponse, Fault> {
     let browser = cx.who.token_id.as_deref().filter(|_| !cx.who.program).and_then(|id| id.parse().ok());
-    let credential = browser.ok_or_else(|| Fault::There(status::from_refusal(Refusal::BrowsersOnly)))?;
-    for (name, key, length) in [("p256dh", &asked.p256dh, 65), ("auth", &asked.auth, 16)] {
+    let credential = browser.ok_or_else(|| Fault::Node(status::from_refusal(Refusal::BrowsersOnly)))?;
+    for (name, key, length) in [("p256dh", &req.p256dh, 65), ("auth", &req.auth, 16)] {
         if key.len() != length {
             let text = format!("`{name}` must be {length} bytes: copy it from the browser's PushSubscription");
             return Err(field(reason::INVALID_ARGUMENT, name, text));
         }
     }
     let target = PushTarget {
-        endpoint: fields::line("endpoint", &asked.endpoint, MAX_PUSH_ENDPOINT_BYTES)?.to_owned(),
-        p256dh: asked.p256dh.into(),
-        auth: asked.auth.into(),
-        time_zone: fields::line("time_zone", &asked.time_zone, 64)?.to_owned(),
+        endpoint: fields::line("endpoint", &req.endpoint, MAX_PUSH_ENDPOINT_BYTES)?.to_owned(),
+        p256dh: req.p256dh.into(),
+        auth: req.auth.into(),
+        time_zone: fields::line("time_zone", &req.time_zone, 64)?.to_owned(),
     };
-    commit(cx, &asked.request_id, PushAction::Subscribe { person: cx.who.person, credential, target }).await?;
+    commit(cx, &req.request_id, PushAction::Subscribe { person: cx.who.person, credential, target }).await?;
     Ok(v1::SubscribePushResponse { credential: credential.to_string() })
 }
 
 pub(super) async fn unsubscribe(
     cx: &Cx<'_>,
-    asked: v1::UnsubscribePushRequest,
+    req: v1::UnsubscribePushRequest,
 ) -> Result<v1::UnsubscribePushResponse, Fault> {
     let wrong =
         |_| field(reason::INVALID_ARGUMENT, "credential", "`credential` must be an id from ListPushSubscriptions");
-    let credential = asked.credential.parse().map_err(wrong)?;
-    commit(cx, &asked.request_id, PushAction::Unsubscribe { person: cx.who.person, credential }).await?;
+    let credential = req.credential.parse().map_err(wrong)?;
+    commit(cx, &req.request_id, PushAction::Unsubscribe { person: cx.who.person, credential }).await?;
     Ok(v1::UnsubscribePushResponse {})
 }
 
-pub(super) async fn test(cx: &Cx<'_>, asked: v1::TestPushRequest) -> Result<v1::TestPushResponse, Fault> {
-    commit(cx, &asked.request_id, PushAction::Test { person: cx.who.person }).await?;
+pub(super) async fn test(cx: &Cx<'_>, req: v1::TestPushRequest) -> Result<v1::TestPushResponse, Fault> {
+    commit(cx, &req.request_id, PushAction::Test { person: cx.who.person }).await?;
     Ok(v1::TestPushResponse {})
 }
 

@@ -1,21 +1,21 @@
 //! `AuditService`: the methods that set maximum and minimum retention periods.
 
 use hansard_domain::GroupId;
-use hansard_domain::meta::accounts::audit::{AuditAction, LeastTime, RetentionTarget};
+use hansard_domain::meta::accounts::audit::{AuditAction, MinRetention, RetentionTarget};
 use hansard_proto::{fields, v1};
 use hansard_router_base::reason;
 use hansard_router_base::refuse::{Fault, field};
 
 use super::Cx;
-use super::account::{act, act_of};
-use super::audit::{audit, tell_shards};
+use super::account::{commit_with_approval, read_approval};
+use super::audit::{audit, sync_holds};
 
 pub(super) async fn set_retention(
     cx: &Cx<'_>,
-    asked: v1::SetRetentionRequest,
+    req: v1::SetRetentionRequest,
 ) -> Result<v1::SetRetentionResponse, Fault> {
-    let request = fields::request(&asked.request_id)?;
-    let wanted = asked.retention.unwrap_or_default();
+    let request = fields::request(&req.request_id)?;
+    let wanted = req.retention.unwrap_or_default();
     let of = match &wanted.of {
         Some(v1::retention::Of::Everything(true)) => RetentionTarget::Everything,
         Some(v1::retention::Of::Room(room)) => RetentionTarget::Room(fields::room(room)?),
@@ -36,16 +36,18 @@ pub(super) async fn set_retention(
         )
     };
     let seconds = seconds.ok_or_else(bad)?;
-    let rule = (!asked.clear).then_some(seconds);
-    Ok(v1::SetRetentionResponse { act: act(cx, request, &audit(AuditAction::SetRetention { of, rule })).await? })
+    let rule = (!req.clear).then_some(seconds);
+    Ok(v1::SetRetentionResponse {
+        act: commit_with_approval(cx, request, &audit(AuditAction::SetRetention { of, rule })).await?,
+    })
 }
 
-pub(super) async fn set_least_time(
+pub(super) async fn set_min_retention(
     cx: &Cx<'_>,
-    asked: v1::SetLeastTimeRequest,
+    req: v1::SetLeastTimeRequest,
 ) -> Result<v1::SetLeastTimeResponse, Fault> {
-    let request = fields::request(&asked.request_id)?;
-    let wanted = asked.least.unwrap_or_default();
+    let request = fields::request(&req.request_id)?;
+    let wanted = req.least.unwrap_or_default();
     let of = match &wanted.of {
         Some(v1::least_time::Of::Room(room)) => RetentionTarget::Room(fields::room(room)?),
         Some(v1::least_time::Of::Group(group)) => {
@@ -58,8 +60,8 @@ pub(super) async fn set_least_time(
     };
     let seconds = wanted.keep.filter(|keep| keep.nanos == 0).and_then(|keep| u64::try_from(keep.seconds).ok());
     let least = match seconds.filter(|seconds| *seconds > 0) {
-        _ if asked.clear => None,
-        Some(seconds) => Some(LeastTime { seconds, strict: wanted.strict }),
+        _ if req.clear => None,
+        Some(seconds) => Some(MinRetention { seconds, strict: wanted.strict }),
         None => {
             let text = "`keep` must be a positive whole number of seconds";
             return Err(field(reason::INVALID_ARGUMENT, "least.keep", text));
@@ -67,8 +69,8 @@ pub(super) async fn set_least_time(
     };
     let done = cx.change(request, &audit(AuditAction::SetLeast { of, least })).await?;
     if done.act != 0 {
-        return Ok(v1::SetLeastTimeResponse { act: act_of(cx, done.act).await? });
+        return Ok(v1::SetLeastTimeResponse { act: read_approval(cx, done.act).await? });
     }
-    tell_shards(cx, done.time_us).await?;
+    sync_holds(cx, done.time_us).await?;
     Ok(v1::SetLeastTimeResponse { act: None })
 }

@@ -11,9 +11,9 @@ use hansard_proto::convert::bytes;
 use hansard_proto::fields;
 use hansard_proto::{status, v1};
 use hansard_router_base::directory::Target;
-use hansard_router_base::own_news::OwnNews;
+use hansard_router_base::own_update::OwnUpdate;
 use hansard_router_base::reason;
-use hansard_router_base::refuse::{Fault, field, wrong_answer};
+use hansard_router_base::refuse::{Fault, field, unexpected_response};
 use hansard_router_base::requests::proposal::Proposal;
 use tonic::Code;
 
@@ -22,11 +22,11 @@ use super::{Cx, room_ids};
 /// The `method` number in the claim for opening a DM. Other claims use the number of their entry kind.
 const CLAIM_DIRECT: u32 = 1_001;
 
-pub(super) async fn create(cx: &Cx<'_>, asked: v1::CreateRoomRequest) -> Result<v1::CreateRoomResponse, Fault> {
-    let request = fields::request(&asked.request_id)?;
-    let name = fields::name(&asked.name)?.to_owned();
-    let topic = fields::topic(&asked.topic)?;
-    let (visibility, said) = match v1::Visibility::try_from(asked.visibility) {
+pub(super) async fn create(cx: &Cx<'_>, req: v1::CreateRoomRequest) -> Result<v1::CreateRoomResponse, Fault> {
+    let request = fields::request(&req.request_id)?;
+    let name = fields::name(&req.name)?.to_owned();
+    let topic = fields::topic(&req.topic)?;
+    let (visibility, visibility_name) = match v1::Visibility::try_from(req.visibility) {
         Ok(v1::Visibility::Public) => (Visibility::Public, "public"),
         Ok(v1::Visibility::Private | v1::Visibility::Unspecified) => (Visibility::Private, "private"),
         _ => {
@@ -36,10 +36,10 @@ pub(super) async fn create(cx: &Cx<'_>, asked: v1::CreateRoomRequest) -> Result<
         }
     };
     let topic = (!topic.is_empty()).then(|| topic.to_owned());
-    let confirmed = asked.confirmed.then(String::new);
+    let confirmed = req.confirmed.then(String::new);
     let content = Content { name: Some(name), topic, confirmed, ..Content::default() };
-    let claimed = Content { text: Some(said.to_owned()), ..content.clone() };
-    let room = claim_and_create(cx, request, &asked.home, visibility, claimed, &content).await?;
+    let claimed = Content { text: Some(visibility_name.to_owned()), ..content.clone() };
+    let room = claim_and_create(cx, request, &req.home, visibility, claimed, &content).await?;
     Ok(v1::CreateRoomResponse { room: view(cx, room).await? })
 }
 
@@ -67,10 +67,10 @@ pub(super) async fn claim_and_create(
 
 pub(super) async fn open_direct(
     cx: &Cx<'_>,
-    asked: v1::OpenDirectRoomRequest,
+    req: v1::OpenDirectRoomRequest,
 ) -> Result<v1::OpenDirectRoomResponse, Fault> {
-    let request = fields::request(&asked.request_id)?;
-    let peer = fields::person("person", &asked.person)?;
+    let request = fields::request(&req.request_id)?;
+    let peer = fields::person("person", &req.person)?;
     if peer == cx.who.person {
         return Err(field(
             reason::DIRECT_WITH_SELF,
@@ -85,37 +85,38 @@ pub(super) async fn open_direct(
         Proposal { request, room, action, content: Bytes::new() }
     };
     let room = room_ids::create(cx, |cluster| RoomId::derive_direct(cluster, cx.who.person, peer), creation).await?;
-    cx.edge.tell_own(peer, None, OwnNews::Added { room });
+    cx.edge.notify_own_sessions(peer, None, OwnUpdate::Added { room });
     Ok(v1::OpenDirectRoomResponse { room: view(cx, room).await? })
 }
 
-pub(super) async fn leave(cx: &Cx<'_>, asked: v1::LeaveRoomRequest) -> Result<v1::LeaveRoomResponse, Fault> {
-    let commit = change(cx, &asked.request_id, &asked.room, |room| Action::Leave { room }, Bytes::new()).await?;
+pub(super) async fn leave(cx: &Cx<'_>, req: v1::LeaveRoomRequest) -> Result<v1::LeaveRoomResponse, Fault> {
+    let commit = change(cx, &req.request_id, &req.room, |room| Action::Leave { room }, Bytes::new()).await?;
     // If the user keeps access to the room, no entry ends their follows, so end them explicitly.
-    if let (Some(commit), Ok(Some(view))) = (&commit, view(cx, fields::room(&asked.room)?).await)
+    if let (Some(commit), Ok(Some(view))) = (&commit, view(cx, fields::room(&req.room)?).await)
         && view.hidden
     {
-        cx.edge.tell_own(cx.who.person, None, OwnNews::Left { room: fields::room(&asked.room)?, seq: commit.seq });
+        cx.edge.notify_own_sessions(
+            cx.who.person,
+            None,
+            OwnUpdate::Left { room: fields::room(&req.room)?, seq: commit.seq },
+        );
     }
     Ok(v1::LeaveRoomResponse { commit })
 }
 
-pub(super) async fn invite(cx: &Cx<'_>, asked: v1::InviteMemberRequest) -> Result<v1::InviteMemberResponse, Fault> {
-    let person = fields::person("person", &asked.person)?;
-    let role = fields::role(asked.role, Some(Role::Member))?;
+pub(super) async fn invite(cx: &Cx<'_>, req: v1::InviteMemberRequest) -> Result<v1::InviteMemberResponse, Fault> {
+    let person = fields::person("person", &req.person)?;
+    let role = fields::role(req.role, Some(Role::Member))?;
     exists(cx, person).await?;
     let action = |room| Action::Invite { room, person, role };
-    let commit = change(cx, &asked.request_id, &asked.room, action, Bytes::new()).await?;
-    cx.edge.tell_own(person, None, OwnNews::Added { room: fields::room(&asked.room)? });
+    let commit = change(cx, &req.request_id, &req.room, action, Bytes::new()).await?;
+    cx.edge.notify_own_sessions(person, None, OwnUpdate::Added { room: fields::room(&req.room)? });
     Ok(v1::InviteMemberResponse { commit })
 }
 
-pub(super) async fn set_notify(
-    cx: &Cx<'_>,
-    asked: v1::SetRoomNotifyRequest,
-) -> Result<v1::SetRoomNotifyResponse, Fault> {
-    cx.commit(super::changes::set_notify(&asked)?).await?;
-    cx.changed(v1::OwnState::RoomNotify, Some(fields::room(&asked.room)?));
+pub(super) async fn set_notify(cx: &Cx<'_>, req: v1::SetRoomNotifyRequest) -> Result<v1::SetRoomNotifyResponse, Fault> {
+    cx.commit(super::changes::set_notify(&req)?).await?;
+    cx.notify_changed(v1::OwnState::RoomNotify, Some(fields::room(&req.room)?));
     Ok(v1::SetRoomNotifyResponse {})
 }
 
@@ -132,11 +133,11 @@ async fn change(
 
 /// Picks the slot for a new room, based on a random id. Returns `None` if no shard has a home office.
 fn wanted_slot(cx: &Cx<'_>, home: &str, random: RoomId) -> Result<Option<u16>, Fault> {
-    let births = cx.edge.directory.births();
+    let births = cx.edge.directory.home_slots();
     let site = match home {
         "" => cx.edge.upstream.site(),
         home if home == SiteName::COMPANY || births.has_office(home) => home,
-        _ => return Err(Fault::Here(status::from_refusal(Refusal::OfficeUnknown))),
+        _ => return Err(Fault::Router(status::from_refusal(Refusal::OfficeUnknown))),
     };
     Ok(births.slot(site, random.as_bytes()))
 }
@@ -152,22 +153,22 @@ async fn claim(
 ) -> Result<Option<u16>, Fault> {
     let (request_id, content, slot) = (bytes(request), content.encode(), slot.map(u32::from));
     let call = Call::Claim(Claim { request_id, method, content, knows_slots: true, slot });
-    match cx.ask(Target::Home(cx.who.person), call).await? {
+    match cx.call_node(Target::Home(cx.who.person), call).await? {
         Outcome::Proposed(claimed) => Ok(claimed.seq.checked_sub(1).and_then(|slot| u16::try_from(slot).ok())),
-        _ => Err(wrong_answer()),
+        _ => Err(unexpected_response()),
     }
 }
 
 pub(super) async fn exists(cx: &Cx<'_>, person: PersonId) -> Result<(), Fault> {
     let call = Call::ReadPeople(ReadPeople { people: vec![bytes(person)], ..ReadPeople::default() });
-    match cx.ask(Target::Meta, call).await? {
+    match cx.call_node(Target::Meta, call).await? {
         Outcome::People(page) if !page.people.is_empty() => Ok(()),
         Outcome::People(_) => {
             let text = "no such user; use ResolvePerson to get the id for a subject";
             let metadata = [("field", "person".to_owned())];
-            Err(Fault::Here(status::with_metadata(Code::NotFound, reason::PERSON_UNKNOWN, text, metadata)))
+            Err(Fault::Router(status::with_metadata(Code::NotFound, reason::PERSON_UNKNOWN, text, metadata)))
         }
-        _ => Err(wrong_answer()),
+        _ => Err(unexpected_response()),
     }
 }
 

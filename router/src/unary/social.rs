@@ -14,60 +14,60 @@ use hansard_router_base::refuse::{Fault, field};
 
 use super::{Cx, views};
 
-pub(super) async fn set_face(cx: &Cx<'_>, asked: v1::SetFaceRequest) -> Result<v1::SetFaceResponse, Fault> {
-    let action = SocialAction::SetFace { person: cx.who.person, picture: picture(asked.picture, Icon::Face).await? };
-    Ok(v1::SetFaceResponse { person: commit(cx, &asked.request_id, action).await? })
+pub(super) async fn set_avatar(cx: &Cx<'_>, req: v1::SetFaceRequest) -> Result<v1::SetFaceResponse, Fault> {
+    let action = SocialAction::SetFace { person: cx.who.person, picture: picture(req.picture, Icon::Avatar).await? };
+    Ok(v1::SetFaceResponse { person: commit(cx, &req.request_id, action).await? })
 }
 
-pub(super) async fn remove_face(cx: &Cx<'_>, asked: v1::RemoveFaceRequest) -> Result<v1::RemoveFaceResponse, Fault> {
-    let action = SocialAction::RemoveFace { person: fields::person_or(cx.who.person, "person", &asked.person)? };
-    Ok(v1::RemoveFaceResponse { person: commit(cx, &asked.request_id, action).await? })
+pub(super) async fn remove_avatar(cx: &Cx<'_>, req: v1::RemoveFaceRequest) -> Result<v1::RemoveFaceResponse, Fault> {
+    let action = SocialAction::RemoveFace { person: fields::person_or(cx.who.person, "person", &req.person)? };
+    Ok(v1::RemoveFaceResponse { person: commit(cx, &req.request_id, action).await? })
 }
 
 pub(super) async fn create_group(
     cx: &Cx<'_>,
-    asked: v1::CreateCustomGroupRequest,
+    req: v1::CreateCustomGroupRequest,
 ) -> Result<v1::CreateCustomGroupResponse, Fault> {
-    let group = GroupId::derive_custom(cx.who.person, fields::request(&asked.request_id)?);
-    let (name, members) = (handle(asked.name)?, fields::people("members", &asked.members)?);
-    commit(cx, &asked.request_id, SocialAction::CreateGroup { group, name, members }).await?;
+    let group = GroupId::derive_custom(cx.who.person, fields::request(&req.request_id)?);
+    let (name, members) = (handle(req.name)?, fields::people("members", &req.members)?);
+    commit(cx, &req.request_id, SocialAction::CreateGroup { group, name, members }).await?;
     Ok(v1::CreateCustomGroupResponse { group: group.to_string() })
 }
 
 pub(super) async fn rename_group(
     cx: &Cx<'_>,
-    asked: v1::RenameCustomGroupRequest,
+    req: v1::RenameCustomGroupRequest,
 ) -> Result<v1::RenameCustomGroupResponse, Fault> {
-    let action = SocialAction::RenameGroup { group: group(&asked.group)?, name: handle(asked.name)? };
-    commit(cx, &asked.request_id, action).await?;
+    let action = SocialAction::RenameGroup { group: group(&req.group)?, name: handle(req.name)? };
+    commit(cx, &req.request_id, action).await?;
     Ok(v1::RenameCustomGroupResponse {})
 }
 
 pub(super) async fn change_members(
     cx: &Cx<'_>,
-    asked: v1::ChangeCustomGroupMembersRequest,
+    req: v1::ChangeCustomGroupMembersRequest,
 ) -> Result<v1::ChangeCustomGroupMembersResponse, Fault> {
-    let (add, remove) = (fields::people("add", &asked.add)?, fields::people("remove", &asked.remove)?);
-    commit(cx, &asked.request_id, SocialAction::ChangeMembers { group: group(&asked.group)?, add, remove }).await?;
+    let (add, remove) = (fields::people("add", &req.add)?, fields::people("remove", &req.remove)?);
+    commit(cx, &req.request_id, SocialAction::ChangeMembers { group: group(&req.group)?, add, remove }).await?;
     Ok(v1::ChangeCustomGroupMembersResponse {})
 }
 
 pub(super) async fn end_group(
     cx: &Cx<'_>,
-    asked: v1::EndCustomGroupRequest,
+    req: v1::EndCustomGroupRequest,
 ) -> Result<v1::EndCustomGroupResponse, Fault> {
-    commit(cx, &asked.request_id, SocialAction::EndGroup { group: group(&asked.group)? }).await?;
+    commit(cx, &req.request_id, SocialAction::EndGroup { group: group(&req.group)? }).await?;
     Ok(v1::EndCustomGroupResponse {})
 }
 
-pub(super) async fn add_emoji(cx: &Cx<'_>, asked: v1::AddEmojiRequest) -> Result<v1::AddEmojiResponse, Fault> {
-    let (name, picture) = (handle(asked.name)?, picture(asked.picture, Icon::Emoji).await?);
-    commit(cx, &asked.request_id, SocialAction::AddEmoji { name, picture }).await?;
+pub(super) async fn add_emoji(cx: &Cx<'_>, req: v1::AddEmojiRequest) -> Result<v1::AddEmojiResponse, Fault> {
+    let (name, picture) = (handle(req.name)?, picture(req.picture, Icon::Emoji).await?);
+    commit(cx, &req.request_id, SocialAction::AddEmoji { name, picture }).await?;
     Ok(v1::AddEmojiResponse {})
 }
 
-pub(super) async fn remove_emoji(cx: &Cx<'_>, asked: v1::RemoveEmojiRequest) -> Result<v1::RemoveEmojiResponse, Fault> {
-    commit(cx, &asked.request_id, SocialAction::RemoveEmoji { name: handle(asked.name)? }).await?;
+pub(super) async fn remove_emoji(cx: &Cx<'_>, req: v1::RemoveEmojiRequest) -> Result<v1::RemoveEmojiResponse, Fault> {
+    commit(cx, &req.request_id, SocialAction::RemoveEmoji { name: handle(req.name)? }).await?;
     Ok(v1::RemoveEmojiResponse {})
 }
 
@@ -84,8 +84,8 @@ pub(super) async fn change(cx: &Cx<'_>, request: RequestId, action: SocialAction
 /// Converts an older node's "no such kind" error to `LevelTooLow`: such a node means that the feature level is too low.
 pub(super) fn level_too_low(fault: Fault) -> Fault {
     match fault {
-        Fault::There(refused) if refused.message == "no such kind" => {
-            Fault::There(status::from_refusal(Refusal::LevelTooLow))
+        Fault::Node(refused) if refused.message == "no such kind" => {
+            Fault::Node(status::from_refusal(Refusal::LevelTooLow))
         }
         other => other,
     }

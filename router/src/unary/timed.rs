@@ -14,15 +14,15 @@ use super::changes::change;
 
 pub(super) async fn schedule(
     cx: &Cx<'_>,
-    asked: v1::ScheduleMessageRequest,
+    req: v1::ScheduleMessageRequest,
 ) -> Result<v1::ScheduleMessageResponse, Fault> {
-    let content = proposals::said(&asked.text, &asked.mentions, asked.mention_all, &asked.mention_groups)?;
-    let due = Some(due(cx, "send_at", audit_fields::time_us("send_at", asked.send_at)?)?);
-    let content = Content { confirmed: asked.confirmed.then(String::new), due, ..content }.encode();
-    let action = |room| Action::Schedule { room, target: asked.thread_seq };
-    let proposal = change(&asked.request_id, &asked.room, action, content)?;
+    let content = proposals::message_content(&req.text, &req.mentions, req.mention_all, &req.mention_groups)?;
+    let due = Some(due(cx, "send_at", audit_fields::time_us("send_at", req.send_at)?)?);
+    let content = Content { confirmed: req.confirmed.then(String::new), due, ..content }.encode();
+    let action = |room| Action::Schedule { room, target: req.thread_seq };
+    let proposal = change(&req.request_id, &req.room, action, content)?;
     if let Some(token) = cx.who.token_id.as_deref().map(TokenHash::of) {
-        let action = Action::ScheduleWithToken { room: proposal.room, target: asked.thread_seq, token };
+        let action = Action::ScheduleWithToken { room: proposal.room, target: req.thread_seq, token };
         let with_token = Proposal { action, content: proposal.content.clone(), ..proposal };
         match commit(cx, with_token, v1::OwnState::Scheduled).await {
             // A node of an earlier release cannot decode this action.
@@ -33,39 +33,36 @@ pub(super) async fn schedule(
     Ok(v1::ScheduleMessageResponse { commit: commit(cx, proposal, v1::OwnState::Scheduled).await? })
 }
 
-pub(super) async fn cancel(
-    cx: &Cx<'_>,
-    asked: v1::CancelScheduledRequest,
-) -> Result<v1::CancelScheduledResponse, Fault> {
-    let seq = fields::seq("seq", asked.seq)?;
-    let proposal = change(&asked.request_id, &asked.room, |room| Action::CancelScheduled { room, seq }, Bytes::new())?;
+pub(super) async fn cancel(cx: &Cx<'_>, req: v1::CancelScheduledRequest) -> Result<v1::CancelScheduledResponse, Fault> {
+    let seq = fields::seq("seq", req.seq)?;
+    let proposal = change(&req.request_id, &req.room, |room| Action::CancelScheduled { room, seq }, Bytes::new())?;
     Ok(v1::CancelScheduledResponse { commit: commit(cx, proposal, v1::OwnState::Scheduled).await? })
 }
 
-pub(super) async fn ask_acknowledgement(
+pub(super) async fn request_acknowledgement(
     cx: &Cx<'_>,
-    asked: v1::AskAcknowledgementRequest,
+    req: v1::AskAcknowledgementRequest,
 ) -> Result<v1::AskAcknowledgementResponse, Fault> {
-    let target = fields::seq("seq", asked.seq)?;
-    let due = Some(due(cx, "due", audit_fields::time_us("due", asked.due)?)?);
+    let target = fields::seq("seq", req.seq)?;
+    let due = Some(due(cx, "due", audit_fields::time_us("due", req.due)?)?);
     let content = Content { due, ..Content::default() }.encode();
-    let proposal = change(&asked.request_id, &asked.room, |room| Action::AskAcknowledgement { room, target }, content)?;
+    let proposal = change(&req.request_id, &req.room, |room| Action::AskAcknowledgement { room, target }, content)?;
     Ok(v1::AskAcknowledgementResponse { commit: cx.commit(proposal).await? })
 }
 
-pub(super) async fn acknowledge(cx: &Cx<'_>, asked: v1::AcknowledgeRequest) -> Result<v1::AcknowledgeResponse, Fault> {
-    let target = fields::seq("seq", asked.seq)?;
-    let proposal = change(&asked.request_id, &asked.room, |room| Action::Acknowledge { room, target }, Bytes::new())?;
+pub(super) async fn acknowledge(cx: &Cx<'_>, req: v1::AcknowledgeRequest) -> Result<v1::AcknowledgeResponse, Fault> {
+    let target = fields::seq("seq", req.seq)?;
+    let proposal = change(&req.request_id, &req.room, |room| Action::Acknowledge { room, target }, Bytes::new())?;
     // Confirming removes any reminder for this message from the user's saved messages.
     Ok(v1::AcknowledgeResponse { commit: commit(cx, proposal, v1::OwnState::Saved).await? })
 }
 
 pub(super) async fn remind(
     cx: &Cx<'_>,
-    asked: v1::RemindUnacknowledgedRequest,
+    req: v1::RemindUnacknowledgedRequest,
 ) -> Result<v1::RemindUnacknowledgedResponse, Fault> {
-    let target = fields::seq("seq", asked.seq)?;
-    cx.commit(change(&asked.request_id, &asked.room, |room| Action::RemindNow { room, target }, Bytes::new())?).await?;
+    let target = fields::seq("seq", req.seq)?;
+    cx.commit(change(&req.request_id, &req.room, |room| Action::RemindNow { room, target }, Bytes::new())?).await?;
     Ok(v1::RemindUnacknowledgedResponse {})
 }
 
@@ -73,7 +70,7 @@ pub(super) async fn remind(
 async fn commit(cx: &Cx<'_>, proposal: Proposal, state: v1::OwnState) -> Result<Option<v1::Commit>, Fault> {
     let room = proposal.room;
     let commit = cx.commit(proposal).await?;
-    cx.changed(state, Some(room));
+    cx.notify_changed(state, Some(room));
     Ok(commit)
 }
 

@@ -1,13 +1,13 @@
 //! Decodes the `meta` rows that internal cluster calls return.
 
-use hansard_domain::meta::accounts::{Account, Act, Credential, Group};
+use hansard_domain::meta::accounts::{Account, ApprovalRequest, Credential, Group};
 use hansard_domain::meta::{PersonEpoch, PersonView};
 use hansard_domain::{CredentialId, GroupId, PersonId};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::convert::people;
 use hansard_proto::v1;
 use hansard_router_base::convert;
-use hansard_router_base::refuse::{Fault, wrong_answer};
+use hansard_router_base::refuse::{Fault, unexpected_response};
 
 /// Decodes a user. An account that cannot be decoded is treated as having no attributes.
 pub(super) fn person(view: &wire::PersonView) -> PersonView {
@@ -22,16 +22,16 @@ pub(super) fn person(view: &wire::PersonView) -> PersonView {
 }
 
 pub(super) fn group(view: &wire::GroupView) -> Result<Group, Fault> {
-    GroupId::from_slice(&view.group).ok().zip(Account::decode(&view.row).ok()).ok_or_else(wrong_answer)
+    GroupId::from_slice(&view.group).ok().zip(Account::decode(&view.row).ok()).ok_or_else(unexpected_response)
 }
 
 /// Decodes a credential into the form that clients receive.
 pub(super) fn credential(view: &wire::CredentialView) -> Result<v1::Credential, Fault> {
-    let id = CredentialId::from_slice(&view.id).map_err(|_| wrong_answer())?;
-    Ok(people::credential(id, &Credential::decode(&view.row).map_err(|_| wrong_answer())?))
+    let id = CredentialId::from_slice(&view.id).map_err(|_| unexpected_response())?;
+    Ok(people::credential(id, &Credential::decode(&view.row).map_err(|_| unexpected_response())?))
 }
 
 /// Decodes an approval request into the form that clients receive.
-pub(super) fn act(number: u64, row: &[u8]) -> Result<v1::Act, Fault> {
-    Ok(people::act(number, Act::decode(row).map_err(|_| wrong_answer())?))
+pub(super) fn approval_request(number: u64, row: &[u8]) -> Result<v1::Act, Fault> {
+    Ok(people::approval_request(number, ApprovalRequest::decode(row).map_err(|_| unexpected_response())?))
 }

@@ -54,10 +54,10 @@ mod tests {
         let shards: [&[u8]; 5] = [&[1, 2, 3], &[], &[], &[4, 5], &[6]];
         for (size, reads) in (1..=7).flat_map(|size| (1..=6).map(move |reads| (size, reads))) {
             let (made, given) = (&Cell::new(0), &Cell::new(0));
-            let read = |target, most: i32, token: String| async move {
+            let read = |target, limit: i32, token: String| async move {
                 let Target::Ordinal(shard) = target else { unreachable!() };
                 let from: usize = token.parse().unwrap();
-                let to = shards[shard].len().min(from + most as usize);
+                let to = shards[shard].len().min(from + limit as usize);
                 made.set(made.get() + 1);
                 given.set(given.get() + to - from);
                 Ok((

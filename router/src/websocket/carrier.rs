@@ -69,18 +69,18 @@ impl WebSocket {
             (Message::Ping(payload), _) => {
                 self.writer.pong(&payload);
                 self.owes_pong = true;
-                Ok(ClientFrame::Nothing)
+                Ok(ClientFrame::Keepalive)
             }
-            (Message::Pong, _) => Ok(ClientFrame::Nothing),
+            (Message::Pong, _) => Ok(ClientFrame::Keepalive),
             (Message::Close(payload), _) => {
-                self.answer_close(&payload);
+                self.echo_close(&payload);
                 return None;
             }
         })
     }
 
     /// Echoes a close frame, unless its code is one that may not be sent.
-    fn answer_close(&mut self, payload: &[u8]) {
+    fn echo_close(&mut self, payload: &[u8]) {
         match payload.first_chunk().map(|code| CloseCode::from(u16::from_be_bytes(*code))) {
             Some(code) if !code.is_allowed() => self.add_close(CloseCode::Protocol, "Protocol violation"),
             _ => _ = self.writer.add(OpCode::Control(Control::Close), payload),
@@ -132,7 +132,7 @@ impl Transport for WebSocket {
     }
 
     fn close(&mut self, end: &End) {
-        if let Some(frame) = end.farewell() {
+        if let Some(frame) = end.reconnect_frame() {
             // An error only means that the client has already closed the connection.
             let _ = self.push(self.codec.encode(frame));
         }
@@ -140,7 +140,7 @@ impl Transport for WebSocket {
         let code = match reason.as_str() {
             "" => CloseCode::Normal,
             reason::FRAME_TOO_LARGE => CloseCode::Size,
-            _ if end.invites_back() => CloseCode::Away,
+            _ if end.should_reconnect() => CloseCode::Away,
             _ => CloseCode::Policy,
         };
         self.add_close(code, &reason.chars().take(MAX_CLOSE_REASON).collect::<String>());
@@ -192,8 +192,8 @@ mod tests {
             poll_fn(|cx| server.poll_flush(cx)).await.unwrap();
         };
         let client = WebSocketStream::from_raw_socket(far, Role::Client, None).await;
-        let ((), came) = tokio::join!(writing, client.take(sent.len()).map(Result::unwrap).collect::<Vec<_>>());
-        assert!(came == sent.map(Message::Binary));
+        let ((), received) = tokio::join!(writing, client.take(sent.len()).map(Result::unwrap).collect::<Vec<_>>());
+        assert!(received == sent.map(Message::Binary));
         assert_eq!(server.writer.capacity(), 0);
     }
 
@@ -203,7 +203,7 @@ mod tests {
         pings.extend(frame(0x89, b"last"));
         let (mut server, far) = pair(&pings);
         while let Some(frame) = poll_fn(|cx| server.poll_frame(cx)).now_or_never() {
-            assert!(matches!(frame, Some(Ok(ClientFrame::Nothing))));
+            assert!(matches!(frame, Some(Ok(ClientFrame::Keepalive))));
         }
         assert!(server.writer.capacity() <= 2 * BATCH_BYTES);
         let mut client = WebSocketStream::from_raw_socket(far, Role::Client, None).await;
@@ -221,16 +221,16 @@ mod tests {
             (b"\x03\xe9bye", b"\x88\x05\x03\xe9bye"),
             (b"\x03\xed", b"\x88\x14\x03\xeaProtocol violation"),
         ];
-        for (said, expected) in cases {
+        for (payload, expected) in cases {
             let (mut server, mut far) = pair(&[]);
-            far.write_all(&[frame(0x88, said), frame(0x89, b"")].concat()).await.unwrap();
+            far.write_all(&[frame(0x88, payload), frame(0x89, b"")].concat()).await.unwrap();
             assert!(poll_fn(|cx| server.poll_frame(cx)).await.is_none());
             assert_eq!(server.push(Bytes::new()), Err(Disconnected));
             poll_fn(|cx| server.poll_flush(cx)).await.unwrap();
             drop(server);
-            let mut answer = Vec::new();
-            far.read_to_end(&mut answer).await.unwrap();
-            assert_eq!(answer, expected);
+            let mut response = Vec::new();
+            far.read_to_end(&mut response).await.unwrap();
+            assert_eq!(response, expected);
         }
     }
 }

@@ -89,7 +89,7 @@ impl Reader {
 
     fn data(&mut self, kind: Data, is_final: bool, payload: Bytes) -> Result<Option<Message>, Violation> {
         let (kind, mut so_far) = match (kind, self.fragments.take()) {
-            (Data::Text | Data::Binary, None) if is_final => return whole(kind, payload).map(Some),
+            (Data::Text | Data::Binary, None) if is_final => return complete_message(kind, payload).map(Some),
             (Data::Text | Data::Binary, None) => (kind, Vec::new()),
             (Data::Continue, Some(begun)) => begun,
             _ => return Err(Violation::Protocol),
@@ -99,14 +99,14 @@ impl Reader {
         }
         so_far.extend_from_slice(&payload);
         if is_final {
-            return whole(kind, so_far.into()).map(Some);
+            return complete_message(kind, so_far.into()).map(Some);
         }
         self.fragments = Some((kind, so_far));
         Ok(None)
     }
 }
 
-fn whole(kind: Data, payload: Bytes) -> Result<Message, Violation> {
+fn complete_message(kind: Data, payload: Bytes) -> Result<Message, Violation> {
     match kind {
         Data::Text => check_utf8(&payload).map(|()| Message::Text(payload)),
         _ => Ok(Message::Binary(payload)),
@@ -150,9 +150,9 @@ pub(super) mod tests {
         bytes
     }
 
-    fn read(bytes: &[u8], at_once: usize) -> Result<Vec<Message>, Violation> {
+    fn read(bytes: &[u8], chunk_size: usize) -> Result<Vec<Message>, Violation> {
         let (mut reader, mut messages) = (Reader::default(), Vec::new());
-        for piece in bytes.chunks(at_once) {
+        for piece in bytes.chunks(chunk_size) {
             reader.add(piece);
             while let Some(message) = reader.take()? {
                 messages.push(message);
@@ -189,8 +189,8 @@ pub(super) mod tests {
             Message::Close(Bytes::from_static(b"\x03\xe8bye")),
             Message::Close(Bytes::new()),
         ];
-        for at_once in [1, 3, 13, 4_096, usize::MAX] {
-            assert!(read(&frames.concat(), at_once).unwrap() == expected, "{at_once} bytes at once");
+        for chunk_size in [1, 3, 13, 4_096, usize::MAX] {
+            assert!(read(&frames.concat(), chunk_size).unwrap() == expected, "{chunk_size} bytes at once");
         }
     }
 

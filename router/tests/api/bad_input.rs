@@ -20,7 +20,7 @@ async fn session_requires_hello_with_valid_token() {
     let stage = Stage::new().await;
     for carrier in Carrier::ALL {
         let mut client = Client::connect(carrier, &stage.router).await;
-        client.say(RequestFrame::Ping(Ping { nonce: 1 })).await;
+        client.send_frame(RequestFrame::Ping(Ping { nonce: 1 })).await;
         assert_eq!(client.end().await, "HELLO_EXPECTED", "{carrier:?}");
         for (token, reason) in [
             (stage.token_with("alice", "a", -1), "TOKEN_EXPIRED"),
@@ -28,7 +28,7 @@ async fn session_requires_hello_with_valid_token() {
             (String::new(), "TOKEN_MISSING"),
         ] {
             let mut client = Client::connect(carrier, &stage.router).await;
-            client.say(RequestFrame::Hello(Hello { token, ..Hello::default() })).await;
+            client.send_frame(RequestFrame::Hello(Hello { token, ..Hello::default() })).await;
             assert_eq!(client.end().await, reason, "{carrier:?}");
         }
     }
@@ -46,18 +46,18 @@ async fn expired_or_revoked_token_ends_open_session() {
         revoked.hello(&token).await;
         let revoke = Revocation { token_id: id, ..Revocation::default() };
         let at = Instant::now();
-        stage.node.tell(Directory { revision: 1, revoked: vec![revoke], ..Directory::default() });
+        stage.node.send_directory(Directory { revision: 1, revoked: vec![revoke], ..Directory::default() });
         assert_eq!(revoked.end().await, "TOKEN_REVOKED", "{carrier:?}");
         assert!(at.elapsed() < within(Duration::from_secs(1)));
         let mut again = Client::connect(carrier, &stage.router).await;
-        again.say(RequestFrame::Hello(Hello { token, ..Hello::default() })).await;
+        again.send_frame(RequestFrame::Hello(Hello { token, ..Hello::default() })).await;
         assert_eq!(again.end().await, "TOKEN_REVOKED");
         assert_eq!(brief.end().await, "TOKEN_EXPIRED");
     }
     let mut carol = stage.client(Carrier::Grpc, "carol").await;
     let person = person("carol").as_bytes().to_vec().into();
     let revoke = Revocation { person, not_before_s: i64::MAX, epoch: 1, ..Revocation::default() };
-    stage.node.tell(Directory { revision: 1, revoked: vec![revoke], ..Directory::default() });
+    stage.node.send_directory(Directory { revision: 1, revoked: vec![revoke], ..Directory::default() });
     assert_eq!(carol.end().await, "TOKEN_REVOKED");
 }
 
@@ -89,7 +89,7 @@ async fn malformed_and_oversized_frames_are_refused() {
         grpc.send(&"00".repeat(16), &"x".repeat(bytes)).await;
         assert_eq!(grpc.end().await, "FRAME_TOO_LARGE", "{bytes}");
     }
-    witness.say(RequestFrame::Ping(Ping { nonce: 7 })).await;
+    witness.send_frame(RequestFrame::Ping(Ping { nonce: 7 })).await;
     assert!(matches!(witness.frame().await, Frame::Pong(Pong { nonce: 7, .. })), "others are not harmed");
 }
 
@@ -116,7 +116,7 @@ async fn router_refusals_have_reasons_and_are_reported_to_nodes() {
         assert_eq!(client.refusal().await, "BAD_ID");
         client.send(&unknown, "x").await;
         assert_eq!(client.refusal().await, "ROOM_UNKNOWN");
-        client.say(RequestFrame::Follow(Follow { room: unknown.clone(), ..Follow::default() })).await;
+        client.send_frame(RequestFrame::Follow(Follow { room: unknown.clone(), ..Follow::default() })).await;
         assert_eq!(client.refusal().await, "ROOM_UNKNOWN");
         let operate = JoinNodeRequest { request_id: request_id(), node: 1 };
         let refused =
@@ -125,7 +125,7 @@ async fn router_refusals_have_reasons_and_are_reported_to_nodes() {
         let refused = client.call::<_, JoinNodeResponse>("hansard.v1.Nothing/Here", &operate).await.unwrap_err();
         assert!(status::has_reason(&refused, "METHOD_UNKNOWN"));
         for _ in 0..80 {
-            client.say(RequestFrame::Typing(SetTyping { room: unknown.clone() })).await;
+            client.send_frame(RequestFrame::Typing(SetTyping { room: unknown.clone() })).await;
         }
         assert_eq!(client.refusal().await, "RATE_LIMITED");
     }
@@ -179,13 +179,13 @@ async fn stale_directory_refuses_new_sessions() {
     // The router reconnects and gets one fresh directory, but no more heartbeats. Wait until that directory is stale.
     loop {
         let mut client = Client::connect(Carrier::Grpc, &stage.router).await;
-        client.say(RequestFrame::Hello(Hello { token: stage.token("alice"), ..Hello::default() })).await;
+        client.send_frame(RequestFrame::Hello(Hello { token: stage.token("alice"), ..Hello::default() })).await;
         match client.next().await {
-            crate::support::client::Came::End(reason) => {
+            crate::support::client::Received::End(reason) => {
                 assert_eq!(reason, "DIRECTORY_STALE");
                 break;
             }
-            crate::support::client::Came::Frame(Frame::Welcome(_)) => {}
+            crate::support::client::Received::Frame(Frame::Welcome(_)) => {}
             other => panic!("{other:?}"),
         }
         assert!(Instant::now() < deadline);
@@ -201,21 +201,21 @@ async fn isolated_office_refuses_tokens_issued_after_sign_in_deadline() {
     let deadline = Instant::now() + Duration::from_secs(60);
     for (sign_in_until_us, wanted) in [(1, "OFFICE_ALONE"), (i64::MAX, "welcome")] {
         loop {
-            let news = OfficeNews { shard: vec![1; 16].into(), since_us: 1, left_ms: 3_600_000, sign_in_until_us };
-            stage.node.tell(Directory { revision: 1, office: Some(news), ..Directory::default() });
+            let office = OfficeNews { shard: vec![1; 16].into(), since_us: 1, left_ms: 3_600_000, sign_in_until_us };
+            stage.node.send_directory(Directory { revision: 1, office: Some(office), ..Directory::default() });
             let mut client = Client::connect(Carrier::Grpc, &stage.router).await;
-            client.say(RequestFrame::Hello(Hello { token: stage.token("alice"), ..Hello::default() })).await;
-            let came = match client.next().await {
-                crate::support::client::Came::End(reason) => reason,
-                crate::support::client::Came::Frame(Frame::Welcome(welcome)) if welcome.alone.is_some() => {
+            client.send_frame(RequestFrame::Hello(Hello { token: stage.token("alice"), ..Hello::default() })).await;
+            let received = match client.next().await {
+                crate::support::client::Received::End(reason) => reason,
+                crate::support::client::Received::Frame(Frame::Welcome(welcome)) if welcome.alone.is_some() => {
                     "welcome".to_owned()
                 }
                 other => format!("{other:?}"),
             };
-            if came == wanted {
+            if received == wanted {
                 break;
             }
-            assert!(Instant::now() < deadline, "{came}");
+            assert!(Instant::now() < deadline, "{received}");
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
     }

@@ -51,11 +51,11 @@ async fn alternate_routers_match_the_clients_transport() {
     let own = format!("ws://{}/v1/connect", stage.router.ws_addr);
     let (grpc, ws) = ("https://b.example:443".to_owned(), "wss://b.example/v1/connect".to_owned());
     let (routers, ws_routers) = (vec![grpc.clone()], vec![own, ws.clone()]);
-    stage.node.tell(Directory { revision: 1, routers, ws_routers, ..Directory::default() });
+    stage.node.send_directory(Directory { revision: 1, routers, ws_routers, ..Directory::default() });
     for carrier in Carrier::ALL {
         let wanted = if carrier == Carrier::Grpc { &grpc } else { &ws };
         // Retry until the directory update has reached the router.
-        let deadline = tokio::time::Instant::now() + crate::support::client::PATIENCE;
+        let deadline = tokio::time::Instant::now() + crate::support::client::TIMEOUT;
         while Client::connect(carrier, &stage.router).await.hello(&stage.token("alice")).await.alternates
             != [wanted.clone()]
         {
@@ -72,8 +72,8 @@ async fn malformed_request_is_refused_with_its_id() {
     let mut alice = stage.client(Carrier::Json, "alice").await;
     let room = alice.room("r").await;
     let request = request_id();
-    let cut = format!(r#"{{"send":{{"requestId":"{request}","room":"{room}","text":"good morning \ud83d"}}}}"#);
-    alice.raw(Message::text(cut)).await;
+    let truncated = format!(r#"{{"send":{{"requestId":"{request}","room":"{room}","text":"good morning \ud83d"}}}}"#);
+    alice.raw(Message::text(truncated)).await;
     let Frame::Refusal(refusal) = alice.frame().await else { panic!("a send is refused") };
     assert_eq!((refusal.request_id, refusal.room), (request, room));
     assert!(refusal.status.unwrap().message.contains("half of a character"));
@@ -109,7 +109,7 @@ async fn lookup_of_unknown_user_assigns_no_id() {
 async fn cursors_resume_without_loss_or_duplicates() {
     let stage = Stage::new().await;
     let other = stage.another_router().await;
-    stage.admitted_by(&other).await;
+    stage.wait_until_ready(&other).await;
     for carrier in Carrier::ALL {
         let mut alice = stage.client(carrier, "alice").await;
         let room = alice.room("r").await;
@@ -184,7 +184,7 @@ async fn broken_links_and_moved_leaders_lose_nothing() {
     for round in 0..6_u64 {
         match round % 3 {
             0 => stage.node.not_leader.store(2, Ordering::SeqCst),
-            1 => stage.node.swallow.store(1, Ordering::SeqCst),
+            1 => stage.node.lost_responses.store(1, Ordering::SeqCst),
             _ => stage.node.break_links(),
         }
         alice.send(&room, "x").await;
@@ -206,12 +206,12 @@ async fn refusal_after_unanswered_attempt_is_unknown_outcome() {
     let stage = Stage::new().await;
     let mut alice = stage.client(Carrier::Grpc, "alice").await;
     let room = alice.room("r").await;
-    stage.node.turn_away.store(1, Ordering::SeqCst);
+    stage.node.overloaded.store(1, Ordering::SeqCst);
     alice.send(&room, "never done").await;
     assert_eq!(alice.refusal().await, "OVERLOADED");
     // The first attempt is committed but its response is lost, and the retry is refused as overloaded.
-    stage.node.swallow.store(1, Ordering::SeqCst);
-    stage.node.turn_away.store(1, Ordering::SeqCst);
+    stage.node.lost_responses.store(1, Ordering::SeqCst);
+    stage.node.overloaded.store(1, Ordering::SeqCst);
     alice.send(&room, "done").await;
     assert_eq!(alice.refusal().await, "OUTCOME_UNKNOWN");
 }
@@ -227,15 +227,17 @@ async fn typing_presence_and_read_marks_reach_others() {
     let _: JoinRoomResponse = bob.call("hansard.v1.RoomService/JoinRoom", &join).await.unwrap();
     alice.follow(&room, 2).await;
     bob.follow(&room, 2).await;
-    alice.say(RequestFrame::Typing(SetTyping { room: room.clone() })).await;
+    alice.send_frame(RequestFrame::Typing(SetTyping { room: room.clone() })).await;
     let typing = bob.wait(|frame| if let Frame::Typing(typing) = frame { Some(typing) } else { None }).await;
     assert_eq!(typing, Typing { room: room.clone(), person: person("alice").to_string() });
     let availability = Availability::Busy.into();
-    alice.say(RequestFrame::Presence(SetPresence { availability, answer_at: None })).await;
+    alice.send_frame(RequestFrame::Presence(SetPresence { availability, answer_at: None })).await;
     let presence = |frame| if let Frame::Presence(presence) = frame { Some(presence) } else { None };
     let busy = bob.wait(presence).await;
     assert_eq!((busy.person.clone(), busy.availability()), (person("alice").to_string(), Availability::Busy));
-    alice.say(RequestFrame::ReadMark(SetReadMark { request_id: request_id(), room: room.clone(), seq: 2 })).await;
+    alice
+        .send_frame(RequestFrame::ReadMark(SetReadMark { request_id: request_id(), room: room.clone(), seq: 2 }))
+        .await;
     assert_eq!(alice.ack().await.seq, 2);
     let mark = phone.wait(|frame| if let Frame::ReadMark(mark) = frame { Some(mark) } else { None }).await;
     assert_eq!(mark, ReadMark { room, seq: 2 });
@@ -257,7 +259,8 @@ async fn earlier_presence_is_sent_when_member_is_first_observed() {
         Frame::Presence(presence) if presence.person == person("bob").to_string() => Some(presence.availability()),
         _ => None,
     };
-    bob.say(RequestFrame::Presence(SetPresence { availability: Availability::Busy.into(), answer_at: None })).await;
+    bob.send_frame(RequestFrame::Presence(SetPresence { availability: Availability::Busy.into(), answer_at: None }))
+        .await;
     let room = alice.room("r").await;
     alice.follow(&room, 0).await;
     for client in [&mut bob, &mut carol] {
@@ -275,7 +278,7 @@ async fn earlier_presence_is_sent_when_member_is_first_observed() {
 async fn rapid_presence_changes_are_forwarded_once_a_second() {
     let stage = Stage::new().await;
     let other = stage.another_router().await;
-    stage.admitted_by(&other).await;
+    stage.wait_until_ready(&other).await;
     let mut alice = stage.client(Carrier::Json, "alice").await;
     let room = alice.room("r").await;
     let mut near = stage.client(Carrier::Grpc, "bob").await;
@@ -293,19 +296,21 @@ async fn rapid_presence_changes_are_forwarded_once_a_second() {
     let began = std::time::Instant::now();
     for seconds in 1..=100 {
         let answer_at = Some(prost_types::Timestamp { seconds, nanos: 0 });
-        alice.say(RequestFrame::Presence(SetPresence { availability: Availability::Busy.into(), answer_at })).await;
+        alice
+            .send_frame(RequestFrame::Presence(SetPresence { availability: Availability::Busy.into(), answer_at }))
+            .await;
     }
     for client in [&mut near, &mut far] {
-        let mut told = 0;
+        let mut received = 0;
         loop {
             let presence = |frame| if let Frame::Presence(presence) = frame { Some(presence) } else { None };
             let presence = client.wait(presence).await;
-            told += 1;
+            received += 1;
             if presence.answer_at.is_some_and(|at| at.seconds == 100) {
                 break;
             }
         }
-        assert!(told <= began.elapsed().as_secs() + 2, "{told} in {:?}", began.elapsed());
+        assert!(received <= began.elapsed().as_secs() + 2, "{received} in {:?}", began.elapsed());
     }
     other.shutdown().await;
 }
@@ -326,16 +331,16 @@ async fn calls_pause_until_client_reads_earlier_responses() {
     for carrier in Carrier::ALL {
         let mut reader = stage.client(carrier, "alice").await;
         let before = stage.node.pages.load(Ordering::SeqCst);
-        let asked = || stage.node.pages.load(Ordering::SeqCst) - before;
+        let pages_read = || stage.node.pages.load(Ordering::SeqCst) - before;
         let request = ListHistoryRequest { room: room.clone(), page_size: 100, ..ListHistoryRequest::default() };
         let body = Some(hansard_proto::any::pack(&request));
         for id in 0..CALLS {
             let method = "hansard.v1.MessageService/ListHistory".into();
-            reader.say(RequestFrame::Call(Call { id, method, body: body.clone() })).await;
+            reader.send_frame(RequestFrame::Call(Call { id, method, body: body.clone() })).await;
         }
         let mut last = u64::MAX;
-        while last == 0 || asked() != last {
-            last = asked();
+        while last == 0 || pages_read() != last {
+            last = pages_read();
             tokio::time::sleep(Duration::from_secs(2)).await;
         }
         // Only enough pages to fill the router's queue and the socket buffers are read.
@@ -392,13 +397,13 @@ async fn unary_calls_work_over_plain_grpc() {
     let stage = Stage::new().await;
     let channel = tonic::transport::Channel::from_shared(format!("http://{}", stage.router.grpc_addr)).unwrap();
     let mut rooms = RoomServiceClient::new(channel.connect().await.unwrap());
-    let ask =
+    let create_request =
         |name: &str| CreateRoomRequest { request_id: request_id(), name: name.into(), ..CreateRoomRequest::default() };
-    let refused = rooms.create_room(ask("x")).await.unwrap_err();
+    let refused = rooms.create_room(create_request("x")).await.unwrap_err();
     assert_eq!(status::reason_of(&refused.into()).as_deref(), Some("TOKEN_MISSING"));
     let bearer = format!("Bearer {}", stage.token("alice"));
     let with_token = |name: &str| {
-        let mut request = tonic::Request::new(ask(name));
+        let mut request = tonic::Request::new(create_request(name));
         request.metadata_mut().insert("authorization", bearer.parse().unwrap());
         request
     };
@@ -439,11 +444,11 @@ async fn status_is_marked_unconfirmed_without_meta_quorum() {
     let status = async || {
         let mut request = tonic::Request::new(GetClusterStatusRequest {});
         request.metadata_mut().insert("authorization", bearer.parse().unwrap());
-        let told = cluster.clone().get_cluster_status(request).await.unwrap().into_inner();
-        (told.shards[0].epoch, told.unconfirmed)
+        let response = cluster.clone().get_cluster_status(request).await.unwrap().into_inner();
+        (response.shards[0].epoch, response.unconfirmed)
     };
     let placement = Some(node::placement(&[(1, &stage.node_address), (2, &address)]));
-    stage.node.tell(Directory { revision: 2, placement, ..Directory::default() });
+    stage.node.send_directory(Directory { revision: 2, placement, ..Directory::default() });
     for _ in 0..200 {
         if informed.is_linked() {
             break;

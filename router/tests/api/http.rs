@@ -2,17 +2,17 @@
 
 use std::time::Instant;
 
-use crate::support::client::PATIENCE;
-use crate::support::http::{Answer, ask, begin};
+use crate::support::client::TIMEOUT;
+use crate::support::http::{HttpResponse, begin, send_request};
 use crate::support::{Carrier, Stage};
 use futures_util::future::join_all;
 use hansard_domain::limits::MAX_FRAME_BYTES;
 use hansard_router::limits::{UNARY_BODY_TIMEOUT, UNARY_CALLS_PER_PERSON};
 use tokio::io::AsyncReadExt;
 
-async fn call(stage: &Stage, who: &str, method: &str, body: &str) -> Answer {
+async fn call(stage: &Stage, who: &str, method: &str, body: &str) -> HttpResponse {
     let bearer = format!("Bearer {}", stage.token(who));
-    ask(&stage.router.ws_addr, &format!("POST /v1/call/{method}"), &[("authorization", &bearer)], body).await
+    send_request(&stage.router.ws_addr, &format!("POST /v1/call/{method}"), &[("authorization", &bearer)], body).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -36,11 +36,12 @@ async fn json_calls_work_and_retry_returns_first_response() {
 async fn refusals_have_matching_http_status_and_reason() {
     let stage = Stage::new().await;
     let address = &stage.router.ws_addr;
-    let missing = ask(address, "POST /v1/call/RoomService/ListRooms", &[], "{}").await;
+    let missing = send_request(address, "POST /v1/call/RoomService/ListRooms", &[], "{}").await;
     assert_eq!((missing.code, missing.reason().as_str()), (401, "TOKEN_MISSING"));
     assert_eq!(missing.headers["www-authenticate"], "Bearer");
     let forged = format!("Bearer {}x", stage.token("alice"));
-    let forged = ask(address, "POST /v1/call/RoomService/ListRooms", &[("authorization", &forged)], "{}").await;
+    let forged =
+        send_request(address, "POST /v1/call/RoomService/ListRooms", &[("authorization", &forged)], "{}").await;
     assert_eq!((forged.code, forged.reason().as_str()), (401, "TOKEN_INVALID"));
     let large = format!(r#"{{"name":"{}"}}"#, "x".repeat(MAX_FRAME_BYTES));
     for (method, body, code, reason) in [
@@ -56,7 +57,7 @@ async fn refusals_have_matching_http_status_and_reason() {
         assert_eq!((refused.code, refused.reason().as_str()), (code, reason), "{method}: {refused:?}");
         assert!(!refused.json()["message"].as_str().unwrap_or_default().is_empty());
     }
-    let wrong = ask(address, "GET /v1/call/RoomService/ListRooms", &[], "").await;
+    let wrong = send_request(address, "GET /v1/call/RoomService/ListRooms", &[], "").await;
     assert_eq!((wrong.code, wrong.headers["allow"].as_str()), (405, "POST"));
 }
 
@@ -71,27 +72,31 @@ async fn slow_http_calls_exhaust_only_their_senders_slots() {
         let slow = (0..=UNARY_CALLS_PER_PERSON).map(|_| async {
             let mut slow =
                 begin(address, "POST /v1/call/RoomService/ListRooms", &[("authorization", &bearer)], 2).await;
-            let (mut answer, begun) = (String::new(), Instant::now());
-            slow.read_to_string(&mut answer).await.unwrap();
-            (answer, begun.elapsed())
+            let (mut response, begun) = (String::new(), Instant::now());
+            slow.read_to_string(&mut response).await.unwrap();
+            (response, begun.elapsed())
         });
         let others = async {
             assert_eq!(call(&stage, "alice", "RoomService/ListRooms", "").await.code, 200);
             stage.client(Carrier::Json, "mallory").await;
         };
-        let (answers, ()) = tokio::join!(join_all(slow), others);
-        let (refused, slow): (Vec<_>, _) = answers.into_iter().partition(|(answer, _)| answer.contains("OVERLOADED"));
-        for (answer, lasted) in &slow {
-            assert!(*lasted >= UNARY_BODY_TIMEOUT / 2 && answer.starts_with("HTTP/1.1 429"), "{lasted:?}: {answer}");
-            assert!(answer.contains("BODY_TOO_SLOW") && answer.contains("\r\nretry-after: 1\r\n"), "{answer}");
+        let (responses, ()) = tokio::join!(join_all(slow), others);
+        let (refused, slow): (Vec<_>, _) =
+            responses.into_iter().partition(|(response, _)| response.contains("OVERLOADED"));
+        for (response, lasted) in &slow {
+            assert!(
+                *lasted >= UNARY_BODY_TIMEOUT / 2 && response.starts_with("HTTP/1.1 429"),
+                "{lasted:?}: {response}"
+            );
+            assert!(response.contains("BODY_TOO_SLOW") && response.contains("\r\nretry-after: 1\r\n"), "{response}");
         }
         if refused.len() == 1 {
             break;
         }
-        assert!(begun.elapsed() < PATIENCE, "exactly the call over the limit is refused");
+        assert!(begun.elapsed() < TIMEOUT, "exactly the call over the limit is refused");
     }
     while call(&stage, "mallory", "RoomService/ListRooms", "").await.code != 200 {
-        assert!(begun.elapsed() < PATIENCE, "the slots are released");
+        assert!(begun.elapsed() < TIMEOUT, "the slots are released");
     }
 }
 
@@ -99,19 +104,19 @@ async fn slow_http_calls_exhaust_only_their_senders_slots() {
 async fn client_routes_serve_the_page_with_security_headers() {
     let stage = Stage::new().await;
     let browser = [("accept", "text/html,*/*;q=0.8")];
-    let page = ask(&stage.router.ws_addr, "GET /", &browser, "").await;
+    let page = send_request(&stage.router.ws_addr, "GET /", &browser, "").await;
     for path in ["/rooms/42?at=7", "/join"] {
-        let same = ask(&stage.router.ws_addr, &format!("GET {path}"), &browser, "").await;
+        let same = send_request(&stage.router.ws_addr, &format!("GET {path}"), &browser, "").await;
         assert_eq!((same.code, &same.body), (page.code, &page.body), "{path}");
     }
     for path in ["/v1/none", "/assets/none.js", "/../Cargo.toml", "/%2e%2e/Cargo.toml"] {
-        let none = ask(&stage.router.ws_addr, &format!("GET {path}"), &[], "").await;
+        let none = send_request(&stage.router.ws_addr, &format!("GET {path}"), &[], "").await;
         assert!(none.code == 404 && none.body.contains("Not found."), "{path}: {none:?}");
     }
     if hansard_web::file("index.html").is_some() {
         assert_eq!((page.code, page.headers["cache-control"].as_str()), (200, "no-cache"));
         let tag = page.headers["etag"].as_str();
-        let known = ask(&stage.router.ws_addr, "GET /", &[("if-none-match", tag)], "").await;
+        let known = send_request(&stage.router.ws_addr, "GET /", &[("if-none-match", tag)], "").await;
         assert_eq!((known.code, known.body.as_str()), (304, ""));
     } else {
         assert!(page.code == 404 && page.body.contains("web/dist"), "{page:?}");

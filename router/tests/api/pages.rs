@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
-use crate::support::client::PATIENCE;
+use crate::support::client::TIMEOUT;
 use crate::support::{Carrier, Client, Stage, person};
 use hansard_proto::v1::connect_request::Frame as RequestFrame;
 use hansard_proto::v1::connect_response::Frame;
@@ -12,7 +12,7 @@ use hansard_router::Rates;
 use hansard_router::limits::{MAX_PAGES, PAGES_PER_PERSON};
 
 async fn eventually(what: &str, mut done: impl FnMut() -> bool) {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     while !done() {
         assert!(Instant::now() < deadline, "{what}");
         tokio::time::sleep(Duration::from_millis(10)).await;
@@ -41,7 +41,7 @@ async fn pages_in_flight_are_limited_per_user() {
     *stage.node.holds_pages_of.lock().unwrap() = Some(person("mallory"));
     for session in &mut sessions {
         for room in &rooms {
-            session.say(RequestFrame::Follow(Follow { room: room.clone(), ..Follow::default() })).await;
+            session.send_frame(RequestFrame::Follow(Follow { room: room.clone(), ..Follow::default() })).await;
         }
     }
     eventually("the user's page limit is reached", || stage.node.held() >= PAGES_PER_PERSON).await;
@@ -63,10 +63,10 @@ async fn repeated_follows_request_one_page_at_a_time() {
     let room = mallory.room("r").await;
     *stage.node.holds_pages_of.lock().unwrap() = Some(person("mallory"));
     for _ in 0..500 {
-        mallory.say(RequestFrame::Follow(Follow { room: room.clone(), ..Follow::default() })).await;
+        mallory.send_frame(RequestFrame::Follow(Follow { room: room.clone(), ..Follow::default() })).await;
     }
     // Frames are handled in order, so the pong shows that all follows were handled.
-    mallory.say(RequestFrame::Ping(hansard_proto::v1::Ping { nonce: 1 })).await;
+    mallory.send_frame(RequestFrame::Ping(hansard_proto::v1::Ping { nonce: 1 })).await;
     mallory.wait(|frame| matches!(frame, Frame::Pong(_)).then_some(())).await;
     eventually("a page request is in flight", || stage.node.held() > 0).await;
     assert_eq!(stage.node.held(), 1);

@@ -12,15 +12,15 @@ use hansard_proto::v1::connect_response::Frame;
 use hansard_proto::v1::*;
 
 /// Returns the user and availability of a presence frame, or `None` for any other frame.
-fn told(frame: Frame) -> Option<(String, Availability)> {
+fn presence_of(frame: Frame) -> Option<(String, Availability)> {
     match frame {
         Frame::Presence(presence) => Some((presence.person.clone(), presence.availability())),
         _ => None,
     }
 }
 
-async fn is(client: &mut Client, availability: Availability) {
-    client.say(RequestFrame::Presence(SetPresence { availability: availability.into(), answer_at: None })).await;
+async fn set_presence(client: &mut Client, availability: Availability) {
+    client.send_frame(RequestFrame::Presence(SetPresence { availability: availability.into(), answer_at: None })).await;
 }
 
 async fn invite(owner: &mut Client, room: &str, subject: &str) -> u64 {
@@ -37,7 +37,7 @@ async fn invite(owner: &mut Client, room: &str, subject: &str) -> u64 {
 async fn presence_of_silent_member_reaches_other_routers() {
     let stage = Stage::new().await;
     let denver = stage.another_router().await;
-    stage.admitted_by(&denver).await;
+    stage.wait_until_ready(&denver).await;
     let mut alice = stage.client(Carrier::Json, "alice").await;
     let room = alice.room("r").await;
     invite(&mut alice, &room, "bob").await;
@@ -47,19 +47,19 @@ async fn presence_of_silent_member_reaches_other_routers() {
     carol.follow(&room, head).await;
     // Bob sets his presence before he follows the room. The order must not matter.
     let mut bob = stage.client(Carrier::Grpc, "bob").await;
-    is(&mut bob, Availability::Available).await;
+    set_presence(&mut bob, Availability::Available).await;
     bob.follow(&room, head).await;
     let of_bob = |availability| (person("bob").to_string(), availability);
-    assert_eq!(carol.wait(told).await, of_bob(Availability::Available));
-    is(&mut bob, Availability::Busy).await;
-    assert_eq!(carol.wait(told).await, of_bob(Availability::Busy));
+    assert_eq!(carol.wait(presence_of).await, of_bob(Availability::Available));
+    set_presence(&mut bob, Availability::Busy).await;
+    assert_eq!(carol.wait(presence_of).await, of_bob(Availability::Busy));
     // A client that connects to Denver now has missed those changes, and receives the current presence immediately.
     let mut later = Client::connect(Carrier::Proto, &denver).await;
     later.hello(&stage.token("alice")).await;
     later.follow(&room, head).await;
-    assert_eq!(later.wait(told).await, of_bob(Availability::Busy));
+    assert_eq!(later.wait(presence_of).await, of_bob(Availability::Busy));
     drop(bob);
-    assert_eq!(carol.wait(told).await, of_bob(Availability::Offline));
+    assert_eq!(carol.wait(presence_of).await, of_bob(Availability::Offline));
     denver.shutdown().await;
 }
 
@@ -87,8 +87,8 @@ async fn presence_expires_unless_repeated() {
         tokio::time::sleep(Duration::from_millis(500)).await;
     }
     let of_bob = |availability| (person("bob").to_string(), availability);
-    assert_eq!(alice.wait(told).await, of_bob(Availability::Available));
-    assert_eq!(alice.wait(told).await, of_bob(Availability::Offline));
+    assert_eq!(alice.wait(presence_of).await, of_bob(Availability::Available));
+    assert_eq!(alice.wait(presence_of).await, of_bob(Availability::Offline));
     assert!(began.elapsed() > Duration::from_secs(2), "the repetitions kept the presence alive");
 }
 
@@ -97,19 +97,19 @@ async fn presence_expires_unless_repeated() {
 async fn presence_reaches_router_that_starts_later() {
     let stage = Stage::new().await;
     let denver = stage.another_router().await;
-    stage.admitted_by(&denver).await;
+    stage.wait_until_ready(&denver).await;
     let mut alice = stage.client(Carrier::Json, "alice").await;
     let room = alice.room("r").await;
     alice.follow(&room, 0).await;
-    is(&mut alice, Availability::Away).await;
+    set_presence(&mut alice, Availability::Away).await;
     // A router that starts now has missed the original announcement.
     tokio::time::sleep(Duration::from_secs(2)).await;
     let late = stage.another_router().await;
-    stage.admitted_by(&late).await;
+    stage.wait_until_ready(&late).await;
     let mut phone = Client::connect(Carrier::Grpc, &late).await;
     phone.hello(&stage.token("alice")).await;
     phone.follow(&room, 1).await;
-    assert_eq!(phone.wait(told).await, (person("alice").to_string(), Availability::Away));
+    assert_eq!(phone.wait(presence_of).await, (person("alice").to_string(), Availability::Away));
     late.shutdown().await;
     denver.shutdown().await;
 }
@@ -120,7 +120,7 @@ async fn presence_reaches_router_that_starts_later() {
 async fn removed_members_presence_is_not_forwarded() {
     let stage = Stage::new().await;
     let denver = stage.another_router().await;
-    stage.admitted_by(&denver).await;
+    stage.wait_until_ready(&denver).await;
     let mut alice = stage.client(Carrier::Json, "alice").await;
     let room = alice.room("r").await;
     let mut far = Client::connect(Carrier::Grpc, &denver).await;
@@ -133,10 +133,10 @@ async fn removed_members_presence_is_not_forwarded() {
         client.follow(&room, 0).await;
     }
     bob.send(&room, "here I am").await;
-    is(&mut bob, Availability::Available).await;
+    set_presence(&mut bob, Availability::Available).await;
     let bob_id = person("bob").to_string();
     for client in [&mut alice, &mut far] {
-        assert_eq!(client.wait(told).await, (bob_id.clone(), Availability::Available));
+        assert_eq!(client.wait(presence_of).await, (bob_id.clone(), Availability::Available));
     }
     let remove = RemoveMemberRequest {
         request_id: request_id(),
@@ -150,15 +150,19 @@ async fn removed_members_presence_is_not_forwarded() {
     for client in [&mut alice, &mut far] {
         client.wait(|frame| matches!(frame, Frame::Event(event) if event.kind == "removed").then_some(())).await;
     }
-    is(&mut bob, Availability::Away).await;
+    set_presence(&mut bob, Availability::Away).await;
     // A new user joins the public room later, and reads its whole history.
     let _: JoinRoomResponse = eve.call("hansard.v1.RoomService/JoinRoom", &join(&room)).await.unwrap();
     eve.follow(&room, 0).await;
     // Wait longer than both the presence rate limit and the repetition interval.
     tokio::time::sleep(Duration::from_secs(6)).await;
-    is(&mut alice, Availability::Busy).await;
+    set_presence(&mut alice, Availability::Busy).await;
     for client in [&mut alice, &mut far, &mut eve] {
-        assert_eq!(client.wait(told).await, (person("alice").to_string(), Availability::Busy), "Bob's presence is not forwarded");
+        assert_eq!(
+            client.wait(presence_of).await,
+            (person("alice").to_string(), Availability::Busy),
+            "Bob's presence is not forwarded"
+        );
     }
     denver.shutdown().await;
 }
@@ -167,7 +171,7 @@ async fn removed_members_presence_is_not_forwarded() {
 async fn disable_presence_ignores_presence_and_typing() {
     let stage = Stage::new().await;
     let restricted = stage.router_with(|config| config.disable_presence = true).await;
-    stage.admitted_by(&restricted).await;
+    stage.wait_until_ready(&restricted).await;
     let mut alice = stage.client(Carrier::Json, "alice").await;
     let room = alice.room("r").await;
     invite(&mut alice, &room, "bob").await;
@@ -179,12 +183,12 @@ async fn disable_presence_ignores_presence_and_typing() {
         client.hello(&stage.token(name)).await;
         client.follow(&room, head).await;
     }
-    is(&mut bob, Availability::Busy).await;
-    bob.say(RequestFrame::Typing(SetTyping { room: room.clone() })).await;
+    set_presence(&mut bob, Availability::Busy).await;
+    bob.send_frame(RequestFrame::Typing(SetTyping { room: room.clone() })).await;
     // The ack shows that the router has handled both frames.
-    bob.say(RequestFrame::ReadMark(SetReadMark { request_id: request_id(), room, seq: head })).await;
+    bob.send_frame(RequestFrame::ReadMark(SetReadMark { request_id: request_id(), room, seq: head })).await;
     bob.ack().await;
-    is(&mut alice, Availability::Busy).await;
+    set_presence(&mut alice, Availability::Busy).await;
     let sender = |frame| match frame {
         Frame::Presence(Presence { person, .. }) | Frame::Typing(Typing { person, .. }) => Some(person),
         _ => None,

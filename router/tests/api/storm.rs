@@ -17,7 +17,7 @@ async fn connection_burst_is_admitted_without_blocking_open_sessions() {
     let tokens: Vec<String> = (0..CROWD).map(|number| stage.token(&format!("p{number}"))).collect();
     let mut crowd = join_all(tokens.into_iter().zip(Carrier::ALL.into_iter().cycle()).map(async |(token, carrier)| {
         let mut client = Client::connect(carrier, &stage.router).await;
-        client.say(RequestFrame::Hello(Hello { token, ..Hello::default() })).await;
+        client.send_frame(RequestFrame::Hello(Hello { token, ..Hello::default() })).await;
         client
     }))
     .await;

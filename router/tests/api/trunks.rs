@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use crate::support::Stage;
-use crate::support::client::PATIENCE;
+use crate::support::client::TIMEOUT;
 use hansard_proto::cluster::v1::Directory;
 use hansard_proto::status::reason_of;
 use hansard_proto::v1::connect_request::Frame as RequestFrame;
@@ -24,43 +24,44 @@ use tonic::{Request, Streaming};
 struct Trunk {
     sender: mpsc::Sender<OpenTrunkRequest>,
     stream: Streaming<OpenTrunkResponse>,
-    came: VecDeque<TrunkOutput>,
+    received: VecDeque<TrunkOutput>,
 }
 
 impl Trunk {
     async fn open(stage: &Stage) -> Self {
-        stage.node.tell(Directory { for_load_tests: true, ..Directory::default() });
+        stage.node.send_directory(Directory { for_load_tests: true, ..Directory::default() });
         let address = format!("http://{}", stage.router.grpc_addr);
         let mut client = TrunkServiceClient::new(Channel::from_shared(address).unwrap().connect().await.unwrap());
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         loop {
             let (sender, receiver) = mpsc::channel(16);
             let mut request = Request::new(ReceiverStream::new(receiver));
             request.metadata_mut().insert("authorization", format!("Bearer {}", stage.trunk_token()).parse().unwrap());
             match client.open_trunk(request).await {
-                Ok(response) => return Self { sender, stream: response.into_inner(), came: VecDeque::new() },
+                Ok(response) => return Self { sender, stream: response.into_inner(), received: VecDeque::new() },
                 // The router may not have learned yet that this is a load-test cluster.
                 Err(refused) => assert!(Instant::now() < deadline, "{refused}"),
             }
         }
     }
 
-    async fn say(&self, session: u32, inputs: impl IntoIterator<Item = Input>) {
+    async fn send_inputs(&self, session: u32, inputs: impl IntoIterator<Item = Input>) {
         let inputs = inputs.into_iter().map(|input| TrunkInput { session, input: Some(input) }).collect();
         self.sender.send(OpenTrunkRequest { inputs }).await.unwrap();
     }
 
     async fn hello(&mut self, session: u32, token: String) {
-        self.say(session, [Input::Open(encoded(RequestFrame::Hello(Hello { token, ..Hello::default() })))]).await;
+        self.send_inputs(session, [Input::Open(encoded(RequestFrame::Hello(Hello { token, ..Hello::default() })))])
+            .await;
         assert!(matches!(self.frame(session).await, Frame::Welcome(Welcome { for_load_tests: true, .. })));
     }
 
     /// Returns the next output, asserting that it belongs to `session`.
     async fn next(&mut self, session: u32) -> Output {
-        while self.came.is_empty() {
-            self.came.extend(timeout(PATIENCE, self.stream.message()).await.unwrap().unwrap().unwrap().outputs);
+        while self.received.is_empty() {
+            self.received.extend(timeout(TIMEOUT, self.stream.message()).await.unwrap().unwrap().unwrap().outputs);
         }
-        let next = self.came.pop_front().unwrap();
+        let next = self.received.pop_front().unwrap();
         assert_eq!(next.session, session, "{next:?}");
         next.output.unwrap()
     }
@@ -102,12 +103,12 @@ async fn session_without_credit_waits_without_blocking_others() {
     trunk.hello(1, stage.token("alice")).await;
     trunk.hello(2, stage.token("bob")).await;
     let credit = u64::from(CHANNEL_CREDIT);
-    trunk.say(1, (1..credit + 10).map(ping)).await;
+    trunk.send_inputs(1, (1..credit + 10).map(ping)).await;
     // The `welcome` frame used one credit.
     trunk.pongs(1, 1..credit).await;
-    trunk.say(2, [ping(7)]).await;
+    trunk.send_inputs(2, [ping(7)]).await;
     trunk.pongs(2, [7]).await;
-    trunk.say(1, [Input::Credit(10)]).await;
+    trunk.send_inputs(1, [Input::Credit(10)]).await;
     trunk.pongs(1, credit..credit + 10).await;
 }
 
@@ -118,17 +119,17 @@ async fn ended_session_frees_its_number_and_leaves_others_open() {
     let mut trunk = Trunk::open(&stage).await;
     trunk.hello(1, stage.token("alice")).await;
     trunk.hello(2, stage.token("mallory")).await;
-    trunk.say(2, (0..=CHANNEL_INBOUND_FRAMES as u64).map(ping)).await;
+    trunk.send_inputs(2, (0..=CHANNEL_INBOUND_FRAMES as u64).map(ping)).await;
     assert!(matches!(trunk.frame(2).await, Frame::Reconnect(_)));
     assert_eq!(trunk.closed(2).await.as_deref(), Some("OVERLOADED"));
 
     let forged = encoded(RequestFrame::Hello(Hello { token: "forged".into(), ..Hello::default() }));
-    trunk.say(2, [ping(1), Input::Open(forged)]).await;
+    trunk.send_inputs(2, [ping(1), Input::Open(forged)]).await;
     assert!(trunk.closed(2).await.is_some_and(|reason| reason.starts_with("TOKEN_")));
 
     trunk.hello(2, stage.token("bob")).await;
-    trunk.say(2, [Input::Close(TrunkClose::default())]).await;
+    trunk.send_inputs(2, [Input::Close(TrunkClose::default())]).await;
     assert_eq!(trunk.closed(2).await, None);
-    trunk.say(1, [ping(3)]).await;
+    trunk.send_inputs(1, [ping(3)]).await;
     trunk.pongs(1, [3]).await;
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-use crate::support::client::PATIENCE;
+use crate::support::client::TIMEOUT;
 use crate::support::{Carrier, Stage};
 use bytes::Bytes;
 use futures_util::{Stream, stream};
@@ -33,12 +33,12 @@ where
     grpc.ready().await.unwrap();
     let mut request = Request::new(messages);
     request.metadata_mut().insert("authorization", format!("Bearer {token}").parse().unwrap());
-    let answer = grpc.client_streaming(request, PathAndQuery::from_static(LIST_ROOMS), BytesCodec).await;
-    answer.map(tonic::Response::into_inner).map_err(|status| status::from_tonic(&status))
+    let response = grpc.client_streaming(request, PathAndQuery::from_static(LIST_ROOMS), BytesCodec).await;
+    response.map(tonic::Response::into_inner).map_err(|status| status::from_tonic(&status))
 }
 
 /// Returns a complete request body with all fields at their defaults.
-fn whole() -> impl Stream<Item = Bytes> {
+fn empty_request() -> impl Stream<Item = Bytes> {
     stream::iter([Bytes::new()])
 }
 
@@ -47,11 +47,11 @@ fn whole() -> impl Stream<Item = Bytes> {
 async fn a_body_that_never_ends_is_refused_in_time() {
     let stage = Stage::new().await;
     let (channel, token, start) = (channel(&stage).await, stage.token("alice"), Instant::now());
-    let refused = tokio::time::timeout(PATIENCE, list(&channel, &token, stream::pending())).await.unwrap().unwrap_err();
+    let refused = tokio::time::timeout(TIMEOUT, list(&channel, &token, stream::pending())).await.unwrap().unwrap_err();
     assert!(start.elapsed() >= UNARY_BODY_TIMEOUT);
     assert_eq!(status::reason_of(&refused).as_deref(), Some("BODY_TOO_SLOW"), "{refused:?}");
     assert!(status::retry_after(&refused).is_some());
-    list(&channel, &token, whole()).await.unwrap();
+    list(&channel, &token, empty_request()).await.unwrap();
 }
 
 // Promise clients-are-isolated: Calls whose bodies never end block only their sender, and only briefly.
@@ -74,16 +74,18 @@ async fn endless_bodies_block_only_their_sender() {
             }
         });
     }
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     let refused = loop {
         assert!(Instant::now() < deadline, "the sender is refused for having too many calls");
-        if let Err(refused) = list(&slow, &token, whole()).await {
+        if let Err(refused) = list(&slow, &token, empty_request()).await {
             break refused;
         }
         tokio::time::sleep(Duration::from_millis(5)).await;
     };
     assert!(status::has_reason(&refused, "OVERLOADED") && status::retry_after(&refused).is_some(), "{refused:?}");
-    list(&channel(&stage).await, &stage.token("alice"), whole()).await.expect("other users have their own slots");
+    list(&channel(&stage).await, &stage.token("alice"), empty_request())
+        .await
+        .expect("other users have their own slots");
     stage.client(Carrier::Grpc, "mallory").await;
     while too_slow.load(Ordering::Relaxed) == 0 {
         assert!(Instant::now() < deadline, "the slow clients get an error");

@@ -39,9 +39,9 @@ fn create(dir: &Path) -> io::Result<()> {
     if fs::read_dir(dir).is_ok_and(|mut inside| inside.next().is_some()) {
         return Ok(());
     }
-    let above = dir.parent().filter(|above| !above.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    if !above.exists() {
-        create(above)?;
+    let parent = dir.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    if !parent.exists() {
+        create(parent)?;
     }
     match DirBuilder::new().mode(0o700).create(dir) {
         Err(error) if error.kind() != io::ErrorKind::AlreadyExists => return Err(error),
@@ -54,7 +54,7 @@ fn create(dir: &Path) -> io::Result<()> {
             }
         }
     }
-    match File::open(above).and_then(|above| above.sync_all()) {
+    match File::open(parent).and_then(|parent| parent.sync_all()) {
         // Without read permission, the parent cannot be synced.
         Err(error) if error.kind() == io::ErrorKind::PermissionDenied => Ok(()),
         synced => synced,

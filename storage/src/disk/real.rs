@@ -29,7 +29,7 @@ impl RealDisk {
     }
 
     /// Returns options that open a file for writing, and create it with private permissions if it is missing.
-    fn making(&self) -> io::Result<OpenOptions> {
+    fn create_options(&self) -> io::Result<OpenOptions> {
         let mut options = OpenOptions::new();
         options.create(true).write(true).mode(file_mode(&self.root)?);
         Ok(options)
@@ -53,12 +53,12 @@ pub fn disk_bytes(dir: &Path) -> io::Result<u64> {
 }
 
 /// How long to retry opening a file while no file descriptor is available.
-const PATIENCE: Duration = Duration::from_secs(20);
+const DESCRIPTOR_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Opens a file, retrying while the process is out of file descriptors. A burst of connections can briefly use them
 /// all, and a retry is safe because nothing has been written yet.
-fn patiently(mut open: impl FnMut() -> io::Result<File>) -> io::Result<File> {
-    let until = Instant::now() + PATIENCE;
+fn open_with_retry(mut open: impl FnMut() -> io::Result<File>) -> io::Result<File> {
+    let until = Instant::now() + DESCRIPTOR_TIMEOUT;
     loop {
         match open() {
             Err(error) if is_out_of_descriptors(&error) && Instant::now() < until => {
@@ -119,7 +119,7 @@ fn cache_by_page(file: &File) -> io::Result<()> {
 impl Disk for RealDisk {
     fn lock(&self, name: &str) -> io::Result<Option<Box<dyn DiskLock>>> {
         create_private_dir(&self.root)?;
-        let file = self.making()?.truncate(false).open(self.path(name))?;
+        let file = self.create_options()?.truncate(false).open(self.path(name))?;
         match file.try_lock() {
             Ok(()) => Ok(Some(Box::new(RealLock { _file: file }))),
             Err(TryLockError::WouldBlock) => Ok(None),
@@ -131,9 +131,9 @@ impl Disk for RealDisk {
         create_private_dir(&self.path(name))
     }
 
-    fn create(&self, name: &str, len: u64, rest: &dyn Fn(Duration)) -> io::Result<Arc<dyn DiskFile>> {
-        let file = self.making()?.truncate(true).read(true).open(self.path(name))?;
-        zeros::fill(&file, len, rest)?;
+    fn create(&self, name: &str, len: u64, throttle: &dyn Fn(Duration)) -> io::Result<Arc<dyn DiskFile>> {
+        let file = self.create_options()?.truncate(true).read(true).open(self.path(name))?;
+        zeros::fill(&file, len, throttle)?;
         file.sync_all()?;
         cache_by_page(&file)?;
         Ok(Arc::new(RealFile { file, len }))
@@ -156,12 +156,12 @@ impl Disk for RealDisk {
 
     fn replace(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
         let temporary = self.path(&format!("{name}.tmp"));
-        let mut making = self.making()?;
-        let mut file = patiently(|| making.truncate(true).open(&temporary))?;
+        let mut create_options = self.create_options()?;
+        let mut file = open_with_retry(|| create_options.truncate(true).open(&temporary))?;
         file.write_all(bytes)?;
         file.sync_all()?;
         fs::rename(&temporary, self.path(name))?;
-        patiently(|| File::open(&self.root))?.sync_all()
+        open_with_retry(|| File::open(&self.root))?.sync_all()
     }
 
     fn list(&self, dir: &str) -> io::Result<Vec<String>> {
@@ -210,13 +210,13 @@ mod tests {
         let path = dir.path().join("file");
         let mut errors = vec![24, 23, 24];
         let open = || errors.pop().map_or_else(|| File::create(&path), |code| Err(io::Error::from_raw_os_error(code)));
-        assert!(patiently(open).is_ok());
+        assert!(open_with_retry(open).is_ok());
         let mut tries = 0;
         let full = || {
             tries += 1;
             Err(io::Error::from_raw_os_error(28))
         };
-        assert!(patiently(full).is_err());
+        assert!(open_with_retry(full).is_err());
         assert_eq!(tries, 1);
     }
 }

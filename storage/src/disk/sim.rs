@@ -39,11 +39,11 @@ struct Inner {
     next_file: u64,
     locked: bool,
     /// Incremented by every crash or kill, which invalidates the handles opened before.
-    life: u64,
-    dice: u64,
+    incarnation: u64,
+    rng_state: u64,
     faults: SimDiskFaults,
     /// The number of injected EIOs returned since the last crash or kill.
-    struck: u64,
+    injected_errors: u64,
 }
 
 /// A deterministic in-memory disk. Clones share its files, as two processes would.
@@ -58,18 +58,18 @@ fn eio() -> io::Error {
 
 impl Inner {
     /// Returns the next random number (splitmix64).
-    fn roll(&mut self) -> u64 {
-        self.dice = self.dice.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut z = self.dice;
+    fn next_random(&mut self) -> u64 {
+        self.rng_state = self.rng_state.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let mut z = self.rng_state;
         z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
         z ^ (z >> 31)
     }
 
-    fn end_life(&mut self) {
-        self.life += 1;
+    fn end_incarnation(&mut self) {
+        self.incarnation += 1;
         self.locked = false;
-        self.struck = 0;
+        self.injected_errors = 0;
     }
 
     fn used(&self) -> u64 {
@@ -77,10 +77,10 @@ impl Inner {
     }
 
     /// Decides randomly for each unsynced sector of a file whether it becomes durable or is lost.
-    fn settle(&mut self, id: u64) {
+    fn persist_random_sectors(&mut self, id: u64) {
         let dirty = std::mem::take(&mut self.files.get_mut(&id).expect("file exists").dirty);
         for sector in dirty {
-            let keep = self.roll().is_multiple_of(2);
+            let keep = self.next_random().is_multiple_of(2);
             let file = self.files.get_mut(&id).expect("file exists");
             let (from, to) = (sector * SECTOR, ((sector + 1) * SECTOR).min(file.live.len()));
             if keep && to <= file.durable.len() {
@@ -103,7 +103,7 @@ impl Inner {
 }
 
 /// Counts down to a planned fault, and returns whether it fires now.
-fn strikes(plan: &mut Option<u64>) -> bool {
+fn fault_fires(plan: &mut Option<u64>) -> bool {
     match plan {
         Some(0) => {
             *plan = None;
@@ -126,10 +126,10 @@ impl SimDisk {
             durable_names: BTreeMap::new(),
             next_file: 0,
             locked: false,
-            life: 0,
-            dice: seed,
+            incarnation: 0,
+            rng_state: seed,
             faults: SimDiskFaults::default(),
-            struck: 0,
+            injected_errors: 0,
         };
         Self { inner: Arc::new(Mutex::new(inner)) }
     }
@@ -144,8 +144,8 @@ impl SimDisk {
     }
 
     /// Returns the number of injected EIOs since the last crash or kill.
-    pub fn struck(&self) -> u64 {
-        self.inner().struck
+    pub fn injected_errors(&self) -> u64 {
+        self.inner().injected_errors
     }
 
     /// Returns the total size of all files.
@@ -159,20 +159,20 @@ impl SimDisk {
         let mut inner = self.inner();
         let ids: Vec<u64> = inner.files.keys().copied().collect();
         for id in ids {
-            inner.settle(id);
+            inner.persist_random_sectors(id);
             let file = inner.files.get_mut(&id).expect("file exists");
             file.live = file.durable.clone();
         }
         inner.names = inner.durable_names.clone();
         let kept: std::collections::BTreeSet<u64> = inner.names.values().copied().collect();
         inner.files.retain(|id, _| kept.contains(id));
-        inner.end_life();
+        inner.end_incarnation();
         inner.faults = SimDiskFaults { capacity: inner.faults.capacity, ..SimDiskFaults::default() };
     }
 
     /// Simulates killing the process. The page cache survives, open handles become invalid, and the lock is released.
     pub fn kill(&self) {
-        self.inner().end_life();
+        self.inner().end_incarnation();
     }
 
     /// Copies the disk like a volume snapshot. The copy has the current content, but no open handles and no lock.
@@ -184,10 +184,10 @@ impl SimDisk {
             durable_names: inner.durable_names.clone(),
             next_file: inner.next_file,
             locked: false,
-            life: 0,
-            dice: inner.dice,
+            incarnation: 0,
+            rng_state: inner.rng_state,
             faults: SimDiskFaults::default(),
-            struck: 0,
+            injected_errors: 0,
         };
         Self { inner: Arc::new(Mutex::new(copied)) }
     }
@@ -216,14 +216,14 @@ impl SimDisk {
 struct SimFile {
     disk: SimDisk,
     id: u64,
-    life: u64,
+    incarnation: u64,
     len: u64,
 }
 
 impl SimFile {
     fn alive(&self) -> io::Result<MutexGuard<'_, Inner>> {
         let inner = self.disk.inner();
-        if inner.life == self.life && inner.files.contains_key(&self.id) { Ok(inner) } else { Err(eio()) }
+        if inner.incarnation == self.incarnation && inner.files.contains_key(&self.id) { Ok(inner) } else { Err(eio()) }
     }
 }
 
@@ -234,7 +234,7 @@ impl DiskFile for SimFile {
 
     fn write_at(&self, offset: u64, bytes: &[u8]) -> io::Result<()> {
         let mut inner = self.alive()?;
-        let fails = strikes(&mut inner.faults.write_error_after);
+        let fails = fault_fires(&mut inner.faults.write_error_after);
         let written = if fails { bytes.len() / 2 / SECTOR * SECTOR } else { bytes.len() };
         let file = inner.files.get_mut(&self.id).expect("alive");
         let from = offset as usize;
@@ -242,15 +242,15 @@ impl DiskFile for SimFile {
         if written > 0 {
             file.dirty.extend(from / SECTOR..=(from + written - 1) / SECTOR);
         }
-        inner.struck += u64::from(fails);
+        inner.injected_errors += u64::from(fails);
         if fails { Err(eio()) } else { Ok(()) }
     }
 
     fn sync(&self) -> io::Result<()> {
         let mut inner = self.alive()?;
-        if strikes(&mut inner.faults.sync_error_after) {
-            inner.settle(self.id);
-            inner.struck += 1;
+        if fault_fires(&mut inner.faults.sync_error_after) {
+            inner.persist_random_sectors(self.id);
+            inner.injected_errors += 1;
             return Err(eio());
         }
         let file = inner.files.get_mut(&self.id).expect("alive");
@@ -273,7 +273,7 @@ impl DiskFile for SimFile {
 
 struct SimLock {
     disk: SimDisk,
-    life: u64,
+    incarnation: u64,
 }
 
 impl DiskLock for SimLock {}
@@ -281,7 +281,7 @@ impl DiskLock for SimLock {}
 impl Drop for SimLock {
     fn drop(&mut self) {
         let mut inner = self.disk.inner();
-        if inner.life == self.life {
+        if inner.incarnation == self.incarnation {
             inner.locked = false;
         }
     }
@@ -298,9 +298,9 @@ impl Disk for SimDisk {
             return Ok(None);
         }
         inner.locked = true;
-        let life = inner.life;
+        let incarnation = inner.incarnation;
         drop(inner);
-        Ok(Some(Box::new(SimLock { disk: self.clone(), life })))
+        Ok(Some(Box::new(SimLock { disk: self.clone(), incarnation })))
     }
 
     fn create_dir(&self, _name: &str) -> io::Result<()> {
@@ -310,17 +310,17 @@ impl Disk for SimDisk {
     fn create(&self, name: &str, len: u64, _: &dyn Fn(Duration)) -> io::Result<Arc<dyn DiskFile>> {
         let mut inner = self.inner();
         let id = inner.add(name, vec![0; len as usize])?;
-        let life = inner.life;
+        let incarnation = inner.incarnation;
         drop(inner);
-        Ok(Arc::new(SimFile { disk: self.clone(), id, life, len }))
+        Ok(Arc::new(SimFile { disk: self.clone(), id, incarnation, len }))
     }
 
     fn open(&self, name: &str) -> io::Result<Arc<dyn DiskFile>> {
         let inner = self.inner();
         let id = *inner.names.get(name).ok_or(io::ErrorKind::NotFound)?;
-        let (life, len) = (inner.life, inner.files[&id].live.len() as u64);
+        let (incarnation, len) = (inner.incarnation, inner.files[&id].live.len() as u64);
         drop(inner);
-        Ok(Arc::new(SimFile { disk: self.clone(), id, life, len }))
+        Ok(Arc::new(SimFile { disk: self.clone(), id, incarnation, len }))
     }
 
     fn read(&self, name: &str) -> io::Result<Option<Bytes>> {

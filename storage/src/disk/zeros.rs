@@ -13,21 +13,21 @@ use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
 const PIECE: usize = 1 << 20;
 
 /// The size of a huge page. The kernel can pass one huge page to the device instead of hundreds of small pages.
-const LARGE_PAGE: usize = 2 << 20;
+const HUGE_PAGE: usize = 2 << 20;
 
 /// Writes and syncs `len` zeros from the start of the file. After each piece, calls `throttle` with the time it took.
-pub(super) fn fill(file: &File, len: u64, rest: &dyn Fn(Duration)) -> io::Result<()> {
+pub(super) fn fill(file: &File, len: u64, throttle: &dyn Fn(Duration)) -> io::Result<()> {
     // Map twice the size, so that the mapping contains an aligned huge page. It is never written, so it uses no memory.
-    let memory = MmapMut::map_anon(2 * LARGE_PAGE)?;
+    let memory = MmapMut::map_anon(2 * HUGE_PAGE)?;
     // If huge pages are unavailable, normal pages work too.
     let _ = memory.advise(Advice::HugePage);
-    let zeros = &memory[memory.as_ptr().align_offset(LARGE_PAGE)..][..PIECE];
+    let zeros = &memory[memory.as_ptr().align_offset(HUGE_PAGE)..][..PIECE];
 
     let flags = fcntl_getfl(file)?;
     let mut direct = fcntl_setfl(file, flags | OFlags::DIRECT).is_ok();
     let mut at = 0;
     while at < len {
-        let (piece, begun) = (&zeros[..PIECE.min((len - at) as usize)], Instant::now());
+        let (piece, started) = (&zeros[..PIECE.min((len - at) as usize)], Instant::now());
         match file.write_all_at(piece, at) {
             // The file system does not support direct writes, or not of this length.
             Err(error) if direct && error.kind() == io::ErrorKind::InvalidInput => {
@@ -39,7 +39,7 @@ pub(super) fn fill(file: &File, len: u64, rest: &dyn Fn(Duration)) -> io::Result
         }
         file.sync_data()?;
         at += piece.len() as u64;
-        rest(begun.elapsed());
+        throttle(started.elapsed());
     }
     Ok(fcntl_setfl(file, flags)?)
 }

@@ -1,7 +1,7 @@
 //! Envelope encryption for backups. Each backup has a random key, which a node wraps with the cluster key. A backup job
 //! therefore never holds the cluster key, and cannot read earlier backups.
 
-use super::{ClusterKey, HEAD, KEY_BYTES, KeyId, Keyring, TAG, cipher, decrypt, encrypt, is_of};
+use super::{ClusterKey, HEAD, KEY_BYTES, KeyId, Keyring, TAG, cipher, decrypt, encrypt, is_encrypted_with};
 
 /// The associated data of a wrapped key, which distinguishes it from rows and log entries.
 const CONTEXT: &[u8] = b"hansard-backup-key";
@@ -32,17 +32,17 @@ impl BackupKey {
     }
 
     /// Returns the wrapped key followed by the ciphertext, which can be decrypted only under the same object name.
-    pub fn encrypt(&self, name: &str, clear: &[u8]) -> Vec<u8> {
-        let encrypted = encrypt(self.key.id(), &cipher(&self.key), name.as_bytes(), clear);
+    pub fn encrypt(&self, name: &str, plaintext: &[u8]) -> Vec<u8> {
+        let encrypted = encrypt(self.key.id(), &cipher(&self.key), name.as_bytes(), plaintext);
         [&self.wrapped[..], &encrypted[..]].concat()
     }
 
     /// Reverses [`encrypt`](Self::encrypt). Returns `None` if the cluster key is missing or the object was changed.
     pub fn decrypt(ring: &Keyring, name: &str, object: &[u8]) -> Option<Vec<u8>> {
         let (wrapped, encrypted) = object.split_at_checked(WRAPPED_BYTES)?;
-        let cluster_key = ring.keys().iter().find(|key| is_of(wrapped, key.id()))?;
+        let cluster_key = ring.keys().iter().find(|key| is_encrypted_with(wrapped, key.id()))?;
         let key = ClusterKey::new(decrypt(&cipher(cluster_key), CONTEXT, wrapped)?.try_into().ok()?);
-        decrypt(&cipher(&key), name.as_bytes(), encrypted).filter(|_| is_of(encrypted, key.id()))
+        decrypt(&cipher(&key), name.as_bytes(), encrypted).filter(|_| is_encrypted_with(encrypted, key.id()))
     }
 }
 

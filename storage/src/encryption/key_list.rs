@@ -15,12 +15,12 @@ const CLEAR: &str = "clear";
 
 /// The content of the `SEALED` file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Note {
+pub(super) struct KeyList {
     pub(super) keys: BTreeSet<KeyId>,
-    pub(super) clear: bool,
+    pub(super) has_plaintext: bool,
 }
 
-impl Note {
+impl KeyList {
     /// Reads the file. Returns `None` if it is missing, which means that nothing is encrypted.
     pub(super) fn read(disk: &dyn Disk) -> Result<Option<Self>, OpenError> {
         let Some(bytes) = disk.read(FILE).map_err(OpenError::io("reading `SEALED`"))? else { return Ok(None) };
@@ -30,22 +30,22 @@ impl Note {
         if lines.next() != Some(KEY_LIST_HEADER) {
             return Err(unreadable());
         }
-        let mut note = Self::default();
+        let mut list = Self::default();
         for line in lines {
             if line == CLEAR {
-                note.clear = true;
+                list.has_plaintext = true;
             } else {
                 let id = u32::from_str_radix(line, 16).ok().filter(|_| line.len() == 8).ok_or_else(unreadable)?;
-                note.keys.insert(KeyId(id.to_be_bytes()));
+                list.keys.insert(KeyId(id.to_be_bytes()));
             }
         }
-        Ok(Some(note))
+        Ok(Some(list))
     }
 
     pub(super) fn write(&self, disk: &dyn Disk) -> std::io::Result<()> {
         let keys = self.keys.iter().map(|id| format!("{id}\n"));
-        let clear = self.clear.then(|| format!("{CLEAR}\n"));
-        let text: String = std::iter::once(format!("{KEY_LIST_HEADER}\n")).chain(keys).chain(clear).collect();
+        let clear_line = self.has_plaintext.then(|| format!("{CLEAR}\n"));
+        let text: String = std::iter::once(format!("{KEY_LIST_HEADER}\n")).chain(keys).chain(clear_line).collect();
         disk.replace(FILE, text.as_bytes())
     }
 
@@ -67,11 +67,11 @@ mod tests {
     #[test]
     fn key_list_round_trips_and_rejects_corruption() {
         let disk = SimDisk::new(1);
-        assert_eq!(Note::read(&disk).unwrap(), None);
-        let note = Note { keys: [KeyId([1, 2, 3, 4]), KeyId([0xff; 4])].into(), clear: true };
-        note.write(&disk).unwrap();
-        assert_eq!(Note::read(&disk).unwrap(), Some(note));
+        assert_eq!(KeyList::read(&disk).unwrap(), None);
+        let list = KeyList { keys: [KeyId([1, 2, 3, 4]), KeyId([0xff; 4])].into(), has_plaintext: true };
+        list.write(&disk).unwrap();
+        assert_eq!(KeyList::read(&disk).unwrap(), Some(list));
         disk.replace(FILE, format!("{KEY_LIST_HEADER}\n0102").as_bytes()).unwrap();
-        assert!(Note::read(&disk).is_err());
+        assert!(KeyList::read(&disk).is_err());
     }
 }

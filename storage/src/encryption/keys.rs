@@ -39,10 +39,7 @@ pub enum KeyError {
     /// The key file cannot be read.
     #[error("cannot read the cluster key file {}: {source}; create one with `hansard key make`, or recover it with \
          `hansard key restore`", path.display())]
-    Unreadable {
-        path: PathBuf,
-        source: std::io::Error,
-    },
+    Unreadable { path: PathBuf, source: std::io::Error },
     /// The line with this number is not a valid key.
     #[error(
         "line {0} of the cluster key file is not a valid key: copy the file exactly as `hansard key make` wrote it"

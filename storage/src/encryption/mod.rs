@@ -12,9 +12,9 @@
 
 mod backup;
 mod entries;
+mod key_list;
 mod keys;
-mod note;
-mod reseal;
+mod reencrypt;
 mod rows;
 #[cfg(test)]
 mod tests;
@@ -27,12 +27,12 @@ use aws_lc_rs::aead::{AES_256_GCM_SIV, Aad, LessSafeKey, NONCE_LEN, Nonce, Unbou
 use hansard_domain::Table;
 
 pub use backup::BackupKey;
-pub(crate) use entries::{open_entry, seal_again, seal_entry};
+pub(crate) use entries::{decrypt_entry, encrypt_entry, reencrypt_entry};
+pub(crate) use key_list::FILE;
+use key_list::KeyList;
 pub use keys::{ClusterKey, KEY_BYTES, KeyError, KeyFile, KeyId, KeySource, Keyring};
-pub(crate) use note::FILE;
-use note::Note;
-pub(crate) use reseal::Resealer;
-pub(crate) use rows::{is_sealed_block, opened};
+pub(crate) use reencrypt::Reencryptor;
+pub(crate) use rows::{decrypt_value, is_encrypted_block};
 
 use crate::disk::{Disk, RealDisk};
 use crate::engine::EngineError;
@@ -40,7 +40,7 @@ use crate::error::OpenError;
 
 /// The first byte of encrypted data, which the key id follows. Unencrypted rows begin with a version, which never gets
 /// this high.
-const SEALED: u8 = 0xf1;
+const ENCRYPTED_MARKER: u8 = 0xf1;
 /// The size of the marker byte and the key id.
 const HEAD: usize = 1 + 4;
 const TAG: usize = 16;
@@ -50,75 +50,78 @@ pub(crate) const LEVEL: u64 = 2;
 
 /// Describes which keys a directory's data is encrypted with.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct SealedWith {
+pub struct EncryptionStatus {
     /// The key that encrypts new data.
     pub newest: KeyId,
     /// Older keys that some data on the disk may still need.
     pub older: Vec<KeyId>,
     /// Whether data from before the first key may still be unencrypted.
-    pub clear: bool,
+    pub has_plaintext: bool,
 }
 
 /// Encrypts and decrypts the data of one directory.
-pub(crate) struct Sealer {
+pub(crate) struct Encryptor {
     newest: KeyId,
     keys: Vec<(KeyId, LessSafeKey)>,
     /// For each table number, whether its rows are stored without encryption.
-    bare: [bool; 256],
+    unencrypted_tables: [bool; 256],
     /// Whether new data is encrypted, which requires feature level [`LEVEL`].
     active: AtomicBool,
-    note: Mutex<Option<Note>>,
+    key_list: Mutex<Option<KeyList>>,
     disk: Arc<dyn Disk>,
 }
 
 /// Builds the error for data that cannot be decrypted.
-fn closed(what: &str) -> EngineError {
+fn decryption_error(what: &str) -> EngineError {
     EngineError(format!("cannot decrypt {what}: it is damaged, or was encrypted with another key"))
 }
 
 /// Derives a nonce from the last bytes of the associated data, so that neighbouring rows get different nonces.
 /// AES-GCM-SIV tolerates a repeated nonce.
-fn nonce(place: &[u8]) -> Nonce {
+fn nonce(aad: &[u8]) -> Nonce {
     let mut bytes = [0; NONCE_LEN];
-    bytes.iter_mut().zip(place.iter().rev()).for_each(|(to, from)| *to = *from);
+    bytes.iter_mut().zip(aad.iter().rev()).for_each(|(to, from)| *to = *from);
     Nonce::assume_unique_for_key(bytes)
 }
 
-impl Sealer {
+impl Encryptor {
     /// Creates the encryptor for a directory, or returns `None` if there are no keys.
     ///
     /// # Errors
     /// Fails if data in the directory needs a key that is missing.
     pub(crate) fn open(disk: &Arc<dyn Disk>, ring: Option<&Keyring>) -> Result<Option<Arc<Self>>, OpenError> {
-        let note = Note::read(disk.as_ref())?;
-        if let Some(note) = &note {
-            note.check(ring)?;
+        let key_list = KeyList::read(disk.as_ref())?;
+        if let Some(key_list) = &key_list {
+            key_list.check(ring)?;
         }
         let Some(ring) = ring else { return Ok(None) };
-        let mut bare = [false; 256];
-        Table::ALL.iter().filter(|table| table.is_bare()).for_each(|table| bare[*table as usize] = true);
+        let mut unencrypted_tables = [false; 256];
+        Table::ALL
+            .iter()
+            .filter(|table| table.is_metadata_only())
+            .for_each(|table| unencrypted_tables[*table as usize] = true);
         Ok(Some(Arc::new(Self {
             newest: ring.newest().id(),
             keys: ring.keys().iter().map(|known| (known.id(), cipher(known))).collect(),
-            bare,
+            unencrypted_tables,
             active: AtomicBool::new(false),
-            note: Mutex::new(note),
+            key_list: Mutex::new(key_list),
             disk: Arc::clone(disk),
         })))
     }
 
-    fn note(&self) -> MutexGuard<'_, Option<Note>> {
-        self.note.lock().unwrap_or_else(PoisonError::into_inner)
+    fn key_list(&self) -> MutexGuard<'_, Option<KeyList>> {
+        self.key_list.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Starts encrypting new data. First durably records that the directory needs the newest key.
     pub(crate) fn activate(&self) -> std::io::Result<()> {
-        let mut note = self.note();
+        let mut key_list = self.key_list();
         // Without a key list, all data written so far is unencrypted.
-        let mut next = note.clone().unwrap_or(Note { clear: true, ..Note::default() });
-        if next.keys.insert(self.newest) || note.is_none() {
+        let mut next = key_list.clone().unwrap_or(KeyList { has_plaintext: true, ..KeyList::default() });
+        if next.keys.insert(self.newest) || key_list.is_none() {
             next.write(self.disk.as_ref())?;
-            *note = Some(next);
+            *key_list = Some(next);
         }
         self.active.store(true, Ordering::Release);
         Ok(())
@@ -129,40 +132,45 @@ impl Sealer {
     }
 
     /// Returns whether some data is unencrypted, or encrypted with an older key.
-    pub(crate) fn is_behind(&self) -> bool {
-        self.is_active() && self.note().as_ref().is_some_and(|note| note.clear || note.keys.len() > 1)
+    pub(crate) fn needs_reencryption(&self) -> bool {
+        self.is_active()
+            && self.key_list().as_ref().is_some_and(|key_list| key_list.has_plaintext || key_list.keys.len() > 1)
     }
 
     /// Records that all data is encrypted with the newest key, and that no older copy remains on the disk.
-    pub(crate) fn caught_up(&self) -> std::io::Result<()> {
-        let next = Note { keys: [self.newest].into(), clear: false };
+    pub(crate) fn finish_reencryption(&self) -> std::io::Result<()> {
+        let next = KeyList { keys: [self.newest].into(), has_plaintext: false };
         next.write(self.disk.as_ref())?;
         tracing::info!(key = %self.newest, "all data on this disk is encrypted with the newest cluster key; this node no longer needs older keys");
-        *self.note() = Some(next);
+        *self.key_list() = Some(next);
         Ok(())
     }
 
     /// See [`EncryptionStatus`].
-    pub(crate) fn view(&self) -> SealedWith {
-        let note = self.note();
-        let older = note.iter().flat_map(|note| &note.keys).filter(|id| **id != self.newest).copied();
-        SealedWith {
+    pub(crate) fn status(&self) -> EncryptionStatus {
+        let key_list = self.key_list();
+        let older = key_list.iter().flat_map(|key_list| &key_list.keys).filter(|id| **id != self.newest).copied();
+        EncryptionStatus {
             newest: self.newest,
             older: older.collect(),
-            clear: !self.is_active() || note.as_ref().is_some_and(|note| note.clear),
+            has_plaintext: !self.is_active() || key_list.as_ref().is_some_and(|key_list| key_list.has_plaintext),
         }
     }
 
     /// Encrypts with the newest key. The associated data `aad` identifies where the result is stored, so that it cannot
     /// be decrypted elsewhere.
-    fn seal(&self, place: &[u8], clear: &[u8]) -> Vec<u8> {
+    fn encrypt(&self, aad: &[u8], plaintext: &[u8]) -> Vec<u8> {
         // The first key is the newest.
-        encrypt(self.newest, &self.keys[0].1, place, clear)
+        encrypt(self.newest, &self.keys[0].1, aad, plaintext)
     }
 
-    fn unseal(&self, place: &[u8], sealed: &[u8]) -> Result<Vec<u8>, EngineError> {
-        let (_, key) = self.keys.iter().find(|(id, _)| is_of(sealed, *id)).ok_or_else(|| closed("a row"))?;
-        decrypt(key, place, sealed).ok_or_else(|| closed("a row"))
+    fn decrypt(&self, aad: &[u8], encrypted: &[u8]) -> Result<Vec<u8>, EngineError> {
+        let (_, key) = self
+            .keys
+            .iter()
+            .find(|(id, _)| is_encrypted_with(encrypted, *id))
+            .ok_or_else(|| decryption_error("a row"))?;
+        decrypt(key, aad, encrypted).ok_or_else(|| decryption_error("a row"))
     }
 }
 
@@ -170,19 +178,19 @@ fn cipher(key: &ClusterKey) -> LessSafeKey {
     LessSafeKey::new(UnboundKey::new(&AES_256_GCM_SIV, &key.secret).expect("a key has 32 bytes"))
 }
 
-fn encrypt(id: KeyId, key: &LessSafeKey, place: &[u8], clear: &[u8]) -> Vec<u8> {
-    let mut out = Vec::with_capacity(HEAD + clear.len() + TAG);
-    out.push(SEALED);
+fn encrypt(id: KeyId, key: &LessSafeKey, aad: &[u8], plaintext: &[u8]) -> Vec<u8> {
+    let mut out = Vec::with_capacity(HEAD + plaintext.len() + TAG);
+    out.push(ENCRYPTED_MARKER);
     out.extend_from_slice(&id.0);
-    out.extend_from_slice(clear);
-    let tag = key.seal_in_place_separate_tag(nonce(place), Aad::from(place), &mut out[HEAD..]);
+    out.extend_from_slice(plaintext);
+    let tag = key.seal_in_place_separate_tag(nonce(aad), Aad::from(aad), &mut out[HEAD..]);
     out.extend_from_slice(tag.expect("the input is within the cipher's size limit").as_ref());
     out
 }
 
-fn decrypt(key: &LessSafeKey, place: &[u8], encrypted: &[u8]) -> Option<Vec<u8>> {
+fn decrypt(key: &LessSafeKey, aad: &[u8], encrypted: &[u8]) -> Option<Vec<u8>> {
     let mut bytes = encrypted.get(HEAD..)?.to_vec();
-    let len = key.open_in_place(nonce(place), Aad::from(place), &mut bytes).ok()?.len();
+    let len = key.open_in_place(nonce(aad), Aad::from(aad), &mut bytes).ok()?.len();
     bytes.truncate(len);
     Some(bytes)
 }
@@ -193,10 +201,10 @@ fn decrypt(key: &LessSafeKey, place: &[u8], encrypted: &[u8]) -> Option<Vec<u8>>
 /// # Errors
 /// Fails if that file cannot be read.
 pub fn keys_needed(dir: &Path) -> Result<Vec<KeyId>, OpenError> {
-    Ok(Note::read(&RealDisk::new(dir))?.map(|note| note.keys.into_iter().collect()).unwrap_or_default())
+    Ok(KeyList::read(&RealDisk::new(dir))?.map(|key_list| key_list.keys.into_iter().collect()).unwrap_or_default())
 }
 
 /// Returns whether the bytes are encrypted with the key `id`.
-fn is_of(sealed: &[u8], id: KeyId) -> bool {
-    sealed.first() == Some(&SEALED) && sealed.get(1..HEAD) == Some(&id.0[..])
+fn is_encrypted_with(encrypted: &[u8], id: KeyId) -> bool {
+    encrypted.first() == Some(&ENCRYPTED_MARKER) && encrypted.get(1..HEAD) == Some(&id.0[..])
 }

@@ -6,7 +6,7 @@ use std::sync::{Arc, Condvar, Mutex, PoisonError, Weak};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use super::Sealer;
+use super::Encryptor;
 use crate::engine::WriteOp;
 use crate::error::StoreError;
 use crate::pressure::SpaceMonitor;
@@ -16,23 +16,27 @@ use crate::state::tables::{ShardTables, Tables};
 /// The bytes of rows processed in one step. The shard's commits wait meanwhile, for a few milliseconds.
 const PIECE_BYTES: usize = 1 << 20;
 /// The pause after each step, which limits the rate to about 20 MB per second.
-const REST: Duration = Duration::from_millis(50);
+const PAUSE: Duration = Duration::from_millis(50);
 /// How often to check whether re-encryption is needed.
-const LOOK: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The thread that re-encrypts rows.
-pub(crate) struct Resealer {
+pub(crate) struct Reencryptor {
     stop: Arc<(Mutex<bool>, Condvar)>,
     thread: Option<JoinHandle<()>>,
 }
 
-impl Resealer {
-    pub(crate) fn start(tables: &Arc<Tables>, sealer: Arc<Sealer>, space: Arc<SpaceMonitor>) -> std::io::Result<Self> {
+impl Reencryptor {
+    pub(crate) fn start(
+        tables: &Arc<Tables>,
+        encryptor: Arc<Encryptor>,
+        space: Arc<SpaceMonitor>,
+    ) -> std::io::Result<Self> {
         let stop: Arc<(Mutex<bool>, Condvar)> = Arc::default();
-        let (theirs, tables) = (Arc::clone(&stop), Arc::downgrade(tables));
+        let (thread_stop, tables) = (Arc::clone(&stop), Arc::downgrade(tables));
         let work = move || {
-            while !waits(&theirs, LOOK) {
-                if sealer.is_behind() && work(&theirs, &tables, &sealer, &space).is_err() {
+            while !sleep_or_stop(&thread_stop, POLL_INTERVAL) {
+                if encryptor.needs_reencryption() && work(&thread_stop, &tables, &encryptor, &space).is_err() {
                     // The fatal hook has already been called.
                     return;
                 }
@@ -43,7 +47,7 @@ impl Resealer {
     }
 }
 
-impl Drop for Resealer {
+impl Drop for Reencryptor {
     fn drop(&mut self) {
         *self.stop.0.lock().unwrap_or_else(PoisonError::into_inner) = true;
         self.stop.1.notify_all();
@@ -55,7 +59,7 @@ impl Drop for Resealer {
 }
 
 /// Sleeps for `time` or until stopped, and returns whether the thread must stop.
-fn waits(stop: &(Mutex<bool>, Condvar), time: Duration) -> bool {
+fn sleep_or_stop(stop: &(Mutex<bool>, Condvar), time: Duration) -> bool {
     let stopped = stop.0.lock().unwrap_or_else(PoisonError::into_inner);
     *stop.1.wait_timeout_while(stopped, time, |stopped| !*stopped).unwrap_or_else(PoisonError::into_inner).0
 }
@@ -63,15 +67,15 @@ fn waits(stop: &(Mutex<bool>, Condvar), time: Duration) -> bool {
 fn work(
     stop: &(Mutex<bool>, Condvar),
     tables: &Weak<Tables>,
-    sealer: &Sealer,
+    encryptor: &Encryptor,
     space: &SpaceMonitor,
 ) -> Result<(), StoreError> {
     let Some(all) = tables.upgrade() else { return Ok(()) };
-    if all.to_forget().is_some_and(|forgetting| forgetting.sealed_again == Some(sealer.newest)) {
+    if all.pending_erasures().is_some_and(|pending| pending.reencrypted_with == Some(encryptor.newest)) {
         // All rows are re-encrypted. Only the scrub of their old versions is pending.
         return Ok(());
     }
-    let (shards, mut rows, mut told) = (all.all_shards(), 0, false);
+    let (shards, mut rows, mut warned) = (all.all_shards(), 0, false);
     drop(all);
     if shards.iter().any(|shard| shard.unfinished.all().next().is_some()) {
         // A partial snapshot may be encrypted with an older key. Wait until it has been installed or dropped.
@@ -81,39 +85,39 @@ fn work(
         let mut from = Some(Vec::new());
         while let Some(start) = from {
             while !space.is_ample() {
-                if !std::mem::replace(&mut told, true) {
+                if !std::mem::replace(&mut warned, true) {
                     tracing::warn!("disk space is low; postponing re-encryption with the newest cluster key");
                 }
-                if waits(stop, LOOK) {
+                if sleep_or_stop(stop, POLL_INTERVAL) {
                     return Ok(());
                 }
             }
             let Some(tables) = tables.upgrade() else { return Ok(()) };
-            let piece = tables.seal_again(&shard, sealer, start)?;
+            let piece = tables.reencrypt_piece(&shard, encryptor, start)?;
             (from, rows) = (piece.0, rows + piece.1);
             drop(tables);
-            if waits(stop, REST) {
+            if sleep_or_stop(stop, PAUSE) {
                 return Ok(());
             }
         }
     }
-    tracing::info!(rows, key = %sealer.newest, "state re-encrypted with the newest cluster key; old copies on disk will be removed later");
-    tables.upgrade().map_or(Ok(()), |tables| tables.forget_all())
+    tracing::info!(rows, key = %encryptor.newest, "state re-encrypted with the newest cluster key; old copies on disk will be removed later");
+    tables.upgrade().map_or(Ok(()), |tables| tables.schedule_full_scrub())
 }
 
 impl Tables {
     /// Re-encrypts one piece of a shard's rows, starting at the key `from`. Returns the first key of the next piece, if
     /// any, and the number of rows written.
-    fn seal_again(
+    fn reencrypt_piece(
         &self,
         shard: &ShardTables,
-        sealer: &Sealer,
+        encryptor: &Encryptor,
         from: Vec<u8>,
     ) -> Result<(Option<Vec<u8>>, usize), StoreError> {
-        let _one = shard.writing();
+        let _guard = shard.writing();
         let keyspace: Keyspace = {
             let current = shard.current();
-            if current.gone {
+            if current.removed {
                 return Ok((None, 0));
             }
             current.row.keyspace
@@ -131,7 +135,7 @@ impl Tables {
             let put = &mut |table: u8, key: &[u8], value: Vec<u8>| {
                 ops.push(WriteOp::Put(directory::row_key(keyspace, table, key).into(), value.into()));
             };
-            failed = sealer.seal_again(key[PREFIX - 1], &key[PREFIX..], row, put).err();
+            failed = encryptor.reencrypt_row(key[PREFIX - 1], &key[PREFIX..], row, put).err();
             failed.is_none()
         });
         scanned.and(failed.map_or(Ok(()), Err)).map_err(|error| self.failed(error))?;

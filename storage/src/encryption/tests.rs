@@ -6,11 +6,11 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use hansard_domain::{
-    Action, Batch, Command, Content, Outcome, PersonId, RequestId, RoomId, Rows, Salt, Sealed, Shard, ShardId, Table,
+    Action, Batch, Command, Content, Envelope, Outcome, PersonId, RequestId, RoomId, Rows, Salt, Shard, ShardId, Table,
     Visibility,
 };
 
-use super::rows::{SALT, SALTS, key_of, once, place};
+use super::rows::{SALT, SALTS_PER_ROW, associated_data, content_key, zero_nonce};
 use super::*;
 use crate::disk::RealDisk;
 use crate::engine::RocksOptions;
@@ -25,7 +25,7 @@ const ANN: PersonId = PersonId::from_bytes([0xa1; 16]);
 const SECRET: &str = "this text stays secret";
 const KEPT: &str = "everybody may know that";
 /// A generous timeout.
-const LONG: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 fn ring(keys: &[u8]) -> Keyring {
     let (first, rest) = keys.split_first().unwrap();
@@ -57,7 +57,7 @@ impl World {
         Self { store, shard, rules }
     }
 
-    fn does(&mut self, number: u8, action: Action, content: &Content) -> Outcome {
+    fn apply(&mut self, number: u8, action: Action, content: &Content) -> Outcome {
         let index = self.shard.log().bounds().last.map_or(1, |(_, index)| index + 1);
         let command = Command {
             request: RequestId::from_bytes([number; 16]),
@@ -67,11 +67,11 @@ impl World {
             rule: 3,
             // Vary the salt on a retry, as another leader would.
             salt: Salt([index as u8; 32]),
-            content: Sealed::clear(content.encode()),
+            content: Envelope::clear(content.encode()),
             action,
             review: None,
             mentioned: Vec::new(),
-            book: 0,
+            policy: 0,
         };
         let batch = Batch { commands: vec![command] };
         self.log(index, &batch.encode());
@@ -87,13 +87,13 @@ impl World {
         receiver.recv().unwrap().unwrap();
     }
 
-    fn say(&mut self, number: u8, text: &str) -> Outcome {
-        self.does(number, Action::SendMessage { room: ROOM }, &Content::text(text))
+    fn send(&mut self, number: u8, text: &str) -> Outcome {
+        self.apply(number, Action::SendMessage { room: ROOM }, &Content::text(text))
     }
 
-    fn found(&mut self) {
+    fn create_room(&mut self) {
         let named = Content { name: Some("room".into()), ..Content::default() };
-        self.does(1, Action::CreateRoom { room: ROOM, visibility: Visibility::Private, peer: None }, &named);
+        self.apply(1, Action::CreateRoom { room: ROOM, visibility: Visibility::Private, peer: None }, &named);
     }
 
     fn erase(&mut self, seq: u64) {
@@ -103,11 +103,11 @@ impl World {
         self.shard.rows().commit_erasing(applied.changes, mark(index), &applied.erased).unwrap();
     }
 
-    fn forget(&self) {
-        let (begun, until) = (self.store.begin_forgetting().unwrap(), Instant::now() + LONG);
-        while !self.store.has_forgotten(&begun).unwrap() {
+    fn scrub(&self) {
+        let (scrub, until) = (self.store.begin_scrub().unwrap(), Instant::now() + TIMEOUT);
+        while !self.store.poll_scrub(&scrub).unwrap() {
             assert!(Instant::now() < until, "the scrub did not finish");
-            for (_, index) in self.store.log_before(&begun) {
+            for (_, index) in self.store.entries_blocking_scrub(&scrub) {
                 self.shard.rows().flush().unwrap();
                 self.shard.log().purge((1, index)).wait().unwrap();
             }
@@ -116,13 +116,13 @@ impl World {
     }
 
     /// Waits until all data is encrypted with the newest key, and old copies are scrubbed.
-    fn settle(&self) {
-        let until = Instant::now() + LONG;
-        while !self.store.has_to_forget() {
+    fn wait_for_reencryption(&self) {
+        let until = Instant::now() + TIMEOUT;
+        while !self.store.needs_scrub() {
             assert!(Instant::now() < until, "re-encryption did not finish");
             std::thread::sleep(Duration::from_millis(10));
         }
-        self.forget();
+        self.scrub();
     }
 
     fn rows(&self) -> Vec<(u8, Vec<u8>, Bytes)> {
@@ -156,52 +156,56 @@ fn files(dir: &Path) -> Vec<(PathBuf, Vec<u8>)> {
     found
 }
 
-fn holds(files: &[(PathBuf, Vec<u8>)], text: &[u8]) -> bool {
+fn contains_bytes(files: &[(PathBuf, Vec<u8>)], text: &[u8]) -> bool {
     files.iter().any(|(_, bytes)| bytes.windows(text.len()).any(|at| at == text))
 }
 
 /// Returns everything in a file's bytes that the cluster keys can decrypt, whether live or left over: log payloads, and
 /// rows with any of the associated data in `row_aads`.
-fn open_all(sealer: &Sealer, bytes: &[u8], places: &[Vec<u8>]) -> Vec<Vec<u8>> {
+fn decrypt_all(encryptor: &Encryptor, bytes: &[u8], row_aads: &[Vec<u8>]) -> Vec<Vec<u8>> {
     let mut found = Vec::new();
-    let marks = bytes.windows(HEAD).enumerate().filter(|(_, at)| sealer.keys.iter().any(|(id, _)| is_of(at, *id)));
+    let marks = bytes
+        .windows(HEAD)
+        .enumerate()
+        .filter(|(_, at)| encryptor.keys.iter().any(|(id, _)| is_encrypted_with(at, *id)));
     for (at, _) in marks {
         // In the log, the term, index and length precede the payload.
         if let Some(head) = at.checked_sub(20).map(|head| &bytes[head..at]) {
             let len = u32::from_be_bytes(*head.last_chunk().unwrap()) as usize;
             let payload = bytes.get(at..at + len);
             found.extend(
-                payload.filter(|row| row.len() > HEAD + TAG).and_then(|row| sealer.unseal(&head[..16], row).ok()),
+                payload.filter(|row| row.len() > HEAD + TAG).and_then(|row| encryptor.decrypt(&head[..16], row).ok()),
             );
         }
-        for place in places {
-            let most = if place[0] == Table::ContentKey as u8 { SALTS * SALT } else { 600 };
-            let rows = (1..=most).filter_map(|len| bytes.get(at..at + HEAD + len + TAG));
-            found.extend(rows.filter_map(|row| sealer.unseal(place, row).ok()));
+        for aad in row_aads {
+            let max_len = if aad[0] == Table::ContentKey as u8 { SALTS_PER_ROW * SALT } else { 600 };
+            let rows = (1..=max_len).filter_map(|len| bytes.get(at..at + HEAD + len + TAG));
+            found.extend(rows.filter_map(|row| encryptor.decrypt(aad, row).ok()));
         }
     }
     found
 }
 
 /// Returns whether an attacker with the disk and these keys can recover `text`.
-fn reads(dir: &Path, keys: &[u8], places: &[Vec<u8>], text: &str) -> bool {
+fn is_recoverable(dir: &Path, keys: &[u8], row_aads: &[Vec<u8>], text: &str) -> bool {
     // Use an empty directory to skip the check for missing keys, as an attacker would.
     let elsewhere = tempfile::tempdir().unwrap();
     let disk: Arc<dyn Disk> = Arc::new(RealDisk::new(elsewhere.path()));
-    let sealer = Sealer::open(&disk, Some(&ring(keys))).unwrap().unwrap();
+    let encryptor = Encryptor::open(&disk, Some(&ring(keys))).unwrap().unwrap();
     let files = files(dir);
-    let opened: Vec<Vec<u8>> = files.iter().flat_map(|(_, bytes)| open_all(&sealer, bytes, places)).collect();
+    let decrypted: Vec<Vec<u8>> =
+        files.iter().flat_map(|(_, bytes)| decrypt_all(&encryptor, bytes, row_aads)).collect();
     let content = Content::text(text).encode();
     let envelope = [&[0, content.len() as u8], &content[..]].concat();
-    let sealed_by = |salt: &[u8]| {
-        let mut sealed = envelope.clone();
-        key_of(salt).seal_in_place_append_tag(once(), Aad::empty(), &mut sealed).unwrap();
-        sealed
+    let encrypted_with = |salt: &[u8]| {
+        let mut ciphertext = envelope.clone();
+        content_key(salt).seal_in_place_append_tag(zero_nonce(), Aad::empty(), &mut ciphertext).unwrap();
+        ciphertext
     };
-    let salts = opened.iter().filter(|row| row.len().is_multiple_of(SALT)).flat_map(|row| row.chunks(SALT));
-    holds(&files, text.as_bytes())
-        || opened.iter().any(|row| row.windows(text.len()).any(|at| at == text.as_bytes()))
-        || salts.into_iter().any(|salt| holds(&files, &sealed_by(salt)))
+    let salts = decrypted.iter().filter(|row| row.len().is_multiple_of(SALT)).flat_map(|row| row.chunks(SALT));
+    contains_bytes(&files, text.as_bytes())
+        || decrypted.iter().any(|row| row.windows(text.len()).any(|at| at == text.as_bytes()))
+        || salts.into_iter().any(|salt| contains_bytes(&files, &encrypted_with(salt)))
 }
 
 // Promise secrets-stay-secret: With a cluster key, no text is stored unencrypted. The key and the disk together reveal
@@ -210,22 +214,23 @@ fn reads(dir: &Path, keys: &[u8], places: &[Vec<u8>], text: &str) -> bool {
 fn erased_text_is_unrecoverable_with_disk_and_keys() {
     let dir = tempfile::tempdir().unwrap();
     let mut world = World::open(dir.path(), &[1]);
-    world.found();
-    world.say(2, SECRET);
-    world.say(3, KEPT);
+    world.create_room();
+    world.send(2, SECRET);
+    world.send(3, KEPT);
     world.store.flush().unwrap();
     // Collect the associated data of every row that this shard can have.
-    let mut places: Vec<Vec<u8>> = world.rows().iter().map(|(table, key, _)| place(*table, key)).collect();
-    let blocks: Vec<_> = places.iter().filter(|place| place[0] == Table::Event as u8).cloned().collect();
-    places.extend(blocks.iter().map(|events| place(Table::ContentKey as u8, &[&events[1..], &[0]].concat())));
-    assert!(!holds(&files(dir.path()), SECRET.as_bytes()), "no file contains the plaintext");
-    assert!(reads(dir.path(), &[1], &places, SECRET) && reads(dir.path(), &[1], &places, KEPT));
-    assert!(!reads(dir.path(), &[2], &places, SECRET), "another key decrypts nothing");
+    let mut row_aads: Vec<Vec<u8>> = world.rows().iter().map(|(table, key, _)| associated_data(*table, key)).collect();
+    let blocks: Vec<_> = row_aads.iter().filter(|place| place[0] == Table::Event as u8).cloned().collect();
+    row_aads
+        .extend(blocks.iter().map(|events| associated_data(Table::ContentKey as u8, &[&events[1..], &[0]].concat())));
+    assert!(!contains_bytes(&files(dir.path()), SECRET.as_bytes()), "no file contains the plaintext");
+    assert!(is_recoverable(dir.path(), &[1], &row_aads, SECRET) && is_recoverable(dir.path(), &[1], &row_aads, KEPT));
+    assert!(!is_recoverable(dir.path(), &[2], &row_aads, SECRET), "another key decrypts nothing");
     let root = world.rules.record_root();
     world.erase(2);
-    world.forget();
+    world.scrub();
     world.store.flush().unwrap();
-    assert!(!reads(dir.path(), &[1], &places, SECRET) && reads(dir.path(), &[1], &places, KEPT));
+    assert!(!is_recoverable(dir.path(), &[1], &row_aads, SECRET) && is_recoverable(dir.path(), &[1], &row_aads, KEPT));
     drop(world);
     // Loading recomputes the audit log's newest leaves, and compares them with its Merkle tree.
     assert_eq!(World::open(dir.path(), &[1]).rules.record_root(), root);
@@ -236,7 +241,7 @@ fn erased_text_is_unrecoverable_with_disk_and_keys() {
 fn opening_without_the_key_fails_with_advice() {
     let dir = tempfile::tempdir().unwrap();
     let mut world = World::open(dir.path(), &[1]);
-    world.found();
+    world.create_room();
     drop(world);
     for (keys, why) in [(&[][..], "no key file was given"), (&[2], "does not contain that key")] {
         let refused = try_open(dir.path(), keys).err().unwrap().to_string();
@@ -252,24 +257,26 @@ fn opening_without_the_key_fails_with_advice() {
 fn adding_or_rotating_key_reencrypts_without_changing_rows() {
     let dir = tempfile::tempdir().unwrap();
     let mut world = World::open(dir.path(), &[]);
-    world.found();
-    let Outcome::Committed { seq: 2, time_us, repeated: false } = world.say(2, SECRET) else { panic!("not committed") };
+    world.create_room();
+    let Outcome::Committed { seq: 2, time_us, repeated: false } = world.send(2, SECRET) else {
+        panic!("not committed")
+    };
     let first = Outcome::Committed { seq: 2, time_us, repeated: true };
     world.store.flush().unwrap();
     let rows = world.rows();
     drop(world);
-    assert!(holds(&files(dir.path()), SECRET.as_bytes()));
+    assert!(contains_bytes(&files(dir.path()), SECRET.as_bytes()));
     // The last key of each list is the newest. The final step no longer needs the old key.
     for keys in [&[1][..], &[1, 2], &[2]] {
         let mut world = World::open(dir.path(), keys);
         assert_eq!(world.rows(), rows, "readers see no difference");
-        assert_eq!(world.say(2, SECRET), first);
+        assert_eq!(world.send(2, SECRET), first);
         if keys != [2] {
-            world.settle();
-            assert!(!holds(&files(dir.path()), SECRET.as_bytes()));
+            world.wait_for_reencryption();
+            assert!(!contains_bytes(&files(dir.path()), SECRET.as_bytes()));
         }
-        let sealed = world.store.sealed_with().unwrap();
-        assert_eq!((sealed.newest, sealed.older, sealed.clear), (ring(keys).newest().id(), vec![], false));
+        let status = world.store.encryption_status().unwrap();
+        assert_eq!((status.newest, status.older, status.has_plaintext), (ring(keys).newest().id(), vec![], false));
         assert_eq!(world.rows(), rows);
     }
     assert!(try_open(dir.path(), &[1]).is_err(), "the old key no longer opens the store");
@@ -280,9 +287,9 @@ fn adding_or_rotating_key_reencrypts_without_changing_rows() {
 fn snapshot_is_encrypted_with_the_receivers_key() {
     let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let mut world = World::open(from.path(), &[1]);
-    world.found();
+    world.create_room();
     for number in 2..60 {
-        assert!(matches!(world.say(number, SECRET), Outcome::Committed { .. }));
+        assert!(matches!(world.send(number, SECRET), Outcome::Committed { .. }));
     }
     let other = World::open(to.path(), &[2]);
     let (mut reader, mut writer) = (world.shard.snapshot().unwrap(), other.shard.install().unwrap());
@@ -292,7 +299,7 @@ fn snapshot_is_encrypted_with_the_receivers_key() {
     writer.finish().unwrap();
     other.store.flush().unwrap();
     assert_eq!(other.rows(), world.rows());
-    assert!(!holds(&files(to.path()), SECRET.as_bytes()));
+    assert!(!contains_bytes(&files(to.path()), SECRET.as_bytes()));
     assert_eq!(Shard::load(SHARD, &other.shard.rows()).unwrap().record_root(), world.rules.record_root());
 }
 
@@ -300,10 +307,10 @@ fn snapshot_is_encrypted_with_the_receivers_key() {
 fn snapshot_resumed_after_key_rotation_is_reencrypted() {
     let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let mut world = World::open(from.path(), &[1]);
-    world.found();
+    world.create_room();
     // Write more than one chunk of data.
     for number in 2..100 {
-        assert!(matches!(world.say(number, &"long ".repeat(3_000)), Outcome::Committed { .. }));
+        assert!(matches!(world.send(number, &"long ".repeat(3_000)), Outcome::Committed { .. }));
     }
     let mut reader = world.shard.snapshot().unwrap();
     let other = World::open(to.path(), &[1]);
@@ -313,13 +320,13 @@ fn snapshot_resumed_after_key_rotation_is_reencrypted() {
     let other = World::open(to.path(), &[1, 2]);
     // Wait far longer than re-encrypting the few installed rows would take.
     std::thread::sleep(Duration::from_secs(3));
-    assert!(!other.store.has_to_forget(), "re-encryption waits for the partial snapshot");
+    assert!(!other.store.needs_scrub(), "re-encryption waits for the partial snapshot");
     let mut writer = other.shard.resume(other.shard.partial().unwrap()).unwrap();
     while let Some(chunk) = reader.next_chunk().unwrap() {
         writer.write(&chunk).unwrap();
     }
     writer.finish().unwrap();
-    other.settle();
+    other.wait_for_reencryption();
     drop(other);
     assert_eq!(World::open(to.path(), &[2]).rows(), world.rows());
 }

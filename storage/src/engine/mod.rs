@@ -49,7 +49,7 @@ pub type Visit<'a> = dyn FnMut(&[u8], &[u8]) -> bool + 'a;
 
 /// Values of at least this size may be stored in separate blob files. That covers blocks of entries and of leaf hashes,
 /// but no row that changes often.
-pub(crate) const LONG_BYTES: usize = 1_024;
+pub(crate) const MIN_BLOB_BYTES: usize = 1_024;
 
 /// Read access to the engine's keys.
 pub trait View: Send + Sync {
@@ -83,19 +83,19 @@ pub trait Engine: View + 'static {
 
     /// Starts reclaiming the disk space of deleted and dropped rows in the background, if that is due. Call it
     /// periodically.
-    fn tidy(&self) -> Result<(), EngineError> {
+    fn reclaim_space(&self) -> Result<(), EngineError> {
         Ok(())
     }
 
     /// Schedules the removal of old versions of the rows in these key ranges from the disk. With `include_blobs`, also
     /// removes unreferenced values from the blob files. [`reclaim_space`](Self::reclaim_space) does the work in the
     /// background.
-    fn forget(&self, _ranges: Vec<(Bytes, Bytes)>, _long: bool) -> Result<(), EngineError> {
+    fn scrub(&self, _ranges: Vec<(Bytes, Bytes)>, _include_blobs: bool) -> Result<(), EngineError> {
         Ok(())
     }
 
     /// Returns whether all work scheduled by [`scrub`](Self::scrub) has finished.
-    fn has_forgotten(&self) -> Result<bool, EngineError> {
+    fn is_scrub_done(&self) -> Result<bool, EngineError> {
         Ok(true)
     }
 
@@ -104,7 +104,7 @@ pub trait Engine: View + 'static {
     ///
     /// # Errors
     /// Fails if background work has failed. Nothing may be written after that.
-    fn watch(&self) -> Result<(), EngineError> {
+    fn check_health(&self) -> Result<(), EngineError> {
         Ok(())
     }
 

@@ -25,19 +25,19 @@ use crate::disk::free_bytes;
 
 /// The fraction of garbage at which blob files are rewritten, however busy the node is. At a third, reclaiming one byte
 /// of garbage rewrites two live bytes.
-pub(super) const DEAD_SHARE: f64 = 1.0 / 3.0;
+pub(super) const GARBAGE_FRACTION: f64 = 1.0 / 3.0;
 
 /// The RocksDB option that sets which fraction of the blob files, oldest first, compactions rewrite. They do so even
 /// without garbage, and entries stay for years, so the option is 0 unless there is much space to reclaim.
-const REWRITTEN: &str = "blob_garbage_collection_age_cutoff";
+const AGE_CUTOFF_OPTION: &str = "blob_garbage_collection_age_cutoff";
 
 /// A marker file that exists while dropped rows still use space. It lists the ranges that are not compacted yet, so
 /// that the work resumes after a restart.
-const MARK: &str = "DROPPED";
+const MARKER_FILE: &str = "DROPPED";
 
 /// The write rate, in rows per second, above which a node is busy. A busy node leaves garbage in its blob files until
 /// it reaches [`GARBAGE_FRACTION`].
-const BUSY: f64 = 1_000.0;
+const BUSY_ROWS_PER_SECOND: f64 = 1_000.0;
 
 /// A dropped key range.
 #[derive(Clone)]
@@ -46,11 +46,11 @@ struct Range {
     /// The first key after the range.
     to: Bytes,
     /// The engine's sequence number when the range was dropped. Older views still see the range.
-    dropped: u64,
+    dropped_at: u64,
 }
 
 /// Reclaims space on a dedicated thread, one range or piece at a time.
-pub(super) struct Reclaim {
+pub(super) struct Reclaimer {
     work: Arc<Work>,
     thread: Mutex<Option<JoinHandle<Result<(), EngineError>>>>,
 }
@@ -67,11 +67,11 @@ struct Work {
     /// The newest blob file that may hold erased data, and the engine's sequence number when the scrub was requested.
     erased: Mutex<Option<(u64, u64)>>,
     /// The current value of the option [`AGE_CUTOFF_OPTION`].
-    rewritten: Mutex<f64>,
+    age_cutoff: Mutex<f64>,
     /// The fraction of the blob files that has been rewritten since the last dropped range was compacted.
-    done: Mutex<f64>,
+    rewritten_fraction: Mutex<f64>,
     /// The engine's sequence number and the time at the last call of `is_busy`.
-    asked: Mutex<(u64, Instant)>,
+    last_sample: Mutex<(u64, Instant)>,
     stop: AtomicBool,
 }
 
@@ -94,17 +94,17 @@ fn read_ranges(mut bytes: &[u8]) -> VecDeque<Range> {
         bytes = rest;
         Some(Bytes::copy_from_slice(key))
     };
-    std::iter::from_fn(|| Some(Range { from: key()?, to: key()?, dropped: 0 })).collect()
+    std::iter::from_fn(|| Some(Range { from: key()?, to: key()?, dropped_at: 0 })).collect()
 }
 
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-impl Reclaim {
+impl Reclaimer {
     pub(super) fn new(db: Arc<DB>, dir: PathBuf, dead_bytes: u64, reserve_bytes: u64) -> Self {
-        let asked = Mutex::new((db.latest_sequence_number(), Instant::now()));
-        let dropped = Mutex::new(read_ranges(&std::fs::read(dir.join(MARK)).unwrap_or_default()));
+        let last_sample = Mutex::new((db.latest_sequence_number(), Instant::now()));
+        let dropped = Mutex::new(read_ranges(&std::fs::read(dir.join(MARKER_FILE)).unwrap_or_default()));
         let work = Work {
             db,
             dir,
@@ -112,9 +112,9 @@ impl Reclaim {
             reserve_bytes,
             dropped,
             erased: Mutex::default(),
-            rewritten: Mutex::new(0.0),
-            done: Mutex::new(0.0),
-            asked,
+            age_cutoff: Mutex::new(0.0),
+            rewritten_fraction: Mutex::new(0.0),
+            last_sample,
             stop: AtomicBool::new(false),
         };
         Self { work: Arc::new(work), thread: Mutex::default() }
@@ -123,29 +123,29 @@ impl Reclaim {
     /// Queues a dropped range for compaction. Call it after the deletion has been written.
     pub(super) fn dropped(&self, from: Bytes, to: Bytes) {
         let dropped = self.work.db.latest_sequence_number();
-        locked(&self.work.dropped).push_back(Range { from, to, dropped });
+        locked(&self.work.dropped).push_back(Range { from, to, dropped_at: dropped });
         // If the marker cannot be saved and the node stops early, the space is merely reclaimed later, when
         // neighbouring keys are compacted.
-        let _ = self.work.keep();
+        let _ = self.work.save_marker();
     }
 
     /// See [`Engine::scrub`](super::Engine::scrub).
-    pub(super) fn forget(&self, ranges: Vec<(Bytes, Bytes)>, long: bool) -> Result<(), EngineError> {
+    pub(super) fn scrub(&self, ranges: Vec<(Bytes, Bytes)>, include_blobs: bool) -> Result<(), EngineError> {
         ranges.into_iter().for_each(|(from, to)| self.dropped(from, to));
-        if let Some(newest) = self.work.blob_files()?.into_iter().max().filter(|_| long) {
+        if let Some(newest) = self.work.blob_files()?.into_iter().max().filter(|_| include_blobs) {
             *locked(&self.work.erased) = Some((newest, self.work.db.latest_sequence_number()));
         }
         Ok(())
     }
 
     /// See [`Engine::is_scrub_done`](super::Engine::is_scrub_done).
-    pub(super) fn has_forgotten(&self) -> Result<bool, EngineError> {
+    pub(super) fn is_scrub_done(&self) -> Result<bool, EngineError> {
         let work = &self.work;
         Ok(locked(&work.dropped).is_empty() && work.erased_files()? == 0)
     }
 
     /// Starts the background thread if work is due and the thread is not already running.
-    pub(super) fn go_on(&self) -> Result<(), EngineError> {
+    pub(super) fn start_if_due(&self) -> Result<(), EngineError> {
         let mut thread = locked(&self.thread);
         if thread.as_ref().is_some_and(|thread| !thread.is_finished()) {
             return Ok(());
@@ -155,21 +155,22 @@ impl Reclaim {
             ended.join().unwrap_or(Ok(()))?;
         }
         let work = &self.work;
-        let (dead, all) = (property(&work.db, DEAD)?, property(&work.db, BLOBS)?);
-        let much = dead >= work.dead_bytes && dead as f64 >= DEAD_SHARE * all as f64 && work.spare()? > 0;
-        work.rewrite_met(if much { 1.0 } else { 0.0 })?;
+        let (dead, all) = (property(&work.db, BLOB_GARBAGE_BYTES)?, property(&work.db, BLOB_BYTES)?);
+        let much_garbage =
+            dead >= work.dead_bytes && dead as f64 >= GARBAGE_FRACTION * all as f64 && work.spare_bytes()? > 0;
+        work.set_age_cutoff(if much_garbage { 1.0 } else { 0.0 })?;
         let busy = work.is_busy();
-        if locked(&work.dropped).is_empty() && work.erased_files()? == 0 && (busy || !work.is_marked()) {
+        if locked(&work.dropped).is_empty() && work.erased_files()? == 0 && (busy || !work.has_marker()) {
             return Ok(());
         }
-        let theirs = Arc::clone(work);
-        let begun = std::thread::Builder::new().name("state-reclaim".into()).spawn(move || theirs.run());
-        *thread = Some(begun.map_err(|error| EngineError(format!("cannot start a thread: {error}")))?);
+        let thread_work = Arc::clone(work);
+        let spawned = std::thread::Builder::new().name("state-reclaim".into()).spawn(move || thread_work.run());
+        *thread = Some(spawned.map_err(|error| EngineError(format!("cannot start a thread: {error}")))?);
         Ok(())
     }
 }
 
-impl Drop for Reclaim {
+impl Drop for Reclaimer {
     /// Joins the thread, which holds the database open and would prevent reopening it.
     fn drop(&mut self) {
         self.work.stop.store(true, Ordering::Relaxed);
@@ -183,9 +184,9 @@ impl Drop for Reclaim {
 }
 
 /// The property for the garbage bytes in blob files. It counts only values whose keys have been compacted.
-const DEAD: &str = "rocksdb.live-blob-file-garbage-size";
+const BLOB_GARBAGE_BYTES: &str = "rocksdb.live-blob-file-garbage-size";
 /// The property for the total size of the blob files.
-const BLOBS: &str = "rocksdb.live-blob-file-size";
+const BLOB_BYTES: &str = "rocksdb.live-blob-file-size";
 /// The property for the number of blob files.
 const BLOB_FILES: &str = "rocksdb.num-blob-files";
 
@@ -197,29 +198,33 @@ impl Work {
             // The range stays in the queue and in the marker file until it is compacted. Only this thread removes
             // ranges.
             let Some(range) = locked(&self.dropped).front().cloned() else { break };
-            let done = !self.stops() && self.compact(&range)?;
+            let is_compacted = !self.is_stopping() && self.compact(&range)?;
             let mut dropped = locked(&self.dropped);
             dropped.pop_front();
-            if !done {
+            if !is_compacted {
                 dropped.push_back(range);
             }
             drop(dropped);
-            compacted |= done;
-            self.keep()?;
+            compacted |= is_compacted;
+            self.save_marker()?;
         }
-        if self.erased_files()? > 0 && !self.stops() {
+        if self.erased_files()? > 0 && !self.is_stopping() {
             return self.rewrite_erased();
         }
         // If views prevented every compaction, there is no new garbage in the blob files.
-        if compacted && self.is_marked() && !self.stops() && !self.is_busy() { self.rewrite_oldest() } else { Ok(()) }
+        if compacted && self.has_marker() && !self.is_stopping() && !self.is_busy() {
+            self.rewrite_oldest()
+        } else {
+            Ok(())
+        }
     }
 
-    fn stops(&self) -> bool {
+    fn is_stopping(&self) -> bool {
         self.stop.load(Ordering::Relaxed)
     }
 
     /// Returns whether a view older than this sequence number exists.
-    fn is_seen(&self, sequence: u64) -> Result<bool, EngineError> {
+    fn has_view_before(&self, sequence: u64) -> Result<bool, EngineError> {
         let oldest_view = property(&self.db, "rocksdb.oldest-snapshot-sequence")?;
         Ok(oldest_view != 0 && oldest_view < sequence)
     }
@@ -227,32 +232,32 @@ impl Work {
     /// Compacts a dropped range. Returns `false` if that must be retried later, because an older view still sees the
     /// range, disk space is too low, or the thread is stopping.
     fn compact(&self, range: &Range) -> Result<bool, EngineError> {
-        if self.is_seen(range.dropped)? {
+        if self.has_view_before(range.dropped_at)? {
             return Ok(false);
         }
         let files = self.db.live_files().map_err(failed)?;
-        if self.spare()? < written_for(&files, &range.from, &range.to) {
+        if self.spare_bytes()? < compaction_output_bytes(&files, &range.from, &range.to) {
             return Ok(false);
         }
-        self.mark()?;
+        self.reset_marker()?;
         let mut options = CompactOptions::default();
         // The tombstone may have reached the last level while a view kept the rows alive.
         options.set_bottommost_level_compaction(BottommostLevelCompaction::ForceOptimized);
         self.db.compact_range_opt(Some(&range.from), Some(&range.to), &options);
-        Ok(!self.stops())
+        Ok(!self.is_stopping())
     }
 
     /// Rewrites the live values of as many of the oldest blob files as disk space allows. RocksDB deletes those files
     /// only when the pass has finished.
     fn rewrite_oldest(&self) -> Result<(), EngineError> {
-        if property(&self.db, DEAD)? < self.dead_bytes {
-            return self.unmark();
+        if property(&self.db, BLOB_GARBAGE_BYTES)? < self.dead_bytes {
+            return self.clear_marker();
         }
         let Some(share) = self.rewrite(|| self.is_busy())? else { return Ok(()) };
-        let mut done = locked(&self.done);
-        *done += share;
+        let mut rewritten_fraction = locked(&self.rewritten_fraction);
+        *rewritten_fraction += share;
         // After one full cycle, any remaining garbage is new or still visible to a view.
-        if *done >= 1.0 { self.unmark() } else { Ok(()) }
+        if *rewritten_fraction >= 1.0 { self.clear_marker() } else { Ok(()) }
     }
 
     /// Rewrites the live values of the blob files that may hold erased data, so that those files are deleted.
@@ -260,7 +265,7 @@ impl Work {
         let Some((_, sequence)) = *locked(&self.erased) else { return Ok(()) };
         let mut left = self.erased_files()?;
         // With little disk space, this takes several passes, oldest files first.
-        while left > 0 && !self.is_seen(sequence)? && self.rewrite(|| false)?.is_some() {
+        while left > 0 && !self.has_view_before(sequence)? && self.rewrite(|| false)?.is_some() {
             let before = std::mem::replace(&mut left, self.erased_files()?);
             if left >= before {
                 // Something else still references the files. Retry later.
@@ -272,26 +277,26 @@ impl Work {
 
     /// Rewrites the live values of as many of the oldest blob files as disk space allows. Returns their fraction of all
     /// blob files, or `None` if none fits or the pass was aborted.
-    fn rewrite(&self, gives_up: impl Fn() -> bool) -> Result<Option<f64>, EngineError> {
-        let (bytes, files) = (property(&self.db, BLOBS)?, property(&self.db, BLOB_FILES)?);
-        let (spare, one) = (self.spare()?, bytes / files.max(1));
-        if spare < one || files == 0 {
+    fn rewrite(&self, should_abort: impl Fn() -> bool) -> Result<Option<f64>, EngineError> {
+        let (bytes, files) = (property(&self.db, BLOB_BYTES)?, property(&self.db, BLOB_FILES)?);
+        let (spare_bytes, file_bytes) = (self.spare_bytes()?, bytes / files.max(1));
+        if spare_bytes < file_bytes || files == 0 {
             return Ok(None);
         }
         // Use at most half of the spare space, but rewrite at least one file if it fits.
-        let count = (spare / 2 / one.max(1)).clamp(1, files);
+        let count = (spare_bytes / 2 / file_bytes.max(1)).clamp(1, files);
         let share = if count == files { 1.0 } else { (count as f64 + 0.5) / files as f64 };
-        self.rewrite_met(share)?;
+        self.set_age_cutoff(share)?;
         let mut forced = CompactOptions::default();
         forced.set_bottommost_level_compaction(BottommostLevelCompaction::Force);
         for (from, to) in pieces(self.db.live_files().map_err(failed)?) {
-            if self.stops() || gives_up() {
-                self.rewrite_met(0.0)?;
+            if self.is_stopping() || should_abort() {
+                self.set_age_cutoff(0.0)?;
                 return Ok(None);
             }
             self.db.compact_range_opt(from, to, &forced);
         }
-        self.rewrite_met(0.0)?;
+        self.set_age_cutoff(0.0)?;
         Ok(Some(share))
     }
 
@@ -317,12 +322,12 @@ impl Work {
     }
 
     /// Sets the fraction of the blob files, oldest first, whose values compactions rewrite.
-    fn rewrite_met(&self, share: f64) -> Result<(), EngineError> {
-        let mut rewritten = locked(&self.rewritten);
-        if *rewritten != share {
+    fn set_age_cutoff(&self, share: f64) -> Result<(), EngineError> {
+        let mut age_cutoff = locked(&self.age_cutoff);
+        if *age_cutoff != share {
             tracing::info!(share, "changed the share of blob files that are rewritten to reclaim space");
-            self.db.set_options(&[(REWRITTEN, &share.to_string())]).map_err(failed)?;
-            *rewritten = share;
+            self.db.set_options(&[(AGE_CUTOFF_OPTION, &share.to_string())]).map_err(failed)?;
+            *age_cutoff = share;
         }
         Ok(())
     }
@@ -330,35 +335,36 @@ impl Work {
     /// Returns whether the write rate since the last call exceeds [`BUSY_ROWS_PER_SECOND`].
     fn is_busy(&self) -> bool {
         let now = (self.db.latest_sequence_number(), Instant::now());
-        let then = std::mem::replace(&mut *locked(&self.asked), now);
-        (now.0 - then.0) as f64 > BUSY * (now.1 - then.1).as_secs_f64()
+        let then = std::mem::replace(&mut *locked(&self.last_sample), now);
+        (now.0 - then.0) as f64 > BUSY_ROWS_PER_SECOND * (now.1 - then.1).as_secs_f64()
     }
 
     /// Returns the free disk space above the reserve, in bytes.
-    fn spare(&self) -> Result<u64, EngineError> {
+    fn spare_bytes(&self) -> Result<u64, EngineError> {
         let free = free_bytes(&self.dir).map_err(|error| unusable(&error))?;
         Ok(free.saturating_sub(self.reserve_bytes))
     }
 
-    fn is_marked(&self) -> bool {
-        self.dir.join(MARK).exists()
+    fn has_marker(&self) -> bool {
+        self.dir.join(MARKER_FILE).exists()
     }
 
-    fn mark(&self) -> Result<(), EngineError> {
-        *locked(&self.done) = 0.0;
-        self.keep()
+    fn reset_marker(&self) -> Result<(), EngineError> {
+        *locked(&self.rewritten_fraction) = 0.0;
+        self.save_marker()
     }
 
     /// Writes the marker file with the ranges that are not compacted yet.
-    fn keep(&self) -> Result<(), EngineError> {
-        std::fs::write(self.dir.join(MARK), write_ranges(&locked(&self.dropped))).map_err(|error| unusable(&error))
+    fn save_marker(&self) -> Result<(), EngineError> {
+        std::fs::write(self.dir.join(MARKER_FILE), write_ranges(&locked(&self.dropped)))
+            .map_err(|error| unusable(&error))
     }
 
-    fn unmark(&self) -> Result<(), EngineError> {
+    fn clear_marker(&self) -> Result<(), EngineError> {
         if !locked(&self.dropped).is_empty() {
-            return self.keep();
+            return self.save_marker();
         }
-        std::fs::remove_file(self.dir.join(MARK)).map_err(|error| unusable(&error))
+        std::fs::remove_file(self.dir.join(MARKER_FILE)).map_err(|error| unusable(&error))
     }
 }
 
@@ -368,19 +374,19 @@ fn unusable(error: &io::Error) -> EngineError {
 
 /// Returns an upper bound on the bytes that compacting a dropped range writes before it frees any space. Counts all
 /// level 0 files, and those affected files of other levels that have rows outside the range.
-fn written_for(files: &[LiveFile], from: &[u8], to: &[u8]) -> u64 {
-    let beside = |file: &&LiveFile| {
+fn compaction_output_bytes(files: &[LiveFile], from: &[u8], to: &[u8]) -> u64 {
+    let has_other_rows = |file: &&LiveFile| {
         let (first, last) =
             (file.start_key.as_deref().unwrap_or_default(), file.end_key.as_deref().unwrap_or_default());
         file.level == 0 || first < from || last >= to
     };
     let first = files.iter().any(|file| file.level == 0);
     let next = files.iter().filter(|file| file.level > 0).map(|file| file.level).min();
-    let met = |file: &&LiveFile| {
+    let is_affected = |file: &&LiveFile| {
         let (start, end) = (file.start_key.as_deref().unwrap_or_default(), file.end_key.as_deref().unwrap_or_default());
         file.level == 0 || first && Some(file.level) == next || start < to && end >= from
     };
-    files.iter().filter(beside).filter(met).map(|file| file.size as u64).sum()
+    files.iter().filter(has_other_rows).filter(is_affected).map(|file| file.size as u64).sum()
 }
 
 /// The first and last key of a piece of the key space. `None` means unbounded.
@@ -429,10 +435,14 @@ mod tests {
     #[test]
     fn compaction_estimate_counts_files_with_rows_outside_range() {
         let files = [file(6, "a", "f", 1), file(6, "g", "h", 10), file(6, "h1", "z", 100)];
-        assert_eq!(written_for(&files, b"g", b"h0"), 0, "a fully dropped file is not rewritten");
-        assert_eq!(written_for(&files, b"e", b"h0"), 1);
-        assert_eq!(written_for(&files, b"e", b"i"), 101);
+        assert_eq!(compaction_output_bytes(&files, b"g", b"h0"), 0, "a fully dropped file is not rewritten");
+        assert_eq!(compaction_output_bytes(&files, b"e", b"h0"), 1);
+        assert_eq!(compaction_output_bytes(&files, b"e", b"i"), 101);
         let flushed = [&files[..], &[file(0, "a", "z", 1_000)]].concat();
-        assert_eq!(written_for(&flushed, b"g", b"h0"), 1_101, "a level 0 file is compacted with the next level");
+        assert_eq!(
+            compaction_output_bytes(&flushed, b"g", b"h0"),
+            1_101,
+            "a level 0 file is compacted with the next level"
+        );
     }
 }

@@ -13,8 +13,8 @@ use rocksdb::{
 };
 
 use super::pinned::Pinned;
-use super::reclaim::{DEAD_SHARE, Reclaim};
-use super::{Engine, EngineError, LONG_BYTES, View, Visit, WriteBatch, WriteOp};
+use super::reclaim::{GARBAGE_FRACTION, Reclaimer};
+use super::{Engine, EngineError, MIN_BLOB_BYTES, View, Visit, WriteBatch, WriteOp};
 use crate::disk::{create_private_dir, free_bytes};
 use crate::error::OpenError;
 use crate::options::CheckState;
@@ -70,11 +70,11 @@ impl RocksOptions {
 
 /// The size of an index or filter partition, which is RocksDB's default. Larger partitions shrink the top level, but
 /// make each lookup more expensive.
-const PART_BYTES: usize = 4 << 10;
+const PARTITION_BYTES: usize = 4 << 10;
 
 /// The most that one compaction normally writes before it frees any space. It needs this much free space, or the total
 /// size of all tables if that is less.
-const COMPACTED_BYTES: u64 = 1 << 30;
+const MAX_COMPACTION_BYTES: u64 = 1 << 30;
 
 /// The engine used in production.
 pub struct RocksEngine {
@@ -82,8 +82,8 @@ pub struct RocksEngine {
     dir: PathBuf,
     reserve_bytes: u64,
     /// Whether automatic compactions are paused because disk space is low.
-    held: AtomicBool,
-    reclaim: Reclaim,
+    compactions_paused: AtomicBool,
+    reclaim: Reclaimer,
 }
 
 pub(super) fn failed(error: rocksdb::Error) -> EngineError {
@@ -136,11 +136,11 @@ impl RocksEngine {
         let mut tuned = engine_options(options)?;
         // Flushed data is rarely read again soon. Writing it through the page cache would cost more, and would delay
         // acks during writeback.
-        tuned.set_use_direct_io_for_flush_and_compaction(takes_direct_writes(dir));
+        tuned.set_use_direct_io_for_flush_and_compaction(supports_direct_io(dir));
         let db = Arc::new(DB::open(&tuned, dir).map_err(failed)?);
         let (dir, reserve_bytes) = (dir.to_owned(), options.reserve_bytes);
-        let reclaim = Reclaim::new(Arc::clone(&db), dir.clone(), options.dead_bytes, reserve_bytes);
-        Ok(Self { db, dir, reserve_bytes, held: AtomicBool::new(false), reclaim })
+        let reclaim = Reclaimer::new(Arc::clone(&db), dir.clone(), options.dead_bytes, reserve_bytes);
+        Ok(Self { db, dir, reserve_bytes, compactions_paused: AtomicBool::new(false), reclaim })
     }
 
     /// Opens or creates the database in `dir`, but only after `check` has accepted its content in read-only mode.
@@ -154,7 +154,7 @@ impl RocksEngine {
         if dir.join("CURRENT").exists() {
             let reader = DB::open_for_read_only(&engine_options(options)?, dir, false).map_err(failed)?;
             check(&Reader(reader))?;
-        } else if holds_rows(dir).map_err(OpenError::io("listing state/"))? {
+        } else if has_data_files(dir).map_err(OpenError::io("listing state/"))? {
             return Err(OpenError::damaged("CURRENT is missing, but data files exist", "state/"));
         } else {
             check(&EmptyView)?;
@@ -166,7 +166,7 @@ impl RocksEngine {
     ///
     /// # Errors
     /// Fails on corruption, missing files or missing permissions.
-    pub(crate) fn look(dir: &Path, options: &RocksOptions) -> Result<Option<Arc<dyn View>>, EngineError> {
+    pub(crate) fn open_read_only(dir: &Path, options: &RocksOptions) -> Result<Option<Arc<dyn View>>, EngineError> {
         if !dir.join("CURRENT").exists() {
             return Ok(None);
         }
@@ -176,14 +176,14 @@ impl RocksEngine {
 }
 
 /// Returns whether the file system of `dir` supports direct I/O, which bypasses the page cache.
-fn takes_direct_writes(dir: &Path) -> bool {
+fn supports_direct_io(dir: &Path) -> bool {
     use rustix::fs::{Mode, OFlags, open};
     let made = create_private_dir(dir);
     made.is_ok() && open(dir, OFlags::TMPFILE | OFlags::DIRECT | OFlags::RDWR, Mode::RUSR | Mode::WUSR).is_ok()
 }
 
 /// Returns whether a directory contains table or blob files.
-fn holds_rows(dir: &Path) -> io::Result<bool> {
+fn has_data_files(dir: &Path) -> io::Result<bool> {
     let entries = match std::fs::read_dir(dir) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(false),
         entries => entries?,
@@ -235,7 +235,7 @@ fn engine_options(from: &RocksOptions) -> Result<Options, EngineError> {
     // compacted.
     table.set_index_type(BlockBasedIndexType::TwoLevelIndexSearch);
     table.set_partition_filters(true);
-    table.set_metadata_block_size(PART_BYTES);
+    table.set_metadata_block_size(PARTITION_BYTES);
     table.set_pin_top_level_index_and_filter(true);
     table.set_bloom_filter(f64::from(from.bloom_bits), false);
     table.set_whole_key_filtering(true);
@@ -258,11 +258,11 @@ fn engine_options(from: &RocksOptions) -> Result<Options, EngineError> {
     options.set_memtable_prefix_bloom_ratio(0.1);
     // With blob files, blocks of entries are written once, and compactions move only the references to them.
     options.set_enable_blob_files(true);
-    options.set_min_blob_size(LONG_BYTES as u64);
+    options.set_min_blob_size(MIN_BLOB_BYTES as u64);
     options.set_blob_file_size(4 * from.write_buffer_bytes as u64);
     options.set_enable_blob_gc(true);
     options.set_blob_gc_age_cutoff(0.0);
-    options.set_blob_gc_force_threshold(DEAD_SHARE);
+    options.set_blob_gc_force_threshold(GARBAGE_FRACTION);
     // A flush writes only about a megabyte of keys to level 0, so allow twice the default number of files there before
     // the next level is rewritten.
     options.set_level_zero_file_num_compaction_trigger(8);
@@ -297,7 +297,7 @@ impl View for RocksEngine {
 
 /// Returns an empty RocksDB batch with enough capacity for `batch`, since growing it would copy the bytes about twice.
 /// The binding cannot reserve memory, but a cleared batch keeps its capacity.
-fn with_room(batch: &WriteBatch) -> RocksBatch {
+fn preallocated_batch(batch: &WriteBatch) -> RocksBatch {
     /// The size of an empty batch.
     const HEADER: usize = 12;
     /// The maximum overhead of a row, in addition to its key and value.
@@ -315,7 +315,7 @@ fn with_room(batch: &WriteBatch) -> RocksBatch {
 
 impl Engine for RocksEngine {
     fn write(&self, batch: WriteBatch) -> Result<(), EngineError> {
-        let mut out = with_room(&batch);
+        let mut out = preallocated_batch(&batch);
         let mut dropped = Vec::new();
         for op in batch.ops {
             match op {
@@ -342,19 +342,19 @@ impl Engine for RocksEngine {
         self.db.flush_opt(&flush).map_err(failed)
     }
 
-    fn tidy(&self) -> Result<(), EngineError> {
-        self.reclaim.go_on()
+    fn reclaim_space(&self) -> Result<(), EngineError> {
+        self.reclaim.start_if_due()
     }
 
-    fn forget(&self, ranges: Vec<(Bytes, Bytes)>, long: bool) -> Result<(), EngineError> {
-        self.reclaim.forget(ranges, long)
+    fn scrub(&self, ranges: Vec<(Bytes, Bytes)>, include_blobs: bool) -> Result<(), EngineError> {
+        self.reclaim.scrub(ranges, include_blobs)
     }
 
-    fn has_forgotten(&self) -> Result<bool, EngineError> {
-        self.reclaim.has_forgotten()
+    fn is_scrub_done(&self) -> Result<bool, EngineError> {
+        self.reclaim.is_scrub_done()
     }
 
-    fn watch(&self) -> Result<(), EngineError> {
+    fn check_health(&self) -> Result<(), EngineError> {
         // Fail instead of letting RocksDB retry. Before 9.5, two consecutive failed manifest writes destroy the last
         // good manifest.
         if property(&self.db, "rocksdb.background-errors")? > 0 {
@@ -363,10 +363,15 @@ impl Engine for RocksEngine {
         let free =
             free_bytes(&self.dir).map_err(|error| EngineError(format!("cannot determine free disk space: {error}")))?;
         let tables = property(&self.db, "rocksdb.live-sst-files-size")?;
-        let held = free < self.reserve_bytes.saturating_add(tables.min(COMPACTED_BYTES));
-        if self.held.swap(held, Ordering::Relaxed) != held {
-            tracing::warn!(free, tables, held, "compactions paused or resumed because free disk space changed");
-            self.db.set_options(&[("disable_auto_compactions", &held.to_string())]).map_err(failed)?;
+        let paused = free < self.reserve_bytes.saturating_add(tables.min(MAX_COMPACTION_BYTES));
+        if self.compactions_paused.swap(paused, Ordering::Relaxed) != paused {
+            tracing::warn!(
+                free,
+                tables,
+                held = paused,
+                "compactions paused or resumed because free disk space changed"
+            );
+            self.db.set_options(&[("disable_auto_compactions", &paused.to_string())]).map_err(failed)?;
         }
         Ok(())
     }
@@ -394,7 +399,7 @@ mod tests {
 
     /// Writes rows with the given options, and reopens the database with the current options. Returns the block cache
     /// usage in bytes after a point lookup.
-    fn looked_at(written: &Options) -> u64 {
+    fn cache_usage_after_lookup(written: &Options) -> u64 {
         let dir = tempfile::tempdir().unwrap();
         let db = DB::open(written, dir.path()).unwrap();
         let mut batch = RocksBatch::default();
@@ -413,12 +418,16 @@ mod tests {
     #[test]
     fn point_lookup_loads_only_part_of_partitioned_index() {
         let standard = RocksOptions::default();
-        let mut whole = engine_options(&standard).unwrap();
+        let mut unpartitioned = engine_options(&standard).unwrap();
         let mut table = BlockBasedOptions::default();
         table.set_bloom_filter(f64::from(standard.bloom_bits), false);
         table.set_block_size(8 << 10);
-        whole.set_block_based_table_factory(&table);
-        let (whole, parts) = (looked_at(&whole), looked_at(&engine_options(&standard).unwrap()));
-        assert!(parts < 60_000 && whole > 2 * parts, "unpartitioned: {whole} bytes, partitioned: {parts} bytes");
+        unpartitioned.set_block_based_table_factory(&table);
+        let (unpartitioned, partitioned) =
+            (cache_usage_after_lookup(&unpartitioned), cache_usage_after_lookup(&engine_options(&standard).unwrap()));
+        assert!(
+            partitioned < 60_000 && unpartitioned > 2 * partitioned,
+            "unpartitioned: {unpartitioned} bytes, partitioned: {partitioned} bytes"
+        );
     }
 }

@@ -30,7 +30,7 @@ struct Inner {
     write_error_after: Option<u64>,
     flush_error_after: Option<u64>,
     /// The number of injected errors returned so far.
-    struck: u64,
+    injected_errors: u64,
 }
 
 /// A deterministic in-memory engine. Clones share its state.
@@ -59,24 +59,24 @@ impl SimEngine {
     }
 
     /// Cancels all planned failures.
-    pub fn mend(&self) {
+    pub fn clear_faults(&self) {
         let mut inner = self.inner();
         (inner.write_error_after, inner.flush_error_after) = (None, None);
     }
 
     /// Corrupts one durable key, chosen by `seed`. Reads that reach the key fail until it is overwritten. Returns
     /// `false` if there is no durable key.
-    pub fn damage(&self, dice: u64) -> bool {
+    pub fn damage(&self, seed: u64) -> bool {
         let mut inner = self.inner();
-        let at = dice.checked_rem(inner.durable.len() as u64).unwrap_or(0) as usize;
+        let at = seed.checked_rem(inner.durable.len() as u64).unwrap_or(0) as usize;
         let Some(key) = inner.durable.keys().nth(at).cloned() else { return false };
         Arc::make_mut(&mut inner.live.damaged).insert(key);
         true
     }
 
     /// Returns the number of injected errors since the last crash.
-    pub fn struck(&self) -> u64 {
-        self.inner().struck
+    pub fn injected_errors(&self) -> u64 {
+        self.inner().injected_errors
     }
 
     /// Returns the number of rows looked up or scanned since the last crash.
@@ -86,14 +86,14 @@ impl SimEngine {
 
     /// Returns the engine's state after a crash: the flushed batches, plus a prefix of the unflushed batches chosen by
     /// `seed`, since a real engine may flush at any time. `self` is unchanged and should no longer be used.
-    pub fn crash(&self, dice: u64) -> Self {
+    pub fn crash(&self, seed: u64) -> Self {
         let inner = self.inner();
         let mut rows = Rows {
             map: Arc::new(inner.durable.clone()),
             damaged: Arc::clone(&inner.live.damaged),
             reads: Arc::default(),
         };
-        let kept = (dice % (inner.unflushed.len() as u64 + 1)) as usize;
+        let kept = (seed % (inner.unflushed.len() as u64 + 1)) as usize;
         inner.unflushed[..kept].iter().for_each(|batch| rows.apply(batch));
         let inner = Inner { durable: Map::clone(&rows.map), live: rows, ..Inner::default() };
         Self { inner: Arc::new(Mutex::new(inner)) }
@@ -101,10 +101,10 @@ impl SimEngine {
 }
 
 /// Counts down to a planned failure, and returns whether it fires now.
-fn strikes(plan: &mut Option<u64>) -> bool {
-    let strikes = *plan == Some(0);
+fn fault_fires(plan: &mut Option<u64>) -> bool {
+    let fault_fires = *plan == Some(0);
     *plan = plan.and_then(|left| left.checked_sub(1));
-    strikes
+    fault_fires
 }
 
 impl Rows {
@@ -134,8 +134,8 @@ fn apply(map: &mut Map, batch: &WriteBatch) {
             }
             WriteOp::DeleteRange(from, to) => {
                 if from < to {
-                    let doomed: Vec<_> = map.range(from.to_vec()..to.to_vec()).map(|(k, _)| k.clone()).collect();
-                    for key in doomed {
+                    let keys: Vec<_> = map.range(from.to_vec()..to.to_vec()).map(|(k, _)| k.clone()).collect();
+                    for key in keys {
                         map.remove(&key);
                     }
                 }
@@ -144,14 +144,14 @@ fn apply(map: &mut Map, batch: &WriteBatch) {
     }
 }
 
-fn rotten() -> EngineError {
+fn corruption_error() -> EngineError {
     EngineError("injected damage: block checksum mismatch".into())
 }
 
 impl View for Rows {
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>, EngineError> {
         if self.damaged.contains(key) {
-            return Err(rotten());
+            return Err(corruption_error());
         }
         self.reads.fetch_add(1, Ordering::Relaxed);
         Ok(self.map.get(key).cloned())
@@ -165,7 +165,7 @@ impl View for Rows {
         let mut next = || if reverse { rows.next_back() } else { rows.next() };
         while let Some((key, value)) = next() {
             if self.damaged.contains(key) {
-                return Err(rotten());
+                return Err(corruption_error());
             }
             self.reads.fetch_add(1, Ordering::Relaxed);
             if !visit(key, value) {
@@ -191,8 +191,8 @@ impl View for SimEngine {
 impl Engine for SimEngine {
     fn write(&self, batch: WriteBatch) -> Result<(), EngineError> {
         let mut inner = self.inner();
-        if strikes(&mut inner.write_error_after) {
-            inner.struck += 1;
+        if fault_fires(&mut inner.write_error_after) {
+            inner.injected_errors += 1;
             return Err(EngineError("injected write error".into()));
         }
         inner.live.apply(&batch);
@@ -202,8 +202,8 @@ impl Engine for SimEngine {
 
     fn flush(&self) -> Result<(), EngineError> {
         let mut inner = self.inner();
-        if strikes(&mut inner.flush_error_after) {
-            inner.struck += 1;
+        if fault_fires(&mut inner.flush_error_after) {
+            inner.injected_errors += 1;
             return Err(EngineError("injected flush error".into()));
         }
         for batch in std::mem::take(&mut inner.unflushed) {

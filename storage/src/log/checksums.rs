@@ -10,24 +10,25 @@ const STRIDE: usize = 256;
 pub(super) struct Checksums<'a> {
     bytes: &'a [u8],
     /// The checksums of the first 0, 256, 512, … bytes.
-    kept: Vec<u32>,
+    prefixes: Vec<u32>,
     /// The factors that shift a checksum past 0, 256, 512, … bytes when passed to [`product`]. The library's own
     /// combine function takes 100 us per call.
-    moves: Vec<u32>,
+    shifts: Vec<u32>,
 }
 
 impl<'a> Checksums<'a> {
     pub(super) fn new(bytes: &'a [u8]) -> Self {
-        let mut kept = Vec::with_capacity(bytes.len() / STRIDE + 1);
-        kept.push(0);
-        let whole = bytes.chunks_exact(STRIDE);
-        kept.extend(whole.scan(0, |crc, stride| {
+        let mut prefixes = Vec::with_capacity(bytes.len() / STRIDE + 1);
+        prefixes.push(0);
+        let strides = bytes.chunks_exact(STRIDE);
+        prefixes.extend(strides.scan(0, |crc, stride| {
             *crc = crc32c::crc32c_append(*crc, stride);
             Some(*crc)
         }));
-        let moves =
-            std::iter::successors(Some(ONE), |moved| Some(product(*moved, OVER_STRIDE))).take(kept.len()).collect();
-        Self { bytes, kept, moves }
+        let shifts = std::iter::successors(Some(ONE), |shift| Some(product(*shift, STRIDE_SHIFT)))
+            .take(prefixes.len())
+            .collect();
+        Self { bytes, prefixes, shifts }
     }
 
     /// Extends the checksum `before` with the bytes in `range`.
@@ -39,7 +40,7 @@ impl<'a> Checksums<'a> {
         let first_crc = crc32c::crc32c_append(before, &self.bytes[range.start..first * STRIDE]);
         // CRCs are linear, so the checksum of the prefix before the range cancels out once it is shifted by the same
         // strides.
-        let last_crc = product(first_crc ^ self.kept[first], self.moves[last - first]) ^ self.kept[last];
+        let last_crc = product(first_crc ^ self.prefixes[first], self.shifts[last - first]) ^ self.prefixes[last];
         crc32c::crc32c_append(last_crc, &self.bytes[last * STRIDE..range.end])
     }
 }
@@ -50,7 +51,7 @@ const POLYNOMIAL: u32 = 0x82f6_3b78;
 const ONE: u32 = 1 << 31;
 
 /// `x` raised to the number of bits in a stride.
-const OVER_STRIDE: u32 = {
+const STRIDE_SHIFT: u32 = {
     let (mut power, mut bits) = (ONE, 0);
     while bits < 8 * STRIDE {
         power = product(power, ONE >> 1);

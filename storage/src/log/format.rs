@@ -257,9 +257,9 @@ mod tests {
         }
         let record = RecordHeader { kind: 4, lsn: 9, delta: 2, epoch: 1, shard: 5 };
         put_record(KEY, &mut noisy, &record, &[7; 1_000]);
-        let begun = on_the_processor();
+        let started = thread_cpu_time();
         assert_eq!(find_records(KEY, &noisy).collect::<Vec<_>>(), vec![record]);
-        let took = on_the_processor() - begun;
+        let took = thread_cpu_time() - started;
         assert!(took < std::time::Duration::from_secs(5), "{took:?}");
     }
 
@@ -276,7 +276,7 @@ mod tests {
     }
 
     /// Returns this thread's CPU time, which other load on the machine does not affect.
-    fn on_the_processor() -> std::time::Duration {
+    fn thread_cpu_time() -> std::time::Duration {
         let stat = std::fs::read_to_string("/proc/thread-self/schedstat").unwrap();
         std::time::Duration::from_nanos(stat.split(' ').next().unwrap().parse().unwrap())
     }

@@ -50,10 +50,10 @@ pub(crate) struct Front {
     /// The index of the last durable entry, or 0 if none is known to be durable.
     synced: AtomicU64,
     /// Whether `former_log_end` is set, for checks without the lock.
-    has_floor: AtomicBool,
+    has_former_log_end: AtomicBool,
     /// The last log position of this shard's previous replica on this node. Cleared once this replica's log is durable
     /// up to that position.
-    floor: Mutex<Option<LogPosition>>,
+    former_log_end: Mutex<Option<LogPosition>>,
 }
 
 impl Front {
@@ -66,8 +66,8 @@ impl Front {
             order: Mutex::new(()),
             state: Mutex::new(state),
             synced: AtomicU64::new(0),
-            has_floor: AtomicBool::new(false),
-            floor: Mutex::new(None),
+            has_former_log_end: AtomicBool::new(false),
+            former_log_end: Mutex::new(None),
         }
     }
 
@@ -87,14 +87,14 @@ impl Front {
 
     pub(super) fn set_synced(&self, last: Option<LogPosition>) {
         self.synced.store(last.map_or(0, |(_, index)| index), Ordering::Release);
-        if self.has_floor.load(Ordering::Relaxed) && last >= self.floor() {
-            self.set_floor(None);
+        if self.has_former_log_end.load(Ordering::Relaxed) && last >= self.former_log_end() {
+            self.set_former_log_end(None);
         }
     }
 
-    fn set_floor(&self, floor: Option<LogPosition>) {
-        *self.floor.lock().unwrap_or_else(PoisonError::into_inner) = floor;
-        self.has_floor.store(floor.is_some(), Ordering::Relaxed);
+    fn set_former_log_end(&self, former_log_end: Option<LogPosition>) {
+        *self.former_log_end.lock().unwrap_or_else(PoisonError::into_inner) = former_log_end;
+        self.has_former_log_end.store(former_log_end.is_some(), Ordering::Relaxed);
     }
 
     /// Returns the index of the last entry known to be durable, or 0 if there is none.
@@ -109,9 +109,9 @@ impl Front {
 
     /// Takes over the vote and last log position of this shard's previous replica on this node. This replica must have
     /// no pending writes. Returns the vote if it is newer than the log's, in which case the caller must persist it.
-    pub(crate) fn follows(&self, former: &FormerReplica) -> Option<Vote> {
+    pub(crate) fn inherit_from(&self, former: &FormerReplica) -> Option<Vote> {
         let mut state = self.state();
-        self.set_floor(former.last.filter(|last| state.bounds.last < Some(*last)));
+        self.set_former_log_end(former.last.filter(|last| state.bounds.last < Some(*last)));
         let term = |vote: Option<Vote>| vote.map(|vote| vote.term);
         let newer = former.vote.filter(|_| term(former.vote) > term(state.vote));
         state.vote = newer.or(state.vote);
@@ -119,8 +119,8 @@ impl Front {
     }
 
     /// See [`ShardLog::former_log_end`](crate::ShardLog::former_log_end).
-    pub(crate) fn floor(&self) -> Option<LogPosition> {
-        *self.floor.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(crate) fn former_log_end(&self) -> Option<LogPosition> {
+        *self.former_log_end.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Returns the most recently submitted vote.
@@ -133,7 +133,7 @@ impl Front {
     }
 
     /// Evicts the frame of an entry that is on disk, and returns the bytes freed.
-    pub(super) fn forget(&self, term: u64, index: u64) -> usize {
+    pub(super) fn evict(&self, term: u64, index: u64) -> usize {
         let mut state = self.state();
         let at = index.wrapping_sub(state.first) as usize;
         match state.slots.get_mut(at) {

@@ -49,13 +49,13 @@ impl Ledger {
     }
 
     /// Applies a durable record of the shard `number`. `location` is the location of the record's body.
-    pub(crate) fn apply(&mut self, number: u32, record: &Record, place: FrameLocation) -> Result<(), Contradiction> {
+    pub(crate) fn apply(&mut self, number: u32, record: &Record, location: FrameLocation) -> Result<(), Contradiction> {
         match record {
             Record::Checkpoint { .. } => return self.apply_checkpoint(record),
             Record::Create(id) => return self.create(number, *id),
             Record::Remove => {
-                let gone = self.shards.remove(&number).ok_or("removal of an unknown shard")?;
-                gone.entries.values().for_each(|(_, place)| release(&mut self.live, *place));
+                let removed = self.shards.remove(&number).ok_or("removal of an unknown shard")?;
+                removed.entries.values().for_each(|(_, location)| release(&mut self.live, *location));
                 return Ok(());
             }
             _ => {}
@@ -63,8 +63,8 @@ impl Ledger {
         let live = &mut self.live;
         let shard = self.shards.get_mut(&number).ok_or("record for an unknown shard")?;
         match record {
-            Record::Entry(frame) => shard.append(live, frame, place)?,
-            Record::Relocated(frame) => shard.relocate(live, frame, place)?,
+            Record::Entry(frame) => shard.append(live, frame, location)?,
+            Record::Relocated(frame) => shard.relocate(live, frame, location)?,
             Record::Vote(vote) => shard.state.vote = Some(*vote),
             Record::Truncate(last) => {
                 shard.drop_after(live, last.map(|(_, index)| index));
@@ -110,13 +110,13 @@ impl Ledger {
     }
 
     /// Returns the shards with live entries in segments before `segment`, each with the index of its last such entry.
-    pub(crate) fn before(&self, segment: u64) -> Vec<(ShardId, u64)> {
+    pub(crate) fn entries_before(&self, segment: u64) -> Vec<(ShardId, u64)> {
         if self.live.first_key_value().is_none_or(|(oldest, _)| *oldest >= segment) {
             return Vec::new();
         }
         let last = |shard: &ShardLedger| {
             let mut newest_first = shard.entries.iter().rev();
-            let (index, _) = newest_first.find(|(_, (_, place))| place.segment < segment)?;
+            let (index, _) = newest_first.find(|(_, (_, location))| location.segment < segment)?;
             Some((shard.state.id, *index))
         };
         self.shards.values().filter_map(last).collect()
@@ -128,7 +128,7 @@ impl Ledger {
     }
 
     /// Checks that every shard has all entries between its last purged entry and its last entry.
-    pub(crate) fn complete(&self) -> Result<(), Contradiction> {
+    pub(crate) fn check_complete(&self) -> Result<(), Contradiction> {
         for shard in self.shards.values() {
             let ShardState { id, purged, last, .. } = &shard.state;
             let from = match (purged, shard.entries.first_key_value()) {
@@ -138,10 +138,10 @@ impl Ledger {
             };
             let end = last.map_or(from, |(_, index)| index + 1);
             let have = shard.entries.len() as u64;
-            let right = have == end.saturating_sub(from)
+            let is_complete = have == end.saturating_sub(from)
                 && shard.entries.first_key_value().is_none_or(|(first, _)| *first == from)
                 && shard.entries.last_key_value().is_none_or(|(key, (term, _))| *last == Some((*term, *key)));
-            if !right {
+            if !is_complete {
                 return Err(format!("shard {id} should have entries {from}..{end}, but has {have}"));
             }
         }
@@ -149,11 +149,11 @@ impl Ledger {
     }
 }
 
-fn release(live: &mut BTreeMap<u64, u64>, place: FrameLocation) {
-    let bytes = live.get_mut(&place.segment).expect("an indexed entry is counted as live");
-    *bytes -= u64::from(place.len);
+fn release(live: &mut BTreeMap<u64, u64>, location: FrameLocation) {
+    let bytes = live.get_mut(&location.segment).expect("an indexed entry is counted as live");
+    *bytes -= u64::from(location.len);
     if *bytes == 0 {
-        live.remove(&place.segment);
+        live.remove(&location.segment);
     }
 }
 
@@ -162,7 +162,7 @@ impl ShardLedger {
         &mut self,
         live: &mut BTreeMap<u64, u64>,
         frame: &bytes::Bytes,
-        place: FrameLocation,
+        location: FrameLocation,
     ) -> Result<(), Contradiction> {
         let (term, index) = LogEntry::peek(frame).map_err(|e| e.to_string())?;
         let follows = match self.state.last {
@@ -172,7 +172,7 @@ impl ShardLedger {
         if !follows {
             return Err(format!("entry {index} of shard {} leaves a gap", self.state.id));
         }
-        self.put(live, term, index, place);
+        self.put(live, term, index, location);
         self.state.last = Some((term, index));
         Ok(())
     }
@@ -181,7 +181,7 @@ impl ShardLedger {
         &mut self,
         live: &mut BTreeMap<u64, u64>,
         frame: &bytes::Bytes,
-        place: FrameLocation,
+        location: FrameLocation,
     ) -> Result<(), Contradiction> {
         let (term, index) = LogEntry::peek(frame).map_err(|e| e.to_string())?;
         let bounds =
@@ -193,26 +193,26 @@ impl ShardLedger {
         if let Some((_, old)) = self.entries.remove(&index) {
             release(live, old);
         }
-        self.put(live, term, index, place);
+        self.put(live, term, index, location);
         Ok(())
     }
 
-    fn put(&mut self, live: &mut BTreeMap<u64, u64>, term: u64, index: u64, place: FrameLocation) {
-        *live.entry(place.segment).or_default() += u64::from(place.len);
-        self.entries.insert(index, (term, place));
+    fn put(&mut self, live: &mut BTreeMap<u64, u64>, term: u64, index: u64, location: FrameLocation) {
+        *live.entry(location.segment).or_default() += u64::from(location.len);
+        self.entries.insert(index, (term, location));
     }
 
     fn drop_after(&mut self, live: &mut BTreeMap<u64, u64>, last: Option<u64>) {
-        let gone = match last {
+        let removed = match last {
             Some(index) => self.entries.split_off(&(index + 1)),
             None => std::mem::take(&mut self.entries),
         };
-        gone.values().for_each(|(_, place)| release(live, *place));
+        removed.values().for_each(|(_, location)| release(live, *location));
     }
 
     fn drop_to(&mut self, live: &mut BTreeMap<u64, u64>, upto: u64) {
         let kept = self.entries.split_off(&(upto + 1));
-        std::mem::replace(&mut self.entries, kept).values().for_each(|(_, place)| release(live, *place));
+        std::mem::replace(&mut self.entries, kept).values().for_each(|(_, location)| release(live, *location));
     }
 
     /// Returns the position of the entry at `index`, if it is live.

@@ -25,8 +25,8 @@ use hansard_domain::ShardId;
 use hansard_domain::bug::{self, Bug};
 
 use crate::disk::DiskFile;
+use crate::encryption::Encryptor;
 use crate::options::{FatalHook, WriterMode};
-use crate::seal::Sealer;
 use crate::state::former_replica::FormerReplica;
 use crate::stats::Stats;
 use pace::Pace;
@@ -57,7 +57,7 @@ pub(crate) struct Shared {
     segment_bytes: u64,
     target_bytes: u64,
     witness: Witness,
-    sealer: Option<Arc<Sealer>>,
+    encryptor: Option<Arc<Encryptor>>,
 }
 
 fn locked<T: ?Sized>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -109,28 +109,28 @@ impl Shared {
 
     /// Fails the log permanently: closes the queue, reports the error to all pending callbacks, and calls the fatal
     /// hook.
-    fn fail(&self, error: &io::Error, dones: Vec<Done>) {
-        let what = format!("the log failed: {error}");
-        let first = self.failed.set(what.clone()).is_ok();
+    fn fail(&self, error: &io::Error, callbacks: Vec<Done>) {
+        let message = format!("the log failed: {error}");
+        let first = self.failed.set(message.clone()).is_ok();
         self.queue.close();
-        for done in dones {
-            done(Err(io::Error::new(error.kind(), what.clone())));
+        for done in callbacks {
+            done(Err(io::Error::new(error.kind(), message.clone())));
         }
         while let Drained::Ops(ops) = self.queue.drain(usize::MAX, Some(Duration::ZERO), None) {
             for done in ops.into_iter().filter_map(|op| op.done) {
-                done(Err(io::Error::new(error.kind(), what.clone())));
+                done(Err(io::Error::new(error.kind(), message.clone())));
             }
         }
         if first && !bug::is(Bug::GoOnAfterDiskError) {
-            (self.fatal)(&what);
+            (self.fatal)(&message);
         }
     }
 
     fn submit(&self, op: Op) {
         if let Err(op) = self.queue.push(op) {
-            let what = self.failed.get().cloned().unwrap_or_else(|| "the store is closed".into());
+            let message = self.failed.get().cloned().unwrap_or_else(|| "the store is closed".into());
             if let Some(done) = op.done {
-                done(Err(io::Error::other(what)));
+                done(Err(io::Error::other(message)));
             }
         }
     }
@@ -194,7 +194,7 @@ impl NodeLog {
         let number = *next;
         *next += 1;
         let front = Arc::new(Front::new(number, id));
-        let vote = former.and_then(|former| front.follows(former));
+        let vote = former.and_then(|former| front.inherit_from(former));
         let records = iter::once(Record::Create(id)).chain(vote.map(Record::Vote)).collect();
         locked(&self.shared.fronts).insert(number, Arc::clone(&front));
         self.shared.submit(Op::new(number, records, None));
@@ -220,24 +220,24 @@ impl NodeLog {
 
     /// Returns the shards with live entries older than the newest segments that fit in `bytes`, each with the index of
     /// its last such entry.
-    pub(crate) fn beyond(&self, bytes: u64) -> Vec<(ShardId, u64)> {
+    pub(crate) fn entries_exceeding(&self, bytes: u64) -> Vec<(ShardId, u64)> {
         let oldest_kept = {
             let files = locked(&self.shared.files);
             let mut kept = 0;
-            let whole = files.iter().rev().take_while(|(_, file)| {
+            let fitting = files.iter().rev().take_while(|(_, file)| {
                 kept += file.len();
                 kept <= bytes
             });
             // The current segment is always kept.
-            whole.last().or(files.last_key_value()).map(|(segment, _)| *segment)
+            fitting.last().or(files.last_key_value()).map(|(segment, _)| *segment)
         };
-        oldest_kept.map_or_else(Vec::new, |segment| self.shared.ledger().before(segment))
+        oldest_kept.map_or_else(Vec::new, |segment| self.shared.ledger().entries_before(segment))
     }
 
     /// Starts a scrub by switching to a new segment that holds no old data. `done` is called once the switch is
     /// durable. Older segments are deleted instead of recycled once they are purged.
-    pub(crate) fn begin_forgetting(&self, done: Done) -> io::Result<()> {
-        self.shared.segments.begin_forgetting()?;
+    pub(crate) fn begin_scrub(&self, done: Done) -> io::Result<()> {
+        self.shared.segments.begin_scrub()?;
         self.shared.submit(Op::begin_segment(done));
         self.pump_inline();
         Ok(())
@@ -249,21 +249,21 @@ impl NodeLog {
     }
 
     /// Returns the shards with live entries before `segment`, each with the index of its last such entry.
-    pub(crate) fn before(&self, segment: u64) -> Vec<(ShardId, u64)> {
-        self.shared.ledger().before(segment)
+    pub(crate) fn entries_before(&self, segment: u64) -> Vec<(ShardId, u64)> {
+        self.shared.ledger().entries_before(segment)
     }
 
     /// Returns whether all segments before `segment` have been deleted, and if so, resumes recycling segments.
-    pub(crate) fn has_forgotten(&self, segment: u64) -> io::Result<bool> {
-        let forgotten = self.shared.segments.have_forgotten(segment)?;
-        if forgotten {
-            self.shared.segments.end_forgetting();
+    pub(crate) fn poll_scrub(&self, segment: u64) -> io::Result<bool> {
+        let removed = self.shared.segments.old_files_removed(segment)?;
+        if removed {
+            self.shared.segments.end_scrub();
         }
-        Ok(forgotten)
+        Ok(removed)
     }
 
     /// Copies the queue's current depth and size into the statistics.
-    pub(crate) fn observe(&self) {
+    pub(crate) fn update_queue_stats(&self) {
         let (ops, bytes) = self.shared.queue.depth();
         Stats::set(&self.shared.stats.queue_depth, ops as u64);
         Stats::set(&self.shared.stats.queue_bytes, bytes as u64);
@@ -281,7 +281,7 @@ impl NodeLog {
         self.pump();
         self.shared.queue.close();
         if let Some(mut writer) = locked(&self.writer).take() {
-            writer.last_mark();
+            writer.sync_final_mark();
         }
         self.shared.segments.stop();
         for thread in locked(&self.threads).drain(..) {
@@ -294,8 +294,8 @@ impl NodeLog {
 fn write_loop(shared: &Shared, mut writer: Writer, idle: Duration) {
     let mut pace = Pace::default();
     loop {
-        let patience = writer.mark_is_stale().then_some(idle);
-        match shared.queue.drain(shared.batch_bytes, patience, pace.next()) {
+        let timeout = writer.mark_is_stale().then_some(idle);
+        match shared.queue.drain(shared.batch_bytes, timeout, pace.next()) {
             Drained::Ops(ops) => {
                 pace.begin(Instant::now(), ops.iter().map(Op::size).sum());
                 writer.run(ops);
@@ -304,5 +304,5 @@ fn write_loop(shared: &Shared, mut writer: Writer, idle: Duration) {
             Drained::Closed => break,
         }
     }
-    writer.last_mark();
+    writer.sync_final_mark();
 }

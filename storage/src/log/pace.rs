@@ -8,10 +8,10 @@ use std::time::{Duration, Instant};
 
 /// The delay earned per byte written. One message's record earns less than 0.1 ms, which is too short for its sender to
 /// send another. A log that grows by less than 4 MB per second is written without delay.
-const WORTH_OF_A_BYTE: Duration = Duration::from_nanos(250);
+const DELAY_PER_BYTE: Duration = Duration::from_nanos(250);
 /// The maximum delay from the start of one write to the next. Users do not notice it in the ack latency under full
 /// load.
-pub(super) const LONGEST: Duration = Duration::from_millis(8);
+pub(super) const MAX_DELAY: Duration = Duration::from_millis(8);
 
 /// The earliest time at which the next write may begin.
 #[derive(Default)]
@@ -25,8 +25,8 @@ impl Pace {
 
     /// Records that a write of `bytes` begins at `now`.
     pub(super) fn begin(&mut self, now: Instant, bytes: usize) {
-        let worth = WORTH_OF_A_BYTE.saturating_mul(u32::try_from(bytes).unwrap_or(u32::MAX));
-        self.0 = Some(now + worth.min(LONGEST));
+        let delay = DELAY_PER_BYTE.saturating_mul(u32::try_from(bytes).unwrap_or(u32::MAX));
+        self.0 = Some(now + delay.min(MAX_DELAY));
     }
 }
 
@@ -45,6 +45,6 @@ mod tests {
         };
         assert_eq!(gap(0), Some(Duration::ZERO));
         assert_eq!(gap(400), Some(Duration::from_micros(100)));
-        assert_eq!(gap(usize::MAX), Some(LONGEST));
+        assert_eq!(gap(usize::MAX), Some(MAX_DELAY));
     }
 }

@@ -109,13 +109,13 @@ impl Queue {
 
     /// Removes queued operations of up to `max_bytes` in total, but at least one. Waits up to `timeout` for the first,
     /// or indefinitely if it is `None`. Then waits until `not_before`, so that more operations can arrive.
-    pub(crate) fn drain(&self, max_bytes: usize, patience: Option<Duration>, not_before: Option<Instant>) -> Drained {
+    pub(crate) fn drain(&self, max_bytes: usize, timeout: Option<Duration>, not_before: Option<Instant>) -> Drained {
         let mut state = self.state();
         while state.ops.is_empty() && !state.closed {
-            match patience {
+            match timeout {
                 None => state = self.filled.wait(state).unwrap_or_else(PoisonError::into_inner),
-                Some(patience) => {
-                    let waited = self.filled.wait_timeout(state, patience).unwrap_or_else(PoisonError::into_inner);
+                Some(timeout) => {
+                    let waited = self.filled.wait_timeout(state, timeout).unwrap_or_else(PoisonError::into_inner);
                     state = waited.0;
                     if waited.1.timed_out() && state.ops.is_empty() && !state.closed {
                         return Drained::Idle;

@@ -11,10 +11,10 @@ use super::ledger::FrameLocation;
 use super::queue::{Done, Op};
 use super::record::Record;
 use super::{NodeLog, Shared, locked};
+use crate::encryption::{decrypt_entry, encrypt_entry};
 use crate::entry::LogEntry;
 use crate::mark::{LogPosition, Vote};
 use crate::options::WriterMode;
-use crate::seal::{open_entry, seal_entry};
 use crate::stats::Stats;
 
 /// The maximum number of attempts to read an entry, which may move during the read.
@@ -22,14 +22,14 @@ const READ_ATTEMPTS: usize = 4;
 
 impl Shared {
     /// Reads the frame at `location` without verifying it.
-    pub(super) fn read_place(&self, place: FrameLocation) -> io::Result<Bytes> {
-        let file = locked(&self.files).get(&place.segment).cloned();
+    pub(super) fn read_frame(&self, location: FrameLocation) -> io::Result<Bytes> {
+        let file = locked(&self.files).get(&location.segment).cloned();
         let file = file.ok_or_else(|| io::Error::from(io::ErrorKind::NotFound))?;
         Stats::add(&self.stats.log_disk_reads, 1);
-        file.read_at(u64::from(place.offset), place.len as usize)
+        file.read_at(u64::from(location.offset), location.len as usize)
     }
 
-    fn place(&self, shard: u32, index: u64) -> Option<(u64, FrameLocation)> {
+    fn location(&self, shard: u32, index: u64) -> Option<(u64, FrameLocation)> {
         self.ledger().shards.get(&shard)?.entries.get(&index).copied()
     }
 }
@@ -58,7 +58,7 @@ impl NodeLog {
                     size = 0;
                 }
                 size += entry.encoded_len();
-                records.push(Record::Entry(seal_entry(self.shared.sealer.as_deref(), entry)));
+                records.push(Record::Entry(encrypt_entry(self.shared.encryptor.as_deref(), entry)));
             }
             self.shared.submit(Op::new(front.number, records, Some(done)));
         }
@@ -157,16 +157,16 @@ impl NodeLog {
                 EntryLookup::Disk(term) => term,
             };
             // The entry was truncated and appended again in the meantime, so retry.
-            let Some((placed_term, place)) = self.shared.place(front.number, index) else {
+            let Some((indexed_term, location)) = self.shared.location(front.number, index) else {
                 continue;
             };
-            let frame = self.shared.read_place(place);
+            let frame = self.shared.read_frame(location);
             // A segment is recycled only after the ledger no longer points into it. If the location is unchanged, the
             // bytes just read are current.
-            if placed_term != term || self.shared.place(front.number, index) != Some((term, place)) {
+            if indexed_term != term || self.shared.location(front.number, index) != Some((term, location)) {
                 continue;
             }
-            match frame.map(|frame| open_entry(self.shared.sealer.as_deref(), frame)) {
+            match frame.map(|frame| decrypt_entry(self.shared.encryptor.as_deref(), frame)) {
                 Ok(Ok(entry)) if (entry.term, entry.index) == (term, index) => {
                     return Ok(Some(entry));
                 }

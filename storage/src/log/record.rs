@@ -38,7 +38,10 @@ pub(crate) enum Record {
     Truncate(Option<LogPosition>),
     /// Discards the entries up to `upto`. With `reset`, a snapshot has replaced the log, so later entries are discarded
     /// too.
-    Purge { upto: LogPosition, reset: bool },
+    Purge {
+        upto: LogPosition,
+        reset: bool,
+    },
     /// A copy of an entry, written so that the segment with the original can be released.
     Relocated(Bytes),
 }

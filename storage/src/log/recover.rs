@@ -29,16 +29,16 @@ use super::witness::{self, Witness};
 use super::writer::{Tail, Writer};
 use super::{Front, NodeLog, Shared};
 use crate::disk::{Disk, DiskFile};
+use crate::encryption::Encryptor;
 use crate::error::OpenError;
 use crate::options::{FatalHook, Options, WriterMode};
-use crate::seal::Sealer;
 use crate::stats::Stats;
 
 /// The size of each write when the last segment is rewritten.
 const REWRITE_BYTES: u64 = 1 << 20;
 
 /// How often a slow start logs its progress.
-const TELL_EVERY: Duration = Duration::from_secs(5);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The parameters for opening the log.
 pub(crate) struct LogConfig<'a> {
@@ -50,8 +50,8 @@ pub(crate) struct LogConfig<'a> {
     pub(crate) mode: WriterMode,
     pub(crate) fatal: FatalHook,
     pub(crate) stats: Arc<Stats>,
-    pub(crate) make_room: Box<dyn Fn() -> bool + Send + Sync>,
-    pub(crate) sealer: Option<Arc<Sealer>>,
+    pub(crate) free_space: Box<dyn Fn() -> bool + Send + Sync>,
+    pub(crate) encryptor: Option<Arc<Encryptor>>,
 }
 
 /// The unbroken sequence of records that replay has read so far.
@@ -78,11 +78,11 @@ pub(crate) struct ScannedLog<'a> {
 pub(crate) fn scan(mut config: LogConfig<'_>) -> Result<ScannedLog<'_>, OpenError> {
     let options = config.options;
     let threaded = config.mode == WriterMode::Thread;
-    let make_room = std::mem::replace(&mut config.make_room, Box::new(|| false));
+    let free_space = std::mem::replace(&mut config.free_space, Box::new(|| false));
     let disk = Arc::clone(&config.disk);
-    let segments = Segments::new(disk, options.segment_bytes, options.spare_segments, threaded, make_room);
+    let segments = Segments::new(disk, options.segment_bytes, options.spare_segments, threaded, free_space);
     let disk = config.disk.as_ref();
-    let survey = if config.fresh { found(disk, config.store, &segments)? } else { survey(disk, config.store)? };
+    let survey = if config.fresh { create_log(disk, config.store, &segments)? } else { survey(disk, config.store)? };
     let (chain, tail_segment, offset) = replay(&survey, RecordKey::of(config.store))?;
     Ok(ScannedLog { config, segments, survey, chain, tail_segment, offset })
 }
@@ -98,9 +98,9 @@ impl ScannedLog<'_> {
         let Self { config, segments, survey, chain, tail_segment, offset } = self;
         let options = config.options;
         let witness = Witness::open(config.disk.as_ref()).map_err(OpenError::io("opening log/witness"))?;
-        confirm(config.disk.as_ref(), &survey, tail_segment)
+        persist_tail_link(config.disk.as_ref(), &survey, tail_segment)
             .map_err(OpenError::io(format!("marking the segment before {}", segment_name(tail_segment))))?;
-        let tail = settle(&survey, &chain, tail_segment, offset, &witness)?;
+        let tail = persist_tail(&survey, &chain, tail_segment, offset, &witness)?;
         let mut files = survey.live_files();
         let ready = files.split_off(&(tail_segment + 1)).into_iter().next();
         let ready = ready.and_then(|(number, file)| survey.headers.get(&number).map(|header| (*header, file)));
@@ -126,7 +126,7 @@ impl ScannedLog<'_> {
             segment_bytes: options.segment_bytes,
             target_bytes: options.log_target_bytes,
             witness,
-            sealer: config.sealer,
+            encryptor: config.encryptor,
         });
         for (number, file) in &files {
             shared.add_segment(*number, file);
@@ -139,7 +139,7 @@ impl ScannedLog<'_> {
 
 /// Creates the log of a new directory. A directory without `IDENTITY` may contain a log without records, which is
 /// replaced.
-fn found(disk: &dyn Disk, store: [u8; 16], segments: &Segments) -> Result<Survey, OpenError> {
+fn create_log(disk: &dyn Disk, store: [u8; 16], segments: &Segments) -> Result<Survey, OpenError> {
     disk.create_dir(DIR).map_err(OpenError::io("creating log/"))?;
     for name in disk.list(DIR).map_err(OpenError::io("listing log/"))? {
         let path = format!("{DIR}/{name}");
@@ -182,27 +182,27 @@ fn replay(survey: &Survey, key: RecordKey) -> Result<(Chain, u64, u64), OpenErro
     let synced = survey.synced();
     let mut end = (survey.first_live, DATA_START);
     let segments = survey.live_files();
-    let (of, mut told) = (segments.len(), Instant::now());
+    let (of, mut last_logged) = (segments.len(), Instant::now());
     for (read, (number, file)) in segments.into_iter().enumerate() {
-        if told.elapsed() >= TELL_EVERY {
+        if last_logged.elapsed() >= PROGRESS_INTERVAL {
             tracing::info!(read, of, "reading log segments");
-            told = Instant::now();
+            last_logged = Instant::now();
         }
         let path = segment_name(number);
         let bytes = read_all(file.as_ref(), &path)?;
         let header = &survey.headers[&number];
         let before = chain.expected;
-        let offset = chain.follow(number, &bytes)?;
+        let offset = chain.replay_segment(number, &bytes)?;
         chain.check_break(&bytes[offset as usize..], &format!("{path} at offset {offset}"))?;
-        let got_some = chain.expected != before;
-        let previous_says_next = number == survey.first_live || survey.headers[&(number - 1)].next;
-        if got_some && !previous_says_next {
+        let has_new_records = chain.expected != before;
+        let is_linked = number == survey.first_live || survey.headers[&(number - 1)].next;
+        if has_new_records && !is_linked {
             return Err(OpenError::damaged(
                 "a segment has records, but the previous segment does not link to it",
                 path,
             ));
         }
-        if number == survey.first_live || previous_says_next {
+        if number == survey.first_live || is_linked {
             end = (number, offset);
         }
         let reached = chain.expected.map_or(0, |lsn| lsn - 1);
@@ -213,7 +213,7 @@ fn replay(survey: &Survey, key: RecordKey) -> Result<(Chain, u64, u64), OpenErro
             return Err(OpenError::damaged(what, format!("{path} at offset {offset}")));
         }
     }
-    chain.ledger.complete().map_err(|what| OpenError::damaged(what, "log/"))?;
+    chain.ledger.check_complete().map_err(|what| OpenError::damaged(what, "log/"))?;
     Ok((chain, end.0, end.1))
 }
 
@@ -224,7 +224,7 @@ pub(crate) fn last_record(disk: &dyn Disk, store: [u8; 16]) -> Result<u64, OpenE
     let mut last = 0;
     for (number, file) in survey.live_files().into_iter().rev() {
         let mut chain = Chain::new(RecordKey::of(store));
-        chain.follow(number, &read_all(file.as_ref(), &segment_name(number))?)?;
+        chain.replay_segment(number, &read_all(file.as_ref(), &segment_name(number))?)?;
         if let Some(next) = chain.expected {
             last = next - 1;
             break;
@@ -243,14 +243,14 @@ impl Chain {
     }
 
     /// Applies a segment's records as long as they are consecutive, and returns the offset after the last one.
-    fn follow(&mut self, segment: u64, bytes: &Bytes) -> Result<u64, OpenError> {
+    fn replay_segment(&mut self, segment: u64, bytes: &Bytes) -> Result<u64, OpenError> {
         let mut offset = DATA_START as usize;
         while offset < bytes.len() {
             match read_record(self.key, &bytes[offset..]) {
                 Ok((header, body)) if self.continues(&header, offset) => {
                     let at = offset + RECORD_HEADER;
-                    let place = FrameLocation { segment, offset: at as u32, len: body.len() as u32 };
-                    self.take(&header, bytes.slice(at..at + body.len()), place).map_err(|what| {
+                    let location = FrameLocation { segment, offset: at as u32, len: body.len() as u32 };
+                    self.apply(&header, bytes.slice(at..at + body.len()), location).map_err(|what| {
                         OpenError::damaged(what, format!("{} at offset {offset}", segment_name(segment)))
                     })?;
                     offset = at + body.len();
@@ -274,16 +274,16 @@ impl Chain {
         Some(header.lsn) == self.expected && (same_batch || starts_batch && header.epoch >= last.epoch)
     }
 
-    fn take(&mut self, header: &RecordHeader, body: Bytes, place: FrameLocation) -> Result<(), String> {
+    fn apply(&mut self, header: &RecordHeader, body: Bytes, location: FrameLocation) -> Result<(), String> {
         let record = Record::decode(header.kind, &body).map_err(|e| format!("record {}: {e}", header.lsn))?;
-        let first_of_segment = u64::from(place.offset) == DATA_START + RECORD_HEADER as u64;
+        let first_of_segment = u64::from(location.offset) == DATA_START + RECORD_HEADER as u64;
         if first_of_segment != matches!(record, Record::Checkpoint { .. }) {
             return Err(format!("missing or misplaced checkpoint at record {}", header.lsn));
         }
         if !self.ledger.started() && !matches!(record, Record::Checkpoint { .. }) {
             return Err(format!("record {} comes before any checkpoint", header.lsn));
         }
-        self.ledger.apply(header.shard, &record, place).map_err(|e| format!("record {}: {e}", header.lsn))?;
+        self.ledger.apply(header.shard, &record, location).map_err(|e| format!("record {}: {e}", header.lsn))?;
         self.expected = Some(header.lsn + 1);
         self.last = Some(*header);
         self.highest_epoch = self.highest_epoch.max(header.epoch);
@@ -292,17 +292,17 @@ impl Chain {
 
     /// Checks the data after the end of the chain. It may contain records of a torn, unacked batch, or old records in a
     /// recycled segment. A record of a later batch proves that the missing records were synced, which means damage.
-    fn check_break(&mut self, rest: &[u8], place: &str) -> Result<(), OpenError> {
+    fn check_break(&mut self, rest: &[u8], location: &str) -> Result<(), OpenError> {
         let expected = self.expected.unwrap_or(1);
         let epoch = self.last.map_or(0, |last| last.epoch);
-        for found in find_records(self.key, rest) {
-            self.highest_epoch = self.highest_epoch.max(found.epoch);
-            if found.epoch >= epoch && found.batch() > expected && !bug::is(Bug::DamageCutsLog) {
+        for record in find_records(self.key, rest) {
+            self.highest_epoch = self.highest_epoch.max(record.epoch);
+            if record.epoch >= epoch && record.batch() > expected && !bug::is(Bug::DamageCutsLog) {
                 let what = format!(
                     "record {expected} is missing or damaged, but record {} of a later batch exists",
-                    found.lsn
+                    record.lsn
                 );
-                return Err(OpenError::damaged(what, place));
+                return Err(OpenError::damaged(what, location));
             }
         }
         Ok(())
@@ -312,7 +312,7 @@ impl Chain {
 /// Makes the existence of the last segment durable. A process that died while switching segments may have left the new
 /// file name, or the previous segment's link to it, only in the page cache. The previous segment's header is written to
 /// its other slot, so the link is present whichever slot is on disk.
-fn confirm(disk: &dyn Disk, survey: &Survey, tail: u64) -> io::Result<()> {
+fn persist_tail_link(disk: &dyn Disk, survey: &Survey, tail: u64) -> io::Result<()> {
     failpoint::io(Point::TailNamed)?;
     disk.sync_dir(DIR)?;
     let Some((number, header)) = survey.headers.range(survey.first_live..tail).next_back() else { return Ok(()) };
@@ -338,7 +338,13 @@ fn rewrite(file: &dyn DiskFile, end: u64) -> io::Result<()> {
 ///
 /// A killed process may have left the records only in the page cache. After a failed sync the kernel treats those pages
 /// as clean, so another sync would not write them unless they are rewritten.
-fn settle(survey: &Survey, chain: &Chain, segment: u64, offset: u64, witness: &Witness) -> Result<Tail, OpenError> {
+fn persist_tail(
+    survey: &Survey,
+    chain: &Chain,
+    segment: u64,
+    offset: u64,
+    witness: &Witness,
+) -> Result<Tail, OpenError> {
     let file = Arc::clone(&survey.files[&segment]);
     let path = segment_name(segment);
     let mut header = survey.headers[&segment];

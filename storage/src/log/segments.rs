@@ -18,7 +18,7 @@ pub(crate) const DIR: &str = "log";
 
 /// After each write of zeros, background preparation pauses for this multiple of the write's duration, because such
 /// writes delay acks.
-const RESTS: u32 = 3;
+const PAUSE_FACTOR: u32 = 3;
 
 /// Returns the path of a segment.
 pub(crate) fn segment_name(number: u64) -> String {
@@ -48,7 +48,7 @@ struct State {
     spares: Vec<String>,
     busy: bool,
     /// Whether a scrub is in progress. Released segments are then deleted instead of recycled.
-    forgetting: bool,
+    scrubbing: bool,
     /// Whether the writer is waiting for the segment that is being prepared.
     awaited: bool,
     stopped: bool,
@@ -58,9 +58,9 @@ struct State {
 pub(crate) struct Segments {
     disk: Arc<dyn Disk>,
     bytes: u64,
-    keep: usize,
+    max_spares: usize,
     /// Called when the disk is full. Returns whether it freed any space.
-    make_room: Box<dyn Fn() -> bool + Send + Sync>,
+    free_space: Box<dyn Fn() -> bool + Send + Sync>,
     /// Whether a thread runs [`work`](Self::work).
     threaded: bool,
     state: Mutex<State>,
@@ -71,11 +71,11 @@ impl Segments {
     pub(crate) fn new(
         disk: Arc<dyn Disk>,
         bytes: u64,
-        keep: usize,
+        max_spares: usize,
         threaded: bool,
-        make_room: Box<dyn Fn() -> bool + Send + Sync>,
+        free_space: Box<dyn Fn() -> bool + Send + Sync>,
     ) -> Self {
-        Self { disk, bytes, keep, make_room, threaded, state: Mutex::default(), changed: Condvar::new() }
+        Self { disk, bytes, max_spares, free_space, threaded, state: Mutex::default(), changed: Condvar::new() }
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -90,7 +90,7 @@ impl Segments {
     }
 
     /// Requests that the segment with this header be prepared in the background.
-    pub(crate) fn want(&self, header: SegmentHeader) {
+    pub(crate) fn request(&self, header: SegmentHeader) {
         let mut state = self.state();
         if self.threaded && state.ready.as_ref().is_none_or(|(h, _)| h.segment != header.segment) {
             state.wanted = Some(header);
@@ -129,13 +129,13 @@ impl Segments {
 
     /// Stops recycling: released segments are deleted from now on, because they may hold erased data. Immediately
     /// deletes the spares and the prepared next segment, which may have been a spare.
-    pub(crate) fn begin_forgetting(&self) -> io::Result<()> {
+    pub(crate) fn begin_scrub(&self) -> io::Result<()> {
         let mut state = self.state();
         while state.busy {
             state = self.changed.wait(state).unwrap_or_else(PoisonError::into_inner);
         }
         // Keep holding the lock, or the writer might take a file that is being deleted.
-        state.forgetting = true;
+        state.scrubbing = true;
         for spare in std::mem::take(&mut state.spares) {
             self.disk.remove(&spare)?;
         }
@@ -154,7 +154,7 @@ impl Segments {
     }
 
     /// Returns whether all segments before `below` and all spares have been deleted.
-    pub(crate) fn have_forgotten(&self, below: u64) -> io::Result<bool> {
+    pub(crate) fn old_files_removed(&self, below: u64) -> io::Result<bool> {
         let names = self.disk.list(DIR)?;
         let is_old = |name: &String| match segment_number(name) {
             Some(number) => number < below,
@@ -165,13 +165,13 @@ impl Segments {
     }
 
     /// Returns whether a scrub is in progress, during which no entries may be relocated.
-    pub(crate) fn are_forgetting(&self) -> bool {
-        self.state().forgetting
+    pub(crate) fn is_scrubbing(&self) -> bool {
+        self.state().scrubbing
     }
 
     /// Resumes recycling segments.
-    pub(crate) fn end_forgetting(&self) {
-        self.state().forgetting = false;
+    pub(crate) fn end_scrub(&self) {
+        self.state().scrubbing = false;
     }
 
     /// Runs the background thread, which prepares and recycles segments until [`stop`](Self::stop) is called.
@@ -218,7 +218,7 @@ impl Segments {
             failpoint::io(Point::SegmentRetire)?;
             let removed = {
                 let state = self.state();
-                state.forgetting || state.spares.len() >= self.keep
+                state.scrubbing || state.spares.len() >= self.max_spares
             };
             if removed {
                 self.disk.remove(&segment_name(*number))?;
@@ -233,7 +233,7 @@ impl Segments {
 
     fn make(&self, header: SegmentHeader) -> io::Result<ReadySegment> {
         match self.try_make(header) {
-            Err(error) if error.kind() == io::ErrorKind::StorageFull && (self.make_room)() => self.try_make(header),
+            Err(error) if error.kind() == io::ErrorKind::StorageFull && (self.free_space)() => self.try_make(header),
             other => other,
         }
     }
@@ -247,10 +247,10 @@ impl Segments {
                 Ok(file) if file.len() == self.bytes => (name, file),
                 _ => {
                     self.disk.remove(&name)?;
-                    self.blank(header.segment)?
+                    self.create_zeroed(header.segment)?
                 }
             },
-            None => self.blank(header.segment)?,
+            None => self.create_zeroed(header.segment)?,
         };
         let zeros = vec![0; BLOCK as usize];
         file.write_at(BLOCK - header.slot(), &zeros)?;
@@ -265,15 +265,15 @@ impl Segments {
 
     /// Pauses after a write of zeros that lasted `took`, to let other I/O through. Stops early if the writer needs the
     /// segment.
-    fn rest(&self, took: Duration) {
-        let unhurried = |state: &mut State| state.busy && !state.awaited && !state.stopped;
-        drop(self.changed.wait_timeout_while(self.state(), took * RESTS, unhurried));
+    fn throttle(&self, took: Duration) {
+        let may_pause = |state: &mut State| state.busy && !state.awaited && !state.stopped;
+        drop(self.changed.wait_timeout_while(self.state(), took * PAUSE_FACTOR, may_pause));
     }
 
-    fn blank(&self, number: u64) -> io::Result<(String, Arc<dyn DiskFile>)> {
+    fn create_zeroed(&self, number: u64) -> io::Result<(String, Arc<dyn DiskFile>)> {
         let name = spare_name(number);
         match failpoint::io(Point::SegmentCreate)
-            .and_then(|()| self.disk.create(&name, self.bytes, &|took| self.rest(took)))
+            .and_then(|()| self.disk.create(&name, self.bytes, &|took| self.throttle(took)))
         {
             Ok(file) => Ok((name, file)),
             Err(error) => {

@@ -88,18 +88,18 @@ fn header(file: &dyn DiskFile, number: u64, store: [u8; 16]) -> Result<SegmentHe
     if file.len() < DATA_START {
         return Err(OpenError::damaged(format!("the segment has only {} bytes", file.len()), path));
     }
-    let (mut best, mut other): (Option<SegmentHeader>, _) = (None, None);
+    let (mut best, mut other_version): (Option<SegmentHeader>, _) = (None, None);
     for slot in 0..2 {
         let bytes = file.read_at(slot * BLOCK, BLOCK as usize).map_err(OpenError::io(format!("reading {path}")))?;
         match SegmentHeader::decode(&bytes) {
             Ok(header) if header.segment == number && best.is_none_or(|b| header.counter > b.counter) => {
                 best = Some(header);
             }
-            Err(CodecError::Version(found)) => other = Some(found),
+            Err(CodecError::Version(found)) => other_version = Some(found),
             _ => {}
         }
     }
-    let header = match (best, other) {
+    let header = match (best, other_version) {
         (Some(header), _) => header,
         (None, Some(found)) if found > VERSION => {
             return Err(OpenError::NewerFormat { what: "the log", found, known: VERSION });

@@ -45,7 +45,7 @@ pub(crate) struct Witness {
     file: Arc<dyn DiskFile>,
     counter: AtomicU64,
     /// Whether the file has been written since its last sync.
-    stale: AtomicBool,
+    dirty: AtomicBool,
 }
 
 impl Witness {
@@ -61,7 +61,7 @@ impl Witness {
         // Always sync the directory: the run that created the file may have died before its name was durable.
         failpoint::io(Point::WitnessNamed)?;
         disk.sync_dir(DIR)?;
-        Ok(Self { file, counter: AtomicU64::new(0), stale: AtomicBool::new(false) })
+        Ok(Self { file, counter: AtomicU64::new(0), dirty: AtomicBool::new(false) })
     }
 
     /// Writes the tail mark. The two slots alternate, so that a torn write cannot destroy both.
@@ -69,13 +69,13 @@ impl Witness {
         failpoint::io(Point::WitnessWrite)?;
         let mark = SegmentHeader { counter: self.counter.fetch_add(1, Ordering::Relaxed), ..mark };
         self.file.write_at(mark.slot(), &mark.encode())?;
-        self.stale.store(true, Ordering::Release);
+        self.dirty.store(true, Ordering::Release);
         Ok(())
     }
 
     /// Syncs the file if it has been written since the last sync.
     pub(crate) fn sync(&self) -> io::Result<()> {
-        if !self.stale.swap(false, Ordering::AcqRel) {
+        if !self.dirty.swap(false, Ordering::AcqRel) {
             return Ok(());
         }
         failpoint::io(Point::WitnessSync)?;

@@ -19,12 +19,12 @@ use super::ledger::{FrameLocation, Ledger};
 use super::queue::{Done, Op};
 use super::record::Record;
 use crate::disk::DiskFile;
-use crate::seal::seal_again;
+use crate::encryption::reencrypt_entry;
 use crate::stats::Stats;
 
 /// The tail mark is written together with a batch once this many log bytes have accumulated. An idle writer syncs it
 /// separately.
-const MARK_EVERY: u64 = 128 << 10;
+const MARK_INTERVAL_BYTES: u64 = 128 << 10;
 
 /// A written entry whose frame may still be cached. Entries are evicted in the order in which they were written.
 struct WrittenEntry {
@@ -45,7 +45,7 @@ pub(crate) struct Writer {
     key: RecordKey,
     buffer: Vec<u8>,
     staged: Vec<(u32, Record, FrameLocation)>,
-    dones: Vec<Done>,
+    callbacks: Vec<Done>,
     unmarked: u64,
     written: VecDeque<WrittenEntry>,
 }
@@ -72,11 +72,11 @@ impl Writer {
             key: RecordKey::of(tail.header.store),
             buffer: Vec::new(),
             staged: Vec::new(),
-            dones: Vec::new(),
+            callbacks: Vec::new(),
             unmarked: 0,
             written: VecDeque::new(),
         };
-        writer.shared.segments.want(writer.next_header());
+        writer.shared.segments.request(writer.next_header());
         writer
     }
 
@@ -86,7 +86,7 @@ impl Writer {
         while let Some(mut op) = waiting.next() {
             let done = op.done.take();
             let outcome = self.stage(op);
-            self.dones.extend(done);
+            self.callbacks.extend(done);
             if let Err(error) = outcome {
                 return self.fail(&error, waiting);
             }
@@ -108,7 +108,7 @@ impl Writer {
     }
 
     /// Syncs the tail mark when the store closes. A failure loses nothing, because the records are already synced.
-    pub(crate) fn last_mark(&mut self) {
+    pub(crate) fn sync_final_mark(&mut self) {
         if self.shared.failed.get().is_some() {
             return;
         }
@@ -123,9 +123,9 @@ impl Writer {
     }
 
     fn fail(&mut self, error: &io::Error, rest: std::vec::IntoIter<Op>) {
-        let mut dones = std::mem::take(&mut self.dones);
-        dones.extend(rest.filter_map(|op| op.done));
-        self.shared.fail(error, dones);
+        let mut callbacks = std::mem::take(&mut self.callbacks);
+        callbacks.extend(rest.filter_map(|op| op.done));
+        self.shared.fail(error, callbacks);
     }
 
     fn stage(&mut self, op: Op) -> io::Result<()> {
@@ -185,27 +185,27 @@ impl Writer {
     fn put(&mut self, shard: u32, record: Record, body: &[u8]) {
         let delta = self.staged.len() as u32;
         let lsn = self.synced + 1 + u64::from(delta);
-        let place = FrameLocation {
+        let location = FrameLocation {
             segment: self.header.segment,
             offset: (self.offset as usize + self.buffer.len() + RECORD_HEADER) as u32,
             len: body.len() as u32,
         };
         let header = RecordHeader { kind: record.kind(), lsn, delta, epoch: self.epoch, shard };
         put_record(self.key, &mut self.buffer, &header, body);
-        self.staged.push((shard, record, place));
+        self.staged.push((shard, record, location));
     }
 
     /// Writes and syncs the staged records as one batch, and then runs the callbacks.
     fn commit(&mut self) -> io::Result<()> {
         if !self.staged.is_empty() {
             self.write_batch()?;
-            let frees = self.take_in();
-            self.forget();
+            let frees = self.apply_to_ledger();
+            self.evict_cached();
             if frees {
                 self.release()?;
             }
         }
-        for done in self.dones.drain(..) {
+        for done in self.callbacks.drain(..) {
             done(Ok(()));
         }
         Ok(())
@@ -217,7 +217,7 @@ impl Writer {
         failpoint::io(Point::LogWrite)?;
         self.file.write_at(self.offset, &self.buffer)?;
         self.unmarked += self.buffer.len() as u64;
-        if self.unmarked >= MARK_EVERY {
+        if self.unmarked >= MARK_INTERVAL_BYTES {
             self.write_mark()?;
         }
         failpoint::io(Point::LogSync)?;
@@ -238,14 +238,14 @@ impl Writer {
     }
 
     /// Applies the written batch to the ledger. Returns whether it may have made earlier records obsolete.
-    fn take_in(&mut self) -> bool {
+    fn apply_to_ledger(&mut self) -> bool {
         let mut frees = false;
         let shared = Arc::clone(&self.shared);
         let mut ledger = shared.ledger();
         let mut front: Option<Arc<Front>> = None;
-        for (shard, record, place) in self.staged.drain(..) {
+        for (shard, record, location) in self.staged.drain(..) {
             // This cannot fail: each operation was validated against the shard's `Front`, which sees the same order.
-            ledger.apply(shard, &record, place).expect("the writer's ledger follows what was submitted");
+            ledger.apply(shard, &record, location).expect("the writer's ledger follows what was submitted");
             frees |= record.frees();
             let last = ledger.shards.get(&shard).map(|s| s.state.last);
             if front.as_ref().is_none_or(|f| f.number != shard) {
@@ -263,29 +263,29 @@ impl Writer {
     }
 
     /// Evicts the oldest entries from memory while the cache is over its limits.
-    fn forget(&mut self) {
+    fn evict_cached(&mut self) {
         while self.shared.cached_bytes() > self.shared.cache_bytes {
             let Some(oldest) = self.written.pop_front() else {
                 break;
             };
-            self.shared.uncache(oldest.front.forget(oldest.term, oldest.index));
+            self.shared.uncache(oldest.front.evict(oldest.term, oldest.index));
         }
         // Purged entries stay in this queue without using cache bytes, so its length needs its own limit.
         while self.written.len() > self.shared.cached_entries_limit() {
             let Some(oldest) = self.written.pop_front() else {
                 break;
             };
-            self.shared.uncache(oldest.front.forget(oldest.term, oldest.index));
+            self.shared.uncache(oldest.front.evict(oldest.term, oldest.index));
         }
     }
 
     fn sync(&self) -> io::Result<()> {
-        let begun = Instant::now();
+        let started = Instant::now();
         match self.file.sync() {
             Err(_) if bug::is(Bug::RetryFailedFsync) => self.file.sync()?,
             synced => synced?,
         }
-        self.shared.stats.sync_durations.note(begun.elapsed());
+        self.shared.stats.sync_durations.observe(started.elapsed());
         Stats::add(&self.shared.stats.fsyncs, 1);
         Ok(())
     }
@@ -335,7 +335,7 @@ impl Writer {
         self.header = header;
         self.file = file;
         self.offset = DATA_START;
-        self.shared.segments.want(self.next_header());
+        self.shared.segments.request(self.next_header());
         Ok(())
     }
 
@@ -346,12 +346,12 @@ impl Writer {
         if first <= self.first_live {
             return Ok(());
         }
-        let gone: Vec<u64> = (self.first_live..first).collect();
+        let released: Vec<u64> = (self.first_live..first).collect();
         self.first_live = first;
         self.sync_mark()?;
         failpoint::pass(Point::SegmentReleased);
         self.shared.drop_segments(first);
-        self.shared.segments.retire(gone)
+        self.shared.segments.retire(released)
     }
 
     /// If the log exceeds its target size, copies the oldest segment's few live entries to the end, so that a quiet
@@ -359,7 +359,7 @@ impl Writer {
     fn relocate(&mut self) -> io::Result<()> {
         if self.shared.log_bytes() <= self.shared.target_bytes
             || self.first_live == self.header.segment
-            || self.shared.segments.are_forgetting()
+            || self.shared.segments.is_scrubbing()
         {
             return Ok(());
         }
@@ -376,25 +376,26 @@ impl Writer {
 
 /// Returns operations that copy a segment's live entries, or none if those fill more than a quarter of the segment.
 fn relocations(shared: &Shared, segment: u64) -> io::Result<Vec<Op>> {
-    let places = {
+    let locations = {
         let ledger = shared.ledger();
         let live = ledger.live.get(&segment).copied().unwrap_or(0);
-        if live > shared.segment_bytes / 4 { Vec::new() } else { live_places(&ledger, segment) }
+        if live > shared.segment_bytes / 4 { Vec::new() } else { live_locations(&ledger, segment) }
     };
     let mut ops = Vec::new();
-    for (shard, place) in places {
-        let frame = seal_again(shared.sealer.as_deref(), shared.read_place(place)?).map_err(io::Error::other)?;
+    for (shard, location) in locations {
+        let frame =
+            reencrypt_entry(shared.encryptor.as_deref(), shared.read_frame(location)?).map_err(io::Error::other)?;
         ops.push(Op::new(shard, vec![Record::Relocated(frame)], None));
         Stats::add(&shared.stats.relocated_entries, 1);
     }
     Ok(ops)
 }
 
-fn live_places(ledger: &Ledger, segment: u64) -> Vec<(u32, FrameLocation)> {
-    let mut places = Vec::new();
+fn live_locations(ledger: &Ledger, segment: u64) -> Vec<(u32, FrameLocation)> {
+    let mut locations = Vec::new();
     for (number, shard) in &ledger.shards {
-        let here = shard.entries.values().filter(|(_, place)| place.segment == segment);
-        places.extend(here.map(|(_, place)| (*number, *place)));
+        let here = shard.entries.values().filter(|(_, location)| location.segment == segment);
+        locations.extend(here.map(|(_, location)| (*number, *location)));
     }
-    places
+    locations
 }

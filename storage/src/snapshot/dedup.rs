@@ -14,7 +14,7 @@ use crate::state::RowsView;
 
 /// The fingerprint of a chunk, with which a receiver can rebuild the chunk from its own rows.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ChunkPrint {
+pub struct ChunkFingerprint {
     /// The chunk's number.
     pub number: u32,
     /// The table-prefixed key of the chunk's first row.
@@ -25,7 +25,7 @@ pub struct ChunkPrint {
     pub hash: [u8; 32],
 }
 
-impl ChunkPrint {
+impl ChunkFingerprint {
     /// Computes a chunk's fingerprint. Returns `None` for the first and last chunk, which describe the whole snapshot
     /// and are always sent.
     ///
@@ -45,24 +45,24 @@ fn hash(bytes: &[u8]) -> [u8; 32] {
 }
 
 /// See [`ShardStore::rebuild_chunk`].
-pub(crate) fn same_chunk(store: &ShardStore, print: &ChunkPrint) -> Result<Option<Bytes>, StoreError> {
+pub(crate) fn rebuild_chunk(store: &ShardStore, fingerprint: &ChunkFingerprint) -> Result<Option<Bytes>, StoreError> {
     let shard = &store.rows.shard;
     // Try both unfinished snapshots, because an interrupted snapshot may not have become the base yet.
     let unfinished = shard.unfinished.all().map(|row| row.keyspace);
     let own = shard.applied().map(|_| shard.current().row.keyspace);
     for keyspace in unfinished.chain(own) {
         let view = RowsView::of_keyspace(&store.rows.tables, keyspace);
-        let mut chunk = ChunkBuilder::new(print.number, None, CHUNK_BYTES);
+        let mut chunk = ChunkBuilder::new(fingerprint.number, None, CHUNK_BYTES);
         let mut fits = true;
-        view.scan_from(&print.first, &mut |row, value| {
-            if row > &print.last[..] {
+        view.scan_from(&fingerprint.first, &mut |row, value| {
+            if row > &fingerprint.last[..] {
                 return false;
             }
             fits = chunk.add(row, value);
             fits
         })?;
         let chunk = chunk.finish(None);
-        if fits && (hash(&chunk) == print.hash || bug::is(Bug::OwnRowsUnchecked)) {
+        if fits && (hash(&chunk) == fingerprint.hash || bug::is(Bug::OwnRowsUnchecked)) {
             return Ok(Some(chunk));
         }
     }

@@ -23,12 +23,12 @@ pub(crate) struct ChunkBuilder {
     bytes: Vec<u8>,
     rows: u32,
     /// The size at which the chunk is full. Only the first row may exceed it.
-    full: usize,
+    target_bytes: usize,
 }
 
 impl ChunkBuilder {
     /// Starts the chunk `number`, which is full at `target_bytes`. Chunk 0 requires `mark`.
-    pub(crate) fn new(number: u32, mark: Option<&AppliedMark>, full: usize) -> Self {
+    pub(crate) fn new(number: u32, mark: Option<&AppliedMark>, target_bytes: usize) -> Self {
         let mut bytes = vec![VERSION];
         bytes.extend_from_slice(&number.to_be_bytes());
         bytes.extend_from_slice(&[0; 5]);
@@ -37,13 +37,13 @@ impl ChunkBuilder {
             put_varint(&mut bytes, mark.len() as u64);
             bytes.extend_from_slice(&mark);
         }
-        Self { bytes, rows: 0, full: full.min(CHUNK_BYTES) }
+        Self { bytes, rows: 0, target_bytes: target_bytes.min(CHUNK_BYTES) }
     }
 
     /// Adds a row, given its table-prefixed key and its value. Returns `false` if the chunk is full.
     pub(crate) fn add(&mut self, row: &[u8], value: &[u8]) -> bool {
         let after = self.bytes.len() + row.len() + value.len() + 2 * 10 + 8 + 4;
-        if after > if self.rows == 0 { CHUNK_BYTES } else { self.full } {
+        if after > if self.rows == 0 { CHUNK_BYTES } else { self.target_bytes } {
             return false;
         }
         self.bytes.push(row[0]);

@@ -6,10 +6,10 @@ pub(crate) mod partial;
 mod reader;
 mod writer;
 
-pub use dedup::ChunkPrint;
-pub(crate) use dedup::same_chunk;
+pub use dedup::ChunkFingerprint;
+pub(crate) use dedup::rebuild_chunk;
 pub use format::{CHUNK_BYTES, ChunkHead};
-pub use partial::{Partial, SnapshotProgress};
+pub use partial::{PartialSnapshot, SnapshotProgress};
 pub use reader::{SnapshotReader, SnapshotSource};
 pub use writer::SnapshotWriter;
 pub(crate) use writer::abandon;

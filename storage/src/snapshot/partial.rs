@@ -20,18 +20,18 @@ pub struct SnapshotProgress {
 
 impl SnapshotProgress {
     /// Returns the progress after one more chunk.
-    pub(crate) fn and(self, chunk: &[u8]) -> Self {
+    pub(crate) fn with_chunk(self, chunk: &[u8]) -> Self {
         Self { chunks: self.chunks + 1, crc: crc32c::crc32c_append(self.crc, chunk) }
     }
 }
 
 /// A partly received snapshot, which is stored alongside the shard's rows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Partial {
+pub struct PartialSnapshot {
     /// The last log entry that the snapshot includes.
     pub last: LogPosition,
     /// The chunks received so far.
-    pub taken: SnapshotProgress,
+    pub progress: SnapshotProgress,
 }
 
 /// The directory row of a partly received snapshot.
@@ -39,7 +39,7 @@ pub struct Partial {
 pub(crate) struct PartialRow {
     /// The keyspace that holds the received rows.
     pub(crate) keyspace: Keyspace,
-    pub(crate) taken: SnapshotProgress,
+    pub(crate) progress: SnapshotProgress,
     /// The number of rows received so far.
     pub(crate) rows: u64,
     /// Whether the last chunk has been received.
@@ -50,15 +50,15 @@ pub(crate) struct PartialRow {
 }
 
 impl PartialRow {
-    pub(crate) fn partial(&self) -> Partial {
-        Partial { last: self.mark.position(), taken: self.taken }
+    pub(crate) fn partial(&self) -> PartialSnapshot {
+        PartialSnapshot { last: self.mark.position(), progress: self.progress }
     }
 
     pub(crate) fn encode(&self) -> Vec<u8> {
         let mut out = vec![VERSION];
         out.extend_from_slice(&self.keyspace.to_be_bytes());
-        out.extend_from_slice(&self.taken.chunks.to_be_bytes());
-        out.extend_from_slice(&self.taken.crc.to_be_bytes());
+        out.extend_from_slice(&self.progress.chunks.to_be_bytes());
+        out.extend_from_slice(&self.progress.crc.to_be_bytes());
         out.extend_from_slice(&self.rows.to_be_bytes());
         out.push(u8::from(self.complete));
         let mark = self.mark.encode();
@@ -73,12 +73,12 @@ impl PartialRow {
         let mut cursor = Cursor::new(row);
         cursor.version(VERSION)?;
         let keyspace = cursor.u32()?;
-        let taken = SnapshotProgress { chunks: cursor.u32()?, crc: cursor.u32()? };
+        let progress = SnapshotProgress { chunks: cursor.u32()?, crc: cursor.u32()? };
         let (rows, complete) = (cursor.u64()?, cursor.flag()?);
         let mark = AppliedMark::decode(cursor.prefixed()?)?;
         let last_key = cursor.prefixed()?.to_vec();
         cursor.finish()?;
-        Ok(Self { keyspace, taken, rows, complete, mark, last_key })
+        Ok(Self { keyspace, progress, rows, complete, mark, last_key })
     }
 }
 
@@ -114,7 +114,7 @@ impl UnfinishedSnapshots {
     }
 
     /// Returns the most recent unfinished snapshot. The result changes with every received chunk.
-    pub(crate) fn newest(&self) -> Option<Partial> {
+    pub(crate) fn newest(&self) -> Option<PartialSnapshot> {
         self.partial().or_else(|| self.base()).map(|row| row.partial())
     }
 }
@@ -128,16 +128,17 @@ mod tests {
     #[test]
     fn partial_row_matches_golden_file() {
         let mark = AppliedMark { term: 3, index: 258, membership: Bytes::from_static(b"voters") };
-        let taken = SnapshotProgress { chunks: 2, crc: 0x1234_5678 };
-        let row = PartialRow { keyspace: 7, taken, rows: 513, complete: false, mark, last_key: b"\x04room".to_vec() };
+        let progress = SnapshotProgress { chunks: 2, crc: 0x1234_5678 };
+        let row =
+            PartialRow { keyspace: 7, progress, rows: 513, complete: false, mark, last_key: b"\x04room".to_vec() };
         crate::golden::check("partial_row", &row.encode());
         assert_eq!(PartialRow::decode(&row.encode()), Ok(row));
     }
 
     #[test]
     fn progress_is_equal_only_for_identical_chunks() {
-        let one = SnapshotProgress::default().and(b"one").and(b"two");
+        let one = SnapshotProgress::default().with_chunk(b"one").with_chunk(b"two");
         assert_eq!(one, SnapshotProgress { chunks: 2, crc: crc32c::crc32c(b"onetwo") });
-        assert_ne!(one, SnapshotProgress::default().and(b"one").and(b"twO"));
+        assert_ne!(one, SnapshotProgress::default().with_chunk(b"one").with_chunk(b"twO"));
     }
 }

@@ -21,7 +21,7 @@ pub struct SnapshotSource {
     /// The target size of a chunk.
     chunk_bytes: usize,
     /// For each chunk read so far, the start of the following chunk.
-    begins: Mutex<Vec<ChunkStart>>,
+    chunk_starts: Mutex<Vec<ChunkStart>>,
 }
 
 /// The start of a chunk.
@@ -32,14 +32,14 @@ struct ChunkStart {
     /// The number of rows in all earlier chunks.
     rows: u64,
     /// The progress after all earlier chunks.
-    taken: SnapshotProgress,
+    progress: SnapshotProgress,
 }
 
 impl SnapshotSource {
     pub(crate) fn new(view: RowsView, chunk_bytes: usize) -> Result<Arc<Self>, SnapshotError> {
         let mut mark = view.applied().cloned().ok_or(SnapshotError::Empty)?;
         mark.index += u64::from(bug::is(Bug::SnapshotMissesLastEntry));
-        Ok(Arc::new(Self { view, mark, chunk_bytes, begins: Mutex::default() }))
+        Ok(Arc::new(Self { view, mark, chunk_bytes, chunk_starts: Mutex::default() }))
     }
 
     /// Returns the snapshot's log position.
@@ -49,29 +49,29 @@ impl SnapshotSource {
 
     /// Returns a reader that starts at the first chunk.
     pub fn reader(self: &Arc<Self>) -> SnapshotReader {
-        let first = ChunkStart { key: Some(Vec::new()), rows: 0, taken: SnapshotProgress::default() };
+        let first = ChunkStart { key: Some(Vec::new()), rows: 0, progress: SnapshotProgress::default() };
         SnapshotReader { source: Arc::clone(self), at: first }
     }
 
     /// Returns a reader that resumes after a receiver's `progress`, or starts at the first chunk if that does not match
     /// this snapshot.
-    pub fn reader_after(self: &Arc<Self>, taken: SnapshotProgress) -> SnapshotReader {
-        let known = (taken.chunks as usize).checked_sub(1).and_then(|at| self.begins().get(at).cloned());
-        match known.filter(|begin| begin.taken == taken) {
+    pub fn reader_after(self: &Arc<Self>, progress: SnapshotProgress) -> SnapshotReader {
+        let known = (progress.chunks as usize).checked_sub(1).and_then(|at| self.chunk_starts().get(at).cloned());
+        match known.filter(|start| start.progress == progress) {
             Some(at) => SnapshotReader { source: Arc::clone(self), at },
             None => self.reader(),
         }
     }
 
-    fn begins(&self) -> MutexGuard<'_, Vec<ChunkStart>> {
-        self.begins.lock().unwrap_or_else(PoisonError::into_inner)
+    fn chunk_starts(&self) -> MutexGuard<'_, Vec<ChunkStart>> {
+        self.chunk_starts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Remembers where the next chunk starts.
-    fn remember(&self, begin: &ChunkStart) {
-        let mut begins = self.begins();
-        if begins.len() + 1 == begin.taken.chunks as usize {
-            begins.push(begin.clone());
+    fn remember(&self, start: &ChunkStart) {
+        let mut chunk_starts = self.chunk_starts();
+        if chunk_starts.len() + 1 == start.progress.chunks as usize {
+            chunk_starts.push(start.clone());
         }
     }
 }
@@ -93,8 +93,8 @@ impl SnapshotReader {
     }
 
     /// Returns the progress up to the next chunk.
-    pub fn taken(&self) -> SnapshotProgress {
-        self.at.taken
+    pub fn progress(&self) -> SnapshotProgress {
+        self.at.progress
     }
 
     /// Returns the next chunk of at most [`CHUNK_BYTES`](super::CHUNK_BYTES), or `None` after the last.
@@ -105,7 +105,7 @@ impl SnapshotReader {
         let Some(start) = &self.at.key else {
             return Ok(None);
         };
-        let number = self.at.taken.chunks;
+        let number = self.at.progress.chunks;
         let mut builder =
             ChunkBuilder::new(number, (number == 0).then_some(&self.source.mark), self.source.chunk_bytes);
         let (mut next, mut too_long) = (None, None);
@@ -128,7 +128,7 @@ impl SnapshotReader {
         }
         let rows = self.at.rows + u64::from(builder.rows());
         let chunk = builder.finish(next.is_none().then_some(rows));
-        self.at = ChunkStart { key: next, rows, taken: self.at.taken.and(&chunk) };
+        self.at = ChunkStart { key: next, rows, progress: self.at.progress.with_chunk(&chunk) };
         self.source.remember(&self.at);
         Ok(Some(chunk))
     }

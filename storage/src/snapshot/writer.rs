@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use hansard_failpoint::{self as failpoint, Point};
 
 use super::format::Chunk;
-use super::partial::{Partial, PartialRow, SnapshotProgress};
+use super::partial::{PartialRow, PartialSnapshot, SnapshotProgress};
 use crate::engine::WriteOp;
 use crate::error::{SnapshotError, StoreError};
 use crate::mark::AppliedMark;
@@ -22,7 +22,7 @@ pub struct SnapshotWriter {
     /// `None` until the first chunk arrives.
     row: Option<PartialRow>,
     /// Whether the received data is invalid, and must be discarded on drop.
-    wrong: bool,
+    invalid: bool,
 }
 
 impl SnapshotWriter {
@@ -33,17 +33,17 @@ impl SnapshotWriter {
         set_aside(tables, &store.rows.shard)?;
         let keyspace = tables.new_keyspace()?;
         claim.keep();
-        Ok(Self { store, keyspace, row: None, wrong: false })
+        Ok(Self { store, keyspace, row: None, invalid: false })
     }
 
     /// Resumes where an earlier writer stopped.
-    pub(crate) fn resume(store: ShardStore, partial: Partial) -> Result<Self, SnapshotError> {
+    pub(crate) fn resume(store: ShardStore, partial: PartialSnapshot) -> Result<Self, SnapshotError> {
         let claim = InstallClaim::of(&store)?;
         let row = store.rows.shard.unfinished.partial().filter(|row| row.partial() == partial);
-        let row = row.ok_or(SnapshotError::NotKept)?;
+        let row = row.ok_or(SnapshotError::CannotResume)?;
         failpoint::pass(Point::SnapshotResume);
         claim.keep();
-        Ok(Self { store, keyspace: row.keyspace, row: Some(row), wrong: false })
+        Ok(Self { store, keyspace: row.keyspace, row: Some(row), invalid: false })
     }
 
     /// Returns the term and index of the snapshot's last entry once all chunks have arrived.
@@ -52,8 +52,8 @@ impl SnapshotWriter {
     }
 
     /// Returns the progress so far.
-    pub fn taken(&self) -> SnapshotProgress {
-        self.row.as_ref().map(|row| row.taken).unwrap_or_default()
+    pub fn progress(&self) -> SnapshotProgress {
+        self.row.as_ref().map(|row| row.progress).unwrap_or_default()
     }
 
     /// Writes the next chunk. Blocks.
@@ -61,7 +61,7 @@ impl SnapshotWriter {
     /// # Errors
     /// Fails if the chunk is corrupt or out of order, or if the engine fails.
     pub fn write(&mut self, bytes: &[u8]) -> Result<(), SnapshotError> {
-        let expected = self.taken().chunks;
+        let expected = self.progress().chunks;
         let chunk = Chunk::decode(bytes).map_err(|source| SnapshotError::Chunk { number: expected, source })?;
         if chunk.number != expected {
             return Err(SnapshotError::Order { expected, found: chunk.number });
@@ -81,8 +81,8 @@ impl SnapshotWriter {
             let mut put = |table: u8, key: &[u8], value: Vec<u8>| {
                 ops.push(WriteOp::Put(directory::row_key(self.keyspace, table, key).into(), value.into()));
             };
-            match self.store.rows.tables.sealer.as_ref().filter(|sealer| sealer.is_active()) {
-                Some(sealer) => sealer.seal_row(row[0], &row[1..], &value, &mut put),
+            match self.store.rows.tables.encryptor.as_ref().filter(|encryptor| encryptor.is_active()) {
+                Some(encryptor) => encryptor.encrypt_row(row[0], &row[1..], &value, &mut put),
                 None => put(row[0], &row[1..], value),
             }
             last_key = row;
@@ -90,8 +90,8 @@ impl SnapshotWriter {
         if chunk.total.is_some_and(|total| total != rows) {
             return self.refuse();
         }
-        let (taken, complete) = (self.taken().and(bytes), chunk.total.is_some());
-        let row = PartialRow { keyspace: self.keyspace, taken, rows, complete, mark, last_key };
+        let (progress, complete) = (self.progress().with_chunk(bytes), chunk.total.is_some());
+        let row = PartialRow { keyspace: self.keyspace, progress, rows, complete, mark, last_key };
         failpoint::pass(Point::SnapshotChunk);
         self.store.rows.tables.write_partial(&self.store.rows.shard, ops, &row)?;
         self.row = Some(row);
@@ -104,7 +104,7 @@ impl SnapshotWriter {
         let Some(base) = shard.unfinished.base() else { return Ok(()) };
         let ops = vec![WriteOp::Delete(directory::base_key(shard.id).into())];
         match rows.lack_erasures_of(base.keyspace)? {
-            true => rows.tables.drop_rows(base.keyspace, ops)?,
+            true => rows.tables.drop_and_scrub(base.keyspace, ops)?,
             false => rows.tables.write([ops, drop_keyspace(base.keyspace)].concat())?,
         }
         shard.unfinished.set_base(None);
@@ -112,13 +112,13 @@ impl SnapshotWriter {
     }
 
     fn refuse(&mut self) -> Result<(), SnapshotError> {
-        self.wrong = true;
+        self.invalid = true;
         Err(SnapshotError::Incomplete)
     }
 
     /// Discards all received chunks. Call it if the chunks are well-formed but known to be invalid.
-    pub fn give_up(mut self) {
-        self.wrong = true;
+    pub fn discard(mut self) {
+        self.invalid = true;
     }
 
     /// Durably replaces the shard's rows with the snapshot, and purges the log up to the snapshot's last entry. Later
@@ -132,21 +132,21 @@ impl SnapshotWriter {
         if let Some(applied) = rows.applied()
             && applied.index > row.mark.index
         {
-            self.wrong = true;
+            self.invalid = true;
             return Err(SnapshotError::Old { applied: applied.index, offered: row.mark.index });
         }
         // Compare while both generations exist. If the old rows hold content that has been erased since, nothing else
         // would schedule a scrub for it.
         let erased = rows.applied().is_some() && rows.lack_erasures_of(row.keyspace)?;
         if erased {
-            rows.tables.note_replaced()?;
+            rows.tables.schedule_scrub_of_replaced()?;
         }
         // If the switch fails, it is unknown which generation is current. A restart finds out, and drops the other.
         let old = rows.tables.switch(&rows.shard, row.keyspace, row.mark.clone(), &rows.front)?;
         self.store.log().purge(row.mark.position()).wait().map_err(|e| StoreError::Log(e.to_string()))?;
         failpoint::pass(Point::SnapshotReset);
         match erased {
-            true => self.store.rows.tables.drop_rows(old, Vec::new())?,
+            true => self.store.rows.tables.drop_and_scrub(old, Vec::new())?,
             false => self.store.rows.tables.write(drop_keyspace(old))?,
         }
         self.drop_base()?;
@@ -156,7 +156,7 @@ impl SnapshotWriter {
 
 impl Drop for SnapshotWriter {
     fn drop(&mut self) {
-        if self.wrong {
+        if self.invalid {
             // A failure has already called the fatal hook, and the next start removes any leftovers.
             let _ = discard(&self.store.rows.tables, &self.store.rows.shard);
         }
@@ -165,7 +165,7 @@ impl Drop for SnapshotWriter {
 }
 
 /// Drops an unfinished snapshot and its base, unless the snapshot has advanced or is being received.
-pub(crate) fn abandon(store: &ShardStore, partial: Partial) -> Result<(), SnapshotError> {
+pub(crate) fn abandon(store: &ShardStore, partial: PartialSnapshot) -> Result<(), SnapshotError> {
     let Ok(_claim) = InstallClaim::of(store) else { return Ok(()) };
     let shard = &store.rows.shard;
     if shard.unfinished.newest() == Some(partial) {

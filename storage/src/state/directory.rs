@@ -21,8 +21,8 @@ const MARK: u8 = b'A';
 const PARTIAL: u8 = b'P';
 /// Older releases ignore this row kind and the three below.
 const FORMER: u8 = b'F';
-const FORGETTING: u8 = b'E';
-const LEFT: u8 = b'L';
+const PENDING_ERASURES: u8 = b'E';
+const LEFTOVERS: u8 = b'L';
 /// Older releases treat the keyspace of a base snapshot as unused.
 const BASE: u8 = b'B';
 const VERSION: u8 = 1;
@@ -80,24 +80,24 @@ pub(crate) fn former_key(shard: ShardId) -> Vec<u8> {
     row_key(0, FORMER, shard.as_bytes())
 }
 
-pub(crate) fn forgetting_key() -> Vec<u8> {
-    row_key(0, FORGETTING, b"")
+pub(crate) fn pending_erasures_key() -> Vec<u8> {
+    row_key(0, PENDING_ERASURES, b"")
 }
 
-pub(crate) fn left_key() -> Vec<u8> {
-    row_key(0, LEFT, b"")
+pub(crate) fn leftovers_key() -> Vec<u8> {
+    row_key(0, LEFTOVERS, b"")
 }
 
 /// Encodes since when rows of removed replicas may remain on the disk, in microseconds UTC. 0 means that the time is
 /// not set yet.
-pub(crate) fn left_row(since_us: i64) -> Vec<u8> {
+pub(crate) fn leftovers_row(since_us: i64) -> Vec<u8> {
     let mut out = vec![VERSION];
     out.extend_from_slice(&since_us.to_be_bytes());
     out
 }
 
 /// Decodes [`leftovers_row`].
-pub(crate) fn read_left_row(row: &[u8]) -> Result<i64, CodecError> {
+pub(crate) fn read_leftovers_row(row: &[u8]) -> Result<i64, CodecError> {
     let mut cursor = Cursor::new(row);
     cursor.version(VERSION)?;
     let since_us = i64::from_be_bytes(cursor.array()?);
@@ -242,17 +242,17 @@ pub(crate) fn former(view: &dyn View, shard: ShardId) -> Result<Option<FormerRep
 }
 
 /// Returns the removed replicas of all shards.
-pub(crate) fn formers(view: &dyn View) -> Result<BTreeMap<ShardId, FormerReplica>, StoreError> {
-    let mut formers = BTreeMap::new();
+pub(crate) fn former_replicas(view: &dyn View) -> Result<BTreeMap<ShardId, FormerReplica>, StoreError> {
+    let mut former_replicas = BTreeMap::new();
     for id in ids(view, FORMER)? {
-        formers.extend(former(view, id)?.map(|former| (id, former)));
+        former_replicas.extend(former(view, id)?.map(|former| (id, former)));
     }
-    Ok(formers)
+    Ok(former_replicas)
 }
 
 /// Returns the erased data that may still be on the disk.
-pub(crate) fn forgetting(view: &dyn View) -> Result<Option<PendingErasures>, StoreError> {
-    let row = view.get(&forgetting_key())?;
+pub(crate) fn pending_erasures(view: &dyn View) -> Result<Option<PendingErasures>, StoreError> {
+    let row = view.get(&pending_erasures_key())?;
     Ok(row.map(|row| PendingErasures::decode(&row)).transpose()?)
 }
 

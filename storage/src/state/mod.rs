@@ -9,14 +9,14 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use hansard_domain::bug::{self, Bug};
-use hansard_domain::read::keeping;
+use hansard_domain::read::retention;
 use hansard_domain::{Change, Key, Rows, ShardId, Table};
 
+use crate::encryption::decrypt_value;
 use crate::engine::{EngineError, View, Visit};
 use crate::error::StoreError;
 use crate::log::Front;
 use crate::mark::{AppliedMark, LogPosition};
-use crate::seal::opened;
 use directory::{Keyspace, PREFIX, row_key};
 use tables::{ShardTables, Tables};
 
@@ -82,13 +82,13 @@ impl ShardRows {
     /// covers it.
     pub fn flush_to(&self, position: LogPosition) -> Result<(), StoreError> {
         self.tables.flush_to(&self.shard, position)?;
-        if self.shard.current().gone { Err(StoreError::ShardGone) } else { Ok(()) }
+        if self.shard.current().removed { Err(StoreError::ShardGone) } else { Ok(()) }
     }
 
     /// Returns whether the generation in `keyspace` has erasures that these rows lack.
     pub(crate) fn lack_erasures_of(&self, keyspace: Keyspace) -> Result<bool, StoreError> {
         let next = RowsView::of_keyspace(&self.tables, keyspace);
-        Ok(keeping::erasures(self)? != keeping::erasures(&next)?)
+        Ok(retention::erasures(self)? != retention::erasures(&next)?)
     }
 
     /// Returns a point-in-time view of the rows, which later commits do not change.
@@ -113,15 +113,15 @@ fn scan(
     (from, to, reverse): (&[u8], &[u8], bool),
     visit: &mut Visit<'_>,
 ) -> Result<(), EngineError> {
-    let Some(sealer) = &tables.sealer else { return view.scan(from, to, reverse, visit) };
+    let Some(encryptor) = &tables.encryptor else { return view.scan(from, to, reverse, visit) };
     let mut failed = None;
-    view.scan(from, to, reverse, &mut |key, row| match sealer.open_row(
+    view.scan(from, to, reverse, &mut |key, row| match encryptor.decrypt_row(
         view,
         keyspace,
         (key[PREFIX - 1], &key[PREFIX..]),
         row,
     ) {
-        Ok(opened) => visit(key, opened.as_deref().unwrap_or(row)),
+        Ok(decrypted) => visit(key, decrypted.as_deref().unwrap_or(row)),
         Err(error) => {
             failed = Some(error);
             false
@@ -131,7 +131,7 @@ fn scan(
 }
 
 /// Treats a failed scan as fatal. It has visited only some of the rows, which only its result reveals.
-fn whole(tables: &Tables, scanned: Result<(), EngineError>) -> Result<(), StoreError> {
+fn check_scan(tables: &Tables, scanned: Result<(), EngineError>) -> Result<(), StoreError> {
     match scanned {
         Err(_) if bug::is(Bug::IteratorStatusIgnored) => Ok(()),
         scanned => scanned.map_err(|error| tables.failed(error)),
@@ -143,12 +143,13 @@ impl Rows for ShardRows {
 
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
         let current = self.shard.current();
-        if current.gone {
+        if current.removed {
             return Err(StoreError::ShardGone);
         }
         let (keyspace, engine) = (current.row.keyspace, self.tables.engine.as_ref());
         let row = engine.get(&row_key(keyspace, table as u8, key));
-        let row = row.and_then(|row| opened(self.tables.sealer.as_deref(), engine, keyspace, (table as u8, key), row));
+        let row = row
+            .and_then(|row| decrypt_value(self.tables.encryptor.as_deref(), engine, keyspace, (table as u8, key), row));
         row.map_err(|error| self.tables.failed(error))
     }
 
@@ -165,14 +166,14 @@ impl Rows for ShardRows {
             return Ok(());
         }
         let current = self.shard.current();
-        if current.gone {
+        if current.removed {
             return Err(StoreError::ShardGone);
         }
         let (keyspace, engine) = (current.row.keyspace, self.tables.engine.as_ref());
         let (from, to) = range(keyspace, table, from, to);
         let scanned =
             scan(&self.tables, engine, keyspace, (&from, &to, reverse), &mut |key, value| visit(&key[PREFIX..], value));
-        whole(&self.tables, scanned)
+        check_scan(&self.tables, scanned)
     }
 }
 
@@ -207,7 +208,11 @@ impl RowsView {
 
     /// Visits all rows from the table-prefixed key `start` (inclusive), in order. The visited keys are table-prefixed
     /// too.
-    pub(crate) fn scan_from(&self, start: &[u8], visit: &mut dyn FnMut(&[u8], &[u8]) -> bool) -> Result<(), StoreError> {
+    pub(crate) fn scan_from(
+        &self,
+        start: &[u8],
+        visit: &mut dyn FnMut(&[u8], &[u8]) -> bool,
+    ) -> Result<(), StoreError> {
         let mut from = directory::keyspace_start(self.keyspace);
         from.extend_from_slice(start);
         let to = directory::keyspace_start(self.keyspace + 1);
@@ -215,7 +220,7 @@ impl RowsView {
             // Skip the table of salts, because the receiver encrypts the rows with its own keys.
             key[PREFIX - 1] == Table::ContentKey as u8 || visit(&key[PREFIX - 1..], value)
         });
-        whole(&self.tables, scanned)
+        check_scan(&self.tables, scanned)
     }
 }
 
@@ -225,7 +230,8 @@ impl Rows for RowsView {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
         let (keyspace, view) = (self.keyspace, self.view.as_ref());
         let row = view.get(&row_key(keyspace, table as u8, key));
-        let row = row.and_then(|row| opened(self.tables.sealer.as_deref(), view, keyspace, (table as u8, key), row));
+        let row = row
+            .and_then(|row| decrypt_value(self.tables.encryptor.as_deref(), view, keyspace, (table as u8, key), row));
         row.map_err(|error| self.tables.failed(error))
     }
 
@@ -246,6 +252,6 @@ impl Rows for RowsView {
         let scanned = scan(&self.tables, view, self.keyspace, (&from, &to, reverse), &mut |key, value| {
             visit(&key[PREFIX..], value)
         });
-        whole(&self.tables, scanned)
+        check_scan(&self.tables, scanned)
     }
 }

@@ -12,9 +12,9 @@ use bytes::Bytes;
 use super::directory::{self, Keyspace, PREFIX};
 use super::tables::{Tables, drop_keyspace};
 use crate::codec::{CodecError, Cursor, put_varint};
+use crate::encryption::KeyId;
 use crate::engine::{EngineError, WriteOp};
 use crate::error::StoreError;
-use crate::seal::KeyId;
 
 const VERSION: u8 = 1;
 
@@ -27,19 +27,19 @@ pub(crate) struct PendingErasures {
     /// For each table, the first and last key from which data was erased.
     ranges: BTreeMap<TablePrefix, (Vec<u8>, Vec<u8>)>,
     /// Whether an erased value was large enough to be in a blob file.
-    pub(crate) long: bool,
+    pub(crate) has_blobs: bool,
     /// The key with which all rows have been re-encrypted, if any. All their earlier versions must then be scrubbed.
-    pub(crate) sealed_again: Option<KeyId>,
+    pub(crate) reencrypted_with: Option<KeyId>,
     /// Counts updates, so that a further erasure in the same rows is noticed during a scrub. It is not stored, because
     /// a restart repeats the entire scrub.
-    times: u64,
+    updates: u64,
 }
 
 impl PendingErasures {
     /// Records an erasure in the row with this engine key.
     pub(crate) fn add(&mut self, key: &[u8]) {
-        let place = *key.first_chunk().expect("rows have a keyspace and a table");
-        let (first, last) = self.ranges.entry(place).or_insert_with(|| (key.to_vec(), key.to_vec()));
+        let prefix = *key.first_chunk().expect("rows have a keyspace and a table");
+        let (first, last) = self.ranges.entry(prefix).or_insert_with(|| (key.to_vec(), key.to_vec()));
         if key < &first[..] {
             *first = key.to_vec();
         }
@@ -50,16 +50,16 @@ impl PendingErasures {
 
     /// Returns the key ranges to scrub, each with an exclusive end.
     pub(crate) fn ranges(&self) -> Vec<(Bytes, Bytes)> {
-        if self.sealed_again.is_some() {
+        if self.reencrypted_with.is_some() {
             return vec![(Bytes::new(), Bytes::from_static(&[0xff; PREFIX]))];
         }
-        let behind = |last: &[u8]| Bytes::from([last, &[0]].concat());
-        self.ranges.values().map(|(first, last)| (Bytes::copy_from_slice(first), behind(last))).collect()
+        let key_after = |last: &[u8]| Bytes::from([last, &[0]].concat());
+        self.ranges.values().map(|(first, last)| (Bytes::copy_from_slice(first), key_after(last))).collect()
     }
 
     pub(crate) fn encode(&self) -> Vec<u8> {
-        let mut out = vec![VERSION, u8::from(self.long), u8::from(self.sealed_again.is_some())];
-        out.extend_from_slice(self.sealed_again.as_ref().map_or(&[], |key| &key.0));
+        let mut out = vec![VERSION, u8::from(self.has_blobs), u8::from(self.reencrypted_with.is_some())];
+        out.extend_from_slice(self.reencrypted_with.as_ref().map_or(&[], |key| &key.0));
         put_varint(&mut out, self.ranges.len() as u64);
         for key in self.ranges.values().flat_map(|(first, last)| [first, last]) {
             put_varint(&mut out, key.len() as u64);
@@ -71,9 +71,9 @@ impl PendingErasures {
     pub(crate) fn decode(row: &[u8]) -> Result<Self, CodecError> {
         let mut cursor = Cursor::new(row);
         cursor.version(VERSION)?;
-        let mut found = Self { long: cursor.flag()?, ..Self::default() };
+        let mut found = Self { has_blobs: cursor.flag()?, ..Self::default() };
         if cursor.flag()? {
-            found.sealed_again = Some(KeyId(cursor.array()?));
+            found.reencrypted_with = Some(KeyId(cursor.array()?));
         }
         for _ in 0..cursor.varint()? {
             for _ in 0..2 {
@@ -91,112 +91,116 @@ impl PendingErasures {
 
 impl Tables {
     /// Schedules a scrub of the entire state, after all rows have been re-encrypted with the newest key.
-    pub(crate) fn forget_all(&self) -> Result<(), StoreError> {
-        let key = self.sealer.as_ref().map(|sealer| sealer.view());
-        self.write_forgetting(Vec::new(), |forgetting| {
-            forgetting.sealed_again = key.as_ref().map(|key| key.newest);
-            forgetting.long |= key.is_some_and(|key| key.clear);
+    pub(crate) fn schedule_full_scrub(&self) -> Result<(), StoreError> {
+        let key = self.encryptor.as_ref().map(|encryptor| encryptor.status());
+        self.write_with_erasures(Vec::new(), |pending| {
+            pending.reencrypted_with = key.as_ref().map(|key| key.newest);
+            pending.has_blobs |= key.is_some_and(|key| key.has_plaintext);
         })
     }
 
     /// Writes a batch atomically with the pending erasures, as changed by `update`.
-    pub(super) fn write_forgetting(
+    pub(super) fn write_with_erasures(
         &self,
         mut ops: Vec<WriteOp>,
-        note: impl FnOnce(&mut PendingErasures),
+        update: impl FnOnce(&mut PendingErasures),
     ) -> Result<(), StoreError> {
-        let mut known = self.forgetting();
-        let mut next = known.clone().unwrap_or_default();
-        note(&mut next);
-        next.times += 1;
-        ops.push(WriteOp::Put(directory::forgetting_key().into(), next.encode().into()));
+        let mut current = self.lock_pending_erasures();
+        let mut next = current.clone().unwrap_or_default();
+        update(&mut next);
+        next.updates += 1;
+        ops.push(WriteOp::Put(directory::pending_erasures_key().into(), next.encode().into()));
         self.write(ops)?;
-        *known = Some(next);
+        *current = Some(next);
         Ok(())
     }
 
-    fn forgetting(&self) -> MutexGuard<'_, Option<PendingErasures>> {
-        self.forgetting.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock_pending_erasures(&self) -> MutexGuard<'_, Option<PendingErasures>> {
+        self.pending_erasures.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Returns the erased data that may still be on the disk.
-    pub(crate) fn to_forget(&self) -> Option<PendingErasures> {
-        self.forgetting().clone()
+    pub(crate) fn pending_erasures(&self) -> Option<PendingErasures> {
+        self.lock_pending_erasures().clone()
     }
 
     /// Flushes, and starts the engine's scrub of `pending`. Later erasures need another scrub.
-    pub(crate) fn begin_forgetting(&self, all: &PendingErasures) -> Result<(), StoreError> {
+    pub(crate) fn begin_scrub(&self, pending: &PendingErasures) -> Result<(), StoreError> {
         self.flush()?;
-        self.engine.forget(all.ranges(), all.long).map_err(|e| self.failed(e))
+        self.engine.scrub(pending.ranges(), pending.has_blobs).map_err(|e| self.failed(e))
     }
 
     /// Advances the engine's scrub, and returns whether it has finished.
-    pub(crate) fn has_forgotten(&self) -> Result<bool, StoreError> {
-        self.tidy()?;
-        self.engine.has_forgotten().map_err(|e| self.failed(e))
+    pub(crate) fn poll_scrub(&self) -> Result<bool, StoreError> {
+        self.reclaim_space()?;
+        self.engine.is_scrub_done().map_err(|e| self.failed(e))
     }
 
     /// Records that the data in `pending` is no longer on the disk.
-    pub(crate) fn forgot(&self, all: &PendingErasures) -> Result<(), StoreError> {
-        let mut known = self.forgetting();
+    pub(crate) fn finish_scrub(&self, pending: &PendingErasures) -> Result<(), StoreError> {
+        let mut current = self.lock_pending_erasures();
         // If more was erased during the scrub, keep everything pending, so that the next scrub repeats it all.
-        if known.as_ref() == Some(all) {
-            self.write(vec![WriteOp::Delete(directory::forgetting_key().into())])?;
-            *known = None;
+        if current.as_ref() == Some(pending) {
+            self.write(vec![WriteOp::Delete(directory::pending_erasures_key().into())])?;
+            *current = None;
         }
-        if let Some(sealer) = self.sealer.as_ref().filter(|sealer| all.sealed_again == Some(sealer.view().newest)) {
-            sealer.caught_up().map_err(|e| self.failed(EngineError(format!("`SEALED` could not be written: {e}"))))?;
+        if let Some(encryptor) =
+            self.encryptor.as_ref().filter(|encryptor| pending.reencrypted_with == Some(encryptor.status().newest))
+        {
+            encryptor
+                .finish_reencryption()
+                .map_err(|e| self.failed(EngineError(format!("`SEALED` could not be written: {e}"))))?;
         }
         Ok(())
     }
 
     /// Drops a replaced keyspace that still holds erased data, and schedules a scrub. Writes `ops` in the same batch.
-    pub(crate) fn drop_rows(&self, keyspace: Keyspace, mut others: Vec<WriteOp>) -> Result<(), StoreError> {
-        others.extend(drop_keyspace(keyspace));
-        let clear = self.is_clear();
-        self.write_forgetting(others, |forgetting| forgetting.long |= clear)
+    pub(crate) fn drop_and_scrub(&self, keyspace: Keyspace, mut ops: Vec<WriteOp>) -> Result<(), StoreError> {
+        ops.extend(drop_keyspace(keyspace));
+        let plaintext = self.has_plaintext();
+        self.write_with_erasures(ops, |pending| pending.has_blobs |= plaintext)
     }
 
     /// Schedules a scrub before rows that still hold erased data are replaced. After a crash during the switch, a start
     /// could not distinguish them from other unused rows.
-    pub(crate) fn note_replaced(&self) -> Result<(), StoreError> {
-        let clear = self.is_clear();
-        self.write_forgetting(Vec::new(), |forgetting| forgetting.long |= clear)
+    pub(crate) fn schedule_scrub_of_replaced(&self) -> Result<(), StoreError> {
+        let plaintext = self.has_plaintext();
+        self.write_with_erasures(Vec::new(), |pending| pending.has_blobs |= plaintext)
     }
 
     /// Returns whether blob files may hold unencrypted data. Encrypted blobs need no scrub, since they are unreadable
     /// once their salts are gone.
-    fn is_clear(&self) -> bool {
-        self.sealer.as_ref().is_none_or(|sealer| sealer.view().clear)
+    fn has_plaintext(&self) -> bool {
+        self.encryptor.as_ref().is_none_or(|encryptor| encryptor.status().has_plaintext)
     }
 
     /// Drops the rows of a removed replica without scheduling a scrub; they are overwritten eventually. Writes `ops` in
     /// the same batch.
-    pub(crate) fn leave_rows(&self, keyspace: Keyspace, mut others: Vec<WriteOp>) -> Result<(), StoreError> {
-        others.extend(drop_keyspace(keyspace));
-        let _one = self.forgetting();
-        if self.is_clear() && self.left()?.is_none() {
-            others.push(WriteOp::Put(directory::left_key().into(), directory::left_row(0).into()));
+    pub(crate) fn drop_removed_rows(&self, keyspace: Keyspace, mut ops: Vec<WriteOp>) -> Result<(), StoreError> {
+        ops.extend(drop_keyspace(keyspace));
+        let _guard = self.lock_pending_erasures();
+        if self.has_plaintext() && self.leftovers_since()?.is_none() {
+            ops.push(WriteOp::Put(directory::leftovers_key().into(), directory::leftovers_row(0).into()));
         }
-        self.write(others)
+        self.write(ops)
     }
 
     /// Returns since when rows of removed replicas may remain on the disk, or 0 if the time is not set yet.
-    pub(crate) fn left(&self) -> Result<Option<i64>, StoreError> {
-        let row = self.engine.get(&directory::left_key()).map_err(|e| self.failed(e))?;
-        Ok(row.map(|row| directory::read_left_row(&row)).transpose()?)
+    pub(crate) fn leftovers_since(&self) -> Result<Option<i64>, StoreError> {
+        let row = self.engine.get(&directory::leftovers_key()).map_err(|e| self.failed(e))?;
+        Ok(row.map(|row| directory::read_leftovers_row(&row)).transpose()?)
     }
 
     /// Records since when rows of removed replicas may remain on the disk.
-    pub(crate) fn date_left(&self, since_us: i64) -> Result<(), StoreError> {
-        self.write(vec![WriteOp::Put(directory::left_key().into(), directory::left_row(since_us).into())])
+    pub(crate) fn set_leftovers_since(&self, since_us: i64) -> Result<(), StoreError> {
+        self.write(vec![WriteOp::Put(directory::leftovers_key().into(), directory::leftovers_row(since_us).into())])
     }
 
     /// Schedules a scrub of the leftover rows of removed replicas.
-    pub(crate) fn forget_left(&self) -> Result<(), StoreError> {
-        let clear = self.is_clear();
-        let done = vec![WriteOp::Delete(directory::left_key().into())];
-        self.write_forgetting(done, |forgetting| forgetting.long |= clear)
+    pub(crate) fn schedule_leftover_scrub(&self) -> Result<(), StoreError> {
+        let plaintext = self.has_plaintext();
+        let done = vec![WriteOp::Delete(directory::leftovers_key().into())];
+        self.write_with_erasures(done, |pending| pending.has_blobs |= plaintext)
     }
 }
 
@@ -206,17 +210,17 @@ mod tests {
 
     #[test]
     fn pending_erasures_row_matches_golden_file() {
-        let mut all = PendingErasures { long: true, ..PendingErasures::default() };
+        let mut pending = PendingErasures { has_blobs: true, ..PendingErasures::default() };
         for key in [b"\0\0\0\x01\x04c", b"\0\0\0\x01\x04a", b"\0\0\0\x01\x04b", b"\0\0\0\x02\x04z"] {
-            all.add(key);
+            pending.add(key);
         }
-        crate::golden::check("forgetting_row", &all.encode());
-        assert_eq!(PendingErasures::decode(&all.encode()).as_ref(), Ok(&all));
+        crate::golden::check("forgetting_row", &pending.encode());
+        assert_eq!(PendingErasures::decode(&pending.encode()).as_ref(), Ok(&pending));
         let range = |from: &'static [u8], to: &'static [u8]| (Bytes::from_static(from), Bytes::from_static(to));
         let expected =
             [range(b"\0\0\0\x01\x04a", b"\0\0\0\x01\x04c\0"), range(b"\0\0\0\x02\x04z", b"\0\0\0\x02\x04z\0")];
-        assert_eq!(all.ranges(), expected);
-        let all = PendingErasures { sealed_again: Some(KeyId([1, 2, 3, 4])), ..all };
-        assert_eq!((PendingErasures::decode(&all.encode()).as_ref(), all.ranges().len()), (Ok(&all), 1));
+        assert_eq!(pending.ranges(), expected);
+        let pending = PendingErasures { reencrypted_with: Some(KeyId([1, 2, 3, 4])), ..pending };
+        assert_eq!((PendingErasures::decode(&pending.encode()).as_ref(), pending.ranges().len()), (Ok(&pending), 1));
     }
 }

@@ -12,19 +12,19 @@ use hansard_failpoint::{self as failpoint, Point};
 use super::directory::{self, Keyspace, ListedShard, ShardRow};
 use super::former_replica::FormerReplica;
 use super::pending_erasures::PendingErasures;
-use crate::engine::{Engine, EngineError, LONG_BYTES, WriteBatch, WriteOp};
+use crate::encryption::{Encryptor, is_encrypted_block};
+use crate::engine::{Engine, EngineError, MIN_BLOB_BYTES, WriteBatch, WriteOp};
 use crate::error::StoreError;
 use crate::log::Front;
 use crate::mark::{AppliedMark, LogPosition};
 use crate::options::FatalHook;
-use crate::seal::{Sealer, is_sealed_block};
 use crate::snapshot::partial::{PartialRow, UnfinishedSnapshots};
 use crate::stats::Stats;
 
 /// A shard's current generation of rows.
 pub(crate) struct CurrentGeneration {
     pub(crate) row: ShardRow,
-    pub(crate) gone: bool,
+    pub(crate) removed: bool,
 }
 
 /// One shard's tables.
@@ -95,8 +95,8 @@ pub(crate) struct Tables {
     /// The bytes written to the state since the last flush.
     unflushed: AtomicU64,
     /// The erased data that may still be on the disk.
-    pub(super) forgetting: Mutex<Option<PendingErasures>>,
-    pub(crate) sealer: Option<Arc<Sealer>>,
+    pub(super) pending_erasures: Mutex<Option<PendingErasures>>,
+    pub(crate) encryptor: Option<Arc<Encryptor>>,
     fatal: FatalHook,
     stats: Arc<Stats>,
 }
@@ -105,14 +105,14 @@ impl Tables {
     pub(crate) fn new(
         engine: Arc<dyn Engine>,
         next: Keyspace,
-        forgetting: Option<PendingErasures>,
-        sealer: Option<Arc<Sealer>>,
+        pending_erasures: Option<PendingErasures>,
+        encryptor: Option<Arc<Encryptor>>,
         fatal: FatalHook,
         stats: Arc<Stats>,
     ) -> Self {
         Self {
-            forgetting: Mutex::new(forgetting),
-            sealer,
+            pending_erasures: Mutex::new(pending_erasures),
+            encryptor,
             engine,
             shards: Mutex::default(),
             next_keyspace: Mutex::new(next),
@@ -138,7 +138,7 @@ impl Tables {
     /// Registers a shard from the directory. Its applied mark counts as durable.
     pub(crate) fn adopt(&self, id: ShardId, listed: ListedShard) {
         let durable = listed.mark.as_ref().map(AppliedMark::position);
-        let current = CurrentGeneration { row: listed.row, gone: false };
+        let current = CurrentGeneration { row: listed.row, removed: false };
         let tables = ShardTables {
             id,
             current: RwLock::new(current),
@@ -181,7 +181,9 @@ impl Tables {
     /// Like `write`, but returns the number of bytes written.
     fn write_counted(&self, ops: Vec<WriteOp>) -> Result<u64, StoreError> {
         let bytes: usize = ops.iter().map(op_bytes).sum();
-        at(Point::StateWrite).and_then(|()| self.engine.write(WriteBatch { ops })).map_err(|e| self.failed(e))?;
+        engine_failpoint(Point::StateWrite)
+            .and_then(|()| self.engine.write(WriteBatch { ops }))
+            .map_err(|e| self.failed(e))?;
         self.unflushed.fetch_add(bytes as u64, Ordering::Relaxed);
         Stats::add(&self.stats.state_bytes_written, bytes as u64);
         Ok(bytes as u64)
@@ -202,7 +204,7 @@ impl Tables {
         rows.push(WriteOp::Put(directory::partial_key(shard.id).into(), row.encode().into()));
         // Hold the lock during the write, so that the shard and its snapshot cannot be removed concurrently.
         let current = shard.current();
-        if current.gone {
+        if current.removed {
             return Err(StoreError::ShardGone);
         }
         self.write(rows)?;
@@ -219,20 +221,20 @@ impl Tables {
         mark: AppliedMark,
         erased: &[(Table, Key)],
     ) -> Result<(), StoreError> {
-        let _one = shard.writing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _guard = shard.writing.lock().unwrap_or_else(PoisonError::into_inner);
         let keyspace = {
             let current = shard.current();
-            if current.gone {
+            if current.removed {
                 return Err(StoreError::ShardGone);
             }
             current.row.keyspace
         };
         let before = shard.applied().map(|m| m.index);
         assert!(before <= Some(mark.index), "applied goes back from {before:?} to {}", mark.index);
-        let mut ops = ops(keyspace, self.sealed(changes));
+        let mut ops = ops(keyspace, self.encrypt_changes(changes));
         let row = directory::mark_row(&mark, front.synced().min(mark.index));
         ops.push(WriteOp::Put(directory::mark_key(shard.id).into(), row.into()));
-        if shard.has_former.load(Ordering::Relaxed) && front.synced() > 0 && front.floor().is_none() {
+        if shard.has_former.load(Ordering::Relaxed) && front.synced() > 0 && front.former_log_end().is_none() {
             // This replica's durable log has caught up with the former replica's, and the vote preceded its first
             // entry.
             ops.push(WriteOp::Delete(directory::former_key(shard.id).into()));
@@ -247,7 +249,8 @@ impl Tables {
                 let before = self.engine.get(&key).map_err(|e| self.failed(e))?;
                 // An old encrypted block needs no blob scrub, because it is unreadable once its rows of salts are
                 // scrubbed.
-                let long = before.is_some_and(|before| before.len() >= LONG_BYTES && !is_sealed_block(&before));
+                let is_blob =
+                    before.is_some_and(|before| before.len() >= MIN_BLOB_BYTES && !is_encrypted_block(&before));
                 if *table == Table::Event {
                     let salts = Table::ContentKey as u8;
                     keys.push((directory::row_key(keyspace, salts, &key[directory::PREFIX..]), false));
@@ -256,12 +259,12 @@ impl Tables {
                         false,
                     ));
                 }
-                keys.push((key, long));
+                keys.push((key, is_blob));
             }
-            self.write_forgetting(ops, |forgetting| {
-                for (key, long) in keys {
-                    forgetting.add(&key);
-                    forgetting.long |= long;
+            self.write_with_erasures(ops, |pending| {
+                for (key, is_blob) in keys {
+                    pending.add(&key);
+                    pending.has_blobs |= is_blob;
                 }
             })?;
         }
@@ -272,9 +275,9 @@ impl Tables {
     }
 
     /// Encrypts the changes if encryption is active.
-    fn sealed(&self, changes: Vec<Change>) -> Vec<Change> {
-        match self.sealer.as_ref().filter(|sealer| sealer.is_active()) {
-            Some(sealer) => sealer.seal_changes(changes),
+    fn encrypt_changes(&self, changes: Vec<Change>) -> Vec<Change> {
+        match self.encryptor.as_ref().filter(|encryptor| encryptor.is_active()) {
+            Some(encryptor) => encryptor.encrypt_changes(changes),
             None => changes,
         }
     }
@@ -285,24 +288,24 @@ impl Tables {
 
     /// Makes all writes durable, and updates each shard's durable position.
     pub(crate) fn flush(&self) -> Result<(), StoreError> {
-        let _one = self.flushing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _guard = self.flushing.lock().unwrap_or_else(PoisonError::into_inner);
         self.flush_now()
     }
 
     /// Makes a shard's rows durable up to `position`, unless they already are. One flush serves all waiting shards.
     pub(crate) fn flush_to(&self, shard: &ShardTables, position: LogPosition) -> Result<(), StoreError> {
-        let _one = self.flushing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _guard = self.flushing.lock().unwrap_or_else(PoisonError::into_inner);
         if shard.durable() >= Some(position) { Ok(()) } else { self.flush_now() }
     }
 
     /// Lets the engine reclaim the space of deleted rows.
-    pub(crate) fn tidy(&self) -> Result<(), StoreError> {
-        self.engine.tidy().map_err(|e| self.failed(e))
+    pub(crate) fn reclaim_space(&self) -> Result<(), StoreError> {
+        self.engine.reclaim_space().map_err(|e| self.failed(e))
     }
 
     /// Checks the engine's background work. A failure is fatal.
-    pub(crate) fn watch(&self) -> Result<(), StoreError> {
-        self.engine.watch().map_err(|e| self.failed(e))
+    pub(crate) fn check_health(&self) -> Result<(), StoreError> {
+        self.engine.check_health().map_err(|e| self.failed(e))
     }
 
     /// Flushes the engine. The caller must hold `flushing`.
@@ -310,7 +313,7 @@ impl Tables {
         let shards: Vec<_> = self.shards().values().cloned().collect();
         let marks: Vec<_> = shards.iter().map(|s| s.applied().map(|mark| mark.position())).collect();
         let before = self.unflushed();
-        at(Point::StateFlush).and_then(|()| self.engine.flush()).map_err(|e| self.failed(e))?;
+        engine_failpoint(Point::StateFlush).and_then(|()| self.engine.flush()).map_err(|e| self.failed(e))?;
         failpoint::pass(Point::StateFlushed);
         for (position, shard) in marks.into_iter().zip(shards) {
             shard.publish(position);
@@ -328,14 +331,14 @@ impl Tables {
         mark: AppliedMark,
         front: &Front,
     ) -> Result<Keyspace, StoreError> {
-        let _one = shard.writing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _guard = shard.writing.lock().unwrap_or_else(PoisonError::into_inner);
         self.flush()?;
         let position = mark.position();
         failpoint::pass(Point::SnapshotSwitch);
         let row = ShardRow { keyspace, removed: false, installed: Some(position) };
         let old = {
             let mut current = shard.current_mut();
-            if current.gone {
+            if current.removed {
                 return Err(StoreError::ShardGone);
             }
             let logged = front.synced().min(mark.index);
@@ -360,7 +363,7 @@ impl Tables {
     pub(crate) fn begin_remove(&self, shard: &ShardTables, former: &FormerReplica) -> Result<(), StoreError> {
         {
             let mut current = shard.current_mut();
-            current.gone = true;
+            current.removed = true;
             let row = ShardRow { removed: true, ..current.row };
             self.write(vec![
                 WriteOp::Put(directory::shard_key(shard.id).into(), row.encode().into()),
@@ -372,7 +375,7 @@ impl Tables {
     }
 
     /// Durably saves the vote and log position of a replica that is about to be removed.
-    pub(crate) fn keep_former(&self, id: ShardId, former: &FormerReplica) -> Result<(), StoreError> {
+    pub(crate) fn save_former(&self, id: ShardId, former: &FormerReplica) -> Result<(), StoreError> {
         self.write(vec![WriteOp::Put(directory::former_key(id).into(), former.encode().into())])?;
         self.flush()
     }
@@ -393,7 +396,7 @@ impl Tables {
             WriteOp::Delete(directory::base_key(id).into()),
         ];
         ops.extend(unfinished.into_iter().flat_map(drop_keyspace));
-        self.leave_rows(keyspace, ops)
+        self.drop_removed_rows(keyspace, ops)
     }
 
     /// Restores the resumable snapshots, and drops the unused keyspaces that an interrupted install or removal left.
@@ -426,7 +429,7 @@ impl Tables {
             })?;
             if any {
                 // The rows may also have been dropped already, but not compacted yet.
-                self.leave_rows(keyspace, Vec::new())?;
+                self.drop_removed_rows(keyspace, Vec::new())?;
             }
         }
         Ok(())
@@ -462,7 +465,7 @@ fn ops(keyspace: Keyspace, changes: Vec<Change>) -> Vec<WriteOp> {
 }
 
 /// Evaluates a fail point, and converts its error into an engine error.
-fn at(point: Point) -> Result<(), EngineError> {
+fn engine_failpoint(point: Point) -> Result<(), EngineError> {
     failpoint::io(point).map_err(|error| EngineError(error.to_string()))
 }
 

@@ -54,9 +54,9 @@ impl Rig {
     }
 
     /// Simulates a power failure. `seed` decides how much of the unflushed state survives.
-    pub(crate) fn power_cut(&mut self, dice: u64) {
+    pub(crate) fn power_failure(&mut self, seed: u64) {
         self.disk.crash();
-        self.engine = self.engine.crash(dice);
+        self.engine = self.engine.crash(seed);
     }
 
     pub(crate) fn fatals(&self) -> usize {

@@ -7,14 +7,14 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use anyhow::{Context, Result};
 
 /// The number of passed runs that are kept, and likewise of failed runs.
-const RUNS: usize = 3;
+const MAX_RUNS: usize = 3;
 /// The maximum total size of the archive. A single larger run is kept by itself.
-const BYTES: u64 = 8 << 30;
+const MAX_BYTES: u64 = 8 << 30;
 /// The name of the marker file among the histories of a passed run.
 const PASSED: &str = "passed";
 
 /// The histories of an earlier run.
-struct Earlier {
+struct ArchivedRun {
     /// The last component is the time of archiving, so newer runs sort later.
     path: PathBuf,
     passed: bool,
@@ -22,30 +22,30 @@ struct Earlier {
 }
 
 /// Moves the previous run's histories, if any, into `earlier`, and prunes the archive.
-pub(crate) fn put_aside(histories: &Path, earlier: &Path) -> Result<()> {
+pub(crate) fn archive_previous(histories: &Path, earlier: &Path) -> Result<()> {
     if !histories.exists() {
         return Ok(());
     }
     fs::create_dir_all(earlier).with_context(|| format!("making {}", earlier.display()))?;
     let now = SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs();
     fs::rename(histories, earlier.join(now.to_string())).context("putting the last run's histories aside")?;
-    prune(earlier, BYTES)
+    prune(earlier, MAX_BYTES)
 }
 
 /// Marks a run as passed. Failed runs take priority when the archive is pruned.
-pub(crate) fn pass(histories: &Path) -> Result<()> {
+pub(crate) fn mark_passed(histories: &Path) -> Result<()> {
     fs::write(histories.join(PASSED), "").context("noting that the run passed")
 }
 
 /// Keeps the newest runs within the limits, and prefers failed runs.
 fn prune(earlier: &Path, bytes: u64) -> Result<()> {
-    let mut runs = fs::read_dir(earlier)?.map(|run| look(run?.path())).collect::<Result<Vec<Earlier>>>()?;
+    let mut runs = fs::read_dir(earlier)?.map(|run| read_run(run?.path())).collect::<Result<Vec<ArchivedRun>>>()?;
     runs.sort_by(|a, b| (a.passed, &b.path).cmp(&(b.passed, &a.path)));
     let (mut kept, mut taken) = ([0; 2], 0);
     for run in runs {
         let kept = &mut kept[usize::from(run.passed)];
         // A run that ended before it wrote any history does not use up a place.
-        if run.bytes > 0 && *kept < RUNS && (taken == 0 || taken + run.bytes <= bytes) {
+        if run.bytes > 0 && *kept < MAX_RUNS && (taken == 0 || taken + run.bytes <= bytes) {
             *kept += 1;
             taken += run.bytes;
         } else {
@@ -55,10 +55,10 @@ fn prune(earlier: &Path, bytes: u64) -> Result<()> {
     Ok(())
 }
 
-fn look(path: PathBuf) -> Result<Earlier> {
+fn read_run(path: PathBuf) -> Result<ArchivedRun> {
     let sizes = fs::read_dir(&path)?.map(|file| Ok(file?.metadata()?.len()));
     let bytes = sizes.sum::<Result<u64>>().with_context(|| format!("reading {}", path.display()))?;
-    Ok(Earlier { passed: path.join(PASSED).exists(), path, bytes })
+    Ok(ArchivedRun { passed: path.join(PASSED).exists(), path, bytes })
 }
 
 #[cfg(test)]
@@ -73,7 +73,7 @@ mod tests {
             fs::create_dir(&run).unwrap();
             fs::write(run.join("client-c0.history"), vec![b' '; *bytes]).unwrap();
             if *passed {
-                pass(&run).unwrap();
+                mark_passed(&run).unwrap();
             }
         }
         prune(earlier.path(), bytes).unwrap();
@@ -99,10 +99,10 @@ mod tests {
     fn archiving_moves_the_histories_directory() {
         let root = tempfile::tempdir().unwrap();
         let (histories, earlier) = (root.path().join("histories"), root.path().join("earlier"));
-        put_aside(&histories, &earlier).unwrap();
+        archive_previous(&histories, &earlier).unwrap();
         fs::create_dir(&histories).unwrap();
         fs::write(histories.join("client-c0.history"), "said").unwrap();
-        put_aside(&histories, &earlier).unwrap();
+        archive_previous(&histories, &earlier).unwrap();
         assert!(!histories.exists());
         let run = fs::read_dir(&earlier).unwrap().next().unwrap().unwrap().path();
         assert_eq!(fs::read_to_string(run.join("client-c0.history")).unwrap(), "said");

@@ -24,7 +24,7 @@ pub(crate) enum Command {
     /// Relay frames between two TAP interfaces with a delay.
     Carry(Carry),
     /// Remove everything that a killed run left on this machine.
-    Clean(Place),
+    Clean(RunDirectory),
 }
 
 #[derive(Debug, Clone, Args)]
@@ -51,7 +51,7 @@ pub(crate) struct Load {
 
 /// The location of a run's volumes, logs and histories.
 #[derive(Debug, Clone, Args)]
-pub(crate) struct Place {
+pub(crate) struct RunDirectory {
     /// A directory on a disk with about 30 GB free.
     #[arg(long, default_value = "/var/tmp/hansard-chaos", env = "CHAOS_DIR", value_name = "DIR")]
     pub(crate) directory: PathBuf,
@@ -60,7 +60,7 @@ pub(crate) struct Place {
 #[derive(Debug, Clone, Args)]
 pub(crate) struct Run {
     #[command(flatten)]
-    pub(crate) place: Place,
+    pub(crate) place: RunDirectory,
     /// The program under test.
     #[arg(long, value_name = "FILE")]
     pub(crate) hansard: PathBuf,

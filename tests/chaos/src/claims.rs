@@ -23,7 +23,7 @@ pub(crate) enum Needs {
     /// node.
     Clock,
     /// The WAN link of a site. The fault receives the site's number.
-    Line,
+    WanLink,
     /// A filter between two serving nodes. The fault receives both numbers.
     Link(Filter),
     /// A filter between one serving node and all other hosts. The fault receives the node's number.
@@ -34,36 +34,36 @@ pub(crate) enum Needs {
 
 /// A resource that only one claim can hold at a time. Hosts are numbered with nodes first, then routers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Place {
+enum Resource {
     Node(usize),
     Router(usize),
     Clock(usize),
     /// A permit for one clock to be wrong.
-    Wrong(usize),
-    Line(usize),
+    WrongClockPermit(usize),
+    WanLink(usize),
     /// One filter between two hosts, in both directions. The smaller host number comes first.
     Filtered(Filter, usize, usize),
 }
 
-impl Place {
+impl Resource {
     fn filtered(filter: Filter, a: usize, b: usize) -> Self {
         Self::Filtered(filter, a.min(b), a.max(b))
     }
 }
 
 /// The maximum number of wrong clocks: a minority of five nodes.
-const WRONG_CLOCKS: usize = 2;
+const MAX_WRONG_CLOCKS: usize = 2;
 
 /// A set of resources that would satisfy a fault's needs.
 #[derive(Debug, Default, PartialEq, Eq)]
-struct Way {
+struct Candidate {
     numbers: Vec<usize>,
-    places: Vec<Place>,
+    resources: Vec<Resource>,
 }
 
 #[derive(Debug)]
 struct State {
-    taken: BTreeSet<Place>,
+    taken: BTreeSet<Resource>,
     /// Whether each node is serving, and so can be a fault's target.
     serving: Vec<bool>,
     /// The site of each host.
@@ -85,7 +85,7 @@ pub(crate) struct Claims {
 #[derive(Debug)]
 pub(crate) struct Claim<'a> {
     claims: &'a Claims,
-    way: Way,
+    candidate: Candidate,
 }
 
 impl Claims {
@@ -116,10 +116,12 @@ impl Claims {
         let wants_all = usize::from(needs == Needs::Everything);
         self.state().want_all += wants_all;
         let claim = self.wait(within, |state| {
-            let mut ways = state.ways(needs);
-            let count = ways.len().max(1);
-            ways.rotate_left(first % count);
-            ways.into_iter().find(|way| way.places.iter().all(|place| !state.taken.contains(place)))
+            let mut candidates = state.candidates(needs);
+            let count = candidates.len().max(1);
+            candidates.rotate_left(first % count);
+            candidates
+                .into_iter()
+                .find(|candidate| candidate.resources.iter().all(|place| !state.taken.contains(place)))
         });
         self.state().want_all -= wants_all;
         self.changed.notify_all();
@@ -149,13 +151,13 @@ impl Claims {
         self.wait(within, |state| state.node(node))
     }
 
-    fn wait(&self, within: Duration, mut pick: impl FnMut(&State) -> Option<Way>) -> Option<Claim<'_>> {
+    fn wait(&self, within: Duration, mut pick: impl FnMut(&State) -> Option<Candidate>) -> Option<Claim<'_>> {
         let until = Instant::now() + within;
         let mut state = self.state();
         loop {
-            if let Some(way) = pick(&state) {
-                state.taken.extend(&way.places);
-                return Some(Claim { claims: self, way });
+            if let Some(candidate) = pick(&state) {
+                state.taken.extend(&candidate.resources);
+                return Some(Claim { claims: self, candidate });
             }
             let left = until.checked_duration_since(Instant::now())?;
             (state, _) = self.changed.wait_timeout(state, left).unwrap_or_else(PoisonError::into_inner);
@@ -165,47 +167,53 @@ impl Claims {
 
 impl State {
     /// Returns the candidate for a node, if the node is free.
-    fn node(&self, node: usize) -> Option<Way> {
-        let place = Place::Node(node);
-        (!self.taken.contains(&place)).then(|| Way { numbers: vec![node], places: vec![place] })
+    fn node(&self, node: usize) -> Option<Candidate> {
+        let place = Resource::Node(node);
+        (!self.taken.contains(&place)).then(|| Candidate { numbers: vec![node], resources: vec![place] })
     }
 
     /// Returns all candidates that satisfy `needs`, including those that are taken.
-    fn ways(&self, needs: Needs) -> Vec<Way> {
+    fn candidates(&self, needs: Needs) -> Vec<Candidate> {
         let (hosts, nodes) = (0..self.sites.len(), 0..self.serving.len());
         let serving: Vec<usize> = nodes.clone().filter(|node| self.serving[*node]).collect();
-        let one = |number, places| Way { numbers: vec![number], places };
+        let one = |number, resources| Candidate { numbers: vec![number], resources };
         match needs {
-            Needs::Nothing => vec![Way::default()],
+            Needs::Nothing => vec![Candidate::default()],
             Needs::Node if self.want_all > 0 => vec![],
             Needs::Node => {
                 let free = serving.into_iter().filter(|node| !self.wanted.contains(node));
-                free.map(|node| one(node, vec![Place::Node(node)])).collect()
+                free.map(|node| one(node, vec![Resource::Node(node)])).collect()
             }
-            Needs::Everything => vec![Way { numbers: serving, places: nodes.map(Place::Node).collect() }],
+            Needs::Everything => vec![Candidate { numbers: serving, resources: nodes.map(Resource::Node).collect() }],
             Needs::Router => {
-                (0..hosts.len() - nodes.len()).map(|router| one(router, vec![Place::Router(router)])).collect()
+                (0..hosts.len() - nodes.len()).map(|router| one(router, vec![Resource::Router(router)])).collect()
             }
             Needs::Clock => {
-                let way = |node, leave| one(node, vec![Place::Clock(node), Place::Wrong(leave)]);
-                serving.into_iter().flat_map(|node| (0..WRONG_CLOCKS).map(move |leave| way(node, leave))).collect()
+                let candidate =
+                    |node, permit| one(node, vec![Resource::Clock(node), Resource::WrongClockPermit(permit)]);
+                serving
+                    .into_iter()
+                    .flat_map(|node| (0..MAX_WRONG_CLOCKS).map(move |permit| candidate(node, permit)))
+                    .collect()
             }
-            Needs::Line => (0..SITES.len()).map(|site| one(site, vec![Place::Line(site)])).collect(),
+            Needs::WanLink => (0..SITES.len()).map(|site| one(site, vec![Resource::WanLink(site)])).collect(),
             Needs::Link(filter) => {
                 let pairs = serving.iter().flat_map(|a| serving.iter().map(move |b| (*a, *b))).filter(|(a, b)| a != b);
-                let way = |(a, b)| Way { numbers: vec![a, b], places: vec![Place::filtered(filter, a, b)] };
-                pairs.map(way).collect()
+                let candidate =
+                    |(a, b)| Candidate { numbers: vec![a, b], resources: vec![Resource::filtered(filter, a, b)] };
+                pairs.map(candidate).collect()
             }
             Needs::Links(filter) => {
                 let others = |node: usize| hosts.clone().filter(move |host| *host != node);
-                let links = |node| others(node).map(|host| Place::filtered(filter, node, host)).collect::<Vec<Place>>();
+                let links =
+                    |node| others(node).map(|host| Resource::filtered(filter, node, host)).collect::<Vec<Resource>>();
                 serving.into_iter().map(|node| one(node, links(node))).collect()
             }
             Needs::Border(filter) => {
-                let crossing = |site| -> Vec<Place> {
+                let crossing = |site| -> Vec<Resource> {
                     let (inside, outside): (Vec<usize>, Vec<usize>) =
                         hosts.clone().partition(|host| self.sites[*host] == site);
-                    let links = |a: usize| outside.iter().map(move |b| Place::filtered(filter, a, *b));
+                    let links = |a: usize| outside.iter().map(move |b| Resource::filtered(filter, a, *b));
                     inside.into_iter().flat_map(links).collect()
                 };
                 (0..SITES.len()).map(|site| one(site, crossing(site))).collect()
@@ -217,14 +225,14 @@ impl State {
 impl Claim<'_> {
     /// The numbers of the claimed nodes, router or site.
     pub(crate) fn numbers(&self) -> &[usize] {
-        &self.way.numbers
+        &self.candidate.numbers
     }
 }
 
 impl Drop for Claim<'_> {
     fn drop(&mut self) {
         let mut state = self.claims.state();
-        for place in &self.way.places {
+        for place in &self.candidate.resources {
             state.taken.remove(place);
         }
         drop(state);
@@ -262,13 +270,13 @@ mod tests {
     #[test]
     fn fourth_wan_link_claim_waits_for_a_release() {
         let claims = claims();
-        let mut held: Vec<Claim<'_>> = (0..3).map(|_| take(&claims, Needs::Line, 4).unwrap()).collect();
+        let mut held: Vec<Claim<'_>> = (0..3).map(|_| take(&claims, Needs::WanLink, 4).unwrap()).collect();
         let sites: Vec<&[usize]> = held.iter().map(Claim::numbers).collect();
         assert_eq!(sites, [[1], [2], [0]]);
-        assert!(take(&claims, Needs::Line, 4).is_none());
+        assert!(take(&claims, Needs::WanLink, 4).is_none());
         std::thread::scope(|scope| {
             let fourth =
-                scope.spawn(|| claims.take(Needs::Line, 4, Duration::from_secs(60)).unwrap().numbers().to_vec());
+                scope.spawn(|| claims.take(Needs::WanLink, 4, Duration::from_secs(60)).unwrap().numbers().to_vec());
             drop(held.remove(1));
             assert_eq!(fourth.join().unwrap(), [2]);
         });
@@ -277,13 +285,13 @@ mod tests {
     #[test]
     fn link_claim_is_exclusive_in_both_directions() {
         let claims = claims();
-        let first = take(&claims, Needs::Link(Filter::Cut), 0).unwrap();
+        let first = take(&claims, Needs::Link(Filter::Partition), 0).unwrap();
         assert_eq!(first.numbers(), [0, 1]);
         let others: Vec<Claim<'_>> =
-            (0..9).map(|first| take(&claims, Needs::Link(Filter::Cut), first).unwrap()).collect();
+            (0..9).map(|first| take(&claims, Needs::Link(Filter::Partition), first).unwrap()).collect();
         let pairs = others.iter().chain([&first]).map(|claim| claim.numbers().iter().copied().collect());
         assert_eq!(pairs.collect::<BTreeSet<BTreeSet<usize>>>().len(), 10, "each pair of five nodes once");
-        assert!(take(&claims, Needs::Link(Filter::Cut), 0).is_none());
+        assert!(take(&claims, Needs::Link(Filter::Partition), 0).is_none());
         // The other filter and the node itself are separate resources.
         assert!(take(&claims, Needs::Links(Filter::Lossy), 0).is_some());
         assert_eq!(take(&claims, Needs::Node, 0).unwrap().numbers(), [0]);
@@ -292,15 +300,15 @@ mod tests {
     #[test]
     fn site_claim_conflicts_with_links_across_its_border() {
         let claims = claims();
-        let cut = take(&claims, Needs::Link(Filter::Cut), 0).unwrap();
-        assert_eq!(cut.numbers(), [0, 1], "at sites 0 and 1");
-        let site = take(&claims, Needs::Border(Filter::Cut), 0).unwrap();
+        let link = take(&claims, Needs::Link(Filter::Partition), 0).unwrap();
+        assert_eq!(link.numbers(), [0, 1], "at sites 0 and 1");
+        let site = take(&claims, Needs::Border(Filter::Partition), 0).unwrap();
         assert_eq!(site.numbers(), [2]);
-        assert!(take(&claims, Needs::Border(Filter::Cut), 0).is_none());
-        drop((cut, site));
-        let site = take(&claims, Needs::Border(Filter::Cut), 0).unwrap();
+        assert!(take(&claims, Needs::Border(Filter::Partition), 0).is_none());
+        drop((link, site));
+        let site = take(&claims, Needs::Border(Filter::Partition), 0).unwrap();
         assert_eq!(site.numbers(), [0]);
-        assert_eq!(take(&claims, Needs::Link(Filter::Cut), 0).unwrap().numbers(), [0, 3], "both at the site");
+        assert_eq!(take(&claims, Needs::Link(Filter::Partition), 0).unwrap().numbers(), [0, 3], "both at the site");
     }
 
     #[test]
@@ -308,7 +316,7 @@ mod tests {
         let claims = claims();
         let wrong = [0, 1].map(|first| take(&claims, Needs::Clock, first).unwrap());
         let nodes: BTreeSet<usize> = wrong.iter().map(|claim| claim.numbers()[0]).collect();
-        assert_eq!(nodes.len(), WRONG_CLOCKS);
+        assert_eq!(nodes.len(), MAX_WRONG_CLOCKS);
         assert!(take(&claims, Needs::Clock, 4).is_none());
         assert!(nodes.iter().all(|node| claims.try_take(*node).is_some()));
     }
@@ -328,7 +336,10 @@ mod tests {
             let all = scope.spawn(|| claims.take(Needs::Everything, 0, Duration::from_secs(60)).is_some());
             until(&claims, |state| state.want_all == 1);
             assert!(take(&claims, Needs::Node, 1).is_none());
-            assert!(claims.take_first(5, Duration::ZERO).is_some(), "a holder may need a second node before it releases the first");
+            assert!(
+                claims.take_first(5, Duration::ZERO).is_some(),
+                "a holder may need a second node before it releases the first"
+            );
             drop(one);
             assert!(all.join().unwrap());
         });

@@ -30,15 +30,15 @@ pub(crate) struct Target {
     /// The name shown in reports.
     pub(crate) name: &'static str,
     folder: &'static str,
-    fits: fn(&str) -> bool,
+    matches_name: fn(&str) -> bool,
     /// Only this many bytes at the start of the file are corrupted.
     within: u64,
     /// Whether a node needs the file in order to start.
     pub(crate) vital: bool,
 }
 
-const fn target(name: &'static str, folder: &'static str, fits: fn(&str) -> bool) -> Target {
-    Target { name, folder, fits, within: u64::MAX, vital: true }
+const fn target(name: &'static str, folder: &'static str, matches_name: fn(&str) -> bool) -> Target {
+    Target { name, folder, matches_name, within: u64::MAX, vital: true }
 }
 
 /// All kinds of files of a node, except diagnostic logs.
@@ -60,7 +60,7 @@ impl Target {
         let mut files = vec![];
         for entry in fs::read_dir(data.join(self.folder))? {
             let name = entry?.file_name();
-            if (self.fits)(&name.to_string_lossy()) {
+            if (self.matches_name)(&name.to_string_lossy()) {
                 files.push(Path::new(self.folder).join(name));
             }
         }
@@ -98,7 +98,7 @@ pub(crate) fn damage(
         return Ok(None);
     }
     let file = File::options().read(true).write(true).open(path)?;
-    let at = somewhere(&file, written, rng)?;
+    let at = random_data_offset(&file, written, rng)?;
     Ok(Some(match manner {
         Manner::Flip => {
             let mut byte = [0];
@@ -128,7 +128,7 @@ pub(crate) fn damage(
 }
 
 /// Returns the offset of a random non-zero byte. The padding between a segment's batches is irrelevant.
-fn somewhere(file: &File, written: u64, rng: &mut StdRng) -> Result<u64> {
+fn random_data_offset(file: &File, written: u64, rng: &mut StdRng) -> Result<u64> {
     loop {
         let at = rng.random_range(0..written);
         let mut byte = [0];
@@ -158,8 +158,8 @@ pub(crate) fn copy(from: &Path, to: &Path) -> Result<()> {
 }
 
 /// Restores a corrupted file and syncs it, so that a later power failure cannot undo the repair.
-pub(crate) fn mend(whole: &Path, damaged: &Path) -> Result<()> {
-    copy(whole, damaged)?;
+pub(crate) fn restore_file(original: &Path, damaged: &Path) -> Result<()> {
+    copy(original, damaged)?;
     File::open(damaged)?.sync_all()?;
     Ok(File::open(damaged.parent().context("a file is in a directory")?)?.sync_all()?)
 }
@@ -175,18 +175,18 @@ mod tests {
         fs::create_dir_all(&directory).unwrap();
         let (path, older) = (directory.join("file"), directory.join("older"));
         fs::write(&older, "older").unwrap();
-        let whole = [vec![7; 9_000], vec![0; 9_000]].concat();
+        let original = [vec![7; 9_000], vec![0; 9_000]].concat();
         let mut rng = StdRng::seed_from_u64(1);
         for manner in MANNERS {
-            fs::write(&path, &whole).unwrap();
+            fs::write(&path, &original).unwrap();
             assert_eq!(written(&path).unwrap(), 9_000);
-            let said = damage(&path, &TARGETS[0], manner, Some(&older), &mut rng).unwrap();
-            assert!(said.is_some());
-            assert_ne!(fs::read(&path).unwrap_or_default(), whole, "{manner:?}");
+            let description = damage(&path, &TARGETS[0], manner, Some(&older), &mut rng).unwrap();
+            assert!(description.is_some());
+            assert_ne!(fs::read(&path).unwrap_or_default(), original, "{manner:?}");
         }
-        fs::write(&path, &whole).unwrap();
-        mend(&path, &older).unwrap();
-        assert_eq!(fs::read(&older).unwrap(), whole);
+        fs::write(&path, &original).unwrap();
+        restore_file(&path, &older).unwrap();
+        assert_eq!(fs::read(&older).unwrap(), original);
         fs::remove_dir_all(directory).unwrap();
     }
 }

@@ -11,38 +11,38 @@ use crate::rig::Rig;
 use crate::slot::Slot;
 
 /// The drill fails if a room accepts no message for this long.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 /// The time allowed for the restarted node to catch up, and for leaders to rebalance.
 const SETTLE: Duration = Duration::from_secs(4);
 
 /// Kills the busiest leader `times` times. Returns the sorted failover times.
 pub(crate) fn drill(rig: &Rig, load: &Load, times: u32) -> Result<Vec<Duration>> {
-    let mut missed = vec![];
+    let mut failover_times = vec![];
     for _ in 0..times {
-        if rig.ending() {
+        if rig.is_ending() {
             break;
         }
         let (slot, leads) = busiest(rig)?;
-        let hands = rig.claims.take_node(slot.number, PATIENCE).context("the node is claimed elsewhere")?;
+        let claim = rig.claims.take_node(slot.number, TIMEOUT).context("the node is claimed elsewhere")?;
         slot.process.kill()?;
         let killed = rig.journal.now();
         // The surviving nodes receive all updates once `meta` has a leader again.
-        rig.calm.restore(rig.calm.disturb(killed), killed);
+        rig.fault_periods.end(rig.fault_periods.begin(killed), killed);
         load.watch_from(killed);
-        let all = rig.wait(PATIENCE, || load.all_rooms_took().is_some());
-        ensure!(all || rig.stopping(), "a room took nothing for {PATIENCE:?} after {} was killed", slot.name);
-        let time = Duration::from_nanos(load.all_rooms_took().unwrap_or(killed) - killed);
+        let all = rig.wait(TIMEOUT, || load.all_rooms_acked().is_some());
+        ensure!(all || rig.is_aborted(), "a room took nothing for {TIMEOUT:?} after {} was killed", slot.name);
+        let time = Duration::from_nanos(load.all_rooms_acked().unwrap_or(killed) - killed);
         rig.journal
-            .say(format!("{} led {leads} shards and was killed: all rooms took messages after {time:?}", slot.name));
-        missed.push(time);
+            .log(format!("{} led {leads} shards and was killed: all rooms took messages after {time:?}", slot.name));
+        failover_times.push(time);
         slot.process.start()?;
-        drop(hands);
+        drop(claim);
         // If startup is slow, the next kill could otherwise remove a second voter of a shard.
-        rig.wait(PATIENCE, || progress::of_node(&slot.address).is_ok_and(|shards| !shards.is_empty()));
+        rig.wait(TIMEOUT, || progress::of_node(&slot.address).is_ok_and(|shards| !shards.is_empty()));
         rig.sleep(SETTLE);
     }
-    missed.sort();
-    Ok(missed)
+    failover_times.sort();
+    Ok(failover_times)
 }
 
 /// Returns the node that leads the most shards, and their number.

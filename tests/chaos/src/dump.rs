@@ -20,14 +20,14 @@ pub(crate) fn dump(args: &args::Dump) -> Result<()> {
     let mut out = Writer::create(&args.out, Kind::Node, &args.name)?;
     let shards = store.shards();
     for id in &shards {
-        record(&mut out, *id, &store.shard(*id)?.rows()).with_context(|| format!("shard {id}"))?;
+        dump_shard(&mut out, *id, &store.shard(*id)?.rows()).with_context(|| format!("shard {id}"))?;
     }
     out.line(&Node::End { shards: shards.len() as u64 })?;
     out.finish()?;
     Ok(store.close()?)
 }
 
-fn record<R: Rows>(out: &mut Writer, id: ShardId, rows: &R) -> Result<()> {
+fn dump_shard<R: Rows>(out: &mut Writer, id: ShardId, rows: &R) -> Result<()> {
     let (size, root) = if id == ShardId::META {
         let meta = Meta::load(rows)?;
         (meta.record_size(), meta.record_root())

@@ -13,22 +13,22 @@ use hansard_client::v1::Visibility;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::load::{Diary, connect};
+use crate::load::{Recorder, connect};
 use crate::rig::Rig;
 
 /// The pause between two messages.
 const PAUSE: Duration = Duration::from_millis(500);
 /// How long the writer retries a message.
-const PATIENCE: Duration = Duration::from_secs(60);
+const SEND_TIMEOUT: Duration = Duration::from_secs(60);
 /// The time allowed for the last message to be sent and erased, once all faults are repaired.
-const GONE: Duration = Duration::from_secs(120);
+const ERASE_TIMEOUT: Duration = Duration::from_secs(120);
 /// The number of recent entries that are searched for remaining messages.
 const PAGE: i32 = 200;
 
 /// The expiring room and its writer.
 pub(crate) struct Expiring {
     pub(crate) room: String,
-    enough: Arc<AtomicBool>,
+    stopping: Arc<AtomicBool>,
     writer: JoinHandle<Result<()>>,
 }
 
@@ -38,25 +38,25 @@ impl Expiring {
         let token = rig.issuer.token("hasty", &[])?;
         let made = async { Ok(connect(&token, 0).await?.create_room("expiring", "", Visibility::Private).await?.id) };
         let room = rig.block_on(made).context("creating the room with short retention")?;
-        let diary = Diary::new(Writer::create(&rig.paths.histories, Kind::Client, "hasty")?, rig.journal.clock());
-        let enough = Arc::new(AtomicBool::new(false));
-        let writer = rig.operator.runtime.spawn(write(token, room.clone(), diary, enough.clone()));
-        Ok(Self { room, enough, writer })
+        let recorder = Recorder::new(Writer::create(&rig.paths.histories, Kind::Client, "hasty")?, rig.journal.clock());
+        let stopping = Arc::new(AtomicBool::new(false));
+        let writer = rig.operator.runtime.spawn(write(token, room.clone(), recorder, stopping.clone()));
+        Ok(Self { room, stopping, writer })
     }
 
     /// Tells the writer to stop.
     pub(crate) fn stop(&self) {
-        self.enough.store(true, Ordering::SeqCst);
+        self.stopping.store(true, Ordering::SeqCst);
     }
 
     /// Waits until the last message is erased.
     pub(crate) fn finish(self, rig: &Rig) -> Result<()> {
-        rig.block_on(async { timeout(GONE, self.writer).await.context("expired messages were not erased")?? })
+        rig.block_on(async { timeout(ERASE_TIMEOUT, self.writer).await.context("expired messages were not erased")?? })
     }
 }
 
 /// Writes until asked to stop, and then waits until all messages are erased.
-async fn write(token: String, room: String, diary: Diary, enough: Arc<AtomicBool>) -> Result<()> {
+async fn write(token: String, room: String, recorder: Recorder, stopping: Arc<AtomicBool>) -> Result<()> {
     let mut client = connect(&token, 0).await?;
     loop {
         sleep(PAUSE).await;
@@ -64,15 +64,15 @@ async fn write(token: String, room: String, diary: Diary, enough: Arc<AtomicBool
             client = connect(&token, 1).await?;
         }
         let (client, room) = (&client, &room);
-        if !enough.load(Ordering::SeqCst) {
-            let until = Instant::now() + PATIENCE;
+        if !stopping.load(Ordering::SeqCst) {
+            let until = Instant::now() + SEND_TIMEOUT;
             let send =
                 |id| async move { client.send_with(room, "soon gone", id, until).await.map(|sent| sent.seq).into() };
-            diary.note(room, "", send).await?;
+            recorder.record(room, "", send).await?;
         } else if let Ok(page) = client.history(room, 0, u64::MAX, PAGE).await
             && page.events.iter().all(|event| event.kind != "message")
         {
-            return diary.finish();
+            return recorder.finish();
         }
     }
 }

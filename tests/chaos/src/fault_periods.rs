@@ -7,27 +7,27 @@ const SETTLE: u64 = 3_000_000_000;
 
 /// The start and end of each fault, on the clock of the histories.
 #[derive(Debug, Default)]
-pub(crate) struct Calm(Mutex<Vec<(u64, u64)>>);
+pub(crate) struct FaultPeriods(Mutex<Vec<(u64, u64)>>);
 
-impl Calm {
+impl FaultPeriods {
     fn faults(&self) -> MutexGuard<'_, Vec<(u64, u64)>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Records the start of a fault, and returns its index.
-    pub(crate) fn disturb(&self, now: u64) -> usize {
+    pub(crate) fn begin(&self, now: u64) -> usize {
         let mut faults = self.faults();
         faults.push((now, u64::MAX));
         faults.len() - 1
     }
 
     /// Records the end of a fault.
-    pub(crate) fn restore(&self, fault: usize, now: u64) {
+    pub(crate) fn end(&self, fault: usize, now: u64) {
         self.faults()[fault].1 = now;
     }
 
     /// Whether the cluster was undisturbed for the entire period.
-    pub(crate) fn lasted(&self, from: u64, to: u64) -> bool {
+    pub(crate) fn is_undisturbed(&self, from: u64, to: u64) -> bool {
         let disturbed = |(begun, healed): &(u64, u64)| *begun <= to && healed.saturating_add(SETTLE) >= from;
         !self.faults().iter().any(disturbed)
     }
@@ -39,11 +39,15 @@ mod tests {
 
     #[test]
     fn fault_period_lasts_until_cluster_has_settled() {
-        let calm = Calm::default();
-        assert!(calm.lasted(0, u64::MAX));
-        let fault = calm.disturb(50);
-        assert!(calm.lasted(0, 49) && !calm.lasted(0, 50) && !calm.lasted(SETTLE * 9, SETTLE * 10));
-        calm.restore(fault, 60);
-        assert!(!calm.lasted(SETTLE + 60, SETTLE * 2) && calm.lasted(SETTLE + 61, SETTLE * 2));
+        let periods = FaultPeriods::default();
+        assert!(periods.is_undisturbed(0, u64::MAX));
+        let fault = periods.begin(50);
+        assert!(
+            periods.is_undisturbed(0, 49)
+                && !periods.is_undisturbed(0, 50)
+                && !periods.is_undisturbed(SETTLE * 9, SETTLE * 10)
+        );
+        periods.end(fault, 60);
+        assert!(!periods.is_undisturbed(SETTLE + 60, SETTLE * 2) && periods.is_undisturbed(SETTLE + 61, SETTLE * 2));
     }
 }

@@ -7,17 +7,17 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, bail};
 
 use crate::host::shell::sh;
-use crate::inspect::{Found, Shard, look};
+use crate::inspect::{Inspection, Shard, inspect_in_subprocess};
 use crate::rig::Rig;
 use crate::slot::Slot;
 
 /// A copy of a node's data directory, deleted on drop.
 #[derive(Debug)]
-pub(crate) struct Copied {
+pub(crate) struct DataCopy {
     directory: PathBuf,
 }
 
-impl Copied {
+impl DataCopy {
     /// Copies a node's data. Its process must be stopped or paused.
     pub(crate) fn take(rig: &Rig, slot: &Slot) -> Result<Self> {
         let copied = Self { directory: rig.paths.root.join(format!("{}.copy", slot.name)) };
@@ -26,17 +26,17 @@ impl Copied {
     }
 
     /// Replaces the node's data with this copy. Its process must be stopped.
-    pub(crate) fn put_back(&self, slot: &Slot) -> Result<()> {
+    pub(crate) fn restore(&self, slot: &Slot) -> Result<()> {
         replace(&self.directory, &slot.data())
     }
 
     /// Returns the shards in the copy.
     pub(crate) fn shards(&self) -> Result<BTreeMap<String, Shard>> {
-        held(&self.directory)
+        read_shards(&self.directory)
     }
 }
 
-impl Drop for Copied {
+impl Drop for DataCopy {
     fn drop(&mut self) {
         // The next copy removes any leftovers.
         let _ = fs::remove_dir_all(&self.directory);
@@ -44,10 +44,10 @@ impl Drop for Copied {
 }
 
 /// Returns the shards in a directory that no process has open. Opening modifies it as starting the node would.
-pub(crate) fn held(folder: &Path) -> Result<BTreeMap<String, Shard>> {
-    match look(folder)? {
-        Found::Whole(shards) => Ok(shards),
-        Found::Refused(why) | Found::Ended(why) => bail!("{} does not open: {why}", folder.display()),
+pub(crate) fn read_shards(folder: &Path) -> Result<BTreeMap<String, Shard>> {
+    match inspect_in_subprocess(folder)? {
+        Inspection::Complete(shards) => Ok(shards),
+        Inspection::Refused(why) | Inspection::Exited(why) => bail!("{} does not open: {why}", folder.display()),
     }
 }
 

@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 
-const ANSWER: Duration = Duration::from_secs(2);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 /// The maximum size of a health probe's response, including headers.
-const PROBE: usize = 4_096;
+const MAX_PROBE_RESPONSE: usize = 4_096;
 
 fn connect(address: &str) -> Result<TcpStream> {
-    let stream = TcpStream::connect_timeout(&format!("{address}:7401").parse()?, ANSWER)?;
-    stream.set_read_timeout(Some(ANSWER))?;
+    let stream = TcpStream::connect_timeout(&format!("{address}:7401").parse()?, RESPONSE_TIMEOUT)?;
+    stream.set_read_timeout(Some(RESPONSE_TIMEOUT))?;
     Ok(stream)
 }
 
@@ -36,19 +36,19 @@ pub(crate) fn metric(address: &str, name: &str) -> Result<f64> {
 
 /// A health probe whose connection stays open.
 #[derive(Debug)]
-pub(crate) struct Knock(TcpStream);
+pub(crate) struct HealthProbe(TcpStream);
 
-impl Knock {
+impl HealthProbe {
     /// Connects and sends the probe.
-    pub(crate) fn at(address: &str) -> Result<Self> {
+    pub(crate) fn send(address: &str) -> Result<Self> {
         let mut stream = connect(address)?;
         stream.write_all(format!("GET /livez HTTP/1.1\r\nHost: {address}\r\n\r\n").as_bytes())?;
         Ok(Self(stream))
     }
 
     /// Whether a response arrives in time. A closed connection does not count.
-    pub(crate) fn is_answered(&mut self, within: Duration) -> Result<bool> {
+    pub(crate) fn responds_within(&mut self, within: Duration) -> Result<bool> {
         self.0.set_read_timeout(Some(within))?;
-        Ok(self.0.read(&mut [0; PROBE]).is_ok_and(|bytes| bytes > 0))
+        Ok(self.0.read(&mut [0; MAX_PROBE_RESPONSE]).is_ok_and(|bytes| bytes > 0))
     }
 }

@@ -13,9 +13,9 @@ use hansard_storage::{FreshIdentity, Options, RocksOptions, ShardStore, Store};
 /// The exit code for data that cannot be opened. It differs from those that Rust and the shell use.
 const REFUSED: u8 = 40;
 /// The time allowed for opening and reading the data.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 /// The number of bytes of log entries read at a time.
-const PIECE: usize = 4 << 20;
+const READ_BYTES: usize = 4 << 20;
 
 /// A comparable summary of a shard's content.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -32,13 +32,13 @@ pub(crate) struct Shard {
 
 /// The result of opening and reading a node's data.
 #[derive(Debug)]
-pub(crate) enum Found {
+pub(crate) enum Inspection {
     /// Everything was read. Holds the shards by id.
-    Whole(BTreeMap<String, Shard>),
+    Complete(BTreeMap<String, Shard>),
     /// Opening failed with this error.
     Refused(String),
     /// Opening succeeded, but the process exited with this error during a read.
-    Ended(String),
+    Exited(String),
 }
 
 /// Opens the data and prints a line per shard. The process may exit halfway, as the node would.
@@ -71,7 +71,7 @@ fn log(shard: &ShardStore) -> Result<String> {
     let end = bounds.last.map_or(0, |(_, index)| index + 1);
     let mut from = bounds.purged.map_or(0, |(_, index)| index + 1);
     while from < end {
-        let entries = log.read(from, end, PIECE)?;
+        let entries = log.read(from, end, READ_BYTES)?;
         let last = entries.last().with_context(|| format!("entry {from} is missing"))?;
         from = last.index + 1;
         for entry in &entries {
@@ -80,8 +80,8 @@ fn log(shard: &ShardStore) -> Result<String> {
             hash.write(&entry.payload);
         }
     }
-    let said = format!("{:?};{:?};{:?};{:016x}", log.vote(), bounds.purged, bounds.last, hash.finish());
-    Ok(said.replace(' ', ""))
+    let summary = format!("{:?};{:?};{:?};{:016x}", log.vote(), bounds.purged, bounds.last, hash.finish());
+    Ok(summary.replace(' ', ""))
 }
 
 fn rows(shard: &ShardStore) -> Result<u64> {
@@ -104,27 +104,27 @@ fn rows(shard: &ShardStore) -> Result<u64> {
 ///
 /// # Errors
 /// Fails if the process hangs, or exits in a way that a node must not.
-pub(crate) fn look(data: &Path) -> Result<Found> {
+pub(crate) fn inspect_in_subprocess(data: &Path) -> Result<Inspection> {
     let output = run(Command::new(std::env::current_exe()?).arg("inspect").arg("--data").arg(data))?;
-    let said = String::from_utf8_lossy(&output.stderr).trim().to_owned();
+    let stderr = String::from_utf8_lossy(&output.stderr).trim().to_owned();
     match output.status.code() {
-        Some(0) => parse(&String::from_utf8_lossy(&output.stdout)).map(Found::Whole),
-        Some(code) if code == i32::from(REFUSED) => Ok(Found::Refused(said)),
-        _ if said.contains("storage failed, exiting") => Ok(Found::Ended(said)),
+        Some(0) => parse(&String::from_utf8_lossy(&output.stdout)).map(Inspection::Complete),
+        Some(code) if code == i32::from(REFUSED) => Ok(Inspection::Refused(stderr)),
+        _ if stderr.contains("storage failed, exiting") => Ok(Inspection::Exited(stderr)),
         // A read returned an error to `inspect` itself.
-        Some(1) if said.contains("Error:") => Ok(Found::Ended(said)),
-        _ => bail!("it ended with {}: {said}", output.status),
+        Some(1) if stderr.contains("Error:") => Ok(Inspection::Exited(stderr)),
+        _ => bail!("it ended with {}: {stderr}", output.status),
     }
 }
 
 fn run(command: &mut Command) -> Result<Output> {
     use std::process::Stdio;
     let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
-    let until = Instant::now() + PATIENCE;
+    let until = Instant::now() + TIMEOUT;
     while child.try_wait()?.is_none() {
         if Instant::now() > until {
             child.kill()?;
-            bail!("it does not end within {PATIENCE:?}");
+            bail!("it does not end within {TIMEOUT:?}");
         }
         std::thread::sleep(Duration::from_millis(5));
     }

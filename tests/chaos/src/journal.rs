@@ -36,14 +36,14 @@ impl Journal {
     }
 
     /// Prints an event.
-    pub(crate) fn say(&self, what: impl AsRef<str>) {
-        println!("{:8.2} {}", self.start.elapsed().as_secs_f64(), what.as_ref());
+    pub(crate) fn log(&self, message: impl AsRef<str>) {
+        println!("{:8.2} {}", self.start.elapsed().as_secs_f64(), message.as_ref());
     }
 
     /// Prints a failure, and makes the run fail.
-    pub(crate) fn fail(&self, what: impl AsRef<str>) {
-        self.say(format!("FAILURE: {}", what.as_ref()));
-        self.failures.lock().unwrap_or_else(PoisonError::into_inner).push(what.as_ref().to_owned());
+    pub(crate) fn fail(&self, message: impl AsRef<str>) {
+        self.log(format!("FAILURE: {}", message.as_ref()));
+        self.failures.lock().unwrap_or_else(PoisonError::into_inner).push(message.as_ref().to_owned());
     }
 
     /// Returns all failures so far.

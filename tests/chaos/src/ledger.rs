@@ -8,7 +8,7 @@ use crate::files::File;
 
 /// An acked message.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Said {
+pub(crate) struct AckedMessage {
     pub(crate) seq: u64,
     pub(crate) text: String,
 }
@@ -29,7 +29,7 @@ impl<T: Clone> Ends<T> {
 /// A snapshot of the ledger.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Acked {
-    pub(crate) rooms: BTreeMap<String, Ends<Said>>,
+    pub(crate) rooms: BTreeMap<String, Ends<AckedMessage>>,
     pub(crate) files: Option<Ends<File>>,
 }
 
@@ -51,7 +51,7 @@ impl Ledger {
     }
 
     /// Records an acked message.
-    pub(crate) fn said(&self, room: &str, message: Said) {
+    pub(crate) fn record_message(&self, room: &str, message: AckedMessage) {
         let mut acked = self.lock();
         let ends = acked.rooms.entry(room.to_owned()).or_insert_with(|| Ends::of(&message));
         if message.seq > ends.newest.seq {
@@ -60,12 +60,12 @@ impl Ledger {
     }
 
     /// Records an acked message with a file.
-    pub(crate) fn sent(&self, file: &File) {
+    pub(crate) fn record_file(&self, file: &File) {
         self.lock().files.get_or_insert_with(|| Ends::of(file)).newest = file.clone();
     }
 
     /// Returns a snapshot.
-    pub(crate) fn now(&self) -> Acked {
+    pub(crate) fn snapshot(&self) -> Acked {
         self.lock().clone()
     }
 }
@@ -76,9 +76,9 @@ mod tests {
 
     #[test]
     fn newest_message_has_highest_seq_regardless_of_ack_order() {
-        let (ledger, message) = (Ledger::default(), |seq: u64| Said { seq, text: seq.to_string() });
-        [3, 9, 7].into_iter().for_each(|seq| ledger.said("room", message(seq)));
-        assert_eq!(ledger.now().rooms["room"], Ends { oldest: message(3), newest: message(9) });
-        assert_eq!(ledger.now().oldest().rooms["room"], Ends::of(&message(3)));
+        let (ledger, message) = (Ledger::default(), |seq: u64| AckedMessage { seq, text: seq.to_string() });
+        [3, 9, 7].into_iter().for_each(|seq| ledger.record_message("room", message(seq)));
+        assert_eq!(ledger.snapshot().rooms["room"], Ends { oldest: message(3), newest: message(9) });
+        assert_eq!(ledger.snapshot().oldest().rooms["room"], Ends::of(&message(3)));
     }
 }

@@ -2,15 +2,15 @@
 //! namespace, and each node its own filesystem. `hansard-checker` verifies the clients' histories. See
 //! docs/contribute/chaos.md.
 
+mod archive;
 mod args;
-mod beside;
-mod calm;
 mod campaign;
 mod claims;
 mod damage;
 mod drill;
 mod dump;
 mod expiring;
+mod fault_periods;
 mod faults;
 mod files;
 mod folder;
@@ -18,18 +18,18 @@ mod host;
 mod http;
 mod inspect;
 mod journal;
-mod keeping;
-mod kept;
 mod ledger;
 mod load;
 mod members;
 mod operator;
 mod plan;
 mod progress;
+mod retention;
 mod rig;
 mod rules;
 mod run;
 mod scheduler;
+mod side_cluster;
 mod signals;
 mod slot;
 mod supervisor;
@@ -49,7 +49,7 @@ fn main() -> Result<ExitCode> {
         Command::Dump(args) => dump::dump(&args).map(|()| ExitCode::SUCCESS),
         Command::Inspect(args) => inspect::inspect(&args.data),
         Command::Carry(args) => {
-            host::wan::carry(&[args.from, args.to], Duration::from_millis(args.delay_ms)).map(|()| ExitCode::SUCCESS)
+            host::wan::relay(&[args.from, args.to], Duration::from_millis(args.delay_ms)).map(|()| ExitCode::SUCCESS)
         }
         Command::Clean(place) => {
             host::clean::clean(&place.directory);

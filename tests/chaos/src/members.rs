@@ -10,12 +10,12 @@ use crate::rig::Rig;
 use crate::slot::Slot;
 
 /// The time allowed for a new node to appear in the cluster status.
-const KNOWN: Duration = Duration::from_secs(120);
+const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(120);
 /// How long to wait for a free slot that is claimed by a fault on all nodes.
-const FREE: Duration = Duration::from_secs(60);
+const CLAIM_TIMEOUT: Duration = Duration::from_secs(60);
 /// The time allowed for replicas to move, including delays from faults. A shard with 1.5 million messages, whose
 /// leaders failed every few seconds, took 500 s.
-const MOVED: Duration = Duration::from_secs(900);
+const MOVE_TIMEOUT: Duration = Duration::from_secs(900);
 
 /// Returns the ids of the nodes in a slot that are not decommissioned.
 pub(crate) fn ids(rig: &Rig, slot: &Slot) -> Result<Vec<u64>> {
@@ -25,8 +25,8 @@ pub(crate) fn ids(rig: &Rig, slot: &Slot) -> Result<Vec<u64>> {
 /// Starts a node in a free slot, joins it to the cluster and returns its id. The slot is claimed meanwhile, because a
 /// concurrent address change would leave the node with outdated seeds.
 pub(crate) fn start_at(rig: &Rig, slot: &Slot) -> Result<u64> {
-    let hands = rig.claims.take_first(slot.number, FREE);
-    let _hands = hands.with_context(|| format!("the free slot {} is claimed elsewhere", slot.name))?;
+    let claim = rig.claims.take_first(slot.number, CLAIM_TIMEOUT);
+    let _claim = claim.with_context(|| format!("the free slot {} is claimed elsewhere", slot.name))?;
     slot.process.start()?;
     admit(rig, slot, &[])
 }
@@ -34,12 +34,13 @@ pub(crate) fn start_at(rig: &Rig, slot: &Slot) -> Result<u64> {
 /// Joins the node that was started with empty data, and returns its id. `old` lists the slot's previous nodes.
 pub(crate) fn admit(rig: &Rig, slot: &Slot, old: &[u64]) -> Result<u64> {
     let mut fresh = None;
-    rig.wait(KNOWN, || {
+    rig.wait(DISCOVERY_TIMEOUT, || {
         let now = ids(rig, slot).unwrap_or_default();
         fresh = now.into_iter().find(|id| !old.contains(id));
         fresh.is_some()
     });
-    let fresh = fresh.with_context(|| format!("{} was not known as a new node within {KNOWN:?}", slot.name))?;
+    let fresh =
+        fresh.with_context(|| format!("{} was not known as a new node within {DISCOVERY_TIMEOUT:?}", slot.name))?;
     rig.operator.join(fresh)?;
     rig.claims.set_serving(slot.number, true);
     Ok(fresh)
@@ -48,16 +49,16 @@ pub(crate) fn admit(rig: &Rig, slot: &Slot, old: &[u64]) -> Result<u64> {
 /// Waits until the nodes are decommissioned.
 pub(crate) fn await_gone(rig: &Rig, ids: &[u64]) -> Result<()> {
     let gone = i32::from(NodeState::Decommissioned);
-    let is_so = rig.wait(MOVED, || {
+    let done = rig.wait(MOVE_TIMEOUT, || {
         let Ok(status) = rig.operator.status() else { return false };
         ids.iter().all(|id| status.nodes.iter().any(|node| node.id == *id && node.state == gone))
     });
-    ensure!(is_so || rig.stopping(), "nodes {ids:?} were not decommissioned within {MOVED:?}");
+    ensure!(done || rig.is_aborted(), "nodes {ids:?} were not decommissioned within {MOVE_TIMEOUT:?}");
     Ok(())
 }
 
 /// Whether no replica is missing: every node with replicas is active and reachable, and every shard has all its voters.
-pub(crate) fn are_whole(rig: &Rig) -> Result<bool> {
+pub(crate) fn is_fully_replicated(rig: &Rig) -> Result<bool> {
     let status = rig.operator.status()?;
     let [standby, active, gone] = [NodeState::Standby, NodeState::Active, NodeState::Decommissioned].map(i32::from);
     let stays = status.nodes.iter().all(|node| match node.state {
@@ -70,23 +71,23 @@ pub(crate) fn are_whole(rig: &Rig) -> Result<bool> {
 /// Moves a replica and waits for the move to complete. An attempt that a fault interrupts is retried.
 pub(crate) fn move_replica(rig: &Rig, shard: &str, from: u64, to: u64) -> Result<()> {
     let mut why = None;
-    let moved = rig.wait(MOVED, || {
+    let moved = rig.wait(MOVE_TIMEOUT, || {
         let moved = rig.operator.move_replica(shard, from, to);
         why = moved.err();
         why.is_none()
     });
     let why = why.map_or_else(String::new, |why| format!("{why:#}"));
-    ensure!(moved, "shard {shard} was not moved from node {from} to {to} within {MOVED:?}: {why}");
+    ensure!(moved, "shard {shard} was not moved from node {from} to {to} within {MOVE_TIMEOUT:?}: {why}");
     Ok(())
 }
 
 /// Waits until a node has at least one voter.
-pub(crate) fn await_share(rig: &Rig, id: u64) -> Result<()> {
-    let is_so = rig.wait(MOVED, || {
+pub(crate) fn await_replicas(rig: &Rig, id: u64) -> Result<()> {
+    let done = rig.wait(MOVE_TIMEOUT, || {
         let status = rig.operator.status();
         status.is_ok_and(|status| status.nodes.iter().any(|node| node.id == id && node.voters > 0))
     });
-    ensure!(is_so || rig.stopping(), "node {id} got no replica within {MOVED:?}");
+    ensure!(done || rig.is_aborted(), "node {id} got no replica within {MOVE_TIMEOUT:?}");
     Ok(())
 }
 
@@ -96,14 +97,14 @@ pub(crate) fn replace(rig: &Rig, slot: &Slot) -> Result<Vec<u64>> {
     let old = ids(rig, slot)?;
     slot.wipe()?;
     slot.process.start()?;
-    succeed(rig, slot, &old)?;
+    take_over(rig, slot, &old)?;
     Ok(old)
 }
 
 /// Joins the new node in a slot, starts decommissioning the old ones, and returns the new id.
-pub(crate) fn succeed(rig: &Rig, slot: &Slot, old: &[u64]) -> Result<u64> {
+pub(crate) fn take_over(rig: &Rig, slot: &Slot, old: &[u64]) -> Result<u64> {
     let fresh = admit(rig, slot, old)?;
-    rig.journal.say(format!("{}: node {fresh} takes the place of {old:?}", slot.name));
+    rig.journal.log(format!("{}: node {fresh} takes the place of {old:?}", slot.name));
     old.iter().try_for_each(|id| rig.operator.decommission(*id))?;
     Ok(fresh)
 }

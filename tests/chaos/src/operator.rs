@@ -10,7 +10,7 @@ use tokio::runtime::Runtime;
 use crate::signals::Signals;
 
 /// The time allowed for a command to be accepted, including delays from faults.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Returns the host part of `host:port`.
 pub(crate) fn host_of(address: &str) -> &str {
@@ -27,13 +27,13 @@ pub(crate) struct Operator {
 impl Operator {
     pub(crate) fn new(routers: Vec<String>, token: String, signals: Signals) -> Result<Self> {
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
-        let config = Config { connect_deadline: PATIENCE, deadline: PATIENCE, ..Config::new(routers, token) };
+        let config = Config { connect_deadline: TIMEOUT, deadline: TIMEOUT, ..Config::new(routers, token) };
         Ok(Self { runtime, config, signals })
     }
 
     /// Returns the cluster status, once the leader of `meta` confirms it.
     pub(crate) fn status(&self) -> Result<GetClusterStatusResponse> {
-        let until = Instant::now() + PATIENCE;
+        let until = Instant::now() + TIMEOUT;
         loop {
             let status = self.command("asking for the status", async |client| client.cluster_status().await)?;
             if !status.unconfirmed {
@@ -54,15 +54,15 @@ impl Operator {
 
     /// Joins a node, so that it receives replicas.
     pub(crate) fn join(&self, node: u64) -> Result<()> {
-        let said = self.command("letting a node join", async |client| client.join_node(node).await).map(drop);
-        self.unless(said, node, &[NodeState::Active])
+        let result = self.command("letting a node join", async |client| client.join_node(node).await).map(drop);
+        self.ok_if_in_state(result, node, &[NodeState::Active])
     }
 
     /// Moves all replicas off a node, which may be dead.
     pub(crate) fn decommission(&self, node: u64) -> Result<()> {
-        let said =
+        let result =
             self.command("decommissioning a node", async |client| client.decommission_node(node).await).map(drop);
-        self.unless(said, node, &[NodeState::Decommissioning, NodeState::Decommissioned])
+        self.ok_if_in_state(result, node, &[NodeState::Decommissioning, NodeState::Decommissioned])
     }
 
     /// Moves a shard's replica from one node to another.
@@ -72,22 +72,23 @@ impl Operator {
 
     /// Ignores an error if the node is already in one of `states`. A retry is refused if the first attempt succeeded
     /// but its response was lost.
-    fn unless(&self, said: Result<()>, node: u64, states: &[NodeState]) -> Result<()> {
-        let Err(error) = said else { return Ok(()) };
-        let is_so = |other: &Node| other.id == node && states.iter().any(|state| i32::from(*state) == other.state);
-        if self.status()?.nodes.iter().any(is_so) { Ok(()) } else { Err(error) }
+    fn ok_if_in_state(&self, result: Result<()>, node: u64, states: &[NodeState]) -> Result<()> {
+        let Err(error) = result else { return Ok(()) };
+        let is_in_state =
+            |other: &Node| other.id == node && states.iter().any(|state| i32::from(*state) == other.state);
+        if self.status()?.nodes.iter().any(is_in_state) { Ok(()) } else { Err(error) }
     }
 
     /// Retries a command until its outcome is known, it times out, or the run is aborted.
-    fn command<T>(&self, what: &str, say: impl AsyncFn(&Client) -> Result<T, ClientError>) -> Result<T> {
-        let until = Instant::now() + PATIENCE;
-        let said = async {
+    fn command<T>(&self, what: &str, call: impl AsyncFn(&Client) -> Result<T, ClientError>) -> Result<T> {
+        let until = Instant::now() + TIMEOUT;
+        let result = async {
             loop {
-                let said = match Client::connect(self.config.clone()).await {
-                    Ok(client) => say(&client).await,
+                let result = match Client::connect(self.config.clone()).await {
+                    Ok(client) => call(&client).await,
                     Err(error) => Err(error),
                 };
-                match said {
+                match result {
                     Err(error @ (ClientError::Unknown { .. } | ClientError::Unreachable(_))) => {
                         if Instant::now() > until {
                             bail!("{error}");
@@ -98,6 +99,6 @@ impl Operator {
                 }
             }
         };
-        self.runtime.block_on(self.signals.unless_dropped(said)).with_context(|| what.to_owned())
+        self.runtime.block_on(self.signals.unless_aborted(result)).with_context(|| what.to_owned())
     }
 }

@@ -42,7 +42,7 @@ impl Plan {
     }
 
     /// Whether each kind has been dealt at least once.
-    pub(crate) fn is_round(&self) -> bool {
+    pub(crate) fn has_dealt_all_kinds(&self) -> bool {
         self.kinds.is_empty() || (self.decks > 0 && self.deck.is_empty()) || self.decks > 1
     }
 
@@ -73,13 +73,13 @@ mod tests {
             let kinds = KINDS.iter().filter(|kind| kind.lane == lane).count();
             let mut seen = BTreeSet::new();
             for _ in 0..kinds {
-                assert!(!plan.is_round());
+                assert!(!plan.has_dealt_all_kinds());
                 let planned = plan.next().unwrap();
                 let same = again.next().unwrap();
                 assert_eq!((planned.kind.name, planned.seconds), (same.kind.name, same.seconds));
                 seen.insert(planned.kind.name);
             }
-            assert!(plan.is_round() && seen.len() == kinds);
+            assert!(plan.has_dealt_all_kinds() && seen.len() == kinds);
         }
         assert!(Plan::new(Lane::Disturb, 7, &["flood".to_owned()]).is_err());
     }

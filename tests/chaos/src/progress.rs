@@ -40,7 +40,7 @@ pub(crate) type Placement = BTreeMap<String, (BTreeSet<String>, u64)>;
 
 /// Returns the placement if every shard has all its voters and all replicas are equal. Otherwise the error says what is
 /// missing.
-pub(crate) fn equal(rig: &Rig) -> Result<Placement> {
+pub(crate) fn converged_placement(rig: &Rig) -> Result<Placement> {
     let status = rig.operator.status()?;
     let name_of = |id: &u64| -> Result<String> {
         let node = status.nodes.iter().find(|node| node.id == *id);

@@ -8,25 +8,25 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result};
 use hansard_tokens::{AUDIENCE, ISSUER, Issuer};
 
-use crate::beside;
-use crate::calm::Calm;
+use crate::archive;
 use crate::claims::Claims;
+use crate::fault_periods::FaultPeriods;
 use crate::host::network::{self, SITES};
 use crate::host::process::Process;
 use crate::journal::Journal;
-use crate::kept;
 use crate::ledger::Ledger;
 use crate::operator::{Operator, host_of};
+use crate::side_cluster;
 use crate::signals::Signals;
-use crate::slot::{PORTS, Slot, listens};
+use crate::slot::{PORTS, Slot, listen_address};
 
 /// The number of nodes that bootstrap the cluster.
-pub(crate) const FOUNDERS: usize = 5;
+pub(crate) const INITIAL_NODES: usize = 5;
 /// The number of node slots. One stays free for joins.
 const SLOTS: usize = 6;
 pub(crate) const ROUTERS: usize = 2;
 /// The number of the side cluster's router.
-pub(crate) const BESIDE: usize = ROUTERS;
+pub(crate) const SIDE_ROUTER: usize = ROUTERS;
 
 /// The directories of a run.
 #[derive(Debug, Clone)]
@@ -51,7 +51,7 @@ impl Paths {
         let [config, logs, histories, files, backups] =
             ["config", "logs", "histories", "files", "backups"].map(|name| root.join(name));
         let paths = Self { root, config, logs, histories, files, backups };
-        kept::put_aside(&paths.histories, &paths.root.join("earlier"))?;
+        archive::archive_previous(&paths.histories, &paths.root.join("earlier"))?;
         for directory in [&paths.config, &paths.logs, &paths.histories, &paths.files, &paths.backups] {
             if directory.exists() {
                 std::fs::remove_dir_all(directory)?;
@@ -72,7 +72,7 @@ pub(crate) struct Rig {
     pub(crate) routers: Vec<Process>,
     pub(crate) claims: Claims,
     pub(crate) issuer: Arc<Issuer>,
-    pub(crate) calm: Calm,
+    pub(crate) fault_periods: FaultPeriods,
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) operator: Operator,
     /// The number of times that all nodes have changed their addresses.
@@ -92,8 +92,8 @@ impl Rig {
         let issuer = Arc::new(Issuer::new()?);
         issuer.write_jwks(&paths.config.join("jwks.json"))?;
         let routers = (0..ROUTERS).map(|number| router(number, hansard, &paths)).collect::<Result<Vec<Process>>>()?;
-        network::attach(beside::NAME, router_site(BESIDE), &router_address(BESIDE))?;
-        for slot in &slots[..FOUNDERS] {
+        network::attach(side_cluster::NAME, router_site(SIDE_ROUTER), &router_address(SIDE_ROUTER))?;
+        for slot in &slots[..INITIAL_NODES] {
             slot.process.start()?;
         }
         for router in &routers {
@@ -101,7 +101,7 @@ impl Rig {
         }
         let operator = Operator::new(router_urls(), issuer.token("operator", &["operator"])?, signals.clone())?;
         let sites = slots.iter().map(|slot| slot.site).chain((0..ROUTERS).map(router_site));
-        let claims = Claims::new(sites.collect(), SLOTS, FOUNDERS);
+        let claims = Claims::new(sites.collect(), SLOTS, INITIAL_NODES);
         Ok(Self {
             hansard: hansard.to_owned(),
             paths,
@@ -110,7 +110,7 @@ impl Rig {
             routers,
             claims,
             issuer,
-            calm: Calm::default(),
+            fault_periods: FaultPeriods::default(),
             ledger: Arc::default(),
             operator,
             changes: AtomicUsize::new(0),
@@ -120,42 +120,42 @@ impl Rig {
 
     /// Whether one signal has arrived. The run then injects no more faults, but still repairs, checks and gives a
     /// verdict.
-    pub(crate) fn ending(&self) -> bool {
-        self.signals.ending()
+    pub(crate) fn is_ending(&self) -> bool {
+        self.signals.is_ending()
     }
 
     /// Whether a second signal has arrived, which aborts the run.
-    pub(crate) fn stopping(&self) -> bool {
-        self.signals.stopping()
+    pub(crate) fn is_aborted(&self) -> bool {
+        self.signals.is_aborted()
     }
 
     /// Sleeps, but returns early if the run is aborted.
     pub(crate) fn sleep(&self, time: Duration) {
-        self.sleep_unless(time, || self.stopping());
+        self.sleep_unless(time, || self.is_aborted());
     }
 
     /// Sleeps, but returns early after the first signal.
     pub(crate) fn linger(&self, time: Duration) {
-        self.sleep_unless(time, || self.ending());
+        self.sleep_unless(time, || self.is_ending());
     }
 
-    fn sleep_unless(&self, time: Duration, enough: impl Fn() -> bool) {
+    fn sleep_unless(&self, time: Duration, stop: impl Fn() -> bool) {
         let until = Instant::now() + time;
-        while !enough() && Instant::now() < until {
+        while !stop() && Instant::now() < until {
             std::thread::sleep(until.saturating_duration_since(Instant::now()).min(Duration::from_millis(50)));
         }
     }
 
     /// Runs a future to completion, unless the run is aborted.
-    pub(crate) fn block_on<T>(&self, what: impl Future<Output = Result<T>>) -> Result<T> {
-        self.operator.runtime.block_on(self.signals.unless_dropped(what))
+    pub(crate) fn block_on<T>(&self, future: impl Future<Output = Result<T>>) -> Result<T> {
+        self.operator.runtime.block_on(self.signals.unless_aborted(future))
     }
 
     /// Polls until `condition` holds. Returns `false` on timeout or abort.
-    pub(crate) fn wait(&self, within: Duration, mut so: impl FnMut() -> bool) -> bool {
+    pub(crate) fn wait(&self, within: Duration, mut condition: impl FnMut() -> bool) -> bool {
         let until = Instant::now() + within;
-        while !so() {
-            if self.stopping() || Instant::now() > until {
+        while !condition() {
+            if self.is_aborted() || Instant::now() > until {
                 return false;
             }
             std::thread::sleep(Duration::from_millis(100));
@@ -213,13 +213,13 @@ fn router_settings(number: usize, paths: &Paths) -> PathBuf {
 
 /// Writes the configuration for a router's next start, given the port of all nodes.
 fn configure_router(number: usize, port: u16, paths: &Paths) -> Result<()> {
-    let nodes: Vec<String> = (0..SLOTS).map(|node| listens(&network::address(10 + node), port)).collect();
-    let text = router_text(number, &nodes, &paths.files, paths);
+    let nodes: Vec<String> = (0..SLOTS).map(|node| listen_address(&network::address(10 + node), port)).collect();
+    let text = router_config(number, &nodes, &paths.files, paths);
     std::fs::write(router_settings(number, paths), text).context("writing a router's settings")
 }
 
 /// Returns the configuration of a router for these nodes and this file store.
-pub(crate) fn router_text(number: usize, nodes: &[String], files: &Path, paths: &Paths) -> String {
+pub(crate) fn router_config(number: usize, nodes: &[String], files: &Path, paths: &Paths) -> String {
     let (name, address) = (format!("router{number}"), router_address(number));
     format!(
         "name = {name:?}\nsite = {:?}\ngrpc_listen = \"{address}:7500\"\nws_listen = \"{address}:7501\"\n\

@@ -17,27 +17,27 @@ use crate::expiring::Expiring;
 use crate::files::Files;
 use crate::host::clean::clean;
 use crate::host::network;
-use crate::keeping::Keeping;
 use crate::load::{Load, Seat};
-use crate::progress::{Placement, equal};
+use crate::progress::{Placement, converged_placement};
+use crate::retention::RetentionWorkload;
 use crate::rig::{Paths, Rig};
 use crate::rules::Rules;
 use crate::signals::Signals;
-use crate::slot::{STOP, Slot};
-use crate::verdict::{Faults, Recovery};
-use crate::{campaign, kept, scheduler, supervisor};
+use crate::slot::{STOP_TIMEOUT, Slot};
+use crate::verdict::{FaultCounts, Recovery};
+use crate::{archive, campaign, scheduler, supervisor};
 
 /// How long to wait for replicas to converge. It exceeds the allowed time, so that the actual time can be reported.
-const EVENTUALLY: Duration = Duration::from_secs(180);
+const CONVERGENCE_TIMEOUT: Duration = Duration::from_secs(180);
 /// How long to wait for another run on the same machine to finish.
-const TURN: Duration = Duration::from_secs(1_800);
+const LOCK_TIMEOUT: Duration = Duration::from_secs(1_800);
 /// How long the cluster runs without faults at the start.
 const WARM_UP: Duration = Duration::from_secs(10);
 
 /// Cleans up the machine on drop, however the run ends.
-struct Tidy<'a>(&'a args::Place);
+struct CleanupGuard<'a>(&'a args::RunDirectory);
 
-impl Drop for Tidy<'_> {
+impl Drop for CleanupGuard<'_> {
     fn drop(&mut self) {
         clean(&self.0.directory);
     }
@@ -46,9 +46,9 @@ impl Drop for Tidy<'_> {
 /// Performs a run, and prints the verdict.
 pub(crate) fn run(args: &args::Run) -> Result<ExitCode> {
     ensure!(rustix::process::geteuid().is_root(), "faults need root: namespaces, mounts, control groups");
-    let _turn = take_turn()?;
+    let _lock = lock_machine()?;
     clean(&args.place.directory);
-    let _tidy = Tidy(&args.place);
+    let _cleanup = CleanupGuard(&args.place);
     let paths = Paths::make(&args.place.directory)?;
     let signals = Signals::listen()?;
     let seed = args.seed.unwrap_or_else(clock_seed);
@@ -84,23 +84,23 @@ pub(crate) fn run(args: &args::Run) -> Result<ExitCode> {
         }
     }
     let verdict = faults.verdict(&checked, &recovery, rig.journal.failures(), &args.allow_skip);
-    for why in &verdict.whys {
+    for why in &verdict.reasons {
         println!("failed: {why}");
     }
     println!("{}", verdict.line);
-    if !verdict.whys.is_empty() {
+    if !verdict.reasons.is_empty() {
         return Ok(ExitCode::FAILURE);
     }
-    kept::pass(&rig.paths.histories)?;
+    archive::mark_passed(&rig.paths.histories)?;
     Ok(ExitCode::SUCCESS)
 }
 
 /// Takes the machine-wide lock. Runs cannot overlap, because they use the same names and addresses.
-fn take_turn() -> Result<std::fs::File> {
+fn lock_machine() -> Result<std::fs::File> {
     let lock = std::fs::File::create("/run/hansard-chaos.lock")?;
-    let until = Instant::now() + TURN;
+    let until = Instant::now() + LOCK_TIMEOUT;
     while lock.try_lock().is_err() {
-        ensure!(Instant::now() < until, "another run has been under way for {TURN:?}");
+        ensure!(Instant::now() < until, "another run has been under way for {LOCK_TIMEOUT:?}");
         std::thread::sleep(Duration::from_secs(1));
     }
     Ok(lock)
@@ -108,22 +108,22 @@ fn take_turn() -> Result<std::fs::File> {
 
 /// Runs the workloads, drills and faults, and repairs the cluster. Returns the fault counts, the recovery times, the
 /// final placement, and the number of sends that the policy refused.
-fn work(rig: &Rig, args: &args::Run, seed: u64) -> Result<(Faults, Recovery, Placement, u64)> {
+fn work(rig: &Rig, args: &args::Run, seed: u64) -> Result<(FaultCounts, Recovery, Placement, u64)> {
     let mut load = Load::start(rig, args.rate, &[Seat::Anywhere])?;
     let expiring = Expiring::start(rig)?;
-    let keeping = Keeping::start(rig, &load.rooms()[0], &expiring.room)?;
+    let retention = RetentionWorkload::start(rig, &load.rooms()[0], &expiring.room)?;
     let (rules, mut files) = (Rules::start(rig, load.rooms())?, Files::start(rig)?);
-    rig.journal.say("the cluster serves");
+    rig.journal.log("the cluster serves");
     rig.linger(WARM_UP);
     let drills = if args.campaign.is_some() { 0 } else { args.drills };
-    let missed = drill(rig, &load, drills)?;
+    let failover_times = drill(rig, &load, drills)?;
     let before = (Instant::now(), load.acked());
     let faults = match &args.campaign {
         Some(name) => campaign::run(rig, &load, args, seed, name)?,
         None => scheduler::run(rig, args, seed)?,
     };
     let rate = (load.acked() - before.1) as f64 / before.0.elapsed().as_secs_f64();
-    rig.journal.say(format!("all faults are healed; {} sends were acked, {rate:.0}/s under faults", load.acked()));
+    rig.journal.log(format!("all faults are healed; {} sends were acked, {rate:.0}/s under faults", load.acked()));
     network::heal()?;
     let healed = Instant::now();
     expiring.stop();
@@ -131,13 +131,13 @@ fn work(rig: &Rig, args: &args::Run, seed: u64) -> Result<(Faults, Recovery, Pla
     files.finish_sending(rig)?;
     let forbidden = rules.finish(rig, healed)?;
     expiring.finish(rig)?;
-    let (placement, equal) = converge(rig, healed)?;
+    let (placement, convergence_time) = converge(rig, healed)?;
     load.finish_following(rig)?;
     files.open_all(rig)?;
-    keeping.finish(rig)?;
-    let recovery = Recovery { missed, equal };
+    retention.finish(rig)?;
+    let recovery = Recovery { failover_times, convergence_time };
     println!("{recovery}");
-    if rig.stopping() {
+    if rig.is_aborted() {
         bail!("interrupted");
     }
     Ok((faults, recovery, placement, forbidden))
@@ -145,8 +145,8 @@ fn work(rig: &Rig, args: &args::Run, seed: u64) -> Result<(Faults, Recovery, Pla
 
 /// Like [`work`], for the `offices` campaign. Only the message workload runs, since other data is lost when the office
 /// is destroyed.
-fn work_in_offices(rig: &Rig, args: &args::Run, seed: u64) -> Result<(Faults, Recovery, Placement, u64)> {
-    let mut offices = Offices::found(rig, args)?;
+fn work_in_offices(rig: &Rig, args: &args::Run, seed: u64) -> Result<(FaultCounts, Recovery, Placement, u64)> {
+    let mut offices = Offices::set_up(rig, args)?;
     let mut load = Load::start(rig, args.rate, &offices::SEATS)?;
     rig.linger(WARM_UP);
     let faults = offices.run(&load, args, seed)?;
@@ -154,22 +154,24 @@ fn work_in_offices(rig: &Rig, args: &args::Run, seed: u64) -> Result<(Faults, Re
     offices.finish()?;
     let healed = Instant::now();
     load.finish_sending(rig)?;
-    let (placement, equal) = converge(rig, healed)?;
+    let (placement, convergence_time) = converge(rig, healed)?;
     load.finish_following(rig)?;
-    Ok((faults, Recovery { missed: vec![], equal }, placement, 0))
+    Ok((faults, Recovery { failover_times: vec![], convergence_time }, placement, 0))
 }
 
 /// Waits until all replicas are equal. Returns the placement, and the time since the repair.
 fn converge(rig: &Rig, healed: Instant) -> Result<(Placement, Duration)> {
     loop {
-        match equal(rig) {
+        match converged_placement(rig) {
             Ok(placement) => {
                 let took = healed.elapsed();
-                rig.journal.say(format!("all replicas are equal {took:.1?} after the heal"));
+                rig.journal.log(format!("all replicas are equal {took:.1?} after the heal"));
                 return Ok((placement, took));
             }
-            Err(why) if healed.elapsed() > EVENTUALLY => return Err(why.context("replicas do not become equal")),
-            Err(_) if rig.stopping() => bail!("interrupted"),
+            Err(why) if healed.elapsed() > CONVERGENCE_TIMEOUT => {
+                return Err(why.context("replicas do not become equal"));
+            }
+            Err(_) if rig.is_aborted() => bail!("interrupted"),
             Err(_) => std::thread::sleep(Duration::from_millis(200)),
         }
     }
@@ -180,7 +182,7 @@ fn stop(rig: &Rig) {
     std::thread::scope(|scope| {
         for slot in &rig.slots {
             scope.spawn(|| {
-                if let Err(error) = slot.process.stop(STOP) {
+                if let Err(error) = slot.process.stop(STOP_TIMEOUT) {
                     rig.journal.fail(format!("{error:#}"));
                 }
             });
@@ -194,7 +196,7 @@ fn check(rig: &Rig, placement: &Placement) -> Result<Summary> {
     let voters: BTreeSet<&String> = placement.values().flat_map(|(voters, _)| voters).collect();
     let voting: Vec<&Slot> = rig.slots.iter().filter(|slot| voters.contains(&slot.name)).collect();
     dump(rig, &voting)?;
-    rig.journal.say("all audit logs are dumped");
+    rig.journal.log("all audit logs are dumped");
     let mut out = Writer::create(histories, Kind::Cluster, "end")?;
     for (id, (voters, entries)) in placement {
         let voters = voters.iter().map(String::as_str).collect();
@@ -211,12 +213,12 @@ fn dump(rig: &Rig, nodes: &[&Slot]) -> Result<()> {
     let (next, program) = (AtomicUsize::new(0), std::env::current_exe()?);
     let work = &|| -> Result<()> {
         while let Some(slot) = nodes.get(next.fetch_add(1, Ordering::SeqCst)) {
-            ensure!(!rig.stopping(), "interrupted");
+            ensure!(!rig.is_aborted(), "interrupted");
             let mut dump = Command::new(&program);
             dump.args(["dump", "--name", &slot.name, "--data"]).arg(slot.data()).arg("--out").arg(&rig.paths.histories);
             ensure!(dump.process_group(0).status()?.success(), "{} could not be dumped", slot.name);
         }
-        ensure!(!rig.stopping(), "interrupted");
+        ensure!(!rig.is_aborted(), "interrupted");
         Ok(())
     };
     std::thread::scope(|scope| {

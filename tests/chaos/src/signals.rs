@@ -9,7 +9,7 @@ use anyhow::{Result, bail};
 use tokio::signal::unix::{SignalKind, signal};
 
 /// The interval at which waiting futures check for an abort.
-const GLANCE: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The number of signals received, shared between clones.
 #[derive(Debug, Clone, Default)]
@@ -41,25 +41,25 @@ impl Signals {
 
     /// Whether one signal has arrived. The run then injects no more faults, but still repairs, checks and gives a
     /// verdict.
-    pub(crate) fn ending(&self) -> bool {
+    pub(crate) fn is_ending(&self) -> bool {
         self.0.load(Ordering::SeqCst) > 0
     }
 
     /// Whether a second signal has arrived, which aborts the run.
-    pub(crate) fn stopping(&self) -> bool {
+    pub(crate) fn is_aborted(&self) -> bool {
         self.0.load(Ordering::SeqCst) > 1
     }
 
     /// Runs a future to completion, unless the run is aborted first.
-    pub(crate) async fn unless_dropped<T>(&self, what: impl Future<Output = Result<T>>) -> Result<T> {
-        let dropped = async {
-            while !self.stopping() {
-                tokio::time::sleep(GLANCE).await;
+    pub(crate) async fn unless_aborted<T>(&self, future: impl Future<Output = Result<T>>) -> Result<T> {
+        let aborted = async {
+            while !self.is_aborted() {
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
         };
         tokio::select! {
-            done = what => done,
-            () = dropped => bail!("interrupted"),
+            done = future => done,
+            () = aborted => bail!("interrupted"),
         }
     }
 }

@@ -12,16 +12,16 @@ use crate::host::cgroup::Cgroup;
 use crate::host::network::{self, SITES};
 use crate::host::process::Process;
 use crate::host::volume::Volume;
-use crate::rig::{FOUNDERS, Paths};
+use crate::rig::{INITIAL_NODES, Paths};
 
 /// Debian's path of libfaketime, which shifts a node's wall clock.
 pub(crate) const FAKETIME: &str = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1";
 /// The time allowed for a node to drain, flush and exit.
-pub(crate) const STOP: Duration = Duration::from_secs(60);
+pub(crate) const STOP_TIMEOUT: Duration = Duration::from_secs(60);
 /// The number of shards. It is small, so that each shard is busy even on a small machine.
 const SHARDS: usize = 6;
 /// The number of nodes that maintain the file store. Each reads the entire audit log.
-const KEEPERS: usize = 2;
+const FILE_STORE_NODES: usize = 2;
 
 /// The resources of one node. They outlive the node if it is replaced.
 #[derive(Debug)]
@@ -46,7 +46,7 @@ pub(crate) struct Slot {
 pub(crate) const PORTS: [u16; 2] = [7400, 7410];
 
 /// Returns the `host:port` at which a node listens for nodes and routers.
-pub(crate) fn listens(address: &str, port: u16) -> String {
+pub(crate) fn listen_address(address: &str, port: u16) -> String {
     format!("{address}:{port}")
 }
 
@@ -86,17 +86,21 @@ impl Slot {
     /// Writes the configuration for the node's next start, given the port of all nodes.
     pub(crate) fn configure(&self, port: u16) -> Result<()> {
         let Self { number, name, address, .. } = self;
-        let seeds: Vec<String> = (0..FOUNDERS).map(|founder| listens(&network::address(10 + founder), port)).collect();
+        let seeds: Vec<String> =
+            (0..INITIAL_NODES).map(|initial_node| listen_address(&network::address(10 + initial_node), port)).collect();
         // Files are not scanned. Two nodes have this setting, so that one of them is always available.
-        let keeps =
-            if *number < KEEPERS { format!("files = {:?}\nscan = \"none\"\n", self.files) } else { String::new() };
+        let file_settings = if *number < FILE_STORE_NODES {
+            format!("files = {:?}\nscan = \"none\"\n", self.files)
+        } else {
+            String::new()
+        };
         let text = format!(
             "name = {name:?}\nsite = {:?}\nlisten = {:?}\nmetrics_listen = \"{address}:7401\"\ndata = {:?}\n\
-             seeds = {seeds:?}\nbootstrap_expect = {}\nshards = {SHARDS}\nallow_plaintext = true\n{keeps}",
+             seeds = {seeds:?}\nbootstrap_expect = {}\nshards = {SHARDS}\nallow_plaintext = true\n{file_settings}",
             SITES[self.site],
-            listens(address, port),
+            listen_address(address, port),
             self.data(),
-            if *number < FOUNDERS { FOUNDERS } else { 0 },
+            if *number < INITIAL_NODES { INITIAL_NODES } else { 0 },
         );
         std::fs::write(&self.settings, text).context("writing a node's settings")
     }
@@ -116,7 +120,7 @@ impl Slot {
 
     /// Writes and removes a file on the node's disk, from inside the node's control groups. `operands` are passed to
     /// `dd`. Returns whether the write succeeded.
-    pub(crate) fn write_beside(&self, operands: &str) -> Result<bool> {
+    pub(crate) fn write_in_cgroup(&self, operands: &str) -> Result<bool> {
         let file = self.volume.path().join("probe");
         let joins: String =
             self.cgroup.entries().iter().map(|entry| format!("echo $$ > {} && ", entry.display())).collect();
@@ -146,8 +150,8 @@ pub(crate) fn lose_power(slots: &[&Slot]) -> Result<()> {
         done.collect::<Vec<Result<()>>>().into_iter().collect::<Result<()>>()
     };
     // Stop all disks first, so that no node can notice another's failure and still write.
-    let cut = each("powering off", &|slot| slot.volume.cut_power());
+    let powered_off = each("powering off", &|slot| slot.volume.power_off());
     let killed = each("killing", &|slot| slot.process.kill());
     let booted = each("booting", &|slot| slot.volume.boot());
-    cut.and(killed).and(booted)
+    powered_off.and(killed).and(booted)
 }

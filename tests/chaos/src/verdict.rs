@@ -11,9 +11,9 @@ use crate::drill::quantile;
 use crate::faults::Outcome;
 
 /// The maximum p99 time for which rooms may accept no messages after their leader is killed.
-const MISSED: Duration = Duration::from_secs(2);
+const MAX_FAILOVER_TIME: Duration = Duration::from_secs(2);
 /// The maximum time for replicas to converge after the last fault is repaired.
-const EQUAL: Duration = Duration::from_secs(30);
+const MAX_CONVERGENCE_TIME: Duration = Duration::from_secs(30);
 
 /// The outcomes of the faults of one kind.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
@@ -25,11 +25,11 @@ pub(crate) struct Count {
 
 /// The outcomes of all faults, by kind.
 #[derive(Debug, Default)]
-pub(crate) struct Faults {
+pub(crate) struct FaultCounts {
     kinds: Mutex<BTreeMap<&'static str, Count>>,
 }
 
-impl Faults {
+impl FaultCounts {
     pub(crate) fn note(&self, kind: &'static str, outcome: &Outcome) {
         let mut kinds = self.kinds.lock().unwrap_or_else(PoisonError::into_inner);
         let count = kinds.entry(kind).or_default();
@@ -78,27 +78,27 @@ impl Faults {
             of(Violation::Reordered),
             of(Violation::Phantom),
         );
-        let mut whys = failures;
-        whys.extend(recovery.failures());
+        let mut reasons = failures;
+        reasons.extend(recovery.failures());
         for (kind, count) in forbidden {
             if count.skipped > 0 {
-                whys.push(format!("{kind} could not be injected: {} skipped", count.skipped));
+                reasons.push(format!("{kind} could not be injected: {} skipped", count.skipped));
             }
             if count.installed == 0 {
-                whys.push(format!("{kind} never took effect"));
+                reasons.push(format!("{kind} never took effect"));
             }
         }
         if checked.report.total() > 0 {
-            whys.push(format!("the checker found {} violations", checked.report.total()));
+            reasons.push(format!("the checker found {} violations", checked.report.total()));
         }
         // All senders are members and stay within the limits, and overload is retried, so no send may be refused.
         if checked.refused > 0 {
-            whys.push(format!("{} sends were refused; the senders' histories say why", checked.refused));
+            reasons.push(format!("{} sends were refused; the senders' histories say why", checked.refused));
         }
         if checked.acked == 0 {
-            whys.push("nothing was acked".to_owned());
+            reasons.push("nothing was acked".to_owned());
         }
-        Verdict { line, whys }
+        Verdict { line, reasons }
     }
 }
 
@@ -106,24 +106,30 @@ impl Faults {
 #[derive(Debug, Default)]
 pub(crate) struct Recovery {
     /// The sorted times for which rooms accepted no messages after each leader kill.
-    pub(crate) missed: Vec<Duration>,
+    pub(crate) failover_times: Vec<Duration>,
     /// The time from the repair until all replicas were equal.
-    pub(crate) equal: Duration,
+    pub(crate) convergence_time: Duration,
 }
 
 impl Recovery {
     /// Returns the p99 failover time, which is the maximum if there were fewer than a hundred kills.
-    fn missed_p99(&self) -> Duration {
-        quantile(&self.missed, 0.99)
+    fn failover_p99(&self) -> Duration {
+        quantile(&self.failover_times, 0.99)
     }
 
     fn failures(&self) -> Vec<String> {
-        let (p99, equal) = (self.missed_p99(), self.equal);
-        let late = (p99 > MISSED).then(|| {
-            format!("a lost leader was missed for {p99:?} (p99 of {} kills), of at most {MISSED:?}", self.missed.len())
+        let (p99, convergence_time) = (self.failover_p99(), self.convergence_time);
+        let late = (p99 > MAX_FAILOVER_TIME).then(|| {
+            format!(
+                "a lost leader was missed for {p99:?} (p99 of {} kills), of at most {MAX_FAILOVER_TIME:?}",
+                self.failover_times.len()
+            )
         });
-        let unequal = (equal > EQUAL)
-            .then(|| format!("all replicas were equal {equal:.1?} after the heal, of at most {EQUAL:?}"));
+        let unequal = (convergence_time > MAX_CONVERGENCE_TIME).then(|| {
+            format!(
+                "all replicas were equal {convergence_time:.1?} after the heal, of at most {MAX_CONVERGENCE_TIME:?}"
+            )
+        });
         late.into_iter().chain(unequal).collect()
     }
 }
@@ -133,10 +139,10 @@ impl fmt::Display for Recovery {
         write!(
             f,
             "leader kills: {}; all rooms took messages again after p50 {:?}, p99 {:?}, at most {:?}",
-            self.missed.len(),
-            quantile(&self.missed, 0.5),
-            self.missed_p99(),
-            quantile(&self.missed, 1.0)
+            self.failover_times.len(),
+            quantile(&self.failover_times, 0.5),
+            self.failover_p99(),
+            quantile(&self.failover_times, 1.0)
         )
     }
 }
@@ -147,7 +153,7 @@ pub(crate) struct Verdict {
     /// The last line that is printed.
     pub(crate) line: String,
     /// The reasons why the run failed. It passed if there are none.
-    pub(crate) whys: Vec<String>,
+    pub(crate) reasons: Vec<String>,
 }
 
 #[cfg(test)]
@@ -159,61 +165,61 @@ mod tests {
     }
 
     /// Returns the failure reasons of a run in which only the faults may have failed.
-    fn whys(faults: &Faults, allowed: &[&str]) -> Vec<String> {
+    fn reasons(faults: &FaultCounts, allowed: &[&str]) -> Vec<String> {
         let allowed: Vec<String> = allowed.iter().map(|kind| (*kind).to_owned()).collect();
-        faults.verdict(&checked(), &Recovery::default(), vec![], &allowed).whys
+        faults.verdict(&checked(), &Recovery::default(), vec![], &allowed).reasons
     }
 
     #[test]
     fn run_passes_only_if_every_fault_kind_took_effect() {
-        let faults = Faults::default();
+        let faults = FaultCounts::default();
         faults.note("kill", &Outcome::Installed(String::new()));
         let verdict = faults.verdict(&checked(), &Recovery::default(), vec![], &[]);
         assert_eq!(
             verdict.line,
             "chaos acked=10 faults_installed=1/1 skipped=0 lost=0 doubled=0 reordered=0 phantom=0"
         );
-        assert!(verdict.whys.is_empty());
+        assert!(verdict.reasons.is_empty());
         let failed = faults.verdict(&checked(), &Recovery::default(), vec!["a node kept running".to_owned()], &[]);
-        assert_eq!(failed.whys, ["a node kept running"]);
+        assert_eq!(failed.reasons, ["a node kept running"]);
         let idle = faults.verdict(&Summary::default(), &Recovery::default(), vec![], &[]);
-        assert_eq!(idle.whys, ["nothing was acked"]);
+        assert_eq!(idle.reasons, ["nothing was acked"]);
         let refused = faults.verdict(&Summary { refused: 2, ..checked() }, &Recovery::default(), vec![], &[]);
-        assert_eq!(refused.whys, ["2 sends were refused; the senders' histories say why"]);
+        assert_eq!(refused.reasons, ["2 sends were refused; the senders' histories say why"]);
         faults.note("loss", &Outcome::Indeterminate(String::new()));
-        assert_eq!(whys(&faults, &[]), ["loss never took effect"]);
+        assert_eq!(reasons(&faults, &[]), ["loss never took effect"]);
         faults.note("loss", &Outcome::Installed(String::new()));
-        assert!(whys(&faults, &[]).is_empty());
+        assert!(reasons(&faults, &[]).is_empty());
     }
 
     #[test]
     fn a_skip_fails_the_run_unless_it_is_allowed() {
-        let faults = Faults::default();
+        let faults = FaultCounts::default();
         faults.note("wipe", &Outcome::Installed(String::new()));
         faults.note("wipe", &Outcome::Skipped(String::new()));
         let verdict = faults.verdict(&checked(), &Recovery::default(), vec![], &[]);
         assert!(verdict.line.contains("faults_installed=1/2 skipped=1"), "{}", verdict.line);
-        assert_eq!(verdict.whys, ["wipe could not be injected: 1 skipped"]);
-        assert!(whys(&faults, &["wipe"]).is_empty());
-        assert_eq!(whys(&faults, &["clock"]).len(), 1);
+        assert_eq!(verdict.reasons, ["wipe could not be injected: 1 skipped"]);
+        assert!(reasons(&faults, &["wipe"]).is_empty());
+        assert_eq!(reasons(&faults, &["clock"]).len(), 1);
     }
 
     #[test]
     fn slow_failover_or_convergence_fails_the_run() {
-        let whys = |missed: &[u64], equal: u64| {
-            let missed = missed.iter().map(|ms| Duration::from_millis(*ms)).collect();
-            let recovery = Recovery { missed, equal: Duration::from_millis(equal) };
-            Faults::default().verdict(&checked(), &recovery, vec![], &[]).whys
+        let reasons = |failover_times: &[u64], convergence_time: u64| {
+            let failover_times = failover_times.iter().map(|ms| Duration::from_millis(*ms)).collect();
+            let recovery = Recovery { failover_times, convergence_time: Duration::from_millis(convergence_time) };
+            FaultCounts::default().verdict(&checked(), &recovery, vec![], &[]).reasons
         };
-        assert!(whys(&[], 30_000).is_empty());
-        assert!(whys(&[50, 60, 70, 80, 2_000], 0).is_empty());
+        assert!(reasons(&[], 30_000).is_empty());
+        assert!(reasons(&[50, 60, 70, 80, 2_000], 0).is_empty());
         // With a few kills the longest time counts, and with a hundred the second longest.
         assert_eq!(
-            whys(&[50, 60, 70, 80, 2_001], 0),
+            reasons(&[50, 60, 70, 80, 2_001], 0),
             ["a lost leader was missed for 2.001s (p99 of 5 kills), of at most 2s"]
         );
         let hundred: Vec<u64> = (1..100).chain([9_000]).collect();
-        assert!(whys(&hundred, 0).is_empty());
-        assert_eq!(whys(&[], 30_100), ["all replicas were equal 30.1s after the heal, of at most 30s"]);
+        assert!(reasons(&hundred, 0).is_empty());
+        assert_eq!(reasons(&[], 30_100), ["all replicas were equal 30.1s after the heal, of at most 30s"]);
     }
 }

@@ -65,7 +65,7 @@ fn check_all(histories: &[History], parts: u32) -> Result<Summary> {
         let mut report = Report::default();
         let known = nodes::read(histories, &placement, &mut rooms, &mut report)?;
         if part == 0 {
-            placement.demand(&known.seen, &mut report);
+            placement.report_missing_replicas(&known.seen, &mut report);
             summary.replicas = known.seen.len() as u64;
         }
         let outcomes = clients::read(histories, &placement.offices, &mut rooms, &mut report)?;

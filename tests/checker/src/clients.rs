@@ -11,11 +11,11 @@ use crate::ids::{digest, hex_id};
 use crate::offices::Offices;
 use crate::provisional::{self, Resend};
 use crate::report::{Report, Violation};
-use crate::rooms::{NEVER, NOBODY, Rooms};
+use crate::rooms::{NEVER, Rooms, UNCLAIMED};
 
 /// The maximum distance between an entry's time and the period of its send, in nanoseconds. A node whose clock is off
 /// by less may still lead a shard.
-const NEAR: u64 = 60_000_000_000;
+const MAX_CLOCK_ERROR: u64 = 60_000_000_000;
 
 /// A send that is not matched with an entry yet.
 struct Sent {
@@ -27,7 +27,7 @@ struct Sent {
 
 /// The sends that are left to match after all senders are read.
 #[derive(Default)]
-struct Open {
+struct Unmatched {
     /// Sends with an unknown outcome, by request id. They may or may not be in the audit log.
     unknown: HashMap<u128, Sent>,
     refused: HashSet<u128>,
@@ -52,14 +52,14 @@ pub(crate) fn read(
     rooms: &mut Rooms,
     report: &mut Report,
 ) -> Result<Outcomes> {
-    let mut open = Open::default();
+    let mut unmatched = Unmatched::default();
     let mut outcomes = Outcomes::default();
     for (number, history) in (0..).zip(of_kind(histories, Kind::Client)) {
-        let resends = read_one(history, number, rooms, &mut open, &mut outcomes, report)?;
+        let resends = read_one(history, number, rooms, &mut unmatched, &mut outcomes, report)?;
         outcomes.resent += resends.len() as u64;
         provisional::check(resends, offices, rooms, report);
     }
-    settle(open, rooms, report);
+    settle(unmatched, rooms, report);
     Ok(outcomes)
 }
 
@@ -67,11 +67,11 @@ fn read_one(
     history: &History,
     client: u32,
     rooms: &mut Rooms,
-    open: &mut Open,
+    unmatched: &mut Unmatched,
     outcomes: &mut Outcomes,
     report: &mut Report,
 ) -> Result<Vec<Resend>> {
-    let mut under_way: HashMap<u128, Sent> = HashMap::new();
+    let mut in_flight: HashMap<u128, Sent> = HashMap::new();
     let mut elsewhere: HashSet<u128> = HashSet::new();
     // Provisional acks with their seq and time. They are claimed last, because a resend may move them.
     let mut movable: HashMap<u128, (Sent, u64, u64)> = HashMap::new();
@@ -80,9 +80,9 @@ fn read_one(
         let line = parse(line)?;
         if let Client::Invoke { op, room, text, at } = line {
             let (op, room) = (hex_id(op)?, hex_id(room)?);
-            if rooms.cover(room) {
+            if rooms.covers(room) {
                 let sent = Sent { room, digest: digest(text.as_bytes()), invoked: at, client };
-                ensure!(under_way.insert(op, sent).is_none(), "{op:032x} begins twice");
+                ensure!(in_flight.insert(op, sent).is_none(), "{op:032x} begins twice");
             } else {
                 elsewhere.insert(op);
             }
@@ -102,7 +102,7 @@ fn read_one(
                 if provisional {
                     movable.insert(op, (sent, seq, at));
                 } else {
-                    claim(op, &sent, seq, at, rooms, open, report);
+                    claim(op, &sent, seq, at, rooms, unmatched, report);
                 }
             }
             return Ok(());
@@ -110,11 +110,11 @@ fn read_one(
         if elsewhere.remove(&op) {
             return Ok(());
         }
-        let sent = under_way.remove(&op).with_context(|| format!("{op:032x} ends without a begin"))?;
+        let sent = in_flight.remove(&op).with_context(|| format!("{op:032x} ends without a begin"))?;
         match line {
             Client::Ack { seq, at, .. } => {
                 outcomes.acked += 1;
-                claim(op, &sent, seq, at, rooms, open, report);
+                claim(op, &sent, seq, at, rooms, unmatched, report);
             }
             Client::Provisional { seq, at, .. } => {
                 outcomes.acked += 1;
@@ -123,33 +123,36 @@ fn read_one(
             }
             Client::Refused { .. } => {
                 outcomes.refused += 1;
-                open.refused.insert(op);
+                unmatched.refused.insert(op);
             }
-            _ => drop(open.unknown.insert(op, sent)),
+            _ => drop(unmatched.unknown.insert(op, sent)),
         }
         Ok(())
     })?;
     for (op, (sent, seq, at)) in movable {
-        claim(op, &sent, seq, at, rooms, open, report);
+        claim(op, &sent, seq, at, rooms, unmatched, report);
     }
-    open.unknown.extend(under_way);
-    outcomes.unknown = open.unknown.len() as u64;
+    unmatched.unknown.extend(in_flight);
+    outcomes.unknown = unmatched.unknown.len() as u64;
     Ok(resends)
 }
 
 /// Matches an acked send with the entry at its seq, which no other send may have claimed.
-fn claim(op: u128, sent: &Sent, seq: u64, at: u64, rooms: &mut Rooms, open: &mut Open, report: &mut Report) {
+fn claim(op: u128, sent: &Sent, seq: u64, at: u64, rooms: &mut Rooms, unmatched: &mut Unmatched, report: &mut Report) {
     let room = sent.room;
     match rooms.at(room, seq) {
         Some(entry) if entry.request == op => {
-            if entry.client != NOBODY {
+            if entry.client != UNCLAIMED {
                 report.add(Violation::Doubled, || format!("{op:032x} was acked twice at {seq} of room {room:032x}"));
             }
             if entry.digest != sent.digest {
-                report.add(Violation::Phantom, || format!("seq {seq} of room {room:032x} differs from the text of {op:032x}"));
+                report.add(Violation::Phantom, || {
+                    format!("seq {seq} of room {room:032x} differs from the text of {op:032x}")
+                });
             }
-            let (made, near) = (entry.invoked, sent.invoked.saturating_sub(NEAR)..=at.saturating_add(NEAR));
-            if entry.client == NOBODY && made != NEVER && !near.contains(&made) {
+            let (made, near) =
+                (entry.invoked, sent.invoked.saturating_sub(MAX_CLOCK_ERROR)..=at.saturating_add(MAX_CLOCK_ERROR));
+            if entry.client == UNCLAIMED && made != NEVER && !near.contains(&made) {
                 let off = Duration::from_nanos(made.abs_diff(sent.invoked));
                 report.add(Violation::Time, || {
                     format!("seq {seq} of room {room:032x} has a time that is off by {off:?}")
@@ -157,21 +160,21 @@ fn claim(op: u128, sent: &Sent, seq: u64, at: u64, rooms: &mut Rooms, open: &mut
             }
             (entry.invoked, entry.returned, entry.client) = (sent.invoked, at, sent.client);
         }
-        _ => drop(open.missing.insert(op, (room, seq))),
+        _ => drop(unmatched.missing.insert(op, (room, seq))),
     }
 }
 
 /// Matches the unclaimed entries with the remaining sends, and reports the sends that are lost or misplaced.
-fn settle(mut open: Open, rooms: &mut Rooms, report: &mut Report) {
+fn settle(mut unmatched: Unmatched, rooms: &mut Rooms, report: &mut Report) {
     let unclaimed: Vec<(u128, u64, u128)> = rooms.unclaimed().collect();
     let mut strays = vec![];
     let mut taken = HashSet::new();
     for (room, seq, op) in unclaimed {
         let place = || format!("{op:032x} at seq {seq} of room {room:032x}");
-        if let Some((_, told)) = open.missing.remove(&op) {
-            report.add(Violation::Reordered, || format!("{} was acked as seq {told}", place()));
+        if let Some((_, acked_seq)) = unmatched.missing.remove(&op) {
+            report.add(Violation::Reordered, || format!("{} was acked as seq {acked_seq}", place()));
             taken.insert(op);
-        } else if let Some(sent) = open.unknown.get(&op) {
+        } else if let Some(sent) = unmatched.unknown.get(&op) {
             let entry = rooms.at(room, seq);
             if sent.room != room || entry.as_ref().is_some_and(|entry| entry.digest != sent.digest) {
                 report.add(Violation::Phantom, || format!("{} was sent with another text or to another room", place()));
@@ -182,24 +185,23 @@ fn settle(mut open: Open, rooms: &mut Rooms, report: &mut Report) {
             if let Some(entry) = entry {
                 (entry.invoked, entry.returned, entry.client) = (sent.invoked, NEVER, sent.client);
             }
-        } else if open.refused.contains(&op) {
+        } else if unmatched.refused.contains(&op) {
             report.add(Violation::Phantom, || format!("{} was refused", place()));
         } else {
             strays.push((room, seq, op));
         }
     }
-    for (op, (room, seq)) in open.missing {
-        report.add(Violation::Lost, || {
-            format!("{op:032x} was acked as seq {seq} of room {room:032x}, but is not there")
-        });
+    for (op, (room, seq)) in unmatched.missing {
+        report
+            .add(Violation::Lost, || format!("{op:032x} was acked as seq {seq} of room {room:032x}, but is not there"));
     }
-    strayed(&strays, &taken, rooms, report);
+    report_strays(&strays, &taken, rooms, report);
 }
 
 /// Reports entries that match no remaining send, as either duplicates or phantoms.
-fn strayed(strays: &[(u128, u64, u128)], taken: &HashSet<u128>, rooms: &Rooms, report: &mut Report) {
+fn report_strays(strays: &[(u128, u64, u128)], taken: &HashSet<u128>, rooms: &Rooms, report: &mut Report) {
     let wanted: HashSet<u128> = strays.iter().map(|(_, _, op)| *op).collect();
-    let claimed = rooms.rooms.values().flat_map(|room| &room.entries).filter(|entry| entry.client != NOBODY);
+    let claimed = rooms.rooms.values().flat_map(|room| &room.entries).filter(|entry| entry.client != UNCLAIMED);
     let twice: HashSet<u128> = claimed.map(|entry| entry.request).filter(|op| wanted.contains(op)).collect();
     for (room, seq, op) in strays {
         let (violation, what) = match twice.contains(op) || taken.contains(op) {

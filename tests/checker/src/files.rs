@@ -65,9 +65,9 @@ impl History {
                 return Ok(());
             }
             let at = || format!("{}, line {number}", self.path.display());
-            let Some(whole) = line.strip_suffix('\n') else { bail!("{}: the line is cut short", at()) };
+            let Some(complete) = line.strip_suffix('\n') else { bail!("{}: the line is cut short", at()) };
             if number > 1 {
-                each(whole).with_context(at)?;
+                each(complete).with_context(at)?;
             }
         }
         Ok(())

@@ -37,7 +37,7 @@ impl Stream<'_> {
         | Follower::Missing { room, .. }
         | Follower::End { room, .. }) = &line;
         let room = hex_id(room)?;
-        if !self.rooms.cover(room) {
+        if !self.rooms.covers(room) {
             return Ok(());
         }
         if let Follower::Start { after, .. } = line {
@@ -79,7 +79,9 @@ impl Stream<'_> {
                 let head = self.rooms.head(room);
                 if (before, seq) != (head, head) {
                     self.report.add(Violation::Stream, || {
-                        format!("{name} ended room {room:032x} at seq {before}, expecting {seq}; the audit log has {head}")
+                        format!(
+                            "{name} ended room {room:032x} at seq {before}, expecting {seq}; the audit log has {head}"
+                        )
                     });
                 }
             }

@@ -11,7 +11,7 @@ use crate::header::{OFFICE_ALONE, OFFICE_BACK, ROOM_RESTORED};
 use crate::placement::Placement;
 use crate::record::{self, Head, Item, Leaf};
 use crate::report::{Report, Violation};
-use crate::rooms::{Entry, NEVER, NOBODY, Rooms};
+use crate::rooms::{Entry, NEVER, Rooms, UNCLAIMED};
 use crate::tree::Tree;
 
 /// The combined content of the replicas read so far.
@@ -70,29 +70,29 @@ struct Replica<'a> {
     /// Set if the current part checks this shard's tree.
     tree: Option<Tree>,
     /// The leaves that no earlier replica had. For the shard's first replica, these are all leaves.
-    beyond: Vec<u64>,
+    new_leaves: Vec<u64>,
     fills_rooms: bool,
     differs: bool,
     /// Whether the shard was restored or failed over, so that its rooms may skip seqs.
     may_skip: bool,
     /// Whether the current entries were written while the home office was isolated.
-    alone: bool,
+    isolated: bool,
 }
 
 impl<'a> Replica<'a> {
     fn new(node: &'a str, head: Head, known: &Known, placement: &Placement, rooms: &Rooms) -> Self {
-        let tree = rooms.cover(head.shard).then(Tree::default);
+        let tree = rooms.covers(head.shard).then(Tree::default);
         Self {
             node,
             head,
             size: 0,
             time_us: i64::MIN,
             tree,
-            beyond: Vec::new(),
+            new_leaves: Vec::new(),
             fills_rooms: !known.rooms.contains(&head.shard),
             differs: false,
-            may_skip: placement.is_restored || placement.offices.is_burnt(head.shard),
-            alone: false,
+            may_skip: placement.is_restored || placement.offices.is_destroyed(head.shard),
+            isolated: false,
         }
     }
 
@@ -100,8 +100,9 @@ impl<'a> Replica<'a> {
         let header = &leaf.header;
         let (node, shard, index) = (self.node, self.head.shard, self.size);
         if header.shard != shard || header.index != index {
-            let said = (header.shard, header.index);
-            report.add(Violation::Gap, || format!("{node}: entry {index} of {shard:032x} says that it is {said:x?}"));
+            let claimed = (header.shard, header.index);
+            report
+                .add(Violation::Gap, || format!("{node}: entry {index} of {shard:032x} says that it is {claimed:x?}"));
         }
         if header.time_us <= self.time_us {
             report.add(Violation::Gap, || format!("{node}: time runs backwards at entry {index} of {shard:032x}"));
@@ -113,7 +114,7 @@ impl<'a> Replica<'a> {
             let start = u64::from_be_bytes(*hash.first_chunk().context("a hash has 32 bytes")?);
             let others = known.leaves.get(&shard).and_then(|leaves| leaves.get(usize::try_from(index).ok()?));
             match others {
-                None => self.beyond.push(start),
+                None => self.new_leaves.push(start),
                 Some(other) if *other == start || self.differs => {}
                 Some(_) => {
                     self.differs = true;
@@ -122,8 +123,8 @@ impl<'a> Replica<'a> {
             }
         }
         match header.kind {
-            OFFICE_ALONE => self.alone = true,
-            OFFICE_BACK => self.alone = false,
+            OFFICE_ALONE => self.isolated = true,
+            OFFICE_BACK => self.isolated = false,
             _ => {}
         }
         if self.fills_rooms {
@@ -135,7 +136,7 @@ impl<'a> Replica<'a> {
     /// Appends an entry to its room.
     fn fill(&self, leaf: &Leaf, rooms: &mut Rooms, report: &mut Report) {
         let header = &leaf.header;
-        let Some((id, seq)) = header.place.filter(|(room, _)| rooms.cover(*room)) else { return };
+        let Some((id, seq)) = header.place.filter(|(room, _)| rooms.covers(*room)) else { return };
         let made = rooms.clock.map_or(NEVER, |clock| clock.moment(header.time_us));
         let room = rooms.rooms.entry(id).or_default();
         let (node, head) = (self.node, room.head());
@@ -151,9 +152,9 @@ impl<'a> Replica<'a> {
             digest: leaf.digest,
             invoked: made,
             returned: NEVER,
-            client: NOBODY,
+            client: UNCLAIMED,
             message: header.is_message(),
-            alone: self.alone,
+            isolated: self.isolated,
         });
     }
 
@@ -161,10 +162,10 @@ impl<'a> Replica<'a> {
         let (node, shard, size) = (self.node, self.head.shard, self.size);
         known.seen.insert((node.to_owned(), shard));
         known.rooms.insert(shard);
-        let said = self.head.size;
-        if size != said {
+        let claimed = self.head.size;
+        if size != claimed {
             report.add(Violation::Gap, || {
-                format!("{node}: the record of {shard:032x} has {size} entries, its head {said}")
+                format!("{node}: the record of {shard:032x} has {size} entries, its head {claimed}")
             });
         }
         let Some(tree) = self.tree else { return };
@@ -172,18 +173,20 @@ impl<'a> Replica<'a> {
             report
                 .add(Violation::Tree, || format!("{node}: the root of {shard:032x} is not that of its {size} leaves"));
         }
-        let least = placement.entries(shard);
-        if let Some(least) = least.filter(|least| size < *least) {
-            report.add(Violation::Replica, || format!("{node} has {size} entries of {shard:032x}, and had {least}"));
+        let min_entries = placement.entries(shard);
+        if let Some(min_entries) = min_entries.filter(|min_entries| size < *min_entries) {
+            report.add(Violation::Replica, || {
+                format!("{node} has {size} entries of {shard:032x}, and had {min_entries}")
+            });
         }
         let first = !known.leaves.contains_key(&shard);
         let others = known.leaves.entry(shard).or_default();
-        if least.is_none() && !first && others.len() as u64 != size {
+        if min_entries.is_none() && !first && others.len() as u64 != size {
             let count = others.len();
             report.add(Violation::Replica, || format!("{node} has {size} entries of {shard:032x}, another {count}"));
         }
         if !self.differs {
-            others.extend(self.beyond);
+            others.extend(self.new_leaves);
         }
     }
 }

@@ -2,7 +2,7 @@
 //! the order of a client that waits for each ack.
 
 use crate::report::{Report, Violation};
-use crate::rooms::{NEVER, NOBODY, Room, Rooms};
+use crate::rooms::{NEVER, Room, Rooms, UNCLAIMED};
 
 pub(crate) fn check(rooms: &Rooms, report: &mut Report) {
     for (id, room) in &rooms.rooms {
@@ -14,7 +14,7 @@ pub(crate) fn check(rooms: &Rooms, report: &mut Report) {
 fn check_room(id: u128, room: &Room, report: &mut Report) {
     let entries = &room.entries;
     let mut earliest = (NEVER, 0);
-    for (place, entry) in entries.iter().enumerate().rev().filter(|(_, entry)| entry.client != NOBODY) {
+    for (place, entry) in entries.iter().enumerate().rev().filter(|(_, entry)| entry.client != UNCLAIMED) {
         if earliest.0 < entry.invoked {
             let (seq, before) = (room.seq(place), room.seq(earliest.1));
             report.add(Violation::Reordered, || {

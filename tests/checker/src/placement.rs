@@ -7,7 +7,7 @@ use anyhow::Result;
 use crate::files::{History, of_kind, parse};
 use crate::format::{Cluster, Kind};
 use crate::ids::hex_id;
-use crate::offices::{Cut, Home, Offices};
+use crate::offices::{Home, Offices, Partition};
 use crate::report::{Report, Violation};
 use crate::rooms::NEVER;
 
@@ -29,7 +29,7 @@ impl Clock {
 /// Shards, and the names of the nodes that vote in each.
 #[derive(Debug, Default)]
 pub(crate) struct Placement {
-    shards: BTreeMap<u128, Place>,
+    shards: BTreeMap<u128, ShardPlacement>,
     pub(crate) offices: Offices,
     pub(crate) is_restored: bool,
     pub(crate) clock: Option<Clock>,
@@ -37,7 +37,7 @@ pub(crate) struct Placement {
 
 /// The nodes that must have a shard, and their minimum number of entries.
 #[derive(Debug)]
-struct Place {
+struct ShardPlacement {
     voters: BTreeSet<String>,
     entries: u64,
 }
@@ -50,13 +50,20 @@ impl Placement {
                 match parse(line)? {
                     Cluster::Shard { id, voters, entries } => {
                         let voters = voters.into_iter().map(str::to_owned).collect();
-                        placement.shards.insert(hex_id(id)?, Place { voters, entries });
+                        placement.shards.insert(hex_id(id)?, ShardPlacement { voters, entries });
                     }
-                    Cluster::Home { shard, site, alone_s, beyond } => {
-                        placement.offices.homes.insert(hex_id(shard)?, Home { site: site.to_owned(), alone_s, beyond });
+                    Cluster::Home { shard, site, alone_s: lease_s, beyond: offsite_ack } => {
+                        placement
+                            .offices
+                            .homes
+                            .insert(hex_id(shard)?, Home { site: site.to_owned(), lease_s, offsite_ack });
                     }
-                    Cluster::Cut { site, from, to, burnt } => {
-                        placement.offices.cuts.push(Cut { site: site.to_owned(), during: from..to, burnt });
+                    Cluster::Cut { site, from, to, burnt: destroyed } => {
+                        placement.offices.partitions.push(Partition {
+                            site: site.to_owned(),
+                            during: from..to,
+                            destroyed,
+                        });
                     }
                     Cluster::Restored => placement.is_restored = true,
                     Cluster::Clock { at, unix_us } => placement.clock = Some(Clock { at, unix_us }),
@@ -79,7 +86,7 @@ impl Placement {
     }
 
     /// Reports voters without a replica.
-    pub(crate) fn demand(&self, seen: &BTreeSet<(String, u128)>, report: &mut Report) {
+    pub(crate) fn report_missing_replicas(&self, seen: &BTreeSet<(String, u128)>, report: &mut Report) {
         for (shard, place) in &self.shards {
             for node in place.voters.iter().filter(|node| !seen.contains(&((*node).clone(), *shard))) {
                 report

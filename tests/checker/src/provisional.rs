@@ -18,7 +18,7 @@ pub(crate) struct Resend {
 pub(crate) fn check(mut resends: Vec<Resend>, offices: &Offices, rooms: &Rooms, report: &mut Report) {
     resends.sort_unstable();
     for &Resend { room: id, old_seq, acked, .. } in &resends {
-        let failover = rooms.rooms.get(&id).and_then(|room| Some((room.shard, room.rescue_of(old_seq)?)));
+        let failover = rooms.rooms.get(&id).and_then(|room| Some((room.shard, room.failover_that_skipped(old_seq)?)));
         let reason = match failover {
             Some((shard, entry)) if offices.may_lack_copy(shard, acked, entry) => continue,
             Some(_) => "its ack should have waited for an off-site copy",

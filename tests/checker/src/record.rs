@@ -80,8 +80,8 @@ pub(crate) fn read(history: &History, mut each: impl FnMut(Item) -> Result<()>) 
                 let proof = Proof::Erased(self::bytes(commitment)?);
                 Item::Leaf(Leaf { header: Header::read(&bytes)?, digest: digest(b""), bytes, proof })
             }
-            Node::End { shards: said } => {
-                ensure!(said == shards, "the dump has {shards} records, and says {said}");
+            Node::End { shards: claimed } => {
+                ensure!(claimed == shards, "the dump has {shards} records, and says {claimed}");
                 ended = true;
                 Item::End
             }

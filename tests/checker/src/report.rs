@@ -42,11 +42,11 @@ pub struct Report {
 
 impl Report {
     /// Counts a violation. `describe` is called only if the violation is kept as an example.
-    pub(crate) fn add(&mut self, violation: Violation, what: impl FnOnce() -> String) {
+    pub(crate) fn add(&mut self, violation: Violation, describe: impl FnOnce() -> String) {
         let count = self.counts.entry(violation).or_default();
         *count += 1;
         if *count <= EXAMPLES as u64 {
-            self.examples.push((violation, what()));
+            self.examples.push((violation, describe()));
         }
     }
 

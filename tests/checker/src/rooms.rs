@@ -9,7 +9,7 @@ use crate::placement::Clock;
 pub const BYTES_PER_ENTRY: usize = 56;
 
 /// The `client` of an entry that is not matched with a send.
-pub(crate) const NOBODY: u32 = u32::MAX;
+pub(crate) const UNCLAIMED: u32 = u32::MAX;
 /// An unknown time, such as the ack time of a send whose outcome never arrived.
 pub(crate) const NEVER: u64 = u64::MAX;
 
@@ -30,7 +30,7 @@ pub(crate) struct Entry {
     /// Whether the entry is a message.
     pub(crate) message: bool,
     /// Whether the audit log marks the home office as isolated at this entry.
-    pub(crate) alone: bool,
+    pub(crate) isolated: bool,
 }
 
 /// A room. An entry's seq is its position, counted from 1, plus the number of seqs skipped before it.
@@ -60,7 +60,7 @@ impl Room {
     }
 
     /// Returns the entry of the forced failover that skipped a seq.
-    pub(crate) fn rescue_of(&self, seq: u64) -> Option<&Entry> {
+    pub(crate) fn failover_that_skipped(&self, seq: u64) -> Option<&Entry> {
         self.entries.get(self.place(self.skips.iter().find(|skip| skip.contains(&seq))?.end)?)
     }
 
@@ -86,7 +86,7 @@ impl Rooms {
     }
 
     /// Whether this part covers a room. Room ids are hashes, so their remainders are evenly distributed.
-    pub(crate) fn cover(&self, room: u128) -> bool {
+    pub(crate) fn covers(&self, room: u128) -> bool {
         room % self.parts == self.part
     }
 
@@ -112,7 +112,7 @@ impl Rooms {
     pub(crate) fn unclaimed(&self) -> impl Iterator<Item = (u128, u64, u128)> {
         self.rooms.iter().flat_map(|(id, room)| {
             let entries = room.entries.iter().enumerate();
-            let unclaimed = entries.filter(|(_, entry)| entry.message && entry.client == NOBODY);
+            let unclaimed = entries.filter(|(_, entry)| entry.message && entry.client == UNCLAIMED);
             unclaimed.map(|(place, entry)| (*id, room.seq(place), entry.request))
         })
     }

@@ -9,21 +9,21 @@ use anyhow::{Context, Result, ensure};
 use hansard_checker::format::{Cluster as Line, Kind};
 use hansard_checker::{Summary, Writer, check_files};
 
-use crate::PATIENCE;
-use crate::cluster::{Cluster, NODES, Place, applied};
+use crate::TIMEOUT;
+use crate::cluster::{Cluster, NODES, ShardPlacement, applied};
 
 /// The interval between two comparisons of the replicas.
-const LOOK: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Waits until all replicas are equal, stops all servers, and checks the histories.
 pub(crate) fn check(cluster: &mut Cluster, chaos: &Path, histories: &Path) -> Result<Summary> {
-    let until = Instant::now() + PATIENCE;
+    let until = Instant::now() + TIMEOUT;
     let places = loop {
-        match equal(cluster) {
+        match converged_shards(cluster) {
             Ok(places) => break places,
             Err(error) => ensure!(Instant::now() < until, "replicas do not become equal: {error:#}"),
         }
-        std::thread::sleep(LOOK);
+        std::thread::sleep(POLL_INTERVAL);
     };
     for server in cluster.servers.iter_mut().rev() {
         server.stop()?;
@@ -44,10 +44,10 @@ pub(crate) fn check(cluster: &mut Cluster, chaos: &Path, histories: &Path) -> Re
 
 /// Returns each shard's placement and audit log size, if all its replicas have applied the same entries. Otherwise the
 /// error says what differs.
-fn equal(cluster: &mut Cluster) -> Result<Vec<(Place, u64)>> {
-    let places = cluster.places()?;
+fn converged_shards(cluster: &mut Cluster) -> Result<Vec<(ShardPlacement, u64)>> {
+    let places = cluster.placements()?;
     let replicas: Vec<BTreeMap<String, (u64, u64)>> = (0..NODES).map(applied).collect::<Result<_>>()?;
-    let compare = |place: Place| {
+    let compare = |place: ShardPlacement| {
         let applied: BTreeSet<_> = place.voters.iter().map(|voter| replicas[*voter].get(&place.id)).collect();
         let same = if applied.len() == 1 { applied.first().copied().flatten() } else { None };
         let (_, entries) = same.with_context(|| format!("{place:?}: {applied:?}"))?;

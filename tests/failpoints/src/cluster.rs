@@ -13,11 +13,11 @@ use hansard_client::{Client, ClientError, Config};
 use hansard_tokens::{AUDIENCE, ISSUER, Issuer};
 use tokio::runtime::Runtime;
 
-use crate::PATIENCE;
-use crate::process::{GLANCE, Server};
+use crate::TIMEOUT;
+use crate::process::{POLL_INTERVAL, Server};
 
 /// The number of nodes that bootstrap the cluster.
-pub(crate) const FOUNDERS: usize = 3;
+pub(crate) const INITIAL_NODES: usize = 3;
 /// The index of the node that joins later.
 pub(crate) const JOINER: usize = 3;
 /// The total number of nodes. Servers are indexed with nodes first, then routers.
@@ -25,9 +25,9 @@ pub(crate) const NODES: usize = 4;
 pub(crate) const ROUTERS: usize = 2;
 const SHARDS: usize = 6;
 /// The deadline of an operator's call. It is short, because the caller may have to restart the node that would respond.
-const OPERATOR: Duration = Duration::from_secs(10);
+const OPERATOR_DEADLINE: Duration = Duration::from_secs(10);
 /// The timeout of a request to a node's metrics listener.
-const ANSWER: Duration = Duration::from_secs(2);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The cluster's servers, and the clients that control it.
 pub(crate) struct Cluster {
@@ -55,7 +55,7 @@ fn router_url(number: usize) -> String {
 
 /// A shard's leader and voters, as node indexes.
 #[derive(Debug)]
-pub(crate) struct Place {
+pub(crate) struct ShardPlacement {
     pub(crate) id: String,
     pub(crate) name: String,
     pub(crate) leader: Option<usize>,
@@ -96,30 +96,30 @@ impl Cluster {
 
     /// Connects with a user's token, trying the router `first` first.
     pub(crate) async fn connect(token: String, first: usize) -> Result<Client, ClientError> {
-        Self::connect_for(PATIENCE, token, first).await
+        Self::connect_for(TIMEOUT, token, first).await
     }
 
     /// Like [`Self::connect`], with a deadline for each request.
     async fn connect_for(deadline: Duration, token: String, first: usize) -> Result<Client, ClientError> {
         let mut routers: Vec<String> = (0..ROUTERS).map(router_url).collect();
         routers.rotate_left(first % ROUTERS);
-        Client::connect(Config { connect_deadline: PATIENCE, deadline, ..Config::new(routers, token) }).await
+        Client::connect(Config { connect_deadline: TIMEOUT, deadline, ..Config::new(routers, token) }).await
     }
 
     /// Makes a call as the operator.
-    pub(crate) fn operate<T>(&mut self, say: impl AsyncFn(&Client) -> Result<T, ClientError>) -> Result<T> {
+    pub(crate) fn operate<T>(&mut self, call: impl AsyncFn(&Client) -> Result<T, ClientError>) -> Result<T> {
         let token = self.token("operator")?;
         let operator = match self.operator.take().filter(|client| client.ended().is_none()) {
             Some(operator) => operator,
-            None => self.runtime.block_on(Self::connect_for(OPERATOR, token, 0))?,
+            None => self.runtime.block_on(Self::connect_for(OPERATOR_DEADLINE, token, 0))?,
         };
-        let said = self.runtime.block_on(say(&operator));
+        let result = self.runtime.block_on(call(&operator));
         self.operator = Some(operator);
-        Ok(said?)
+        Ok(result?)
     }
 
     /// Returns the placement of all shards.
-    pub(crate) fn places(&mut self) -> Result<Vec<Place>> {
+    pub(crate) fn placements(&mut self) -> Result<Vec<ShardPlacement>> {
         let GetClusterStatusResponse { nodes, shards, .. } =
             self.operate(async |client| client.cluster_status().await)?;
         let numbers: BTreeMap<u64, usize> = nodes
@@ -127,7 +127,7 @@ impl Cluster {
             .filter_map(|node| Some((node.id, (0..NODES).find(|number| node_address(*number) == node.address)?)))
             .collect();
         let number = |id: &u64| numbers.get(id).copied();
-        let place = |shard: hansard_client::v1::Shard| Place {
+        let place = |shard: hansard_client::v1::Shard| ShardPlacement {
             leader: number(&shard.leader),
             voters: shard.voters.iter().filter_map(number).collect(),
             id: shard.id,
@@ -145,7 +145,7 @@ impl Cluster {
 
     /// Asks a shard's leader to transfer leadership to another node. The transfer may fail silently, so callers must
     /// retry.
-    pub(crate) fn hand_over(&mut self, shard: &str, to: usize) -> Result<()> {
+    pub(crate) fn transfer_leader(&mut self, shard: &str, to: usize) -> Result<()> {
         let to = self.id(to)?;
         match self.operate(async |client| client.transfer_leader(shard, to).await) {
             Err(error) if error.downcast_ref::<ClientError>().is_none() => Err(error),
@@ -159,14 +159,14 @@ impl Cluster {
     }
 
     /// Waits until a node is ready. Routers are not awaited, since clients retry.
-    pub(crate) fn serves(&mut self, server: usize) -> Result<()> {
-        let until = Instant::now() + PATIENCE;
+    pub(crate) fn await_ready(&mut self, server: usize) -> Result<()> {
+        let until = Instant::now() + TIMEOUT;
         while server < NODES && !is_ready(server) {
             let server = &mut self.servers[server];
             let status = server.status()?;
-            ensure!(status.is_none(), "{} ended with {status:?}:\n{}", server.name, server.last_words());
-            ensure!(Instant::now() < until, "{} does not serve:\n{}", server.name, server.last_words());
-            std::thread::sleep(GLANCE);
+            ensure!(status.is_none(), "{} ended with {status:?}:\n{}", server.name, server.log_tail());
+            ensure!(Instant::now() < until, "{} does not serve:\n{}", server.name, server.log_tail());
+            std::thread::sleep(POLL_INTERVAL);
         }
         Ok(())
     }
@@ -179,7 +179,7 @@ pub(crate) fn router(number: usize) -> usize {
 
 /// Whether a node reports that it is ready.
 pub(crate) fn is_ready(node: usize) -> bool {
-    get(node, "/readyz").is_ok_and(|answer| answer.starts_with("HTTP/1.1 200"))
+    get(node, "/readyz").is_ok_and(|response| response.starts_with("HTTP/1.1 200"))
 }
 
 /// Returns a node's applied index and audit log size, by shard.
@@ -203,8 +203,8 @@ fn gauge(line: &str, name: &str) -> Option<(String, u64)> {
 
 fn get(node: usize, path: &str) -> Result<String> {
     let address = format!("{}:7401", host(node));
-    let mut stream = TcpStream::connect_timeout(&address.parse()?, ANSWER)?;
-    stream.set_read_timeout(Some(ANSWER))?;
+    let mut stream = TcpStream::connect_timeout(&address.parse()?, RESPONSE_TIMEOUT)?;
+    stream.set_read_timeout(Some(RESPONSE_TIMEOUT))?;
     stream.write_all(format!("GET {path} HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n").as_bytes())?;
     let mut text = String::new();
     stream.read_to_string(&mut text)?;
@@ -212,13 +212,13 @@ fn get(node: usize, path: &str) -> Result<String> {
 }
 
 fn node_settings(number: usize, data: &Path) -> String {
-    let seeds: Vec<String> = (0..FOUNDERS).map(node_address).collect();
+    let seeds: Vec<String> = (0..INITIAL_NODES).map(node_address).collect();
     format!(
         "name = \"node{number}\"\nsite = \"site{number}\"\nlisten = {:?}\nmetrics_listen = \"{}:7401\"\ndata = {data:?}\n\
          seeds = {seeds:?}\nbootstrap_expect = {}\nshards = {SHARDS}\n",
         node_address(number),
         host(number),
-        if number < FOUNDERS { FOUNDERS } else { 0 },
+        if number < INITIAL_NODES { INITIAL_NODES } else { 0 },
     )
 }
 

@@ -16,7 +16,7 @@ use tokio::sync::{Mutex, watch};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::PATIENCE;
+use crate::TIMEOUT;
 use crate::cluster::Cluster;
 
 const ROOMS: usize = 12;
@@ -27,9 +27,9 @@ const PAUSE_MS: std::ops::Range<u64> = 5..40;
 const SLOW: Duration = Duration::from_millis(300);
 /// How long a sender waits for its first attempt before it retries with the same request id. Later attempts wait
 /// longer.
-const IMPATIENCE: Duration = Duration::from_millis(400);
+const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(400);
 /// One in this many messages is sent again after its ack.
-const AGAIN: u32 = 8;
+const RESEND_ONE_IN: u32 = 8;
 
 /// The state that all senders share.
 #[derive(Debug, Default)]
@@ -38,7 +38,7 @@ struct Tally {
     /// The number of sends that timed out, and whose outcome a retry resolved.
     resolved: AtomicU64,
     slow: AtomicBool,
-    enough: AtomicBool,
+    stopping: AtomicBool,
 }
 
 /// The running senders and subscriber.
@@ -56,7 +56,8 @@ impl Load {
         let runtime = &cluster.runtime;
         let people: Vec<String> =
             (0..SENDERS).map(|number| cluster.token(&format!("sender{number}"))).collect::<Result<_>>()?;
-        let (rooms, clients) = runtime.block_on(enter(cluster.token("listener")?, people)).context("making rooms")?;
+        let (rooms, clients) =
+            runtime.block_on(create_rooms(cluster.token("listener")?, people)).context("making rooms")?;
         let (rooms, start) = (Arc::new(rooms), Instant::now());
         let tally = Arc::new(Tally { acked: (0..SENDERS).map(|_| AtomicU64::new(0)).collect(), ..Tally::default() });
         let (heads, known) = watch::channel(None);
@@ -77,12 +78,12 @@ impl Load {
     }
 
     /// Waits until every sender has an ack for a message that it began after this call.
-    pub(crate) fn goes_on(&self, cluster: &Cluster) -> Result<()> {
+    pub(crate) fn await_progress(&self, cluster: &Cluster) -> Result<()> {
         let counts = || self.tally.acked.iter().map(|acked| acked.load(Ordering::SeqCst));
         // The next ack may be for a message that was already in flight.
         let wanted: Vec<u64> = counts().map(|count| count + 2).collect();
         cluster.runtime.block_on(async {
-            let until = Instant::now() + PATIENCE;
+            let until = Instant::now() + TIMEOUT;
             while counts().zip(&wanted).any(|(count, wanted)| count < *wanted) {
                 ensure!(Instant::now() < until, "not all rooms take messages");
                 ensure!(!self.senders.iter().any(JoinHandle::is_finished), "a sender has ended");
@@ -110,11 +111,11 @@ impl Load {
 
     /// Stops the workload, once every outcome is known and the subscriber has received everything.
     pub(crate) fn finish(self, cluster: &Cluster) -> Result<()> {
-        self.tally.enough.store(true, Ordering::SeqCst);
+        self.tally.stopping.store(true, Ordering::SeqCst);
         let token = cluster.token("listener")?;
         cluster.runtime.block_on(async {
             for sender in self.senders {
-                timeout(PATIENCE, sender).await.context("a sender does not end")???;
+                timeout(TIMEOUT, sender).await.context("a sender does not end")???;
             }
             let client = Cluster::connect(token, 0).await?;
             let mut heads = vec![];
@@ -122,13 +123,13 @@ impl Load {
                 heads.push(client.history(room, 0, 0, 1).await?.head_seq);
             }
             self.heads.send_replace(Some(heads));
-            timeout(PATIENCE, self.follower).await.context("the listener does not receive all messages")??
+            timeout(TIMEOUT, self.follower).await.context("the listener does not receive all messages")??
         })
     }
 }
 
 /// Creates the rooms and adds the users. Returns the rooms and the clients, with the subscriber's client first.
-async fn enter(listener: String, people: Vec<String>) -> Result<(Vec<String>, Vec<Client>)> {
+async fn create_rooms(listener: String, people: Vec<String>) -> Result<(Vec<String>, Vec<Client>)> {
     let owner = Cluster::connect(listener, 0).await?;
     let mut rooms = vec![];
     for number in 0..ROOMS {
@@ -156,17 +157,17 @@ struct Sender {
 impl Sender {
     async fn run(mut self) -> Result<()> {
         for count in 0_u64.. {
-            if self.tally.enough.load(Ordering::SeqCst) {
+            if self.tally.stopping.load(Ordering::SeqCst) {
                 break;
             }
             let id = RequestId::fresh();
             let (op, text) =
                 (id.to_string(), format!("{}.{count} {}", self.number, "x".repeat(self.rng.random_range(0..200))));
             self.history.line(&Line::Invoke { op: &op, room: &self.room, text: (&*text).into(), at: self.now() })?;
-            let seq = self.insist(id, &text).await?.seq;
+            let seq = self.send_with_retry(id, &text).await?.seq;
             self.history.line(&Line::Ack { op: &op, seq, at: self.now() })?;
-            if self.rng.random_ratio(1, AGAIN) {
-                let again = self.insist(id, &text).await?.seq;
+            if self.rng.random_ratio(1, RESEND_ONE_IN) {
+                let again = self.send_with_retry(id, &text).await?.seq;
                 ensure!(again == seq, "{op} was acked at {seq}, and at {again} when it was sent again");
             }
             self.tally.acked[self.number].fetch_add(1, Ordering::SeqCst);
@@ -177,10 +178,10 @@ impl Sender {
     }
 
     /// Retries a send with the same request id until its outcome is known.
-    async fn insist(&self, id: RequestId, text: &str) -> Result<Receipt> {
-        let until = Instant::now() + PATIENCE;
+    async fn send_with_retry(&self, id: RequestId, text: &str) -> Result<Receipt> {
+        let until = Instant::now() + TIMEOUT;
         for tries in 0_u32.. {
-            match self.client.send_with(&self.room, text, id, Instant::now() + IMPATIENCE * (tries + 1)).await {
+            match self.client.send_with(&self.room, text, id, Instant::now() + ATTEMPT_TIMEOUT * (tries + 1)).await {
                 Ok(receipt) => {
                     self.tally.resolved.fetch_add(u64::from(tries.min(1)), Ordering::SeqCst);
                     return Ok(receipt);
@@ -205,12 +206,13 @@ async fn follow(
     history: Writer,
 ) -> Result<()> {
     let history = Mutex::new(history);
-    let ends = rooms.iter().enumerate().map(|(number, room)| hear(&client, room, number, heads.clone(), &history));
+    let ends =
+        rooms.iter().enumerate().map(|(number, room)| follow_room(&client, room, number, heads.clone(), &history));
     try_join_all(ends).await?;
     history.into_inner().finish()
 }
 
-async fn hear(
+async fn follow_room(
     client: &Client,
     room: &str,
     number: usize,

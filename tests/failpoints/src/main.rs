@@ -18,7 +18,7 @@ use anyhow::Result;
 use clap::Parser;
 
 /// The timeout of every wait. It far exceeds the guaranteed times, so that a slow machine does not fail the run.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 fn main() -> Result<ExitCode> {
     run::run(&args::Args::parse())

@@ -4,7 +4,7 @@ use anyhow::{Result, ensure};
 use clap::ValueEnum;
 use hansard_failpoint::{Kind, Point};
 
-use crate::process::Order;
+use crate::process::Trigger;
 
 /// A situation that makes a process reach a fail point.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
@@ -87,14 +87,14 @@ fn actions(point: Point) -> &'static [&'static str] {
 ///
 /// # Errors
 /// Fails if a name is neither a point nor a scene.
-pub(crate) fn orders(only: &[String]) -> Result<Vec<Order>> {
+pub(crate) fn triggers(only: &[String]) -> Result<Vec<Trigger>> {
     for name in only {
         let known = Point::ALL.iter().any(|point| is_named(*point, name));
         ensure!(known, "there is no point or scene called {name:?}");
     }
     let wanted = |point: &&Point| only.is_empty() || only.iter().any(|name| is_named(**point, name));
-    let of = |point: Point| actions(point).iter().map(move |action| Order { point, action, after: 0 });
-    Ok(Point::ALL.iter().filter(wanted).copied().flat_map(of).collect())
+    let of_point = |point: Point| actions(point).iter().map(move |action| Trigger { point, action, after: 0 });
+    Ok(Point::ALL.iter().filter(wanted).copied().flat_map(of_point).collect())
 }
 
 fn is_named(point: Point, name: &str) -> bool {
@@ -102,8 +102,8 @@ fn is_named(point: Point, name: &str) -> bool {
 }
 
 /// Returns the triggers of one scene, in the order of their points.
-pub(crate) fn of(orders: &[Order], scene: Scene) -> Vec<Order> {
-    orders.iter().filter(|order| self::scene(order.point) == scene).copied().collect()
+pub(crate) fn of_scene(triggers: &[Trigger], scene: Scene) -> Vec<Trigger> {
+    triggers.iter().filter(|trigger| self::scene(trigger.point) == scene).copied().collect()
 }
 
 #[cfg(test)]
@@ -112,14 +112,14 @@ mod tests {
 
     #[test]
     fn moments_get_one_action_and_other_points_get_two() {
-        let orders = orders(&[]).unwrap();
+        let triggers = triggers(&[]).unwrap();
         for point in Point::ALL {
-            let count = orders.iter().filter(|order| order.point == *point).count();
+            let count = triggers.iter().filter(|trigger| trigger.point == *point).count();
             assert_eq!(count, if point.kind() == Kind::Moment { 1 } else { 2 }, "{}", point.name());
         }
-        let only = |name: &str| super::orders(&[name.to_owned()]);
+        let only = |name: &str| super::triggers(&[name.to_owned()]);
         assert_eq!(only("log-sync").unwrap().len(), 2);
-        assert!(only("start").unwrap().iter().all(|order| scene(order.point) == Scene::Start));
+        assert!(only("start").unwrap().iter().all(|trigger| scene(trigger.point) == Scene::Start));
         assert!(only("log-think").is_err());
     }
 }

@@ -11,14 +11,14 @@ use anyhow::{Context, Result, bail, ensure};
 use hansard_failpoint::{CONTROL, Point};
 use rustix::process::{Pid, Signal, kill_process};
 
-use crate::PATIENCE;
+use crate::TIMEOUT;
 
 /// The interval at which conditions are polled.
-pub(crate) const GLANCE: Duration = Duration::from_millis(10);
+pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// An instruction for a fail point: which action to take, and on which pass.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Order {
+pub(crate) struct Trigger {
     pub(crate) point: Point,
     /// `crash`, `error` or `delay`.
     pub(crate) action: &'static str,
@@ -26,19 +26,19 @@ pub(crate) struct Order {
     pub(crate) after: u32,
 }
 
-impl Order {
+impl Trigger {
     /// Returns the line for the process's control file.
     fn line(&self) -> String {
         format!("{}={}*off->1*return({})\n", self.point.name(), self.after, self.action)
     }
 
     /// Returns the line that the process logs when the trigger fires.
-    fn said(&self) -> String {
+    fn log_line(&self) -> String {
         format!("fail point {}: {}", self.point.name(), self.action)
     }
 }
 
-impl fmt::Display for Order {
+impl fmt::Display for Trigger {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} at {}", self.action, self.point.name())
     }
@@ -53,7 +53,7 @@ pub(crate) struct Server {
     control: PathBuf,
     child: Option<Child>,
     /// The length of the log when the triggers were last set.
-    told_at: u64,
+    armed_at: u64,
 }
 
 impl Server {
@@ -66,16 +66,16 @@ impl Server {
             log: directory.join(format!("{name}.log")),
             control: directory.join(format!("{name}.points")),
             child: None,
-            told_at: 0,
+            armed_at: 0,
         }
     }
 
     /// Replaces all of the server's triggers, effective now or from its next start.
-    pub(crate) fn tell(&mut self, orders: &[Order]) -> Result<()> {
+    pub(crate) fn arm(&mut self, triggers: &[Trigger]) -> Result<()> {
         let fresh = self.control.with_extension("new");
-        fs::write(&fresh, orders.iter().map(Order::line).collect::<String>())?;
+        fs::write(&fresh, triggers.iter().map(Trigger::line).collect::<String>())?;
         // Record the position first, because a trigger may fire immediately.
-        self.told_at = fs::metadata(&self.log).map_or(0, |log| log.len());
+        self.armed_at = fs::metadata(&self.log).map_or(0, |log| log.len());
         // Replace the file atomically, since a partly written line would have a different meaning.
         Ok(fs::rename(&fresh, &self.control)?)
     }
@@ -99,14 +99,14 @@ impl Server {
 
     /// Waits until the process exits. It can then be started again.
     pub(crate) fn wait(&mut self) -> Result<ExitStatus> {
-        let until = Instant::now() + PATIENCE;
+        let until = Instant::now() + TIMEOUT;
         loop {
             if let Some(status) = self.status()? {
                 self.child = None;
                 return Ok(status);
             }
-            ensure!(Instant::now() < until, "{} does not exit; its log ends with:\n{}", self.name, self.last_words());
-            std::thread::sleep(GLANCE);
+            ensure!(Instant::now() < until, "{} does not exit; its log ends with:\n{}", self.name, self.log_tail());
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
 
@@ -114,7 +114,7 @@ impl Server {
     pub(crate) fn stop(&mut self) -> Result<()> {
         self.signal(Signal::TERM)?;
         let status = self.wait()?;
-        ensure!(status.success(), "{} exited with {status}; its log ends with:\n{}", self.name, self.last_words());
+        ensure!(status.success(), "{} exited with {status}; its log ends with:\n{}", self.name, self.log_tail());
         Ok(())
     }
 
@@ -130,27 +130,27 @@ impl Server {
     }
 
     /// Whether a trigger has fired since the triggers were last set.
-    pub(crate) fn obeyed(&self, order: &Order) -> Result<bool> {
-        let mut said = Vec::new();
+    pub(crate) fn fired(&self, trigger: &Trigger) -> Result<bool> {
+        let mut output = Vec::new();
         let mut log = File::open(&self.log)?;
-        log.seek(SeekFrom::Start(self.told_at))?;
-        log.read_to_end(&mut said)?;
-        Ok(String::from_utf8_lossy(&said).lines().any(|line| line == order.said()))
+        log.seek(SeekFrom::Start(self.armed_at))?;
+        log.read_to_end(&mut output)?;
+        Ok(String::from_utf8_lossy(&output).lines().any(|line| line == trigger.log_line()))
     }
 
     /// Like [`Self::fired`], but fails if the process exited before the trigger fired.
-    pub(crate) fn has_obeyed(&mut self, order: &Order) -> Result<bool> {
+    pub(crate) fn check_fired(&mut self, trigger: &Trigger) -> Result<bool> {
         // Read the status first, so that the log is complete if the process has exited.
         let status = self.status()?;
-        let obeyed = self.obeyed(order)?;
-        if let Some(status) = status.filter(|_| !obeyed) {
-            bail!("{} ended with {status} before {order}:\n{}", self.name, self.last_words());
+        let fired = self.fired(trigger)?;
+        if let Some(status) = status.filter(|_| !fired) {
+            bail!("{} ended with {status} before {trigger}:\n{}", self.name, self.log_tail());
         }
-        Ok(obeyed)
+        Ok(fired)
     }
 
     /// Returns the last lines of the log.
-    pub(crate) fn last_words(&self) -> String {
+    pub(crate) fn log_tail(&self) -> String {
         let text = fs::read(&self.log).unwrap_or_default();
         let text = String::from_utf8_lossy(&text);
         let lines: Vec<&str> = text.lines().collect();

@@ -16,16 +16,16 @@ use crate::check;
 use crate::cluster::{Cluster, JOINER, ROUTERS, router};
 use crate::load::Load;
 use crate::plan::{self, Scene};
-use crate::process::Order;
+use crate::process::Trigger;
 
 /// The state and progress of a run.
 pub(crate) struct Run {
     pub(crate) cluster: Cluster,
     /// Set once the cluster is bootstrapped.
     pub(crate) load: Option<Load>,
-    pub(crate) orders: Vec<Order>,
+    pub(crate) triggers: Vec<Trigger>,
     /// The triggers for a restart after a kill or crash that have not fired yet.
-    pub(crate) starts: Vec<Order>,
+    pub(crate) startup_triggers: Vec<Trigger>,
     pub(crate) rng: StdRng,
     /// The tokens of new users, and the tasks that connect them for the first time.
     pub(crate) strangers: Vec<(String, JoinHandle<Result<Client, ClientError>>)>,
@@ -34,31 +34,31 @@ pub(crate) struct Run {
     start: Instant,
     fired: usize,
     /// Whether the run covers all fail points.
-    whole: bool,
+    is_full_run: bool,
 }
 
 /// Performs a run, and prints the verdict.
 pub(crate) fn run(args: &Args) -> Result<ExitCode> {
     let directory = tempfile::Builder::new().prefix("hansard-failpoints").tempdir()?;
     let cluster = Cluster::make(&args.hansard, directory.path())?;
-    let orders = plan::orders(&args.only)?;
+    let triggers = plan::triggers(&args.only)?;
     let mut rng = StdRng::seed_from_u64(args.seed);
-    let mut starts = plan::of(&orders, Scene::Start);
-    starts.shuffle(&mut rng);
-    let whole = args.only.is_empty();
+    let mut startup_triggers = plan::of_scene(&triggers, Scene::Start);
+    startup_triggers.shuffle(&mut rng);
+    let is_full_run = args.only.is_empty();
     let mut run = Run {
         cluster,
         load: None,
-        orders,
-        starts,
+        triggers,
+        startup_triggers,
         rng,
         strangers: vec![],
         left: false,
         start: Instant::now(),
         fired: 0,
-        whole,
+        is_full_run,
     };
-    println!("failpoints: seed {}, {} orders", args.seed, run.orders.len());
+    println!("failpoints: seed {}, {} orders", args.seed, run.triggers.len());
     let ended = run.all(args);
     if ended.is_err() {
         println!("the processes' logs are kept in {}", directory.keep().display());
@@ -69,15 +69,15 @@ pub(crate) fn run(args: &Args) -> Result<ExitCode> {
 
 impl Run {
     fn all(&mut self, args: &Args) -> Result<(Summary, u64)> {
-        self.found()?;
+        self.bootstrap()?;
         for number in 0..ROUTERS {
-            self.cluster.servers[router(number)].tell(&[])?;
+            self.cluster.servers[router(number)].arm(&[])?;
             self.cluster.start(router(number))?;
         }
         let histories = self.cluster.directory.join("histories");
         std::fs::create_dir(&histories)?;
         self.load = Some(Load::start(&self.cluster, &histories, args.seed)?);
-        self.say("the cluster is bootstrapped, and the load is running");
+        self.log("the cluster is bootstrapped, and the load is running");
         self.join()?;
         self.rounds()?;
         // The joiner crashes at an unpredictable time, and may lead a shard that the lagging node needs, so handle it
@@ -93,37 +93,42 @@ impl Run {
 
     /// Fires, in random order, the triggers that need only the normal load.
     fn rounds(&mut self) -> Result<()> {
-        let of = |scene| plan::of(&self.orders, scene);
+        let of = |scene| plan::of_scene(&self.triggers, scene);
         let scenes = [Scene::Talk, Scene::Lead, Scene::Enroll, Scene::HandOver, Scene::Router, Scene::Full];
-        let mut orders: Vec<(Scene, Order)> =
-            scenes.into_iter().flat_map(|scene| of(scene).into_iter().map(move |order| (scene, order))).collect();
-        orders.shuffle(&mut self.rng);
-        for (scene, order) in orders {
-            self.look_after_joiner()?;
-            self.round(scene, order)?;
+        let mut triggers: Vec<(Scene, Trigger)> =
+            scenes.into_iter().flat_map(|scene| of(scene).into_iter().map(move |trigger| (scene, trigger))).collect();
+        triggers.shuffle(&mut self.rng);
+        for (scene, trigger) in triggers {
+            self.handle_joiner_crash()?;
+            self.round(scene, trigger)?;
         }
-        self.starts()
+        self.fire_remaining_startup_triggers()
     }
 
     /// Prints a timestamped line.
-    pub(crate) fn say(&self, what: &str) {
+    pub(crate) fn log(&self, what: &str) {
         println!("{:7.2} {what}", self.start.elapsed().as_secs_f64());
     }
 
     /// Counts and prints a fired trigger.
-    pub(crate) fn note(&mut self, server: usize, order: &Order) {
+    pub(crate) fn note(&mut self, server: usize, trigger: &Trigger) {
         self.fired += 1;
         let name = &self.cluster.servers[server].name;
-        self.say(&format!("{name}: {} at {}, passed {} times before", order.action, order.point.name(), order.after));
+        self.log(&format!(
+            "{name}: {} at {}, passed {} times before",
+            trigger.action,
+            trigger.point.name(),
+            trigger.after
+        ));
     }
 
     /// Waits until every room has acked a message that began after this call.
-    pub(crate) fn goes_on(&self) -> Result<()> {
-        self.load.as_ref().map_or(Ok(()), |load| load.goes_on(&self.cluster))
+    pub(crate) fn await_progress(&self) -> Result<()> {
+        self.load.as_ref().map_or(Ok(()), |load| load.await_progress(&self.cluster))
     }
 
     /// Handles the joiner's crash, which can happen during any other round.
-    fn look_after_joiner(&mut self) -> Result<()> {
+    fn handle_joiner_crash(&mut self) -> Result<()> {
         if self.cluster.servers[JOINER].status()?.is_some() { self.leave() } else { Ok(()) }
     }
 
@@ -137,7 +142,7 @@ impl Run {
         println!(
             "failpoints fired={}/{} acked={} lost={} doubled={} reordered={} phantom={}",
             self.fired,
-            self.orders.len(),
+            self.triggers.len(),
             checked.acked,
             of(Violation::Lost),
             of(Violation::Doubled),
@@ -145,9 +150,9 @@ impl Run {
             of(Violation::Phantom),
         );
         // A run of a few points may resolve every send at once, but a full run must include retries.
-        let asked_again = resolved > 0 || !self.whole;
+        let retried = resolved > 0 || !self.is_full_run;
         let passed =
-            self.fired == self.orders.len() && checked.report.total() == 0 && checked.unknown == 0 && asked_again;
+            self.fired == self.triggers.len() && checked.report.total() == 0 && checked.unknown == 0 && retried;
         if passed { ExitCode::SUCCESS } else { ExitCode::FAILURE }
     }
 }

@@ -7,14 +7,14 @@
 #![warn(missing_docs)]
 
 mod corpus;
-mod law;
 mod meter;
 mod mutate;
+mod property;
 mod rng;
 mod run;
 mod shrink;
 mod target;
 pub mod targets;
 
-pub use run::{Found, Prepared, Tally, Trouble};
-pub use target::{Allowance, Seen, Shape, Target, Verdict};
+pub use run::{FailingInput, Failure, Prepared, Tally};
+pub use target::{Allowance, Handled, Shape, Target, Verdict};

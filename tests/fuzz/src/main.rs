@@ -8,14 +8,14 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result, bail};
 use data_encoding::HEXLOWER_PERMISSIVE;
-use hansard_fuzz::{Found, Prepared, Seen, Target, targets};
+use hansard_fuzz::{FailingInput, Handled, Prepared, Target, targets};
 
 const USAGE: &str = "usage: hansard-fuzz [--seconds N] [--seed N] [--target NAME [--first N | --input HEX]] | --list";
 
 /// The number of inputs between two checks of the clock.
-const BETWEEN_LOOKS: u64 = 64;
+const CLOCK_CHECK_INTERVAL: u64 = 64;
 /// The interval of progress reports. A hang or crash can be reproduced from the last reported number.
-const TELL_EVERY: Duration = Duration::from_secs(10);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 
 struct Args {
     seconds: u64,
@@ -67,10 +67,10 @@ fn main() -> Result<ExitCode> {
 fn replay(target: Target, hex: &str) -> Result<ExitCode> {
     let input = HEXLOWER_PERMISSIVE.decode(hex.as_bytes()).context("--input takes hexadecimal digits")?;
     match Prepared::new(target).check(&input) {
-        Ok(Seen::Taken) => println!("{}: taken", target.name),
-        Ok(Seen::Refused) => println!("{}: refused", target.name),
-        Err(trouble) => {
-            println!("{}: {trouble}", target.name);
+        Ok(Handled::Accepted) => println!("{}: taken", target.name),
+        Ok(Handled::Refused) => println!("{}: refused", target.name),
+        Err(failure) => {
+            println!("{}: {failure}", target.name);
             return Ok(ExitCode::FAILURE);
         }
     }
@@ -90,7 +90,7 @@ fn feed_all(wanted: Vec<Target>, args: &Args) -> ExitCode {
             Err(found) => {
                 failures += 1;
                 inputs += found.number;
-                tell(&target, args.seed, &found);
+                report(&target, args.seed, &found);
             }
         }
     }
@@ -98,27 +98,27 @@ fn feed_all(wanted: Vec<Target>, args: &Args) -> ExitCode {
     if failures == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
-fn feed(target: Target, args: &Args, time: Duration) -> Result<u64, Found> {
+fn feed(target: Target, args: &Args, time: Duration) -> Result<u64, FailingInput> {
     let prepared = Prepared::new(target);
-    let (begun, mut told) = (Instant::now(), Instant::now());
+    let (begun, mut last_report) = (Instant::now(), Instant::now());
     let tally = prepared.run(args.seed, args.first, |number| {
-        if !number.is_multiple_of(BETWEEN_LOOKS) {
+        if !number.is_multiple_of(CLOCK_CHECK_INTERVAL) {
             return false;
         }
-        if told.elapsed() > TELL_EVERY {
-            told = Instant::now();
+        if last_report.elapsed() > PROGRESS_INTERVAL {
+            last_report = Instant::now();
             eprintln!("{}: at {number}", target.name);
         }
         begun.elapsed() > time
     })?;
-    let share = 100 * tally.taken / tally.inputs.max(1);
+    let share = 100 * tally.accepted / tally.inputs.max(1);
     println!("{}: {} inputs, {share} % taken", target.name, tally.inputs);
     Ok(tally.inputs)
 }
 
-fn tell(target: &Target, seed: u64, found: &Found) {
+fn report(target: &Target, seed: u64, found: &FailingInput) {
     let hex = HEXLOWER_PERMISSIVE.encode(&found.input);
-    println!("FAILURE {}: {}", target.name, found.trouble);
+    println!("FAILURE {}: {}", target.name, found.failure);
     println!("  input {hex}");
     println!("  replay it: make fuzz TARGET={} INPUT={hex}", target.name);
     // This command generates the input again as it was before shrinking. The test runner records it.

@@ -5,7 +5,7 @@ use std::fmt::Display;
 
 use data_encoding::HEXLOWER;
 
-use crate::target::{Seen, Verdict};
+use crate::target::{Handled, Verdict};
 
 /// The maximum length of an error message, excluding one copy of the input with each byte escaped like `\u{1b}`.
 const ERROR_BYTES: usize = 512;
@@ -13,15 +13,15 @@ const ESCAPED: usize = 6;
 
 /// Checks that each value has exactly one encoding: accepted input re-encodes to the same bytes, and is refused without
 /// its last byte or with an extra byte.
-pub(crate) fn canonical<E: Display>(input: &[u8], again: impl Fn(&[u8]) -> Result<Vec<u8>, E>) -> Verdict {
-    let seen = one_form(input, &again)?;
-    if seen == Seen::Taken {
-        if let Some((_, cut)) = input.split_last()
-            && again(cut).is_ok()
+pub(crate) fn canonical<E: Display>(input: &[u8], round_trip: impl Fn(&[u8]) -> Result<Vec<u8>, E>) -> Verdict {
+    let seen = round_trips_exactly(input, &round_trip)?;
+    if seen == Handled::Accepted {
+        if let Some((_, truncated)) = input.split_last()
+            && round_trip(truncated).is_ok()
         {
             return Err("it is read without its last byte, too".to_owned());
         }
-        if again(&[input, &[0]].concat()).is_ok() {
+        if round_trip(&[input, &[0]].concat()).is_ok() {
             return Err("it is read with another byte at its end, too".to_owned());
         }
     }
@@ -29,22 +29,25 @@ pub(crate) fn canonical<E: Display>(input: &[u8], again: impl Fn(&[u8]) -> Resul
 }
 
 /// Like [`canonical`], for formats that extend to the end of their input, whatever its length.
-pub(crate) fn one_form<E: Display>(input: &[u8], again: impl Fn(&[u8]) -> Result<Vec<u8>, E>) -> Verdict {
-    match again(input) {
+pub(crate) fn round_trips_exactly<E: Display>(
+    input: &[u8],
+    round_trip: impl Fn(&[u8]) -> Result<Vec<u8>, E>,
+) -> Verdict {
+    match round_trip(input) {
         Err(error) => refused(input, &error),
-        Ok(written) if written == input => Ok(Seen::Taken),
+        Ok(written) if written == input => Ok(Handled::Accepted),
         Ok(written) => Err(format!("it is read, and written as {}", HEXLOWER.encode(&written))),
     }
 }
 
 /// For formats with several encodings per value. Checks that the encoder's output is accepted and re-encodes unchanged.
-pub(crate) fn settles<E: Display>(input: &[u8], again: impl Fn(&[u8]) -> Result<Vec<u8>, E>) -> Verdict {
-    let written = match again(input) {
+pub(crate) fn reencodes_stably<E: Display>(input: &[u8], round_trip: impl Fn(&[u8]) -> Result<Vec<u8>, E>) -> Verdict {
+    let written = match round_trip(input) {
         Err(error) => return refused(input, &error),
         Ok(written) => written,
     };
-    match again(&written) {
-        Ok(settled) if settled == written => Ok(Seen::Taken),
+    match round_trip(&written) {
+        Ok(settled) if settled == written => Ok(Handled::Accepted),
         Ok(settled) => {
             Err(format!("written as {}, and then as {}", HEXLOWER.encode(&written), HEXLOWER.encode(&settled)))
         }
@@ -58,10 +61,10 @@ pub(crate) fn refused(input: &[u8], error: &dyn Display) -> Verdict {
     if text.is_empty() || text.len() > ERROR_BYTES + ESCAPED * input.len() {
         return Err(format!("the error has {} bytes", text.len()));
     }
-    Ok(Seen::Refused)
+    Ok(Handled::Refused)
 }
 
 /// Fails with the message from `describe` unless `holds` is true.
-pub(crate) fn demand(holds: bool, wrong: impl FnOnce() -> String) -> Result<(), String> {
-    if holds { Ok(()) } else { Err(wrong()) }
+pub(crate) fn require(holds: bool, describe: impl FnOnce() -> String) -> Result<(), String> {
+    if holds { Ok(()) } else { Err(describe()) }
 }

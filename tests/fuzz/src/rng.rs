@@ -4,9 +4,9 @@ use rand::rngs::StdRng;
 use rand::{Rng, RngCore, SeedableRng};
 
 /// A generator that depends only on the seed, the target and the input's number.
-pub(crate) struct Dice(StdRng);
+pub(crate) struct InputRng(StdRng);
 
-impl Dice {
+impl InputRng {
     pub(crate) fn new(seed: u64, target: &str, number: u64) -> Self {
         let mut key = [0; 32];
         key[..8].copy_from_slice(&seed.to_le_bytes());
@@ -23,10 +23,10 @@ impl Dice {
     }
 
     /// Returns a number up to `max`, biased towards small values.
-    pub(crate) fn small(&mut self, most: usize) -> usize {
-        let bits = usize::BITS - most.leading_zeros();
+    pub(crate) fn small(&mut self, max: usize) -> usize {
+        let bits = usize::BITS - max.leading_zeros();
         let bound = 1_usize << self.below(bits as usize + 1);
-        self.below(bound.min(most + 1))
+        self.below(bound.min(max + 1))
     }
 
     /// Returns `true` with a probability of one in `count`.

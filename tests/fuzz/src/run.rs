@@ -8,18 +8,18 @@ use std::time::{Duration, Instant};
 
 use crate::meter;
 use crate::mutate;
-use crate::rng::Dice;
+use crate::rng::InputRng;
 use crate::shrink::shrink;
-use crate::target::{Seen, Target};
+use crate::target::{Handled, Target};
 
 /// A 64 KiB input is parsed in milliseconds, so this duration indicates superlinear behaviour.
 const SLOW: Duration = Duration::from_secs(5);
 
 /// The way in which an input failed.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Trouble {
+pub enum Failure {
     /// The target's property does not hold.
-    Law(String),
+    Property(String),
     /// The parser panicked.
     Panic(String),
     /// The parser exceeded its memory allowance.
@@ -33,10 +33,10 @@ pub enum Trouble {
     Slow(Duration),
 }
 
-impl fmt::Display for Trouble {
+impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Law(wrong) => f.write_str(wrong),
+            Self::Property(message) => f.write_str(message),
             Self::Panic(what) => write!(f, "panic: {what}"),
             Self::Memory { peak, allowed } => write!(f, "{peak} bytes were live at once, {allowed} may be"),
             Self::Slow(time) => write!(f, "it took {time:?}"),
@@ -46,13 +46,13 @@ impl fmt::Display for Trouble {
 
 /// An input that fails a target's check.
 #[derive(Debug, Clone)]
-pub struct Found {
+pub struct FailingInput {
     /// The input's number under the seed.
     pub number: u64,
     /// The input, after a limited amount of shrinking.
     pub input: Vec<u8>,
     /// The way in which it fails.
-    pub trouble: Trouble,
+    pub failure: Failure,
 }
 
 /// The counts of a successful run.
@@ -61,7 +61,7 @@ pub struct Tally {
     /// The number of inputs.
     pub inputs: u64,
     /// The number of accepted inputs. The others were refused.
-    pub taken: u64,
+    pub accepted: u64,
 }
 
 /// A target with its seed inputs.
@@ -96,25 +96,25 @@ impl Prepared {
         if let Some(plain) = usize::try_from(number).ok().and_then(|number| self.seeds.get(number)) {
             return plain.clone();
         }
-        mutate::mutated(&self.target, &self.seeds, &mut Dice::new(seed, self.target.name, number))
+        mutate::mutated(&self.target, &self.seeds, &mut InputRng::new(seed, self.target.name, number))
     }
 
     /// Checks one input.
     ///
     /// # Errors
     /// Returns the way in which the input failed.
-    pub fn check(&self, input: &[u8]) -> Result<Seen, Trouble> {
+    pub fn check(&self, input: &[u8]) -> Result<Handled, Failure> {
         let begun = Instant::now();
         let (seen, peak) = meter::measure(|| self.guarded(input));
         let seen = seen?;
         let allowed = self.target.allowance.of(input.len());
         if peak > allowed {
-            return Err(Trouble::Memory { peak, allowed });
+            return Err(Failure::Memory { peak, allowed });
         }
-        let taken = begun.elapsed();
+        let elapsed = begun.elapsed();
         // Measure again before failing, because the machine may have paused.
-        if taken > SLOW && timed(|| self.guarded(input)) > SLOW {
-            return Err(Trouble::Slow(taken));
+        if elapsed > SLOW && timed(|| self.guarded(input)) > SLOW {
+            return Err(Failure::Slow(elapsed));
         }
         Ok(seen)
     }
@@ -123,35 +123,35 @@ impl Prepared {
     ///
     /// # Errors
     /// Returns the first input that fails.
-    pub fn run(&self, seed: u64, first: u64, mut enough: impl FnMut(u64) -> bool) -> Result<Tally, Found> {
+    pub fn run(&self, seed: u64, first: u64, mut stop: impl FnMut(u64) -> bool) -> Result<Tally, FailingInput> {
         let mut tally = Tally::default();
         for number in first.. {
-            if enough(number) {
+            if stop(number) {
                 break;
             }
             let input = self.input(seed, number);
             match self.check(&input) {
                 Ok(seen) => {
                     tally.inputs += 1;
-                    tally.taken += u64::from(seen == Seen::Taken);
+                    tally.accepted += u64::from(seen == Handled::Accepted);
                 }
-                Err(trouble) => {
+                Err(failure) => {
                     let input = shrink(input, |smaller| self.check(smaller).is_err());
-                    let trouble = self.check(&input).err().unwrap_or(trouble);
-                    return Err(Found { number, input, trouble });
+                    let failure = self.check(&input).err().unwrap_or(failure);
+                    return Err(FailingInput { number, input, failure });
                 }
             }
         }
         Ok(tally)
     }
 
-    fn guarded(&self, input: &[u8]) -> Result<Seen, Trouble> {
+    fn guarded(&self, input: &[u8]) -> Result<Handled, Failure> {
         GUARDED.set(true);
         let checked = catch_unwind(AssertUnwindSafe(|| (self.target.check)(input)));
         GUARDED.set(false);
         match checked {
-            Ok(verdict) => verdict.map_err(Trouble::Law),
-            Err(_) => Err(Trouble::Panic(PANIC.take())),
+            Ok(verdict) => verdict.map_err(Failure::Property),
+            Err(_) => Err(Failure::Panic(PANIC.take())),
         }
     }
 }

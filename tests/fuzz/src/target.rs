@@ -2,15 +2,15 @@
 
 /// How a parser handled an input for which the property holds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Seen {
+pub enum Handled {
     /// The input was accepted.
-    Taken,
+    Accepted,
     /// The input was refused with a typed error.
     Refused,
 }
 
 /// The result of a check: how the input was handled, or how the property was violated.
-pub type Verdict = Result<Seen, String>;
+pub type Verdict = Result<Handled, String>;
 
 /// The structure of a target's inputs, which selects the mutations.
 #[derive(Debug, Clone, Copy)]
@@ -51,7 +51,7 @@ pub struct Target {
     /// The structure of the inputs.
     pub shape: Shape,
     /// Repairs the checksums of a mutated input, so that it reaches the code behind them.
-    pub seal: Option<fn(&mut [u8])>,
+    pub fix_checksums: Option<fn(&mut [u8])>,
     /// The memory limit.
     pub allowance: Allowance,
 }
@@ -60,7 +60,7 @@ impl Target {
     /// Creates a target for binary inputs without checksums, with an allowance of 64 bytes per byte of input.
     pub const fn new(name: &'static str, seeds: fn() -> Vec<Vec<u8>>, check: fn(&[u8]) -> Verdict) -> Self {
         let allowance = Allowance { base: 16 << 10, per_byte: 64 };
-        Self { name, seeds, check, shape: Shape::Bytes, seal: None, allowance }
+        Self { name, seeds, check, shape: Shape::Bytes, fix_checksums: None, allowance }
     }
 
     /// Sets the shape of the inputs.
@@ -69,8 +69,8 @@ impl Target {
     }
 
     /// Sets the function that repairs checksums.
-    pub const fn sealed(self, seal: fn(&mut [u8])) -> Self {
-        Self { seal: Some(seal), ..self }
+    pub const fn with_checksums(self, fix_checksums: fn(&mut [u8])) -> Self {
+        Self { fix_checksums: Some(fix_checksums), ..self }
     }
 
     /// Sets the memory limit.

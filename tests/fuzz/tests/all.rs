@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use data_encoding::HEXLOWER;
-use hansard_fuzz::{Prepared, Seen, targets};
+use hansard_fuzz::{Handled, Prepared, targets};
 
 /// The default number of inputs per target.
 const INPUTS: u64 = 30_000;
@@ -27,15 +27,18 @@ fn every_target_keeps_its_property() {
         let prepared = Prepared::new(target);
         let inputs = COSTLY.iter().find(|(name, _)| *name == target.name).map_or(INPUTS, |(_, inputs)| *inputs);
         match prepared.run(SEED, 0, |number| number == inputs) {
-            Ok(tally) if tally.taken == 0 || tally.taken == tally.inputs => {
-                failures.push(format!("{}: {} of {} are accepted, which proves nothing", target.name, tally.taken, inputs));
+            Ok(tally) if tally.accepted == 0 || tally.accepted == tally.inputs => {
+                failures.push(format!(
+                    "{}: {} of {} are accepted, which proves nothing",
+                    target.name, tally.accepted, inputs
+                ));
             }
             Ok(_) => {}
             Err(found) => {
                 let input = HEXLOWER.encode(&found.input);
                 failures.push(format!(
                     "{}: {}\n  make fuzz TARGET={} INPUT={input}",
-                    target.name, found.trouble, target.name
+                    target.name, found.failure, target.name
                 ));
             }
         }
@@ -47,8 +50,8 @@ fn every_target_keeps_its_property() {
 fn every_target_accepts_an_unmodified_seed_input() {
     for target in targets::all() {
         let prepared = Prepared::new(target);
-        let taken = prepared.seeds().iter().filter(|seed| prepared.check(seed) == Ok(Seen::Taken)).count();
-        assert!(taken > 0, "{}: none of {} is accepted", target.name, prepared.seeds().len());
+        let accepted = prepared.seeds().iter().filter(|seed| prepared.check(seed) == Ok(Handled::Accepted)).count();
+        assert!(accepted > 0, "{}: none of {} is accepted", target.name, prepared.seeds().len());
     }
 }
 

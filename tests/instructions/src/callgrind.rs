@@ -5,8 +5,8 @@ use std::process::Command;
 
 use anyhow::{Context, Result, bail, ensure};
 
+use crate::environment::Environment;
 use crate::figures::{Figure, Figures};
-use crate::place::Place;
 
 /// Measures the instructions per operation of each workload.
 pub(crate) fn count() -> Result<Figures> {
@@ -17,10 +17,10 @@ pub(crate) fn count() -> Result<Figures> {
     command.arg("--dump-before=hansard_instructions::workload::written_down*");
     command.arg(format!("--callgrind-out-file={}", directory.path().join("out").display()));
     command.arg(std::env::current_exe()?).arg("--run");
-    let said = command.output().context("valgrind does not start; install it (make deps-test)")?;
-    ensure!(said.status.success(), "the workloads failed: {}", String::from_utf8_lossy(&said.stderr));
-    let said = String::from_utf8(said.stdout).context("the workloads' names")?;
-    let mut lines = said.lines().filter_map(|line| line.split_once('\t'));
+    let output = command.output().context("valgrind does not start; install it (make deps-test)")?;
+    ensure!(output.status.success(), "the workloads failed: {}", String::from_utf8_lossy(&output.stderr));
+    let output = String::from_utf8(output.stdout).context("the workloads' names")?;
+    let mut lines = output.lines().filter_map(|line| line.split_once('\t'));
     let Some(("features", features)) = lines.next() else { bail!("the workloads did not print the CPU features") };
     let mut figures = Vec::new();
     for ((name, operations), number) in lines.zip(1..) {
@@ -29,7 +29,7 @@ pub(crate) fn count() -> Result<Figures> {
         ensure!(counted > 0 && operations > 0, "callgrind counted nothing of {name}");
         figures.push(Figure { name: name.to_owned(), instructions: counted.div_ceil(operations) });
     }
-    Ok(Figures { place: Place::here(features), figures })
+    Ok(Figures { place: Environment::here(features), figures })
 }
 
 fn read_dump(path: &Path) -> Result<u64> {

@@ -8,7 +8,7 @@ use std::process::Command;
 pub(crate) fn features() -> String {
     let mut found = Vec::new();
     #[cfg(target_arch = "x86_64")]
-    for (name, there) in [
+    for (name, is_present) in [
         ("ssse3", is_x86_feature_detected!("ssse3")),
         ("sse4.2", is_x86_feature_detected!("sse4.2")),
         ("pclmulqdq", is_x86_feature_detected!("pclmulqdq")),
@@ -18,7 +18,7 @@ pub(crate) fn features() -> String {
         ("bmi2", is_x86_feature_detected!("bmi2")),
         ("sha", is_x86_feature_detected!("sha")),
     ] {
-        if there {
+        if is_present {
             found.push(name);
         }
     }
@@ -27,23 +27,23 @@ pub(crate) fn features() -> String {
 
 /// The environment in which counts were measured.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Place {
+pub(crate) struct Environment {
     pub(crate) compiler: String,
     /// The C library, which implements allocation and copying.
     pub(crate) libc: String,
     pub(crate) features: String,
 }
 
-impl Place {
+impl Environment {
     /// Describes this machine, with the CPU features that the program saw under callgrind.
-    pub(crate) fn here(features: &str) -> Place {
-        let said = Command::new("getconf").arg("GNU_LIBC_VERSION").output();
-        let libc = said.map(|said| String::from_utf8_lossy(&said.stdout).trim().to_owned()).unwrap_or_default();
-        Place { compiler: env!("COMPILER").to_owned(), libc, features: features.to_owned() }
+    pub(crate) fn here(features: &str) -> Environment {
+        let output = Command::new("getconf").arg("GNU_LIBC_VERSION").output();
+        let libc = output.map(|output| String::from_utf8_lossy(&output.stdout).trim().to_owned()).unwrap_or_default();
+        Environment { compiler: env!("COMPILER").to_owned(), libc, features: features.to_owned() }
     }
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for Environment {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}, {}, {}", self.compiler, self.libc, self.features)
     }

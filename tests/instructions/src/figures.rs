@@ -4,13 +4,13 @@ use std::fmt::{self, Write};
 
 use anyhow::{Context, Result};
 
-use crate::place::Place;
+use crate::environment::Environment;
 
 /// A larger increase than this percentage fails the check. Callgrind's counts vary by less than 1%, due to hash table
 /// seeds.
-const MORE: u64 = 5;
+const MAX_INCREASE_PERCENT: u64 = 5;
 /// A decrease of this percentage should become the new baseline, or it could be lost again unnoticed.
-const LESS: u64 = 10;
+const IMPROVEMENT_PERCENT: u64 = 10;
 
 /// The result of one workload.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,7 +23,7 @@ pub(crate) struct Figure {
 /// The results of all workloads, and the environment in which they were measured.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Figures {
-    pub(crate) place: Place,
+    pub(crate) place: Environment,
     pub(crate) figures: Vec<Figure>,
 }
 
@@ -37,24 +37,27 @@ pub(crate) enum Verdict {
     More(Vec<String>),
     /// The baseline is from a different environment.
     Elsewhere {
-        known: Place,
-        here: Place,
+        known: Environment,
+        here: Environment,
     },
 }
 
 impl fmt::Display for Verdict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Verdict::Same => write!(f, "within {MORE} % of the baseline"),
+            Verdict::Same => write!(f, "within {MAX_INCREASE_PERCENT} % of the baseline"),
             Verdict::Less(names) => {
                 let names = names.join(", ");
-                write!(f, "{names}: {LESS} % below the baseline; update it with `make instructions WRITE=1`")
+                write!(
+                    f,
+                    "{names}: {IMPROVEMENT_PERCENT} % below the baseline; update it with `make instructions WRITE=1`"
+                )
             }
             Verdict::More(names) => {
                 let names = names.join(", ");
                 write!(
                     f,
-                    "FAILED: {names}: {MORE} % above the baseline, or added or removed; find the cause, or update it with \
+                    "FAILED: {names}: {MAX_INCREASE_PERCENT} % above the baseline, or added or removed; find the cause, or update it with \
                      `make instructions WRITE=1` and say why"
                 )
             }
@@ -68,7 +71,7 @@ impl fmt::Display for Verdict {
 impl Figures {
     /// Formats the figures as in the baseline file.
     pub(crate) fn to_text(&self) -> String {
-        let Place { compiler, libc, features } = &self.place;
+        let Environment { compiler, libc, features } = &self.place;
         let mut text = format!("compiler\t{compiler}\nlibc\t{libc}\nfeatures\t{features}\n");
         for Figure { name, instructions } in &self.figures {
             // Writing to a string cannot fail.
@@ -125,8 +128,8 @@ impl Figures {
         let (mut more, mut less): (Vec<String>, Vec<String>) = (gone.collect(), Vec::new());
         for Figure { name, instructions } in &self.figures {
             match known.known(name) {
-                Some(before) if instructions * 100 <= before * (100 - LESS) => less.push(name.clone()),
-                Some(before) if instructions * 100 <= before * (100 + MORE) => {}
+                Some(before) if instructions * 100 <= before * (100 - IMPROVEMENT_PERCENT) => less.push(name.clone()),
+                Some(before) if instructions * 100 <= before * (100 + MAX_INCREASE_PERCENT) => {}
                 _ => more.push(name.clone()),
             }
         }
@@ -143,7 +146,7 @@ mod tests {
     use super::*;
 
     fn figures(figures: &[(&str, u64)]) -> Figures {
-        let place = Place { compiler: "rustc 1".into(), libc: "glibc 2".into(), features: "avx sha".into() };
+        let place = Environment { compiler: "rustc 1".into(), libc: "glibc 2".into(), features: "avx sha".into() };
         let figure = |(name, instructions): &(&str, u64)| Figure { name: (*name).into(), instructions: *instructions };
         Figures { place, figures: figures.iter().map(figure).collect() }
     }

@@ -5,8 +5,8 @@
 //! `hansard-instructions` compares, and `hansard-instructions --write` updates the baseline.
 
 mod callgrind;
+mod environment;
 mod figures;
-mod place;
 mod rules;
 mod workload;
 mod workloads;

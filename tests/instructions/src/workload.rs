@@ -2,7 +2,7 @@
 
 use std::hint::black_box;
 
-use crate::place;
+use crate::environment;
 
 /// A fixed piece of work.
 pub(crate) struct Workload {
@@ -25,7 +25,7 @@ fn written_down(workload: &Workload) {
 
 /// Runs the workloads, and prints the number of operations of each.
 pub(crate) fn run_all<'a>(workloads: impl Iterator<Item = &'a Workload>) {
-    println!("features\t{}", place::features());
+    println!("features\t{}", environment::features());
     for workload in workloads {
         let operations = (workload.run)();
         written_down(workload);

@@ -5,7 +5,7 @@ use std::hint::black_box;
 use bytes::{Bytes, BytesMut};
 use hansard_domain::tree::{Frontier, leaf_hash};
 use hansard_domain::{
-    Action, Batch, Command, Content, Kind, MemRows, PersonId, RequestId, RoomId, Rows, Salt, Sealed, Shard, ShardId,
+    Action, Batch, Command, Content, Envelope, Kind, MemRows, PersonId, RequestId, RoomId, Rows, Salt, Shard, ShardId,
     Table, Visibility, decode_events, fuzzing,
 };
 use hansard_proto::cluster::v1 as cluster;
@@ -70,9 +70,9 @@ fn command(n: u64, action: Action, content: &Content) -> Command {
         stamp_us: n as i64,
         level: 1,
         rule: 3,
-        book: 0,
+        policy: 0,
         salt: Salt([n as u8; 32]),
-        content: Sealed::clear(content.encode()),
+        content: Envelope::clear(content.encode()),
         action,
         mentioned: Vec::new(),
         review: None,
@@ -166,7 +166,7 @@ fn event_read() -> u64 {
     TIMES / 10 * entries
 }
 
-fn again(table: Table, more: u64) -> u64 {
+fn round_trip_blocks(table: Table, more: u64) -> u64 {
     let (rows, operations) = blocks(table, more);
     repeat(TIMES / 10, || {
         for (key, value) in &rows {
@@ -177,15 +177,15 @@ fn again(table: Table, more: u64) -> u64 {
 }
 
 fn event_block() -> u64 {
-    again(Table::Event, ROOMS)
+    round_trip_blocks(Table::Event, ROOMS)
 }
 
 fn record_block() -> u64 {
-    again(Table::Record, ROOMS)
+    round_trip_blocks(Table::Record, ROOMS)
 }
 
 fn request_block() -> u64 {
-    again(Table::Dedup, ROOMS)
+    round_trip_blocks(Table::Dedup, ROOMS)
 }
 
 fn commitment() -> u64 {
@@ -302,12 +302,12 @@ fn event_encode() -> u64 {
 }
 
 /// The number of calls or entries in one link message.
-const LINKED: u64 = 32;
+const PER_LINK_MESSAGE: u64 = 32;
 
 /// Encodes proposals into a link message, as a router does.
 fn calls(content: &[u8]) -> BytesMut {
     let mut message = BytesMut::new();
-    for n in 0..LINKED {
+    for n in 0..PER_LINK_MESSAGE {
         let call = hot::ProposeCall {
             id: n,
             shard: ShardId::from_bytes([5; 16]),
@@ -331,7 +331,7 @@ fn calls(content: &[u8]) -> BytesMut {
 fn calls_encode() -> u64 {
     let content = text().encode();
     repeat(TIMES / 10, || calls(&content));
-    TIMES / 10 * LINKED
+    TIMES / 10 * PER_LINK_MESSAGE
 }
 
 fn calls_decode() -> u64 {
@@ -339,22 +339,22 @@ fn calls_decode() -> u64 {
     repeat(TIMES / 10, || {
         let mut rest = black_box(&message[..]);
         let read = std::iter::from_fn(|| hot::take_message(&mut rest).map(black_box)).count() as u64;
-        assert_eq!(read, LINKED);
+        assert_eq!(read, PER_LINK_MESSAGE);
     });
-    TIMES / 10 * LINKED
+    TIMES / 10 * PER_LINK_MESSAGE
 }
 
 fn other_calls_decode() -> u64 {
     let message = calls(&text().encode()).freeze();
     repeat(TIMES / 10, || cluster::LinkRequest::decode(black_box(&message).clone()).expect("it was encoded"));
-    TIMES / 10 * LINKED
+    TIMES / 10 * PER_LINK_MESSAGE
 }
 
 fn commits() -> cluster::LinkResponse {
     let committed = cluster::Committed {
-        calls: (0..LINKED).collect(),
-        seqs: (SEQ..SEQ + LINKED).collect(),
-        times_us: (0..LINKED).map(|_| TIME_US).collect(),
+        calls: (0..PER_LINK_MESSAGE).collect(),
+        seqs: (SEQ..SEQ + PER_LINK_MESSAGE).collect(),
+        times_us: (0..PER_LINK_MESSAGE).map(|_| TIME_US).collect(),
     };
     cluster::LinkResponse { committed: Some(committed), ..cluster::LinkResponse::default() }
 }
@@ -362,13 +362,13 @@ fn commits() -> cluster::LinkResponse {
 fn commits_encode() -> u64 {
     let message = commits();
     repeat(TIMES / 10, || black_box(&message).encode_to_vec());
-    TIMES / 10 * LINKED
+    TIMES / 10 * PER_LINK_MESSAGE
 }
 
 fn commits_decode() -> u64 {
     let message = Bytes::from(commits().encode_to_vec());
     repeat(TIMES / 10, || cluster::LinkResponse::decode(black_box(&message).clone()).expect("it was encoded"));
-    TIMES / 10 * LINKED
+    TIMES / 10 * PER_LINK_MESSAGE
 }
 
 fn feed() -> cluster::HistoryPage {
@@ -380,20 +380,26 @@ fn feed() -> cluster::HistoryPage {
         content: text().encode(),
         ..cluster::Entry::default()
     };
-    let entries = (1..=LINKED).map(entry).collect();
-    cluster::HistoryPage { entries, from_seq: 1, to_seq: LINKED, head_seq: 99, ..cluster::HistoryPage::default() }
+    let entries = (1..=PER_LINK_MESSAGE).map(entry).collect();
+    cluster::HistoryPage {
+        entries,
+        from_seq: 1,
+        to_seq: PER_LINK_MESSAGE,
+        head_seq: 99,
+        ..cluster::HistoryPage::default()
+    }
 }
 
 fn feed_encode() -> u64 {
     let message = feed();
     repeat(TIMES / 10, || black_box(&message).encode_to_vec());
-    TIMES / 10 * LINKED
+    TIMES / 10 * PER_LINK_MESSAGE
 }
 
 fn feed_decode() -> u64 {
     let message = Bytes::from(feed().encode_to_vec());
     repeat(TIMES / 10, || cluster::HistoryPage::decode(black_box(&message).clone()).expect("it was encoded"));
-    TIMES / 10 * LINKED
+    TIMES / 10 * PER_LINK_MESSAGE
 }
 
 /// Returns the request in which a leader sends one entry to a follower.

@@ -13,7 +13,7 @@ use std::{
 use anyhow::{Context, Result, anyhow};
 use hansard_domain::bug::{self, Bug};
 
-use crate::{offices::FIRST_SEED, told::violations};
+use crate::{child_output::violations, offices::FIRST_SEED};
 
 /// The maximum number of seeds per bug. The rarest bug shows in about one seed in twenty.
 pub(crate) const SEEDS: u64 = 100;
@@ -25,7 +25,7 @@ const ELSEWHERE: [(Bug, &str); 6] = [
     (Bug::LogLeavesCopy, "node/src/shard/tests/transfers.rs: one copy is enough, however long it takes"),
     (Bug::NoteDeletesFile, "cli/src/worker/unsent.rs: no file of a message goes by a note"),
     (Bug::RecoveryByOldVoters, "node/src/rebuild/remains.rs: the log says whose disks it takes"),
-    (Bug::RetiredStillHeard, "node/tests/cluster/lives.rs: a decommissioned node is not heard"),
+    (Bug::RetiredStillHeard, "node/tests/cluster/incarnations.rs: a decommissioned node is not heard"),
 ];
 
 /// The bugs that no seed can trigger: a run has no files, and ends before the log has waited for a copy.
@@ -36,7 +36,7 @@ const OUT_OF_REACH: [Bug; 2] = [Bug::LogLeavesCopy, Bug::NoteDeletesFile];
 const WITHIN_LIMITS: [Bug; 2] = [Bug::OlderCopyLetIn, Bug::WrongClockStamps];
 
 /// The bugs that only the office simulation can trigger.
-const OF_OFFICES: [Bug; 15] = [
+const OFFICE_BUGS: [Bug; 15] = [
     Bug::AckNotBeyond,
     Bug::RepeatNotBeyond,
     Bug::RetryDrawsSlot,

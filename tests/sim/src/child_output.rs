@@ -29,18 +29,18 @@ mod tests {
     const FAILURE: i32 = 1 << 8;
     const ABORT: i32 = 6;
 
-    fn told(status: i32, stdout: &str, stderr: &str) -> Vec<String> {
+    fn parse(status: i32, stdout: &str, stderr: &str) -> Vec<String> {
         violations(&Output { status: ExitStatus::from_raw(status), stdout: stdout.into(), stderr: stderr.into() })
     }
 
     #[test]
     fn only_reported_violations_and_aborting_panics_count() {
         let stdout = "VIOLATION durable: node1 had synced\nVIOLATION pages: old\nfaults: kill 1\nseed=1 violations=2\n";
-        assert_eq!(told(FAILURE, stdout, "PANIC on node1: no"), ["durable: node1 had synced", "pages: old"]);
+        assert_eq!(parse(FAILURE, stdout, "PANIC on node1: no"), ["durable: node1 had synced", "pages: old"]);
         let panic = "PANIC on node2: index out of bounds\nthread panicked while panicking\n";
-        assert_eq!(told(ABORT, "", panic), ["no_panics: node2: index out of bounds"]);
+        assert_eq!(parse(ABORT, "", panic), ["no_panics: node2: index out of bounds"]);
         // A node may panic on damaged data, so a panic without an abort is not a violation by itself.
-        assert_eq!(told(FAILURE, "", panic), [""; 0]);
-        assert_eq!(told(ABORT, "", "Error: no VIOLATION here\n"), [""; 0]);
+        assert_eq!(parse(FAILURE, "", panic), [""; 0]);
+        assert_eq!(parse(ABORT, "", "Error: no VIOLATION here\n"), [""; 0]);
     }
 }

@@ -25,25 +25,31 @@ pub(crate) fn build(sim: &mut Sim<'_>, plan: &Plan, jwks: &Path, findings: &Find
     let machines: Vec<Machine> = (0..size.nodes).map(|index| Machine::new(index, plan, findings)).collect();
     for machine in machines.iter().cloned() {
         let name = node_name(machine.index);
-        let founds = machine.index < size.founders;
+        let is_initial = machine.index < size.initial_nodes;
         sim.host(name.as_str(), move || machine.clone().run());
-        if !founds {
+        if !is_initial {
             sim.crash(name);
         }
     }
     for index in 0..size.routers {
         let (jwks, seed) = (jwks.to_owned(), plan.derive("router", index));
         let clock = Arc::new(HostClock::new(plan.clocks[size.nodes + index]));
-        sim.host(router_name(index), move || run_router(index, size.founders, jwks.clone(), seed, clock.clone()));
+        sim.host(router_name(index), move || run_router(index, size.initial_nodes, jwks.clone(), seed, clock.clone()));
     }
     machines
 }
 
-async fn run_router(index: usize, founders: usize, jwks: PathBuf, seed: u64, clock: Arc<HostClock>) -> turmoil::Result {
+async fn run_router(
+    index: usize,
+    initial_nodes: usize,
+    jwks: PathBuf,
+    seed: u64,
+    clock: Arc<HostClock>,
+) -> turmoil::Result {
     let config: RouterConfig = serde_json::from_value(serde_json::json!({
         "name": router_name(index), "site": site(index),
         "grpc_listen": "0.0.0.0:7000", "ws_listen": "0.0.0.0:7001", "metrics_listen": "0.0.0.0:7002",
-        "advertise_grpc": router_url(index), "nodes": (0..founders).map(node_address).collect::<Vec<_>>(),
+        "advertise_grpc": router_url(index), "nodes": (0..initial_nodes).map(node_address).collect::<Vec<_>>(),
         "allow_plaintext": true, "jwks": jwks, "issuer": tokens::ISSUER,
     }))?;
     let seams = hansard_router::Seams {

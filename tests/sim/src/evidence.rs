@@ -78,7 +78,7 @@ pub(crate) struct Room {
     /// The entries, in key order.
     pub(crate) entries: Vec<Stored>,
     /// The seqs that each user may see.
-    pub(crate) sight: BTreeMap<String, Vec<Interval>>,
+    pub(crate) visible: BTreeMap<String, Vec<Interval>>,
     /// The reply count that is reported for a thread, by user and root seq.
     pub(crate) replies: BTreeMap<(String, u64), u64>,
 }
@@ -194,14 +194,14 @@ impl Evidence {
             room.shard = Some(shard);
             for person in people {
                 let member = read::membership(rows, id, person.parse::<PersonId>()?)?;
-                room.sight.extend(member.map(|member| (person.clone(), member.intervals)));
+                room.visible.extend(member.map(|member| (person.clone(), member.intervals)));
                 let replied_to = room.entries.iter().filter(|entry| entry.kind == Kind::Reply);
                 let roots: BTreeSet<u64> = replied_to.filter_map(|entry| entry.target).collect();
                 for root in roots {
                     let request = HistoryRequest { after: 0, before: 0, limit: 1, limit_bytes: 1, from_now: false };
                     let page = read::thread(rows, person.parse::<PersonId>()?, id, root, &request)?;
-                    let told = page.ok().and_then(|page| page.thread).map_or(0, |thread| thread.replies);
-                    room.replies.insert((person.clone(), root), told);
+                    let reported = page.ok().and_then(|page| page.thread).map_or(0, |thread| thread.replies);
+                    room.replies.insert((person.clone(), root), reported);
                 }
             }
         }
@@ -209,7 +209,7 @@ impl Evidence {
     }
 
     /// Returns the room and entry of each effect of a request.
-    pub(crate) fn places<'a>(&'a self, request: &'a str) -> Vec<(&'a str, &'a Stored)> {
+    pub(crate) fn entries_of_request<'a>(&'a self, request: &'a str) -> Vec<(&'a str, &'a Stored)> {
         let entries =
             self.rooms.iter().flat_map(|(room, held)| held.entries.iter().map(move |entry| (&room[..], entry)));
         entries.filter(|(_, entry)| entry.request == request).collect()
@@ -224,8 +224,8 @@ impl Evidence {
 impl Room {
     /// Whether a user may see this seq at the end of the run.
     pub(crate) fn sees(&self, person: &str, seq: u64) -> bool {
-        let intervals = self.sight.get(person).map(Vec::as_slice).unwrap_or_default();
-        intervals.iter().any(|sight| sight.from <= seq && sight.to.is_none_or(|to| seq <= to))
+        let intervals = self.visible.get(person).map(Vec::as_slice).unwrap_or_default();
+        intervals.iter().any(|visible| visible.from <= seq && visible.to.is_none_or(|to| seq <= to))
     }
 
     /// Whether a user entered more than once, so that entries that were hidden in between may now be visible.

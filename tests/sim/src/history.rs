@@ -22,7 +22,7 @@ pub(crate) enum Outcome {
 
 /// An operation in a room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Deed {
+pub(crate) enum Op {
     Send,
     /// Replies to the top-level message with this seq.
     Reply(u64),
@@ -40,13 +40,13 @@ pub(crate) enum Deed {
 
 /// An operation that is in progress or complete.
 #[derive(Clone, Debug)]
-pub(crate) struct Done {
+pub(crate) struct Operation {
     /// The client's index.
     pub(crate) client: usize,
     /// The request id, as 32 hexadecimal digits.
     pub(crate) request: String,
     pub(crate) room: String,
-    pub(crate) deed: Deed,
+    pub(crate) op: Op,
     /// The text, which is unique per message.
     pub(crate) text: String,
     /// The index of the earlier operation whose request id this one reuses.
@@ -56,7 +56,7 @@ pub(crate) struct Done {
     pub(crate) ended: Option<(Duration, Outcome)>,
 }
 
-impl Done {
+impl Operation {
     /// Returns the seq, if the operation was acked.
     pub(crate) fn acked(&self) -> Option<u64> {
         match self.ended {
@@ -140,7 +140,7 @@ pub(crate) struct Inner {
     /// The number of clients that have entered their initial rooms.
     pub(crate) entered: usize,
     /// The operations, in the order in which they began.
-    pub(crate) done: Vec<Done>,
+    pub(crate) done: Vec<Operation>,
     pub(crate) pages: Vec<Paged>,
     /// The items received and their times, by client and room. Each follow resumes where the previous one ended.
     pub(crate) seen: BTreeMap<(usize, String), Vec<(Duration, Seen)>>,
@@ -168,7 +168,7 @@ impl History {
     }
 
     /// Records the start of an operation, and returns its index.
-    pub(crate) fn begin(&self, done: Done) -> usize {
+    pub(crate) fn begin(&self, done: Operation) -> usize {
         self.with(|inner| {
             inner.done.push(done);
             inner.done.len() - 1

@@ -7,11 +7,11 @@ use std::{
 
 use hansard_node::NodeConfig;
 
-/// The number of machines for nodes. The first [`FOUNDERS`] bootstrap the cluster, and the others are switched on
+/// The number of machines for nodes. The first [`INITIAL_NODES`] bootstrap the cluster, and the others are switched on
 /// later.
 pub(crate) const NODES: usize = 5;
 /// The number of nodes that bootstrap the cluster.
-pub(crate) const FOUNDERS: usize = 3;
+pub(crate) const INITIAL_NODES: usize = 3;
 pub(crate) const ROUTERS: usize = 2;
 /// The number of users.
 pub(crate) const CLIENTS: usize = 5;
@@ -38,13 +38,13 @@ pub(crate) const OPERATOR: &str = "operator";
 #[derive(Clone, Copy)]
 pub(crate) struct Size {
     pub(crate) nodes: usize,
-    pub(crate) founders: usize,
+    pub(crate) initial_nodes: usize,
     pub(crate) routers: usize,
     pub(crate) shards: usize,
 }
 
 /// The size for all seeds except those of the office simulation.
-pub(crate) const USUAL: Size = Size { nodes: NODES, founders: FOUNDERS, routers: ROUTERS, shards: SHARDS };
+pub(crate) const USUAL: Size = Size { nodes: NODES, initial_nodes: INITIAL_NODES, routers: ROUTERS, shards: SHARDS };
 
 /// Whether this user stays in all rooms for the whole run.
 pub(crate) fn stays(client: usize) -> bool {
@@ -92,7 +92,7 @@ pub(crate) fn servers() -> Vec<String> {
 }
 
 /// Returns the host names of all nodes, routers and clients.
-pub(crate) fn everybody() -> Vec<String> {
+pub(crate) fn all_hosts() -> Vec<String> {
     servers().into_iter().chain((0..CLIENTS).map(client_name)).collect()
 }
 
@@ -102,7 +102,7 @@ pub(crate) fn split(site: usize) -> (Vec<String>, Vec<String>) {
         let number = host.trim_start_matches(char::is_alphabetic).parse::<usize>();
         number.is_ok_and(|number| number % SITES.len() == site)
     };
-    everybody().into_iter().partition(here)
+    all_hosts().into_iter().partition(here)
 }
 
 /// Returns a node's configuration. Each data directory of a machine gets a different node name.
@@ -111,9 +111,9 @@ pub(crate) fn node_config(size: Size, index: usize, generation: u64, snapshot_en
     config.listen = format!("0.0.0.0:{}", PORT.load(Ordering::Relaxed));
     config.metrics_listen = "0.0.0.0:7300".to_owned();
     config.advertise = Some(node_address(index));
-    config.seeds = (0..size.founders).map(node_address).collect();
+    config.seeds = (0..size.initial_nodes).map(node_address).collect();
     // A machine that starts later, or with an empty disk, joins instead of bootstrapping.
-    config.bootstrap_expect = if index < size.founders && generation == 0 { size.founders as u32 } else { 0 };
+    config.bootstrap_expect = if index < size.initial_nodes && generation == 0 { size.initial_nodes as u32 } else { 0 };
     config.shards = size.shards;
     config.allow_plaintext = true;
     config.snapshot_entries = snapshot_entries;

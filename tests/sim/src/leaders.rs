@@ -16,13 +16,13 @@ static LEADERS: Mutex<BTreeMap<(String, u64), u64>> = Mutex::new(BTreeMap::new()
 static DISPUTES: Mutex<Vec<String>> = Mutex::new(Vec::new());
 
 #[derive(Default)]
-struct Said {
+struct LeaderFields {
     shard: Option<String>,
     term: Option<u64>,
     leader: Option<u64>,
 }
 
-impl Visit for Said {
+impl Visit for LeaderFields {
     fn record_u64(&mut self, field: &Field, value: u64) {
         match field.name() {
             "term" => self.term = Some(value),
@@ -39,13 +39,13 @@ impl Visit for Said {
 }
 
 /// Records the leadership in a node's log line, if it has any.
-pub(crate) fn see(event: &Event<'_>) {
+pub(crate) fn observe(event: &Event<'_>) {
     if event.metadata().fields().field("serving").is_none() {
         return;
     }
-    let mut said = Said::default();
-    event.record(&mut said);
-    let (Some(shard), Some(term), Some(leader)) = (said.shard, said.term, said.leader) else { return };
+    let mut fields = LeaderFields::default();
+    event.record(&mut fields);
+    let (Some(shard), Some(term), Some(leader)) = (fields.shard, fields.term, fields.leader) else { return };
     note(shard, term, leader);
 }
 

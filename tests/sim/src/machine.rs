@@ -43,7 +43,7 @@ pub(crate) struct State {
     /// The number of earlier data directories of this machine.
     pub(crate) generation: u64,
     /// The number of processes that have ended on this machine.
-    life: u64,
+    incarnation: u64,
     /// The node id in the data directory, once there is one.
     pub(crate) id: Option<u64>,
     /// The reason why the process must exit, if it has not yet.
@@ -56,13 +56,13 @@ pub(crate) struct State {
     /// Whether the data directory was corrupted.
     pub(crate) damaged: bool,
     /// The reason why the node must not take part with its data, as detected by itself or by other nodes.
-    pub(crate) turned_away: Option<String>,
+    pub(crate) rejected: Option<String>,
     /// Set if the machine was given a data directory that must no longer be used.
     pub(crate) outdated: Option<Outdated>,
     /// Whether the data is an older copy that lacks entries or votes that the node had synced.
     pub(crate) lacking: bool,
     store: Option<Store>,
-    promised: Promised,
+    durable: DurableState,
 }
 
 /// The reason why a data directory must no longer be used.
@@ -82,7 +82,7 @@ pub(crate) struct Copied {
 }
 
 /// Each shard's durable last entry and vote at the time that a process ended.
-type Promised = BTreeMap<ShardId, (Option<LogPosition>, Option<Vote>)>;
+type DurableState = BTreeMap<ShardId, (Option<LogPosition>, Option<Vote>)>;
 
 /// A node's machine, shared between clones.
 #[derive(Clone)]
@@ -90,7 +90,7 @@ pub(crate) struct Machine {
     pub(crate) index: usize,
     pub(crate) clock: Arc<HostClock>,
     state: Arc<Mutex<State>>,
-    ground: Arc<Mutex<(SimDisk, SimEngine)>>,
+    storage: Arc<Mutex<(SimDisk, SimEngine)>>,
     findings: Findings,
     size: Size,
     seed: u64,
@@ -112,7 +112,7 @@ impl Machine {
             index,
             clock: Arc::new(HostClock::new(plan.clocks[index])),
             state: Arc::new(Mutex::new(State { earlier: plan.upgraded, ..State::default() })),
-            ground: Arc::new(Mutex::new((SimDisk::new(seed), SimEngine::new()))),
+            storage: Arc::new(Mutex::new((SimDisk::new(seed), SimEngine::new()))),
             findings: findings.clone(),
             size: plan.size,
             seed,
@@ -134,23 +134,23 @@ impl Machine {
     }
 
     pub(crate) fn disk(&self) -> SimDisk {
-        lock(&self.ground).0.clone()
+        lock(&self.storage).0.clone()
     }
 
     pub(crate) fn engine(&self) -> SimEngine {
-        lock(&self.ground).1.clone()
+        lock(&self.storage).1.clone()
     }
 
     /// Kills the process. With `power`, unsynced data is lost as the seed decides.
-    pub(crate) fn end(&self, sim: &mut Sim<'_>, power: bool, dice: u64) {
+    pub(crate) fn kill(&self, sim: &mut Sim<'_>, power: bool, random: u64) {
         let store = self.store();
-        let promised = store.as_ref().and_then(|store| self.promises(store));
+        let durable = store.as_ref().and_then(|store| self.durable_state(store));
         {
             let mut state = self.state();
-            state.life += 1;
+            state.incarnation += 1;
             state.store = None;
-            state.promised = promised.unwrap_or_default();
-            (state.doomed, state.refused, state.turned_away) = (None, None, None);
+            state.durable = durable.unwrap_or_default();
+            (state.doomed, state.refused, state.rejected) = (None, None, None);
         }
         // Stop the disk first, so that destructors cannot clean anything up.
         match power {
@@ -159,34 +159,34 @@ impl Machine {
         }
         sim.crash(node_name(self.index));
         drop(store);
-        let mut ground = lock(&self.ground);
-        ground.1 = ground.1.crash(dice);
+        let mut storage = lock(&self.storage);
+        storage.1 = storage.1.crash(random);
     }
 
     /// Replaces the disk with an empty one. The process must have ended.
-    pub(crate) fn renew(&self) {
+    pub(crate) fn wipe(&self) {
         let mut state = self.state();
-        let (generation, life, earlier) = (state.generation + 1, state.life, state.earlier);
-        *state = State { generation, life, earlier, ..State::default() };
+        let (generation, incarnation, earlier) = (state.generation + 1, state.incarnation, state.earlier);
+        *state = State { generation, incarnation, earlier, ..State::default() };
         let seed = self.seed.wrapping_add(generation);
-        *lock(&self.ground) = (SimDisk::new(seed), SimEngine::new());
+        *lock(&self.storage) = (SimDisk::new(seed), SimEngine::new());
     }
 
     /// Copies the disk, even while the process runs. Unsynced data is on the copy or not at random.
-    pub(crate) fn copy(&self, dice: u64) -> Copied {
+    pub(crate) fn copy(&self, random: u64) -> Copied {
         let generation = self.state().generation;
-        let ground = lock(&self.ground);
-        let (disk, engine) = (ground.0.copy(), ground.1.crash(dice));
+        let storage = lock(&self.storage);
+        let (disk, engine) = (storage.0.copy(), storage.1.crash(random));
         disk.crash();
         Copied { generation, disk, engine }
     }
 
     /// Opens a copy of the data that a power failure would leave. Returns `None` if the data belongs to no cluster, is
     /// damaged or was rolled back.
-    pub(crate) fn remains(&self, dice: u64) -> Option<Store> {
+    pub(crate) fn remains(&self, random: u64) -> Option<Store> {
         let is_sound = |state: &State| !state.damaged && state.outdated != Some(Outdated::Copied);
         let node = Some(self.state()).filter(|state| is_sound(state))?.id?;
-        let Copied { disk, engine, .. } = self.copy(dice);
+        let Copied { disk, engine, .. } = self.copy(random);
         let seams = Seams {
             disk: Arc::new(disk),
             engine: Box::new(move |check| {
@@ -207,15 +207,15 @@ impl Machine {
     }
 
     /// Replaces the disk with a copy. The process must have ended.
-    pub(crate) fn put_back(&self, copied: Copied) {
+    pub(crate) fn roll_back(&self, copied: Copied) {
         self.state().outdated = Some(Outdated::Copied);
-        *lock(&self.ground) = (copied.disk, copied.engine);
+        *lock(&self.storage) = (copied.disk, copied.engine);
     }
 
     /// Returns the data that must survive until the next start, or `None` if the disk has failed or writes are in
     /// flight.
-    fn promises(&self, store: &Store) -> Option<Promised> {
-        if self.state().doomed.is_some() || self.disk().struck() > 0 || store.stats().view().queue_depth > 0 {
+    fn durable_state(&self, store: &Store) -> Option<DurableState> {
+        if self.state().doomed.is_some() || self.disk().injected_errors() > 0 || store.stats().view().queue_depth > 0 {
             return None;
         }
         let of = |id| {
@@ -227,27 +227,27 @@ impl Machine {
 
     /// Runs the node's process.
     pub(crate) async fn run(self) -> turmoil::Result {
-        let (generation, life, newest_level) = {
+        let (generation, incarnation, newest_level) = {
             let state = self.state();
-            (state.generation, state.life, if state.earlier { FIRST } else { NEWEST })
+            (state.generation, state.incarnation, if state.earlier { FIRST } else { NEWEST })
         };
         let opener = self.clone();
         let seams = hansard_node::Seams {
             transport: Arc::new(TurmoilTransport),
             clock: self.clock.clone(),
-            entropy: Arc::new(SeededEntropy::new(self.seed ^ life.wrapping_mul(0x9e37_79b9_7f4a_7c15))),
+            entropy: Arc::new(SeededEntropy::new(self.seed ^ incarnation.wrapping_mul(0x9e37_79b9_7f4a_7c15))),
             open: Some(Arc::new(move |options| opener.open(options))),
         };
         let config =
             NodeConfig { newest_level, ..node_config(self.size, self.index, generation, self.snapshot_entries) };
         match hansard_node::run(config, seams).await {
             Ok(handle) => {
-                let why = handle.misplaced().await;
+                let why = handle.fatal_error().await;
                 note(&format!("node must stop: {why}"));
                 match why.contains("feature level") {
                     // An administrator follows the error's advice, and upgrades the node.
-                    true => self.exchange(why),
-                    false => self.state().turned_away = Some(why),
+                    true => self.upgrade(why),
+                    false => self.state().rejected = Some(why),
                 }
                 std::future::pending::<()>().await;
                 drop(handle);
@@ -267,7 +267,7 @@ impl Machine {
     }
 
     /// Makes the process exit, and restart with the newer release.
-    pub(crate) fn exchange(&self, why: String) {
+    pub(crate) fn upgrade(&self, why: String) {
         let mut state = self.state();
         (state.earlier, state.doomed) = (false, Some(why));
     }
@@ -279,7 +279,7 @@ impl Machine {
 
     fn open(&self, options: Options) -> Result<Store, OpenError> {
         let (disk, engine) = (self.disk(), self.engine());
-        let life = self.state().life;
+        let incarnation = self.state().incarnation;
         let (machine, dying) = (self.clone(), disk.clone());
         let seams = Seams {
             disk: if self.lying { Arc::new(LyingDisk(disk)) } else { Arc::new(disk) },
@@ -290,7 +290,7 @@ impl Machine {
             writer: self.mode,
             fatal: Arc::new(move |what| {
                 let mut state = machine.state();
-                if state.life == life {
+                if state.incarnation == incarnation {
                     // In production the process exits here, so nothing more may reach the disk.
                     dying.kill();
                     state.doomed = Some(what.to_owned());
@@ -323,8 +323,8 @@ impl Machine {
     /// Checks that everything that was durable when the last process ended is present. Whatever happened to the disk
     /// since, the store must otherwise refuse to open.
     fn check(&self, store: &Store) {
-        let promised = std::mem::take(&mut self.state().promised);
-        for (id, (last, vote)) in promised.into_iter().filter(|(_, promise)| *promise != (None, None)) {
+        let durable = std::mem::take(&mut self.state().durable);
+        for (id, (last, vote)) in durable.into_iter().filter(|(_, promise)| *promise != (None, None)) {
             let Ok(shard) = store.shard(id) else { continue };
             let (bounds, found) = (shard.log().bounds(), shard.log().vote());
             let shorter = bounds.last.map(|(_, index)| index) < last.map(|(_, index)| index);
@@ -343,9 +343,9 @@ impl Machine {
     }
 
     /// Cancels all pending disk faults.
-    pub(crate) fn mend_disk(&self) {
+    pub(crate) fn repair_disk(&self) {
         self.disk().set_faults(SimDiskFaults::default());
-        self.engine().mend();
+        self.engine().clear_faults();
     }
 }
 

@@ -6,6 +6,7 @@
 
 #[cfg(feature = "seeded-bugs")]
 mod bugs;
+mod child_output;
 mod clock;
 mod cluster;
 mod evidence;
@@ -14,7 +15,6 @@ mod features;
 mod findings;
 mod history;
 mod invariants;
-mod keeper;
 mod layout;
 mod leaders;
 mod limits;
@@ -29,8 +29,8 @@ mod remains;
 mod run;
 mod runner;
 mod seed;
+mod supervisor;
 mod tokens;
-mod told;
 mod trace;
 mod votes;
 mod watchdog;
@@ -96,16 +96,16 @@ fn main() -> Result<ExitCode> {
     if args.bugs {
         return Ok(verdict(bugs::hunt_all(args.first, args.seeds.unwrap_or(bugs::SEEDS), jobs)?));
     }
-    let well = match (args.seed, args.seeds) {
+    let passed = match (args.seed, args.seeds) {
         (Some(seed), None) => replay(seed, args)?,
         (None, Some(seeds)) => runner::run(args.first, seeds, jobs)?,
         _ => bail!(USAGE),
     };
-    Ok(verdict(well))
+    Ok(verdict(passed))
 }
 
-fn verdict(well: bool) -> ExitCode {
-    if well { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+fn verdict(passed: bool) -> ExitCode {
+    if passed { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
 fn replay(seed: u64, args: Args) -> Result<bool> {
@@ -115,7 +115,7 @@ fn replay(seed: u64, args: Args) -> Result<bool> {
         bugs::plant(name)?;
     }
     watchdog::start(seed);
-    os::seize(seed);
+    os::intercept(seed);
     findings::watch_panics();
     let simulation = thread::Builder::new().stack_size(STACK).spawn(move || {
         trace::begin(!args.quiet, args.packets || file.is_some(), file);

@@ -18,25 +18,25 @@ use rand::{
 };
 use tokio::time::sleep;
 
-use crate::{history::History, layout::FOUNDERS, seed::Plan, tokens::token, trace::note, workload::connect_as};
+use crate::{history::History, layout::INITIAL_NODES, seed::Plan, tokens::token, trace::note, workload::connect_as};
 
 /// The default retention, which is longer than any run.
-const KEPT: Duration = Duration::from_secs(3_600);
+const DEFAULT_RETENTION: Duration = Duration::from_secs(3_600);
 /// The retention of the room under legal hold.
-const HELD: Duration = Duration::from_secs(1);
+const HELD_ROOM_RETENTION: Duration = Duration::from_secs(1);
 
 /// The operator's tasks, shared with the simulation on its single thread.
-pub(crate) type Orders = Rc<RefCell<Wanted>>;
+pub(crate) type Orders = Rc<RefCell<OperatorState>>;
 
 /// The data of [`Orders`].
 #[derive(Default)]
-pub(crate) struct Wanted {
+pub(crate) struct OperatorState {
     /// The ids of the nodes whose data is lost.
     pub(crate) gone: BTreeSet<u64>,
     /// Set when the faults have ended. The operator then makes no more random moves.
-    pub(crate) calm: bool,
+    pub(crate) faults_ended: bool,
     /// Set once the cluster is healthy and the operator has nothing left to do.
-    pub(crate) content: bool,
+    pub(crate) is_done: bool,
 }
 
 /// Runs the operator until the faults have ended and the cluster is healthy.
@@ -44,8 +44,8 @@ pub(crate) async fn run(seed: u64, orders: Orders, history: History) -> turmoil:
     let mut rng = Plan::new(seed).rng("operator", 0);
     let token = token("operator", true);
     let mut client = connect_as(token.clone(), &mut rng).await?;
-    let mut left = Left::new();
-    let (mut is_kept, mut is_held) = (false, false);
+    let mut former = FormerReplicas::new();
+    let (mut has_retention, mut is_held) = (false, false);
     loop {
         sleep(Duration::from_millis(rng.random_range(300..1_500))).await;
         let status = match client.cluster_status().await {
@@ -62,27 +62,28 @@ pub(crate) async fn run(seed: u64, orders: Orders, history: History) -> turmoil:
         };
         let risen = status.level >= NEWEST as u32;
         // Read once, because the faults may end during this round, after the status was taken.
-        let calm = orders.borrow().calm;
-        let whole = keep_up(&client, &status, &orders).await && (risen || !calm);
-        if !risen && (calm || rng.random_ratio(1, 4)) {
-            tell("upgrade the cluster", client.upgrade_cluster().await);
+        let faults_ended = orders.borrow().faults_ended;
+        let is_stable = maintain_membership(&client, &status, &orders).await && (risen || !faults_ended);
+        if !risen && (faults_ended || rng.random_ratio(1, 4)) {
+            trace_result("upgrade the cluster", client.upgrade_cluster().await);
         }
-        if risen && !is_kept {
-            is_kept = keep(&client, Of::Everything(true), KEPT, &mut rng).await?;
+        if risen && !has_retention {
+            has_retention = set_retention(&client, Of::Everything(true), DEFAULT_RETENTION, &mut rng).await?;
         }
         let room = history.with(|inner| inner.rooms.get(&0).cloned());
-        if let Some(room) = room.filter(|_| is_kept && !is_held) {
-            is_held = hold(&client, &room).await && keep(&client, Of::Room(room), HELD, &mut rng).await?;
+        if let Some(room) = room.filter(|_| has_retention && !is_held) {
+            is_held = hold(&client, &room).await
+                && set_retention(&client, Of::Room(room), HELD_ROOM_RETENTION, &mut rng).await?;
         }
-        if !orders.borrow().calm {
-            if whole && rng.random_ratio(1, 4) {
-                stir(&client, &status, &mut left, &mut rng).await;
+        if !orders.borrow().faults_ended {
+            if is_stable && rng.random_ratio(1, 4) {
+                make_random_move(&client, &status, &mut former, &mut rng).await;
             }
-        } else if calm && whole && !orders.borrow().content {
+        } else if faults_ended && is_stable && !orders.borrow().is_done {
             note("the cluster is healthy");
-            orders.borrow_mut().content = true;
+            orders.borrow_mut().is_done = true;
         }
-        if orders.borrow().content && whole {
+        if orders.borrow().is_done && is_stable {
             return Ok(());
         }
     }
@@ -98,73 +99,83 @@ pub(crate) async fn hold(client: &Client, room: &str) -> bool {
     };
     let placed = placed.await;
     let is_placed = placed.is_ok();
-    tell("place a hold", placed);
+    trace_result("place a hold", placed);
     is_placed
 }
 
 /// Sets a retention period with a second operator's approval, and returns whether that succeeded.
-pub(crate) async fn keep(client: &Client, of: Of, time: Duration, rng: &mut StdRng) -> Result<bool, ClientError> {
+pub(crate) async fn set_retention(
+    client: &Client,
+    of: Of,
+    time: Duration,
+    rng: &mut StdRng,
+) -> Result<bool, ClientError> {
     let what = format!("keep texts of {of:?} for {time:?}");
     let retention = Some(Retention { of: Some(of), keep: time.try_into().ok() });
-    let act = match client.set_retention(SetRetentionRequest { retention, ..Default::default() }).await {
-        Ok(asked) => asked.act,
+    let approval = match client.set_retention(SetRetentionRequest { retention, ..Default::default() }).await {
+        Ok(response) => response.act,
         Err(error) => {
             note(&format!("OPERATOR {what}: {error}"));
             return Ok(false);
         }
     };
-    let Some(act) = act else { return Ok(true) };
+    let Some(approval) = approval else { return Ok(true) };
     let second = connect_as(token("second", true), rng).await?;
-    let done = second.confirm_act(&act.id).await;
+    let done = second.confirm_act(&approval.id).await;
     let is_done = done.is_ok();
-    tell(&what, done);
+    trace_result(&what, done);
     Ok(is_done)
 }
 
 /// Joins standby nodes and decommissions lost ones. Returns whether no such change is needed or in progress.
-async fn keep_up(client: &Client, status: &GetClusterStatusResponse, orders: &Orders) -> bool {
+async fn maintain_membership(client: &Client, status: &GetClusterStatusResponse, orders: &Orders) -> bool {
     // A lost node stays in the list, and its replacement may not have appeared yet.
-    let mut whole = status.nodes.iter().filter(|node| node.state() == NodeState::Active).count() >= FOUNDERS;
+    let mut is_stable = status.nodes.iter().filter(|node| node.state() == NodeState::Active).count() >= INITIAL_NODES;
     for node in &status.nodes {
         let gone = orders.borrow().gone.contains(&node.id);
         match node.state() {
             NodeState::Standby | NodeState::Active if gone => {
-                tell(&format!("decommission lost {}", node.name), client.decommission_node(node.id).await);
-                whole = false;
+                trace_result(&format!("decommission lost {}", node.name), client.decommission_node(node.id).await);
+                is_stable = false;
             }
             NodeState::Standby => {
-                tell(&format!("join {}", node.name), client.join_node(node.id).await);
-                whole = false;
+                trace_result(&format!("join {}", node.name), client.join_node(node.id).await);
+                is_stable = false;
             }
-            NodeState::Decommissioning => whole = false,
+            NodeState::Decommissioning => is_stable = false,
             _ => {}
         }
     }
-    whole
+    is_stable
 }
 
 /// The shards and the nodes that they were moved away from, which are preferred targets for later moves.
-type Left = BTreeSet<(String, u64)>;
+type FormerReplicas = BTreeSet<(String, u64)>;
 
 /// Moves a random leader or replica, or decommissions a node.
-async fn stir(client: &Client, status: &GetClusterStatusResponse, left: &mut Left, rng: &mut StdRng) {
+async fn make_random_move(
+    client: &Client,
+    status: &GetClusterStatusResponse,
+    former: &mut FormerReplicas,
+    rng: &mut StdRng,
+) {
     let active: Vec<_> = status.nodes.iter().filter(|node| node.state() == NodeState::Active).collect();
     let Some(shard) = status.shards.choose(rng) else { return };
     let spare = || active.iter().filter(|node| !shard.voters.contains(&node.id));
     match rng.random_range(0..10) {
         0..4 => transfer(client, shard, rng).await,
         4..8 => {
-            let back = spare().filter(|node| left.contains(&(shard.id.clone(), node.id))).choose(rng);
+            let back = spare().filter(|node| former.contains(&(shard.id.clone(), node.id))).choose(rng);
             let (Some(to), Some(from)) = (back.or_else(|| spare().choose(rng)), shard.voters.choose(rng)) else {
                 return;
             };
-            left.insert((shard.id.clone(), *from));
+            former.insert((shard.id.clone(), *from));
             let what = format!("move {} from {from} to {}", shard.name, to.name);
-            tell(&what, client.move_replica(&shard.id, *from, to.id).await);
+            trace_result(&what, client.move_replica(&shard.id, *from, to.id).await);
         }
-        _ if active.len() > FOUNDERS => {
+        _ if active.len() > INITIAL_NODES => {
             let Some(node) = active.choose(rng) else { return };
-            tell(&format!("decommission {}", node.name), client.decommission_node(node.id).await);
+            trace_result(&format!("decommission {}", node.name), client.decommission_node(node.id).await);
         }
         _ => {}
     }
@@ -172,11 +183,11 @@ async fn stir(client: &Client, status: &GetClusterStatusResponse, left: &mut Lef
 
 async fn transfer(client: &Client, shard: &Shard, rng: &mut StdRng) {
     let Some(to) = shard.voters.iter().filter(|voter| **voter != shard.leader).choose(rng) else { return };
-    tell(&format!("hand {} over to {to}", shard.name), client.transfer_leader(&shard.id, *to).await);
+    trace_result(&format!("hand {} over to {to}", shard.name), client.transfer_leader(&shard.id, *to).await);
 }
 
-fn tell<T>(what: &str, answer: Result<T, ClientError>) {
-    match answer {
+fn trace_result<T>(what: &str, result: Result<T, ClientError>) {
+    match result {
         Ok(_) => note(&format!("OPERATOR {what}")),
         Err(error) => note(&format!("OPERATOR {what}: {error}")),
     }

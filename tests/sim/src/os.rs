@@ -2,7 +2,7 @@
 //!
 //! The product gets time and randomness through injectable interfaces, but its dependencies do not: hash maps seed
 //! themselves, openraft draws election timeouts from `rand::rng`, and HTTP/2 adds dates. So this process implements
-//! `getrandom` and `clock_gettime` itself, once [`seize`] has been called.
+//! `getrandom` and `clock_gettime` itself, once [`intercept`] has been called.
 #![allow(unsafe_code, unreachable_pub)]
 
 use std::{
@@ -25,8 +25,8 @@ const SYS: (c_long, c_long) = (318, 228);
 #[cfg(target_arch = "aarch64")]
 const SYS: (c_long, c_long) = (278, 113);
 
-static SEIZED: AtomicBool = AtomicBool::new(false);
-static DICE: AtomicU64 = AtomicU64::new(0);
+static INTERCEPTING: AtomicBool = AtomicBool::new(false);
+static RNG_STATE: AtomicU64 = AtomicU64::new(0);
 static ELAPSED_NS: AtomicU64 = AtomicU64::new(0);
 
 /// `struct timespec`.
@@ -42,9 +42,9 @@ unsafe extern "C" {
 
 /// Makes the process's randomness and clocks follow the seed from now on. Existing threads keep their random state, so
 /// run the simulation on a new thread.
-pub(crate) fn seize(seed: u64) {
-    DICE.store(seed, Ordering::SeqCst);
-    SEIZED.store(true, Ordering::SeqCst);
+pub(crate) fn intercept(seed: u64) {
+    RNG_STATE.store(seed, Ordering::SeqCst);
+    INTERCEPTING.store(true, Ordering::SeqCst);
 }
 
 /// Sets the simulated time.
@@ -58,8 +58,8 @@ pub(crate) fn elapsed() -> Duration {
 }
 
 /// Returns the next splitmix64 value.
-fn roll() -> u64 {
-    let mut z = DICE.fetch_add(0x9e37_79b9_7f4a_7c15, Ordering::SeqCst);
+fn next_random() -> u64 {
+    let mut z = RNG_STATE.fetch_add(0x9e37_79b9_7f4a_7c15, Ordering::SeqCst);
     z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
     z ^ (z >> 31)
@@ -71,14 +71,14 @@ fn roll() -> u64 {
 /// `buffer` must be valid for writing `length` bytes.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn getrandom(buffer: *mut c_void, length: usize, flags: c_uint) -> isize {
-    if !SEIZED.load(Ordering::SeqCst) {
+    if !INTERCEPTING.load(Ordering::SeqCst) {
         // SAFETY: the caller guarantees what the system call requires.
         return unsafe { syscall(SYS.0, buffer, length, flags) as isize };
     }
     // SAFETY: the caller guarantees that `buffer` is valid for `length` bytes.
     let bytes = unsafe { std::slice::from_raw_parts_mut(buffer.cast::<u8>(), length) };
     for chunk in bytes.chunks_mut(8) {
-        chunk.copy_from_slice(&roll().to_ne_bytes()[..chunk.len()]);
+        chunk.copy_from_slice(&next_random().to_ne_bytes()[..chunk.len()]);
     }
     length as isize
 }
@@ -89,7 +89,7 @@ pub unsafe extern "C" fn getrandom(buffer: *mut c_void, length: usize, flags: c_
 /// `time` must be valid for a write.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn clock_gettime(clock: c_int, time: *mut Timespec) -> c_int {
-    if !SEIZED.load(Ordering::SeqCst) {
+    if !INTERCEPTING.load(Ordering::SeqCst) {
         // SAFETY: the caller guarantees what the system call requires.
         return unsafe { syscall(SYS.1, clock as c_long, time) as c_int };
     }

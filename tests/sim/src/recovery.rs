@@ -8,8 +8,8 @@ use hansard_storage::Store;
 use crate::{
     evidence,
     history::{Inner as History, Outcome},
-    keeper::Keeper,
     layout::CLIENTS,
+    supervisor::Supervisor,
 };
 
 /// The guaranteed recovery time.
@@ -46,15 +46,15 @@ impl Recovery {
     }
 
     /// Records the milestones that have been reached.
-    pub(crate) fn look(&mut self, now: Duration, history: &History, keeper: &Keeper) {
+    pub(crate) fn poll(&mut self, now: Duration, history: &History, supervisor: &Supervisor) {
         let since = now - self.healed;
         if self.served.is_none() && (0..CLIENTS).all(|client| is_served(history, client, self.healed)) {
             self.served = Some(since);
         }
-        if self.caught_up.is_none() && self.have_caught_up(keeper) {
+        if self.caught_up.is_none() && self.have_caught_up(supervisor) {
             self.caught_up = Some(since);
         }
-        if self.replaced.is_none() && keeper.orders.borrow().content {
+        if self.replaced.is_none() && supervisor.orders.borrow().is_done {
             self.replaced = Some(since);
         }
     }
@@ -70,12 +70,12 @@ impl Recovery {
         late.map(|(what, took, promised)| format!("{what} {took:?} after the heal, not {promised:?}")).collect()
     }
 
-    fn have_caught_up(&mut self, keeper: &Keeper) -> bool {
-        let stores = keeper.stores();
+    fn have_caught_up(&mut self, supervisor: &Supervisor) -> bool {
+        let stores = supervisor.stores();
         let Some(view) = evidence::view(&stores) else { return false };
         let of = |node: u64| stores.iter().map(|(_, store)| store).find(|store| store.identity().node == node);
         let Some(wanted) = &self.wanted else {
-            self.wanted = wanted(&view, &stores, keeper);
+            self.wanted = wanted(&view, &stores, supervisor);
             return false;
         };
         let placed = |shard, node| view.place(shard).is_some_and(|place| place.voters.contains(&node));
@@ -93,8 +93,12 @@ impl fmt::Display for Recovery {
 }
 
 /// Returns each shard's highest applied index for each of its surviving replicas, once all of them are running.
-fn wanted(view: &MetaView, stores: &[(usize, Store)], keeper: &Keeper) -> Option<BTreeMap<(ShardId, u64), u64>> {
-    let gone = &keeper.orders.borrow().gone;
+fn wanted(
+    view: &MetaView,
+    stores: &[(usize, Store)],
+    supervisor: &Supervisor,
+) -> Option<BTreeMap<(ShardId, u64), u64>> {
+    let gone = &supervisor.orders.borrow().gone;
     let mut wanted = BTreeMap::new();
     for place in view.places() {
         let newest = stores.iter().filter_map(|(_, store)| applied(store, place.shard)).max()?;
@@ -117,8 +121,8 @@ pub(crate) fn applied(store: &Store, shard: ShardId) -> Option<u64> {
 
 /// Whether a client has finished, or has the outcome of an operation that it began after the repair.
 fn is_served(history: &History, client: usize, healed: Duration) -> bool {
-    let is_answer = |outcome: &Outcome| *outcome != Outcome::Unknown;
+    let is_known = |outcome: &Outcome| *outcome != Outcome::Unknown;
     let mut since = history.done.iter().filter(|done| done.client == client && done.begun >= healed);
-    since.any(|done| done.ended.as_ref().is_some_and(|(_, outcome)| is_answer(outcome)))
+    since.any(|done| done.ended.as_ref().is_some_and(|(_, outcome)| is_known(outcome)))
         || history.clients_done.contains(&client)
 }

@@ -18,14 +18,14 @@ use crate::{
     findings::Findings,
     history::History,
     invariants,
-    keeper::Keeper,
-    layout::{CLIENTS, FOUNDERS, OPERATOR, client_name},
+    layout::{CLIENTS, INITIAL_NODES, OPERATOR, client_name},
     leaders,
     operator::{self, Orders},
     os,
     recovery::Recovery,
     remains,
     seed::Plan,
+    supervisor::Supervisor,
     tokens,
     trace::{self, note},
     workload,
@@ -42,7 +42,7 @@ const DISASTERS: Duration = Duration::from_secs(4);
 /// The time allowed after the repair for all clients to finish, and again for lost nodes to be replaced.
 pub(crate) const LIVENESS: Duration = Duration::from_secs(120);
 /// The number of steps between two expensive checks.
-const LOOK: u64 = 64;
+const POLL_STEPS: u64 = 64;
 /// How long the cluster stays idle before replicas are compared.
 const QUIET: Duration = Duration::from_secs(4);
 /// The time allowed for replicas to converge, and for followers to reach the end.
@@ -69,7 +69,7 @@ pub(crate) struct Report {
 /// A run in progress.
 pub(crate) struct Run<'a> {
     pub(crate) sim: Sim<'a>,
-    pub(crate) keeper: Keeper,
+    pub(crate) supervisor: Supervisor,
     pub(crate) history: History,
     pub(crate) findings: Findings,
     orders: Orders,
@@ -77,7 +77,7 @@ pub(crate) struct Run<'a> {
     steps: u64,
 }
 
-/// Runs a seed on the current thread, which must be new; see [`os::seize`]. With `lying`, disks do not sync.
+/// Runs a seed on the current thread, which must be new; see [`os::intercept`]. With `lying`, disks do not sync.
 pub(crate) fn run(seed: u64, lying: bool) -> Result<Report> {
     let plan = Plan { lying, ..Plan::new(seed) };
     let mut run = Run::new(&plan, TICK)?;
@@ -86,7 +86,7 @@ pub(crate) fn run(seed: u64, lying: bool) -> Result<Report> {
     }
     run.sim.client(OPERATOR, operator::run(seed, Rc::clone(&run.orders), run.history.clone()));
     for (number, _) in plan.switched_on.iter().enumerate() {
-        run.keeper.start_at(FOUNDERS + number, Duration::MAX);
+        run.supervisor.start_at(INITIAL_NODES + number, Duration::MAX);
     }
     let mut faults = BTreeMap::new();
     let played = run.play(&plan, &mut faults);
@@ -126,8 +126,8 @@ impl Run<'_> {
         let mut sim = builder(plan, tick).build();
         let (findings, history, orders) = (Findings::default(), History::default(), Orders::default());
         let machines = cluster::build(&mut sim, plan, &jwks, &findings);
-        let keeper = Keeper::new(plan, machines, Rc::clone(&orders), findings.clone());
-        Ok(Self { sim, keeper, orders, history, findings, recovery: None, steps: 0 })
+        let supervisor = Supervisor::new(plan, machines, Rc::clone(&orders), findings.clone());
+        Ok(Self { sim, supervisor, orders, history, findings, recovery: None, steps: 0 })
     }
 
     /// Finishes the run. `played` is whether it reached its end, and `judged` has the invariants' violations.
@@ -158,21 +158,23 @@ impl Run<'_> {
         self.until("everybody is in the rooms", START, |run| Ok(run.history.with(|inner| inner.entered == CLIENTS)))?;
         let start = self.sim.elapsed();
         for (number, after) in plan.switched_on.iter().enumerate() {
-            self.keeper.start_at(FOUNDERS + number, start + *after);
+            self.supervisor.start_at(INITIAL_NODES + number, start + *after);
         }
         let mut faults = Faults::new(plan, start);
-        let (mut disaster_at, mut dice) = (start, plan.rng("disasters", 0));
+        let (mut disaster_at, mut rng) = (start, plan.rng("disasters", 0));
         while self.sim.elapsed() < start + FAULTS {
             let now = self.sim.elapsed();
             if now >= disaster_at {
                 disaster_at += DISASTERS;
-                remains::check(&self.keeper, &mut dice).iter().for_each(|what| self.findings.add("recoverable", what));
+                remains::check(&self.supervisor, &mut rng)
+                    .iter()
+                    .for_each(|what| self.findings.add("recoverable", what));
             }
-            faults.step(&mut self.sim, &mut self.keeper, now);
+            faults.step(&mut self.sim, &mut self.supervisor, now);
             self.step()?;
         }
         let now = self.sim.elapsed();
-        faults.heal(&mut self.sim, &mut self.keeper, now);
+        faults.heal(&mut self.sim, &mut self.supervisor, now);
         self.recovery = Some(Recovery::begin(now, &faults.kinds));
         *kinds = std::mem::take(&mut faults.kinds);
         self.history.with(|inner| (inner.leapt_us, inner.features.must_stop) = (faults.leapt_us, true));
@@ -185,7 +187,7 @@ impl Run<'_> {
         self.until("all erasures are acknowledged", LIVENESS, |run| {
             Ok(run.history.with(|inner| inner.erasures.has_stopped))
         })?;
-        self.until("the cluster is healthy", LIVENESS, |run| Ok(run.orders.borrow().content))?;
+        self.until("the cluster is healthy", LIVENESS, |run| Ok(run.orders.borrow().is_done))?;
         self.settle()
     }
 
@@ -196,7 +198,7 @@ impl Run<'_> {
             self.step()?;
         }
         self.until("all replicas are equal, and vote as they are placed", CATCH_UP, |run| {
-            evidence::is_settled(&run.keeper.stores())
+            evidence::is_settled(&run.supervisor.stores())
         })?;
         let heads = self.heads()?;
         note(&format!("all replicas are equal: {heads:?}"));
@@ -208,7 +210,7 @@ impl Run<'_> {
             done = self.step()?;
         }
         // A leadership transfer may meanwhile have added an entry that some replicas do not have yet.
-        self.until("they still are, and do", CATCH_UP, |run| evidence::is_settled(&run.keeper.stores()))
+        self.until("they still are, and do", CATCH_UP, |run| evidence::is_settled(&run.supervisor.stores()))
     }
 
     /// Advances by one tick, and returns whether all clients have finished.
@@ -217,10 +219,10 @@ impl Run<'_> {
         let now = self.sim.elapsed();
         os::set_elapsed(now);
         trace::set_now(now);
-        self.keeper.step(&mut self.sim, now);
+        self.supervisor.step(&mut self.sim, now);
         self.steps += 1;
-        if let Some(recovery) = self.recovery.as_mut().filter(|_| self.steps.is_multiple_of(LOOK)) {
-            self.history.with(|inner| recovery.look(now, inner, &self.keeper));
+        if let Some(recovery) = self.recovery.as_mut().filter(|_| self.steps.is_multiple_of(POLL_STEPS)) {
+            self.history.with(|inner| recovery.poll(now, inner, &self.supervisor));
         }
         leaders::take_disputes().iter().for_each(|dispute| self.findings.add("one_leader", dispute));
         Ok(done)
@@ -231,11 +233,11 @@ impl Run<'_> {
         &mut self,
         what: &str,
         within: Duration,
-        mut is: impl FnMut(&Self) -> Result<bool>,
+        mut condition: impl FnMut(&Self) -> Result<bool>,
     ) -> Result<()> {
         let until = self.sim.elapsed() + within;
         for step in 0u64.. {
-            if step.is_multiple_of(LOOK) && is(self)? {
+            if step.is_multiple_of(POLL_STEPS) && condition(self)? {
                 break;
             }
             ensure!(self.sim.elapsed() < until, "it was not reached within {within:?} that {what}");
@@ -247,7 +249,7 @@ impl Run<'_> {
     /// Reads the nodes' data.
     pub(crate) fn evidence(&self) -> Result<Evidence> {
         let people: Vec<String> = self.history.with(|inner| inner.people.values().cloned().collect());
-        Evidence::read(&self.keeper.stores(), &people)
+        Evidence::read(&self.supervisor.stores(), &people)
     }
 
     fn heads(&self) -> Result<BTreeMap<String, u64>> {
@@ -257,7 +259,7 @@ impl Run<'_> {
 
     fn verdict(&self) -> Result<Vec<String>> {
         let mut evidence = self.evidence()?;
-        let stores = self.keeper.stores();
+        let stores = self.supervisor.stores();
         self.history.with(|inner| {
             let erasure = features::erasure::check(&inner.erasures, &stores, &mut evidence)?;
             Ok([erasure, features::check(&inner.features, &mut evidence), invariants::check(inner, &evidence)].concat())

@@ -11,7 +11,7 @@ use std::{
 
 use anyhow::{Context, Result};
 
-use crate::{faults::LIMITS, limits, told::violations};
+use crate::{child_output::violations, faults::LIMITS, limits};
 
 /// Returns the number of seeds that run twice: 5%, and at least three if there are that many.
 fn twice(seeds: u64) -> u64 {
@@ -20,7 +20,7 @@ fn twice(seeds: u64) -> u64 {
 
 /// The totals over all seeds.
 #[derive(Default)]
-struct Sum {
+struct Totals {
     passed: u64,
     rerun_equal: u64,
     violations: u64,
@@ -30,7 +30,7 @@ struct Sum {
 
 /// Runs `seeds` seeds from `first` on, `jobs` at a time. Returns whether they passed.
 pub(crate) fn run(first: u64, seeds: u64, jobs: usize) -> Result<bool> {
-    let (next, sum) = (AtomicU64::new(first), Mutex::new(Sum::default()));
+    let (next, totals) = (AtomicU64::new(first), Mutex::new(Totals::default()));
     thread::scope(|scope| {
         let work = || -> Result<()> {
             loop {
@@ -38,14 +38,14 @@ pub(crate) fn run(first: u64, seeds: u64, jobs: usize) -> Result<bool> {
                 if seed >= first + seeds {
                     return Ok(());
                 }
-                one(seed, seed - first < twice(seeds), &sum)?;
+                run_seed(seed, seed - first < twice(seeds), &totals)?;
             }
         };
         let workers: Vec<_> = (0..jobs.max(1)).map(|_| scope.spawn(work)).collect();
         workers.into_iter().try_for_each(|worker| worker.join().expect("workers don't panic"))
     })?;
-    let sum = sum.into_inner().unwrap_or_else(PoisonError::into_inner);
-    let Sum { passed, rerun_equal, violations, at_limit } = sum;
+    let totals = totals.into_inner().unwrap_or_else(PoisonError::into_inner);
+    let Totals { passed, rerun_equal, violations, at_limit } = totals;
     let allowed = seeds.div_ceil(limits::ONE_IN);
     if at_limit > 0 {
         let label = if at_limit > allowed { "FAILED" } else { "expected" };
@@ -55,20 +55,20 @@ pub(crate) fn run(first: u64, seeds: u64, jobs: usize) -> Result<bool> {
     Ok(passed + at_limit == seeds && at_limit <= allowed && rerun_equal == twice(seeds) && violations == 0)
 }
 
-fn one(seed: u64, twice: bool, sum: &Mutex<Sum>) -> Result<()> {
+fn run_seed(seed: u64, twice: bool, totals: &Mutex<Totals>) -> Result<()> {
     let output = child(seed, twice)?;
     let verdict = last_line(&output);
     let again = if twice { Some(last_line(&child(seed, twice)?)) } else { None };
-    let mut sum = sum.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut totals = totals.lock().unwrap_or_else(PoisonError::into_inner);
     println!("{verdict}");
     let violations = violations(&output);
     if output.status.success() {
-        sum.passed += 1;
+        totals.passed += 1;
     } else if limits::explain(&String::from_utf8_lossy(&output.stdout), &violations) {
-        sum.at_limit += 1;
+        totals.at_limit += 1;
         println!("  known limit: {}", violations[0]);
     } else {
-        sum.violations += violations.len().max(1) as u64;
+        totals.violations += violations.len().max(1) as u64;
         violations.iter().for_each(|violation| println!("  VIOLATION {violation}"));
         let errors = String::from_utf8_lossy(&output.stderr);
         errors.lines().take(12).for_each(|line| println!("  {line}"));
@@ -76,7 +76,7 @@ fn one(seed: u64, twice: bool, sum: &Mutex<Sum>) -> Result<()> {
         println!("FAILED: make sim SEED={seed}{option}");
     }
     match again {
-        Some(again) if again == verdict => sum.rerun_equal += 1,
+        Some(again) if again == verdict => totals.rerun_equal += 1,
         Some(again) => println!("FAILED: seed {seed} is not deterministic; its second run gave {again}"),
         None => {}
     }

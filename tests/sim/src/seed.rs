@@ -8,7 +8,7 @@ use std::{
 use hansard_storage::WriterMode;
 use rand::{Rng, SeedableRng, rngs::StdRng};
 
-use crate::layout::{FOUNDERS, NODES, ROUTERS, Size, USUAL};
+use crate::layout::{INITIAL_NODES, NODES, ROUTERS, Size, USUAL};
 
 /// A run's parameters.
 pub(crate) struct Plan {
@@ -23,7 +23,7 @@ pub(crate) struct Plan {
     /// The maximum latency of a healthy link, in milliseconds.
     pub(crate) latency_ms: u64,
     /// The number of operations per user.
-    pub(crate) deeds: usize,
+    pub(crate) ops_per_user: usize,
     /// The number of entries between snapshots. It is small, so that a node that was offline needs a snapshot.
     pub(crate) snapshot_entries: u64,
     /// Disables periodic state flushes and snapshots, as in a cluster with little traffic.
@@ -32,7 +32,7 @@ pub(crate) struct Plan {
     /// before the feature level rises.
     pub(crate) upgraded: bool,
     /// When each machine other than the initial nodes is switched on, counted from the start of the faults.
-    pub(crate) switched_on: [Duration; NODES - FOUNDERS],
+    pub(crate) switched_on: [Duration; NODES - INITIAL_NODES],
     /// Whether disks skip syncs, which is a planted bug.
     pub(crate) lying: bool,
     /// A simultaneous jump of all node clocks, as from a wrong time server: its time after the start of the faults, and
@@ -51,7 +51,7 @@ impl Plan {
                 .collect(),
             writer: if rng.random_ratio(1, 3) { WriterMode::Inline } else { WriterMode::Manual },
             latency_ms: rng.random_range(2..40),
-            deeds: rng.random_range(30..80),
+            ops_per_user: rng.random_range(30..80),
             snapshot_entries: rng.random_range(10..60),
             quiet: rng.random_ratio(1, 3),
             switched_on: std::array::from_fn(|_| Duration::from_millis(rng.random_range(0..15_000))),

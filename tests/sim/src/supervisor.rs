@@ -17,7 +17,7 @@ use turmoil::Sim;
 use crate::{
     evidence,
     findings::{Findings, take_panics},
-    layout::{FOUNDERS, node_name},
+    layout::{INITIAL_NODES, node_name},
     machine::{Copied, Machine, Outdated},
     operator::Orders,
     seed::Plan,
@@ -26,12 +26,12 @@ use crate::{
 };
 
 /// The interval between checks of the cluster's state.
-const LOOK: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How long a machine may run with outdated data, once it can reach the nodes that know better.
-const TURNED_AWAY: Duration = Duration::from_secs(15);
+const REJECTION_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Owns the machines, and tracks which are down.
-pub(crate) struct Keeper {
+pub(crate) struct Supervisor {
     pub(crate) machines: Vec<Machine>,
     /// The tasks for the operator.
     pub(crate) orders: Orders,
@@ -51,11 +51,11 @@ pub(crate) struct Keeper {
     healed: Option<Duration>,
     /// When each machine last started.
     started: BTreeMap<usize, Duration>,
-    looked: Duration,
+    last_poll: Duration,
     view: Option<MetaView>,
 }
 
-impl Keeper {
+impl Supervisor {
     /// Machines that are not switched on yet must be registered with [`Self::start_at`].
     pub(crate) fn new(plan: &Plan, machines: Vec<Machine>, orders: Orders, findings: Findings) -> Self {
         Self {
@@ -70,7 +70,7 @@ impl Keeper {
             known_retired: BTreeSet::new(),
             healed: None,
             started: BTreeMap::new(),
-            looked: Duration::ZERO,
+            last_poll: Duration::ZERO,
             view: None,
         }
     }
@@ -91,27 +91,27 @@ impl Keeper {
     }
 
     /// Kills a process, with a power failure if `power` is set. It starts again at `back`.
-    pub(crate) fn end(&mut self, sim: &mut Sim<'_>, node: usize, power: bool, back: Duration) {
-        let dice = self.rng.random();
-        self.machines[node].end(sim, power, dice);
+    pub(crate) fn kill(&mut self, sim: &mut Sim<'_>, node: usize, power: bool, back: Duration) {
+        let random = self.rng.random();
+        self.machines[node].kill(sim, power, random);
         self.down.insert(node, back);
     }
 
     /// Permanently destroys a machine's data, and notifies the operator.
     pub(crate) fn lose(&mut self, sim: &mut Sim<'_>, node: usize, back: Duration) {
         if !self.down.contains_key(&node) {
-            self.end(sim, node, false, back);
+            self.kill(sim, node, false, back);
         }
         self.down.insert(node, back);
         let id = self.machines[node].state().id;
         self.orders.borrow_mut().gone.extend(id);
-        self.machines[node].renew();
+        self.machines[node].wipe();
     }
 
     /// Rolls a machine's disk back to an older copy.
-    pub(crate) fn put_back(&mut self, sim: &mut Sim<'_>, node: usize, copied: Copied, back: Duration) {
-        self.end(sim, node, false, back);
-        self.machines[node].put_back(copied);
+    pub(crate) fn roll_back(&mut self, sim: &mut Sim<'_>, node: usize, copied: Copied, back: Duration) {
+        self.kill(sim, node, false, back);
+        self.machines[node].roll_back(copied);
     }
 
     /// Whether one node's data may be lost now: all shards have all their voters, and no other data is lost or damaged.
@@ -124,21 +124,21 @@ impl Keeper {
             .iter()
             .any(|id| view.nodes.get(id).is_some_and(|node| node.state != NodeState::Decommissioned));
         let leaving = view.nodes.values().any(|node| node.state == NodeState::Decommissioning);
-        let spoilt = |machine: &Machine| {
+        let is_damaged = |machine: &Machine| {
             let state = machine.state();
             state.damaged || state.outdated == Some(Outdated::Copied)
         };
-        let damaged = self.machines.iter().any(spoilt);
+        let damaged = self.machines.iter().any(is_damaged);
         let active = view.nodes.values().filter(|node| node.state == NodeState::Active).count();
-        let whole = view.places().all(|place| place.voters.len() >= REPLICAS);
-        !lost && !leaving && !damaged && active >= FOUNDERS && whole
+        let is_replicated = view.places().all(|place| place.voters.len() >= REPLICAS);
+        !lost && !leaving && !damaged && active >= INITIAL_NODES && is_replicated
     }
 
     /// Handles panics and failed processes, and starts the machines that are due.
     pub(crate) fn step(&mut self, sim: &mut Sim<'_>, now: Duration) {
-        self.see_panics(sim, now);
+        self.handle_panics(sim, now);
         for node in self.up() {
-            self.see_to(sim, node, now);
+            self.check_machine(sim, node, now);
         }
         let due: Vec<usize> = self.down.iter().filter(|(_, at)| **at <= now).map(|(node, _)| *node).collect();
         for node in due {
@@ -148,22 +148,22 @@ impl Keeper {
             note(&format!("node{node} starts"));
             sim.bounce(node_name(node));
         }
-        if now >= self.looked + LOOK {
-            self.looked = now;
-            self.look(sim, now);
+        if now >= self.last_poll + POLL_INTERVAL {
+            self.last_poll = now;
+            self.poll(sim, now);
         }
     }
 
     /// Repairs all disks, and schedules every machine to start now.
     pub(crate) fn heal(&mut self, sim: &mut Sim<'_>, now: Duration) {
         for node in 0..self.machines.len() {
-            self.machines[node].mend_disk();
+            self.machines[node].repair_disk();
             let mut state = self.machines[node].state();
             state.slow = false;
             let (damaged, earlier) = (state.damaged, state.earlier);
             drop(state);
             if earlier {
-                self.machines[node].exchange("it is upgraded".to_owned());
+                self.machines[node].upgrade("it is upgraded".to_owned());
             }
             if damaged {
                 note(&format!("node{node} is replaced, as its data is damaged"));
@@ -171,25 +171,25 @@ impl Keeper {
             }
         }
         self.down.values_mut().for_each(|at| *at = (*at).min(now));
-        self.orders.borrow_mut().calm = true;
+        self.orders.borrow_mut().faults_ended = true;
         self.healed = Some(now);
     }
 
-    fn see_to(&mut self, sim: &mut Sim<'_>, node: usize, now: Duration) {
+    fn check_machine(&mut self, sim: &mut Sim<'_>, node: usize, now: Duration) {
         let machine = &self.machines[node];
         if machine.state().earlier && machine.level().is_some_and(|level| level > FIRST) {
             // An earlier release exits at the first entry that it cannot read.
-            machine.exchange("it cannot serve the feature level in force".to_owned());
+            machine.upgrade("it cannot serve the feature level in force".to_owned());
         }
         let (doomed, refused, damaged, outdated) = {
             let state = machine.state();
-            let refused = state.refused.clone().or_else(|| state.turned_away.clone());
+            let refused = state.refused.clone().or_else(|| state.rejected.clone());
             (state.doomed.is_some(), refused, state.damaged, state.outdated)
         };
-        if !doomed && machine.disk().struck() + machine.engine().struck() > 0 {
+        if !doomed && machine.disk().injected_errors() + machine.engine().injected_errors() > 0 {
             self.findings.add("ends_on_errors", &format!("node{node} keeps running after its disk has failed"));
             let back = now + self.pause();
-            self.end(sim, node, false, back);
+            self.kill(sim, node, false, back);
         } else if let Some(why) = refused {
             if !damaged && outdated.is_none() && !self.is_retired(node) {
                 self.findings.add("refuses_damage_only", &format!("node{node} does not start: {why}"));
@@ -204,7 +204,7 @@ impl Keeper {
             self.lose(sim, node, back);
         } else if doomed {
             let back = now + self.pause();
-            self.end(sim, node, false, back);
+            self.kill(sim, node, false, back);
         }
     }
 
@@ -213,14 +213,14 @@ impl Keeper {
     fn is_retired(&self, node: usize) -> bool {
         let id = self.machines[node].state().id;
         let view = evidence::view(&self.stores());
-        view.zip(id).is_some_and(|(view, id)| is(&view, id, NodeState::Decommissioned))
+        view.zip(id).is_some_and(|(view, id)| has_state(&view, id, NodeState::Decommissioned))
     }
 
     /// Whether every other running node has applied the decommissioning of a machine's node.
     fn all_know_retired(&self, node: usize) -> bool {
         let id = self.machines[node].state().id;
         self.stores().iter().filter(|(other, _)| *other != node).all(|other| {
-            evidence::view([other]).zip(id).is_some_and(|(view, id)| is(&view, id, NodeState::Decommissioned))
+            evidence::view([other]).zip(id).is_some_and(|(view, id)| has_state(&view, id, NodeState::Decommissioned))
         })
     }
 
@@ -229,12 +229,12 @@ impl Keeper {
         let state = self.machines[node].state();
         let harmless = state.outdated == Some(Outdated::Copied) && !state.lacking;
         let since = self.healed.max(self.started.get(&node).copied());
-        self.healed.is_some() && !harmless && since.is_some_and(|since| now > since + TURNED_AWAY)
+        self.healed.is_some() && !harmless && since.is_some_and(|since| now > since + REJECTION_TIMEOUT)
     }
 
     /// Kills the processes that panicked, as would happen in production. A panic is a violation unless the data is
     /// damaged.
-    fn see_panics(&mut self, sim: &mut Sim<'_>, now: Duration) {
+    fn handle_panics(&mut self, sim: &mut Sim<'_>, now: Duration) {
         for (host, what) in take_panics() {
             let machine = self.machines.iter().find(|machine| node_name(machine.index) == host).cloned();
             let damaged = machine.as_ref().is_some_and(|machine| machine.state().damaged);
@@ -244,7 +244,7 @@ impl Keeper {
             note(&format!("PANIC on {host}: {what}"));
             if let Some(machine) = machine.filter(|machine| !self.down.contains_key(&machine.index)) {
                 let back = now + self.pause();
-                self.end(sim, machine.index, false, back);
+                self.kill(sim, machine.index, false, back);
             }
         }
     }
@@ -253,16 +253,16 @@ impl Keeper {
         Duration::from_millis(self.rng.random_range(100..2_000))
     }
 
-    fn look(&mut self, sim: &mut Sim<'_>, now: Duration) {
-        self.see_ids();
+    fn poll(&mut self, sim: &mut Sim<'_>, now: Duration) {
+        self.check_ids();
         for machine in &self.machines {
-            self.votes.see(machine, self.known_retired.contains(&machine.index));
+            self.votes.observe(machine, self.known_retired.contains(&machine.index));
         }
         self.view = evidence::view(&self.stores()).or_else(|| self.view.take());
         let Some(view) = self.view.as_ref().filter(|_| self.reuses_retired) else { return };
         let retired = |machine: &&Machine| {
             let state = machine.state();
-            let is_gone = state.id.is_some_and(|id| is(view, id, NodeState::Decommissioned));
+            let is_gone = state.id.is_some_and(|id| has_state(view, id, NodeState::Decommissioned));
             is_gone && state.outdated != Some(Outdated::Decommissioned)
         };
         let retired: Vec<usize> = self.machines.iter().filter(retired).map(|machine| machine.index).collect();
@@ -279,17 +279,17 @@ impl Keeper {
             }
             let back = now + self.pause();
             if !self.down.contains_key(&node) {
-                self.end(sim, node, false, back);
+                self.kill(sim, node, false, back);
             }
             self.down.insert(node, back);
             match old {
                 true => self.machines[node].state().outdated = Some(Outdated::Decommissioned),
-                false => self.machines[node].renew(),
+                false => self.machines[node].wipe(),
             }
         }
     }
 
-    fn see_ids(&mut self) {
+    fn check_ids(&mut self) {
         for machine in &self.machines {
             let state = machine.state();
             let Some(id) = state.id else { continue };
@@ -301,6 +301,6 @@ impl Keeper {
     }
 }
 
-fn is(view: &MetaView, id: u64, state: NodeState) -> bool {
+fn has_state(view: &MetaView, id: u64, state: NodeState) -> bool {
     view.nodes.get(&id).is_some_and(|node| node.state == state)
 }

@@ -117,7 +117,7 @@ impl Subscriber for Tracer {
     fn record_follows_from(&self, _: &span::Id, _: &span::Id) {}
 
     fn event(&self, event: &Event<'_>) {
-        leaders::see(event);
+        leaders::observe(event);
         let network = event.metadata().target().starts_with("turmoil");
         let mut text = Text(String::new());
         event.record(&mut text);

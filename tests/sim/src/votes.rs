@@ -49,7 +49,7 @@ impl Votes {
     }
 
     /// Checks a machine's votes. `is_known_retired` means that all running nodes know of its decommissioning.
-    pub(crate) fn see(&mut self, machine: &Machine, is_known_retired: bool) {
+    pub(crate) fn observe(&mut self, machine: &Machine, is_known_retired: bool) {
         // A vote that is not on disk yet has not been promised.
         let Some(store) = machine.store().filter(|store| store.stats().view().queue_depth == 0) else { return };
         let node = store.identity().node;

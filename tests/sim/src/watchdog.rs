@@ -5,14 +5,14 @@ use std::{process, thread, time::Duration};
 use crate::os;
 
 /// The real time allowed for one simulation step. A step takes milliseconds, or tens of them on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(60);
+const STEP_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Starts a thread that watches until the process exits.
 pub(crate) fn start(seed: u64) {
     thread::spawn(move || {
         let mut seen = None;
         loop {
-            thread::sleep(PATIENCE);
+            thread::sleep(STEP_TIMEOUT);
             let now = os::elapsed();
             if seen.replace(now) == Some(now) {
                 println!("VIOLATION liveness: some task never yields, so time is stalled at {now:?}");

@@ -7,9 +7,9 @@ fn pass(first: u64, seeds: u64) {
         .args(["--seeds", &seeds.to_string(), "--first", &first.to_string()])
         .output()
         .unwrap();
-    let said = String::from_utf8_lossy(&run.stdout);
+    let stdout = String::from_utf8_lossy(&run.stdout);
     let verdict = format!("sim seeds={seeds} passed={seeds} rerun_equal=3 violations=0");
-    assert_eq!(said.lines().last(), Some(&*verdict), "{said}");
+    assert_eq!(stdout.lines().last(), Some(&*verdict), "{stdout}");
     assert!(run.status.success());
 }
 
@@ -47,8 +47,8 @@ fn more_office_seeds_pass_and_replay_to_the_same_trace() {
 fn seeds_differ() {
     let hash = |seed: &str| {
         let run = Command::new(env!("CARGO_BIN_EXE_hansard-sim")).args(["--seed", seed, "--quiet"]).output().unwrap();
-        let said = String::from_utf8_lossy(&run.stdout).into_owned();
-        let hash = said.split_whitespace().find(|word| word.starts_with("trace=")).map(str::to_owned);
+        let stdout = String::from_utf8_lossy(&run.stdout).into_owned();
+        let hash = stdout.split_whitespace().find(|word| word.starts_with("trace=")).map(str::to_owned);
         hash.expect("the verdict names the trace's hash")
     };
     assert_ne!(hash("0"), hash("1"));
@@ -63,8 +63,8 @@ fn disks_that_lie_are_found() {
             .args(["--seed", &seed, "--quiet", "--lying-disks"])
             .output();
         // A run that fails for another reason has detected nothing.
-        let said = String::from_utf8_lossy(&run.unwrap().stdout).into_owned();
-        said.lines().any(|line| line.starts_with("VIOLATION refuses_damage_only: "))
+        let stdout = String::from_utf8_lossy(&run.unwrap().stdout).into_owned();
+        stdout.lines().any(|line| line.starts_with("VIOLATION refuses_damage_only: "))
     });
     assert!(found);
 }

@@ -26,7 +26,7 @@ const PIECES: usize = 2_048;
 #[derive(Default)]
 pub struct Map {
     sites: Mutex<HashMap<String, &'static str>>,
-    cut: Mutex<HashSet<&'static str>>,
+    partitioned: Mutex<HashSet<&'static str>>,
     distances: HashMap<(&'static str, &'static str), Duration>,
 }
 
@@ -34,7 +34,7 @@ impl Map {
     /// Creates a map with these symmetric one-way latencies. Pairs that are not listed have no latency.
     pub fn new(distances: &[(&'static str, &'static str, Duration)]) -> Arc<Map> {
         let both = distances.iter().flat_map(|(a, b, d)| [((*a, *b), *d), ((*b, *a), *d)]);
-        Arc::new(Map { sites: Mutex::default(), cut: Mutex::default(), distances: both.collect() })
+        Arc::new(Map { sites: Mutex::default(), partitioned: Mutex::default(), distances: both.collect() })
     }
 
     /// Assigns an address to a site.
@@ -43,13 +43,13 @@ impl Map {
     }
 
     /// Silently blocks all traffic to and from a site from now on.
-    pub fn cut(&self, site: &'static str) {
-        self.cut.lock().unwrap().insert(site);
+    pub fn partition(&self, site: &'static str) {
+        self.partitioned.lock().unwrap().insert(site);
     }
 
-    fn is_cut(&self, ends: [&'static str; 2]) -> bool {
-        let cut = self.cut.lock().unwrap();
-        ends[0] != ends[1] && ends.iter().any(|end| cut.contains(end))
+    fn is_partitioned(&self, ends: [&'static str; 2]) -> bool {
+        let partitioned = self.partitioned.lock().unwrap();
+        ends[0] != ends[1] && ends.iter().any(|end| partitioned.contains(end))
     }
 
     /// Returns the one-way latency between two sites.
@@ -68,21 +68,21 @@ impl Transport for FromSite {
     fn connect(&self, address: &str) -> BoxFuture<'static, io::Result<BoxIo>> {
         let to = self.map.sites.lock().unwrap().get(address).copied().unwrap_or(self.site);
         let connect = TcpTransport.connect(address);
-        let way = Way { map: self.map.clone(), ends: [self.site, to] };
+        let route = Route { map: self.map.clone(), ends: [self.site, to] };
         Box::pin(async move {
-            way.is_open().await;
+            route.block_if_partitioned().await;
             let far = connect.await;
             // The TCP handshake takes one round trip, and so does a refusal.
-            tokio::time::sleep(way.delay() * 2).await;
+            tokio::time::sleep(route.delay() * 2).await;
             let far = far?;
-            if way.delay().is_zero() {
+            if route.delay().is_zero() {
                 return Ok(far);
             }
             let (near, inner) = tokio::io::duplex(PIECE);
             let (near_read, near_write) = tokio::io::split(inner);
             let (far_read, far_write) = tokio::io::split(far);
-            tokio::spawn(hold(near_read, far_write, way.clone()));
-            tokio::spawn(hold(far_read, near_write, way));
+            tokio::spawn(relay(near_read, far_write, route.clone()));
+            tokio::spawn(relay(far_read, near_write, route));
             Ok(Box::new(near) as BoxIo)
         })
     }
@@ -94,38 +94,38 @@ impl Transport for FromSite {
 
 /// The path between two sites.
 #[derive(Clone)]
-struct Way {
+struct Route {
     map: Arc<Map>,
     ends: [&'static str; 2],
 }
 
-impl Way {
+impl Route {
     fn delay(&self) -> Duration {
         self.map.distance(self.ends[0], self.ends[1])
     }
 
     /// Never returns if the path is partitioned.
-    async fn is_open(&self) {
-        if self.map.is_cut(self.ends) {
+    async fn block_if_partitioned(&self) {
+        if self.map.is_partitioned(self.ends) {
             std::future::pending::<()>().await;
         }
     }
 }
 
 /// Copies one direction of a connection, and delays each chunk and the shutdown by the path's latency.
-async fn hold(mut from: impl AsyncRead + Unpin, mut to: impl AsyncWrite + Unpin + Send + 'static, way: Way) {
-    let delay = way.delay();
+async fn relay(mut from: impl AsyncRead + Unpin, mut to: impl AsyncWrite + Unpin + Send + 'static, route: Route) {
+    let delay = route.delay();
     let (held, mut due) = mpsc::channel::<(Instant, Bytes)>(PIECES);
     tokio::spawn(async move {
         while let Some((when, piece)) = due.recv().await {
             tokio::time::sleep_until(when).await;
-            way.is_open().await;
+            route.block_if_partitioned().await;
             if to.write_all(&piece).await.is_err() {
                 return;
             }
         }
         tokio::time::sleep(delay).await;
-        way.is_open().await;
+        route.block_if_partitioned().await;
         let _ = to.shutdown().await;
     });
     let mut buffer = vec![0; PIECE];

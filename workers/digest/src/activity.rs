@@ -10,12 +10,12 @@ use hansard_record::{Record, RecordError, Worker};
 use hansard_runtime::Clock;
 use tokio::sync::mpsc;
 
-use crate::resets::{WAITS_US, asked_for};
+use crate::resets::{MAX_RESET_AGE_US, reset_requested_for};
 
 /// The maximum number of tracked users. It is more than any company with one cluster has.
-const REMEMBERED: usize = 500_000;
+const MAX_TRACKED_USERS: usize = 500_000;
 /// The number of past `meta` entries that a new worker reads. It is about one day's worth in a large company.
-const LOOKED_BACK: u64 = 10_000;
+const META_LOOKBACK_ENTRIES: u64 = 10_000;
 
 /// The worker that tracks when each user was last active in a room.
 pub(crate) struct ActivityTracker {
@@ -33,7 +33,7 @@ impl ActivityTracker {
     }
 
     /// Returns the time of the user's last observed activity in Unix microseconds, or 0 if there was none.
-    pub(crate) fn of(&self, person: PersonId) -> i64 {
+    pub(crate) fn last_active_us(&self, person: PersonId) -> i64 {
         self.last_us.lock().unwrap_or_else(PoisonError::into_inner).get(&person).copied().unwrap_or(0)
     }
 }
@@ -45,19 +45,19 @@ impl Worker for ActivityTracker {
 
     /// A new worker skips past room activity, which adds no information. It reads recent `meta` entries, because
     /// password resets requested there may still be pending.
-    async fn begin(&self, shard: ShardId) -> Result<Option<u64>, RecordError> {
+    async fn start_index(&self, shard: ShardId) -> Result<Option<u64>, RecordError> {
         if self.record.cursor(&self.name, shard).await?.is_some() {
             return Ok(None);
         }
         let size = self.record.size(shard).await?;
-        Ok(Some(if shard == ShardId::META { size.saturating_sub(LOOKED_BACK) } else { size }))
+        Ok(Some(if shard == ShardId::META { size.saturating_sub(META_LOOKBACK_ENTRIES) } else { size }))
     }
 
-    async fn take(&self, shard: ShardId, entries: Vec<RecordEntry>) -> Result<(), RecordError> {
+    async fn process(&self, shard: ShardId, entries: Vec<RecordEntry>) -> Result<(), RecordError> {
         if shard == ShardId::META {
-            let since_us = self.clock.now_us() - WAITS_US;
+            let since_us = self.clock.now_us() - MAX_RESET_AGE_US;
             let fresh = entries.iter().filter(|entry| entry.header.time_us > since_us);
-            for person in fresh.filter_map(asked_for) {
+            for person in fresh.filter_map(reset_requested_for) {
                 // If the queue is full, the request is dropped here, but a second operator can still approve it.
                 let _ = self.resets.try_send(person);
             }
@@ -66,7 +66,7 @@ impl Worker for ActivityTracker {
         let in_rooms = entries.iter().filter(|entry| entry.header.room.is_some() && !is_automatic(entry));
         let mut last_us = self.last_us.lock().unwrap_or_else(PoisonError::into_inner);
         for entry in in_rooms {
-            if last_us.len() >= REMEMBERED {
+            if last_us.len() >= MAX_TRACKED_USERS {
                 last_us.clear();
             }
             last_us.insert(entry.header.actor, entry.header.time_us);

@@ -6,8 +6,8 @@ use lettre::Address;
 // The parameters of Punycode, RFC 3492.
 const DIGITS: &[u8; 36] = b"abcdefghijklmnopqrstuvwxyz0123456789";
 const BASE: usize = DIGITS.len();
-const LEAST_THRESHOLD: usize = 1;
-const MOST_THRESHOLD: usize = 26;
+const MIN_THRESHOLD: usize = 1;
+const MAX_THRESHOLD: usize = 26;
 const SKEW: usize = 38;
 const FIRST_DAMPING: usize = 700;
 const FIRST_BIAS: usize = 72;
@@ -24,23 +24,24 @@ fn punycode(label: &str) -> String {
     let mut encoded = if plain.is_empty() { "xn--".to_owned() } else { format!("xn--{plain}-") };
     // The non-ASCII characters are inserted in code point order. Each encoded number counts the (character, position)
     // pairs between one insertion and the next.
-    let mut others: Vec<(char, usize)> = label.chars().zip(0..).filter(|(letter, _)| !letter.is_ascii()).collect();
-    others.sort_unstable();
-    let (mut last_letter, mut next_place, mut bias) = (0x80, 0, FIRST_BIAS);
-    for (inserted, (letter, at)) in others.into_iter().enumerate() {
+    let mut non_ascii: Vec<(char, usize)> =
+        label.chars().zip(0..).filter(|(character, _)| !character.is_ascii()).collect();
+    non_ascii.sort_unstable();
+    let (mut last_code_point, mut next_place, mut bias) = (0x80, 0, FIRST_BIAS);
+    for (inserted, (character, at)) in non_ascii.into_iter().enumerate() {
         let places = plain.len() + inserted + 1;
-        let place = label.chars().take(at).filter(|before| *before <= letter).count();
-        let delta = (letter as usize - last_letter) * places + place - next_place;
+        let place = label.chars().take(at).filter(|before| *before <= character).count();
+        let delta = (character as usize - last_code_point) * places + place - next_place;
         write_number(&mut encoded, delta, bias);
         bias = adapt(delta / if inserted == 0 { FIRST_DAMPING } else { 2 }, places);
-        (last_letter, next_place) = (letter as usize, place + 1);
+        (last_code_point, next_place) = (character as usize, place + 1);
     }
     encoded
 }
 
 fn write_number(encoded: &mut String, mut number: usize, bias: usize) {
     for step in (BASE..).step_by(BASE) {
-        let threshold = step.saturating_sub(bias).clamp(LEAST_THRESHOLD, MOST_THRESHOLD);
+        let threshold = step.saturating_sub(bias).clamp(MIN_THRESHOLD, MAX_THRESHOLD);
         if number < threshold {
             break;
         }
@@ -53,8 +54,8 @@ fn write_number(encoded: &mut String, mut number: usize, bias: usize) {
 /// Returns the bias for the next number.
 fn adapt(damped: usize, places: usize) -> usize {
     let (mut delta, mut bias) = (damped + damped / places, 0);
-    while delta > (BASE - LEAST_THRESHOLD) * MOST_THRESHOLD / 2 {
-        delta /= BASE - LEAST_THRESHOLD;
+    while delta > (BASE - MIN_THRESHOLD) * MAX_THRESHOLD / 2 {
+        delta /= BASE - MIN_THRESHOLD;
         bias += BASE;
     }
     bias + BASE * delta / (delta + SKEW)

@@ -1,7 +1,7 @@
 //! A possible recipient of a digest, and a summary of their unread messages.
 
 use hansard_domain::PersonId;
-use hansard_domain::meta::accounts::DigestWish;
+use hansard_domain::meta::accounts::DigestSettings;
 use hansard_proto::cluster::v1 as wire;
 
 /// A user with an e-mail address.
@@ -12,27 +12,27 @@ pub(crate) struct Addressee {
     pub(crate) email: String,
     pub(crate) language: String,
     pub(crate) time_zone: String,
-    pub(crate) wish: DigestWish,
+    pub(crate) preferences: DigestSettings,
     /// When the account was created, in Unix microseconds. The user does not count as away before that.
     pub(crate) since_us: i64,
     /// When the last digest was sent to the user, in Unix microseconds, or 0 if never.
-    pub(crate) told_us: i64,
+    pub(crate) last_digest_us: i64,
     /// The revision of the stored `last_digest_us`, for updating it with compare-and-set.
     pub(crate) revision: u64,
 }
 
 impl Addressee {
-    pub(crate) fn read(told: wire::Addressee) -> Option<Self> {
+    pub(crate) fn from_wire(response: wire::Addressee) -> Option<Self> {
         Some(Self {
-            person: PersonId::from_slice(&told.person).ok()?,
-            name: told.name,
-            email: told.email,
-            language: told.locale,
-            time_zone: told.time_zone,
-            wish: DigestWish::read(&told.wish),
-            since_us: told.since_us,
-            told_us: told.told_us,
-            revision: told.revision,
+            person: PersonId::from_slice(&response.person).ok()?,
+            name: response.name,
+            email: response.email,
+            language: response.locale,
+            time_zone: response.time_zone,
+            preferences: DigestSettings::read(&response.wish),
+            since_us: response.since_us,
+            last_digest_us: response.told_us,
+            revision: response.revision,
         })
     }
 }
@@ -59,12 +59,12 @@ pub(crate) struct UnreadRoom {
 
 impl UnreadSummary {
     /// Adds the unread rooms of one more shard.
-    pub(crate) fn add(&mut self, told: wire::WaitingOf) {
-        self.read_us = self.read_us.max(told.read_us);
-        if told.oldest_us != 0 && (self.oldest_us == 0 || told.oldest_us < self.oldest_us) {
-            self.oldest_us = told.oldest_us;
+    pub(crate) fn add(&mut self, response: wire::WaitingOf) {
+        self.read_us = self.read_us.max(response.read_us);
+        if response.oldest_us != 0 && (self.oldest_us == 0 || response.oldest_us < self.oldest_us) {
+            self.oldest_us = response.oldest_us;
         }
-        self.rooms.extend(told.rooms.into_iter().map(|room| UnreadRoom {
+        self.rooms.extend(response.rooms.into_iter().map(|room| UnreadRoom {
             name: room.name,
             peer: PersonId::from_slice(&room.peer).ok(),
             messages: room.messages,

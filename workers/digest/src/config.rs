@@ -27,7 +27,7 @@ pub struct DigestConfig {
     /// How long a user must be away to get a digest, unless they have set their own period.
     pub away: Duration,
     /// The interval between checks for users who are due a digest.
-    pub every: Duration,
+    pub poll_interval: Duration,
 }
 
 /// An invalid configuration, or a failure that prevents sending e-mails.
@@ -40,10 +40,7 @@ pub enum DigestError {
     #[error("invalid public_url {0:?}: expected the URL of the web client, such as https://chat.example.com")]
     Link(String),
     #[error("cannot read the CA certificates in {path}: {why}; set smtp_ca to a PEM file")]
-    Roots {
-        path: PathBuf,
-        why: String,
-    },
+    Roots { path: PathBuf, why: String },
     #[error("the mail server is unavailable: {0}")]
     Mail(String),
     /// A request to the cluster failed.
@@ -57,32 +54,32 @@ impl DigestConfig {
     }
 
     /// Parses the server URL. Returns whether it uses implicit TLS (`smtps`), the host and the port.
-    pub(crate) fn place(&self) -> Result<(bool, &str, Option<u16>), DigestError> {
-        let wrong = || DigestError::Server(self.server.clone());
-        let (scheme, rest) = self.server.split_once("://").ok_or_else(wrong)?;
+    pub(crate) fn server_address(&self) -> Result<(bool, &str, Option<u16>), DigestError> {
+        let invalid = || DigestError::Server(self.server.clone());
+        let (scheme, rest) = self.server.split_once("://").ok_or_else(invalid)?;
         let encrypted = match scheme {
             "smtps" => true,
             "smtp" => false,
-            _ => return Err(wrong()),
+            _ => return Err(invalid()),
         };
         let authority = rest.strip_suffix('/').unwrap_or(rest);
         let (host, port) = match authority.rsplit_once(':') {
-            Some((host, port)) => (host, Some(port.parse().map_err(|_| wrong())?)),
+            Some((host, port)) => (host, Some(port.parse().map_err(|_| invalid())?)),
             None => (authority, None),
         };
         let is_host =
             !host.is_empty() && host.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._".contains(&byte));
-        if is_host { Ok((encrypted, host, port)) } else { Err(wrong()) }
+        if is_host { Ok((encrypted, host, port)) } else { Err(invalid()) }
     }
 
     pub(crate) fn check(&self) -> Result<(), DigestError> {
         self.sender()?;
-        self.place()?;
-        let leads = ["https://", "http://"]
+        self.server_address()?;
+        let is_http_url = ["https://", "http://"]
             .iter()
             .any(|scheme| self.link.strip_prefix(scheme).is_some_and(|it| !it.is_empty()));
         let plain = self.link.bytes().all(|byte| byte.is_ascii_graphic() && !b"<>\"'".contains(&byte));
-        if leads && plain { Ok(()) } else { Err(DigestError::Link(self.link.clone())) }
+        if is_http_url && plain { Ok(()) } else { Err(DigestError::Link(self.link.clone())) }
     }
 }
 
@@ -98,7 +95,7 @@ pub(crate) fn config() -> DigestConfig {
         from: "Hansard <chat@example.com>".to_owned(),
         link: "https://chat.example.com".to_owned(),
         away: Duration::from_secs(24 * 3_600),
-        every: Duration::from_secs(60),
+        poll_interval: Duration::from_secs(60),
     }
 }
 
@@ -117,6 +114,6 @@ mod tests {
         }
         assert!(DigestConfig { from: "nobody".to_owned(), ..config() }.check().is_err());
         let submission = DigestConfig { server: "smtps://mail.example.com:465".to_owned(), ..config() };
-        assert_eq!(submission.place().unwrap(), (true, "mail.example.com", Some(465)));
+        assert_eq!(submission.server_address().unwrap(), (true, "mail.example.com", Some(465)));
     }
 }

@@ -10,9 +10,9 @@ use crate::addressee::{Addressee, UnreadRoom, UnreadSummary};
 use crate::translations::Language;
 
 /// The maximum number of rooms that a digest lists. The remaining rooms are only counted.
-const ROOMS: usize = 20;
+const MAX_LISTED_ROOMS: usize = 20;
 /// The maximum number of characters shown of a name.
-const NAME: usize = 100;
+const MAX_NAME_CHARS: usize = 100;
 
 /// Marks the e-mail as automatic, so that other programs do not reply to it (RFC 3834).
 #[derive(Clone)]
@@ -51,53 +51,58 @@ impl Header for NoReplies {
 }
 
 /// Composes a digest. Returns `None` if the recipient's address is invalid.
-pub(crate) fn compose(from: &Mailbox, who: &Addressee, waits: &UnreadSummary, link: &str) -> Option<Message> {
-    let address = address::parse(&who.email)?;
-    let language = Language::of(&who.language);
-    let name = line(&who.name);
-    let mut rooms: Vec<&UnreadRoom> = waits.rooms.iter().collect();
+pub(crate) fn compose(from: &Mailbox, recipient: &Addressee, unread: &UnreadSummary, link: &str) -> Option<Message> {
+    let address = address::parse(&recipient.email)?;
+    let language = Language::from_locale(&recipient.language);
+    let name = single_line(&recipient.name);
+    let mut rooms: Vec<&UnreadRoom> = unread.rooms.iter().collect();
     rooms.sort_by_key(|room| std::cmp::Reverse((room.mentions, room.messages)));
-    let (shown, more) = (&rooms[..rooms.len().min(ROOMS)], rooms.len().saturating_sub(ROOMS));
+    let (shown, more) = (&rooms[..rooms.len().min(MAX_LISTED_ROOMS)], rooms.len().saturating_sub(MAX_LISTED_ROOMS));
     // The Message-ID is deterministic, so that mail servers can recognise duplicates of the same digest.
-    let id = format!("<{}.{}@{}>", who.person, who.revision, from.email.domain());
+    let id = format!("<{}.{}@{}>", recipient.person, recipient.revision, from.email.domain());
     let builder = Message::builder()
         .from(from.clone())
         .to(Mailbox::new((!name.is_empty()).then(|| name.clone()), address))
-        .subject(language.subject(waits.messages()))
+        .subject(language.subject(unread.messages()))
         .message_id(Some(id))
         .header(AutoSubmitted)
         .header(NoReplies);
     let parts = MultiPart::alternative_plain_html(
-        plain(language, &name, shown, more, link),
-        page(language, &name, shown, more, link),
+        plain_text(language, &name, shown, more, link),
+        html(language, &name, shown, more, link),
     );
     builder.multipart(parts).ok()
 }
 
 /// Composes the e-mail with a password reset link. Returns `None` if the recipient's address is invalid.
-pub(crate) fn compose_reset(from: &Mailbox, who: &Addressee, link: &str) -> Option<Message> {
-    let language = Language::of(&who.language);
-    with_link(from, who, [language.choose(), language.reset(), language.choose(), language.not_asked()], link)
+pub(crate) fn compose_reset(from: &Mailbox, recipient: &Addressee, link: &str) -> Option<Message> {
+    let language = Language::from_locale(&recipient.language);
+    with_link(
+        from,
+        recipient,
+        [language.reset_label(), language.reset_intro(), language.reset_label(), language.reset_footer()],
+        link,
+    )
 }
 
 /// Composes a reminder about `count` saved messages. Returns `None` if the recipient's address is invalid.
-pub(crate) fn compose_reminder(from: &Mailbox, who: &Addressee, count: usize, link: &str) -> Option<Message> {
-    let language = Language::of(&who.language);
+pub(crate) fn compose_reminder(from: &Mailbox, recipient: &Addressee, count: usize, link: &str) -> Option<Message> {
+    let language = Language::from_locale(&recipient.language);
     let (subject, intro) = (language.reminder_subject(count), language.reminder_intro());
-    with_link(from, who, [&subject, intro, language.open_saved(), language.reminder_why()], link)
+    with_link(from, recipient, [&subject, intro, language.open_saved(), language.reminder_footer()], link)
 }
 
 /// Composes an e-mail that consists of an introduction, a link and a footer.
 fn with_link(
     from: &Mailbox,
-    who: &Addressee,
+    recipient: &Addressee,
     [subject, intro, label, footer]: [&str; 4],
     link: &str,
 ) -> Option<Message> {
-    let address = address::parse(&who.email)?;
-    let (language, name) = (Language::of(&who.language), line(&who.name));
+    let address = address::parse(&recipient.email)?;
+    let (language, name) = (Language::from_locale(&recipient.language), single_line(&recipient.name));
     let text = format!("{}\n\n{intro}\n\n{link}\n\n{footer}\n", language.greeting(&name));
-    let page = format!(
+    let html = format!(
         "<!doctype html><html lang=\"{}\"><meta charset=\"utf-8\">\n\
          <body style=\"font-family: sans-serif; line-height: 1.5\">\n<p>{}</p>\n<p>{}</p>\n\
          <p><a href=\"{}\">{}</a></p>\n<p>{}</p>\n</body></html>\n",
@@ -114,26 +119,26 @@ fn with_link(
         .subject(subject)
         .header(AutoSubmitted)
         .header(NoReplies);
-    builder.multipart(MultiPart::alternative_plain_html(text, page)).ok()
+    builder.multipart(MultiPart::alternative_plain_html(text, html)).ok()
 }
 
-fn plain(language: Language, name: &str, rooms: &[&UnreadRoom], more: usize, link: &str) -> String {
+fn plain_text(language: Language, name: &str, rooms: &[&UnreadRoom], more: usize, link: &str) -> String {
     let mut text = format!("{}\n\n{}\n\n", language.greeting(name), language.intro());
     for room in rooms {
-        text.push_str(&format!("- {}: {}\n", line(&room.name), language.count(room.messages, room.mentions)));
+        text.push_str(&format!("- {}: {}\n", single_line(&room.name), language.count(room.messages, room.mentions)));
     }
     if more > 0 {
         text.push_str(&format!("- {}\n", language.more(more)));
     }
-    text.push_str(&format!("\n{}: {link}\n\n-- \n{}\n", language.read(), language.why()));
+    text.push_str(&format!("\n{}: {link}\n\n-- \n{}\n", language.read_label(), language.digest_footer()));
     text
 }
 
-fn page(language: Language, name: &str, rooms: &[&UnreadRoom], more: usize, link: &str) -> String {
+fn html(language: Language, name: &str, rooms: &[&UnreadRoom], more: usize, link: &str) -> String {
     let mut items = String::new();
     for room in rooms {
         let count = language.count(room.messages, room.mentions);
-        items.push_str(&format!("<li><b>{}</b>: {}</li>\n", escaped(&line(&room.name)), escaped(&count)));
+        items.push_str(&format!("<li><b>{}</b>: {}</li>\n", escaped(&single_line(&room.name)), escaped(&count)));
     }
     if more > 0 {
         items.push_str(&format!("<li>{}</li>\n", escaped(&language.more(more))));
@@ -147,15 +152,15 @@ fn page(language: Language, name: &str, rooms: &[&UnreadRoom], more: usize, link
         escaped(&language.greeting(name)),
         escaped(language.intro()),
         escaped(link),
-        escaped(language.read()),
-        escaped(language.why()),
+        escaped(language.read_label()),
+        escaped(language.digest_footer()),
     )
 }
 
 /// Replaces control characters in a name with spaces, and truncates it to [`MAX_NAME_CHARS`].
-fn line(name: &str) -> String {
-    let plain = name.chars().map(|letter| if letter.is_control() { ' ' } else { letter });
-    plain.take(NAME).collect::<String>().trim().to_owned()
+fn single_line(name: &str) -> String {
+    let plain_text = name.chars().map(|c| if c.is_control() { ' ' } else { c });
+    plain_text.take(MAX_NAME_CHARS).collect::<String>().trim().to_owned()
 }
 
 fn escaped(text: &str) -> String {
@@ -165,77 +170,77 @@ fn escaped(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use hansard_domain::PersonId;
-    use hansard_domain::meta::accounts::DigestWish;
+    use hansard_domain::meta::accounts::DigestSettings;
 
     use super::*;
 
-    fn letter(name: &str, room: &str, language: &str) -> (String, String, String) {
-        let who = Addressee {
+    fn render(name: &str, room: &str, language: &str) -> (String, String, String) {
+        let recipient = Addressee {
             person: PersonId::from_bytes([1; 16]),
             name: name.to_owned(),
             email: "ann@example.com".to_owned(),
             language: language.to_owned(),
             time_zone: String::new(),
-            wish: DigestWish::default(),
+            preferences: DigestSettings::default(),
             since_us: 0,
-            told_us: 0,
+            last_digest_us: 0,
             revision: 7,
         };
         let room = UnreadRoom { name: room.to_owned(), peer: None, messages: 3, mentions: 1 };
-        let (from, waits) = (
+        let (from, unread) = (
             "chat@example.com".parse().unwrap(),
             UnreadSummary { rooms: vec![room.clone(); 22], ..UnreadSummary::default() },
         );
-        let language = Language::of(language);
-        let text = plain(language, &line(name), &[&room], 2, "https://x");
-        let page = page(language, &line(name), &[&room], 2, "https://x");
-        (String::from_utf8(compose(&from, &who, &waits, "https://x").unwrap().formatted()).unwrap(), text, page)
+        let language = Language::from_locale(language);
+        let text = plain_text(language, &single_line(name), &[&room], 2, "https://x");
+        let html = html(language, &single_line(name), &[&room], 2, "https://x");
+        (String::from_utf8(compose(&from, &recipient, &unread, "https://x").unwrap().formatted()).unwrap(), text, html)
     }
 
     // Promise people-are-told.
     #[test]
     fn names_cannot_inject_headers_or_html() {
-        let (whole, text, page) = letter("Ann\r\nBcc: all@example.com", "<img src=x>\n\nfoo", "en");
-        let head = whole.split("\r\n\r\n").next().unwrap();
-        assert!(!head.lines().any(|line| line.starts_with("Bcc")), "{head}");
+        let (raw, text, html) = render("Ann\r\nBcc: all@example.com", "<img src=x>\n\nfoo", "en");
+        let head = raw.split("\r\n\r\n").next().unwrap();
+        assert!(!head.lines().any(|header| header.starts_with("Bcc")), "{head}");
         assert!(head.contains("X-Auto-Response-Suppress: All"), "{head}");
         assert!(head.contains("Auto-Submitted: auto-generated") && head.contains("66 unread messages"), "{head}");
         assert!(text.contains("- <img src=x>  foo: 3 messages, 1 mentions you\n- and 2 more\n"), "{text}");
-        assert!(page.contains("&lt;img src=x&gt;") && !page.contains("<img"), "{page}");
+        assert!(html.contains("&lt;img src=x&gt;") && !html.contains("<img"), "{html}");
     }
 
     // Promise two-person-rule.
     #[test]
     fn reset_link_is_sent_only_to_the_user() {
-        let who = Addressee {
+        let recipient = Addressee {
             person: PersonId::from_bytes([1; 16]),
             name: "Ann\r\nBcc: all@example.com".to_owned(),
             email: "ann@example.com".to_owned(),
             language: "en".to_owned(),
             time_zone: String::new(),
-            wish: DigestWish::default(),
+            preferences: DigestSettings::default(),
             since_us: 0,
-            told_us: 0,
+            last_digest_us: 0,
             revision: 0,
         };
         let from = "chat@example.com".parse().unwrap();
-        let letter = compose_reset(&from, &who, "https://x/join#hansard_s").unwrap();
-        assert_eq!(letter.envelope().to().len(), 1);
-        let whole = String::from_utf8(letter.formatted()).unwrap();
-        assert!(whole.contains("https://x/join#hansard_s") && whole.contains("If you did not ask"), "{whole}");
-        assert!(compose_reset(&from, &Addressee { email: "none".to_owned(), ..who }, "https://x").is_none());
+        let email = compose_reset(&from, &recipient, "https://x/join#hansard_s").unwrap();
+        assert_eq!(email.envelope().to().len(), 1);
+        let raw = String::from_utf8(email.formatted()).unwrap();
+        assert!(raw.contains("https://x/join#hansard_s") && raw.contains("If you did not ask"), "{raw}");
+        assert!(compose_reset(&from, &Addressee { email: "none".to_owned(), ..recipient }, "https://x").is_none());
     }
 
     #[test]
     fn email_uses_the_recipients_language() {
-        let (_, text, page) = letter("Jörg", "Brücken", "de-AT");
+        let (_, text, html) = render("Jörg", "Brücken", "de-AT");
         assert!(
             text.contains("Guten Tag Jörg")
                 && text.contains("3 Nachrichten, 1 erwähnt Sie")
-                && page.contains("lang=\"de\"")
+                && html.contains("lang=\"de\"")
         );
         assert_eq!(
-            (Language::of("DE"), Language::of("den"), Language::of("")),
+            (Language::from_locale("DE"), Language::from_locale("den"), Language::from_locale("")),
             (Language::German, Language::English, Language::English)
         );
     }

@@ -10,7 +10,7 @@ mod address;
 mod addressee;
 mod away;
 mod config;
-mod letter;
+mod email;
 mod mailer;
 mod reminders;
 mod resets;

@@ -10,7 +10,7 @@ use lettre::{AsyncSmtpTransport, AsyncTransport, Message, Tokio1Executor};
 use crate::config::{DigestConfig, DigestError};
 
 /// The timeout for each SMTP command.
-const ANSWER: Duration = Duration::from_secs(30);
+const SMTP_TIMEOUT: Duration = Duration::from_secs(30);
 /// The default submission ports, for implicit TLS and for STARTTLS.
 const PORTS: (u16, u16) = (465, 587);
 
@@ -21,10 +21,10 @@ pub(crate) struct Mailer(AsyncSmtpTransport<Tokio1Executor>);
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum SendOutcome {
     /// The server accepted the e-mail.
-    Yes,
+    Accepted,
     /// The server rejected the e-mail, so it is safe to retry. Even a permanent error may be fixed later, such as a
     /// wrong sender address.
-    NotTaken(String),
+    Rejected(String),
     /// The connection failed during the transfer, so the server may or may not have the e-mail.
     Unknown(String),
 }
@@ -33,7 +33,7 @@ impl Mailer {
     /// Creates a client that uses `domain` in its EHLO greeting, because mail servers reject clients that call
     /// themselves `localhost` (RFC 5321, 4.1.4).
     pub(crate) fn new(config: &DigestConfig, domain: &str) -> Result<Self, DigestError> {
-        let (encrypted, host, port) = config.place()?;
+        let (encrypted, host, port) = config.server_address()?;
         let broken = |error: lettre::transport::smtp::Error| DigestError::Mail(error.to_string());
         let tls = match encrypted || !config.plaintext {
             true => {
@@ -50,10 +50,10 @@ impl Mailer {
             }
             false => Tls::None,
         };
-        let usual = if encrypted { PORTS.0 } else { PORTS.1 };
+        let default_port = if encrypted { PORTS.0 } else { PORTS.1 };
         let mut server = AsyncSmtpTransport::<Tokio1Executor>::builder_dangerous(host)
-            .port(port.unwrap_or(usual))
-            .timeout(Some(ANSWER))
+            .port(port.unwrap_or(default_port))
+            .timeout(Some(SMTP_TIMEOUT))
             .hello_name(ClientId::Domain(domain.to_owned()))
             .tls(tls);
         if !config.user.is_empty() {
@@ -71,10 +71,10 @@ impl Mailer {
         }
     }
 
-    pub(crate) async fn send(&self, letter: Message) -> SendOutcome {
-        match self.0.send(letter).await {
-            Ok(_) => SendOutcome::Yes,
-            Err(error) if error.is_permanent() || error.is_transient() => SendOutcome::NotTaken(error.to_string()),
+    pub(crate) async fn send(&self, email: Message) -> SendOutcome {
+        match self.0.send(email).await {
+            Ok(_) => SendOutcome::Accepted,
+            Err(error) if error.is_permanent() || error.is_transient() => SendOutcome::Rejected(error.to_string()),
             Err(error) => SendOutcome::Unknown(error.to_string()),
         }
     }

@@ -13,12 +13,12 @@ use hansard_proto::cluster::v1 as wire;
 
 use crate::addressee::Addressee;
 use crate::config::DigestError;
-use crate::letter::compose_reminder;
+use crate::email::compose_reminder;
 use crate::mailer::SendOutcome;
 use crate::rounds::Digest;
 
 /// The maximum interval between polls for due reminders, which bounds their delay in normal operation.
-const EVERY: Duration = Duration::from_secs(20);
+const POLL_INTERVAL: Duration = Duration::from_secs(20);
 /// A reminder that is overdue by more than this is not sent, for example when the worker is deployed late.
 const STALE_US: i64 = 24 * 3_600 * 1_000_000;
 
@@ -29,7 +29,7 @@ impl Digest {
             if let Err(error) = self.remind().await {
                 tracing::warn!(%error, "failed to process reminders; retrying");
             }
-            tokio::time::sleep(EVERY.min(self.config.every)).await;
+            tokio::time::sleep(POLL_INTERVAL.min(self.config.poll_interval)).await;
         }
     }
 
@@ -46,16 +46,17 @@ impl Digest {
         for people in shards_of.keys().cloned().collect::<Vec<_>>().chunks(MAX_PAGE) {
             let request = wire::ListAddresseesRequest { people: people.to_vec(), ..Default::default() };
             for person in self.record.addressees(request).await?.people {
-                let (Some(shards), Some(who)) = (shards_of.get(&person.person), Addressee::read(person)) else {
+                let (Some(shards), Some(recipient)) = (shards_of.get(&person.person), Addressee::from_wire(person))
+                else {
                     continue;
                 };
-                self.remind_one(&who, shards).await?;
+                self.remind_one(&recipient, shards).await?;
             }
         }
         Ok(())
     }
 
-    async fn remind_one(&self, who: &Addressee, shards: &[ShardId]) -> Result<(), DigestError> {
+    async fn remind_one(&self, recipient: &Addressee, shards: &[ShardId]) -> Result<(), DigestError> {
         // Check the server before claiming, so that the reminders can be sent as soon as it recovers.
         if let Err(error) = self.mailer.check().await {
             self.counters.failed.inc();
@@ -63,21 +64,24 @@ impl Digest {
         }
         let mut claims = Vec::new();
         for shard in shards {
-            claims.push((*shard, self.record.claim_reminders(*shard, who.person, Vec::new()).await?));
+            claims.push((*shard, self.record.claim_reminders(*shard, recipient.person, Vec::new()).await?));
         }
         let since_us = self.clock.now_us() - STALE_US;
-        let count = claims.iter().flat_map(|(_, claimed)| claimed).filter(|of| of.remind_us > since_us).count();
+        let count =
+            claims.iter().flat_map(|(_, claimed)| claimed).filter(|reminder| reminder.remind_us > since_us).count();
         let link = format!("{}/saved", self.config.link.trim_end_matches('/'));
-        if let Some(letter) = compose_reminder(&self.from, who, count, &link).filter(|_| count > 0 && !who.wish.off) {
-            if let SendOutcome::NotTaken(why) | SendOutcome::Unknown(why) = self.mailer.send(letter).await {
+        if let Some(email) =
+            compose_reminder(&self.from, recipient, count, &link).filter(|_| count > 0 && !recipient.preferences.off)
+        {
+            if let SendOutcome::Rejected(why) | SendOutcome::Unknown(why) = self.mailer.send(email).await {
                 self.counters.failed.inc();
-                tracing::warn!(person = %who.person, why, "reminder e-mail failed or is unconfirmed; retrying");
+                tracing::warn!(person = %recipient.person, why, "reminder e-mail failed or is unconfirmed; retrying");
                 return Ok(());
             }
             self.counters.sent.inc();
         }
         for (shard, claimed) in claims.into_iter().filter(|(_, claimed)| !claimed.is_empty()) {
-            self.record.claim_reminders(shard, who.person, claimed).await?;
+            self.record.claim_reminders(shard, recipient.person, claimed).await?;
         }
         Ok(())
     }

@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::convert::Infallible;
 use std::sync::Arc;
 
-use hansard_domain::meta::accounts::DigestWish;
+use hansard_domain::meta::accounts::DigestSettings;
 use hansard_domain::{PersonId, ShardId};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::convert::bytes;
@@ -18,18 +18,18 @@ use crate::activity::ActivityTracker;
 use crate::addressee::{Addressee, UnreadSummary};
 use crate::away::{NextStep, next};
 use crate::config::{DigestConfig, DigestError};
-use crate::letter::compose;
+use crate::email::compose;
 use crate::mailer::{Mailer, SendOutcome};
 
 /// The number of users in one query to a shard. Each user costs several row reads.
-const AT_ONCE: usize = 100;
+const USERS_PER_QUERY: usize = 100;
 /// The maximum number of attempts to send a digest that the server rejects.
-const TRIES: u32 = 8;
+const MAX_ATTEMPTS: u32 = 8;
 /// The delay between attempts. Servers that use greylisting accept an unknown sender after a few minutes.
-const AGAIN_US: i64 = 10 * 60 * 1_000_000;
+const RETRY_DELAY_US: i64 = 10 * 60 * 1_000_000;
 
 /// The capacity of the password reset queue, which is more than operators can request in a short time.
-const RESETS: usize = 1_000;
+const RESET_QUEUE_LEN: usize = 1_000;
 
 /// Counts the e-mails that were sent, and those that failed.
 #[derive(Clone, Debug, Default)]
@@ -64,9 +64,9 @@ pub struct Digest {
 #[derive(Clone, Copy, Debug, Default)]
 struct Plan {
     /// The time of the next check, in Unix microseconds.
-    look_us: i64,
+    next_check_us: i64,
     /// The user's preferences at the last check. If they change, the user is checked again at once.
-    wish: DigestWish,
+    preferences: DigestSettings,
     /// The number of rejected attempts to send the current digest.
     tries: u32,
 }
@@ -85,8 +85,8 @@ impl Digest {
         config.check()?;
         let from = config.sender()?;
         let mailer = Mailer::new(&config, from.email.domain())?;
-        let (asked, resets) = mpsc::channel(RESETS);
-        let activity = Arc::new(ActivityTracker::new(&config.name, record.clone(), clock.clone(), asked));
+        let (reset_sender, resets) = mpsc::channel(RESET_QUEUE_LEN);
+        let activity = Arc::new(ActivityTracker::new(&config.name, record.clone(), clock.clone(), reset_sender));
         Ok(Self { config, from, mailer, record, activity, resets: Mutex::new(resets), clock, counters })
     }
 
@@ -112,7 +112,7 @@ impl Digest {
             if let Err(error) = self.round(&mut plans).await {
                 tracing::warn!(%error, "digest run failed; retrying");
             }
-            tokio::time::sleep(self.config.every).await;
+            tokio::time::sleep(self.config.poll_interval).await;
         }
     }
 
@@ -122,12 +122,14 @@ impl Digest {
             let page = self.record.addressees(wire::ListAddresseesRequest { after, ..Default::default() }).await?;
             after = page.next;
             let now_us = self.clock.now_us();
-            let is_due = |who: &Addressee| {
-                plans.get(&who.person).is_none_or(|plan| plan.look_us <= now_us || plan.wish != who.wish)
+            let is_due = |recipient: &Addressee| {
+                plans
+                    .get(&recipient.person)
+                    .is_none_or(|plan| plan.next_check_us <= now_us || plan.preferences != recipient.preferences)
             };
-            let due: Vec<Addressee> = page.people.into_iter().filter_map(Addressee::read).filter(is_due).collect();
-            for part in due.chunks(AT_ONCE) {
-                self.look_at(part, &shards, plans).await?;
+            let due: Vec<Addressee> = page.people.into_iter().filter_map(Addressee::from_wire).filter(is_due).collect();
+            for part in due.chunks(USERS_PER_QUERY) {
+                self.check_users(part, &shards, plans).await?;
             }
             if after.is_empty() {
                 return Ok(());
@@ -135,7 +137,7 @@ impl Digest {
         }
     }
 
-    async fn look_at(
+    async fn check_users(
         &self,
         people: &[Addressee],
         shards: &[ShardId],
@@ -143,32 +145,33 @@ impl Digest {
     ) -> Result<(), DigestError> {
         let mut waiting: HashMap<PersonId, UnreadSummary> = HashMap::new();
         for shard in shards.iter().filter(|shard| **shard != ShardId::META) {
-            let ids = people.iter().map(|who| bytes(who.person)).collect();
-            for told in self.record.waiting(*shard, ids).await? {
-                let person = PersonId::from_slice(&told.person).unwrap_or_default();
-                waiting.entry(person).or_default().add(told);
+            let ids = people.iter().map(|recipient| bytes(recipient.person)).collect();
+            for response in self.record.waiting(*shard, ids).await? {
+                let person = PersonId::from_slice(&response.person).unwrap_or_default();
+                waiting.entry(person).or_default().add(response);
             }
         }
-        for who in people {
-            let waits = waiting.remove(&who.person).unwrap_or_default();
-            let here_us = waits.read_us.max(who.since_us).max(self.activity.of(who.person));
+        for recipient in people {
+            let unread = waiting.remove(&recipient.person).unwrap_or_default();
+            let last_active_us =
+                unread.read_us.max(recipient.since_us).max(self.activity.last_active_us(recipient.person));
             let (now_us, away_us) =
                 (self.clock.now_us(), i64::try_from(self.config.away.as_micros()).unwrap_or(i64::MAX));
-            let plan = plans.entry(who.person).or_default();
-            plan.wish = who.wish;
-            match next(who, &waits, here_us, now_us, away_us) {
-                NextStep::Look(at_us) => *plan = Plan { look_us: at_us, tries: 0, ..*plan },
-                NextStep::Tell => self.tell(who, waits, now_us, plan).await?,
+            let plan = plans.entry(recipient.person).or_default();
+            plan.preferences = recipient.preferences;
+            match next(recipient, &unread, last_active_us, now_us, away_us) {
+                NextStep::CheckAt(at_us) => *plan = Plan { next_check_us: at_us, tries: 0, ..*plan },
+                NextStep::Send => self.send_digest(recipient, unread, now_us, plan).await?,
             }
         }
         Ok(())
     }
 
     /// Records the digest in `meta`, and then sends it. A crash in between loses the e-mail, but never duplicates it.
-    async fn tell(
+    async fn send_digest(
         &self,
-        who: &Addressee,
-        mut waits: UnreadSummary,
+        recipient: &Addressee,
+        mut unread: UnreadSummary,
         now_us: i64,
         plan: &mut Plan,
     ) -> Result<(), DigestError> {
@@ -177,47 +180,48 @@ impl Digest {
             self.counters.failed.inc();
             return Err(error);
         }
-        self.name_peers(&mut waits).await?;
-        plan.look_us = now_us + AGAIN_US;
-        let Some(letter) = compose(&self.from, who, &waits, &self.config.link) else {
-            tracing::info!(person = %who.person, "skipping digest: invalid e-mail address");
+        self.name_peers(&mut unread).await?;
+        plan.next_check_us = now_us + RETRY_DELAY_US;
+        let Some(email) = compose(&self.from, recipient, &unread, &self.config.link) else {
+            tracing::info!(person = %recipient.person, "skipping digest: invalid e-mail address");
             return Ok(());
         };
-        if !self.record.note_digest(who.person, who.revision, now_us).await? {
+        if !self.record.note_digest(recipient.person, recipient.revision, now_us).await? {
             // Another worker recorded this digest first.
             return Ok(());
         }
-        match self.mailer.send(letter).await {
-            SendOutcome::Yes => {
+        match self.mailer.send(email).await {
+            SendOutcome::Accepted => {
                 self.counters.sent.inc();
                 plan.tries = 0;
             }
-            SendOutcome::NotTaken(why) => {
+            SendOutcome::Rejected(why) => {
                 self.counters.failed.inc();
                 plan.tries += 1;
-                tracing::warn!(person = %who.person, why, tries = plan.tries, "mail server did not accept a digest e-mail");
-                if plan.tries < TRIES {
-                    self.record.note_digest(who.person, who.revision + 1, who.told_us).await?;
+                tracing::warn!(person = %recipient.person, why, tries = plan.tries, "mail server did not accept a digest e-mail");
+                if plan.tries < MAX_ATTEMPTS {
+                    self.record.note_digest(recipient.person, recipient.revision + 1, recipient.last_digest_us).await?;
                 }
             }
             SendOutcome::Unknown(why) => {
                 self.counters.failed.inc();
-                tracing::warn!(person = %who.person, why, "digest e-mail delivery is unconfirmed; not retrying");
+                tracing::warn!(person = %recipient.person, why, "digest e-mail delivery is unconfirmed; not retrying");
             }
         }
         Ok(())
     }
 
     /// Names each DM after the other user.
-    async fn name_peers(&self, waits: &mut UnreadSummary) -> Result<(), DigestError> {
-        let peers: BTreeSet<PersonId> = waits.rooms.iter().filter_map(|room| room.peer).collect();
+    async fn name_peers(&self, unread: &mut UnreadSummary) -> Result<(), DigestError> {
+        let peers: BTreeSet<PersonId> = unread.rooms.iter().filter_map(|room| room.peer).collect();
         if peers.is_empty() {
             return Ok(());
         }
         let people = peers.into_iter().map(bytes).collect();
-        let told = self.record.addressees(wire::ListAddresseesRequest { people, ..Default::default() }).await?;
-        let names: HashMap<bytes::Bytes, String> = told.people.into_iter().map(|who| (who.person, who.name)).collect();
-        for room in &mut waits.rooms {
+        let response = self.record.addressees(wire::ListAddresseesRequest { people, ..Default::default() }).await?;
+        let names: HashMap<bytes::Bytes, String> =
+            response.people.into_iter().map(|recipient| (recipient.person, recipient.name)).collect();
+        for room in &mut unread.rooms {
             if let Some(name) = room.peer.and_then(|peer| names.get(&bytes(peer))) {
                 room.name.clone_from(name);
             }

@@ -8,7 +8,7 @@ pub(crate) enum Language {
 
 impl Language {
     /// Returns the language of a locale such as `de-AT`. Unsupported locales give English.
-    pub(crate) fn of(locale: &str) -> Self {
+    pub(crate) fn from_locale(locale: &str) -> Self {
         match locale.to_ascii_lowercase().split(['-', '_']).next() {
             Some("de") => Self::German,
             _ => Self::English,
@@ -68,7 +68,7 @@ impl Language {
         }
     }
 
-    pub(crate) fn reset(self) -> &'static str {
+    pub(crate) fn reset_intro(self) -> &'static str {
         match self {
             Self::English => {
                 "An operator has requested a password reset for your account. This link is valid for one day and was \
@@ -81,11 +81,11 @@ impl Language {
         }
     }
 
-    pub(crate) fn choose(self) -> &'static str {
+    pub(crate) fn reset_label(self) -> &'static str {
         if self == Self::German { "Passwort zurücksetzen" } else { "Reset your password" }
     }
 
-    pub(crate) fn not_asked(self) -> &'static str {
+    pub(crate) fn reset_footer(self) -> &'static str {
         match self {
             Self::English => "If you did not ask for this, do not open the link. Contact your IT team.",
             Self::German => {
@@ -116,18 +116,18 @@ impl Language {
         if self == Self::German { "Gespeicherte Nachrichten öffnen" } else { "Open your saved messages" }
     }
 
-    pub(crate) fn reminder_why(self) -> &'static str {
+    pub(crate) fn reminder_footer(self) -> &'static str {
         match self {
             Self::English => "This e-mail contains no message content. Please do not reply.",
             Self::German => "Diese E-Mail enthält keine Nachrichteninhalte. Bitte antworten Sie nicht darauf.",
         }
     }
 
-    pub(crate) fn read(self) -> &'static str {
+    pub(crate) fn read_label(self) -> &'static str {
         if self == Self::German { "Lesen" } else { "Read your messages" }
     }
 
-    pub(crate) fn why(self) -> &'static str {
+    pub(crate) fn digest_footer(self) -> &'static str {
         match self {
             Self::English => {
                 "You receive one such e-mail each time you are away. It contains no message content. Please do not \

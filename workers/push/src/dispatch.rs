@@ -34,13 +34,13 @@ impl Push {
             for subscriber in retry(|| self.record.subscribers(people)).await? {
                 let person = PersonId::from_slice(&subscriber.person).unwrap_or_default();
                 for subscription in subscriber.subscriptions.iter().flat_map(|bytes| Subscription::decode(bytes)) {
-                    let wants_peace = subscriber.busy
+                    let do_not_disturb = subscriber.busy
                         || is_quiet(&subscriber.settings, &subscription.target.time_zone, self.clock.now_us());
                     // Reminders and tests ignore quiet hours, because the user chose their time.
                     let kinds = due.get(&person).into_iter().flatten();
                     let kinds = kinds.filter(|kind| match kind {
-                        PushKind::Messages => !wants_peace,
-                        PushKind::Urgent => !wants_peace || takes_urgent(&subscriber.settings),
+                        PushKind::Messages => !do_not_disturb,
+                        PushKind::Urgent => !do_not_disturb || takes_urgent(&subscriber.settings),
                         PushKind::Reminder | PushKind::Test => true,
                     });
                     deliveries.extend(kinds.map(|&kind| Delivery { person, kind, subscription: subscription.clone() }));

@@ -16,10 +16,10 @@ const DELIMITER: u8 = 2;
 pub(crate) fn encrypt(target: &PushTarget, text: &[u8]) -> Result<Vec<u8>, Unspecified> {
     let mut salt = [0; 16];
     rand::fill(&mut salt)?;
-    seal(target, &PrivateKey::generate(&ECDH_P256)?, &salt, text, PADDED_BYTES.saturating_sub(text.len()))
+    encrypt_with(target, &PrivateKey::generate(&ECDH_P256)?, &salt, text, PADDED_BYTES.saturating_sub(text.len()))
 }
 
-fn seal(
+fn encrypt_with(
     target: &PushTarget,
     own: &PrivateKey,
     salt: &[u8],
@@ -61,8 +61,13 @@ mod tests {
         };
         let own =
             PrivateKey::from_private_key(&ECDH_P256, &bytes("yfWPiYE-n46HLnH0KqZOF1fJJU3MYrct3AELtAQ-oRw")).unwrap();
-        let body =
-            seal(&target, &own, &bytes("DGv6ra1nlYgDCS1FRnbzlw"), b"When I grow up, I want to be a watermelon", 0);
+        let body = encrypt_with(
+            &target,
+            &own,
+            &bytes("DGv6ra1nlYgDCS1FRnbzlw"),
+            b"When I grow up, I want to be a watermelon",
+            0,
+        );
         let expected = "DGv6ra1nlYgDCS1FRnbzlwAAEABBBP4z9KsN6nGRTbVYI_c7VJSPQTBtkgcy27ml\
                         mlMoZIIgDll6e3vCYLocInmYWAmS6TlzAC8wEqKK6PBru3jl7A_yl95bQpu6cVPT\
                         pK4Mqgkf1CXztLVBSt2Ks3oZwbuwXPXLWyouBWLVWGNWQexSgSxsj_Qulcy4a-fN";

@@ -27,7 +27,7 @@ const MAX_IDLE_TIME: Duration = Duration::from_secs(30);
 /// The maximum number of idle connections, over all services.
 const MAX_IDLE: usize = 128;
 /// The maximum size of a response body. The body is read only so that the connection can be reused.
-const MAX_ANSWER_BYTES: usize = 16 << 10;
+const MAX_RESPONSE_BYTES: usize = 16 << 10;
 
 struct IdleConnection {
     authority: String,
@@ -72,7 +72,7 @@ impl Https {
         };
         sender.ready().await?;
         let (head, body) = sender.send_request(request).await?.into_parts();
-        if Limited::new(body, MAX_ANSWER_BYTES).collect().await.is_ok() {
+        if Limited::new(body, MAX_RESPONSE_BYTES).collect().await.is_ok() {
             let mut idle = self.idle();
             idle.push_front(IdleConnection { authority: authority.to_owned(), since: Instant::now(), sender });
             idle.truncate(MAX_IDLE);

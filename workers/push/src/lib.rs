@@ -83,8 +83,8 @@ async fn retry<T, F: Future<Output = Result<T, RecordError>>>(call: impl Fn() ->
             Err(error @ RecordError::Unreachable { .. }) => {
                 tracing::warn!(%error, "cluster is unreachable; delaying push notifications")
             }
-            answer => return answer,
+            result => return result,
         }
-        tokio::time::sleep(watch::POLL).await;
+        tokio::time::sleep(watch::POLL_INTERVAL).await;
     }
 }

@@ -118,13 +118,14 @@ impl Push {
         for pause_s in PAUSES_S {
             let Some(queued) = service.enqueue((created_us, delivery.kind), &self.counters.failed) else { break };
             sleep(Duration::from_secs(pause_s.max(retry_after_s))).await;
-            let turn = service.in_flight.acquire().await;
-            let wait = lock(&service.rate).owe(1, TIMEOUT, Instant::now());
+            let permit = service.in_flight.acquire().await;
+            let wait = lock(&service.rate).take_on_credit(1, TIMEOUT, Instant::now());
             sleep(wait).await;
             drop(queued);
-            let answer = timeout(TIMEOUT, Box::pin(self.post(&delivery))).await.unwrap_or_else(|late| Err(late.into()));
-            drop(turn);
-            match answer.as_ref().map(|head| (head.status.as_u16(), head)) {
+            let result =
+                timeout(TIMEOUT, Box::pin(self.post(&delivery))).await.unwrap_or_else(|elapsed| Err(elapsed.into()));
+            drop(permit);
+            match result.as_ref().map(|head| (head.status.as_u16(), head)) {
                 Ok((200..300, _)) => {
                     self.counters.sent.inc();
                     break;

@@ -30,10 +30,10 @@ pub(crate) struct Vapid {
 
 impl Vapid {
     pub(crate) fn load(path: &Path, contact: String) -> Result<Self, ConfigError> {
-        let wrong = |why: String| ConfigError::Key(path.to_owned(), why);
-        let der = PrivatePkcs8KeyDer::from_pem_file(path).map_err(|error| wrong(error.to_string()))?;
+        let invalid = |why: String| ConfigError::Key(path.to_owned(), why);
+        let der = PrivatePkcs8KeyDer::from_pem_file(path).map_err(|error| invalid(error.to_string()))?;
         let key = EcdsaKeyPair::from_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, der.secret_pkcs8_der());
-        Ok(Self { key: key.map_err(|_| wrong("not a P-256 key".to_owned()))?, contact, tokens: Mutex::default() })
+        Ok(Self { key: key.map_err(|_| invalid("not a P-256 key".to_owned()))?, contact, tokens: Mutex::default() })
     }
 
     pub(crate) fn public_key(&self) -> &[u8] {

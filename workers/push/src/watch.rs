@@ -17,7 +17,7 @@ use crate::schedule::PushKind;
 use crate::{Push, retry};
 
 /// How often each shard is polled.
-pub(crate) const POLL: Duration = Duration::from_secs(1);
+pub(crate) const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The number of polls for which a message is delayed, so that users who have the room open read it and get no push.
 const GRACE_POLLS: usize = 3;
 /// How often the list of shards is refreshed.
@@ -36,10 +36,10 @@ impl Push {
     /// Publishes the VAPID key, and waits for the first subscriber. Until then, the worker puts no load on the shards.
     pub(crate) async fn publish(&self) -> Result<(), RecordError> {
         while !retry(|| self.record.change_push(PushAction::SetSender { sender: self.sender.clone() })).await? {
-            sleep(POLL).await;
+            sleep(POLL_INTERVAL).await;
         }
-        while !self.ask(ShardId::META, &ListNotifiedRequest::default()).await?.in_use {
-            sleep(POLL).await;
+        while !self.list_notified(ShardId::META, &ListNotifiedRequest::default()).await?.in_use {
+            sleep(POLL_INTERVAL).await;
         }
         Ok(())
     }
@@ -61,7 +61,8 @@ impl Push {
         let (kind, grace) =
             if shard == ShardId::META { (PushKind::Test, 1) } else { (PushKind::Messages, GRACE_POLLS) };
         let since_us = self.clock.now_us() - CATCH_UP_US;
-        let from = self.ask(shard, &ListNotifiedRequest::default()).await?.entries.saturating_sub(CATCH_UP_ENTRIES);
+        let from =
+            self.list_notified(shard, &ListNotifiedRequest::default()).await?.entries.saturating_sub(CATCH_UP_ENTRIES);
         let mut request = ListNotifiedRequest { from, since_us, reminders_from_us: since_us, ..Default::default() };
         // `sizes` holds the audit log's size at the last polls. `reminders` maps each listed reminder to whether it was
         // pushed.
@@ -69,11 +70,11 @@ impl Push {
         loop {
             let now_us = self.clock.now_us();
             request.reminders_until_us = now_us + REMINDER_EARLY_US;
-            let answer = self.ask(shard, &request).await?;
-            answer.people.iter().for_each(|person| self.wake(person, kind));
-            answer.urgent.iter().for_each(|person| self.wake(person, PushKind::Urgent));
+            let response = self.list_notified(shard, &request).await?;
+            response.people.iter().for_each(|person| self.wake(person, kind));
+            response.urgent.iter().for_each(|person| self.wake(person, PushKind::Urgent));
 
-            for reminder in answer.reminders {
+            for reminder in response.reminders {
                 reminders.entry((reminder.remind_us, reminder.person, reminder.imposed)).or_insert(false);
             }
             request.reminders_from_us = now_us - REMINDER_LATE_US;
@@ -85,12 +86,12 @@ impl Push {
                 *remind_us >= request.reminders_from_us
             });
 
-            let has_more = request.from < answer.next && answer.next < request.to;
+            let has_more = request.from < response.next && response.next < request.to;
             // The audit log can be shorter after a forced failover.
-            request.from = answer.next.min(answer.entries);
+            request.from = response.next.min(response.entries);
             if !has_more {
-                sizes.push_back(answer.entries);
-                sleep(POLL).await;
+                sizes.push_back(response.entries);
+                sleep(POLL_INTERVAL).await;
                 if sizes.len() == grace {
                     request.to = sizes.pop_front().unwrap_or_default();
                 }
@@ -98,7 +99,11 @@ impl Push {
         }
     }
 
-    async fn ask(&self, shard: ShardId, request: &ListNotifiedRequest) -> Result<ListNotifiedResponse, RecordError> {
+    async fn list_notified(
+        &self,
+        shard: ShardId,
+        request: &ListNotifiedRequest,
+    ) -> Result<ListNotifiedResponse, RecordError> {
         retry(|| self.record.notified(shard, request.clone())).await
     }
 

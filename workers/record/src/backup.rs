@@ -17,17 +17,17 @@ use tonic::transport::Channel;
 use tonic::{Code, Streaming};
 
 use crate::error::RecordError;
-use crate::link::{ANSWER, MESSAGE, PAUSE, Record, is_for_now, refused};
+use crate::link::{MAX_MESSAGE_BYTES, RESPONSE_TIMEOUT, RETRY_DELAY, Record, is_retryable, refused};
 use crate::locations::ShardLocations;
 
 /// Shards pause for at most this long, so waiting longer for a node's response is pointless.
-const HOLD: Duration = Duration::from_secs(1);
+const HOLD_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// How long to wait for the remaining nodes' keys after a response, so that a failed node barely delays a backup.
 const KEY_GRACE: Duration = Duration::from_secs(1);
 
 /// A stream that is silent for this long is abandoned, so that another replica can be read.
-const SILENCE: Duration = Duration::from_secs(20);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The position of a shard's Raft log and audit log at a consistent point.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -44,7 +44,7 @@ pub struct ShardPosition {
 
 /// The positions of all shards at the same moment.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Cut {
+pub struct ConsistentPoint {
     /// An upper bound on the timestamps of all included entries, in Unix microseconds.
     pub at_us: i64,
     /// The active feature level.
@@ -56,7 +56,7 @@ type Client = BackupServiceClient<Channel>;
 
 impl Record {
     fn backup_client(&self, address: &str) -> Result<Client, RecordError> {
-        Ok(BackupServiceClient::new(self.shared.channel(address)?).max_decoding_message_size(MESSAGE))
+        Ok(BackupServiceClient::new(self.shared.channel(address)?).max_decoding_message_size(MAX_MESSAGE_BYTES))
     }
 
     /// Returns a new backup key from each reachable node that has a cluster key. All nodes are queried, because their
@@ -65,12 +65,13 @@ impl Record {
     /// # Errors
     /// Fails if no node responds, or if the certificate is refused.
     pub async fn backup_keys(&self) -> Result<Vec<wire::CreateBackupKeyResponse>, RecordError> {
-        let until = Instant::now() + self.shared.config.patience;
+        let until = Instant::now() + self.shared.config.retry_timeout;
         loop {
-            let places = self.shared.look().await?;
-            let mut asked: FuturesUnordered<_> = places.addresses().map(|address| self.backup_key(address)).collect();
-            let (mut keys, mut deadline) = (Vec::new(), Instant::now() + ANSWER);
-            while let Ok(Some(response)) = tokio::time::timeout_at(deadline, asked.next()).await {
+            let locations = self.shared.refresh_locations().await?;
+            let mut requests: FuturesUnordered<_> =
+                locations.addresses().map(|address| self.backup_key(address)).collect();
+            let (mut keys, mut deadline) = (Vec::new(), Instant::now() + RESPONSE_TIMEOUT);
+            while let Ok(Some(response)) = tokio::time::timeout_at(deadline, requests.next()).await {
                 if let Some(key) = response? {
                     keys.push(key);
                     deadline = deadline.min(Instant::now() + KEY_GRACE);
@@ -80,7 +81,7 @@ impl Record {
                 keys.retain(|key| !key.wrapped.is_empty());
                 return Ok(keys);
             }
-            self.shared.pause(until, PAUSE, "no node responded to the request for a backup key").await?;
+            self.shared.pause(until, RETRY_DELAY, "no node responded to the request for a backup key").await?;
         }
     }
 
@@ -91,7 +92,7 @@ impl Record {
             Ok(response) => Ok(Some(response.into_inner())),
             // Releases before 0.4 do not encrypt backups.
             Err(status) if status.code() == Code::Unimplemented => Ok(Some(wire::CreateBackupKeyResponse::default())),
-            Err(status) if is_for_now(&status) => Ok(None),
+            Err(status) if is_retryable(&status) => Ok(None),
             Err(status) => Err(refused(address, &status)),
         }
     }
@@ -101,31 +102,34 @@ impl Record {
     ///
     /// # Errors
     /// Fails if no attempt succeeds within the retry timeout, or if the certificate is refused.
-    pub async fn cut(&self) -> Result<Cut, RecordError> {
-        let until = Instant::now() + self.shared.config.patience;
+    pub async fn consistent_point(&self) -> Result<ConsistentPoint, RecordError> {
+        let until = Instant::now() + self.shared.config.retry_timeout;
         loop {
-            let places = self.shared.look().await?;
-            let why = match self.cut_once(&places).await? {
-                Ok(cut) => return Ok(cut),
+            let locations = self.shared.refresh_locations().await?;
+            let why = match self.try_consistent_point(&locations).await? {
+                Ok(consistent_point) => return Ok(consistent_point),
                 Err(why) => why,
             };
-            self.shared.pause(until, PAUSE, &why).await?;
+            self.shared.pause(until, RETRY_DELAY, &why).await?;
         }
     }
 
-    async fn cut_once(&self, places: &ShardLocations) -> Result<Result<Cut, String>, RecordError> {
+    async fn try_consistent_point(
+        &self,
+        locations: &ShardLocations,
+    ) -> Result<Result<ConsistentPoint, String>, RecordError> {
         let hold = RandomState::new().build_hasher().finish();
-        let until = Instant::now() + HOLD;
-        let mut asked: FuturesUnordered<_> = places.addresses().map(|address| self.hold(address, hold)).collect();
-        let (shards, mut held) = (places.shards(), Vec::new());
-        let (mut cut, mut why) = (Cut { at_us: 0, level: 0, shards: BTreeMap::new() }, Vec::new());
+        let until = Instant::now() + HOLD_TIMEOUT;
+        let mut requests: FuturesUnordered<_> = locations.addresses().map(|address| self.hold(address, hold)).collect();
+        let (shards, mut held) = (locations.shards(), Vec::new());
+        let (mut point, mut why) = (ConsistentPoint { at_us: 0, level: 0, shards: BTreeMap::new() }, Vec::new());
         let mut refused = Ok(());
         // Stop once all shards are covered. Nodes that lead no shard need not respond.
-        while !shards.iter().all(|shard| cut.shards.contains_key(shard)) {
-            let (address, told) = match tokio::time::timeout_at(until, asked.next()).await {
-                Ok(Some(Ok(Ok(told)))) => told,
-                Ok(Some(Ok(Err(not_now)))) => {
-                    why.push(not_now);
+        while !shards.iter().all(|shard| point.shards.contains_key(shard)) {
+            let (address, response) = match tokio::time::timeout_at(until, requests.next()).await {
+                Ok(Some(Ok(Ok(response)))) => response,
+                Ok(Some(Ok(Err(reason)))) => {
+                    why.push(reason);
                     continue;
                 }
                 Ok(Some(Err(error))) => {
@@ -135,36 +139,36 @@ impl Record {
                 Ok(None) | Err(_) => break,
             };
             held.push(address);
-            cut.level = cut.level.max(told.level);
+            point.level = point.level.max(response.level);
             // Ignore the time of a node that leads no shard, because a wrong clock may be the reason for that.
-            if !told.shards.is_empty() {
-                cut.at_us = cut.at_us.max(told.now_us);
+            if !response.shards.is_empty() {
+                point.at_us = point.at_us.max(response.now_us);
             }
-            cut.shards.extend(told.shards.into_iter().filter_map(|held| {
-                let stand = ShardPosition {
+            point.shards.extend(response.shards.into_iter().filter_map(|held| {
+                let position = ShardPosition {
                     term: held.term,
                     index: held.index,
                     size: held.record_size,
                     root: held.record_root,
                 };
-                Some((ShardId::from_slice(&held.shard).ok()?, stand))
+                Some((ShardId::from_slice(&held.shard).ok()?, position))
             }));
         }
         // Each node confirms that it led its shards throughout the pause, so no shard had two leaders.
         let released = join_all(held.iter().map(|address| self.release(address, hold))).await;
         refused?;
-        let lacking = shards.iter().filter(|shard| !cut.shards.contains_key(shard)).count();
-        if lacking > 0 {
-            why.push(format!("{lacking} of {} shards have no leader that could pause writes", shards.len()));
+        let missing = shards.iter().filter(|shard| !point.shards.contains_key(shard)).count();
+        if missing > 0 {
+            why.push(format!("{missing} of {} shards have no leader that could pause writes", shards.len()));
             return Ok(Err(why.join("; ")));
         }
-        if cut.at_us == 0 {
+        if point.at_us == 0 {
             return Ok(Err("no shard leader has a reliable clock".to_owned()));
         }
         if !released.into_iter().all(|held| held) {
             return Ok(Err("some shards resumed before all were paused".to_owned()));
         }
-        Ok(Ok(cut))
+        Ok(Ok(point))
     }
 
     async fn hold<'a>(
@@ -174,8 +178,8 @@ impl Record {
     ) -> Result<Result<(&'a str, wire::HoldShardsResponse), String>, RecordError> {
         let mut client = self.backup_client(address)?;
         match client.hold_shards(wire::HoldShardsRequest { hold }).await {
-            Ok(told) => Ok(Ok((address, told.into_inner()))),
-            Err(status) if is_for_now(&status) => Ok(Err(format!("{address}: {}", status.message()))),
+            Ok(response) => Ok(Ok((address, response.into_inner()))),
+            Err(status) if is_retryable(&status) => Ok(Err(format!("{address}: {}", status.message()))),
             Err(status) => Err(refused(address, &status)),
         }
     }
@@ -183,8 +187,9 @@ impl Record {
     /// Resumes a node's shards, and returns whether they were still paused.
     async fn release(&self, address: &str, hold: u64) -> bool {
         let Ok(mut client) = self.backup_client(address) else { return false };
-        let released = tokio::time::timeout(HOLD, client.release_shards(wire::ReleaseShardsRequest { hold })).await;
-        released.is_ok_and(|told| told.is_ok_and(|told| told.into_inner().held))
+        let released =
+            tokio::time::timeout(HOLD_TIMEOUT, client.release_shards(wire::ReleaseShardsRequest { hold })).await;
+        released.is_ok_and(|response| response.is_ok_and(|response| response.into_inner().held))
     }
 
     /// Opens a stream of a replica's current rows for a shard. `tries` is the number of earlier failures, and selects a
@@ -196,23 +201,24 @@ impl Record {
         let address = self.reader(shard, tries).await?;
         let mut client = self.backup_client(&address)?;
         let opened =
-            tokio::time::timeout(ANSWER, client.read_rows(wire::ReadRowsRequest { shard: bytes(shard) })).await;
+            tokio::time::timeout(RESPONSE_TIMEOUT, client.read_rows(wire::ReadRowsRequest { shard: bytes(shard) }))
+                .await;
         match opened {
             Ok(Ok(chunks)) => Ok(ShardRows { address, chunks: chunks.into_inner() }),
-            Ok(Err(status)) => Err(told(&address, &status)),
-            Err(_) => Err(silent(&address)),
+            Ok(Err(status)) => Err(status_error(&address, &status)),
+            Err(_) => Err(timeout_error(&address)),
         }
     }
 
     /// Reads the Raft log entries after index `after`, up to index `to`. A `to` of 0 means the newest entry.
     pub fn log(&self, shard: ShardId, after: u64, to: u64) -> ShardLog {
-        ShardLog { record: self.clone(), shard, after, to, pages: None, failed: 0 }
+        ShardLog { record: self.clone(), shard, after, to, pages: None, failures: 0 }
     }
 
     async fn reader(&self, shard: ShardId, tries: usize) -> Result<String, RecordError> {
-        let mut readers = self.shared.places().readers(shard, &self.shared.config.site);
+        let mut readers = self.shared.locations().readers(shard, &self.shared.config.site);
         if tries > 0 || readers.is_empty() {
-            readers = self.shared.look().await?.readers(shard, &self.shared.config.site);
+            readers = self.shared.refresh_locations().await?.readers(shard, &self.shared.config.site);
         }
         let unknown =
             || RecordError::Unreachable { waited_s: 0, why: format!("no known node has a replica of shard {shard}") };
@@ -220,15 +226,15 @@ impl Record {
     }
 }
 
-fn told(address: &str, status: &tonic::Status) -> RecordError {
-    match is_for_now(status) {
+fn status_error(address: &str, status: &tonic::Status) -> RecordError {
+    match is_retryable(status) {
         true => RecordError::Unreachable { waited_s: 0, why: format!("{address}: {}", status.message()) },
         false => refused(address, status),
     }
 }
 
-fn silent(address: &str) -> RecordError {
-    RecordError::Unreachable { waited_s: SILENCE.as_secs(), why: format!("{address} stopped responding") }
+fn timeout_error(address: &str) -> RecordError {
+    RecordError::Unreachable { waited_s: IDLE_TIMEOUT.as_secs(), why: format!("{address} stopped responding") }
 }
 
 /// A stream of a shard's rows.
@@ -243,10 +249,10 @@ impl ShardRows {
     /// # Errors
     /// Fails if the replica becomes unavailable. The caller must then start again with another replica.
     pub async fn next(&mut self) -> Result<Option<Bytes>, RecordError> {
-        match tokio::time::timeout(SILENCE, self.chunks.message()).await {
+        match tokio::time::timeout(IDLE_TIMEOUT, self.chunks.message()).await {
             Ok(Ok(next)) => Ok(next.map(|next| next.chunk)),
-            Ok(Err(status)) => Err(told(&self.address, &status)),
-            Err(_) => Err(silent(&self.address)),
+            Ok(Err(status)) => Err(status_error(&self.address, &status)),
+            Err(_) => Err(timeout_error(&self.address)),
         }
     }
 }
@@ -258,11 +264,11 @@ pub struct ShardLog {
     after: u64,
     to: u64,
     pages: Option<(String, Streaming<wire::ReadLogResponse>)>,
-    failed: usize,
+    failures: usize,
 }
 
 /// The maximum number of times that a log read switches replicas before it fails.
-const TRIES: usize = 30;
+const MAX_RETRIES: usize = 30;
 
 impl ShardLog {
     /// Returns the next entries in the storage format, or `None` at the end.
@@ -272,32 +278,32 @@ impl ShardLog {
     pub async fn next(&mut self) -> Result<Option<Vec<Bytes>>, RecordError> {
         loop {
             let error = match self.next_once().await {
-                Err(error @ RecordError::Unreachable { .. }) if self.failed < TRIES => error,
+                Err(error @ RecordError::Unreachable { .. }) if self.failures < MAX_RETRIES => error,
                 done => return done,
             };
             tracing::debug!(shard = %self.shard, %error, "log read failed; trying another node");
-            (self.pages, self.failed) = (None, self.failed + 1);
-            tokio::time::sleep(PAUSE).await;
+            (self.pages, self.failures) = (None, self.failures + 1);
+            tokio::time::sleep(RETRY_DELAY).await;
         }
     }
 
     async fn next_once(&mut self) -> Result<Option<Vec<Bytes>>, RecordError> {
         let purged = |address: &str, status: tonic::Status| match status.code() {
             Code::OutOfRange => RecordError::Purged { shard: self.shard, after: self.after },
-            _ => told(address, &status),
+            _ => status_error(address, &status),
         };
         let (address, mut pages) = match self.pages.take() {
             Some(pages) => pages,
             None => {
-                let address = self.record.reader(self.shard, self.failed).await?;
+                let address = self.record.reader(self.shard, self.failures).await?;
                 let request = wire::ReadLogRequest { shard: bytes(self.shard), after: self.after, to: self.to };
                 let mut client = self.record.backup_client(&address)?;
-                let opened = tokio::time::timeout(SILENCE, client.read_log(request)).await;
-                let opened = opened.map_err(|_| silent(&address))?.map_err(|status| purged(&address, status))?;
+                let opened = tokio::time::timeout(IDLE_TIMEOUT, client.read_log(request)).await;
+                let opened = opened.map_err(|_| timeout_error(&address))?.map_err(|status| purged(&address, status))?;
                 (address, opened.into_inner())
             }
         };
-        let page = tokio::time::timeout(SILENCE, pages.message()).await.map_err(|_| silent(&address))?;
+        let page = tokio::time::timeout(IDLE_TIMEOUT, pages.message()).await.map_err(|_| timeout_error(&address))?;
         let Some(page) = page.map_err(|status| purged(&address, status))? else { return Ok(None) };
         self.after += page.entries.len() as u64;
         self.pages = Some((address, pages));

@@ -42,9 +42,7 @@ pub enum RecordError {
         "shard {shard} was failed over from a lost office, so the entries read most recently may have been \
          discarded: restart this process"
     )]
-    Rescued {
-        shard: ShardId,
-    },
+    FailedOver { shard: ShardId },
     /// A node sent an entry that is invalid or out of sequence.
     #[error("cannot read the audit log of shard {shard} at entry {index}: {why}")]
     Broken {
@@ -58,7 +56,7 @@ pub enum RecordError {
         "another process has advanced the cursor of {worker} in shard {shard} to {index}, ahead of this process: \
          stop one of them"
     )]
-    Doubled {
+    DuplicateWorker {
         worker: String,
         shard: ShardId,
         /// The cursor's stored position.

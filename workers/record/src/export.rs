@@ -50,13 +50,13 @@ impl Record {
         let ExportNote { request, worker, case, reason, what } = note.clone();
         let request = Bytes::copy_from_slice(&request);
         let request = wire::NoteExportRequest { request, worker, case, reason, what, counting };
-        let told = self.shared.at_leader(ShardId::META, |mut client| {
+        let response = self.shared.at_leader(ShardId::META, |mut client| {
             let request = request.clone();
             async move {
-                let told = client.note_export(request).await?.into_inner();
-                Ok(if told.done { Ok(told.counts) } else { Err(told.leader) })
+                let response = client.note_export(request).await?.into_inner();
+                Ok(if response.done { Ok(response.counts) } else { Err(response.leader) })
             }
         });
-        told.await
+        response.await
     }
 }

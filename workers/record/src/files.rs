@@ -29,14 +29,14 @@ impl Record {
             seq,
             verdict: verdict.to_string(),
         };
-        let told = self.shared.at_leader(shard, |mut client| {
+        let response = self.shared.at_leader(shard, |mut client| {
             let request = request.clone();
             async move {
-                let told = client.judge_file(request).await?.into_inner();
-                Ok(if told.done { Ok(!told.gone) } else { Err(told.leader) })
+                let response = client.judge_file(request).await?.into_inner();
+                Ok(if response.done { Ok(!response.gone) } else { Err(response.leader) })
             }
         });
-        told.await
+        response.await
     }
 
     /// Lists the files of a shard's held messages that were never posted. The files are kept as long as the messages
@@ -44,20 +44,20 @@ impl Record {
     ///
     /// # Errors
     /// See [`Record::shards`].
-    pub async fn unsaid_files(&self, shard: ShardId) -> Result<Vec<FileId>, RecordError> {
+    pub async fn held_files(&self, shard: ShardId) -> Result<Vec<FileId>, RecordError> {
         let (mut found, mut after) = (Vec::new(), None);
         loop {
             let request = wire::ListUnsaidFilesRequest { shard: bytes(shard), after };
-            let told = self.shared.at_leader(shard, |mut client| {
+            let response = self.shared.at_leader(shard, |mut client| {
                 let request = request.clone();
                 async move {
-                    let told = client.list_unsaid_files(request).await?.into_inner();
-                    Ok(if told.done { Ok(told) } else { Err(told.leader) })
+                    let response = client.list_unsaid_files(request).await?.into_inner();
+                    Ok(if response.done { Ok(response) } else { Err(response.leader) })
                 }
             });
-            let told = told.await?;
-            found.extend(told.files.iter().filter_map(|file| FileId::from_slice(file).ok()));
-            after = told.next;
+            let response = response.await?;
+            found.extend(response.files.iter().filter_map(|file| FileId::from_slice(file).ok()));
+            after = response.next;
             if after.is_none() {
                 return Ok(found);
             }
@@ -76,15 +76,15 @@ impl Record {
             loop {
                 let (files, person) = (files.clone(), bytes(person));
                 let request = wire::ListAttachedRequest { shard: bytes(shard), person, files, after };
-                let told = self.shared.at_leader(shard, |mut client| {
+                let response = self.shared.at_leader(shard, |mut client| {
                     let request = request.clone();
                     async move {
-                        let told = client.list_attached(request).await?.into_inner();
-                        Ok(if told.done { Ok(told) } else { Err(told.leader) })
+                        let response = client.list_attached(request).await?.into_inner();
+                        Ok(if response.done { Ok(response) } else { Err(response.leader) })
                     }
                 });
-                let told = told.await?;
-                found.extend(told.messages.iter().filter_map(|message| {
+                let response = response.await?;
+                found.extend(response.messages.iter().filter_map(|message| {
                     Some(Attached {
                         room: id_of_bytes("room", &message.room).ok()?,
                         seq: message.seq,
@@ -92,7 +92,7 @@ impl Record {
                         was_held: message.was_held,
                     })
                 }));
-                after = told.next;
+                after = response.next;
                 if after.is_empty() {
                     break;
                 }

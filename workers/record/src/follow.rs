@@ -8,10 +8,10 @@ use hansard_proto::cluster::v1 as wire;
 use tonic::Streaming;
 
 use crate::error::RecordError;
-use crate::link::{PAUSE, Record, is_for_now, refused};
+use crate::link::{RETRY_DELAY, Record, is_retryable, refused};
 
 /// A feed sends a heartbeat every second. If it is silent for this long, another replica is used.
-const SILENCE: Duration = Duration::from_secs(5);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A subscription to one shard's audit log.
 pub struct Follow {
@@ -20,10 +20,10 @@ pub struct Follow {
     next: u64,
     feed: Option<(String, Streaming<wire::FollowRecordResponse>)>,
     /// The number of consecutive failures. Each failure selects the next replica.
-    failed: usize,
+    failures: usize,
     /// The term of the last forced failover before this subscription began. A later failover may discard entries that
     /// were already returned.
-    rescued_term: Option<u64>,
+    failover_term: Option<u64>,
 }
 
 impl Record {
@@ -34,8 +34,8 @@ impl Record {
             shard,
             next: from,
             feed: None,
-            failed: 0,
-            rescued_term: self.shared.rescued_term(shard),
+            failures: 0,
+            failover_term: self.shared.failover_term(shard),
         }
     }
 }
@@ -48,7 +48,7 @@ impl Follow {
     /// nodes are retried indefinitely.
     pub async fn next(&mut self) -> Result<Vec<RecordEntry>, RecordError> {
         loop {
-            let entries = self.hear().await?;
+            let entries = self.next_or_heartbeat().await?;
             if !entries.is_empty() {
                 return Ok(entries);
             }
@@ -59,31 +59,31 @@ impl Follow {
     ///
     /// # Errors
     /// See [`Follow::next`].
-    pub async fn hear(&mut self) -> Result<Vec<RecordEntry>, RecordError> {
+    pub async fn next_or_heartbeat(&mut self) -> Result<Vec<RecordEntry>, RecordError> {
         loop {
-            if let Some(term) = self.record.shared.rescued_term(self.shard)
-                && *self.rescued_term.get_or_insert(term) != term
+            if let Some(term) = self.record.shared.failover_term(self.shard)
+                && *self.failover_term.get_or_insert(term) != term
             {
-                return Err(RecordError::Rescued { shard: self.shard });
+                return Err(RecordError::FailedOver { shard: self.shard });
             }
             if self.feed.is_none() {
                 self.open().await?;
                 continue;
             }
             let (address, feed) = self.feed.as_mut().expect("it was opened");
-            let told = match tokio::time::timeout(SILENCE, feed.message()).await {
-                Ok(Ok(Some(told))) => told,
-                Ok(Err(status)) if !is_for_now(&status) => return Err(refused(address, &status)),
+            let response = match tokio::time::timeout(IDLE_TIMEOUT, feed.message()).await {
+                Ok(Ok(Some(response))) => response,
+                Ok(Err(status)) if !is_retryable(&status) => return Err(refused(address, &status)),
                 ended => {
                     tracing::debug!(shard = %self.shard, address, ?ended, "feed ended; trying another node");
-                    (self.feed, self.failed) = (None, self.failed + 1);
+                    (self.feed, self.failures) = (None, self.failures + 1);
                     continue;
                 }
             };
-            self.failed = 0;
+            self.failures = 0;
             let broken = |index, why: String| RecordError::Broken { shard: self.shard, index, why };
-            let mut entries = Vec::with_capacity(told.entries.len());
-            for (bytes, index) in told.entries.iter().zip(self.next..) {
+            let mut entries = Vec::with_capacity(response.entries.len());
+            for (bytes, index) in response.entries.iter().zip(self.next..) {
                 let entry = RecordEntry::decode(bytes).map_err(|error| broken(index, error.to_string()))?;
                 if (entry.header.shard, entry.header.index) != (self.shard, index) {
                     return Err(broken(index, format!("received entry {} instead", entry.header.index)));
@@ -98,13 +98,13 @@ impl Follow {
     /// Connects to the best replica that has not failed recently.
     async fn open(&mut self) -> Result<(), RecordError> {
         let shared = &self.record.shared;
-        if self.failed > 0 {
-            tokio::time::sleep(PAUSE).await;
+        if self.failures > 0 {
+            tokio::time::sleep(RETRY_DELAY).await;
         }
-        let mut places = shared.places();
-        if self.failed > 0 || places.readers(self.shard, "").is_empty() {
-            places = match shared.look().await {
-                Ok(places) => places,
+        let mut locations = shared.locations();
+        if self.failures > 0 || locations.readers(self.shard, "").is_empty() {
+            locations = match shared.refresh_locations().await {
+                Ok(locations) => locations,
                 Err(RecordError::Unreachable { why, .. }) => {
                     tracing::warn!(shard = %self.shard, why, "no node is reachable; retrying");
                     return Ok(());
@@ -112,17 +112,17 @@ impl Follow {
                 Err(error) => return Err(error),
             };
         }
-        let readers = places.readers(self.shard, &shared.config.site);
-        let Some(address) = readers.get(self.failed % readers.len().max(1)).cloned() else {
-            self.failed += 1;
+        let readers = locations.readers(self.shard, &shared.config.site);
+        let Some(address) = readers.get(self.failures % readers.len().max(1)).cloned() else {
+            self.failures += 1;
             return Ok(());
         };
         let request = wire::FollowRecordRequest { shard: hansard_proto::convert::bytes(self.shard), from: self.next };
         let mut client = shared.connect(&address)?;
-        match tokio::time::timeout(SILENCE, client.follow_record(request)).await {
+        match tokio::time::timeout(IDLE_TIMEOUT, client.follow_record(request)).await {
             Ok(Ok(feed)) => self.feed = Some((address, feed.into_inner())),
-            Ok(Err(status)) if !is_for_now(&status) => return Err(refused(&address, &status)),
-            _ => self.failed += 1,
+            Ok(Err(status)) if !is_retryable(&status) => return Err(refused(&address, &status)),
+            _ => self.failures += 1,
         }
         Ok(())
     }

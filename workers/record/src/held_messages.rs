@@ -14,21 +14,25 @@ impl Record {
     ///
     /// # Errors
     /// See [`Record::shards`]. Nodes of earlier releases refuse the request.
-    pub async fn unsaid(&self, shard: ShardId, people: &BTreeSet<PersonId>) -> Result<Vec<ReviewItem>, RecordError> {
+    pub async fn held_messages(
+        &self,
+        shard: ShardId,
+        people: &BTreeSet<PersonId>,
+    ) -> Result<Vec<ReviewItem>, RecordError> {
         let (mut found, mut after) = (Vec::new(), None);
         loop {
             let people = people.iter().map(|person| bytes(*person)).collect();
             let request = wire::ListUnsaidRequest { shard: bytes(shard), people, after };
-            let told = self.shared.at_leader(shard, |mut client| {
+            let response = self.shared.at_leader(shard, |mut client| {
                 let request = request.clone();
                 async move {
-                    let told = client.list_unsaid(request).await?.into_inner();
-                    Ok(if told.done { Ok(told) } else { Err(told.leader) })
+                    let response = client.list_unsaid(request).await?.into_inner();
+                    Ok(if response.done { Ok(response) } else { Err(response.leader) })
                 }
             });
-            let told = told.await?;
-            found.extend(told.items.iter().filter_map(|item| ReviewItem::decode(item).ok()));
-            after = told.next;
+            let response = response.await?;
+            found.extend(response.items.iter().filter_map(|item| ReviewItem::decode(item).ok()));
+            after = response.next;
             if after.is_none() {
                 return Ok(found);
             }

@@ -17,7 +17,7 @@ mod run;
 mod searches;
 mod tree;
 
-pub use backup::{Cut, ShardLog, ShardPosition, ShardRows};
+pub use backup::{ConsistentPoint, ShardLog, ShardPosition, ShardRows};
 pub use error::RecordError;
 pub use export::ExportNote;
 pub use follow::Follow;

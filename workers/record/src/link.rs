@@ -18,15 +18,15 @@ use crate::locations::ShardLocations;
 
 pub(crate) type Client = RecordServiceClient<Channel>;
 
-pub(crate) const PAUSE: Duration = Duration::from_millis(200);
+pub(crate) const RETRY_DELAY: Duration = Duration::from_millis(200);
 
 /// The delay before following a leader hint, because nodes may briefly disagree about the leader.
-const HOP: Duration = Duration::from_millis(10);
+const REDIRECT_DELAY: Duration = Duration::from_millis(10);
 
-pub(crate) const ANSWER: Duration = Duration::from_secs(10);
+pub(crate) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The maximum size of a message from a node.
-pub(crate) const MESSAGE: usize = 4 << 20;
+pub(crate) const MAX_MESSAGE_BYTES: usize = 4 << 20;
 
 /// The settings for connecting to a cluster's audit log.
 #[derive(Clone, Debug)]
@@ -38,7 +38,7 @@ pub struct RecordConfig {
     /// The worker's TLS identity, or `None` for plaintext.
     pub tls: Option<TlsPaths>,
     /// How long a call is retried while the nodes are unreachable. A subscription retries indefinitely.
-    pub patience: Duration,
+    pub retry_timeout: Duration,
 }
 
 /// A worker's position in one shard's audit log.
@@ -68,7 +68,7 @@ pub(crate) struct Shared {
 
 #[derive(Default)]
 struct State {
-    places: ShardLocations,
+    locations: ShardLocations,
     clients: BTreeMap<String, Client>,
 }
 
@@ -84,8 +84,8 @@ impl Record {
     }
 
     /// Returns how long a call is retried while the nodes are unreachable.
-    pub fn patience(&self) -> Duration {
-        self.shared.config.patience
+    pub fn retry_timeout(&self) -> Duration {
+        self.shared.config.retry_timeout
     }
 
     /// Returns the cluster's id.
@@ -93,15 +93,15 @@ impl Record {
     /// # Errors
     /// See [`Record::shards`].
     pub async fn cluster(&self) -> Result<String, RecordError> {
-        Ok(self.shared.look().await?.cluster)
+        Ok(self.shared.refresh_locations().await?.cluster)
     }
 
     /// Returns the shards that had a forced failover, each with the Raft term in which it resumed.
     ///
     /// # Errors
     /// See [`Record::shards`].
-    pub async fn rescued(&self) -> Result<std::collections::BTreeMap<ShardId, u64>, RecordError> {
-        Ok(self.shared.look().await?.rescued)
+    pub async fn failovers(&self) -> Result<std::collections::BTreeMap<ShardId, u64>, RecordError> {
+        Ok(self.shared.refresh_locations().await?.failovers)
     }
 
     /// Returns all shards, including `meta`.
@@ -109,7 +109,7 @@ impl Record {
     /// # Errors
     /// Fails if no node responds, or if the certificate is refused.
     pub async fn shards(&self) -> Result<Vec<ShardId>, RecordError> {
-        Ok(self.shared.look().await?.shards())
+        Ok(self.shared.refresh_locations().await?.shards())
     }
 
     /// Returns the length of a shard's audit log, including all entries acknowledged before the call.
@@ -117,7 +117,7 @@ impl Record {
     /// # Errors
     /// See [`Record::shards`].
     pub async fn size(&self, shard: ShardId) -> Result<u64, RecordError> {
-        Ok(self.ask(shard).await?.entries)
+        Ok(self.read_cursors(shard).await?.entries)
     }
 
     /// Returns the trusted cluster time in Unix microseconds. Use it to delete data by age, since the worker's own
@@ -125,8 +125,8 @@ impl Record {
     ///
     /// # Errors
     /// See [`Record::shards`].
-    pub async fn surely_us(&self) -> Result<Option<i64>, RecordError> {
-        Ok(Some(self.ask(ShardId::META).await?.surely_us).filter(|surely_us| *surely_us != 0))
+    pub async fn trusted_time_us(&self) -> Result<Option<i64>, RecordError> {
+        Ok(Some(self.read_cursors(ShardId::META).await?.surely_us).filter(|trusted_time_us| *trusted_time_us != 0))
     }
 
     /// Returns the cursors of all workers in all shards.
@@ -135,8 +135,8 @@ impl Record {
     /// See [`Record::shards`].
     pub async fn cursors(&self) -> Result<Vec<Cursor>, RecordError> {
         let mut found = Vec::new();
-        for keeper in self.shards().await?.into_iter().filter(|shard| *shard != ShardId::META) {
-            found.extend(self.ask(keeper).await?.cursors.into_iter().filter_map(cursor));
+        for cursor_shard in self.shards().await?.into_iter().filter(|shard| *shard != ShardId::META) {
+            found.extend(self.read_cursors(cursor_shard).await?.cursors.into_iter().filter_map(cursor));
         }
         found.sort_by(|a: &Cursor, b| (&a.worker, a.shard).cmp(&(&b.worker, b.shard)));
         Ok(found)
@@ -147,9 +147,9 @@ impl Record {
     /// # Errors
     /// See [`Record::shards`].
     pub async fn cursor(&self, worker: &str, shard: ShardId) -> Result<Option<u64>, RecordError> {
-        let keeper = self.keeper(shard).await?;
-        let mut told = self.ask(keeper).await?.cursors.into_iter().filter_map(cursor);
-        Ok(told.find(|cursor| cursor.worker == worker && cursor.shard == shard).map(|cursor| cursor.index))
+        let cursor_shard = self.cursor_shard(shard).await?;
+        let mut cursors = self.read_cursors(cursor_shard).await?.cursors.into_iter().filter_map(cursor);
+        Ok(cursors.find(|cursor| cursor.worker == worker && cursor.shard == shard).map(|cursor| cursor.index))
     }
 
     /// Advances a worker's cursor, and returns its position. A cursor never moves backwards.
@@ -157,7 +157,7 @@ impl Record {
     /// # Errors
     /// See [`Record::shards`].
     pub async fn move_cursor(&self, worker: &str, shard: ShardId, index: u64) -> Result<u64, RecordError> {
-        self.tell(worker, shard, index, false).await
+        self.write_cursor(worker, shard, index, false).await
     }
 
     /// Deletes a worker's cursor in a shard.
@@ -165,7 +165,7 @@ impl Record {
     /// # Errors
     /// See [`Record::shards`].
     pub async fn end_cursor(&self, worker: &str, shard: ShardId) -> Result<(), RecordError> {
-        self.tell(worker, shard, 0, true).await.map(drop)
+        self.write_cursor(worker, shard, 0, true).await.map(drop)
     }
 
     /// Lists the users who can receive e-mail, from the leader of `meta`.
@@ -176,14 +176,14 @@ impl Record {
         &self,
         request: wire::ListAddresseesRequest,
     ) -> Result<wire::ListAddresseesResponse, RecordError> {
-        let told = self.shared.at_leader(ShardId::META, |mut client| {
+        let response = self.shared.at_leader(ShardId::META, |mut client| {
             let request = request.clone();
             async move {
-                let told = client.list_addressees(request).await?.into_inner();
-                Ok(if told.done { Ok(told) } else { Err(told.leader) })
+                let response = client.list_addressees(request).await?.into_inner();
+                Ok(if response.done { Ok(response) } else { Err(response.leader) })
             }
         });
-        told.await
+        response.await
     }
 
     /// Returns the unread counts of up to 100 users in a shard's rooms.
@@ -192,30 +192,31 @@ impl Record {
     /// See [`Record::shards`].
     pub async fn waiting(&self, shard: ShardId, people: Vec<Bytes>) -> Result<Vec<wire::WaitingOf>, RecordError> {
         let request = wire::ReadWaitingRequest { shard: hansard_proto::convert::bytes(shard), people };
-        let told = self.shared.at_leader(shard, |mut client| {
+        let response = self.shared.at_leader(shard, |mut client| {
             let request = request.clone();
             async move {
-                let told = client.read_waiting(request).await?.into_inner();
-                Ok(if told.done { Ok(told.people) } else { Err(told.leader) })
+                let response = client.read_waiting(request).await?.into_inner();
+                Ok(if response.done { Ok(response.people) } else { Err(response.leader) })
             }
         });
-        told.await
+        response.await
     }
 
     /// Records when a user's digest is sent. Returns `false` if another worker has changed it since `revision`.
     ///
     /// # Errors
     /// See [`Record::shards`]. After an error, the time may or may not be recorded.
-    pub async fn note_digest(&self, person: PersonId, revision: u64, told_us: i64) -> Result<bool, RecordError> {
-        let request = wire::NoteDigestRequest { person: hansard_proto::convert::bytes(person), revision, told_us };
-        let told = self.shared.at_leader(ShardId::META, |mut client| {
+    pub async fn note_digest(&self, person: PersonId, revision: u64, sent_us: i64) -> Result<bool, RecordError> {
+        let request =
+            wire::NoteDigestRequest { person: hansard_proto::convert::bytes(person), revision, told_us: sent_us };
+        let response = self.shared.at_leader(ShardId::META, |mut client| {
             let request = request.clone();
             async move {
-                let told = client.note_digest(request).await?.into_inner();
-                Ok(if told.done { Ok(told.noted) } else { Err(told.leader) })
+                let response = client.note_digest(request).await?.into_inner();
+                Ok(if response.done { Ok(response.noted) } else { Err(response.leader) })
             }
         });
-        told.await
+        response.await
     }
 
     /// Returns the ids of the users who have a due, unclaimed reminder in a shard.
@@ -224,18 +225,18 @@ impl Record {
     /// See [`Record::shards`].
     pub async fn reminded(&self, shard: ShardId) -> Result<Vec<Bytes>, RecordError> {
         let request = wire::ListRemindedRequest { shard: hansard_proto::convert::bytes(shard) };
-        let told = self.shared.at_leader(shard, |mut client| {
+        let response = self.shared.at_leader(shard, |mut client| {
             let request = request.clone();
             async move {
-                let told = match client.list_reminded(request).await {
+                let response = match client.list_reminded(request).await {
                     // No reminders can exist while a node runs a release that does not support them.
                     Err(status) if status.code() == tonic::Code::Unimplemented => return Ok(Ok(Vec::new())),
-                    told => told?.into_inner(),
+                    response => response?.into_inner(),
                 };
-                Ok(if told.done { Ok(told.people) } else { Err(told.leader) })
+                Ok(if response.done { Ok(response.people) } else { Err(response.leader) })
             }
         });
-        told.await
+        response.await
     }
 
     /// Claims a user's due reminders in a shard, and returns those that no other worker holds. If `end` is not empty,
@@ -251,14 +252,14 @@ impl Record {
     ) -> Result<Vec<wire::ClaimedReminder>, RecordError> {
         let (id, person) = (hansard_proto::convert::bytes(shard), hansard_proto::convert::bytes(person));
         let request = wire::ClaimRemindersRequest { shard: id, person, end };
-        let told = self.shared.at_leader(shard, |mut client| {
+        let response = self.shared.at_leader(shard, |mut client| {
             let request = request.clone();
             async move {
-                let told = client.claim_reminders(request).await?.into_inner();
-                Ok(if told.done { Ok(told.claimed) } else { Err(told.leader) })
+                let response = client.claim_reminders(request).await?.into_inner();
+                Ok(if response.done { Ok(response.claimed) } else { Err(response.leader) })
             }
         });
-        told.await
+        response.await
     }
 
     /// Creates a password reset link whose secret has the SHA-256 `hash`, if an operator has requested one. Returns the
@@ -269,18 +270,18 @@ impl Record {
     pub async fn mail_reset(&self, person: PersonId, hash: [u8; 32]) -> Result<Option<wire::Addressee>, RecordError> {
         let person = hansard_proto::convert::bytes(person);
         let request = wire::MailResetRequest { person, secret_hash: hash.to_vec().into() };
-        let told = self.shared.at_leader(ShardId::META, |mut client| {
+        let response = self.shared.at_leader(ShardId::META, |mut client| {
             let request = request.clone();
             async move {
-                let told = client.mail_reset(request).await?.into_inner();
-                Ok(if told.done { Ok(told.addressee) } else { Err(told.leader) })
+                let response = client.mail_reset(request).await?.into_inner();
+                Ok(if response.done { Ok(response.addressee) } else { Err(response.leader) })
             }
         });
-        told.await
+        response.await
     }
 
-    async fn tell(&self, worker: &str, shard: ShardId, index: u64, end: bool) -> Result<u64, RecordError> {
-        let keeper = self.keeper(shard).await?;
+    async fn write_cursor(&self, worker: &str, shard: ShardId, index: u64, end: bool) -> Result<u64, RecordError> {
+        let cursor_shard = self.cursor_shard(shard).await?;
         let cursor = wire::WorkerCursor {
             worker: worker.to_owned(),
             shard: hansard_proto::convert::bytes(shard),
@@ -288,49 +289,49 @@ impl Record {
             moved_us: 0,
         };
         let request =
-            wire::MoveCursorRequest { keeper: hansard_proto::convert::bytes(keeper), cursor: Some(cursor), end };
-        let told = self.shared.at_leader(keeper, |mut client| {
+            wire::MoveCursorRequest { keeper: hansard_proto::convert::bytes(cursor_shard), cursor: Some(cursor), end };
+        let response = self.shared.at_leader(cursor_shard, |mut client| {
             let request = request.clone();
             async move {
-                let told = client.move_cursor(request).await?.into_inner();
-                Ok(if told.done { Ok(told.index) } else { Err(told.leader) })
+                let response = client.move_cursor(request).await?.into_inner();
+                Ok(if response.done { Ok(response.index) } else { Err(response.leader) })
             }
         });
-        told.await
+        response.await
     }
 
-    async fn ask(&self, shard: ShardId) -> Result<wire::ReadCursorsResponse, RecordError> {
+    async fn read_cursors(&self, shard: ShardId) -> Result<wire::ReadCursorsResponse, RecordError> {
         let request = wire::ReadCursorsRequest { shard: hansard_proto::convert::bytes(shard) };
-        let told = self.shared.at_leader(shard, |mut client| {
+        let response = self.shared.at_leader(shard, |mut client| {
             let request = request.clone();
             async move {
-                let told = client.read_cursors(request).await?.into_inner();
-                Ok(if told.done { Ok(told) } else { Err(told.leader) })
+                let response = client.read_cursors(request).await?.into_inner();
+                Ok(if response.done { Ok(response) } else { Err(response.leader) })
             }
         });
-        told.await
+        response.await
     }
 
     /// Returns the shard that stores the cursors for `shard`: the shard itself, or the first room shard for `meta`.
-    async fn keeper(&self, shard: ShardId) -> Result<ShardId, RecordError> {
+    async fn cursor_shard(&self, shard: ShardId) -> Result<ShardId, RecordError> {
         if shard != ShardId::META {
             return Ok(shard);
         }
-        let known = self.shared.places().first();
+        let known = self.shared.locations().first();
         match known {
             Some(first) => Ok(first),
-            None => Ok(self.shared.look().await?.first().unwrap_or(shard)),
+            None => Ok(self.shared.refresh_locations().await?.first().unwrap_or(shard)),
         }
     }
 }
 
-fn cursor(told: wire::WorkerCursor) -> Option<Cursor> {
-    let wire::WorkerCursor { worker, shard, index, moved_us } = told;
+fn cursor(cursors: wire::WorkerCursor) -> Option<Cursor> {
+    let wire::WorkerCursor { worker, shard, index, moved_us } = cursors;
     Some(Cursor { worker, shard: ShardId::from_slice(&shard).ok()?, index, moved_us })
 }
 
 /// Returns whether a retry, possibly at another node, may succeed.
-pub(crate) fn is_for_now(status: &Status) -> bool {
+pub(crate) fn is_retryable(status: &Status) -> bool {
     use Code::{Aborted, Cancelled, DeadlineExceeded, Internal, ResourceExhausted, Unavailable, Unknown};
     matches!(
         status.code(),
@@ -339,8 +340,8 @@ pub(crate) fn is_for_now(status: &Status) -> bool {
 }
 
 impl Shared {
-    pub(crate) fn places(&self) -> ShardLocations {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner).places.clone()
+    pub(crate) fn locations(&self) -> ShardLocations {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner).locations.clone()
     }
 
     /// Creates a channel to a node, which connects on first use.
@@ -351,7 +352,7 @@ impl Shared {
     /// Creates a client with its own connection.
     pub(crate) fn connect(&self, address: &str) -> Result<Client, RecordError> {
         let channel = self.channel(address)?;
-        Ok(RecordServiceClient::new(channel).max_decoding_message_size(MESSAGE))
+        Ok(RecordServiceClient::new(channel).max_decoding_message_size(MAX_MESSAGE_BYTES))
     }
 
     fn client(&self, address: &str) -> Result<Client, RecordError> {
@@ -365,34 +366,34 @@ impl Shared {
     }
 
     /// Returns the term of a shard's last forced failover, or 0. Returns `None` until a node has responded.
-    pub(crate) fn rescued_term(&self, shard: ShardId) -> Option<u64> {
-        let places = &self.state.lock().unwrap_or_else(PoisonError::into_inner).places;
-        (!places.cluster.is_empty()).then(|| places.rescued.get(&shard).copied().unwrap_or(0))
+    pub(crate) fn failover_term(&self, shard: ShardId) -> Option<u64> {
+        let locations = &self.state.lock().unwrap_or_else(PoisonError::into_inner).locations;
+        (!locations.cluster.is_empty()).then(|| locations.failovers.get(&shard).copied().unwrap_or(0))
     }
 
     /// Reloads the shard locations from the first node that responds.
-    pub(crate) async fn look(&self) -> Result<ShardLocations, RecordError> {
-        let until = Instant::now() + self.config.patience;
+    pub(crate) async fn refresh_locations(&self) -> Result<ShardLocations, RecordError> {
+        let until = Instant::now() + self.config.retry_timeout;
         let mut why = "no nodes are configured".to_owned();
         loop {
-            let known = self.places();
+            let known = self.locations();
             let addresses = self.config.nodes.iter().map(String::as_str).chain(known.addresses());
             for address in addresses {
                 let mut client = self.client(address)?;
-                let asked = client.list_replicas(wire::ListReplicasRequest {});
-                match tokio::time::timeout(ANSWER, asked).await {
-                    Ok(Ok(told)) => {
-                        let places = ShardLocations::from(told.into_inner());
+                let request = client.list_replicas(wire::ListReplicasRequest {});
+                match tokio::time::timeout(RESPONSE_TIMEOUT, request).await {
+                    Ok(Ok(response)) => {
+                        let locations = ShardLocations::from(response.into_inner());
                         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-                        state.places.renew(places)?;
-                        return Ok(state.places.clone());
+                        state.locations.renew(locations)?;
+                        return Ok(state.locations.clone());
                     }
-                    Ok(Err(status)) if !is_for_now(&status) => return Err(refused(address, &status)),
+                    Ok(Err(status)) if !is_retryable(&status) => return Err(refused(address, &status)),
                     Ok(Err(status)) => why = format!("{address}: {}", status.message()),
                     Err(_) => why = format!("{address} did not respond"),
                 }
             }
-            self.pause(until, PAUSE, &why).await?;
+            self.pause(until, RETRY_DELAY, &why).await?;
         }
     }
 
@@ -401,19 +402,19 @@ impl Shared {
     where
         F: Future<Output = Result<T, Status>>,
     {
-        let until = Instant::now() + self.config.patience;
+        let until = Instant::now() + self.config.retry_timeout;
         let mut why = format!("no known node has a replica of shard {shard}");
         loop {
-            for address in self.places().readers(shard, &self.config.site) {
-                match tokio::time::timeout(ANSWER, call(self.client(&address)?)).await {
-                    Ok(Ok(answer)) => return Ok(answer),
-                    Ok(Err(status)) if !is_for_now(&status) => return Err(refused(&address, &status)),
+            for address in self.locations().readers(shard, &self.config.site) {
+                match tokio::time::timeout(RESPONSE_TIMEOUT, call(self.client(&address)?)).await {
+                    Ok(Ok(value)) => return Ok(value),
+                    Ok(Err(status)) if !is_retryable(&status) => return Err(refused(&address, &status)),
                     Ok(Err(status)) => why = format!("{address}: {}", status.message()),
                     Err(_) => why = format!("{address} did not respond"),
                 }
             }
-            self.pause(until, PAUSE, &why).await?;
-            self.look().await?;
+            self.pause(until, RETRY_DELAY, &why).await?;
+            self.refresh_locations().await?;
         }
     }
 
@@ -422,8 +423,8 @@ impl Shared {
     where
         F: Future<Output = Result<tonic::Response<T>, Status>>,
     {
-        let address = self.places().near(shard, &self.config.site)?;
-        Some(tokio::time::timeout(ANSWER, call(self.client(&address).ok()?)).await.ok()?.ok()?.into_inner())
+        let address = self.locations().near(shard, &self.config.site)?;
+        Some(tokio::time::timeout(RESPONSE_TIMEOUT, call(self.client(&address).ok()?)).await.ok()?.ok()?.into_inner())
     }
 
     /// Calls a shard's leader. If the node is not the leader, `call` returns the leader's id as its inner error.
@@ -431,37 +432,40 @@ impl Shared {
     where
         F: Future<Output = Result<Result<T, u64>, Status>>,
     {
-        let until = Instant::now() + self.config.patience;
-        let (mut address, mut tries) = (self.places().whom(shard, 0), 0);
+        let until = Instant::now() + self.config.retry_timeout;
+        let (mut address, mut tries) = (self.locations().leader_candidate(shard, 0), 0);
         loop {
             let why = match &address {
                 None => format!("shard {shard} has no known leader"),
-                Some(at) => match tokio::time::timeout(ANSWER, call(self.client(at)?)).await {
-                    Ok(Ok(Ok(answer))) => return Ok(answer),
+                Some(at) => match tokio::time::timeout(RESPONSE_TIMEOUT, call(self.client(at)?)).await {
+                    Ok(Ok(Ok(value))) => return Ok(value),
                     Ok(Ok(Err(leader))) => {
-                        let next = self.places().address(leader).map(str::to_owned).filter(|next| next != at);
+                        let next = self.locations().address(leader).map(str::to_owned).filter(|next| next != at);
                         let why = format!("{at} does not lead shard {shard}");
                         if next.is_some() {
-                            self.pause(until, HOP, &why).await?;
+                            self.pause(until, REDIRECT_DELAY, &why).await?;
                             address = next;
                             continue;
                         }
                         why
                     }
-                    Ok(Err(status)) if !is_for_now(&status) => return Err(refused(at, &status)),
+                    Ok(Err(status)) if !is_retryable(&status) => return Err(refused(at, &status)),
                     Ok(Err(status)) => format!("{at}: {}", status.message()),
                     Err(_) => format!("{at} did not respond"),
                 },
             };
-            self.pause(until, PAUSE, &why).await?;
+            self.pause(until, RETRY_DELAY, &why).await?;
             tries += 1;
-            address = self.look().await?.whom(shard, tries);
+            address = self.refresh_locations().await?.leader_candidate(shard, tries);
         }
     }
 
     pub(crate) async fn pause(&self, until: Instant, pause: Duration, why: &str) -> Result<(), RecordError> {
         if Instant::now() > until {
-            return Err(RecordError::Unreachable { waited_s: self.config.patience.as_secs(), why: why.to_owned() });
+            return Err(RecordError::Unreachable {
+                waited_s: self.config.retry_timeout.as_secs(),
+                why: why.to_owned(),
+            });
         }
         tokio::time::sleep(pause).await;
         Ok(())

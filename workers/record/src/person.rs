@@ -1,7 +1,7 @@
 //! Reads the part of the audit log that a user may see. The nodes apply the same visibility rules as in rooms.
 
 use bytes::Bytes;
-use hansard_domain::{Interval, PersonId, RoomId, ShardId, Sight};
+use hansard_domain::{Interval, PersonId, RoomId, ShardId, VisibleRanges};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::convert::{bytes, id_of_bytes};
 
@@ -9,7 +9,7 @@ use crate::error::RecordError;
 use crate::link::{Client, Record};
 
 /// The maximum staleness of the local replica from which a user's search hits are read, in a cluster with offices.
-const NEAR_MS: u32 = 5_000;
+const MAX_STALENESS_MS: u32 = 5_000;
 
 /// A room that a user may read.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -17,7 +17,7 @@ pub struct VisibleRoom {
     pub room: RoomId,
     pub shard: ShardId,
     /// The seqs that the user may see.
-    pub sight: Sight,
+    pub sight: VisibleRanges,
 }
 
 impl Record {
@@ -26,7 +26,7 @@ impl Record {
     /// # Errors
     /// See [`Record::shards`].
     pub async fn room_shards(&self) -> Result<Vec<ShardId>, RecordError> {
-        let known = self.shared.places().shards();
+        let known = self.shared.locations().shards();
         let shards = if known.is_empty() { self.shards().await? } else { known };
         Ok(shards.into_iter().filter(|shard| *shard != ShardId::META).collect())
     }
@@ -36,12 +36,12 @@ impl Record {
     ///
     /// # Errors
     /// See [`Record::shards`].
-    pub async fn sights(
+    pub async fn visible_rooms(
         &self,
         shard: ShardId,
         person: PersonId,
         rooms: &[RoomId],
-        looking: Option<&wire::Looking>,
+        audit_access: Option<&wire::Looking>,
     ) -> Result<Vec<VisibleRoom>, RecordError> {
         let (mut found, mut after) = (Vec::new(), Bytes::new());
         loop {
@@ -50,28 +50,28 @@ impl Record {
                 person: bytes(person),
                 after: after.clone(),
                 rooms: rooms.iter().copied().map(bytes).collect(),
-                looking: looking.cloned(),
+                looking: audit_access.cloned(),
             };
             let read = |mut client: Client| {
                 let request = request.clone();
                 async move { client.read_sights(request).await }
             };
-            let told = match self.shared.at_near(shard, read).await {
-                Some(told) => told,
+            let response = match self.shared.at_near(shard, read).await {
+                Some(response) => response,
                 None => self.shared.at_reader(shard, read).await?.into_inner(),
             };
-            found.extend(told.rooms.iter().filter_map(|of| {
+            found.extend(response.rooms.iter().filter_map(|entry| {
                 let interval = |range: &wire::SeqRange| Interval {
                     from: range.from_seq,
                     to: (range.to_seq > 0).then_some(range.to_seq),
                 };
-                let sight = Sight::new(of.visible.iter().map(interval).collect());
-                Some(VisibleRoom { room: id_of_bytes("room", &of.room).ok()?, shard, sight })
+                let sight = VisibleRanges::new(entry.visible.iter().map(interval).collect());
+                Some(VisibleRoom { room: id_of_bytes("room", &entry.room).ok()?, shard, sight })
             }));
             // An auditor's page may be empty even though more pages follow.
-            let last = told.rooms.last().map(|last| last.room.clone());
-            match if told.next.is_empty() { last } else { Some(told.next) } {
-                Some(last) if told.more => after = last,
+            let last = response.rooms.last().map(|last| last.room.clone());
+            match if response.next.is_empty() { last } else { Some(response.next) } {
+                Some(last) if response.more => after = last,
                 _ => return Ok(found),
             }
         }
@@ -86,31 +86,31 @@ impl Record {
         &self,
         shard: ShardId,
         person: PersonId,
-        places: &[(RoomId, u64)],
-        looking: Option<&wire::Looking>,
+        positions: &[(RoomId, u64)],
+        audit_access: Option<&wire::Looking>,
     ) -> Result<Vec<wire::ShownMessage>, RecordError> {
-        let messages = places.iter().map(|(room, seq)| wire::MessagePlace { room: bytes(*room), seq: *seq });
+        let messages = positions.iter().map(|(room, seq)| wire::MessagePlace { room: bytes(*room), seq: *seq });
         let request = wire::ReadMessagesRequest {
             shard: bytes(shard),
             person: bytes(person),
             messages: messages.collect(),
             max_staleness_ms: 0,
-            looking: looking.cloned(),
+            looking: audit_access.cloned(),
         };
-        if looking.is_none() {
-            let request = wire::ReadMessagesRequest { max_staleness_ms: NEAR_MS, ..request.clone() };
+        if audit_access.is_none() {
+            let request = wire::ReadMessagesRequest { max_staleness_ms: MAX_STALENESS_MS, ..request.clone() };
             let near = self.shared.at_near(shard, |mut client| async move { client.read_messages(request).await });
-            if let Some(told) = near.await.filter(|told| told.done) {
-                return Ok(told.messages);
+            if let Some(response) = near.await.filter(|response| response.done) {
+                return Ok(response.messages);
             }
         }
-        let told = self.shared.at_leader(shard, |mut client| {
+        let response = self.shared.at_leader(shard, |mut client| {
             let request = request.clone();
             async move {
-                let told = client.read_messages(request).await?.into_inner();
-                Ok(if told.done { Ok(told.messages) } else { Err(told.leader) })
+                let response = client.read_messages(request).await?.into_inner();
+                Ok(if response.done { Ok(response.messages) } else { Err(response.leader) })
             }
         });
-        told.await
+        response.await
     }
 }

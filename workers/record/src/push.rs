@@ -17,14 +17,14 @@ impl Record {
     pub async fn change_push(&self, action: PushAction) -> Result<bool, RecordError> {
         let action = AccountAction::Push(action);
         let request = &wire::ChangePushRequest { kind: action.kind().number().into(), content: action.content() };
-        let told = self.shared.at_leader(ShardId::META, |mut client| async move {
-            let told = match client.change_push(request.clone()).await {
+        let response = self.shared.at_leader(ShardId::META, |mut client| async move {
+            let response = match client.change_push(request.clone()).await {
                 Err(status) if status.code() == tonic::Code::Unimplemented => return Ok(Ok(false)),
-                told => told?.into_inner(),
+                response => response?.into_inner(),
             };
-            Ok(if told.done { Ok(!told.too_early) } else { Err(told.leader) })
+            Ok(if response.done { Ok(!response.too_early) } else { Err(response.leader) })
         });
-        told.await
+        response.await
     }
 
     /// Returns the users whom a range of a shard's audit log notifies, according to a nearby replica.
@@ -37,9 +37,9 @@ impl Record {
         request: wire::ListNotifiedRequest,
     ) -> Result<wire::ListNotifiedResponse, RecordError> {
         let request = &wire::ListNotifiedRequest { shard: bytes(shard), ..request };
-        let told =
+        let response =
             self.shared.at_reader(shard, |mut client| async move { client.list_notified(request.clone()).await });
-        Ok(told.await?.into_inner())
+        Ok(response.await?.into_inner())
     }
 
     /// Returns the push subscriptions of those of `people` who have any, according to a nearby replica.
@@ -48,9 +48,9 @@ impl Record {
     /// See [`Record::shards`].
     pub async fn subscribers(&self, people: &[PersonId]) -> Result<Vec<wire::Subscriber>, RecordError> {
         let request = &wire::ReadSubscribersRequest { people: people.iter().copied().map(bytes).collect() };
-        let told = self
+        let response = self
             .shared
             .at_reader(ShardId::META, |mut client| async move { client.read_subscribers(request.clone()).await });
-        Ok(told.await?.into_inner().subscribers)
+        Ok(response.await?.into_inner().subscribers)
     }
 }

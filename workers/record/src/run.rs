@@ -13,10 +13,10 @@ use crate::error::RecordError;
 use crate::link::Record;
 
 /// The minimum interval between cursor updates, each of which is a command in the shard.
-const TELLING: Duration = Duration::from_secs(2);
+const SAVE_INTERVAL: Duration = Duration::from_secs(2);
 
 /// How often the list of shards is refreshed.
-const LOOKING: Duration = Duration::from_secs(30);
+const SHARD_POLL_INTERVAL: Duration = Duration::from_secs(30);
 
 /// A consumer of the audit log. Each shard's entries arrive in order, and shards are processed concurrently.
 pub trait Worker: Send + Sync + 'static {
@@ -25,14 +25,18 @@ pub trait Worker: Send + Sync + 'static {
 
     /// Returns the index of the first unprocessed entry according to the worker's own state, or `None` to resume from
     /// its stored cursor.
-    fn begin(&self, shard: ShardId) -> impl Future<Output = Result<Option<u64>, RecordError>> + Send;
+    fn start_index(&self, shard: ShardId) -> impl Future<Output = Result<Option<u64>, RecordError>> + Send;
 
     /// Processes the next entries of a shard. They count as done once this returns. They are delivered again only if
     /// the worker has no state of its own, and the process exits before the cursor is saved.
-    fn take(&self, shard: ShardId, entries: Vec<RecordEntry>) -> impl Future<Output = Result<(), RecordError>> + Send;
+    fn process(
+        &self,
+        shard: ShardId,
+        entries: Vec<RecordEntry>,
+    ) -> impl Future<Output = Result<(), RecordError>> + Send;
 
     /// Called every second while the worker has processed all entries of the shard.
-    fn is_at_the_end(&self, _shard: ShardId) {}
+    fn on_caught_up(&self, _shard: ShardId) {}
 }
 
 /// When a worker stops.
@@ -66,14 +70,14 @@ pub async fn run(
             Ok(found) => {
                 for shard in found {
                     if ends.insert(shard, 0).is_none() {
-                        shards.spawn(one(record.clone(), worker.clone(), shard, None));
+                        shards.spawn(run_shard(record.clone(), worker.clone(), shard, None));
                     }
                 }
             }
             Err(error @ RecordError::Unreachable { .. }) => tracing::warn!(%error, "cluster is unreachable; retrying"),
             Err(error) => return Err(error),
         }
-        if let Ok(Some(ended)) = tokio::time::timeout(LOOKING, shards.join_next()).await {
+        if let Ok(Some(ended)) = tokio::time::timeout(SHARD_POLL_INTERVAL, shards.join_next()).await {
             ended.map_err(|error| RecordError::Work(error.to_string()))??;
         }
     }
@@ -91,7 +95,7 @@ pub async fn run_to(
 ) -> Result<(), RecordError> {
     let mut shards = JoinSet::new();
     for (shard, end) in ends {
-        shards.spawn(one(record.clone(), worker.clone(), *shard, Some(*end)));
+        shards.spawn(run_shard(record.clone(), worker.clone(), *shard, Some(*end)));
     }
     while let Some(done) = shards.join_next().await {
         done.map_err(|error| RecordError::Work(error.to_string()))??;
@@ -100,8 +104,13 @@ pub async fn run_to(
 }
 
 /// Follows one shard, up to `end` or indefinitely.
-async fn one(record: Record, worker: Arc<impl Worker>, shard: ShardId, end: Option<u64>) -> Result<(), RecordError> {
-    let from = match worker.begin(shard).await? {
+async fn run_shard(
+    record: Record,
+    worker: Arc<impl Worker>,
+    shard: ShardId,
+    end: Option<u64>,
+) -> Result<(), RecordError> {
+    let from = match worker.start_index(shard).await? {
         Some(own) => own,
         None => record.cursor(worker.name(), shard).await?.unwrap_or(0),
     };
@@ -115,56 +124,56 @@ async fn one(record: Record, worker: Arc<impl Worker>, shard: ShardId, end: Opti
     let work = async {
         let mut follow = record.follow(shard, from);
         while end.is_none_or(|end| *done.borrow() < end) {
-            let mut entries = follow.hear().await?;
+            let mut entries = follow.next_or_heartbeat().await?;
             if entries.is_empty() {
-                worker.is_at_the_end(shard);
+                worker.on_caught_up(shard);
                 continue;
             }
             if let Some(end) = end {
                 entries.truncate(usize::try_from(end - *done.borrow()).unwrap_or(usize::MAX));
             }
             let count = entries.len() as u64;
-            worker.take(shard, entries).await?;
+            worker.process(shard, entries).await?;
             done.send_modify(|done| *done += count);
         }
         Ok::<(), RecordError>(())
     };
     tokio::select! {
         worked = work => worked?,
-        told = tell(&record, worker.name(), shard, done.subscribe(), end.is_some()) => return told,
+        result = save_cursors(&record, worker.name(), shard, done.subscribe(), end.is_some()) => return result,
     }
     // The worker has finished, and will not return.
     record.end_cursor(worker.name(), shard).await
 }
 
 /// Periodically saves the worker's cursor, until a non-retryable error occurs.
-async fn tell(
+async fn save_cursors(
     record: &Record,
     worker: &str,
     shard: ShardId,
     mut done: watch::Receiver<u64>,
-    mut begun: bool,
+    mut is_registered: bool,
 ) -> Result<(), RecordError> {
     loop {
-        if begun {
-            tokio::time::sleep(TELLING).await;
+        if is_registered {
+            tokio::time::sleep(SAVE_INTERVAL).await;
             if done.changed().await.is_err() {
                 return Ok(());
             }
         }
         let now = *done.borrow_and_update();
-        let told = match begun {
+        let result = match is_registered {
             true => move_to(record, worker, shard, now).await,
             false => begin(record, worker, shard, now).await,
         };
-        match told {
+        match result {
             Err(error @ RecordError::Unreachable { .. }) => {
                 tracing::warn!(%error, "failed to save the cursor; retrying");
-                tokio::time::sleep(TELLING).await;
+                tokio::time::sleep(SAVE_INTERVAL).await;
             }
-            told => {
-                told?;
-                begun = true;
+            result => {
+                result?;
+                is_registered = true;
             }
         }
     }
@@ -174,11 +183,11 @@ async fn tell(
 async fn begin(record: &Record, worker: &str, shard: ShardId, from: u64) -> Result<(), RecordError> {
     // A cursor never moves backwards. If it is ahead, either another process uses it, or the worker has lost its state,
     // for example because its folder was deleted.
-    let there = record.move_cursor(worker, shard, from).await?;
-    if there > from {
+    let stored = record.move_cursor(worker, shard, from).await?;
+    if stored > from {
         // If another process is running, it moves the cursor during this wait, provided that there are new entries.
-        tokio::time::sleep(2 * TELLING).await;
-        move_to(record, worker, shard, there).await?;
+        tokio::time::sleep(2 * SAVE_INTERVAL).await;
+        move_to(record, worker, shard, stored).await?;
         record.end_cursor(worker, shard).await?;
         record.move_cursor(worker, shard, from).await?;
     }
@@ -188,7 +197,7 @@ async fn begin(record: &Record, worker: &str, shard: ShardId, from: u64) -> Resu
 async fn move_to(record: &Record, worker: &str, shard: ShardId, done: u64) -> Result<(), RecordError> {
     let index = record.move_cursor(worker, shard, done).await?;
     if index > done {
-        return Err(RecordError::Doubled { worker: worker.to_owned(), shard, index });
+        return Err(RecordError::DuplicateWorker { worker: worker.to_owned(), shard, index });
     }
     Ok(())
 }

@@ -14,19 +14,19 @@ use tokio::time::{Instant, interval, timeout, timeout_at};
 use tokio_stream::wrappers::ReceiverStream;
 
 use crate::error::RecordError;
-use crate::link::{PAUSE, Record};
+use crate::link::{RETRY_DELAY, Record};
 
 /// How often the index's progress is reported to each node.
-const TELLING: Duration = Duration::from_secs(1);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A node sends a heartbeat every second. If it is silent for this long, the stream is reopened.
-const SILENCE: Duration = Duration::from_secs(5);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How often the list of nodes is refreshed.
-const LOOKING: Duration = Duration::from_secs(5);
+const NODE_POLL_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The maximum number of responses queued for one node.
-const ANSWERS: usize = 64;
+const RESPONSE_QUEUE_LEN: usize = 64;
 
 /// Handles the searches that nodes forward.
 pub trait SearchHandler: Send + Sync + 'static {
@@ -49,23 +49,23 @@ pub trait SearchHandler: Send + Sync + 'static {
 pub async fn answer_searches(
     record: &Record,
     worker: &str,
-    answerer: Arc<impl SearchHandler>,
+    handler: Arc<impl SearchHandler>,
 ) -> Result<(), RecordError> {
     let (mut tasks, mut offers) = (JoinSet::new(), BTreeMap::<String, AbortHandle>::new());
     loop {
-        match record.shared.look().await {
-            Ok(places) => {
-                let nodes: BTreeSet<&str> = places.addresses().collect();
+        match record.shared.refresh_locations().await {
+            Ok(locations) => {
+                let nodes: BTreeSet<&str> = locations.addresses().collect();
                 offers.retain(|address, offer| {
-                    let is_there = nodes.contains(&**address);
-                    if !is_there {
+                    let still_exists = nodes.contains(&**address);
+                    if !still_exists {
                         offer.abort();
                     }
-                    is_there
+                    still_exists
                 });
                 for address in nodes {
                     if !offers.contains_key(address) {
-                        let offer = offer(record.clone(), address.to_owned(), worker.to_owned(), answerer.clone());
+                        let offer = offer(record.clone(), address.to_owned(), worker.to_owned(), handler.clone());
                         offers.insert(address.to_owned(), tasks.spawn(offer));
                     }
                 }
@@ -73,72 +73,72 @@ pub async fn answer_searches(
             Err(RecordError::Unreachable { why, .. }) => tracing::warn!(why, "no node is reachable; retrying"),
             Err(error) => return Err(error),
         }
-        tokio::time::sleep(LOOKING).await;
+        tokio::time::sleep(NODE_POLL_INTERVAL).await;
         // Reap the aborted tasks.
         while tasks.try_join_next().is_some() {}
     }
 }
 
 /// Serves one node's searches, and reconnects after each failure.
-async fn offer(record: Record, address: String, worker: String, answerer: Arc<impl SearchHandler>) {
+async fn offer(record: Record, address: String, worker: String, handler: Arc<impl SearchHandler>) {
     loop {
-        if let Err(why) = offer_once(&record, &address, &worker, &answerer).await {
+        if let Err(why) = serve_stream(&record, &address, &worker, &handler).await {
             tracing::debug!(address, why, "search stream to node failed; retrying");
         }
-        tokio::time::sleep(PAUSE).await;
+        tokio::time::sleep(RETRY_DELAY).await;
     }
 }
 
-async fn offer_once(
+async fn serve_stream(
     record: &Record,
     address: &str,
     worker: &str,
-    answerer: &Arc<impl SearchHandler>,
+    handler: &Arc<impl SearchHandler>,
 ) -> Result<(), String> {
-    let (answers, sent) = mpsc::channel(ANSWERS);
+    let (responses, sent) = mpsc::channel(RESPONSE_QUEUE_LEN);
     let site = record.shared.config.site.clone();
-    let told = |answerer: &Arc<_>| wire::AnswerSearchesRequest {
+    let progress = |handler: &Arc<_>| wire::AnswerSearchesRequest {
         worker: worker.to_owned(),
         site: site.clone(),
-        searched_us: SearchHandler::searched_us(&**answerer),
+        searched_us: SearchHandler::searched_us(&**handler),
         ..wire::AnswerSearchesRequest::default()
     };
-    answers.send(told(answerer)).await.map_err(|error| error.to_string())?;
+    responses.send(progress(handler)).await.map_err(|error| error.to_string())?;
     let mut client = record.shared.connect(address).map_err(|error| error.to_string())?;
-    let opened = timeout(SILENCE, client.answer_searches(ReceiverStream::new(sent))).await;
+    let opened = timeout(IDLE_TIMEOUT, client.answer_searches(ReceiverStream::new(sent))).await;
     let opened = opened.map_err(|_| "timed out".to_owned())?;
-    let mut questions = opened.map_err(|status| status.message().to_owned())?.into_inner();
-    let (mut tick, mut under_way, mut heard) = (interval(TELLING), JoinSet::new(), Instant::now());
+    let mut requests = opened.map_err(|status| status.message().to_owned())?.into_inner();
+    let (mut tick, mut in_flight, mut last_received) = (interval(PROGRESS_INTERVAL), JoinSet::new(), Instant::now());
     loop {
         tokio::select! {
-            question = timeout_at(heard + SILENCE, questions.message()) => {
-                heard = Instant::now();
-                let question = question.map_err(|_| "the node stopped responding".to_owned())?;
-                let question = question.map_err(|status| status.message().to_owned())?;
-                let Some(question) = question else { return Ok(()) };
-                if question.id != 0 {
-                    under_way.spawn(answer(answerer.clone(), question, answers.clone()));
+            request = timeout_at(last_received + IDLE_TIMEOUT, requests.message()) => {
+                last_received = Instant::now();
+                let request = request.map_err(|_| "the node stopped responding".to_owned())?;
+                let request = request.map_err(|status| status.message().to_owned())?;
+                let Some(request) = request else { return Ok(()) };
+                if request.id != 0 {
+                    in_flight.spawn(answer(handler.clone(), request, responses.clone()));
                 }
             }
             _ = tick.tick() => {
-                answers.send(told(answerer)).await.map_err(|error| error.to_string())?;
+                responses.send(progress(handler)).await.map_err(|error| error.to_string())?;
             }
-            Some(_) = under_way.join_next() => {}
+            Some(_) = in_flight.join_next() => {}
         }
     }
 }
 
 async fn answer(
-    answerer: Arc<impl SearchHandler>,
-    question: wire::AnswerSearchesResponse,
-    answers: mpsc::Sender<wire::AnswerSearchesRequest>,
+    handler: Arc<impl SearchHandler>,
+    request: wire::AnswerSearchesResponse,
+    responses: mpsc::Sender<wire::AnswerSearchesRequest>,
 ) {
-    let Ok(person) = id_of_bytes("person", &question.person) else { return };
-    let within = Duration::from_millis(question.deadline_ms.into());
-    let found = timeout(within, answerer.answer(person, question.search.unwrap_or_default(), question.looking)).await;
+    let Ok(person) = id_of_bytes("person", &request.person) else { return };
+    let time_limit = Duration::from_millis(request.deadline_ms.into());
+    let found = timeout(time_limit, handler.answer(person, request.search.unwrap_or_default(), request.looking)).await;
     // The search timed out, so its caller is no longer waiting.
     let Ok(found) = found else { return };
     let answer = Some(found.map_or_else(Answer::Refused, Answer::Found));
-    let answer = wire::AnswerSearchesRequest { id: question.id, answer, ..wire::AnswerSearchesRequest::default() };
-    let _ = answers.send(answer).await;
+    let answer = wire::AnswerSearchesRequest { id: request.id, answer, ..wire::AnswerSearchesRequest::default() };
+    let _ = responses.send(answer).await;
 }

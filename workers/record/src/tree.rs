@@ -9,7 +9,7 @@ use crate::error::RecordError;
 use crate::link::Record;
 
 /// The maximum numbers of runs and of hashes in one request.
-const MOST: (usize, usize) = (1_024, 65_536);
+const REQUEST_LIMITS: (usize, usize) = (1_024, 65_536);
 
 /// A run of consecutive complete subtrees of the same height. Each subtree covers 2^`height` entries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,14 +29,14 @@ impl Record {
     /// See [`Record::shards`].
     pub async fn checkpoint(&self, shard: ShardId) -> Result<Option<String>, RecordError> {
         let request = wire::ReadCheckpointRequest { shard: bytes(shard) };
-        let told = self.shared.at_leader(shard, |mut client| {
+        let response = self.shared.at_leader(shard, |mut client| {
             let request = request.clone();
             async move {
-                let told = client.read_checkpoint(request).await?.into_inner();
-                Ok(if told.done { Ok(told.note) } else { Err(told.leader) })
+                let response = client.read_checkpoint(request).await?.into_inner();
+                Ok(if response.done { Ok(response.note) } else { Err(response.leader) })
             }
         });
-        Ok(Some(told.await?).filter(|note| !note.is_empty()))
+        Ok(Some(response.await?).filter(|note| !note.is_empty()))
     }
 
     /// Returns the hashes of the subtrees in `runs`, in order. The audit log must already contain these subtrees.
@@ -49,29 +49,29 @@ impl Record {
             let mut count = 0;
             let fits = |run: &&Run| {
                 count += run.count as usize;
-                count <= MOST.1
+                count <= REQUEST_LIMITS.1
             };
-            let now = rest.iter().take(MOST.0).take_while(fits).count().max(1);
-            let (asked, later) = rest.split_at(now);
-            hashes.append(&mut self.some(shard, asked).await?);
+            let batch_len = rest.iter().take(REQUEST_LIMITS.0).take_while(fits).count().max(1);
+            let (batch, later) = rest.split_at(batch_len);
+            hashes.append(&mut self.read_hashes(shard, batch).await?);
             rest = later;
         }
         Ok(hashes)
     }
 
-    async fn some(&self, shard: ShardId, runs: &[Run]) -> Result<Vec<Hash>, RecordError> {
+    async fn read_hashes(&self, shard: ShardId, runs: &[Run]) -> Result<Vec<Hash>, RecordError> {
         let subtrees = runs.iter().map(|run| wire::Subtrees { height: run.height, first: run.first, count: run.count });
         let request = wire::ReadTreeRequest { shard: bytes(shard), subtrees: subtrees.collect() };
         let wanted: usize = runs.iter().map(|run| run.count as usize).sum();
-        let told = self.shared.at_leader(shard, |mut client| {
+        let response = self.shared.at_leader(shard, |mut client| {
             let request = request.clone();
             async move {
-                let told = client.read_tree(request).await?.into_inner().hashes.concat();
-                let (hashes, _) = told.as_chunks();
+                let response = client.read_tree(request).await?.into_inner().hashes.concat();
+                let (hashes, _) = response.as_chunks();
                 // If the node is too far behind to have all hashes, retry as if it were not the leader.
                 Ok(if hashes.len() == wanted { Ok(hashes.to_vec()) } else { Err(0) })
             }
         });
-        told.await
+        response.await
     }
 }

@@ -11,7 +11,7 @@ use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::gauge::Gauge;
 
 /// How often the gauges are updated.
-const TELLING: Duration = Duration::from_secs(5);
+const UPDATE_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Identifies a waiting message by its time, shard and audit log index.
 pub(crate) type Waiting = (i64, ShardId, u64);
@@ -21,7 +21,7 @@ pub(crate) type Waiting = (i64, ShardId, u64);
 pub struct Counters {
     waiting: Gauge,
     oldest: Gauge,
-    away: Gauge,
+    unavailable: Gauge,
     signatures_age: Gauge,
     clean: Counter,
     infected: Counter,
@@ -34,7 +34,7 @@ struct State {
     messages: BTreeSet<Waiting>,
     signatures_us: Option<i64>,
     /// When the scanner became unavailable, if it is.
-    away_us: Option<i64>,
+    unavailable_since_us: Option<i64>,
 }
 
 impl Counters {
@@ -43,7 +43,11 @@ impl Counters {
             let gauges = [
                 ("scan_waiting_messages", "Messages with files waiting for a virus scan", &self.waiting),
                 ("scan_oldest_waiting_seconds", "Longest current wait for a virus scan", &self.oldest),
-                ("scan_away_seconds", "How long no scanner has been reachable and passing its self-test", &self.away),
+                (
+                    "scan_away_seconds",
+                    "How long no scanner has been reachable and passing its self-test",
+                    &self.unavailable,
+                ),
                 ("scan_signatures_age_seconds", "Age of the scanner's signatures", &self.signatures_age),
             ];
             for (name, help, gauge) in gauges {
@@ -61,17 +65,17 @@ impl Counters {
     }
 
     /// Records that a message has files waiting for a scan.
-    pub(crate) fn waits(&self, message: Waiting) {
+    pub(crate) fn add_waiting(&self, message: Waiting) {
         self.with(|state| state.messages.insert(message));
     }
 
     /// Records that all files of a message have a verdict.
-    pub(crate) fn is_done(&self, message: &Waiting) {
+    pub(crate) fn remove_waiting(&self, message: &Waiting) {
         self.with(|state| state.messages.remove(message));
     }
 
     /// Counts a verdict.
-    pub(crate) fn judged(&self, state: FileState) {
+    pub(crate) fn count_verdict(&self, state: FileState) {
         match state {
             FileState::Clean => self.clean.inc(),
             FileState::Infected => self.infected.inc(),
@@ -81,15 +85,15 @@ impl Counters {
     }
 
     /// Records the date of the scanner's signatures, or with `None` that the scanner is unavailable.
-    pub(crate) fn scanner(&self, signatures_us: Option<i64>, now_us: i64) {
+    pub(crate) fn set_scanner_state(&self, signatures_us: Option<i64>, now_us: i64) {
         self.with(|state| match signatures_us {
-            Some(_) => (state.signatures_us, state.away_us) = (signatures_us, None),
-            None => state.away_us = state.away_us.or(Some(now_us)),
+            Some(_) => (state.signatures_us, state.unavailable_since_us) = (signatures_us, None),
+            None => state.unavailable_since_us = state.unavailable_since_us.or(Some(now_us)),
         });
     }
 
     /// Updates the gauges periodically. Never returns.
-    pub(crate) async fn tell(&self, clock: &dyn Clock) -> Infallible {
+    pub(crate) async fn update_gauges(&self, clock: &dyn Clock) -> Infallible {
         loop {
             let now_us = clock.now_us();
             let age_s = |since_us: Option<i64>| since_us.map_or(0, |since_us| (now_us - since_us).max(0) / 1_000_000);
@@ -97,9 +101,9 @@ impl Counters {
                 self.waiting.set(i64::try_from(state.messages.len()).unwrap_or(i64::MAX));
                 self.oldest.set(age_s(state.messages.first().map(|(time_us, ..)| *time_us)));
                 self.signatures_age.set(age_s(state.signatures_us));
-                self.away.set(age_s(state.away_us));
+                self.unavailable.set(age_s(state.unavailable_since_us));
             });
-            tokio::time::sleep(TELLING).await;
+            tokio::time::sleep(UPDATE_INTERVAL).await;
         }
     }
 

@@ -15,21 +15,21 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::sleep;
 
 use crate::counters::Counters;
-use crate::scanner_health::{ScannerHealth, is_scanners};
+use crate::scanner_health::{ScannerHealth, is_scanner_error};
 
 /// The maximum number of concurrent scans. Only some may be of large files, so that small files always get a slot.
-const AT_A_TIME: u32 = 4;
-const LARGE_ONES: usize = 2;
+const MAX_CONCURRENT_SCANS: u32 = 4;
+const MAX_LARGE_SCANS: usize = 2;
 /// The maximum size of a file that counts as small.
-const SMALL: u64 = 4 << 20;
+const MAX_SMALL_BYTES: u64 = 4 << 20;
 
 /// After this many scanner failures, a file is scanned with no other scan running, since it may be what crashes the
 /// scanner.
-const ALONE: u32 = 3;
+const EXCLUSIVE_AFTER_FAILURES: u32 = 3;
 /// After this many scanner failures, a file is recorded as unscannable.
-const FAILURES: u32 = 8;
+const MAX_FAILURES: u32 = 8;
 /// The maximum delay between attempts.
-const PAUSE: Duration = Duration::from_secs(60);
+const MAX_RETRY_DELAY: Duration = Duration::from_secs(60);
 
 const DAMAGED: &str = "the stored file is damaged";
 
@@ -40,7 +40,7 @@ pub(crate) struct SentFile {
     room: RoomId,
     seq: u64,
     /// The file's position in the message, starting at 1.
-    place: usize,
+    position: usize,
     file: File,
 }
 
@@ -51,7 +51,11 @@ pub(crate) fn files_of(entry: &RecordEntry) -> Vec<SentFile> {
     // An erased message has no content, and therefore no files.
     let content = entry.content().and_then(|content| hansard_domain::Content::decode(&content).ok());
     let files = content.map(|content| content.attached()).unwrap_or_default();
-    files.into_iter().zip(1..).map(|(file, place)| SentFile { shard: header.shard, room, seq, place, file }).collect()
+    files
+        .into_iter()
+        .zip(1..)
+        .map(|(file, position)| SentFile { shard: header.shard, room, seq, position, file })
+        .collect()
 }
 
 /// Scans files, and records the verdicts.
@@ -67,7 +71,7 @@ pub(crate) struct FileScanner {
 
 impl FileScanner {
     pub(crate) fn new(name: String, record: Record, files: Files, health: ScannerHealth, counters: Counters) -> Self {
-        let (slots, large) = (Semaphore::new(AT_A_TIME as usize), Semaphore::new(LARGE_ONES));
+        let (slots, large) = (Semaphore::new(MAX_CONCURRENT_SCANS as usize), Semaphore::new(MAX_LARGE_SCANS));
         Self { name, record, health, counters, files, slots, large }
     }
 
@@ -77,44 +81,54 @@ impl FileScanner {
     /// Fails on errors that a retry cannot fix.
     pub(crate) async fn scan_and_record(&self, sent: &SentFile) -> Result<(), RecordError> {
         let (mut failures, mut tries) = (0, 0);
-        let (basis, state, found) = loop {
-            let basis = self.health.basis().await;
+        let (signature_state, state, found) = loop {
+            let signature_state = self.health.wait_until_usable().await;
             let scanned = {
-                let _turn = self.turn(sent.file.bytes, failures >= ALONE).await;
+                let _permits = self.acquire_slots(sent.file.bytes, failures >= EXCLUSIVE_AFTER_FAILURES).await;
                 self.scan(&sent.file).await
             };
             let why = match scanned {
-                Ok(Verdict::Clean) => break (basis, FileState::Clean, String::new()),
-                Ok(Verdict::Infected(name)) => break (basis, FileState::Infected, name),
-                Ok(Verdict::Unscannable(why)) => break (basis, FileState::Unscannable, why),
+                Ok(Verdict::Clean) => break (signature_state, FileState::Clean, String::new()),
+                Ok(Verdict::Infected(name)) => break (signature_state, FileState::Infected, name),
+                Ok(Verdict::Unscannable(why)) => break (signature_state, FileState::Unscannable, why),
                 Err(why) => why,
             };
             tries += 1;
-            if is_scanners(&why) {
+            if is_scanner_error(&why) {
                 failures += 1;
-                self.health.doubt();
+                self.health.report_failure();
             }
-            if failures >= FAILURES {
-                break (basis, FileState::Unscannable, "the scanner repeatedly fails on this file only".to_owned());
+            if failures >= MAX_FAILURES {
+                break (
+                    signature_state,
+                    FileState::Unscannable,
+                    "the scanner repeatedly fails on this file only".to_owned(),
+                );
             }
-            if let Some(lost) = lost(&why) {
-                break (basis, FileState::Unscannable, lost.to_owned());
+            if let Some(reason) = permanent_failure(&why) {
+                break (signature_state, FileState::Unscannable, reason.to_owned());
             }
-            let SentFile { room, seq, place, .. } = sent;
-            tracing::warn!(%room, seq, place, %why, "file scan failed; retrying");
-            sleep(PAUSE.min(Duration::from_millis(500 << tries.min(10)))).await;
+            let SentFile { room, seq, position, .. } = sent;
+            tracing::warn!(%room, seq, place = position, %why, "file scan failed; retrying");
+            sleep(MAX_RETRY_DELAY.min(Duration::from_millis(500 << tries.min(10)))).await;
         };
-        let scanner = basis.signatures.scanner;
-        let said = Said { file: sent.place, state, signatures_s: basis.since_us.max(0) / 1_000_000, scanner, found };
-        self.record(sent, &said).await
+        let scanner = signature_state.signatures.scanner;
+        let verdict = Said {
+            file: sent.position,
+            state,
+            signatures_s: signature_state.since_us.max(0) / 1_000_000,
+            scanner,
+            found,
+        };
+        self.record(sent, &verdict).await
     }
 
-    async fn record(&self, sent: &SentFile, said: &Said) -> Result<(), RecordError> {
+    async fn record(&self, sent: &SentFile, verdict: &Said) -> Result<(), RecordError> {
         loop {
-            match self.record.judge_file(&self.name, sent.shard, (sent.room, sent.seq), said).await {
-                Ok(there) => {
-                    if there {
-                        self.counters.judged(said.state);
+            match self.record.judge_file(&self.name, sent.shard, (sent.room, sent.seq), verdict).await {
+                Ok(recorded) => {
+                    if recorded {
+                        self.counters.count_verdict(verdict.state);
                     }
                     return Ok(());
                 }
@@ -127,22 +141,22 @@ impl FileScanner {
     }
 
     /// Waits for a scan slot, or for all slots if `exclusive`.
-    async fn turn(&self, bytes: u64, alone: bool) -> [Option<SemaphorePermit<'_>>; 2] {
+    async fn acquire_slots(&self, bytes: u64, exclusive: bool) -> [Option<SemaphorePermit<'_>>; 2] {
         // Neither semaphore is ever closed.
-        let large = if bytes > SMALL { self.large.acquire().await.ok() } else { None };
-        [large, self.slots.acquire_many(if alone { AT_A_TIME } else { 1 }).await.ok()]
+        let large = if bytes > MAX_SMALL_BYTES { self.large.acquire().await.ok() } else { None };
+        [large, self.slots.acquire_many(if exclusive { MAX_CONCURRENT_SCANS } else { 1 }).await.ok()]
     }
 
     async fn scan(&self, file: &File) -> Result<Verdict, ScanError> {
         let ticket = Ticket { id: *file.id.as_bytes(), key: file.key.0 };
         let info = self.files.info(&ticket).await.map_err(|error| ScanError::Content(io::Error::other(error)))?;
-        let open = || FileContent(Box::pin(self.files.opened(&ticket, &info).read(0..file.bytes)));
+        let open = || FileContent(Box::pin(self.files.reader(&ticket, &info).read(0..file.bytes)));
         self.health.scanner.scan(file.bytes, open).await
     }
 }
 
 /// Returns the reason if the file is permanently unreadable. An unavailable store does not count, since it may recover.
-fn lost(error: &ScanError) -> Option<&'static str> {
+fn permanent_failure(error: &ScanError) -> Option<&'static str> {
     let ScanError::Content(error) = error else { return None };
     // The file's size differs from the size in its message.
     if error.kind() == io::ErrorKind::InvalidData {
@@ -159,7 +173,7 @@ fn lost(error: &ScanError) -> Option<&'static str> {
 struct FileContent(Pin<Box<dyn Stream<Item = Result<Bytes, FilesError>> + Send>>);
 
 impl Content for FileContent {
-    async fn piece(&mut self) -> io::Result<Option<Bytes>> {
+    async fn next_chunk(&mut self) -> io::Result<Option<Bytes>> {
         self.0.next().await.transpose().map_err(io::Error::other)
     }
 }

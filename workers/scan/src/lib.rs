@@ -56,10 +56,10 @@ impl Scan {
     /// Fails on errors that a retry cannot fix, such as a refused certificate.
     pub async fn run(&self) -> Result<Infallible, RecordError> {
         tokio::select! {
-            never = self.file_scanner.health.keep() => match never {},
+            never = self.file_scanner.health.monitor() => match never {},
             failed = new_messages::follow(&self.file_scanner) => failed,
             failed = rescan::rounds(&self.file_scanner, &*self.clock) => failed,
-            never = self.file_scanner.counters.tell(&*self.clock) => match never {},
+            never = self.file_scanner.counters.update_gauges(&*self.clock) => match never {},
         }
     }
 }

@@ -13,13 +13,13 @@ use tokio::time::{MissedTickBehavior, interval, sleep};
 use crate::file_scanner::{FileScanner, SentFile, files_of};
 
 /// How often the list of shards is refreshed.
-const LOOKING: Duration = Duration::from_secs(30);
+const SHARD_POLL_INTERVAL: Duration = Duration::from_secs(30);
 
 /// The minimum interval between cursor updates, each of which is a command in the shard.
-const TELLING: Duration = Duration::from_secs(2);
+const SAVE_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The maximum number of a shard's messages with scans in progress. At this limit, reading its audit log pauses.
-const UNDER_WAY: usize = 1_000;
+const MAX_PENDING_MESSAGES: usize = 1_000;
 
 /// Follows all room shards.
 pub(crate) async fn follow(file_scanner: &Arc<FileScanner>) -> Result<Infallible, RecordError> {
@@ -28,7 +28,7 @@ pub(crate) async fn follow(file_scanner: &Arc<FileScanner>) -> Result<Infallible
         match file_scanner.record.shards().await {
             Ok(found) => {
                 for shard in found.into_iter().filter(|shard| known.insert(*shard)) {
-                    shards.spawn(one(file_scanner.clone(), shard));
+                    shards.spawn(follow_shard(file_scanner.clone(), shard));
                 }
             }
             Err(error @ RecordError::Unreachable { .. }) => tracing::warn!(%error, "cluster is unreachable; retrying"),
@@ -36,43 +36,43 @@ pub(crate) async fn follow(file_scanner: &Arc<FileScanner>) -> Result<Infallible
         }
         tokio::select! {
             Some(ended) = shards.join_next() => return ended.map_err(|error| RecordError::Work(error.to_string()))?,
-            () = sleep(LOOKING) => {}
+            () = sleep(SHARD_POLL_INTERVAL) => {}
         }
     }
 }
 
 /// Follows one shard. The cursor stays at the first message that has a file without a verdict, so the next process
 /// resumes there.
-async fn one(file_scanner: Arc<FileScanner>, shard: ShardId) -> Result<Infallible, RecordError> {
+async fn follow_shard(file_scanner: Arc<FileScanner>, shard: ShardId) -> Result<Infallible, RecordError> {
     let mut next = file_scanner.record.cursor(&file_scanner.name, shard).await?.unwrap_or(0);
     let mut follow = file_scanner.record.follow(shard, next);
-    let (mut waiting, mut judging) = (BTreeSet::new(), JoinSet::new());
-    let (mut telling, mut told) = (interval(TELLING), None);
-    telling.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let (mut waiting, mut scans) = (BTreeSet::new(), JoinSet::new());
+    let (mut save_timer, mut saved) = (interval(SAVE_INTERVAL), None);
+    save_timer.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         tokio::select! {
-            entries = follow.next(), if judging.len() < UNDER_WAY => {
+            entries = follow.next(), if scans.len() < MAX_PENDING_MESSAGES => {
                 for entry in entries? {
                     next = entry.header.index + 1;
                     let files = files_of(&entry);
                     if !files.is_empty() {
                         let message = (entry.header.time_us, shard, entry.header.index);
                         waiting.insert(entry.header.index);
-                        file_scanner.counters.waits(message);
-                        judging.spawn(message_of(file_scanner.clone(), files, message));
+                        file_scanner.counters.add_waiting(message);
+                        scans.spawn(scan_message(file_scanner.clone(), files, message));
                     }
                 }
             }
-            Some(done) = judging.join_next() => {
+            Some(done) = scans.join_next() => {
                 waiting.remove(&done.map_err(|error| RecordError::Work(error.to_string()))??);
             }
-            _ = telling.tick() => {
+            _ = save_timer.tick() => {
                 let done = waiting.first().copied().unwrap_or(next);
-                if told == Some(done) {
+                if saved == Some(done) {
                     continue;
                 }
                 match file_scanner.record.move_cursor(&file_scanner.name, shard, done).await {
-                    Ok(_) => told = Some(done),
+                    Ok(_) => saved = Some(done),
                     Err(error @ RecordError::Unreachable { .. }) => {
                         tracing::warn!(%error, "failed to save the cursor; retrying");
                     }
@@ -84,12 +84,12 @@ async fn one(file_scanner: Arc<FileScanner>, shard: ShardId) -> Result<Infallibl
 }
 
 /// Scans all files of a message, and returns the message's audit log index.
-async fn message_of(
+async fn scan_message(
     file_scanner: Arc<FileScanner>,
     files: Vec<SentFile>,
     message: (i64, ShardId, u64),
 ) -> Result<u64, RecordError> {
     futures_util::future::try_join_all(files.iter().map(|file| file_scanner.scan_and_record(file))).await?;
-    file_scanner.counters.is_done(&message);
+    file_scanner.counters.remove_waiting(&message);
     Ok(message.2)
 }

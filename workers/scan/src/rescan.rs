@@ -15,18 +15,18 @@ use crate::file_scanner::{FileScanner, files_of};
 const WEEK_US: i64 = 7 * 24 * 3_600 * 1_000_000;
 
 /// The delay before a rescan is retried after the nodes were unreachable.
-const AGAIN: Duration = Duration::from_secs(10);
+const RETRY_DELAY: Duration = Duration::from_secs(10);
 
 /// Runs one rescan for each new signature version. It scans one file at a time, to leave capacity for new files.
 pub(crate) async fn rounds(file_scanner: &FileScanner, clock: &dyn Clock) -> Result<Infallible, RecordError> {
     let mut done: Option<String> = None;
     loop {
-        let basis = file_scanner.health.other_than(done.as_deref()).await;
+        let state = file_scanner.health.wait_for_other_version(done.as_deref()).await;
         match round(file_scanner, clock.now_us() - WEEK_US).await {
-            Ok(()) => done = Some(basis.signatures.version),
+            Ok(()) => done = Some(state.signatures.version),
             Err(error @ RecordError::Unreachable { .. }) => {
                 tracing::warn!(%error, "rescan failed; retrying");
-                sleep(AGAIN).await;
+                sleep(RETRY_DELAY).await;
             }
             Err(error) => return Err(error),
         }

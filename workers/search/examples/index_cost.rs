@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use hansard_domain::read::RecordEntry;
 use hansard_domain::{
-    Body, Content, ContentState, Header, Kind, PersonId, RequestId, RoomId, Salt, Sealed, ShardId, Sight,
+    Body, Content, ContentState, Envelope, Header, Kind, PersonId, RequestId, RoomId, Salt, ShardId, VisibleRanges,
 };
 use hansard_proto::cluster::v1::Search;
 use hansard_search::{Audience, Index, SearchQuery};
@@ -18,9 +18,9 @@ const PEOPLE: u64 = 500;
 const WORDS: f64 = 100_000.0;
 
 /// SplitMix64.
-struct Dice(u64);
+struct Rng(u64);
 
-impl Dice {
+impl Rng {
     fn next(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut z = self.0;
@@ -36,28 +36,28 @@ impl Dice {
 
 /// Generates a word of realistic length from its rank.
 fn word(rank: u32) -> String {
-    let mut dice = Dice(u64::from(rank));
-    let length = 2 + f64::from(rank).ln() as u64 / 2 + dice.next() % 5;
-    (0..length).map(|_| char::from(b'a' + (dice.next() % 26) as u8)).collect()
+    let mut rng = Rng(u64::from(rank));
+    let length = 2 + f64::from(rank).ln() as u64 / 2 + rng.next() % 5;
+    (0..length).map(|_| char::from(b'a' + (rng.next() % 26) as u8)).collect()
 }
 
 /// Derives a pseudo-random id from a number.
 fn id(kind: u64, number: u64) -> [u8; 16] {
-    let mut dice = Dice(kind << 32 | number);
+    let mut rng = Rng(kind << 32 | number);
     let mut id = [0; 16];
-    id[..8].copy_from_slice(&dice.next().to_be_bytes());
-    id[8..].copy_from_slice(&dice.next().to_be_bytes());
+    id[..8].copy_from_slice(&rng.next().to_be_bytes());
+    id[8..].copy_from_slice(&rng.next().to_be_bytes());
     id
 }
 
 /// Generates a message text of about 80 characters. Four in five texts consist of words, and the rest of Han
 /// characters.
 fn text(number: u64, words: &[String]) -> String {
-    let mut dice = Dice(number);
+    let mut rng = Rng(number);
     if !number.is_multiple_of(5) {
-        return (0..14).map(|_| format!("{} ", words[dice.rank(WORDS) as usize])).collect();
+        return (0..14).map(|_| format!("{} ", words[rng.rank(WORDS) as usize])).collect();
     }
-    let letters = (0..40).filter_map(|_| char::from_u32(0x4e00 + dice.rank(3_000.0)));
+    let letters = (0..40).filter_map(|_| char::from_u32(0x4e00 + rng.rank(3_000.0)));
     letters.collect::<String>() + if number.is_multiple_of(35) { "会議" } else { "" }
 }
 
@@ -68,7 +68,7 @@ fn entry(number: u64, index: u64, words: &[String]) -> RecordEntry {
     let mut header = Header::new(shard, index, time_us, Kind::Message, actor, request);
     header.room = Some(RoomId::from_bytes(id(4, number % ROOMS)));
     header.seq = Some(2 + number / ROOMS);
-    let content = Sealed::clear(Content::text(text(number, words)).encode());
+    let content = Envelope::clear(Content::text(text(number, words)).encode());
     RecordEntry { header, state: ContentState::Shown, changed_by: 0, body: Body::Kept { salt: Salt([7; 32]), content } }
 }
 
@@ -84,38 +84,38 @@ fn main() {
         args.next().map_or_else(|| std::env::temp_dir().join(format!("index-{}", std::process::id())), PathBuf::from);
     let words: Vec<String> = (0..=WORDS as u32).map(word).collect();
     let index = Index::open(&folder, "made up").expect("a new index");
-    let (mut taking, mut at) = (Duration::ZERO, 0);
+    let (mut indexing_time, mut at) = (Duration::ZERO, 0);
     while at < messages {
         let page = |shard: u64| {
             let numbers = (at..(at + 12_000).min(messages)).filter(move |number| number % SHARDS == shard);
             numbers.map(|number| entry(number, number / SHARDS, &words)).collect::<Vec<_>>()
         };
         for entries in (0..SHARDS).map(page).filter(|page| !page.is_empty()) {
-            let begun = Instant::now();
-            index.take(entries[0].header.shard, &entries).expect("indexing succeeds");
-            taking += begun.elapsed();
+            let started = Instant::now();
+            index.add(entries[0].header.shard, &entries).expect("indexing succeeds");
+            indexing_time += started.elapsed();
         }
         at += 12_000;
         if at % 240_000 == 0 {
-            let begun = Instant::now();
+            let started = Instant::now();
             index.commit().expect("a commit");
-            taking += begun.elapsed();
+            indexing_time += started.elapsed();
         }
     }
-    let begun = Instant::now();
+    let started = Instant::now();
     index.commit().expect("a commit");
-    taking += begun.elapsed();
+    indexing_time += started.elapsed();
     println!(
         "{messages} messages: {:.1} us each; {:.1} bytes each",
-        taking.as_secs_f64() * 1e6 / messages as f64,
+        indexing_time.as_secs_f64() * 1e6 / messages as f64,
         bytes(&folder) as f64 / messages as f64
     );
     search(&index, &words);
-    let begun = Instant::now();
+    let started = Instant::now();
     index.merge_all().expect("a merge");
     println!(
         "merged to one file in {:.1} s: {:.1} bytes each",
-        begun.elapsed().as_secs_f64(),
+        started.elapsed().as_secs_f64(),
         bytes(&folder) as f64 / messages as f64
     );
     search(&index, &words);
@@ -124,24 +124,24 @@ fn main() {
 
 fn search(index: &Index, words: &[String]) {
     let rooms =
-        |count| Audience::of((0..count).map(|room| (RoomId::from_bytes(id(4, room)), Sight::whole())).collect());
+        |count| Audience::of((0..count).map(|room| (RoomId::from_bytes(id(4, room)), VisibleRanges::all())).collect());
     let (all, some) = (rooms(ROOMS), rooms(200));
     let rare = |turn: usize| vec![words[50_000 + turn].clone()];
     let two = |turn: usize| vec![words[10 + turn].clone(), words[50 + turn].clone()];
-    let mut took = Vec::new();
+    let mut latencies = Vec::new();
     let mut measure = |what: &str, audience: &Audience, best_first: bool, phrases: &dyn Fn(usize) -> Vec<String>| {
         let mut each: Vec<f64> = (0..20)
             .map(|turn| {
-                let wanted = SearchQuery::read(&Search { phrases: phrases(turn), best_first, ..Search::default() })
+                let query = SearchQuery::read(&Search { phrases: phrases(turn), best_first, ..Search::default() })
                     .expect("a search");
-                let begun = Instant::now();
-                index.find(&wanted, audience, 30).expect("places");
-                begun.elapsed().as_secs_f64() * 1e3
+                let started = Instant::now();
+                index.find(&query, audience, 30).expect("places");
+                started.elapsed().as_secs_f64() * 1e3
             })
             .collect();
         each.sort_by(f64::total_cmp);
         println!("  {what}: p50 {:.1} ms, max {:.1} ms", each[10], each[19]);
-        took.extend(each);
+        latencies.extend(each);
     };
     measure("a rare word", &all, false, &rare);
     measure("two words", &all, false, &two);
@@ -151,6 +151,6 @@ fn search(index: &Index, words: &[String]) {
     measure("the most frequent word, in 200 rooms", &some, false, &|_| vec![words[1].clone()]);
     measure("the most frequent word", &all, false, &|_| vec![words[1].clone()]);
     measure("the same, best first", &all, true, &|_| vec![words[1].clone()]);
-    took.sort_by(f64::total_cmp);
-    println!("  all: p95 {:.1} ms", took[took.len() * 95 / 100]);
+    latencies.sort_by(f64::total_cmp);
+    println!("  all: p95 {:.1} ms", latencies[latencies.len() * 95 / 100]);
 }

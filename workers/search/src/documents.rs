@@ -10,7 +10,7 @@ use tantivy::schema::{BytesOptions, Field, IndexRecordOption, NumericOptions, Sc
 use crate::tokenizer::have_same_words;
 
 /// The name under which the tokenizer is registered.
-pub(crate) const CUTTER: &str = "hansard";
+pub(crate) const TOKENIZER: &str = "hansard";
 
 /// Raise this when other entries or texts become searchable, so that existing indexes are rebuilt.
 pub(crate) const COVERAGE: u32 = 3;
@@ -45,7 +45,7 @@ pub(crate) struct Fields {
 impl Fields {
     pub(crate) fn schema() -> (Schema, Self) {
         let words = TextFieldIndexing::default()
-            .set_tokenizer(CUTTER)
+            .set_tokenizer(TOKENIZER)
             .set_fieldnorms(true)
             .set_index_option(IndexRecordOption::WithFreqsAndPositions);
         let (id, number) = (BytesOptions::default().set_indexed(), NumericOptions::default().set_fast());
@@ -68,7 +68,7 @@ impl Fields {
 
 /// Returns the seqs whose texts this entry erases, by an erasure or by retention. Redacted and edited texts stay in the
 /// index for auditors. Other users never see them, because the audit log decides visibility.
-pub(crate) fn gone(entry: &RecordEntry) -> Vec<u64> {
+pub(crate) fn erased_seqs(entry: &RecordEntry) -> Vec<u64> {
     match entry.header.kind {
         Kind::Erased | Kind::Expired => {
             let content = entry.content().and_then(|content| Content::decode(&content).ok()).unwrap_or_default();
@@ -104,13 +104,13 @@ impl TextVersion {
     /// Extracts the searchable text of an entry, if it has any.
     pub(crate) fn of(entry: &RecordEntry) -> Option<Self> {
         let header = &entry.header;
-        let (room, own) = (header.room?, header.seq?);
+        let (room, own_seq) = (header.room?, header.seq?);
         let (seq, edit) = match header.kind {
-            Kind::Edit => (header.target?, Some(own)),
+            Kind::Edit => (header.target?, Some(own_seq)),
             // The cluster chooses the name of a profile history.
             Kind::RoomCreated if room == RoomId::of_profile(header.actor) => return None,
-            Kind::Closed | Kind::OwnerNamed => (own, None),
-            kind if kind.is_erasable() => (own, None),
+            Kind::Closed | Kind::OwnerNamed => (own_seq, None),
+            kind if kind.is_erasable() => (own_seq, None),
             _ => return None,
         };
         let content = Content::decode(&entry.content()?).ok()?;

@@ -10,10 +10,7 @@ pub enum SearchError {
     #[error("another process is using the search index in {}: use a separate directory for this process", .0.display())]
     Locked(PathBuf),
     #[error("cannot use the search index in {}: {source}", .folder.display())]
-    Folder {
-        folder: PathBuf,
-        source: std::io::Error,
-    },
+    Folder { folder: PathBuf, source: std::io::Error },
     /// The index cannot be read or written.
     #[error("search index error: {0}")]
     Index(#[from] tantivy::TantivyError),

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashMap};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use hansard_domain::{RoomId, Sight};
+use hansard_domain::{RoomId, VisibleRanges};
 use tantivy::collector::{Collector, SegmentCollector};
 use tantivy::columnar::Column;
 use tantivy::index::SegmentId;
@@ -43,14 +43,14 @@ impl Bm25StatisticsProvider for UniformStatistics {
 #[derive(Clone, Debug)]
 pub enum Audience {
     /// These rooms, sorted by id, each with the seqs that are visible.
-    Rooms(Arc<Vec<(RoomId, Sight)>>),
+    Rooms(Arc<Vec<(RoomId, VisibleRanges)>>),
     /// The whole audit log.
     Everything,
 }
 
 impl Audience {
     /// Creates an audience from the rooms that a user may read.
-    pub fn of(mut rooms: Vec<(RoomId, Sight)>) -> Self {
+    pub fn of(mut rooms: Vec<(RoomId, VisibleRanges)>) -> Self {
         rooms.sort_unstable_by_key(|(room, _)| *room);
         Self::Rooms(Arc::new(rooms))
     }
@@ -71,13 +71,13 @@ pub struct SortKey {
 
 impl SortKey {
     /// Encodes the key for use in a page token.
-    pub fn write(&self) -> Vec<u8> {
+    pub fn encode(&self) -> Vec<u8> {
         let Self { score, time_us, room, text } = self;
         [&score.to_be_bytes()[..], &time_us.to_be_bytes(), &room.to_be_bytes(), &text.to_be_bytes()].concat()
     }
 
-    /// Decodes the output of [`SortKey::write`].
-    pub fn read(bytes: &[u8]) -> Option<Self> {
+    /// Decodes the output of [`SortKey::encode`].
+    pub fn decode(bytes: &[u8]) -> Option<Self> {
         let (score, rest) = bytes.split_first_chunk()?;
         let (time, rest) = rest.split_first_chunk()?;
         let (room, rest) = rest.split_first_chunk()?;
@@ -91,7 +91,7 @@ impl SortKey {
 /// seen.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Hit {
-    pub place: SortKey,
+    pub key: SortKey,
     pub room: RoomId,
     /// The message's seq.
     pub seq: u64,
@@ -104,9 +104,9 @@ impl Index {
     ///
     /// # Errors
     /// Fails if the index cannot be read.
-    pub fn find(&self, wanted: &SearchQuery, audience: &Audience, limit: usize) -> Result<Vec<Hit>, SearchError> {
+    pub fn find(&self, search: &SearchQuery, audience: &Audience, limit: usize) -> Result<Vec<Hit>, SearchError> {
         let searcher = self.reader.searcher();
-        let mut query = wanted.query(&self.fields);
+        let mut query = search.query(&self.fields);
         if let Audience::Rooms(rooms) = audience
             && rooms.len() <= FEW_ROOMS
         {
@@ -114,23 +114,23 @@ impl Index {
             let in_rooms: Box<dyn Query> = Box::new(ConstScoreQuery::new(Box::new(TermSetQuery::new(ids)), 0.0));
             query = Box::new(BooleanQuery::new(vec![(Occur::Must, in_rooms), (Occur::Must, query)]));
         }
-        let pick = HitCollector {
+        let collector = HitCollector {
             rooms: self.rooms.of(&searcher)?,
             audience: audience.clone(),
-            from_us: wanted.from_us,
-            until_us: wanted.until_us,
-            best_first: wanted.best_first,
-            is_audit: wanted.is_audit,
-            after: wanted.after,
+            from_us: search.from_us,
+            until_us: search.until_us,
+            best_first: search.best_first,
+            is_audit: search.is_audit,
+            after: search.after,
             limit,
         };
-        Ok(searcher.search_with_statistics_provider(&*query, &pick, &UniformStatistics)?)
+        Ok(searcher.search_with_statistics_provider(&*query, &collector, &UniformStatistics)?)
     }
 
     /// Returns when a message was sent, or `None` if it is not searchable.
-    pub(crate) fn said_at(&self, room: RoomId, seq: u64) -> Result<Option<i64>, SearchError> {
+    pub(crate) fn sent_at(&self, room: RoomId, seq: u64) -> Result<Option<i64>, SearchError> {
         let searcher = self.reader.searcher();
-        let pick = HitCollector {
+        let collector = HitCollector {
             rooms: self.rooms.of(&searcher)?,
             audience: Audience::Everything,
             from_us: 0,
@@ -140,7 +140,7 @@ impl Index {
             after: None,
             limit: 1,
         };
-        Ok(searcher.search(&self.texts(room, &[seq]), &pick)?.first().map(|found| found.place.time_us))
+        Ok(searcher.search(&self.texts(room, &[seq]), &collector)?.first().map(|found| found.key.time_us))
     }
 }
 
@@ -196,7 +196,7 @@ struct HitCollector {
 struct SegmentHitCollector {
     rooms: Arc<Vec<RoomId>>,
     /// Maps each room of the segment to its index in the audience, or to `None` if the room is not visible.
-    seen: Option<Vec<Option<u32>>>,
+    visible: Option<Vec<Option<u32>>>,
     audience: Audience,
     room: Column<u64>,
     seq: Column<u64>,
@@ -209,7 +209,7 @@ struct SegmentHitCollector {
     after: Option<SortKey>,
     limit: usize,
     /// A min-heap of the best hits so far.
-    first: BinaryHeap<Reverse<Hit>>,
+    top: BinaryHeap<Reverse<Hit>>,
 }
 
 impl Collector for HitCollector {
@@ -223,13 +223,13 @@ impl Collector for HitCollector {
             Some(column) => column.ords().clone(),
             None => Column::build_empty_column(segment.max_doc()),
         };
-        let seen = match &self.audience {
+        let visible = match &self.audience {
             Audience::Everything => None,
-            Audience::Rooms(seen) => Some(numbers(&rooms, seen)),
+            Audience::Rooms(visible) => Some(audience_indexes(&rooms, visible)),
         };
         Ok(SegmentHitCollector {
             rooms,
-            seen,
+            visible,
             audience: self.audience.clone(),
             room,
             seq: columns.u64(SEQ)?,
@@ -241,7 +241,7 @@ impl Collector for HitCollector {
             is_audit: self.is_audit,
             after: self.after,
             limit: self.limit,
-            first: BinaryHeap::new(),
+            top: BinaryHeap::new(),
         })
     }
 
@@ -249,8 +249,8 @@ impl Collector for HitCollector {
         self.best_first
     }
 
-    fn merge_fruits(&self, files: Vec<Vec<Hit>>) -> tantivy::Result<Vec<Hit>> {
-        let mut all: Vec<Hit> = files.into_iter().flatten().collect();
+    fn merge_fruits(&self, segments: Vec<Vec<Hit>>) -> tantivy::Result<Vec<Hit>> {
+        let mut all: Vec<Hit> = segments.into_iter().flatten().collect();
         all.sort_unstable_by(|a, b| b.cmp(a));
         all.truncate(self.limit);
         Ok(all)
@@ -258,13 +258,13 @@ impl Collector for HitCollector {
 }
 
 /// Returns the index in `visible` of each of `rooms`. Both lists must be sorted by room id.
-fn numbers(rooms: &[RoomId], seen: &[(RoomId, Sight)]) -> Vec<Option<u32>> {
+fn audience_indexes(rooms: &[RoomId], visible: &[(RoomId, VisibleRanges)]) -> Vec<Option<u32>> {
     let mut at = 0;
     let number = |room: &RoomId| {
-        while seen.get(at).is_some_and(|(id, _)| id < room) {
+        while visible.get(at).is_some_and(|(id, _)| id < room) {
             at += 1;
         }
-        seen.get(at).filter(|(id, _)| id == room).and_then(|_| u32::try_from(at).ok())
+        visible.get(at).filter(|(id, _)| id == room).and_then(|_| u32::try_from(at).ok())
     };
     rooms.iter().map(number).collect()
 }
@@ -272,9 +272,9 @@ fn numbers(rooms: &[RoomId], seen: &[(RoomId, Sight)]) -> Vec<Option<u32>> {
 impl SegmentHitCollector {
     /// Returns whether the audience may see a text. An edit's text requires that both the edit and its message are
     /// visible.
-    fn in_sight(&self, room: usize, seq: u64, edit: impl FnOnce() -> u64) -> bool {
-        let (Audience::Rooms(rooms), Some(seen)) = (&self.audience, &self.seen) else { return true };
-        let Some(number) = seen.get(room).copied().flatten() else { return false };
+    fn is_visible(&self, room: usize, seq: u64, edit: impl FnOnce() -> u64) -> bool {
+        let (Audience::Rooms(rooms), Some(visible)) = (&self.audience, &self.visible) else { return true };
+        let Some(number) = visible.get(room).copied().flatten() else { return false };
         rooms[number as usize].1.withholds(seq.max(edit()), Some(seq)).is_none()
     }
 }
@@ -288,8 +288,8 @@ impl SegmentCollector for SegmentHitCollector {
         };
         let score = if self.best_first { score.max(0.0).to_bits() } else { 0 };
         // Most documents can be rejected by score and time, without reading other columns.
-        let is_full = self.first.len() == self.limit;
-        let last = self.first.peek().filter(|_| is_full).map(|Reverse(last)| last.place);
+        let is_full = self.top.len() == self.limit;
+        let last = self.top.peek().filter(|_| is_full).map(|Reverse(last)| last.key);
         if last.is_some_and(|last| (score, time_us) < (last.score, last.time_us))
             || self.after.is_some_and(|after| (score, time_us) > (after.score, after.time_us))
         {
@@ -298,7 +298,7 @@ impl SegmentCollector for SegmentHitCollector {
         let Some(number) = self.room.first(doc).and_then(|number| usize::try_from(number).ok()) else { return };
         let seq = self.seq.first(doc).unwrap_or(0);
         let edit = || self.edit.as_ref().and_then(|edit| edit.first(doc)).unwrap_or(0);
-        if !self.in_sight(number, seq, edit) {
+        if !self.is_visible(number, seq, edit) {
             return;
         }
         let Some(room) = self.rooms.get(number).copied() else { return };
@@ -308,17 +308,17 @@ impl SegmentCollector for SegmentHitCollector {
             return;
         }
         let half = room.as_bytes().first_chunk().expect("an id has 16 bytes");
-        let place = SortKey { score, time_us, room: u64::from_be_bytes(*half), text: seq.max(edit) };
-        if self.after.is_some_and(|after| place >= after) {
+        let key = SortKey { score, time_us, room: u64::from_be_bytes(*half), text: seq.max(edit) };
+        if self.after.is_some_and(|after| key >= after) {
             return;
         }
-        self.first.push(Reverse(Hit { place, room, seq, edit }));
-        if self.first.len() > self.limit {
-            self.first.pop();
+        self.top.push(Reverse(Hit { key, room, seq, edit }));
+        if self.top.len() > self.limit {
+            self.top.pop();
         }
     }
 
     fn harvest(self) -> Vec<Hit> {
-        self.first.into_iter().map(|Reverse(found)| found).collect()
+        self.top.into_iter().map(|Reverse(found)| found).collect()
     }
 }

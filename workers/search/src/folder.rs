@@ -9,7 +9,7 @@ use std::path::Path;
 use hansard_domain::ShardId;
 use tantivy::directory::MmapDirectory;
 
-use crate::documents::{COVERAGE, CUTTER, Fields};
+use crate::documents::{COVERAGE, Fields, TOKENIZER};
 use crate::error::SearchError;
 use crate::tokenizer::{VERSION, WordTokenizer};
 
@@ -30,12 +30,12 @@ pub(crate) fn payload(cluster: &str, next: &NextIndexes) -> String {
 
 fn read_payload(payload: &str, cluster: &str) -> Result<NextIndexes, String> {
     let (head, shards) = payload.split_once('\n').unwrap_or((payload, ""));
-    let (version, of) = head.split_once(' ').unwrap_or_default();
+    let (version, owner) = head.split_once(' ').unwrap_or_default();
     if version != format!("{VERSION}.{COVERAGE}") {
         return Err("the index was built by a release with different indexing rules".to_owned());
     }
-    if of != cluster {
-        return Err(format!("the index belongs to another cluster, {of}"));
+    if owner != cluster {
+        return Err(format!("the index belongs to another cluster, {owner}"));
     }
     let shard = |line: &str| {
         let (shard, next) = line.split_once(' ')?;
@@ -58,8 +58,8 @@ pub(crate) fn open(folder: &Path, cluster: &str) -> Result<(tantivy::Index, Next
     let path = folder.join(INDEX);
     if path.exists() {
         // Tantivy panics on some damaged files.
-        let found =
-            catch_unwind(|| whole(&path, cluster)).unwrap_or_else(|_| Err("an index file is damaged".to_owned()));
+        let found = catch_unwind(|| open_verified(&path, cluster))
+            .unwrap_or_else(|_| Err("an index file is damaged".to_owned()));
         match found {
             Ok((index, next)) => return Ok((index, next, lock)),
             Err(why) => {
@@ -70,29 +70,29 @@ pub(crate) fn open(folder: &Path, cluster: &str) -> Result<(tantivy::Index, Next
     }
     fs::create_dir(&path).map_err(failed)?;
     let index = tantivy::Index::create_in_dir(&path, Fields::schema().0)?;
-    Ok((with_words(index), NextIndexes::new(), lock))
+    Ok((with_tokenizer(index), NextIndexes::new(), lock))
 }
 
 /// Opens an existing index. Every file's checksum is verified, because damage would otherwise stop the process later.
-fn whole(path: &Path, cluster: &str) -> Result<(tantivy::Index, NextIndexes), String> {
-    let say = |error: tantivy::TantivyError| error.to_string();
+fn open_verified(path: &Path, cluster: &str) -> Result<(tantivy::Index, NextIndexes), String> {
+    let describe = |error: tantivy::TantivyError| error.to_string();
     let directory = MmapDirectory::open(path).map_err(|error| error.to_string())?;
-    let index = tantivy::Index::open(directory).map_err(say)?;
+    let index = tantivy::Index::open(directory).map_err(describe)?;
     if index.schema() != Fields::schema().0 {
         return Err("the index was built by a release with a different schema".to_owned());
     }
-    let payload = index.load_metas().map_err(say)?.payload.ok_or("the index is incomplete")?;
+    let payload = index.load_metas().map_err(describe)?.payload.ok_or("the index is incomplete")?;
     let next = read_payload(&payload, cluster)?;
-    if let Some(file) = index.validate_checksum().map_err(say)?.into_iter().next() {
+    if let Some(file) = index.validate_checksum().map_err(describe)?.into_iter().next() {
         return Err(format!("{} is damaged", file.display()));
     }
-    let index = with_words(index);
-    index.reader().map_err(say)?;
+    let index = with_tokenizer(index);
+    index.reader().map_err(describe)?;
     Ok((index, next))
 }
 
-fn with_words(index: tantivy::Index) -> tantivy::Index {
-    index.tokenizers().register(CUTTER, WordTokenizer::default());
+fn with_tokenizer(index: tantivy::Index) -> tantivy::Index {
+    index.tokenizers().register(TOKENIZER, WordTokenizer::default());
     index
 }
 

@@ -14,7 +14,7 @@ use tantivy::query::{BooleanQuery, Occur, Query, TermQuery, TermSetQuery};
 use tantivy::schema::IndexRecordOption;
 use tantivy::{IndexReader, IndexWriter, ReloadPolicy, TantivyError, Term};
 
-use crate::documents::{Fields, Original, TextVersion, gone};
+use crate::documents::{Fields, Original, TextVersion, erased_seqs};
 use crate::error::SearchError;
 use crate::find::Rooms;
 use crate::folder::{self, NextIndexes};
@@ -22,29 +22,29 @@ use crate::low_priority::with_low_priority;
 use crate::query::with_file;
 
 /// The writer's memory budget. Merges use additional memory.
-const HEAP: usize = 32 << 20;
+const WRITER_MEMORY_BYTES: usize = 32 << 20;
 
 /// The amount of uncommitted text that forces a commit. The writer's own queue limits only the number of documents.
-const WAITING_BYTES: usize = 32 << 20;
+const MAX_UNCOMMITTED_BYTES: usize = 32 << 20;
 
 /// How long a new text waits to be committed together with others.
-const SOON: Duration = Duration::from_millis(500);
+const COMMIT_DELAY: Duration = Duration::from_millis(500);
 
 /// The commit delay while the index is catching up. Each commit costs several syncs, and creates a segment that must be
 /// merged.
-const LATER: Duration = Duration::from_secs(5);
+const CATCH_UP_COMMIT_DELAY: Duration = Duration::from_secs(5);
 
 /// The maximum lag at which the index counts as caught up.
-const KEEPS_UP_US: i64 = 10_000_000;
+const MAX_LAG_US: i64 = 10_000_000;
 
 /// How often progress is committed when the new entries have no searchable text.
-const NOTED: Duration = Duration::from_secs(60);
+const PROGRESS_COMMIT_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The share of deleted documents above which a segment is rewritten at once.
-const DELETED: f32 = 0.2;
+const MAX_DELETED_RATIO: f32 = 0.2;
 
 /// Segments that contain the words of erased texts are rewritten after at most this time.
-const FORGOTTEN: Duration = Duration::from_secs(12 * 3_600);
+const PURGE_DELAY: Duration = Duration::from_secs(12 * 3_600);
 
 /// The time without new entries after which a feed sends a heartbeat.
 const HEARTBEAT_US: i64 = 1_000_000;
@@ -65,10 +65,10 @@ pub struct Index {
 struct Progress {
     /// The time up to which each shard's entries were added, in Unix microseconds. 0 until the shard's feed has
     /// responded.
-    taken_us: BTreeMap<ShardId, i64>,
+    added_us: BTreeMap<ShardId, i64>,
     /// The time up to which each shard's entries are committed and searchable.
     searched_us: BTreeMap<ShardId, i64>,
-    waits: bool,
+    has_uncommitted: bool,
 }
 
 struct State {
@@ -76,11 +76,11 @@ struct State {
     next: NextIndexes,
     /// The originals of the uncommitted messages, which cannot be looked up in the index yet.
     originals: HashMap<(RoomId, u64), Original>,
-    waiting_bytes: usize,
+    uncommitted_bytes: usize,
     /// When the oldest uncommitted change was made.
-    waits_since: Option<Instant>,
-    is_noted: bool,
-    noted: Instant,
+    uncommitted_since: Option<Instant>,
+    is_progress_committed: bool,
+    committed_at: Instant,
     /// The time of the oldest deletion whose words may still be in a segment.
     deleted_since: Option<Instant>,
 }
@@ -96,24 +96,24 @@ impl Index {
         let options = IndexWriterOptions::builder()
             .num_worker_threads(1)
             .num_merge_threads(1)
-            .memory_budget_per_thread(HEAP)
+            .memory_budget_per_thread(WRITER_MEMORY_BYTES)
             .build();
         let writer = with_low_priority(|| index.writer_with_options(options))?;
         let mut policy = LogMergePolicy::default();
-        policy.set_del_docs_ratio_before_merge(DELETED);
+        policy.set_del_docs_ratio_before_merge(MAX_DELETED_RATIO);
         writer.set_merge_policy(Box::new(policy));
         let reader = index.reader_builder().reload_policy(ReloadPolicy::Manual).try_into()?;
         let deleted = index.searchable_segment_metas()?.iter().any(|segment| segment.has_deletes());
-        let taken_us = next.keys().map(|shard| (*shard, 0)).collect();
-        let progress = Mutex::new(Progress { taken_us, searched_us: BTreeMap::new(), waits: false });
+        let added_us = next.keys().map(|shard| (*shard, 0)).collect();
+        let progress = Mutex::new(Progress { added_us, searched_us: BTreeMap::new(), has_uncommitted: false });
         let state = State {
             writer,
             next,
             originals: HashMap::new(),
-            waiting_bytes: 0,
-            waits_since: None,
-            is_noted: true,
-            noted: Instant::now(),
+            uncommitted_bytes: 0,
+            uncommitted_since: None,
+            is_progress_committed: true,
+            committed_at: Instant::now(),
             deleted_since: if deleted { overdue() } else { None },
         };
         let (cluster, state, (_, fields)) = (cluster.to_owned(), Mutex::new(state), Fields::schema());
@@ -130,7 +130,7 @@ impl Index {
 
     /// Returns the index of the next entry to add from a shard, and starts tracking the shard's progress.
     pub fn next(&self, shard: ShardId) -> u64 {
-        self.progress().taken_us.entry(shard).or_insert(0);
+        self.progress().added_us.entry(shard).or_insert(0);
         self.lock().next.get(&shard).copied().unwrap_or(0)
     }
 
@@ -138,52 +138,54 @@ impl Index {
     ///
     /// # Errors
     /// Fails if the index cannot be written.
-    pub fn take(&self, shard: ShardId, entries: &[RecordEntry]) -> Result<(), SearchError> {
+    pub fn add(&self, shard: ShardId, entries: &[RecordEntry]) -> Result<(), SearchError> {
         let mut state = self.lock();
         for entry in entries {
-            if let Some(said) = TextVersion::of(entry) {
-                let original = self.original_of(&state, &said)?;
-                if said.edit.is_none() {
-                    state.originals.insert((said.room, said.seq), original);
+            if let Some(version) = TextVersion::of(entry) {
+                let original = self.original_of(&state, &version)?;
+                if version.edit.is_none() {
+                    state.originals.insert((version.room, version.seq), original);
                 }
-                state.waiting_bytes += said.weight();
-                state.writer.add_document(said.document(&self.fields, original))?;
-                self.waits(&mut state);
+                state.uncommitted_bytes += version.weight();
+                state.writer.add_document(version.document(&self.fields, original))?;
+                self.mark_uncommitted(&mut state);
             }
             let header = &entry.header;
-            let gone = gone(entry);
-            if let Some(room) = header.room.filter(|_| !gone.is_empty()) {
-                self.forget(&mut state, room, &gone)?;
+            let erased = erased_seqs(entry);
+            if let Some(room) = header.room.filter(|_| !erased.is_empty()) {
+                self.delete(&mut state, room, &erased)?;
             }
             state.next.insert(shard, header.index + 1);
         }
-        state.is_noted &= entries.is_empty();
+        state.is_progress_committed &= entries.is_empty();
         if let Some(last) = entries.last() {
-            self.progress().take(shard, last.header.time_us);
+            self.progress().advance(shard, last.header.time_us);
         }
-        if state.waiting_bytes > WAITING_BYTES {
+        if state.uncommitted_bytes > MAX_UNCOMMITTED_BYTES {
             self.commit_now(&mut state)?;
         }
         Ok(())
     }
 
     /// Records a heartbeat received at `now_us`, which means that the shard had no new entries for a second.
-    pub(crate) fn is_at_the_end(&self, shard: ShardId, now_us: i64) {
-        self.progress().take(shard, now_us - HEARTBEAT_US);
+    pub(crate) fn on_caught_up(&self, shard: ShardId, now_us: i64) {
+        self.progress().advance(shard, now_us - HEARTBEAT_US);
     }
 
     /// Returns the properties of a text's original. An edit keeps the time and the files of its message.
-    fn original_of(&self, state: &State, said: &TextVersion) -> Result<Original, SearchError> {
-        if said.edit.is_none() {
-            return Ok(said.as_original());
+    fn original_of(&self, state: &State, version: &TextVersion) -> Result<Original, SearchError> {
+        if version.edit.is_none() {
+            return Ok(version.as_original());
         }
-        if let Some(original) = state.originals.get(&(said.room, said.seq)) {
+        if let Some(original) = state.originals.get(&(version.room, version.seq)) {
             return Ok(*original);
         }
-        let files =
-            BooleanQuery::intersection(vec![Box::new(self.texts(said.room, &[said.seq])), with_file(&self.fields)]);
+        let files = BooleanQuery::intersection(vec![
+            Box::new(self.texts(version.room, &[version.seq])),
+            with_file(&self.fields),
+        ]);
         let has_file = files.count(&self.reader.searcher())? > 0;
-        Ok(Original { time_us: self.said_at(said.room, said.seq)?.unwrap_or(said.time_us), has_file })
+        Ok(Original { time_us: self.sent_at(version.room, version.seq)?.unwrap_or(version.time_us), has_file })
     }
 
     /// Returns a query for all versions of the messages with these seqs, and for the edits with these seqs.
@@ -197,17 +199,17 @@ impl Index {
         BooleanQuery::new(both.into())
     }
 
-    fn forget(&self, state: &mut State, room: RoomId, seqs: &[u64]) -> Result<(), SearchError> {
+    fn delete(&self, state: &mut State, room: RoomId, seqs: &[u64]) -> Result<(), SearchError> {
         state.writer.delete_query(Box::new(self.texts(room, seqs)))?;
         state.deleted_since.get_or_insert_with(Instant::now);
-        self.waits(state);
+        self.mark_uncommitted(state);
         Ok(())
     }
 
     /// Marks the index as having uncommitted changes. Call this before advancing the shard's progress.
-    fn waits(&self, state: &mut State) {
-        state.waits_since.get_or_insert_with(Instant::now);
-        self.progress().waits = true;
+    fn mark_uncommitted(&self, state: &mut State) {
+        state.uncommitted_since.get_or_insert_with(Instant::now);
+        self.progress().has_uncommitted = true;
     }
 
     /// Commits if changes have waited long enough. Call this periodically.
@@ -216,10 +218,10 @@ impl Index {
     /// Fails if the index cannot be written.
     pub(crate) fn commit_if_due(&self, now_us: i64) -> Result<(), SearchError> {
         let mut state = self.lock();
-        let keeps_up = self.progress().taken_us.values().all(|taken_us| now_us - taken_us < KEEPS_UP_US);
-        let patience = if keeps_up { SOON } else { LATER };
-        let waited = state.waits_since.is_some_and(|since| since.elapsed() >= patience);
-        if waited || (!state.is_noted && state.noted.elapsed() >= NOTED) {
+        let keeps_up = self.progress().added_us.values().all(|added_us| now_us - added_us < MAX_LAG_US);
+        let delay = if keeps_up { COMMIT_DELAY } else { CATCH_UP_COMMIT_DELAY };
+        let waited = state.uncommitted_since.is_some_and(|since| since.elapsed() >= delay);
+        if waited || (!state.is_progress_committed && state.committed_at.elapsed() >= PROGRESS_COMMIT_INTERVAL) {
             self.commit_now(&mut state)?;
         }
         Ok(())
@@ -244,8 +246,8 @@ impl Index {
         })?;
         self.reader.reload()?;
         state.originals.clear();
-        (state.waiting_bytes, state.waits_since) = (0, None);
-        (state.is_noted, state.noted) = (true, Instant::now());
+        (state.uncommitted_bytes, state.uncommitted_since) = (0, None);
+        (state.is_progress_committed, state.committed_at) = (true, Instant::now());
         self.progress().settle(false);
         Ok(())
     }
@@ -253,7 +255,7 @@ impl Index {
     /// Returns the time up to which all entries are searchable, in Unix microseconds, or 0 if it is unknown.
     pub fn searched_us(&self) -> i64 {
         let progress = self.progress();
-        let all = progress.taken_us.keys().map(|shard| progress.searched_us.get(shard).copied().unwrap_or(0));
+        let all = progress.added_us.keys().map(|shard| progress.searched_us.get(shard).copied().unwrap_or(0));
         all.min().unwrap_or(0)
     }
 
@@ -261,16 +263,16 @@ impl Index {
     ///
     /// # Errors
     /// Fails if the index cannot be written.
-    pub(crate) fn forget_if_due(&self) -> Result<(), SearchError> {
-        let due = self.lock().deleted_since.is_some_and(|since| since.elapsed() >= FORGOTTEN);
-        if due { self.forget_words() } else { Ok(()) }
+    pub(crate) fn purge_if_due(&self) -> Result<(), SearchError> {
+        let due = self.lock().deleted_since.is_some_and(|since| since.elapsed() >= PURGE_DELAY);
+        if due { self.purge_deleted() } else { Ok(()) }
     }
 
     /// Rewrites all segments that have deleted documents, so that their words are removed from disk.
     ///
     /// # Errors
     /// Fails if the index cannot be written.
-    pub fn forget_words(&self) -> Result<(), SearchError> {
+    pub fn purge_deleted(&self) -> Result<(), SearchError> {
         self.commit()?;
         self.lock().deleted_since = None;
         for segment in self.index.searchable_segment_metas()?.iter().filter(|segment| segment.has_deletes()) {
@@ -281,7 +283,7 @@ impl Index {
                 self.lock().deleted_since = overdue();
             }
         }
-        self.collect()
+        self.collect_garbage()
     }
 
     /// Merges all segments into one, for benchmarks.
@@ -292,7 +294,7 @@ impl Index {
         loop {
             let ids = self.index.searchable_segment_ids()?;
             if ids.len() <= 1 {
-                return self.collect();
+                return self.collect_garbage();
             }
             let merged = self.lock().writer.merge(&ids);
             match merged.wait() {
@@ -304,7 +306,7 @@ impl Index {
     }
 
     /// Deletes the files that are no longer in use.
-    fn collect(&self) -> Result<(), SearchError> {
+    fn collect_garbage(&self) -> Result<(), SearchError> {
         self.reader.reload()?;
         let collected = self.lock().writer.garbage_collect_files();
         collected.wait()?;
@@ -315,22 +317,22 @@ impl Index {
 /// Returns a deletion time that makes a purge due at once, for use when the real time is unknown.
 fn overdue() -> Option<Instant> {
     let now = Instant::now();
-    Some(now.checked_sub(FORGOTTEN).unwrap_or(now))
+    Some(now.checked_sub(PURGE_DELAY).unwrap_or(now))
 }
 
 impl Progress {
     /// Records that a shard's entries were added up to `time_us`.
-    fn take(&mut self, shard: ShardId, time_us: i64) {
-        let taken_us = self.taken_us.entry(shard).or_insert(0);
-        *taken_us = (*taken_us).max(time_us);
-        self.settle(self.waits);
+    fn advance(&mut self, shard: ShardId, time_us: i64) {
+        let added_us = self.added_us.entry(shard).or_insert(0);
+        *added_us = (*added_us).max(time_us);
+        self.settle(self.has_uncommitted);
     }
 
     /// Sets whether there are uncommitted changes. If there are none, all added entries are searchable.
-    fn settle(&mut self, waits: bool) {
-        self.waits = waits;
-        if !waits {
-            self.searched_us.clone_from(&self.taken_us);
+    fn settle(&mut self, has_uncommitted: bool) {
+        self.has_uncommitted = has_uncommitted;
+        if !has_uncommitted {
+            self.searched_us.clone_from(&self.added_us);
         }
     }
 }

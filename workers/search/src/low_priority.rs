@@ -24,9 +24,9 @@ mod tests {
 
     #[test]
     fn low_priority_is_inherited_but_spares_the_caller() {
-        let here = || getpriority_process(None).unwrap();
-        let before = here();
-        assert_eq!(with_low_priority(|| std::thread::spawn(here).join().unwrap()), NICE.max(before));
-        assert_eq!(here(), before);
+        let priority = || getpriority_process(None).unwrap();
+        let before = priority();
+        assert_eq!(with_low_priority(|| std::thread::spawn(priority).join().unwrap()), NICE.max(before));
+        assert_eq!(priority(), before);
     }
 }

@@ -3,7 +3,7 @@
 use std::ops::Bound;
 
 use hansard_domain::PersonId;
-use hansard_domain::limits::{DEFAULT_FOUND, MAX_FOUND};
+use hansard_domain::limits::{DEFAULT_SEARCH_PAGE, MAX_SEARCH_PAGE};
 use hansard_domain::matching::without_invisible;
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::convert::id_of_bytes;
@@ -22,10 +22,10 @@ use crate::find::SortKey;
 use crate::tokenizer::{Part, parts};
 
 /// The maximum number of words, per segment, to which the prefix at the end of a phrase is expanded.
-const BEGINNINGS: u32 = 1_000;
+const MAX_PREFIX_EXPANSIONS: u32 = 1_000;
 
 /// The maximum number of prefix terms in one search. Each one reads all words with that prefix.
-const BEGUN: usize = 8;
+const MAX_PREFIX_TERMS: usize = 8;
 
 /// The conditions of a search. A message must meet all of them.
 #[derive(Clone, Debug, Default)]
@@ -56,7 +56,7 @@ impl SearchQuery {
         let people = |ids: &[bytes::Bytes]| ids.iter().map(|id| id_of_bytes("people", id)).collect::<Result<_, _>>();
         let after = match &*search.after {
             [] => None,
-            place => Some(SortKey::read(place).ok_or_else(|| {
+            token => Some(SortKey::decode(token).ok_or_else(|| {
                 let why = "`page_token` must come from a previous page";
                 status::with_metadata(
                     Code::InvalidArgument,
@@ -73,9 +73,9 @@ impl SearchQuery {
                 phrases.push(phrase);
             }
         }
-        let is_begun = |phrase: &&Vec<Part>| phrase.last().is_some_and(|part| part.is_beginning);
-        if phrases.iter().filter(is_begun).count() > BEGUN {
-            let why = format!("`text` has more than {BEGUN} prefix terms: replace some with complete words");
+        let has_prefix = |phrase: &&Vec<Part>| phrase.last().is_some_and(|part| part.is_prefix);
+        if phrases.iter().filter(has_prefix).count() > MAX_PREFIX_TERMS {
+            let why = format!("`text` has more than {MAX_PREFIX_TERMS} prefix terms: replace some with complete words");
             return Err(status::with_metadata(
                 Code::InvalidArgument,
                 reason::INVALID_ARGUMENT,
@@ -92,7 +92,7 @@ impl SearchQuery {
             until_us: if search.until_us == 0 { i64::MAX } else { search.until_us },
             best_first: search.best_first,
             is_audit: false,
-            limit: if search.limit == 0 { DEFAULT_FOUND } else { (search.limit as usize).min(MAX_FOUND) },
+            limit: if search.limit == 0 { DEFAULT_SEARCH_PAGE } else { (search.limit as usize).min(MAX_SEARCH_PAGE) },
             after,
         })
     }
@@ -131,8 +131,8 @@ pub(crate) fn with_file(fields: &Fields) -> Box<dyn Query> {
 
 fn phrase(text: Field, parts: &[Part]) -> Box<dyn Query> {
     let mut terms: Vec<_> = parts.iter().map(|part| (part.offset, Term::from_field_text(text, &part.word))).collect();
-    let is_beginning = parts.last().is_some_and(|part| part.is_beginning);
-    match (terms.len(), is_beginning) {
+    let is_prefix = parts.last().is_some_and(|part| part.is_prefix);
+    match (terms.len(), is_prefix) {
         (1, false) => Box::new(TermQuery::new(terms.remove(0).1, IndexRecordOption::WithFreqs)),
         (1, true) => {
             // The byte 0xff never occurs in UTF-8, so every word with this prefix sorts below `end`.
@@ -143,7 +143,7 @@ fn phrase(text: Field, parts: &[Part]) -> Box<dyn Query> {
         (_, false) => Box::new(PhraseQuery::new_with_offset(terms)),
         (_, true) => {
             let mut query = PhrasePrefixQuery::new_with_offset(terms);
-            query.set_max_expansions(BEGINNINGS);
+            query.set_max_expansions(MAX_PREFIX_EXPANSIONS);
             // Without a constant score, this query would use the words' rarity across all rooms.
             Box::new(ConstScoreQuery::new(Box::new(query), 1.0))
         }

@@ -18,10 +18,10 @@ use crate::index::Index;
 use crate::service::SearchService;
 
 /// How often the worker checks whether a commit is due.
-const LOOKING: Duration = Duration::from_millis(100);
+const COMMIT_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
 /// How often the worker checks whether deleted words are due to be purged.
-const FORGETTING: Duration = Duration::from_secs(60);
+const PURGE_CHECK_INTERVAL: Duration = Duration::from_secs(60);
 
 struct Indexer {
     name: String,
@@ -34,16 +34,16 @@ impl Worker for Indexer {
         &self.name
     }
 
-    async fn begin(&self, shard: ShardId) -> Result<Option<u64>, RecordError> {
+    async fn start_index(&self, shard: ShardId) -> Result<Option<u64>, RecordError> {
         Ok(Some(block_in_place(|| self.index.next(shard))))
     }
 
-    async fn take(&self, shard: ShardId, entries: Vec<RecordEntry>) -> Result<(), RecordError> {
-        block_in_place(|| self.index.take(shard, &entries)).map_err(|error| RecordError::Work(error.to_string()))
+    async fn process(&self, shard: ShardId, entries: Vec<RecordEntry>) -> Result<(), RecordError> {
+        block_in_place(|| self.index.add(shard, &entries)).map_err(|error| RecordError::Work(error.to_string()))
     }
 
-    fn is_at_the_end(&self, shard: ShardId) {
-        self.index.is_at_the_end(shard, self.clock.now_us());
+    fn on_caught_up(&self, shard: ShardId) {
+        self.index.on_caught_up(shard, self.clock.now_us());
     }
 }
 
@@ -62,25 +62,25 @@ async fn follow(record: Record, name: &str, folder: &Path, clock: Arc<dyn Clock>
     let mut cluster = record.cluster().await?;
     // After a forced failover, the index may be ahead of the audit log. Adding the failover terms to the cluster id
     // forces a rebuild.
-    for term in record.rescued().await?.values() {
+    for term in record.failovers().await?.values() {
         cluster = format!("{cluster}+{term}");
     }
     let index = Arc::new(block_in_place(|| Index::open(folder, &cluster))?);
     let indexer = Indexer { name: name.to_owned(), index: index.clone(), clock: clock.clone() };
-    let answers = Arc::new(SearchService::new(record.clone(), index.clone()));
+    let service = Arc::new(SearchService::new(record.clone(), index.clone()));
     let committing = async {
-        let (mut look, mut forget) = (interval(LOOKING), interval(FORGETTING));
+        let (mut commit_timer, mut purge_timer) = (interval(COMMIT_CHECK_INTERVAL), interval(PURGE_CHECK_INTERVAL));
         loop {
             tokio::select! {
-                _ = look.tick() => block_in_place(|| index.commit_if_due(clock.now_us()))?,
-                _ = forget.tick() => block_in_place(|| index.forget_if_due())?,
+                _ = commit_timer.tick() => block_in_place(|| index.commit_if_due(clock.now_us()))?,
+                _ = purge_timer.tick() => block_in_place(|| index.purge_if_due())?,
             }
         }
     };
     tokio::select! {
         worked = hansard_record::run(&record, Arc::new(indexer), Until::Stopped) => worked.map(drop)?,
-        answered = answer_searches(&record, name, answers.clone()) => answered?,
-        () = answers.fails.notified() => return Err(SearchError::Damaged),
+        answered = answer_searches(&record, name, service.clone()) => answered?,
+        () = service.index_failed.notified() => return Err(SearchError::Damaged),
         failed = committing => return failed,
     }
     Ok(())

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::try_join_all;
-use hansard_domain::limits::{MAX_FOUND, MAX_FOUND_BYTES};
+use hansard_domain::limits::{MAX_SEARCH_PAGE, MAX_SEARCH_PAGE_BYTES};
 use hansard_domain::{Content, PersonId, RoomId, ShardId};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::convert::{bytes, id_of_bytes};
@@ -20,16 +20,16 @@ use crate::excerpt::excerpt;
 use crate::find::{Audience, Hit};
 use crate::index::Index;
 use crate::query::SearchQuery;
-use crate::tokenizer::places;
+use crate::tokenizer::match_ranges;
 
 /// The number of extra candidates to fetch, because some may no longer be visible.
-const SPARE: usize = 10;
+const EXTRA_CANDIDATES: usize = 10;
 
 /// The maximum number of index queries for one page. If the page is still not full, the next page continues from there.
-const ROUNDS: usize = 10;
+const MAX_ROUNDS: usize = 10;
 
 /// The maximum number of concurrent index queries, each of which is limited by memory bandwidth.
-const AT_ONCE: usize = 2;
+const MAX_CONCURRENT_QUERIES: usize = 2;
 
 /// How long a user's search waits for a shard. This is longer than an election takes.
 const SHARD_TIMEOUT: Duration = Duration::from_millis(2_500);
@@ -58,9 +58,9 @@ impl Unreachable {
         for (shard, read) in reads {
             timed.push(async move { tokio::time::timeout(limit, read).await.ok().transpose().map(|it| (shard, it)) });
         }
-        let answers = try_join_all(timed).await.map_err(failed)?;
-        self.shards.extend(answers.iter().filter(|(_, answer)| answer.is_none()).map(|(shard, _)| *shard));
-        Ok(answers.into_iter().filter_map(|(_, answer)| answer).flatten().collect())
+        let responses = try_join_all(timed).await.map_err(failed)?;
+        self.shards.extend(responses.iter().filter(|(_, response)| response.is_none()).map(|(shard, _)| *shard));
+        Ok(responses.into_iter().filter_map(|(_, response)| response).flatten().collect())
     }
 }
 
@@ -68,52 +68,52 @@ impl Unreachable {
 pub(crate) struct SearchService {
     pub(crate) record: Record,
     pub(crate) index: Arc<Index>,
-    turns: Arc<Semaphore>,
+    permits: Arc<Semaphore>,
     /// Notified when a query fails. The index must then be reopened, which checks it for damage.
-    pub(crate) fails: Notify,
+    pub(crate) index_failed: Notify,
 }
 
 impl SearchService {
     pub(crate) fn new(record: Record, index: Arc<Index>) -> Self {
-        Self { record, index, turns: Arc::new(Semaphore::new(AT_ONCE)), fails: Notify::new() }
+        Self { record, index, permits: Arc::new(Semaphore::new(MAX_CONCURRENT_QUERIES)), index_failed: Notify::new() }
     }
 
-    async fn find(&self, wanted: &Arc<SearchQuery>, audience: &Audience, limit: usize) -> Result<Vec<Hit>, Status> {
-        let turn = self.turns.clone().acquire_owned().await.expect("it is never closed");
-        let (index, wanted, audience) = (self.index.clone(), wanted.clone(), audience.clone());
+    async fn find(&self, query: &Arc<SearchQuery>, audience: &Audience, limit: usize) -> Result<Vec<Hit>, Status> {
+        let permit = self.permits.clone().acquire_owned().await.expect("it is never closed");
+        let (index, query, audience) = (self.index.clone(), query.clone(), audience.clone());
         let search = move || {
             // The blocking task continues if the caller is cancelled, so it must own the permit.
-            let _turn = turn;
-            index.find(&wanted, &audience, limit)
+            let _permit = permit;
+            index.find(&query, &audience, limit)
         };
         let found = tokio::task::spawn_blocking(search).await.map_err(failed).and_then(|found| found.map_err(failed));
-        found.inspect_err(|_| self.fails.notify_one())
+        found.inspect_err(|_| self.index_failed.notify_one())
     }
 
     /// Reads the hits that the user may see, keyed by room and seq. For an auditor, reads the exact versions that
     /// matched.
-    async fn shown(
+    async fn read_visible(
         &self,
         person: PersonId,
         shards: &HashMap<RoomId, ShardId>,
         found: &[Hit],
-        looking: Option<&wire::Looking>,
+        audit_access: Option<&wire::Looking>,
         unreachable: &mut Unreachable,
     ) -> Result<HashMap<(RoomId, u64), (wire::Entry, u32)>, Status> {
         let mut by_shard: BTreeMap<ShardId, Vec<(RoomId, u64)>> = BTreeMap::new();
-        for one in found {
-            if let Some(shard) = shards.get(&one.room) {
-                by_shard.entry(*shard).or_default().push((one.room, place(one, looking)));
+        for hit in found {
+            if let Some(shard) = shards.get(&hit.room) {
+                by_shard.entry(*shard).or_default().push((hit.room, seq_to_read(hit, audit_access)));
             }
         }
-        let asked =
-            by_shard.iter().map(|(shard, places)| (*shard, self.record.messages(*shard, person, places, looking)));
-        let asked = asked.collect();
-        let shown = unreachable.gather(asked).await?.into_iter().filter_map(|message| {
+        let reads =
+            by_shard.iter().map(|(shard, places)| (*shard, self.record.messages(*shard, person, places, audit_access)));
+        let reads = reads.collect();
+        let read_visible = unreachable.gather(reads).await?.into_iter().filter_map(|message| {
             let (room, entry) = (id_of_bytes("room", &message.room).ok()?, message.entry?);
             Some(((room, entry.seq), (entry, message.state)))
         });
-        Ok(shown.collect())
+        Ok(read_visible.collect())
     }
 }
 
@@ -126,62 +126,63 @@ impl SearchHandler for SearchService {
         &self,
         person: PersonId,
         search: wire::Search,
-        looking: Option<wire::Looking>,
+        audit_access: Option<wire::Looking>,
     ) -> Result<wire::Found, Status> {
-        let looking = looking.as_ref();
-        let mut wanted = SearchQuery::read(&search)?;
-        wanted.is_audit = looking.is_some();
+        let audit_access = audit_access.as_ref();
+        let mut query = SearchQuery::read(&search)?;
+        query.is_audit = audit_access.is_some();
         let rooms: Vec<RoomId> =
             search.rooms.iter().map(|room| id_of_bytes("rooms", room)).collect::<Result<_, _>>()?;
         // Read this before querying, so that the query covers at least the entries up to this time.
         let searched_us = self.index.searched_us();
-        let mut unreachable = Unreachable { shards: BTreeSet::new(), is_allowed: looking.is_none() };
+        let mut unreachable = Unreachable { shards: BTreeSet::new(), is_allowed: audit_access.is_none() };
         let all = self.record.room_shards().await.map_err(failed)?.into_iter();
-        let asked = all.map(|shard| (shard, self.record.sights(shard, person, &rooms, looking))).collect();
-        let sighted = unreachable.gather(asked).await?;
-        let shards: HashMap<RoomId, ShardId> = sighted.iter().map(|of| (of.room, of.shard)).collect();
+        let reads = all.map(|shard| (shard, self.record.visible_rooms(shard, person, &rooms, audit_access))).collect();
+        let visible_rooms = unreachable.gather(reads).await?;
+        let shards: HashMap<RoomId, ShardId> =
+            visible_rooms.iter().map(|visible| (visible.room, visible.shard)).collect();
         let (mut messages, mut weight, mut last) = (Vec::new(), 0, None);
-        'rounds: for _ in 0..ROUNDS {
-            let reachable = sighted.iter().filter(|of| !unreachable.shards.contains(&of.shard));
-            let audience = Audience::of(reachable.map(|of| (of.room, of.sight.clone())).collect());
-            let left = wanted.limit - messages.len();
-            let limit = (left + SPARE).min(MAX_FOUND);
-            let found = self.find(&Arc::new(wanted.clone()), &audience, limit).await?;
-            let shown = self.shown(person, &shards, &found, looking, &mut unreachable).await?;
-            for one in &found {
-                wanted.after = Some(one.place);
+        'rounds: for _ in 0..MAX_ROUNDS {
+            let reachable = visible_rooms.iter().filter(|visible| !unreachable.shards.contains(&visible.shard));
+            let audience = Audience::of(reachable.map(|visible| (visible.room, visible.sight.clone())).collect());
+            let left = query.limit - messages.len();
+            let limit = (left + EXTRA_CANDIDATES).min(MAX_SEARCH_PAGE);
+            let found = self.find(&Arc::new(query.clone()), &audience, limit).await?;
+            let shown = self.read_visible(person, &shards, &found, audit_access, &mut unreachable).await?;
+            for hit in &found {
+                query.after = Some(hit.key);
                 // The version that matched must be the one that the user sees now. Auditors see all versions.
-                let entry = shown.get(&(one.room, place(one, looking)));
-                let entry = entry.filter(|(entry, _)| looking.is_some() || entry.changed_by_seq == one.edit);
+                let entry = shown.get(&(hit.room, seq_to_read(hit, audit_access)));
+                let entry = entry.filter(|(entry, _)| audit_access.is_some() || entry.changed_by_seq == hit.edit);
                 let Some((entry, state)) = entry else { continue };
-                if messages.len() == wanted.limit || weight >= MAX_FOUND_BYTES {
+                if messages.len() == query.limit || weight >= MAX_SEARCH_PAGE_BYTES {
                     // Offer another page only if there is a further visible hit, so that hidden hits are not revealed.
-                    wanted.after = last;
+                    query.after = last;
                     break 'rounds;
                 }
-                (weight, last) = (weight + entry.content.len(), Some(one.place));
-                messages.push(block_in_place(|| message(one.room, entry, *state, &wanted)));
+                (weight, last) = (weight + entry.content.len(), Some(hit.key));
+                messages.push(block_in_place(|| message(hit.room, entry, *state, &query)));
             }
             if found.len() < limit {
-                wanted.after = None;
+                query.after = None;
                 break 'rounds;
             }
         }
-        let next = wanted.after.map(|place| place.write().into()).unwrap_or_default();
-        let (in_scope, incomplete) = (looking.is_some(), !unreachable.shards.is_empty());
+        let next = query.after.map(|place| place.encode().into()).unwrap_or_default();
+        let (in_scope, incomplete) = (audit_access.is_some(), !unreachable.shards.is_empty());
         Ok(wire::Found { messages, next, searched_us, in_scope, incomplete })
     }
 }
 
 /// Returns the seq by which a hit is read: the message's, or for an auditor that of the entry with the matching text.
-fn place(found: &Hit, looking: Option<&wire::Looking>) -> u64 {
-    if looking.is_some() && found.edit > 0 { found.edit } else { found.seq }
+fn seq_to_read(found: &Hit, audit_access: Option<&wire::Looking>) -> u64 {
+    if audit_access.is_some() && found.edit > 0 { found.edit } else { found.seq }
 }
 
-fn message(room: RoomId, entry: &wire::Entry, state: u32, wanted: &SearchQuery) -> wire::FoundMessage {
+fn message(room: RoomId, entry: &wire::Entry, state: u32, query: &SearchQuery) -> wire::FoundMessage {
     let content = Content::decode(&entry.content).unwrap_or_default();
     let text = content.typed().filter(|text| !text.is_empty()).collect::<Vec<_>>().join(" · ");
-    let excerpt = excerpt(&text, &places(&text, &wanted.phrases));
+    let excerpt = excerpt(&text, &match_ranges(&text, &query.phrases));
     wire::FoundMessage { room: bytes(room), entry: Some(entry.clone()), excerpt, state }
 }
 

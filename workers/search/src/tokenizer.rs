@@ -12,7 +12,7 @@ pub(crate) const VERSION: u32 = 3;
 
 /// The number of letters of a word that are indexed, which fits the longest hashes that users paste. A longer word is
 /// matched by this prefix.
-const LETTERS: usize = 64;
+const MAX_WORD_LETTERS: usize = 64;
 
 /// The kind of a search term.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -25,15 +25,15 @@ pub(crate) enum Form {
     /// itself.
     Last,
     /// A single letter of a script without spaces, with no such letter next to it.
-    Alone,
+    Single,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Class {
     Spaced,
     Unspaced,
-    Sign,
-    Between,
+    Symbol,
+    Separator,
 }
 
 /// An iterator over the search terms of a text.
@@ -64,8 +64,8 @@ impl<'a> WordIter<'a> {
             }
             self.at = letter.end;
             match class {
-                Class::Between => {}
-                Class::Sign => {
+                Class::Separator => {}
+                Class::Symbol => {
                     fold(&self.text[letter.clone()], word);
                     return Some((Form::Word, letter));
                 }
@@ -89,7 +89,7 @@ impl<'a> WordIter<'a> {
         }
         let last = self.held.take()?;
         word.push_str(&last.letter);
-        Some((if last.is_first { Form::Alone } else { Form::Last }, last.bytes))
+        Some((if last.is_first { Form::Single } else { Form::Last }, last.bytes))
     }
 
     /// Appends the letters of the word that starts at `first`, and returns the word's end offset.
@@ -98,7 +98,7 @@ impl<'a> WordIter<'a> {
         let mut letters = 1;
         while let Some((Class::Spaced, letter)) = self.letter() {
             self.at = letter.end;
-            if letters < LETTERS {
+            if letters < MAX_WORD_LETTERS {
                 fold(&self.text[letter], word);
             }
             letters += 1;
@@ -125,7 +125,7 @@ fn class(c: char) -> Class {
             if c.is_ascii_alphanumeric() {
                 Class::Spaced
             } else {
-                Class::Between
+                Class::Separator
             }
         }
         // Thai, Lao, Myanmar, Khmer, Hangul, kana, bopomofo and Han letters, including half-width forms.
@@ -151,8 +151,8 @@ fn class(c: char) -> Class {
         | '\u{2300}'..='\u{23ff}'
         | '\u{25a0}'..='\u{27bf}'
         | '\u{2b00}'..='\u{2bff}'
-        | '\u{1f000}'..='\u{1faff}' => Class::Sign,
-        _ => Class::Between,
+        | '\u{1f000}'..='\u{1faff}' => Class::Symbol,
+        _ => Class::Separator,
     }
 }
 
@@ -163,7 +163,7 @@ fn is_mark(c: char) -> bool {
 }
 
 /// Returns whether `c` is a mark that users often omit, such as an accent or a Hebrew or Arabic vowel.
-fn is_left_out(c: char) -> bool {
+fn is_optional_mark(c: char) -> bool {
     matches!(c,
         '\u{ad}' | '\u{300}'..='\u{36f}' | '\u{591}'..='\u{5c7}' | '\u{640}' | '\u{64b}'..='\u{65f}' | '\u{670}' | '\u{200d}'
         | '\u{fe00}'..='\u{fe0f}' | '\u{1f3fb}'..='\u{1f3ff}')
@@ -176,7 +176,9 @@ fn fold(letter: &str, word: &mut String) {
         return;
     }
     let mut folded = String::new();
-    for c in letter.nfkd().filter(|c| !is_left_out(*c)).flat_map(char::to_lowercase).filter(|c| !is_left_out(*c)) {
+    for c in
+        letter.nfkd().filter(|c| !is_optional_mark(*c)).flat_map(char::to_lowercase).filter(|c| !is_optional_mark(*c))
+    {
         match c {
             'ß' => folded.push_str("ss"),
             'æ' => folded.push_str("ae"),
@@ -200,12 +202,12 @@ pub(crate) struct Part {
     pub(crate) offset: usize,
     pub(crate) word: String,
     /// Whether the term matches any word that starts with it.
-    pub(crate) is_beginning: bool,
+    pub(crate) is_prefix: bool,
 }
 
 impl Part {
-    fn meets(&self, word: &str) -> bool {
-        if self.is_beginning { word.starts_with(&self.word) } else { word == self.word }
+    fn matches(&self, word: &str) -> bool {
+        if self.is_prefix { word.starts_with(&self.word) } else { word == self.word }
     }
 }
 
@@ -216,13 +218,13 @@ pub(crate) fn parts(phrase: &str) -> Vec<Part> {
     while let Some((form, _)) = words.next(&mut word) {
         // Skip the last letter of a run, because the run may be longer in the searched text.
         if form != Form::Last {
-            parts.push(Part { offset, word: word.clone(), is_beginning: form == Form::Alone });
+            parts.push(Part { offset, word: word.clone(), is_prefix: form == Form::Single });
         }
         offset += 1;
     }
     let count = parts.len();
     for (at, part) in parts.iter_mut().enumerate() {
-        part.is_beginning = at + 1 == count && (part.is_beginning || phrase.trim_end().ends_with('*'));
+        part.is_prefix = at + 1 == count && (part.is_prefix || phrase.trim_end().ends_with('*'));
     }
     parts
 }
@@ -241,30 +243,30 @@ pub(crate) fn have_same_words(left: &str, right: &str) -> bool {
 }
 
 /// Returns the byte ranges in `text` that match any of the phrases. The ranges are sorted and do not overlap.
-pub(crate) fn places(text: &str, wanted: &[Vec<Part>]) -> Vec<Range<usize>> {
+pub(crate) fn match_ranges(text: &str, phrases: &[Vec<Part>]) -> Vec<Range<usize>> {
     let (mut words, mut word, mut all) = (WordIter::of(text), String::new(), Vec::new());
     while let Some((_, bytes)) = words.next(&mut word) {
         all.push((word.clone(), bytes));
     }
     let mut found: Vec<Range<usize>> = Vec::new();
-    for parts in wanted.iter().filter(|parts| !parts.is_empty()) {
+    for parts in phrases.iter().filter(|parts| !parts.is_empty()) {
         for at in 0..all.len() {
-            let meets = |part: &Part| all.get(at + part.offset).is_some_and(|(word, _)| part.meets(word));
-            if parts.iter().all(meets) {
+            let matches = |part: &Part| all.get(at + part.offset).is_some_and(|(word, _)| part.matches(word));
+            if parts.iter().all(matches) {
                 let last = at + parts[parts.len() - 1].offset;
                 found.push(all[at].1.start..all[last].1.end);
             }
         }
     }
     found.sort_unstable_by_key(|range| (range.start, range.end));
-    let mut apart: Vec<Range<usize>> = Vec::with_capacity(found.len());
+    let mut merged: Vec<Range<usize>> = Vec::with_capacity(found.len());
     for range in found {
-        match apart.last_mut() {
+        match merged.last_mut() {
             Some(last) if range.start <= last.end => last.end = last.end.max(range.end),
-            _ => apart.push(range),
+            _ => merged.push(range),
         }
     }
-    apart
+    merged
 }
 
 /// Adapts [`WordIter`] to tantivy's tokenizer interface.
@@ -320,7 +322,7 @@ mod tests {
 
     #[test]
     fn texts_in_all_scripts_give_normalised_terms() {
-        for (text, wanted) in [
+        for (text, expected) in [
             ("Deploy FAILED, again!", "deploy failed again"),
             ("Café cafe\u{301} Øre Łódź Straße", "cafe cafe ore lodz strasse"),
             ("don't l’heure", "don t l heure"),
@@ -340,17 +342,17 @@ mod tests {
             ("", ""),
             (" -- ?! \u{301}", ""),
         ] {
-            assert_eq!(words(text), wanted, "{text:?}");
+            assert_eq!(words(text), expected, "{text:?}");
         }
-        assert_eq!(words(&"a".repeat(10_000)), "a".repeat(LETTERS));
+        assert_eq!(words(&"a".repeat(10_000)), "a".repeat(MAX_WORD_LETTERS));
     }
 
-    fn marked(text: &str, wanted: &[&str]) -> String {
-        let wanted: Vec<_> = wanted.iter().map(|phrase| parts(phrase)).collect();
+    fn marked(text: &str, phrases: &[&str]) -> String {
+        let phrases: Vec<_> = phrases.iter().map(|phrase| parts(phrase)).collect();
         let (mut shown, mut at) = (String::new(), 0);
-        for place in places(text, &wanted) {
-            shown += &format!("{}[{}]", &text[at..place.start], &text[place.clone()]);
-            at = place.end;
+        for range in match_ranges(text, &phrases) {
+            shown += &format!("{}[{}]", &text[at..range.start], &text[range.clone()]);
+            at = range.end;
         }
         shown + &text[at..]
     }

@@ -7,7 +7,7 @@ use crate::{finding::Finding, tree::Tree};
 
 /// Each crate, by the last component of its folder, with the workspace crates that it may depend on. Crates under
 /// `tests/` use [`TESTS`] instead.
-const FLOORS: [(&str, &[&str]); 30] = [
+const LAYERS: [(&str, &[&str]); 30] = [
     ("allocator", &[]),
     ("domain", &[]),
     ("failpoint", &[]),
@@ -121,7 +121,7 @@ pub fn check(tree: &Tree) -> Vec<Finding> {
 fn check_manifest(folder: &str, path: &str, manifest: &Table) -> Vec<Finding> {
     let is_test = folder.starts_with("tests/");
     let folder = folder.rsplit('/').next().unwrap_or(folder);
-    let listed = FLOORS.iter().find(|(name, _)| *name == folder).map(|(_, lower)| *lower);
+    let listed = LAYERS.iter().find(|(name, _)| *name == folder).map(|(_, lower)| *lower);
     let Some(lower) = is_test.then_some(TESTS).or(listed) else {
         return vec![Finding::file(path, "this crate has no layer: assign one in xtask/src/checks/floors.rs")];
     };
@@ -129,17 +129,17 @@ fn check_manifest(folder: &str, path: &str, manifest: &Table) -> Vec<Finding> {
     let tests = names(manifest, "dev-dependencies");
     let mut findings = vec![];
     for name in normal.iter().chain(&tests) {
-        if let Some(ours) = name.strip_prefix("hansard-")
-            && !lower.contains(&ours)
-            && (normal.contains(name) || !EVERY_TEST.contains(&ours))
+        if let Some(internal) = name.strip_prefix("hansard-")
+            && !lower.contains(&internal)
+            && (normal.contains(name) || !EVERY_TEST.contains(&internal))
         {
-            let what = format!("{folder} must not depend on {ours}: it is not in a lower layer");
-            findings.push(Finding::file(path, what));
+            let message = format!("{folder} must not depend on {internal}: it is not in a lower layer");
+            findings.push(Finding::file(path, message));
         }
-        for (start, users, why) in RESERVED {
+        for (start, users, reason) in RESERVED {
             let in_tests = (is_test || !normal.contains(name)) && start == "anyhow";
             if name.starts_with(start) && !users.contains(&folder) && !in_tests {
-                findings.push(Finding::file(path, format!("{folder} must not depend on {name}: {why}")));
+                findings.push(Finding::file(path, format!("{folder} must not depend on {name}: {reason}")));
             }
         }
     }
@@ -163,7 +163,7 @@ mod tests {
     fn found(folder: &str, manifest: &str) -> Vec<String> {
         let path = format!("{folder}/Cargo.toml");
         let findings = check(&Tree::of(&[(&path, manifest)]));
-        findings.into_iter().map(|finding| finding.what).collect()
+        findings.into_iter().map(|finding| finding.message).collect()
     }
 
     #[test]

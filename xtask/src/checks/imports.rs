@@ -49,15 +49,16 @@ const FORBIDDEN: [(&str, &[&str], &str); 8] = [
 pub fn check(tree: &Tree) -> Vec<Finding> {
     let mut findings = vec![];
     let tests = test_files(tree);
-    for (folder, words, why) in FORBIDDEN {
+    for (folder, words, reason) in FORBIDDEN {
         for (path, text) in tree.with_extension("rs").filter(|(path, _)| path.starts_with(folder)) {
             if tests.iter().any(|test| path.starts_with(test)) {
                 continue;
             }
             for (line, code) in code_lines(without_tests(text)) {
                 let named = words.iter().filter(|word| has_word(code, word));
-                findings
-                    .extend(named.map(|word| Finding::at(path, line, format!("`{word}` is not allowed here: {why}"))));
+                findings.extend(
+                    named.map(|word| Finding::at(path, line, format!("`{word}` is not allowed here: {reason}"))),
+                );
             }
         }
     }

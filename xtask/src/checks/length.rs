@@ -11,7 +11,8 @@ const CODE: [&str; 7] = ["rs", "sh", "py", "js", "ts", "tsx", "css"];
 /// Checks all source files except generated ones.
 pub fn check(tree: &Tree) -> Vec<Finding> {
     let files = CODE.iter().flat_map(|extension| tree.with_extension(extension));
-    let own = files.filter(|(path, _)| !["/src/gen/", "/golden/", "web/dist/"].iter().any(|made| path.contains(made)));
+    let own = files
+        .filter(|(path, _)| !["/src/gen/", "/golden/", "web/dist/"].iter().any(|generated| path.contains(generated)));
     own.filter_map(|(path, text)| {
         let lines = text.lines().count();
         (lines > MAX_LINES).then(|| {

@@ -122,7 +122,7 @@ mod tests {
             ("docs/use/b.md", ""),
             (path, text),
         ]);
-        check(&tree).into_iter().map(|finding| finding.what).collect()
+        check(&tree).into_iter().map(|finding| finding.message).collect()
     }
 
     #[test]

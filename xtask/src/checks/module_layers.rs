@@ -153,7 +153,7 @@ mod tests {
         {
             tree.files.insert(format!("node/src/{path}"), (*text).to_owned());
         }
-        check(&tree).into_iter().map(|finding| finding.what).collect()
+        check(&tree).into_iter().map(|finding| finding.message).collect()
     }
 
     fn findings(path: &str, text: &str) -> Vec<String> {

@@ -3,7 +3,7 @@
 use crate::{finding::Finding, tree::Tree};
 
 /// The strings by which manifests refer to these features.
-const NAMED: [&str; 4] = ["seeded-bugs", "\"failpoints\"", "fail/failpoints", "hansard-failpoint/failpoints"];
+const FEATURE_NAMES: [&str; 4] = ["seeded-bugs", "\"failpoints\"", "fail/failpoints", "hansard-failpoint/failpoints"];
 /// The only manifest lines that may mention these features. None of them enables a feature by default.
 const ALLOWED: [(&str, &str); 4] = [
     ("domain/Cargo.toml", "seeded-bugs = []"),
@@ -12,25 +12,25 @@ const ALLOWED: [(&str, &str); 4] = [
     ("cli/Cargo.toml", "failpoints = [\"hansard-failpoint/failpoints\"]"),
 ];
 /// The binary's entry point, and the assertion with which it refuses to build with seeded bugs.
-const SHIPS: (&str, &str) = ("cli/src/main.rs", "assert!(!hansard_domain::bug::PLANTED");
+const RELEASE_GUARD: (&str, &str) = ("cli/src/main.rs", "assert!(!hansard_domain::bug::PLANTED");
 
 /// Checks every manifest, and that the binary still contains its assertion.
 pub fn check(tree: &Tree) -> Vec<Finding> {
     let mut findings = vec![];
     for (path, text) in tree.files.iter().filter(|(path, _)| path.ends_with("Cargo.toml")) {
         for (index, line) in text.lines().enumerate() {
-            if NAMED.iter().any(|name| line.contains(name)) && !ALLOWED.contains(&(path, line.trim())) {
-                let what =
+            if FEATURE_NAMES.iter().any(|name| line.contains(name)) && !ALLOWED.contains(&(path, line.trim())) {
+                let message =
                     "only the tests listed in xtask/src/checks/seeded.rs may enable planted bugs and fail points";
-                findings.push(Finding::at(path, index + 1, what));
+                findings.push(Finding::at(path, index + 1, message));
             }
         }
     }
-    let (path, words) = SHIPS;
-    if tree.get(path).is_some_and(|text| !text.contains(words)) {
+    let (path, assertion) = RELEASE_GUARD;
+    if tree.get(path).is_some_and(|text| !text.contains(assertion)) {
         findings.push(Finding::file(
             path,
-            format!("`{words}` is missing: production builds must not contain planted bugs"),
+            format!("`{assertion}` is missing: production builds must not contain planted bugs"),
         ));
     }
     findings
@@ -51,8 +51,8 @@ mod tests {
         assert_eq!(found(&[("domain/Cargo.toml", domain), ("tests/sim/Cargo.toml", sim)]), 0);
         assert_eq!(found(&[("node/Cargo.toml", domain)]), 1);
         assert_eq!(found(&[("domain/Cargo.toml", "[features]\ndefault = [\"seeded-bugs\"]\nseeded-bugs = []")]), 1);
-        let asks = "[dependencies]\nhansard-domain = { workspace = true, features = [\"seeded-bugs\"] }";
-        assert_eq!(found(&[("cli/Cargo.toml", asks)]), 1);
+        let enables = "[dependencies]\nhansard-domain = { workspace = true, features = [\"seeded-bugs\"] }";
+        assert_eq!(found(&[("cli/Cargo.toml", enables)]), 1);
     }
 
     #[test]

@@ -4,7 +4,7 @@ use crate::{finding::Finding, tree::Tree};
 
 const PATH: &str = "tests/suites.toml";
 /// The Makefile targets that need no suite of their own.
-const NO_TESTS: [&str; 17] = [
+const EXEMPT_TARGETS: [&str; 17] = [
     "help",
     "deps",
     "deps-test",
@@ -25,39 +25,39 @@ const NO_TESTS: [&str; 17] = [
 ];
 
 /// Build scripts, which both test targets and other targets call.
-const BUILDERS: [&str; 3] = ["scripts/env.sh", "scripts/deps.sh", "scripts/cargo.sh"];
+const BUILD_SCRIPTS: [&str; 3] = ["scripts/env.sh", "scripts/deps.sh", "scripts/cargo.sh"];
 
 /// Checks that each suite is scheduled, and that each test target of the Makefile has a suite.
 pub fn check(tree: &Tree) -> Vec<Finding> {
     let Some(text) = tree.get(PATH) else { return vec![] };
     let table: toml::Table = match text.parse() {
         Ok(table) => table,
-        Err(why) => return vec![Finding::file(PATH, why.to_string())],
+        Err(error) => return vec![Finding::file(PATH, error.to_string())],
     };
     let suites = table.get("suite").and_then(toml::Value::as_array).map(Vec::as_slice).unwrap_or_default();
     let mut findings = vec![];
     for suite in suites {
-        let name = word(suite, "name").unwrap_or("a suite without a name");
-        if word(suite, "stage").is_none() && word(suite, "nightly").is_none() {
+        let name = string_field(suite, "name").unwrap_or("a suite without a name");
+        if string_field(suite, "stage").is_none() && string_field(suite, "nightly").is_none() {
             findings.push(Finding::file(PATH, format!("{name}: it has neither a stage nor a nightly part")));
         }
     }
-    let commands: Vec<&str> = suites.iter().filter_map(|suite| word(suite, "run")).collect();
+    let commands: Vec<&str> = suites.iter().filter_map(|suite| string_field(suite, "run")).collect();
     for (target, recipe) in targets(tree.get("Makefile").unwrap_or_default()) {
         let scripts = recipe
             .split_whitespace()
             .map(|word| word.trim_start_matches('@'))
-            .filter(|word| word.starts_with("scripts/") && !BUILDERS.contains(word));
+            .filter(|word| word.starts_with("scripts/") && !BUILD_SCRIPTS.contains(word));
         let by_script = |command: &&str| scripts.clone().any(|script| command.contains(script));
         let by_make = |command: &&str| command.contains(&format!("make --no-print-directory {target}"));
-        if !NO_TESTS.contains(&target) && !commands.iter().any(|command| by_make(command) || by_script(command)) {
+        if !EXEMPT_TARGETS.contains(&target) && !commands.iter().any(|command| by_make(command) || by_script(command)) {
             findings.push(Finding::file(PATH, format!("no suite runs `make {target}`")));
         }
     }
     findings
 }
 
-fn word<'suite>(suite: &'suite toml::Value, key: &str) -> Option<&'suite str> {
+fn string_field<'suite>(suite: &'suite toml::Value, key: &str) -> Option<&'suite str> {
     suite.get(key).and_then(toml::Value::as_str)
 }
 
@@ -81,7 +81,7 @@ mod tests {
 
     fn found(suites: &str) -> Vec<String> {
         let tree = Tree::of(&[(PATH, suites), ("Makefile", MAKEFILE)]);
-        check(&tree).into_iter().map(|finding| finding.what).collect()
+        check(&tree).into_iter().map(|finding| finding.message).collect()
     }
 
     const LINT: &str = "[[suite]]\nname = 'lint'\nrun = 'scripts/lint.sh'\nstage = 'lint'\n";
@@ -95,7 +95,7 @@ mod tests {
 
     #[test]
     fn suite_without_stage_or_nightly_part_is_reported() {
-        let nobody = SIM.replace("nightly = 'sim'", "");
-        assert_eq!(found(&format!("{LINT}{nobody}")), ["sim: it has neither a stage nor a nightly part"]);
+        let unscheduled = SIM.replace("nightly = 'sim'", "");
+        assert_eq!(found(&format!("{LINT}{unscheduled}")), ["sim: it has neither a stage nor a nightly part"]);
     }
 }

@@ -37,8 +37,8 @@ pub fn check(tree: &Tree) -> Vec<Finding> {
     for (&(area, term), places) in &found {
         let (count, limit, instead) = (places.len(), *allowed.get(&(area, term)).unwrap_or(&0), advice[term]);
         if count > limit && limit > 0 {
-            let what = format!("the count of \"{term}\" in {area} rose from {limit} to {count}; write: {instead}");
-            findings.push(Finding::file(COUNTS, what));
+            let message = format!("the count of \"{term}\" in {area} rose from {limit} to {count}; write: {instead}");
+            findings.push(Finding::file(COUNTS, message));
         }
         if limit == 0 {
             for Occurrence { path, form } in places {
@@ -230,7 +230,7 @@ mod tests {
     #[test]
     fn a_higher_count_fails_and_cannot_be_recorded() {
         let tree = tree("cli\tfrob\t1\n", "cli/a.rs", "// frob frob");
-        assert_eq!(check(&tree)[0].what, "the count of \"frob\" in cli rose from 1 to 2; write: fix");
+        assert_eq!(check(&tree)[0].message, "the count of \"frob\" in cli rose from 1 to 2; write: fix");
         assert_eq!(lowered(&tree), "cli\tfrob\t1\n");
     }
 

@@ -22,7 +22,7 @@ pub fn check(tree: &Tree) -> Vec<Finding> {
     own.flat_map(|(path, text)| {
         text.lines().enumerate().flat_map(move |(index, line)| {
             let found = WORDS.iter().filter(move |(word, _)| line.contains(word));
-            found.map(move |(word, what)| Finding::at(path, index + 1, format!("`{word}`: {what}")))
+            found.map(move |(word, advice)| Finding::at(path, index + 1, format!("`{word}`: {advice}")))
         })
     })
     .collect()

@@ -19,33 +19,33 @@ use super::setup::{OFFICES, ROUND_TRIPS_MS};
 use crate::dev::plan::Plan;
 
 /// The maximum size of one delayed chunk, in bytes.
-const PIECE: usize = 16 << 10;
+const CHUNK_BYTES: usize = 16 << 10;
 /// The maximum number of chunks in flight in one direction of a connection. This is 32 MiB, more than any flow control
 /// window.
-const PIECES: usize = 2_048;
+const MAX_CHUNKS_IN_FLIGHT: usize = 2_048;
 /// The pause after a failed accept, which prevents a busy loop.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
 /// A chunk's delivery time and its bytes. An empty chunk marks the end of the stream.
-type Piece = (Instant, Bytes);
+type Chunk = (Instant, Bytes);
 
 /// The forwarders from each office to each node of the other offices.
-pub(in crate::dev) struct Lines {
+pub(in crate::dev) struct WanLinks {
     outages: watch::Sender<Outages>,
     reach: BTreeMap<&'static str, Vec<String>>,
 }
 
-impl Lines {
+impl WanLinks {
     pub(super) async fn start(plan: &Plan) -> io::Result<Self> {
-        let mut lines = Self { outages: watch::Sender::default(), reach: BTreeMap::new() };
+        let mut links = Self { outages: watch::Sender::default(), reach: BTreeMap::new() };
         for office in OFFICES {
             for node in plan.nodes.iter().filter(|node| node.site != office) {
                 let advertised = node.address("rpc");
-                let way = lines.forward([office, node.site], advertised.clone()).await?;
-                lines.reach.entry(office).or_default().push(format!("{advertised}={way}"));
+                let forwarder = links.forward([office, node.site], advertised.clone()).await?;
+                links.reach.entry(office).or_default().push(format!("{advertised}={forwarder}"));
             }
         }
-        Ok(lines)
+        Ok(links)
     }
 
     /// Starts a forwarder from the office `ends[0]` to the address `to` in the office `ends[1]`. Returns the
@@ -55,11 +55,11 @@ impl Lines {
         let address = listener.local_addr()?;
         let between = ROUND_TRIPS_MS.iter().find(|(a, b, _)| ends.contains(a) && ends.contains(b));
         let delay = Duration::from_millis(between.map_or(0, |(.., round_trip)| round_trip / 2));
-        let line = Line { ends, delay, outages: self.outages.subscribe() };
+        let link = WanLink { ends, delay, outages: self.outages.subscribe() };
         tokio::spawn(async move {
             loop {
                 match listener.accept().await {
-                    Ok((near, _)) => drop(tokio::spawn(line.clone().carry(near, to.clone()))),
+                    Ok((near, _)) => drop(tokio::spawn(link.clone().proxy(near, to.clone()))),
                     Err(_) => sleep(ACCEPT_PAUSE).await,
                 }
             }
@@ -73,7 +73,7 @@ impl Lines {
     }
 
     /// Silently blocks all traffic to and from the office.
-    pub(super) fn cut(&self, office: &'static str) {
+    pub(super) fn isolate(&self, office: &'static str) {
         self.outages.send_if_modified(|outages| outages.isolated.insert(office));
     }
 
@@ -83,7 +83,7 @@ impl Lines {
     }
 
     /// Repairs the office's links, and returns whether any was down. Held bytes arrive, as TCP would retransmit them.
-    pub(super) fn join(&self, office: &'static str) -> bool {
+    pub(super) fn repair(&self, office: &'static str) -> bool {
         self.outages.send_if_modified(|outages| outages.repair(office))
     }
 
@@ -99,19 +99,19 @@ impl Lines {
 
 /// The simulated WAN link from one office to another.
 #[derive(Clone)]
-struct Line {
+struct WanLink {
     ends: [&'static str; 2],
     /// The one-way latency.
     delay: Duration,
     outages: watch::Receiver<Outages>,
 }
 
-impl Line {
-    async fn carry(self, near: TcpStream, to: String) -> io::Result<()> {
+impl WanLink {
+    async fn proxy(self, near: TcpStream, to: String) -> io::Result<()> {
         near.set_nodelay(true)?;
         let (near_read, near_write) = near.into_split();
-        let (outward, outward_due) = mpsc::channel(PIECES);
-        let mut sending = pin!(self.take(near_read, outward));
+        let (outward, outward_due) = mpsc::channel(MAX_CHUNKS_IN_FLIGHT);
+        let mut sending = pin!(self.read_chunks(near_read, outward));
         let connecting = async {
             // The TCP handshake takes a round trip, and the first bytes then need another one-way delay.
             sleep(self.delay * 3).await;
@@ -125,23 +125,23 @@ impl Line {
         };
         far.set_nodelay(true)?;
         let (far_read, far_write) = far.into_split();
-        let (back, back_due) = mpsc::channel(PIECES);
+        let (back, back_due) = mpsc::channel(MAX_CHUNKS_IN_FLIGHT);
         let [caller, callee] = self.ends;
         tokio::join!(
             sending,
             self.deliver([caller, callee], outward_due, far_write),
-            self.take(far_read, back),
+            self.read_chunks(far_read, back),
             self.deliver([callee, caller], back_due, near_write)
         );
         Ok(())
     }
 
-    async fn take(&self, mut from: OwnedReadHalf, under_way: mpsc::Sender<Piece>) {
-        let mut buffer = vec![0; PIECE];
+    async fn read_chunks(&self, mut from: OwnedReadHalf, in_flight: mpsc::Sender<Chunk>) {
+        let mut buffer = vec![0; CHUNK_BYTES];
         loop {
             let read = from.read(&mut buffer).await.unwrap_or(0);
-            let piece = (Instant::now() + self.delay, Bytes::copy_from_slice(&buffer[..read]));
-            if under_way.send(piece).await.is_err() || read == 0 {
+            let chunk = (Instant::now() + self.delay, Bytes::copy_from_slice(&buffer[..read]));
+            if in_flight.send(chunk).await.is_err() || read == 0 {
                 return;
             }
         }
@@ -149,8 +149,8 @@ impl Line {
 
     /// Writes each chunk to `to` once it is due and the direction is not blocked. Returning drops `to`, which ends the
     /// receiver's stream.
-    async fn deliver(&self, direction: Direction, mut under_way: mpsc::Receiver<Piece>, mut to: OwnedWriteHalf) {
-        while let Some((due, bytes)) = under_way.recv().await {
+    async fn deliver(&self, direction: Direction, mut in_flight: mpsc::Receiver<Chunk>, mut to: OwnedWriteHalf) {
+        while let Some((due, bytes)) = in_flight.recv().await {
             sleep_until(due).await;
             self.wait_until(|outages| !outages.blocks(direction)).await;
             if to.write_all(&bytes).await.is_err() {
@@ -171,12 +171,12 @@ mod tests {
 
     #[tokio::test]
     async fn one_way_failure_blocks_one_direction_and_new_connections() {
-        let lines = Lines { outages: watch::Sender::default(), reach: BTreeMap::new() };
+        let links = WanLinks { outages: watch::Sender::default(), reach: BTreeMap::new() };
         let node = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let address = lines.forward(["denver", "boston"], node.local_addr().unwrap().to_string()).await.unwrap();
+        let address = links.forward(["denver", "boston"], node.local_addr().unwrap().to_string()).await.unwrap();
         let mut denver = TcpStream::connect(address).await.unwrap();
         let (mut boston, _) = node.accept().await.unwrap();
-        lines.block(&[["boston", "denver"]]);
+        links.block(&[["boston", "denver"]]);
         denver.write_u8(1).await.unwrap();
         assert_eq!(boston.read_u8().await.unwrap(), 1);
         boston.write_u8(2).await.unwrap();
@@ -186,36 +186,36 @@ mod tests {
             _ = node.accept() => panic!("a handshake succeeded"),
             () = sleep(Duration::from_millis(200)) => {}
         }
-        assert!(lines.join("denver"));
+        assert!(links.repair("denver"));
         assert_eq!(denver.read_u8().await.unwrap(), 2);
     }
 
     #[tokio::test]
     async fn partition_silently_holds_bytes_until_link_is_repaired() {
-        let lines = Lines { outages: watch::Sender::default(), reach: BTreeMap::new() };
+        let links = WanLinks { outages: watch::Sender::default(), reach: BTreeMap::new() };
         let node = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let way = lines.forward(["denver", "boston"], node.local_addr().unwrap().to_string()).await.unwrap();
-        let mut near = TcpStream::connect(way).await.unwrap();
+        let forwarder = links.forward(["denver", "boston"], node.local_addr().unwrap().to_string()).await.unwrap();
+        let mut near = TcpStream::connect(forwarder).await.unwrap();
         let (mut far, _) = node.accept().await.unwrap();
-        lines.cut("bangalore");
-        let began = Instant::now();
+        links.isolate("bangalore");
+        let start = Instant::now();
         near.write_u8(1).await.unwrap();
         assert_eq!(far.read_u8().await.unwrap(), 1);
         far.write_u8(2).await.unwrap();
         assert_eq!(near.read_u8().await.unwrap(), 2);
-        assert!(began.elapsed() >= Duration::from_millis(40));
+        assert!(start.elapsed() >= Duration::from_millis(40));
 
-        lines.cut("boston");
+        links.isolate("boston");
         near.write_u8(3).await.unwrap();
         drop(near);
-        let mut new = TcpStream::connect(way).await.unwrap();
+        let mut new = TcpStream::connect(forwarder).await.unwrap();
         tokio::select! {
             _ = far.read_u8() => panic!("an open connection delivered data or closed during the partition"),
             _ = node.accept() => panic!("a new connection was forwarded during the partition"),
             _ = new.read_u8() => panic!("a new connection was closed during the partition"),
             () = sleep(Duration::from_millis(200)) => {}
         }
-        lines.join("boston");
+        links.repair("boston");
         let mut rest = Vec::new();
         far.read_to_end(&mut rest).await.unwrap();
         assert_eq!(rest, [3]);

@@ -13,7 +13,7 @@ use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 
 use crate::dev::plan::Plan;
-use crate::dev::ready::{self, ClusterInfo, POLL};
+use crate::dev::ready::{self, ClusterInfo, POLL_INTERVAL};
 use crate::dev::screen;
 use crate::exit::Failure;
 
@@ -32,11 +32,11 @@ const SHARED_ROOM: &str = "launch";
 /// The lease: how long an isolated office keeps accepting changes, in seconds.
 const LEASE_S: i64 = 3_600;
 /// The timeout for a call. It is generous, because nine processes are starting on one machine.
-const PATIENCE: Duration = Duration::from_secs(60);
+const CALL_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long `hansard dev burn` waits for the cluster to notice that the office is unreachable.
-const LOSS_BOUND: Duration = Duration::from_secs(30);
+const LOSS_DETECTION_TIMEOUT: Duration = Duration::from_secs(30);
 /// The interval between polls of the cluster's status. Each poll queries all nodes.
-const LOOK_PAUSE: Duration = Duration::from_millis(300);
+const STATUS_POLL_INTERVAL: Duration = Duration::from_millis(300);
 
 /// Looks up an office by name. Fails if it is not in `OFFICES`.
 pub(in crate::dev) fn office(name: &str) -> Result<&'static str> {
@@ -46,7 +46,7 @@ pub(in crate::dev) fn office(name: &str) -> Result<&'static str> {
 
 /// Returns the demo users of an office.
 pub(in crate::dev) fn people_of(office: &str) -> [&'static str; 2] {
-    PEOPLE[OFFICES.iter().position(|one| *one == office).unwrap_or(0)]
+    PEOPLE[OFFICES.iter().position(|name| *name == office).unwrap_or(0)]
 }
 
 /// Returns the first office that is not `office`.
@@ -77,7 +77,7 @@ impl DemoSetup {
         let router =
             self.plan.routers.iter().find(|router| router.site == office).context("an office has no router")?;
         let mut config = Config::new([router.grpc_url()], self.tokens.get(person).cloned().unwrap_or_default());
-        (config.connect_deadline, config.deadline) = (PATIENCE, PATIENCE);
+        (config.connect_deadline, config.deadline) = (CALL_TIMEOUT, CALL_TIMEOUT);
         let own = router.address("grpc");
         config.connector = Some(Connector(Arc::new(move |address| {
             let is_own = address == own;
@@ -98,21 +98,21 @@ impl DemoSetup {
     ///
     /// If an office was destroyed, returns as soon as an operator can read the cluster's status, because a forced
     /// failover may still be needed.
-    pub(in crate::dev) async fn set_up(&self, burnt: Option<&str>) -> Result<ClusterInfo> {
-        let routers: Vec<_> = self.plan.routers.iter().filter(|router| Some(router.site) != burnt).collect();
+    pub(in crate::dev) async fn set_up(&self, destroyed: Option<&str>) -> Result<ClusterInfo> {
+        let routers: Vec<_> = self.plan.routers.iter().filter(|router| Some(router.site) != destroyed).collect();
         for router in &routers {
             while !ready::is_ready(&router.address("metrics")).await {
-                sleep(POLL).await;
+                sleep(POLL_INTERVAL).await;
             }
         }
         let operator = self.connect(OPERATORS[0], routers[0].site).await?;
-        let is_whole = |status: &GetClusterStatusResponse| {
-            let led = !status.shards.is_empty() && status.shards.iter().all(|shard| shard.leader != 0);
-            burnt.is_some() || led && status.nodes.len() >= self.plan.nodes.len()
+        let is_ready_for_setup = |status: &GetClusterStatusResponse| {
+            let all_have_leader = !status.shards.is_empty() && status.shards.iter().all(|shard| shard.leader != 0);
+            destroyed.is_some() || all_have_leader && status.nodes.len() >= self.plan.nodes.len()
         };
-        let status = wait_for(&operator, is_whole).await;
-        if burnt.is_none() {
-            self.give_homes(&operator, &status).await?;
+        let status = wait_for(&operator, is_ready_for_setup).await;
+        if destroyed.is_none() {
+            self.assign_home_shards(&operator, &status).await?;
             wait_for(&operator, |status| status.shards.iter().all(|shard| is_settled(shard, status))).await;
             let rooms = self.make_rooms().await?;
             self.rooms.get_or_init(|| rooms);
@@ -131,18 +131,18 @@ impl DemoSetup {
             )
         };
         // Ignore a timeout: while another office is partitioned, the cluster cannot detect the loss.
-        let _ = timeout(LOSS_BOUND, waiting).await;
+        let _ = timeout(LOSS_DETECTION_TIMEOUT, waiting).await;
     }
 
     /// Assigns an equal share of the shards to each unconfigured office. At least one shard stays spread over all
     /// offices.
-    async fn give_homes(&self, first: &Client, status: &GetClusterStatusResponse) -> Result<()> {
+    async fn assign_home_shards(&self, first: &Client, status: &GetClusterStatusResponse) -> Result<()> {
         let is_new = |site: &&str| status.offices.iter().all(|office| office.site != *site);
         let new: Vec<&str> = OFFICES.into_iter().filter(is_new).collect();
         if new.is_empty() {
             return Ok(());
         }
-        screen::quote("Assigning shards to the offices …");
+        screen::print_dim("Assigning shards to the offices …");
         let second = self.connect(OPERATORS[1], OFFICES[0]).await?;
         // Subtract `meta`, which the status lists as a shard, and the shard that stays spread.
         let shards = status.shards.len().saturating_sub(2) / OFFICES.len();
@@ -154,9 +154,9 @@ impl DemoSetup {
                 alone: Some(prost_types::Duration { seconds: LEASE_S, nanos: 0 }),
                 ..Office::default()
             };
-            let asked = first.set_office(office).await.with_context(|| format!("cannot configure office {site}"))?;
+            let response = first.set_office(office).await.with_context(|| format!("cannot configure office {site}"))?;
             second
-                .confirm_act(&asked.act.unwrap_or_default().id)
+                .confirm_act(&response.act.unwrap_or_default().id)
                 .await
                 .with_context(|| format!("cannot configure office {site}"))?;
         }
@@ -164,9 +164,9 @@ impl DemoSetup {
     }
 
     async fn make_rooms(&self) -> Result<BTreeMap<&'static str, String>> {
-        let everybody = OFFICES.into_iter().flat_map(|office| people_of(office).map(|person| (person, office)));
+        let all_users = OFFICES.into_iter().flat_map(|office| people_of(office).map(|person| (person, office)));
         let sessions =
-            everybody.map(async |(person, office)| anyhow::Ok((person, self.connect(person, office).await?)));
+            all_users.map(async |(person, office)| anyhow::Ok((person, self.connect(person, office).await?)));
         let sessions: BTreeMap<&str, Client> = try_join_all(sessions).await?.into_iter().collect();
         let mut rooms = vec![
             (COMPANY_ROOM, "*", PEOPLE.concat()),
@@ -193,9 +193,9 @@ async fn make_room(number: usize, name: &str, home: &str, members: Vec<Client>) 
         home: home.to_owned(),
         ..CreateRoomRequest::default()
     };
-    let made: CreateRoomResponse =
+    let response: CreateRoomResponse =
         members[0].call("hansard.v1.RoomService/CreateRoom", &request, Some(&request.request_id)).await?;
-    let room = made.room.unwrap_or_default().id;
+    let room = response.room.unwrap_or_default().id;
     let mut inviting = Vec::new();
     for (step, member) in members.iter().enumerate().skip(1) {
         let (owner, room) = (members[0].with_request_id(id(step).parse::<RequestId>()?), &room);
@@ -212,7 +212,7 @@ async fn wait_for(operator: &Client, done: impl Fn(&GetClusterStatusResponse) ->
             Ok(_) => {}
             Err(error) => tracing::debug!(%error, "cluster status not available yet"),
         }
-        sleep(LOOK_PAUSE).await;
+        sleep(STATUS_POLL_INTERVAL).await;
     }
 }
 

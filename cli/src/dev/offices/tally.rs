@@ -16,7 +16,7 @@ pub(super) struct Tally {
     /// Messages that are missing from the room.
     lost: usize,
     /// Messages that appear more than once.
-    doubled: usize,
+    duplicated: usize,
     /// Messages whose seq differs from the ack's, or that precede an earlier message of the same sender.
     reordered: usize,
 }
@@ -27,16 +27,16 @@ impl Tally {
     pub(super) fn add(&mut self, sender: &str, acked: &[AckedMessage], room: &[Event]) {
         let mut last = 0;
         for message in acked {
-            let is_it =
+            let is_match =
                 |event: &&Event| event.kind == "message" && event.sender == sender && event.text == message.text;
-            let seqs: Vec<u64> = room.iter().filter(is_it).map(|event| event.seq).collect();
+            let seqs: Vec<u64> = room.iter().filter(is_match).map(|event| event.seq).collect();
             match seqs[..] {
                 [] => self.lost += 1,
                 [seq] => {
                     self.reordered += usize::from(seq != message.seq || seq < last);
                     last = seq;
                 }
-                _ => self.doubled += 1,
+                _ => self.duplicated += 1,
             }
         }
     }
@@ -48,7 +48,7 @@ impl Tally {
 
 impl fmt::Display for Tally {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} lost, {} duplicated, {} reordered", self.lost, self.doubled, self.reordered)
+        write!(f, "{} lost, {} duplicated, {} reordered", self.lost, self.duplicated, self.reordered)
     }
 }
 

@@ -85,7 +85,7 @@ fn later_readers(room: &Room<'_>, entry: &Entry) -> String {
         !entry.is_concealed() && member.reads_from_seq.is_some_and(|from| (from..member.from_seq).contains(&entry.seq))
     });
     let mut later: BTreeSet<&str> = members.map(|member| member.person.as_str()).collect();
-    for member in room.members().iter().filter(|member| member.has(entry.seq)) {
+    for member in room.members().iter().filter(|member| member.contains(entry.seq)) {
         later.remove(member.person.as_str());
     }
     match later.len() {

@@ -37,18 +37,18 @@ pub(super) fn compare(
     let files = sums::files(folder)?;
     let (release, people) = match people {
         Some(people) => (Release::V0_3, people.clone()),
-        None if manifest.is_whole() => (Release::V0_2, names::from_log(folder)?),
+        None if manifest.is_full_export() => (Release::V0_2, names::from_log(folder)?),
         None => (Release::V0_2, names::from_renderings(folder, manifest, &rooms, &files)?),
     };
     let is_rendering = |name: &String| name.split_once('/').is_some_and(|(format, _)| formats.contains(&format));
     let mut remaining: BTreeSet<String> = files.into_iter().filter(is_rendering).collect();
-    let mut wrong = Vec::new();
+    let mut findings = Vec::new();
     let mut expect = |name: String, expected: String| -> Result<()> {
         let path = folder.join(&name);
         if !remaining.remove(&name) {
-            wrong.push(format!("{name} is missing"));
+            findings.push(format!("{name} is missing"));
         } else if fs::metadata(&path)?.len() != expected.len() as u64 || fs::read(&path)? != expected.as_bytes() {
-            wrong.push(format!("{name} does not match the verified entries"));
+            findings.push(format!("{name} does not match the verified entries"));
         }
         Ok(())
     };
@@ -76,6 +76,6 @@ pub(super) fn compare(
     if release == Release::V0_3 && formats.contains(&"html") {
         expect("html/index.html".to_owned(), index.render(folder, manifest, &people)?)?;
     }
-    wrong.extend(remaining.iter().map(|name| format!("{name} was added: no entry corresponds to it")));
-    Ok(wrong)
+    findings.extend(remaining.iter().map(|name| format!("{name} was added: no entry corresponds to it")));
+    Ok(findings)
 }

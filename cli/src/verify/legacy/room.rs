@@ -9,11 +9,11 @@ use anyhow::Result;
 use data_encoding::HEXLOWER;
 use hansard_domain::meta::MetaAction;
 use hansard_domain::{Content, Kind, ShardId};
-use hansard_export::attached::place_of;
-use hansard_export::members::Spell;
+use hansard_export::attached::attachment_path;
+use hansard_export::members::MembershipPeriod;
 use hansard_export::people::People;
 use hansard_export::production::Remark;
-use hansard_export::{Manifest, file_of, line};
+use hansard_export::{Manifest, line, shard_file_path};
 use serde::Deserialize;
 
 /// The maximum total size of the attachments that releases 0.2.0 and 0.3.0 embedded in one file.
@@ -99,7 +99,7 @@ impl Entry {
 
     fn find_attachments(&mut self, folder: &Path) {
         for (file, position) in self.files().into_iter().zip(1..) {
-            let path = place_of(&self.room, self.seq, position, &file.name);
+            let path = attachment_path(&self.room, self.seq, position, &file.name);
             if !folder.join(&path).is_file() {
                 continue;
             }
@@ -128,7 +128,7 @@ pub(super) fn locate(folder: &Path, manifest: &Manifest) -> Result<Vec<Location>
         if shard == ShardId::META {
             continue;
         }
-        let (path, mut offset) = (file_of(folder, shard), 0);
+        let (path, mut offset) = (shard_file_path(folder, shard), 0);
         let mut rooms: BTreeMap<String, Location> = BTreeMap::new();
         for line in BufReader::new(File::open(&path)?).split(b'\n') {
             let line = line?;
@@ -195,12 +195,12 @@ impl Room<'_> {
         self.people.name(&entry.actor, &entry.time)
     }
 
-    pub(super) fn members(&self) -> &[Spell] {
+    pub(super) fn members(&self) -> &[MembershipPeriod] {
         self.manifest.members.get(self.id).map_or(&[], Vec::as_slice)
     }
 
     pub(super) fn recipients(&self, entry: &Entry) -> Vec<&str> {
-        let members = self.members().iter().filter(|member| !entry.is_concealed() && member.has(entry.seq));
+        let members = self.members().iter().filter(|member| !entry.is_concealed() && member.contains(entry.seq));
         members.map(|member| member.person.as_str()).filter(|user| *user != entry.actor).collect()
     }
 
@@ -227,7 +227,7 @@ pub(super) struct MetaLine {
 
 impl MetaLine {
     pub(super) fn for_each(folder: &Path, mut visit: impl FnMut(Self)) -> Result<()> {
-        for line in BufReader::new(File::open(file_of(folder, ShardId::META))?).lines() {
+        for line in BufReader::new(File::open(shard_file_path(folder, ShardId::META))?).lines() {
             visit(serde_json::from_str(&line?)?);
         }
         Ok(())

@@ -73,7 +73,7 @@ pub(super) fn render(room: &Room<'_>, day: &[Entry]) -> Result<String> {
 fn manifest(room: &Room<'_>, day: &[Entry], events: &[Value]) -> Value {
     let (first, last, is_direct) = (&day[0], &day[day.len() - 1], room.titles.is_direct);
     let mut named: BTreeSet<&str> = day.iter().map(|entry| entry.actor.as_str()).collect();
-    let members = room.members().iter().filter(|member| is_direct || member.has(first.seq));
+    let members = room.members().iter().filter(|member| is_direct || member.contains(first.seq));
     let mut present: BTreeSet<&str> = members.map(|member| member.person.as_str()).collect();
     if room.release == Release::V0_2 || present.is_empty() {
         present.clone_from(&named);

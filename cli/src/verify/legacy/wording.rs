@@ -222,7 +222,7 @@ pub(super) fn account_details(action: &MetaAction) -> String {
             | AccountAction::AcceptInvitation { attributes, .. }
             | AccountAction::MakeCredential { attributes, .. },
         ) => attribute_list(attributes),
-        MetaAction::Account(AccountAction::KeepNotes { text, .. }) => text.clone(),
+        MetaAction::Account(AccountAction::SaveNotes { text, .. }) => text.clone(),
         MetaAction::Account(AccountAction::Social(action)) => social_details(action),
         _ => String::new(),
     }
@@ -245,7 +245,7 @@ fn social_details(action: &SocialAction) -> String {
 }
 
 fn attribute_list(attributes: &Attributes) -> String {
-    let values = Attribute::ALL.iter().filter(|attribute| attributes.speaks_of(**attribute)).filter_map(|attribute| {
+    let values = Attribute::ALL.iter().filter(|attribute| attributes.mentions(**attribute)).filter_map(|attribute| {
         let name: String = format!("{attribute:?}").chars().fold(String::new(), |mut name, c| {
             if c.is_uppercase() && !name.is_empty() {
                 name.push(' ');
@@ -253,7 +253,7 @@ fn attribute_list(attributes: &Attributes) -> String {
             name.push(c.to_ascii_lowercase());
             name
         });
-        Some(format!("{name} {}", attribute.in_words(attributes.get(*attribute))?))
+        Some(format!("{name} {}", attribute.display_value(attributes.get(*attribute))?))
     });
     values.collect::<Vec<_>>().join("; ")
 }

@@ -13,7 +13,7 @@ use hansard_export::collection::{Cluster, signed};
 use hansard_export::{ExportError, Writer, attached};
 
 use super::{CLUSTER, SHARD, entry, records, signer};
-use crate::export::proofs::{Checkpoints, End, ends};
+use crate::export::proofs::{Checkpoints, ShardEnd, ends};
 
 /// A cluster whose first checkpoint of the shard is signed with a key that `meta` has already replaced.
 struct Rotating(Cell<bool>);
@@ -78,11 +78,11 @@ async fn export_waits_for_checkpoints_with_new_key() {
 struct Lagging(Cell<Option<ShardId>>);
 
 impl Checkpoints for Lagging {
-    async fn latest(&self) -> anyhow::Result<BTreeMap<ShardId, End>> {
+    async fn latest(&self) -> anyhow::Result<BTreeMap<ShardId, ShardEnd>> {
         let lagging = self.0.take();
         Ok(BTreeMap::from([ShardId::META, SHARD].map(|shard| {
             let (size, key) = if lagging == Some(shard) { (4, signer(CLUSTER, 1)) } else { (5, new_key()) };
-            (shard, End { size, note: Some(checkpoint(shard, key).note) })
+            (shard, ShardEnd { size, note: Some(checkpoint(shard, key).note) })
         })))
     }
 

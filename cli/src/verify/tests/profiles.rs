@@ -5,7 +5,7 @@ use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes};
 use hansard_domain::read::RecordEntry;
 use hansard_domain::record::RefusedCount;
 use hansard_domain::{Body, Kind, ShardId};
-use hansard_export::{file_of, line};
+use hansard_export::{line, shard_file_path};
 
 use super::sample::ANN;
 use super::{SHARD, entry};
@@ -55,7 +55,7 @@ fn profile_erasure_explains_missing_content_and_removes_name() {
         (vec![erased(rename()), erasure.clone()], 0, false),
         (vec![rename(), erasure], 0, false),
     ] {
-        std::fs::write(file_of(folder.path(), ShardId::META), lines(&entries)).unwrap();
+        std::fs::write(shard_file_path(folder.path(), ShardId::META), lines(&entries)).unwrap();
         assert_eq!(profiles::unexplained(folder.path(), ShardId::META).unwrap().len(), unexplained);
         let names = profiles::directory(folder.path()).unwrap().people(None).newest();
         assert_eq!(names.values().any(|name| name == "Falcon"), is_named);
@@ -71,7 +71,7 @@ fn erased_level_1_claim_needs_erasure_entry() {
     let entries = [claim, erasure];
     assert_eq!(read(lines(&entries[..1]).as_bytes()).err(), None);
     for (count, unexplained) in [(1, 1), (2, 0)] {
-        std::fs::write(file_of(folder.path(), SHARD), lines(&entries[..count])).unwrap();
+        std::fs::write(shard_file_path(folder.path(), SHARD), lines(&entries[..count])).unwrap();
         assert_eq!(profiles::unexplained(folder.path(), SHARD).unwrap().len(), unexplained);
     }
 }

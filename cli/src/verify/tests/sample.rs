@@ -13,13 +13,13 @@ use hansard_domain::read::RecordEntry;
 use hansard_domain::record::{RefusedCount, leaf_hashes};
 use hansard_domain::tree::{Frontier, Hash};
 use hansard_domain::{
-    Body, Content, ContentState, File, FileId, FileKey, FileState, FileStates, Header, Kind, PersonId, Refusal,
-    RequestId, Role, RoomId, Salt, Sealed, ShardId, Visibility,
+    Body, Content, ContentState, Envelope, File, FileId, FileKey, FileState, FileStates, Header, Kind, PersonId,
+    Refusal, RequestId, Role, RoomId, Salt, ShardId, Visibility,
 };
 use hansard_evidence::{Checkpoint, Ledger, Note, Origin, Subtree, gaps, range_hash};
 use hansard_export::formats::{self, Format};
 use hansard_export::people::Directory;
-use hansard_export::{Manifest, attached, file_of, line, proofs};
+use hansard_export::{Manifest, attached, line, proofs, shard_file_path};
 
 use super::{CLUSTER, ROOM, SHARD, entry, key, records, signer};
 
@@ -36,12 +36,12 @@ pub(super) const PRICES: &[u8] = b"apples;1.42\n";
 
 /// Builds a shard's audit log entry by entry.
 #[derive(Default)]
-struct ParsedEntry {
+struct LogBuilder {
     entries: Vec<RecordEntry>,
     seqs: BTreeMap<RoomId, u64>,
 }
 
-impl ParsedEntry {
+impl LogBuilder {
     fn add(&mut self, room: RoomId, actor: PersonId, kind: Kind, content: &Content, fill: impl FnOnce(&mut Header)) {
         let index = self.entries.len() as u64;
         let mut header = Header::new(
@@ -62,12 +62,12 @@ impl ParsedEntry {
         let (salt, content) = (Salt([index as u8; 32]), content.encode());
         let body = match kind {
             Kind::Refused => Body::Erased(salt.commit(&content)),
-            _ => Body::Kept { salt, content: Sealed::clear(content) },
+            _ => Body::Kept { salt, content: Envelope::clear(content) },
         };
         self.entries.push(RecordEntry { header, state: ContentState::Shown, changed_by: 0, body });
     }
 
-    fn becomes(&mut self, room: RoomId, seq: u64, state: ContentState, changed_by: u64) {
+    fn set_state(&mut self, room: RoomId, seq: u64, state: ContentState, changed_by: u64) {
         let found =
             self.entries.iter_mut().find(|entry| (entry.header.room, entry.header.seq) == (Some(room), Some(seq)));
         let entry = found.expect("the entry exists");
@@ -79,7 +79,7 @@ impl ParsedEntry {
 }
 
 /// Returns the first `count` entries of a conversation between Ann and Bob. `price` is the text of the first message.
-pub(super) fn talk(price: &str, count: usize) -> Vec<RecordEntry> {
+pub(super) fn conversation(price: &str, count: usize) -> Vec<RecordEntry> {
     let text = |text: &str| Content { text: Some(text.to_owned()), ..Content::default() };
     let named = |name: &str| Content { name: Some(name.to_owned()), ..Content::default() };
     let created =
@@ -92,42 +92,42 @@ pub(super) fn talk(price: &str, count: usize) -> Vec<RecordEntry> {
         media_type: "text/csv".into(),
         name: "prices.csv".into(),
     };
-    let mut said = ParsedEntry::default();
-    said.add(ROOM, ANN, Kind::RoomCreated, &named("heron"), created);
-    said.add(ROOM, ANN, Kind::Invited, &Content::default(), |header| {
+    let mut log = LogBuilder::default();
+    log.add(ROOM, ANN, Kind::RoomCreated, &named("heron"), created);
+    log.add(ROOM, ANN, Kind::Invited, &Content::default(), |header| {
         (header.person, header.role) = (Some(BOB), Some(Role::Member));
     });
-    said.add(ROOM, BOB, Kind::Message, &text(price), |_| {});
-    said.add(OTHER_ROOM, BOB, Kind::RoomCreated, &named("other"), created);
-    said.add(ROOM, BOB, Kind::Message, &Content { files: Some(files_text(&[file])), ..text("the list") }, |_| {});
-    said.add(ROOM, BOB, Kind::Edit, &text("I can offer 1.60"), |header| header.target = Some(3));
-    said.add(OTHER_ROOM, BOB, Kind::Message, &text("a plan"), |_| {});
-    said.add(ROOM, ANN, Kind::Message, &text("the bad one"), |_| {});
-    said.add(ROOM, ANN, Kind::Redaction, &Content { reason: Some("a typo".into()), ..Content::default() }, |header| {
+    log.add(ROOM, BOB, Kind::Message, &text(price), |_| {});
+    log.add(OTHER_ROOM, BOB, Kind::RoomCreated, &named("other"), created);
+    log.add(ROOM, BOB, Kind::Message, &Content { files: Some(files_text(&[file])), ..text("the list") }, |_| {});
+    log.add(ROOM, BOB, Kind::Edit, &text("I can offer 1.60"), |header| header.target = Some(3));
+    log.add(OTHER_ROOM, BOB, Kind::Message, &text("a plan"), |_| {});
+    log.add(ROOM, ANN, Kind::Message, &text("the bad one"), |_| {});
+    log.add(ROOM, ANN, Kind::Redaction, &Content { reason: Some("a typo".into()), ..Content::default() }, |header| {
         header.target = Some(6)
     });
-    said.add(ROOM, ANN, Kind::Message, &text("my illness"), |_| {});
+    log.add(ROOM, ANN, Kind::Message, &text("my illness"), |_| {});
     let gone = Content { gone: Some("8".into()), reason: Some("GDPR 17".into()), ..Content::default() };
-    said.add(ROOM, ANN, Kind::Erased, &gone, |_| {});
-    said.add(ROOM, BOB, Kind::Refused, &text("no"), |header| {
+    log.add(ROOM, ANN, Kind::Erased, &gone, |_| {});
+    log.add(ROOM, BOB, Kind::Refused, &text("no"), |header| {
         let reason = Refusal::HeldForReview.number();
         header.refused =
             Some(RefusedCount { action: 2, reason, count: 1, first_us: header.time_us, last_us: header.time_us });
     });
-    said.add(ROOM, BOB, Kind::Message, &text("goodbye"), |_| {});
-    said.entries.truncate(count);
+    log.add(ROOM, BOB, Kind::Message, &text("goodbye"), |_| {});
+    log.entries.truncate(count);
     for (seq, state, by, index) in
         [(3, ContentState::Edited, 5, 5), (6, ContentState::Redacted, 7, 8), (8, ContentState::Erased, 9, 10)]
     {
         if index < count {
-            said.becomes(ROOM, seq, state, by);
+            log.set_state(ROOM, seq, state, by);
         }
     }
-    said.entries
+    log.entries
 }
 
 /// Builds the audit log of `meta`: the nodes, their keys, two users, and the audit events of two exports.
-pub(super) fn of_cluster() -> Vec<RecordEntry> {
+pub(super) fn meta_log() -> Vec<RecordEntry> {
     let [(_, mut meta), _] = records(CLUSTER, &[]);
     for (person, name) in [(ANN, "ann"), (BOB, "bob")] {
         let action = MetaAction::EnrollPerson { person, issuer: "https://id".into(), subject: name.into() };
@@ -162,33 +162,33 @@ fn root(leaves: &[Hash]) -> Hash {
 /// Writes an export in all formats. In a partial export, `selects` chooses the entries.
 pub(super) fn export(
     folder: &Path,
-    chosen: Manifest,
-    of_shard: &[RecordEntry],
+    selection: Manifest,
+    shard_log: &[RecordEntry],
     signers: &[(u8, u8)],
-    wants: &dyn Fn(&RecordEntry) -> bool,
+    selects: &dyn Fn(&RecordEntry) -> bool,
 ) {
     let _ = fs::remove_dir_all(folder);
     fs::create_dir_all(folder.join("proof")).unwrap();
-    let (meta, whole) = (of_cluster(), chosen.is_whole());
+    let (meta, is_full) = (meta_log(), selection.is_full_export());
     // The proof of `meta` covers the entries that define signers, and the selected entries.
-    let proves = |entry: &RecordEntry| Ledger::is_told_by(entry.header.kind) || wants(entry);
-    for (shard, entries) in [(ShardId::META, &meta[..]), (SHARD, of_shard)] {
+    let proves = |entry: &RecordEntry| Ledger::is_affected_by(entry.header.kind) || selects(entry);
+    for (shard, entries) in [(ShardId::META, &meta[..]), (SHARD, shard_log)] {
         let mut text = Vec::new();
-        line::write_all(entries, |entry| whole || wants(entry), &mut text).unwrap();
-        fs::write(file_of(folder, shard), text).unwrap();
+        line::write_all(entries, |entry| is_full || selects(entry), &mut text).unwrap();
+        fs::write(shard_file_path(folder, shard), text).unwrap();
         let leaves = hashes(entries);
-        if !whole {
+        if !is_full {
             let mut ledger = Vec::new();
             line::write_all(&meta, proves, &mut ledger).unwrap();
             fs::write(folder.join("proof/meta.jsonl"), ledger).unwrap();
-            let there = entries.iter().filter(|entry| if shard == SHARD { wants(entry) } else { proves(entry) });
+            let included = entries.iter().filter(|entry| if shard == SHARD { selects(entry) } else { proves(entry) });
             let subtree = |at: Subtree| {
                 let (from, to) = (at.index << at.height, (at.index + 1) << at.height);
                 range_hash(from..to, |at| {
                     Ok::<_, ()>(root(&leaves[(at.index << at.height) as usize..((at.index + 1) << at.height) as usize]))
                 })
             };
-            let fill = gaps(there.map(|entry| entry.header.index), leaves.len() as u64).into_iter().map(subtree);
+            let fill = gaps(included.map(|entry| entry.header.index), leaves.len() as u64).into_iter().map(subtree);
             fs::write(proofs::hashes_file(folder, shard), fill.collect::<Result<Vec<_>, _>>().unwrap().concat())
                 .unwrap();
         }
@@ -206,27 +206,27 @@ pub(super) fn export(
         let note = Note { signatures: signers.iter().map(sign).collect(), text };
         fs::write(proofs::checkpoint_file(folder, shard), note.to_string()).unwrap();
     }
-    let ends = BTreeMap::from([(ShardId::META, meta.len() as u64), (SHARD, of_shard.len() as u64)]);
-    finish(folder, chosen, &ends);
+    let ends = BTreeMap::from([(ShardId::META, meta.len() as u64), (SHARD, shard_log.len() as u64)]);
+    finish(folder, selection, &ends);
 }
 
 /// Writes all files that are derived from the lines, as the exporter or a skilled forger would.
-pub(super) fn finish(folder: &Path, chosen: Manifest, ends: &BTreeMap<ShardId, u64>) {
-    let mut manifest = chosen.counted(folder, ends).unwrap();
+pub(super) fn finish(folder: &Path, selection: Manifest, ends: &BTreeMap<ShardId, u64>) {
+    let mut manifest = selection.counted(folder, ends).unwrap();
     let prices = folder.join("files").join(ROOM.to_string()).join("000000004-1.csv");
-    if !prices.exists() && fs::read_to_string(file_of(folder, SHARD)).unwrap().contains("\"files\":") {
+    if !prices.exists() && fs::read_to_string(shard_file_path(folder, SHARD)).unwrap().contains("\"files\":") {
         fs::create_dir_all(prices.parent().unwrap()).unwrap();
         fs::write(&prices, PRICES).unwrap();
     }
     let mut directory = Directory::default();
-    for entry in of_cluster() {
+    for entry in meta_log() {
         let content = entry.content().unwrap_or_default();
         if let Ok(action) = MetaAction::of_entry(entry.header.kind, &content) {
             directory.take(action, entry.header.time_us);
         }
     }
     let mut named = hansard_export::people::named_in(folder, ends.keys().copied()).unwrap();
-    named.extend(manifest.members.values().flatten().map(|spell| spell.person.clone()));
+    named.extend(manifest.members.values().flatten().map(|period| period.person.clone()));
     let people = directory.people(Some(&named));
     people.write(folder).unwrap();
     manifest.people = people.newest();

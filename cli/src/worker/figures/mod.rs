@@ -70,16 +70,16 @@ struct MonthTally<'a> {
     /// The users' profiles at the end of the month, so that a later run gives the same results.
     directory: &'a Directory,
     /// The two members of each DM.
-    talks: HashMap<RoomId, [PersonId; 2]>,
+    dm_members: HashMap<RoomId, [PersonId; 2]>,
     messages: HashMap<(PersonId, &'static str, u32), u64>,
 }
 
 impl MonthTally<'_> {
-    fn take(&mut self, entry: &RecordEntry) {
+    fn add_entry(&mut self, entry: &RecordEntry) {
         let header = &entry.header;
         let Some(room) = header.room else { return };
         if header.kind == Kind::RoomCreated && header.visibility == Some(Visibility::Direct) {
-            self.talks.extend(header.person.map(|person| (room, [header.actor, person])));
+            self.dm_members.extend(header.person.map(|person| (room, [header.actor, person])));
         }
         if !header.kind.is_message() || !(self.month.from_us..self.month.until_us).contains(&header.time_us) {
             return;
@@ -92,16 +92,16 @@ impl MonthTally<'_> {
         let zone: Tz = account.text(Attribute::TimeZone).parse().unwrap_or(Tz::UTC);
         let hour =
             DateTime::<Utc>::from_timestamp_micros(header.time_us).map_or(0, |at| at.with_timezone(&zone).hour());
-        *self.messages.entry((writer, self.place(room, header.actor, account), hour)).or_default() += 1;
+        *self.messages.entry((writer, self.conversation_type(room, header.actor, account), hour)).or_default() += 1;
     }
 
     /// Returns the type of conversation that a message is in. The types are coarse enough not to identify any
     /// recipient.
-    fn place(&self, room: RoomId, writer: PersonId, own: &Attributes) -> &'static str {
-        let Some(pair) = self.talks.get(&room) else { return "rooms" };
-        let other = pair.iter().find(|one| **one != writer).and_then(|other| self.directory.account(*other));
+    fn conversation_type(&self, room: RoomId, writer: PersonId, own: &Attributes) -> &'static str {
+        let Some(pair) = self.dm_members.get(&room) else { return "rooms" };
+        let other = pair.iter().find(|member| **member != writer).and_then(|other| self.directory.account(*other));
         let Some((_, other)) = other else { return "direct messages" };
-        let is_same = |of| own.text(of) == other.text(of);
+        let is_same = |attribute| own.text(attribute) == other.text(attribute);
         match other.number(Attribute::Zone) == Some(Zone::Outside as i64) {
             true => "direct messages with external users",
             false if is_same(Attribute::Office) && is_same(Attribute::Department) => {
@@ -112,11 +112,15 @@ impl MonthTally<'_> {
     }
 
     fn counts(&self) -> Vec<WriterCount> {
-        let counts = |((writer, place, hour), messages): (&(PersonId, &'static str, u32), &u64)| {
+        let counts = |((writer, conversation_type, hour), messages): (&(PersonId, &'static str, u32), &u64)| {
             let account = self.directory.account(*writer).map(|(_, account)| account);
-            let text = |of| account.map_or("", |account| account.text(of)).trim().to_owned();
-            let dimensions =
-                [text(Attribute::Office), text(Attribute::Department), (*place).to_owned(), format!("{hour:02}")];
+            let text = |attribute| account.map_or("", |account| account.text(attribute)).trim().to_owned();
+            let dimensions = [
+                text(Attribute::Office),
+                text(Attribute::Department),
+                (*conversation_type).to_owned(),
+                format!("{hour:02}"),
+            ];
             WriterCount { writer: *writer, dimensions, messages: *messages }
         };
         self.messages.iter().map(counts).collect()
@@ -130,9 +134,10 @@ pub(crate) async fn run(args: FiguresArgs) -> Result<Exit> {
     let FiguresArgs { month, case, reason, csv, .. } = args;
     let mut request = [0; 16];
     rand::fill(&mut request)?;
-    let of = DateTime::<Utc>::from_timestamp_micros(month.from_us).map(|from| from.format("%Y-%m").to_string());
-    let what = format!("anonymous statistics for {}", of.unwrap_or_default());
-    let note = ExportNote { request, worker: WORKER.to_owned(), case, reason, what };
+    let month_label =
+        DateTime::<Utc>::from_timestamp_micros(month.from_us).map(|from| from.format("%Y-%m").to_string());
+    let description = format!("anonymous statistics for {}", month_label.unwrap_or_default());
+    let note = ExportNote { request, worker: WORKER.to_owned(), case, reason, what: description };
     record.note_figures(&note, month.from_us..month.until_us).await?;
     let read = std::cell::Cell::new(0);
     let counts = with_progress(count(&record, month, &read), || format!("read {} entries", read.get())).await?;
@@ -159,18 +164,18 @@ pub(crate) async fn run(args: FiguresArgs) -> Result<Exit> {
 
 async fn count(record: &Record, month: Month, read: &std::cell::Cell<u64>) -> Result<Vec<WriterCount>> {
     let directory = directory::read_until(record, month.until_us).await?;
-    let mut counted = MonthTally { month, directory: &directory, talks: HashMap::new(), messages: HashMap::new() };
+    let mut tally = MonthTally { month, directory: &directory, dm_members: HashMap::new(), messages: HashMap::new() };
     for shard in record.shards().await?.into_iter().filter(|shard| *shard != ShardId::META) {
         let (size, mut follow, mut next) = (record.size(shard).await?, record.follow(shard, 0), 0);
         while next < size {
             for entry in follow.next().await? {
                 next = if entry.header.time_us < month.until_us { entry.header.index + 1 } else { size };
-                counted.take(&entry);
+                tally.add_entry(&entry);
                 read.set(read.get() + 1);
             }
         }
     }
-    Ok(counted.counts())
+    Ok(tally.counts())
 }
 
 #[cfg(test)]
@@ -178,17 +183,17 @@ mod tests {
     use bytes::Bytes;
     use hansard_domain::meta::MetaAction;
     use hansard_domain::meta::accounts::AccountAction;
-    use hansard_domain::{Body, ContentState, Header, RequestId, Salt, Sealed};
+    use hansard_domain::{Body, ContentState, Envelope, Header, RequestId, Salt};
 
     use super::*;
 
-    const TALK: RoomId = RoomId::from_bytes([5; 16]);
+    const DM: RoomId = RoomId::from_bytes([5; 16]);
     const ROOM: RoomId = RoomId::from_bytes([6; 16]);
 
     fn entry(room: RoomId, writer: u8, kind: Kind, time_us: i64, content: Bytes) -> RecordEntry {
         let (actor, request) = (PersonId::from_bytes([writer; 16]), RequestId::from_bytes([0; 16]));
         let header = Header::new(ShardId::from_bytes([1; 16]), 0, time_us, kind, actor, request);
-        let body = Body::Kept { salt: Salt([0; 32]), content: Sealed::clear(content) };
+        let body = Body::Kept { salt: Salt([0; 32]), content: Envelope::clear(content) };
         RecordEntry { header: Header { room: Some(room), ..header }, state: ContentState::Shown, changed_by: 0, body }
     }
 
@@ -207,26 +212,22 @@ mod tests {
             let make = AccountAction::MakeAccount { person, issuer: "i".into(), subject, attributes };
             directory.take(MetaAction::Account(make), 0);
         }
-        let mut counted = MonthTally { month, directory: &directory, talks: HashMap::new(), messages: HashMap::new() };
-        let mut opened = entry(TALK, 1, Kind::RoomCreated, 0, Bytes::new());
+        let mut tally =
+            MonthTally { month, directory: &directory, dm_members: HashMap::new(), messages: HashMap::new() };
+        let mut opened = entry(DM, 1, Kind::RoomCreated, 0, Bytes::new());
         (opened.header.person, opened.header.visibility) =
             (Some(PersonId::from_bytes([2; 16])), Some(Visibility::Direct));
-        counted.take(&opened);
+        tally.add_entry(&opened);
         let text = || Content::text_bytes("hello");
         let away = Content { automatic: Some(String::new()), ..Content::text("away") }.encode();
-        let counts = [
-            (TALK, 1, 0, text()),
-            (ROOM, 2, 0, text()),
-            (ROOM, 2, 1, text()),
-            (ROOM, 3, 0, text()),
-            (TALK, 2, 0, away),
-        ];
+        let counts =
+            [(DM, 1, 0, text()), (ROOM, 2, 0, text()), (ROOM, 2, 1, text()), (ROOM, 3, 0, text()), (DM, 2, 0, away)];
         for (room, writer, after_us, content) in counts {
-            counted.take(&entry(room, writer, Kind::Message, month.from_us + after_us, content));
+            tally.add_entry(&entry(room, writer, Kind::Message, month.from_us + after_us, content));
         }
-        counted.take(&entry(ROOM, 2, Kind::Message, month.until_us, text()));
+        tally.add_entry(&entry(ROOM, 2, Kind::Message, month.until_us, text()));
         let mut found: Vec<_> =
-            counted.counts().into_iter().map(|counts| (counts.dimensions.join(" "), counts.messages)).collect();
+            tally.counts().into_iter().map(|counts| (counts.dimensions.join(" "), counts.messages)).collect();
         found.sort();
         let wanted = [("Boston  rooms 19", 2), ("Pune  direct messages with others 05", 1)];
         assert_eq!(found, wanted.map(|(dimensions, messages)| (dimensions.to_owned(), messages)));

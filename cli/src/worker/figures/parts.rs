@@ -9,7 +9,7 @@ use hansard_domain::PersonId;
 pub(super) const DIMENSIONS: [&str; 4] = ["office", "department", "where", "hour"];
 
 /// The minimum number of writers in a part.
-const PEOPLE: usize = 10;
+const MIN_WRITERS: usize = 10;
 
 /// The label of the part into which groups that are too small are merged.
 const OTHERS: &str = "(others)";
@@ -48,8 +48,8 @@ pub(super) fn parts(counts: &[WriterCount]) -> Vec<Part> {
 /// Returns the number of messages per writer.
 fn writers(counts: &[&WriterCount]) -> HashMap<PersonId, u64> {
     let mut writers = HashMap::new();
-    for one in counts {
-        *writers.entry(one.writer).or_default() += one.messages;
+    for count in counts {
+        *writers.entry(count.writer).or_default() += count.messages;
     }
     writers
 }
@@ -57,8 +57,8 @@ fn writers(counts: &[&WriterCount]) -> HashMap<PersonId, u64> {
 /// Returns whether a group may be shown: it has enough writers, and none of them wrote more than half of its messages.
 fn is_anonymous(counts: &[&WriterCount]) -> bool {
     let writers = writers(counts);
-    let (all, most) = (writers.values().sum::<u64>(), writers.values().max().copied().unwrap_or_default());
-    writers.len() >= PEOPLE && most <= all / 2
+    let (all, max_by_one_writer) = (writers.values().sum::<u64>(), writers.values().max().copied().unwrap_or_default());
+    writers.len() >= MIN_WRITERS && max_by_one_writer <= all / 2
 }
 
 /// Splits a group by the next dimension. Subgroups that are not anonymous are merged. While the result is still not
@@ -67,25 +67,25 @@ fn divide(counts: &[&WriterCount], dimensions: &mut Vec<String>, found: &mut Vec
     let at = dimensions.len();
     if at == DIMENSIONS.len() {
         let writers = writers(counts);
-        let people = writers.len() / PEOPLE * PEOPLE;
+        let people = writers.len() / MIN_WRITERS * MIN_WRITERS;
         found.push(Part { dimensions: dimensions.clone(), messages: writers.values().sum(), people });
         return;
     }
-    let mut by_sort: BTreeMap<&str, Vec<&WriterCount>> = BTreeMap::new();
-    for one in counts {
-        by_sort.entry(&one.dimensions[at]).or_default().push(one);
+    let mut by_label: BTreeMap<&str, Vec<&WriterCount>> = BTreeMap::new();
+    for count in counts {
+        by_label.entry(&count.dimensions[at]).or_default().push(count);
     }
-    let (mut told, small): (Vec<_>, Vec<_>) = by_sort.into_iter().partition(|(_, counts)| is_anonymous(counts));
+    let (mut shown, small): (Vec<_>, Vec<_>) = by_label.into_iter().partition(|(_, counts)| is_anonymous(counts));
     let mut others: Vec<&WriterCount> = small.into_iter().flat_map(|(_, counts)| counts).collect();
     while !others.is_empty() && !is_anonymous(&others) {
-        let least = (0..told.len()).min_by_key(|at| writers(&told[*at].1).len());
-        let Some(least) = least else { break };
-        others.extend(told.remove(least).1);
+        let smallest = (0..shown.len()).min_by_key(|at| writers(&shown[*at].1).len());
+        let Some(smallest) = smallest else { break };
+        others.extend(shown.remove(smallest).1);
     }
-    let rest = if told.is_empty() { ALL } else { OTHERS };
-    told.extend((!others.is_empty()).then_some((rest, others)));
-    for (sort, counts) in told {
-        dimensions.push(sort.to_owned());
+    let rest = if shown.is_empty() { ALL } else { OTHERS };
+    shown.extend((!others.is_empty()).then_some((rest, others)));
+    for (label, counts) in shown {
+        dimensions.push(label.to_owned());
         divide(&counts, dimensions, found);
         dimensions.pop();
     }
@@ -102,23 +102,23 @@ mod tests {
     // Promise audits-are-scoped.
     #[test]
     fn groups_below_ten_writers_are_merged_with_others() {
-        let boston =
-            (0..30).map(|one| counts(one, ["Boston", if one < 27 { "Sales" } else { "Legal" }, "rooms", "09"], 5));
-        let denver = (30..43).map(|one| counts(one, ["Denver", "Sales", "rooms", "10"], 5));
-        let pune = (43..46).map(|one| counts(one, ["Pune", "Sales", "rooms", "04"], 5));
+        let boston = (0..30)
+            .map(|writer| counts(writer, ["Boston", if writer < 27 { "Sales" } else { "Legal" }, "rooms", "09"], 5));
+        let denver = (30..43).map(|writer| counts(writer, ["Denver", "Sales", "rooms", "10"], 5));
+        let pune = (43..46).map(|writer| counts(writer, ["Pune", "Sales", "rooms", "04"], 5));
         let all: Vec<WriterCount> = boston.chain(denver).chain(pune).collect();
         let found = parts(&all);
-        let told: Vec<_> = found.iter().map(|part| (part.dimensions.join(" "), part.messages, part.people)).collect();
+        let shown: Vec<_> = found.iter().map(|part| (part.dimensions.join(" "), part.messages, part.people)).collect();
         // Pune's three users could be derived from the total if they were omitted, so they are merged with Denver.
         // Likewise, Legal is merged with Sales.
         let wanted = [("Boston (all) rooms 09", 150, 30), ("(others) Sales rooms (all)", 80, 10)];
-        assert_eq!(told, wanted.map(|(dimensions, messages, people)| (dimensions.to_owned(), messages, people)));
+        assert_eq!(shown, wanted.map(|(dimensions, messages, people)| (dimensions.to_owned(), messages, people)));
     }
 
     #[test]
     fn dominant_writer_or_too_few_writers_yield_no_parts() {
         let dimensions = ["Boston", "Sales", "rooms", "09"];
-        let mut all: Vec<WriterCount> = (0..10).map(|one| counts(one, dimensions, 5)).collect();
+        let mut all: Vec<WriterCount> = (0..10).map(|writer| counts(writer, dimensions, 5)).collect();
         assert_eq!(parts(&all)[0].messages, 50);
         assert_eq!(parts(&all[1..]), []);
         all[0].messages = 500;
@@ -149,9 +149,9 @@ mod tests {
             let found = parts(&all);
             assert_eq!(
                 found.iter().map(|part| part.messages).sum::<u64>(),
-                all.iter().map(|one| one.messages).sum::<u64>()
+                all.iter().map(|count| count.messages).sum::<u64>()
             );
-            assert!(found.len() > 4 && found.iter().all(|part| part.people >= PEOPLE), "round {round}: {found:?}");
+            assert!(found.len() > 4 && found.iter().all(|part| part.people >= MIN_WRITERS), "round {round}: {found:?}");
         }
     }
 }

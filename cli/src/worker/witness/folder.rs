@@ -19,37 +19,37 @@ impl Folder {
         Ok(Self(Objects::open(location, Credentials::from_environment)?))
     }
 
-    pub(super) async fn known(&self, origin: &Origin) -> Result<History> {
-        let (place, mut history) = (place_of(origin), History::default());
-        if let Some(before) = self.read(&format!("{place}/checkpoint")).await? {
+    pub(super) async fn history_of(&self, origin: &Origin) -> Result<History> {
+        let (prefix, mut history) = (prefix_of(origin), History::default());
+        if let Some(before) = self.read(&format!("{prefix}/checkpoint")).await? {
             history.remember(&before)?;
-            for key in self.read(&format!("{place}/keys")).await?.unwrap_or_default().lines() {
+            for key in self.read(&format!("{prefix}/keys")).await?.unwrap_or_default().lines() {
                 history.trust(&key.parse()?);
             }
         }
         Ok(history)
     }
 
-    pub(super) async fn keep(&self, record: &Record, extension: &Extension<'_>) -> Result<()> {
-        let place = place_of(&extension.origin);
+    pub(super) async fn store(&self, record: &Record, extension: &Extension<'_>) -> Result<()> {
+        let prefix = prefix_of(&extension.origin);
         for tile in new_tiles(extension.old, extension.size) {
-            self.put(record, &place, extension.origin.shard, tile).await?;
+            self.put(record, &prefix, extension.origin.shard, tile).await?;
         }
         let keys: String = extension.keys.iter().map(|key| format!("{key}\n")).collect();
-        self.0.replace(&format!("{place}/keys"), keys.into()).await?;
+        self.0.replace(&format!("{prefix}/keys"), keys.into()).await?;
         // The checkpoint is written last, so that all tiles that it covers exist.
         let note = Bytes::copy_from_slice(extension.note.as_bytes());
-        Ok(self.0.replace(&format!("{place}/checkpoint"), note).await?)
+        Ok(self.0.replace(&format!("{prefix}/checkpoint"), note).await?)
     }
 
-    async fn put(&self, record: &Record, place: &str, shard: ShardId, tile: Tile) -> Result<()> {
+    async fn put(&self, record: &Record, prefix: &str, shard: ShardId, tile: Tile) -> Result<()> {
         let (height, first) = tile.subtrees();
         let hashes = record.tree(shard, &[Run { height, first, count: tile.width as u32 }]).await?;
         if tile.level == 0 {
             let bundle = entries(record, shard, first, &hashes).await?;
-            self.0.replace(&format!("{place}/{}", tile.entries_path()), bundle.into()).await?;
+            self.0.replace(&format!("{prefix}/{}", tile.entries_path()), bundle.into()).await?;
         }
-        Ok(self.0.replace(&format!("{place}/{}", tile.path()), hashes.concat().into()).await?)
+        Ok(self.0.replace(&format!("{prefix}/{}", tile.path()), hashes.concat().into()).await?)
     }
 
     async fn read(&self, name: &str) -> Result<Option<String>> {
@@ -63,7 +63,7 @@ impl Folder {
     }
 }
 
-fn place_of(origin: &Origin) -> String {
+fn prefix_of(origin: &Origin) -> String {
     format!("{}/{}", origin.cluster, origin.shard)
 }
 
@@ -75,8 +75,8 @@ async fn entries(record: &Record, shard: ShardId, first: u64, leaves: &[Hash]) -
         entries.truncate(rest.len());
         let (now, later) = rest.split_at(entries.len());
         if leaf_hashes(entries.iter().map(|entry| (entry.header, &entry.body))) != now {
-            let what = format!("shard {shard}, entries from {first} onwards: the entries do not match their hashes");
-            return Err(Failure::refused(what).into());
+            let message = format!("shard {shard}, entries from {first} onwards: the entries do not match their hashes");
+            return Err(Failure::refused(message).into());
         }
         entries.iter().for_each(|entry| push_entry(&mut bundle, &entry.header, &entry.body.commitment()));
         rest = later;

@@ -3,7 +3,7 @@
 
 mod folder;
 mod room;
-mod silences;
+mod stalls;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -19,7 +19,7 @@ use hansard_runtime::telemetry;
 
 use self::folder::Folder;
 use self::room::Room;
-use self::silences::Silences;
+use self::stalls::StallDetector;
 use crate::connect::ConnectArgs;
 use crate::exit::{Exit, Failure};
 use crate::output::print;
@@ -55,7 +55,7 @@ pub(crate) struct WitnessArgs {
 pub(super) async fn run(args: WitnessArgs) -> Result<Exit> {
     let (record, telemetry) = args.common.connect()?;
     let _telemetry = telemetry::init(&telemetry, "hansard-worker", "witness")?;
-    let (destination, named, every) = match (&args.folder, &args.room) {
+    let (destination, destination_name, every) = match (&args.folder, &args.room) {
         (Some(folder), _) => (Destination::Folder(Folder::open(folder)?), folder.to_string(), 10),
         (None, room) => {
             let room = room.as_deref().unwrap_or_default();
@@ -64,17 +64,20 @@ pub(super) async fn run(args: WitnessArgs) -> Result<Exit> {
     };
     let mut witness = Witness { destination, record, behind: BTreeMap::new() };
     let every = Duration::from_secs(args.every.unwrap_or(every));
-    let mut silences = Silences::new(if args.once { Duration::ZERO } else { witness.record.patience() });
+    let mut stalls = StallDetector::new(if args.once { Duration::ZERO } else { witness.record.retry_timeout() });
     let work = async {
         loop {
-            let kept = witness.round(&mut silences).await?;
+            let witnessed = witness.round(&mut stalls).await?;
             if args.once && !witness.behind.is_empty() {
                 tokio::time::sleep(POLL_INTERVAL).await;
                 continue;
             }
             if args.once {
-                let entries: u64 = kept.values().sum();
-                print::line(&format!("witnessed {entries} entries from {} shards in {named}", kept.len()))?;
+                let entries: u64 = witnessed.values().sum();
+                print::line(&format!(
+                    "witnessed {entries} entries from {} shards in {destination_name}",
+                    witnessed.len()
+                ))?;
                 return Ok(Exit::Ok);
             }
             tokio::time::sleep(every).await;
@@ -110,17 +113,17 @@ struct Extension<'a> {
 
 impl Destination {
     /// Returns the checkpoints and keys that are already stored for a shard's audit log.
-    async fn known(&self, origin: &Origin) -> Result<History> {
+    async fn history_of(&self, origin: &Origin) -> Result<History> {
         match self {
-            Self::Folder(folder) => folder.known(origin).await,
-            Self::Room(room) => Ok(room.known(origin)),
+            Self::Folder(folder) => folder.history_of(origin).await,
+            Self::Room(room) => Ok(room.history_of(origin)),
         }
     }
 
-    async fn keep(&mut self, record: &Record, extension: &Extension<'_>) -> Result<()> {
+    async fn store(&mut self, record: &Record, extension: &Extension<'_>) -> Result<()> {
         match self {
-            Self::Folder(folder) => folder.keep(record, extension).await,
-            Self::Room(room) => room.keep(extension).await,
+            Self::Folder(folder) => folder.store(record, extension).await,
+            Self::Room(room) => room.store(extension).await,
         }
     }
 }
@@ -134,29 +137,29 @@ struct Witness {
 
 impl Witness {
     /// Stores the new checkpoint of each shard. Returns the number of witnessed entries per shard.
-    async fn round(&mut self, silences: &mut Silences) -> Result<BTreeMap<ShardId, u64>> {
-        let (ledger, mut kept) = (read_ledger(&self.record).await?, BTreeMap::new());
+    async fn round(&mut self, stalls: &mut StallDetector) -> Result<BTreeMap<ShardId, u64>> {
+        let (ledger, mut witnessed) = (read_ledger(&self.record).await?, BTreeMap::new());
         let mut shards: BTreeSet<ShardId> = self.record.shards().await?.into_iter().collect();
         // Shards are never removed, so also check any shard that the cluster omits from its list.
         shards.extend(ledger.shards());
         for shard in shards {
             let entries = self.record.size(shard).await?;
             if let Some(note) = self.record.checkpoint(shard).await? {
-                kept.insert(shard, self.take(shard, &note, &ledger).await?);
+                witnessed.insert(shard, self.witness_checkpoint(shard, &note, &ledger).await?);
             }
-            silences.observe(shard, kept.get(&shard).copied().unwrap_or(0), entries);
+            stalls.observe(shard, witnessed.get(&shard).copied().unwrap_or(0), entries);
         }
-        Ok(kept)
+        Ok(witnessed)
     }
 
-    async fn take(&mut self, shard: ShardId, note: &str, ledger: &Ledger) -> Result<u64> {
+    async fn witness_checkpoint(&mut self, shard: ShardId, note: &str, ledger: &Ledger) -> Result<u64> {
         let Checkpoint { origin, size, .. } = Checkpoint::parse(&Note::parse(note)?.text)?;
         if origin.shard != shard {
-            let what =
+            let message =
                 format!("shard {shard} returned the checkpoint of shard {}. The checkpoint was rejected", origin.shard);
-            return Err(Failure::refused(what).into());
+            return Err(Failure::refused(message).into());
         }
-        let mut history = self.destination.known(&origin).await?;
+        let mut history = self.destination.history_of(&origin).await?;
         history.follow_rescue(&origin, ledger);
         let keys = &ledger.voters(shard);
         let old = history.newest(&origin).map_or(0, |before| before.size);
@@ -165,7 +168,7 @@ impl Witness {
             // state.
             let since = *self.behind.entry(shard).or_insert_with(Instant::now);
             return match history.accept(note, keys, &[]) {
-                Err(error) if since.elapsed() >= self.record.patience() => Err(refused(&error)),
+                Err(error) if since.elapsed() >= self.record.retry_timeout() => Err(refused(&error)),
                 _ => Ok(old),
             };
         }
@@ -177,6 +180,6 @@ impl Witness {
             Err(Refused::Unsigned { .. }) if old > 0 => return Ok(old),
             Err(error) => return Err(refused(&error)),
         }
-        self.destination.keep(&self.record, &Extension { origin, old, size, keys, note }).await.map(|()| size)
+        self.destination.store(&self.record, &Extension { origin, old, size, keys, note }).await.map(|()| size)
     }
 }

@@ -9,7 +9,7 @@ use crate::lookup::rooms::room_id;
 use crate::verify::learn;
 
 /// The maximum number of events in one page.
-const PAGE: i32 = 1_000;
+const MAX_PAGE_SIZE: i32 = 1_000;
 
 pub(super) struct Room {
     client: Client,
@@ -24,7 +24,7 @@ impl Room {
         let id = room_id(&client, room).await?;
         let (me, mut posted, mut after) = (client.person(), History::default(), 0);
         loop {
-            let page = client.history(&id, after, 0, PAGE).await?;
+            let page = client.history(&id, after, 0, MAX_PAGE_SIZE).await?;
             for message in page.events.iter().filter(|event| event.kind == "message" && event.sender == me) {
                 // Ignore parse errors, because the account may also have posted other messages.
                 let _ = learn(&message.text, &mut posted);
@@ -36,11 +36,11 @@ impl Room {
         }
     }
 
-    pub(super) fn known(&self, origin: &Origin) -> History {
+    pub(super) fn history_of(&self, origin: &Origin) -> History {
         self.posted.of(origin)
     }
 
-    pub(super) async fn keep(&mut self, extension: &Extension<'_>) -> Result<()> {
+    pub(super) async fn store(&mut self, extension: &Extension<'_>) -> Result<()> {
         let new: Vec<&Verifier> = extension.keys.iter().filter(|key| !self.posted.knows(key)).collect();
         if !new.is_empty() {
             self.post(&new.iter().map(|key| format!("{key}\n")).collect::<String>()).await?;

@@ -12,7 +12,7 @@ use super::Router;
 pub struct Browser {
     jar: tempfile::NamedTempFile,
     /// Whether to accept any certificate. Certificate validation has its own tests.
-    credulous: bool,
+    insecure: bool,
     /// A host name override, in the format of curl's `--connect-to`.
     route: Mutex<Option<String>>,
 }
@@ -49,12 +49,12 @@ impl Page {
 impl Browser {
     /// Creates a browser without cookies.
     pub fn new() -> Browser {
-        Browser { jar: tempfile::NamedTempFile::new().unwrap(), credulous: false, route: Mutex::default() }
+        Browser { jar: tempfile::NamedTempFile::new().unwrap(), insecure: false, route: Mutex::default() }
     }
 
     /// Creates a browser that accepts any certificate.
-    pub fn credulous() -> Browser {
-        Browser { credulous: true, ..Browser::new() }
+    pub fn insecure() -> Browser {
+        Browser { insecure: true, ..Browser::new() }
     }
 
     /// Sends later requests for `site` to `router`, as if DNS had changed.
@@ -65,12 +65,12 @@ impl Browser {
 
     /// Requests a page, following redirects.
     pub fn visit(&self, url: &str) -> Page {
-        self.ask(&["--location", "--max-redirs", "12", "-H", "accept: text/html", url])
+        self.request(&["--location", "--max-redirs", "12", "-H", "accept: text/html", url])
     }
 
     /// Requests a page without following redirects.
-    pub fn look(&self, url: &str) -> Page {
-        self.ask(&["-H", "accept: text/html", url])
+    pub fn get(&self, url: &str) -> Page {
+        self.request(&["-H", "accept: text/html", url])
     }
 
     /// Sends a same-origin POST to `site`.
@@ -81,26 +81,26 @@ impl Browser {
     /// Sends a POST to `site` from a page with the origin `from`.
     pub fn post_from(&self, from: &str, site: &str, path: &str, body: &str) -> Page {
         let origin = format!("origin: {from}");
-        self.ask(&["-H", &origin, "-H", "content-type: application/json", "-d", body, &format!("{site}{path}")])
+        self.request(&["-H", &origin, "-H", "content-type: application/json", "-d", body, &format!("{site}{path}")])
     }
 
     /// Runs curl with this browser's cookies and the given arguments.
-    pub fn ask(&self, args: &[&str]) -> Page {
+    pub fn request(&self, args: &[&str]) -> Page {
         let mut curl = Command::new("curl");
         curl.args(["-sS", "--max-time", "60", "-D", "-", "-w", "\n%{http_code} %{url_effective}", "-b"]);
         curl.arg(self.jar.path()).arg("-c").arg(self.jar.path());
         if let Some(route) = &*self.route.lock().unwrap() {
             curl.args(["--connect-to", route]);
         }
-        if self.credulous {
+        if self.insecure {
             curl.arg("--insecure");
         }
         let output = curl.args(args).stdin(Stdio::null()).output().unwrap();
-        let said = String::from_utf8(output.stdout).unwrap();
-        assert!(output.status.success(), "{args:?}: {}\n{said}", String::from_utf8_lossy(&output.stderr));
-        let (answers, last) = said.rsplit_once('\n').unwrap();
+        let stdout = String::from_utf8(output.stdout).unwrap();
+        assert!(output.status.success(), "{args:?}: {}\n{stdout}", String::from_utf8_lossy(&output.stderr));
+        let (responses, last) = stdout.rsplit_once('\n').unwrap();
         let (code, url) = last.split_once(' ').unwrap();
-        let mut rest = answers;
+        let mut rest = responses;
         let mut head = "";
         while rest.starts_with("HTTP/") {
             (head, rest) = rest.split_once("\r\n\r\n").unwrap();
@@ -110,10 +110,10 @@ impl Browser {
 
     /// Fetches an access token for the user who is signed in at `site`.
     pub fn token(&self, site: &str) -> Result<String, Page> {
-        let answer = self.post(site, "/v1/session/token", "");
-        match answer.json()["token"].as_str() {
+        let response = self.post(site, "/v1/session/token", "");
+        match response.json()["token"].as_str() {
             Some(token) => Ok(token.to_owned()),
-            None => Err(answer),
+            None => Err(response),
         }
     }
 }

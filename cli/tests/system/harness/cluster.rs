@@ -103,24 +103,24 @@ pub fn shared_for_load_tests() -> &'static Arc<Cluster> {
 
 fn start_shared(args: &[&str]) -> (Arc<Cluster>, Child) {
     let cluster = Cluster::start(args);
-    let heir = cluster.heir();
-    (Arc::new(cluster), heir)
+    let cleanup_process = cluster.cleanup_process();
+    (Arc::new(cluster), cleanup_process)
 }
 
 impl Cluster {
     /// Starts `hansard dev` with these arguments in an empty directory, and waits until it serves.
     pub fn start(args: &[&str]) -> Cluster {
-        Cluster::start_by(Command::new(env!("CARGO_BIN_EXE_hansard")), args)
+        Cluster::start_with_command(Command::new(env!("CARGO_BIN_EXE_hansard")), args)
     }
 
     /// Like [`Cluster::start`], with a custom command that runs the binary, for example with another environment or
     /// through a wrapper. [`Cluster::restart`] does not reuse the command.
-    pub fn start_by(command: Command, args: &[&str]) -> Cluster {
-        Cluster::start_in(command, args, |_| {})
+    pub fn start_with_command(command: Command, args: &[&str]) -> Cluster {
+        Cluster::start_prepared(command, args, |_| {})
     }
 
-    /// Like [`Cluster::start_by`], but calls `prepare` with the path of the data directory first.
-    pub fn start_in(command: Command, args: &[&str], prepare: impl FnOnce(&Path)) -> Cluster {
+    /// Like [`Cluster::start_with_command`], but calls `prepare` with the path of the data directory first.
+    pub fn start_prepared(command: Command, args: &[&str], prepare: impl FnOnce(&Path)) -> Cluster {
         let dir = tempfile::Builder::new().prefix("hansard-system").tempdir().unwrap();
         prepare(&dir.path().join("data"));
         let args: Vec<String> = args.iter().map(|a| (*a).to_owned()).collect();
@@ -130,12 +130,12 @@ impl Cluster {
 
     /// Spawns a process that removes the directory after the test process and the cluster have exited. This is needed
     /// because a static is never dropped.
-    fn heir(&self) -> Child {
+    fn cleanup_process(&self) -> Child {
         let script = r#"cat; while kill -0 "$0"; do sleep 0.1; done; rm -rf "$1""#;
         let pid = self.child.as_ref().unwrap().id().to_string();
-        let mut heir = Command::new("sh");
-        heir.args(["-c", script, &pid]).arg(self.dir.path());
-        heir.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap()
+        let mut cleanup_process = Command::new("sh");
+        cleanup_process.args(["-c", script, &pid]).arg(self.dir.path());
+        cleanup_process.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap()
     }
 
     pub fn data(&self) -> PathBuf {
@@ -268,7 +268,7 @@ impl Drop for Cluster {
             let _ = child.wait();
         }
         if thread::panicking() {
-            eprintln!("{}", tails(&self.data().join("logs")));
+            eprintln!("{}", log_tails(&self.data().join("logs")));
         }
     }
 }
@@ -295,18 +295,18 @@ fn launch(mut command: Command, dir: &Path, args: &[String]) -> (Child, Ready) {
         if let Ok(text) = std::fs::read(&ready_file) {
             return (child, serde_json::from_slice(&text).unwrap());
         }
-        let ended = child.try_wait().unwrap();
-        if ended.is_some() || Instant::now() > deadline {
+        let exited = child.try_wait().unwrap();
+        if exited.is_some() || Instant::now() > deadline {
             let _ = child.kill();
-            let said = std::fs::read_to_string(dir.join("dev.log")).unwrap_or_default();
-            panic!("hansard dev is not ready ({ended:?}):\n{said}\n{}", tails(&dir.join("data/logs")));
+            let dev_log = std::fs::read_to_string(dir.join("dev.log")).unwrap_or_default();
+            panic!("hansard dev is not ready ({exited:?}):\n{dev_log}\n{}", log_tails(&dir.join("data/logs")));
         }
         thread::sleep(Duration::from_millis(20));
     }
 }
 
 /// Returns the last lines of every log in a directory.
-fn tails(dir: &Path) -> String {
+fn log_tails(dir: &Path) -> String {
     let mut all = String::new();
     for entry in std::fs::read_dir(dir).into_iter().flatten().flatten() {
         let text = std::fs::read_to_string(entry.path()).unwrap_or_default();

@@ -8,7 +8,7 @@ use hansard_proto::{
 use tokio::sync::mpsc;
 use tokio_tungstenite::tungstenite::{Message, client::IntoClientRequest};
 
-use super::{PATIENCE, cluster::Router};
+use super::{TEST_TIMEOUT, cluster::Router};
 
 /// The transport of a session.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -52,7 +52,7 @@ impl Conn {
 
     /// Returns the next frame, or an error that describes how the connection ended.
     pub async fn recv(&mut self) -> Result<Down, String> {
-        let got = tokio::time::timeout(PATIENCE, self.down.recv()).await.expect("no frame within a minute");
+        let got = tokio::time::timeout(TEST_TIMEOUT, self.down.recv()).await.expect("no frame within a minute");
         match got {
             Some(Ok(response)) => Ok(response.frame.expect("a frame of a kind that this client knows")),
             Some(Err(why)) => Err(why),
@@ -77,7 +77,7 @@ impl Conn {
 }
 
 /// Formats the code, reason and message of a status.
-fn said(status: &tonic::Status) -> String {
+fn describe(status: &tonic::Status) -> String {
     let reason = hansard_proto::status::reason_of(&hansard_proto::status::from_tonic(status)).unwrap_or_default();
     format!("{:?} {reason}: {}", status.code(), status.message())
 }
@@ -102,7 +102,7 @@ async fn grpc(url: &str) -> Conn {
         let mut stream = match stream {
             Ok(response) => response.into_inner(),
             Err(status) => {
-                let _ = to.send(Err(said(&status))).await;
+                let _ = to.send(Err(describe(&status))).await;
                 return;
             }
         };
@@ -110,10 +110,10 @@ async fn grpc(url: &str) -> Conn {
             let item = match stream.message().await {
                 Ok(Some(frame)) => Ok(frame),
                 Ok(None) => Err("closed".to_owned()),
-                Err(status) => Err(said(&status)),
+                Err(status) => Err(describe(&status)),
             };
-            let over = item.is_err();
-            if to.send(item).await.is_err() || over {
+            let is_last = item.is_err();
+            if to.send(item).await.is_err() || is_last {
                 return;
             }
         }
@@ -157,8 +157,8 @@ async fn websocket(url: &str, protocol: &'static str) -> Conn {
                 Some(Err(error)) => Err(error.to_string()),
                 None => Err("closed".to_owned()),
             };
-            let over = item.is_err();
-            if to.send(item).await.is_err() || over {
+            let is_last = item.is_err();
+            if to.send(item).await.is_err() || is_last {
                 return;
             }
         }

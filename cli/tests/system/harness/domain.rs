@@ -10,7 +10,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use super::PATIENCE;
+use super::TEST_TIMEOUT;
 
 /// A running domain controller with the users and groups of `tests/ldap/domain.py`. It is killed on drop.
 pub struct Domain {
@@ -30,17 +30,14 @@ impl Domain {
         let tests = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/ldap");
         let tools = Command::new(tests.join("../../../scripts/tools.sh")).arg("samba").output().unwrap();
         assert!(tools.status.success(), "cannot install Samba: {}", String::from_utf8_lossy(&tools.stderr));
-        let place = String::from_utf8(tools.stdout).unwrap();
+        let tools_dir = String::from_utf8(tools.stdout).unwrap();
         let samba = |program: &str| {
             let mut command = Command::new(tests.join("samba.sh"));
-            command.args([place.trim(), program]).stdin(Stdio::null());
+            command.args([tools_dir.trim(), program]).stdin(Stdio::null());
             command
         };
         if !samba("true").output().unwrap().status.success() {
-            assert!(
-                !rustix::process::geteuid().is_root(),
-                "root can't unshare --mount --net, or mount an overlay"
-            );
+            assert!(!rustix::process::geteuid().is_root(), "root can't unshare --mount --net, or mount an overlay");
             return None;
         }
         let dir = tempfile::tempdir().unwrap();
@@ -51,24 +48,24 @@ impl Domain {
         let child = controller.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
         let (socket, begun) = (dir.path().join("private/ldapi"), Instant::now());
         while UnixStream::connect(&socket).is_err() {
-            assert!(begun.elapsed() < PATIENCE, "the domain controller does not start");
+            assert!(begun.elapsed() < TEST_TIMEOUT, "the domain controller does not start");
             thread::sleep(Duration::from_millis(20));
         }
-        Some(Domain { child, _dir: dir, url: lend(socket) })
+        Some(Domain { child, _dir: dir, url: forward_port(socket) })
     }
 
     /// Returns whether the domain accepts a user's password, as it would at a workstation.
-    pub fn takes(&self, name: &str, password: &str) -> bool {
+    pub fn accepts_password(&self, name: &str, password: &str) -> bool {
         // RFC 4511, 4.2: a simple bind, all of whose lengths fit one byte.
         let part = |tag: u8, body: &[u8]| [&[tag, u8::try_from(body.len()).unwrap()], body].concat();
         let bind = [part(2, &[3]), part(4, name.as_bytes()), part(0x80, password.as_bytes())].concat();
         let request = part(0x30, &[part(2, &[1]), part(0x60, &bind)].concat());
         let mut stream = TcpStream::connect(self.url.trim_start_matches("ldap://")).unwrap();
         stream.write_all(&request).unwrap();
-        let mut answer = [0; 512];
-        let read = stream.read(&mut answer).unwrap();
-        let code = answer[..read].windows(2).position(|head| head == [0x0a, 1]).expect("a result");
-        answer[code + 2] == 0
+        let mut response = [0; 512];
+        let read = stream.read(&mut response).unwrap();
+        let code = response[..read].windows(2).position(|head| head == [0x0a, 1]).expect("a result");
+        response[code + 2] == 0
     }
 }
 
@@ -80,7 +77,7 @@ impl Drop for Domain {
 }
 
 /// Forwards a free TCP port to a Unix socket, and returns the port's LDAP URL.
-fn lend(socket: PathBuf) -> String {
+fn forward_port(socket: PathBuf) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("ldap://{}", listener.local_addr().unwrap());
     thread::spawn(move || {

@@ -13,14 +13,14 @@ pub fn get(url: &str, path: &str) -> Option<String> {
     let mut stream = TcpStream::connect(address).ok()?;
     stream.set_read_timeout(Some(Duration::from_secs(10))).ok()?;
     write!(stream, "GET {path} HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n").ok()?;
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).ok()?;
-    Some(answer)
+    let mut response = String::new();
+    stream.read_to_string(&mut response).ok()?;
+    Some(response)
 }
 
 /// Returns whether a process reports that it is ready, which means caught up and not draining.
 pub fn ready(url: &str) -> bool {
-    get(url, "/readyz").is_some_and(|answer| answer.starts_with("HTTP/1.1 200"))
+    get(url, "/readyz").is_some_and(|response| response.starts_with("HTTP/1.1 200"))
 }
 
 /// Returns the sum of a metric's samples. If `name` includes labels, they must be the sample's complete label set.

@@ -97,48 +97,52 @@ impl Authority {
 
 /// The response of a [`KeyServer`].
 #[derive(Clone)]
-pub enum Answer {
+pub enum KeyResponse {
     Ok(String),
     Error,
     Silence,
 }
 
-impl Answer {
+impl KeyResponse {
     /// A key set with the public keys of `signers`.
-    pub fn keys(signers: &[&Signer]) -> Answer {
-        Answer::Ok(json!({ "keys": signers.iter().map(|signer| signer.jwk()).collect::<Vec<_>>() }).to_string())
+    pub fn keys(signers: &[&Signer]) -> KeyResponse {
+        KeyResponse::Ok(json!({ "keys": signers.iter().map(|signer| signer.jwk()).collect::<Vec<_>>() }).to_string())
     }
 }
 
 /// Serves keys over HTTP, or over HTTPS with a certificate from an [`Authority`].
 pub struct KeyServer {
     pub url: String,
-    answer: Arc<Mutex<Answer>>,
-    asked: Arc<AtomicUsize>,
+    response: Arc<Mutex<KeyResponse>>,
+    request_count: Arc<AtomicUsize>,
     serving: JoinHandle<()>,
 }
 
 impl KeyServer {
     /// Listens on `address`. Port 0 selects a free port.
-    pub async fn start(address: &str, authority: Option<&Authority>, answer: Answer) -> KeyServer {
+    pub async fn start(address: &str, authority: Option<&Authority>, response: KeyResponse) -> KeyServer {
         let listener = TcpListener::bind(address).await.unwrap();
         let scheme = if authority.is_some() { "https" } else { "http" };
         // The path is unique because nodes cache keys by URL, and another test's server may have used this port.
         let url = format!("{scheme}://{}/keys/{}", listener.local_addr().unwrap(), request_id());
-        let (answer, asked) = (Arc::new(Mutex::new(answer)), Arc::new(AtomicUsize::new(0)));
-        let serving =
-            tokio::spawn(accept(listener, authority.map(Authority::acceptor), Arc::clone(&answer), Arc::clone(&asked)));
-        KeyServer { url, answer, asked, serving }
+        let (response, request_count) = (Arc::new(Mutex::new(response)), Arc::new(AtomicUsize::new(0)));
+        let serving = tokio::spawn(accept(
+            listener,
+            authority.map(Authority::acceptor),
+            Arc::clone(&response),
+            Arc::clone(&request_count),
+        ));
+        KeyServer { url, response, request_count, serving }
     }
 
     /// Sets the response to all later requests.
-    pub fn answers(&self, answer: Answer) {
-        *self.answer.lock().unwrap() = answer;
+    pub fn set_response(&self, response: KeyResponse) {
+        *self.response.lock().unwrap() = response;
     }
 
     /// Returns the number of requests received.
-    pub fn asked(&self) -> usize {
-        self.asked.load(Ordering::SeqCst)
+    pub fn request_count(&self) -> usize {
+        self.request_count.load(Ordering::SeqCst)
     }
 }
 
@@ -148,17 +152,22 @@ impl Drop for KeyServer {
     }
 }
 
-async fn accept(listener: TcpListener, tls: Option<TlsAcceptor>, answer: Arc<Mutex<Answer>>, asked: Arc<AtomicUsize>) {
+async fn accept(
+    listener: TcpListener,
+    tls: Option<TlsAcceptor>,
+    response: Arc<Mutex<KeyResponse>>,
+    request_count: Arc<AtomicUsize>,
+) {
     loop {
         let (stream, _) = listener.accept().await.unwrap();
-        let (tls, answer, asked) = (tls.clone(), Arc::clone(&answer), Arc::clone(&asked));
+        let (tls, response, request_count) = (tls.clone(), Arc::clone(&response), Arc::clone(&request_count));
         tokio::spawn(async move {
             match tls {
-                None => serve(stream, &answer, &asked).await,
+                None => serve(stream, &response, &request_count).await,
                 Some(tls) => {
                     // A client that does not trust the certificate aborts the handshake.
                     if let Ok(stream) = tls.accept(stream).await {
-                        serve(stream, &answer, &asked).await;
+                        serve(stream, &response, &request_count).await;
                     }
                 }
             }
@@ -167,7 +176,11 @@ async fn accept(listener: TcpListener, tls: Option<TlsAcceptor>, answer: Arc<Mut
 }
 
 /// Serves one request, and ignores a client that disconnects.
-async fn serve(mut stream: impl AsyncRead + AsyncWrite + Unpin, answer: &Mutex<Answer>, asked: &AtomicUsize) {
+async fn serve(
+    mut stream: impl AsyncRead + AsyncWrite + Unpin,
+    response: &Mutex<KeyResponse>,
+    request_count: &AtomicUsize,
+) {
     let mut head = Vec::new();
     while !head.ends_with(b"\r\n\r\n") {
         match stream.read_u8().await {
@@ -175,12 +188,12 @@ async fn serve(mut stream: impl AsyncRead + AsyncWrite + Unpin, answer: &Mutex<A
             Err(_) => return,
         }
     }
-    asked.fetch_add(1, Ordering::SeqCst);
-    let answer = answer.lock().unwrap().clone();
-    let text = match answer {
-        Answer::Ok(body) => format!("HTTP/1.1 200 OK\r\nContent-Length: {}\r\n\r\n{body}", body.len()),
-        Answer::Error => "HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n".to_owned(),
-        Answer::Silence => return std::future::pending().await,
+    request_count.fetch_add(1, Ordering::SeqCst);
+    let response = response.lock().unwrap().clone();
+    let text = match response {
+        KeyResponse::Ok(body) => format!("HTTP/1.1 200 OK\r\nContent-Length: {}\r\n\r\n{body}", body.len()),
+        KeyResponse::Error => "HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n".to_owned(),
+        KeyResponse::Silence => return std::future::pending().await,
     };
     let _ = stream.write_all(text.as_bytes()).await;
     let _ = stream.shutdown().await;

@@ -21,7 +21,7 @@ pub use cluster::{Cluster, LoadTests, Router, hansard, shared, shared_for_load_t
 pub use conn::{Conn, Over, Raw};
 pub use domain::Domain;
 pub use http::{get, metric, ready};
-pub use keys::{Answer, Authority, KeyServer, Signer};
+pub use keys::{Authority, KeyResponse, KeyServer, Signer};
 pub use offices::{BANGALORE, BOSTON, DENVER};
 pub use person::{Item, Person, reason};
 pub use port::Port;
@@ -34,11 +34,11 @@ use std::time::Duration;
 
 /// How long a test waits for any single response. This is far longer than the product promises, so that a lost response
 /// fails a test but a slow machine does not.
-pub const PATIENCE: Duration = Duration::from_secs(60);
+pub const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Polls until `done` returns true. Panics after [`TEST_TIMEOUT`].
 pub async fn eventually(what: &str, mut done: impl FnMut() -> bool) {
-    let deadline = std::time::Instant::now() + PATIENCE;
+    let deadline = std::time::Instant::now() + TEST_TIMEOUT;
     while !done() {
         assert!(std::time::Instant::now() < deadline, "timed out waiting until {what}");
         tokio::time::sleep(Duration::from_millis(50)).await;

@@ -28,7 +28,7 @@ pub struct Person {
     /// The user's id.
     pub id: String,
     /// Frames that arrived while the test was waiting for a different frame.
-    held: VecDeque<Down>,
+    buffered: VecDeque<Down>,
     next_call: u64,
 }
 
@@ -57,7 +57,7 @@ impl Person {
         let cursors = cursors.iter().map(|(room, seq)| Cursor { room: (*room).to_owned(), after_seq: *seq }).collect();
         conn.send(Up::Hello(Hello { token, cursors, agent: "system-test/1".to_owned() })).await;
         match conn.recv().await? {
-            Down::Welcome(welcome) => Ok(Person { conn, id: welcome.person, held: VecDeque::new(), next_call: 1 }),
+            Down::Welcome(welcome) => Ok(Person { conn, id: welcome.person, buffered: VecDeque::new(), next_call: 1 }),
             Down::Reconnect(r) => Err(reason(&r.status.unwrap_or_default())),
             other => Err(format!("{other:?} instead of a welcome")),
         }
@@ -73,7 +73,7 @@ impl Person {
         self.next_call += 1;
         let body = Some(status::pack(request));
         self.conn.send(Up::Call(Call { id, method: format!("hansard.v1.{method}"), body })).await;
-        let reply = self.until(|frame| match frame {
+        let reply = self.wait_for(|frame| match frame {
             Down::Reply(reply) if reply.id == id => Ok(reply),
             other => Err(other),
         });
@@ -84,21 +84,21 @@ impl Person {
     }
 
     /// Waits for the first frame that `pick` accepts, in order of arrival. Other frames are buffered for later.
-    async fn until<T>(&mut self, mut pick: impl FnMut(Down) -> Result<T, Down>) -> T {
-        for _ in 0..self.held.len() {
-            let frame = self.held.pop_front().expect("counted");
+    async fn wait_for<T>(&mut self, mut pick: impl FnMut(Down) -> Result<T, Down>) -> T {
+        for _ in 0..self.buffered.len() {
+            let frame = self.buffered.pop_front().expect("counted");
             match pick(frame) {
                 Ok(got) => {
                     return got;
                 }
-                Err(other) => self.held.push_back(other),
+                Err(other) => self.buffered.push_back(other),
             }
         }
         loop {
             let frame = self.conn.recv().await.expect("the session is open");
             match pick(frame) {
                 Ok(got) => return got,
-                Err(other) => self.held.push_back(other),
+                Err(other) => self.buffered.push_back(other),
             }
         }
     }
@@ -143,7 +143,7 @@ impl Person {
         let (id, room, text) = (request_id.to_owned(), room.to_owned(), text.to_owned());
         let send = Send { request_id: id, room, text, ..Default::default() };
         self.conn.send(Up::Send(send)).await;
-        self.until(|frame| match frame {
+        self.wait_for(|frame| match frame {
             Down::Ack(ack) if ack.request_id == request_id => Ok(Ok(ack)),
             Down::Refusal(refusal) if refusal.request_id == request_id => Ok(Err(refusal)),
             other => Err(other),
@@ -159,8 +159,9 @@ impl Person {
                 Ok(ack) => return ack,
                 Err(refusal) => {
                     let status = refusal.status.expect("a status");
-                    let passes = status::is_unknown_outcome(&status) || status::has_reason(&status, "RESCUE_UNDER_WAY");
-                    assert!(passes, "refused: {status:?}");
+                    let is_transient =
+                        status::is_unknown_outcome(&status) || status::has_reason(&status, "RESCUE_UNDER_WAY");
+                    assert!(is_transient, "refused: {status:?}");
                     tokio::time::sleep(Duration::from_millis(50)).await;
                 }
             }
@@ -173,7 +174,7 @@ impl Person {
 
     /// Waits for the next event or gap of a room.
     pub async fn next_item(&mut self, room: &str) -> Item {
-        self.until(|frame| match frame {
+        self.wait_for(|frame| match frame {
             Down::Event(event) if event.room == room => Ok(Item::Event(event)),
             Down::Gap(gap) if gap.room == room => Ok(Item::Gap(gap)),
             other => Err(other),
@@ -202,7 +203,7 @@ impl Person {
 
     /// Waits until a room's follow is refused or ends, and returns the status.
     pub async fn unfollowed(&mut self, room: &str) -> Option<Status> {
-        self.until(|frame| match frame {
+        self.wait_for(|frame| match frame {
             Down::Unfollowed(end) if end.room == room => Ok(end.status),
             Down::Refusal(refusal) if refusal.room == room && refusal.request_id.is_empty() => Ok(refusal.status),
             other => Err(other),
@@ -212,18 +213,18 @@ impl Person {
 
     /// Waits for a frame that `pick` accepts.
     pub async fn frame<T>(&mut self, mut pick: impl FnMut(&Down) -> Option<T>) -> T {
-        self.until(|frame| pick(&frame).ok_or(frame)).await
+        self.wait_for(|frame| pick(&frame).ok_or(frame)).await
     }
 
     /// Returns all of a room's items that were received but not yet consumed. A ping round trip first ensures that no
     /// older frame is still in flight.
-    pub async fn heard(&mut self, room: &str) -> Vec<Item> {
+    pub async fn drain_items(&mut self, room: &str) -> Vec<Item> {
         let nonce = self.next_call;
         self.next_call += 1;
         self.conn.send(Up::Ping(hansard_proto::v1::Ping { nonce })).await;
         self.frame(|frame| matches!(frame, Down::Pong(p) if p.nonce == nonce).then_some(())).await;
         let mut items = Vec::new();
-        self.held.retain(|frame| match frame {
+        self.buffered.retain(|frame| match frame {
             Down::Event(event) if event.room == room => {
                 items.push(Item::Event(event.clone()));
                 false

@@ -12,7 +12,7 @@ use super::Browser;
 pub struct Provider {
     child: Child,
     /// Kept open because the provider continues to write to it.
-    _said: BufReader<ChildStdout>,
+    _stdout: BufReader<ChildStdout>,
     pub issuer: String,
 }
 
@@ -38,26 +38,26 @@ impl Provider {
     fn run(command: &mut Command) -> (Provider, Vec<String>) {
         let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
         let mut line = String::new();
-        let mut said = BufReader::new(child.stdout.take().unwrap());
-        said.read_line(&mut line).unwrap();
+        let mut stdout = BufReader::new(child.stdout.take().unwrap());
+        stdout.read_line(&mut line).unwrap();
         assert!(line.starts_with("http://127.0.0.1:"), "the provider does not start: {line:?}");
         let mut words = line.split_whitespace().map(str::to_owned);
-        (Provider { child, _said: said, issuer: words.next().unwrap() }, words.collect())
+        (Provider { child, _stdout: stdout, issuer: words.next().unwrap() }, words.collect())
     }
 
     /// Sets the user that the provider signs in from now on.
-    pub fn person(&self, subject: &str) {
-        Browser::new().look(&format!("{}/person?sub={subject}", self.issuer));
+    pub fn set_user(&self, subject: &str) {
+        Browser::new().get(&format!("{}/person?sub={subject}", self.issuer));
     }
 
     /// Returns a back-channel logout token for `subject`. `more` is a JSON object that overrides claims.
     pub fn logout_token(&self, subject: &str, audience: &str, more: &str) -> String {
-        let (issuer, place) = (&self.issuer, format!("sub={subject}&aud={audience}"));
-        let page = Browser::new().ask(&[
+        let (issuer, query) = (&self.issuer, format!("sub={subject}&aud={audience}"));
+        let page = Browser::new().request(&[
             "--get",
             "--data-urlencode",
             &format!("more={more}"),
-            &format!("{issuer}/logout-token?{place}"),
+            &format!("{issuer}/logout-token?{query}"),
         ]);
         page.body
     }

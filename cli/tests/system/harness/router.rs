@@ -9,7 +9,7 @@ use std::{
 
 use serde_json::Value;
 
-use super::{Cluster, PATIENCE, cluster::Router, hansard, ready};
+use super::{Cluster, TEST_TIMEOUT, cluster::Router, hansard, ready};
 
 /// A running `hansard router`, which is killed on drop.
 pub struct ExtraRouter {
@@ -44,27 +44,27 @@ impl ExtraRouter {
         command.envs(variables.iter().copied());
         command.arg("--exit-with-parent").stdin(Stdio::piped()).stdout(Stdio::null());
         let mut child = command.stderr(std::fs::File::create(&log).unwrap()).spawn().unwrap();
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TEST_TIMEOUT;
         let address = loop {
             if let Some(address) = addresses(&log) {
                 break address;
             }
-            let ended = child.try_wait().unwrap();
-            if ended.is_some() || Instant::now() > deadline {
+            let exited = child.try_wait().unwrap();
+            if exited.is_some() || Instant::now() > deadline {
                 let _ = child.kill();
-                panic!("the router does not run ({ended:?}): {}", std::fs::read_to_string(&log).unwrap_or_default());
+                panic!("the router does not run ({exited:?}): {}", std::fs::read_to_string(&log).unwrap_or_default());
             }
             std::thread::sleep(std::time::Duration::from_millis(20));
         };
-        let said = |name: &str| address[name].as_str().expect("an address").to_owned();
+        let address_of = |name: &str| address[name].as_str().expect("an address").to_owned();
         let tls = args.contains(&"--client-tls-cert");
         let (http, ws) = if tls { ("https", "wss") } else { ("http", "ws") };
         let router = Router {
             site: String::new(),
-            grpc: format!("{http}://{}", said("grpc")),
-            ws: format!("{ws}://{}/v1/connect", said("ws")),
-            url: format!("{http}://{}", said("ws")),
-            metrics: format!("http://{}/metrics", said("metrics")),
+            grpc: format!("{http}://{}", address_of("grpc")),
+            ws: format!("{ws}://{}/v1/connect", address_of("ws")),
+            url: format!("{http}://{}", address_of("ws")),
+            metrics: format!("http://{}/metrics", address_of("metrics")),
             pid: child.id(),
         };
         while !ready(&router.metrics) {

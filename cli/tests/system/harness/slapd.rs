@@ -8,14 +8,14 @@ use std::{
     time::Instant,
 };
 
-use super::{Authority, PATIENCE, Port};
+use super::{Authority, Port, TEST_TIMEOUT};
 
 /// A running slapd, which is killed on drop.
 pub struct Slapd {
     child: Child,
     dir: tempfile::TempDir,
     /// The folder in which slapd's programs were unpacked, or empty if they are installed on the machine.
-    place: PathBuf,
+    tools_dir: PathBuf,
     /// The URL that is unencrypted until StartTLS.
     pub url: String,
     /// The URL that uses TLS from the start.
@@ -33,9 +33,9 @@ impl Slapd {
     /// users, and the group Operators has `p1`.
     pub fn start(people: usize) -> Slapd {
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/ldap/slapd.sh");
-        let said = Command::new(script).stdin(Stdio::null()).output().unwrap();
-        assert!(said.status.success(), "cannot install slapd: {}", String::from_utf8_lossy(&said.stderr));
-        let place = PathBuf::from(String::from_utf8(said.stdout).unwrap().trim());
+        let located = Command::new(script).stdin(Stdio::null()).output().unwrap();
+        assert!(located.status.success(), "cannot install slapd: {}", String::from_utf8_lossy(&located.stderr));
+        let tools_dir = PathBuf::from(String::from_utf8(located.stdout).unwrap().trim());
         let dir = tempfile::tempdir().unwrap();
         let path = |name: &str| dir.path().join(name);
         std::fs::create_dir(path("data")).unwrap();
@@ -44,10 +44,10 @@ impl Slapd {
         for (name, text) in [("ca.pem", authority.pem()), ("cert.pem", certificate), ("cert.key", key)] {
             std::fs::write(path(name), text).unwrap();
         }
-        std::fs::write(path("slapd.conf"), config(&place, dir.path())).unwrap();
+        std::fs::write(path("slapd.conf"), config(&tools_dir, dir.path())).unwrap();
         std::fs::write(path("people.ldif"), ldif(people)).unwrap();
         let run = |program: &str, args: &[&str]| {
-            let output = program_of(&place, program).args(args).stdin(Stdio::null()).output().unwrap();
+            let output = program_of(&tools_dir, program).args(args).stdin(Stdio::null()).output().unwrap();
             assert!(output.status.success(), "{program}: {}", String::from_utf8_lossy(&output.stderr));
         };
         let (conf, people) = (path("slapd.conf"), path("people.ldif"));
@@ -55,15 +55,15 @@ impl Slapd {
         let (port, tls_port) = (Port::reserve(), Port::reserve());
         let (url, tls_url) = (format!("ldap://{}", port.address()), format!("ldaps://{}", tls_port.address()));
         let log = std::fs::File::create(path("log")).unwrap();
-        let mut slapd = program_of(&place, "slapd");
+        let mut slapd = program_of(&tools_dir, "slapd");
         // A debug level keeps slapd in the foreground.
         slapd.args(["-d", "0", "-h", &format!("{url}/ {tls_url}/"), "-f"]).arg(&conf);
         let child = slapd.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log).spawn().unwrap();
-        let slapd = Slapd { child, dir, place, url, tls_url };
+        let slapd = Slapd { child, dir, tools_dir, url, tls_url };
         let begun = Instant::now();
-        while !slapd.ask("ldapwhoami", &[], "") {
+        while !slapd.run_as_admin("ldapwhoami", &[], "") {
             assert!(
-                begun.elapsed() < PATIENCE,
+                begun.elapsed() < TEST_TIMEOUT,
                 "slapd does not start: {:?}",
                 std::fs::read_to_string(slapd.path("log"))
             );
@@ -84,21 +84,21 @@ impl Slapd {
 
     /// Applies an LDIF modification.
     pub fn change(&self, ldif: &str) {
-        assert!(self.ask("ldapmodify", &[], ldif), "{ldif}");
+        assert!(self.run_as_admin("ldapmodify", &[], ldif), "{ldif}");
     }
 
     /// Deletes users.
     pub fn delete(&self, people: &[String]) {
         let entries: Vec<String> = people.iter().map(|name| dn(name)).collect();
-        assert!(self.ask("ldapdelete", &entries.iter().map(String::as_str).collect::<Vec<_>>(), ""));
+        assert!(self.run_as_admin("ldapdelete", &entries.iter().map(String::as_str).collect::<Vec<_>>(), ""));
     }
 
     fn path(&self, name: &str) -> PathBuf {
         self.dir.path().join(name)
     }
 
-    fn ask(&self, program: &str, args: &[&str], input: &str) -> bool {
-        let mut command = program_of(&self.place, program);
+    fn run_as_admin(&self, program: &str, args: &[&str], input: &str) -> bool {
+        let mut command = program_of(&self.tools_dir, program);
         command.args(["-x", "-H", &self.url, "-D", Slapd::ADMIN, "-w", "admin"]).args(args);
         let mut child = command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
         child.stdin.take().unwrap().write_all(input.as_bytes()).unwrap();
@@ -144,8 +144,8 @@ fn ldif(people: usize) -> String {
     all
 }
 
-fn config(place: &Path, dir: &Path) -> String {
-    let root = if place.as_os_str().is_empty() { Path::new("/") } else { place };
+fn config(tools_dir: &Path, dir: &Path) -> String {
+    let root = if tools_dir.as_os_str().is_empty() { Path::new("/") } else { tools_dir };
     let (schema, modules) = (root.join("etc/ldap/schema"), root.join("usr/lib/ldap"));
     let (schema, modules, dir) = (schema.display(), modules.display(), dir.display());
     format!(
@@ -163,12 +163,12 @@ fn config(place: &Path, dir: &Path) -> String {
 }
 
 /// Returns a command for one of slapd's programs, with the libraries that were unpacked with it.
-fn program_of(place: &Path, name: &str) -> Command {
+fn program_of(tools_dir: &Path, name: &str) -> Command {
     let folder = if name.starts_with("slap") { "usr/sbin" } else { "usr/bin" };
-    if place.as_os_str().is_empty() {
+    if tools_dir.as_os_str().is_empty() {
         return Command::new(Path::new("/").join(folder).join(name));
     }
-    let mut command = Command::new(place.join(folder).join(name));
-    command.env("LD_LIBRARY_PATH", place.join("usr/lib/x86_64-linux-gnu")).env("LDAPNOINIT", "1");
+    let mut command = Command::new(tools_dir.join(folder).join(name));
+    command.env("LD_LIBRARY_PATH", tools_dir.join("usr/lib/x86_64-linux-gnu")).env("LDAPNOINIT", "1");
     command
 }

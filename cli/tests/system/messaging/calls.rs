@@ -3,10 +3,10 @@
 use jsonwebtoken::{DecodingKey, Validation};
 use serde_json::{Value, json};
 
-use super::{User, newcomers};
+use super::{User, new_users};
 use crate::caller::{Caller, text};
 use crate::harness::{Cluster, eventually, request_id};
-use crate::policy::{WALL, put_up, staff};
+use crate::policy::{BARRIER_POLICY, activate_policy, provision_groups};
 
 const SECRET: &str = "a secret that Jitsi and the routers share";
 
@@ -33,8 +33,8 @@ async fn only_members_can_join_a_call_and_joins_are_logged() {
          call_jitsi_secret = '{SECRET}'"
     );
     let cluster = Cluster::start(&["--nodes=1", "--routers=1", "--shards=1", "--router-setting", &settings]);
-    staff(&cluster, &[("Research", &["rita"]), ("Sales", &["ann"])]);
-    put_up(&cluster, &format!("outside_talks_to = ['sales']{WALL}"));
+    provision_groups(&cluster, &[("Research", &["rita"]), ("Sales", &["ann"])]);
+    activate_policy(&cluster, &format!("outside_talks_to = ['sales']{BARRIER_POLICY}"));
     let [ann, ben, cid] = ["ann", "ben", "cid"].map(|name| User::new(&cluster, name));
     let room = ann.room("ops", &[&ben]);
     let start = format!("call start ops --request-id {}", request_id());
@@ -82,7 +82,7 @@ async fn only_members_can_join_a_call_and_joins_are_logged() {
 
 #[test]
 fn calls_are_refused_until_configured() {
-    let [ann] = newcomers(["ann"]);
+    let [ann] = new_users(["ann"]);
     ann.room("ops", &[]);
     ann.refused("call start ops", "call_url");
 }

@@ -3,12 +3,12 @@
 use data_encoding::BASE64;
 use serde_json::json;
 
-use super::{PICTURE, newcomers};
+use super::{PICTURE, new_users};
 use crate::harness::shared;
 
 #[test]
 fn other_users_can_view_but_not_remove_avatars_and_emoji() {
-    let [ann, ben] = newcomers(["ann", "ben"]);
+    let [ann, ben] = new_users(["ann", "ben"]);
     let profile = json!({"name": "Ann Lee", "title": "Glassblower", "office": "Denver", "timeZone": "America/Denver"});
     ann.api.ok("PersonService/SetProfile", profile);
     ben.sees("directory glassb denv", &["Ann Lee", "Glassblower", "LOCAL TIME"], &[&ben.name]);
@@ -37,7 +37,7 @@ fn other_users_can_view_but_not_remove_avatars_and_emoji() {
 // Promise counts-are-right.
 #[test]
 fn custom_group_can_be_mentioned_by_name() {
-    let [ann, ben, cid] = newcomers(["ann", "ben", "cid"]);
+    let [ann, ben, cid] = new_users(["ann", "ben", "cid"]);
     ann.room("ops", &[&ben, &cid]);
     ann.refused(&format!("group create 'On Call' {ben}"), "BAD_NAME");
     ann.refused(&format!("group create everyone {ben}"), "NAME_TAKEN");

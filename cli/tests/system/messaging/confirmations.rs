@@ -1,12 +1,12 @@
 //! Read confirmations.
 
-use super::newcomers;
+use super::new_users;
 use crate::harness::{eventually, request_id};
 
 // Promise confirmed-is-proved.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn only_readers_who_have_not_confirmed_are_reminded() {
-    let [ann, ben, cid, dan] = newcomers(["ann", "ben", "cid", "dan"]);
+    let [ann, ben, cid, dan] = new_users(["ann", "ben", "cid", "dan"]);
     let room = ann.room("all", &[&ben, &cid]);
     let seq = ann.seq("send all 'wear a helmet'");
     let confirm = format!("confirm all {seq}");
@@ -27,7 +27,7 @@ async fn only_readers_who_have_not_confirmed_are_reminded() {
     assert_eq!(cid.json("confirmations list all")[0]["acknowledgements"], "1");
 
     ann.run(&format!("confirmations ask all {seq} --until 2s"));
-    eventually("the reminder is recorded", || ann.api.reads(&room, "acknowledgement_reminded")).await;
+    eventually("the reminder is recorded", || ann.api.history_contains(&room, "acknowledgement_reminded")).await;
     cid.sees("saved", &["wear a helmet", ", due"], &[]);
     for other in [&ann, &ben, &dan] {
         assert!(other.json("saved").is_empty() && other.json("confirmations").is_empty(), "{other}");

@@ -2,12 +2,12 @@
 
 use serde_json::json;
 
-use super::{PICTURE, newcomers};
+use super::{PICTURE, new_users};
 
 // Promise counts-are-right.
 #[test]
 fn author_sees_replies_and_mark_unread_keeps_the_read_mark() {
-    let [ann, ben, cid] = newcomers(["ann", "ben", "cid"]);
+    let [ann, ben, cid] = new_users(["ann", "ben", "cid"]);
     ann.room("ops", &[&ben, &cid]);
     let seq = ann.seq("send ops 'who has the key?'");
     ben.run(&format!("react ops {seq} eyes"));
@@ -38,7 +38,7 @@ fn author_sees_replies_and_mark_unread_keeps_the_read_mark() {
 // Promise members-only.
 #[test]
 fn file_lists_and_forwards_include_only_readable_messages() {
-    let [ann, ben, cid] = newcomers(["ann", "ben", "cid"]);
+    let [ann, ben, cid] = new_users(["ann", "ben", "cid"]);
     let room = ann.room("ops", &[&ben]);
     let seq = ann.seq(&format!("send ops Monday --file '{PICTURE}'"));
     ann.run(&format!("edit ops {seq} Tuesday"));

@@ -32,7 +32,7 @@ impl std::fmt::Display for User {
 }
 
 /// Creates users with unique names in the shared cluster.
-fn newcomers<const N: usize>(names: [&str; N]) -> [User; N] {
+fn new_users<const N: usize>(names: [&str; N]) -> [User; N] {
     names.map(|name| User::new(shared(), &format!("{name}-{}", request_id())))
 }
 
@@ -57,8 +57,8 @@ impl User {
     #[track_caller]
     fn refused(&self, line: &str, why: &str) {
         let output = self.try_run(line);
-        let told = String::from_utf8_lossy(&output.stderr);
-        assert!(!output.status.success() && told.contains(why), "{self}: {line}: not {why}: {output:?}");
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        assert!(!output.status.success() && stderr.contains(why), "{self}: {line}: not {why}: {output:?}");
     }
 
     #[track_caller]

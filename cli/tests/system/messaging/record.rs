@@ -6,19 +6,19 @@ use std::path::{Path, PathBuf};
 use data_encoding::BASE64;
 
 use super::{PICTURE, User, assert_has};
-use crate::audit::by_two;
+use crate::audit::run_and_approve;
 use crate::caller::text;
-use crate::evidence::reads;
+use crate::evidence::read_with_python;
 use crate::harness::{Cluster, eventually, hansard};
 use crate::record::export;
 
 const SMALL: &[&str] = &["--nodes", "1", "--routers", "1", "--shards", "1"];
-const LOOK: &str = "--case c1 --reason 'who knew'";
+const ACCESS_FLAGS: &str = "--case c1 --reason 'who knew'";
 
 /// Asserts that both `audit verify` and the independent reader accept an export.
 #[track_caller]
 fn verify(folder: &Path) {
-    for output in [hansard().args(["audit", "verify"]).arg(folder).output().unwrap(), reads(folder)] {
+    for output in [hansard().args(["audit", "verify"]).arg(folder).output().unwrap(), read_with_python(folder)] {
         assert!(output.status.success(), "{output:?}");
     }
 }
@@ -49,7 +49,7 @@ fn mail(folder: &Path, room: &str, seq: &str) -> String {
 fn exports_show_past_room_names_and_readers() {
     let cluster = Cluster::start(SMALL);
     let [ann, ben, cid, _dan] = ["ann", "ben", "cid", "dan"].map(|name| User::new(&cluster, name));
-    let talk = ann.run("dm ben cid");
+    let group_dm = ann.run("dm ben cid");
     let early = cid.seq("send ann,ben early");
     ben.run("room rename ann,cid launch");
     let late = cid.seq("send launch late");
@@ -84,16 +84,16 @@ fn exports_show_past_room_names_and_readers() {
     let subject = format!("Subject: =?utf-8?B?{}?=", BASE64.encode(b"Group DM with ann, ben, cid"));
     let all = exported(&cluster, "all", &[]);
     let entries = ["<title>orbit", "[started a group DM]", "[renamed the room] launch", "[archived the room]"];
-    assert_has(&page(&all, &talk), &entries, &[]);
-    assert_has(&mail(&all, &talk, &early), &[&subject], &["could read"]);
-    assert_has(&mail(&all, &talk, &late), &["could read it] dan"], &[]);
-    assert_has(&mail(&all, &talk, &scheduled), &["[scheduled for", "surprise"], &[&ann.api.id, "could read"]);
+    assert_has(&page(&all, &group_dm), &entries, &[]);
+    assert_has(&mail(&all, &group_dm, &early), &[&subject], &["could read"]);
+    assert_has(&mail(&all, &group_dm, &late), &["could read it] dan"], &[]);
+    assert_has(&mail(&all, &group_dm, &scheduled), &["[scheduled for", "surprise"], &[&ann.api.id, "could read"]);
     assert_has(&mail(&all, &lobby, &hello), &["could read it] ben"], &[", dan"]);
-    assert!(fs::read_dir(all.join("rsmf").join(&talk)).unwrap().count() >= 3, "each name has a file");
+    assert!(fs::read_dir(all.join("rsmf").join(&group_dm)).unwrap().count() >= 3, "each name has a file");
 
     let own = exported(&cluster, "own", &["--person", &cid.api.id]);
-    assert_has(&mail(&own, &talk, &early), &[&subject], &[]);
-    assert_has(&mail(&own, &talk, &late), &["launch"], &[]);
+    assert_has(&mail(&own, &group_dm, &early), &[&subject], &[]);
+    assert_has(&mail(&own, &group_dm, &late), &["launch"], &[]);
     assert_has(&page(&own, &direct), &["own words"], &["not yet said"]);
     assert_has(&page(&own, "index"), &["face set", "pilots", "rocket-fuel"], &["orbit"]);
 }
@@ -110,34 +110,37 @@ async fn confirmations_and_scheduled_messages_are_audited_held_and_erased() {
     let room = ann.room("ops", &[&ben, &cid]);
     let rule = ann.seq("send ops 'no gifts'");
     ann.run(&format!("confirmations ask ops {rule} --until 3d"));
-    let yes = ben.seq(&format!("confirm ops {rule}"));
+    let confirmed = ben.seq(&format!("confirm ops {rule}"));
     let scheduled = cid.seq("send ops 'a case of wine' --at 1d");
     ben.run("send ops 'home address' --at 1d");
     ann.run("send ops 'phone number' --at 1s");
     alice.run("audit case open c1 Gifts");
-    by_two(&cluster, &["audit", "scope", "give", "dana", "--case", "c1", "--room", &room]);
-    by_two(&cluster, &["audit", "scope", "give", "erin", "--case", "c1", "--person", "ben"]);
+    run_and_approve(&cluster, &["audit", "scope", "give", "dana", "--case", "c1", "--room", &room]);
+    run_and_approve(&cluster, &["audit", "scope", "give", "erin", "--case", "c1", "--person", "ben"]);
 
-    let confirmations = format!("audit confirmations {room} {rule} {LOOK}");
-    let answers: Vec<_> =
+    let confirmations = format!("audit confirmations {room} {rule} {ACCESS_FLAGS}");
+    let statuses: Vec<_> =
         dana.json(&confirmations).iter().map(|one| [text(&one["person"]), text(&one["seq"])]).collect();
-    assert_eq!(answers, [[&ben.api.id, &*yes], [&cid.api.id, "0"]]);
+    assert_eq!(statuses, [[&ben.api.id, &*confirmed], [&cid.api.id, "0"]]);
     dana.sees(&confirmations, &["confirmation due by", "ben", "not yet"], &["late"]);
     alice.sees("audit log --case c1 --kind auditor_read", &["who knew", &room], &[]);
-    let search = format!("audit search wine {LOOK}");
-    eventually("the scheduled message is indexed", || String::from_utf8_lossy(&dana.try_run(&search).stdout).contains("scheduled")).await;
+    let search = format!("audit search wine {ACCESS_FLAGS}");
+    eventually("the scheduled message is indexed", || {
+        String::from_utf8_lossy(&dana.try_run(&search).stdout).contains("scheduled")
+    })
+    .await;
     erin.sees(&search, &[], &["wine"]);
-    erin.sees(&format!("audit read {room} {LOOK}"), &["no gifts", "home address"], &["wine"]);
+    erin.sees(&format!("audit read {room} {ACCESS_FLAGS}"), &["no gifts", "home address"], &["wine"]);
 
     let topic = ann.api.ok("RoomService/SetRoomTopic", serde_json::json!({"room": room, "topic": "opera tickets"}));
-    let (topic, search) = (text(&topic["commit"]["seq"]), format!("audit search opera {LOOK}"));
+    let (topic, search) = (text(&topic["commit"]["seq"]), format!("audit search opera {ACCESS_FLAGS}"));
     eventually("the topic is found", || dana.run(&search).contains("[topic] opera tickets")).await;
     ben.sees("search opera", &[], &["tickets"]);
 
     let folder = cluster.data().join("collection");
     dana.run("audit collection make gifts --case c1");
-    dana.run(&format!("audit collection add gifts {room} {rule} {yes} {scheduled} {topic} {LOOK}"));
-    dana.run(&format!("audit export --collection gifts --folder '{}' --format html {LOOK}", folder.display()));
+    dana.run(&format!("audit collection add gifts {room} {rule} {confirmed} {scheduled} {topic} {ACCESS_FLAGS}"));
+    dana.run(&format!("audit export --collection gifts --folder '{}' --format html {ACCESS_FLAGS}", folder.display()));
     verify(&folder);
     assert_has(
         &page(&folder, &room),
@@ -148,7 +151,7 @@ async fn confirmations_and_scheduled_messages_are_audited_held_and_erased() {
     for who in [&ben, &cid] {
         who.run(&format!("avatar set '{PICTURE}'"));
     }
-    eventually("the scheduled message is sent", || ben.api.reads(&room, "phone number")).await;
+    eventually("the scheduled message is sent", || ben.api.history_contains(&room, "phone number")).await;
     let sent = ben.json("history ops").into_iter().find(|event| event["text"] == "phone number").unwrap();
     alice.run(&format!("audit erase {room} {} --ground asked", text(&sent["seq"])));
     alice.run("audit forget ben --ground asked");

@@ -1,32 +1,32 @@
 //! Group DMs, and renaming, archiving, making private and sharing the history of rooms.
 
-use super::newcomers;
+use super::new_users;
 use crate::harness::request_id;
 
 // Promise members-only.
 #[test]
 fn group_dm_is_named_after_its_members_until_renamed() {
-    let [ann, ben, cid, dan, others @ .., eighth] = newcomers(["ann", "ben", "cid", "dan", "eva", "fay", "gus", "hal"]);
-    let talk = ann.run(&format!("dm {ben} {cid}"));
+    let [ann, ben, cid, dan, others @ .., eighth] = new_users(["ann", "ben", "cid", "dan", "eva", "fay", "gus", "hal"]);
+    let group_dm = ann.run(&format!("dm {ben} {cid}"));
     let reopen = format!("dm {ben} {ann} --request-id {}", request_id());
-    assert_eq!(cid.run(&reopen), talk);
+    assert_eq!(cid.run(&reopen), group_dm);
     ann.run(&format!("send {cid},{ben} 'a gift for Dan'"));
     ben.sees("room list", &[&format!("{ann},{cid}"), "group"], &["owner"]);
     ben.sees(&format!("history {ann},{cid}"), &["a gift for Dan"], &[]);
-    dan.refused(&format!("room join {talk}"), "ROOM_UNKNOWN");
-    ann.refused(&format!("room remove {talk} {ben}"), "NOT_ALLOWED");
+    dan.refused(&format!("room join {group_dm}"), "ROOM_UNKNOWN");
+    ann.refused(&format!("room remove {group_dm} {ben}"), "NOT_ALLOWED");
 
-    ben.run(&format!("room invite {talk} {dan}"));
-    cid.run(&format!("send {talk} welcome"));
-    dan.sees(&format!("history {talk}"), &["welcome"], &["gift"]);
-    assert_ne!(ann.run(&format!("dm {ben} {cid}")), talk, "the old group DM now has a fourth member");
-    assert_eq!(cid.run(&reopen), talk, "a retry returns the first result");
+    ben.run(&format!("room invite {group_dm} {dan}"));
+    cid.run(&format!("send {group_dm} welcome"));
+    dan.sees(&format!("history {group_dm}"), &["welcome"], &["gift"]);
+    assert_ne!(ann.run(&format!("dm {ben} {cid}")), group_dm, "the old group DM now has a fourth member");
+    assert_eq!(cid.run(&reopen), group_dm, "a retry returns the first result");
     for other in others {
-        dan.run(&format!("room invite {talk} {other}"));
+        dan.run(&format!("room invite {group_dm} {other}"));
     }
-    dan.refused(&format!("room invite {talk} {eighth}"), "GROUP_TALK_FULL");
+    dan.refused(&format!("room invite {group_dm} {eighth}"), "GROUP_TALK_FULL");
 
-    dan.run(&format!("room rename {talk} party"));
+    dan.run(&format!("room rename {group_dm} party"));
     dan.sees("room list", &["party", "private", "owner"], &["group"]);
     ann.refused("room rename party mine", "NOT_ALLOWED");
     // Messages of the former group DM are not shared.
@@ -38,7 +38,7 @@ fn group_dm_is_named_after_its_members_until_renamed() {
 // Promise roles-are-enforced.
 #[test]
 fn archived_room_is_read_only_until_unarchived() {
-    let [ann, ben, cid] = newcomers(["ann", "ben", "cid"]);
+    let [ann, ben, cid] = new_users(["ann", "ben", "cid"]);
     ann.room("fair", &[&ben]);
     let seq = ben.seq("send fair 'hall 4'");
     for change in ["archive fair", "rename fair show", "share-history fair"] {
@@ -66,7 +66,7 @@ fn archived_room_is_read_only_until_unarchived() {
 // Promise members-only.
 #[test]
 fn room_made_private_shows_newcomers_history_only_if_shared() {
-    let [ann, ben, cid, dan, eva] = newcomers(["ann", "ben", "cid", "dan", "eva"]);
+    let [ann, ben, cid, dan, eva] = new_users(["ann", "ben", "cid", "dan", "eva"]);
     let room = ann.run("room create plans --public");
     ann.run("send plans 'first thoughts'");
     ben.run(&format!("room join {room}"));
@@ -81,12 +81,15 @@ fn room_made_private_shows_newcomers_history_only_if_shared() {
     ann.run(&format!("room invite plans {dan}"));
     ann.run("room share-history plans --stop");
     ann.run(&format!("room invite plans {eva}"));
-    assert_eq!([ben, cid, dan, eva].map(|who| who.api.reads(&room, "first thoughts")), [true, false, true, false]);
+    assert_eq!(
+        [ben, cid, dan, eva].map(|who| who.api.history_contains(&room, "first thoughts")),
+        [true, false, true, false]
+    );
 }
 
 #[test]
 fn members_can_reply_and_follow_when_posting_is_restricted() {
-    let [ann, ben] = newcomers(["ann", "ben"]);
+    let [ann, ben] = new_users(["ann", "ben"]);
     ann.room("blog", &[&ben]);
     // This makes the leader cache Ben's permission to post.
     ben.run("send blog hello");
@@ -112,10 +115,10 @@ fn members_can_reply_and_follow_when_posting_is_restricted() {
 
 #[test]
 fn dm_with_oneself_is_one_dedicated_room() {
-    let [ann] = newcomers(["ann"]);
+    let [ann] = new_users(["ann"]);
     let other = ann.room("alone", &[]);
     let notes = ann.run(&format!("dm {ann}"));
     assert!(notes != other && notes == ann.run(&format!("dm {ann}")));
     ann.run("send me milk");
-    assert!(ann.api.reads(&notes, "milk"));
+    assert!(ann.api.history_contains(&notes, "milk"));
 }

@@ -4,14 +4,14 @@ use chrono::{Duration, Utc};
 use hansard_client::v1::GapReason;
 use serde_json::json;
 
-use super::{User, newcomers};
+use super::{User, new_users};
 use crate::caller::{Caller, text};
 use crate::harness::{Cluster, Item, Over, Person, eventually, shared};
 
 // Promise sent-when-due.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn scheduled_message_is_hidden_from_members_until_sent() {
-    let [ann, ben] = newcomers(["ann", "ben"]);
+    let [ann, ben] = new_users(["ann", "ben"]);
     let room = ann.room("ops", &[&ben]);
     let mut follower = Person::connect(shared(), Over::Grpc, 1, &ben.name).await;
     follower.follow(&room, 2).await;
@@ -48,7 +48,7 @@ async fn scheduled_message_is_hidden_from_members_until_sent() {
     ann.run(&format!("scheduled cancel ops {seq}"));
 
     let seq = ann.seq(&format!("reply ops {root} 'all is well' --at 1s --mention {ben}"));
-    eventually("the reply is sent", || ben.api.reads(&room, "all is well")).await;
+    eventually("the reply is sent", || ben.api.history_contains(&room, "all is well")).await;
     let sent = &ben.json("mentions")[0]["event"];
     assert_eq!(json!([sent["sender"], sent["threadSeq"]]), json!([ann.api.id, root]));
     ann.refused(&format!("scheduled cancel ops {seq}"), "NOT_SCHEDULED");
@@ -90,7 +90,7 @@ async fn scheduled_messages_are_sent_once_never_early_despite_restarts() {
 // Promise sent-when-due.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn revoking_a_token_stops_only_the_messages_scheduled_with_it() {
-    let [ann] = newcomers(["ann"]);
+    let [ann] = new_users(["ann"]);
     let (room, operator) = (ann.room("ops", &[]), Caller::new(shared(), "alice"));
     let stolen = Caller::new(shared(), &ann.name);
     let claims = data_encoding::BASE64URL_NOPAD.decode(stolen.token.split('.').nth(1).unwrap().as_bytes()).unwrap();
@@ -99,7 +99,7 @@ async fn revoking_a_token_stops_only_the_messages_scheduled_with_it() {
     stolen.ok("MessageService/ScheduleMessage", json!({"room": room, "text": "forged", "sendAt": time}));
     operator.ok("ClusterService/RevokeToken", json!({"tokenId": claims["jti"]}));
     ann.api.ok("MessageService/ScheduleMessage", json!({"room": room, "text": "genuine", "sendAt": time}));
-    eventually("the later message is sent", || ann.api.reads(&room, "genuine")).await;
-    assert!(!ann.api.reads(&room, "forged"));
+    eventually("the later message is sent", || ann.api.history_contains(&room, "genuine")).await;
+    assert!(!ann.api.history_contains(&room, "forged"));
     assert!(ann.json("scheduled").iter().any(|message| message["refusal"] == "SCHEDULE_REVOKED"));
 }

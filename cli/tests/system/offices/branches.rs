@@ -15,7 +15,7 @@ fn events(cluster: &Cluster, person: &str, router: usize, room: &str) -> Vec<Val
     String::from_utf8_lossy(&output.stdout).lines().map(|line| serde_json::from_str(line).unwrap()).collect()
 }
 
-pub async fn a_room_within_reach_gets_no_branch(cluster: &Cluster) {
+pub async fn reachable_room_cannot_be_branched(cluster: &Cluster) {
     let launch = cluster.room("launch");
     cluster.run("alice", BOSTON, &["send", launch, "we ship on Friday"]);
     // The responding node has caught up with the leader, so Bangalore's replica has the message before the partition.
@@ -26,14 +26,14 @@ pub async fn a_room_within_reach_gets_no_branch(cluster: &Cluster) {
 }
 
 /// Returns the id of Bangalore's branch of `launch`.
-pub async fn both_sides_read_the_other_and_bangalore_branches(cluster: &Cluster) -> String {
-    for (person, router, room, said) in
+pub async fn both_sides_read_stale_history_and_bangalore_branches(cluster: &Cluster) -> String {
+    for (person, router, room, expected) in
         [("carol", BANGALORE, "launch", "we ship on Friday"), ("carol", BOSTON, "bangalore", "created the room")]
     {
         // Refer to the room by name, so that the room list is read too.
         eventually(&format!("{room} is read as of before the partition"), || {
             let output = cluster.try_run(person, router, &["history", room]);
-            String::from_utf8_lossy(&output.stdout).contains(said)
+            String::from_utf8_lossy(&output.stdout).contains(expected)
                 && String::from_utf8_lossy(&output.stderr).contains("(as of ")
         })
         .await;

@@ -8,7 +8,7 @@ fn refusal(cluster: &Cluster, args: &[&str]) -> String {
     String::from_utf8(output.stderr).unwrap()
 }
 
-pub fn all_three_talk_in_one_room(cluster: &Cluster) {
+pub fn all_offices_share_a_room(cluster: &Cluster) {
     let sites: Vec<&str> = cluster.ready.routers.iter().map(|router| router.site.as_str()).collect();
     assert_eq!(sites, ["boston", "denver", "bangalore"]);
     cluster.run("carol", BANGALORE, &["send", cluster.room("general"), "good evening"]);
@@ -17,10 +17,10 @@ pub fn all_three_talk_in_one_room(cluster: &Cluster) {
     assert!(refusal(cluster, &["join", "denver"]).contains("not isolated"));
 }
 
-pub async fn both_sides_talk_on(cluster: &Cluster) {
+pub async fn both_sides_keep_sending(cluster: &Cluster) {
     let status = cluster.dev(&["status"]);
-    let cut: Vec<&str> = status.lines().filter(|line| line.trim_end().ends_with("cut")).collect();
-    assert!(cut.len() == 3 && cut.iter().all(|line| line.contains("bangalore")), "{status}");
+    let partitioned: Vec<&str> = status.lines().filter(|line| line.trim_end().ends_with("cut")).collect();
+    assert!(partitioned.len() == 3 && partitioned.iter().all(|line| line.contains("bangalore")), "{status}");
     for (person, router, room) in [("alice", BOSTON, "boston"), ("carol", BANGALORE, "bangalore")] {
         // A user's second message is sent only after the first was acked.
         eventually(&format!("messages are acked in {room}"), || {
@@ -32,16 +32,16 @@ pub async fn both_sides_talk_on(cluster: &Cluster) {
 }
 
 // Promise acked-is-durable.
-pub fn the_join_finds_all_that_was_acked(cluster: &Cluster) {
-    let told = cluster.dev(&["join", "bangalore"]);
-    assert!(told.contains("0 lost, 0 duplicated, 0 reordered"), "{told}");
+pub fn join_finds_all_acked_messages(cluster: &Cluster) {
+    let report = cluster.dev(&["join", "bangalore"]);
+    assert!(report.contains("0 lost, 0 duplicated, 0 reordered"), "{report}");
     // At least the message to the company-wide room had to wait for the WAN link.
-    for nothing in [" 0 messages in bangalore", " 0 in boston", " 0 acked since"] {
-        assert!(!told.contains(nothing), "{told}");
+    for zero_count in [" 0 messages in bangalore", " 0 in boston", " 0 acked since"] {
+        assert!(!report.contains(zero_count), "{report}");
     }
 }
 
-pub fn a_fire_leaves_nothing(cluster: &Cluster) {
+pub fn burn_destroys_the_office(cluster: &Cluster) {
     assert!(cluster.dev(&["burn", "bangalore"]).contains("hansard cluster failover bangalore"));
     for node in &cluster.ready.nodes {
         assert_eq!(node.data.exists(), node.site != "bangalore");

@@ -5,11 +5,11 @@ use std::path::Path;
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::evidence::reads;
+use crate::evidence::read_with_python;
 use crate::harness::{BOSTON, Cluster, Item, Over, Person, eventually, hansard};
 
 /// A follower of Bangalore's room and an audit watcher's state, both from before the office is destroyed.
-pub struct Witnesses {
+pub struct Followers {
     alice: Person,
     /// The seq of Alice's last message.
     acked: u64,
@@ -32,7 +32,7 @@ fn watch(cluster: &Cluster, folder: &Path) {
     succeeds(cluster, &["audit", "watch", "--once", "--state"], &folder.join("watch.json"));
 }
 
-pub async fn somebody_follows_bangalore(cluster: &Cluster) -> Witnesses {
+pub async fn follow_bangalore(cluster: &Cluster) -> Followers {
     let (room, folder) = (cluster.room("bangalore"), tempfile::tempdir().unwrap());
     let mut alice = Person::connect(cluster, Over::Grpc, BOSTON, "alice").await;
     alice.join(room).await;
@@ -40,24 +40,24 @@ pub async fn somebody_follows_bangalore(cluster: &Cluster) -> Witnesses {
     alice.follow(room, acked - 1).await;
     assert_eq!(alice.next_event(room).await.seq, acked);
     watch(cluster, folder.path());
-    Witnesses { alice, acked, folder }
+    Followers { alice, acked, folder }
 }
 
 // Promise acks-outlive-a-fire.
-pub async fn two_operators_bring_its_rooms_back(cluster: &Cluster, Witnesses { mut alice, acked, folder }: Witnesses) {
+pub async fn two_operators_fail_over_the_office(cluster: &Cluster, Followers { mut alice, acked, folder }: Followers) {
     let room = cluster.room("bangalore");
-    let mut asked = Vec::new();
+    let mut requested = Vec::new();
     eventually("the office is unreachable", || {
         let args = ["cluster", "failover", "bangalore", "--gone", "--output", "json"];
         let output = cluster.try_run("alice", BOSTON, &args);
-        let said = String::from_utf8_lossy(&output.stderr);
-        assert!(output.status.success() || said.contains("OFFICE_ANSWERS"), "{said}");
-        asked = output.stdout;
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        assert!(output.status.success() || stderr.contains("OFFICE_ANSWERS"), "{stderr}");
+        requested = output.stdout;
         output.status.success()
     })
     .await;
-    let act: Value = serde_json::from_slice(&asked).unwrap();
-    let done = cluster.run("operator1", BOSTON, &["operator", "confirm", act["id"].as_str().unwrap()]);
+    let approval: Value = serde_json::from_slice(&requested).unwrap();
+    let done = cluster.run("operator1", BOSTON, &["operator", "confirm", approval["id"].as_str().unwrap()]);
     assert!(done.contains("permanently remove office bangalore"), "{done}");
 
     let next = alice.say(room, "we continue").await.seq;
@@ -72,6 +72,6 @@ pub async fn two_operators_bring_its_rooms_back(cluster: &Cluster, Witnesses { m
     let verified = succeeds(cluster, &["audit", "verify", "--known", known.to_str().unwrap()], &export);
     assert!(verified.contains("of bangalore, declared destroyed"), "{verified}");
     assert!(verified.contains("may be incomplete") && verified.trim_end().ends_with("may be lost"), "{verified}");
-    let read = reads(&export);
+    let read = read_with_python(&export);
     assert!(read.status.success(), "{read:?}");
 }

@@ -13,7 +13,7 @@ use crate::{
 };
 
 /// The number of rooms that one link is sent to, which is more than the spam throttle allows.
-const TALKS: usize = 14;
+const ROOMS: usize = 14;
 
 /// Clients that were in Bangalore before the partition.
 pub struct Visitors {
@@ -22,7 +22,7 @@ pub struct Visitors {
     /// Revoked in Boston during the partition.
     trent: Client,
     browser: Browser,
-    cut_by: RequestId,
+    suspension_id: RequestId,
 }
 
 async fn session(cluster: &Cluster, router: usize, token: String) -> Client {
@@ -38,33 +38,33 @@ async fn session(cluster: &Cluster, router: usize, token: String) -> Client {
             }
         })
     })));
-    (config.connect_deadline, config.deadline) = (crate::harness::PATIENCE, crate::harness::PATIENCE);
+    (config.connect_deadline, config.deadline) = (crate::harness::TEST_TIMEOUT, crate::harness::TEST_TIMEOUT);
     Client::connect(config).await.expect("a session")
 }
 
-fn needs_the_line<T: std::fmt::Debug>(outcome: Result<T, ClientError>) {
+fn assert_refused_as_isolated<T: std::fmt::Debug>(outcome: Result<T, ClientError>) {
     assert!(matches!(&outcome, Err(ClientError::Refused(why)) if why.reason == "OFFICE_ALONE"), "{outcome:?}");
 }
 
 /// Asserts that a router refuses a suspended user's new token. The reason depends on how soon the router is asked.
-async fn is_locked_out(cluster: &Cluster, router: usize, subject: &str) {
+async fn assert_locked_out(cluster: &Cluster, router: usize, subject: &str) {
     let conn = Conn::open(Over::Grpc, &cluster.ready.routers[router]).await;
-    let said = Person::hello(conn, cluster.issue_ahead(subject, 4), &[]).await.err().expect("turned away");
-    assert!(said.contains("TOKEN_REVOKED") || said.contains("PERSON_INACTIVE"), "{said}");
+    let error = Person::hello(conn, cluster.issue_ahead(subject, 4), &[]).await.err().expect("turned away");
+    assert!(error.contains("TOKEN_REVOKED") || error.contains("PERSON_INACTIVE"), "{error}");
 }
 
-pub async fn visitors_come(cluster: &Cluster) -> Visitors {
-    let come = |subject| session(cluster, BANGALORE, cluster.token(subject));
-    let (mallory, trent) = tokio::join!(come("mallory"), come("trent"));
-    Visitors { mallory, trent, browser: Browser::new(), cut_by: RequestId::fresh() }
+pub async fn connect_visitors(cluster: &Cluster) -> Visitors {
+    let connect = |subject| session(cluster, BANGALORE, cluster.token(subject));
+    let (mallory, trent) = tokio::join!(connect("mallory"), connect("trent"));
+    Visitors { mallory, trent, browser: Browser::new(), suspension_id: RequestId::fresh() }
 }
 
 // Promise offices-talk-on.
-pub async fn people_come_in_and_work(cluster: &Cluster, visitors: &Visitors) {
+pub async fn users_sign_in_and_work(cluster: &Cluster, visitors: &Visitors) {
     let router = &cluster.ready.routers[BANGALORE];
-    let says_alone =
-        || get(&router.metrics, "/readyz").is_some_and(|said| said.contains("this office has been isolated"));
-    eventually("the router reports the isolation", says_alone).await;
+    let reports_isolation =
+        || get(&router.metrics, "/readyz").is_some_and(|response| response.contains("this office has been isolated"));
+    eventually("the router reports the isolation", reports_isolation).await;
     assert!(ready(&router.metrics));
 
     let signed_in = visitors.browser.post(&router.url, "/v1/sign-in/demo", r#"{"name":"dave"}"#);
@@ -72,8 +72,11 @@ pub async fn people_come_in_and_work(cluster: &Cluster, visitors: &Visitors) {
     let token = visitors.browser.token(&router.url).expect("a page's token");
     let mut bare = Person::hello(Conn::open(Over::Grpc, router).await, token.clone(), &[]).await.expect("a session");
     bare.conn.send(hansard_proto::v1::connect_request::Frame::Ping(Default::default())).await;
-    let alone = bare.frame(|frame| if let Frame::Pong(pong) = frame { Some(pong.alone) } else { None }).await;
-    assert!(alone.is_some_and(|alone| alone.since.unwrap().seconds < alone.until.unwrap().seconds), "{alone:?}");
+    let isolation = bare.frame(|frame| if let Frame::Pong(pong) = frame { Some(pong.alone) } else { None }).await;
+    assert!(
+        isolation.is_some_and(|isolation| isolation.since.unwrap().seconds < isolation.until.unwrap().seconds),
+        "{isolation:?}"
+    );
 
     let dave = session(cluster, BANGALORE, token).await;
     assert!(dave.account().await.expect("the account").person.is_some());
@@ -85,7 +88,7 @@ pub async fn people_come_in_and_work(cluster: &Cluster, visitors: &Visitors) {
     let listed = alice.list_rooms(RoomFilter::Joined, 100, "").await.expect("a list on the other side");
     assert!(listed.incomplete && listed.rooms.iter().any(|room| room.name == "general"), "{listed:?}");
     cluster.run("dave", BANGALORE, &["send", "bangalore", "found by its name"]);
-    needs_the_line(dave.set_topic(cluster.room("general"), "elsewhere").await);
+    assert_refused_as_isolated(dave.set_topic(cluster.room("general"), "elsewhere").await);
 
     let other = Browser::new();
     assert_eq!(other.post(&router.url, "/v1/sign-in/demo", r#"{"name":"dave"}"#).code, 204);
@@ -94,46 +97,47 @@ pub async fn people_come_in_and_work(cluster: &Cluster, visitors: &Visitors) {
     eventually("the sign-out ends the session", || leaving.ended().is_some()).await;
 }
 
-pub fn a_backup_says_why_it_fails(cluster: &Cluster) {
+pub fn backup_reports_unreachable_shards(cluster: &Cluster) {
     let (store, mut backup) = (tempfile::tempdir().unwrap(), hansard());
     backup.args(["backup", "create", "--patience-seconds", "1", "--store"]).arg(store.path());
     let failed = backup.arg("--config").arg(cluster.data().join("dev/worker.toml")).output().unwrap();
-    let said = String::from_utf8_lossy(&failed.stderr);
-    assert!(!failed.status.success() && said.contains("cannot reach the shards in bangalore"), "{said}");
+    let stderr = String::from_utf8_lossy(&failed.stderr);
+    assert!(!failed.status.success() && stderr.contains("cannot reach the shards in bangalore"), "{stderr}");
 }
 
 // Promise brake-stops-spread.
-pub async fn the_brake_counts_in_the_office(visitors: &Visitors) {
+pub async fn throttle_works_in_isolation(visitors: &Visitors) {
     let mut reached = 0;
-    for number in 0..TALKS {
+    for number in 0..ROOMS {
         let room = visitors.mallory.create_room(&format!("offer {number}"), "", Visibility::Private).await;
         match visitors.mallory.send(&room.expect("a room at home").id, "https://pictures.example/view").await {
             Ok(_) => reached += 1,
             Err(error) => assert_eq!(error.reason(), Some("SENDING_STOPPED"), "{error}"),
         }
     }
-    assert!((5..TALKS).contains(&reached), "{reached} rooms received the link");
+    assert!((5..ROOMS).contains(&reached), "{reached} rooms received the link");
 }
 
 // Promise alone-gives-nothing.
-pub async fn it_takes_away_and_gives_nothing(cluster: &Cluster, visitors: &Visitors) {
+pub async fn access_can_be_revoked_but_not_granted(cluster: &Cluster, visitors: &Visitors) {
     let (mallory, trent) = (visitors.mallory.person(), visitors.trent.person());
     let operator = session(cluster, BANGALORE, cluster.token("operator1")).await;
-    needs_the_line(operator.resolve_person("stranger").await);
-    needs_the_line(operator.ask_operator(&trent, true).await);
-    needs_the_line(operator.credentials(&trent).await);
+    assert_refused_as_isolated(operator.resolve_person("stranger").await);
+    assert_refused_as_isolated(operator.ask_operator(&trent, true).await);
+    assert_refused_as_isolated(operator.credentials(&trent).await);
     let stranger = Config::new([cluster.ready.routers[BANGALORE].grpc.clone()], cluster.token("stranger"));
-    needs_the_line(Client::connect(stranger).await.map(drop));
+    assert_refused_as_isolated(Client::connect(stranger).await.map(drop));
     let repeated = operator.with_request_id(RequestId::fresh()).ask_operator(&trent, true).await;
     assert!(matches!(repeated, Err(ClientError::Unknown { .. })), "{repeated:?}");
 
-    let cut = ["operator", "cut", "mallory", "--reason", "a worm", "--request-id", &visitors.cut_by.to_string()];
+    let suspend =
+        ["operator", "cut", "mallory", "--reason", "a worm", "--request-id", &visitors.suspension_id.to_string()];
     for _ in 0..2 {
-        cluster.run("operator1", BANGALORE, &cut);
+        cluster.run("operator1", BANGALORE, &suspend);
     }
     eventually("the suspended user is disconnected", || visitors.mallory.ended().is_some()).await;
-    is_locked_out(cluster, BANGALORE, "mallory").await;
-    needs_the_line(operator.readmit_person(&mallory).await);
+    assert_locked_out(cluster, BANGALORE, "mallory").await;
+    assert_refused_as_isolated(operator.readmit_person(&mallory).await);
 
     let in_boston = session(cluster, BOSTON, cluster.token("operator2")).await;
     in_boston.revoke(Target::Person(trent)).await.expect("revoked");
@@ -142,9 +146,9 @@ pub async fn it_takes_away_and_gives_nothing(cluster: &Cluster, visitors: &Visit
 }
 
 // Promise alone-gives-nothing.
-pub async fn the_rejoin_settles_both_sides(cluster: &Cluster, visitors: &Visitors) {
+pub async fn rejoin_reconciles_both_sides(cluster: &Cluster, visitors: &Visitors) {
     eventually("the user revoked in Boston is disconnected", || visitors.trent.ended().is_some()).await;
-    let (cut_by, trent) = (visitors.cut_by.to_string(), visitors.trent.person());
+    let (suspension_id, trent) = (visitors.suspension_id.to_string(), visitors.trent.person());
     let (folder, mut record) = (tempfile::tempdir().unwrap(), Vec::<Value>::new());
     let count = |record: &[Value], kind: &str| record.iter().filter(|line| line["kind"] == kind).count();
     eventually("all deferred changes are forwarded", || {
@@ -156,11 +160,11 @@ pub async fn the_rejoin_settles_both_sides(cluster: &Cluster, visitors: &Visitor
         count(&record, "passed_on") == 4 && is_noted
     })
     .await;
-    let mut of_cut: Vec<_> =
-        record.iter().filter(|line| line["request_id"] == *cut_by).map(|line| &line["kind"]).collect();
-    of_cut.sort_by_key(|kind| kind.as_str());
-    assert_eq!(of_cut, ["account_changed", "deferred"]);
-    is_locked_out(cluster, BOSTON, "mallory").await;
+    let mut suspension_kinds: Vec<_> =
+        record.iter().filter(|line| line["request_id"] == *suspension_id).map(|line| &line["kind"]).collect();
+    suspension_kinds.sort_by_key(|kind| kind.as_str());
+    assert_eq!(suspension_kinds, ["account_changed", "deferred"]);
+    assert_locked_out(cluster, BOSTON, "mallory").await;
     let token = visitors.browser.token(&cluster.ready.routers[BANGALORE].url).expect("the browser is signed in still");
     session(cluster, BOSTON, token).await;
 }

@@ -45,14 +45,14 @@ async fn program_for_old_sdk_still_works() -> Result<(), ClientError> {
     assert_eq!(alice.with_request_id(id).send(&room, "once").await?.seq, first.seq);
     let draft = Draft::new("look").mentioning(bob.person()).in_reply_to(first.seq);
     let second = alice.send_draft(&room, &draft).await?;
-    let mut heard = vec![];
-    while heard.len() < 2 {
+    let mut received = vec![];
+    while received.len() < 2 {
         match follow.next().await {
-            Some(Item::Event(event)) if event.kind == "message" => heard.push((event.seq, event.text)),
+            Some(Item::Event(event)) if event.kind == "message" => received.push((event.seq, event.text)),
             other => panic!("{other:?}"),
         }
     }
-    assert_eq!(heard, [(first.seq, "once".to_owned()), (second.seq, "look".to_owned())]);
+    assert_eq!(received, [(first.seq, "once".to_owned()), (second.seq, "look".to_owned())]);
 
     bob.react(&room, first.seq, "👍", false).await?;
     alice.edit(&room, first.seq, "once more").await?;

@@ -9,13 +9,13 @@ use hansard_proto::v1::{self, Look};
 
 use super::{Cluster, Entries};
 use crate::folder::Folder;
-use crate::members::Spell;
+use crate::members::MembershipPeriod;
 use crate::people::{People, named_in};
 use crate::production::{Remark, Title};
 use crate::{Manifest, line};
 
 /// The maximum number of users or rooms per request.
-const PAGE: usize = 1_000;
+const PAGE_SIZE: usize = 1_000;
 
 /// Returns the users who could read each message and each change, by room. A user who could read two consecutive
 /// entries of the collection is assumed to have been a member in between.
@@ -23,8 +23,8 @@ pub(super) async fn readers<C: Cluster>(
     cluster: &C,
     look: &Look,
     entries: &[&RecordEntry],
-) -> Result<BTreeMap<String, Vec<Spell>>, C::Error> {
-    let mut rooms: BTreeMap<String, Vec<Spell>> = BTreeMap::new();
+) -> Result<BTreeMap<String, Vec<MembershipPeriod>>, C::Error> {
+    let mut rooms: BTreeMap<String, Vec<MembershipPeriod>> = BTreeMap::new();
     let mut last: BTreeMap<String, u64> = BTreeMap::new();
     for header in entries.iter().map(|entry| &entry.header) {
         let is_read = header.kind.is_erasable() && !header.kind.is_concealed();
@@ -39,21 +39,22 @@ pub(super) async fn readers<C: Cluster>(
             with_people: true,
             ..Default::default()
         };
-        let talk: v1::ListTalkResponse = cluster.call("hansard.v1.AuditService/ListTalk", &request).await?;
-        let (spells, before) = (rooms.entry(room.clone()).or_default(), last.insert(room, seq));
-        for reader in talk.later_readers {
-            if spells.iter().all(|spell| spell.from_seq != reader.joined_seq) {
-                spells.push(later_spell(reader));
+        let response: v1::ListTalkResponse = cluster.call("hansard.v1.AuditService/ListTalk", &request).await?;
+        let (periods, before) = (rooms.entry(room.clone()).or_default(), last.insert(room, seq));
+        for reader in response.later_readers {
+            if periods.iter().all(|period| period.from_seq != reader.joined_seq) {
+                periods.push(later_reader_period(reader));
             }
         }
         let (to_seq, to) = (Some(seq + 1), Some(time.clone()));
-        for v1::Participant { person, role } in talk.people {
-            let goes_on = |spell: &&mut Spell| spell.person == person && spell.to_seq == before.map(|seq| seq + 1);
-            if let Some(spell) = spells.iter_mut().find(goes_on) {
-                (spell.to_seq, spell.to) = (to_seq, to.clone());
+        for v1::Participant { person, role } in response.people {
+            let is_contiguous =
+                |period: &&mut MembershipPeriod| period.person == person && period.to_seq == before.map(|seq| seq + 1);
+            if let Some(period) = periods.iter_mut().find(is_contiguous) {
+                (period.to_seq, period.to) = (to_seq, to.clone());
                 continue;
             }
-            spells.push(Spell {
+            periods.push(MembershipPeriod {
                 person,
                 role: role_name(role),
                 from_seq: seq,
@@ -64,14 +65,14 @@ pub(super) async fn readers<C: Cluster>(
             });
         }
     }
-    rooms.values_mut().for_each(|spells| spells.sort_by_key(|spell| spell.from_seq));
+    rooms.values_mut().for_each(|periods| periods.sort_by_key(|period| period.from_seq));
     Ok(rooms)
 }
 
 /// Returns a period that covers only the user's join entry, and records how far back they could read.
-fn later_spell(reader: v1::LaterReader) -> Spell {
+fn later_reader_period(reader: v1::LaterReader) -> MembershipPeriod {
     let time = line::time(reader.joined.map_or(0, |time| time.seconds * 1_000_000 + i64::from(time.nanos / 1_000)));
-    Spell {
+    MembershipPeriod {
         person: reader.person,
         role: role_name(reader.role),
         from_seq: reader.joined_seq,
@@ -93,7 +94,7 @@ pub(super) async fn titles<C: Cluster>(
     rooms: &BTreeMap<String, u64>,
 ) -> Result<BTreeMap<String, Title>, C::Error> {
     let mut request =
-        v1::ListScopedRoomsRequest { look: Some(look.clone()), page_size: PAGE as i32, ..Default::default() };
+        v1::ListScopedRoomsRequest { look: Some(look.clone()), page_size: PAGE_SIZE as i32, ..Default::default() };
     let mut found = BTreeMap::new();
     loop {
         let page: v1::ListScopedRoomsResponse =
@@ -141,19 +142,19 @@ pub(super) async fn people<C: Cluster>(
     manifest: &Manifest,
 ) -> Result<People, C::Error> {
     let mut named = named_in(folder, entries.keys().copied())?;
-    named.extend(manifest.members.values().flatten().map(|spell| spell.person.clone()));
+    named.extend(manifest.members.values().flatten().map(|period| period.person.clone()));
     let (named, mut people) = (Vec::from_iter(named), People::default());
-    for some in named.chunks(PAGE) {
-        let request = v1::GetPeopleRequest { ids: some.to_vec() };
-        let now: v1::GetPeopleResponse = cluster.call("hansard.v1.PersonService/GetPeople", &request).await?;
-        let mut names = match names(cluster, some).await {
+    for chunk in named.chunks(PAGE_SIZE) {
+        let request = v1::GetPeopleRequest { ids: chunk.to_vec() };
+        let current: v1::GetPeopleResponse = cluster.call("hansard.v1.PersonService/GetPeople", &request).await?;
+        let mut names = match names(cluster, chunk).await {
             // Earlier releases provide only the current names.
             Err(error) if C::lacks_method(&error) => BTreeMap::new(),
             names => names?,
         };
-        for person in now.people {
+        for person in current.people {
             let names = names.remove(&person.id).unwrap_or_default();
-            people.learn(person, names);
+            people.add_user(person, names);
         }
     }
     Ok(people)

@@ -14,13 +14,13 @@ use hansard_proto::v1::{ExportMessagesRequest, Look};
 use prost::{Message, Name};
 
 pub use self::recorded::{End, Entries, Signed, hashes, messages, signed};
-use crate::attached::{self, Present, place_of};
-use crate::blackened::{Blackened, is_black};
+use crate::attached::{self, Present, attachment_path};
 use crate::error::{ExportError, Result};
 use crate::folder::{Folder, Writer};
 use crate::formats::{self, Format};
+use crate::masking::{Masks, is_masked};
 use crate::production::Numbers;
-use crate::{Manifest, line, lines_of, proofs, sums};
+use crate::{Manifest, line, proofs, shard_file_name, sums};
 
 /// An auditor's connection to the cluster, through a client or from within a router.
 pub trait Cluster {
@@ -65,16 +65,16 @@ pub struct Options {
     /// Whether to include notes and tags. They are omitted if there is a mask table, since they may quote masked text.
     pub notes: bool,
     /// The mask table's CSV text, and its name for error messages.
-    pub blacken: Option<(String, String)>,
+    pub mask_table: Option<(String, String)>,
 }
 
 /// The result of a collection export.
 pub struct Written {
     pub manifest: Manifest,
     /// The omitted attachments, each with the reason.
-    pub left_out: Vec<String>,
+    pub omitted: Vec<String>,
     /// The places where masked passages still appear unmasked.
-    pub elsewhere: Option<String>,
+    pub unmasked_occurrences: Option<String>,
 }
 
 /// Writes a collection as an export that `hansard audit verify` can check.
@@ -84,49 +84,49 @@ pub async fn write<C: Cluster>(cluster: &C, folder: Folder<'_>, options: &Option
         ExportMessagesRequest { look: Some(look.clone()), collection: collection.clone(), ..Default::default() };
     let entries = messages(cluster, wanted).await?;
     let all: Vec<&RecordEntry> = entries.values().flat_map(BTreeMap::values).collect();
-    let blackened = options.blacken.as_ref().map(|table| blackened(table, folder, &all)).transpose()?;
-    let (mut manifest, proved) = write_proved(cluster, folder, collection, &entries, blackened.as_ref()).await?;
+    let masking = options.mask_table.as_ref().map(|table| parse_masks(table, folder, &all)).transpose()?;
+    let (mut manifest, proved) = write_proved(cluster, folder, collection, &entries, masking.as_ref()).await?;
     manifest.members = context::readers(cluster, look, &all).await?;
     manifest.titles = context::titles(cluster, look, &manifest.last_seqs).await?;
-    if let Some(masks) = &blackened {
+    if let Some(masks) = &masking {
         for (room, title) in &mut manifest.titles {
             title.name = masks.title(room, &title.name, &all);
         }
     }
     manifest.numbers.clone_from(&options.numbers);
-    if options.notes && blackened.is_none() {
+    if options.notes && masking.is_none() {
         manifest.remarks = context::remarks(cluster, look, collection).await?;
     }
     let people = context::people(cluster, folder, &entries, &manifest).await?;
     people.write(folder)?;
     manifest.people = people.newest();
-    let (mut present, mut left_out) = (BTreeMap::new(), Vec::new());
+    let (mut present, mut omitted) = (BTreeMap::new(), Vec::new());
     for shard in entries.keys().filter(|_| options.files) {
-        present.insert(*shard, write_files(cluster, look, folder, *shard, &mut left_out).await?);
+        present.insert(*shard, write_files(cluster, look, folder, *shard, &mut omitted).await?);
     }
     formats::write(folder, &manifest, &options.formats, &people, &present).await?;
     let manifest = manifest.finish(folder, &proved)?;
     let names = manifest.titles.values().map(|title| &title.name).chain(people.texts()).chain([collection]);
     let names: BTreeSet<&str> = names.map(String::as_str).collect();
-    let elsewhere = blackened.and_then(|blackened| blackened.elsewhere(&all, names.into_iter()));
-    Ok(Written { manifest, left_out, elsewhere })
+    let unmasked_occurrences = masking.and_then(|masking| masking.unmasked_occurrences(&all, names.into_iter()));
+    Ok(Written { manifest, omitted, unmasked_occurrences })
 }
 
 /// Parses the mask table. Fails if the folder is not empty, since an earlier export could contain the unmasked text.
-fn blackened((text, name): &(String, String), folder: Folder<'_>, entries: &[&RecordEntry]) -> Result<Blackened> {
-    let found = Blackened::of_text(text, entries).map_err(|wrong| ExportError::Refused(format!("{name}, {wrong}")))?;
+fn parse_masks((text, name): &(String, String), folder: Folder<'_>, entries: &[&RecordEntry]) -> Result<Masks> {
+    let found = Masks::from_csv(text, entries).map_err(|error| ExportError::Refused(format!("{name}, {error}")))?;
     if folder.is_used() {
         let what = "is not empty, and may contain unmasked text; choose another folder";
-        return Err(ExportError::Refused(format!("{} {what}", folder.shown("").trim_end_matches('/'))));
+        return Err(ExportError::Refused(format!("{} {what}", folder.display_path("").trim_end_matches('/'))));
     }
     Ok(found)
 }
 
 /// Encodes entries as JSON Lines, with the masks applied.
-pub fn lines<'a>(entries: impl IntoIterator<Item = &'a RecordEntry>, blackened: Option<&Blackened>) -> Result<Vec<u8>> {
+pub fn lines<'a>(entries: impl IntoIterator<Item = &'a RecordEntry>, masks: Option<&Masks>) -> Result<Vec<u8>> {
     let (entries, mut text) = (Vec::from_iter(entries), Vec::new());
-    let left = |entry: &RecordEntry| blackened.and_then(|blackened| blackened.left(entry));
-    line::write_left(&entries, left, &mut text).map_err(ExportError::Unreadable)?;
+    let mask = |entry: &RecordEntry| masks.and_then(|masks| masks.apply(entry));
+    line::write_masked(&entries, mask, &mut text).map_err(ExportError::Unreadable)?;
     Ok(text)
 }
 
@@ -136,7 +136,7 @@ async fn write_proved<C: Cluster>(
     folder: Folder<'_>,
     collection: &str,
     entries: &Entries,
-    blackened: Option<&Blackened>,
+    masks: Option<&Masks>,
 ) -> Result<(Manifest, BTreeSet<ShardId>), C::Error> {
     let Signed { ends, signers, ledger } = signed(cluster, entries).await?;
     let meta = &ends.get(&ShardId::META).ok_or(ExportError::Unsigned)?.checkpoint;
@@ -146,10 +146,10 @@ async fn write_proved<C: Cluster>(
     let mut proved = BTreeSet::new();
     for shard in read_to.keys() {
         let own = entries.get(shard);
-        folder.put(&lines_of(*shard), &lines(own.into_iter().flat_map(BTreeMap::values), blackened)?)?;
-        let there = if *shard == ShardId::META { Some(&signers) } else { own };
-        if let (Some(there), Some(end)) = (there, ends.get(shard)) {
-            let hashes = hashes(cluster, *shard, &gaps(there.keys().copied(), end.checkpoint.size)).await?;
+        folder.put(&shard_file_name(*shard), &lines(own.into_iter().flat_map(BTreeMap::values), masks)?)?;
+        let included = if *shard == ShardId::META { Some(&signers) } else { own };
+        if let (Some(included), Some(end)) = (included, ends.get(shard)) {
+            let hashes = hashes(cluster, *shard, &gaps(included.keys().copied(), end.checkpoint.size)).await?;
             proofs::put(folder, *shard, &end.note, Some(&hashes.concat()))?;
             proved.insert(*shard);
         }
@@ -164,28 +164,28 @@ async fn write_files<C: Cluster>(
     look: &Look,
     folder: Folder<'_>,
     shard: ShardId,
-    left_out: &mut Vec<String>,
+    omitted: &mut Vec<String>,
 ) -> Result<Present, C::Error> {
     let mut present = Present::new();
     for message in attached::messages(folder, shard)? {
         let message = message?;
         let attached::Message { room, seq, .. } = &message;
-        for (file, place) in message.files() {
-            let name = place_of(room, *seq, place, &file.name);
+        for (file, position) in message.files() {
+            let name = attachment_path(room, *seq, position, &file.name);
             let mut into = folder.create(&name)?;
-            let mut why = match is_black(&file) {
+            let mut why = match is_masked(&file) {
                 true => Some("it is masked".to_owned()),
-                false => cluster.download(look, &message, place, &mut into).await?,
+                false => cluster.download(look, &message, position, &mut into).await?,
             };
             into.sync().map_err(ExportError::from)?;
             if why.is_none() && sums::hash(folder, &name)? != HEXLOWER.encode(&file.sha256) {
                 why = Some("the download does not match the recorded hash".to_owned());
             }
             match why {
-                None => message.note(place, &mut present),
+                None => message.mark_present(position, &mut present),
                 Some(why) => {
                     folder.remove(&name)?;
-                    left_out.push(format!("omitted file {place} of message {seq} in room {room}: {why}"));
+                    omitted.push(format!("omitted file {position} of message {seq} in room {room}: {why}"));
                 }
             }
         }

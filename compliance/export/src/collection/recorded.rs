@@ -15,16 +15,16 @@ use crate::error::{ExportError, Result};
 use crate::proofs::is_accepted;
 
 /// The maximum number of hashes that a router returns per request.
-const HASHES: usize = 1_000;
+const HASHES_PER_REQUEST: usize = 1_000;
 
 /// How long to wait for checkpoints that cover the newest entries. Checkpoints are normally signed within a second.
-const PATIENCE: Duration = Duration::from_secs(15);
+const CHECKPOINT_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The interval between requests for checkpoints.
-const AGAIN: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The maximum number of missing messages to list in an error.
-const NAMED: usize = 10;
+const MAX_LISTED: usize = 10;
 
 /// Audit log entries by shard and index.
 pub type Entries = BTreeMap<ShardId, BTreeMap<u64, RecordEntry>>;
@@ -71,20 +71,21 @@ pub async fn messages<C: Cluster>(cluster: &C, mut request: v1::ExportMessagesRe
     if missing.is_empty() {
         return Ok(entries);
     }
-    let named = missing.iter().take(NAMED).map(|at| format!("\n  seq {} of room {}", at.seq, at.room));
-    let more = if missing.len() > NAMED { format!("\n  and {} more", missing.len() - NAMED) } else { String::new() };
+    let named = missing.iter().take(MAX_LISTED).map(|at| format!("\n  seq {} of room {}", at.seq, at.room));
+    let more =
+        if missing.len() > MAX_LISTED { format!("\n  and {} more", missing.len() - MAX_LISTED) } else { String::new() };
     let what = "nothing was exported, because these messages are outside your scopes in this case:";
     Err(ExportError::Refused(format!("{what}{}{more}", named.collect::<String>())).into())
 }
 
 /// Waits for checkpoints that cover these entries, and whose signers match the checkpoint of `meta`.
 pub async fn signed<C: Cluster>(cluster: &C, entries: &Entries) -> Result<Signed, C::Error> {
-    let (until, request) = (Instant::now() + PATIENCE, v1::GetCheckpointsRequest::default());
+    let (deadline, request) = (Instant::now() + CHECKPOINT_TIMEOUT, v1::GetCheckpointsRequest::default());
     loop {
-        let told: v1::GetCheckpointsResponse =
+        let response: v1::GetCheckpointsResponse =
             cluster.call("hansard.v1.ClusterService/GetCheckpoints", &request).await?;
         let mut ends = BTreeMap::new();
-        for v1::RecordCheckpoint { note, .. } in told.checkpoints {
+        for v1::RecordCheckpoint { note, .. } in response.checkpoints {
             let checkpoint = Note::parse(&note).and_then(|note| Checkpoint::parse(&note.text)).map_err(unreadable)?;
             ends.insert(checkpoint.origin.shard, End { checkpoint, note });
         }
@@ -97,22 +98,22 @@ pub async fn signed<C: Cluster>(cluster: &C, entries: &Entries) -> Result<Signed
                 return Ok(Signed { ends, signers, ledger });
             }
         }
-        if Instant::now() > until {
+        if Instant::now() > deadline {
             return Err(ExportError::Unsigned.into());
         }
-        sleep(AGAIN).await;
+        sleep(POLL_INTERVAL).await;
     }
 }
 
 /// Fetches the hashes of these subtrees of a shard's audit log.
 pub async fn hashes<C: Cluster>(cluster: &C, shard: ShardId, wanted: &[Subtree]) -> Result<Vec<Hash>, C::Error> {
     let mut found: Vec<Hash> = Vec::with_capacity(wanted.len());
-    for some in wanted.chunks(HASHES) {
-        let subtrees = some.iter().map(|at| v1::RecordSubtree { height: at.height, index: at.index }).collect();
+    for chunk in wanted.chunks(HASHES_PER_REQUEST) {
+        let subtrees = chunk.iter().map(|at| v1::RecordSubtree { height: at.height, index: at.index }).collect();
         let request = v1::ListRecordHashesRequest { shard: shard.to_string(), subtrees };
-        let told: v1::ListRecordHashesResponse =
+        let response: v1::ListRecordHashesResponse =
             cluster.call("hansard.v1.AuditService/ListRecordHashes", &request).await?;
-        found.extend(told.hashes.as_chunks().0);
+        found.extend(response.hashes.as_chunks().0);
     }
     if found.len() != wanted.len() {
         return Err(unreadable(format!("the router returned {} of {} hashes", found.len(), wanted.len())).into());

@@ -10,7 +10,7 @@ use serde::Deserialize;
 
 use crate::error::Result;
 use crate::folder::Folder;
-use crate::lines_of;
+use crate::shard_file_name;
 
 /// An entry about a user's account, as readable text.
 pub(super) struct AccountEvent {
@@ -35,7 +35,7 @@ struct Line {
 /// Reads the account events in an export.
 pub(super) fn read(folder: Folder<'_>) -> Result<Vec<AccountEvent>> {
     let mut found = Vec::new();
-    for line in folder.lines(&lines_of(ShardId::META))? {
+    for line in folder.lines(&shard_file_name(ShardId::META))? {
         let Ok(Line { time, kind, kind_number, actor, content_hex, content_text, state }) =
             serde_json::from_str(&line?)
         else {
@@ -63,8 +63,8 @@ fn details(action: &MetaAction) -> String {
             | AccountAction::ChangeAccount { changes: attributes, .. }
             | AccountAction::AcceptInvitation { attributes, .. }
             | AccountAction::MakeCredential { attributes, .. },
-        ) => words(attributes),
-        MetaAction::Account(AccountAction::KeepNotes { text, .. }) => text.clone(),
+        ) => describe_attributes(attributes),
+        MetaAction::Account(AccountAction::SaveNotes { text, .. }) => text.clone(),
         MetaAction::Account(AccountAction::Social(action)) => social_details(action),
         _ => String::new(),
     }
@@ -91,18 +91,19 @@ fn social_details(action: &SocialAction) -> String {
 }
 
 /// Describes all attributes that are set, except secrets.
-fn words(attributes: &Attributes) -> String {
-    let said = Attribute::ALL.iter().filter(|attribute| attributes.speaks_of(**attribute)).filter_map(|attribute| {
-        let name: String = format!("{attribute:?}").chars().fold(String::new(), |mut name, c| {
-            if c.is_uppercase() && !name.is_empty() {
-                name.push(' ');
-            }
-            name.push(c.to_ascii_lowercase());
-            name
+fn describe_attributes(attributes: &Attributes) -> String {
+    let descriptions =
+        Attribute::ALL.iter().filter(|attribute| attributes.mentions(**attribute)).filter_map(|attribute| {
+            let name: String = format!("{attribute:?}").chars().fold(String::new(), |mut name, c| {
+                if c.is_uppercase() && !name.is_empty() {
+                    name.push(' ');
+                }
+                name.push(c.to_ascii_lowercase());
+                name
+            });
+            Some(format!("{name} {}", attribute.display_value(attributes.get(*attribute))?))
         });
-        Some(format!("{name} {}", attribute.in_words(attributes.get(*attribute))?))
-    });
-    said.collect::<Vec<_>>().join("; ")
+    descriptions.collect::<Vec<_>>().join("; ")
 }
 
 #[cfg(test)]
@@ -114,6 +115,6 @@ mod tests {
         let attributes =
             Attributes::default().with(Attribute::GivenName, "Ann <b>").with(Attribute::SecretHash, [7; 32]);
         let attributes = attributes.with(Attribute::Inactive, [1]).with(Attribute::Email, "");
-        assert_eq!(words(&attributes), "given name Ann <b>; email (none); inactive yes");
+        assert_eq!(describe_attributes(&attributes), "given name Ann <b>; email (none); inactive yes");
     }
 }

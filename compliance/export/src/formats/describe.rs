@@ -8,8 +8,8 @@ use serde::Deserialize;
 
 use super::Entry;
 use super::quoting::{note, quote};
-use crate::blackened::is_black;
 use crate::line;
+use crate::masking::is_masked;
 use crate::people::People;
 
 /// The entries that changed or scheduled messages, keyed by their own room and seq.
@@ -38,15 +38,16 @@ struct Reason {
 
 impl Changes {
     /// Records the line if it changes or schedules a message.
-    pub(super) fn take(&mut self, line: &str) {
+    pub(super) fn add_line(&mut self, line: &str) {
         if line.contains("\"kind\":\"scheduled\"")
             && let Ok(entry) = serde_json::from_str::<Entry>(line)
         {
             self.scheduled.insert((entry.room.clone(), entry.seq), entry);
         }
         // Most lines are not changes, so avoid parsing them twice.
-        let may = ["\"edit\"", "\"redaction\"", "\"erased\"", "\"expired\""].iter().any(|kind| line.contains(kind));
-        let Some(change) = may.then(|| serde_json::from_str::<Change>(line).ok()).flatten() else { return };
+        let may_be_change =
+            ["\"edit\"", "\"redaction\"", "\"erased\"", "\"expired\""].iter().any(|kind| line.contains(kind));
+        let Some(change) = may_be_change.then(|| serde_json::from_str::<Change>(line).ok()).flatten() else { return };
         if matches!(change.kind.as_str(), "edit" | "redaction" | "erased" | "expired") {
             self.later.insert((change.room.clone(), change.seq), change);
         }
@@ -61,8 +62,8 @@ impl Changes {
     }
 
     /// Describes an entry's latest change, with its author and time.
-    fn told(&self, entry: &Entry, people: &People) -> String {
-        let done = match entry.state.as_str() {
+    fn describe_change(&self, entry: &Entry, people: &People) -> String {
+        let verb = match entry.state.as_str() {
             "edited" => "edited",
             "redacted" => "deleted",
             "erased" => "permanently erased",
@@ -70,12 +71,12 @@ impl Changes {
         };
         let by = entry.changed_by_seq;
         let Some(change) = self.later.get(&(entry.room.clone(), by)) else {
-            return if by > 0 { format!("[{done} in entry {by}]") } else { format!("[{done}]") };
+            return if by > 0 { format!("[{verb} in entry {by}]") } else { format!("[{verb}]") };
         };
         let Change { time, actor, content, .. } = change;
         let why = content.reason.as_deref().filter(|why| !why.is_empty());
         let why = why.map_or_else(String::new, |why| format!(": {why}"));
-        format!("[{done} by {} at {}, in entry {by}{why}]", people.name(actor, time), utc(time))
+        format!("[{verb} by {} at {}, in entry {by}{why}]", people.name(actor, time), utc(time))
     }
 }
 
@@ -93,11 +94,11 @@ pub(super) fn written(entry: &Entry) -> Option<String> {
 }
 
 /// Describes an entry as readable text: the text of a message, followed by one note per line.
-pub(super) fn in_words(entry: &Entry, people: &People, changes: &Changes) -> String {
+pub(super) fn describe_entry(entry: &Entry, people: &People, changes: &Changes) -> String {
     let is_erased = entry.state == "erased";
     let notes = match entry.kind.as_str() {
         "message" => message_notes(entry, people, changes),
-        "scheduled" if is_erased => vec!["[scheduled a message]".to_owned(), changes.told(entry, people)],
+        "scheduled" if is_erased => vec!["[scheduled a message]".to_owned(), changes.describe_change(entry, people)],
         kind => {
             let mut notes = vec![match entry.text("reason") {
                 "" => event_note(entry, people),
@@ -124,7 +125,7 @@ fn message_notes(entry: &Entry, people: &People, changes: &Changes) -> Vec<Strin
         notes.push("[started a call; its audio and video are not in the audit log]".to_owned());
     }
     // The name comes last, so that bidirectional control characters in it cannot affect the rest.
-    notes.extend(entry.files().into_iter().map(|file| match is_black(&file) {
+    notes.extend(entry.files().into_iter().map(|file| match is_masked(&file) {
         true => format!("[file] {}", file.name),
         false => format!("[file of {} bytes, SHA-256 {}] {}", file.bytes, HEXLOWER.encode(&file.sha256), file.name),
     }));
@@ -137,14 +138,14 @@ fn message_notes(entry: &Entry, people: &People, changes: &Changes) -> Vec<Strin
     if let Some(written) = time_field(entry, "recovered") {
         notes.push(format!("[written at {written}, and recovered after a failover]"));
     }
-    notes.extend(Some(changes.told(entry, people)).filter(|change| !change.is_empty()));
+    notes.extend(Some(changes.describe_change(entry, people)).filter(|change| !change.is_empty()));
     notes
 }
 
 /// Describes an entry other than a message, without its reason.
 fn event_note(entry: &Entry, people: &People) -> String {
     let (text, target) = (entry.text("text"), entry.target_seq.unwrap_or_default());
-    let whom = || entry.person.as_deref().map_or_else(String::new, |person| people.name(person, &entry.time));
+    let affected = || entry.person.as_deref().map_or_else(String::new, |person| people.name(person, &entry.time));
     let due = || time_field(entry, "due").unwrap_or_else(|| "an unknown time".to_owned());
     let is_repeated = || entry.actor == PersonId::SYSTEM.to_string();
     match entry.kind.as_str() {
@@ -161,11 +162,11 @@ fn event_note(entry: &Entry, people: &People) -> String {
         }
         "room_created" if entry.visibility.as_deref() == Some("group") => "[started a group DM]".to_owned(),
         "room_created" => match entry.text("name") {
-            "" => format!("[started a direct conversation with {}]", whom()),
+            "" => format!("[started a direct conversation with {}]", affected()),
             room => format!("[created the room] {room}"),
         },
-        "topic" if is_repeated() => format!("[kept the topic that {} set] {}", whom(), entry.text("topic")),
-        "renamed" if is_repeated() => format!("[kept the room name that {} set] {}", whom(), entry.text("name")),
+        "topic" if is_repeated() => format!("[kept the topic that {} set] {}", affected(), entry.text("topic")),
+        "renamed" if is_repeated() => format!("[kept the room name that {} set] {}", affected(), entry.text("name")),
         "topic" => format!("[set the topic] {}", entry.text("topic")),
         "renamed" => format!("[renamed the room] {}", entry.text("name")),
         "archived" => "[archived the room]".to_owned(),
@@ -190,9 +191,9 @@ fn event_note(entry: &Entry, people: &People) -> String {
         ),
         "joined" => "[joined]".to_owned(),
         "left" => "[left]".to_owned(),
-        "invited" => format!("[invited {}]", whom()),
-        "removed" => format!("[removed {}]", whom()),
-        "role" => format!("[changed the role of {} to {}]", whom(), entry.role.as_deref().unwrap_or("member")),
+        "invited" => format!("[invited {}]", affected()),
+        "removed" => format!("[removed {}]", affected()),
+        "role" => format!("[changed the role of {} to {}]", affected(), entry.role.as_deref().unwrap_or("member")),
         "file_judged" | "file_released" => match Verdict::read(entry.text("verdict")) {
             Some(Verdict { file, state, scanner, found, .. }) => {
                 let what = if entry.kind == "file_released" { "released" } else { state.name() };

@@ -4,7 +4,7 @@
 use std::io::Write;
 
 use super::describe::written;
-use super::mail::{Base64Body, TEXT, address, attachment, date, head, text_body};
+use super::mail::{Base64Body, TEXT, address, attachment, date, encode_header, text_body};
 use super::parts::Parts;
 use super::quoting::note;
 use super::{Entry, OutputContext, Room, Writer};
@@ -14,7 +14,7 @@ use crate::error::Result;
 const BOUNDARY: &str = "hansard-eml";
 
 /// The maximum number of recipients listed in a header. Few programs can open longer headers.
-const MOST_RECIPIENTS: usize = 500;
+const MAX_RECIPIENTS: usize = 500;
 
 /// The kinds of entries that become e-mails even without user-written text.
 const KINDS: &[&str] = &[
@@ -43,11 +43,11 @@ const KINDS: &[&str] = &[
 pub(super) struct EmlWriter<'a>(pub(super) OutputContext<'a>);
 
 impl Writer for EmlWriter<'_> {
-    fn take(&mut self, room: &Room, entry: &Entry) -> Result<()> {
+    fn write_entry(&mut self, room: &Room, entry: &Entry) -> Result<()> {
         if !KINDS.contains(&entry.kind.as_str()) && !entry.has_user_text() {
             return Ok(());
         }
-        let OutputContext { people, manifest, export, most, .. } = self.0;
+        let OutputContext { people, manifest, export, max_attachment_bytes, .. } = self.0;
         let Entry { room: id, seq, actor, leaf, time, .. } = entry;
         let host = format!("{}.hansard.invalid", manifest.cluster);
         let person = |person: &str| {
@@ -56,37 +56,37 @@ impl Writer for EmlWriter<'_> {
         };
         let readers = self.0.readers(entry);
         let to = match readers.len() {
-            1..=MOST_RECIPIENTS => readers.iter().map(|reader| person(reader)).collect::<Vec<_>>().join(",\r\n "),
+            1..=MAX_RECIPIENTS => readers.iter().map(|reader| person(reader)).collect::<Vec<_>>().join(",\r\n "),
             _ => address(&room.name, &format!("{id}@{host}")),
         };
         let more = match readers.len() {
-            0..=MOST_RECIPIENTS => String::new(),
+            0..=MAX_RECIPIENTS => String::new(),
             count => format!("\n[{count} members could read it; see manifest.json]"),
         };
         let ids = if more.is_empty() { readers.join(",\r\n ") } else { String::new() };
         let later = self.0.later_readers(entry);
         let later_ids = match later.len() {
-            1..=MOST_RECIPIENTS => {
+            1..=MAX_RECIPIENTS => {
                 format!("X-Hansard-Later-Readers: {}\r\n", Vec::from_iter(later.iter().copied()).join(",\r\n "))
             }
             _ => String::new(),
         };
         let later = match later.len() {
             0 => String::new(),
-            1..=MOST_RECIPIENTS => {
+            1..=MAX_RECIPIENTS => {
                 let names: Vec<String> = later.iter().map(|reader| people.name(reader, time)).collect();
                 format!("\n{}", note(&format!("[joined later and could read it] {}", names.join(", "))))
             }
             count => format!("\n[{count} members joined later and could read it; see manifest.json]"),
         };
-        let answered =
+        let parent =
             entry.target_seq.filter(|_| !matches!(entry.kind.as_str(), "history_shared" | "topic" | "renamed"));
-        let reply = answered.map_or_else(String::new, |target| format!("In-Reply-To: <{id}.{target}@{host}>\r\n"));
+        let reply = parent.map_or_else(String::new, |target| format!("In-Reply-To: <{id}.{target}@{host}>\r\n"));
         // A held message is dated when it was written. A separate header gives the time of its release.
         let written = written(entry);
         let released = written.as_ref().map_or_else(String::new, |_| format!("X-Hansard-Released: {time}\r\n"));
-        let parts = Parts::of(entry, most);
-        let text = text_body(&(self.0.in_words(entry) + &parts.told() + &more + &later));
+        let parts = Parts::of(entry, max_attachment_bytes);
+        let text = text_body(&(self.0.describe_entry(entry) + &parts.oversize_notes() + &more + &later));
         let number = self.0.numbered.of(id, *seq);
         let number = number.map_or_else(String::new, |number| format!("X-Hansard-Number: {number}\r\n"));
         let mut out = self.0.open(&format!("{id}/{seq:09}.eml"), true)?;
@@ -97,16 +97,16 @@ impl Writer for EmlWriter<'_> {
              X-Hansard-From: {actor}\r\nX-Hansard-To: {ids}\r\n{later_ids}{number}{released}MIME-Version: 1.0\r\n",
             from = person(actor),
             date = date(written.as_ref().unwrap_or(time)),
-            subject = head(&room.name),
+            subject = encode_header(&room.name),
             kind = entry.kind,
             state = entry.state,
         )?;
-        if parts.inside.is_empty() {
+        if parts.attached.is_empty() {
             write!(out, "{TEXT}{text}")?;
             return Ok(out.flush()?);
         }
         write!(out, "Content-Type: multipart/mixed; boundary=\"{BOUNDARY}\"\r\n\r\n--{BOUNDARY}\r\n{TEXT}{text}")?;
-        for part in &parts.inside {
+        for part in &parts.attached {
             write!(out, "--{BOUNDARY}\r\n{}", attachment(&part.file.media_type, &part.name()))?;
             let mut encoded = Base64Body::new(&mut out);
             part.read(export, |piece| encoded.write_all(piece))?;

@@ -13,7 +13,7 @@ use super::{Entry, OutputContext, Room, Writer};
 use crate::error::Result;
 
 /// The number of bytes buffered across all rooms' pages before they are flushed.
-const WAITING: usize = 32 << 20;
+const MAX_BUFFERED_BYTES: usize = 32 << 20;
 
 pub(super) const HEAD: &str = "<!doctype html>\n<meta charset=\"utf-8\">\n<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'; img-src data:\">\n\
 <style>body{max-width:60em;margin:2em auto;padding:0 1em;font:1em/1.5 sans-serif}p{margin:0;white-space:pre-wrap;overflow-wrap:anywhere}\
@@ -24,21 +24,21 @@ caption{text-align:start;font-size:1.25em;font-weight:bold}</style>\n";
 
 /// Writes the HTML pages.
 pub(super) struct HtmlWriter<'a> {
-    place: OutputContext<'a>,
-    waiting: BTreeMap<String, String>,
+    context: OutputContext<'a>,
+    buffered: BTreeMap<String, String>,
     bytes: usize,
     index: Index,
 }
 
 impl<'a> HtmlWriter<'a> {
-    pub(super) fn new(place: OutputContext<'a>) -> Self {
-        Self { place, waiting: BTreeMap::new(), bytes: 0, index: Index::default() }
+    pub(super) fn new(context: OutputContext<'a>) -> Self {
+        Self { context, buffered: BTreeMap::new(), bytes: 0, index: Index::default() }
     }
 
     fn flush(&mut self) -> Result<()> {
         self.bytes = 0;
-        for (room, text) in std::mem::take(&mut self.waiting) {
-            let mut page = self.place.open(&format!("{room}.html"), false)?;
+        for (room, text) in std::mem::take(&mut self.buffered) {
+            let mut page = self.context.open(&format!("{room}.html"), false)?;
             page.write_all(text.as_bytes())?;
             page.flush()?;
         }
@@ -63,61 +63,61 @@ pub(super) fn escaped(text: &str) -> String {
 }
 
 /// Writes the table of a room's members, with one row for each membership period.
-fn write_members(page: &mut String, place: &OutputContext<'_>, room: &str) -> std::fmt::Result {
-    let members = place.members(room);
+fn write_members(page: &mut String, context: &OutputContext<'_>, room: &str) -> std::fmt::Result {
+    let members = context.members(room);
     if members.is_empty() {
         return Ok(());
     }
     // A collection shows only which of its entries a user could read, not when the user joined or left.
-    let is_collection = place.manifest.collection.is_some();
+    let is_collection = context.manifest.collection.is_some();
     let span = if is_collection { "<th>first entry<th>last entry" } else { "<th>from<th>until" };
     writeln!(page, "<table><caption>Members</caption><tr><th>name<th>id<th>role{span}")?;
-    for spell in members {
-        let until = match (spell.to_seq, &spell.to) {
+    for period in members {
+        let until = match (period.to_seq, &period.to) {
             (Some(seq), Some(time)) => {
                 format!("{} &middot; {}", seq.saturating_sub(is_collection.into()), escaped(&utc(time)))
             }
             _ => "end of export".to_owned(),
         };
-        let earlier = spell.reads_from_seq.map_or_else(String::new, |seq| format!(", with history from entry {seq}"));
-        let (name, id, role) = (place.people.name(&spell.person, &spell.from), &spell.person, &spell.role);
-        let (name, id, role, from) = (escaped(&name), escaped(id), escaped(role), escaped(&utc(&spell.from)));
+        let earlier = period.reads_from_seq.map_or_else(String::new, |seq| format!(", with history from entry {seq}"));
+        let (name, id, role) = (context.people.name(&period.person, &period.from), &period.person, &period.role);
+        let (name, id, role, from) = (escaped(&name), escaped(id), escaped(role), escaped(&utc(&period.from)));
         writeln!(
             page,
             "<tr><td><bdi>{name}</bdi><td><code>{id}</code><td>{role}<td>{} &middot; {from}{earlier}<td>{until}",
-            spell.from_seq
+            period.from_seq
         )?;
     }
     writeln!(page, "</table>")
 }
 
 impl Writer for HtmlWriter<'_> {
-    fn take(&mut self, room: &Room, entry: &Entry) -> Result<()> {
-        let page = self.waiting.entry(entry.room.clone()).or_default();
+    fn write_entry(&mut self, room: &Room, entry: &Entry) -> Result<()> {
+        let page = self.buffered.entry(entry.room.clone()).or_default();
         let before = page.len();
-        if self.index.take(&self.place, room, entry)? {
+        if self.index.add(&self.context, room, entry)? {
             let name = escaped(&room.last_name);
             write!(page, "{HEAD}<title>{name}</title>\n<h1 dir=\"auto\">{name}</h1>\n")?;
-            write_members(page, &self.place, &entry.room)?;
+            write_members(page, &self.context, &entry.room)?;
         }
-        let (who, class) = (escaped(&self.place.people.name(&entry.actor, &entry.time)), escaped(&entry.state));
-        let text = escaped(&self.place.in_words(entry));
+        let (author, class) = (escaped(&self.context.people.name(&entry.actor, &entry.time)), escaped(&entry.state));
+        let text = escaped(&self.context.describe_entry(entry));
         let image = entry.picture().map_or_else(String::new, |picture| {
             format!("<img alt=\"\" src=\"data:{};base64,{}\">", picture.media_type(), BASE64.encode(&picture.data))
         });
         let (seq, time, leaf) = (entry.seq, escaped(&utc(&entry.time)), escaped(&entry.leaf));
         writeln!(
             page,
-            "<article id=\"{seq}\" class=\"{class}\"><header>{seq} &middot; <time>{time}</time> &middot; <bdi>{who}</bdi></header>\
+            "<article id=\"{seq}\" class=\"{class}\"><header>{seq} &middot; <time>{time}</time> &middot; <bdi>{author}</bdi></header>\
              <p dir=\"auto\">{text}</p>{image}<code>{leaf}</code></article>"
         )?;
         self.bytes += page.len() - before;
-        if self.bytes > WAITING { self.flush() } else { Ok(()) }
+        if self.bytes > MAX_BUFFERED_BYTES { self.flush() } else { Ok(()) }
     }
 
     fn finish(&mut self) -> Result<bool> {
         self.flush()?;
-        std::mem::take(&mut self.index).write(&self.place)?;
+        std::mem::take(&mut self.index).write(&self.context)?;
         Ok(false)
     }
 }

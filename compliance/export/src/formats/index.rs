@@ -9,12 +9,12 @@ use hansard_domain::file::files;
 
 use super::describe::utc;
 use super::html::{HEAD, escaped};
-use super::{Entry, OutputContext, Room, TYPED, account};
+use super::{Entry, OutputContext, Room, USER_TEXT_FIELDS, account};
 use crate::error::Result;
 use crate::held_messages::{self, HeldMessage};
 
 /// The number of characters of a message that the index page shows.
-const LETTERS: usize = 100;
+const EXCERPT_CHARS: usize = 100;
 
 /// Collects the content of the index page.
 #[derive(Default)]
@@ -23,7 +23,7 @@ pub(super) struct Index {
     /// The table of messages.
     messages: Rows,
     /// The table of masked messages.
-    blackened: Rows,
+    masked: Rows,
 }
 
 /// Table rows keyed by the length and text of their production numbers, which sorts them numerically. Without numbers,
@@ -39,12 +39,12 @@ struct RoomSummary {
 
 impl Index {
     /// Adds the next entry. Returns whether it is the first entry of its room.
-    pub(super) fn take(&mut self, place: &OutputContext<'_>, room: &Room, entry: &Entry) -> Result<bool> {
-        if place.manifest.collection.is_some() {
-            let number = place.numbered.of(&entry.room, entry.seq).unwrap_or_default();
+    pub(super) fn add(&mut self, context: &OutputContext<'_>, room: &Room, entry: &Entry) -> Result<bool> {
+        if context.manifest.collection.is_some() {
+            let number = context.numbered.of(&entry.room, entry.seq).unwrap_or_default();
             let key = || (number.len(), number.to_owned());
-            write_message(self.messages.entry(key()).or_default(), place, entry)?;
-            write_blackened(self.blackened.entry(key()).or_default(), place, entry)?;
+            write_message(self.messages.entry(key()).or_default(), context, entry)?;
+            write_masked(self.masked.entry(key()).or_default(), context, entry)?;
         }
         if let Some(listed) = self.rooms.get_mut(&entry.room) {
             (listed.entries, listed.until) = (listed.entries + 1, entry.time.clone());
@@ -55,11 +55,11 @@ impl Index {
         Ok(true)
     }
 
-    pub(super) fn write(self, place: &OutputContext<'_>) -> Result<()> {
-        let title = match &place.manifest.collection {
+    pub(super) fn write(self, context: &OutputContext<'_>) -> Result<()> {
+        let title = match &context.manifest.collection {
             Some(collection) => escaped(collection),
-            None => match &place.manifest.person {
-                Some(person) => format!("Personal data of {}", escaped(&place.people.name(person, "~"))),
+            None => match &context.manifest.person {
+                Some(person) => format!("Personal data of {}", escaped(&context.people.name(person, "~"))),
                 None => "Conversations".to_owned(),
             },
         };
@@ -72,45 +72,45 @@ impl Index {
             writeln!(page, "<tr><td><a href=\"{room}.html\"><bdi>{name}</bdi></a><td>{entries}<td>{from}<td>{until}")?;
         }
         writeln!(page, "</table>")?;
-        if place.manifest.person.is_some() {
-            write_account(&mut page, place)?;
-            write_unsaid(&mut page, place)?;
+        if context.manifest.person.is_some() {
+            write_account(&mut page, context)?;
+            write_held_messages(&mut page, context)?;
         }
-        let [messages, blackened] = [self.messages, self.blackened].map(|rows| rows.into_values().collect::<String>());
+        let [messages, masked] = [self.messages, self.masked].map(|rows| rows.into_values().collect::<String>());
         if !messages.is_empty() {
             let head = "<th>number<th>time<th>author<th>content<th>note<th>tags";
             writeln!(page, "<table><caption>Messages</caption><tr>{head}\n{messages}</table>")?;
         }
-        if !blackened.is_empty() {
+        if !masked.is_empty() {
             let head = "<th>number<th>time<th>author<th>recipients<th>ground";
-            writeln!(page, "<table><caption>Masked content</caption><tr>{head}\n{blackened}</table>")?;
+            writeln!(page, "<table><caption>Masked content</caption><tr>{head}\n{masked}</table>")?;
         }
-        let mut out = place.open("index.html", true)?;
+        let mut out = context.open("index.html", true)?;
         out.write_all(page.as_bytes())?;
         Ok(out.flush()?)
     }
 }
 
 /// Writes the account history of the exported user.
-fn write_account(page: &mut String, place: &OutputContext<'_>) -> Result<()> {
+fn write_account(page: &mut String, context: &OutputContext<'_>) -> Result<()> {
     writeln!(page, "<table><caption>Account history</caption><tr><th>time<th>user<th>event")?;
-    for account::AccountEvent { time, actor, what } in account::read(place.export)? {
-        let (who, what) = (escaped(&place.people.name(&actor, &time)), escaped(&what));
-        writeln!(page, "<tr><td>{}<td><bdi>{who}</bdi><td dir=\"auto\">{what}", escaped(&utc(&time)))?;
+    for account::AccountEvent { time, actor, what } in account::read(context.export)? {
+        let (author, what) = (escaped(&context.people.name(&actor, &time)), escaped(&what));
+        writeln!(page, "<tr><td>{}<td><bdi>{author}</bdi><td dir=\"auto\">{what}", escaped(&utc(&time)))?;
     }
     Ok(writeln!(page, "</table>")?)
 }
 
 /// Writes the user's messages that were held for review and never delivered.
-fn write_unsaid(page: &mut String, place: &OutputContext<'_>) -> Result<()> {
-    let unsaid = held_messages::read(place.export)?;
-    if unsaid.is_empty() {
+fn write_held_messages(page: &mut String, context: &OutputContext<'_>) -> Result<()> {
+    let held = held_messages::read(context.export)?;
+    if held.is_empty() {
         return Ok(());
     }
     writeln!(page, "<table><caption>Held for review and not delivered</caption><tr><th>time<th>state<th>content")?;
-    for HeldMessage { written, state, content, .. } in unsaid {
+    for HeldMessage { written, state, content, .. } in held {
         let attached = content.get("files").map(|text| files(text).unwrap_or_default()).unwrap_or_default();
-        let typed = TYPED.iter().filter_map(|name| content.get(*name));
+        let typed = USER_TEXT_FIELDS.iter().filter_map(|name| content.get(*name));
         let what = typed
             .chain(attached.iter().map(|file| &file.name))
             .map(|text| escaped(text))
@@ -122,15 +122,15 @@ fn write_unsaid(page: &mut String, place: &OutputContext<'_>) -> Result<()> {
 }
 
 /// Writes a row about a masked entry, with the details that another party needs to challenge the masking.
-fn write_blackened(rows: &mut String, place: &OutputContext<'_>, entry: &Entry) -> fmt::Result {
+fn write_masked(rows: &mut String, context: &OutputContext<'_>, entry: &Entry) -> fmt::Result {
     if entry.blackened.is_empty() {
         return Ok(());
     }
-    let Entry { room, seq, time, blackened, .. } = entry;
-    let number = place.numbered.of(room, *seq).map_or_else(|| seq.to_string(), str::to_owned);
-    let name = |person: &str| escaped(&place.people.name(person, time));
-    let to: Vec<String> = place.readers(entry).into_iter().map(name).collect();
-    let (number, time, grounds) = (escaped(&number), escaped(&utc(time)), escaped(&blackened.join(", ")));
+    let Entry { room, seq, time, blackened: mask_grounds, .. } = entry;
+    let number = context.numbered.of(room, *seq).map_or_else(|| seq.to_string(), str::to_owned);
+    let name = |person: &str| escaped(&context.people.name(person, time));
+    let to: Vec<String> = context.readers(entry).into_iter().map(name).collect();
+    let (number, time, grounds) = (escaped(&number), escaped(&utc(time)), escaped(&mask_grounds.join(", ")));
     let (by, to) = (name(&entry.actor), to.join(", "));
     writeln!(
         rows,
@@ -138,21 +138,22 @@ fn write_blackened(rows: &mut String, place: &OutputContext<'_>, entry: &Entry) 
     )
 }
 
-fn write_message(rows: &mut String, place: &OutputContext<'_>, entry: &Entry) -> fmt::Result {
+fn write_message(rows: &mut String, context: &OutputContext<'_>, entry: &Entry) -> fmt::Result {
     let Entry { room, seq, time, .. } = entry;
-    let said = super::describe::in_words(entry, place.people, place.changes);
-    let (mut short, line) = (String::new(), said.lines().next().unwrap_or_default());
-    short.extend(line.chars().take(LETTERS));
-    if short.len() < said.len() {
-        short.push('…');
+    let description = super::describe::describe_entry(entry, context.people, context.changes);
+    let (mut excerpt, line) = (String::new(), description.lines().next().unwrap_or_default());
+    excerpt.extend(line.chars().take(EXCERPT_CHARS));
+    if excerpt.len() < description.len() {
+        excerpt.push('…');
     }
-    let number = place.numbered.of(room, *seq).map_or_else(|| seq.to_string(), str::to_owned);
-    let remark = place.remark(entry).cloned().unwrap_or_default();
-    let who = place.people.name(&entry.actor, time);
-    let [who, short, note, tags] = [who, short, remark.note, remark.tags.join(", ")].map(|text| escaped(&text));
+    let number = context.numbered.of(room, *seq).map_or_else(|| seq.to_string(), str::to_owned);
+    let remark = context.remark(entry).cloned().unwrap_or_default();
+    let author = context.people.name(&entry.actor, time);
+    let [author, excerpt, note, tags] =
+        [author, excerpt, remark.note, remark.tags.join(", ")].map(|text| escaped(&text));
     writeln!(
         rows,
-        "<tr><td><a href=\"{room}.html#{seq}\">{}</a><td>{}<td><bdi>{who}</bdi><td dir=\"auto\">{short}<td dir=\"auto\">{note}<td dir=\"auto\">{tags}",
+        "<tr><td><a href=\"{room}.html#{seq}\">{}</a><td>{}<td><bdi>{author}</bdi><td dir=\"auto\">{excerpt}<td dir=\"auto\">{note}<td dir=\"auto\">{tags}",
         escaped(&number),
         escaped(&utc(time)),
     )

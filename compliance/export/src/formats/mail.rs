@@ -8,21 +8,21 @@ use data_encoding::BASE64;
 use hansard_domain::file::is_media_type;
 
 /// The length of a base64 body line, in characters.
-const LINE: usize = 76;
+const LINE_CHARS: usize = 76;
 /// The number of bytes encoded at a time, which makes up a whole number of lines.
-const PIECE: usize = LINE / 4 * 3 * 1_024;
+const CHUNK_BYTES: usize = LINE_CHARS / 4 * 3 * 1_024;
 /// The number of bytes per encoded word, so that the word fits the limit of 75 characters.
-const WORD: usize = 42;
+const WORD_BYTES: usize = 42;
 
 /// Encodes a header value. Any text that is not short and plain, including line breaks, is encoded as in RFC 2047.
-pub(super) fn head(text: &str) -> String {
+pub(super) fn encode_header(text: &str) -> String {
     let plain = |c: char| c.is_ascii_alphanumeric() || " .-_".contains(c);
-    if !text.is_empty() && text.len() <= WORD && text.chars().all(plain) && text.trim() == text {
+    if !text.is_empty() && text.len() <= WORD_BYTES && text.chars().all(plain) && text.trim() == text {
         return text.to_owned();
     }
     let (mut words, mut word) = (Vec::new(), String::new());
     for c in text.chars() {
-        if word.len() + c.len_utf8() > WORD {
+        if word.len() + c.len_utf8() > WORD_BYTES {
             words.push(std::mem::take(&mut word));
         }
         word.push(c);
@@ -54,16 +54,16 @@ fn file_name(name: &str) -> String {
     if name.chars().all(plain) {
         return format!("filename=\"{name}\"");
     }
-    let letter = |byte: u8| {
+    let escape = |byte: u8| {
         let plain = byte.is_ascii_alphanumeric() || b".-_".contains(&byte);
         if plain { char::from(byte).to_string() } else { format!("%{byte:02X}") }
     };
-    format!("filename*=utf-8''{}", name.bytes().map(letter).collect::<String>())
+    format!("filename*=utf-8''{}", name.bytes().map(escape).collect::<String>())
 }
 
 /// Formats a mailbox from a display name and an address.
 pub(super) fn address(name: &str, address: &str) -> String {
-    let name = head(name);
+    let name = encode_header(name);
     // A display name that contains a dot must be quoted.
     if name.contains('.') && !name.starts_with("=?") {
         format!("\"{name}\" <{address}>")
@@ -80,7 +80,7 @@ pub(super) fn text_body(text: &str) -> String {
 /// Encodes a body as base64.
 fn body(bytes: &[u8]) -> String {
     let (encoded, mut out) = (BASE64.encode(bytes), String::new());
-    for line in encoded.as_bytes().chunks(LINE) {
+    for line in encoded.as_bytes().chunks(LINE_CHARS) {
         writeln!(out, "{}\r", std::str::from_utf8(line).expect("base64 is ASCII"))
             .expect("writing to a string cannot fail");
     }
@@ -91,12 +91,12 @@ fn body(bytes: &[u8]) -> String {
 pub(super) struct Base64Body<W> {
     out: W,
     /// The bytes not yet encoded: less than one chunk.
-    waiting: Vec<u8>,
+    pending: Vec<u8>,
 }
 
 impl<W: Write> Base64Body<W> {
     pub(super) fn new(out: W) -> Self {
-        Self { out, waiting: Vec::new() }
+        Self { out, pending: Vec::new() }
     }
 
     /// Encodes and writes the remaining bytes.
@@ -105,17 +105,17 @@ impl<W: Write> Base64Body<W> {
     }
 
     fn encode(&mut self) -> io::Result<()> {
-        self.out.write_all(body(&self.waiting).as_bytes())?;
-        self.waiting.clear();
+        self.out.write_all(body(&self.pending).as_bytes())?;
+        self.pending.clear();
         Ok(())
     }
 }
 
 impl<W: Write> Write for Base64Body<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        let taken = bytes.len().min(PIECE - self.waiting.len());
-        self.waiting.extend(&bytes[..taken]);
-        if self.waiting.len() == PIECE {
+        let taken = bytes.len().min(CHUNK_BYTES - self.pending.len());
+        self.pending.extend(&bytes[..taken]);
+        if self.pending.len() == CHUNK_BYTES {
             self.encode()?;
         }
         Ok(taken)

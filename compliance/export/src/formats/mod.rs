@@ -31,13 +31,13 @@ use self::room::{Room, Rooms};
 use crate::attached::Present;
 use crate::error::Result;
 use crate::folder::Folder;
-use crate::members::Spell;
+use crate::members::MembershipPeriod;
 use crate::people::People;
 use crate::production::{EntryNumbers, Remark};
-use crate::{Manifest, lines_of};
+use crate::{Manifest, shard_file_name};
 
 /// The content fields that users type.
-const TYPED: [&str; 5] = ["text", "name", "topic", "reason", "reaction"];
+const USER_TEXT_FIELDS: [&str; 5] = ["text", "name", "topic", "reason", "reaction"];
 
 /// An export format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
@@ -108,7 +108,7 @@ impl Entry {
 
     /// Whether the entry has user-written text, or had some before it was erased.
     fn has_user_text(&self) -> bool {
-        self.state == "erased" || TYPED.iter().any(|field| !self.text(field).is_empty())
+        self.state == "erased" || USER_TEXT_FIELDS.iter().any(|field| !self.text(field).is_empty())
     }
 
     /// Returns the avatar or custom emoji in a message of a profile history.
@@ -125,7 +125,7 @@ impl Entry {
 /// Writes one format.
 trait Writer {
     /// Writes or buffers the next entry. The entries of each room arrive in order.
-    fn take(&mut self, room: &Room, entry: &Entry) -> Result<()>;
+    fn write_entry(&mut self, room: &Room, entry: &Entry) -> Result<()>;
 
     /// Writes part of the buffered output. The caller repeats this until it returns false.
     fn finish(&mut self) -> Result<bool>;
@@ -138,13 +138,13 @@ struct OutputContext<'a> {
     /// The export's folder, which contains the attachments.
     export: Folder<'a>,
     /// The maximum total size of the attachments in one e-mail.
-    most: u64,
+    max_attachment_bytes: u64,
     people: &'a People,
     manifest: &'a Manifest,
     changes: &'a Changes,
     numbered: &'a EntryNumbers,
     /// If set, the output is compared with the existing files instead of being written.
-    compared: Option<&'a Comparison>,
+    comparison: Option<&'a Comparison>,
 }
 
 /// Writes the requested formats next to the lines, replacing the output of any earlier run. `files` lists the
@@ -169,16 +169,16 @@ pub fn compare(
     people: &People,
     files: &BTreeMap<ShardId, Present>,
 ) -> Result<Vec<String>> {
-    let is_there = |format: &Format| format.folder().is_some_and(|name| folder.join(name).is_dir());
-    let formats: Vec<Format> = Format::ALL.into_iter().filter(is_there).collect();
-    let compared = Comparison::default();
+    let is_present = |format: &Format| format.folder().is_some_and(|name| folder.join(name).is_dir());
+    let formats: Vec<Format> = Format::ALL.into_iter().filter(is_present).collect();
+    let comparison = Comparison::default();
     {
-        let mut work = pin!(write_to(folder.into(), manifest, &formats, people, files, Some(&compared)));
+        let mut work = pin!(write_to(folder.into(), manifest, &formats, people, files, Some(&comparison)));
         // The future only yields and never waits for I/O, so polling it in a loop completes it.
         let mut context = task::Context::from_waker(task::Waker::noop());
         while work.as_mut().poll(&mut context)?.is_pending() {}
     }
-    compared.wrong(folder, formats.iter().filter_map(|format| format.folder()))
+    comparison.findings(folder, formats.iter().filter_map(|format| format.folder()))
 }
 
 async fn write_to(
@@ -187,7 +187,7 @@ async fn write_to(
     formats: &[Format],
     people: &People,
     files: &BTreeMap<ShardId, Present>,
-    compared: Option<&Comparison>,
+    comparison: Option<&Comparison>,
 ) -> Result<()> {
     let mut shards = manifest.shards.keys().map(|shard| shard.parse()).collect::<Result<Vec<ShardId>, _>>()?;
     shards.retain(|shard| *shard != ShardId::META);
@@ -197,10 +197,10 @@ async fn write_to(
         return Ok(());
     }
     for shard in &shards {
-        for line in folder.lines(&lines_of(*shard))? {
+        for line in folder.lines(&shard_file_name(*shard))? {
             let line = line?;
-            changes.take(&line);
-            rooms.take(&line);
+            changes.add_line(&line);
+            rooms.add_line(&line);
         }
         yield_now().await;
     }
@@ -210,29 +210,29 @@ async fn write_to(
     };
     let mut writers: Vec<Box<dyn Writer + '_>> = Vec::new();
     for format in formats {
-        let place = OutputContext {
+        let context = OutputContext {
             folder: format.folder().unwrap_or_default(),
             export: folder,
-            most: parts::MOST_BYTES,
+            max_attachment_bytes: parts::MAX_ATTACHMENT_BYTES,
             people,
             manifest,
             changes: &changes,
             numbered: &numbered,
-            compared,
+            comparison,
         };
         writers.push(match format {
-            Format::Eml => Box::new(eml::EmlWriter(place)),
-            Format::Html => Box::new(html::HtmlWriter::new(place)),
-            _ => Box::new(rsmf::RsmfWriter::new(place)),
+            Format::Eml => Box::new(eml::EmlWriter(context)),
+            Format::Html => Box::new(html::HtmlWriter::new(context)),
+            _ => Box::new(rsmf::RsmfWriter::new(context)),
         });
     }
     for shard in &shards {
-        for line in folder.lines(&lines_of(*shard))? {
+        for line in folder.lines(&shard_file_name(*shard))? {
             // Entries outside rooms appear only in the JSON Lines files.
             let Ok(mut entry) = serde_json::from_str::<Entry>(&line?) else { continue };
             entry.present = files.get(shard).and_then(|of| of.get(&entry.index)).copied().unwrap_or_default();
             let room = rooms.at(&entry);
-            writers.iter_mut().try_for_each(|writer| writer.take(room, &entry))?;
+            writers.iter_mut().try_for_each(|writer| writer.write_entry(room, &entry))?;
             // Attachments are slow to write, so let the export be cancelled between entries.
             yield_now().await;
         }
@@ -247,26 +247,26 @@ async fn write_to(
 
 impl OutputContext<'_> {
     /// Opens a file in the format's directory. Truncates it if `truncate` is set, and otherwise appends.
-    fn open(&self, name: &str, begins: bool) -> Result<OutputFile<'_>> {
+    fn open(&self, name: &str, truncate: bool) -> Result<OutputFile<'_>> {
         let name = format!("{}/{name}", self.folder);
-        Ok(match (self.compared, self.export) {
-            (Some(compared), Folder::Disk(export)) => OutputFile::compare(export.join(name), compared)?,
-            _ if begins => OutputFile::File(self.export.create(&name)?),
+        Ok(match (self.comparison, self.export) {
+            (Some(comparison), Folder::Disk(export)) => OutputFile::compare(export.join(name), comparison)?,
+            _ if truncate => OutputFile::File(self.export.create(&name)?),
             _ => OutputFile::File(self.export.append(&name)?),
         })
     }
 
     /// Describes an entry, followed by its production number, note and tags.
-    fn in_words(&self, entry: &Entry) -> String {
-        let mut said = describe::in_words(entry, self.people, self.changes);
+    fn describe_entry(&self, entry: &Entry) -> String {
+        let mut text = describe::describe_entry(entry, self.people, self.changes);
         if matches!(entry.kind.as_str(), "joined" | "invited")
-            && let Some(spell) = self.members(&entry.room).iter().find(|spell| spell.from_seq == entry.seq)
-            && let Some(seq) = spell.reads_from_seq
+            && let Some(period) = self.members(&entry.room).iter().find(|period| period.from_seq == entry.seq)
+            && let Some(seq) = period.reads_from_seq
         {
-            said = format!("{said}\n[the new member can read the history from entry {seq}]");
+            text = format!("{text}\n[the new member can read the history from entry {seq}]");
         }
         let number = self.numbered.of(&entry.room, entry.seq).map_or_else(String::new, |at| format!("\n[number] {at}"));
-        said + &number + &self.remark(entry).map_or_else(String::new, Remark::told)
+        text + &number + &self.remark(entry).map_or_else(String::new, Remark::to_lines)
     }
 
     fn remark(&self, entry: &Entry) -> Option<&Remark> {
@@ -278,8 +278,8 @@ impl OutputContext<'_> {
         if entry.is_concealed() {
             return Vec::new();
         }
-        let members = self.members(&entry.room).iter().filter(|spell| spell.has(entry.seq));
-        members.map(|spell| spell.person.as_str()).filter(|person| *person != entry.actor).collect()
+        let members = self.members(&entry.room).iter().filter(|period| period.contains(entry.seq));
+        members.map(|period| period.person.as_str()).filter(|person| *person != entry.actor).collect()
     }
 
     /// Returns the members who joined after an entry and could read it.
@@ -287,19 +287,19 @@ impl OutputContext<'_> {
         if entry.is_concealed() {
             return BTreeSet::new();
         }
-        let spells = self.members(&entry.room);
-        let later = spells
+        let periods = self.members(&entry.room);
+        let later = periods
             .iter()
-            .filter(|spell| spell.reads_from_seq.is_some_and(|from| (from..spell.from_seq).contains(&entry.seq)));
-        let mut later: BTreeSet<&str> = later.map(|spell| spell.person.as_str()).collect();
-        for spell in spells.iter().filter(|spell| spell.has(entry.seq)) {
-            later.remove(spell.person.as_str());
+            .filter(|period| period.reads_from_seq.is_some_and(|from| (from..period.from_seq).contains(&entry.seq)));
+        let mut later: BTreeSet<&str> = later.map(|period| period.person.as_str()).collect();
+        for period in periods.iter().filter(|period| period.contains(entry.seq)) {
+            later.remove(period.person.as_str());
         }
         later
     }
 
     /// Returns a room's membership periods.
-    fn members(&self, room: &str) -> &[Spell] {
+    fn members(&self, room: &str) -> &[MembershipPeriod] {
         self.manifest.members.get(room).map_or(&[], Vec::as_slice)
     }
 }

@@ -23,16 +23,16 @@ struct Files {
 
 impl Comparison {
     /// Returns a finding for each file in `folders` that differs, is missing or was added.
-    pub(super) fn wrong(self, folder: &Path, folders: impl Iterator<Item = &'static str>) -> Result<Vec<String>> {
+    pub(super) fn findings(self, folder: &Path, folders: impl Iterator<Item = &'static str>) -> Result<Vec<String>> {
         let Files { bytes, mut differ } = self.0.into_inner().unwrap_or_else(PoisonError::into_inner);
         let folders: Vec<String> = folders.map(|name| format!("{name}/")).collect();
-        let there =
+        let existing =
             sums::files(folder)?.into_iter().filter(|name| folders.iter().any(|folder| name.starts_with(folder)));
-        let mut wrong = Vec::new();
-        for name in there {
+        let mut findings = Vec::new();
+        for name in existing {
             let path = folder.join(&name);
             match bytes.get(&path) {
-                None => wrong.push(format!("{name} was added: it corresponds to no entry")),
+                None => findings.push(format!("{name} was added: it corresponds to no entry")),
                 Some(bytes) => {
                     if fs::metadata(&path)?.len() != *bytes {
                         differ.insert(path);
@@ -41,11 +41,11 @@ impl Comparison {
             }
         }
         let name = |path: &Path| path.strip_prefix(folder).unwrap_or(path).display().to_string();
-        wrong.extend(differ.iter().map(|path| {
+        findings.extend(differ.iter().map(|path| {
             let what = if path.exists() { "does not match the entries" } else { "is missing" };
             format!("{} {what}", name(path))
         }));
-        Ok(wrong)
+        Ok(findings)
     }
 }
 
@@ -53,19 +53,19 @@ impl Comparison {
 pub(super) enum OutputFile<'a> {
     File(Writer<'a>),
     /// Compares with the existing file. The reader is `None` if that file is missing.
-    There(PathBuf, &'a Comparison, Option<BufReader<File>>),
+    Existing(PathBuf, &'a Comparison, Option<BufReader<File>>),
 }
 
 impl<'a> OutputFile<'a> {
     /// Opens a file for comparison, resuming where the previous comparison of it ended.
-    pub(super) fn compare(path: PathBuf, compared: &'a Comparison) -> io::Result<Self> {
-        let mut files = compared.0.lock().unwrap_or_else(PoisonError::into_inner);
+    pub(super) fn compare(path: PathBuf, comparison: &'a Comparison) -> io::Result<Self> {
+        let mut files = comparison.0.lock().unwrap_or_else(PoisonError::into_inner);
         let from = *files.bytes.entry(path.clone()).or_default();
         let mut file = File::open(&path).ok();
         if let Some(file) = &mut file {
             file.seek(SeekFrom::Start(from))?;
         }
-        Ok(Self::There(path, compared, file.map(BufReader::new)))
+        Ok(Self::Existing(path, comparison, file.map(BufReader::new)))
     }
 }
 
@@ -73,10 +73,11 @@ impl Write for OutputFile<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         match self {
             Self::File(file) => file.write(bytes),
-            Self::There(path, compared, file) => {
-                let mut there = vec![0; bytes.len()];
-                let same = file.as_mut().is_some_and(|file| file.read_exact(&mut there).is_ok()) && there == bytes;
-                let mut files = compared.0.lock().unwrap_or_else(PoisonError::into_inner);
+            Self::Existing(path, comparison, file) => {
+                let mut existing = vec![0; bytes.len()];
+                let same =
+                    file.as_mut().is_some_and(|file| file.read_exact(&mut existing).is_ok()) && existing == bytes;
+                let mut files = comparison.0.lock().unwrap_or_else(PoisonError::into_inner);
                 *files.bytes.entry(path.clone()).or_default() += bytes.len() as u64;
                 if !same {
                     files.differ.insert(path.clone());
@@ -89,7 +90,7 @@ impl Write for OutputFile<'_> {
     fn flush(&mut self) -> io::Result<()> {
         match self {
             Self::File(file) => file.flush(),
-            Self::There(..) => Ok(()),
+            Self::Existing(..) => Ok(()),
         }
     }
 }

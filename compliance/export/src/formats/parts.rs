@@ -6,20 +6,20 @@ use aws_lc_rs::digest;
 use hansard_domain::{FileId, FileKey, FileState};
 
 use super::{Attached, Entry};
-use crate::attached::place_of;
+use crate::attached::attachment_path;
 use crate::error::{ErrorContext, ExportError, Result};
 use crate::folder::Folder;
 
 /// The maximum total size of the attachments in one e-mail. Base64 adds over a third, and few programs open an e-mail
 /// larger than 100 MB.
-pub(super) const MOST_BYTES: u64 = 70_000_000;
+pub(super) const MAX_ATTACHMENT_BYTES: u64 = 70_000_000;
 
 /// A file in the export's folder, or a picture in an entry.
 pub(super) struct Part {
     /// The file's metadata from the message.
     pub(super) file: Attached,
     /// The 1-based position in the message.
-    place: usize,
+    position: usize,
     /// The path within the export.
     path: String,
     /// A picture's bytes. A picture is not a file in the export, so `path` only names it in archives.
@@ -29,43 +29,43 @@ pub(super) struct Part {
 /// A message's attachments that are present in the export.
 pub(super) struct Parts {
     /// The files that are attached to the e-mail.
-    pub(super) inside: Vec<Part>,
+    pub(super) attached: Vec<Part>,
     /// The files that would make the e-mail too large.
-    beside: Vec<Part>,
+    oversized: Vec<Part>,
 }
 
 impl Parts {
     /// Collects an entry's attachments, and attaches up to `max_bytes` of them.
-    pub(super) fn of(entry: &Entry, most: u64) -> Self {
-        let part = |(file, place): (Attached, usize)| {
-            let path = place_of(&entry.room, entry.seq, place, &file.name);
-            (entry.present.of(place) == FileState::Clean).then_some(Part { file, place, path, embedded: None })
+    pub(super) fn of(entry: &Entry, max_bytes: u64) -> Self {
+        let part = |(file, position): (Attached, usize)| {
+            let path = attachment_path(&entry.room, entry.seq, position, &file.name);
+            (entry.present.of(position) == FileState::Clean).then_some(Part { file, position, path, embedded: None })
         };
         let mut bytes = 0_u64;
-        let (mut inside, beside): (Vec<Part>, Vec<Part>) =
+        let (mut attached, oversized): (Vec<Part>, Vec<Part>) =
             entry.files().into_iter().zip(1..).filter_map(part).partition(|part| {
                 let sum = bytes.saturating_add(part.file.bytes);
-                let fits = sum <= most;
+                let fits = sum <= max_bytes;
                 if fits {
                     bytes = sum;
                 }
                 fits
             });
-        inside.extend(Part::picture(entry));
-        Self { inside, beside }
+        attached.extend(Part::picture(entry));
+        Self { attached, oversized }
     }
 
     /// Returns the total size of the attached files.
     pub(super) fn bytes(&self) -> u64 {
-        self.inside.iter().map(|part| part.file.bytes).sum()
+        self.attached.iter().map(|part| part.file.bytes).sum()
     }
 
     /// Returns a note for each oversized file, with its path in the export.
-    pub(super) fn told(&self) -> String {
-        let line = |Part { place, path, .. }: &Part| {
-            format!("\n[file {place} is too large to attach; see {path} in the export folder]")
+    pub(super) fn oversize_notes(&self) -> String {
+        let line = |Part { position, path, .. }: &Part| {
+            format!("\n[file {position} is too large to attach; see {path} in the export folder]")
         };
-        self.beside.iter().map(line).collect()
+        self.oversized.iter().map(line).collect()
     }
 }
 
@@ -81,7 +81,7 @@ impl Part {
             media_type: picture.media_type().into(),
             name: name.into(),
         };
-        Some(Self { file, place: 0, path: format!("{:09}-{name}", entry.seq), embedded: Some(picture.data) })
+        Some(Self { file, position: 0, path: format!("{:09}-{name}", entry.seq), embedded: Some(picture.data) })
     }
 
     /// Returns the file's name in an archive, which is unique even if two attachments have the same name.
@@ -92,8 +92,8 @@ impl Part {
     /// Returns the display name, sanitised for use as a file name: without path separators, line breaks or
     /// bidirectional control characters.
     pub(super) fn name(&self) -> String {
-        let turns = |c: char| c.is_control() || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
-        let name = self.file.name.replace(turns, " ").replace(['/', '\\', ':', '\u{2028}', '\u{2029}'], "_");
+        let is_control = |c: char| c.is_control() || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+        let name = self.file.name.replace(is_control, " ").replace(['/', '\\', ':', '\u{2028}', '\u{2029}'], "_");
         let name = name.trim();
         if name.trim_matches('.').is_empty() { self.id() } else { name.to_owned() }
     }
@@ -106,7 +106,7 @@ impl Part {
         if let Some(bytes) = &self.embedded {
             return Ok(take(bytes)?);
         }
-        let (path, mut from) = (export.shown(&self.path), export.open(&self.path)?);
+        let (path, mut from) = (export.display_path(&self.path), export.open(&self.path)?);
         let reading = || format!("cannot read {path}");
         let mut hash = digest::Context::new(&digest::SHA256);
         loop {

@@ -35,7 +35,7 @@ impl<'a> Rooms<'a> {
 
     /// Records the line if it renames a room. All lines are passed here before rendering, since a page's heading uses
     /// the last name.
-    pub(super) fn take(&mut self, line: &str) {
+    pub(super) fn add_line(&mut self, line: &str) {
         if line.contains("\"kind\":\"renamed\"")
             && let Ok(mut entry) = serde_json::from_str::<Entry>(line)
             && let Some(name) = entry.content.remove("name").or_else(|| erased_name(&entry))
@@ -84,9 +84,9 @@ fn first_name(entry: &Entry, manifest: &Manifest, people: &People, named_at: u64
     if !name.is_empty() {
         return (name.to_owned(), is_direct);
     }
-    let spells = manifest.members.get(&entry.room).into_iter().flatten().filter(|spell| spell.from_seq < named_at);
+    let periods = manifest.members.get(&entry.room).into_iter().flatten().filter(|period| period.from_seq < named_at);
     let members =
-        spells.map(|spell| spell.person.as_str()).chain([entry.actor.as_str()]).chain(entry.person.as_deref());
+        periods.map(|period| period.person.as_str()).chain([entry.actor.as_str()]).chain(entry.person.as_deref());
     let mut names: Vec<String> =
         BTreeSet::from_iter(members).into_iter().map(|person| people.name(person, &entry.time)).collect();
     if is_group {

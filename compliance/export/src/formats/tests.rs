@@ -11,10 +11,10 @@ use hansard_domain::{FileId, FileKey, FileState, PersonId};
 use serde_json::{Value, json};
 
 use super::*;
-use crate::attached::place_of;
+use crate::attached::attachment_path;
 use crate::people::Directory;
 use crate::production::{Numbers, Title};
-use crate::{LAYOUT, Part, RELEASE, file_of};
+use crate::{LAYOUT, Part, RELEASE, shard_file_path};
 
 const ANN: PersonId = PersonId::from_bytes([7; 16]);
 const BOB: PersonId = PersonId::from_bytes([6; 16]);
@@ -31,7 +31,7 @@ fn line(seq: u64, kind: &str, name: &str, text: &str) -> String {
 
 /// Returns the manifest of a one-shard export whose room has these members.
 fn manifest(members: &[PersonId]) -> Manifest {
-    let spell = |person: &PersonId| Spell {
+    let period = |person: &PersonId| MembershipPeriod {
         person: person.to_string(),
         role: "member".to_owned(),
         from_seq: 1,
@@ -45,7 +45,7 @@ fn manifest(members: &[PersonId]) -> Manifest {
         release: RELEASE.to_owned(),
         layout: LAYOUT,
         shards: BTreeMap::from([(SHARD.to_string(), Part { read_to: 9, lines: 9 })]),
-        members: BTreeMap::from([("05".to_owned(), members.iter().map(spell).collect())]),
+        members: BTreeMap::from([("05".to_owned(), members.iter().map(period).collect())]),
         ..Manifest::default()
     }
 }
@@ -77,7 +77,7 @@ async fn written() -> tempfile::TempDir {
         line(4, "message", "files", &files_text(&[file])),
         "{\"index\":9}\n".to_owned(),
     ];
-    fs::write(file_of(folder.path(), SHARD), lines.concat()).unwrap();
+    fs::write(shard_file_path(folder.path(), SHARD), lines.concat()).unwrap();
     let (people, manifest) = (people(&[(ANN, "ann\"\r\nTo: <y>")]), manifest(&[ANN]));
     let formats = [Format::Eml, Format::Html, Format::Rsmf, Format::Jsonl];
     write(folder.path(), &manifest, &formats, &people, &BTreeMap::new()).await.unwrap();
@@ -90,23 +90,23 @@ fn named() -> String {
     format!("[file of 9 bytes, SHA-256 {}] <b>plan.pdf", "08".repeat(32))
 }
 
-fn heads(mail: &str) -> Vec<&str> {
+fn headers(mail: &str) -> Vec<&str> {
     mail.split("\r\n\r\n").next().unwrap().split("\r\n").filter(|line| !line.starts_with(' ')).collect()
 }
 
 /// Decodes the text body of an e-mail.
-fn said(mail: &str) -> String {
+fn body_text(mail: &str) -> String {
     let text = mail.split_once(mail::TEXT).unwrap().1.split("--").next().unwrap().replace("\r\n", "");
     String::from_utf8(data_encoding::BASE64.decode(text.as_bytes()).unwrap()).unwrap()
 }
 
 /// Writes an attachment into an export, and returns its metadata.
-fn lay(export: &Path, seq: u64, place: usize, name: &str, held: &[u8]) -> Attached {
-    let path = export.join(place_of("05", seq, place, name));
+fn put_attachment(export: &Path, seq: u64, position: usize, name: &str, held: &[u8]) -> Attached {
+    let path = export.join(attachment_path("05", seq, position, name));
     fs::create_dir_all(path.parent().unwrap()).unwrap();
     fs::write(path, held).unwrap();
     Attached {
-        id: FileId::from_bytes([place as u8; 16]),
+        id: FileId::from_bytes([position as u8; 16]),
         key: FileKey([2; 32]),
         sha256: digest::digest(&digest::SHA256, held).as_ref().try_into().unwrap(),
         bytes: held.len() as u64,
@@ -121,7 +121,7 @@ fn first(files: usize) -> FileStates {
 }
 
 /// Returns the attachments that an independent Python parser finds in an e-mail.
-fn found(mail: &Path) -> Vec<Value> {
+fn parsed_attachments(mail: &Path) -> Vec<Value> {
     let reader = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/reader/mails.py");
     let read = Command::new("python3").arg("-B").arg(reader).arg(mail).output().expect("python3");
     assert!(read.status.success(), "{}", String::from_utf8_lossy(&read.stderr));
@@ -134,10 +134,10 @@ async fn user_input_is_escaped_in_every_format() {
     let folder = written().await;
     let read = |name: &str| fs::read_to_string(folder.path().join(name)).unwrap();
     let mail = read("eml/05/000000002.eml");
-    let names: Vec<&str> = heads(&mail).iter().map(|line| line.split(':').next().unwrap()).collect();
+    let names: Vec<&str> = headers(&mail).iter().map(|line| line.split(':').next().unwrap()).collect();
     assert_eq!(names.iter().filter(|name| matches!(**name, "To" | "Bcc" | "From")).count(), 2, "{mail}");
-    assert_eq!(said(&mail), "<script>alert('1')</script>\r\n.\r\nFrom me");
-    assert!(said(&read("eml/05/000000004.eml")).contains(&named()));
+    assert_eq!(body_text(&mail), "<script>alert('1')</script>\r\n.\r\nFrom me");
+    assert!(body_text(&read("eml/05/000000004.eml")).contains(&named()));
     let page = read("html/05.html");
     assert!(
         page.contains("&lt;script&gt;alert(&#39;1&#39;)") && !page.contains("<script") && !page.contains("<b>"),
@@ -154,9 +154,9 @@ async fn rsmf_has_one_valid_archive_per_room_and_day() {
     let days: Vec<_> = fs::read_dir(folder.path().join("rsmf/05")).unwrap().map(|day| day.unwrap().path()).collect();
     assert_eq!(days.len(), 4);
     let mail = fs::read_to_string(folder.path().join("rsmf/05/2026-03-02-000000002.rsmf")).unwrap();
-    assert!(heads(&mail).contains(&"X-RSMF-Version: 2.0.0") && heads(&mail).contains(&"X-RSMF-EventCount: 1"));
+    assert!(headers(&mail).contains(&"X-RSMF-Version: 2.0.0") && headers(&mail).contains(&"X-RSMF-EventCount: 1"));
     let script = "import json,sys,zipfile; z=zipfile.ZipFile(sys.argv[1]); assert z.testzip() is None; print(json.loads(z.read('rsmf_manifest.json'))['events'][0]['body'])";
-    let said = |mail: &str| {
+    let body_text = |mail: &str| {
         let attached = mail.split("\r\n\r\n").last().unwrap().split("--").next().unwrap().replace("\r\n", "");
         let path = folder.path().join("rsmf.zip");
         fs::write(&path, data_encoding::BASE64.decode(attached.as_bytes()).unwrap()).unwrap();
@@ -164,9 +164,9 @@ async fn rsmf_has_one_valid_archive_per_room_and_day() {
         assert!(opened.status.success(), "{}", String::from_utf8_lossy(&opened.stderr));
         String::from_utf8_lossy(&opened.stdout).into_owned()
     };
-    assert!(said(&mail).starts_with("<script>alert"));
+    assert!(body_text(&mail).starts_with("<script>alert"));
     let mail = fs::read_to_string(folder.path().join("rsmf/05/2026-03-04-000000004.rsmf")).unwrap();
-    assert!(said(&mail).contains(&named()));
+    assert!(body_text(&mail).contains(&named()));
 }
 
 #[tokio::test]
@@ -181,10 +181,10 @@ async fn mails_attach_only_files_present_in_export() {
         ("\u{202e}.", b""),
         ("not judged.pdf", b"as an earlier run has left it"),
     ];
-    let lay = |((name, held), place): (&(&str, &[u8]), usize)| lay(export, 2, place, name, held);
-    let files: Vec<Attached> = held.iter().zip(1..).map(lay).collect();
+    let put_attachment = |((name, held), place): (&(&str, &[u8]), usize)| put_attachment(export, 2, place, name, held);
+    let files: Vec<Attached> = held.iter().zip(1..).map(put_attachment).collect();
     let lines = line(1, "room_created", "name", "plans") + &line(2, "message", "files", &files_text(&files));
-    fs::write(file_of(export, SHARD), lines).unwrap();
+    fs::write(shard_file_path(export, SHARD), lines).unwrap();
     let (manifest, people) = (manifest(&[]), people(&[]));
     let present = BTreeMap::from([(SHARD, Present::from([(2, first(4))]))]);
     let write = || write(export, &manifest, &[Format::Eml, Format::Rsmf], &people, &present);
@@ -199,10 +199,10 @@ async fn mails_attach_only_files_present_in_export() {
         attached.push(json!({ "name": name, "type": "image/png", "held": held }));
         archived.push(json!({ "id": id, "display": name, "size": size, "held": held }));
     }
-    assert_eq!(mails.each_ref().map(|mail| found(mail)), [attached, archived]);
+    assert_eq!(mails.each_ref().map(|mail| parsed_attachments(mail)), [attached, archived]);
     let read = || mails.each_ref().map(|mail| fs::read_to_string(mail).unwrap());
     let before = read();
-    assert!(before.iter().all(|mail| said(mail).contains("] not judged.pdf")), "an absent file is still named");
+    assert!(before.iter().all(|mail| body_text(mail).contains("] not judged.pdf")), "an absent file is still named");
     write().await.unwrap();
     assert!(read() == before, "a second run gives the same output");
 
@@ -216,7 +216,7 @@ async fn production_has_numbers_notes_and_index_page() {
     let folder = tempfile::tempdir().unwrap();
     let read = |name: &str| fs::read_to_string(folder.path().join(name)).unwrap();
     let edit = line(3, "edit", "text", "Buy").replace("\"state\"", "\"target_seq\":2,\"state\"");
-    fs::write(file_of(folder.path(), SHARD), line(2, "message", "text", "<b>Sell") + &edit).unwrap();
+    fs::write(shard_file_path(folder.path(), SHARD), line(2, "message", "text", "<b>Sell") + &edit).unwrap();
     let remark = Remark { note: "=the <b>offer".into(), tags: vec!["price".into(), "may".into()] };
     let manifest = Manifest {
         collection: Some("The offer".into()),
@@ -230,16 +230,16 @@ async fn production_has_numbers_notes_and_index_page() {
 
     let mail = read("eml/05/000000002.eml");
     assert!(mail.contains("Subject: plans\r\n") && mail.contains("X-Hansard-Number: ACME000007\r\n"), "{mail}");
-    assert_eq!(said(&mail), "<b>Sell\r\n[number] ACME000007\r\n[note] =the <b>offer\r\n[tags] price, may");
-    assert!(said(&read("eml/05/000000003.eml")).ends_with("[number] ACME000008"));
+    assert_eq!(body_text(&mail), "<b>Sell\r\n[number] ACME000007\r\n[note] =the <b>offer\r\n[tags] price, may");
+    assert!(body_text(&read("eml/05/000000003.eml")).ends_with("[number] ACME000008"));
     assert!(read("html/05.html").contains("[number] ACME000007"));
     let first = read("html/index.html");
     assert!(first.contains("<a href=\"05.html#2\">ACME000007</a>") && first.contains("=the &lt;b&gt;offer"), "{first}");
-    assert!(said(&read("rsmf/05/2026-03-02-000000002.rsmf")).contains("[number] ACME000007"));
-    let wrong = || compare(folder.path(), &manifest, &people, &BTreeMap::new()).unwrap().concat();
-    assert_eq!(wrong(), "");
+    assert!(body_text(&read("rsmf/05/2026-03-02-000000002.rsmf")).contains("[number] ACME000007"));
+    let findings = || compare(folder.path(), &manifest, &people, &BTreeMap::new()).unwrap().concat();
+    assert_eq!(findings(), "");
     fs::write(folder.path().join("html/index.html"), first.replace("ACME000007", "ACME000009")).unwrap();
-    assert!(wrong().contains("html/index.html does not match the entries"), "{}", wrong());
+    assert!(findings().contains("html/index.html does not match the entries"), "{}", findings());
 }
 
 #[tokio::test]
@@ -247,7 +247,7 @@ async fn index_page_sorts_messages_by_production_number() {
     let folder = tempfile::tempdir().unwrap();
     let other_room = line(3, "message", "text", "second").replace("\"05\"", "\"06\"");
     let lines = line(2, "message", "text", "first") + &other_room + &line(4, "message", "text", "third");
-    fs::write(file_of(folder.path(), SHARD), lines).unwrap();
+    fs::write(shard_file_path(folder.path(), SHARD), lines).unwrap();
     let numbers = Some(Numbers { prefix: "A".into(), first: 999_998 });
     let manifest = Manifest { collection: Some("The offer".into()), numbers, ..manifest(&[]) };
     write(folder.path(), &manifest, &[Format::Html], &people(&[]), &BTreeMap::new()).await.unwrap();
@@ -261,7 +261,7 @@ fn oversized_files_are_referenced_instead_of_attached() {
     let (changes, numbered) = (Changes::default(), EntryNumbers::default());
     let export = folder.path();
     let entry = |seq: u64, held: &[&[u8]]| {
-        let files = held.iter().zip(1..).map(|(held, place)| lay(export, seq, place, "plan.pdf", held));
+        let files = held.iter().zip(1..).map(|(held, place)| put_attachment(export, seq, place, "plan.pdf", held));
         let line = line(seq, "message", "files", &files_text(&files.collect::<Vec<_>>()));
         let entry: Entry = serde_json::from_str(&line).unwrap();
         Entry { time: "2026-03-02T10:00:00.000001Z".into(), present: first(held.len()), ..entry }
@@ -270,12 +270,12 @@ fn oversized_files_are_referenced_instead_of_attached() {
     let place = |folder: &'static str| OutputContext {
         folder,
         export: export.into(),
-        most: 10,
+        max_attachment_bytes: 10,
         people: &people,
         manifest: &manifest,
         changes: &changes,
         numbered: &numbered,
-        compared: None,
+        comparison: None,
     };
     let writers: [Box<dyn Writer + '_>; 2] =
         [Box::new(eml::EmlWriter(place("eml"))), Box::new(rsmf::RsmfWriter::new(place("rsmf")))];
@@ -283,24 +283,24 @@ fn oversized_files_are_referenced_instead_of_attached() {
         entries
             .iter()
             .try_for_each(|entry| {
-                writer.take(&Room { name: "plans".into(), last_name: "plans".into(), is_direct: false }, entry)
+                writer.write_entry(&Room { name: "plans".into(), last_name: "plans".into(), is_direct: false }, entry)
             })
             .unwrap();
         while writer.finish().unwrap() {}
     }
 
-    let told = "[file 2 is too large to attach; see files/05/000000002-2.pdf in the export folder]";
-    for (mail, wanted, is_told) in [
+    let note = "[file 2 is too large to attach; see files/05/000000002-2.pdf in the export folder]";
+    for (mail, wanted, has_note) in [
         ("eml/05/000000002.eml", &["1234567", "123"][..], true),
         ("rsmf/05/2026-03-02-000000002.rsmf", &["1234567", "123"], true),
         ("eml/05/000000003.eml", &["12"], false),
         ("rsmf/05/2026-03-02-000000003.rsmf", &["12"], false),
     ] {
         let mail = export.join(mail);
-        let held: Vec<Value> = found(&mail).into_iter().map(|mut file| file["held"].take()).collect();
+        let held: Vec<Value> = parsed_attachments(&mail).into_iter().map(|mut file| file["held"].take()).collect();
         let wanted: Vec<String> = wanted.iter().map(|held| HEXLOWER.encode(held.as_bytes())).collect();
         assert_eq!(held, wanted, "{}", mail.display());
-        assert_eq!(said(&fs::read_to_string(&mail).unwrap()).contains(told), is_told, "{}", mail.display());
+        assert_eq!(body_text(&fs::read_to_string(&mail).unwrap()).contains(note), has_note, "{}", mail.display());
     }
 }
 
@@ -330,7 +330,7 @@ async fn every_format_shows_readers_and_later_changes() {
         line("redaction", json!({ "target_seq": 5, "content": { "reason": "a typo" } })),
         line("message", json!({ "content": { "text": "Held", "written": written.to_string(), "reviewer": bob } })),
     ];
-    fs::write(file_of(folder.path(), SHARD), lines.concat()).unwrap();
+    fs::write(shard_file_path(folder.path(), SHARD), lines.concat()).unwrap();
     let (people, manifest) = (people(&[(ANN, "Dr. Ann"), (BOB, "Bob Berg")]), manifest(&[ANN, BOB]));
     let formats = [Format::Eml, Format::Html, Format::Rsmf];
     write(folder.path(), &manifest, &formats, &people, &BTreeMap::new()).await.unwrap();
@@ -338,17 +338,17 @@ async fn every_format_shows_readers_and_later_changes() {
     let mail = read("eml/05/000000002.eml");
     let (from, to) = (format!("From: \"Dr. Ann\" <{ANN}@08"), format!("To: Bob Berg <{BOB}@08"));
     assert!(mail.contains(&from) && mail.contains(&to) && mail.contains(&format!("X-Hansard-To: {BOB}\r\n")), "{mail}");
-    assert_eq!(said(&mail), "Sell\r\n[edited by Dr. Ann at 2026-03-02 10:00:03 UTC, in entry 3]");
+    assert_eq!(body_text(&mail), "Sell\r\n[edited by Dr. Ann at 2026-03-02 10:00:03 UTC, in entry 3]");
     assert!(
-        said(&read("eml/05/000000005.eml"))
+        body_text(&read("eml/05/000000005.eml"))
             .ends_with("[deleted by Dr. Ann at 2026-03-02 10:00:06 UTC, in entry 6: a typo]")
     );
     let held = read("eml/05/000000007.eml");
     assert!(held.contains("Date: Mon, 2 Mar 2026 10:00:00 +0000\r\n"), "{held}");
     assert!(
-        said(&held).ends_with("held for review, and released by Bob Berg at 2026-03-02 10:00:07 UTC]"),
+        body_text(&held).ends_with("held for review, and released by Bob Berg at 2026-03-02 10:00:07 UTC]"),
         "{}",
-        said(&held)
+        body_text(&held)
     );
     let page = read("html/05.html");
     assert!(
@@ -363,10 +363,10 @@ async fn every_format_shows_readers_and_later_changes() {
     fs::write(&archive, data_encoding::BASE64.decode(attached.as_bytes()).unwrap()).unwrap();
     let script = "import sys,zipfile; print(zipfile.ZipFile(sys.argv[1]).read('rsmf_manifest.json').decode())";
     let opened = Command::new("python3").args(["-c", script]).arg(&archive).output().expect("python3");
-    let told: Value = serde_json::from_slice(&opened.stdout).unwrap();
-    assert_eq!(told["conversations"][0]["participants"], json!([BOB.to_string(), ANN.to_string()]));
-    assert_eq!(told["conversations"][0]["custodian"], json!(ANN.to_string()));
-    let events = told["events"].as_array().unwrap();
+    let rsmf_manifest: Value = serde_json::from_slice(&opened.stdout).unwrap();
+    assert_eq!(rsmf_manifest["conversations"][0]["participants"], json!([BOB.to_string(), ANN.to_string()]));
+    assert_eq!(rsmf_manifest["conversations"][0]["custodian"], json!(ANN.to_string()));
+    let events = rsmf_manifest["events"].as_array().unwrap();
     let types: Vec<&str> = events.iter().map(|event| event["type"].as_str().unwrap()).collect();
     assert_eq!(types, ["unknown", "message", "message", "message"]);
     let (edit, reaction) = (&events[1]["edits"][0], &events[1]["reactions"][0]);
@@ -380,7 +380,7 @@ async fn scan_verdicts_and_expiries_are_described() {
     let folder = tempfile::tempdir().unwrap();
     let about = |line: String| line.replace("\"state\"", "\"target_seq\":2,\"state\"");
     let judged = about(line(3, "file_judged", "verdict", "1 infected 0\nClamAV 1.4\nEicar"));
-    fs::write(file_of(folder.path(), SHARD), judged + &line(4, "expired", "gone", "1-2")).unwrap();
+    fs::write(shard_file_path(folder.path(), SHARD), judged + &line(4, "expired", "gone", "1-2")).unwrap();
     write(folder.path(), &manifest(&[]), &[Format::Html], &people(&[]), &BTreeMap::new()).await.unwrap();
     let page = fs::read_to_string(folder.path().join("html/05.html")).unwrap();
     assert!(page.contains("[file 1 of message 2 was marked as infected by ClamAV 1.4]: Eicar"), "{page}");

@@ -1,6 +1,6 @@
 //! Tests of masking.
 
-use hansard_domain::{Body, ContentState, FileId, PersonId, RequestId, Salt, Sealed, ShardId};
+use hansard_domain::{Body, ContentState, Envelope, FileId, PersonId, RequestId, Salt, ShardId};
 
 use super::*;
 
@@ -10,11 +10,11 @@ fn entry(seq: u64, kind: Kind, target: Option<u64>, content: &Content) -> Record
     let (actor, request) = (PersonId::from_bytes([3; 16]), RequestId::from_bytes([4; 16]));
     let header = Header::new(ShardId::from_bytes([1; 16]), seq, 0, kind, actor, request);
     let header = Header { room: Some(ROOM), seq: Some(seq), target, ..header };
-    let body = Body::Kept { salt: Salt([0; 32]), content: Sealed::clear(content.encode()) };
+    let body = Body::Kept { salt: Salt([0; 32]), content: Envelope::clear(content.encode()) };
     RecordEntry { header, state: ContentState::Shown, changed_by: 0, body }
 }
 
-fn talk() -> Vec<RecordEntry> {
+fn conversation() -> Vec<RecordEntry> {
     let file = |id: u8, name: &str| File {
         id: FileId::from_bytes([id; 16]),
         key: FileKey([2; 32]),
@@ -32,15 +32,15 @@ fn talk() -> Vec<RecordEntry> {
     ]
 }
 
-fn read(rows: &str) -> Result<Blackened, String> {
-    let talk = talk();
-    Blackened::of_text(rows, &Vec::from_iter(&talk))
+fn read(rows: &str) -> Result<Masks, String> {
+    let conversation = conversation();
+    Masks::from_csv(rows, &Vec::from_iter(&conversation))
 }
 
 fn masked(content: &Content, passage: &str) -> Content {
     let message = entry(4, Kind::Message, None, content);
     let table = format!("room,seq,passage,ground\n{ROOM},4,\"{passage}\",x");
-    Blackened::of_text(&table, &[&message]).unwrap().left(&message).unwrap().content
+    Masks::from_csv(&table, &[&message]).unwrap().apply(&message).unwrap().content
 }
 
 #[test]
@@ -62,12 +62,12 @@ fn masking_removes_the_picture() {
 
 #[test]
 fn mask_applies_to_all_versions_and_file_names() {
-    let talk = talk();
+    let conversation = conversation();
     let rows = format!(
         "\u{feff}room;seq;passage;file;ground\r\n{ROOM};4;\"Counsel says: \"\"no\"\"\";;privilege\r\n{ROOM};4;Ann Lee;;third person\r\n{ROOM};6;Lee, then;;privilege\r\n{ROOM};4;;2;privilege\r\n"
     );
-    let blackened = read(&rows).unwrap();
-    let first = blackened.left(&talk[0]).unwrap();
+    let masks = read(&rows).unwrap();
+    let first = masks.apply(&conversation[0]).unwrap();
     let text = "[masked: privilege]; ask [masked: privilege, third person] Ann";
     assert_eq!(
         (first.content.text.as_deref(), &first.grounds[..]),
@@ -75,18 +75,18 @@ fn mask_applies_to_all_versions_and_file_names() {
     );
     let files = first.content.attached();
     assert_eq!([&files[0].name, &files[1].name], ["[masked: third person].txt", "[masked: privilege]"]);
-    assert_eq!([is_black(&files[0]), is_black(&files[1])], [false, true]);
-    assert_eq!(blackened.left(&talk[2]).unwrap().content.text.as_deref(), Some("Ask [masked: third person]"));
-    assert!(blackened.left(&talk[1]).is_none());
-    let elsewhere = blackened.elsewhere(&Vec::from_iter(&talk), ["Ann Lee", "Bob"].into_iter()).unwrap();
+    assert_eq!([is_masked(&files[0]), is_masked(&files[1])], [false, true]);
+    assert_eq!(masks.apply(&conversation[2]).unwrap().content.text.as_deref(), Some("Ask [masked: third person]"));
+    assert!(masks.apply(&conversation[1]).is_none());
+    let elsewhere = masks.unmasked_occurrences(&Vec::from_iter(&conversation), ["Ann Lee", "Bob"].into_iter()).unwrap();
     assert_eq!(elsewhere, format!("seq 5 of room {ROOM}\n  the name \"Ann Lee\""));
-    let all = read(&format!("room,seq,ground\n{ROOM},4,privilege")).unwrap().left(&talk[0]).unwrap().content;
-    assert!(all.text.as_deref() == Some("[masked: privilege]") && all.attached().iter().all(is_black));
+    let all = read(&format!("room,seq,ground\n{ROOM},4,privilege")).unwrap().apply(&conversation[0]).unwrap().content;
+    assert!(all.text.as_deref() == Some("[masked: privilege]") && all.attached().iter().all(is_masked));
 }
 
 #[test]
 fn invalid_rows_give_specific_errors() {
-    for (rows, wrong) in [
+    for (rows, expected) in [
         (String::new(), "row 1: the column `room` is missing"),
         ("room,seq,why\n".to_owned(), "row 1: the column `ground` is missing"),
         ("room,seq,ground\n".to_owned(), "row 2: the table lists no messages"),
@@ -100,7 +100,7 @@ fn invalid_rows_give_specific_errors() {
         (format!("room,seq,passage,ground\n{ROOM},4,\"Ann,x"), "row 2: a quote is not closed"),
     ] {
         let found = read(&rows).err().unwrap_or_default();
-        assert!(found.starts_with(wrong), "{rows:?}: {found}");
+        assert!(found.starts_with(expected), "{rows:?}: {found}");
     }
 }
 
@@ -118,11 +118,11 @@ fn every_typed_field_can_be_masked() {
         (Kind::Erased, "reason"),
         (Kind::Closed, "reason"),
     ] {
-        let entry = entry(4, kind, Some(1), &Content::of_named([(field, "buy falcon")]).unwrap());
+        let entry = entry(4, kind, Some(1), &Content::from_named([(field, "buy falcon")]).unwrap());
         for (passage, expected) in [("falcon", "buy [masked: x]"), ("", "[masked: x]")] {
             let table = format!("room,seq,passage,ground\n{ROOM},4,{passage},x");
-            let masks = Blackened::of_text(&table, &[&entry]).unwrap();
-            assert_eq!(texts_of(&masks.left(&entry).unwrap().content), [expected], "{kind:?}");
+            let masks = Masks::from_csv(&table, &[&entry]).unwrap();
+            assert_eq!(texts_of(&masks.apply(&entry).unwrap().content), [expected], "{kind:?}");
             let title = masks.title(&ROOM.to_string(), "buy falcon", &[&entry]);
             assert_eq!(title, if field == "name" { expected } else { "buy falcon" });
         }
@@ -134,25 +134,25 @@ fn row_for_entry_without_content_is_rejected() {
     let mut erased = entry(4, Kind::Message, None, &Content::text("gone"));
     erased.body = Body::Erased(erased.body.commitment());
     for entry in [erased, entry(4, Kind::Joined, None, &Content::default())] {
-        let error = Blackened::of_text(&format!("room,seq,ground\n{ROOM},4,x"), &[&entry]).err().unwrap();
+        let error = Masks::from_csv(&format!("room,seq,ground\n{ROOM},4,x"), &[&entry]).err().unwrap();
         assert!(error.contains("no content that can be masked"), "{error}");
     }
 }
 
 #[test]
 fn masking_a_file_removes_its_name_from_the_text() {
-    let content = Content { text: Some("Ann Lee.txt\nplan.txt".to_owned()), ..said(&talk()[0]).unwrap() };
+    let content = Content { text: Some("Ann Lee.txt\nplan.txt".to_owned()), ..content_of(&conversation()[0]).unwrap() };
     let message = entry(4, Kind::Message, None, &content);
-    let masks = Blackened::of_text(&format!("room,seq,file,ground\n{ROOM},4.0,1.0,x"), &[&message]).unwrap();
-    assert_eq!(masks.left(&message).unwrap().content.text.as_deref(), Some("[masked: x]\nplan.txt"));
+    let masks = Masks::from_csv(&format!("room,seq,file,ground\n{ROOM},4.0,1.0,x"), &[&message]).unwrap();
+    assert_eq!(masks.apply(&message).unwrap().content.text.as_deref(), Some("[masked: x]\nplan.txt"));
 }
 
 #[test]
 fn copy_of_entirely_masked_text_is_reported() {
     let text = Content::text("sell");
     let (scheduled, sent) = (entry(4, Kind::Scheduled, None, &text), entry(5, Kind::Message, None, &text));
-    let masks = Blackened::of_text(&format!("room,seq,ground\n{ROOM},5,x"), &[&scheduled, &sent]).unwrap();
-    let found = masks.elsewhere(&[&scheduled, &sent], ["Russell"].into_iter());
+    let masks = Masks::from_csv(&format!("room,seq,ground\n{ROOM},5,x"), &[&scheduled, &sent]).unwrap();
+    let found = masks.unmasked_occurrences(&[&scheduled, &sent], ["Russell"].into_iter());
     assert_eq!(found, Some(format!("seq 4 of room {ROOM}")));
 }
 
@@ -168,6 +168,6 @@ fn passages_match_despite_invisible_characters_and_markdown() {
         let content = masked(&Content::text(format!("Ann Lee, {copy}!")), "Ann Lee");
         assert_eq!(content.text.as_deref(), Some("[masked: x], [masked: x]!"), "{copy:?}");
         let masks = read(&format!("room,seq,passage,ground\n{ROOM},4,Ann Lee,x")).unwrap();
-        assert!(masks.elsewhere(&[], [copy].into_iter()).is_some(), "{copy:?}");
+        assert!(masks.unmasked_occurrences(&[], [copy].into_iter()).is_some(), "{copy:?}");
     }
 }

@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use hansard_dlp::{Number, check_pattern};
-use hansard_domain::meta::book::{ContentAction, ContentRule, Segments, Share};
+use hansard_domain::meta::book::{ContentAction, ContentRule, ReviewShare, Segments};
 use serde::Deserialize;
 use toml::Spanned;
 
@@ -86,46 +86,47 @@ impl Draft {
     pub(super) fn content_rule(&self, texts: &Texts) -> Result<ContentRule, TextError> {
         let plain = |list: &[Name]| list.iter().map(|one| one.get_ref().clone()).collect::<Vec<_>>();
         if texts.numbers.is_empty() && texts.words.is_empty() && texts.patterns.is_empty() {
-            return Err(self.wrong(&texts.name, "a content rule needs `numbers`, `words` or `patterns`"));
+            return Err(self.invalid_name(&texts.name, "a content rule needs `numbers`, `words` or `patterns`"));
         }
-        if let Some(unknown) = texts.numbers.iter().find(|name| Number::named(&name.get_ref().to_lowercase()).is_none())
+        if let Some(unknown) =
+            texts.numbers.iter().find(|name| Number::from_name(&name.get_ref().to_lowercase()).is_none())
         {
-            return Err(self.wrong(unknown, "unknown number type: expected card, iban or us_ssn"));
+            return Err(self.invalid_name(unknown, "unknown number type: expected card, iban or us_ssn"));
         }
         if let Some(empty) =
             texts.words.iter().chain(&texts.near).find(|word| word.get_ref().trim_matches([' ', '*']).is_empty())
         {
-            return Err(self.wrong(empty, "a word must not be empty"));
+            return Err(self.invalid_name(empty, "a word must not be empty"));
         }
         for pattern in &texts.patterns {
-            check_pattern(pattern.get_ref()).map_err(|error| self.wrong(pattern, &error.to_string()))?;
+            check_pattern(pattern.get_ref()).map_err(|error| self.invalid_name(pattern, &error.to_string()))?;
         }
-        let side = |names: &Option<Vec<Name>>| match names {
-            Some(names) if names.is_empty() => {
-                Err(self.wrong(&texts.name, "`between` and `and` must not be empty; omit them to match all users"))
-            }
-            Some(names) => self.side(names),
-            None => Ok(Segments::EVERYBODY),
-        };
+        let side =
+            |names: &Option<Vec<Name>>| match names {
+                Some(names) if names.is_empty() => Err(self
+                    .invalid_name(&texts.name, "`between` and `and` must not be empty; omit them to match all users")),
+                Some(names) => self.side(names),
+                None => Ok(Segments::EVERYBODY),
+            };
         Ok(ContentRule {
             name: texts.name.get_ref().clone(),
             numbers: texts.numbers.iter().map(|name| name.get_ref().to_lowercase()).collect(),
             words: plain(&texts.words),
             patterns: plain(&texts.patterns),
             near: plain(&texts.near),
-            times: texts.times,
+            min_matches: texts.times,
             between: [side(&texts.between)?, side(&texts.and)?],
-            answer: texts.answer.into(),
+            action: texts.answer.into(),
             note: texts.note.clone(),
         })
     }
 
     /// Converts a `[[review]]` section into a review share.
-    pub(super) fn share(&self, Reviews { group, share }: &Reviews) -> Result<Share, TextError> {
+    pub(super) fn share(&self, Reviews { group, share }: &Reviews) -> Result<ReviewShare, TextError> {
         let percent = u8::try_from(*share.get_ref()).ok().filter(|percent| (1..=100).contains(percent));
         let percent =
-            percent.ok_or_else(|| self.wrong_at(share.span().start, "`share` must be a percentage from 1 to 100"))?;
-        Ok(Share { of: self.side(std::slice::from_ref(group))?, percent })
+            percent.ok_or_else(|| self.error_at(share.span().start, "`share` must be a percentage from 1 to 100"))?;
+        Ok(ReviewShare { senders: self.side(std::slice::from_ref(group))?, percent })
     }
 }
 
@@ -139,10 +140,10 @@ pub(super) fn rule(rule: &ContentRule, names: impl Fn(Segments) -> String) -> St
     for (key, found) in lists.into_iter().filter(|(_, found)| !found.is_empty()) {
         line(format_args!("{key} = {}", list(found.iter())));
     }
-    if rule.times > 1 {
-        line(format_args!("times = {}", rule.times));
+    if rule.min_matches > 1 {
+        line(format_args!("times = {}", rule.min_matches));
     }
-    line(format_args!("answer = {}", quoted(rule.answer.name())));
+    line(format_args!("answer = {}", quoted(rule.action.name())));
     if !rule.note.is_empty() {
         line(format_args!("note = {}", quoted(&rule.note)));
     }
@@ -150,7 +151,7 @@ pub(super) fn rule(rule: &ContentRule, names: impl Fn(Segments) -> String) -> St
 }
 
 /// Formats a review share as a `[[review]]` section. Each share applies to one group.
-pub(super) fn share(share: &Share, names: impl Fn(Segments) -> String) -> String {
-    let group = names(share.of);
+pub(super) fn share(share: &ReviewShare, names: impl Fn(Segments) -> String) -> String {
+    let group = names(share.senders);
     format!("\n[[review]]\ngroup = {}\nshare = {}", group.trim_matches(['[', ']']), share.percent)
 }

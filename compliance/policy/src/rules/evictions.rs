@@ -1,11 +1,11 @@
 //! Decides which members must leave a room when the policy forbids some of them to communicate.
 
-use hansard_domain::meta::book::{Book, Segments, Zone};
+use hansard_domain::meta::book::{Policy, Segments, Zone};
 use hansard_domain::{Meeting, PersonId, Role};
 
 /// A member of a room.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Present {
+pub struct RoomMember {
     pub person: PersonId,
     pub role: Role,
     /// The seq at which the user became a member.
@@ -22,25 +22,25 @@ pub struct Present {
 ///
 /// # Errors
 /// Returns any error from `approved`.
-pub fn who_leaves<E>(
-    book: &Book,
-    mut people: Vec<Present>,
+pub fn members_to_evict<E>(
+    policy: &Policy,
+    mut people: Vec<RoomMember>,
     mut approved: impl FnMut([PersonId; 2]) -> Result<bool, E>,
 ) -> Result<Vec<PersonId>, E> {
-    let all = people.iter().fold(Segments::NONE, |all, one| all.and(one.segments));
-    let asks = book.chapters().contacts_in_rooms && book.asks_for(all).meets(all);
-    if !asks && !book.walled_from(all).meets(all) {
+    let all = people.iter().fold(Segments::NONE, |all, one| all.union(one.segments));
+    let needs_approval = policy.spec().contacts_in_rooms && policy.needs_contact_with(all).intersects(all);
+    if !needs_approval && !policy.separated_from(all).intersects(all) {
         return Ok(Vec::new());
     }
     people.sort_unstable_by_key(|one| (one.role, one.since, one.person));
     // Group the members by segments, since even large rooms have few distinct combinations.
     let (mut stay, mut leave) = (Vec::<(Segments, Vec<PersonId>)>::new(), Vec::new());
-    for Present { person, segments, .. } in people {
+    for RoomMember { person, segments, .. } in people {
         let mut may_stay = true;
         for (theirs, others) in &stay {
-            may_stay = match book.may_meet(segments, *theirs, false).meeting {
+            may_stay = match policy.may_meet(segments, *theirs, false).meeting {
                 Meeting::Never => false,
-                Meeting::Ask if asks => all_of(others, |other| approved([person, other]))?,
+                Meeting::Ask if needs_approval => all_of(others, |other| approved([person, other]))?,
                 _ => true,
             };
             if !may_stay {
@@ -67,13 +67,13 @@ fn all_of<E>(people: &[PersonId], mut holds: impl FnMut(PersonId) -> Result<bool
 
 /// Whether a non-member can discover and join a public room. `room` is the union of its members' segments. External
 /// users never can; they must be invited.
-pub fn finds_public(book: &Book, who: Segments, room: Segments) -> bool {
-    !who.has(Zone::Outside) && !book.walled_from(who).meets(room)
+pub fn can_discover_public_room(policy: &Policy, user: Segments, room: Segments) -> bool {
+    !user.has(Zone::Outside) && !policy.separated_from(user).intersects(room)
 }
 
 #[cfg(test)]
 mod tests {
-    use hansard_domain::meta::book::{Chapters, Effect, Rule, Segment};
+    use hansard_domain::meta::book::{Effect, PolicySpec, Rule, Segment};
 
     use super::*;
 
@@ -82,10 +82,10 @@ mod tests {
     fn barrier_keeps_owners_and_earlier_members() {
         let segment = |name: &str| Segment { name: name.into(), ..Segment::default() };
         let between = [Segments::of(0), Segments::of(1)];
-        let rules = vec![Rule { name: "wall".into(), effect: Effect::Wall, between, note: String::new() }];
+        let rules = vec![Rule { name: "wall".into(), effect: Effect::Barrier, between, note: String::new() }];
         let segments = vec![segment("one"), segment("other")];
-        let book = Book::new(Chapters { segments, rules, ..Chapters::default() }).expect("a policy");
-        let one = |number: u8, role, since, segments| Present {
+        let policy = Policy::new(PolicySpec { segments, rules, ..PolicySpec::default() }).expect("a policy");
+        let one = |number: u8, role, since, segments| RoomMember {
             person: PersonId::from_bytes([number; 16]),
             role,
             since,
@@ -98,15 +98,15 @@ mod tests {
             one(3, Role::Guest, 1, Segments::NONE),
             one(4, Role::Member, 3, there),
         ];
-        let leaves = |book: &Book, people: Vec<Present>| {
-            let Ok(found) = who_leaves(book, people, |_| Ok::<_, std::convert::Infallible>(false));
+        let leaves = |policy: &Policy, people: Vec<RoomMember>| {
+            let Ok(found) = members_to_evict(policy, people, |_| Ok::<_, std::convert::Infallible>(false));
             found
         };
-        assert_eq!(leaves(&book, people.clone()), [PersonId::from_bytes([1; 16])], "the owner stays");
-        let members: Vec<Present> = people.iter().map(|one| Present { role: Role::Member, ..*one }).collect();
-        assert_eq!(leaves(&book, members), [4, 2].map(|number| PersonId::from_bytes([number; 16])));
-        assert_eq!(leaves(&book, people[1..].to_vec()), []);
-        assert_eq!(leaves(&Book::default(), people), []);
+        assert_eq!(leaves(&policy, people.clone()), [PersonId::from_bytes([1; 16])], "the owner stays");
+        let members: Vec<RoomMember> = people.iter().map(|one| RoomMember { role: Role::Member, ..*one }).collect();
+        assert_eq!(leaves(&policy, members), [4, 2].map(|number| PersonId::from_bytes([number; 16])));
+        assert_eq!(leaves(&policy, people[1..].to_vec()), []);
+        assert_eq!(leaves(&Policy::default(), people), []);
     }
 
     // Promise walls-hold: A user who needs contact approval also needs it in rooms, and cannot read messages from
@@ -120,17 +120,21 @@ mod tests {
             rule(Effect::Open, [Segments::of(0), zone(Zone::Outside)]),
         ];
         let segments = vec![Segment { name: "sales".into(), ..Segment::default() }];
-        let book = Book::new(Chapters { segments, rules, ..Chapters::default() }).expect("a policy");
+        let policy = Policy::new(PolicySpec { segments, rules, ..PolicySpec::default() }).expect("a policy");
         let [customer, seller, engineer, friend] = [1, 2, 3, 4].map(|number| PersonId::from_bytes([number; 16]));
-        let one = |person, since, segments| Present { person, role: Role::Member, since, segments };
+        let one = |person, since, segments| RoomMember { person, role: Role::Member, since, segments };
         let people = vec![
             one(customer, 1, zone(Zone::Outside)),
-            one(seller, 2, zone(Zone::Inside).and(Segments::of(0))),
+            one(seller, 2, zone(Zone::Inside).union(Segments::of(0))),
             one(engineer, 3, zone(Zone::Inside)),
             one(friend, 4, zone(Zone::Inside)),
         ];
         let approved = |pair: [PersonId; 2]| Ok::<_, std::convert::Infallible>(pair.contains(&friend));
-        assert_eq!(who_leaves(&book, people.clone(), approved), Ok(vec![]), "earlier policies leave rooms unchanged");
-        assert_eq!(who_leaves(&book.with_contacts_in_rooms(), people, approved), Ok(vec![engineer]));
+        assert_eq!(
+            members_to_evict(&policy, people.clone(), approved),
+            Ok(vec![]),
+            "earlier policies leave rooms unchanged"
+        );
+        assert_eq!(members_to_evict(&policy.with_contacts_in_rooms(), people, approved), Ok(vec![engineer]));
     }
 }

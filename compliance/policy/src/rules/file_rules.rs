@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use hansard_domain::meta::book::{FileRule, Segments, is_type};
+use hansard_domain::meta::book::{FileRule, Segments, is_type_pattern};
 use serde::Deserialize;
 
 use super::text::{Draft, Name, TextError, list, quoted};
@@ -29,10 +29,11 @@ pub(super) struct Entry {
 /// Converts `[[files]]` sections into rules. An omitted side matches all users.
 pub(super) fn rules(draft: &Draft, entries: &[Entry]) -> Result<Vec<FileRule>, TextError> {
     let rule = |entry: &Entry| {
-        if let Some(wrong) = entry.types.iter().find(|wanted| !is_type(&wanted.get_ref().to_lowercase())) {
-            return Err(
-                draft.wrong(wrong, "invalid media type: expected a type such as image/png, or image/* for all images")
-            );
+        if let Some(invalid) = entry.types.iter().find(|wanted| !is_type_pattern(&wanted.get_ref().to_lowercase())) {
+            return Err(draft.invalid_name(
+                invalid,
+                "invalid media type: expected a type such as image/png, or image/* for all images",
+            ));
         }
         Ok(FileRule {
             name: entry.name.get_ref().clone(),

@@ -6,6 +6,6 @@ mod file_rules;
 mod screen;
 mod text;
 
-pub use evictions::{Present, finds_public, who_leaves};
+pub use evictions::{RoomMember, can_discover_public_room, members_to_evict};
 pub use screen::{Screen, ScreenMatch};
 pub use text::{Draft, TextError, write};

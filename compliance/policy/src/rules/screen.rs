@@ -1,10 +1,10 @@
 //! Screens texts against the policy's content rules. Screening runs before a proposal, and in a policy dry run over the
 //! audit log. Replicas never run it, so that different library versions cannot make them diverge.
 
-use hansard_dlp::{Finder, Number, Sought, SoughtError};
+use hansard_dlp::{Criteria, CriteriaError, Finder, Number};
 use hansard_domain::limits::MAX_FOUND_RULES_BYTES;
 use hansard_domain::matching::forms;
-use hansard_domain::meta::book::{Book, ContentAction, ContentRule, Segments, Share};
+use hansard_domain::meta::book::{ContentAction, ContentRule, Policy, ReviewShare, Segments};
 use hansard_domain::{Action, Content};
 
 /// A policy's content rules and review shares, compiled for matching.
@@ -13,14 +13,14 @@ pub struct Screen {
     /// `None` if the rules could not be compiled.
     finder: Option<Finder>,
     rules: Vec<ContentRule>,
-    shares: Vec<(Share, String)>,
+    shares: Vec<(ReviewShare, String)>,
 }
 
 /// The outcome for a text that matched at least one content rule.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ScreenMatch {
     /// The action to take.
-    pub answer: ContentAction,
+    pub action: ContentAction,
     /// The note shown to the sender. May be empty.
     pub note: String,
     /// The names of all matching rules, one per line.
@@ -32,45 +32,45 @@ impl Screen {
     ///
     /// # Errors
     /// Fails if a rule cannot be compiled.
-    pub fn new(book: &Book) -> Result<Option<Self>, SoughtError> {
-        let rules = &book.chapters().content;
-        if rules.is_empty() && book.chapters().shares.is_empty() {
+    pub fn new(policy: &Policy) -> Result<Option<Self>, CriteriaError> {
+        let rules = &policy.spec().content;
+        if rules.is_empty() && policy.spec().shares.is_empty() {
             return Ok(None);
         }
-        let sought = |rule: &ContentRule| Sought {
-            numbers: rule.numbers.iter().filter_map(|name| Number::named(name)).collect(),
+        let criteria = |rule: &ContentRule| Criteria {
+            numbers: rule.numbers.iter().filter_map(|name| Number::from_name(name)).collect(),
             words: rule.words.clone(),
             patterns: rule.patterns.clone(),
             near: rule.near.clone(),
-            times: rule.times as usize,
+            min_matches: rule.min_matches as usize,
         };
-        let finder = Finder::new(&rules.iter().map(sought).collect::<Vec<_>>())?;
-        Ok(Some(Self::with(book, Some(finder))))
+        let finder = Finder::new(&rules.iter().map(criteria).collect::<Vec<_>>())?;
+        Ok(Some(Self::with(policy, Some(finder))))
     }
 
     /// The fallback for rules that [`Screen::new`] cannot compile. Every rule then matches every text between the users
     /// it applies to, so that nothing passes unscreened.
-    pub fn failing_closed(book: &Book) -> Self {
-        let mut screen = Self::with(book, None);
+    pub fn failing_closed(policy: &Policy) -> Self {
+        let mut screen = Self::with(policy, None);
         for rule in &mut screen.rules {
             rule.note = "Messages cannot be checked against company policy right now. Contact your IT team.".to_owned();
         }
         screen
     }
 
-    fn with(book: &Book, finder: Option<Finder>) -> Self {
-        let segments = &book.chapters().segments;
-        let shares = book.chapters().shares.iter().map(|share| {
-            let named = share.of.named().map(|segment| segments[segment].name.as_str());
-            let who: Vec<&str> = named.chain(share.of.zones().map(|zone| zone.name())).collect();
+    fn with(policy: &Policy, finder: Option<Finder>) -> Self {
+        let segments = &policy.spec().segments;
+        let shares = policy.spec().shares.iter().map(|share| {
+            let named = share.senders.named().map(|segment| segments[segment].name.as_str());
+            let who: Vec<&str> = named.chain(share.senders.zones().map(|zone| zone.name())).collect();
             (*share, format!("{} % of {}", share.percent, who.join(", ")))
         });
-        Self { finder, shares: shares.collect(), rules: book.chapters().content.clone() }
+        Self { finder, shares: shares.collect(), rules: policy.spec().content.clone() }
     }
 
     /// Whether an action shows user-written text to others, and must be screened. Withdrawing a reaction shows no new
     /// text, so it is not screened.
-    pub fn looks_at(action: &Action) -> bool {
+    pub fn applies_to(action: &Action) -> bool {
         matches!(
             action,
             Action::SendMessage { .. }
@@ -90,8 +90,8 @@ impl Screen {
 
     /// Whether an action can wait for the sender's confirmation or a reviewer's release. Other actions pass or fail
     /// immediately.
-    pub fn can_wait(action: &Action) -> bool {
-        Self::looks_at(action)
+    pub fn can_be_held(action: &Action) -> bool {
+        Self::applies_to(action)
             && !matches!(
                 action,
                 Action::React { .. } | Action::LogProfile { .. } | Action::RedactMessage { .. } | Action::Remove { .. }
@@ -100,7 +100,7 @@ impl Screen {
 
     /// Whether an action's text may be read by users who are not in the room now. For example, later members see names
     /// and topics.
-    pub fn is_for_anybody(action: &Action) -> bool {
+    pub fn has_open_audience(action: &Action) -> bool {
         matches!(
             action,
             Action::CreateRoom { .. } | Action::SetTopic { .. } | Action::Rename { .. } | Action::LogProfile { .. }
@@ -123,36 +123,38 @@ impl Screen {
     }
 
     /// Decides the outcome for a text from `writer` to `readers` that matched the rules in `found`.
-    pub fn judge(&self, found: &[usize], writer: Segments, readers: Segments) -> Option<ScreenMatch> {
-        let mut concerned: Vec<&ContentRule> = found.iter().map(|place| &self.rules[*place]).collect();
-        concerned.retain(|rule| rule.is_between(writer, readers));
+    pub fn evaluate(&self, found: &[usize], writer: Segments, readers: Segments) -> Option<ScreenMatch> {
+        let mut applicable: Vec<&ContentRule> = found.iter().map(|place| &self.rules[*place]).collect();
+        applicable.retain(|rule| rule.is_between(writer, readers));
         // The first of the strictest rules provides the action and the note.
-        let first = concerned.iter().rev().max_by_key(|rule| rule.answer)?;
+        let first = applicable.iter().rev().max_by_key(|rule| rule.action)?;
         let mut rules = String::new();
-        for rule in &concerned {
+        for rule in &applicable {
             if rules.len() + rule.name.len() < MAX_FOUND_RULES_BYTES {
                 rules += if rules.is_empty() { "" } else { "\n" };
                 rules += &rule.name;
             }
         }
-        Some(ScreenMatch { answer: first.answer, note: first.note.clone(), rules })
+        Some(ScreenMatch { action: first.action, note: first.note.clone(), rules })
     }
 
     /// Whether the policy samples some messages for review, regardless of their content.
-    pub fn draws(&self) -> bool {
+    pub fn has_sampling(&self) -> bool {
         !self.shares.is_empty()
     }
 
     /// Returns the name of the review share that samples this message, if any. `random` must be uniformly distributed.
-    pub fn draw(&self, writer: Segments, dice: u64) -> Option<&str> {
-        let drawn = |(share, _): &&(Share, String)| share.of.meets(writer) && dice % 100 < u64::from(share.percent);
-        self.shares.iter().find(drawn).map(|(_, name)| name.as_str())
+    pub fn sample(&self, writer: Segments, random: u64) -> Option<&str> {
+        let sampled = |(share, _): &&(ReviewShare, String)| {
+            share.senders.intersects(writer) && random % 100 < u64::from(share.percent)
+        };
+        self.shares.iter().find(sampled).map(|(_, name)| name.as_str())
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use hansard_domain::meta::book::{Chapters, Segment, Zone};
+    use hansard_domain::meta::book::{PolicySpec, Segment, Zone};
 
     use super::*;
 
@@ -164,7 +166,7 @@ mod tests {
             name: name.into(),
             words: vec![word.into()],
             between: [INSIDE, other],
-            answer,
+            action: answer,
             note: format!("{name}?"),
             ..ContentRule::default()
         };
@@ -175,9 +177,9 @@ mod tests {
             rule("never", "bomb", ContentAction::Refuse, OUTSIDE),
         ];
         let segments = vec![Segment { name: "traders".into(), ..Segment::default() }];
-        let shares = vec![Share { of: Segments::of(0), percent: 5 }];
-        let book = Book::new(Chapters { content, segments, shares, ..Chapters::default() }).expect("a policy");
-        Screen::new(&book).expect("rules").expect("the policy has content rules")
+        let shares = vec![ReviewShare { senders: Segments::of(0), percent: 5 }];
+        let policy = Policy::new(PolicySpec { content, segments, shares, ..PolicySpec::default() }).expect("a policy");
+        Screen::new(&policy).expect("rules").expect("the policy has content rules")
     }
 
     // Promise content-is-judged-first.
@@ -185,14 +187,14 @@ mod tests {
     fn strictest_applicable_rule_decides_action() {
         let screen = screen();
         let found = screen.find(&Content::text("a secret"));
-        let inside = screen.judge(&found, INSIDE, INSIDE).expect("a rule");
-        assert_eq!((inside.answer, &inside.rules[..]), (ContentAction::Log, "all"));
-        for (writer, readers) in [(INSIDE, INSIDE.and(OUTSIDE)), (OUTSIDE, INSIDE)] {
-            let outside = screen.judge(&found, writer, readers).expect("a rule");
-            assert_eq!((outside.answer, &outside.note[..]), (ContentAction::Hold, "to outside?"));
+        let inside = screen.evaluate(&found, INSIDE, INSIDE).expect("a rule");
+        assert_eq!((inside.action, &inside.rules[..]), (ContentAction::Log, "all"));
+        for (writer, readers) in [(INSIDE, INSIDE.union(OUTSIDE)), (OUTSIDE, INSIDE)] {
+            let outside = screen.evaluate(&found, writer, readers).expect("a rule");
+            assert_eq!((outside.action, &outside.note[..]), (ContentAction::Hold, "to outside?"));
             assert_eq!(outside.rules, "all\nto outside\nalso");
         }
-        assert_eq!(screen.judge(&screen.find(&Content::text("a bomb")), INSIDE, INSIDE), None);
+        assert_eq!(screen.evaluate(&screen.find(&Content::text("a bomb")), INSIDE, INSIDE), None);
         assert!(screen.find(&Content::text("lunch")).is_empty());
         let topic = Content { topic: Some("secret".into()), ..Content::default() };
         assert_eq!(screen.find(&topic), [0, 1, 2]);
@@ -204,28 +206,28 @@ mod tests {
     fn uncompilable_rules_match_every_text() {
         let (patterns, between) = (vec!["(".to_owned()], [INSIDE, OUTSIDE]);
         let rule =
-            ContentRule { name: "odd".into(), patterns, between, answer: ContentAction::Refuse, ..Default::default() };
-        let book = Book::new(Chapters { content: vec![rule], ..Chapters::default() }).expect("a policy");
-        assert!(Screen::new(&book).is_err());
-        let screen = Screen::failing_closed(&book);
+            ContentRule { name: "odd".into(), patterns, between, action: ContentAction::Refuse, ..Default::default() };
+        let policy = Policy::new(PolicySpec { content: vec![rule], ..PolicySpec::default() }).expect("a policy");
+        assert!(Screen::new(&policy).is_err());
+        let screen = Screen::failing_closed(&policy);
         let found = screen.find(&Content::text("lunch"));
-        assert_eq!(screen.judge(&found, INSIDE, OUTSIDE).map(|found| found.answer), Some(ContentAction::Refuse));
-        assert_eq!(screen.judge(&found, INSIDE, INSIDE), None);
+        assert_eq!(screen.evaluate(&found, INSIDE, OUTSIDE).map(|found| found.action), Some(ContentAction::Refuse));
+        assert_eq!(screen.evaluate(&found, INSIDE, INSIDE), None);
     }
 
     #[test]
     fn review_share_samples_only_its_segment() {
         let screen = screen();
-        let drawn = |writer| (0..1_000).filter_map(|dice| screen.draw(writer, dice)).collect::<Vec<_>>();
-        assert_eq!(drawn(Segments::of(0)), ["5 % of traders"; 50]);
-        assert!(drawn(INSIDE).is_empty());
-        assert!(Screen::new(&Book::default()).expect("no rules").is_none());
+        let sampled = |writer| (0..1_000).filter_map(|random| screen.sample(writer, random)).collect::<Vec<_>>();
+        assert_eq!(sampled(Segments::of(0)), ["5 % of traders"; 50]);
+        assert!(sampled(INSIDE).is_empty());
+        assert!(Screen::new(&Policy::default()).expect("no rules").is_none());
     }
 
     #[test]
     fn rules_match_formatted_and_disguised_text() {
         let words = vec!["falcon".to_owned(), "project heron".to_owned()];
-        let finder = Finder::new(&[Sought { words, numbers: vec![Number::Card], ..Sought::default() }]).ok();
+        let finder = Finder::new(&[Criteria { words, numbers: vec![Number::Card], ..Criteria::default() }]).ok();
         let screen = Screen { finder, shares: Vec::new(), rules: Vec::new() };
         for text in [
             "project  heron",

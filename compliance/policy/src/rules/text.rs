@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use hansard_domain::limits::MAX_SEGMENTS;
-use hansard_domain::meta::book::{Book, Chapters, Effect, Rule, Segment, Segments, Zone};
+use hansard_domain::meta::book::{Effect, Policy, PolicySpec, Rule, Segment, Segments, Zone};
 use hansard_domain::{GroupId, PersonId, RoomId, stored_text};
 use serde::Deserialize;
 use toml::Spanned;
@@ -95,8 +95,8 @@ impl Draft {
     /// # Errors
     /// Returns the first error in the file.
     pub fn read(text: &str) -> Result<Self, TextError> {
-        let wrong = |error: toml::de::Error| at(text, error.span().map_or(0, |span| span.start), error.message());
-        Ok(Self { file: toml::from_str(text).map_err(wrong)?, text: text.to_owned() })
+        let to_error = |error: toml::de::Error| at(text, error.span().map_or(0, |span| span.start), error.message());
+        Ok(Self { file: toml::from_str(text).map_err(to_error)?, text: text.to_owned() })
     }
 
     /// Returns the group names used in the file.
@@ -113,22 +113,25 @@ impl Draft {
     ///
     /// # Errors
     /// Fails on the first unknown name or invalid rule.
-    pub fn book(
+    pub fn resolve(
         &self,
         group: impl Fn(&str) -> Option<GroupId>,
         person: impl Fn(&str) -> Option<PersonId>,
-    ) -> Result<Book, TextError> {
+    ) -> Result<Policy, TextError> {
         let File { common_rooms, outside_talks_to, approval, segments, wall, contacts, open, files, content, review } =
             &self.file;
         if let Some(taken) = segments.keys().find(|name| *name == EVERYBODY || Zone::named(name).is_some()) {
             let start = self.text.find(&format!("segments.{taken}")).unwrap_or(0);
             return Err(at(&self.text, start, "this name is reserved for a zone or for `everybody`"));
         }
-        let mut chapters = Chapters { contact_days: approval.days, ..Chapters::default() };
+        let mut chapters = PolicySpec { contact_days: approval.days, ..PolicySpec::default() };
         for (name, members) in segments {
-            let groups =
-                self.each(&members.groups, &group, "no such group; PersonService.ListGroups lists the group names")?;
-            let people = self.each(&members.people, &person, "no user has this user name, subject or id")?;
+            let groups = self.resolve_all(
+                &members.groups,
+                &group,
+                "no such group; PersonService.ListGroups lists the group names",
+            )?;
+            let people = self.resolve_all(&members.people, &person, "no user has this user name, subject or id")?;
             chapters.segments.push(Segment { name: name.clone(), groups, people });
         }
         if !outside_talks_to.is_empty() {
@@ -141,11 +144,11 @@ impl Draft {
                 chapters.rules.push(Rule { name, effect, between, note });
             }
         }
-        for (effect, entries) in [(Effect::Wall, wall), (Effect::Contacts, contacts), (Effect::Open, open)] {
+        for (effect, entries) in [(Effect::Barrier, wall), (Effect::Contacts, contacts), (Effect::Open, open)] {
             for entry in entries {
                 let between = [self.side(&entry.between)?, self.side(&entry.and)?];
-                if between.iter().any(|side| side.is_none()) {
-                    return Err(self.wrong(&entry.name, "`between` and `and` must not be empty"));
+                if between.iter().any(|side| side.is_empty()) {
+                    return Err(self.invalid_name(&entry.name, "`between` and `and` must not be empty"));
                 }
                 let (name, note) = (entry.name.get_ref().clone(), entry.note.clone());
                 chapters.rules.push(Rule { name, effect, between, note });
@@ -156,12 +159,18 @@ impl Draft {
         chapters.shares = review.iter().map(|share| self.share(share)).collect::<Result<_, _>>()?;
         chapters.approvers = self.side(&approval.by)?;
         let room = |text: &str| text.parse::<RoomId>().ok();
-        chapters.common_rooms = self.each(common_rooms, &room, "invalid room id; `hansard room list` shows the ids")?;
-        Book::new(chapters).map_err(|error| at(&self.text, 0, &error.to_string()))
+        chapters.common_rooms =
+            self.resolve_all(common_rooms, &room, "invalid room id; `hansard room list` shows the ids")?;
+        Policy::new(chapters).map_err(|error| at(&self.text, 0, &error.to_string()))
     }
 
-    fn each<T>(&self, names: &[Name], find: &impl Fn(&str) -> Option<T>, why: &str) -> Result<Vec<T>, TextError> {
-        names.iter().map(|name| find(name.get_ref()).ok_or_else(|| self.wrong(name, why))).collect()
+    fn resolve_all<T>(
+        &self,
+        names: &[Name],
+        find: &impl Fn(&str) -> Option<T>,
+        why: &str,
+    ) -> Result<Vec<T>, TextError> {
+        names.iter().map(|name| find(name.get_ref()).ok_or_else(|| self.invalid_name(name, why))).collect()
     }
 
     /// Resolves a list of segment and zone names.
@@ -169,7 +178,7 @@ impl Draft {
         let mut side = Segments::NONE;
         for name in names {
             let why = "no such segment: define it as [segments.NAME], or use inside, dmz, outside or everybody";
-            side = side.and(self.segments_named(name.get_ref()).ok_or_else(|| self.wrong(name, why))?);
+            side = side.union(self.segments_named(name.get_ref()).ok_or_else(|| self.invalid_name(name, why))?);
         }
         Ok(side)
     }
@@ -179,11 +188,11 @@ impl Draft {
         let segment = |fits: &dyn Fn(&String) -> bool| {
             self.file.segments.keys().take(MAX_SEGMENTS).position(fits).map(Segments::of)
         };
-        let small = name.to_lowercase();
+        let lowercase = name.to_lowercase();
         segment(&|known| known == name)
-            .or_else(|| (small == EVERYBODY).then_some(Segments::EVERYBODY))
-            .or_else(|| Zone::named(&small).map(Segments::zone))
-            .or_else(|| segment(&|known| known.to_lowercase() == small))
+            .or_else(|| (lowercase == EVERYBODY).then_some(Segments::EVERYBODY))
+            .or_else(|| Zone::named(&lowercase).map(Segments::zone))
+            .or_else(|| segment(&|known| known.to_lowercase() == lowercase))
     }
 
     /// Resolves a list of segment and zone names. An empty list means all users.
@@ -191,11 +200,11 @@ impl Draft {
         if names.is_empty() { Ok(Segments::EVERYBODY) } else { self.side(names) }
     }
 
-    pub(super) fn wrong_at(&self, start: usize, why: &str) -> TextError {
+    pub(super) fn error_at(&self, start: usize, why: &str) -> TextError {
         at(&self.text, start, why)
     }
 
-    pub(super) fn wrong(&self, name: &Name, why: &str) -> TextError {
+    pub(super) fn invalid_name(&self, name: &Name, why: &str) -> TextError {
         let found = format!("{:?}: {why}", name.get_ref());
         at(&self.text, name.span().start, &found)
     }
@@ -213,9 +222,9 @@ fn at(text: &str, start: usize, why: &str) -> TextError {
 }
 
 /// Formats a policy as a file that [`Draft::read`] accepts. `group` and `person` return the current name for an id.
-pub fn write(book: &Book, group: impl Fn(GroupId) -> String, person: impl Fn(PersonId) -> String) -> String {
-    let Chapters { segments, rules, approvers, contact_days, common_rooms, files, content, shares, .. } =
-        book.chapters();
+pub fn write(policy: &Policy, group: impl Fn(GroupId) -> String, person: impl Fn(PersonId) -> String) -> String {
+    let PolicySpec { segments, rules, approvers, contact_days, common_rooms, files, content, shares, .. } =
+        policy.spec();
     let names = |side: Segments| {
         let zones: Vec<&str> = side.zones().map(Zone::name).collect();
         let zones = if zones.len() == Zone::ALL.len() { vec![EVERYBODY] } else { zones };
@@ -235,7 +244,7 @@ pub fn write(book: &Book, group: impl Fn(GroupId) -> String, person: impl Fn(Per
     }
     for Rule { name, effect, between: [one, other], note } in rules {
         let effect = match effect {
-            Effect::Wall => "wall",
+            Effect::Barrier => "wall",
             Effect::Contacts => "contacts",
             Effect::Open => "open",
         };
@@ -282,7 +291,7 @@ pub(super) fn quoted(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use hansard_domain::Meeting;
-    use hansard_domain::meta::book::{ContentAction, Share};
+    use hansard_domain::meta::book::{ContentAction, ReviewShare};
 
     use super::*;
 
@@ -354,47 +363,48 @@ over_mb = 5
     fn policy_file_round_trips() {
         let draft = Draft::read(TEXT).expect("a policy");
         assert_eq!((draft.groups().collect::<Vec<_>>(), draft.people().count()), (vec!["Research", "Sales"], 1));
-        let book = draft.book(group, person).expect("all names resolve");
-        let chapters = book.chapters();
-        assert_eq!((chapters.rules[0].effect, &chapters.rules[0].note[..]), (Effect::Wall, "Ask \"compliance\""));
-        assert_eq!(chapters.rules[0].between, [Segments::of(0), Segments::of(1).and(Segments::zone(Zone::Outside))]);
+        let policy = draft.resolve(group, person).expect("all names resolve");
+        let chapters = policy.spec();
+        assert_eq!((chapters.rules[0].effect, &chapters.rules[0].note[..]), (Effect::Barrier, "Ask \"compliance\""));
+        assert_eq!(chapters.rules[0].between, [Segments::of(0), Segments::of(1).union(Segments::zone(Zone::Outside))]);
         assert_eq!((chapters.approvers, chapters.contact_days), (Segments::of(0), 90));
         let [cards, ibans] = &chapters.content[..] else { panic!("two rules") };
-        assert_eq!((cards.answer, ibans.answer, cards.times), (ContentAction::Ask, ContentAction::Log, 2));
+        assert_eq!((cards.action, ibans.action, cards.min_matches), (ContentAction::Ask, ContentAction::Log, 2));
         assert_eq!((cards.between, ibans.between[1]), ([Segments::of(1), OUTSIDE], Segments::EVERYBODY));
-        assert_eq!(chapters.shares, [Share { of: Segments::of(1), percent: 5 }]);
+        assert_eq!(chapters.shares, [ReviewShare { senders: Segments::of(1), percent: 5 }]);
         let named = |id: GroupId| if id.as_bytes()[0] == 0 { "Research" } else { "Sales" }.to_owned();
-        let written = write(&book, named, |_| "ann@example.com".to_owned());
-        let again = Draft::read(&written).and_then(|draft| draft.book(group, person));
-        assert_eq!(again, Ok(book), "{written}");
+        let written = write(&policy, named, |_| "ann@example.com".to_owned());
+        let again = Draft::read(&written).and_then(|draft| draft.resolve(group, person));
+        assert_eq!(again, Ok(policy), "{written}");
     }
 
     #[test]
     fn names_are_case_insensitive() {
-        let read = |text: &str| Draft::read(text).and_then(|draft| draft.book(group, person)).expect("a policy");
+        let read = |text: &str| Draft::read(text).and_then(|draft| draft.resolve(group, person)).expect("a policy");
         let mut shouted = TEXT.to_owned();
         for name in ["research", "outside", "everybody", "card", "ask", "video/*"] {
             shouted = shouted.replace(&format!("\"{name}\""), &format!("\"{}\"", name.to_uppercase()));
         }
         assert_eq!(read(&shouted), read(TEXT));
         let both = read("[approval]\nby = [\"sales\"]\n[segments.Sales]\n[segments.sales]\n");
-        assert_eq!(both.chapters().approvers, Segments::of(1));
+        assert_eq!(both.spec().approvers, Segments::of(1));
     }
 
     #[test]
     fn only_listed_segments_message_external_users_without_approval() {
         let text = "outside_talks_to = [\"sales\"]\n[segments.sales]\ngroups = [\"Sales\"]\n";
-        let book =
-            Draft::read(text).and_then(|draft| draft.book(|_| Some(GroupId::default()), |_| None)).expect("a policy");
+        let policy = Draft::read(text)
+            .and_then(|draft| draft.resolve(|_| Some(GroupId::default()), |_| None))
+            .expect("a policy");
         let (inside, outside) = (Segments::zone(Zone::Inside), Segments::zone(Zone::Outside));
-        let said = |one| book.may_meet(one, outside, false).meeting;
-        assert_eq!([said(inside), said(inside.and(Segments::of(0)))], [Meeting::Ask, Meeting::Free]);
+        let meeting_of = |one| policy.may_meet(one, outside, false).meeting;
+        assert_eq!([meeting_of(inside), meeting_of(inside.union(Segments::of(0)))], [Meeting::Ask, Meeting::Free]);
     }
 
     // Promise manual-works.
     #[test]
     fn errors_report_line_and_key() {
-        let why = |text: &str| Draft::read(text).and_then(|draft| draft.book(group, person)).unwrap_err();
+        let why = |text: &str| Draft::read(text).and_then(|draft| draft.resolve(group, person)).unwrap_err();
         let changed = |from: &str, to: &str| why(&TEXT.replacen(from, to, 1));
         let error = changed("\"Sales\",", "\"Salez\",");
         assert_eq!((error.line, &error.key[..]), (14, "groups"), "{error}");
@@ -412,7 +422,7 @@ over_mb = 5
         assert_eq!((error.line, &error.key[..]), (12, "segments.dmz"), "{error}");
         let error = changed("video/*", "films");
         assert_eq!((error.line, &error.key[..]), (51, "types"), "{error}");
-        for (from, to, line, key, says) in [
+        for (from, to, line, key, expected) in [
             ("numbers = [\"card\"]", "numbers = [\"visa\"]", 31, "numbers", "card, iban or us_ssn"),
             ("PRJ-", "(PRJ-", 33, "patterns", "unclosed group"),
             ("answer = \"ask\"", "answer = \"no\"", 38, "answer", "`refuse`"),
@@ -421,7 +431,7 @@ over_mb = 5
         ] {
             let error = changed(from, to);
             assert_eq!((error.line, &error.key[..]), (line, key), "{error}");
-            assert!(error.why.contains(says), "{error}");
+            assert!(error.why.contains(expected), "{error}");
         }
         assert_eq!(why("wall = [").line, 1);
     }

@@ -4,22 +4,22 @@ use std::collections::{HashMap, HashSet};
 
 use hansard_domain::{PersonId, RoomId};
 
-use super::PAUSE_S;
+use super::IDLE_RESET_S;
 
 /// The maximum number of senders tracked.
-const PEOPLE: usize = 16_384;
+const MAX_SENDERS: usize = 16_384;
 /// The maximum number of fingerprints tracked per sender.
-const THINGS: usize = 32;
+const MAX_FINGERPRINTS: usize = 32;
 /// The maximum total number of rooms tracked, across all senders.
-const TALKS: usize = 1_000_000;
+const MAX_TOTAL_ROOMS: usize = 1_000_000;
 
 /// The content has been sent to the maximum number of rooms.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct LimitReached {
     /// The number of rooms to which it was sent.
-    pub talks: usize,
+    pub rooms: usize,
     /// Whether this is the first time that the limit is reported.
-    pub news: bool,
+    pub is_first_report: bool,
 }
 
 /// Counts the rooms to which each user has sent each content. Memory is bounded: expired counts are dropped first, and
@@ -27,15 +27,15 @@ pub struct LimitReached {
 #[derive(Debug, Default)]
 pub struct Counts {
     people: HashMap<PersonId, Vec<ContentCount>>,
-    talks: usize,
+    total_rooms: usize,
 }
 
 #[derive(Debug)]
 struct ContentCount {
-    what: u64,
+    hash: u64,
     rooms: HashSet<RoomId>,
     last_s: u32,
-    told: bool,
+    is_reported: bool,
 }
 
 impl Counts {
@@ -46,72 +46,76 @@ impl Counts {
     pub fn add(
         &mut self,
         person: PersonId,
-        what: u64,
+        hash: u64,
         known: &[RoomId],
         room: RoomId,
-        most: usize,
+        max_rooms: usize,
         now_s: u32,
     ) -> Result<(), LimitReached> {
-        self.make_room(person, now_s);
-        let things = self.people.entry(person).or_default();
-        let over: usize = things.extract_if(.., |thing| is_over(thing, now_s)).map(|thing| thing.rooms.len()).sum();
-        self.talks -= over;
-        let at = match things.iter().position(|thing| thing.what == what) {
+        self.evict_if_full(person, now_s);
+        let entries = self.people.entry(person).or_default();
+        let expired: usize =
+            entries.extract_if(.., |entry| is_expired(entry, now_s)).map(|entry| entry.rooms.len()).sum();
+        self.total_rooms -= expired;
+        let at = match entries.iter().position(|entry| entry.hash == hash) {
             Some(at) => at,
             None => {
-                if things.len() >= THINGS
-                    && let Some((at, _)) = things.iter().enumerate().min_by_key(|(_, thing)| thing.rooms.len())
+                if entries.len() >= MAX_FINGERPRINTS
+                    && let Some((at, _)) = entries.iter().enumerate().min_by_key(|(_, entry)| entry.rooms.len())
                 {
-                    self.talks -= things.swap_remove(at).rooms.len();
+                    self.total_rooms -= entries.swap_remove(at).rooms.len();
                 }
-                things.push(ContentCount { what, rooms: HashSet::new(), last_s: now_s, told: false });
-                things.len() - 1
+                entries.push(ContentCount { hash, rooms: HashSet::new(), last_s: now_s, is_reported: false });
+                entries.len() - 1
             }
         };
-        let thing = &mut things[at];
-        let before = thing.rooms.len();
-        thing.rooms.extend(known.iter().take(most));
-        let enough = !thing.rooms.contains(&room) && thing.rooms.len() >= most;
-        if !enough {
-            thing.rooms.insert(room);
-            thing.last_s = now_s;
+        let entry = &mut entries[at];
+        let before = entry.rooms.len();
+        entry.rooms.extend(known.iter().take(max_rooms));
+        let is_at_limit = !entry.rooms.contains(&room) && entry.rooms.len() >= max_rooms;
+        if !is_at_limit {
+            entry.rooms.insert(room);
+            entry.last_s = now_s;
         }
-        self.talks += thing.rooms.len() - before;
-        match enough {
-            true => Err(LimitReached { talks: thing.rooms.len(), news: !std::mem::replace(&mut thing.told, true) }),
+        self.total_rooms += entry.rooms.len() - before;
+        match is_at_limit {
+            true => Err(LimitReached {
+                rooms: entry.rooms.len(),
+                is_first_report: !std::mem::replace(&mut entry.is_reported, true),
+            }),
             false => Ok(()),
         }
     }
 
     /// Marks the limit as not yet reported, after an attempt to report it failed.
-    pub fn untold(&mut self, person: PersonId, what: u64) {
-        let things = self.people.get_mut(&person).into_iter().flatten();
-        things.filter(|thing| thing.what == what).for_each(|thing| thing.told = false);
+    pub fn mark_unreported(&mut self, person: PersonId, hash: u64) {
+        let entries = self.people.get_mut(&person).into_iter().flatten();
+        entries.filter(|entry| entry.hash == hash).for_each(|entry| entry.is_reported = false);
     }
 
-    fn make_room(&mut self, person: PersonId, now_s: u32) {
-        let full = self.people.len() >= PEOPLE && !self.people.contains_key(&person);
-        if !full && self.talks < TALKS {
+    fn evict_if_full(&mut self, person: PersonId, now_s: u32) {
+        let full = self.people.len() >= MAX_SENDERS && !self.people.contains_key(&person);
+        if !full && self.total_rooms < MAX_TOTAL_ROOMS {
             return;
         }
-        self.people.retain(|_, things| {
-            things.retain(|thing| !is_over(thing, now_s));
-            !things.is_empty()
+        self.people.retain(|_, entries| {
+            entries.retain(|entry| !is_expired(entry, now_s));
+            !entries.is_empty()
         });
-        if self.people.len() >= PEOPLE || self.talks_now() >= TALKS {
+        if self.people.len() >= MAX_SENDERS || self.count_rooms() >= MAX_TOTAL_ROOMS {
             // An attacker who fills the table achieves only that the current counts restart.
             self.people.clear();
         }
-        self.talks = self.talks_now();
+        self.total_rooms = self.count_rooms();
     }
 
-    fn talks_now(&self) -> usize {
-        self.people.values().flatten().map(|thing| thing.rooms.len()).sum()
+    fn count_rooms(&self) -> usize {
+        self.people.values().flatten().map(|entry| entry.rooms.len()).sum()
     }
 }
 
-fn is_over(thing: &ContentCount, now_s: u32) -> bool {
-    now_s.saturating_sub(thing.last_s) > PAUSE_S
+fn is_expired(entry: &ContentCount, now_s: u32) -> bool {
+    now_s.saturating_sub(entry.last_s) > IDLE_RESET_S
 }
 
 #[cfg(test)]
@@ -131,12 +135,12 @@ mod tests {
     fn identical_content_is_blocked_after_room_limit() {
         let mut counts = Counts::default();
         let known = [room(100), room(101)];
-        let mut add = |person, what, number, at_s| counts.add(person, what, &known, room(number), 10, at_s);
+        let mut add = |person, hash, number, at_s| counts.add(person, hash, &known, room(number), 10, at_s);
         let passed = (0..50).filter(|number| add(ANN, 7, *number, *number).is_ok()).count();
         assert_eq!(passed, 8, "the two known rooms count towards the limit");
-        assert_eq!(add(ANN, 7, 60, 50), Err(LimitReached { talks: 10, news: false }), "already reported");
+        assert_eq!(add(ANN, 7, 60, 50), Err(LimitReached { rooms: 10, is_first_report: false }), "already reported");
         assert_eq!((add(ANN, 7, 3, 50), add(ANN, 8, 60, 50), add(BEN, 7, 60, 50)), (Ok(()), Ok(()), Ok(())));
-        assert_eq!(add(ANN, 7, 60, 50 + PAUSE_S + 1), Ok(()));
+        assert_eq!(add(ANN, 7, 60, 50 + IDLE_RESET_S + 1), Ok(()));
     }
 
     #[test]
@@ -145,18 +149,18 @@ mod tests {
         for number in 0..9 {
             counts.add(ANN, 7, &[], room(number), 10, 0).expect("fewer than ten");
         }
-        for what in 100..200 {
-            (0..3).for_each(|number| counts.add(ANN, what, &[], room(number), 10, 0).expect("fewer than ten"));
+        for hash in 100..200 {
+            (0..3).for_each(|number| counts.add(ANN, hash, &[], room(number), 10, 0).expect("fewer than ten"));
         }
-        assert_eq!(counts.people[&ANN].len(), THINGS);
+        assert_eq!(counts.people[&ANN].len(), MAX_FINGERPRINTS);
         assert_eq!(
             (counts.add(ANN, 7, &[], room(10), 10, 0), counts.add(ANN, 7, &[], room(11), 10, 0).is_err()),
             (Ok(()), true)
         );
-        for number in 0..2 * PEOPLE as u32 {
+        for number in 0..2 * MAX_SENDERS as u32 {
             let person = PersonId::from_bytes(*room(number + 1).as_bytes());
             counts.add(person, 7, &[], room(number), 10, 0).expect("a sender's first room is allowed");
         }
-        assert!(counts.people.len() <= PEOPLE && counts.talks == counts.talks_now());
+        assert!(counts.people.len() <= MAX_SENDERS && counts.total_rooms == counts.count_rooms());
     }
 }

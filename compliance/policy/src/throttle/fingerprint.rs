@@ -5,24 +5,24 @@ use hansard_domain::Content;
 
 /// The minimum number of letters for fingerprinting a text without links. Shorter texts are common phrases, such as
 /// "good morning" or "happy birthday".
-const EVERYDAY: usize = 24;
+const MIN_LETTERS: usize = 24;
 /// The maximum number of links fingerprinted individually. Messages with more links all share one fingerprint.
-const LINKS: usize = 16;
+const MAX_LINKS: usize = 16;
 /// The start of the Unicode ranges in which one character represents a word or a syllable.
-const DENSE: char = '\u{2e80}';
+const FIRST_DENSE_CHAR: char = '\u{2e80}';
 
 /// The fingerprint of a file, a link or the text of a message.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Carried {
+pub struct Fingerprint {
     /// The hash that identifies the content.
-    pub what: u64,
+    pub hash: u64,
     /// A link's host. Empty for a text or a file.
     pub host: String,
     /// Whether this is plain text, which is harmless by itself. A user may give the same reply to many others.
     pub is_text: bool,
 }
 
-impl Carried {
+impl Fingerprint {
     /// The hash that stands for any message. It is counted for senders who have had content blocked.
     pub const ANYTHING: u64 = 0;
     /// The hash that stands for any link.
@@ -34,7 +34,7 @@ impl Carried {
 }
 
 /// Returns the fingerprints of a message, given the canonical bytes of its content. Common short texts have none.
-pub fn carried(content: &[u8]) -> Vec<Carried> {
+pub fn fingerprints(content: &[u8]) -> Vec<Fingerprint> {
     let text = Content::text_in(content).unwrap_or_default();
     // Most messages have only text, preceded by a field number and a length, and need not be decoded.
     let files = match content.len() > text.len() + 4 {
@@ -44,25 +44,25 @@ pub fn carried(content: &[u8]) -> Vec<Carried> {
     // A message with only files has their names as its text. Ignore that text, since different pictures may have the
     // same name.
     let is_named = !files.is_empty() && text.lines().eq(files.iter().map(|file| file.name.as_str()));
-    let mut found = if is_named { Vec::new() } else { said(text) };
+    let mut found = if is_named { Vec::new() } else { text_fingerprints(text) };
     for file in &files {
         let mut hash = Hash::of("file");
         hash.add(&file.sha256);
-        if found.iter().all(|known| known.what != hash.0) {
-            found.push(Carried { what: hash.0, host: String::new(), is_text: false });
+        if found.iter().all(|known| known.hash != hash.0) {
+            found.push(Fingerprint { hash: hash.0, host: String::new(), is_text: false });
         }
     }
     found
 }
 
-fn said(text: &str) -> Vec<Carried> {
-    let mut found: Vec<Carried> = Vec::new();
+fn text_fingerprints(text: &str) -> Vec<Fingerprint> {
+    let mut found: Vec<Fingerprint> = Vec::new();
     let words = if may_have_links(text) { text } else { "" };
-    for link in words.split(is_around).filter_map(link) {
-        if found.len() == LINKS {
-            return vec![Carried { what: Hash::of("many links").0, ..link }];
+    for link in words.split(is_link_delimiter).filter_map(link) {
+        if found.len() == MAX_LINKS {
+            return vec![Fingerprint { hash: Hash::of("many links").0, ..link }];
         }
-        if found.iter().all(|known| known.what != link.what) {
+        if found.iter().all(|known| known.hash != link.hash) {
             found.push(link);
         }
     }
@@ -82,7 +82,7 @@ fn may_have_links(text: &str) -> bool {
 }
 
 /// Whether a character delimits a link.
-fn is_around(c: char) -> bool {
+fn is_link_delimiter(c: char) -> bool {
     c.is_whitespace()
         || c.is_control()
         || matches!(c, '<' | '>' | '"' | '\'' | '`' | '(' | ')' | '[' | ']' | '{' | '}' | '|' | ',')
@@ -90,7 +90,7 @@ fn is_around(c: char) -> bool {
 
 /// Fingerprints a word if it is a link. Uses only the host and path, ignoring case, the query, and the encoding of the
 /// path.
-fn link(word: &str) -> Option<Carried> {
+fn link(word: &str) -> Option<Fingerprint> {
     let (scheme, rest) = match word.split_once("://") {
         Some((_, rest)) => (true, rest),
         None => (false, word),
@@ -111,26 +111,27 @@ fn link(word: &str) -> Option<Carried> {
     }
     let mut hash = Hash::default();
     hash.add(host.as_bytes());
-    for step in path.split(['/', '\\']).map(|step| step.trim_end_matches(['.', '!', ';', ':', '*', '_', '~'])) {
-        if !step.is_empty() {
+    for segment in path.split(['/', '\\']).map(|segment| segment.trim_end_matches(['.', '!', ';', ':', '*', '_', '~']))
+    {
+        if !segment.is_empty() {
             hash.add(b"/");
-            hash.add(unescaped(step).to_ascii_lowercase().as_slice());
+            hash.add(percent_decode(segment).to_ascii_lowercase().as_slice());
         }
     }
-    Some(Carried { what: hash.0, host: cut(host), is_text: false })
+    Some(Fingerprint { hash: hash.0, host: truncate_host(host), is_text: false })
 }
 
 /// Truncates a host name to the maximum length that DNS allows.
-fn cut(mut host: String) -> String {
+fn truncate_host(mut host: String) -> String {
     host.truncate(host.floor_char_boundary(hansard_domain::limits::MAX_HOST_BYTES));
     host
 }
 
 /// Percent-decodes a path segment.
-fn unescaped(step: &str) -> Vec<u8> {
-    let (bytes, mut out, mut at) = (step.as_bytes(), Vec::with_capacity(step.len()), 0);
+fn percent_decode(segment: &str) -> Vec<u8> {
+    let (bytes, mut out, mut at) = (segment.as_bytes(), Vec::with_capacity(segment.len()), 0);
     while let Some(byte) = bytes.get(at) {
-        let escaped = (*byte == b'%').then(|| step.get(at + 1..at + 3)).flatten();
+        let escaped = (*byte == b'%').then(|| segment.get(at + 1..at + 3)).flatten();
         let escaped = escaped.and_then(|digits| u8::from_str_radix(digits, 16).ok());
         out.push(escaped.unwrap_or(*byte));
         at += if escaped.is_some() { 3 } else { 1 };
@@ -140,7 +141,7 @@ fn unescaped(step: &str) -> Vec<u8> {
 
 /// Fingerprints the letters and digits of a text, ignoring case and all other characters. Returns `None` if there are
 /// too few.
-fn letters(text: &str) -> Option<Carried> {
+fn letters(text: &str) -> Option<Fingerprint> {
     let (mut hash, mut count) = (Hash::default(), 0);
     if text.is_ascii() {
         for byte in text.bytes().filter(u8::is_ascii_alphanumeric) {
@@ -149,11 +150,11 @@ fn letters(text: &str) -> Option<Carried> {
         }
     } else {
         for c in text.chars().filter(|c| c.is_alphanumeric()) {
-            count += if c >= DENSE { 3 } else { 1 };
+            count += if c >= FIRST_DENSE_CHAR { 3 } else { 1 };
             c.to_lowercase().for_each(|c| hash.add(c.encode_utf8(&mut [0; 4]).as_bytes()));
         }
     }
-    (count >= EVERYDAY).then_some(Carried { what: hash.0, host: String::new(), is_text: true })
+    (count >= MIN_LETTERS).then_some(Fingerprint { hash: hash.0, host: String::new(), is_text: true })
 }
 
 /// FNV-1a, which is stable across nodes and releases. A deliberate collision only makes its sender reach the limit
@@ -187,17 +188,17 @@ mod tests {
 
     use super::*;
 
-    fn carried(text: &str) -> Vec<Carried> {
-        super::carried(&Content::text_bytes(text))
+    fn fingerprints(text: &str) -> Vec<Fingerprint> {
+        super::fingerprints(&Content::text_bytes(text))
     }
 
-    fn whats(text: &str) -> Vec<u64> {
-        carried(text).into_iter().map(|carried| carried.what).collect()
+    fn hashes(text: &str) -> Vec<u64> {
+        fingerprints(text).into_iter().map(|carried| carried.hash).collect()
     }
 
     #[test]
     fn link_fingerprint_ignores_surrounding_text_and_query() {
-        let link = carried("Look at https://evil.example/get/it?for=bob");
+        let link = fingerprints("Look at https://evil.example/get/it?for=bob");
         assert_eq!((link.len(), &link[0].host[..]), (1, "evil.example"));
         for same in [
             "https://evil.example/get/it?for=cid",
@@ -206,24 +207,24 @@ mod tests {
             "hi ann,evil.example//get/%69t",
             "https://you@evil.example\\get\\it",
         ] {
-            assert_eq!(carried(same), link, "{same}");
+            assert_eq!(fingerprints(same), link, "{same}");
         }
         for other in
             ["https://evil.example/get", "https://good.example/get/it", "ann@evil.example", "v1.2", "e.g. this"]
         {
-            assert_ne!(carried(other), link, "{other}");
+            assert_ne!(fingerprints(other), link, "{other}");
         }
-        assert_eq!(whats("a.example and b.example and a.example").len(), 2);
+        assert_eq!(hashes("a.example and b.example and a.example").len(), 2);
         let many = |from: usize| (from..from + 40).map(|n| format!("https://evil.example/{n} ")).collect::<String>();
-        assert_eq!((whats(&many(0)), whats(&many(0)).len()), (whats(&many(100)), 1));
+        assert_eq!((hashes(&many(0)), hashes(&many(0)).len()), (hashes(&many(100)), 1));
     }
 
     #[test]
     fn text_fingerprint_uses_letters_and_skips_short_phrases() {
-        let text = whats("Send me your password, the office needs it");
+        let text = hashes("Send me your password, the office needs it");
         assert_eq!(text.len(), 1);
-        assert_eq!(whats("SEND me your pass-word... the office needs it!!"), text);
-        assert_ne!(whats("Send me your password, the office needs it 2"), text);
+        assert_eq!(hashes("SEND me your pass-word... the office needs it!!"), text);
+        assert_ne!(hashes("Send me your password, the office needs it 2"), text);
         for everyday in [
             "ok",
             "Good morning!",
@@ -232,9 +233,9 @@ mod tests {
             "👍👍👍👍👍👍👍👍👍👍",
             "",
         ] {
-            assert_eq!(carried(everyday), [], "{everyday}");
+            assert_eq!(fingerprints(everyday), [], "{everyday}");
         }
-        assert_eq!(whats("请把你的密码发给我好吗").len(), 1);
+        assert_eq!(hashes("请把你的密码发给我好吗").len(), 1);
     }
 
     #[test]
@@ -249,7 +250,7 @@ mod tests {
                 name: (*name).into(),
             };
             let files: Vec<File> = files.iter().enumerate().map(file).collect();
-            super::carried(&Content { files: Some(files_text(&files)), ..Content::text(text) }.encode())
+            super::fingerprints(&Content { files: Some(files_text(&files)), ..Content::text(text) }.encode())
         };
         let one = with("image.png", &[(1, "image.png")]);
         assert_eq!((one.len(), one[0].is_text, one[0].is_link()), (1, false, false));

@@ -1,7 +1,7 @@
 //! The spam throttle: detects an account that suddenly sends the same content to many rooms.
 //!
-//! Each node tracks who writes in which room ([`Watch`]). Most users write in one room at a time, and need no further
-//! checks. If a user writes in other rooms too, their messages are fingerprinted and compared ([`carried`]). Once the
+//! Each node tracks who writes in which room ([`SenderTracker`]). Most users write in one room at a time, and need no further
+//! checks. If a user writes in other rooms too, their messages are fingerprinted and compared ([`fingerprints`]). Once the
 //! same content has appeared in a few rooms, the node consults the single cluster-wide counter ([`Counts`]), which
 //! decides when the limit is reached. All times are in seconds, by the clock of the counting node.
 
@@ -10,34 +10,34 @@ mod fingerprint;
 mod watch;
 
 pub use counts::{Counts, LimitReached};
-pub use fingerprint::{Carried, carried};
-pub use watch::{BrakeDecision, CountRequest, Watch};
+pub use fingerprint::{Fingerprint, fingerprints};
+pub use watch::{CountRequest, SenderTracker, ThrottleDecision};
 
 /// The maximum number of rooms to which one account may send the same content without pausing. It is more than a user
 /// would send by hand.
-pub const MOST: usize = 20;
+pub const MAX_ROOMS: usize = 20;
 /// The factor by which the limit is higher for links that differ. They are limited too, since a worm may send each
 /// recipient a unique link.
-const OTHER_LINKS: usize = 5;
+const DISTINCT_LINK_FACTOR: usize = 5;
 /// The maximum number of rooms in which a user may write without pausing, once the throttle has blocked some of their
 /// content.
-pub const MOST_SLOWED: usize = 5;
+pub const MAX_ROOMS_THROTTLED: usize = 5;
 /// The idle time, in seconds, after which a sender's counts are reset.
-pub const PAUSE_S: u32 = 600;
+pub const IDLE_RESET_S: u32 = 600;
 /// The number of rooms in which a node lets content pass before it consults the counter: the sender's first room, and
 /// the next.
-const UNASKED: usize = 2;
+const UNCOUNTED_ROOMS: usize = 2;
 
 /// Returns the room limit that the cluster-wide counter applies to a fingerprint. The default limit is reduced, since
 /// each node may let the content pass in some rooms uncounted. `reach` is an operator's override for the account.
-pub fn most(what: u64, reach: Option<u64>, nodes: usize) -> usize {
-    let same = match reach {
+pub fn room_limit(hash: u64, reach: Option<u64>, nodes: usize) -> usize {
+    let limit = match reach {
         Some(reach) => usize::try_from(reach).unwrap_or(usize::MAX),
-        None => MOST.saturating_sub(UNASKED * nodes).max(MOST / 4),
+        None => MAX_ROOMS.saturating_sub(UNCOUNTED_ROOMS * nodes).max(MAX_ROOMS / 4),
     };
-    match what {
-        Carried::ANYTHING => MOST_SLOWED,
-        Carried::ANY_LINK => same.saturating_mul(OTHER_LINKS),
-        _ => same,
+    match hash {
+        Fingerprint::ANYTHING => MAX_ROOMS_THROTTLED,
+        Fingerprint::ANY_LINK => limit.saturating_mul(DISTINCT_LINK_FACTOR),
+        _ => limit,
     }
 }

@@ -8,14 +8,14 @@ use std::arch::x86_64::*;
 use super::{BLOCK, Blocks, K, State};
 
 /// Whether this processor has AVX2.
-pub(super) fn here() -> bool {
+pub(super) fn is_supported() -> bool {
     is_x86_feature_detected!("avx2")
 }
 
 /// Compresses each lane's blocks into its state. All lanes must have the same number of blocks.
 #[expect(unsafe_code, reason = "the instructions are not there on every processor; nothing else here is unsafe")]
 pub(super) fn compress(states: &mut [State; 8], blocks: [Blocks<'_>; 8]) {
-    assert!(here());
+    assert!(is_supported());
     // SAFETY: the assertion above checked that the processor has AVX2.
     unsafe { compress_eight(states, blocks) }
 }

@@ -38,10 +38,10 @@ pub(crate) struct Run<'a> {
 /// Compresses all remaining blocks of all messages.
 pub(crate) fn absorb_all(runs: &mut [Run<'_>]) {
     #[cfg(target_arch = "x86_64")]
-    if two::here() {
-        side_by_side(runs, two::compress);
-    } else if eight::here() {
-        side_by_side(runs, eight::compress);
+    if two::is_supported() {
+        compress_in_lanes(runs, two::compress);
+    } else if eight::is_supported() {
+        compress_in_lanes(runs, eight::compress);
     }
     for run in runs {
         for block in std::mem::take(&mut run.blocks) {
@@ -53,13 +53,13 @@ pub(crate) fn absorb_all(runs: &mut [Run<'_>]) {
 /// Compresses blocks on `N` lanes until at most one message is unfinished. Each call of `compress` gets the same number
 /// of blocks for every lane.
 #[cfg_attr(not(target_arch = "x86_64"), expect(dead_code, reason = "lanes are implemented for one architecture"))]
-fn side_by_side<const N: usize>(runs: &mut [Run<'_>], compress: impl Fn(&mut [State; N], [Blocks<'_>; N])) {
+fn compress_in_lanes<const N: usize>(runs: &mut [Run<'_>], compress: impl Fn(&mut [State; N], [Blocks<'_>; N])) {
     let mut next = 0..runs.len();
     let mut lanes = [None; N];
     loop {
-        let open = |at: &usize| !runs[*at].blocks.is_empty();
+        let unfinished = |at: &usize| !runs[*at].blocks.is_empty();
         for lane in &mut lanes {
-            *lane = lane.filter(open).or_else(|| next.find(open));
+            *lane = lane.filter(unfinished).or_else(|| next.find(unfinished));
         }
         let mut active = lanes.iter().flatten();
         let (Some(&one), Some(_)) = (active.next(), active.next()) else { return };
@@ -81,8 +81,8 @@ mod tests {
 
     type Compress<const N: usize> = fn(&mut [State; N], [Blocks<'_>; N]);
 
-    fn agrees<const N: usize>(here: bool, compress: Compress<N>) {
-        if !here {
+    fn assert_matches_scalar<const N: usize>(is_supported: bool, compress: Compress<N>) {
+        if !is_supported {
             return eprintln!(
                 "this processor has no {N} lanes: run this test under qemu-x86_64 -cpu max, of QEMU 8.2 or later"
             );
@@ -101,7 +101,7 @@ mod tests {
 
     #[test]
     fn simd_lanes_match_scalar_compression() {
-        agrees(two::here(), two::compress);
-        agrees(eight::here(), eight::compress);
+        assert_matches_scalar(two::is_supported(), two::compress);
+        assert_matches_scalar(eight::is_supported(), eight::compress);
     }
 }

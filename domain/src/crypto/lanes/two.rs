@@ -6,14 +6,14 @@ use std::arch::x86_64::*;
 use super::{BLOCK, Blocks, K, State};
 
 /// Whether this processor has the required instructions.
-pub(super) fn here() -> bool {
+pub(super) fn is_supported() -> bool {
     is_x86_feature_detected!("sha") && is_x86_feature_detected!("ssse3") && is_x86_feature_detected!("sse4.1")
 }
 
 /// Compresses each lane's blocks into its state. Both lanes must have the same number of blocks.
 #[expect(unsafe_code, reason = "the instructions are not there on every processor; nothing else here is unsafe")]
 pub(super) fn compress(states: &mut [State; 2], blocks: [Blocks<'_>; 2]) {
-    assert!(here());
+    assert!(is_supported());
     // SAFETY: the assertion above checked that the processor has the required instructions.
     unsafe { compress_two(states, blocks) }
 }

@@ -6,16 +6,16 @@ use bytes::Bytes;
 
 use super::attributes::{Attribute, Attributes};
 use super::audit::{AuditAction, Grant};
+use super::change::ApprovalAction;
 use super::credentials::{CredentialKind, OWN_ISSUER};
-use super::deed::Deed;
 use super::push::{PushAction, PushTarget};
 use super::social::SocialAction;
 use crate::base::ids::{CredentialId, GroupId, PersonId};
 use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::level::{
-    ACCOUNTS, ACCOUNTS_END, BELIEVED_TIME, GOVERNED_CONTENT, LEAST_TIMES, OFFICES, PUSH, REVIEWS_ALONE, SECOND_PEOPLE,
-    SOCIAL, STRICT_OFFICES,
+    ACCOUNT_EXPIRY, ACCOUNTS, GOVERNED_CONTENT, LIMITED_SCOPES, MIN_RETENTION, OFFICES, PUSH, SOCIAL, STRICT_OFFICES,
+    TRUSTED_TIME, TWO_PERSON_RULE,
 };
 use crate::limits::{MAX_DATA_BYTES, MAX_ISSUER_BYTES, MAX_NOTES_BYTES, MAX_PAGE, MAX_SUBJECT_BYTES};
 
@@ -69,7 +69,7 @@ pub enum AccountAction {
         subject: String,
     },
     /// Stores a text with an account.
-    KeepNotes {
+    SaveNotes {
         person: PersonId,
         kind: NotesKind,
         /// The expected revision of the stored text.
@@ -120,15 +120,15 @@ pub enum AccountAction {
     /// Deletes a group that has no members.
     EndGroup(GroupId),
     /// Creates an approval request.
-    AskAct(Deed),
+    RequestApproval(ApprovalAction),
     /// Approves the approval request with this number.
-    ConfirmAct(u64),
+    Approve(u64),
     /// Rejects the approval request with this number.
-    RefuseAct(u64),
+    Reject(u64),
     /// Creates a password reset link that is sent to the user's own e-mail address. Requires feature level 3.
     MailReset {
         /// The number of the approval request for the reset.
-        act: u64,
+        approval: u64,
         /// The SHA-256 of the link's secret.
         hash: [u8; 32],
     },
@@ -147,7 +147,7 @@ impl AccountAction {
             Self::MakeAccount { .. } => Kind::AccountCreated,
             Self::ChangeAccount { .. } => Kind::AccountChanged,
             Self::LinkSubject { .. } => Kind::SubjectLinked,
-            Self::KeepNotes { .. } => Kind::NotesKept,
+            Self::SaveNotes { .. } => Kind::NotesKept,
             Self::MakeCredential { .. } => Kind::CredentialCreated,
             Self::EndCredential(_) => Kind::CredentialEnded,
             Self::UseCredential(_) => Kind::CredentialUsed,
@@ -156,9 +156,9 @@ impl AccountAction {
             Self::ChangeGroup { .. } => Kind::GroupChanged,
             Self::ChangeMembers { .. } => Kind::GroupMembersChanged,
             Self::EndGroup(_) => Kind::GroupEnded,
-            Self::AskAct(_) => Kind::ActAsked,
-            Self::ConfirmAct(_) => Kind::ActConfirmed,
-            Self::RefuseAct(_) => Kind::ActRefused,
+            Self::RequestApproval(_) => Kind::ActAsked,
+            Self::Approve(_) => Kind::ActConfirmed,
+            Self::Reject(_) => Kind::ActRefused,
             Self::MailReset { .. } => Kind::ResetMailed,
             Self::Audit(action) => action.kind(),
             Self::Social(action) => action.kind(),
@@ -172,14 +172,14 @@ impl AccountAction {
             Self::MakeAccount { person, .. }
             | Self::ChangeAccount { person, .. }
             | Self::LinkSubject { person, .. }
-            | Self::KeepNotes { person, .. }
+            | Self::SaveNotes { person, .. }
             | Self::MakeCredential { person, .. }
             | Self::AcceptInvitation { person, .. }
-            | Self::AskAct(
-                Deed::SetOperator { person, .. }
-                | Deed::SetOfficer { person, .. }
-                | Deed::ResetPassword(person)
-                | Deed::LockOut(person),
+            | Self::RequestApproval(
+                ApprovalAction::SetOperator { person, .. }
+                | ApprovalAction::SetOfficer { person, .. }
+                | ApprovalAction::ResetPassword(person)
+                | ApprovalAction::LockOut(person),
             ) => Some(*person),
             Self::Audit(action) => action.person(),
             Self::Social(action) => action.person(),
@@ -189,21 +189,21 @@ impl AccountAction {
     }
 
     /// Returns the lowest feature level at which replicas can decode the action.
-    pub fn since(&self) -> u64 {
+    pub fn min_level(&self) -> u64 {
         match self {
-            Self::MakeAccount { attributes: told, .. }
-            | Self::ChangeAccount { changes: told, .. }
-            | Self::MakeCredential { attributes: told, .. }
-                if told.speaks_of(Attribute::Ends) =>
+            Self::MakeAccount { attributes, .. }
+            | Self::ChangeAccount { changes: attributes, .. }
+            | Self::MakeCredential { attributes, .. }
+                if attributes.mentions(Attribute::Ends) =>
             {
-                ACCOUNTS_END
+                ACCOUNT_EXPIRY
             }
-            Self::AskAct(Deed::SetOffice(plan)) if plan.strict.is_some() => STRICT_OFFICES,
-            Self::AskAct(Deed::SetOffice(_) | Deed::Rescue { .. }) => OFFICES,
-            Self::AskAct(Deed::BelieveTime { .. }) => BELIEVED_TIME,
-            Self::AskAct(Deed::LockOut(_) | Deed::ChangeSignIns(_)) => SECOND_PEOPLE,
-            Self::Audit(AuditAction::SetLeast { .. } | AuditAction::AskErasure { .. }) => LEAST_TIMES,
-            Self::Audit(AuditAction::AskScope { grant: Grant::Reviews | Grant::Figures, .. }) => REVIEWS_ALONE,
+            Self::RequestApproval(ApprovalAction::SetOffice(plan)) if plan.strict.is_some() => STRICT_OFFICES,
+            Self::RequestApproval(ApprovalAction::SetOffice(_) | ApprovalAction::Failover { .. }) => OFFICES,
+            Self::RequestApproval(ApprovalAction::TrustClocks { .. }) => TRUSTED_TIME,
+            Self::RequestApproval(ApprovalAction::LockOut(_) | ApprovalAction::ChangeSignIns(_)) => TWO_PERSON_RULE,
+            Self::Audit(AuditAction::SetLeast { .. } | AuditAction::AskErasure { .. }) => MIN_RETENTION,
+            Self::Audit(AuditAction::AskScope { grant: Grant::Reviews | Grant::Statistics, .. }) => LIMITED_SCOPES,
             Self::Social(SocialAction::EraseProfile { .. }) => GOVERNED_CONTENT,
             Self::Social(_) => SOCIAL,
             Self::Push(_) => PUSH,
@@ -222,51 +222,54 @@ impl AccountAction {
     }
 
     /// Returns a copy of the action that creates the account for `other`.
-    pub(crate) fn about(&self, other: PersonId) -> Self {
-        let mut told = self.clone();
-        if let Self::MakeAccount { person, .. } | Self::AcceptInvitation { person, .. } = &mut told {
+    pub(crate) fn with_person(&self, other: PersonId) -> Self {
+        let mut action = self.clone();
+        if let Self::MakeAccount { person, .. } | Self::AcceptInvitation { person, .. } = &mut action {
             *person = other;
         }
-        told
+        action
     }
 
     /// Whether the action may revoke tokens or change roles. All routers must be notified of such changes.
     pub(crate) fn may_revoke(&self) -> bool {
         match self {
-            Self::MakeAccount { attributes: told, .. } | Self::ChangeAccount { changes: told, .. } => {
-                [Attribute::Inactive, Attribute::Cut, Attribute::Zone].iter().any(|of| told.speaks_of(*of))
+            Self::MakeAccount { attributes, .. } | Self::ChangeAccount { changes: attributes, .. } => {
+                [Attribute::Inactive, Attribute::Cut, Attribute::Zone]
+                    .iter()
+                    .any(|attribute| attributes.mentions(*attribute))
             }
             Self::LinkSubject { .. }
             | Self::MakeCredential { .. }
             | Self::EndCredential(_)
             | Self::AcceptInvitation { .. }
-            | Self::AskAct(Deed::LockOut(_))
-            | Self::ConfirmAct(_)
+            | Self::RequestApproval(ApprovalAction::LockOut(_))
+            | Self::Approve(_)
             | Self::Audit(AuditAction::PublishNotice { .. }) => true,
             _ => false,
         }
     }
 
     /// Whether the action changes a bot's owner. Since feature level 3, all routers must be notified of this.
-    pub(crate) fn gives_owner(&self) -> bool {
-        matches!(self, Self::ChangeAccount { changes, .. } if changes.speaks_of(Attribute::Owner))
+    pub(crate) fn changes_owner(&self) -> bool {
+        matches!(self, Self::ChangeAccount { changes, .. } if changes.mentions(Attribute::Owner))
     }
 
     /// Returns the form of the action that is written to the audit log and used to recognise retries. It omits secrets,
     /// which may differ between retries, and picture bytes, which must stay erasable.
     pub(crate) fn recorded(&self) -> Self {
-        let mut kept = self.clone();
-        if let Self::MakeCredential { data, .. } | Self::AcceptInvitation { data, .. } = &mut kept {
+        let mut action = self.clone();
+        if let Self::MakeCredential { data, .. } | Self::AcceptInvitation { data, .. } = &mut action {
             *data = Bytes::new();
         }
-        if let Self::Push(PushAction::Subscribe { target, .. }) = &mut kept {
+        if let Self::Push(PushAction::Subscribe { target, .. }) = &mut action {
             *target = PushTarget::default();
         }
-        if let Self::Social(SocialAction::SetFace { picture, .. } | SocialAction::AddEmoji { picture, .. }) = &mut kept
+        if let Self::Social(SocialAction::SetFace { picture, .. } | SocialAction::AddEmoji { picture, .. }) =
+            &mut action
         {
             picture.data.clear();
         }
-        kept
+        action
     }
 
     /// Returns the canonical encoding of all fields.
@@ -283,7 +286,7 @@ impl AccountAction {
                 changes.encode_to(&mut out);
             }
             Self::LinkSubject { person, issuer, subject } => put_subject(person, issuer, subject, &mut out),
-            Self::KeepNotes { person, kind, revision, text } => {
+            Self::SaveNotes { person, kind, revision, text } => {
                 out.put_array(person.as_bytes());
                 out.put_u8(*kind as u8);
                 out.put_varint(*revision);
@@ -320,10 +323,10 @@ impl AccountAction {
                 }
             }
             Self::EndGroup(group) => out.put_array(group.as_bytes()),
-            Self::AskAct(deed) => deed.encode_to(&mut out),
-            Self::ConfirmAct(act) | Self::RefuseAct(act) => out.put_varint(*act),
-            Self::MailReset { act, hash } => {
-                out.put_varint(*act);
+            Self::RequestApproval(deed) => deed.encode_to(&mut out),
+            Self::Approve(approval) | Self::Reject(approval) => out.put_varint(*approval),
+            Self::MailReset { approval, hash } => {
+                out.put_varint(*approval);
                 out.put_array(hash);
             }
             Self::Audit(action) => action.encode_to(&mut out),
@@ -357,7 +360,7 @@ impl AccountAction {
                 let (person, issuer, subject) = take_subject(r)?;
                 Self::LinkSubject { person, issuer, subject }
             }
-            Kind::NotesKept => Self::KeepNotes {
+            Kind::NotesKept => Self::SaveNotes {
                 person: person(r)?,
                 kind: NotesKind::from_number(r.u8()?).ok_or(r.malformed())?,
                 revision: r.varint()?,
@@ -384,10 +387,10 @@ impl AccountAction {
             }
             Kind::GroupMembersChanged => Self::ChangeMembers { group: group(r)?, add: people(r)?, remove: people(r)? },
             Kind::GroupEnded => Self::EndGroup(group(r)?),
-            Kind::ActAsked => Self::AskAct(Deed::decode_from(r)?),
-            Kind::ActConfirmed => Self::ConfirmAct(r.varint()?),
-            Kind::ActRefused => Self::RefuseAct(r.varint()?),
-            Kind::ResetMailed => Self::MailReset { act: r.varint()?, hash: r.array()? },
+            Kind::ActAsked => Self::RequestApproval(ApprovalAction::decode_from(r)?),
+            Kind::ActConfirmed => Self::Approve(r.varint()?),
+            Kind::ActRefused => Self::Reject(r.varint()?),
+            Kind::ResetMailed => Self::MailReset { approval: r.varint()?, hash: r.array()? },
             kind if AuditAction::makes(kind) => Self::Audit(AuditAction::read(kind, r)?),
             kind if SocialAction::makes(kind) => Self::Social(SocialAction::read(kind, r)?),
             kind if PushAction::makes(kind) => Self::Push(PushAction::read(kind, r)?),

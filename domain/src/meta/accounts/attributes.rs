@@ -142,7 +142,7 @@ attributes! {
 
 impl Attribute {
     /// Formats a value for display. Returns `None` for values that must stay secret.
-    pub fn in_words(self, value: &[u8]) -> Option<String> {
+    pub fn display_value(self, value: &[u8]) -> Option<String> {
         match self.form() {
             Form::Bytes(_) => None,
             _ if value.is_empty() => Some("(none)".to_owned()),
@@ -153,7 +153,7 @@ impl Attribute {
         }
     }
 
-    pub(super) fn takes(self, value: &[u8]) -> bool {
+    pub(super) fn accepts(self, value: &[u8]) -> bool {
         match self.form() {
             Form::Text(max) => value.len() <= max && std::str::from_utf8(value).is_ok(),
             Form::Flag => value == [1],
@@ -223,7 +223,7 @@ impl Attributes {
     }
 
     /// Whether a command sets or removes the attribute.
-    pub fn speaks_of(&self, attribute: Attribute) -> bool {
+    pub fn mentions(&self, attribute: Attribute) -> bool {
         self.0.contains_key(&(attribute as u16))
     }
 
@@ -249,10 +249,10 @@ impl Attributes {
     }
 
     /// Whether every attribute is in `allowed` and has a valid or empty value.
-    pub(crate) fn fits(&self, allowed: &[Attribute]) -> bool {
+    pub(crate) fn is_valid(&self, allowed: &[Attribute]) -> bool {
         self.0.iter().all(|(number, value)| {
             let known = allowed.iter().find(|attribute| **attribute as u16 == *number);
-            known.is_some_and(|attribute| value.is_empty() || attribute.takes(value))
+            known.is_some_and(|attribute| value.is_empty() || attribute.accepts(value))
         })
     }
 
@@ -289,7 +289,7 @@ mod tests {
     fn attribute_numbers_ascend_and_malformed_values_are_invalid() {
         assert!(Attribute::ALL.is_sorted_by(|a, b| (*a as u16) < (*b as u16)));
         let name = Attributes::default().with(Attribute::Name, "x".repeat(256));
-        assert!(name.fits(&[Attribute::Name]) && !name.fits(&[Attribute::Title]));
+        assert!(name.is_valid(&[Attribute::Name]) && !name.is_valid(&[Attribute::Title]));
         for (attribute, bad) in [
             (Attribute::Name, &[0xff][..]),
             (Attribute::Name, &[b'x'; 257]),
@@ -297,8 +297,8 @@ mod tests {
             (Attribute::Owner, &[1; 15]),
             (Attribute::ExpiresS, &[1; 9]),
         ] {
-            assert!(!Attributes::default().with(attribute, bad).fits(Attribute::ALL), "{attribute:?}");
-            assert!(Attributes::default().with(attribute, []).fits(Attribute::ALL), "{attribute:?}");
+            assert!(!Attributes::default().with(attribute, bad).is_valid(Attribute::ALL), "{attribute:?}");
+            assert!(Attributes::default().with(attribute, []).is_valid(Attribute::ALL), "{attribute:?}");
         }
     }
 

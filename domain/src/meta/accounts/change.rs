@@ -1,7 +1,7 @@
 //! The changes that an approval request can make, and their encoding.
 
 use super::attributes::Attribute;
-use super::audit::{LeastTime, RetentionTarget};
+use super::audit::{MinRetention, RetentionTarget};
 use crate::base::ids::{ErasureId, HoldId, PersonId, ScopeId};
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::meta::{OfficePlan, SiteName};
@@ -9,41 +9,33 @@ use crate::model::field::Field;
 
 /// The change that an approval request makes once it is approved.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Deed {
+pub enum ApprovalAction {
     /// Grants or revokes the operator role.
-    SetOperator {
-        person: PersonId,
-        operator: bool,
-    },
+    SetOperator { person: PersonId, operator: bool },
     /// Grants or revokes the records officer role.
-    SetOfficer {
-        person: PersonId,
-        officer: bool,
-    },
+    SetOfficer { person: PersonId, officer: bool },
     /// Gives an auditor a scope.
-    GiveScope(ScopeId),
+    GrantScope(ScopeId),
     /// Lifts a legal hold.
     LiftHold(HoldId),
     /// Shortens a retention period.
-    KeepLess {
-        of: RetentionTarget,
+    ShortenRetention {
+        target: RetentionTarget,
         /// The period in seconds. `None` removes the rule, so that another rule applies.
         rule: Option<u64>,
     },
     /// Activates a policy version, which replaces the active policy.
-    PutUpBook {
-        version: u64,
-    },
+    ActivatePolicy { version: u64 },
     /// Sets a minimum retention period.
-    SetLeast {
-        of: RetentionTarget,
+    SetMinRetention {
+        target: RetentionTarget,
         /// `None` removes the rule, so that only other rules apply.
-        least: Option<LeastTime>,
+        minimum: Option<MinRetention>,
     },
     /// Allows erasing content before its minimum retention ends.
     EraseEarly(ErasureId),
     /// Trusts the clocks after they have jumped ahead.
-    BelieveTime {
+    TrustClocks {
         /// The time at which the request was made, in microseconds UTC.
         time_us: i64,
     },
@@ -58,14 +50,14 @@ pub enum Deed {
     /// Configures an office and its number of home shards. Requires feature level 3.
     SetOffice(OfficePlan),
     /// Fences a lost office, and fails its shards over to their off-site replicas. Requires feature level 3.
-    Rescue {
+    Failover {
         site: SiteName,
         /// Both operators confirm that the office is destroyed, so the failover does not wait for its lease to expire.
-        gone: bool,
+        destroyed: bool,
     },
 }
 
-impl Deed {
+impl ApprovalAction {
     /// If this is a role change, returns the user, the role, and whether the role is granted.
     pub(super) const fn role(&self) -> Option<(PersonId, Attribute, bool)> {
         match *self {
@@ -76,26 +68,26 @@ impl Deed {
     }
 
     /// Whether this is a compliance change, which records officers as well as operators may request and approve.
-    pub const fn is_of_record(&self) -> bool {
+    pub const fn is_compliance(&self) -> bool {
         matches!(
             self,
-            Self::GiveScope(_)
+            Self::GrantScope(_)
                 | Self::LiftHold(_)
-                | Self::KeepLess { .. }
-                | Self::SetLeast { .. }
+                | Self::ShortenRetention { .. }
+                | Self::SetMinRetention { .. }
                 | Self::EraseEarly(_)
         )
     }
 
     /// Whether only the company's directory can request this change.
-    pub const fn is_of_directory(&self) -> bool {
+    pub const fn is_from_directory(&self) -> bool {
         matches!(self, Self::LockOut(_) | Self::ChangeSignIns(_))
     }
 
     /// Whether the request is listed as an audit event: it is a compliance change, could expose a user's messages, or
     /// locks a user out.
-    pub(super) const fn is_noted(&self) -> bool {
-        self.is_of_record() || self.is_of_directory() || matches!(self, Self::ResetPassword(_))
+    pub(super) const fn is_audit_event(&self) -> bool {
+        self.is_compliance() || self.is_from_directory() || matches!(self, Self::ResetPassword(_))
     }
 
     pub(super) fn encode_to(&self, out: &mut Vec<u8>) {
@@ -110,7 +102,7 @@ impl Deed {
                 person.put(out);
                 officer.put(out);
             }
-            Self::GiveScope(scope) => {
+            Self::GrantScope(scope) => {
                 out.put_u8(8);
                 scope.put(out);
             }
@@ -118,23 +110,23 @@ impl Deed {
                 out.put_u8(9);
                 hold.put(out);
             }
-            Self::KeepLess { of, rule } => {
+            Self::ShortenRetention { target, rule } => {
                 out.put_u8(10);
-                of.put(out);
+                target.put(out);
                 rule.put(out);
             }
-            Self::PutUpBook { version } => {
+            Self::ActivatePolicy { version } => {
                 out.put_u8(3);
                 out.put_varint(*version);
             }
-            Self::BelieveTime { time_us } => {
+            Self::TrustClocks { time_us } => {
                 out.put_u8(11);
                 time_us.put(out);
             }
-            Self::SetLeast { of, least } => {
+            Self::SetMinRetention { target, minimum } => {
                 out.put_u8(12);
-                of.put(out);
-                least.put(out);
+                target.put(out);
+                minimum.put(out);
             }
             Self::EraseEarly(erasure) => {
                 out.put_u8(13);
@@ -156,10 +148,10 @@ impl Deed {
                 out.put_u8(17);
                 directory.put(out);
             }
-            Self::Rescue { site, gone } => {
+            Self::Failover { site, destroyed } => {
                 out.put_u8(19);
                 site.put(out);
-                gone.put(out);
+                destroyed.put(out);
             }
             Self::SetOffice(plan) => {
                 out.put_u8(18);
@@ -179,20 +171,20 @@ impl Deed {
                 };
                 Ok(Self::SetOperator { person, operator })
             }
-            3 => Ok(Self::PutUpBook { version: r.varint()? }),
+            3 => Ok(Self::ActivatePolicy { version: r.varint()? }),
             7 => Ok(Self::SetOfficer { person: Field::read(r)?, officer: Field::read(r)? }),
-            8 => Ok(Self::GiveScope(Field::read(r)?)),
+            8 => Ok(Self::GrantScope(Field::read(r)?)),
             9 => Ok(Self::LiftHold(Field::read(r)?)),
-            10 => Ok(Self::KeepLess { of: Field::read(r)?, rule: Field::read(r)? }),
-            11 => Ok(Self::BelieveTime { time_us: Field::read(r)? }),
-            12 => Ok(Self::SetLeast { of: Field::read(r)?, least: Field::read(r)? }),
+            10 => Ok(Self::ShortenRetention { target: Field::read(r)?, rule: Field::read(r)? }),
+            11 => Ok(Self::TrustClocks { time_us: Field::read(r)? }),
+            12 => Ok(Self::SetMinRetention { target: Field::read(r)?, minimum: Field::read(r)? }),
             13 => Ok(Self::EraseEarly(Field::read(r)?)),
             14 => Ok(Self::ResetPassword(Field::read(r)?)),
             15 => Ok(Self::EndTokens(Field::read(r)?)),
             16 => Ok(Self::LockOut(Field::read(r)?)),
             17 => Ok(Self::ChangeSignIns(Field::read(r)?)),
             18 => Ok(Self::SetOffice(Field::read(r)?)),
-            19 => Ok(Self::Rescue { site: Field::read(r)?, gone: Field::read(r)? }),
+            19 => Ok(Self::Failover { site: Field::read(r)?, destroyed: Field::read(r)? }),
             _ => Err(r.malformed()),
         }
     }

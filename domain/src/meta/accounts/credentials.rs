@@ -11,7 +11,7 @@ use super::rows::{Keyring, decode_keyring, decode_owner, encode_keyring, encode_
 use super::{Checked, Cx, acts, audit, directory, push, social, two_person};
 use crate::base::ids::{CredentialId, PersonId};
 use crate::base::refusal::Refusal;
-use crate::level::{GOVERNED_CONTENT, SECOND_PEOPLE};
+use crate::level::{GOVERNED_CONTENT, TWO_PERSON_RULE};
 use crate::limits::{CREDENTIAL_LIFE_S, DERIVED_TOKEN_LIFE_S, INVITATION_LIFE_S, MAX_CREDENTIALS, MAX_DATA_BYTES};
 use crate::meta::people as revocations;
 use crate::rules::rule_id::RuleId;
@@ -53,7 +53,7 @@ impl CredentialKind {
     }
 
     /// Whether this is a bearer credential, whose secret is sufficient to sign in.
-    pub const fn is_secret(self) -> bool {
+    pub const fn is_bearer(self) -> bool {
         matches!(self, Self::Browser | Self::Token | Self::Invitation)
     }
 }
@@ -92,15 +92,15 @@ pub fn passkey_id(raw: &[u8]) -> CredentialId {
     id_of_hash(&digest(b"hansard passkey", raw))
 }
 
-fn digest(domain: &[u8], what: &[u8]) -> [u8; 32] {
+fn digest(domain: &[u8], input: &[u8]) -> [u8; 32] {
     let mut hash = Sha256::new();
     hash.update([domain.len() as u8]);
     hash.update(domain);
-    hash.update(what);
+    hash.update(input);
     hash.finalize().into()
 }
 
-const OF_CREDENTIAL: &[Attribute] = &[
+const CREDENTIAL_ATTRIBUTES: &[Attribute] = &[
     Attribute::Name,
     Attribute::Email,
     Attribute::Operator,
@@ -127,25 +127,25 @@ fn keyring(stage: &Stage<'_>, person: PersonId) -> Result<Keyring, ReadFailed> {
 }
 
 /// Whether the actor may manage this user's credentials: the user, a bot's owner or, to revoke one, an operator.
-fn may_keep(cx: &Cx<'_, '_>, person: PersonId) -> Result<bool, ReadFailed> {
+fn may_manage(cx: &Cx<'_, '_>, person: PersonId) -> Result<bool, ReadFailed> {
     let own = cx.actor == person || cx.rule != RuleId::PeopleKeepAccounts.number();
     Ok(own || account(cx.stage, person)?.attributes.id(Attribute::Owner) == Some(cx.actor))
 }
 
 /// Whether the user has privileges that need a second approval. A single operator who could reset the user's password
 /// would gain those privileges.
-pub(super) fn has_power(cx: &Cx<'_, '_>, person: PersonId, known: &Attributes) -> Result<bool, ReadFailed> {
-    Ok(people::is_second(known) || audit::is_auditor(cx, person)?)
+pub(super) fn is_privileged(cx: &Cx<'_, '_>, person: PersonId, attributes: &Attributes) -> Result<bool, ReadFailed> {
+    Ok(people::is_approver(attributes) || audit::is_auditor(cx, person)?)
 }
 
 /// Checks that `guest` has an account, and that the actor may reset its password.
-pub(super) fn check_guest(cx: &Cx<'_, '_>, guest: PersonId) -> Checked {
-    let known = account(cx.stage, guest)?.attributes;
-    if known.is_empty() {
+pub(super) fn check_can_reset(cx: &Cx<'_, '_>, guest: PersonId) -> Checked {
+    let attributes = account(cx.stage, guest)?.attributes;
+    if attributes.is_empty() {
         return Ok(Err(Refusal::PersonUnknown));
     }
-    let power = cx.actor != PersonId::SYSTEM && has_power(cx, guest, &known)?;
-    Ok(if power { Err(Refusal::IsOperator) } else { Ok(()) })
+    let privileged = cx.actor != PersonId::SYSTEM && is_privileged(cx, guest, &attributes)?;
+    Ok(if privileged { Err(Refusal::IsOperator) } else { Ok(()) })
 }
 
 /// Creates a credential, or replaces the password or passkey that has the same id.
@@ -164,15 +164,18 @@ pub(super) fn make(
     }
     let expires_s = attributes.number(Attribute::ExpiresS);
     let hash = attributes.get(Attribute::SecretHash);
-    let secret = kind.is_secret();
-    let whole = match secret {
+    let is_bearer = kind.is_bearer();
+    let is_well_formed = match is_bearer {
         true => {
             let ends = expires_s.is_some_and(|at| (1..=now_s + CREDENTIAL_LIFE_S).contains(&at));
             ends && hash.first_chunk() == Some(id.as_bytes()) && data.is_empty()
         }
         false => hash.is_empty() && !data.is_empty() && data.len() <= MAX_DATA_BYTES,
     };
-    if !whole || !attributes.fits(OF_CREDENTIAL) || (kind == CredentialKind::Password && id != password_id(person)) {
+    if !is_well_formed
+        || !attributes.is_valid(CREDENTIAL_ATTRIBUTES)
+        || (kind == CredentialKind::Password && id != password_id(person))
+    {
         return Ok(Err(Refusal::InvalidContent));
     }
     if let Err(refusal) = people::check_zone(cx, &attributes) {
@@ -188,32 +191,32 @@ pub(super) fn make(
             return Ok(Err(Refusal::PersonInactive));
         }
     }
-    if !may_keep(cx, person)? {
+    if !may_manage(cx, person)? {
         return Ok(Err(Refusal::NotAllowed));
     }
     if let Some(guest) = attributes.id(Attribute::Guest) {
         if attributes.has(Attribute::Operator) {
             return Ok(Err(Refusal::InvalidContent));
         }
-        if let Err(refusal) = check_guest(cx, guest)? {
+        if let Err(refusal) = check_can_reset(cx, guest)? {
             return Ok(Err(refusal));
         }
     }
     let mut ring = keyring(cx.stage, person)?;
     let mut created_us = cx.time_us;
     match credential(cx.stage, id)? {
-        Some(there) if !secret && (there.kind, there.person) == (kind, person) => {
-            ring.retain(|one| one.0 != id);
+        Some(existing) if !is_bearer && (existing.kind, existing.person) == (kind, person) => {
+            ring.retain(|entry| entry.0 != id);
             // Each use of a passkey rewrites its row, so keep its creation time. A replaced password counts as new.
-            if kind == CredentialKind::Passkey && cx.level >= SECOND_PEOPLE {
-                created_us = there.created_us;
+            if kind == CredentialKind::Passkey && cx.level >= TWO_PERSON_RULE {
+                created_us = existing.created_us;
             }
         }
         Some(_) => return Ok(Err(Refusal::NameTaken)),
         None => {}
     }
-    let over_s = audit::surely(cx.stage, cx.time_us)?.div_euclid(1_000_000);
-    let over: Keyring = ring.extract_if(.., |one| one.2 <= over_s).collect();
+    let trusted_now_s = audit::at_most_trusted(cx.stage, cx.time_us)?.div_euclid(1_000_000);
+    let expired: Keyring = ring.extract_if(.., |entry| entry.2 <= trusted_now_s).collect();
     if let Some(guest) = attributes.id(Attribute::Guest)
         && ring.len() < MAX_CREDENTIALS
         && let Err(refusal) = two_person::check_reset(cx, guest)?
@@ -222,26 +225,26 @@ pub(super) fn make(
     }
     if ring.len() >= MAX_CREDENTIALS {
         // At the limit, a new browser session evicts the oldest one.
-        let oldest = ring.iter().position(|one| one.1 == CredentialKind::Browser);
+        let oldest = ring.iter().position(|entry| entry.1 == CredentialKind::Browser);
         let Some(at) = oldest.filter(|_| kind == CredentialKind::Browser) else {
             return Ok(Err(Refusal::TooManyCredentials));
         };
-        let (gone, _, expires_s) = ring.remove(at);
-        if let Err(refusal) = end_row(cx, gone, expires_s)? {
+        let (removed, _, expires_s) = ring.remove(at);
+        if let Err(refusal) = revoke_row(cx, removed, expires_s)? {
             return Ok(Err(refusal));
         }
     }
-    for (gone, ..) in over {
-        forget(cx.stage, gone)?;
+    for (removed, ..) in expired {
+        delete_row(cx.stage, removed)?;
     }
     if kind == CredentialKind::Browser && attributes.has(Attribute::ExternalId) {
         let key = Unique::Session.key(attributes.text(Attribute::ExternalId));
         cx.stage.put(Table::Unique, &key, Some(encode_owner(id.as_bytes())));
     }
     if kind == CredentialKind::Browser && attributes.has(Attribute::Operator) {
-        people::note_claim(cx, person)?;
+        people::record_operator_claim(cx, person)?;
     }
-    directory::note_arrival(cx, person)?;
+    directory::record_first_sign_in(cx, person)?;
     ring.push((id, kind, expires_s.unwrap_or(i64::MAX)));
     let row = Credential { kind, person, created_us, attributes, data: data.clone() };
     cx.stage.put(Table::Credential, id.as_bytes(), Some(row.encode()));
@@ -252,25 +255,25 @@ pub(super) fn make(
 /// Revokes a credential and the tokens derived from it.
 pub(super) fn end(cx: &mut Cx<'_, '_>, id: CredentialId) -> Checked {
     let Some(found) = credential(cx.stage, id)? else { return Ok(Err(Refusal::CredentialUnknown)) };
-    if !may_keep(cx, found.person)? {
+    if !may_manage(cx, found.person)? {
         return Ok(Err(Refusal::CredentialUnknown));
     }
     if cx.rule == RuleId::OperatorsOperate.number()
-        && let Err(refusal) = two_person::check_ends(cx, &id.to_string())?
+        && let Err(refusal) = two_person::check_can_revoke(cx, &id.to_string())?
     {
         return Ok(Err(refusal));
     }
     // Otherwise a single operator could lock out the users who approve or reject their requests.
-    let comes_by_it = matches!(found.kind, CredentialKind::Password | CredentialKind::Passkey);
-    if comes_by_it && cx.rule == RuleId::OperatorsOperate.number() && cx.actor != found.person {
-        let known = account(cx.stage, found.person)?.attributes;
-        if people::is_second(&known) || people::is_claimed(&known, cx.time_us) {
+    let is_sign_in_method = matches!(found.kind, CredentialKind::Password | CredentialKind::Passkey);
+    if is_sign_in_method && cx.rule == RuleId::OperatorsOperate.number() && cx.actor != found.person {
+        let attributes = account(cx.stage, found.person)?.attributes;
+        if people::is_approver(&attributes) || people::has_operator_claim(&attributes, cx.time_us) {
             return Ok(Err(Refusal::IsOperator));
         }
     }
     let mut ring = keyring(cx.stage, found.person)?;
-    ring.retain(|one| one.0 != id);
-    if let Err(refusal) = end_row(cx, id, found.expires_s())? {
+    ring.retain(|entry| entry.0 != id);
+    if let Err(refusal) = revoke_row(cx, id, found.expires_s())? {
         return Ok(Err(refusal));
     }
     cx.stage.put(Table::Keyring, found.person.as_bytes(), Some(encode_keyring(&ring)));
@@ -279,18 +282,18 @@ pub(super) fn end(cx: &mut Cx<'_, '_>, id: CredentialId) -> Checked {
 
 /// Deletes a credential and publishes its revocation. The revocation must last as long as routers may have the
 /// credential cached, or accept tokens derived from it.
-fn end_row(cx: &mut Cx<'_, '_>, id: CredentialId, expires_s: i64) -> Checked {
+fn revoke_row(cx: &mut Cx<'_, '_>, id: CredentialId, expires_s: i64) -> Checked {
     let until_s = expires_s.min(cx.time_us.div_euclid(1_000_000) + DERIVED_TOKEN_LIFE_S);
     if let Err(refusal) = revocations::revoke_token(cx.stage, cx.view, &id.to_string(), until_s.max(1), cx.time_us)? {
         return Ok(Err(refusal));
     }
-    forget(cx.stage, id)?;
+    delete_row(cx.stage, id)?;
     Ok(Ok(()))
 }
 
 /// Deletes a credential's row and its session index entry, unless that entry now points to another credential.
-fn forget(stage: &mut Stage<'_>, id: CredentialId) -> Result<(), ReadFailed> {
-    push::end_of_browser(stage, id)?;
+fn delete_row(stage: &mut Stage<'_>, id: CredentialId) -> Result<(), ReadFailed> {
+    push::remove_for_browser(stage, id)?;
     let found = credential(stage, id)?.filter(|found| found.attributes.has(Attribute::ExternalId));
     if let Some(found) = found {
         let key = Unique::Session.key(found.attributes.text(Attribute::ExternalId));
@@ -317,9 +320,9 @@ pub(super) fn accept(
     let Some(found) = found.filter(|found| found.expires_s() > now_s) else {
         return Ok(Err(Refusal::CredentialUnknown));
     };
-    let host = account(cx.stage, found.person)?.attributes;
-    let invites = found.person == PersonId::SYSTEM || two_person::is_operator(&host, cx.time_us);
-    if host.has(Attribute::Inactive) || (cx.level >= SECOND_PEOPLE && !invites) {
+    let inviter_attributes = account(cx.stage, found.person)?.attributes;
+    let may_invite = found.person == PersonId::SYSTEM || two_person::is_operator(&inviter_attributes, cx.time_us);
+    if inviter_attributes.has(Attribute::Inactive) || (cx.level >= TWO_PERSON_RULE && !may_invite) {
         // An invitation is void once its inviter is deactivated or is no longer an operator.
         return Ok(Err(Refusal::CredentialUnknown));
     }
@@ -328,41 +331,42 @@ pub(super) fn accept(
         return Ok(Err(Refusal::InvalidContent));
     }
     let operator = found.attributes.has(Attribute::Operator);
-    if operator && let Err(refusal) = acts::have_room(cx.stage)? {
+    if operator && let Err(refusal) = acts::check_capacity(cx.stage)? {
         return Ok(Err(refusal));
     }
     let guest = match found.attributes.id(Attribute::Guest) {
         Some(guest) => {
-            let known = account(cx.stage, guest)?.attributes;
-            if known.has(Attribute::Inactive) {
+            let guest_attributes = account(cx.stage, guest)?.attributes;
+            if guest_attributes.has(Attribute::Inactive) {
                 return Ok(Err(Refusal::PersonInactive));
             }
             // The user may have gained privileges since the invitation was created.
-            if found.person != PersonId::SYSTEM && has_power(cx, guest, &known)? {
+            if found.person != PersonId::SYSTEM && is_privileged(cx, guest, &guest_attributes)? {
                 return Ok(Err(Refusal::IsOperator));
             }
             guest
         }
         None => {
-            let named = attributes.has(Attribute::UserName) && attributes.fits(&[Attribute::Name, Attribute::UserName]);
+            let named =
+                attributes.has(Attribute::UserName) && attributes.is_valid(&[Attribute::Name, Attribute::UserName]);
             if !named || is_known(cx.stage, person)? {
                 return Ok(Err(Refusal::InvalidContent));
             }
-            let said = |attribute| found.attributes.get(attribute);
-            let account = attributes.clone().with(Attribute::Email, said(Attribute::Email));
-            let account = account.with(Attribute::Zone, said(Attribute::Zone));
-            let account = account.with(Attribute::Ends, said(Attribute::Ends));
+            let from_invitation = |attribute| found.attributes.get(attribute);
+            let account = attributes.clone().with(Attribute::Email, from_invitation(Attribute::Email));
+            let account = account.with(Attribute::Zone, from_invitation(Attribute::Zone));
+            let account = account.with(Attribute::Ends, from_invitation(Attribute::Ends));
             if let Err(refusal) = people::make(cx, person, OWN_ISSUER, &invitation.to_string(), &account)? {
                 return Ok(Err(refusal));
             }
-            if cx.level >= GOVERNED_CONTENT && account.get(Attribute::Name) != said(Attribute::Name) {
+            if cx.level >= GOVERNED_CONTENT && account.get(Attribute::Name) != from_invitation(Attribute::Name) {
                 // The invitation has the name that the company assigned.
                 let made = people::account(cx.stage, person)?;
                 directory::amend(cx, person, made, &social::name_origin(&found.attributes, true));
             }
             if cx.level >= GOVERNED_CONTENT && account.has(Attribute::Email) {
                 // The inviter chose the address, and must not be able to send a reset link to it.
-                let (inviter, made) = (acts::voice(cx.stage, found.person)?, people::account(cx.stage, person)?);
+                let (inviter, made) = (acts::principal(cx.stage, found.person)?, people::account(cx.stage, person)?);
                 directory::amend(cx, person, made, &Attributes::default().with(Attribute::EmailBy, inviter.as_bytes()));
             }
             person
@@ -379,14 +383,14 @@ pub(super) fn accept(
         revocations::link(cx.stage, guest, OWN_ISSUER, &invitation.to_string());
     }
     let mut ring = keyring(cx.stage, found.person)?;
-    ring.retain(|one| one.0 != invitation);
+    ring.retain(|entry| entry.0 != invitation);
     cx.stage.put(Table::Keyring, found.person.as_bytes(), Some(encode_keyring(&ring)));
     cx.stage.put(Table::Credential, invitation.as_bytes(), None);
     if operator { acts::invited_operator(cx, found.person, guest) } else { Ok(Ok(())) }
 }
 
 /// Records that the credential was used today.
-pub(super) fn note_use(cx: &mut Cx<'_, '_>, id: CredentialId) -> Checked {
+pub(super) fn record_use(cx: &mut Cx<'_, '_>, id: CredentialId) -> Checked {
     let Some(mut found) = credential(cx.stage, id)? else { return Ok(Err(Refusal::CredentialUnknown)) };
     let now_s = cx.time_us.div_euclid(1_000_000);
     found.attributes.set_number(Attribute::UsedS, Some(now_s - now_s.rem_euclid(24 * 3_600)));

@@ -3,15 +3,15 @@
 //! directory that routers read by LDAP is exempt, as no operator controls it.
 
 use super::attributes::{Attribute, Attributes};
+use super::change::ApprovalAction;
 use super::credentials::{self, password_id};
-use super::deed::Deed;
 use super::people::{self, account};
 use super::rows::Account;
 use super::{Checked, Cx, acts, audit, two_person};
 use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::level::{GOVERNED_CONTENT, SECOND_PEOPLE};
+use crate::level::{GOVERNED_CONTENT, TWO_PERSON_RULE};
 use crate::meta::people::{enrolled, revoke};
 use crate::meta::rows::subject_key;
 use crate::rules::rule_id::RuleId;
@@ -24,30 +24,30 @@ pub(super) const SIGN_INS_OPEN_US: i64 = 24 * 3_600 * 1_000_000;
 /// Whether the command was sent with a directory token. The LDAP sync's account does not count: it is a bot without an
 /// owner.
 pub(super) fn is_token(cx: &Cx<'_, '_>) -> Result<bool, ReadFailed> {
-    if cx.level < SECOND_PEOPLE || cx.rule != RuleId::DirectoryKeepsPeople.number() || cx.actor == PersonId::SYSTEM {
+    if cx.level < TWO_PERSON_RULE || cx.rule != RuleId::DirectoryKeepsPeople.number() || cx.actor == PersonId::SYSTEM {
         return Ok(false);
     }
-    Ok(!account(cx.stage, acts::voice(cx.stage, cx.actor)?)?.attributes.has(Attribute::Bot))
+    Ok(!account(cx.stage, acts::principal(cx.stage, cx.actor)?)?.attributes.has(Attribute::Bot))
 }
 
 /// Returns the attribute change that records a user's first sign-in.
-pub fn arrival() -> Attributes {
+pub fn first_sign_in_change() -> Attributes {
     Attributes::default().with(Attribute::Awaited, [])
 }
 
 /// Records a user's first sign-in. From then on, the account may have messages that an impersonator could read.
-pub(super) fn note_arrival(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), ReadFailed> {
-    let known = account(cx.stage, person)?;
-    if known.attributes.has(Attribute::Awaited) {
-        amend(cx, person, known, &arrival());
+pub(super) fn record_first_sign_in(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), ReadFailed> {
+    let current = account(cx.stage, person)?;
+    if current.attributes.has(Attribute::Awaited) {
+        amend(cx, person, current, &first_sign_in_change());
     }
     Ok(())
 }
 
 /// Changes attributes that directories never see. Keeps the revision, so that the version a directory has read stays
 /// valid.
-pub(super) fn amend(cx: &mut Cx<'_, '_>, person: PersonId, known: Account, changes: &Attributes) {
-    let amended = Account { attributes: known.attributes.changed(changes), ..known };
+pub(super) fn amend(cx: &mut Cx<'_, '_>, person: PersonId, current: Account, changes: &Attributes) {
+    let amended = Account { attributes: current.attributes.changed(changes), ..current };
     cx.stage.put(Table::Account, person.as_bytes(), Some(amended.encode()));
 }
 
@@ -63,22 +63,22 @@ pub(super) fn prepare_link(cx: &mut Cx<'_, '_>, person: PersonId, issuer: &str, 
     if !is_token(cx)? || enrolled(cx.stage, issuer, subject)? == Some(person) {
         return Ok(Ok(()));
     }
-    let known = account(cx.stage, person)?;
-    if credentials::has_power(cx, person, &known.attributes)? {
+    let current = account(cx.stage, person)?;
+    if credentials::is_privileged(cx, person, &current.attributes)? {
         return Ok(Err(Refusal::IsOperator));
     }
-    if known.attributes.has(Attribute::Awaited) {
+    if current.attributes.has(Attribute::Awaited) {
         // The router has required an approval if the user already has rooms.
         if cx.level >= GOVERNED_CONTENT {
-            audit::note(cx, Kind::SubjectLinked);
+            audit::index_event(cx, Kind::SubjectLinked);
         }
-        cx.stage.put(Table::Subject, known.attributes.get(Attribute::Awaited), None);
-        amend(cx, person, known, &Attributes::default().with(Attribute::Awaited, subject_key(issuer, subject)));
+        cx.stage.put(Table::Subject, current.attributes.get(Attribute::Awaited), None);
+        amend(cx, person, current, &Attributes::default().with(Attribute::Awaited, subject_key(issuer, subject)));
         return Ok(Ok(()));
     }
     let open = check_sign_ins_open(cx)?;
     if open.is_ok() {
-        audit::note(cx, Kind::SubjectLinked);
+        audit::index_event(cx, Kind::SubjectLinked);
     }
     Ok(open)
 }
@@ -102,12 +102,12 @@ pub(super) fn check_change(cx: &Cx<'_, '_>, person: PersonId, before: &Attribute
 }
 
 /// Checks that the actor is a directory token that may request this change.
-pub(super) fn check_asks(cx: &Cx<'_, '_>, deed: Deed) -> Checked {
-    let is_needed = match deed {
-        Deed::LockOut(person) => {
+pub(super) fn check_request(cx: &Cx<'_, '_>, action: ApprovalAction) -> Checked {
+    let is_needed = match action {
+        ApprovalAction::LockOut(person) => {
             two_person::is_protected(cx, person)? && !account(cx.stage, person)?.attributes.has(Attribute::Inactive)
         }
-        _ => deed == Deed::ChangeSignIns(cx.actor),
+        _ => action == ApprovalAction::ChangeSignIns(cx.actor),
     };
     Ok(if is_needed && is_token(cx)? { Ok(()) } else { Err(Refusal::InvalidAction) })
 }
@@ -115,7 +115,7 @@ pub(super) fn check_asks(cx: &Cx<'_, '_>, deed: Deed) -> Checked {
 /// Revokes the tokens of a user whose lockout awaits approval. A user who has really left cannot sign in at the
 /// identity provider again, while any other user can. As for a single operator, this happens at most once a day.
 pub(super) fn sign_out(cx: &mut Cx<'_, '_>, person: PersonId) -> Checked {
-    if two_person::were_ended_lately(cx, person) {
+    if two_person::was_revoked_recently(cx, person) {
         return Ok(Ok(()));
     }
     revoke(cx.stage, cx.view, person, 0, cx.time_us)
@@ -123,15 +123,15 @@ pub(super) fn sign_out(cx: &mut Cx<'_, '_>, person: PersonId) -> Checked {
 
 /// Applies an approved lockout: deactivates the account and revokes its tokens.
 pub(super) fn lock_out(cx: &mut Cx<'_, '_>, person: PersonId) -> Checked {
-    let known = account(cx.stage, person)?;
-    people::put(cx, person, &known, &known.attributes.clone().with(Attribute::Inactive, [1]))?;
+    let current = account(cx.stage, person)?;
+    people::put(cx, person, &current, &current.attributes.clone().with(Attribute::Inactive, [1]))?;
     revoke(cx.stage, cx.view, person, 0, cx.time_us)
 }
 
 /// Applies an approval that lets a directory change sign-in names for a day.
 pub(super) fn open_sign_ins(cx: &mut Cx<'_, '_>, directory: PersonId) -> Result<(), ReadFailed> {
-    let known = account(cx.stage, directory)?;
-    let mut allowed = known.attributes.clone();
+    let current = account(cx.stage, directory)?;
+    let mut allowed = current.attributes.clone();
     allowed.set_number(Attribute::SignInsOpenUntil, Some(cx.time_us + SIGN_INS_OPEN_US));
-    people::put(cx, directory, &known, &allowed)
+    people::put(cx, directory, &current, &allowed)
 }

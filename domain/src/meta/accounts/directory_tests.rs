@@ -35,7 +35,7 @@ fn change(person: PersonId, attribute: Attribute, value: impl AsRef<[u8]>) -> Ac
     AccountAction::ChangeAccount { person, revision: 0, changes: Attributes::default().with(attribute, value) }
 }
 
-fn comes_by(world: &World, subject: &str) -> Option<PersonId> {
+fn linked_person(world: &World, subject: &str) -> Option<PersonId> {
     let Ok(found) = find_person(&world.rows, ISSUER, subject);
     found.map(|found| found.person)
 }
@@ -47,9 +47,9 @@ fn directory_may_replace_subject_only_before_first_sign_in() {
     world.ok(BOT, DIRECTORY, make(NEW, "nickname", Attributes::default().with(Attribute::UserName, "new")));
     world.ok(BOT, DIRECTORY, link(NEW, "spare"));
     world.ok(BOT, DIRECTORY, link(NEW, "oid"));
-    assert_eq!(["nickname", "spare", "oid"].map(|subject| comes_by(&world, subject)), [None, None, Some(NEW)]);
-    let arrives = AccountAction::ChangeAccount { person: NEW, revision: 0, changes: arrival() };
-    world.ok(PersonId::SYSTEM, RuleId::ClusterKeepsItself, arrives);
+    assert_eq!(["nickname", "spare", "oid"].map(|subject| linked_person(&world, subject)), [None, None, Some(NEW)]);
+    let first_sign_in = AccountAction::ChangeAccount { person: NEW, revision: 0, changes: first_sign_in_change() };
+    world.ok(PersonId::SYSTEM, RuleId::ClusterKeepsItself, first_sign_in);
     assert_eq!(world.account(NEW).revision, 1, "the directory sees no change");
     assert_eq!(world.refused(BOT, DIRECTORY, link(NEW, "spare")), Refusal::SecondPerson);
     assert_eq!(world.refused(BOT, DIRECTORY, change(NEW, Attribute::Awaited, [1; 32])), Refusal::InvalidContent);
@@ -59,24 +59,32 @@ fn directory_may_replace_subject_only_before_first_sign_in() {
 fn linking_second_subject_needs_approval_and_excludes_auditors() {
     let mut world = with_directory();
     assert_eq!(world.refused(BOT, DIRECTORY, link(ANN, "spare")), Refusal::SecondPerson);
-    let ask = AccountAction::AskAct(Deed::ChangeSignIns(BOT));
-    assert_eq!(world.refused(OLGA, OPERATE, ask.clone()), Refusal::InvalidAction, "Ben could approve it for his own directory");
-    world.ok(BOT, DIRECTORY, ask.clone());
-    assert_eq!(world.refused(BOT, DIRECTORY, ask), Refusal::SecondPerson, "already pending");
-    assert_eq!(world.refused(BEN, OPERATE, AccountAction::ConfirmAct(2)), Refusal::OwnAct);
-    world.ok(OLGA, OPERATE, AccountAction::ConfirmAct(2));
-    assert_eq!(world.refused(BEN, DIRECTORY, link(ANN, "spare")), Refusal::SecondPerson, "approved for another directory");
+    let request = AccountAction::RequestApproval(ApprovalAction::ChangeSignIns(BOT));
+    assert_eq!(
+        world.refused(OLGA, OPERATE, request.clone()),
+        Refusal::InvalidAction,
+        "Ben could approve it for his own directory"
+    );
+    world.ok(BOT, DIRECTORY, request.clone());
+    assert_eq!(world.refused(BOT, DIRECTORY, request), Refusal::SecondPerson, "already pending");
+    assert_eq!(world.refused(BEN, OPERATE, AccountAction::Approve(2)), Refusal::OwnAct);
+    world.ok(OLGA, OPERATE, AccountAction::Approve(2));
+    assert_eq!(
+        world.refused(BEN, DIRECTORY, link(ANN, "spare")),
+        Refusal::SecondPerson,
+        "approved for another directory"
+    );
     world.ok(BOT, DIRECTORY, link(ANN, "spare"));
-    assert_eq!(comes_by(&world, "spare"), Some(ANN));
+    assert_eq!(linked_person(&world, "spare"), Some(ANN));
 
     let case = "7".to_owned();
     let save = AuditAction::SaveCase { number: case.clone(), title: "Ann".into(), closed: false };
     world.ok(OLGA, OPERATE, AccountAction::Audit(save));
     let (scope, ends_us) = (ScopeId::from_bytes([3; 16]), world.now_us + 3_600_000_000);
     let extent = Extent { people: vec![ANN], ..Extent::default() };
-    let ask = AuditAction::AskScope { scope, case, auditor: CID, extent, ends_us, grant: Grant::Reading };
-    world.ok(OLGA, OPERATE, AccountAction::Audit(ask));
-    world.ok(BEN, OPERATE, AccountAction::ConfirmAct(3));
+    let request = AuditAction::AskScope { scope, case, auditor: CID, extent, ends_us, grant: Grant::Reading };
+    world.ok(OLGA, OPERATE, AccountAction::Audit(request));
+    world.ok(BEN, OPERATE, AccountAction::Approve(3));
     assert_eq!(world.refused(BOT, DIRECTORY, link(CID, "another")), Refusal::IsOperator);
 
     world.now_us += SIGN_INS_OPEN_US;
@@ -86,23 +94,27 @@ fn linking_second_subject_needs_approval_and_excludes_auditors() {
 #[test]
 fn directory_token_needs_approval_to_lock_out_operator() {
     let mut world = with_directory();
-    world.ok(OLGA, OPERATE, AccountAction::AskAct(Deed::SetOperator { person: CID, operator: true }));
-    world.ok(BEN, OPERATE, AccountAction::ConfirmAct(2));
+    world.ok(
+        OLGA,
+        OPERATE,
+        AccountAction::RequestApproval(ApprovalAction::SetOperator { person: CID, operator: true }),
+    );
+    world.ok(BEN, OPERATE, AccountAction::Approve(2));
     world.ok(BOT, DIRECTORY, change(ANN, Attribute::Inactive, [1]));
     assert_eq!(world.refused(BOT, DIRECTORY, change(OLGA, Attribute::Inactive, [1])), Refusal::IsOperator);
     assert_eq!(world.refused(BOT, DIRECTORY, change(OLGA, Attribute::UserName, "nobody")), Refusal::SecondPerson);
     world.ok(BOT, DIRECTORY, change(CID, Attribute::UserName, "renamed, as Cid has no password"));
 
     let epoch = |world: &World| world.meta.view().epoch_of(OLGA).epoch;
-    let (before, ask) = (epoch(&world), AccountAction::AskAct(Deed::LockOut(OLGA)));
-    world.ok(BOT, DIRECTORY, ask.clone());
-    world.ok(BEN, OPERATE, AccountAction::RefuseAct(3));
-    world.ok(BOT, DIRECTORY, ask);
+    let (before, request) = (epoch(&world), AccountAction::RequestApproval(ApprovalAction::LockOut(OLGA)));
+    world.ok(BOT, DIRECTORY, request.clone());
+    world.ok(BEN, OPERATE, AccountAction::Reject(3));
+    world.ok(BOT, DIRECTORY, request);
     assert_eq!(epoch(&world), before + 1, "repeated requests do not block others");
-    assert_eq!(world.refused(OLGA, OPERATE, AccountAction::RefuseAct(4)), Refusal::AboutYou);
-    assert_eq!(world.refused(BEN, OPERATE, AccountAction::ConfirmAct(4)), Refusal::OwnAct);
+    assert_eq!(world.refused(OLGA, OPERATE, AccountAction::Reject(4)), Refusal::AboutYou);
+    assert_eq!(world.refused(BEN, OPERATE, AccountAction::Approve(4)), Refusal::OwnAct);
     assert!(!world.account(OLGA).attributes.has(Attribute::Inactive));
-    world.ok(CID, OPERATE, AccountAction::ConfirmAct(4));
+    world.ok(CID, OPERATE, AccountAction::Approve(4));
     assert!(world.account(OLGA).attributes.has(Attribute::Inactive));
     assert_eq!(epoch(&world), before + 2);
     world.ok(BOT, DIRECTORY, change(OLGA, Attribute::UserName, ""));
@@ -122,8 +134,8 @@ fn reset_link_is_not_mailed_to_address_set_by_requester() {
     let mut world = with_directory();
     world.ok(BOT, DIRECTORY, change(ANN, Attribute::Email, "ben@example.com"));
     world.now_us += EMAIL_SETTLED_S * 1_000_000;
-    world.ok(BEN, OPERATE, AccountAction::AskAct(Deed::ResetPassword(ANN)));
-    let mail = AccountAction::MailReset { act: 2, hash: [1; 32] };
+    world.ok(BEN, OPERATE, AccountAction::RequestApproval(ApprovalAction::ResetPassword(ANN)));
+    let mail = AccountAction::MailReset { approval: 2, hash: [1; 32] };
     assert_eq!(world.refused(PersonId::SYSTEM, RuleId::ClusterKeepsItself, mail), Refusal::SecondPerson);
 }
 
@@ -151,8 +163,8 @@ fn the_creator_of_an_account_cannot_send_a_reset_link_to_its_first_address() {
         }
         world.level = 4;
         world.now_us += EMAIL_SETTLED_S * 1_000_000;
-        world.ok(BEN, OPERATE, AccountAction::AskAct(Deed::ResetPassword(NEW)));
-        let mail = AccountAction::MailReset { act: 2, hash: [1; 32] };
+        world.ok(BEN, OPERATE, AccountAction::RequestApproval(ApprovalAction::ResetPassword(NEW)));
+        let mail = AccountAction::MailReset { approval: 2, hash: [1; 32] };
         assert_eq!(world.refused(PersonId::SYSTEM, RuleId::ClusterKeepsItself, mail), Refusal::SecondPerson);
     }
 }

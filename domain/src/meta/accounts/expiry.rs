@@ -9,7 +9,7 @@ use crate::rules::rule_id::RuleId;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-fn is_over(account: &Attributes, now_us: i64) -> bool {
+fn is_expired(account: &Attributes, now_us: i64) -> bool {
     account.number(Attribute::Ends).is_some_and(|ends_us| ends_us <= now_us)
 }
 
@@ -19,8 +19,8 @@ pub fn overdue_accounts<R: Rows>(rows: &R, limit: usize, now_us: i64) -> Result<
     let mut found = Vec::new();
     rows.scan(Table::Account, &[], &keys::end_of(&[]), false, &mut |key, row| {
         let Account { revision, attributes, .. } = expect_intact(Account::decode(row), Table::Account);
-        let stays = || people::is_second(&attributes) || people::is_claimed(&attributes, now_us);
-        if is_over(&attributes, now_us) && !attributes.has(Attribute::Inactive) && !stays() {
+        let is_exempt = || people::is_approver(&attributes) || people::has_operator_claim(&attributes, now_us);
+        if is_expired(&attributes, now_us) && !attributes.has(Attribute::Inactive) && !is_exempt() {
             found.extend(PersonId::from_slice(key).ok().map(|person| (person, revision)));
         }
         found.len() < limit
@@ -30,21 +30,21 @@ pub fn overdue_accounts<R: Rows>(rows: &R, limit: usize, now_us: i64) -> Result<
 
 /// Validates a change to an account's expiry, and adjusts `after` if the change reactivates an expired account.
 /// `is_approver` is true for users who can approve requests.
-pub(super) fn settle(
+pub(super) fn apply_expiry(
     cx: &Cx<'_, '_>,
     changes: &Attributes,
-    is_second: bool,
+    is_approver: bool,
     after: &mut Attributes,
 ) -> Result<(), Refusal> {
     let by_operator = cx.rule == RuleId::OperatorsOperate.number();
-    if changes.speaks_of(Attribute::Ends) && !by_operator {
+    if changes.mentions(Attribute::Ends) && !by_operator {
         return Err(Refusal::NotOperator);
     }
-    if changes.has(Attribute::Ends) && is_second {
+    if changes.has(Attribute::Ends) && is_approver {
         return Err(Refusal::IsOperator);
     }
-    let lets_in = changes.speaks_of(Attribute::Inactive) && !after.has(Attribute::Inactive);
-    if lets_in && is_over(after, cx.time_us) {
+    let reactivates = changes.mentions(Attribute::Inactive) && !after.has(Attribute::Inactive);
+    if reactivates && is_expired(after, cx.time_us) {
         // Reactivation by an operator removes the expiry. The company's directory does not know about the expiry, so it
         // cannot reactivate the account.
         let change = if by_operator { (Attribute::Ends, &[][..]) } else { (Attribute::Inactive, &[1][..]) };
@@ -58,7 +58,7 @@ mod tests {
     use super::super::AccountAction;
     use super::super::tests::{BEN, World};
     use super::*;
-    use crate::level::ACCOUNTS_END;
+    use crate::level::ACCOUNT_EXPIRY;
 
     const OLGA: PersonId = PersonId::from_bytes([0x01; 16]);
 
@@ -70,17 +70,17 @@ mod tests {
     #[test]
     fn only_operators_set_expiry_or_reactivate_expired_accounts() {
         let mut world = World::with_operator();
-        world.level = ACCOUNTS_END;
+        world.level = ACCOUNT_EXPIRY;
         let (operate, directory) = (RuleId::OperatorsOperate, RuleId::DirectoryKeepsPeople);
         let ends_us = world.now_us + 1_000_000;
         let end = |person| change(person, Attribute::Ends, &ends_us.to_be_bytes());
-        assert_eq!(end(BEN).since(), ACCOUNTS_END, "earlier releases cannot decode it");
+        assert_eq!(end(BEN).min_level(), ACCOUNT_EXPIRY, "earlier releases cannot decode it");
         assert_eq!(world.refused(BEN, operate, end(OLGA)), Refusal::IsOperator);
         world.ok(OLGA, operate, end(BEN));
-        let never = || change(BEN, Attribute::Ends, &[]);
-        assert_eq!(world.refused(PersonId::SYSTEM, directory, never()), Refusal::NotOperator);
+        let clear_expiry = || change(BEN, Attribute::Ends, &[]);
+        assert_eq!(world.refused(PersonId::SYSTEM, directory, clear_expiry()), Refusal::NotOperator);
         assert!(matches!(
-            world.refused(BEN, RuleId::PeopleKeepAccounts, never()),
+            world.refused(BEN, RuleId::PeopleKeepAccounts, clear_expiry()),
             Refusal::InvalidContent | Refusal::Managed
         ));
         let overdue = |world: &World, now_us| overdue_accounts(&world.rows, 10, now_us);

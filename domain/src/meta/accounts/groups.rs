@@ -2,13 +2,13 @@
 
 use super::attributes::{Attribute, Attributes};
 use super::names::Unique;
-use super::people::{are_free, is_known, replace_uniques, replace_words, unique_keys};
+use super::people::{check_keys_free, is_known, replace_uniques, replace_words, unique_keys};
 use super::rows::Account;
-use super::{Checked, Cx, audit, voice};
+use super::{Checked, Cx, audit, principal};
 use crate::base::ids::{GroupId, PersonId};
 use crate::base::refusal::Refusal;
 use crate::base::wire::{CodecError, Reader, Write};
-use crate::level::SECOND_PEOPLE;
+use crate::level::TWO_PERSON_RULE;
 use crate::limits::{MAX_GROUP_MEMBERS, MAX_PAGE};
 use crate::stage::Stage;
 use crate::store::dyn_rows::ReadFailed;
@@ -47,7 +47,7 @@ impl Added {
 
 const ADDED_VERSION: u8 = 1;
 
-const OF_GROUP: &[Attribute] = &[Attribute::Name, Attribute::ExternalId, Attribute::Managed];
+const GROUP_ATTRIBUTES: &[Attribute] = &[Attribute::Name, Attribute::ExternalId, Attribute::Managed];
 
 fn group(stage: &Stage<'_>, id: GroupId) -> Result<Option<Account>, ReadFailed> {
     Ok(stage.get(Table::Group, id.as_bytes())?.map(|row| expect_intact(Account::decode(&row), Table::Group)))
@@ -76,11 +76,11 @@ pub(super) fn change(cx: &mut Cx<'_, '_>, id: GroupId, revision: u64, changes: &
 
 fn put(cx: &mut Cx<'_, '_>, id: GroupId, before: &Account, changes: &Attributes) -> Checked {
     let attributes = before.attributes.changed(changes);
-    if !changes.fits(OF_GROUP) || !attributes.has(Attribute::Name) {
+    if !changes.is_valid(GROUP_ATTRIBUTES) || !attributes.has(Attribute::Name) {
         return Ok(Err(Refusal::InvalidContent));
     }
     let (old, new) = (uniques(&before.attributes), uniques(&attributes));
-    if let Err(refusal) = are_free(cx.stage, id.as_bytes(), &new)? {
+    if let Err(refusal) = check_keys_free(cx.stage, id.as_bytes(), &new)? {
         return Ok(Err(refusal));
     }
     replace_uniques(cx.stage, &old, &new, id.as_bytes());
@@ -107,21 +107,22 @@ pub(super) fn change_members(cx: &mut Cx<'_, '_>, id: GroupId, add: &[PersonId],
     if row.members + add.len() as u64 > MAX_GROUP_MEMBERS {
         return Ok(Err(Refusal::TooMany));
     }
-    let by = voice(cx.stage, cx.actor)?;
-    for (people, there) in [(add, true), (remove, false)] {
+    let by = principal(cx.stage, cx.actor)?;
+    for (people, is_member) in [(add, true), (remove, false)] {
         for person in people {
-            let (member, of) =
+            let (member, reverse) =
                 (keys::pair(id.as_bytes(), person.as_bytes()), keys::pair(person.as_bytes(), id.as_bytes()));
-            if cx.stage.get(Table::GroupMember, &member)?.is_some() == there {
+            if cx.stage.get(Table::GroupMember, &member)?.is_some() == is_member {
                 continue;
             }
-            if !there {
-                audit::left(cx, id, *person)?;
+            if !is_member {
+                audit::record_group_exit(cx, id, *person)?;
             }
-            row.members = if there { row.members + 1 } else { row.members - 1 };
-            let value = if cx.level >= SECOND_PEOPLE { Added { by, time_us: cx.time_us }.encode() } else { Vec::new() };
-            cx.stage.put(Table::GroupMember, &member, there.then_some(value));
-            cx.stage.put(Table::PersonGroup, &of, there.then(Vec::new));
+            row.members = if is_member { row.members + 1 } else { row.members - 1 };
+            let value =
+                if cx.level >= TWO_PERSON_RULE { Added { by, time_us: cx.time_us }.encode() } else { Vec::new() };
+            cx.stage.put(Table::GroupMember, &member, is_member.then_some(value));
+            cx.stage.put(Table::PersonGroup, &reverse, is_member.then(Vec::new));
         }
     }
     let attributes = std::mem::take(&mut row.attributes);
@@ -135,7 +136,7 @@ pub(super) fn end(cx: &mut Cx<'_, '_>, id: GroupId) -> Checked {
     if row.members > 0 {
         return Ok(Err(Refusal::GroupInUse));
     }
-    if !cx.view.book.of_group(id).is_none() {
+    if !cx.view.policy.of_group(id).is_empty() {
         // Deleting a group that the policy names could remove an information barrier without approval.
         return Ok(Err(Refusal::GroupInBook));
     }

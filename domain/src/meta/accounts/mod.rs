@@ -7,8 +7,8 @@ mod action;
 mod acts;
 mod attributes;
 pub mod audit;
+mod change;
 mod credentials;
-mod deed;
 mod digest;
 mod directory;
 #[cfg(test)]
@@ -32,32 +32,32 @@ mod two_person;
 mod two_person_tests;
 
 pub use action::{AccountAction, NotesKind};
-pub use acts::{Act, ActState, voice_of};
+pub use acts::{ApprovalRequest, ApprovalState, principal_of};
 pub use attributes::{Attribute, Attributes};
+pub use change::ApprovalAction;
 pub use credentials::{Credential, CredentialKind, DIRECTORY_SUBJECT, OWN_ISSUER, id_of_hash, passkey_id, password_id};
-pub use deed::Deed;
-pub use digest::{DigestWish, MAX_AFTER_HOURS};
-pub use directory::arrival;
+pub use digest::{DigestSettings, MAX_AFTER_HOURS};
+pub use directory::first_sign_in_change;
 pub use expiry::overdue_accounts;
 pub use read::{
-    Group, SearchPage, act, act_asked_at, acts, count_users, credential, credential_by_session, credentials_of,
-    find_group, find_groups, find_people, group, groups, groups_of, members_of, notes, open_acts, owned_bots,
-    person_by_external_id, person_by_user_name,
+    Group, SearchPage, approval_request, approval_requested_at, approval_requests, count_users, credential,
+    credential_by_session, credentials_of, find_group, find_groups, find_people, group, groups, groups_of, members_of,
+    notes, open_approval_requests, owned_bots, person_by_external_id, person_by_user_name,
 };
 pub use roster::{Roster, RosterQuery, roster};
 pub use rows::Account;
 
-pub(super) use acts::{enter as submit_request, voice};
+pub(super) use acts::{principal, submit as submit_request};
 pub(super) use people::{account, is_known};
 pub(super) use rows::row;
-pub(super) use two_person::{check_ends, end_tokens};
+pub(super) use two_person::{check_can_revoke, revoke_all_tokens};
 
 use super::command::MetaCommand;
 use super::view::MetaView;
 use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::level::{ACCOUNTS, OPERATORS_TOLD};
+use crate::level::{ACCOUNTS, OPERATOR_AUDIT};
 use crate::rules::rule_id::RuleId;
 use crate::stage::Stage;
 use crate::store::dyn_rows::ReadFailed;
@@ -103,21 +103,23 @@ pub(super) fn apply(
         }
         AccountAction::ChangeAccount { person, revision, changes } => {
             let done = people::change(cx, *person, *revision, changes)?;
-            let by_operator = cx.rule == RuleId::OperatorsOperate.number() && cx.level >= OPERATORS_TOLD;
-            let told = [Attribute::Inactive, Attribute::Cut, Attribute::Zone, Attribute::Ends];
-            let is_told = told.iter().any(|of| changes.speaks_of(*of));
-            if done.is_ok() && by_operator && is_told {
-                audit::note(cx, Kind::AccountChanged);
+            let by_operator = cx.rule == RuleId::OperatorsOperate.number() && cx.level >= OPERATOR_AUDIT;
+            let audited = [Attribute::Inactive, Attribute::Cut, Attribute::Zone, Attribute::Ends];
+            let is_audited = audited.iter().any(|attribute| changes.mentions(*attribute));
+            if done.is_ok() && by_operator && is_audited {
+                audit::index_event(cx, Kind::AccountChanged);
             }
             Ok(done)
         }
         AccountAction::LinkSubject { person, issuer, subject } => people::link(cx, *person, issuer, subject),
-        AccountAction::KeepNotes { person, kind, revision, text } => people::note(cx, *person, *kind, *revision, text),
+        AccountAction::SaveNotes { person, kind, revision, text } => {
+            people::save_notes(cx, *person, *kind, *revision, text)
+        }
         AccountAction::MakeCredential { id, kind, person, attributes, data } => {
             credentials::make(cx, *id, *kind, *person, attributes, data)
         }
         AccountAction::EndCredential(id) => credentials::end(cx, *id),
-        AccountAction::UseCredential(id) => credentials::note_use(cx, *id),
+        AccountAction::UseCredential(id) => credentials::record_use(cx, *id),
         AccountAction::AcceptInvitation { invitation, person, attributes, data } => {
             credentials::accept(cx, *invitation, *person, attributes, data)
         }
@@ -125,10 +127,10 @@ pub(super) fn apply(
         AccountAction::ChangeGroup { group, revision, changes } => groups::change(cx, *group, *revision, changes),
         AccountAction::ChangeMembers { group, add, remove } => groups::change_members(cx, *group, add, remove),
         AccountAction::EndGroup(group) => groups::end(cx, *group),
-        AccountAction::AskAct(deed) => acts::ask(cx, actor, *deed),
-        AccountAction::ConfirmAct(act) => acts::end(cx, *act, true),
-        AccountAction::RefuseAct(act) => acts::end(cx, *act, false),
-        AccountAction::MailReset { act, hash } => mailed_reset::reset(cx, *act, hash),
+        AccountAction::RequestApproval(change) => acts::request(cx, actor, *change),
+        AccountAction::Approve(number) => acts::decide(cx, *number, true),
+        AccountAction::Reject(number) => acts::decide(cx, *number, false),
+        AccountAction::MailReset { approval: number, hash } => mailed_reset::reset(cx, *number, hash),
         AccountAction::Audit(action) => audit::apply(cx, action),
         AccountAction::Social(action) => social::apply(cx, action),
         AccountAction::Push(action) => push::apply(cx, action),

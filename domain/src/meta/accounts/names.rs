@@ -12,12 +12,12 @@ pub(super) const WORD_BYTES: usize = 16;
 /// The maximum number of indexed words per account.
 const MAX_WORDS: usize = 16;
 /// All letters below this code point (Latin, Greek, Cyrillic) are assigned, so their case mappings are stable.
-const SETTLED: char = '\u{530}';
+const STABLE_CASE_LIMIT: char = '\u{530}';
 /// The combining diacritical marks.
 const MARKS: std::ops::RangeInclusive<char> = '\u{300}'..='\u{36f}';
 
 /// Maps accented letters and ligatures to the ASCII that users type for them.
-const PLAIN: [(&str, &str); 23] = [
+const ASCII_FOLDS: [(&str, &str); 23] = [
     ("àáâãäåāăą", "a"),
     ("çćĉċč", "c"),
     ("ďđð", "d"),
@@ -59,7 +59,7 @@ impl Unique {
         let mut hash = Sha256::new();
         hash.update([self as u8]);
         match self {
-            Self::UserName | Self::GroupName => hash.update(small(text)),
+            Self::UserName | Self::GroupName => hash.update(fold_case(text)),
             Self::ExternalId | Self::GroupExternalId | Self::Session => hash.update(text),
         }
         hash.finalize().into()
@@ -67,10 +67,10 @@ impl Unique {
 }
 
 /// Converts the letters that have a stable case mapping to lower case.
-fn small(text: &str) -> String {
+fn fold_case(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for letter in text.chars() {
-        match letter < SETTLED {
+        match letter < STABLE_CASE_LIMIT {
             true => out.extend(letter.to_lowercase()),
             false => out.push(letter),
         }
@@ -81,14 +81,14 @@ fn small(text: &str) -> String {
 /// Splits a text into lower-case words without diacritics.
 pub(super) fn words(text: &str) -> impl Iterator<Item = String> {
     let mut plain = String::with_capacity(text.len());
-    for letter in small(text).chars().filter(|letter| !MARKS.contains(letter)) {
-        match PLAIN.iter().find(|(letters, _)| !letter.is_ascii() && letters.contains(letter)) {
+    for letter in fold_case(text).chars().filter(|letter| !MARKS.contains(letter)) {
+        match ASCII_FOLDS.iter().find(|(letters, _)| !letter.is_ascii() && letters.contains(letter)) {
             Some((_, typed)) => plain.push_str(typed),
             None => plain.push(letter),
         }
     }
-    let parts = |letter: char| letter.is_ascii() && !letter.is_ascii_alphanumeric();
-    plain.split(parts).filter(|word| !word.is_empty()).map(str::to_owned).collect::<Vec<_>>().into_iter()
+    let is_separator = |letter: char| letter.is_ascii() && !letter.is_ascii_alphanumeric();
+    plain.split(is_separator).filter(|word| !word.is_empty()).map(str::to_owned).collect::<Vec<_>>().into_iter()
 }
 
 /// Returns the words under which an account or group is indexed.

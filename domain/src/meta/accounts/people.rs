@@ -6,7 +6,7 @@ use super::rows::{Account, decode_notes, decode_owner, encode_notes, encode_owne
 use super::{Checked, Cx, NotesKind, acts, audit, directory, expiry, social, two_person};
 use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
-use crate::level::{GOVERNED_CONTENT, SECOND_PEOPLE};
+use crate::level::{GOVERNED_CONTENT, TWO_PERSON_RULE};
 use crate::limits::MAX_NOTES_BYTES;
 use crate::meta::book::Zone;
 use crate::meta::people;
@@ -19,7 +19,7 @@ use crate::store::keys;
 use crate::store::rows::{Table, expect_intact};
 
 /// The attributes that a command may set on an account.
-pub(super) const OF_PERSON: &[Attribute] = &[
+pub(super) const ACCOUNT_ATTRIBUTES: &[Attribute] = &[
     Attribute::Name,
     Attribute::UserName,
     Attribute::ExternalId,
@@ -50,13 +50,13 @@ pub(super) const OF_PERSON: &[Attribute] = &[
 ];
 
 /// The attributes that only operators may set.
-const OF_OPERATORS: [Attribute; 2] = [Attribute::Cut, Attribute::Reach];
+const OPERATOR_ONLY: [Attribute; 2] = [Attribute::Cut, Attribute::Reach];
 
 /// The attributes that users may change themselves, unless the company's directory manages their account.
-const OWN_UNLESS_MANAGED: &[Attribute] = &[Attribute::Name, Attribute::Title, Attribute::Email];
+const SELF_SERVICE_UNLESS_MANAGED: &[Attribute] = &[Attribute::Name, Attribute::Title, Attribute::Email];
 
 /// The attributes that users may always change themselves.
-const OWN: &[Attribute] = &[
+const SELF_SERVICE: &[Attribute] = &[
     Attribute::Office,
     Attribute::TimeZone,
     Attribute::Locale,
@@ -93,7 +93,7 @@ pub(super) fn make(
     subject: &str,
     attributes: &Attributes,
 ) -> Checked {
-    if !attributes.fits(OF_PERSON) || speaks_for_operators(cx, attributes) {
+    if !attributes.is_valid(ACCOUNT_ATTRIBUTES) || violates_operator_only(cx, attributes) {
         return Ok(Err(Refusal::InvalidContent));
     }
     let own = cx.rule == RuleId::PeopleKeepAccounts.number();
@@ -107,8 +107,8 @@ pub(super) fn make(
     if let Err(refusal) = check_zone(cx, attributes) {
         return Ok(Err(refusal));
     }
-    let known = people::enrolled(cx.stage, issuer, subject)?;
-    let id = known.unwrap_or(person);
+    let enrolled_id = people::enrolled(cx.stage, issuer, subject)?;
+    let id = enrolled_id.unwrap_or(person);
     if account(cx.stage, id)?.revision > 0 {
         return Ok(Err(Refusal::AccountExists));
     }
@@ -121,26 +121,26 @@ pub(super) fn make(
     if own && let Err(refusal) = quota::count(cx.stage, cx.actor, Quota::Person, cx.stamp_us)? {
         return Ok(Err(refusal));
     }
-    if known.is_none()
+    if enrolled_id.is_none()
         && let Err(refusal) = people::enroll(cx.stage, id, issuer, subject)?
     {
         return Ok(Err(refusal));
     }
-    let nothing = Account::default();
-    let mut first = nothing.attributes.changed(attributes);
-    if known.is_none() && directory::is_token(cx)? {
+    let empty = Account::default();
+    let mut first = empty.attributes.changed(attributes);
+    if enrolled_id.is_none() && directory::is_token(cx)? {
         first.set(Attribute::Awaited, subject_key(issuer, subject));
     }
     if cx.level >= GOVERNED_CONTENT && first.has(Attribute::Email) {
         first = first.changed(&email_by(cx, id, &first)?);
     }
-    put(cx, id, &nothing, &first)?;
+    put(cx, id, &empty, &first)?;
     if attributes.has(Attribute::Inactive) {
         return people::revoke(cx.stage, cx.view, id, 0, cx.time_us);
     }
-    if known.is_some() && attributes.has(Attribute::Zone) {
+    if enrolled_id.is_some() && attributes.has(Attribute::Zone) {
         // The zone determines at which routers the user may sign in.
-        people::renew(cx.stage, cx.view, id);
+        people::restart_sessions(cx.stage, cx.view, id);
     }
     Ok(Ok(()))
 }
@@ -154,57 +154,57 @@ pub(super) fn change(cx: &mut Cx<'_, '_>, person: PersonId, revision: u64, chang
     if revision != 0 && revision != before.revision {
         return Ok(Err(Refusal::RevisionStale));
     }
-    if cx.actor == PersonId::SYSTEM && *changes == directory::arrival() {
-        directory::note_arrival(cx, person)?;
+    if cx.actor == PersonId::SYSTEM && *changes == directory::first_sign_in_change() {
+        directory::record_first_sign_in(cx, person)?;
         return Ok(Ok(()));
     }
     let allowed = match cx.rule == RuleId::PeopleKeepAccounts.number() {
-        false => changes.fits(OF_PERSON),
-        true if changes.fits(OWN) => true,
+        false => changes.is_valid(ACCOUNT_ATTRIBUTES),
+        true if changes.is_valid(SELF_SERVICE) => true,
         true if before.attributes.has(Attribute::Managed) => return Ok(Err(Refusal::Managed)),
-        true => changes.fits(&[OWN, OWN_UNLESS_MANAGED].concat()),
+        true => changes.is_valid(&[SELF_SERVICE, SELF_SERVICE_UNLESS_MANAGED].concat()),
     };
-    if !allowed || speaks_for_operators(cx, changes) {
+    if !allowed || violates_operator_only(cx, changes) {
         return Ok(Err(Refusal::InvalidContent));
     }
     if let Err(refusal) = check_zone(cx, changes) {
         return Ok(Err(refusal));
     }
     // Only an approval request can revoke an operator claim, or restore a revoked one.
-    let taken = |known: &Attributes| known.number(Attribute::Claimed).is_some_and(|at_s| at_s < 0);
-    if changes.speaks_of(Attribute::Claimed) && (taken(&before.attributes) || taken(changes)) {
+    let is_revoked = |attributes: &Attributes| attributes.number(Attribute::Claimed).is_some_and(|at_s| at_s < 0);
+    if changes.mentions(Attribute::Claimed) && (is_revoked(&before.attributes) || is_revoked(changes)) {
         return Ok(Err(Refusal::NotOperator));
     }
-    if cx.level >= SECOND_PEOPLE
+    if cx.level >= TWO_PERSON_RULE
         && let Err(refusal) = two_person::check_owner(cx, &before.attributes, changes)?
     {
         return Ok(Err(refusal));
     }
     let mut after = before.attributes.changed(changes);
-    if cx.level >= GOVERNED_CONTENT && changes.speaks_of(Attribute::Name) {
+    if cx.level >= GOVERNED_CONTENT && changes.mentions(Attribute::Name) {
         let is_chosen = social::is_own_change(cx.actor, person, changes);
         after = after.changed(&social::name_origin(&before.attributes, is_chosen));
     }
-    let (is_cut, cuts) = (before.attributes.has(Attribute::Cut), changes.has(Attribute::Cut));
-    if cuts || is_cut && cx.rule == RuleId::DirectoryKeepsPeople.number() {
+    let (was_suspended, suspends) = (before.attributes.has(Attribute::Cut), changes.has(Attribute::Cut));
+    if suspends || was_suspended && cx.rule == RuleId::DirectoryKeepsPeople.number() {
         // A suspension overrides the company's directory.
         after.set_flag(Attribute::Inactive, true);
-    } else if is_cut && !after.has(Attribute::Inactive) {
+    } else if was_suspended && !after.has(Attribute::Inactive) {
         after = after.changed(&Attributes::default().with(Attribute::Cut, []));
     }
     // A suspension revokes tokens even if the account was inactive, since the user may have found a way in.
-    let locked_out = after.has(Attribute::Inactive) && (cuts || !before.attributes.has(Attribute::Inactive));
+    let locked_out = after.has(Attribute::Inactive) && (suspends || !before.attributes.has(Attribute::Inactive));
     // Otherwise a single operator could remove the second approver.
-    let officer = cx.level >= SECOND_PEOPLE && after.has(Attribute::Officer);
-    let is_operator = officer || after.has(Attribute::Operator) || is_claimed(&after, cx.time_us);
+    let officer = cx.level >= TWO_PERSON_RULE && after.has(Attribute::Officer);
+    let is_operator = officer || after.has(Attribute::Operator) || has_operator_claim(&after, cx.time_us);
     if locked_out && cx.rule == RuleId::OperatorsOperate.number() && is_operator {
         return Ok(Err(Refusal::IsOperator));
     }
-    if let Err(refusal) = expiry::settle(cx, changes, is_operator, &mut after) {
+    if let Err(refusal) = expiry::apply_expiry(cx, changes, is_operator, &mut after) {
         return Ok(Err(refusal));
     }
     // External users can sign in only at DMZ routers, which a company may not have, so this could lock the user out.
-    let is_outside = |known: &Attributes| known.number(Attribute::Zone) == Some(Zone::Outside as i64);
+    let is_outside = |attributes: &Attributes| attributes.number(Attribute::Zone) == Some(Zone::Outside as i64);
     if is_outside(&after) && !is_outside(&before.attributes) && two_person::is_protected(cx, person)? {
         return Ok(Err(Refusal::IsOperator));
     }
@@ -214,42 +214,42 @@ pub(super) fn change(cx: &mut Cx<'_, '_>, person: PersonId, revision: u64, chang
     if let Err(refusal) = directory::check_change(cx, person, &before.attributes, &after)? {
         return Ok(Err(refusal));
     }
-    if cx.level >= SECOND_PEOPLE && after.get(Attribute::Email) != before.attributes.get(Attribute::Email) {
+    if cx.level >= TWO_PERSON_RULE && after.get(Attribute::Email) != before.attributes.get(Attribute::Email) {
         after = after.changed(&email_by(cx, person, &before.attributes)?);
     }
     put(cx, person, &before, &after)?;
-    if changes.speaks_of(Attribute::Claimed) && is_claimed(&after, cx.time_us) {
+    if changes.mentions(Attribute::Claimed) && has_operator_claim(&after, cx.time_us) {
         acts::list_claimed(cx, person)?;
     }
     if locked_out {
         return people::revoke(cx.stage, cx.view, person, 0, cx.time_us);
     }
-    let other_owner = cx.level >= SECOND_PEOPLE && changes.speaks_of(Attribute::Owner);
+    let other_owner = cx.level >= TWO_PERSON_RULE && changes.mentions(Attribute::Owner);
     if after.get(Attribute::Zone) != before.attributes.get(Attribute::Zone) || other_owner {
         // The change affects at which routers the user may sign in.
-        people::renew(cx.stage, cx.view, person);
+        people::restart_sessions(cx.stage, cx.view, person);
     }
     Ok(Ok(()))
 }
 
 /// Returns the attribute change that records who set the user's e-mail address.
 fn email_by(cx: &Cx<'_, '_>, person: PersonId, before: &Attributes) -> Result<Attributes, ReadFailed> {
-    let by = acts::voice(cx.stage, cx.actor)?;
+    let by = acts::principal(cx.stage, cx.actor)?;
     let by_other = by != person && (cx.level >= GOVERNED_CONTENT || !before.has(Attribute::Awaited));
     Ok(Attributes::default().with(Attribute::EmailBy, if by_other { &by.as_bytes()[..] } else { &[] }))
 }
 
 /// Whether a non-operator tries to set an attribute that is reserved for operators.
-fn speaks_for_operators(cx: &Cx<'_, '_>, told: &Attributes) -> bool {
-    cx.rule != RuleId::OperatorsOperate.number() && OF_OPERATORS.iter().any(|attribute| told.speaks_of(*attribute))
+fn violates_operator_only(cx: &Cx<'_, '_>, changes: &Attributes) -> bool {
+    cx.rule != RuleId::OperatorsOperate.number() && OPERATOR_ONLY.iter().any(|attribute| changes.mentions(*attribute))
 }
 
 /// Validates the zone attribute. A zone needs an active policy, since nothing else restricts external users.
-pub(super) fn check_zone(cx: &Cx<'_, '_>, told: &Attributes) -> Result<(), Refusal> {
-    match told.number(Attribute::Zone).map(Zone::from_number) {
+pub(super) fn check_zone(cx: &Cx<'_, '_>, changes: &Attributes) -> Result<(), Refusal> {
+    match changes.number(Attribute::Zone).map(Zone::from_number) {
         None => Ok(()),
         Some(None) => Err(Refusal::InvalidContent),
-        Some(Some(_)) if cx.view.book_version == 0 => Err(Refusal::NoBook),
+        Some(Some(_)) if cx.view.policy_version == 0 => Err(Refusal::NoBook),
         Some(Some(_)) => Ok(()),
     }
 }
@@ -263,14 +263,14 @@ pub(super) fn link(cx: &mut Cx<'_, '_>, person: PersonId, issuer: &str, subject:
     if !is_known(cx.stage, person)? {
         return Ok(Err(Refusal::PersonUnknown));
     }
-    let person = joined_to(cx.stage, person)?;
+    let person = merged_id(cx.stage, person)?;
     let other = people::enrolled(cx.stage, issuer, subject)?.filter(|other| *other != person);
     if cx.rule == RuleId::DirectoryKeepsPeople.number() {
         // A directory may only link unclaimed subjects. It cannot merge accounts.
         if other.is_some() {
             return Ok(Err(Refusal::NameTaken));
         }
-        if is_second(&account(cx.stage, person)?.attributes) {
+        if is_approver(&account(cx.stage, person)?.attributes) {
             return Ok(Err(Refusal::IsOperator));
         }
         if let Err(refusal) = directory::prepare_link(cx, person, issuer, subject)? {
@@ -280,16 +280,17 @@ pub(super) fn link(cx: &mut Cx<'_, '_>, person: PersonId, issuer: &str, subject:
     if let Some(other) = other {
         // A later erasure would not find an avatar under the abandoned id.
         social::remove_face(cx, other)?;
-        let (theirs, own) = (account(cx.stage, other)?, account(cx.stage, person)?);
-        if !theirs.attributes.has(Attribute::Joined) {
+        let (other_account, own) = (account(cx.stage, other)?, account(cx.stage, person)?);
+        if !other_account.attributes.has(Attribute::Joined) {
             // Clear the old account first, to free its unique attributes. `Joined` attributes its past actions to this
             // user.
-            let left = Attributes::default().with(Attribute::Inactive, [1]).with(Attribute::Joined, person.as_bytes());
-            put(cx, other, &theirs, &left)?;
-            if theirs.revision > 0 {
-                put(cx, person, &own, &own.attributes.changed(&theirs.attributes))?;
+            let merged =
+                Attributes::default().with(Attribute::Inactive, [1]).with(Attribute::Joined, person.as_bytes());
+            put(cx, other, &other_account, &merged)?;
+            if other_account.revision > 0 {
+                put(cx, person, &own, &own.attributes.changed(&other_account.attributes))?;
             }
-            if theirs.attributes.has(Attribute::Operator) {
+            if other_account.attributes.has(Attribute::Operator) {
                 acts::rename_operator(cx.stage, other, person)?;
             }
         }
@@ -299,26 +300,26 @@ pub(super) fn link(cx: &mut Cx<'_, '_>, person: PersonId, issuer: &str, subject:
     }
     if cx.actor == PersonId::SYSTEM {
         // The cluster links a subject when the user signs in with it.
-        directory::note_arrival(cx, person)?;
+        directory::record_first_sign_in(cx, person)?;
     }
     people::link(cx.stage, person, issuer, subject);
     Ok(Ok(()))
 }
 
 /// The maximum length of a chain of merged accounts that is followed.
-const MOST_JOINED: usize = 16;
+const MAX_MERGE_CHAIN: usize = 16;
 
 /// Returns a user's current id, following account merges.
-pub(super) fn joined_to(stage: &Stage<'_>, person: PersonId) -> Result<PersonId, ReadFailed> {
-    joined(&|person| account(stage, person), person)
+pub(super) fn merged_id(stage: &Stage<'_>, person: PersonId) -> Result<PersonId, ReadFailed> {
+    follow_merges(&|person| account(stage, person), person)
 }
 
 /// Like `merged_id`, but with a custom account lookup.
-pub(super) fn joined<E>(
+pub(super) fn follow_merges<E>(
     account: &impl Fn(PersonId) -> Result<Account, E>,
     mut person: PersonId,
 ) -> Result<PersonId, E> {
-    for _ in 0..MOST_JOINED {
+    for _ in 0..MAX_MERGE_CHAIN {
         match account(person)?.attributes.id(Attribute::Joined) {
             Some(next) => person = next,
             None => break,
@@ -328,7 +329,7 @@ pub(super) fn joined<E>(
 }
 
 /// Stores a text with an account. `revision` is the expected revision, and is ignored for directory notes.
-pub(super) fn note(cx: &mut Cx<'_, '_>, person: PersonId, kind: NotesKind, revision: u64, text: &str) -> Checked {
+pub(super) fn save_notes(cx: &mut Cx<'_, '_>, person: PersonId, kind: NotesKind, revision: u64, text: &str) -> Checked {
     if text.len() > MAX_NOTES_BYTES {
         return Ok(Err(Refusal::TextTooLong));
     }
@@ -337,12 +338,12 @@ pub(super) fn note(cx: &mut Cx<'_, '_>, person: PersonId, kind: NotesKind, revis
     }
     let key = notes_key(person, kind);
     let row = cx.stage.get(Table::Notes, &key)?;
-    let known = row.map_or(0, |row| expect_intact(decode_notes(&row), Table::Notes).0);
+    let current = row.map_or(0, |row| expect_intact(decode_notes(&row), Table::Notes).0);
     // Revision 0 is no wildcard here: a client that has seen no notes must not overwrite another client's notes.
-    if revision != known && kind != NotesKind::Directory {
+    if revision != current && kind != NotesKind::Directory {
         return Ok(Err(Refusal::RevisionStale));
     }
-    cx.stage.put(Table::Notes, &key, Some(encode_notes(known + 1, text)));
+    cx.stage.put(Table::Notes, &key, Some(encode_notes(current + 1, text)));
     Ok(Ok(()))
 }
 
@@ -354,18 +355,18 @@ pub(super) fn notes_key(person: PersonId, kind: NotesKind) -> [u8; 17] {
 }
 
 /// Whether the user has a recent operator claim from the identity provider that has not been revoked.
-pub(super) fn is_claimed(account: &Attributes, time_us: i64) -> bool {
+pub(super) fn has_operator_claim(account: &Attributes, time_us: i64) -> bool {
     let now_s = time_us.div_euclid(1_000_000);
     account.number(Attribute::Claimed).is_some_and(|at_s| at_s >= 0 && at_s > now_s - CLAIM_LIFE_S)
 }
 
 /// Whether the user can approve requests. An operator who could sign in as this user could approve their own requests.
-pub(super) fn is_second(account: &Attributes) -> bool {
+pub(super) fn is_approver(account: &Attributes) -> bool {
     account.has(Attribute::Operator) || account.has(Attribute::Officer)
 }
 
 /// Records a sign-in with an operator claim from the identity provider, at most once a day.
-pub(super) fn note_claim(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), ReadFailed> {
+pub(super) fn record_operator_claim(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), ReadFailed> {
     let (before, now_s) = (account(cx.stage, person)?, cx.time_us.div_euclid(1_000_000));
     let today_s = now_s - now_s.rem_euclid(24 * 3_600);
     if before.attributes.number(Attribute::Claimed).is_some_and(|at_s| at_s < 0 || at_s >= today_s) {
@@ -386,7 +387,7 @@ pub(super) fn set_role(cx: &mut Cx<'_, '_>, person: PersonId, role: Attribute, h
         changes.set_number(Attribute::Claimed, (!holds).then_some(-1));
     }
     put(cx, person, &before, &before.attributes.changed(&changes))?;
-    people::renew(cx.stage, cx.view, person);
+    people::restart_sessions(cx.stage, cx.view, person);
     Ok(())
 }
 
@@ -406,7 +407,7 @@ pub(super) fn put(
         acts::put_board(stage, &board);
     }
     let mut after = after.clone();
-    if cx.level >= SECOND_PEOPLE && after.get(Attribute::Email) != before.attributes.get(Attribute::Email) {
+    if cx.level >= TWO_PERSON_RULE && after.get(Attribute::Email) != before.attributes.get(Attribute::Email) {
         let mut since = Attributes::default();
         since.set_number(Attribute::EmailSince, Some(cx.time_us.div_euclid(1_000_000)));
         after = after.changed(&since);
@@ -430,8 +431,8 @@ pub(super) fn replace_words(
     let (old, new) = (words_of(before), words_of(after));
     let key = |word: &String| keys::pair(&word_key(word), id);
     // Two long words may share a key.
-    for gone in old.iter().map(key).filter(|gone| !new.iter().any(|word| key(word) == *gone)) {
-        stage.put(table, &gone, None);
+    for stale in old.iter().map(key).filter(|stale| !new.iter().any(|word| key(word) == *stale)) {
+        stage.put(table, &stale, None);
     }
     for word in new.difference(&old) {
         stage.put(table, &key(word), Some(Vec::new()));
@@ -443,8 +444,8 @@ fn uniques(account: &Attributes) -> Vec<[u8; 32]> {
 }
 
 pub(super) fn unique_keys(attributes: &Attributes, wanted: &[(Attribute, Unique)]) -> Vec<[u8; 32]> {
-    let there = wanted.iter().filter(|(attribute, _)| attributes.has(*attribute));
-    there.map(|(attribute, unique)| unique.key(attributes.text(*attribute))).collect()
+    let present = wanted.iter().filter(|(attribute, _)| attributes.has(*attribute));
+    present.map(|(attribute, unique)| unique.key(attributes.text(*attribute))).collect()
 }
 
 pub(super) fn replace_uniques(stage: &mut Stage<'_>, old: &[[u8; 32]], new: &[[u8; 32]], owner: &[u8; 16]) {
@@ -455,11 +456,11 @@ pub(super) fn replace_uniques(stage: &mut Stage<'_>, old: &[[u8; 32]], new: &[[u
 }
 
 fn check_unique(stage: &Stage<'_>, person: PersonId, account: &Attributes) -> Checked {
-    are_free(stage, person.as_bytes(), &uniques(account))
+    check_keys_free(stage, person.as_bytes(), &uniques(account))
 }
 
 /// Checks that none of the unique keys belongs to another owner.
-pub(super) fn are_free(stage: &Stage<'_>, owner: &[u8; 16], keys: &[[u8; 32]]) -> Checked {
+pub(super) fn check_keys_free(stage: &Stage<'_>, owner: &[u8; 16], keys: &[[u8; 32]]) -> Checked {
     for key in keys {
         let taken = stage.get(Table::Unique, key)?.map(|row| expect_intact(decode_owner(&row), Table::Unique));
         if taken.is_some_and(|by| by != *owner) {

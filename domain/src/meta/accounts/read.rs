@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::acts::Act;
+use super::acts::ApprovalRequest;
 use super::audit::bots::ever_owned;
 use super::credentials::Credential;
 use super::names::{Unique, WORD_BYTES, word_key, words, words_of};
@@ -17,7 +17,7 @@ use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
 /// The maximum number of index rows scanned for one page, so that any search takes only milliseconds.
-const LOOKED_AT: usize = 4 * MAX_PAGE;
+const MAX_SCANNED_ROWS: usize = 4 * MAX_PAGE;
 
 /// The bots that a user owns, including deactivated ones. Below feature level 4, this reads all accounts.
 pub fn owned_bots<R: Rows>(rows: &R, owner: PersonId) -> Result<Vec<PersonId>, R::Error> {
@@ -77,20 +77,20 @@ pub fn find_people<R: Rows>(
     query: &str,
     after: &[u8],
     limit: usize,
-    sees: impl Fn(PersonId) -> Result<bool, R::Error>,
+    is_visible: impl Fn(PersonId) -> Result<bool, R::Error>,
 ) -> Result<SearchPage<PersonView>, R::Error> {
-    let look = |id| {
+    let load = |id| {
         let id = PersonId::from_bytes(id);
-        let found = if sees(id)? { person(rows, id)? } else { None };
+        let found = if is_visible(id)? { person(rows, id)? } else { None };
         Ok(found.map(|view| (words_of(&view.account.attributes), view)))
     };
-    find(rows, Table::PersonWord, query, (after, limit), look)
+    find(rows, Table::PersonWord, query, (after, limit), load)
 }
 
 /// Searches groups by prefixes of the words in their name. `after` is the previous page's cursor.
 pub fn find_groups<R: Rows>(rows: &R, query: &str, after: &[u8], limit: usize) -> Result<SearchPage<Group>, R::Error> {
-    let look = |id| Ok(group(rows, GroupId::from_bytes(id))?.map(|found| (words_of(&found.1.attributes), found)));
-    find(rows, Table::GroupWord, query, (after, limit), look)
+    let load = |id| Ok(group(rows, GroupId::from_bytes(id))?.map(|found| (words_of(&found.1.attributes), found)));
+    find(rows, Table::GroupWord, query, (after, limit), load)
 }
 
 /// Returns the items for which every query word is a prefix of one of their words. `load` returns an item's indexed
@@ -100,34 +100,34 @@ fn find<R: Rows, T>(
     table: Table,
     query: &str,
     (after, limit): (&[u8], usize),
-    look: impl Fn([u8; 16]) -> Result<Option<(BTreeSet<String>, T)>, R::Error>,
+    load: impl Fn([u8; 16]) -> Result<Option<(BTreeSet<String>, T)>, R::Error>,
 ) -> Result<SearchPage<T>, R::Error> {
     let (mut found, limit) = (SearchPage { items: Vec::new(), next: Vec::new() }, limit.clamp(1, MAX_PAGE));
-    let wanted: Vec<String> = words(query).collect();
+    let prefixes: Vec<String> = words(query).collect();
     // Scan by the longest query word, which is likely to match the fewest rows.
-    let Some(rarest) = wanted.iter().max_by_key(|word| word.len()) else { return Ok(found) };
+    let Some(rarest) = prefixes.iter().max_by_key(|word| word.len()) else { return Ok(found) };
     let prefix = &word_key(rarest)[..rarest.len().min(WORD_BYTES)];
     let from = if after.starts_with(prefix) { keys::after(after) } else { prefix.to_vec() };
-    let (mut looked, mut more) = (Vec::new(), false);
+    let (mut scanned, mut more) = (Vec::new(), false);
     rows.scan(table, &from, &keys::end_of(prefix), false, &mut |key, _| {
-        more = looked.len() == LOOKED_AT;
+        more = scanned.len() == MAX_SCANNED_ROWS;
         if !more {
-            looked.push(key.to_vec());
+            scanned.push(key.to_vec());
         }
         !more
     })?;
     let mut last = Vec::new();
-    for key in looked {
+    for key in scanned {
         if found.items.len() == limit {
             more = true;
             break;
         }
         let id = *key.last_chunk().expect("keys of these tables end with an id");
         last = key;
-        let Some((theirs, item)) = look(id)? else { continue };
+        let Some((item_words, item)) = load(id)? else { continue };
         // An item with several matching words is returned only at the first of them.
-        let first = theirs.iter().map(|word| word_key(word)).find(|word| word.starts_with(prefix));
-        if first.is_some_and(|first| last.starts_with(&first)) && fits(&theirs, &wanted) {
+        let first = item_words.iter().map(|word| word_key(word)).find(|word| word.starts_with(prefix));
+        if first.is_some_and(|first| last.starts_with(&first)) && matches_all(&item_words, &prefixes) {
             found.items.push(item);
         }
     }
@@ -137,8 +137,8 @@ fn find<R: Rows, T>(
     Ok(found)
 }
 
-fn fits(theirs: &BTreeSet<String>, wanted: &[String]) -> bool {
-    wanted.iter().all(|wanted| theirs.iter().any(|word| word.starts_with(wanted.as_str())))
+fn matches_all(item_words: &BTreeSet<String>, prefixes: &[String]) -> bool {
+    prefixes.iter().all(|prefixes| item_words.iter().any(|word| word.starts_with(prefixes.as_str())))
 }
 
 pub fn credential<R: Rows>(rows: &R, id: CredentialId) -> Result<Option<Credential>, R::Error> {
@@ -217,19 +217,19 @@ pub fn groups_of<R: Rows>(
     ids_after(rows, Table::PersonGroup, person.as_bytes(), after, limit.clamp(1, MAX_PAGE))
 }
 
-pub fn act<R: Rows>(rows: &R, number: u64) -> Result<Option<Act>, R::Error> {
-    Ok(rows.get(Table::Act, &number.to_be_bytes())?.map(|row| expect_intact(Act::decode(&row), Table::Act)))
+pub fn approval_request<R: Rows>(rows: &R, number: u64) -> Result<Option<ApprovalRequest>, R::Error> {
+    Ok(rows.get(Table::Act, &number.to_be_bytes())?.map(|row| expect_intact(ApprovalRequest::decode(&row), Table::Act)))
 }
 
 /// Returns the number of the approval request made at this time, in microseconds UTC. A binary search works because
 /// request times increase with their numbers.
-pub fn act_asked_at<R: Rows>(rows: &R, asked_us: i64) -> Result<Option<u64>, R::Error> {
+pub fn approval_requested_at<R: Rows>(rows: &R, requested_us: i64) -> Result<Option<u64>, R::Error> {
     let Some(row) = rows.get(Table::Board, keys::SINGLE)? else { return Ok(None) };
-    let (mut low, mut high) = (1, expect_intact(Board::decode(&row), Table::Board).last_act + 1);
+    let (mut low, mut high) = (1, expect_intact(Board::decode(&row), Table::Board).last_request + 1);
     while low < high {
         let middle = low + (high - low) / 2;
-        let Some(found) = act(rows, middle)? else { return Ok(None) };
-        match found.asked_us.cmp(&asked_us) {
+        let Some(found) = approval_request(rows, middle)? else { return Ok(None) };
+        match found.requested_us.cmp(&requested_us) {
             std::cmp::Ordering::Equal => return Ok(Some(middle)),
             std::cmp::Ordering::Less => low = middle + 1,
             std::cmp::Ordering::Greater => high = middle,
@@ -239,7 +239,11 @@ pub fn act_asked_at<R: Rows>(rows: &R, asked_us: i64) -> Result<Option<u64>, R::
 }
 
 /// Returns up to `limit` approval requests with numbers below `before`, the newest first. 0 starts at the newest.
-pub fn acts<R: Rows>(rows: &R, before: u64, limit: usize) -> Result<Listing<(u64, Act)>, R::Error> {
+pub fn approval_requests<R: Rows>(
+    rows: &R,
+    before: u64,
+    limit: usize,
+) -> Result<Listing<(u64, ApprovalRequest)>, R::Error> {
     let end = if before == 0 { u64::MAX } else { before };
     let limit = limit.clamp(1, MAX_PAGE);
     let mut listing = Listing { items: Vec::new(), more: false };
@@ -247,7 +251,7 @@ pub fn acts<R: Rows>(rows: &R, before: u64, limit: usize) -> Result<Listing<(u64
         listing.more = listing.items.len() == limit;
         if !listing.more {
             let number = u64::from_be_bytes(key.try_into().expect("keys of this table are numbers"));
-            listing.items.push((number, expect_intact(Act::decode(value), Table::Act)));
+            listing.items.push((number, expect_intact(ApprovalRequest::decode(value), Table::Act)));
         }
         !listing.more
     })?;
@@ -255,11 +259,11 @@ pub fn acts<R: Rows>(rows: &R, before: u64, limit: usize) -> Result<Listing<(u64
 }
 
 /// Returns all open approval requests, the newest first.
-pub fn open_acts<R: Rows>(rows: &R) -> Result<Vec<(u64, Act)>, R::Error> {
+pub fn open_approval_requests<R: Rows>(rows: &R) -> Result<Vec<(u64, ApprovalRequest)>, R::Error> {
     let Some(row) = rows.get(Table::Board, keys::SINGLE)? else { return Ok(Vec::new()) };
     let mut open = Vec::new();
     for number in expect_intact(Board::decode(&row), Table::Board).open.into_iter().rev() {
-        open.extend(act(rows, number)?.map(|act| (number, act)));
+        open.extend(approval_request(rows, number)?.map(|act| (number, act)));
     }
     Ok(open)
 }

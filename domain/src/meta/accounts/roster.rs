@@ -25,7 +25,7 @@ pub struct RosterQuery<'a> {
     /// The maximum number of users on the page.
     pub limit: usize,
     /// The maximum number of users to scan. Further users can only be found through the name index.
-    pub scanned: usize,
+    pub scan_limit: usize,
 }
 
 /// A page of users, sorted by name.
@@ -42,28 +42,31 @@ pub struct Roster {
 pub fn roster<R: Rows>(
     rows: &R,
     query: RosterQuery<'_>,
-    sees: impl Fn(PersonId) -> Result<bool, R::Error>,
+    is_visible: impl Fn(PersonId) -> Result<bool, R::Error>,
 ) -> Result<Roster, R::Error> {
     let wanted: Vec<String> = words(query.words).collect();
     let after = query.after.map(|id| person(rows, id)).transpose()?.flatten();
     let after = after.map(|last| (name_words(&last.subject, &last.account.attributes), last.person));
     let mut found = BTreeSet::new();
     let mut consider = |id, subject: &str, account: &Attributes| {
-        let place = (name_words(subject, account), id);
+        let sort_key = (name_words(subject, account), id);
         let is_listed =
             !account.has(Attribute::Inactive) && !account.has(Attribute::Bot) && subject != DIRECTORY_SUBJECT;
-        if is_listed && after.as_ref().is_none_or(|after| place > *after) && fits(&place.0, account, &wanted) {
-            found.insert(place);
+        if is_listed
+            && after.as_ref().is_none_or(|after| sort_key > *after)
+            && matches_all(&sort_key.0, account, &wanted)
+        {
+            found.insert(sort_key);
         }
     };
-    let mut page = Roster { incomplete: scan(rows, query.scanned, &mut consider)?, ..Roster::default() };
+    let mut page = Roster { incomplete: scan(rows, query.scan_limit, &mut consider)?, ..Roster::default() };
     if page.incomplete {
-        for named in find_people(rows, query.words, &[], MAX_PAGE, &sees)?.items {
+        for named in find_people(rows, query.words, &[], MAX_PAGE, &is_visible)?.items {
             consider(named.person, &named.subject, &named.account.attributes);
         }
     }
     for (_, id) in found {
-        if sees(id)? {
+        if is_visible(id)? {
             page.more = page.people.len() == query.limit;
             if page.more {
                 break;
@@ -75,18 +78,18 @@ pub fn roster<R: Rows>(
 }
 
 /// Visits the first `limit` users with their subjects and accounts. Returns whether there are more.
-fn scan<R: Rows>(rows: &R, most: usize, mut visit: impl FnMut(PersonId, &str, &Attributes)) -> Result<bool, R::Error> {
+fn scan<R: Rows>(rows: &R, limit: usize, mut visit: impl FnMut(PersonId, &str, &Attributes)) -> Result<bool, R::Error> {
     let id_of = |key: &[u8]| PersonId::from_slice(key).expect("keys of these tables are people");
-    let (mut subjects, mut beyond, end) = (HashMap::new(), None, keys::end_of(&[]));
+    let (mut subjects, mut first_unscanned, end) = (HashMap::new(), None, keys::end_of(&[]));
     rows.scan(Table::Person, &[], &end, false, &mut |key, row| {
-        if subjects.len() == most {
-            beyond = Some(key.to_vec());
+        if subjects.len() == limit {
+            first_unscanned = Some(key.to_vec());
         } else {
             subjects.insert(id_of(key), expect_intact(decode_person(row), Table::Person).1);
         }
-        beyond.is_none()
+        first_unscanned.is_none()
     })?;
-    rows.scan(Table::Account, &[], beyond.as_deref().unwrap_or(&end), false, &mut |key, row| {
+    rows.scan(Table::Account, &[], first_unscanned.as_deref().unwrap_or(&end), false, &mut |key, row| {
         if let Some((id, subject)) = subjects.remove_entry(&id_of(key)) {
             visit(id, &subject, &expect_intact(Account::decode(row), Table::Account).attributes);
         }
@@ -95,7 +98,7 @@ fn scan<R: Rows>(rows: &R, most: usize, mut visit: impl FnMut(PersonId, &str, &A
     for (id, subject) in subjects {
         visit(id, &subject, &Attributes::default());
     }
-    Ok(beyond.is_some())
+    Ok(first_unscanned.is_some())
 }
 
 /// Returns the words of the user's display name.
@@ -104,7 +107,7 @@ fn name_words(subject: &str, account: &Attributes) -> Vec<String> {
     words(names.into_iter().find(|name| !name.is_empty()).unwrap_or(subject)).collect()
 }
 
-fn fits(name: &[String], account: &Attributes, wanted: &[String]) -> bool {
+fn matches_all(name: &[String], account: &Attributes, wanted: &[String]) -> bool {
     wanted.iter().all(|wanted| {
         let mut others = SEARCHED.iter().flat_map(|attribute| words(account.text(*attribute)));
         name.iter().any(|word| word.starts_with(wanted)) || others.any(|word| word.starts_with(wanted))
@@ -120,7 +123,7 @@ mod tests {
     use crate::rules::rule_id::RuleId;
 
     const PAT: PersonId = PersonId::from_bytes([2; 16]);
-    const ALL: RosterQuery<'_> = RosterQuery { words: "", after: None, limit: 10, scanned: 10 };
+    const ALL: RosterQuery<'_> = RosterQuery { words: "", after: None, limit: 10, scan_limit: 10 };
 
     fn world() -> World {
         let mut world = World::with_operator();
@@ -165,7 +168,7 @@ mod tests {
     #[test]
     fn users_past_scan_limit_are_found_through_name_index() {
         let world = world();
-        let found = |words| ids(roster(&world.rows, RosterQuery { words, scanned: 2, ..ALL }, |_| Ok(true)));
+        let found = |words| ids(roster(&world.rows, RosterQuery { words, scan_limit: 2, ..ALL }, |_| Ok(true)));
         assert_eq!(found(""), (vec![OLGA, PAT], false, true));
         assert_eq!(found("zoe"), (vec![ANN], false, true));
     }

@@ -1,17 +1,19 @@
 //! The rows of accounts, credentials, groups and approval requests. As in all rows, readable text is wrapped in a
-//! `Sealed` envelope.
+//! `Envelope` envelope.
 
 use bytes::Bytes;
 
-use super::acts::{Act, ActState};
+use super::acts::{ApprovalRequest, ApprovalState};
 use super::attributes::Attributes;
+use super::change::ApprovalAction;
 use super::credentials::{Credential, CredentialKind};
-use super::deed::Deed;
 use super::{audit, push, social};
 use crate::base::ids::{CredentialId, PersonId};
 use crate::base::wire::{CodecError, Reader, Write};
-use crate::crypto::sealed::Sealed;
-use crate::limits::{MAX_CREDENTIALS, MAX_DATA_BYTES, MAX_NOTES_BYTES, MAX_OPEN_ACTS, MAX_OPERATORS, MAX_SEALED_BYTES};
+use crate::crypto::envelope::Envelope;
+use crate::limits::{
+    MAX_CREDENTIALS, MAX_DATA_BYTES, MAX_ENVELOPE_BYTES, MAX_NOTES_BYTES, MAX_OPEN_APPROVALS, MAX_OPERATORS,
+};
 use crate::store::rows::Table;
 
 const VERSION: u8 = 1;
@@ -28,14 +30,14 @@ fn read<T>(
     Ok(value)
 }
 
-fn put_sealed(attributes: &Attributes, out: &mut Vec<u8>) {
+fn put_attributes(attributes: &Attributes, out: &mut Vec<u8>) {
     let mut content = Vec::new();
     attributes.encode_to(&mut content);
-    Sealed::clear(content.into()).encode(out);
+    Envelope::clear(content.into()).encode(out);
 }
 
-fn take_sealed(r: &mut Reader<'_>) -> Result<Attributes, CodecError> {
-    let content = clear(Sealed::decode_bounded(r, MAX_SEALED_BYTES)?).ok_or(r.malformed())?;
+fn take_attributes(r: &mut Reader<'_>) -> Result<Attributes, CodecError> {
+    let content = plaintext(Envelope::decode_bounded(r, MAX_ENVELOPE_BYTES)?).ok_or(r.malformed())?;
     let mut inner = Reader::new(&content, "attributes");
     let attributes = Attributes::decode_from(&mut inner)?;
     inner.end()?;
@@ -43,8 +45,8 @@ fn take_sealed(r: &mut Reader<'_>) -> Result<Attributes, CodecError> {
 }
 
 /// Returns an envelope's plaintext, or `None` if it is encrypted. Without the key, a row must not appear empty.
-fn clear(sealed: Sealed) -> Option<Bytes> {
-    Some(sealed).filter(|sealed| sealed.scheme == 0).map(|sealed| sealed.bytes)
+fn plaintext(envelope: Envelope) -> Option<Bytes> {
+    Some(envelope).filter(|envelope| envelope.scheme == 0).map(|envelope| envelope.bytes)
 }
 
 /// The row of a user or a group: its attributes and their revision.
@@ -74,7 +76,7 @@ impl Account {
         out.put_i64(self.created_us);
         out.put_i64(self.changed_us);
         out.put_varint(self.members);
-        put_sealed(&self.attributes, &mut out);
+        put_attributes(&self.attributes, &mut out);
         out
     }
 
@@ -85,7 +87,7 @@ impl Account {
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         read(bytes, "account row", |r| {
             let (revision, created_us, changed_us) = (r.varint()?, r.i64()?, r.i64()?);
-            Ok(Self { revision, created_us, changed_us, members: r.varint()?, attributes: take_sealed(r)? })
+            Ok(Self { revision, created_us, changed_us, members: r.varint()?, attributes: take_attributes(r)? })
         })
     }
 }
@@ -95,8 +97,8 @@ impl Credential {
         let mut out = vec![VERSION, self.kind as u8];
         out.put_array(self.person.as_bytes());
         out.put_i64(self.created_us);
-        put_sealed(&self.attributes, &mut out);
-        Sealed::clear(self.data.clone()).encode(&mut out);
+        put_attributes(&self.attributes, &mut out);
+        Envelope::clear(self.data.clone()).encode(&mut out);
         out
     }
 
@@ -108,8 +110,8 @@ impl Credential {
         read(bytes, "credential row", |r| {
             let kind = CredentialKind::from_number(r.u8()?).ok_or(r.malformed())?;
             let (person, created_us) = (PersonId::from_bytes(r.array()?), r.i64()?);
-            let attributes = take_sealed(r)?;
-            let data = clear(Sealed::decode_bounded(r, MAX_DATA_BYTES)?).ok_or(r.malformed())?;
+            let attributes = take_attributes(r)?;
+            let data = plaintext(Envelope::decode_bounded(r, MAX_DATA_BYTES)?).ok_or(r.malformed())?;
             Ok(Self { kind, person, created_us, attributes, data })
         })
     }
@@ -132,11 +134,11 @@ pub(super) fn encode_keyring(keyring: &Keyring) -> Vec<u8> {
 pub(super) fn decode_keyring(bytes: &[u8]) -> Result<Keyring, CodecError> {
     read(bytes, "keyring row", |r| {
         let count = r.count(MAX_CREDENTIALS)?;
-        let one = |r: &mut Reader<'_>| {
+        let read_entry = |r: &mut Reader<'_>| {
             let id = CredentialId::from_bytes(r.array()?);
             Ok((id, CredentialKind::from_number(r.u8()?).ok_or(r.malformed())?, r.i64()?))
         };
-        (0..count).map(|_| one(r)).collect()
+        (0..count).map(|_| read_entry(r)).collect()
     })
 }
 
@@ -144,14 +146,14 @@ pub(super) fn decode_keyring(bytes: &[u8]) -> Result<Keyring, CodecError> {
 pub(super) fn encode_notes(revision: u64, text: &str) -> Vec<u8> {
     let mut out = vec![VERSION];
     out.put_varint(revision);
-    Sealed::clear(Bytes::copy_from_slice(text.as_bytes())).encode(&mut out);
+    Envelope::clear(Bytes::copy_from_slice(text.as_bytes())).encode(&mut out);
     out
 }
 
 pub(super) fn decode_notes(bytes: &[u8]) -> Result<(u64, String), CodecError> {
     read(bytes, "notes row", |r| {
         let revision = r.varint()?;
-        let text = clear(Sealed::decode_bounded(r, MAX_NOTES_BYTES)?).ok_or(r.malformed())?;
+        let text = plaintext(Envelope::decode_bounded(r, MAX_NOTES_BYTES)?).ok_or(r.malformed())?;
         Ok((revision, String::from_utf8(text.into()).map_err(|_| r.malformed())?))
     })
 }
@@ -167,15 +169,15 @@ pub(super) fn decode_owner(bytes: &[u8]) -> Result<[u8; 16], CodecError> {
     read(bytes, "owner row", |r| r.array())
 }
 
-impl Act {
+impl ApprovalRequest {
     pub fn encode(&self) -> Vec<u8> {
         let mut out = vec![VERSION, self.state as u8];
-        self.deed.encode_to(&mut out);
-        out.put_array(self.asked_by.as_bytes());
-        out.put_i64(self.asked_us);
-        out.put_i64(self.alone_us);
-        out.put_array(self.ended_by.as_bytes());
-        out.put_i64(self.ended_us);
+        self.action.encode_to(&mut out);
+        out.put_array(self.requested_by.as_bytes());
+        out.put_i64(self.requested_us);
+        out.put_i64(self.auto_approve_us);
+        out.put_array(self.decided_by.as_bytes());
+        out.put_i64(self.decided_us);
         out
     }
 
@@ -186,16 +188,16 @@ impl Act {
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         read(bytes, "approval request row", |r| {
             let state = match r.u8()? {
-                1 => ActState::Open,
-                2 => ActState::Done,
-                3 => ActState::Refused,
-                4 => ActState::Used,
+                1 => ApprovalState::Open,
+                2 => ApprovalState::Done,
+                3 => ApprovalState::Refused,
+                4 => ApprovalState::Used,
                 _ => return Err(r.malformed()),
             };
-            let deed = Deed::decode_from(r)?;
-            let (asked_by, asked_us, alone_us) = (PersonId::from_bytes(r.array()?), r.i64()?, r.i64()?);
-            let (ended_by, ended_us) = (PersonId::from_bytes(r.array()?), r.i64()?);
-            Ok(Self { state, deed, asked_by, asked_us, alone_us, ended_by, ended_us })
+            let action = ApprovalAction::decode_from(r)?;
+            let (requested_by, requested_us, auto_approve_us) = (PersonId::from_bytes(r.array()?), r.i64()?, r.i64()?);
+            let (decided_by, decided_us) = (PersonId::from_bytes(r.array()?), r.i64()?);
+            Ok(Self { state, action, requested_by, requested_us, auto_approve_us, decided_by, decided_us })
         })
     }
 }
@@ -204,7 +206,7 @@ impl Act {
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(super) struct Board {
     /// The number of the newest approval request.
-    pub(super) last_act: u64,
+    pub(super) last_request: u64,
     /// The numbers of the open approval requests, ascending.
     pub(super) open: Vec<u64>,
     /// Sorted by id.
@@ -216,9 +218,9 @@ pub(super) struct Board {
 impl Board {
     pub(super) fn encode(&self) -> Vec<u8> {
         let mut out = vec![VERSION];
-        out.put_varint(self.last_act);
+        out.put_varint(self.last_request);
         out.put_varint(self.open.len() as u64);
-        self.open.iter().for_each(|act| out.put_varint(*act));
+        self.open.iter().for_each(|number| out.put_varint(*number));
         out.put_varint(self.operators.len() as u64);
         self.operators.iter().for_each(|person| out.put_array(person.as_bytes()));
         out.put_varint(self.users);
@@ -227,12 +229,12 @@ impl Board {
 
     pub(super) fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         read(bytes, "board row", |r| {
-            let last_act = r.varint()?;
-            let count = r.count(MAX_OPEN_ACTS)?;
+            let last_request = r.varint()?;
+            let count = r.count(MAX_OPEN_APPROVALS)?;
             let open = (0..count).map(|_| r.varint()).collect::<Result<_, _>>()?;
             let count = r.count(MAX_OPERATORS)?;
             let operators = (0..count).map(|_| r.array().map(PersonId::from_bytes)).collect::<Result<_, _>>()?;
-            Ok(Self { last_act, open, operators, users: r.varint()? })
+            Ok(Self { last_request, open, operators, users: r.varint()? })
         })
     }
 }
@@ -245,7 +247,7 @@ pub(crate) fn row(table: Table, bytes: &[u8]) -> Option<Result<Vec<u8>, CodecErr
         Table::Credential => Credential::decode(bytes).map(|row| row.encode()),
         Table::Keyring => decode_keyring(bytes).map(|row| encode_keyring(&row)),
         Table::Notes => decode_notes(bytes).map(|(revision, text)| encode_notes(revision, &text)),
-        Table::Act => Act::decode(bytes).map(|row| row.encode()),
+        Table::Act => ApprovalRequest::decode(bytes).map(|row| row.encode()),
         Table::Board => Board::decode(bytes).map(|row| row.encode()),
         Table::PersonWord | Table::GroupWord | Table::GroupMember | Table::PersonGroup => Ok(bytes.to_vec()),
         _ => return audit::row(table, bytes).or_else(|| social::row(table, bytes)).or_else(|| push::row(table, bytes)),

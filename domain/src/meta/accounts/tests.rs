@@ -3,8 +3,8 @@
 use super::*;
 use crate::base::ids::{ClusterId, CredentialId, GroupId, RequestId, ShardId};
 use crate::base::kind::Kind;
-use crate::crypto::sealed::Salt;
-use crate::limits::{ALONE_US, MAX_CREDENTIALS};
+use crate::crypto::envelope::Salt;
+use crate::limits::{MAX_CREDENTIALS, SOLO_APPROVAL_US};
 use crate::lookup::leaf::leaf;
 use crate::meta::{Meta, MetaAction, MetaBatch, MetaOutcome, NodeInfo, find_person, person};
 use crate::rules::rule_id::RuleId;
@@ -19,7 +19,7 @@ const END_S: i64 = 1_701_000_000;
 pub(super) struct World {
     pub(super) meta: Meta,
     pub(super) rows: MemRows,
-    drawn: u64,
+    last_request: u64,
     pub(super) now_us: i64,
     /// The feature level at which commands are proposed.
     pub(super) level: u64,
@@ -30,22 +30,22 @@ impl World {
     fn new() -> Self {
         let rows = MemRows::default();
         let Ok(meta) = Meta::load(&rows);
-        let mut world = Self { meta, rows, drawn: 0, now_us: START_US, level: 2 };
+        let mut world = Self { meta, rows, last_request: 0, now_us: START_US, level: 2 };
         let node = NodeInfo { id: 1, name: "n".into(), site: "s".into(), address: "a:1".into() };
         let shards = vec![(ShardId::from_bytes([1; 16]), vec![1])];
         let (cluster, nodes) = (ClusterId::from_bytes([8; 16]), vec![node]);
-        let found = MetaAction::Found { cluster, nodes, meta: vec![1], shards, for_load_tests: false };
-        assert!(matches!(world.run(PersonId::SYSTEM, 18, found), MetaOutcome::Committed { .. }));
+        let bootstrap = MetaAction::Bootstrap { cluster, nodes, meta: vec![1], shards, for_load_tests: false };
+        assert!(matches!(world.run(PersonId::SYSTEM, 18, bootstrap), MetaOutcome::Committed { .. }));
         for (person, name) in [(ANN, "ann"), (BEN, "ben"), (CID, "cid")] {
-            world.ok(PersonId::SYSTEM, RuleId::DirectoryKeepsPeople, made(person, name));
+            world.ok(PersonId::SYSTEM, RuleId::DirectoryKeepsPeople, create_account(person, name));
         }
         world
     }
 
     pub(super) fn run(&mut self, actor: PersonId, rule: u16, action: MetaAction) -> MetaOutcome {
-        self.drawn += 1;
+        self.last_request += 1;
         self.now_us += 1_000;
-        self.run_as(self.drawn, actor, rule, action)
+        self.run_as(self.last_request, actor, rule, action)
     }
 
     fn run_as(&mut self, request: u64, actor: PersonId, rule: u16, action: MetaAction) -> MetaOutcome {
@@ -65,8 +65,8 @@ impl World {
             };
             assert_eq!(kept(&self.rows), kept(&before), "{refusal:?} changes nothing");
         }
-        let Ok(again) = Meta::load(&self.rows);
-        assert_eq!((again.view(), again.record_root()), (self.meta.view(), self.meta.record_root()));
+        let Ok(reloaded) = Meta::load(&self.rows);
+        assert_eq!((reloaded.view(), reloaded.record_root()), (self.meta.view(), self.meta.record_root()));
         applied.outcomes[0]
     }
 
@@ -109,7 +109,7 @@ impl World {
 
 pub(super) const OLGA: PersonId = PersonId::from_bytes([0x01; 16]);
 
-fn made(person: PersonId, name: &str) -> AccountAction {
+fn create_account(person: PersonId, name: &str) -> AccountAction {
     let attributes = Attributes::default()
         .with(Attribute::UserName, format!("{name}@example.com"))
         .with(Attribute::ExternalId, format!("id-{name}"))
@@ -297,44 +297,48 @@ fn password_hash_is_excluded_from_audit_log_and_deduplication() {
 #[test]
 fn operator_role_needs_approval_or_a_days_wait() {
     let mut world = World::with_operator();
-    let give = |person, operator| AccountAction::AskAct(Deed::SetOperator { person, operator });
+    let give = |person, operator| AccountAction::RequestApproval(ApprovalAction::SetOperator { person, operator });
     world.ok(OLGA, RuleId::OperatorsOperate, give(ANN, true));
-    let Ok(open) = open_acts(&world.rows);
-    assert_eq!((open.len(), open[0].0, open[0].1.alone_us), (1, 1, open[0].1.asked_us + ALONE_US));
-    assert_eq!(world.refused(OLGA, RuleId::OperatorsOperate, AccountAction::ConfirmAct(1)), Refusal::OwnAct);
-    let by_itself = AccountAction::ConfirmAct(1);
-    assert_eq!(world.refused(PersonId::SYSTEM, RuleId::ClusterKeepsItself, by_itself.clone()), Refusal::OwnAct);
-    world.now_us += ALONE_US;
-    world.ok(PersonId::SYSTEM, RuleId::ClusterKeepsItself, by_itself);
+    let Ok(open) = open_approval_requests(&world.rows);
+    assert_eq!((open.len(), open[0].0, open[0].1.auto_approve_us), (1, 1, open[0].1.requested_us + SOLO_APPROVAL_US));
+    assert_eq!(world.refused(OLGA, RuleId::OperatorsOperate, AccountAction::Approve(1)), Refusal::OwnAct);
+    let auto_approve = AccountAction::Approve(1);
+    assert_eq!(world.refused(PersonId::SYSTEM, RuleId::ClusterKeepsItself, auto_approve.clone()), Refusal::OwnAct);
+    world.now_us += SOLO_APPROVAL_US;
+    world.ok(PersonId::SYSTEM, RuleId::ClusterKeepsItself, auto_approve);
     assert!(world.account(ANN).attributes.has(Attribute::Operator));
     assert_eq!(world.meta.view().epoch_of(ANN).epoch, 1, "sessions are notified");
 
     world.ok(OLGA, RuleId::OperatorsOperate, give(BEN, true));
-    let Ok(Some(waits)) = act(&world.rows, 2) else { panic!("no request") };
-    assert_eq!((waits.state, waits.alone_us), (ActState::Open, 0), "there is a second operator by now");
-    world.ok(ANN, RuleId::OperatorsOperate, AccountAction::RefuseAct(2));
-    assert_eq!(world.refused(ANN, RuleId::OperatorsOperate, AccountAction::ConfirmAct(2)), Refusal::ActEnded);
+    let Ok(Some(pending)) = approval_request(&world.rows, 2) else { panic!("no request") };
+    assert_eq!((pending.state, pending.auto_approve_us), (ApprovalState::Open, 0), "there is a second operator by now");
+    world.ok(ANN, RuleId::OperatorsOperate, AccountAction::Reject(2));
+    assert_eq!(world.refused(ANN, RuleId::OperatorsOperate, AccountAction::Approve(2)), Refusal::ActEnded);
     assert!(!world.account(BEN).attributes.has(Attribute::Operator));
 
     let mut lock_out = Attributes::default();
     lock_out.set_flag(Attribute::Inactive, true);
     let lock_out = AccountAction::ChangeAccount { person: ANN, revision: 0, changes: lock_out };
     assert_eq!(world.refused(OLGA, RuleId::OperatorsOperate, lock_out), Refusal::IsOperator);
-    let Ok(all) = acts(&world.rows, 0, 10);
+    let Ok(all) = approval_requests(&world.rows, 0, 10);
     assert_eq!(all.items.iter().map(|(number, _)| *number).collect::<Vec<_>>(), [2, 1]);
 }
 
 #[test]
 fn restore_can_reject_but_not_approve_pending_request() {
     let mut world = World::with_operator();
-    world.ok(OLGA, RuleId::OperatorsOperate, AccountAction::AskAct(Deed::SetOperator { person: ANN, operator: true }));
-    let refuse = AccountAction::RefuseAct(1);
+    world.ok(
+        OLGA,
+        RuleId::OperatorsOperate,
+        AccountAction::RequestApproval(ApprovalAction::SetOperator { person: ANN, operator: true }),
+    );
+    let refuse = AccountAction::Reject(1);
     assert_eq!(world.refused(PersonId::SYSTEM, RuleId::ClusterKeepsItself, refuse.clone()), Refusal::OwnAct);
-    let confirm = AccountAction::ConfirmAct(1);
+    let confirm = AccountAction::Approve(1);
     assert_eq!(world.refused(PersonId::SYSTEM, RuleId::OperatorsRestore, confirm), Refusal::OwnAct);
     world.ok(PersonId::SYSTEM, RuleId::OperatorsRestore, refuse);
-    let Ok(Some(refused)) = act(&world.rows, 1) else { panic!("no request") };
-    assert_eq!((refused.state, refused.ended_by), (ActState::Refused, PersonId::SYSTEM));
+    let Ok(Some(refused)) = approval_request(&world.rows, 1) else { panic!("no request") };
+    assert_eq!((refused.state, refused.decided_by), (ApprovalState::Refused, PersonId::SYSTEM));
 }
 
 // Promise two-person-rule.
@@ -354,9 +358,9 @@ fn single_operator_cannot_lock_out_operator_with_role_claim() {
     let lock_out = AccountAction::ChangeAccount { person: ANN, revision: 0, changes: lock_out };
     assert_eq!(world.refused(OLGA, RuleId::OperatorsOperate, lock_out.clone()), Refusal::IsOperator);
 
-    let take = AccountAction::AskAct(Deed::SetOperator { person: ANN, operator: false });
+    let take = AccountAction::RequestApproval(ApprovalAction::SetOperator { person: ANN, operator: false });
     world.ok(OLGA, RuleId::OperatorsOperate, take.clone());
-    world.ok(BEN, RuleId::OperatorsOperate, AccountAction::ConfirmAct(1));
+    world.ok(BEN, RuleId::OperatorsOperate, AccountAction::Approve(1));
     assert_eq!(world.account(ANN).attributes.number(Attribute::Claimed), Some(-1), "the role claim is revoked");
     assert_eq!(world.refused(OLGA, RuleId::OperatorsOperate, take), Refusal::InvalidAction);
     let mut again = Attributes::default();
@@ -401,8 +405,8 @@ fn invited_operator_gets_role_only_after_approval() {
     };
     world.ok(eve, RuleId::InvitedEnter, accept);
     assert!(!world.account(eve).attributes.has(Attribute::Operator));
-    let Ok(open) = open_acts(&world.rows);
-    assert_eq!(open[0].1.asked_by, OLGA);
+    let Ok(open) = open_approval_requests(&world.rows);
+    assert_eq!(open[0].1.requested_by, OLGA);
 }
 
 // Promise two-person-rule.
@@ -452,20 +456,20 @@ fn group_counts_members_and_is_deletable_only_when_empty() {
     world.ok(CID, rule, members(&[ANN], &[BEN]));
     let Ok(Some((_, group))) = find_group(&world.rows, "SUPPORT", "") else { panic!("case is ignored") };
     assert_eq!((group.members, group.revision), (1, 3));
-    let by_letters = |world: &World, query| {
+    let search = |world: &World, query| {
         let Ok(found) = find_groups(&world.rows, query, &[], 10);
         found.items.into_iter().map(|(id, _)| id).collect::<Vec<_>>()
     };
-    assert_eq!((by_letters(&world, "SUP"), by_letters(&world, "port")), (vec![id], vec![]));
-    let Ok(there) = members_of(&world.rows, id, None, 10);
-    assert_eq!(there.items, [*ANN.as_bytes()]);
+    assert_eq!((search(&world, "SUP"), search(&world, "port")), (vec![id], vec![]));
+    let Ok(listed) = members_of(&world.rows, id, None, 10);
+    assert_eq!(listed.items, [*ANN.as_bytes()]);
     let Ok(of_ann) = groups_of(&world.rows, ANN, None, 10);
     assert_eq!(of_ann.items, [*id.as_bytes()]);
     assert_eq!(world.refused(CID, rule, AccountAction::EndGroup(id)), Refusal::GroupInUse);
     world.ok(CID, rule, members(&[], &[ANN]));
     world.ok(CID, rule, AccountAction::EndGroup(id));
     assert_eq!(find_group(&world.rows, "support", ""), Ok(None));
-    assert_eq!(by_letters(&world, "sup"), []);
+    assert_eq!(search(&world, "sup"), []);
 }
 
 #[test]
@@ -478,7 +482,7 @@ fn only_owner_creates_bot_and_stale_settings_are_refused() {
     assert_eq!(world.refused(BEN, RuleId::PeopleKeepAccounts, make.clone()), Refusal::NotAllowed);
     world.ok(ANN, RuleId::PeopleKeepAccounts, make);
     world.ok(ANN, RuleId::PeopleKeepAccounts, token([8; 32], bot, CredentialKind::Token));
-    let keep = |revision, text: &str| AccountAction::KeepNotes {
+    let keep = |revision, text: &str| AccountAction::SaveNotes {
         person: ANN,
         kind: NotesKind::Settings,
         revision,

@@ -5,7 +5,7 @@ use super::audit::{self, AuditAction, Extent, Grant};
 use super::tests::{ANN, BEN, CID, OLGA, World, invitation};
 use super::*;
 use crate::base::ids::{GroupId, HoldId, ScopeId};
-use crate::limits::{ALONE_US, EMAIL_SETTLED_S, END_TOKENS_AGAIN_S, RESET_LIFE_US};
+use crate::limits::{EMAIL_SETTLED_S, RESET_LIFE_US, REVOKE_COOLDOWN_S, SOLO_APPROVAL_US};
 use crate::meta::MetaAction;
 use crate::rules::rule_id::RuleId;
 
@@ -16,8 +16,12 @@ const HOLD: HoldId = HoldId::from_bytes([4; 16]);
 /// Returns a world at feature level 3 in which Olga and Ben are operators, with no open approval requests.
 pub(super) fn two_operators() -> World {
     let mut world = World::with_operator();
-    world.ok(OLGA, OPERATE, AccountAction::AskAct(Deed::SetOperator { person: BEN, operator: true }));
-    world.ok(CID, OPERATE, AccountAction::ConfirmAct(1));
+    world.ok(
+        OLGA,
+        OPERATE,
+        AccountAction::RequestApproval(ApprovalAction::SetOperator { person: BEN, operator: true }),
+    );
+    world.ok(CID, OPERATE, AccountAction::Approve(1));
     world.level = 3;
     world
 }
@@ -36,20 +40,23 @@ fn reset(secret: [u8; 32], by: PersonId, guest: PersonId) -> AccountAction {
 fn each_password_reset_link_needs_its_own_approval() {
     let mut world = two_operators();
     assert_eq!(world.refused(OLGA, OPERATE, reset([1; 32], OLGA, ANN)), Refusal::SecondPerson);
-    assert_eq!(world.refused(OLGA, OPERATE, AccountAction::AskAct(Deed::ResetPassword(BEN))), Refusal::IsOperator);
-    world.ok(OLGA, OPERATE, AccountAction::AskAct(Deed::ResetPassword(ANN)));
     assert_eq!(
-        world.refused(OLGA, OPERATE, AccountAction::AskAct(Deed::ResetPassword(ANN))),
+        world.refused(OLGA, OPERATE, AccountAction::RequestApproval(ApprovalAction::ResetPassword(BEN))),
+        Refusal::IsOperator
+    );
+    world.ok(OLGA, OPERATE, AccountAction::RequestApproval(ApprovalAction::ResetPassword(ANN)));
+    assert_eq!(
+        world.refused(OLGA, OPERATE, AccountAction::RequestApproval(ApprovalAction::ResetPassword(ANN))),
         Refusal::SecondPerson,
         "already pending"
     );
     assert_eq!(world.refused(OLGA, OPERATE, reset([2; 32], OLGA, ANN)), Refusal::SecondPerson);
-    world.ok(BEN, OPERATE, AccountAction::ConfirmAct(2));
+    world.ok(BEN, OPERATE, AccountAction::Approve(2));
     assert_eq!(world.refused(BEN, OPERATE, reset([3; 32], BEN, ANN)), Refusal::SecondPerson, "not the requester");
     world.ok(OLGA, OPERATE, reset([4; 32], OLGA, ANN));
     assert_eq!(world.refused(OLGA, OPERATE, reset([5; 32], OLGA, ANN)), Refusal::SecondPerson, "one link");
-    world.ok(OLGA, OPERATE, AccountAction::AskAct(Deed::ResetPassword(ANN)));
-    world.ok(BEN, OPERATE, AccountAction::ConfirmAct(3));
+    world.ok(OLGA, OPERATE, AccountAction::RequestApproval(ApprovalAction::ResetPassword(ANN)));
+    world.ok(BEN, OPERATE, AccountAction::Approve(3));
     world.now_us += RESET_LIFE_US;
     assert_eq!(world.refused(OLGA, OPERATE, reset([6; 32], OLGA, ANN)), Refusal::SecondPerson, "approval expired");
     let by_machine = reset([7; 32], PersonId::SYSTEM, ANN);
@@ -68,31 +75,35 @@ fn users_cannot_end_scopes_or_holds_about_themselves() {
         |closed| AccountAction::Audit(AuditAction::SaveCase { number: case.clone(), title: title.clone(), closed });
     world.ok(OLGA, OPERATE, save(false));
     let of_ben = Extent { people: vec![BEN], ..Extent::default() };
-    for (act, extent) in [(2, of_ben.clone()), (3, Extent { groups: vec![GROUP], ..Extent::default() })] {
-        let (scope, ends_us) = (ScopeId::from_bytes([act as u8; 16]), world.now_us + 3_600_000_000);
-        let ask =
+    for (number, extent) in [(2, of_ben.clone()), (3, Extent { groups: vec![GROUP], ..Extent::default() })] {
+        let (scope, ends_us) = (ScopeId::from_bytes([number as u8; 16]), world.now_us + 3_600_000_000);
+        let request =
             AuditAction::AskScope { scope, case: case.clone(), auditor: CID, extent, ends_us, grant: Grant::Reading };
-        world.ok(OLGA, OPERATE, AccountAction::Audit(ask));
-        assert_eq!(world.refused(BEN, OPERATE, AccountAction::RefuseAct(act)), Refusal::AboutYou);
+        world.ok(OLGA, OPERATE, AccountAction::Audit(request));
+        assert_eq!(world.refused(BEN, OPERATE, AccountAction::Reject(number)), Refusal::AboutYou);
         let end = || AccountAction::Audit(AuditAction::EndScope { scope });
         assert_eq!(world.refused(BEN, OPERATE, end()), Refusal::AboutYou);
         assert_eq!(world.refused(BEN, OPERATE, save(true)), Refusal::AboutYou);
-        if act == 2 {
-            assert_eq!(world.refused(BEN, OPERATE, AccountAction::ConfirmAct(act)), Refusal::AboutYou);
+        if number == 2 {
+            assert_eq!(world.refused(BEN, OPERATE, AccountAction::Approve(number)), Refusal::AboutYou);
             world.ok(OLGA, OPERATE, end());
         } else {
-            world.ok(BEN, OPERATE, AccountAction::ConfirmAct(act));
+            world.ok(BEN, OPERATE, AccountAction::Approve(number));
         }
     }
     let hold = AuditAction::PlaceHold { hold: HOLD, case: case.clone(), reason: "why".into(), extent: of_ben };
     world.ok(OLGA, OPERATE, AccountAction::Audit(hold));
-    let lift = AccountAction::AskAct(Deed::LiftHold(HOLD));
+    let lift = AccountAction::RequestApproval(ApprovalAction::LiftHold(HOLD));
     assert_eq!(world.refused(BEN, OPERATE, lift.clone()), Refusal::AboutYou);
     world.ok(OLGA, OPERATE, lift);
-    assert_eq!(world.refused(BEN, OPERATE, AccountAction::ConfirmAct(4)), Refusal::AboutYou);
-    world.ok(OLGA, OPERATE, AccountAction::AskAct(Deed::SetOperator { person: BEN, operator: false }));
-    assert_eq!(world.refused(BEN, OPERATE, AccountAction::RefuseAct(5)), Refusal::AboutYou);
-    world.ok(CID, OPERATE, AccountAction::ConfirmAct(5));
+    assert_eq!(world.refused(BEN, OPERATE, AccountAction::Approve(4)), Refusal::AboutYou);
+    world.ok(
+        OLGA,
+        OPERATE,
+        AccountAction::RequestApproval(ApprovalAction::SetOperator { person: BEN, operator: false }),
+    );
+    assert_eq!(world.refused(BEN, OPERATE, AccountAction::Reject(5)), Refusal::AboutYou);
+    world.ok(CID, OPERATE, AccountAction::Approve(5));
     assert!(!world.account(BEN).attributes.has(Attribute::Operator));
 }
 
@@ -104,12 +115,16 @@ fn named(name: &str) -> Attributes {
 #[test]
 fn request_lapses_when_requester_loses_role() {
     let mut world = two_operators();
-    world.ok(BEN, OPERATE, AccountAction::AskAct(Deed::SetOfficer { person: ANN, officer: true }));
+    world.ok(BEN, OPERATE, AccountAction::RequestApproval(ApprovalAction::SetOfficer { person: ANN, officer: true }));
     world.ok(BEN, OPERATE, invitation([8; 32], BEN, false));
-    world.ok(OLGA, OPERATE, AccountAction::AskAct(Deed::SetOperator { person: BEN, operator: false }));
-    world.ok(CID, OPERATE, AccountAction::ConfirmAct(3));
-    assert_eq!(world.refused(OLGA, OPERATE, AccountAction::ConfirmAct(2)), Refusal::AskerGone);
-    world.ok(OLGA, OPERATE, AccountAction::RefuseAct(2));
+    world.ok(
+        OLGA,
+        OPERATE,
+        AccountAction::RequestApproval(ApprovalAction::SetOperator { person: BEN, operator: false }),
+    );
+    world.ok(CID, OPERATE, AccountAction::Approve(3));
+    assert_eq!(world.refused(OLGA, OPERATE, AccountAction::Approve(2)), Refusal::AskerGone);
+    world.ok(OLGA, OPERATE, AccountAction::Reject(2));
     let guest = PersonId::from_bytes([0x77; 16]);
     let attributes = Attributes::default().with(Attribute::UserName, "guest");
     let accept = AccountAction::AcceptInvitation {
@@ -120,9 +135,13 @@ fn request_lapses_when_requester_loses_role() {
     };
     assert_eq!(world.refused(guest, RuleId::InvitedEnter, accept), Refusal::CredentialUnknown);
     // Olga is now the only operator, so her request takes effect after a day, unless she has lost the role by then.
-    world.ok(OLGA, OPERATE, AccountAction::AskAct(Deed::SetOperator { person: ANN, operator: true }));
-    world.now_us += ALONE_US;
-    world.ok(PersonId::SYSTEM, RuleId::ClusterKeepsItself, AccountAction::ConfirmAct(4));
+    world.ok(
+        OLGA,
+        OPERATE,
+        AccountAction::RequestApproval(ApprovalAction::SetOperator { person: ANN, operator: true }),
+    );
+    world.now_us += SOLO_APPROVAL_US;
+    world.ok(PersonId::SYSTEM, RuleId::ClusterKeepsItself, AccountAction::Approve(4));
     assert!(world.account(ANN).attributes.has(Attribute::Operator));
 }
 
@@ -140,9 +159,9 @@ fn operator_revokes_another_operators_tokens_once_a_day() {
     let first = end(&mut world, OLGA);
     assert_eq!((end(&mut world, OLGA), end(&mut world, OLGA)), (first, first), "a repeat needs approval");
     assert_eq!(end(&mut world, BEN), first + 1, "own tokens can always be revoked");
-    world.ok(CID, OPERATE, AccountAction::ConfirmAct(2));
+    world.ok(CID, OPERATE, AccountAction::Approve(2));
     assert_eq!(epoch(&world), first + 2);
-    world.now_us += (END_TOKENS_AGAIN_S + 2) * 1_000_000;
+    world.now_us += (REVOKE_COOLDOWN_S + 2) * 1_000_000;
     assert_eq!(end(&mut world, OLGA), first + 3);
 }
 
@@ -156,13 +175,13 @@ fn scope_excludes_group_members_added_by_its_auditor() {
     let scope = audit::Scope {
         auditor: BEN,
         extent: Extent { groups: vec![GROUP], ..Extent::default() },
-        asked_us: world.now_us + 1,
+        requested_us: world.now_us + 1,
         ..audit::Scope::default()
     };
     world.ok(BEN, OPERATE, add(CID));
     world.ok(OLGA, OPERATE, add(OLGA));
-    let Ok(reach) = audit::reach(&world.rows, &scope);
-    let mut people = reach.and_then(|reach| reach.people).expect("people");
+    let Ok(extent) = audit::resolve_scope(&world.rows, &scope);
+    let mut people = extent.and_then(|extent| extent.people).expect("people");
     people.sort_unstable();
     assert_eq!(people, [OLGA, ANN]);
 }
@@ -176,15 +195,15 @@ fn reset_link_is_mailed_to_old_address_without_approval() {
         AccountAction::ChangeAccount { person: ANN, revision: 0, changes }
     };
     let system = RuleId::ClusterKeepsItself;
-    let mail = |act, hash: u8| AccountAction::MailReset { act, hash: [hash; 32] };
+    let mail = |number, hash: u8| AccountAction::MailReset { approval: number, hash: [hash; 32] };
     world.ok(BEN, OPERATE, email("ann@example.com"));
-    world.ok(OLGA, OPERATE, AccountAction::AskAct(Deed::ResetPassword(ANN)));
+    world.ok(OLGA, OPERATE, AccountAction::RequestApproval(ApprovalAction::ResetPassword(ANN)));
     assert_eq!(world.refused(PersonId::SYSTEM, system, mail(2, 1)), Refusal::SecondPerson, "the address is new");
     world.now_us += EMAIL_SETTLED_S * 1_000_000;
     assert_eq!(world.refused(OLGA, OPERATE, mail(2, 1)), Refusal::NotAllowed);
     world.ok(PersonId::SYSTEM, system, mail(2, 1));
     assert_eq!(world.refused(PersonId::SYSTEM, system, mail(2, 2)), Refusal::ActEnded, "one link");
-    assert_eq!(world.refused(BEN, OPERATE, AccountAction::ConfirmAct(2)), Refusal::ActEnded);
+    assert_eq!(world.refused(BEN, OPERATE, AccountAction::Approve(2)), Refusal::ActEnded);
     let accept = AccountAction::AcceptInvitation {
         invitation: id_of_hash(&[1; 32]),
         person: PersonId::from_bytes([0x77; 16]),
@@ -194,7 +213,7 @@ fn reset_link_is_mailed_to_old_address_without_approval() {
     world.ok(ANN, RuleId::InvitedEnter, accept);
 
     world.level = crate::level::GOVERNED_CONTENT;
-    world.ok(OLGA, OPERATE, AccountAction::AskAct(Deed::ResetPassword(ANN)));
+    world.ok(OLGA, OPERATE, AccountAction::RequestApproval(ApprovalAction::ResetPassword(ANN)));
     world.ok(PersonId::SYSTEM, system, mail(3, 3));
     let link = super::credential(&world.rows, id_of_hash(&[3; 32])).unwrap().unwrap();
     assert!(!link.attributes.has(Attribute::Name), "erasure would miss a copy of the name");

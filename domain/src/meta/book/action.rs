@@ -2,19 +2,19 @@
 
 use bytes::Bytes;
 
-use super::rules::Book;
+use super::rules::Policy;
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
-use crate::limits::{MAX_BOOK_BYTES, MAX_REASON_BYTES, MAX_SUBJECT_BYTES};
+use crate::limits::{MAX_POLICY_BYTES, MAX_REASON_BYTES, MAX_SUBJECT_BYTES};
 
 /// An action on the policy or on contacts.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum BookAction {
+pub enum PolicyAction {
     /// Proposes a policy. It becomes active when its approval request is approved.
-    Propose(Box<Book>),
+    Propose(Box<Policy>),
     /// Requests a contact with another user.
-    AskContact {
+    RequestContact {
         /// The other user, or `PersonId::SYSTEM` if no user has this name.
         person: PersonId,
         /// The other user's name, as the requester typed it.
@@ -27,7 +27,7 @@ pub enum BookAction {
         /// When the contact expires, in microseconds UTC, or 0 for never.
         until_us: i64,
         /// The number of the contact request that is approved, or 0 if there is none.
-        ask: u64,
+        request: u64,
     },
     /// Allows a user in a room without a contact with each of its members. Requires feature level 3.
     AllowInRoom {
@@ -44,12 +44,12 @@ pub enum BookAction {
     IndexContacts,
 }
 
-impl BookAction {
+impl PolicyAction {
     /// Returns the kind of audit log entry that the action writes.
     pub const fn kind(&self) -> Kind {
         match self {
             Self::Propose(_) => Kind::BookProposed,
-            Self::AskContact { .. } => Kind::ContactAsked,
+            Self::RequestContact { .. } => Kind::ContactAsked,
             Self::AllowContact { .. } => Kind::ContactAllowed,
             Self::AllowInRoom { .. } => Kind::RoomAllowed,
             Self::RefuseContact(_) => Kind::ContactRefused,
@@ -59,7 +59,7 @@ impl BookAction {
     }
 
     /// Whether entries of this kind are written by a policy action.
-    pub const fn has(kind: Kind) -> bool {
+    pub const fn has_kind(kind: Kind) -> bool {
         matches!(
             kind,
             Kind::BookProposed
@@ -85,23 +85,23 @@ impl BookAction {
     pub fn content(&self) -> Bytes {
         let mut out = Vec::new();
         match self {
-            Self::Propose(book) => return book.encode().into(),
-            Self::AskContact { person, name, reason } => {
+            Self::Propose(policy) => return policy.encode().into(),
+            Self::RequestContact { person, name, reason } => {
                 out.put_array(person.as_bytes());
                 out.put_blob(name.as_bytes());
                 out.put_blob(reason.as_bytes());
             }
-            Self::AllowContact { pair, until_us, ask } => {
+            Self::AllowContact { pair, until_us, request } => {
                 pair.iter().for_each(|person| out.put_array(person.as_bytes()));
                 out.put_i64(*until_us);
-                out.put_varint(*ask);
+                out.put_varint(*request);
             }
             Self::AllowInRoom { person, room, until_us } => {
                 out.put_array(person.as_bytes());
                 out.put_array(room.as_bytes());
                 out.put_i64(*until_us);
             }
-            Self::RefuseContact(ask) => out.put_varint(*ask),
+            Self::RefuseContact(request) => out.put_varint(*request),
             Self::EndContact(pair) => pair.iter().for_each(|person| out.put_array(person.as_bytes())),
             Self::IndexContacts => {}
         }
@@ -116,16 +116,16 @@ impl BookAction {
         let r = &mut Reader::new(content, "policy command");
         let person = |r: &mut Reader<'_>| r.array().map(PersonId::from_bytes);
         let action = match kind {
-            Kind::BookProposed if content.len() <= MAX_BOOK_BYTES => {
-                return Book::decode(content).map(|book| Self::Propose(Box::new(book)));
+            Kind::BookProposed if content.len() <= MAX_POLICY_BYTES => {
+                return Policy::decode(content).map(|policy| Self::Propose(Box::new(policy)));
             }
-            Kind::ContactAsked => Self::AskContact {
+            Kind::ContactAsked => Self::RequestContact {
                 person: person(r)?,
                 name: r.text(MAX_SUBJECT_BYTES)?.to_owned(),
                 reason: r.text(MAX_REASON_BYTES)?.to_owned(),
             },
             Kind::ContactAllowed => {
-                Self::AllowContact { pair: [person(r)?, person(r)?], until_us: r.i64()?, ask: r.varint()? }
+                Self::AllowContact { pair: [person(r)?, person(r)?], until_us: r.i64()?, request: r.varint()? }
             }
             Kind::RoomAllowed => {
                 Self::AllowInRoom { person: person(r)?, room: RoomId::from_bytes(r.array()?), until_us: r.i64()? }

@@ -8,7 +8,7 @@ use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
 use crate::limits::CONTACTS_AT_ONCE;
 use crate::meta::accounts::{Checked, Cx};
-use crate::model::book_head::Indexed;
+use crate::model::policy_head::IndexedContacts;
 use crate::stage::Stage;
 use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
@@ -28,32 +28,32 @@ pub(super) fn put(stage: &mut Stage<'_>, pair: [PersonId; 2], before: Option<&Co
         stage.put(Table::ContactEnd, &end_key(before.until_us, pair), None);
     }
     stage.put(Table::Contact, &contact_key(pair), Some(contact.encode()));
-    enter(stage, pair, contact);
+    update_index(stage, pair, contact);
 }
 
 /// Adds a contact to the indexes, or removes it if it has ended.
-fn enter(stage: &mut Stage<'_>, pair: [PersonId; 2], contact: &Contact) {
+fn update_index(stage: &mut Stage<'_>, pair: [PersonId; 2], contact: &Contact) {
     let [one, other] = pair;
-    let lasts = contact.ended_us == 0;
+    let is_active = contact.ended_us == 0;
     for key in [keys::pair(one.as_bytes(), other.as_bytes()), keys::pair(other.as_bytes(), one.as_bytes())] {
-        stage.put(Table::PersonContact, &key, lasts.then(Vec::new));
+        stage.put(Table::PersonContact, &key, is_active.then(Vec::new));
     }
-    if lasts && contact.until_us != 0 {
+    if is_active && contact.until_us != 0 {
         stage.put(Table::ContactEnd, &end_key(contact.until_us, pair), Some(Vec::new()));
     }
 }
 
 /// Marks the index as complete if no contact exists yet, since there is nothing to backfill.
-pub(super) fn begin(cx: &mut Cx<'_, '_>) -> Result<(), ReadFailed> {
+pub(super) fn skip_backfill_if_empty(cx: &mut Cx<'_, '_>) -> Result<(), ReadFailed> {
     let mut head = head(cx.stage)?;
-    if head.contacts == Indexed::UpTo(None) {
+    if head.contacts == IndexedContacts::UpTo(None) {
         let mut any = false;
         cx.stage.rows.scan(Table::Contact, &[], &keys::end_of(&[]), false, &mut |_, _| {
             any = true;
             false
         })?;
         if !any {
-            head.contacts = Indexed::All;
+            head.contacts = IndexedContacts::All;
             put_head(cx.stage, &head);
         }
     }
@@ -61,9 +61,9 @@ pub(super) fn begin(cx: &mut Cx<'_, '_>) -> Result<(), ReadFailed> {
 }
 
 /// Backfills the next batch of older contacts into the index.
-pub(super) fn go_on(cx: &mut Cx<'_, '_>) -> Checked {
+pub(super) fn backfill(cx: &mut Cx<'_, '_>) -> Checked {
     let mut head = head(cx.stage)?;
-    let Indexed::UpTo(last) = head.contacts else { return Ok(Err(Refusal::InvalidAction)) };
+    let IndexedContacts::UpTo(last) = head.contacts else { return Ok(Err(Refusal::InvalidAction)) };
     let (from, mut next) = (last.map_or_else(Vec::new, |last| keys::after(&last)), Vec::new());
     cx.stage.rows.scan(Table::Contact, &from, &keys::end_of(&[]), false, &mut |key, _| {
         next.push(<[u8; 32]>::try_from(key).expect("keys of this table are two people"));
@@ -77,12 +77,12 @@ pub(super) fn go_on(cx: &mut Cx<'_, '_>) -> Checked {
     for key in &next {
         // Read the staged row, because the current batch may have changed it.
         if let Some(row) = cx.stage.get(Table::Contact, key)? {
-            enter(cx.stage, pair_of(key), &expect_intact(Contact::decode(&row), Table::Contact));
+            update_index(cx.stage, pair_of(key), &expect_intact(Contact::decode(&row), Table::Contact));
         }
     }
     head.contacts = match next.last().filter(|_| next.len() == CONTACTS_AT_ONCE) {
-        Some(last) => Indexed::UpTo(Some(*last)),
-        None => Indexed::All,
+        Some(last) => IndexedContacts::UpTo(Some(*last)),
+        None => IndexedContacts::All,
     };
     put_head(cx.stage, &head);
     Ok(Ok(()))
@@ -92,11 +92,11 @@ pub(super) fn go_on(cx: &mut Cx<'_, '_>) -> Checked {
 mod tests {
     use super::*;
     use crate::base::ids::RequestId;
-    use crate::crypto::sealed::Salt;
+    use crate::crypto::envelope::Salt;
     use crate::meta::book::tests::{ANN, BEN, CID, OLGA, OPERATE, START_US, World};
-    use crate::meta::book::{BookAction, are_indexed, contacts, overdue};
+    use crate::meta::book::{PolicyAction, are_indexed, contacts, overdue};
     use crate::meta::{Meta, MetaAction, MetaBatch, MetaCommand};
-    use crate::model::book_head::{BookHead, HEAD};
+    use crate::model::policy_head::{HEAD, PolicyHead};
     use crate::rules::rule_id::RuleId;
     use crate::store::rows::{Change, Key};
 
@@ -121,9 +121,12 @@ mod tests {
         for (pair, until_us) in
             [([BEN, ANN], START_US + 300), ([BEN, ANN], LATER_US), ([CID, ANN], 0), ([BEN, CID], LATER_US)]
         {
-            assert_eq!(world.book(OLGA, OPERATE, BookAction::AllowContact { pair, until_us, ask: 0 }), Ok(()));
+            assert_eq!(
+                world.run_policy_action(OLGA, OPERATE, PolicyAction::AllowContact { pair, until_us, request: 0 }),
+                Ok(())
+            );
         }
-        assert_eq!(world.book(OLGA, OPERATE, BookAction::EndContact([CID, BEN])), Ok(()));
+        assert_eq!(world.run_policy_action(OLGA, OPERATE, PolicyAction::EndContact([CID, BEN])), Ok(()));
         world
     }
 
@@ -156,7 +159,7 @@ mod tests {
         let put = |table, key: &[u8], value: Vec<u8>| Change { table, key: Key::new(key), value: Some(value.into()) };
         let mut rows: Vec<Change> = pairs.map(|pair| put(Table::Contact, &contact_key(pair), old.encode())).collect();
         let Ok(Some(head)) = world.rows.get(Table::Book, &HEAD) else { panic!("no head row") };
-        let head = BookHead { contacts: Indexed::default(), ..BookHead::decode(&head).expect("a row") };
+        let head = PolicyHead { contacts: IndexedContacts::default(), ..PolicyHead::decode(&head).expect("a row") };
         rows.push(put(Table::Book, &HEAD, head.encode()));
         world.rows.commit(&rows);
         let command = |number, action| MetaCommand {
@@ -166,23 +169,23 @@ mod tests {
             level: 2,
             rule: RuleId::ClusterKeepsItself.number(),
             salt: Salt([9; 32]),
-            action: MetaAction::Book(action),
+            action: MetaAction::Policy(action),
         };
         // This contact sorts before most others.
-        let allow = BookAction::AllowContact { pair: [OLGA, ANN], until_us: 0, ask: 0 };
-        let batches = [command(0xf0, allow), command(0xf1, BookAction::IndexContacts)];
+        let allow = PolicyAction::AllowContact { pair: [OLGA, ANN], until_us: 0, request: 0 };
+        let batches = [command(0xf0, allow), command(0xf1, PolicyAction::IndexContacts)];
         let batches = batches.map(|command| MetaBatch { commands: vec![command] });
-        let run = |joined: usize| {
+        let run = |batches_per_commit: usize| {
             let mut rows = world.rows.clone();
             let Ok(mut meta) = Meta::load(&rows);
-            for together in batches.chunks(joined) {
+            for together in batches.chunks(batches_per_commit) {
                 let Ok(applied) = meta.apply(&rows, &together.iter().collect::<Vec<_>>());
                 rows.commit(&applied.changes);
             }
             let Ok(Some(head)) = rows.get(Table::Book, &HEAD) else { panic!("no head row") };
-            BookHead::decode(&head).expect("a row")
+            PolicyHead::decode(&head).expect("a row")
         };
-        assert!(matches!(run(1).contacts, Indexed::UpTo(Some(_))), "the backfill needs a second step");
+        assert!(matches!(run(1).contacts, IndexedContacts::UpTo(Some(_))), "the backfill needs a second step");
         assert_eq!(run(1), run(2));
     }
 
@@ -195,8 +198,8 @@ mod tests {
             let value = match table {
                 Table::PersonContact | Table::ContactEnd => None,
                 Table::Book if key == HEAD => {
-                    let head = BookHead::decode(value).expect("a row");
-                    Some(BookHead { contacts: Indexed::default(), ..head }.encode().into())
+                    let head = PolicyHead::decode(value).expect("a row");
+                    Some(PolicyHead { contacts: IndexedContacts::default(), ..head }.encode().into())
                 }
                 _ => continue,
             };
@@ -206,7 +209,9 @@ mod tests {
         world.rows.commit(&old);
         assert_eq!((are_indexed(&world.rows), found(&world, Some(BEN), START_US)), (Ok(false), vec![[ANN, BEN]]));
         assert_eq!(overdue(&world.rows, 9, LATER_US), Ok(vec![[ANN, BEN]]));
-        let index = |world: &mut World, by| world.book(by, RuleId::ClusterKeepsItself, BookAction::IndexContacts);
+        let index = |world: &mut World, by| {
+            world.run_policy_action(by, RuleId::ClusterKeepsItself, PolicyAction::IndexContacts)
+        };
         assert_eq!(index(&mut world, OLGA), Err(Refusal::NotAllowed));
         assert_eq!(index(&mut world, PersonId::SYSTEM), Ok(()));
         assert_eq!(index(&mut world, PersonId::SYSTEM), Err(Refusal::InvalidAction), "already indexed");

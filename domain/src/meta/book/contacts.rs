@@ -6,9 +6,9 @@ use super::rows::{contact_key, head, put_head};
 use super::segments::Zone;
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::refusal::Refusal;
-use crate::level::SECOND_PEOPLE;
-use crate::limits::{MAX_OPEN_ASKS, MAX_REASON_BYTES, MAX_SUBJECT_BYTES};
-use crate::meta::accounts::{Attribute, Checked, Cx, account, is_known, voice};
+use crate::level::TWO_PERSON_RULE;
+use crate::limits::{MAX_CONTACT_REQUESTS, MAX_REASON_BYTES, MAX_SUBJECT_BYTES};
+use crate::meta::accounts::{Attribute, Checked, Cx, account, is_known, principal};
 use crate::quota::{self, Quota};
 use crate::rules::rule_id::RuleId;
 use crate::store::dyn_rows::ReadFailed;
@@ -38,7 +38,7 @@ pub fn as_contact(room: RoomId) -> PersonId {
 
 impl Contact {
     /// Whether the contact has neither ended nor expired.
-    pub fn holds(&self, now_us: i64) -> bool {
+    pub fn is_active(&self, now_us: i64) -> bool {
         self.ended_us == 0 && (self.until_us == 0 || now_us < self.until_us)
     }
 }
@@ -46,7 +46,7 @@ impl Contact {
 /// The state of a contact request. The numbers match `hansard.v1.AskState`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u8)]
-pub enum AskState {
+pub enum ContactRequestState {
     Open = 1,
     Allowed = 2,
     Refused = 3,
@@ -54,56 +54,56 @@ pub enum AskState {
 
 /// A user's request for a contact.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Ask {
-    pub state: AskState,
-    pub asker: PersonId,
+pub struct ContactRequest {
+    pub state: ContactRequestState,
+    pub requester: PersonId,
     /// The other user, or `PersonId::SYSTEM` if no user has this name. The requester does not learn which is the case.
     pub person: PersonId,
     /// The other user's name, as the requester typed it.
     pub name: String,
     pub reason: String,
     /// When the request was made, in microseconds UTC.
-    pub asked_us: i64,
+    pub requested_us: i64,
     /// The user who approved or rejected the request.
-    pub ended_by: PersonId,
+    pub decided_by: PersonId,
     /// When the request was decided, in microseconds UTC, or 0 while it is open.
-    pub ended_us: i64,
+    pub decided_us: i64,
 }
 
 /// Creates a contact request. The outcome does not reveal whether the other user exists.
-pub(super) fn ask(cx: &mut Cx<'_, '_>, person: PersonId, name: &str, reason: &str) -> Checked {
-    if cx.view.book_version == 0 {
+pub(super) fn request(cx: &mut Cx<'_, '_>, person: PersonId, name: &str, reason: &str) -> Checked {
+    if cx.view.policy_version == 0 {
         return Ok(Err(Refusal::NoBook));
     }
     if name.is_empty() || name.len() > MAX_SUBJECT_BYTES || reason.len() > MAX_REASON_BYTES {
         return Ok(Err(Refusal::InvalidContent));
     }
     let mut head = head(cx.stage)?;
-    if head.open_asks >= MAX_OPEN_ASKS {
+    if head.open_requests >= MAX_CONTACT_REQUESTS {
         return Ok(Err(Refusal::TooMany));
     }
     if let Err(refusal) = quota::count(cx.stage, cx.actor, Quota::Invitation, cx.stamp_us)? {
         return Ok(Err(refusal));
     }
-    (head.last_ask, head.open_asks) = (head.last_ask + 1, head.open_asks + 1);
-    let ask = Ask {
-        state: AskState::Open,
-        asker: cx.actor,
+    (head.last_request, head.open_requests) = (head.last_request + 1, head.open_requests + 1);
+    let request = ContactRequest {
+        state: ContactRequestState::Open,
+        requester: cx.actor,
         person,
         name: name.to_owned(),
         reason: reason.to_owned(),
-        asked_us: cx.time_us,
-        ended_by: PersonId::SYSTEM,
-        ended_us: 0,
+        requested_us: cx.time_us,
+        decided_by: PersonId::SYSTEM,
+        decided_us: 0,
     };
-    cx.stage.put(Table::ContactAsk, &head.last_ask.to_be_bytes(), Some(ask.encode()));
+    cx.stage.put(Table::ContactAsk, &head.last_request.to_be_bytes(), Some(request.encode()));
     put_head(cx.stage, &head);
     Ok(Ok(()))
 }
 
 /// Approves a contact. `number` identifies the contact request, and is 0 if there is none.
 pub(super) fn allow(cx: &mut Cx<'_, '_>, pair: [PersonId; 2], until_us: i64, number: u64) -> Checked {
-    if let Err(refusal) = check_approves(cx, &pair)? {
+    if let Err(refusal) = check_can_approve(cx, &pair)? {
         return Ok(Err(refusal));
     }
     if pair[0] == pair[1] || (until_us != 0 && until_us <= cx.time_us) {
@@ -115,23 +115,23 @@ pub(super) fn allow(cx: &mut Cx<'_, '_>, pair: [PersonId; 2], until_us: i64, num
         }
     }
     if number != 0
-        && let Err(refusal) = answer(cx, number, Some(pair))?
+        && let Err(refusal) = decide_request(cx, number, Some(pair))?
     {
         return Ok(Err(refusal));
     }
-    contact_index::begin(cx)?;
+    contact_index::skip_backfill_if_empty(cx)?;
     let contact = Contact { since_us: cx.time_us, until_us, by: cx.actor, ended_us: 0, room: None };
-    let before = known(cx, pair)?;
+    let before = stored_contact(cx, pair)?;
     contact_index::put(cx.stage, pair, before.as_ref(), &contact);
     Ok(Ok(()))
 }
 
 /// Approves a user for all members of a room.
 pub(super) fn allow_in_room(cx: &mut Cx<'_, '_>, person: PersonId, room: RoomId, until_us: i64) -> Checked {
-    if cx.level < SECOND_PEOPLE {
+    if cx.level < TWO_PERSON_RULE {
         return Ok(Err(Refusal::LevelTooLow));
     }
-    if let Err(refusal) = check_approves(cx, &[person])? {
+    if let Err(refusal) = check_can_approve(cx, &[person])? {
         return Ok(Err(refusal));
     }
     if until_us != 0 && until_us <= cx.time_us {
@@ -140,24 +140,24 @@ pub(super) fn allow_in_room(cx: &mut Cx<'_, '_>, person: PersonId, room: RoomId,
     if person == PersonId::SYSTEM || !is_known(cx.stage, person)? {
         return Ok(Err(Refusal::PersonUnknown));
     }
-    contact_index::begin(cx)?;
+    contact_index::skip_backfill_if_empty(cx)?;
     let pair = [person, as_contact(room)];
     let contact = Contact { since_us: cx.time_us, until_us, by: cx.actor, ended_us: 0, room: Some(room) };
-    let before = known(cx, pair)?;
+    let before = stored_contact(cx, pair)?;
     contact_index::put(cx.stage, pair, before.as_ref(), &contact);
     Ok(Ok(()))
 }
 
 /// Checks that the actor may approve contacts and is not one of `people`, since users cannot approve their own
 /// contacts.
-fn check_approves(cx: &Cx<'_, '_>, people: &[PersonId]) -> Checked {
+fn check_can_approve(cx: &Cx<'_, '_>, people: &[PersonId]) -> Checked {
     if !may_decide(cx)? {
         return Ok(Err(Refusal::NotApprover));
     }
-    if cx.rule == RuleId::ApproversDecide.number() || cx.level >= SECOND_PEOPLE {
-        let own = voice(cx.stage, cx.actor)?;
+    if cx.rule == RuleId::ApproversDecide.number() || cx.level >= TWO_PERSON_RULE {
+        let own = principal(cx.stage, cx.actor)?;
         for person in people {
-            if voice(cx.stage, *person)? == own {
+            if principal(cx.stage, *person)? == own {
                 return Ok(Err(Refusal::NotApprover));
             }
         }
@@ -170,25 +170,25 @@ pub(super) fn refuse(cx: &mut Cx<'_, '_>, number: u64) -> Checked {
     if !may_decide(cx)? {
         return Ok(Err(Refusal::NotApprover));
     }
-    answer(cx, number, None)
+    decide_request(cx, number, None)
 }
 
 /// Ends a contact. The actor must be one of its two users, an approver, or the system once the contact has expired.
 pub(super) fn end(cx: &mut Cx<'_, '_>, pair: [PersonId; 2]) -> Checked {
-    let contact = known(cx, pair)?.filter(|contact| contact.ended_us == 0);
+    let contact = stored_contact(cx, pair)?.filter(|contact| contact.ended_us == 0);
     let own = pair.contains(&cx.actor);
     if !own && !may_decide(cx)? {
         return Ok(Err(Refusal::NotApprover));
     }
     let Some(contact) = contact else { return Ok(Err(Refusal::ContactUnknown)) };
-    if cx.actor == PersonId::SYSTEM && contact.holds(cx.time_us) {
+    if cx.actor == PersonId::SYSTEM && contact.is_active(cx.time_us) {
         return Ok(Err(Refusal::InvalidAction));
     }
     contact_index::put(cx.stage, pair, Some(&contact), &Contact { ended_us: cx.time_us, ..contact });
     Ok(Ok(()))
 }
 
-fn known(cx: &Cx<'_, '_>, pair: [PersonId; 2]) -> Result<Option<Contact>, ReadFailed> {
+fn stored_contact(cx: &Cx<'_, '_>, pair: [PersonId; 2]) -> Result<Option<Contact>, ReadFailed> {
     Ok(cx
         .stage
         .get(Table::Contact, &contact_key(pair))?
@@ -197,22 +197,23 @@ fn known(cx: &Cx<'_, '_>, pair: [PersonId; 2]) -> Result<Option<Contact>, ReadFa
 
 /// Closes a contact request, or changes nothing if that is refused. `allowed` is the approved pair, or `None` for a
 /// rejection.
-fn answer(cx: &mut Cx<'_, '_>, number: u64, allowed: Option<[PersonId; 2]>) -> Checked {
+fn decide_request(cx: &mut Cx<'_, '_>, number: u64, allowed: Option<[PersonId; 2]>) -> Checked {
     let row = cx.stage.get(Table::ContactAsk, &number.to_be_bytes())?;
-    let ask =
-        row.map(|row| expect_intact(Ask::decode(&row), Table::ContactAsk)).filter(|ask| ask.state == AskState::Open);
+    let request = row
+        .map(|row| expect_intact(ContactRequest::decode(&row), Table::ContactAsk))
+        .filter(|request| request.state == ContactRequestState::Open);
     // If the requested name matched no user, the approver chooses the other user.
-    let meant = |ask: &Ask| {
+    let matches_pair = |request: &ContactRequest| {
         allowed.is_none_or(|pair| {
-            pair.contains(&ask.asker) && (ask.person == PersonId::SYSTEM || pair.contains(&ask.person))
+            pair.contains(&request.requester) && (request.person == PersonId::SYSTEM || pair.contains(&request.person))
         })
     };
-    let Some(ask) = ask.filter(meant) else { return Ok(Err(Refusal::ContactUnknown)) };
-    let state = if allowed.is_some() { AskState::Allowed } else { AskState::Refused };
-    let ended = Ask { state, ended_by: cx.actor, ended_us: cx.time_us, ..ask };
-    cx.stage.put(Table::ContactAsk, &number.to_be_bytes(), Some(ended.encode()));
+    let Some(request) = request.filter(matches_pair) else { return Ok(Err(Refusal::ContactUnknown)) };
+    let state = if allowed.is_some() { ContactRequestState::Allowed } else { ContactRequestState::Refused };
+    let decided = ContactRequest { state, decided_by: cx.actor, decided_us: cx.time_us, ..request };
+    cx.stage.put(Table::ContactAsk, &number.to_be_bytes(), Some(decided.encode()));
     let mut head = head(cx.stage)?;
-    head.open_asks -= 1;
+    head.open_requests -= 1;
     put_head(cx.stage, &head);
     Ok(Ok(()))
 }
@@ -223,10 +224,10 @@ fn may_decide(cx: &Cx<'_, '_>) -> Result<bool, ReadFailed> {
     if cx.rule != RuleId::ApproversDecide.number() {
         return Ok(true);
     }
-    let book = cx.view.book.clone();
-    let approvers = book.chapters().approvers;
-    let known = account(cx.stage, cx.actor)?.attributes;
-    let (mut zone, owner) = (known.number(Attribute::Zone), known.id(Attribute::Owner));
+    let policy = cx.view.policy.clone();
+    let approvers = policy.spec().approvers;
+    let attributes = account(cx.stage, cx.actor)?.attributes;
+    let (mut zone, owner) = (attributes.number(Attribute::Zone), attributes.id(Attribute::Owner));
     if let Some(owner) = owner {
         zone = account(cx.stage, owner)?.attributes.number(Attribute::Zone).or(zone);
     }
@@ -234,11 +235,11 @@ fn may_decide(cx: &Cx<'_, '_>) -> Result<bool, ReadFailed> {
         return Ok(true);
     }
     for person in [Some(cx.actor), owner].into_iter().flatten() {
-        if approvers.meets(book.of_person(person)) {
+        if approvers.intersects(policy.of_person(person)) {
             return Ok(true);
         }
         for segment in approvers.named() {
-            for group in &book.chapters().segments[segment].groups {
+            for group in &policy.spec().segments[segment].groups {
                 if cx.stage.get(Table::GroupMember, &keys::pair(group.as_bytes(), person.as_bytes()))?.is_some() {
                     return Ok(true);
                 }

@@ -6,7 +6,7 @@
 
 use super::segments::Segments;
 use crate::base::wire::{CodecError, Reader, Write};
-use crate::limits::{MAX_RULE_NAME_BYTES, MAX_RULE_NOTE_BYTES, MAX_SOUGHT, MAX_SOUGHT_BYTES};
+use crate::limits::{MAX_RULE_NAME_BYTES, MAX_RULE_NOTE_BYTES, MAX_RULE_TERM_BYTES, MAX_RULE_TERMS};
 
 /// The action for a message that matches a content rule. If several rules match, the strictest action applies.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
@@ -51,10 +51,10 @@ pub struct ContentRule {
     /// If not empty, the rule matches only texts that also contain one of these words.
     pub near: Vec<String>,
     /// The number of matches needed to trigger the rule.
-    pub times: u32,
+    pub min_matches: u32,
     /// The rule applies when a user on one side writes and a user on the other side can read.
     pub between: [Segments; 2],
-    pub answer: ContentAction,
+    pub action: ContentAction,
     /// The message shown to the sender. It may be empty.
     pub note: String,
 }
@@ -67,9 +67,9 @@ impl Default for ContentRule {
             words: Vec::new(),
             patterns: Vec::new(),
             near: Vec::new(),
-            times: 1,
+            min_matches: 1,
             between: [Segments::EVERYBODY; 2],
-            answer: ContentAction::Log,
+            action: ContentAction::Log,
             note: String::new(),
         }
     }
@@ -85,61 +85,61 @@ impl ContentRule {
         [&self.numbers, &self.words, &self.patterns, &self.near]
     }
 
-    pub(super) fn makes_sense(&self) -> bool {
-        let looks = !(self.numbers.is_empty() && self.words.is_empty() && self.patterns.is_empty());
+    pub(super) fn is_valid(&self) -> bool {
+        let has_matcher = !(self.numbers.is_empty() && self.words.is_empty() && self.patterns.is_empty());
         let fits = |list: &&Vec<String>| {
-            list.len() <= MAX_SOUGHT && list.iter().all(|one| (1..=MAX_SOUGHT_BYTES).contains(&one.len()))
+            list.len() <= MAX_RULE_TERMS && list.iter().all(|item| (1..=MAX_RULE_TERM_BYTES).contains(&item.len()))
         };
-        looks && self.times > 0 && self.lists().iter().all(fits)
+        has_matcher && self.min_matches > 0 && self.lists().iter().all(fits)
     }
 
     pub(super) fn encode_to(&self, out: &mut Vec<u8>) {
-        out.put_u8(self.answer as u8);
+        out.put_u8(self.action as u8);
         self.between.iter().for_each(|side| side.encode_to(out));
-        out.put_varint(u64::from(self.times));
+        out.put_varint(u64::from(self.min_matches));
         out.put_blob(self.name.as_bytes());
         out.put_blob(self.note.as_bytes());
         for list in self.lists() {
             out.put_varint(list.len() as u64);
-            list.iter().for_each(|one| out.put_blob(one.as_bytes()));
+            list.iter().for_each(|item| out.put_blob(item.as_bytes()));
         }
     }
 
     pub(super) fn decode_from(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let number = r.u8()?;
-        let answer = ContentAction::ALL.into_iter().find(|answer| *answer as u8 == number).ok_or(r.malformed())?;
+        let action = ContentAction::ALL.into_iter().find(|action| *action as u8 == number).ok_or(r.malformed())?;
         let between = [Segments::decode_from(r)?, Segments::decode_from(r)?];
-        let times = u32::try_from(r.varint()?).map_err(|_| r.malformed())?;
+        let min_matches = u32::try_from(r.varint()?).map_err(|_| r.malformed())?;
         let (name, note) = (r.text(MAX_RULE_NAME_BYTES)?.to_owned(), r.text(MAX_RULE_NOTE_BYTES)?.to_owned());
         let mut list = || -> Result<Vec<String>, CodecError> {
-            let count = r.count(MAX_SOUGHT)?;
-            (0..count).map(|_| r.text(MAX_SOUGHT_BYTES).map(str::to_owned)).collect()
+            let count = r.count(MAX_RULE_TERMS)?;
+            (0..count).map(|_| r.text(MAX_RULE_TERM_BYTES).map(str::to_owned)).collect()
         };
         let (numbers, words, patterns, near) = (list()?, list()?, list()?, list()?);
-        Ok(Self { name, numbers, words, patterns, near, times, between, answer, note })
+        Ok(Self { name, numbers, words, patterns, near, min_matches, between, action, note })
     }
 }
 
 /// The share of some users' messages that is sampled for review, regardless of content.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Share {
+pub struct ReviewShare {
     /// The users whose messages are sampled.
-    pub of: Segments,
+    pub senders: Segments,
     /// The approximate percentage of messages that are sampled.
     pub percent: u8,
 }
 
-impl Share {
-    pub(super) fn makes_sense(&self) -> bool {
+impl ReviewShare {
+    pub(super) fn is_valid(&self) -> bool {
         (1..=100).contains(&self.percent)
     }
 
     pub(super) fn encode_to(&self, out: &mut Vec<u8>) {
-        self.of.encode_to(out);
+        self.senders.encode_to(out);
         out.put_u8(self.percent);
     }
 
     pub(super) fn decode_from(r: &mut Reader<'_>) -> Result<Self, CodecError> {
-        Ok(Self { of: Segments::decode_from(r)?, percent: r.u8()? })
+        Ok(Self { senders: Segments::decode_from(r)?, percent: r.u8()? })
     }
 }

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use super::read::standing;
-use super::rules::Book;
+use super::read::segments_of;
+use super::rules::Policy;
 use super::segments::Segments;
 use crate::base::ids::PersonId;
 use crate::limits::MAX_PAGE;
@@ -13,24 +13,24 @@ use crate::meta::{list_people, person};
 use crate::store::rows::{MemRows, Rows};
 
 /// The maximum number of example users reported per rule.
-const NAMED: usize = 10;
+const MAX_EXAMPLES: usize = 10;
 
 /// A rule that no longer applies to some users, or that holds messages that no reviewer could release.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct EndingRule {
+pub struct CoverageGap {
     /// The rule's name.
     pub rule: String,
     /// The number of affected users.
     pub people: u64,
     /// Up to ten of the affected users.
-    pub some: Vec<PersonId>,
+    pub examples: Vec<PersonId>,
 }
 
-impl Book {
+impl Policy {
     /// Returns the names of the rules that apply to a user in these segments.
-    pub fn speaks_of(&self, person: Segments) -> BTreeSet<&str> {
-        let chapters = self.chapters();
-        let between = |sides: &[Segments; 2]| sides.iter().any(|side| side.meets(person));
+    pub fn rules_for(&self, person: Segments) -> BTreeSet<&str> {
+        let chapters = self.spec();
+        let between = |sides: &[Segments; 2]| sides.iter().any(|side| side.intersects(person));
         let rules = chapters.rules.iter().filter(|rule| between(&rule.between)).map(|rule| rule.name.as_str());
         let content = chapters.content.iter().filter(|rule| between(&rule.between)).map(|rule| rule.name.as_str());
         let files = chapters.files.iter().filter(|rule| between(&[rule.from, rule.to])).map(|rule| rule.name.as_str());
@@ -38,52 +38,56 @@ impl Book {
     }
 }
 
-impl EndingRule {
+impl CoverageGap {
     /// Adds a user to the rule's entry in `all`, creating the entry if needed.
-    pub(super) fn note(all: &mut Vec<Self>, rule: &str, person: PersonId) {
-        match all.iter_mut().find(|ending| ending.rule == rule) {
-            Some(ending) => {
-                ending.people += 1;
-                if ending.some.len() < NAMED {
-                    ending.some.push(person);
+    pub(super) fn add(all: &mut Vec<Self>, rule: &str, person: PersonId) {
+        match all.iter_mut().find(|gap| gap.rule == rule) {
+            Some(gap) => {
+                gap.people += 1;
+                if gap.examples.len() < MAX_EXAMPLES {
+                    gap.examples.push(person);
                 }
             }
-            None => all.push(Self { rule: rule.to_owned(), people: 1, some: vec![person] }),
+            None => all.push(Self { rule: rule.to_owned(), people: 1, examples: vec![person] }),
         }
     }
 }
 
 /// Returns the rules that would stop applying to some users if policy `next` replaced policy `now`.
-pub fn ending<R: Rows>(rows: &R, now: &Book, next: &Book) -> Result<Vec<EndingRule>, R::Error> {
-    lost_rules(rows, next, |person| Ok(now.speaks_of(standing(rows, now, person)?)))
+pub fn rules_lost_by_policy_change<R: Rows>(
+    rows: &R,
+    now: &Policy,
+    next: &Policy,
+) -> Result<Vec<CoverageGap>, R::Error> {
+    lost_rules(rows, next, |person| Ok(now.rules_for(segments_of(rows, now, person)?)))
 }
 
 /// Returns the rules that applied to some users in the `earlier` rows, but no longer do because their groups or zones
 /// changed.
-pub fn ended<R: Rows>(rows: &R, earlier: &MemRows, book: &Book) -> Result<Vec<EndingRule>, R::Error> {
-    lost_rules(rows, book, |id| {
+pub fn rules_lost_since<R: Rows>(rows: &R, earlier: &MemRows, policy: &Policy) -> Result<Vec<CoverageGap>, R::Error> {
+    lost_rules(rows, policy, |id| {
         // A user who did not exist yet had no rules, not even those of the default zone.
-        let Ok(was_there) = person(earlier, id);
-        let Ok(segments) = standing(earlier, book, id);
-        Ok(was_there.map_or_else(BTreeSet::new, |_| book.speaks_of(segments)))
+        let Ok(existed) = person(earlier, id);
+        let Ok(segments) = segments_of(earlier, policy, id);
+        Ok(existed.map_or_else(BTreeSet::new, |_| policy.rules_for(segments)))
     })
 }
 
 /// Returns the rules that each user `had` but that no longer apply under `policy`. Deactivated users are skipped.
 fn lost_rules<'a, R: Rows>(
     rows: &R,
-    book: &'a Book,
+    policy: &'a Policy,
     had: impl Fn(PersonId) -> Result<BTreeSet<&'a str>, R::Error>,
-) -> Result<Vec<EndingRule>, R::Error> {
+) -> Result<Vec<CoverageGap>, R::Error> {
     let (mut found, mut after) = (Vec::new(), None);
     loop {
         let page = list_people(rows, after, MAX_PAGE)?;
         after = page.items.last().map(|last| last.person);
         let active = page.items.into_iter().filter(|view| !view.account.attributes.has(Attribute::Inactive));
         for person in active.map(|view| view.person) {
-            let kept = book.speaks_of(standing(rows, book, person)?);
+            let kept = policy.rules_for(segments_of(rows, policy, person)?);
             for rule in had(person)?.difference(&kept) {
-                EndingRule::note(&mut found, rule, person);
+                CoverageGap::add(&mut found, rule, person);
             }
         }
         if !page.more {
@@ -95,7 +99,7 @@ fn lost_rules<'a, R: Rows>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::meta::book::{Chapters, ContentRule, Zone};
+    use crate::meta::book::{ContentRule, PolicySpec, Zone};
 
     #[test]
     fn zone_rules_apply_only_to_users_in_that_zone() {
@@ -107,8 +111,8 @@ mod tests {
             ..ContentRule::default()
         };
         let content = vec![rule("cards", [inside, outside]), rule("all", [Segments::EVERYBODY; 2])];
-        let book = Book::new(Chapters { content, ..Chapters::default() }).expect("a policy");
-        assert_eq!(book.speaks_of(inside), BTreeSet::from(["all", "cards"]));
-        assert_eq!(book.speaks_of(dmz), BTreeSet::from(["all"]));
+        let policy = Policy::new(PolicySpec { content, ..PolicySpec::default() }).expect("a policy");
+        assert_eq!(policy.rules_for(inside), BTreeSet::from(["all", "cards"]));
+        assert_eq!(policy.rules_for(dmz), BTreeSet::from(["all"]));
     }
 }

@@ -2,7 +2,7 @@
 
 use super::segments::Segments;
 use crate::base::wire::{CodecError, Reader, Write};
-use crate::limits::{MAX_BOOK_RULES, MAX_MEDIA_TYPE_BYTES, MAX_RULE_NAME_BYTES, MAX_RULE_NOTE_BYTES};
+use crate::limits::{MAX_MEDIA_TYPE_BYTES, MAX_POLICY_RULES, MAX_RULE_NAME_BYTES, MAX_RULE_NOTE_BYTES};
 use crate::model::file::{File, is_media_type};
 
 /// The maximum number of media types in one rule.
@@ -27,23 +27,23 @@ pub struct FileRule {
 
 impl FileRule {
     /// Whether the rule applies to this file's type and size.
-    pub fn is_about(&self, file: &File) -> bool {
+    pub fn applies_to(&self, file: &File) -> bool {
         self.covers(&file.media_type, file.bytes)
     }
 
     /// Whether the rule applies to a file of this type and size.
     pub fn covers(&self, media_type: &str, bytes: u64) -> bool {
-        let fits = |wanted: &String| match wanted.strip_suffix('*') {
+        let fits = |pattern: &String| match pattern.strip_suffix('*') {
             Some(start) => media_type.starts_with(start),
-            None => media_type == wanted,
+            None => media_type == pattern,
         };
         (bytes > self.over_bytes || self.over_bytes == 0) && (self.types.is_empty() || self.types.iter().any(fits))
     }
 
     /// Whether the rule is valid in a policy with this number of segments.
-    pub(super) fn is_sound(&self, segments: usize) -> bool {
-        let side = |side: Segments| !side.is_none() && side.named().all(|segment| segment < segments);
-        let types = self.types.len() <= MAX_TYPES && self.types.iter().all(|wanted| is_type(wanted));
+    pub(super) fn is_valid(&self, segments: usize) -> bool {
+        let side = |side: Segments| !side.is_empty() && side.named().all(|segment| segment < segments);
+        let types = self.types.len() <= MAX_TYPES && self.types.iter().all(|pattern| is_type_pattern(pattern));
         let words = (1..=MAX_RULE_NAME_BYTES).contains(&self.name.len()) && self.note.len() <= MAX_RULE_NOTE_BYTES;
         words && side(self.from) && side(self.to) && types
     }
@@ -54,7 +54,7 @@ impl FileRule {
         from.encode_to(out);
         to.encode_to(out);
         out.put_varint(types.len() as u64);
-        types.iter().for_each(|wanted| out.put_blob(wanted.as_bytes()));
+        types.iter().for_each(|pattern| out.put_blob(pattern.as_bytes()));
         out.put_varint(*over_bytes);
         out.put_blob(note.as_bytes());
     }
@@ -70,8 +70,8 @@ impl FileRule {
 }
 
 /// Whether `pattern` is a valid media type or `type/*` pattern.
-pub fn is_type(wanted: &str) -> bool {
-    is_media_type(&wanted.strip_suffix("/*").map_or_else(|| wanted.to_owned(), |kind| format!("{kind}/x")))
+pub fn is_type_pattern(pattern: &str) -> bool {
+    is_media_type(&pattern.strip_suffix("/*").map_or_else(|| pattern.to_owned(), |kind| format!("{kind}/x")))
 }
 
 pub(super) fn encode_to(rules: &[FileRule], out: &mut Vec<u8>) {
@@ -80,7 +80,7 @@ pub(super) fn encode_to(rules: &[FileRule], out: &mut Vec<u8>) {
 }
 
 pub(super) fn decode_from(r: &mut Reader<'_>) -> Result<Vec<FileRule>, CodecError> {
-    (0..r.count(MAX_BOOK_RULES)?).map(|_| FileRule::decode_from(r)).collect()
+    (0..r.count(MAX_POLICY_RULES)?).map(|_| FileRule::decode_from(r)).collect()
 }
 
 #[cfg(test)]
@@ -98,15 +98,15 @@ mod tests {
             name: "x".into(),
         };
         let rule = |types: &[&str], over_bytes| FileRule {
-            types: types.iter().map(|wanted| (*wanted).to_owned()).collect(),
+            types: types.iter().map(|pattern| (*pattern).to_owned()).collect(),
             over_bytes,
             ..FileRule::default()
         };
-        assert!(rule(&[], 0).is_about(&file("image/png", 0)));
-        assert!(rule(&["text/html", "image/*"], 0).is_about(&file("image/png", 1)));
-        assert!(!rule(&["image/png"], 0).is_about(&file("image/png2", 1)));
-        assert!(rule(&[], 10).is_about(&file("image/png", 11)) && !rule(&[], 10).is_about(&file("image/png", 10)));
-        assert!(is_type("image/png") && is_type("image/*"));
-        assert!(["", "*", "image", "*/png", "Image/PNG", "image/p*"].iter().all(|wanted| !is_type(wanted)));
+        assert!(rule(&[], 0).applies_to(&file("image/png", 0)));
+        assert!(rule(&["text/html", "image/*"], 0).applies_to(&file("image/png", 1)));
+        assert!(!rule(&["image/png"], 0).applies_to(&file("image/png2", 1)));
+        assert!(rule(&[], 10).applies_to(&file("image/png", 11)) && !rule(&[], 10).applies_to(&file("image/png", 10)));
+        assert!(is_type_pattern("image/png") && is_type_pattern("image/*"));
+        assert!(["", "*", "image", "*/png", "Image/PNG", "image/p*"].iter().all(|pattern| !is_type_pattern(pattern)));
     }
 }

@@ -21,32 +21,32 @@ mod segments;
 #[cfg(test)]
 mod tests;
 
-pub use action::BookAction;
-pub use contacts::{Ask, AskState, Contact, as_contact};
-pub use content::{ContentAction, ContentRule, Share};
-pub use coverage::{EndingRule, ended, ending};
-pub use files::{FileRule, is_type};
+pub use action::PolicyAction;
+pub use contacts::{Contact, ContactRequest, ContactRequestState, as_contact};
+pub use content::{ContentAction, ContentRule, ReviewShare};
+pub use coverage::{CoverageGap, rules_lost_by_policy_change, rules_lost_since};
+pub use files::{FileRule, is_type_pattern};
 pub use read::{
-    Pair, are_indexed, asks, book, concerned, contact, contacts, in_force, is_approved_for, is_open, may_meet,
-    may_share, overdue, standing, standing_of, version_of_shard,
+    Pair, active_policy, affected_users, are_indexed, contact, contact_requests, contacts, is_approved_for, is_open,
+    may_meet, may_share, overdue, policy, segments_and_owner, segments_of, version_of_shard,
 };
 pub use reviewers::unreviewed;
-pub use rows::BookRow;
-pub use rules::{Book, BookError, Chapters, Effect, Rule, Segment, Verdict};
+pub use rows::PolicyRow;
+pub use rules::{Effect, Policy, PolicyError, PolicySpec, Rule, Segment, Verdict};
 pub use segments::{Segments, Zone};
 
 pub(crate) use rows::row;
 
 use std::sync::Arc;
 
-use super::accounts::{Checked, Cx, Deed, submit_request};
+use super::accounts::{ApprovalAction, Checked, Cx, submit_request};
 use super::command::MetaCommand;
 use super::view::MetaView;
 use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
-use crate::level::{ACCOUNTS, SECOND_PEOPLE};
-use crate::limits::MAX_BOOKS_KEPT;
-use crate::model::book_head::BookHead;
+use crate::level::{ACCOUNTS, TWO_PERSON_RULE};
+use crate::limits::MAX_POLICIES_KEPT;
+use crate::model::policy_head::PolicyHead;
 use crate::stage::Stage;
 use crate::store::dyn_rows::ReadFailed;
 use crate::store::rows::{Table, expect_intact};
@@ -56,7 +56,7 @@ pub(super) fn apply(
     stage: &mut Stage<'_>,
     view: &mut MetaView,
     command: &MetaCommand,
-    action: &BookAction,
+    action: &PolicyAction,
     time_us: i64,
 ) -> Checked {
     if command.level < ACCOUNTS {
@@ -64,32 +64,32 @@ pub(super) fn apply(
     }
     let cx = &mut Cx::new(stage, view, command, time_us);
     match action {
-        BookAction::Propose(book) => propose(cx, book),
-        BookAction::AskContact { person, name, reason } => contacts::ask(cx, *person, name, reason),
-        BookAction::AllowContact { pair, until_us, ask } => contacts::allow(cx, *pair, *until_us, *ask),
-        BookAction::AllowInRoom { person, room, until_us } => contacts::allow_in_room(cx, *person, *room, *until_us),
-        BookAction::RefuseContact(ask) => contacts::refuse(cx, *ask),
-        BookAction::EndContact(pair) => contacts::end(cx, *pair),
-        BookAction::IndexContacts => match cx.actor {
-            PersonId::SYSTEM => contact_index::go_on(cx),
+        PolicyAction::Propose(policy) => propose(cx, policy),
+        PolicyAction::RequestContact { person, name, reason } => contacts::request(cx, *person, name, reason),
+        PolicyAction::AllowContact { pair, until_us, request } => contacts::allow(cx, *pair, *until_us, *request),
+        PolicyAction::AllowInRoom { person, room, until_us } => contacts::allow_in_room(cx, *person, *room, *until_us),
+        PolicyAction::RefuseContact(request) => contacts::refuse(cx, *request),
+        PolicyAction::EndContact(pair) => contacts::end(cx, *pair),
+        PolicyAction::IndexContacts => match cx.actor {
+            PersonId::SYSTEM => contact_index::backfill(cx),
             _ => Ok(Err(Refusal::NotAllowed)),
         },
     }
 }
 
 /// Stores a proposed policy, and creates the approval request that activates it.
-fn propose(cx: &mut Cx<'_, '_>, book: &Book) -> Checked {
+fn propose(cx: &mut Cx<'_, '_>, policy: &Policy) -> Checked {
     let mut head = rows::head(cx.stage)?;
     let version = head.last + 1;
-    if let Err(refusal) = submit_request(cx, Deed::PutUpBook { version })? {
+    if let Err(refusal) = submit_request(cx, ApprovalAction::ActivatePolicy { version })? {
         return Ok(Err(refusal));
     }
     head.last = version;
     rows::put_head(cx.stage, &head);
-    let row = BookRow { since_us: 0, book: book.clone() };
+    let row = PolicyRow { since_us: 0, policy: policy.clone() };
     cx.stage.put(Table::Book, &version.to_be_bytes(), Some(row.encode()));
-    let oldest = version.saturating_sub(MAX_BOOKS_KEPT);
-    if oldest > 0 && oldest != head.in_force {
+    let oldest = version.saturating_sub(MAX_POLICIES_KEPT);
+    if oldest > 0 && oldest != head.active {
         cx.stage.put(Table::Book, &oldest.to_be_bytes(), None);
     }
     Ok(Ok(()))
@@ -97,24 +97,24 @@ fn propose(cx: &mut Cx<'_, '_>, book: &Book) -> Checked {
 
 /// Whether a policy version exists and is newer than the active one. Versions must only increase, because shards
 /// compare them.
-pub(super) fn can_be_put_up(stage: &Stage<'_>, version: u64) -> Result<bool, ReadFailed> {
-    let newer = version > rows::head(stage)?.in_force;
+pub(super) fn can_activate(stage: &Stage<'_>, version: u64) -> Result<bool, ReadFailed> {
+    let newer = version > rows::head(stage)?.active;
     Ok(newer && stage.get(Table::Book, &version.to_be_bytes())?.is_some())
 }
 
 /// Makes this version the active policy.
-pub(super) fn put_up(cx: &mut Cx<'_, '_>, version: u64) -> Checked {
-    if !can_be_put_up(cx.stage, version)? {
+pub(super) fn activate(cx: &mut Cx<'_, '_>, version: u64) -> Checked {
+    if !can_activate(cx.stage, version)? {
         return Ok(Err(Refusal::InvalidAction));
     }
     let key = version.to_be_bytes();
     let row = cx.stage.get(Table::Book, &key)?.expect("a valid policy");
-    let BookRow { book, .. } = expect_intact(BookRow::decode(&row), Table::Book);
-    let book = if cx.level >= SECOND_PEOPLE { book.with_contacts_in_rooms() } else { book };
-    let row = BookRow { since_us: cx.time_us, book };
+    let PolicyRow { policy, .. } = expect_intact(PolicyRow::decode(&row), Table::Book);
+    let policy = if cx.level >= TWO_PERSON_RULE { policy.with_contacts_in_rooms() } else { policy };
+    let row = PolicyRow { since_us: cx.time_us, policy };
     cx.stage.put(Table::Book, &key, Some(row.encode()));
-    let head = BookHead { in_force: version, ..rows::head(cx.stage)? };
+    let head = PolicyHead { active: version, ..rows::head(cx.stage)? };
     rows::put_head(cx.stage, &head);
-    (cx.view.book_version, cx.view.book) = (version, Arc::new(row.book));
+    (cx.view.policy_version, cx.view.policy) = (version, Arc::new(row.policy));
     Ok(Ok(()))
 }

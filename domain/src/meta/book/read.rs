@@ -1,71 +1,76 @@
 //! Evaluates the policy for given users, from the rows of `meta`.
 
 use super::contact_index::end_key;
-use super::contacts::{Ask, AskState, Contact, as_contact};
-use super::rows::{BookRow, contact_key};
-use super::rules::{Book, Verdict};
+use super::contacts::{Contact, ContactRequest, ContactRequestState, as_contact};
+use super::rows::{PolicyRow, contact_key};
+use super::rules::{Policy, Verdict};
 use super::segments::{Segments, Zone};
 use crate::base::ids::{GroupId, PersonId, RoomId};
 use crate::limits::MAX_PAGE;
 use crate::lookup::listing::{Listing, ids_after};
 use crate::lookup::record::RecordEntry;
 use crate::meta::accounts::{Account, AccountAction, Attribute, Attributes, groups_of};
-use crate::meta::book::BookAction;
+use crate::meta::book::PolicyAction;
 use crate::meta::{MetaAction, find_person};
-use crate::model::book_head::{BookHead, HEAD, Indexed};
+use crate::model::policy_head::{HEAD, IndexedContacts, PolicyHead};
 use crate::rules::meeting::Meeting;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
 /// Returns the active policy and its version, or `None` if no policy was ever activated.
-pub fn in_force<R: Rows>(rows: &R) -> Result<Option<(u64, BookRow)>, R::Error> {
-    let head = rows.get(Table::Book, &HEAD)?.map(|row| expect_intact(BookHead::decode(&row), Table::Book));
-    let Some(version) = head.map(|head| head.in_force).filter(|version| *version > 0) else { return Ok(None) };
-    Ok(book(rows, version)?.map(|row| (version, row)))
+pub fn active_policy<R: Rows>(rows: &R) -> Result<Option<(u64, PolicyRow)>, R::Error> {
+    let head = rows.get(Table::Book, &HEAD)?.map(|row| expect_intact(PolicyHead::decode(&row), Table::Book));
+    let Some(version) = head.map(|head| head.active).filter(|version| *version > 0) else { return Ok(None) };
+    Ok(policy(rows, version)?.map(|row| (version, row)))
 }
 
 /// Returns the proposed policy with this version.
-pub fn book<R: Rows>(rows: &R, version: u64) -> Result<Option<BookRow>, R::Error> {
+pub fn policy<R: Rows>(rows: &R, version: u64) -> Result<Option<PolicyRow>, R::Error> {
     if version == 0 {
         return Ok(None);
     }
-    Ok(rows.get(Table::Book, &version.to_be_bytes())?.map(|row| expect_intact(BookRow::decode(&row), Table::Book)))
+    Ok(rows.get(Table::Book, &version.to_be_bytes())?.map(|row| expect_intact(PolicyRow::decode(&row), Table::Book)))
 }
 
 /// Returns the policy version that a room shard enforces, or 0 if there is none.
 pub fn version_of_shard<R: Rows>(rows: &R) -> Result<u64, R::Error> {
-    let head = rows.get(Table::Book, &HEAD)?.map(|row| expect_intact(BookHead::decode(&row), Table::Book));
-    Ok(head.map_or(0, |head| head.in_force))
+    let head = rows.get(Table::Book, &HEAD)?.map(|row| expect_intact(PolicyHead::decode(&row), Table::Book));
+    Ok(head.map_or(0, |head| head.active))
 }
 
 /// Returns a user's segments and zone under this policy. A bot inherits its owner's segments and zone.
-pub fn standing<R: Rows>(rows: &R, book: &Book, person: PersonId) -> Result<Segments, R::Error> {
-    Ok(standing_of(rows, book, person)?.0)
+pub fn segments_of<R: Rows>(rows: &R, policy: &Policy, person: PersonId) -> Result<Segments, R::Error> {
+    Ok(segments_and_owner(rows, policy, person)?.0)
 }
 
 /// Like [`segments_of`], but also returns the owner if the user is a bot.
-pub fn standing_of<R: Rows>(rows: &R, book: &Book, person: PersonId) -> Result<(Segments, Option<PersonId>), R::Error> {
-    let (mut all, mut zone, owner) = own(rows, book, person)?;
+pub fn segments_and_owner<R: Rows>(
+    rows: &R,
+    policy: &Policy,
+    person: PersonId,
+) -> Result<(Segments, Option<PersonId>), R::Error> {
+    let (mut all, mut zone, owner) = own_segments(rows, policy, person)?;
     if let Some(owner) = owner {
-        let (theirs, their_zone, _) = own(rows, book, owner)?;
-        (all, zone) = (all.and(theirs), their_zone.or(zone));
+        let (owner_segments, owner_zone, _) = own_segments(rows, policy, owner)?;
+        (all, zone) = (all.union(owner_segments), owner_zone.or(zone));
     }
-    Ok((all.and(Segments::zone(zone.unwrap_or_default())), owner))
+    Ok((all.union(Segments::zone(zone.unwrap_or_default())), owner))
 }
 
 /// An account's own segments, its zone if one is set, and its owner if it is a bot.
-type Own = (Segments, Option<Zone>, Option<PersonId>);
+type OwnSegments = (Segments, Option<Zone>, Option<PersonId>);
 
-fn own<R: Rows>(rows: &R, book: &Book, person: PersonId) -> Result<Own, R::Error> {
+fn own_segments<R: Rows>(rows: &R, policy: &Policy, person: PersonId) -> Result<OwnSegments, R::Error> {
     let account = rows.get(Table::Account, person.as_bytes())?;
-    let known = account.map(|row| expect_intact(Account::decode(&row), Table::Account).attributes).unwrap_or_default();
-    let zone = known.number(Attribute::Zone).and_then(Zone::from_number);
-    let (mut all, mut after) = (book.of_person(person), None);
+    let attributes =
+        account.map(|row| expect_intact(Account::decode(&row), Table::Account).attributes).unwrap_or_default();
+    let zone = attributes.number(Attribute::Zone).and_then(Zone::from_number);
+    let (mut all, mut after) = (policy.of_person(person), None);
     loop {
         let groups = groups_of(rows, person, after.as_ref(), MAX_PAGE)?;
-        all = groups.items.iter().fold(all, |all, group| all.and(book.of_group(GroupId::from_bytes(*group))));
+        all = groups.items.iter().fold(all, |all, group| all.union(policy.of_group(GroupId::from_bytes(*group))));
         if !groups.more {
-            return Ok((all, zone, known.id(Attribute::Owner)));
+            return Ok((all, zone, attributes.id(Attribute::Owner)));
         }
         after = groups.items.last().copied();
     }
@@ -79,26 +84,26 @@ pub fn contact<R: Rows>(rows: &R, pair: [PersonId; 2]) -> Result<Option<Contact>
 /// Decides whether two users may communicate under this policy. All code that brings users together must call this.
 pub fn may_meet<'a, R: Rows>(
     rows: &R,
-    book: &'a Book,
+    policy: &'a Policy,
     [one, other]: [PersonId; 2],
     now_us: i64,
 ) -> Result<Verdict<'a>, R::Error> {
     if one == other {
         return Ok(Verdict { meeting: Meeting::Free, rule: None });
     }
-    let contact = contact(rows, [one, other])?.is_some_and(|contact| contact.holds(now_us));
-    Ok(book.may_meet(standing(rows, book, one)?, standing(rows, book, other)?, contact))
+    let contact = contact(rows, [one, other])?.is_some_and(|contact| contact.is_active(now_us));
+    Ok(policy.may_meet(segments_of(rows, policy, one)?, segments_of(rows, policy, other)?, contact))
 }
 
 /// Whether two users may be in a room together. An approval of either user for the whole room replaces a contact.
 pub fn may_share<R: Rows>(
     rows: &R,
-    book: &Book,
+    policy: &Policy,
     room: RoomId,
     pair: [PersonId; 2],
     now_us: i64,
 ) -> Result<bool, R::Error> {
-    let meeting = may_meet(rows, book, pair, now_us)?.meeting;
+    let meeting = may_meet(rows, policy, pair, now_us)?.meeting;
     if meeting != Meeting::Ask {
         return Ok(!meeting.bars());
     }
@@ -108,7 +113,7 @@ pub fn may_share<R: Rows>(
 /// Whether either user is approved for the whole room.
 pub fn is_approved_for<R: Rows>(rows: &R, room: RoomId, pair: [PersonId; 2], now_us: i64) -> Result<bool, R::Error> {
     for person in pair {
-        if contact(rows, [person, as_contact(room)])?.is_some_and(|contact| contact.holds(now_us)) {
+        if contact(rows, [person, as_contact(room)])?.is_some_and(|contact| contact.is_active(now_us)) {
             return Ok(true);
         }
     }
@@ -126,8 +131,8 @@ pub(super) fn pair_of(key: &[u8]) -> [PersonId; 2] {
 
 /// Whether the contact index is complete. Until it is, every lookup scans all contacts.
 pub fn are_indexed<R: Rows>(rows: &R) -> Result<bool, R::Error> {
-    let head = rows.get(Table::Book, &HEAD)?.map(|row| expect_intact(BookHead::decode(&row), Table::Book));
-    Ok(head.is_some_and(|head| head.contacts == Indexed::All))
+    let head = rows.get(Table::Book, &HEAD)?.map(|row| expect_intact(PolicyHead::decode(&row), Table::Book));
+    Ok(head.is_some_and(|head| head.contacts == IndexedContacts::All))
 }
 
 /// Returns up to `limit` active contacts that follow `after`, either of the user `of` or of all users.
@@ -141,7 +146,7 @@ pub fn contacts<R: Rows>(
     let limit = limit.clamp(1, MAX_PAGE);
     if !are_indexed(rows)? {
         return scan(rows, after, limit, |(pair, contact)| {
-            contact.holds(now_us) && of.is_none_or(|person| pair.contains(&person))
+            contact.is_active(now_us) && of.is_none_or(|person| pair.contains(&person))
         });
     }
     loop {
@@ -157,7 +162,9 @@ pub fn contacts<R: Rows>(
         };
         let (last, mut items) = (pairs.items.last().copied(), Vec::with_capacity(pairs.items.len()));
         for pair in pairs.items {
-            items.extend(contact(rows, pair)?.filter(|contact| contact.holds(now_us)).map(|contact| (pair, contact)));
+            items.extend(
+                contact(rows, pair)?.filter(|contact| contact.is_active(now_us)).map(|contact| (pair, contact)),
+            );
         }
         // If every contact on this page has expired, read on, since an empty page would end the listing.
         if !items.is_empty() || !pairs.more {
@@ -189,15 +196,15 @@ fn all_pairs<R: Rows>(
 /// Returns up to `limit` contacts that have expired but have not been ended yet.
 pub fn overdue<R: Rows>(rows: &R, limit: usize, now_us: i64) -> Result<Vec<[PersonId; 2]>, R::Error> {
     if !are_indexed(rows)? {
-        let over = scan(rows, None, limit, |(_, contact)| contact.ended_us == 0 && !contact.holds(now_us))?;
-        return Ok(over.items.into_iter().map(|(pair, _)| pair).collect());
+        let expired = scan(rows, None, limit, |(_, contact)| contact.ended_us == 0 && !contact.is_active(now_us))?;
+        return Ok(expired.items.into_iter().map(|(pair, _)| pair).collect());
     }
-    let (mut over, end) = (Vec::new(), end_key(now_us.saturating_add(1), [PersonId::SYSTEM; 2]));
+    let (mut expired, end) = (Vec::new(), end_key(now_us.saturating_add(1), [PersonId::SYSTEM; 2]));
     rows.scan(Table::ContactEnd, &[], &end, false, &mut |key, _| {
-        over.push(pair_of(key));
-        over.len() < limit
+        expired.push(pair_of(key));
+        expired.len() < limit
     })?;
-    Ok(over)
+    Ok(expired)
 }
 
 /// Scans the contact table for up to `limit` contacts that follow `after` and match `filter`.
@@ -205,7 +212,7 @@ fn scan<R: Rows>(
     rows: &R,
     after: Option<[PersonId; 2]>,
     limit: usize,
-    wanted: impl Fn(&Pair) -> bool,
+    filter: impl Fn(&Pair) -> bool,
 ) -> Result<Listing<Pair>, R::Error> {
     let from = after.map_or_else(Vec::new, |pair| keys::after(&contact_key(pair)));
     let mut listing = Listing { items: Vec::new(), more: false };
@@ -213,7 +220,7 @@ fn scan<R: Rows>(
         listing.more = listing.items.len() == limit;
         if !listing.more {
             let pair = (pair_of(key), expect_intact(Contact::decode(value), Table::Contact));
-            listing.items.extend(Some(pair).filter(&wanted));
+            listing.items.extend(Some(pair).filter(&filter));
         }
         !listing.more
     })?;
@@ -222,12 +229,12 @@ fn scan<R: Rows>(
 
 /// Returns up to `limit` contact requests that match `filter` and have numbers below `before`, the newest first. 0
 /// starts at the newest.
-pub fn asks<R: Rows>(
+pub fn contact_requests<R: Rows>(
     rows: &R,
     before: u64,
     limit: usize,
-    wanted: impl Fn(&Ask) -> bool,
-) -> Result<Listing<(u64, Ask)>, R::Error> {
+    filter: impl Fn(&ContactRequest) -> bool,
+) -> Result<Listing<(u64, ContactRequest)>, R::Error> {
     let end = if before == 0 { u64::MAX } else { before };
     let limit = limit.clamp(1, MAX_PAGE);
     let mut listing = Listing { items: Vec::new(), more: false };
@@ -235,25 +242,25 @@ pub fn asks<R: Rows>(
         listing.more = listing.items.len() == limit;
         if !listing.more {
             let number = u64::from_be_bytes(key.try_into().expect("keys of this table are numbers"));
-            let ask = expect_intact(Ask::decode(value), Table::ContactAsk);
-            listing.items.extend(Some((number, ask)).filter(|(_, ask)| wanted(ask)));
+            let request = expect_intact(ContactRequest::decode(value), Table::ContactAsk);
+            listing.items.extend(Some((number, request)).filter(|(_, request)| filter(request)));
         }
         !listing.more
     })?;
     Ok(listing)
 }
 
-pub fn is_open(ask: &Ask) -> bool {
-    ask.state == AskState::Open
+pub fn is_open(request: &ContactRequest) -> bool {
+    request.state == ContactRequestState::Open
 }
 
 /// Returns the users whose standing under the policy a `meta` entry may have changed. Their rooms must be checked
 /// again.
-pub fn concerned<R: Rows>(rows: &R, entry: &RecordEntry) -> Result<Vec<PersonId>, R::Error> {
+pub fn affected_users<R: Rows>(rows: &R, entry: &RecordEntry) -> Result<Vec<PersonId>, R::Error> {
     if entry.header.refused.is_some() {
         return Ok(Vec::new());
     }
-    let moves = |told: &Attributes| told.speaks_of(Attribute::Zone) || told.speaks_of(Attribute::Owner);
+    let moves = |changed: &Attributes| changed.mentions(Attribute::Zone) || changed.mentions(Attribute::Owner);
     let action = entry.content().and_then(|content| MetaAction::from_content(entry.header.kind, &content).ok());
     Ok(match action {
         Some(MetaAction::Account(AccountAction::ChangeMembers { add, remove, .. })) => [add, remove].concat(),
@@ -271,8 +278,10 @@ pub fn concerned<R: Rows>(rows: &R, entry: &RecordEntry) -> Result<Vec<PersonId>
             let joined = find_person(rows, &issuer, &subject)?.map(|found| found.person);
             joined.filter(|joined| *joined != person).into_iter().chain([person]).collect()
         }
-        Some(MetaAction::Book(BookAction::AllowContact { pair, .. } | BookAction::EndContact(pair))) => pair.to_vec(),
-        Some(MetaAction::Book(BookAction::AllowInRoom { person, .. })) => vec![person],
+        Some(MetaAction::Policy(PolicyAction::AllowContact { pair, .. } | PolicyAction::EndContact(pair))) => {
+            pair.to_vec()
+        }
+        Some(MetaAction::Policy(PolicyAction::AllowInRoom { person, .. })) => vec![person],
         _ => Vec::new(),
     })
 }

@@ -1,12 +1,12 @@
 //! The rows of policies and contacts.
 
-use super::contacts::{Ask, AskState, Contact};
-use super::rules::Book;
+use super::contacts::{Contact, ContactRequest, ContactRequestState};
+use super::rules::Policy;
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::wire::{CodecError, Reader, Write};
-use crate::crypto::sealed::Sealed;
-use crate::limits::{MAX_BOOK_BYTES, MAX_REASON_BYTES, MAX_SEALED_BYTES, MAX_SUBJECT_BYTES};
-use crate::model::book_head::{BookHead, HEAD};
+use crate::crypto::envelope::Envelope;
+use crate::limits::{MAX_ENVELOPE_BYTES, MAX_POLICY_BYTES, MAX_REASON_BYTES, MAX_SUBJECT_BYTES};
+use crate::model::policy_head::{HEAD, PolicyHead};
 use crate::stage::Stage;
 use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
@@ -29,34 +29,37 @@ fn read<T>(
 /// The row version of a contact between a user and a room.
 const ROOM_VERSION: u8 = 2;
 
-pub(super) fn head(stage: &Stage<'_>) -> Result<BookHead, ReadFailed> {
+pub(super) fn head(stage: &Stage<'_>) -> Result<PolicyHead, ReadFailed> {
     let row = stage.get(Table::Book, &HEAD)?;
-    Ok(row.map_or_else(BookHead::default, |row| expect_intact(BookHead::decode(&row), Table::Book)))
+    Ok(row.map_or_else(PolicyHead::default, |row| expect_intact(PolicyHead::decode(&row), Table::Book)))
 }
 
-pub(super) fn put_head(stage: &mut Stage<'_>, head: &BookHead) {
+pub(super) fn put_head(stage: &mut Stage<'_>, head: &PolicyHead) {
     stage.put(Table::Book, &HEAD, Some(head.encode()));
 }
 
 /// A proposed policy.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct BookRow {
+pub struct PolicyRow {
     /// When the policy was activated, in microseconds UTC, or 0 if it never was.
     pub since_us: i64,
-    pub book: Book,
+    pub policy: Policy,
 }
 
-impl BookRow {
+impl PolicyRow {
     pub(super) fn encode(&self) -> Vec<u8> {
         let mut out = vec![VERSION];
         out.put_i64(self.since_us);
-        Sealed::clear(self.book.encode().into()).encode(&mut out);
+        Envelope::clear(self.policy.encode().into()).encode(&mut out);
         out
     }
 
     pub(super) fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         read(bytes, "policy row", |r| {
-            Ok(Self { since_us: r.i64()?, book: Book::decode(&Sealed::decode_bounded(r, MAX_BOOK_BYTES)?.open())? })
+            Ok(Self {
+                since_us: r.i64()?,
+                policy: Policy::decode(&Envelope::decode_bounded(r, MAX_POLICY_BYTES)?.open())?,
+            })
         })
     }
 }
@@ -92,16 +95,16 @@ impl Contact {
     }
 }
 
-impl Ask {
+impl ContactRequest {
     pub fn encode(&self) -> Vec<u8> {
         let mut out = vec![VERSION, self.state as u8];
-        [self.asker, self.person, self.ended_by].iter().for_each(|person| out.put_array(person.as_bytes()));
-        out.put_i64(self.asked_us);
-        out.put_i64(self.ended_us);
+        [self.requester, self.person, self.decided_by].iter().for_each(|person| out.put_array(person.as_bytes()));
+        out.put_i64(self.requested_us);
+        out.put_i64(self.decided_us);
         let mut content = Vec::new();
         content.put_blob(self.name.as_bytes());
         content.put_blob(self.reason.as_bytes());
-        Sealed::clear(content.into()).encode(&mut out);
+        Envelope::clear(content.into()).encode(&mut out);
         out
     }
 
@@ -112,19 +115,19 @@ impl Ask {
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         read(bytes, "contact request row", |r| {
             let state = match r.u8()? {
-                1 => AskState::Open,
-                2 => AskState::Allowed,
-                3 => AskState::Refused,
+                1 => ContactRequestState::Open,
+                2 => ContactRequestState::Allowed,
+                3 => ContactRequestState::Refused,
                 _ => return Err(r.malformed()),
             };
             let mut person = || r.array().map(PersonId::from_bytes);
-            let (asker, person, ended_by) = (person()?, person()?, person()?);
-            let (asked_us, ended_us) = (r.i64()?, r.i64()?);
-            let content = Sealed::decode_bounded(r, MAX_SEALED_BYTES)?.open();
+            let (requester, person, decided_by) = (person()?, person()?, person()?);
+            let (requested_us, ended_us) = (r.i64()?, r.i64()?);
+            let content = Envelope::decode_bounded(r, MAX_ENVELOPE_BYTES)?.open();
             let mut inner = Reader::new(&content, "contact request");
             let (name, reason) = (inner.text(MAX_SUBJECT_BYTES)?.to_owned(), inner.text(MAX_REASON_BYTES)?.to_owned());
             inner.end()?;
-            Ok(Self { state, asker, person, name, reason, asked_us, ended_by, ended_us })
+            Ok(Self { state, requester, person, name, reason, requested_us, decided_by, decided_us: ended_us })
         })
     }
 }
@@ -132,9 +135,9 @@ impl Ask {
 /// Decodes and re-encodes a policy or contact row for [`crate::fuzzing`].
 pub(crate) fn row(table: Table, key: &[u8], bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
     match table {
-        Table::Book if key == HEAD => BookHead::decode(bytes).map(|row| row.encode()),
-        Table::Book => BookRow::decode(bytes).map(|row| row.encode()),
+        Table::Book if key == HEAD => PolicyHead::decode(bytes).map(|row| row.encode()),
+        Table::Book => PolicyRow::decode(bytes).map(|row| row.encode()),
         Table::Contact => Contact::decode(bytes).map(|row| row.encode()),
-        _ => Ask::decode(bytes).map(|row| row.encode()),
+        _ => ContactRequest::decode(bytes).map(|row| row.encode()),
     }
 }

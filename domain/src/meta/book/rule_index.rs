@@ -3,10 +3,10 @@
 
 use super::rules::{Effect, Rule};
 use super::segments::{Segments, Zone};
-use crate::limits::{MAX_BOOK_RULES, MAX_SEGMENTS};
+use crate::limits::{MAX_POLICY_RULES, MAX_SEGMENTS};
 
 /// The number of 64-bit words in a rule set.
-const WORDS: usize = MAX_BOOK_RULES.div_ceil(64);
+const WORDS: usize = MAX_POLICY_RULES.div_ceil(64);
 
 /// A bit set of rules, by their position in the policy.
 type Set = [u64; WORDS];
@@ -16,7 +16,7 @@ type Set = [u64; WORDS];
 pub(super) struct RuleIndex {
     /// For each segment, and then each zone: the rules that name it on their first side, and those that name it on
     /// their second.
-    of: Vec<[Set; 2]>,
+    by_segment: Vec<[Set; 2]>,
     /// The rules of each [`Effect`].
     effects: [Set; 3],
 }
@@ -26,21 +26,21 @@ impl RuleIndex {
         if rules.is_empty() {
             return Self::default();
         }
-        let mut sides = Self { of: vec![[[0; WORDS]; 2]; MAX_SEGMENTS + Zone::ALL.len()], ..Self::default() };
+        let mut sides = Self { by_segment: vec![[[0; WORDS]; 2]; MAX_SEGMENTS + Zone::ALL.len()], ..Self::default() };
         for (at, rule) in rules.iter().enumerate() {
             let (word, bit) = (at / 64, 1 << (at % 64));
             sides.effects[place(rule.effect)][word] |= bit;
             for (side, segments) in rule.between.iter().enumerate() {
-                places(*segments).for_each(|place| sides.of[place][side][word] |= bit);
+                segment_slots(*segments).for_each(|place| sides.by_segment[place][side][word] |= bit);
             }
         }
         sides
     }
 
     /// Returns the rules that name any of these segments on their first side, and those that do on their second.
-    fn with(&self, segments: Segments) -> [Set; 2] {
+    fn rules_naming(&self, segments: Segments) -> [Set; 2] {
         let mut found = [[0; WORDS]; 2];
-        for sides in places(segments).filter_map(|place| self.of.get(place)) {
+        for sides in segment_slots(segments).filter_map(|place| self.by_segment.get(place)) {
             for (found, side) in found.iter_mut().zip(sides) {
                 found.iter_mut().zip(side).for_each(|(found, rules)| *found |= rules);
             }
@@ -50,7 +50,7 @@ impl RuleIndex {
 
     /// For each effect, returns the position of the first rule that applies between the two sets of segments.
     pub(super) fn between(&self, one: Segments, other: Segments) -> [Option<usize>; 3] {
-        let ([a, b], [c, d]) = (self.with(one), self.with(other));
+        let ([a, b], [c, d]) = (self.rules_naming(one), self.rules_naming(other));
         let both: Set = std::array::from_fn(|word| (a[word] & d[word]) | (b[word] & c[word]));
         self.effects.map(|effect| {
             let word = (0..WORDS).find(|word| both[*word] & effect[*word] != 0)?;
@@ -64,6 +64,6 @@ pub(super) const fn place(effect: Effect) -> usize {
     effect as usize - 1
 }
 
-fn places(segments: Segments) -> impl Iterator<Item = usize> {
+fn segment_slots(segments: Segments) -> impl Iterator<Item = usize> {
     segments.named().chain(segments.zones().map(|zone| MAX_SEGMENTS + zone as usize - 1))
 }

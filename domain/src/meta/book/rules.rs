@@ -1,14 +1,14 @@
 //! The policy and its rules on which users may communicate. It is fully typed, so that evaluating it cannot fail.
 
-use super::content::{ContentAction, ContentRule, Share};
+use super::content::{ContentAction, ContentRule, ReviewShare};
 use super::files::{self, FileRule};
 use super::rule_index::{RuleIndex, place};
 use super::segments::{Segments, Zone};
 use crate::base::ids::{GroupId, PersonId, RoomId};
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::limits::{
-    MAX_BOOK_BYTES, MAX_BOOK_GROUPS, MAX_BOOK_PEOPLE, MAX_BOOK_RULES, MAX_COMMON_ROOMS, MAX_CONTENT_RULES,
-    MAX_RULE_NAME_BYTES, MAX_RULE_NOTE_BYTES, MAX_SEGMENTS, MAX_SHARES,
+    MAX_COMMON_ROOMS, MAX_CONTENT_RULES, MAX_POLICY_BYTES, MAX_POLICY_GROUPS, MAX_POLICY_PEOPLE, MAX_POLICY_RULES,
+    MAX_RULE_NAME_BYTES, MAX_RULE_NOTE_BYTES, MAX_SAMPLING_RULES, MAX_SEGMENTS,
 };
 use crate::rules::meeting::Meeting;
 
@@ -29,7 +29,7 @@ pub struct Segment {
 #[repr(u8)]
 pub enum Effect {
     /// An information barrier: the two sides can never communicate. It overrides all other rules.
-    Wall = 1,
+    Barrier = 1,
     /// The two sides can communicate only as approved contacts.
     Contacts = 2,
     /// The two sides can communicate freely. It overrides `Contacts` rules.
@@ -50,7 +50,7 @@ pub struct Rule {
 
 /// The unvalidated contents of a policy.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Chapters {
+pub struct PolicySpec {
     /// At most 128.
     pub segments: Vec<Segment>,
     /// At most 1,000.
@@ -66,7 +66,7 @@ pub struct Chapters {
     /// At most 200.
     pub content: Vec<ContentRule>,
     /// The sampling rates for review. At most 100.
-    pub shares: Vec<Share>,
+    pub shares: Vec<ReviewShare>,
     /// Whether users who need a contact to communicate also need one to share a room. It is set on every policy
     /// activated since feature level 3.
     pub contacts_in_rooms: bool,
@@ -74,8 +74,8 @@ pub struct Chapters {
 
 /// A validated policy, with indexes for evaluating it.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Book {
-    chapters: Chapters,
+pub struct Policy {
+    spec: PolicySpec,
     /// The segments of each group, sorted by id.
     of_group: Vec<(GroupId, Segments)>,
     /// The segments of each individually listed user, sorted by id.
@@ -93,12 +93,12 @@ pub struct Verdict<'a> {
 
 /// The reason why a policy is invalid.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
-pub enum BookError {
+pub enum PolicyError {
     /// A list exceeds its limit. The fields are the list's name and the limit.
     #[error("the policy has more than {1} {0}")]
     TooMany(&'static str, usize),
     /// The encoded policy is too large for a command.
-    #[error("the policy is larger than {MAX_BOOK_BYTES} bytes: list fewer groups and users, or shorten the notes")]
+    #[error("the policy is larger than {MAX_POLICY_BYTES} bytes: list fewer groups and users, or shorten the notes")]
     TooLong,
     /// A name is empty or too long, or a note is too long.
     #[error(
@@ -120,27 +120,27 @@ pub enum BookError {
     Side,
 }
 
-impl Book {
+impl Policy {
     /// Validates and indexes a policy.
     ///
     /// # Errors
     /// Fails if the policy is invalid or exceeds a limit.
-    pub fn new(chapters: Chapters) -> Result<Self, BookError> {
-        let Chapters { segments, rules, approvers, common_rooms, content, shares, .. } = &chapters;
+    pub fn new(spec: PolicySpec) -> Result<Self, PolicyError> {
+        let PolicySpec { segments, rules, approvers, common_rooms, content, shares, .. } = &spec;
         let groups: usize = segments.iter().map(|segment| segment.groups.len()).sum();
         let people: usize = segments.iter().map(|segment| segment.people.len()).sum();
-        for (what, found, most) in [
+        for (what, found, limit) in [
             ("segments", segments.len(), MAX_SEGMENTS),
-            ("rules", rules.len(), MAX_BOOK_RULES),
-            ("file rules", chapters.files.len(), MAX_BOOK_RULES),
-            ("groups", groups, MAX_BOOK_GROUPS),
-            ("users", people, MAX_BOOK_PEOPLE),
+            ("rules", rules.len(), MAX_POLICY_RULES),
+            ("file rules", spec.files.len(), MAX_POLICY_RULES),
+            ("groups", groups, MAX_POLICY_GROUPS),
+            ("users", people, MAX_POLICY_PEOPLE),
             ("common rooms", common_rooms.len(), MAX_COMMON_ROOMS),
             ("content rules", content.len(), MAX_CONTENT_RULES),
-            ("review shares", shares.len(), MAX_SHARES),
+            ("review shares", shares.len(), MAX_SAMPLING_RULES),
         ] {
-            if found > most {
-                return Err(BookError::TooMany(what, most));
+            if found > limit {
+                return Err(PolicyError::TooMany(what, limit));
             }
         }
         let names = segments.iter().map(|segment| &segment.name).chain(rules.iter().map(|rule| &rule.name));
@@ -148,27 +148,27 @@ impl Book {
         let fits = |name: &String| (1..=MAX_RULE_NAME_BYTES).contains(&name.len());
         let mut notes = rules.iter().map(|rule| &rule.note).chain(content.iter().map(|rule| &rule.note));
         if !names.into_iter().all(fits) || notes.any(|note| note.len() > MAX_RULE_NOTE_BYTES) {
-            return Err(BookError::Name);
+            return Err(PolicyError::Name);
         }
-        if !content.iter().all(ContentRule::makes_sense) || !shares.iter().all(Share::makes_sense) {
-            return Err(BookError::Content);
+        if !content.iter().all(ContentRule::is_valid) || !shares.iter().all(ReviewShare::is_valid) {
+            return Err(PolicyError::Content);
         }
-        let is_there = |side: &Segments| side.named().all(|segment| segment < segments.len());
+        let is_defined = |side: &Segments| side.named().all(|segment| segment < segments.len());
         let sides = rules.iter().flat_map(|rule| &rule.between).chain(content.iter().flat_map(|rule| &rule.between));
-        let sides = sides.chain(shares.iter().map(|share| &share.of));
-        if !sides.into_iter().all(|side| is_there(side) && !side.is_none()) || !is_there(approvers) {
-            return Err(BookError::Side);
+        let sides = sides.chain(shares.iter().map(|share| &share.senders));
+        if !sides.into_iter().all(|side| is_defined(side) && !side.is_empty()) || !is_defined(approvers) {
+            return Err(PolicyError::Side);
         }
-        if !chapters.files.iter().all(|rule| rule.is_sound(segments.len())) {
-            return Err(BookError::Files);
+        if !spec.files.iter().all(|rule| rule.is_valid(segments.len())) {
+            return Err(PolicyError::Files);
         }
         let (of_group, of_person) = (index(segments, |it| &it.groups), index(segments, |it| &it.people));
-        let book = Self { of_group, of_person, sides: RuleIndex::new(rules), chapters };
-        if book.encode().len() > MAX_BOOK_BYTES { Err(BookError::TooLong) } else { Ok(book) }
+        let policy = Self { of_group, of_person, sides: RuleIndex::new(rules), spec };
+        if policy.encode().len() > MAX_POLICY_BYTES { Err(PolicyError::TooLong) } else { Ok(policy) }
     }
 
-    pub fn chapters(&self) -> &Chapters {
-        &self.chapters
+    pub fn spec(&self) -> &PolicySpec {
+        &self.spec
     }
 
     /// Returns the segments that contain this group.
@@ -184,17 +184,17 @@ impl Book {
     /// Decides whether users in these segments may communicate. `contact` is true if they have an approved contact.
     pub fn may_meet(&self, one: Segments, other: Segments, contact: bool) -> Verdict<'_> {
         let found = self.sides.between(one, other);
-        let rule = |effect| found[place(effect)].and_then(|at| self.chapters.rules.get(at));
-        if let Some(wall) = rule(Effect::Wall) {
-            return Verdict { meeting: Meeting::Never, rule: Some(wall) };
+        let rule = |effect| found[place(effect)].and_then(|at| self.spec.rules.get(at));
+        if let Some(barrier) = rule(Effect::Barrier) {
+            return Verdict { meeting: Meeting::Never, rule: Some(barrier) };
         }
         if let Some(open) = rule(Effect::Open) {
             return Verdict { meeting: Meeting::Free, rule: Some(open) };
         }
         let contacts = rule(Effect::Contacts);
         // External users always need an approved contact, even if no rule requires one.
-        let asks = contacts.is_some() || one.has(Zone::Outside) || other.has(Zone::Outside);
-        let meeting = match (asks, contact) {
+        let needs_contact = contacts.is_some() || one.has(Zone::Outside) || other.has(Zone::Outside);
+        let meeting = match (needs_contact, contact) {
             (false, _) => Meeting::Free,
             (true, true) => Meeting::Contact,
             (true, false) => Meeting::Ask,
@@ -203,22 +203,22 @@ impl Book {
     }
 
     /// Returns the segments that an information barrier separates from any of `segments`.
-    pub fn walled_from(&self, segments: Segments) -> Segments {
-        let walls = self.chapters.rules.iter().filter(|rule| rule.effect == Effect::Wall);
-        walls.fold(Segments::NONE, |all, Rule { between: [a, b], .. }| {
-            let all = if a.meets(segments) { all.and(*b) } else { all };
-            if b.meets(segments) { all.and(*a) } else { all }
+    pub fn separated_from(&self, segments: Segments) -> Segments {
+        let barriers = self.spec.rules.iter().filter(|rule| rule.effect == Effect::Barrier);
+        barriers.fold(Segments::NONE, |all, Rule { between: [a, b], .. }| {
+            let all = if a.intersects(segments) { all.union(*b) } else { all };
+            if b.intersects(segments) { all.union(*a) } else { all }
         })
     }
 
     /// Returns the segments with which a user in `segments` needs an approved contact, ignoring `Open` rules.
-    pub fn asks_for(&self, segments: Segments) -> Segments {
+    pub fn needs_contact_with(&self, segments: Segments) -> Segments {
         let outside = Segments::zone(Zone::Outside);
-        let first = if segments.meets(outside) { Segments::EVERYBODY } else { outside };
-        let rules = self.chapters.rules.iter().filter(|rule| rule.effect == Effect::Contacts);
+        let first = if segments.intersects(outside) { Segments::EVERYBODY } else { outside };
+        let rules = self.spec.rules.iter().filter(|rule| rule.effect == Effect::Contacts);
         rules.fold(first, |all, Rule { between: [a, b], .. }| {
-            let all = if a.meets(segments) { all.and(*b) } else { all };
-            if b.meets(segments) { all.and(*a) } else { all }
+            let all = if a.intersects(segments) { all.union(*b) } else { all };
+            if b.intersects(segments) { all.union(*a) } else { all }
         })
     }
 
@@ -226,32 +226,32 @@ impl Book {
     /// such a reader joined were not checked by that rule.
     pub fn screens_for(&self, writer: Segments, reader: Segments) -> bool {
         let only_then = |rule: &ContentRule| rule.is_between(writer, reader) && !rule.is_between(writer, writer);
-        self.chapters.content.iter().any(|rule| rule.answer != ContentAction::Log && only_then(rule))
+        self.spec.content.iter().any(|rule| rule.action != ContentAction::Log && only_then(rule))
     }
 
     /// Returns the policy in its activated form: see [`PolicySpec::contacts_in_rooms`].
     #[must_use]
     pub fn with_contacts_in_rooms(mut self) -> Self {
-        self.chapters.contacts_in_rooms = true;
+        self.spec.contacts_in_rooms = true;
         self
     }
 
     /// Returns the policy in the form in which it was proposed.
     #[must_use]
     pub fn as_written(&self) -> Self {
-        let mut book = self.clone();
-        book.chapters.contacts_in_rooms = false;
-        book
+        let mut policy = self.clone();
+        policy.spec.contacts_in_rooms = false;
+        policy
     }
 
     /// Whether this room is exempt from information barriers.
     pub fn is_common(&self, room: RoomId) -> bool {
-        self.chapters.common_rooms.contains(&room)
+        self.spec.common_rooms.contains(&room)
     }
 
     /// Returns the versioned encoding.
     pub fn encode(&self) -> Vec<u8> {
-        let Chapters {
+        let PolicySpec {
             segments,
             rules,
             approvers,
@@ -261,7 +261,7 @@ impl Book {
             content,
             shares,
             contacts_in_rooms,
-        } = &self.chapters;
+        } = &self.spec;
         let mut out = vec![VERSION];
         out.put_varint(segments.len() as u64);
         for Segment { name, groups, people } in segments {
@@ -304,46 +304,46 @@ impl Book {
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let r = &mut Reader::new(bytes, "policy");
         r.version(VERSION)?;
-        let mut chapters = Chapters::default();
+        let mut spec = PolicySpec::default();
         for _ in 0..r.count(MAX_SEGMENTS)? {
             let name = r.text(MAX_RULE_NAME_BYTES)?.to_owned();
-            let count = r.count(MAX_BOOK_GROUPS)?;
+            let count = r.count(MAX_POLICY_GROUPS)?;
             let groups = (0..count).map(|_| r.array().map(GroupId::from_bytes)).collect::<Result<_, _>>()?;
-            let count = r.count(MAX_BOOK_PEOPLE)?;
+            let count = r.count(MAX_POLICY_PEOPLE)?;
             let people = (0..count).map(|_| r.array().map(PersonId::from_bytes)).collect::<Result<_, _>>()?;
-            chapters.segments.push(Segment { name, groups, people });
+            spec.segments.push(Segment { name, groups, people });
         }
-        for _ in 0..r.count(MAX_BOOK_RULES)? {
+        for _ in 0..r.count(MAX_POLICY_RULES)? {
             let effect = match r.u8()? {
-                1 => Effect::Wall,
+                1 => Effect::Barrier,
                 2 => Effect::Contacts,
                 3 => Effect::Open,
                 _ => return Err(r.malformed()),
             };
             let between = [Segments::decode_from(r)?, Segments::decode_from(r)?];
             let (name, note) = (r.text(MAX_RULE_NAME_BYTES)?.to_owned(), r.text(MAX_RULE_NOTE_BYTES)?.to_owned());
-            chapters.rules.push(Rule { name, effect, between, note });
+            spec.rules.push(Rule { name, effect, between, note });
         }
-        chapters.approvers = Segments::decode_from(r)?;
-        chapters.contact_days = u32::try_from(r.varint()?).map_err(|_| r.malformed())?;
+        spec.approvers = Segments::decode_from(r)?;
+        spec.contact_days = u32::try_from(r.varint()?).map_err(|_| r.malformed())?;
         let count = r.count(MAX_COMMON_ROOMS)?;
-        chapters.common_rooms = (0..count).map(|_| r.array().map(RoomId::from_bytes)).collect::<Result<_, _>>()?;
-        chapters.files = files::decode_from(r)?;
+        spec.common_rooms = (0..count).map(|_| r.array().map(RoomId::from_bytes)).collect::<Result<_, _>>()?;
+        spec.files = files::decode_from(r)?;
         if !r.rest().is_empty() {
             let count = r.count(MAX_CONTENT_RULES)?;
-            chapters.content = (0..count).map(|_| ContentRule::decode_from(r)).collect::<Result<_, _>>()?;
-            let count = r.count(MAX_SHARES)?;
-            chapters.shares = (0..count).map(|_| Share::decode_from(r)).collect::<Result<_, _>>()?;
-            chapters.contacts_in_rooms = !r.rest().is_empty();
-            if chapters.contacts_in_rooms && r.u8()? != 1 {
+            spec.content = (0..count).map(|_| ContentRule::decode_from(r)).collect::<Result<_, _>>()?;
+            let count = r.count(MAX_SAMPLING_RULES)?;
+            spec.shares = (0..count).map(|_| ReviewShare::decode_from(r)).collect::<Result<_, _>>()?;
+            spec.contacts_in_rooms = !r.rest().is_empty();
+            if spec.contacts_in_rooms && r.u8()? != 1 {
                 return Err(r.malformed());
             }
-            if chapters.content.is_empty() && chapters.shares.is_empty() && !chapters.contacts_in_rooms {
+            if spec.content.is_empty() && spec.shares.is_empty() && !spec.contacts_in_rooms {
                 return Err(r.malformed());
             }
         }
         r.end()?;
-        Self::new(chapters).map_err(|_| r.malformed())
+        Self::new(spec).map_err(|_| r.malformed())
     }
 }
 
@@ -356,7 +356,7 @@ fn index<T: Ord + Copy>(segments: &[Segment], of: impl Fn(&Segment) -> &Vec<T>) 
     all.dedup_by(|next, kept| {
         let same = next.0 == kept.0;
         if same {
-            kept.1 = kept.1.and(next.1);
+            kept.1 = kept.1.union(next.1);
         }
         same
     });
@@ -376,7 +376,7 @@ mod tests {
 
     /// Returns a policy with a barrier between research and sales. Support may message external users freely, and
     /// traders need approved contacts.
-    fn book() -> Book {
+    fn policy() -> Policy {
         let segment = |name: &str, group| Segment {
             name: name.into(),
             groups: vec![GroupId::from_bytes([group; 16]), GroupId::from_bytes([9; 16])],
@@ -384,12 +384,12 @@ mod tests {
         };
         let rule = |name: &str, effect, between| Rule { name: name.into(), effect, between, note: "ask".into() };
         let segments = ["research", "sales", "support", "traders"].into_iter().zip(1..);
-        let all = Zone::ALL.into_iter().fold(Segments::NONE, |all, zone| all.and(Segments::zone(zone)));
-        let chapters = Chapters {
+        let all = Zone::ALL.into_iter().fold(Segments::NONE, |all, zone| all.union(Segments::zone(zone)));
+        let spec = PolicySpec {
             segments: segments.map(|(name, group)| segment(name, group)).collect(),
             rules: vec![
                 rule("open", Effect::Open, [Segments::of(2), OUTSIDE]),
-                rule("wall", Effect::Wall, [Segments::of(0), Segments::of(1)]),
+                rule("wall", Effect::Barrier, [Segments::of(0), Segments::of(1)]),
                 rule("traders", Effect::Contacts, [Segments::of(3), all]),
             ],
             approvers: Segments::of(2),
@@ -403,76 +403,79 @@ mod tests {
                 over_bytes: 5,
                 note: "ask".into(),
             }],
-            ..Chapters::default()
+            ..PolicySpec::default()
         };
-        Book::new(chapters).expect("a policy")
+        Policy::new(spec).expect("a policy")
     }
 
     #[test]
     fn barrier_overrides_contacts_and_contacts_satisfy_approval_rules() {
-        let book = book();
-        let of = |segment| Segments::of(segment).and(INSIDE);
-        let says = |one, other, contact| {
-            let verdict = book.may_meet(one, other, contact);
-            assert_eq!(verdict, book.may_meet(other, one, contact), "both ways");
+        let policy = policy();
+        let of = |segment| Segments::of(segment).union(INSIDE);
+        let decide = |one, other, contact| {
+            let verdict = policy.may_meet(one, other, contact);
+            assert_eq!(verdict, policy.may_meet(other, one, contact), "both ways");
             (verdict.meeting, verdict.rule.map_or("", |rule| &rule.name))
         };
-        assert_eq!(says(of(0), of(1), true), (Meeting::Never, "wall"));
-        assert_eq!(says(of(0), of(2), false), (Meeting::Free, ""));
-        assert_eq!(says(of(3), of(0), false), (Meeting::Ask, "traders"));
-        assert_eq!(says(of(3), of(0), true), (Meeting::Contact, "traders"));
-        assert_eq!(says(of(2), OUTSIDE, false), (Meeting::Free, "open"));
-        assert_eq!(says(INSIDE, OUTSIDE, false), (Meeting::Ask, ""), "also without a rule");
-        assert_eq!(says(OUTSIDE, OUTSIDE, true), (Meeting::Contact, ""));
-        assert_eq!(book.walled_from(of(0).and(of(2))), Segments::of(1));
-        assert!(book.walled_from(of(2)).is_none());
+        assert_eq!(decide(of(0), of(1), true), (Meeting::Never, "wall"));
+        assert_eq!(decide(of(0), of(2), false), (Meeting::Free, ""));
+        assert_eq!(decide(of(3), of(0), false), (Meeting::Ask, "traders"));
+        assert_eq!(decide(of(3), of(0), true), (Meeting::Contact, "traders"));
+        assert_eq!(decide(of(2), OUTSIDE, false), (Meeting::Free, "open"));
+        assert_eq!(decide(INSIDE, OUTSIDE, false), (Meeting::Ask, ""), "also without a rule");
+        assert_eq!(decide(OUTSIDE, OUTSIDE, true), (Meeting::Contact, ""));
+        assert_eq!(policy.separated_from(of(0).union(of(2))), Segments::of(1));
+        assert!(policy.separated_from(of(2)).is_empty());
     }
 
     #[test]
     fn groups_and_users_map_to_all_their_segments() {
-        let book = book();
-        let all = (0..4).fold(Segments::NONE, |all, segment| all.and(Segments::of(segment)));
-        assert_eq!(book.of_group(GroupId::from_bytes([9; 16])), all);
-        assert_eq!(book.of_group(GroupId::from_bytes([2; 16])), Segments::of(1));
-        assert_eq!(book.of_person(PersonId::from_bytes([4; 16])), Segments::of(3));
-        assert_eq!(book.of_person(PersonId::from_bytes([5; 16])), Segments::NONE);
+        let policy = policy();
+        let all = (0..4).fold(Segments::NONE, |all, segment| all.union(Segments::of(segment)));
+        assert_eq!(policy.of_group(GroupId::from_bytes([9; 16])), all);
+        assert_eq!(policy.of_group(GroupId::from_bytes([2; 16])), Segments::of(1));
+        assert_eq!(policy.of_person(PersonId::from_bytes([4; 16])), Segments::of(3));
+        assert_eq!(policy.of_person(PersonId::from_bytes([5; 16])), Segments::NONE);
     }
 
     #[test]
     fn policies_round_trip_and_invalid_ones_are_rejected() {
-        let book = book();
-        let bytes = book.encode();
-        assert_eq!(Book::decode(&bytes), Ok(book.clone()));
-        assert_eq!(Book::decode(&Book::default().encode()), Ok(Book::default()));
-        for cut in 0..bytes.len() {
-            assert!(Book::decode(&bytes[..cut]).is_err());
+        let policy = policy();
+        let bytes = policy.encode();
+        assert_eq!(Policy::decode(&bytes), Ok(policy.clone()));
+        assert_eq!(Policy::decode(&Policy::default().encode()), Ok(Policy::default()));
+        for len in 0..bytes.len() {
+            assert!(Policy::decode(&bytes[..len]).is_err());
         }
-        assert!(Book::decode(&[&bytes[..], &[0, 0]].concat()).is_err(), "empty content rules have a single encoding");
+        assert!(Policy::decode(&[&bytes[..], &[0, 0]].concat()).is_err(), "empty content rules have a single encoding");
         let rule = ContentRule { name: "cards".into(), numbers: vec!["card".into()], ..ContentRule::default() };
         let with = |content, percent| {
-            let shares = vec![Share { of: Segments::of(1), percent }];
-            Book::new(Chapters { content, shares, ..book.chapters().clone() })
+            let shares = vec![ReviewShare { senders: Segments::of(1), percent }];
+            Policy::new(PolicySpec { content, shares, ..policy.spec().clone() })
         };
         let texts = with(vec![rule.clone()], 5).expect("a policy");
-        assert_eq!(Book::decode(&texts.encode()), Ok(texts));
-        assert_eq!(with(vec![rule], 101), Err(BookError::Content));
+        assert_eq!(Policy::decode(&texts.encode()), Ok(texts));
+        assert_eq!(with(vec![rule], 101), Err(PolicyError::Content));
         assert_eq!(
             with(vec![ContentRule { name: "nothing".into(), ..ContentRule::default() }], 5),
-            Err(BookError::Content)
+            Err(PolicyError::Content)
         );
-        let changed = |change: &dyn Fn(&mut Chapters)| {
-            let mut chapters = book.chapters().clone();
-            change(&mut chapters);
-            Book::new(chapters).unwrap_err()
+        let changed = |change: &dyn Fn(&mut PolicySpec)| {
+            let mut spec = policy.spec().clone();
+            change(&mut spec);
+            Policy::new(spec).unwrap_err()
         };
-        assert_eq!(changed(&|it| it.rules[0].between[0] = Segments::of(4)), BookError::Side);
-        assert_eq!(changed(&|it| it.rules[0].between[1] = Segments::NONE), BookError::Side);
-        assert_eq!(changed(&|it| it.rules[0].name.clear()), BookError::Name);
-        assert_eq!(changed(&|it| it.files[0].to = Segments::of(4)), BookError::Files);
-        let many = vec![GroupId::default(); MAX_BOOK_GROUPS + 1];
-        assert_eq!(changed(&|it| it.segments[0].groups = many.clone()), BookError::TooMany("groups", MAX_BOOK_GROUPS));
-        let rule = book.chapters().rules[0].clone();
+        assert_eq!(changed(&|it| it.rules[0].between[0] = Segments::of(4)), PolicyError::Side);
+        assert_eq!(changed(&|it| it.rules[0].between[1] = Segments::NONE), PolicyError::Side);
+        assert_eq!(changed(&|it| it.rules[0].name.clear()), PolicyError::Name);
+        assert_eq!(changed(&|it| it.files[0].to = Segments::of(4)), PolicyError::Files);
+        let many = vec![GroupId::default(); MAX_POLICY_GROUPS + 1];
+        assert_eq!(
+            changed(&|it| it.segments[0].groups = many.clone()),
+            PolicyError::TooMany("groups", MAX_POLICY_GROUPS)
+        );
+        let rule = policy.spec().rules[0].clone();
         let long = Rule { note: "x".repeat(MAX_RULE_NOTE_BYTES), ..rule };
-        assert_eq!(changed(&|it| it.rules = vec![long.clone(); MAX_BOOK_RULES]), BookError::TooLong);
+        assert_eq!(changed(&|it| it.rules = vec![long.clone(); MAX_POLICY_RULES]), PolicyError::TooLong);
     }
 }

@@ -50,7 +50,7 @@ impl Segments {
     pub const NONE: Self = Self { named: 0, zones: 0 };
 
     /// All zones. A rule with this side applies to every user.
-    pub const EVERYBODY: Self = Self::zone(Zone::Inside).and(Self::zone(Zone::Dmz)).and(Self::zone(Zone::Outside));
+    pub const EVERYBODY: Self = Self::zone(Zone::Inside).union(Self::zone(Zone::Dmz)).union(Self::zone(Zone::Outside));
 
     /// All zones and all possible segments.
     pub const ANYBODY: Self = Self { named: u128::MAX, zones: Self::EVERYBODY.zones };
@@ -66,22 +66,22 @@ impl Segments {
     }
 
     #[must_use]
-    pub const fn and(self, other: Self) -> Self {
+    pub const fn union(self, other: Self) -> Self {
         Self { named: self.named | other.named, zones: self.zones | other.zones }
     }
 
     /// Whether the two sets share a segment or zone.
-    pub const fn meets(self, other: Self) -> bool {
+    pub const fn intersects(self, other: Self) -> bool {
         self.named & other.named != 0 || self.zones & other.zones != 0
     }
 
-    pub const fn is_none(self) -> bool {
+    pub const fn is_empty(self) -> bool {
         self.named == 0 && self.zones == 0
     }
 
     /// Whether the set contains this zone.
     pub const fn has(self, zone: Zone) -> bool {
-        self.meets(Self::zone(zone))
+        self.intersects(Self::zone(zone))
     }
 
     /// Returns the positions of the set's segments in the policy.
@@ -100,7 +100,7 @@ impl Segments {
 
     /// Whether `one` is on one of the two sides and `other` is on the opposite side.
     pub(super) const fn are_between([a, b]: [Self; 2], one: Self, other: Self) -> bool {
-        (a.meets(one) && b.meets(other)) || (a.meets(other) && b.meets(one))
+        (a.intersects(one) && b.intersects(other)) || (a.intersects(other) && b.intersects(one))
     }
 
     pub(super) fn encode_to(self, out: &mut Vec<u8>) {
@@ -110,7 +110,7 @@ impl Segments {
 
     pub(super) fn decode_from(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let (named, zones) = (u128::from_be_bytes(r.array()?), r.u8()?);
-        let known = Zone::ALL.into_iter().fold(Self::NONE, |all, zone| all.and(Self::zone(zone)));
+        let known = Zone::ALL.into_iter().fold(Self::NONE, |all, zone| all.union(Self::zone(zone)));
         if zones & !known.zones == 0 { Ok(Self { named, zones }) } else { Err(r.malformed()) }
     }
 }

@@ -42,7 +42,7 @@ impl Revocations {
     pub fn of(waiting: &[Deferred]) -> Self {
         let mut revoked = Self::default();
         for deferred in waiting {
-            let (person, is_cut) = match &deferred.action {
+            let (person, is_suspension) = match &deferred.action {
                 MetaAction::RevokeToken { token, .. } => {
                     revoked.tokens.push(token.clone());
                     continue;
@@ -55,9 +55,9 @@ impl Revocations {
                 MetaAction::Account(AccountAction::ChangeAccount { person, .. }) => (*person, true),
                 _ => continue,
             };
-            let known = revoked.people.entry(person).or_default();
-            known.epoch = if is_cut { LOCKED_OUT } else { known.epoch.max(deferred.epoch).saturating_add(1) };
-            known.not_before_s = deferred.time_us.div_euclid(1_000_000) + 1;
+            let entry = revoked.people.entry(person).or_default();
+            entry.epoch = if is_suspension { LOCKED_OUT } else { entry.epoch.max(deferred.epoch).saturating_add(1) };
+            entry.not_before_s = deferred.time_us.div_euclid(1_000_000) + 1;
         }
         revoked
     }
@@ -76,13 +76,13 @@ impl Deferred {
 
     /// Whether the sign-in behind a deferred session is still valid according to `meta`'s rows. During the partition,
     /// another office may have revoked the user's tokens, password or passkey.
-    pub fn still_stands<R: Rows>(&self, meta: &R) -> Result<bool, R::Error> {
-        Ok(self.standing == standing(meta, self.holder.unwrap_or(self.actor))?)
+    pub fn is_sign_in_valid<R: Rows>(&self, meta: &R) -> Result<bool, R::Error> {
+        Ok(self.fingerprint == credentials_fingerprint(meta, self.holder.unwrap_or(self.actor))?)
     }
 }
 
 /// Returns a fingerprint of a user's last revocation, and of their passwords and passkeys.
-fn standing<R: Rows>(meta: &R, holder: PersonId) -> Result<u64, R::Error> {
+fn credentials_fingerprint<R: Rows>(meta: &R, holder: PersonId) -> Result<u64, R::Error> {
     let mut hash = Sha256::new();
     if let Some(known) = person(meta, holder)? {
         hash.update(known.epoch.not_before_s.to_be_bytes());
@@ -101,7 +101,7 @@ fn standing<R: Rows>(meta: &R, holder: PersonId) -> Result<u64, R::Error> {
 }
 
 /// Derives the request id with which a shard records, once per partition, that a revoked user wrote during it.
-pub fn spoke_request(since_us: i64, person: PersonId) -> RequestId {
+pub fn revoked_activity_request(since_us: i64, person: PersonId) -> RequestId {
     let hash = Sha256::new().chain_update(b"hansard revoked person spoke").chain_update(since_us.to_be_bytes());
     let hash = hash.chain_update(person.as_bytes()).finalize();
     RequestId::from_bytes(*hash.first_chunk().expect("a hash has 32 bytes"))

@@ -31,7 +31,7 @@ pub struct Deferred {
     /// The holder's epoch in `meta`, as the office knew it.
     pub epoch: u64,
     /// A fingerprint of the holder's credentials: see [`Deferred::is_sign_in_valid`].
-    pub standing: u64,
+    pub fingerprint: u64,
     pub action: MetaAction,
 }
 
@@ -89,7 +89,7 @@ impl Deferred {
         out.put_u16(self.rule);
         self.holder.put(&mut out);
         out.put_varint(self.epoch);
-        out.put_u64(self.standing);
+        out.put_u64(self.fingerprint);
         out.put_u16(self.action.kind().number());
         out.put_blob(&self.action.content());
         out
@@ -100,11 +100,11 @@ impl Deferred {
         r.version(VERSION)?;
         let (index, time_us) = (r.varint()?, r.i64()?);
         let (actor, request) = (PersonId::from_bytes(r.array()?), RequestId::from_bytes(r.array()?));
-        let (rule, holder, epoch, standing) = (r.u16()?, Field::read(&mut r)?, r.varint()?, r.u64()?);
+        let (rule, holder, epoch, fingerprint) = (r.u16()?, Field::read(&mut r)?, r.varint()?, r.u64()?);
         let kind = Kind::from_number(r.u16()?).ok_or(r.malformed())?;
         let action = MetaAction::of_entry(kind, &r.blob(MAX_TEXT_BYTES)?)?;
         r.end()?;
-        Ok(Self { index, time_us, actor, request, rule, holder, epoch, standing, action })
+        Ok(Self { index, time_us, actor, request, rule, holder, epoch, fingerprint, action })
     }
 }
 

@@ -1,7 +1,7 @@
 use super::*;
 use crate::base::ids::{ClusterId, ShardId};
 use crate::base::refusal::Refusal;
-use crate::crypto::sealed::Salt;
+use crate::crypto::envelope::Salt;
 use crate::meta::accounts::{Attributes, id_of_hash, password_id};
 use crate::meta::{Meta, MetaBatch, MetaCommand, MetaOutcome, NodeInfo};
 use crate::model::content::Content;
@@ -25,7 +25,7 @@ struct Site {
     batches: Vec<(String, Vec<u8>)>,
 }
 
-fn asks(number: u64, actor: PersonId, rule: RuleId, action: MetaAction) -> MetaCommand {
+fn meta_command(number: u64, actor: PersonId, rule: RuleId, action: MetaAction) -> MetaCommand {
     let Command { request, stamp_us, .. } = command(number, actor, Action::ForgetMarks {}, &Content::default());
     MetaCommand { request, actor, stamp_us, level: 3, rule: rule.number(), salt: Salt([9; 32]), action }
 }
@@ -34,7 +34,7 @@ fn change(person: PersonId, changes: Attributes) -> MetaAction {
     MetaAction::Account(AccountAction::ChangeAccount { person, revision: 0, changes })
 }
 
-fn cut(person: PersonId) -> MetaAction {
+fn suspend(person: PersonId) -> MetaAction {
     change(person, Attributes::default().with(Attribute::Cut, "a thief"))
 }
 
@@ -57,15 +57,15 @@ impl Site {
         let mut site = Self { meta, rows, first: World::empty(), batches: Vec::new() };
         let nodes = vec![NodeInfo { id: 1, name: "node1".into(), site: "boston".into(), address: "host:1".into() }];
         let (cluster, shards) = (ClusterId::from_bytes([8; 16]), vec![(ShardId::from_bytes([1; 16]), vec![1])]);
-        let found = MetaAction::Found { cluster, nodes, meta: vec![1], shards, for_load_tests: false };
-        site.commit(asks(1, PersonId::SYSTEM, RuleId::ClusterKeepsItself, found));
+        let bootstrap = MetaAction::Bootstrap { cluster, nodes, meta: vec![1], shards, for_load_tests: false };
+        site.commit(meta_command(1, PersonId::SYSTEM, RuleId::ClusterKeepsItself, bootstrap));
         for (number, person) in (2..).zip([ANN, BOB, CID]) {
             let enroll = MetaAction::EnrollPerson { person, issuer: "https://id".into(), subject: person.to_string() };
-            site.commit(asks(number, PersonId::SYSTEM, RuleId::ClusterKeepsItself, enroll));
+            site.commit(meta_command(number, PersonId::SYSTEM, RuleId::ClusterKeepsItself, enroll));
         }
         let mut claimed = Attributes::default();
         claimed.set_number(Attribute::Claimed, Some(NOW_S));
-        site.commit(asks(5, CID, OWN, change(CID, claimed)));
+        site.commit(meta_command(5, CID, OWN, change(CID, claimed)));
         site
     }
 
@@ -90,9 +90,10 @@ impl Site {
     }
 
     /// Submits a command to the isolated office. Returns `None` if the command is deferred, and otherwise the reason.
-    fn take(&mut self, number: u64, actor: PersonId, rule: RuleId, action: MetaAction) -> Option<Trial> {
-        let Ok(tried) = trial(&self.rows, self.meta.view(), &self.waiting(), &asks(number, actor, rule, action));
-        let Trial::Defer(defer, content) = tried else { return Some(tried) };
+    fn submit(&mut self, number: u64, actor: PersonId, rule: RuleId, action: MetaAction) -> Option<Trial> {
+        let Ok(decision) =
+            trial(&self.rows, self.meta.view(), &self.waiting(), &meta_command(number, actor, rule, action));
+        let Trial::Defer(defer, content) = decision else { return Some(decision) };
         self.apply(command(number, actor, defer, &content));
         None
     }
@@ -103,15 +104,15 @@ fn isolated_office_defers_revocations_but_not_grants() {
     let mut site = Site::new();
     let readmit = change(BOB, Attributes::default().with(Attribute::Inactive, []).with(Attribute::Cut, []));
     let disguised = change(BOB, Attributes::default().with(Attribute::Cut, "x").with(Attribute::Email, "a@b.example"));
-    for gives in [readmit, disguised, secret(CredentialKind::Token, 1), MetaAction::ActivateNode(1)] {
-        assert_eq!(site.take(10, ANN, OPERATES, gives), Some(Trial::NeedsMeta));
+    for grant in [readmit, disguised, secret(CredentialKind::Token, 1), MetaAction::ActivateNode(1)] {
+        assert_eq!(site.submit(10, ANN, OPERATES, grant), Some(Trial::NeedsMeta));
     }
-    assert_eq!(site.take(11, ANN, OPERATES, cut(CID)), Some(Trial::Refused(Refusal::IsOperator)));
-    assert_eq!(site.take(12, ANN, OPERATES, revoke(CID)), None);
-    assert_eq!(site.take(13, ANN, OPERATES, revoke(CID)), Some(Trial::NeedsMeta), "a repeat needs approval");
-    assert_eq!(site.take(14, ANN, OPERATES, cut(BOB)), None);
+    assert_eq!(site.submit(11, ANN, OPERATES, suspend(CID)), Some(Trial::Refused(Refusal::IsOperator)));
+    assert_eq!(site.submit(12, ANN, OPERATES, revoke(CID)), None);
+    assert_eq!(site.submit(13, ANN, OPERATES, revoke(CID)), Some(Trial::NeedsMeta), "a repeat needs approval");
+    assert_eq!(site.submit(14, ANN, OPERATES, suspend(BOB)), None);
     let session = secret(CredentialKind::Browser, 1);
-    assert_eq!(site.take(15, BOB, OWN, session), Some(Trial::Refused(Refusal::PersonInactive)));
+    assert_eq!(site.submit(15, BOB, OWN, session), Some(Trial::Refused(Refusal::PersonInactive)));
     let people = Revocations::of(&site.waiting()).people;
     assert_eq!((people[&CID], people[&BOB].epoch), (PersonEpoch { epoch: 1, not_before_s: NOW_S + 1 }, LOCKED_OUT));
 }
@@ -119,16 +120,16 @@ fn isolated_office_defers_revocations_but_not_grants() {
 #[test]
 fn deferred_request_is_deduplicated_before_and_after_forwarding() {
     let mut site = Site::new();
-    assert_eq!(site.take(10, ANN, OPERATES, revoke(BOB)), None);
-    assert!(matches!(site.take(10, ANN, OPERATES, revoke(BOB)), Some(Trial::Repeated(_))));
-    assert_eq!(site.take(10, ANN, OPERATES, cut(BOB)), Some(Trial::Refused(Refusal::RequestReused)));
+    assert_eq!(site.submit(10, ANN, OPERATES, revoke(BOB)), None);
+    assert!(matches!(site.submit(10, ANN, OPERATES, revoke(BOB)), Some(Trial::Repeated(_))));
+    assert_eq!(site.submit(10, ANN, OPERATES, suspend(BOB)), Some(Trial::Refused(Refusal::RequestReused)));
     let Deferred { index, action, .. } = site.waiting().remove(0);
     for number in [20, 21] {
-        site.commit(asks(10, ANN, OPERATES, action.clone()));
+        site.commit(meta_command(10, ANN, OPERATES, action.clone()));
         site.apply(command(number, PersonId::SYSTEM, Action::PassOn { index }, &Content::default()));
     }
     assert_eq!((site.meta.view().epoch_of(BOB).epoch, site.first.shard.record_size()), (1, 2));
-    assert!(matches!(site.take(10, ANN, OPERATES, revoke(BOB)), Some(Trial::Repeated(_))));
+    assert!(matches!(site.submit(10, ANN, OPERATES, revoke(BOB)), Some(Trial::Repeated(_))));
     assert_eq!(site.waiting(), []);
 }
 
@@ -136,15 +137,15 @@ fn deferred_request_is_deduplicated_before_and_after_forwarding() {
 fn deferred_session_is_invalid_after_revocation_in_another_office() {
     let (id, kind, attributes) = (password_id(BOB), CredentialKind::Password, Attributes::default());
     let password = AccountAction::MakeCredential { id, kind, person: BOB, attributes, data: "hash".into() };
-    for elsewhere in [revoke(BOB), cut(BOB), MetaAction::Account(AccountAction::EndCredential(id))] {
+    for elsewhere in [revoke(BOB), suspend(BOB), MetaAction::Account(AccountAction::EndCredential(id))] {
         let mut site = Site::new();
-        site.commit(asks(9, BOB, OWN, MetaAction::Account(password.clone())));
-        assert_eq!(site.take(10, BOB, OWN, secret(CredentialKind::Browser, 1)), None);
+        site.commit(meta_command(9, BOB, OWN, MetaAction::Account(password.clone())));
+        assert_eq!(site.submit(10, BOB, OWN, secret(CredentialKind::Browser, 1)), None);
         let session = site.waiting().remove(0);
-        site.commit(asks(11, BOB, OWN, secret(CredentialKind::Browser, 2)));
-        assert_eq!(session.still_stands(&site.rows), Ok(true));
-        site.commit(asks(12, ANN, OPERATES, elsewhere));
-        assert_eq!(session.still_stands(&site.rows), Ok(false));
+        site.commit(meta_command(11, BOB, OWN, secret(CredentialKind::Browser, 2)));
+        assert_eq!(session.is_sign_in_valid(&site.rows), Ok(true));
+        site.commit(meta_command(12, ANN, OPERATES, elsewhere));
+        assert_eq!(session.is_sign_in_valid(&site.rows), Ok(false));
     }
 }
 
@@ -152,12 +153,12 @@ fn deferred_session_is_invalid_after_revocation_in_another_office() {
 #[test]
 fn user_at_deferred_session_limit_can_still_sign_out() {
     let mut site = Site::new();
-    let refused = (1..).find_map(|n| site.take(u64::from(n) + 10, BOB, OWN, secret(CredentialKind::Browser, n)));
+    let refused = (1..).find_map(|n| site.submit(u64::from(n) + 10, BOB, OWN, secret(CredentialKind::Browser, n)));
     assert_eq!((refused, site.waiting().len()), (Some(Trial::Refused(Refusal::TooMany)), 16));
     let id = id_of_hash(&[1; 32]);
     let end = MetaAction::Account(AccountAction::EndCredential(id));
-    assert_eq!(site.take(40, CID, OWN, end.clone()), Some(Trial::Refused(Refusal::CredentialUnknown)));
-    assert_eq!(site.take(41, BOB, OWN, end), None);
+    assert_eq!(site.submit(40, CID, OWN, end.clone()), Some(Trial::Refused(Refusal::CredentialUnknown)));
+    assert_eq!(site.submit(41, BOB, OWN, end), None);
     assert_eq!(Revocations::of(&site.waiting()).tokens, [id.to_string()]);
 }
 
@@ -165,8 +166,8 @@ fn user_at_deferred_session_limit_can_still_sign_out() {
 #[test]
 fn deferred_formats_match_golden_file() {
     let mut site = Site::new();
-    assert_eq!(site.take(10, BOB, OWN, secret(CredentialKind::Browser, 1)), None);
-    assert_eq!(site.take(11, ANN, OPERATES, cut(BOB)), None);
+    assert_eq!(site.submit(10, BOB, OWN, secret(CredentialKind::Browser, 1)), None);
+    assert_eq!(site.submit(11, ANN, OPERATES, suspend(BOB)), None);
     for (number, action) in [(12, Action::PassOn { index: 0 }), (13, Action::NoteRevokedSpoke { person: BOB })] {
         site.apply(command(number, PersonId::SYSTEM, action, &Content::default()));
     }

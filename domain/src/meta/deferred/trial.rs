@@ -2,7 +2,7 @@
 //! therefore never allows a command that `meta` would have refused at their last contact.
 
 use super::rows::{Deferred, content_of};
-use super::{MAX_DEFERRED, standing};
+use super::{MAX_DEFERRED, credentials_fingerprint};
 use crate::audit_log::head::Head;
 use crate::base::ids::{CredentialId, PersonId, ShardId};
 use crate::base::refusal::Refusal;
@@ -20,10 +20,10 @@ use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
 /// Per-user limits during a partition: on new sessions, and on all deferred commands about the user's own credentials.
-const OWN_SESSIONS: usize = 16;
-const OWN_COMMANDS: usize = 48;
+const MAX_OWN_SESSIONS: usize = 16;
+const MAX_OWN_COMMANDS: usize = 48;
 /// Queue slots reserved for operators, so that users' own commands cannot crowd out an operator's revocation.
-const FOR_OPERATORS: u64 = 2_048;
+const RESERVED_FOR_OPERATORS: u64 = 2_048;
 
 /// An isolated office's decision on a `meta` command.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -45,7 +45,7 @@ pub fn is_deferrable(action: &MetaAction) -> bool {
         MetaAction::Account(AccountAction::EndCredential(_)) => true,
         MetaAction::Account(AccountAction::MakeCredential { kind, .. }) => *kind == CredentialKind::Browser,
         MetaAction::Account(AccountAction::ChangeAccount { changes, .. }) => {
-            changes.has(Attribute::Cut) && changes.fits(&[Attribute::Cut])
+            changes.has(Attribute::Cut) && changes.is_valid(&[Attribute::Cut])
         }
         _ => false,
     }
@@ -61,25 +61,31 @@ pub fn trial<R: Rows>(
     if !is_deferrable(&command.action) {
         return Ok(Trial::NeedsMeta);
     }
-    if let Some(first) = first_answer(meta, waiting, command)? {
+    if let Some(first) = previous_outcome(meta, waiting, command)? {
         return Ok(first);
     }
     let holder = holder_of(meta, waiting, &command.action)?;
     let earlier: Vec<_> = waiting.iter().filter(|other| holder.is_some() && other.holder == holder).collect();
-    if holder == Some(command.actor) && is_crowded(waiting.len(), &earlier, command) {
+    if holder == Some(command.actor) && exceeds_own_limit(waiting.len(), &earlier, command) {
         return Ok(Trial::Refused(Refusal::TooMany));
     }
     let head = meta.get(Table::Head, keys::SINGLE)?.map(|row| expect_intact(Head::decode(&row), Table::Head));
     let guard = ErrorTrap::new(meta);
-    let tried = try_after(DynRows::new(&guard), head.unwrap_or_default(), view.clone(), &earlier, command);
-    if let Some(not_taken) = guard.release(tried)? {
-        return Ok(not_taken);
+    let result = dry_run_after(DynRows::new(&guard), head.unwrap_or_default(), view.clone(), &earlier, command);
+    if let Some(rejection) = guard.release(result)? {
+        return Ok(rejection);
     }
-    let (epoch, standing) = match holder {
-        Some(holder) => (view.epoch_of(holder).epoch, standing(meta, holder)?),
+    let (epoch, fingerprint) = match holder {
+        Some(holder) => (view.epoch_of(holder).epoch, credentials_fingerprint(meta, holder)?),
         None => (0, 0),
     };
-    let defer = Action::Defer { kind: command.action.kind().number(), rule: command.rule, holder, epoch, standing };
+    let defer = Action::Defer {
+        kind: command.action.kind().number(),
+        rule: command.rule,
+        holder,
+        epoch,
+        standing: fingerprint,
+    };
     Ok(Trial::Defer(defer, Box::new(content_of(&command.action))))
 }
 
@@ -87,13 +93,13 @@ pub fn trial<R: Rows>(
 pub fn dry_run<R: Rows>(meta: &R, view: &MetaView, command: &MetaCommand) -> Result<Option<Refusal>, R::Error> {
     let head = meta.get(Table::Head, keys::SINGLE)?.map(|row| expect_intact(Head::decode(&row), Table::Head));
     let guard = ErrorTrap::new(meta);
-    let tried = try_after(DynRows::new(&guard), head.unwrap_or_default(), view.clone(), &[], command);
-    let Some(Trial::Refused(refusal)) = guard.release(tried)? else { return Ok(None) };
+    let result = dry_run_after(DynRows::new(&guard), head.unwrap_or_default(), view.clone(), &[], command);
+    let Some(Trial::Refused(refusal)) = guard.release(result)? else { return Ok(None) };
     Ok(Some(refusal))
 }
 
 /// Returns the original outcome if the office or `meta` has seen this request id before.
-fn first_answer<R: Rows>(meta: &R, waiting: &[Deferred], command: &MetaCommand) -> Result<Option<Trial>, R::Error> {
+fn previous_outcome<R: Rows>(meta: &R, waiting: &[Deferred], command: &MetaCommand) -> Result<Option<Trial>, R::Error> {
     let reused = Trial::Refused(Refusal::RequestReused);
     if let Some(first) = waiting.iter().find(|other| (other.actor, other.request) == (command.actor, command.request)) {
         return Ok(Some(if first.action == command.action { Trial::Repeated(first.time_us) } else { reused }));
@@ -127,16 +133,17 @@ fn holder_of<R: Rows>(meta: &R, waiting: &[Deferred], action: &MetaAction) -> Re
 }
 
 /// Whether the limits forbid deferring another command of a user about their own credentials.
-fn is_crowded(waiting: usize, of_person: &[&Deferred], command: &MetaCommand) -> bool {
-    let begins = |action: &MetaAction| matches!(action, MetaAction::Account(AccountAction::MakeCredential { .. }));
-    let sessions = of_person.iter().filter(|other| begins(&other.action)).count();
-    waiting as u64 + FOR_OPERATORS >= MAX_DEFERRED
-        || of_person.len() >= OWN_COMMANDS
-        || (begins(&command.action) && sessions >= OWN_SESSIONS)
+fn exceeds_own_limit(waiting: usize, of_person: &[&Deferred], command: &MetaCommand) -> bool {
+    let creates_session =
+        |action: &MetaAction| matches!(action, MetaAction::Account(AccountAction::MakeCredential { .. }));
+    let sessions = of_person.iter().filter(|other| creates_session(&other.action)).count();
+    waiting as u64 + RESERVED_FOR_OPERATORS >= MAX_DEFERRED
+        || of_person.len() >= MAX_OWN_COMMANDS
+        || (creates_session(&command.action) && sessions >= MAX_OWN_SESSIONS)
 }
 
 /// Runs the `earlier` commands and then `command` on a scratch stage. Returns `None` if the command can be deferred.
-fn try_after(
+fn dry_run_after(
     rows: DynRows<'_>,
     head: Head,
     mut view: MetaView,

@@ -1,6 +1,6 @@
 //! The steps of a forced failover that the cluster takes automatically, and their encoding.
 
-use super::Heir;
+use super::Successor;
 use crate::base::ids::ShardId;
 use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader};
@@ -9,7 +9,7 @@ use crate::model::field::Field;
 
 /// A step of a forced failover.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum RescueAction {
+pub enum FailoverAction {
     /// Starts the failover once the office can no longer commit: its lease has expired, or two operators have confirmed
     /// that it is destroyed.
     Begin {
@@ -18,14 +18,10 @@ pub enum RescueAction {
         fenced_us: i64,
     },
     /// Resumes a shard from its most complete off-site replica.
-    HandOver {
-        site: SiteName,
-        shard: ShardId,
-        heir: Heir,
-    },
+    HandOver { site: SiteName, shard: ShardId, successor: Successor },
 }
 
-impl RescueAction {
+impl FailoverAction {
     /// Returns the kind of audit log entry that the action writes.
     pub const fn kind(&self) -> Kind {
         match self {
@@ -44,9 +40,9 @@ impl RescueAction {
         self.site().put(out);
         match self {
             Self::Begin { fenced_us, .. } => fenced_us.put(out),
-            Self::HandOver { shard, heir, .. } => {
+            Self::HandOver { shard, successor, .. } => {
                 shard.put(out);
-                heir.put(out);
+                successor.put(out);
             }
         }
     }
@@ -55,7 +51,7 @@ impl RescueAction {
         let site = Field::read(r)?;
         Ok(match kind {
             Kind::RescueBegun => Self::Begin { site, fenced_us: Field::read(r)? },
-            _ => Self::HandOver { site, shard: Field::read(r)?, heir: Heir::read(r)? },
+            _ => Self::HandOver { site, shard: Field::read(r)?, successor: Successor::read(r)? },
         })
     }
 }

@@ -1,6 +1,6 @@
 //! The rows of forced failovers.
 
-use super::{Heir, Rescue, RescueCount, RescuedShard};
+use super::{FailoverCount, OfficeFailover, ShardFailover, Successor};
 use crate::base::ids::ShardId;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::limits::{MAX_KNOWN_NODES, MAX_SHARDS};
@@ -12,11 +12,11 @@ use crate::store::rows::{Rows, Table, expect_intact};
 
 const VERSION: u8 = 1;
 
-impl Rescue {
+impl OfficeFailover {
     pub(super) fn encode(&self) -> Vec<u8> {
         let mut out = vec![VERSION];
         self.by.iter().for_each(|person| person.put(&mut out));
-        self.gone.put(&mut out);
+        self.destroyed.put(&mut out);
         self.fenced_us.put(&mut out);
         self.wait_ms.put(&mut out);
         self.begun.put(&mut out);
@@ -28,9 +28,9 @@ impl Rescue {
     fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let r = &mut Reader::new(bytes, "failover row");
         r.version(VERSION)?;
-        let rescue = Self {
+        let failover = Self {
             by: [Field::read(r)?, Field::read(r)?],
-            gone: Field::read(r)?,
+            destroyed: Field::read(r)?,
             fenced_us: Field::read(r)?,
             wait_ms: Field::read(r)?,
             begun: Field::read(r)?,
@@ -38,11 +38,11 @@ impl Rescue {
             shards: (0..r.count(MAX_SHARDS)?).map(|_| Field::read(r)).collect::<Result<_, _>>()?,
         };
         r.end()?;
-        Ok(rescue)
+        Ok(failover)
     }
 }
 
-impl Heir {
+impl Successor {
     pub(super) fn put(&self, out: &mut Vec<u8>) {
         out.put_u64(self.node);
         [self.last.0, self.last.1, self.term].iter().for_each(|number| number.put(out));
@@ -54,13 +54,13 @@ impl Heir {
     }
 }
 
-impl RescuedShard {
+impl ShardFailover {
     pub(super) fn encode(&self) -> Vec<u8> {
         let mut out = vec![VERSION];
         self.site.put(&mut out);
         self.by.iter().for_each(|person| person.put(&mut out));
-        self.gone.put(&mut out);
-        self.heir.put(&mut out);
+        self.destroyed.put(&mut out);
+        self.successor.put(&mut out);
         out
     }
 
@@ -68,16 +68,16 @@ impl RescuedShard {
         let r = &mut Reader::new(bytes, "failed-over shard row");
         r.version(VERSION)?;
         let (site, by) = (Field::read(r)?, [Field::read(r)?, Field::read(r)?]);
-        let rescued = Self { site, by, gone: Field::read(r)?, heir: Heir::read(r)? };
+        let failover = Self { site, by, destroyed: Field::read(r)?, successor: Successor::read(r)? };
         r.end()?;
-        Ok(rescued)
+        Ok(failover)
     }
 }
 
-impl RescueCount {
+impl FailoverCount {
     pub(super) fn encode(self) -> Vec<u8> {
         let mut out = vec![VERSION];
-        self.rescues.put(&mut out);
+        self.failovers.put(&mut out);
         self.lacks_voters.put(&mut out);
         out
     }
@@ -85,7 +85,7 @@ impl RescueCount {
     fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let r = &mut Reader::new(bytes, "failover count row");
         r.version(VERSION)?;
-        let count = Self { rescues: Field::read(r)?, lacks_voters: Field::read(r)? };
+        let count = Self { failovers: Field::read(r)?, lacks_voters: Field::read(r)? };
         r.end()?;
         Ok(count)
     }
@@ -94,18 +94,18 @@ impl RescueCount {
 /// Loads the failover rows into the view.
 pub(in crate::meta) fn load<R: Rows>(rows: &R, view: &mut MetaView) -> Result<(), R::Error> {
     rows.scan(Table::Rescue, &[], &keys::end_of(&[]), false, &mut |site, row| {
-        let rescue = expect_intact(Rescue::decode(row), Table::Rescue);
-        view.rescues.insert(String::from_utf8_lossy(site).into_owned(), rescue);
+        let failover = expect_intact(OfficeFailover::decode(row), Table::Rescue);
+        view.failovers.insert(String::from_utf8_lossy(site).into_owned(), failover);
         true
     })?;
     rows.scan(Table::RescueCount, &[], &keys::end_of(&[]), false, &mut |shard, row| {
         let shard = ShardId::from_slice(shard).expect("keys of this table are ids");
-        view.rescue_counts.insert(shard, expect_intact(RescueCount::decode(row), Table::RescueCount));
+        view.failover_counts.insert(shard, expect_intact(FailoverCount::decode(row), Table::RescueCount));
         true
     })?;
     rows.scan(Table::RescuedShard, &[], &keys::end_of(&[]), false, &mut |shard, row| {
         let shard = ShardId::from_slice(shard).expect("keys of this table are ids");
-        view.rescued.insert(shard, expect_intact(RescuedShard::decode(row), Table::RescuedShard));
+        view.shard_failovers.insert(shard, expect_intact(ShardFailover::decode(row), Table::RescuedShard));
         true
     })
 }
@@ -113,8 +113,8 @@ pub(in crate::meta) fn load<R: Rows>(rows: &R, view: &mut MetaView) -> Result<()
 /// Decodes and re-encodes a failover row for [`crate::fuzzing`].
 pub(crate) fn row(table: Table, bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
     match table {
-        Table::Rescue => Rescue::decode(bytes).map(|row| row.encode()),
-        Table::RescueCount => RescueCount::decode(bytes).map(RescueCount::encode),
-        _ => RescuedShard::decode(bytes).map(|row| row.encode()),
+        Table::Rescue => OfficeFailover::decode(bytes).map(|row| row.encode()),
+        Table::RescueCount => FailoverCount::decode(bytes).map(FailoverCount::encode),
+        _ => ShardFailover::decode(bytes).map(|row| row.encode()),
     }
 }

@@ -33,7 +33,7 @@ pub(super) const REASON: Takes = Takes::only(&[Value::Reason], &[]);
 pub(super) const ERASED: Takes = Takes::only(&[Value::Gone, Value::Reason], &[]);
 pub(super) const EXPIRED: Takes = Takes::only(&[Value::Gone], &[Value::Through]);
 /// The review queue numbers of held texts to erase, and an optional legal reason.
-pub(super) const UNSAID: Takes = Takes::only(&[Value::Gone], &[Value::Reason]);
+pub(super) const UNPOSTED: Takes = Takes::only(&[Value::Gone], &[Value::Reason]);
 pub(super) const VERDICT: Takes = Takes::only(&[Value::Verdict], &[]);
 pub(super) const MAYBE_REASON: Takes = Takes::only(&[], &[Value::Reason]);
 pub(super) const NAME_AND_ORIGIN: Takes = Takes::only(&[Value::Name, Value::Origin], &[]);

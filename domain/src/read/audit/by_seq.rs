@@ -6,7 +6,7 @@ use crate::audit_log::event::{ContentState, EventRow};
 use crate::base::ids::{PersonId, RoomId, ShardId};
 use crate::lookup::events;
 use crate::lookup::record::RecordEntry;
-use crate::meta::accounts::audit::{LookedFor, Reach};
+use crate::meta::accounts::audit::{OpenScopes, ResolvedExtent};
 use crate::model::room::Visibility;
 use crate::store::rows::Rows;
 
@@ -14,15 +14,15 @@ use crate::store::rows::Rows;
 pub fn written<R: Rows>(
     rows: &R,
     room: RoomId,
-    reaches: &[Reach],
+    extents: &[ResolvedExtent],
     seqs: &[u64],
 ) -> Result<Vec<AuditedEntry>, R::Error> {
-    let views = views(rows, room, reaches)?;
-    let look = ScopedReader { rows, room, views: &views, at_us: i64::MAX, as_written: true };
+    let views = views(rows, room, extents)?;
+    let reader = ScopedReader { rows, room, views: &views, at_us: i64::MAX, as_written: true };
     let mut found = Vec::new();
     for seq in seqs {
         if let Some(row) = events::event(rows, room, *seq)? {
-            found.extend(look.show(*seq, &row)?.ok());
+            found.extend(reader.show(*seq, &row)?.ok());
         }
     }
     Ok(found)
@@ -34,10 +34,10 @@ pub fn recorded<R: Rows>(
     rows: &R,
     shard: ShardId,
     room: RoomId,
-    reaches: &[Reach],
+    extents: &[ResolvedExtent],
     seqs: &[u64],
 ) -> Result<Vec<RecordEntry>, R::Error> {
-    let views = views(rows, room, reaches)?;
+    let views = views(rows, room, extents)?;
     let mut found = Vec::new();
     for seq in seqs {
         let Some(row) = events::event(rows, room, *seq)?.filter(|row| in_scope(&views, *seq, row)) else { continue };
@@ -62,8 +62,8 @@ fn entry(shard: ShardId, room: RoomId, seq: u64, row: EventRow, hidden: bool) ->
 }
 
 /// Returns whether the room exists and the scopes may cover some of it.
-pub fn speaks_of<R: Rows>(rows: &R, room: RoomId, reaches: &[Reach]) -> Result<bool, R::Error> {
-    Ok(crate::read::room(rows, room)?.is_some() && !views(rows, room, reaches)?.is_empty())
+pub fn covers_room<R: Rows>(rows: &R, room: RoomId, extents: &[ResolvedExtent]) -> Result<bool, R::Error> {
+    Ok(crate::read::room(rows, room)?.is_some() && !views(rows, room, extents)?.is_empty())
 }
 
 /// Whether any of these entries belongs to a direct message or a group DM. Converting a group DM to a room does not
@@ -79,7 +79,7 @@ pub fn any_direct<R: Rows>(rows: &R, room: RoomId, seqs: &[u64]) -> Result<bool,
     let mut oldest = state.head;
     for seq in seqs {
         let Some(row) = events::event(rows, room, *seq)? else { continue };
-        oldest = oldest.min(row.target.filter(|_| row.kind.tells_of_target()).unwrap_or(*seq));
+        oldest = oldest.min(row.target.filter(|_| row.kind.reveals_target()).unwrap_or(*seq));
     }
     let mut is_group = true;
     events::visit(rows, room, (1, oldest), false, &mut |_, row| {
@@ -95,19 +95,19 @@ pub fn any_direct<R: Rows>(rows: &R, room: RoomId, seqs: &[u64]) -> Result<bool,
 pub fn is_own_case<R: Rows>(
     rows: &R,
     room: RoomId,
-    who: PersonId,
-    found: &LookedFor,
-    (seqs, of): (&[u64], Option<PersonId>),
+    subject: PersonId,
+    scopes: &OpenScopes,
+    (seqs, author): (&[u64], Option<PersonId>),
 ) -> Result<bool, R::Error> {
-    let (own, all) = (views(rows, room, &found.own)?, views(rows, room, &found.all)?);
-    let talk = crate::read::member(rows, room, who)?.is_some()
-        && any_direct(rows, room, if of.is_some() { &[1] } else { seqs })?;
-    if of.is_some() {
-        return Ok(!own.is_empty() || (!all.is_empty() && (talk || of == Some(who))));
+    let (own, all) = (views(rows, room, &scopes.own)?, views(rows, room, &scopes.all)?);
+    let is_in_dm = crate::read::member(rows, room, subject)?.is_some()
+        && any_direct(rows, room, if author.is_some() { &[1] } else { seqs })?;
+    if author.is_some() {
+        return Ok(!own.is_empty() || (!all.is_empty() && (is_in_dm || author == Some(subject))));
     }
     for seq in seqs {
         let Some(row) = events::event(rows, room, *seq)? else { continue };
-        if in_scope(&own, *seq, &row) || ((talk || row.actor == who) && in_scope(&all, *seq, &row)) {
+        if in_scope(&own, *seq, &row) || ((is_in_dm || row.actor == subject) && in_scope(&all, *seq, &row)) {
             return Ok(true);
         }
     }

@@ -1,10 +1,10 @@
 //! Finds the users who joined a room after an entry and could read it.
 
-use super::{VISITED, in_scope, views};
+use super::{MAX_VISITED_ROWS, in_scope, views};
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::kind::Kind;
 use crate::lookup::events;
-use crate::meta::accounts::audit::Reach;
+use crate::meta::accounts::audit::ResolvedExtent;
 use crate::model::room::Role;
 use crate::store::rows::Rows;
 
@@ -27,7 +27,7 @@ pub struct LaterReader {
 pub fn later_readers<R: Rows>(
     rows: &R,
     room: RoomId,
-    reaches: &[Reach],
+    extents: &[ResolvedExtent],
     seq: u64,
     after: u64,
 ) -> Result<(Vec<LaterReader>, Option<u64>), R::Error> {
@@ -35,8 +35,8 @@ pub fn later_readers<R: Rows>(
     if after >= head {
         return Ok((Vec::new(), None));
     }
-    let views = views(rows, room, reaches)?;
-    let (mut joins, mut left, mut next) = (Vec::new(), VISITED, None);
+    let views = views(rows, room, extents)?;
+    let (mut joins, mut left, mut next) = (Vec::new(), MAX_VISITED_ROWS, None);
     events::visit(rows, room, (after + 1, head), false, &mut |at, row| {
         if matches!(row.kind, Kind::Joined | Kind::Invited) && in_scope(&views, at, &row) {
             joins.push((at, row.person.unwrap_or(row.actor), row.role.unwrap_or(Role::Member), row.time_us));

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
-pub use by_seq::{any_direct, is_own_case, recorded, speaks_of, written};
+pub use by_seq::{any_direct, covers_room, is_own_case, recorded, written};
 pub use later_readers::{LaterReader, later_readers};
 
 use super::rooms::{RoomView, group_of, name_at};
@@ -16,52 +16,52 @@ use crate::audit_log::event::{ContentState, EventRow};
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::crypto::sealed::Body;
-use crate::level::OWN_WISH;
+use crate::crypto::envelope::Body;
+use crate::level::REJOIN_CONSENT;
 use crate::limits::{MAX_PAGE, MAX_PAGE_BYTES};
 use crate::lookup::events;
-use crate::meta::accounts::audit::{Reach, in_scope};
+use crate::meta::accounts::audit::{ResolvedExtent, in_scope};
 use crate::model::content::Content;
 use crate::model::entry::{Entry, Gap, GapReason};
 use crate::model::room::{Role, Room};
-use crate::model::sight::Sight;
+use crate::model::visible_ranges::VisibleRanges;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
 /// The maximum number of rows that one read visits. The next read continues from there.
-const VISITED: usize = 20_000;
+const MAX_VISITED_ROWS: usize = 20_000;
 
 /// The approximate number of entries that a binary search for a date in a conversation reads.
-const HALVES: usize = 20;
+const BINARY_SEARCH_READS: usize = 20;
 
 /// The extents that apply to a room, each with the parts of the room that its users could see.
-pub type Views = Vec<(Vec<Sight>, Reach)>;
+pub type Views = Vec<(Vec<VisibleRanges>, ResolvedExtent)>;
 
 /// Returns the views that `extents` have of a room. The result is empty if none of them applies to the room.
-pub fn views<R: Rows>(rows: &R, room: RoomId, reaches: &[Reach]) -> Result<Views, R::Error> {
+pub fn views<R: Rows>(rows: &R, room: RoomId, extents: &[ResolvedExtent]) -> Result<Views, R::Error> {
     let mut found = Vec::new();
-    let origin = super::branches::origin_for(rows, room, reaches)?;
-    for reach in reaches.iter().filter(|reach| reach.has_room(room) || reach.has_room(origin)) {
-        let Some(people) = &reach.people else {
-            found.push((vec![Sight::whole()], reach.clone()));
+    let origin = super::branches::origin_for(rows, room, extents)?;
+    for extent in extents.iter().filter(|extent| extent.has_room(room) || extent.has_room(origin)) {
+        let Some(people) = &extent.people else {
+            found.push((vec![VisibleRanges::all()], extent.clone()));
             continue;
         };
         let mut sights = Vec::new();
         for person in people {
-            let sight = super::member(rows, room, *person)?.as_ref().map(Sight::from);
+            let sight = super::member(rows, room, *person)?.as_ref().map(VisibleRanges::from);
             sights.extend(sight.filter(|sight| !sight.intervals().is_empty()));
         }
         if !sights.is_empty() {
-            found.push((sights, reach.clone()));
+            found.push((sights, extent.clone()));
         }
     }
     Ok(found)
 }
 
 /// Returns whether a view covers the room from the seq `from` up to the present, and therefore its current state.
-pub(super) fn show_present(views: &Views, from: u64) -> bool {
-    views.iter().any(|(sights, reach)| {
-        reach.until_us == i64::MAX && sights.iter().any(|sight| sight.covers_all(from, u64::MAX))
+pub(super) fn covers_present(views: &Views, from: u64) -> bool {
+    views.iter().any(|(sights, extent)| {
+        extent.until_us == i64::MAX && sights.iter().any(|sight| sight.covers_all(from, u64::MAX))
     })
 }
 
@@ -70,7 +70,7 @@ pub type AuditedEntry = (Entry, ContentState);
 
 /// Selects a page of a conversation for an auditor.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct TalkRequest {
+pub struct ConversationRequest {
     /// Only entries above this seq are returned.
     pub after: u64,
     /// Selects the newest entries below this seq. If 0, selects the oldest entries above `after`.
@@ -85,7 +85,7 @@ pub struct TalkRequest {
 
 /// A page of a conversation. Its entries and gaps together cover every seq in `from..=to`.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct TalkPage {
+pub struct ConversationPage {
     /// The entries and their content states, by ascending seq.
     pub entries: Vec<AuditedEntry>,
     /// The gaps, by ascending seq.
@@ -98,7 +98,7 @@ pub struct TalkPage {
     pub head: u64,
 }
 
-impl TalkPage {
+impl ConversationPage {
     /// Adds a gap, merging it with the previous one if they are adjacent and have the same reason.
     fn skip(&mut self, from: u64, to: u64, reason: GapReason) {
         match self.gaps.last_mut().filter(|gap| (gap.to + 1, gap.reason) == (from, reason)) {
@@ -109,14 +109,14 @@ impl TalkPage {
 }
 
 /// Returns a page of a conversation, with gaps for the entries that are out of scope.
-pub fn talk<R: Rows>(
+pub fn conversation<R: Rows>(
     rows: &R,
     room: RoomId,
-    reaches: &[Reach],
-    request: &TalkRequest,
-) -> Result<Result<TalkPage, Refusal>, R::Error> {
+    extents: &[ResolvedExtent],
+    request: &ConversationRequest,
+) -> Result<Result<ConversationPage, Refusal>, R::Error> {
     let Some(state) = super::room(rows, room)? else { return Ok(Err(Refusal::OutOfScope)) };
-    let views = views(rows, room, reaches)?;
+    let views = views(rows, room, extents)?;
     if views.is_empty() {
         return Ok(Err(Refusal::OutOfScope));
     }
@@ -124,7 +124,7 @@ pub fn talk<R: Rows>(
     let head = newest_of(rows, room, head_at(rows, room, state.head, request.at_us)?, &views)?.unwrap_or(0);
     let backwards = request.before > 0;
     let last = if backwards { head.min(request.before - 1) } else { head };
-    let mut page = TalkPage { head, to: request.after, ..TalkPage::default() };
+    let mut page = ConversationPage { head, to: request.after, ..ConversationPage::default() };
     let (mut left, mut bytes_left) = (request.limit.clamp(1, MAX_PAGE), MAX_PAGE_BYTES as i64);
     let mut seen = Vec::new();
     if request.after < last {
@@ -143,7 +143,7 @@ pub fn talk<R: Rows>(
     if let (Some((first, _)), Some((latest, _))) = (seen.first(), seen.last()) {
         (page.from, page.to) = if backwards { (*first, last) } else { (request.after + 1, *latest) };
     }
-    let look = ScopedReader { rows, room, views: &views, at_us: request.at_us, as_written: request.as_written };
+    let reader = ScopedReader { rows, room, views: &views, at_us: request.at_us, as_written: request.as_written };
     // The next expected seq. Any seqs that are skipped were lost in a restore.
     let mut next = page.from;
     for (seq, row) in seen {
@@ -151,7 +151,7 @@ pub fn talk<R: Rows>(
             page.skip(next, seq - 1, GapReason::Lost);
         }
         next = seq + 1;
-        match look.show(seq, &row)? {
+        match reader.show(seq, &row)? {
             Ok(entry) => page.entries.push(entry),
             Err(reason) => page.skip(seq, seq, reason),
         }
@@ -186,15 +186,16 @@ fn newest<R: Rows>(
     rows: &R,
     room: RoomId,
     head: u64,
-    (sights, reach): &(Vec<Sight>, Reach),
+    (sights, extent): &(Vec<VisibleRanges>, ResolvedExtent),
 ) -> Result<Option<u64>, R::Error> {
-    let last = match reach.until_us {
+    let last = match extent.until_us {
         i64::MAX => head,
         until_us => head_at(rows, room, head, until_us - 1)?,
     };
-    let seen = sights.iter().flat_map(Sight::intervals).filter(|seen| seen.from <= last);
+    let seen = sights.iter().flat_map(VisibleRanges::intervals).filter(|seen| seen.from <= last);
     let Some(seq) = seen.map(|seen| seen.to.map_or(last, |to| to.min(last))).max() else { return Ok(None) };
-    let in_time = reach.from_us == 0 || events::event(rows, room, seq)?.is_some_and(|row| reach.has_time(row.time_us));
+    let in_time =
+        extent.from_us == 0 || events::event(rows, room, seq)?.is_some_and(|row| extent.has_time(row.time_us));
     Ok(in_time.then_some(seq))
 }
 
@@ -232,13 +233,13 @@ impl<R: Rows> ScopedReader<'_, R> {
             _ => self.change(seq, row)?,
         };
         let mut entry = Entry { changed_by: 0, ..row.unconcealed(seq, true) };
-        let own = kept(row);
+        let own = stored_content(row);
         let (content, state) = match change {
             None => (own, ContentState::Shown),
             Some((by, change)) => {
                 entry.changed_by = by;
                 match (change.kind, self.as_written) {
-                    (Kind::Edit, false) => (kept(&change), ContentState::Edited),
+                    (Kind::Edit, false) => (stored_content(&change), ContentState::Edited),
                     (Kind::Edit, true) => (own, ContentState::Edited),
                     (_, true) => (own, ContentState::Redacted),
                     (_, false) => (Bytes::new(), ContentState::Redacted),
@@ -264,7 +265,7 @@ impl<R: Rows> ScopedReader<'_, R> {
 }
 
 /// Returns a row's content even if it is redacted, or nothing if it is erased.
-fn kept(row: &EventRow) -> Bytes {
+fn stored_content(row: &EventRow) -> Bytes {
     match &row.body {
         Body::Kept { content, .. } => content.open(),
         Body::Erased(_) => Bytes::new(),
@@ -289,18 +290,18 @@ pub fn versions<R: Rows>(rows: &R, room: RoomId, seq: u64, row: &EventRow) -> Re
 pub fn shown_versions<R: Rows>(
     rows: &R,
     room: RoomId,
-    reaches: &[Reach],
+    extents: &[ResolvedExtent],
     seq: u64,
 ) -> Result<Result<Vec<AuditedEntry>, Refusal>, R::Error> {
-    let views = views(rows, room, reaches)?;
+    let views = views(rows, room, extents)?;
     let Some(row) = events::event(rows, room, seq)?.filter(|row| row.kind.is_written() && in_scope(&views, seq, row))
     else {
         return Ok(Err(if views.is_empty() { Refusal::OutOfScope } else { Refusal::TargetUnknown }));
     };
-    let look = ScopedReader { rows, room, views: &views, at_us: i64::MAX, as_written: true };
+    let reader = ScopedReader { rows, room, views: &views, at_us: i64::MAX, as_written: true };
     let mut found = Vec::new();
     for (seq, row) in versions(rows, room, seq, &row)? {
-        found.extend(look.show(seq, &row)?.ok());
+        found.extend(reader.show(seq, &row)?.ok());
     }
     Ok(Ok(found))
 }
@@ -311,7 +312,7 @@ pub struct Presence {
     /// Each user's last role, and whether they are currently a member.
     people: BTreeMap<PersonId, (Role, bool)>,
     /// The seq of the last replayed entry.
-    pub told: u64,
+    pub replayed_seq: u64,
 }
 
 impl Presence {
@@ -321,17 +322,17 @@ impl Presence {
     }
 
     /// Replays the next entries up to the seq `to`, but at most `MAX_VISITED_ROWS` of them.
-    pub fn tell<R: Rows>(&mut self, rows: &R, room: RoomId, to: u64) -> Result<(), R::Error> {
-        let mut left = VISITED;
-        events::visit(rows, room, (self.told + 1, to), false, &mut |seq, row| {
-            self.take(&row);
-            self.told = seq;
+    pub fn replay<R: Rows>(&mut self, rows: &R, room: RoomId, to: u64) -> Result<(), R::Error> {
+        let mut left = MAX_VISITED_ROWS;
+        events::visit(rows, room, (self.replayed_seq + 1, to), false, &mut |seq, row| {
+            self.apply_entry(&row);
+            self.replayed_seq = seq;
             left -= 1;
             left > 0
         })
     }
 
-    fn take(&mut self, row: &EventRow) {
+    fn apply_entry(&mut self, row: &EventRow) {
         let role = row.role.unwrap_or(Role::Member);
         let mut set = |person: PersonId, role: Role, inside: bool| self.people.insert(person, (role, inside));
         match (row.kind, row.person) {
@@ -357,7 +358,7 @@ impl Presence {
             }
             (Kind::Invited, Some(person)) => {
                 // A user who left voluntarily is only invited, not re-added.
-                let left = row.level >= OWN_WISH && self.people.get(&person).is_some_and(|(_, inside)| !inside);
+                let left = row.level >= REJOIN_CONSENT && self.people.get(&person).is_some_and(|(_, inside)| !inside);
                 if !left {
                     self.people.insert(person, (role, true));
                 }
@@ -380,38 +381,38 @@ pub type RoomInScope = (RoomView, Option<[PersonId; 2]>);
 /// rooms. Also returns the next cursor if there may be more.
 pub fn rooms<R: Rows>(
     rows: &R,
-    reaches: &[Reach],
+    extents: &[ResolvedExtent],
     after: Option<RoomId>,
     limit: usize,
 ) -> Result<(Vec<RoomInScope>, Option<RoomId>), R::Error> {
-    let rows_of_room = |reach: &Reach| match &reach.people {
+    let rows_of_room = |extent: &ResolvedExtent| match &extent.people {
         Some(people) => 1 + people.len(),
-        None if reach.until_us == i64::MAX => 1,
-        None => HALVES,
+        None if extent.until_us == i64::MAX => 1,
+        None => BINARY_SEARCH_READS,
     };
-    let each: usize = reaches.iter().map(rows_of_room).sum();
-    let (looks, limit) = ((VISITED / each.max(1)).max(1), limit.clamp(1, MAX_PAGE));
+    let each: usize = extents.iter().map(rows_of_room).sum();
+    let (max_rooms, limit) = ((MAX_VISITED_ROWS / each.max(1)).max(1), limit.clamp(1, MAX_PAGE));
     let from = after.map_or_else(Vec::new, |after| keys::after(after.as_bytes()));
-    let (mut looked, mut more) = (Vec::new(), false);
+    let (mut scanned, mut more) = (Vec::new(), false);
     rows.scan(Table::Room, &from, &[0xff; 17], false, &mut |key, value| {
-        more = looked.len() == looks;
+        more = scanned.len() == max_rooms;
         if !more {
             let id = RoomId::from_bytes(key.try_into().expect("keys of this table are rooms"));
-            looked.push((id, expect_intact(Room::decode(value), Table::Room)));
+            scanned.push((id, expect_intact(Room::decode(value), Table::Room)));
         }
         !more
     })?;
     let (mut found, mut last) = (Vec::new(), after);
-    for (id, room) in looked {
+    for (id, room) in scanned {
         if found.len() == limit {
             more = true;
             break;
         }
         last = Some(id);
-        let views = views(rows, id, reaches)?;
+        let views = views(rows, id, extents)?;
         if let Some(head) = newest_of(rows, id, room.head, &views)? {
             // The current member count is shown only if the scope extends to the present.
-            let members = if show_present(&views, head) { room.members } else { 0 };
+            let members = if covers_present(&views, head) { room.members } else { 0 };
             found.push((view(rows, id, &Room { head, members, ..room.clone() })?, room.pair));
         }
     }
@@ -445,20 +446,21 @@ fn view<R: Rows>(rows: &R, id: RoomId, room: &Room) -> Result<RoomView, R::Error
 /// Returns whether a legal hold protects an entry. `views` are the holds' views. A hold's keywords may match any
 /// version of a message.
 pub fn is_held<R: Rows>(rows: &R, room: RoomId, views: &Views, seq: u64, row: &EventRow) -> Result<bool, R::Error> {
-    for (sights, reach) in views {
-        let own = reach.people.as_ref().is_some_and(|people| people.contains(&row.actor));
+    for (sights, extent) in views {
+        let own = extent.people.as_ref().is_some_and(|people| people.contains(&row.actor));
         let seen = || sights.iter().any(|sight| sight.withholds(seq, None).is_none());
-        if !reach.has_time(row.time_us) || !(own || seen()) {
+        if !extent.has_time(row.time_us) || !(own || seen()) {
             continue;
         }
-        if reach.words.is_empty() {
+        if extent.words.is_empty() {
             return Ok(true);
         }
         let (root, message) = match row.target.filter(|_| row.kind == Kind::Edit) {
             Some(target) => (target, events::event(rows, room, target)?),
             None => (seq, None),
         };
-        let has_word = |row: &EventRow| Content::decode(&kept(row)).is_ok_and(|content| reach.has_word_in(&content));
+        let has_word =
+            |row: &EventRow| Content::decode(&stored_content(row)).is_ok_and(|content| extent.has_word_in(&content));
         let versions = versions(rows, room, root, message.as_ref().unwrap_or(row))?;
         if versions.iter().any(|(_, row)| has_word(row)) {
             return Ok(true);

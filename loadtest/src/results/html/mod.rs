@@ -137,19 +137,19 @@ fn glance(run: &Results) -> Markup {
 
 fn servers(run: &Results, time: &Axis) -> Markup {
     if run.servers.is_empty() {
-        let why =
+        let notice =
             markup!("<p class=card>Not measured: neither the server processes nor their metrics were accessible.</p>");
-        return section("Servers", "", [why]);
+        return section("Servers", "", [notice]);
     }
-    let tiles: Markup = run.costs.for_people().map(|(name, cost)| tile("", name, &cost, "")).collect();
+    let tiles: Markup = run.costs.formatted().map(|(name, cost)| tile("", name, &cost, "")).collect();
     let costs = markup!("<dl class=\"tiles costs\">{}</dl>", tiles);
     let note = "Each cost includes all other server work during the same period.";
     section("Servers", note, [costs, charts::servers(run, time), tables::servers(run)])
 }
 
 fn about(run: &Results) -> Markup {
-    let ours = [("seed", &run.about.seed.to_string()), ("controller", &run.machine), ("version", &run.version)];
-    let facts = run.about.facts.iter().map(|(name, value)| (name.as_str(), value)).chain(ours);
+    let built_in = [("seed", &run.about.seed.to_string()), ("controller", &run.machine), ("version", &run.version)];
+    let facts = run.about.facts.iter().map(|(name, value)| (name.as_str(), value)).chain(built_in);
     let facts: Markup = facts.map(|(name, value)| markup!("<dt>{}<dd>{}", name, value)).collect();
     markup!("<dl class=\"card facts\">{}</dl><pre class=card>{}</pre>", facts, run.about.definition.trim())
 }

@@ -77,9 +77,9 @@ impl Series {
         let heights = self.values.iter().map(|value| value.map(|value| (scale.depth(value) * HEIGHT).round() as i64));
         let points: Vec<_> = heights.enumerate().collect();
         let (mut line, mut dots, mut area) = (String::new(), String::new(), String::new());
-        for stretch in points.split(|(_, y)| y.is_none()) {
-            let [(x, Some(y)), ..] = stretch else { continue };
-            let rises = stretch.windows(2).filter_map(|pair| Some(pair[1].1? - pair[0].1?));
+        for segment in points.split(|(_, y)| y.is_none()) {
+            let [(x, Some(y)), ..] = segment else { continue };
+            let rises = segment.windows(2).filter_map(|pair| Some(pair[1].1? - pair[0].1?));
             let steps: String = rises.map(|rise| format!(" 1{}{rise}", if rise < 0 { "" } else { " " })).collect();
             let Some(steps) = steps.strip_prefix(' ') else {
                 dots += &format!("M{x} {y}h0");
@@ -104,11 +104,11 @@ struct Scale {
 impl Scale {
     fn around(series: &[Series], quantity: Quantity) -> Self {
         let values = || series.iter().flat_map(|series| series.values.iter().flatten().copied());
-        let most = values().fold(0.0, f64::max).clamp(0.01, 1e15);
+        let max = values().fold(0.0, f64::max).clamp(0.01, 1e15);
         if quantity == Quantity::Time {
-            let least = values().fold(most, f64::min).max(0.01);
-            let low = least.log10().floor() as i32;
-            let high = (most.log10().ceil() as i32).max(low + 1);
+            let min = values().fold(max, f64::min).max(0.01);
+            let low = min.log10().floor() as i32;
+            let high = (max.log10().ceil() as i32).max(low + 1);
             let mut ticks: Vec<_> = (low..=high).map(|power| 10_f64.powi(power)).collect();
             // Add intermediate ticks if the scale spans only one decade.
             if let [first, last] = ticks[..] {
@@ -116,11 +116,11 @@ impl Scale {
             }
             return Self { ticks, logarithmic: true };
         }
-        let power = 10_f64.powf((most / 4.0).log10().floor());
-        let step = [1.0, 2.0, 5.0].map(|step| step * power).into_iter().find(|step| most / step <= 5.0);
+        let power = 10_f64.powf((max / 4.0).log10().floor());
+        let step = [1.0, 2.0, 5.0].map(|step| step * power).into_iter().find(|step| max / step <= 5.0);
         let step = step.unwrap_or(power * 10.0).max(0.01);
         Self {
-            ticks: (0..=(most / step).ceil() as u32).map(|tick| f64::from(tick) * step).collect(),
+            ticks: (0..=(max / step).ceil() as u32).map(|tick| f64::from(tick) * step).collect(),
             logarithmic: false,
         }
     }
@@ -208,8 +208,8 @@ impl Axis {
             backdrop.push(tick(share(at), &format!("{} {unit}", units::number(at / unit_seconds))));
         }
         // Centre each value in its time step.
-        let stretch = run.timeline.first().map_or(1.0, |point| point.seconds.max(1.0));
-        let (left, width) = (units::rounded(shown.start / stretch) - 0.5, units::rounded(seconds / stretch));
+        let step_seconds = run.timeline.first().map_or(1.0, |point| point.seconds.max(1.0));
+        let (left, width) = (units::rounded(shown.start / step_seconds) - 0.5, units::rounded(seconds / step_seconds));
         Self { backdrop: backdrop.into_iter().collect(), left, width }
     }
 

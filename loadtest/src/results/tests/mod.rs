@@ -5,16 +5,16 @@ mod sample;
 
 use std::time::Duration;
 
-use super::{collector::Collector, servers::ServerSample, timeline::MOST_POINTS, *};
+use super::{collector::Collector, servers::ServerSample, timeline::MAX_POINTS, *};
 
 fn ms(ms: u64) -> Duration {
     Duration::from_millis(ms)
 }
 
 /// Returns a one-second interval as the controller receives it, with fixed values for the machine-dependent fields.
-fn second(on_trunks: u64, note: impl FnOnce(&mut Recorder)) -> Interval {
+fn second(on_trunks: u64, record: impl FnOnce(&mut Recorder)) -> Interval {
     let mut recorder = Recorder::new();
-    note(&mut recorder);
+    record(&mut recorder);
     let interval = recorder.take(Sessions { on_trunks, on_sockets: 0 });
     let interval = Interval { elapsed_us: 1_000_000, cpu_us: 100_000, rss_bytes: 1_000, ..interval };
     serde_json::from_str(&serde_json::to_string(&interval).unwrap()).unwrap()
@@ -68,7 +68,7 @@ fn long_timeline_is_downsampled_and_keeps_maximum_latency() {
         run.add(f64::from(at), "worker", Interval { elapsed_us: 64_000_000, ..interval });
     }
     let timeline = finish(run, f64::from(end)).timeline;
-    assert!((MOST_POINTS / 2..=MOST_POINTS).contains(&timeline.len()));
+    assert!((MAX_POINTS / 2..=MAX_POINTS).contains(&timeline.len()));
     assert!(timeline.iter().all(|point| point.operations[&Operation::Send].rate == 0.063));
     let worst = timeline.iter().filter(|point| point.operations[&Operation::Send].max_ms == 7_000.0);
     assert_eq!(worst.map(|point| (point.at, point.seconds)).collect::<Vec<_>>(), [(6_144.0, 512.0)]);
@@ -112,7 +112,7 @@ fn rates_exclude_the_final_wait() {
 
 #[test]
 fn thresholds_are_evaluated_against_measured_values() {
-    let held = [
+    let met = [
         "send.p50<11ms",
         "send.p99.9 >= 0.5s",
         "send.service.max <= 1000us",
@@ -126,8 +126,8 @@ fn thresholds_are_evaluated_against_measured_values() {
         "cost.connect == 0.5ms",
         "cost.delivery < 3us",
     ];
-    let broken = ["send.p99 < 200ms", "send.mean < 10ms", "errors.rate < 1%", "search.p99 < 1s", "send.max < 1m in x"];
-    let mut run = collector(&[&held[..], &broken[..]].concat());
+    let failed = ["send.p99 < 200ms", "send.mean < 10ms", "errors.rate < 1%", "search.p99 < 1s", "send.max < 1m in x"];
+    let mut run = collector(&[&met[..], &failed[..]].concat());
     let router = |cpu_us, rss_bytes| [ServerSample { name: "router".into(), role: Role::Router, cpu_us, rss_bytes }];
     run.add_servers(0.0, &router(0, 5_000_000));
     let interval = second(1_000, |recorder| {
@@ -142,7 +142,7 @@ fn thresholds_are_evaluated_against_measured_values() {
     run.add_servers(1.0, &router(49_500, 7_000_000));
     let results = finish(run, 1.0);
     let found = results.thresholds.iter().filter(|verdict| !verdict.passed).map(|verdict| &verdict.threshold);
-    assert_eq!(found.collect::<Vec<_>>(), broken);
+    assert_eq!(found.collect::<Vec<_>>(), failed);
     assert_eq!(results.failures[0], "threshold send.p99 < 200ms: 500 ms");
     assert_eq!(results.failures[3], "threshold search.p99 < 1s: not measured");
 }

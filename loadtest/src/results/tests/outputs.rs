@@ -137,7 +137,7 @@ fn json_has_documented_fields_and_reproduces_the_report() {
 
 #[test]
 fn largest_report_is_small_and_self_contained() {
-    let page = sample::run(timeline::MOST_POINTS as u64, 400.0, true).html();
+    let page = sample::run(timeline::MAX_POINTS as u64, 400.0, true).html();
     assert!(page.len() < 200_000, "{} bytes", page.len());
     for foreign in ["<script", "src=", "href=", "url(", "@import", "NaN", "inf"] {
         assert!(!page.contains(foreign), "{foreign}");

@@ -35,7 +35,7 @@ impl Noise {
 }
 
 /// Returns a run of `seconds` with about `deliveries` per second. A `failing` run has violations and misses thresholds.
-pub(super) fn run(seconds: u64, deliveries: f64, troubled: bool) -> Results {
+pub(super) fn run(seconds: u64, deliveries: f64, failing: bool) -> Results {
     let thresholds = ["delivery.p99 < 200ms", "send.p99.9 < 1s", "connect.p99 < 1s in arrival", "errors.rate < 0.5%"];
     let about = About {
         scenario: "office-day".to_owned(),
@@ -56,7 +56,7 @@ pub(super) fn run(seconds: u64, deliveries: f64, troubled: bool) -> Results {
             run.mark(at, MarkKind::Storm, "8,000 sessions are cut, and come back".to_owned());
         } else if second == second_of(KILL) {
             run.mark(at, MarkKind::Kill, "node2, which leads 4 shards".to_owned());
-            if troubled {
+            if failing {
                 recorder.violation(Violation::Lost, 3, || "person 1182 never got 40 to 42 of room-17".to_owned());
             }
         }
@@ -64,7 +64,7 @@ pub(super) fn run(seconds: u64, deliveries: f64, troubled: bool) -> Results {
         let (storm, kill) = (after(STORM), after(KILL));
         let present = ((part - 0.05) / 0.2).clamp(0.0, 1.0) * (1.0 - 0.4 * storm);
         let busy = if part < 0.96 { present * (0.85 + 0.15 * (part * 17.0).sin()) } else { 0.0 };
-        let slow = (1.0 + busy + 4.0 * storm + 12.0 * kill) * if troubled { 4.0 } else { 1.0 };
+        let slow = (1.0 + busy + 4.0 * storm + 12.0 * kill) * if failing { 4.0 } else { 1.0 };
         let arriving = if (0.05..0.25).contains(&part) { 1.0 } else { 0.02 * present };
         for (operation, share, ms) in [
             (Operation::Connect, 0.1 * arriving, 6.0),
@@ -86,7 +86,7 @@ pub(super) fn run(seconds: u64, deliveries: f64, troubled: bool) -> Results {
         }
         (0..(storm * 30.0) as u64).for_each(|_| recorder.refusal(Operation::Resume, "overloaded"));
         (0..(kill * 6.0) as u64).for_each(|_| recorder.error(Operation::Send, "no answer within 10 s"));
-        (0..10).for_each(|_| recorder.lag(noise.time(if troubled { 30.0 } else { 0.8 })));
+        (0..10).for_each(|_| recorder.lag(noise.time(if failing { 30.0 } else { 0.8 })));
 
         let sessions = Sessions { on_trunks: (present * 16e3) as u64, on_sockets: (present * 4e3) as u64 };
         let mut interval = recorder.take(sessions);

@@ -19,7 +19,7 @@ use crate::{
 
 /// The maximum number of skipped ranges that are remembered in case they arrive late. Further ranges count as holes
 /// immediately.
-const SKIPS: usize = 100_000;
+const MAX_SKIPS: usize = 100_000;
 
 /// One user's state in one room.
 #[derive(Clone, Copy, Debug, Default)]
@@ -100,7 +100,13 @@ impl Follows {
 
     /// Like [`Self::find`], for a room of which the user received `what`. Records a violation if the user is not a
     /// member.
-    pub(crate) fn permit(&self, person: u32, room_id: &str, what: &str, recorder: &mut Recorder) -> Option<usize> {
+    pub(crate) fn require_member(
+        &self,
+        person: u32,
+        room_id: &str,
+        what: &str,
+        recorder: &mut Recorder,
+    ) -> Option<usize> {
         let follow = self.find(person, room_id);
         if follow.is_none() {
             let example = || format!("{} received {what} of room {room_id} without being a member", subject(person));
@@ -112,14 +118,14 @@ impl Follows {
     /// Checks a search hit. Hits in unknown rooms are ignored, because users may belong to rooms of earlier runs.
     pub(crate) fn on_search_hit(&self, person: u32, room_id: &str, recorder: &mut Recorder) {
         if self.room_numbers.contains_key(room_id) {
-            self.permit(person, room_id, "a search result", recorder);
+            self.require_member(person, room_id, "a search result", recorder);
         }
     }
 
     /// Checks a page of history, whose events and gaps must cover its whole seq range.
     pub(crate) fn on_page(&self, person: u32, room: u32, page: &ListHistoryResponse, recorder: &mut Recorder) {
         let room_id = self.room_id(room);
-        if self.permit(person, room_id, "the history", recorder).is_none() || page.from_seq == 0 {
+        if self.require_member(person, room_id, "the history", recorder).is_none() || page.from_seq == 0 {
             return;
         }
         let hidden: u64 = page.gaps.iter().map(|gap| (gap.to_seq + 1).saturating_sub(gap.from_seq)).sum();
@@ -131,7 +137,7 @@ impl Follows {
 
     /// Checks an event. Returns its follow if the event is new and the user may see it.
     pub(crate) fn on_event(&mut self, person: u32, event: &EventView, recorder: &mut Recorder) -> Option<usize> {
-        let index = self.permit(person, event.room, "an event", recorder)?;
+        let index = self.require_member(person, event.room, "an event", recorder)?;
         let (seq, cursor) = (event.seq, self.follows[index].cursor);
         if seq > cursor {
             self.skip_until(person, index, seq, recorder);
@@ -153,7 +159,7 @@ impl Follows {
 
     /// Handles a gap. It counts as a hole, because nothing may be hidden from users who were members all along.
     pub(crate) fn on_gap(&mut self, person: u32, gap: &Gap, recorder: &mut Recorder) {
-        if let Some(index) = self.permit(person, &gap.room, "a gap", recorder) {
+        if let Some(index) = self.require_member(person, &gap.room, "a gap", recorder) {
             self.skip_until(person, index, gap.to_seq.saturating_add(1), recorder);
             self.follows[index].cursor = self.follows[index].cursor.max(gap.to_seq);
         }
@@ -206,7 +212,7 @@ impl Follows {
         if skipped.is_empty() {
             return;
         }
-        if self.skips.len() < SKIPS {
+        if self.skips.len() < MAX_SKIPS {
             self.skips.insert((index, skipped.start), skipped.end - 1);
         } else {
             self.follows[index].has_hole = true;

@@ -14,7 +14,7 @@ pub(crate) use follows::Follows;
 pub(crate) use record::{Findings, RoomAudit};
 use serde::{Deserialize, Serialize};
 
-use super::dice::mix;
+use super::rng::mix;
 
 /// The kind of the events that users send.
 pub(crate) const MESSAGE: &str = "message";

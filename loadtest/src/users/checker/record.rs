@@ -34,23 +34,23 @@ impl<'a> RoomAudit<'a> {
     pub(crate) fn on_event(&mut self, event: &Event) {
         let (seq, before) = (event.seq, self.room.head);
         if seq <= before {
-            return self.note(Violation::Reordered, 1, format!("seq {seq} is stored after seq {before}"));
+            return self.record(Violation::Reordered, 1, format!("seq {seq} is stored after seq {before}"));
         }
-        self.note_hole_before(seq);
+        self.record_hole_before(seq);
         self.room.head = seq;
         if event.kind != MESSAGE {
             return;
         }
         add_to_digest(&mut self.room.digest, seq, &event.sender, &event.text);
         let Some(stamp) = Stamp::read(&event.text).filter(|stamp| stamp.text(self.plan) == event.text) else {
-            return self.note(Violation::Lost, 1, format!("seq {seq} contains a text that was never sent"));
+            return self.record(Violation::Lost, 1, format!("seq {seq} contains a text that was never sent"));
         };
         self.room.last_send = self.room.last_send.max(stamp.intended);
         match self.stored.entry((stamp.person, stamp.number)) {
             Entry::Vacant(entry) => drop(entry.insert(seq)),
             Entry::Occupied(first) => {
                 let example = format!("the message at seq {} is stored again at seq {seq}", first.get());
-                self.note(Violation::Doubled, 1, example);
+                self.record(Violation::Doubled, 1, example);
             }
         }
     }
@@ -58,20 +58,20 @@ impl<'a> RoomAudit<'a> {
     /// Returns the state that the room's readers must have reached, and the violations found. A message without a
     /// receipt has an unknown outcome, and may or may not be stored.
     pub(crate) fn finish(mut self, head: u64, receipts: &[Receipt]) -> (RoomState, Findings) {
-        self.note_hole_before(head + 1);
+        self.record_hole_before(head + 1);
         self.room.head = self.room.head.max(head);
         for &Receipt { person, number, seq, .. } in receipts {
             let message = || format!("message {number} of {}", subject(person));
             match (seq.map(u64::from), self.stored.get(&(person, number)).copied()) {
                 (Some(acked), stored) if stored != Some(acked) => {
-                    self.note(
+                    self.record(
                         Violation::Lost,
                         1,
                         format!("{} was acked as seq {acked}, but is not stored there", message()),
                     );
                 }
                 (None, Some(seq)) => {
-                    self.note(
+                    self.record(
                         Violation::Forbidden,
                         1,
                         format!("{} was refused, but is stored at seq {seq}", message()),
@@ -83,14 +83,14 @@ impl<'a> RoomAudit<'a> {
         (self.room, self.findings)
     }
 
-    fn note_hole_before(&mut self, seq: u64) {
+    fn record_hole_before(&mut self, seq: u64) {
         let next = self.room.head + 1;
         if seq > next {
-            self.note(Violation::Hole, seq - next, format!("the history is missing seqs {next} to {}", seq - 1));
+            self.record(Violation::Hole, seq - next, format!("the history is missing seqs {next} to {}", seq - 1));
         }
     }
 
-    fn note(&mut self, kind: Violation, count: u64, example: String) {
+    fn record(&mut self, kind: Violation, count: u64, example: String) {
         self.findings.entry(kind).or_insert_with(|| (0, format!("room {}: {example}", self.room.id))).0 += count;
     }
 }

@@ -17,12 +17,12 @@ use crate::{
 const BASE: u64 = 10;
 
 /// Four users in two rooms. One user reads `room0`, to which four messages are sent.
-struct World {
+struct Fixture {
     plan: Plan,
     reader: u32,
 }
 
-impl World {
+impl Fixture {
     fn new() -> Self {
         let text = "count = 4\nduration = \"1s\"\n[[rooms]]\nsmallest = 2\nprivate = true";
         let plan = Plan::new(Source { text: text.into(), ..Source::default() }.read().unwrap(), 1);
@@ -81,7 +81,7 @@ impl World {
 
 #[test]
 fn lost_duplicated_and_reordered_deliveries_are_detected() {
-    let world = World::new();
+    let fixture = Fixture::new();
     for (offsets, expected) in [
         (&[1, 2, 3, 4][..], ""),
         (&[1, 2], "lost 2"),
@@ -91,59 +91,60 @@ fn lost_duplicated_and_reordered_deliveries_are_detected() {
         (&[1, 4], "holes 2"),
         (&[4, 2, 2], "doubled 1, holes 2, reordered 1"),
     ] {
-        assert_eq!(world.deliver(&world.messages(offsets)), expected, "{offsets:?}");
+        assert_eq!(fixture.deliver(&fixture.messages(offsets)), expected, "{offsets:?}");
     }
     let gap = Gap { room: "room0".into(), from_seq: BASE + 3, to_seq: BASE + 4, reason: 1 };
-    let found = world.deliver_and(&world.messages(&[1, 2]), |follows, to| follows.on_gap(world.reader, &gap, to));
+    let found = fixture.deliver_and(&fixture.messages(&[1, 2]), |follows, to| follows.on_gap(fixture.reader, &gap, to));
     assert_eq!(found, "holes 2");
 }
 
 #[test]
 fn delivery_that_differs_from_stored_message_is_detected() {
-    let world = World::new();
-    let mut other_sender = world.messages(&[1, 2, 3, 4]);
+    let fixture = Fixture::new();
+    let mut other_sender = fixture.messages(&[1, 2, 3, 4]);
     other_sender[1].sender = "somebody".into();
-    let swapped = [world.message(1, 1), world.message(2, 3), world.message(3, 2), world.message(4, 4)];
-    for events in [&other_sender[..], &swapped, &world.messages(&[1, 2, 3, 4, 5])] {
-        assert_eq!(world.deliver(events), "lost 1");
+    let swapped = [fixture.message(1, 1), fixture.message(2, 3), fixture.message(3, 2), fixture.message(4, 4)];
+    for events in [&other_sender[..], &swapped, &fixture.messages(&[1, 2, 3, 4, 5])] {
+        assert_eq!(fixture.deliver(events), "lost 1");
     }
 }
 
 #[test]
 fn forbidden_content_and_incomplete_pages_are_detected() {
-    let world = World::new();
-    let (reader, mut events) = (world.reader, world.messages(&[1, 2, 3, 4]));
-    let page = ListHistoryResponse { events: world.messages(&[1, 3]), from_seq: 11, to_seq: 13, ..Default::default() };
-    assert_eq!(world.deliver_and(&events, |follows, to| follows.on_page(reader, 0, &page, to)), "holes 1");
-    assert_eq!(world.deliver_and(&events, |follows, to| follows.on_page(reader, 1, &page, to)), "forbidden 1");
+    let fixture = Fixture::new();
+    let (reader, mut events) = (fixture.reader, fixture.messages(&[1, 2, 3, 4]));
+    let page =
+        ListHistoryResponse { events: fixture.messages(&[1, 3]), from_seq: 11, to_seq: 13, ..Default::default() };
+    assert_eq!(fixture.deliver_and(&events, |follows, to| follows.on_page(reader, 0, &page, to)), "holes 1");
+    assert_eq!(fixture.deliver_and(&events, |follows, to| follows.on_page(reader, 1, &page, to)), "forbidden 1");
     for (room, expected) in [("room0", ""), ("room1", "forbidden 1"), ("of an earlier run", "")] {
-        assert_eq!(world.deliver_and(&events, |follows, to| follows.on_search_hit(reader, room, to)), expected);
+        assert_eq!(fixture.deliver_and(&events, |follows, to| follows.on_search_hit(reader, room, to)), expected);
     }
-    events.push(Event { room: "room1".into(), ..world.message(1, 7) });
-    assert_eq!(world.deliver(&events), "forbidden 1");
+    events.push(Event { room: "room1".into(), ..fixture.message(1, 7) });
+    assert_eq!(fixture.deliver(&events), "forbidden 1");
 }
 
 #[test]
 fn audit_detects_mismatches_between_acks_and_stored_messages() {
-    let world = World::new();
-    let with = |last| [world.messages(&[1, 2, 3, 4]), vec![last]].concat();
-    let garbled = Event { text: world.message(5, 5).text.replace('.', "!"), ..world.message(5, 5) };
-    let moved = [world.message(1, 2), world.message(2, 1), world.message(3, 3), world.message(4, 4)];
-    assert_eq!(world.audit(&with(world.message(5, 5))).1, [], "a message with an unknown outcome may be stored");
-    assert_eq!(world.audit(&world.messages(&[1, 2, 3])).1, [("lost", 1)]);
-    assert_eq!(world.audit(&moved).1, [("lost", 2)]);
-    assert_eq!(world.audit(&with(garbled)).1, [("lost", 1)]);
-    assert_eq!(world.audit(&with(world.message(5, 2))).1, [("doubled", 1)]);
-    assert_eq!(world.audit(&with(world.message(7, 7))).1, [("holes", 2)]);
-    assert_eq!(world.audit(&with(world.message(3, 3))).1, [("reordered", 1)]);
-    assert_eq!(world.audit(&with(world.message(5, 9))).1, [("forbidden", 1)]);
+    let fixture = Fixture::new();
+    let with = |last| [fixture.messages(&[1, 2, 3, 4]), vec![last]].concat();
+    let garbled = Event { text: fixture.message(5, 5).text.replace('.', "!"), ..fixture.message(5, 5) };
+    let moved = [fixture.message(1, 2), fixture.message(2, 1), fixture.message(3, 3), fixture.message(4, 4)];
+    assert_eq!(fixture.audit(&with(fixture.message(5, 5))).1, [], "a message with an unknown outcome may be stored");
+    assert_eq!(fixture.audit(&fixture.messages(&[1, 2, 3])).1, [("lost", 1)]);
+    assert_eq!(fixture.audit(&moved).1, [("lost", 2)]);
+    assert_eq!(fixture.audit(&with(garbled)).1, [("lost", 1)]);
+    assert_eq!(fixture.audit(&with(fixture.message(5, 2))).1, [("doubled", 1)]);
+    assert_eq!(fixture.audit(&with(fixture.message(7, 7))).1, [("holes", 2)]);
+    assert_eq!(fixture.audit(&with(fixture.message(3, 3))).1, [("reordered", 1)]);
+    assert_eq!(fixture.audit(&with(fixture.message(5, 9))).1, [("forbidden", 1)]);
 }
 
 #[test]
 fn undelivered_messages_are_dated_by_the_last_send_of_their_room() {
-    let world = World::new();
-    world.deliver_and(&world.messages(&[1]), |follows, _| {
-        follows.update_rooms(0, vec![world.audit(&world.messages(&[1, 2, 3, 4])).0]);
-        assert_eq!(follows.undelivered(world.reader).collect::<Vec<_>>(), [(3, 4)]);
+    let fixture = Fixture::new();
+    fixture.deliver_and(&fixture.messages(&[1]), |follows, _| {
+        follows.update_rooms(0, vec![fixture.audit(&fixture.messages(&[1, 2, 3, 4])).0]);
+        assert_eq!(follows.undelivered(fixture.reader).collect::<Vec<_>>(), [(3, 4)]);
     });
 }

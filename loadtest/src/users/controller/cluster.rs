@@ -29,7 +29,7 @@ const NOT_FOR_LOAD_TESTS: &str = "NOT_FOR_LOAD_TESTS";
 const FAILED_PRECONDITION: i32 = 9;
 const UNIMPLEMENTED: i32 = 12;
 /// The maximum number of routers that `hansard dev` starts.
-const DEV_ROUTERS: u32 = 64;
+const MAX_DEV_ROUTERS: u32 = 64;
 
 pub(super) struct Cluster {
     pub(super) access: Access,
@@ -76,10 +76,10 @@ pub(super) fn spawn_dev(args: &UsersArgs, scenario: &Scenario) -> Result<Dev> {
     let routers = args.routers.map_or(capacity::routers(scenario, per_process), u32::from);
     let (sockets, dmz_routers) = (scenario.sockets(), capacity::dmz_routers(scenario, per_process));
     ensure!(
-        routers + dmz_routers <= DEV_ROUTERS && sockets.div_ceil(routers) <= per_process,
+        routers + dmz_routers <= MAX_DEV_ROUTERS && sockets.div_ceil(routers) <= per_process,
         "{} routers cannot hold {sockets} sockets because the open file limit allows {per_process} per router; raise \
          `ulimit -n`, or lower --sockets",
-        routers.min(DEV_ROUTERS)
+        routers.min(MAX_DEV_ROUTERS)
     );
     let in_dmz = dmz_routers.to_string();
     let mut flags = vec!["--for-load-tests", "--dmz-routers", &in_dmz];
@@ -172,10 +172,11 @@ impl Cluster {
     /// Returns the indices of each office's routers.
     pub(super) fn office_routers(&self, scenario: &Scenario) -> Result<Vec<Vec<u16>>> {
         let routers = &self.access.routers;
-        let is_called = |router: &Router, name: &String| [&router.name, &router.site, &router.grpc].contains(&name);
+        let matches_name = |router: &Router, name: &String| [&router.name, &router.site, &router.grpc].contains(&name);
         let mut all = Vec::new();
         for office in &scenario.offices {
-            if let Some(name) = office.routers.iter().find(|name| !routers.iter().any(|router| is_called(router, name)))
+            if let Some(name) =
+                office.routers.iter().find(|name| !routers.iter().any(|router| matches_name(router, name)))
             {
                 let names: Vec<_> = routers.iter().map(|router| router.name.as_str()).collect();
                 bail!(
@@ -188,7 +189,7 @@ impl Cluster {
             let is_outside = office.zone == Zone::Outside;
             let is_used = |router: &Router| match office.routers.is_empty() {
                 true => router.in_dmz.unwrap_or(false) == is_outside,
-                false => office.routers.iter().any(|name| is_called(router, name)),
+                false => office.routers.iter().any(|name| matches_name(router, name)),
             };
             let used: Vec<_> = (0..).zip(routers).filter(|(_, router)| is_used(router)).collect();
             ensure!(
@@ -209,25 +210,25 @@ impl Cluster {
 
     /// Returns whether a router refused a trunk because its cluster is not for load tests. A router checks the token's
     /// scopes first, and no token of such a cluster has the trunk scope, so `SCOPE_MISSING` requires a status query.
-    async fn is_for_other_purpose(&self, router: usize, why: &Detail, scenario: &Scenario) -> bool {
-        if why.reason != SCOPE_MISSING {
-            return why.reason == NOT_FOR_LOAD_TESTS || why.code == UNIMPLEMENTED;
+    async fn is_not_for_load_tests(&self, router: usize, detail: &Detail, scenario: &Scenario) -> bool {
+        if detail.reason != SCOPE_MISSING {
+            return detail.reason == NOT_FOR_LOAD_TESTS || detail.code == UNIMPLEMENTED;
         }
-        let (token, patience) = (self.access.trunk_token.clone(), scenario.pace.patience.duration());
-        let config = self.access.config(std::iter::once(router), token, patience);
+        let (token, timeout) = (self.access.trunk_token.clone(), scenario.pace.patience.duration());
+        let config = self.access.config(std::iter::once(router), token, timeout);
         let status = async { Client::connect(config).await?.cluster_status().await };
         status.await.is_ok_and(|status| !status.for_load_tests)
     }
 
     /// Verifies that every address belongs to a load-test cluster, before anything is written. Trunks are checked
     /// first, because they sign in only their own credential. Checking a WebSocket requires one sign-in.
-    pub(super) async fn require_purpose(&self, scenario: &Scenario) -> Result<()> {
+    pub(super) async fn require_load_test_cluster(&self, scenario: &Scenario) -> Result<()> {
         let Access { routers, trunk_token, ca_pem, .. } = &self.access;
         let (issuer, has_sockets) = (self.access.issuer()?, scenario.sockets() > 0);
         for (index, Router { grpc, .. }) in routers.iter().enumerate() {
             match Trunk::new(trunk_token, ca_pem.clone()).connect(grpc).await {
                 Ok(_) => {}
-                Err(ClientError::Refused(why)) if self.is_for_other_purpose(index, &why, scenario).await => {
+                Err(ClientError::Refused(detail)) if self.is_not_for_load_tests(index, &detail, scenario).await => {
                     return Err(refusal(&format!("the cluster at {grpc}")));
                 }
                 // Format the error into the message. As a cause, it would make the CLI suggest flags that this command
@@ -248,7 +249,7 @@ impl Cluster {
             let (sessions, mut events) = Sockets::new(ca_pem.clone(), Vec::new()).connect(ws).await?;
             let token = issuer.token("load-controller", "Load controller", TOKEN_LIFE);
             sessions.open(0, Hello { token, cursors: Vec::new(), agent: AGENT.to_owned() })?;
-            let first_answer = async {
+            let first_response = async {
                 loop {
                     let mut batch = Vec::new();
                     events.next(&mut batch).await.map_err(|status| anyhow::Error::msg(status.message))?;
@@ -264,9 +265,9 @@ impl Cluster {
                     }
                 }
             };
-            let answer = tokio::time::timeout(scenario.pace.patience.duration(), first_answer).await;
+            let response = tokio::time::timeout(scenario.pace.patience.duration(), first_response).await;
             let advice = || format!("cannot sign in at {ws}; check the address, --issuer-key, --issuer and --audience");
-            if !answer.with_context(advice)?.with_context(advice)? {
+            if !response.with_context(advice)?.with_context(advice)? {
                 return Err(refusal(&format!("the cluster at {ws}")));
             }
         }

@@ -9,19 +9,19 @@ use crate::users::{
 };
 
 /// Zones require a policy. This one requires no contact approvals, because the test has no approver.
-const RULE_BOOK: &str = "outside_talks_to = [\"everybody\"]\n";
+const POLICY: &str = "outside_talks_to = [\"everybody\"]\n";
 
 /// Activates a policy if the scenario needs one and the cluster has none. Returns whether a policy is active.
-pub(super) async fn settle_rule_book(plan: &Plan, access: &Access) -> Result<bool> {
-    let patience = plan.scenario.pace.patience.duration();
-    let connect = async |token| Client::connect(access.config(0..access.routers.len(), token, patience)).await;
+pub(super) async fn ensure_policy(plan: &Plan, access: &Access) -> Result<bool> {
+    let timeout = plan.scenario.pace.patience.duration();
+    let connect = async |token| Client::connect(access.config(0..access.routers.len(), token, timeout)).await;
     let first = connect(access.trunk_token.clone()).await?;
-    let has_book = first.policy(0).await?.version > 0;
-    if has_book || plan.scenario.outside_share() == 0.0 {
-        return Ok(has_book);
+    let has_policy = first.policy(0).await?.version > 0;
+    if has_policy || plan.scenario.outside_share() == 0.0 {
+        return Ok(has_policy);
     }
     let second = connect(access.issuer()?.operator_token("load-operator", "Load operator", TOKEN_LIFE)).await?;
-    second.confirm_act(&first.propose_policy(RULE_BOOK).await?.id).await?;
+    second.confirm_act(&first.propose_policy(POLICY).await?.id).await?;
     Ok(true)
 }
 
@@ -29,7 +29,7 @@ pub(super) async fn settle_rule_book(plan: &Plan, access: &Access) -> Result<boo
 /// user.
 pub(super) async fn find_open_router(plan: &Plan, access: &Access) -> Result<Option<String>> {
     // Only users who were invited to a room have had their zone set.
-    let has_zone = |person: &u32| plan.is_outsider(*person) && plan.rooms.of(*person).next().is_some();
+    let has_zone = |person: &u32| plan.is_external(*person) && plan.rooms.of(*person).next().is_some();
     let Some(person) = (0..plan.scenario.people()).find(has_zone) else { return Ok(None) };
     let token = access.issuer()?.token(&plan.account(person), "", TOKEN_LIFE);
     for (index, router) in access.routers.iter().enumerate().filter(|(_, router)| router.in_dmz == Some(false)) {

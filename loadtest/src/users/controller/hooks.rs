@@ -49,8 +49,8 @@ pub(super) async fn play(scenario: &Scenario, start: Instant, cluster: &Cluster,
     });
     let storms = scenario.storms.iter().map(async |storm: &Storm| {
         wait_until(storm.at).await;
-        let whose = storm.office.as_deref().unwrap_or("all");
-        monitor.mark(MarkKind::Storm, format!("{:.0}% of {whose} users disconnect", storm.share.0 * 100.0));
+        let office = storm.office.as_deref().unwrap_or("all");
+        monitor.mark(MarkKind::Storm, format!("{:.0}% of {office} users disconnect", storm.share.0 * 100.0));
     });
     join(join_all(storms), join_all(hooks)).await;
 }

@@ -11,7 +11,7 @@ use hansard_client::{
     wire::Issuer,
 };
 
-use super::outsiders;
+use super::external_users;
 use crate::{
     results::Monitor,
     users::{
@@ -22,8 +22,8 @@ use crate::{
 };
 
 /// The maximum numbers of rooms and invitations per host. The product's quotas are 1,000 and 10,000.
-const ROOMS: usize = 900;
-const INVITATIONS: usize = 9_000;
+const MAX_ROOMS: usize = 900;
+const MAX_INVITATIONS: usize = 9_000;
 /// The number of concurrent calls per host, which is a session's limit, and the number of concurrent hosts.
 const CALLS: usize = 64;
 const HOSTS_AT_ONCE: usize = 8;
@@ -44,18 +44,18 @@ fn invited(plan: &Plan, room: u32) -> impl Iterator<Item = u32> {
 }
 
 /// Assigns rooms to hosts within the quotas. Returns each host's range of room numbers.
-pub(super) fn share_out(plan: &Plan) -> Result<Vec<Range<u32>>> {
+pub(super) fn assign_rooms(plan: &Plan) -> Result<Vec<Range<u32>>> {
     let (mut shares, mut invitations) = (Vec::<Range<u32>>::new(), 0);
     for room in 0..plan.rooms.count() {
         let more = invited(plan, room).count();
         ensure!(
-            more <= INVITATIONS,
-            "rooms {}: one room needs {more} invitations, but its owner may send only {INVITATIONS}; use smaller \
+            more <= MAX_INVITATIONS,
+            "rooms {}: one room needs {more} invitations, but its owner may send only {MAX_INVITATIONS}; use smaller \
              private rooms or fewer guests",
             plan.group(room).name
         );
         invitations += more;
-        match shares.last_mut().filter(|share| share.len() < ROOMS && invitations <= INVITATIONS) {
+        match shares.last_mut().filter(|share| share.len() < MAX_ROOMS && invitations <= MAX_INVITATIONS) {
             Some(share) => share.end += 1,
             None => {
                 shares.push(room..room + 1);
@@ -79,9 +79,10 @@ impl<'a> Hosts<'a> {
         monitor.begin_task("rooms and invitations", calls.sum());
         let (issuer, mut hosts) = (access.issuer()?, Vec::new());
         let token_life = TOKEN_LIFE + plan.scenario.duration.duration();
-        let has_book = outsiders::settle_rule_book(plan, access).await.context("cannot read or activate the policy")?;
+        let has_policy =
+            external_users::ensure_policy(plan, access).await.context("cannot read or activate the policy")?;
         // With an active policy, only operators can invite a user who has never signed in, or set that user's zone.
-        let sign = if has_book { Issuer::operator_token } else { Issuer::token };
+        let sign = if has_policy { Issuer::operator_token } else { Issuer::token };
         for (index, share) in shares.into_iter().enumerate() {
             let token = sign(&issuer, &format!("load-host-{run:016x}-{index}"), "Load host", token_life);
             let config = access.config(0..access.routers.len(), token, plan.scenario.pace.patience.duration());
@@ -96,7 +97,7 @@ impl<'a> Hosts<'a> {
             let invite = async |person: u32| {
                 let role = if plan.is_guest(person) { Role::Guest } else { Role::Member };
                 let account = host.resolve_person(&plan.account(person)).await?;
-                if plan.is_outsider(person) && account.zone() != Zone::Outside {
+                if plan.is_external(person) && account.zone() != Zone::Outside {
                     host.set_person_zone(&account.id, Zone::Outside).await?;
                 }
                 host.invite(&id, &account.id, role).await.map(|_| monitor.advance(1))

@@ -1,9 +1,9 @@
 //! `hansard load users`: finds or starts the cluster and the workers, runs the scenario, and outputs the results.
 
 mod cluster;
+mod external_users;
 mod hooks;
 mod hosts;
-mod outsiders;
 mod steps;
 mod team;
 
@@ -30,7 +30,7 @@ use crate::{
 };
 
 /// Above this many users, the default scenario is `million-users`, because `office-day` costs far more per user.
-const OFFICE_PEOPLE: u32 = 50_000;
+const MAX_OFFICE_DAY_USERS: u32 = 50_000;
 /// A worker whose clock uncertainty exceeds this many microseconds causes a warning.
 const CLOCK_UNCERTAINTY: u64 = 5_000;
 
@@ -61,20 +61,21 @@ impl Interrupts {
 
 /// Runs the test, and returns whether it passed. An aborted run outputs its partial results and then returns an error.
 pub(crate) async fn run(args: UsersArgs) -> Result<bool> {
-    let usual = if args.count.is_some_and(|count| count > OFFICE_PEOPLE) { "million-users" } else { "office-day" };
+    let default_scenario =
+        if args.count.is_some_and(|count| count > MAX_OFFICE_DAY_USERS) { "million-users" } else { "office-day" };
     let source = Source {
         count: args.count,
         sockets: args.sockets,
         duration_us: args.duration.map(|duration| duration.0),
-        ..Source::find(args.scenario.as_deref().unwrap_or(usual))?
+        ..Source::find(args.scenario.as_deref().unwrap_or(default_scenario))?
     };
     let plan = Plan::new(source.read()?, args.seed);
-    let shares = hosts::share_out(&plan)?;
+    let shares = hosts::assign_rooms(&plan)?;
     // Check the report path now, rather than fail after an hour-long run.
     if let Some(path) = &args.report {
         let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
-        let can_be_made = folder.is_none_or(|folder| folder.is_dir()) && !path.is_dir();
-        ensure!(can_be_made, "cannot write {}: --report requires a file in an existing directory", path.display());
+        let is_writable = folder.is_none_or(|folder| folder.is_dir()) && !path.is_dir();
+        ensure!(is_writable, "cannot write {}: --report requires a file in an existing directory", path.display());
     }
 
     let mut interrupts = Interrupts([signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?]);
@@ -99,8 +100,8 @@ impl Run<'_> {
         let scenario = &self.plan.scenario;
         hooks::check(scenario, &self.cluster, self.dev)?;
         let office_routers = self.cluster.office_routers(scenario)?;
-        interrupts.guard(self.cluster.require_purpose(scenario)).await?;
-        let mut team = interrupts.guard(self.gather_team(args)).await?;
+        interrupts.guard(self.cluster.require_load_test_cluster(scenario)).await?;
+        let mut team = interrupts.guard(self.connect_workers(args)).await?;
 
         let setup = Setup {
             about: self.about(&source, &team),
@@ -127,17 +128,17 @@ impl Run<'_> {
         if args.router_metrics.is_empty() != args.node_metrics.is_empty() {
             monitor.warn("Server CPU usage is under-reported. Set both --router-metrics and --node-metrics.");
         }
-        let outcome = interrupts.guard(steps::lead(self, &job, &mut team, &monitor)).await;
+        let outcome = interrupts.guard(steps::drive(self, &job, &mut team, &monitor)).await;
         if let Err(error) = &outcome {
             monitor.fail(format!("the run was aborted before verification finished: {error:#}"));
         }
         let results = monitor.finish().await;
-        team.dismiss().await;
+        team.shut_down().await;
         publish(&results, args)?;
         outcome.map(|()| results.passed())
     }
 
-    async fn gather_team(&self, args: &UsersArgs) -> Result<Team> {
+    async fn connect_workers(&self, args: &UsersArgs) -> Result<Team> {
         let scenario = &self.plan.scenario;
         let cores = std::thread::available_parallelism().map_or(1, |cores| cores.get() as u32);
         let local = match (args.workers, args.remote_workers) {
@@ -147,7 +148,7 @@ impl Run<'_> {
             (None, None) => capacity::workers(scenario, capacity::sockets_per_process(), cores),
         };
         let sockets_on_loopback = if self.cluster.is_on_loopback() { scenario.sockets() } else { 0 };
-        Team::gather(args, local, &capacity::loopback_sources(sockets_on_loopback), self.clock).await
+        Team::connect(args, local, &capacity::loopback_sources(sockets_on_loopback), self.clock).await
     }
 
     fn about(&self, source: &Source, team: &Team) -> About {

@@ -5,7 +5,7 @@ use std::{cell::RefCell, time::Duration};
 use anyhow::{Context, Result, bail};
 use tokio::{sync::mpsc, time::sleep};
 
-use super::{Run, hooks, hosts::Hosts, outsiders, team::Team};
+use super::{Run, external_users, hooks, hosts::Hosts, team::Team};
 use crate::{
     results::{MarkKind, Monitor, Recorder, Sessions},
     users::{
@@ -24,14 +24,14 @@ const PEOPLE_PER_US: u32 = 3;
 /// The senders' receipts, indexed by room.
 type Receipts = RefCell<Vec<Vec<Receipt>>>;
 
-pub(super) async fn lead(run: &Run<'_>, job: &Job, team: &mut Team, monitor: &Monitor) -> Result<()> {
-    let reports = team.employ(job).await?;
+pub(super) async fn drive(run: &Run<'_>, job: &Job, team: &mut Team, monitor: &Monitor) -> Result<()> {
+    let reports = team.assign_job(job).await?;
     let receipts = RefCell::new(vec![Vec::new(); run.plan.rooms.count() as usize]);
-    let (tell_done, done) = mpsc::channel(team.members.len());
+    let (done_sender, done) = mpsc::channel(team.members.len());
     let mut steps = Steps { run, team, monitor, done };
     tokio::select! {
-        outcome = listen(reports, monitor, &receipts, tell_done) => outcome,
-        outcome = steps.take_all(job, &receipts) => outcome,
+        outcome = listen(reports, monitor, &receipts, done_sender) => outcome,
+        outcome = steps.run_all(job, &receipts) => outcome,
     }
 }
 
@@ -57,7 +57,7 @@ async fn listen(
             }
             Report::Progress(users) => monitor.advance(users),
             Report::Done(tally) => done.send(tally).await?,
-            Report::Failed(why) => bail!("{name} failed: {why}"),
+            Report::Failed(reason) => bail!("{name} failed: {reason}"),
             Report::WhatTime | Report::Ready(_) => bail!("{name} unexpectedly repeated its handshake"),
         }
     }
@@ -71,13 +71,13 @@ struct Steps<'a> {
 }
 
 impl Steps<'_> {
-    async fn take_all(&mut self, job: &Job, receipts: &Receipts) -> Result<()> {
+    async fn run_all(&mut self, job: &Job, receipts: &Receipts) -> Result<()> {
         let (&Run { plan, clock, dev, ref cluster, ref shares }, monitor) = (self.run, self.monitor);
         let [rooms, join, follow, play, check] = PHASES;
         monitor.phase(rooms, false);
         let mut hosts = Hosts::prepare(plan, shares.clone(), &cluster.access, job.run, monitor).await?;
-        self.team.tell_rooms(&hosts.rooms).await?;
-        if let Some(router) = outsiders::find_open_router(plan, &cluster.access).await? {
+        self.team.send_rooms(&hosts.rooms).await?;
+        if let Some(router) = external_users::find_open_router(plan, &cluster.access).await? {
             monitor.fail(format!("{router} is not in the DMZ, but admitted an external user"));
         }
 
@@ -86,18 +86,18 @@ impl Steps<'_> {
         let into_second = clock.now().saturating_sub(job.epoch) % SECOND;
         sleep(Duration::from_micros(SECOND - into_second)).await;
         monitor.phase(join, false);
-        self.take(Step::Join).await?;
+        self.run_step(Step::Join).await?;
 
         monitor.phase(follow, false);
         hosts.read_heads().await?;
-        self.team.tell_rooms(&hosts.rooms).await?;
-        self.take(Step::Follow).await?;
+        self.team.send_rooms(&hosts.rooms).await?;
+        self.run_step(Step::Follow).await?;
 
         monitor.phase(play, true);
         let start = clock.now() + HEAD_START_US + u64::from(plan.scenario.people() / PEOPLE_PER_US);
         monitor.expect_end_in(between(clock.now(), start + plan.scenario.duration.0));
         let hooks = hooks::play(&plan.scenario, clock.instant(start), cluster, dev, monitor);
-        let playing = async { self.take(Step::Run(start)).await.map(|tally| (tally.unanswered, clock.now())) };
+        let playing = async { self.run_step(Step::Run(start)).await.map(|tally| (tally.unanswered, clock.now())) };
         let (unanswered, end) = tokio::join!(playing, hooks).0?;
         monitor.was_active_for(between(start, end));
         if unanswered > 0 {
@@ -108,14 +108,14 @@ impl Steps<'_> {
         for (room, receipts) in acked.iter_mut().zip(&receipts) {
             room.head = receipts.iter().filter_map(|receipt| receipt.seq).map(u64::from).fold(room.head, u64::max);
         }
-        self.team.tell_rooms(&acked).await?;
-        self.take(Step::CatchUp).await?;
+        self.team.send_rooms(&acked).await?;
+        self.run_step(Step::CatchUp).await?;
 
         monitor.phase(check, false);
         let (stored, findings): (Vec<_>, Vec<_>) = hosts.read_back(&receipts).await?.into_iter().unzip();
         report_findings(findings, monitor);
-        self.team.tell_rooms(&stored).await?;
-        let probes = self.take(Step::Check).await?.refused_probes;
+        self.team.send_rooms(&stored).await?;
+        let probes = self.run_step(Step::Check).await?.refused_probes;
         let messages = receipts.iter().flatten().filter(|receipt| receipt.seq.is_some()).count();
         if messages == 0 {
             monitor
@@ -128,7 +128,7 @@ impl Steps<'_> {
     }
 
     /// Runs a step on all workers and waits for them to finish. Returns the sum of their tallies so far.
-    async fn take(&mut self, step: Step) -> Result<Tally> {
+    async fn run_step(&mut self, step: Step) -> Result<Tally> {
         let label = match step {
             Step::Join => Some("users joined"),
             Step::Follow => Some("users ready"),
@@ -139,7 +139,7 @@ impl Steps<'_> {
         if let Some(label) = label {
             self.monitor.begin_task(label, self.run.plan.scenario.people().into());
         }
-        self.team.order(Order::Step(step)).await?;
+        self.team.command(Order::Step(step)).await?;
         let mut sum = Tally::default();
         for _ in &self.team.members {
             let tally = self.done.recv().await.context("lost the connection to all workers")?;

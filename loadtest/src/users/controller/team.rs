@@ -24,13 +24,13 @@ use crate::users::{
 };
 
 /// The timeout for all workers to connect.
-const GATHERING: Duration = Duration::from_secs(600);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(600);
 /// The maximum number of connections that have not completed the handshake yet.
-const HANDSHAKES: usize = 64;
+const MAX_HANDSHAKES: usize = 64;
 /// A worker reports every second, and counts as lost if it is silent for this long.
-const SILENCE: Duration = Duration::from_secs(120);
+const REPORT_TIMEOUT: Duration = Duration::from_secs(120);
 /// How long workers get to exit gracefully.
-const EXIT: Duration = Duration::from_secs(10);
+const EXIT_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub(super) struct Member {
     pub(super) name: String,
@@ -50,7 +50,7 @@ pub(super) struct Team {
 impl Team {
     /// Starts `local` workers whose sockets use the addresses in `sources`. Waits for them and for the remote workers
     /// to connect.
-    pub(super) async fn gather(args: &UsersArgs, local: u32, sources: &[IpAddr], clock: Clock) -> Result<Self> {
+    pub(super) async fn connect(args: &UsersArgs, local: u32, sources: &[IpAddr], clock: Clock) -> Result<Self> {
         let secret = args.secret.clone().map_or_else(Secret::random, Ok)?;
         let address = args.listen.unwrap_or((Ipv4Addr::LOCALHOST, 0).into());
         let listener = TcpListener::bind(address).await.with_context(|| format!("cannot listen on {address}"))?;
@@ -64,13 +64,13 @@ impl Team {
                 listener.local_addr()?
             );
         }
-        let (count, deadline) = ((local + args.remote_workers.unwrap_or(0)) as usize, Instant::now() + GATHERING);
+        let (count, deadline) = ((local + args.remote_workers.unwrap_or(0)) as usize, Instant::now() + CONNECT_TIMEOUT);
         let mut handshakes = JoinSet::new();
         while team.members.len() < count {
             tokio::select! {
-                accepted = listener.accept(), if handshakes.len() < HANDSHAKES => {
+                accepted = listener.accept(), if handshakes.len() < MAX_HANDSHAKES => {
                     let ((stream, from), secret) = (accepted?, secret.clone());
-                    handshakes.spawn(async move { (from, greet(stream, &secret, clock).await) });
+                    handshakes.spawn(async move { (from, handshake(stream, &secret, clock).await) });
                 }
                 Some(greeted) = handshakes.join_next() => match greeted? {
                     (from, Ok((offset, sender, receiver))) => {
@@ -86,7 +86,7 @@ impl Team {
                     bail!("a worker exited ({}): {}", output.status, String::from_utf8_lossy(&output.stderr).trim());
                 }
                 () = sleep_until(deadline) => {
-                    bail!("only {} of {count} workers connected within {GATHERING:?}", team.members.len());
+                    bail!("only {} of {count} workers connected within {CONNECT_TIMEOUT:?}", team.members.len());
                 }
             }
         }
@@ -118,7 +118,7 @@ impl Team {
     }
 
     /// Sends each worker its part of the job. Returns a channel of their reports, each with the worker's name.
-    pub(super) async fn employ(&mut self, job: &Job) -> Result<mpsc::Receiver<(String, Result<Report>)>> {
+    pub(super) async fn assign_job(&mut self, job: &Job) -> Result<mpsc::Receiver<(String, Result<Report>)>> {
         let (forward, reports) = mpsc::channel(self.members.len());
         for (worker, member) in (0..).zip(&mut self.members) {
             member.send(&Order::Job(Box::new(Job { worker, ..job.clone() }))).await?;
@@ -126,8 +126,10 @@ impl Team {
             let mut receiver = member.receiver.take().context("the worker already has a job")?;
             self.listeners.spawn(async move {
                 loop {
-                    let report =
-                        timeout(SILENCE, receiver.receive()).await.context("the worker stopped responding").flatten();
+                    let report = timeout(REPORT_TIMEOUT, receiver.receive())
+                        .await
+                        .context("the worker stopped responding")
+                        .flatten();
                     let is_last = report.is_err();
                     if forward.send((name.clone(), report)).await.is_err() || is_last {
                         return;
@@ -138,43 +140,43 @@ impl Team {
         Ok(reports)
     }
 
-    pub(super) async fn order(&mut self, order: Order) -> Result<()> {
+    pub(super) async fn command(&mut self, command: Order) -> Result<()> {
         for member in &mut self.members {
-            member.send(&order).await?;
+            member.send(&command).await?;
         }
         Ok(())
     }
 
-    pub(super) async fn tell_rooms(&mut self, rooms: &[RoomState]) -> Result<()> {
+    pub(super) async fn send_rooms(&mut self, rooms: &[RoomState]) -> Result<()> {
         for (first, states) in (0..).step_by(LIST_ITEMS).zip(rooms.chunks(LIST_ITEMS)) {
-            self.order(Order::Rooms { first, states: states.to_vec() }).await?;
+            self.command(Order::Rooms { first, states: states.to_vec() }).await?;
         }
         Ok(())
     }
 
     /// Asks the workers to exit. Errors are ignored, because dropping `self` stops the workers anyway.
-    pub(super) async fn dismiss(mut self) {
+    pub(super) async fn shut_down(mut self) {
         let leave = async {
             for member in &mut self.members {
                 let _ = member.send(&Order::Exit).await;
             }
             while self.processes.join_next().await.is_some() {}
         };
-        let _ = timeout(EXIT, leave).await;
+        let _ = timeout(EXIT_TIMEOUT, leave).await;
     }
 }
 
 impl Member {
-    async fn send(&mut self, order: &Order) -> Result<()> {
-        self.sender.send(order).await.with_context(|| format!("lost the connection to {}", self.name))
+    async fn send(&mut self, command: &Order) -> Result<()> {
+        self.sender.send(command).await.with_context(|| format!("lost the connection to {}", self.name))
     }
 }
 
 /// Performs the handshake, and answers the worker's clock queries until it is ready.
-async fn greet(stream: TcpStream, secret: &Secret, clock: Clock) -> Result<(Offset, Sender, Receiver)> {
+async fn handshake(stream: TcpStream, secret: &Secret, clock: Clock) -> Result<(Offset, Sender, Receiver)> {
     let (mut sender, mut receiver) = link::establish(stream, secret, Side::Controller).await?;
     loop {
-        match timeout(SILENCE, receiver.receive()).await?? {
+        match timeout(REPORT_TIMEOUT, receiver.receive()).await?? {
             Report::WhatTime => sender.send(&Order::Time(clock.now())).await?,
             Report::Ready(offset) => return Ok((offset, sender, receiver)),
             _ => bail!("the worker sent a report before it had a job"),

@@ -7,11 +7,11 @@ mod tests;
 
 use std::ops::Range;
 
-pub(crate) use rooms::{ROOM_MEMBERS, Rooms};
+pub(crate) use rooms::{MAX_ROOM_MEMBERS, Rooms};
 use schedule::Curve;
 
 use super::{
-    dice::{Dice, Draw},
+    rng::{Draw, SeededRng},
     scenario::{Habit, RoomGroup, Scenario, Zone},
 };
 
@@ -41,14 +41,14 @@ impl Plan {
         }
     }
 
-    pub(super) fn dice(&self, draw: Draw, subject: u32, occasion: u64) -> Dice {
-        Dice::new(self.seed, draw, subject, occasion)
+    pub(super) fn rng(&self, draw: Draw, subject: u32, occasion: u64) -> SeededRng {
+        SeededRng::new(self.seed, draw, subject, occasion)
     }
 
     /// Returns the range of users that worker number `worker` of `workers` simulates.
     pub(crate) fn people_of(&self, worker: u32, workers: u32) -> Range<u32> {
-        let border = |worker| (u64::from(self.scenario.people()) * u64::from(worker) / u64::from(workers)) as u32;
-        border(worker)..border(worker + 1)
+        let boundary = |worker| (u64::from(self.scenario.people()) * u64::from(worker) / u64::from(workers)) as u32;
+        boundary(worker)..boundary(worker + 1)
     }
 
     /// Returns how many of these users have their own WebSocket. Such users are spread evenly over workers and rooms.
@@ -64,26 +64,26 @@ impl Plan {
     /// Returns the index of a user's office in the scenario.
     pub(crate) fn office(&self, person: u32) -> usize {
         let shares = self.scenario.offices.iter().map(|office| office.share.0);
-        self.dice(Draw::Office, person, 0).weighted(shares).unwrap_or(0)
+        self.rng(Draw::Office, person, 0).weighted(shares).unwrap_or(0)
     }
 
     pub(crate) fn is_guest(&self, person: u32) -> bool {
         self.scenario.offices[self.office(person)].zone != Zone::Staff
     }
 
-    pub(crate) fn is_outsider(&self, person: u32) -> bool {
+    pub(crate) fn is_external(&self, person: u32) -> bool {
         self.scenario.offices[self.office(person)].zone == Zone::Outside
     }
 
     /// Returns the subject of a user's account. An account keeps its zone across runs, so external users get separate
     /// accounts.
     pub(crate) fn account(&self, person: u32) -> String {
-        subject(person) + if self.is_outsider(person) { "-outside" } else { "" }
+        subject(person) + if self.is_external(person) { "-outside" } else { "" }
     }
 
     pub(crate) fn habit(&self, person: u32) -> &Habit {
         let shares = self.scenario.habits.iter().map(|habit| habit.share.0);
-        &self.scenario.habits[self.dice(Draw::Habit, person, 0).weighted(shares).unwrap_or(0)]
+        &self.scenario.habits[self.rng(Draw::Habit, person, 0).weighted(shares).unwrap_or(0)]
     }
 
     pub(crate) fn group(&self, room: u32) -> &RoomGroup {
@@ -99,13 +99,13 @@ impl Plan {
     pub(crate) fn is_hit(&self, person: u32, storm: usize) -> bool {
         let (office, hit) = (&self.scenario.offices[self.office(person)], &self.scenario.storms[storm]);
         hit.office.as_ref().is_none_or(|name| *name == office.name)
-            && self.dice(Draw::Storm, person, storm as u64).chance(hit.share.0)
+            && self.rng(Draw::Storm, person, storm as u64).chance(hit.share.0)
     }
 
     /// Picks a present member to send a room's scheduled message. Returns `None` if 16 random picks are all absent.
     pub(crate) fn speaker(&self, room: u32, time: u64) -> Option<u32> {
-        let (mut dice, size) = (self.dice(Draw::Speaker, room, time), self.rooms.size(room));
-        let mut candidates = (0..16).map(|_| self.rooms.member(room, dice.below(size.into()) as u32));
+        let (mut rng, size) = (self.rng(Draw::Speaker, room, time), self.rooms.size(room));
+        let mut candidates = (0..16).map(|_| self.rooms.member(room, rng.below(size.into()) as u32));
         candidates.find(|person| self.is_present(*person, time))
     }
 }

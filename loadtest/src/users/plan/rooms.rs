@@ -6,12 +6,12 @@
 use std::ops::Range;
 
 use crate::users::{
-    dice::{Dice, Draw},
+    rng::{Draw, SeededRng},
     scenario::{RoomGroup, Scenario},
 };
 
 /// The maximum number of simulated members per room: the product's limit of 100,000, minus the owner.
-pub(crate) const ROOM_MEMBERS: u32 = 99_999;
+pub(crate) const MAX_ROOM_MEMBERS: u32 = 99_999;
 
 /// All rooms of a run, numbered from 0.
 #[derive(Debug)]
@@ -39,15 +39,15 @@ impl Rooms {
         let mut rooms = Self { people, layers: Vec::new() };
         for (index, group) in scenario.rooms.iter().enumerate() {
             for _ in 0..group.per_person {
-                let mut dice = Dice::new(seed, Draw::Layer, rooms.layers.len() as u32, 0);
+                let mut rng = SeededRng::new(seed, Draw::Layer, rooms.layers.len() as u32, 0);
                 let (factor, inverse) = loop {
-                    let factor = 1 + dice.below(people);
+                    let factor = 1 + rng.below(people);
                     if let Some(inverse) = modular_inverse(factor, people) {
                         break (factor, inverse);
                     }
                 };
-                let (first_room, ends) = (rooms.count(), cut(group, scenario.people()));
-                rooms.layers.push(Layer { group: index, first_room, ends, factor, inverse, shift: dice.below(people) });
+                let (first_room, ends) = (rooms.count(), split_into_rooms(group, scenario.people()));
+                rooms.layers.push(Layer { group: index, first_room, ends, factor, inverse, shift: rng.below(people) });
             }
         }
         rooms
@@ -93,14 +93,14 @@ impl Rooms {
 }
 
 /// Splits a sequence of users into rooms whose sizes follow Zipf's law. Returns each room's end position.
-fn cut(group: &RoomGroup, people: u32) -> Vec<u32> {
+fn split_into_rooms(group: &RoomGroup, people: u32) -> Vec<u32> {
     let members = (f64::from(people) * group.share.0).ceil() as u32;
     // Cap the size, so that a run with few users still has several rooms.
     let largest = f64::from(group.largest.min(members / 4));
     let (mut ends, mut end) = (Vec::new(), 0);
     while end < members {
         let size = match group.all_hands {
-            true => members.div_ceil(members.div_ceil(ROOM_MEMBERS)),
+            true => members.div_ceil(members.div_ceil(MAX_ROOM_MEMBERS)),
             false => ((largest / (ends.len() as f64 + 1.0).powf(group.zipf.0)) as u32).max(group.smallest),
         };
         end = members.min(end + size);

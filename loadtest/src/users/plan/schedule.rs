@@ -2,7 +2,7 @@
 
 use super::Plan;
 use crate::users::{
-    dice::Draw,
+    rng::Draw,
     scenario::{Day, Ramp, Scenario},
 };
 
@@ -46,8 +46,8 @@ impl Plan {
     /// Returns whether a user should be signed in at `time`.
     pub(crate) fn is_present(&self, person: u32, time: u64) -> bool {
         let at_work = self.scenario.day.as_ref().is_none_or(|day| {
-            let [until_coming, until_going] = self.hours_until_work_changes(day, person, time);
-            until_going < until_coming
+            let [until_start, until_end] = self.hours_until_work_changes(day, person, time);
+            until_end < until_start
         });
         at_work && self.rank(person) < self.online.at(time)
     }
@@ -67,17 +67,17 @@ impl Plan {
     /// [`Self::should_act`] thins them out.
     pub(crate) fn next_action(&self, person: u32, time: u64) -> u64 {
         let mean = self.habit(person).think.0 as f64 / self.activity.peak().max(1e-6);
-        time.saturating_add(self.dice(Draw::Pause, person, time).exponential(mean))
+        time.saturating_add(self.rng(Draw::Pause, person, time).exponential(mean))
     }
 
     /// Returns whether a candidate action takes place, given a uniform random number from 0 to 1.
-    pub(crate) fn acts(&self, drawn: f64, time: u64) -> bool {
+    pub(crate) fn should_act(&self, drawn: f64, time: u64) -> bool {
         drawn * self.activity.peak() < self.activity.at(time)
     }
 
     /// Returns a user's rank from 0 to 1. Users with a low rank sign in first and sign out last.
     fn rank(&self, person: u32) -> f64 {
-        self.dice(Draw::Rank, person, 0).unit()
+        self.rng(Draw::Rank, person, 0).unit()
     }
 
     /// Returns the simulated hours until a user next starts work, and until they next finish.
@@ -85,8 +85,8 @@ impl Plan {
         let passed = day.lasts.hours() * time as f64 / self.scenario.duration.0 as f64;
         let clock = day.begins.0 + passed + self.scenario.offices[self.office(person)].utc_offset;
         let spread = day.spread.map_or(0.0, |spread| spread.hours());
-        let mut dice = self.dice(Draw::WorkingHours, person, 0);
+        let mut rng = self.rng(Draw::WorkingHours, person, 0);
         // The difference of two uniform values has a triangular distribution, so most users are nearly punctual.
-        day.work.map(|usual| (usual.0 + spread * (dice.unit() - dice.unit()) - clock).rem_euclid(24.0))
+        day.work.map(|usual| (usual.0 + spread * (rng.unit() - rng.unit()) - clock).rem_euclid(24.0))
     }
 }

@@ -34,7 +34,7 @@ fn users_and_sockets_are_split_evenly_among_workers() {
     );
     assert!(shares.iter().all(|people| (14_285..=14_286).contains(&plan.sockets_among(people.clone()))));
     assert_eq!((0..1_100).filter(|person| plan.has_socket(*person)).count(), 100);
-    assert!(plan.rooms.count() == 12 && plan.rooms.size(0) <= ROOM_MEMBERS);
+    assert!(plan.rooms.count() == 12 && plan.rooms.size(0) <= MAX_ROOM_MEMBERS);
 }
 
 #[test]
@@ -66,7 +66,7 @@ fn activity_scales_how_often_people_act() {
     let mut halves = [0; 2];
     for time in times.take_while(|time| *time < 2_000 * SECOND) {
         halves[(time / (1_000 * SECOND)) as usize] +=
-            u32::from(plan.acts(plan.dice(Draw::Action, 0, time).unit(), time));
+            u32::from(plan.should_act(plan.rng(Draw::Action, 0, time).unit(), time));
     }
     assert!((900..1_100).contains(&halves[0]) && (2_800..3_200).contains(&halves[1]), "{halves:?}");
 }

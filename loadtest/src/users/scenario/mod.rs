@@ -14,7 +14,7 @@ pub(crate) use units::{Fraction, Moment, SECOND, Span, TimeOfDay, Weight};
 use crate::results::Threshold;
 
 /// The built-in scenarios, by name.
-pub(crate) const READY: [(&str, &str); 7] = [
+pub(crate) const BUILT_IN: [(&str, &str); 7] = [
     ("office-day", include_str!("ready/office-day.toml")),
     ("peak-hour", include_str!("ready/peak-hour.toml")),
     ("monday-morning", include_str!("ready/monday-morning.toml")),
@@ -28,7 +28,7 @@ pub(crate) const READY: [(&str, &str); 7] = [
 pub(crate) const PHASES: [&str; 5] = ["rooms", "join", "follow", "run", "check"];
 
 /// The maximum size of a scenario file, a hundred times that of the longest built-in scenario.
-const FILE_BYTES: u64 = 256 << 10;
+const MAX_FILE_BYTES: u64 = 256 << 10;
 
 /// A scenario's text with the overrides from the command line. Each worker parses it separately.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -44,16 +44,16 @@ impl Source {
     /// Loads the built-in scenario with this name, or else the file at this path.
     pub(crate) fn find(name: &str) -> Result<Self> {
         let path = Path::new(name);
-        let text = match ready(name) {
+        let text = match built_in(name) {
             Ok(text) => text.to_owned(),
             Err(error) if path.extension().is_none() && !path.exists() => return Err(error),
             Err(_) => {
                 let unreadable = || format!("cannot read the scenario {name}");
                 let file = std::fs::File::open(path).with_context(unreadable)?;
                 let text =
-                    std::io::read_to_string(std::io::Read::take(file, FILE_BYTES + 1)).with_context(unreadable)?;
-                if text.len() as u64 > FILE_BYTES {
-                    bail!("the scenario file {name} exceeds the limit of {FILE_BYTES} bytes");
+                    std::io::read_to_string(std::io::Read::take(file, MAX_FILE_BYTES + 1)).with_context(unreadable)?;
+                if text.len() as u64 > MAX_FILE_BYTES {
+                    bail!("the scenario file {name} exceeds the limit of {MAX_FILE_BYTES} bytes");
                 }
                 text
             }
@@ -79,10 +79,10 @@ impl Source {
 }
 
 /// Returns the text of a built-in scenario.
-pub(crate) fn ready(name: &str) -> Result<&'static str> {
-    let text = READY.iter().find(|ready| ready.0 == name).map(|ready| ready.1);
+pub(crate) fn built_in(name: &str) -> Result<&'static str> {
+    let text = BUILT_IN.iter().find(|built_in| built_in.0 == name).map(|built_in| built_in.1);
     text.with_context(|| {
-        format!("unknown scenario {name}; built-in scenarios: {}", READY.map(|ready| ready.0).join(", "))
+        format!("unknown scenario {name}; built-in scenarios: {}", BUILT_IN.map(|built_in| built_in.0).join(", "))
     })
 }
 

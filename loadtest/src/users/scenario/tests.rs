@@ -10,7 +10,7 @@ fn refusal(text: &str) -> String {
 
 #[test]
 fn built_in_scenarios_can_be_planned_at_small_sizes() {
-    for (name, _) in READY {
+    for (name, _) in BUILT_IN {
         let source = Source::find(name).unwrap();
         source.read().unwrap();
         for count in [1, 300] {
@@ -55,7 +55,7 @@ fn invalid_scenario_error_explains_the_problem() {
 
 #[test]
 fn built_in_scenarios_have_latency_thresholds() {
-    for (name, _) in READY {
+    for (name, _) in BUILT_IN {
         let thresholds = Source::find(name).unwrap().read().unwrap().thresholds;
         for metric in ["send.p99 <", "delivery.p99 <"] {
             assert!(thresholds.iter().any(|threshold| threshold.to_string().starts_with(metric)), "{name}: {metric}");

@@ -3,27 +3,27 @@
 use anyhow::{Context, Result, ensure};
 
 use super::{Day, Habit, Moment, PHASES, RoomGroup, SECOND, Scenario, Span};
-use crate::users::{plan::ROOM_MEMBERS, text};
+use crate::users::{plan::MAX_ROOM_MEMBERS, text};
 
-const PEOPLE: u32 = 50_000_000;
+const MAX_USERS: u32 = 50_000_000;
 /// The maximum number of rooms per user, which is the number of cursors that a hello frame can resume.
-const ROOMS_PER_PERSON: u32 = 1_000;
+const MAX_ROOMS_PER_USER: u32 = 1_000;
 /// The maximum number of memberships in a run, which are indexed with 32 bits.
-const MEMBERSHIPS: u64 = 1_000_000_000;
+const MAX_MEMBERSHIPS: u64 = 1_000_000_000;
 /// The maximum number of tables of each kind: offices, habits, rooms, ramps, storms and hooks.
-const LIST_ITEMS: usize = 250;
+const MAX_TABLES: usize = 250;
 /// The product's limit on the length of a message.
-const TEXT_BYTES: u32 = 16_384;
+const MAX_TEXT_BYTES: u32 = 16_384;
 /// The maximum size of a file, which is generated in memory.
-const FILE_BYTES: u32 = 16 << 20;
+const MAX_FILE_BYTES: u32 = 16 << 20;
 
 pub(super) fn check(scenario: &Scenario) -> Result<()> {
     let Scenario { offices, habits, rooms, ramps, storms, hooks, pace, duration, .. } = scenario;
-    ensure!((1..=PEOPLE).contains(&scenario.people()), "count and sockets must add up to between 1 and {PEOPLE}");
+    ensure!((1..=MAX_USERS).contains(&scenario.people()), "count and sockets must add up to between 1 and {MAX_USERS}");
     ensure!(duration.0 >= SECOND, "duration must be at least 1s");
     ensure!(pace.setup > 0 && pace.sign_ins > 0, "[pace]: setup and sign_ins must be at least 1");
     let lists = [offices.len(), habits.len(), rooms.len(), ramps.len(), storms.len(), hooks.len()];
-    ensure!(lists.iter().all(|items| *items <= LIST_ITEMS), "no list may have more than {LIST_ITEMS} tables");
+    ensure!(lists.iter().all(|items| *items <= MAX_TABLES), "no list may have more than {MAX_TABLES} tables");
 
     ensure!(offices.iter().any(|office| office.share.0 > 0.0), "[[offices]]: at least one share must be above 0");
     for office in offices {
@@ -40,9 +40,12 @@ pub(super) fn check(scenario: &Scenario) -> Result<()> {
         check_rooms(group, *duration).with_context(|| format!("rooms {}", group.name))?;
     }
     let per_person: u32 = rooms.iter().map(|group| u32::from(group.per_person)).sum();
-    ensure!(per_person <= ROOMS_PER_PERSON, "[[rooms]]: per_person adds up to more than {ROOMS_PER_PERSON}");
+    ensure!(per_person <= MAX_ROOMS_PER_USER, "[[rooms]]: per_person adds up to more than {MAX_ROOMS_PER_USER}");
     let memberships = u64::from(per_person) * u64::from(scenario.people());
-    ensure!(memberships <= MEMBERSHIPS, "the number of users multiplied by the rooms per user exceeds {MEMBERSHIPS}");
+    ensure!(
+        memberships <= MAX_MEMBERSHIPS,
+        "the number of users multiplied by the rooms per user exceeds {MAX_MEMBERSHIPS}"
+    );
 
     ensure!(habits.iter().any(|habit| habit.share.0 > 0.0), "[[habits]]: at least one share must be above 0");
     for habit in habits {
@@ -104,14 +107,14 @@ fn check_rooms(group: &RoomGroup, duration: Span) -> Result<()> {
     ensure!(group.per_person > 0, "per_person must be at least 1");
     ensure!(group.smallest >= 2, "smallest must be at least 2");
     ensure!(group.smallest <= group.largest, "smallest ({}) is above largest ({})", group.smallest, group.largest);
-    ensure!(group.largest <= ROOM_MEMBERS, "a room can have at most {ROOM_MEMBERS} members besides its owner");
+    ensure!(group.largest <= MAX_ROOM_MEMBERS, "a room can have at most {MAX_ROOM_MEMBERS} members besides its owner");
     Ok(())
 }
 
 fn check_habit(habit: &Habit) -> Result<()> {
-    let ([shortest, longest], least) = (habit.text_bytes, text::SHORTEST);
-    let fits = least <= shortest && shortest <= longest && longest <= TEXT_BYTES;
-    ensure!(fits, "text_bytes must be [shortest, longest], both between {least} and {TEXT_BYTES}");
-    ensure!((1..=FILE_BYTES).contains(&habit.file_bytes), "file_bytes must be from 1 to {FILE_BYTES}");
+    let ([shortest, longest], min_bytes) = (habit.text_bytes, text::SHORTEST);
+    let fits = min_bytes <= shortest && shortest <= longest && longest <= MAX_TEXT_BYTES;
+    ensure!(fits, "text_bytes must be [shortest, longest], both between {min_bytes} and {MAX_TEXT_BYTES}");
+    ensure!((1..=MAX_FILE_BYTES).contains(&habit.file_bytes), "file_bytes must be from 1 to {MAX_FILE_BYTES}");
     Ok(())
 }

@@ -9,7 +9,7 @@ use super::{
     web::Situation,
 };
 use crate::users::{
-    dice::{Dice, Draw},
+    rng::{Draw, SeededRng},
     scenario::{Actions, Interruption, SECOND},
 };
 
@@ -29,7 +29,10 @@ impl Crowd {
         }
         for room in 0..self.plan.rooms.count() {
             if let Some(every) = self.plan.group(room).speak_every {
-                self.schedule(self.plan.dice(Draw::Speaker, room, 0).below(every.within(duration)), Timer::Speak(room));
+                self.schedule(
+                    self.plan.rng(Draw::Speaker, room, 0).below(every.within(duration)),
+                    Timer::ScheduledMessage(room),
+                );
             }
         }
         for person in self.numbers.clone() {
@@ -56,11 +59,11 @@ impl Crowd {
 
     fn schedule_interruption(&mut self, kind: Option<Interruption>, draw: Draw, person: u32, time: u64, timer: Timer) {
         if let Some(kind) = kind {
-            self.schedule(time + self.plan.dice(draw, person, time).exponential(kind.every.0 as f64), timer);
+            self.schedule(time + self.plan.rng(draw, person, time).exponential(kind.every.0 as f64), timer);
         }
     }
 
-    pub(super) fn come_or_go(&mut self, person: u32, due: u64) {
+    pub(super) fn update_presence(&mut self, person: u32, due: u64) {
         if !self.plan.is_present(person, due - self.start) {
             self.close_page(person);
         }
@@ -70,18 +73,18 @@ impl Crowd {
 
     pub(super) fn churn(&mut self, person: u32, due: u64) {
         let Some(churn) = self.plan.scenario.churn else { return };
-        let back = due + churn.lasts.0;
+        let return_at = due + churn.lasts.0;
         if self.person(person).is_online() && !self.has_requests(person) {
-            self.interrupt(person, due, back);
+            self.interrupt(person, due, return_at);
         }
-        self.schedule_interruption(Some(churn), Draw::Churn, person, back - self.start, Timer::Churn(person));
+        self.schedule_interruption(Some(churn), Draw::Churn, person, return_at - self.start, Timer::Churn(person));
     }
 
     pub(super) fn storm(&mut self, storm: usize, due: u64) {
-        let back = due + self.plan.scenario.storms[storm].lasts.map_or(0, |lasts| lasts.0);
+        let return_at = due + self.plan.scenario.storms[storm].lasts.map_or(0, |lasts| lasts.0);
         for person in self.numbers.clone() {
             if self.person(person).is_wanted && self.plan.is_hit(person, storm) {
-                self.interrupt(person, due, back);
+                self.interrupt(person, due, return_at);
             }
         }
     }
@@ -103,24 +106,24 @@ impl Crowd {
     }
 
     /// Sends a room's scheduled message. All workers pick the same sender, and the worker that owns that user sends it.
-    pub(super) fn speak(&mut self, room: u32, due: u64) {
+    pub(super) fn send_scheduled_message(&mut self, room: u32, due: u64) {
         let time = due - self.start;
         if let Some(person) = self.plan.speaker(room, time).filter(|person| self.numbers.contains(person)) {
             self.write(person, room, due);
         }
         if let Some(every) = self.plan.group(room).speak_every {
-            self.schedule(time + every.within(self.plan.scenario.duration), Timer::Speak(room));
+            self.schedule(time + every.within(self.plan.scenario.duration), Timer::ScheduledMessage(room));
         }
     }
 
     pub(super) fn act(&mut self, person: u32, due: u64) {
         let time = due - self.start;
         self.schedule(self.plan.next_action(person, time), Timer::Act(person));
-        let mut dice = self.plan.dice(Draw::Action, person, time);
-        if !self.plan.acts(dice.unit(), time) || !self.person(person).is_wanted {
+        let mut rng = self.plan.rng(Draw::Action, person, time);
+        if !self.plan.should_act(rng.unit(), time) || !self.person(person).is_wanted {
             return;
         }
-        type Action = fn(&mut Crowd, u32, &mut Dice, u64) -> Option<()>;
+        type Action = fn(&mut Crowd, u32, &mut SeededRng, u64) -> Option<()>;
         let Actions { write, history, search, file, presence, probe } = self.plan.habit(person).actions;
         let actions: [(_, Action); 6] = [
             (write, Self::compose),
@@ -130,23 +133,23 @@ impl Crowd {
             (presence, Self::change_presence),
             (probe, Self::probe),
         ];
-        if let Some(chosen) = dice.weighted(actions.iter().map(|(weight, _)| weight.0)) {
-            actions[chosen].1(self, person, &mut dice, due);
+        if let Some(chosen) = rng.weighted(actions.iter().map(|(weight, _)| weight.0)) {
+            actions[chosen].1(self, person, &mut rng, due);
         }
     }
 
     /// Picks one of a user's rooms, weighted by the rooms' `traffic` setting.
-    pub(super) fn room_to_write_in(&self, person: u32, dice: &mut Dice) -> Option<u32> {
+    pub(super) fn room_to_write_in(&self, person: u32, rng: &mut SeededRng) -> Option<u32> {
         let own = self.follows.of(person);
         let traffic = own.clone().map(|follow| self.plan.group(self.follows.room(follow)).traffic.0);
-        Some(self.follows.room(own.start + dice.weighted(traffic)?))
+        Some(self.follows.room(own.start + rng.weighted(traffic)?))
     }
 
-    fn compose(&mut self, person: u32, dice: &mut Dice, due: u64) -> Option<()> {
-        let room = self.room_to_write_in(person, dice)?;
-        if dice.chance(self.plan.habit(person).typing.0) {
+    fn compose(&mut self, person: u32, rng: &mut SeededRng, due: u64) -> Option<()> {
+        let room = self.room_to_write_in(person, rng)?;
+        if rng.chance(self.plan.habit(person).typing.0) {
             self.schedule(due - self.start + TYPING, Timer::Write(person, room));
-            return self.tell(person, Frame::Typing(SetTyping { room: self.follows.room_id(room).to_owned() }));
+            return self.send_once(person, Frame::Typing(SetTyping { room: self.follows.room_id(room).to_owned() }));
         }
         self.write(person, room, due);
         Some(())
@@ -169,51 +172,54 @@ impl Crowd {
         }
     }
 
-    fn scroll_back(&mut self, person: u32, dice: &mut Dice, due: u64) -> Option<()> {
+    fn scroll_back(&mut self, person: u32, rng: &mut SeededRng, due: u64) -> Option<()> {
         let mut own = self.follows.of(person);
-        let follow = own.nth(dice.below(own.len() as u64) as usize)?;
+        let follow = own.nth(rng.below(own.len() as u64) as usize)?;
         let cursor = self.follows.cursor(follow);
         // Favour recent pages.
-        let back = (cursor as f64 * dice.unit().powi(4)) as u64;
-        self.perform(person, Kind::History(cursor + 1 - back), self.follows.room(follow), due);
+        let offset = (cursor as f64 * rng.unit().powi(4)) as u64;
+        self.perform(person, Kind::History(cursor + 1 - offset), self.follows.room(follow), due);
         Some(())
     }
 
-    fn search(&mut self, person: u32, _: &mut Dice, due: u64) -> Option<()> {
+    fn search(&mut self, person: u32, _: &mut SeededRng, due: u64) -> Option<()> {
         self.request(person, Kind::Search, self.follows.room(self.follows.of(person).next()?), due);
         Some(())
     }
 
-    fn change_presence(&mut self, person: u32, dice: &mut Dice, due: u64) -> Option<()> {
-        let availability = [Availability::Available, Availability::Busy, Availability::Away][dice.below(3) as usize];
+    fn change_presence(&mut self, person: u32, rng: &mut SeededRng, due: u64) -> Option<()> {
+        let availability = [Availability::Available, Availability::Busy, Availability::Away][rng.below(3) as usize];
         if self.is_web() {
             self.replay(person, Situation::SetStatus, 0, availability as u64, due);
             return Some(());
         }
-        self.tell(person, Frame::Presence(SetPresence { availability: availability.into(), answer_at: None }))
+        self.send_once(person, Frame::Presence(SetPresence { availability: availability.into(), answer_at: None }))
     }
 
-    fn probe(&mut self, person: u32, dice: &mut Dice, due: u64) -> Option<()> {
-        let mut drawn = (0..PROBE_DRAWS).map(|_| dice.below(self.plan.rooms.count().into()) as u32);
+    fn probe(&mut self, person: u32, rng: &mut SeededRng, due: u64) -> Option<()> {
+        let mut candidates = (0..PROBE_DRAWS).map(|_| rng.below(self.plan.rooms.count().into()) as u32);
         let is_member = |room| self.follows.find(person, self.follows.room_id(room)).is_some();
-        let room = drawn.find(|room| self.plan.group(*room).private && !is_member(*room))?;
+        let room = candidates.find(|room| self.plan.group(*room).private && !is_member(*room))?;
         self.request(person, Kind::Probe, room, due);
-        self.tell(person, Frame::Follow(Follow { room: self.follows.room_id(room).to_owned(), ..Follow::default() }))
+        self.send_once(
+            person,
+            Frame::Follow(Follow { room: self.follows.room_id(room).to_owned(), ..Follow::default() }),
+        )
     }
 
     /// Sends a frame without retrying it.
-    pub(super) fn tell(&self, person: u32, frame: Frame) -> Option<()> {
+    pub(super) fn send_once(&self, person: u32, frame: Frame) -> Option<()> {
         self.session(person)?.send(person, frame).ok()
     }
 
     /// Handles a received message that was scheduled for `intended`. Randomly schedules a read mark.
     pub(super) fn on_read(&mut self, person: u32, follow: usize, intended: u64, now: u64) {
         let share = self.plan.habit(person).read_marks(self.plan.scenario.client);
-        let may = self.is_playing && share > 0.0 && !self.follow_states[follow].will_mark;
-        let mut dice = self.plan.dice(Draw::ReadMark, person, intended - self.start);
-        if may && dice.chance(share) {
+        let can_mark = self.is_playing && share > 0.0 && !self.follow_states[follow].will_mark;
+        let mut rng = self.plan.rng(Draw::ReadMark, person, intended - self.start);
+        if can_mark && rng.chance(share) {
             self.follow_states[follow].will_mark = true;
-            self.set_timer(now + dice.below(2 * READING), Timer::MarkRead(person, follow as u32));
+            self.set_timer(now + rng.below(2 * READING), Timer::MarkRead(person, follow as u32));
         }
     }
 

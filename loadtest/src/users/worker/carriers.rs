@@ -10,11 +10,11 @@ use crate::users::protocol::Job;
 
 /// The number of event batches that can be queued for the worker. When the queue is full, reading stops and the routers
 /// see a slow client.
-const WAITING_BATCHES: usize = 16;
+const MAX_QUEUED_BATCHES: usize = 16;
 /// The delay between attempts to reach a router.
 const RETRY: Duration = Duration::from_millis(250);
 
-pub(super) enum News {
+pub(super) enum CarrierUpdate {
     Up(Sessions),
     /// Events with their session numbers, which equal the user numbers.
     Events(Vec<(u32, Event)>),
@@ -28,47 +28,53 @@ pub(super) fn number(router: u16, socket: bool) -> u16 {
     2 * router + u16::from(socket)
 }
 
-pub(super) fn start(job: &Job, sources: Vec<IpAddr>, tasks: &mut JoinSet<()>) -> mpsc::Receiver<(u16, News)> {
-    let (sender, receiver) = mpsc::channel(WAITING_BATCHES);
+pub(super) fn start(job: &Job, sources: Vec<IpAddr>, tasks: &mut JoinSet<()>) -> mpsc::Receiver<(u16, CarrierUpdate)> {
+    let (sender, receiver) = mpsc::channel(MAX_QUEUED_BATCHES);
     let trunk = Trunk::new(&job.access.trunk_token, job.access.ca_pem.clone());
     let sockets = Sockets::new(job.access.ca_pem.clone(), sources);
     for (index, router) in (0..).zip(&job.access.routers) {
         for (socket, address) in [(false, &router.grpc), (true, &router.ws)] {
             if !address.is_empty() {
-                let way = if socket { Way::Sockets(sockets.clone()) } else { Way::Trunk(trunk.clone()) };
-                tasks.spawn(keep(number(index, socket), way, address.clone(), sender.clone()).map(drop));
+                let transport =
+                    if socket { Transport::Sockets(sockets.clone()) } else { Transport::Trunk(trunk.clone()) };
+                tasks.spawn(run_carrier(number(index, socket), transport, address.clone(), sender.clone()).map(drop));
             }
         }
     }
     receiver
 }
 
-enum Way {
+enum Transport {
     Trunk(Trunk),
     Sockets(Sockets),
 }
 
 /// Keeps a carrier connected and forwards its events, until the receiver is dropped.
-async fn keep(carrier: u16, way: Way, address: String, sender: mpsc::Sender<(u16, News)>) -> Option<()> {
+async fn run_carrier(
+    carrier: u16,
+    transport: Transport,
+    address: String,
+    sender: mpsc::Sender<(u16, CarrierUpdate)>,
+) -> Option<()> {
     loop {
-        let connected = match &way {
-            Way::Trunk(trunk) => trunk.connect(&address).await,
-            Way::Sockets(sockets) => sockets.connect(&address).await,
+        let connected = match &transport {
+            Transport::Trunk(trunk) => trunk.connect(&address).await,
+            Transport::Sockets(sockets) => sockets.connect(&address).await,
         };
-        let why = match connected {
+        let reason = match connected {
             Ok((sessions, mut events)) => {
-                sender.send((carrier, News::Up(sessions))).await.ok()?;
+                sender.send((carrier, CarrierUpdate::Up(sessions))).await.ok()?;
                 loop {
                     let mut batch = Vec::new();
                     match events.next(&mut batch).await {
-                        Ok(()) => sender.send((carrier, News::Events(batch))).await.ok()?,
+                        Ok(()) => sender.send((carrier, CarrierUpdate::Events(batch))).await.ok()?,
                         Err(status) => break status.message,
                     }
                 }
             }
             Err(error) => error.to_string(),
         };
-        sender.send((carrier, News::Down(format!("{address}: {why}")))).await.ok()?;
+        sender.send((carrier, CarrierUpdate::Down(format!("{address}: {reason}")))).await.ok()?;
         tokio::time::sleep(RETRY).await;
     }
 }

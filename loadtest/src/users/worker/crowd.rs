@@ -30,7 +30,7 @@ use crate::{
 };
 
 /// The maximum number of timers fired, and of queued users admitted, before yielding to the connections.
-const TURN: usize = 256;
+const WORK_BATCH: usize = 256;
 
 /// A scheduled action. The first field is a user number, unless stated otherwise.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -40,7 +40,7 @@ pub(super) enum Timer {
     /// The storm with this index in the scenario begins.
     Storm(u32),
     /// The scheduled message of the room with this number is due.
-    Speak(u32),
+    ScheduledMessage(u32),
     /// The user signs in or out, according to working hours or a ramp.
     Schedule(u32),
     /// The user's absence ends.
@@ -98,7 +98,7 @@ pub(super) struct Crowd {
     /// How many users have been reported as having completed the step.
     reported_users: u64,
     /// The most recent error, which may explain a lack of progress.
-    pub(super) trouble: String,
+    pub(super) last_error: String,
 
     pub(super) recorder: Recorder,
     pub(super) online: Sessions,
@@ -110,10 +110,10 @@ impl Crowd {
     pub(super) fn new(job: Job, clock: Clock) -> Result<Self> {
         let plan = Arc::new(Plan::new(job.source.read()?, job.seed));
         let numbers = plan.people_of(job.worker, job.workers);
-        let (sockets, most) = (plan.sockets_among(numbers.clone()), capacity::sockets_per_process());
+        let (sockets, max_sockets) = (plan.sockets_among(numbers.clone()), capacity::sockets_per_process());
         ensure!(
-            sockets <= most,
-            "this worker needs {sockets} sockets, but its open file limit allows {most}; add workers or raise \
+            sockets <= max_sockets,
+            "this worker needs {sockets} sockets, but its open file limit allows {max_sockets}; add workers or raise \
              `ulimit -n`"
         );
         let follows = Follows::new(&plan.rooms, numbers.clone());
@@ -136,7 +136,7 @@ impl Crowd {
             is_playing: false,
             progress: (0, 0),
             reported_users: 0,
-            trouble: "no error was seen".to_owned(),
+            last_error: "no error was seen".to_owned(),
             recorder: Recorder::new(),
             online: Sessions::default(),
             receipts: Vec::new(),
@@ -189,15 +189,15 @@ impl Crowd {
     /// Does a bounded amount of due work, and returns whether more is due.
     pub(super) fn work(&mut self) -> bool {
         let now = self.clock.now();
-        for _ in 0..TURN {
+        for _ in 0..WORK_BATCH {
             let Some(&Reverse((due, timer))) = self.timers.peek().filter(|timer| timer.0.0 <= now) else { break };
             self.timers.pop();
             self.recorder.lag(between(due, now));
             self.fire(timer, due);
         }
-        for _ in 0..TURN {
-            let may = self.can_give_turn();
-            let Some(person) = self.queue.pop_front_if(|_| may) else { break };
+        for _ in 0..WORK_BATCH {
+            let can_admit = self.can_give_turn();
+            let Some(person) = self.queue.pop_front_if(|_| can_admit) else { break };
             self.give_turn(person);
         }
         self.next_due().is_some_and(|due| due <= now)
@@ -223,8 +223,8 @@ impl Crowd {
             _ if !self.is_playing => {}
             Timer::End => self.is_playing = false,
             Timer::Storm(storm) => self.storm(storm as usize, due),
-            Timer::Speak(room) => self.speak(room, due),
-            Timer::Schedule(person) => self.come_or_go(person, due),
+            Timer::ScheduledMessage(room) => self.send_scheduled_message(room, due),
+            Timer::Schedule(person) => self.update_presence(person, due),
             Timer::Churn(person) => self.churn(person, due),
             Timer::Stall(person) => self.stall(person, due),
             Timer::Page(person, timer) => self.on_page_timer(person, timer, due),
@@ -235,7 +235,7 @@ impl Crowd {
     }
 
     /// Returns whether the scenario has ended with no pending requests, and this has not been reported yet.
-    pub(super) fn has_played(&self) -> bool {
+    pub(super) fn is_scenario_finished(&self) -> bool {
         matches!(self.step, Step::Run(_)) && !self.is_idle && !self.is_playing && self.remaining() == 0
     }
 
@@ -245,8 +245,10 @@ impl Crowd {
             Step::Join | Step::Follow => (self.queue.len() + self.requests.len()) as u64 + u64::from(self.turns),
             Step::Run(_) => (self.requests.len() + self.transfers.len()) as u64,
             Step::CatchUp | Step::Check => {
-                let there = self.numbers.clone().filter(|person| self.person(*person).is_wanted);
-                there.map(|person| self.follows.backlog(person) + u64::from(!self.person(person).is_online())).sum()
+                let online_users = self.numbers.clone().filter(|person| self.person(*person).is_wanted);
+                online_users
+                    .map(|person| self.follows.backlog(person) + u64::from(!self.person(person).is_online()))
+                    .sum()
             }
         }
     }
@@ -277,15 +279,15 @@ impl Crowd {
         if remaining != self.progress.0 {
             self.progress = (remaining, now);
         }
-        let stood_still = between(self.progress.1, now);
-        if remaining > 0 && stood_still < self.plan.scenario.pace.patience.duration() {
+        let stalled_for = between(self.progress.1, now);
+        if remaining > 0 && stalled_for < self.plan.scenario.pace.patience.duration() {
             return Ok(false);
         }
         match self.step {
             Step::Join | Step::Follow if remaining > 0 => {
-                bail!("no user has signed in, joined or followed a room for {stood_still:.0?}: {}", self.trouble)
+                bail!("no user has signed in, joined or followed a room for {stalled_for:.0?}: {}", self.last_error)
             }
-            Step::Run(_) => self.give_up_requests(now),
+            Step::Run(_) => self.abandon_requests(now),
             Step::CatchUp => self.numbers.clone().for_each(|user| self.abandon_sign_in(user, now)),
             Step::Check => {
                 self.time_missing_deliveries(now);

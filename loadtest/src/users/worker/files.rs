@@ -11,14 +11,14 @@ use crate::{
     users::{
         checker::Receipt,
         clock::{Clock, between},
-        dice::{Dice, Draw},
         plan::{Plan, subject},
+        rng::{Draw, SeededRng},
         text::Stamp,
     },
 };
 
 /// The maximum number of concurrent transfers per worker. Each holds its file in memory twice, and has two connections.
-const TRANSFERS: usize = 64;
+const MAX_TRANSFERS: usize = 64;
 /// The retry delay while a file waits for the virus scanner.
 const SCAN_PAUSE: Duration = Duration::from_millis(200);
 
@@ -34,7 +34,7 @@ pub(super) struct Transfer {
 type Intact = bool;
 
 /// The inputs of a transfer's task.
-struct Errand {
+struct TransferTask {
     plan: Arc<Plan>,
     clock: Clock,
     config: Config,
@@ -45,16 +45,16 @@ struct Errand {
 }
 
 impl Crowd {
-    pub(super) fn share_file(&mut self, person: u32, dice: &mut Dice, due: u64) -> Option<()> {
-        let room = self.room_to_write_in(person, dice)?;
-        if self.transfers.len() >= TRANSFERS {
+    pub(super) fn share_file(&mut self, person: u32, rng: &mut SeededRng, due: u64) -> Option<()> {
+        let room = self.room_to_write_in(person, rng)?;
+        if self.transfers.len() >= MAX_TRANSFERS {
             self.recorder.error(Operation::Upload, OVERRUN);
             return None;
         }
         let routers = &self.job.office_routers[self.plan.office(person)];
-        let first = dice.below(routers.len() as u64) as usize;
+        let first = rng.below(routers.len() as u64) as usize;
         let routers = routers.iter().cycle().skip(first).take(routers.len()).map(|router| usize::from(*router));
-        let errand = Errand {
+        let task = TransferTask {
             config: self.job.access.config(routers, self.token(person), self.plan.scenario.pace.patience.duration()),
             plan: self.plan.clone(),
             clock: self.clock,
@@ -66,7 +66,7 @@ impl Crowd {
         self.transfer_starts.insert((person, receipt.number), due);
         self.transfers.spawn(async move {
             let mut times = Vec::new();
-            let outcome = errand.run(&mut receipt, &mut times).await;
+            let outcome = task.run(&mut receipt, &mut times).await;
             Transfer { receipt, times, outcome }
         });
         Some(())
@@ -94,16 +94,16 @@ impl Crowd {
     }
 }
 
-impl Errand {
+impl TransferTask {
     async fn run(
         self,
         receipt: &mut Receipt,
         times: &mut Vec<(Operation, [u64; 3])>,
     ) -> Result<Intact, (Operation, ClientError)> {
         let Self { plan, clock, config, room_id, start, due } = self;
-        let (Receipt { person, number, .. }, patience) = (*receipt, config.deadline);
-        let mut dice = plan.dice(Draw::File, person, due - start);
-        let letters = std::iter::repeat_with(|| dice.bits().to_le_bytes().map(|byte| b'a' + byte % 26)).flatten();
+        let (Receipt { person, number, .. }, timeout) = (*receipt, config.deadline);
+        let mut rng = plan.rng(Draw::File, person, due - start);
+        let letters = std::iter::repeat_with(|| rng.bits().to_le_bytes().map(|byte| b'a' + byte % 26)).flatten();
         let content: Vec<u8> = letters.take(plan.habit(person).file_bytes as usize).collect();
 
         let failed = |operation| move |error| (operation, error);
@@ -126,7 +126,7 @@ impl Errand {
                     times.push((Operation::Download, [sent, began, clock.now()]));
                     return Ok(copy == content);
                 }
-                Err(error) if error.reason() == Some("FILE_WAITS") && between(sent, began) < patience => {
+                Err(error) if error.reason() == Some("FILE_WAITS") && between(sent, began) < timeout => {
                     tokio::time::sleep(SCAN_PAUSE).await;
                 }
                 Err(error) => return Err((Operation::Download, error)),

@@ -1,6 +1,5 @@
 //! `hansard load worker`: simulates a share of the users on one thread, without a task per user.
 
-mod answers;
 mod attendance;
 mod behaviour;
 mod carriers;
@@ -8,6 +7,7 @@ mod crowd;
 mod deliveries;
 mod files;
 mod requests;
+mod responses;
 mod sessions;
 mod web;
 
@@ -69,12 +69,12 @@ async fn synchronise(sender: &mut Sender, receiver: &mut Receiver) -> Result<Clo
     let clock = Clock::new();
     let mut best = Offset { behind: 0, uncertainty: u64::MAX };
     for _ in 0..CLOCK_SAMPLES {
-        let asked = clock.now();
+        let sent = clock.now();
         sender.send(&Report::WhatTime).await?;
         let Order::Time(time) = receiver.receive().await? else {
             bail!("the controller did not answer the clock synchronisation request")
         };
-        best = std::cmp::min_by_key(best, Offset::measure(asked, time, clock.now()), |offset| offset.uncertainty);
+        best = std::cmp::min_by_key(best, Offset::measure(sent, time, clock.now()), |offset| offset.uncertainty);
     }
     sender.send(&Report::Ready(best)).await?;
     Ok(clock.corrected(best))
@@ -84,7 +84,7 @@ async fn work(job: Job, sources: Vec<IpAddr>, clock: Clock, sender: &mut Sender,
     let epoch = job.epoch;
     let next_second = |now: u64| now + SECOND - now.saturating_sub(epoch) % SECOND;
     let mut tasks = JoinSet::new();
-    let mut news = carriers::start(&job, sources, &mut tasks);
+    let mut updates = carriers::start(&job, sources, &mut tasks);
     let (forward, mut orders) = mpsc::channel(1);
     tasks.spawn(async move { while forward.send(receiver.receive().await).await.is_ok() {} });
     let mut crowd = Crowd::new(job, clock)?;
@@ -98,7 +98,7 @@ async fn work(job: Job, sources: Vec<IpAddr>, clock: Clock, sender: &mut Sender,
                 Order::Exit => return Ok(()),
                 Order::Time(_) | Order::Job(_) => bail!("the controller sent a second job"),
             },
-            Some((carrier, update)) = news.recv() => crowd.on_news(carrier, update)?,
+            Some((carrier, update)) = updates.recv() => crowd.on_carrier_update(carrier, update)?,
             Some(transfer) = crowd.transfers.join_next() => crowd.on_transfer(transfer?),
             () = sleep_until(clock.instant(wake)) => {}
         }
@@ -108,7 +108,7 @@ async fn work(job: Job, sources: Vec<IpAddr>, clock: Clock, sender: &mut Sender,
         }
         // Steps end on a full second, so that no interval mixes two phases. Only the catch-up step starts immediately.
         let second_is_over = clock.now() >= report_at;
-        if second_is_over || crowd.has_played() {
+        if second_is_over || crowd.is_scenario_finished() {
             if let Some(users) = crowd.take_progress() {
                 sender.send(&Report::Progress(users)).await?;
             }

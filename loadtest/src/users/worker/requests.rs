@@ -17,13 +17,13 @@ use crate::{
     results::Operation,
     users::{
         clock::between,
-        dice::Draw,
+        rng::Draw,
         text::{Stamp, push_word},
     },
 };
 
 /// The maximum number of pending requests per worker. Further requests fail, so that an outage cannot exhaust memory.
-const WAITING: usize = 1 << 20;
+const MAX_PENDING: usize = 1 << 20;
 /// The page size for history, which fills a screen or two.
 const PAGE: i32 = 50;
 /// The error reason for an operation that was dropped because too many were in flight.
@@ -66,7 +66,7 @@ pub(super) struct Request {
     /// When the request was first sent.
     pub(super) sent: Option<u64>,
     /// Whether the current session has sent the request and awaits the response.
-    pub(super) is_under_way: bool,
+    pub(super) is_in_flight: bool,
 }
 
 pub(super) fn all_of(person: u32) -> RangeInclusive<(u32, u32)> {
@@ -90,11 +90,11 @@ impl Crowd {
     }
 
     pub(super) fn request(&mut self, person: u32, kind: Kind, room: u32, intended: u64) {
-        if self.requests.len() >= WAITING && kind != Kind::Join {
+        if self.requests.len() >= MAX_PENDING && kind != Kind::Join {
             return self.recorder.error(kind.operation(), OVERRUN);
         }
         let number = self.next_number(person);
-        self.requests.insert((person, number), Request { kind, room, intended, sent: None, is_under_way: false });
+        self.requests.insert((person, number), Request { kind, room, intended, sent: None, is_in_flight: false });
         self.transmit(person, number);
     }
 
@@ -109,7 +109,7 @@ impl Crowd {
 
     /// Sends a request, if the user is online and the request is not already in flight.
     pub(super) fn transmit(&mut self, person: u32, number: u32) {
-        let request = self.requests.get(&(person, number)).filter(|request| !request.is_under_way);
+        let request = self.requests.get(&(person, number)).filter(|request| !request.is_in_flight);
         let (Some(&request), Some(session)) = (request, self.session(person)) else { return };
         // The low 32 bits of the id are the request's number, which matches the response to the request.
         let id = u128::from(self.job.run) << 64 | u128::from(person) << 32 | u128::from(number);
@@ -135,13 +135,13 @@ impl Crowd {
             Kind::Probe => session.send(person, history(0)),
             Kind::Search => {
                 let mut request = SearchMessagesRequest::default();
-                push_word(&mut request.text, &mut self.plan.dice(Draw::Text, person, intended));
+                push_word(&mut request.text, &mut self.plan.rng(Draw::Text, person, intended));
                 session.send(person, call(number, "SearchService/SearchMessages", &request))
             }
         };
         let now = self.clock.now();
         if outcome.is_ok() {
-            let request = Request { sent: request.sent.or(Some(now)), is_under_way: true, ..request };
+            let request = Request { sent: request.sent.or(Some(now)), is_in_flight: true, ..request };
             self.requests.insert((person, number), request);
         } else {
             self.set_timer(now + RETRY, Timer::Resend(person, number));
@@ -154,11 +154,11 @@ impl Crowd {
     }
 
     /// Marks a user's requests as no longer in flight after the session has ended, so that they are resent.
-    pub(super) fn recall_requests(&mut self, person: u32) {
-        self.requests.range_mut(all_of(person)).for_each(|(_, request)| request.is_under_way = false);
+    pub(super) fn reset_in_flight(&mut self, person: u32) {
+        self.requests.range_mut(all_of(person)).for_each(|(_, request)| request.is_in_flight = false);
     }
 
-    pub(super) fn give_up_requests(&mut self, now: u64) {
+    pub(super) fn abandon_requests(&mut self, now: u64) {
         self.tally.unanswered = (self.requests.len() + self.transfers.len()) as u64;
         for request in std::mem::take(&mut self.requests).into_values() {
             self.recorder.error(request.kind.operation(), "NO_ANSWER");

@@ -10,7 +10,7 @@ use hansard_client::{
 };
 
 use super::{
-    carriers::News,
+    carriers::CarrierUpdate,
     crowd::{Crowd, Timer},
     requests::{Kind, Request},
     sessions::RETRY,
@@ -29,11 +29,11 @@ use crate::{
 const UNAUTHENTICATED: i32 = 16;
 
 impl Crowd {
-    pub(super) fn on_news(&mut self, carrier: u16, news: News) -> Result<()> {
-        match news {
-            News::Up(sessions) => self.carriers[usize::from(carrier)] = Some(sessions),
-            News::Down(why) => (self.carriers[usize::from(carrier)], self.trouble) = (None, why),
-            News::Events(events) => {
+    pub(super) fn on_carrier_update(&mut self, carrier: u16, update: CarrierUpdate) -> Result<()> {
+        match update {
+            CarrierUpdate::Up(sessions) => self.carriers[usize::from(carrier)] = Some(sessions),
+            CarrierUpdate::Down(reason) => (self.carriers[usize::from(carrier)], self.last_error) = (None, reason),
+            CarrierUpdate::Events(events) => {
                 let now = self.clock.now();
                 for (person, event) in events {
                     match event {
@@ -59,9 +59,12 @@ impl Crowd {
                 Some(Frame::Pong(pong)) => self.on_pong(person, pong.nonce, now),
                 Some(Frame::ReadMark(mark)) => self.note_read_mark(person, &mark.room, mark.seq),
                 Some(Frame::Followed(followed)) => {
-                    if let Some(follow) =
-                        self.follows.permit(person, &followed.room, "a subscription to the events", &mut self.recorder)
-                    {
+                    if let Some(follow) = self.follows.require_member(
+                        person,
+                        &followed.room,
+                        "a subscription to the events",
+                        &mut self.recorder,
+                    ) {
                         self.on_followed(person, follow, now);
                     }
                 }
@@ -72,7 +75,7 @@ impl Crowd {
                 }
                 Some(Frame::Gap(gap)) => self.follows.on_gap(person, &gap, &mut self.recorder),
                 Some(Frame::Typing(typing)) => {
-                    self.follows.permit(person, &typing.room, "a typing indicator", &mut self.recorder);
+                    self.follows.require_member(person, &typing.room, "a typing indicator", &mut self.recorder);
                 }
                 Some(Frame::Refusal(refusal)) => self.on_refusal(person, refusal, now)?,
                 Some(Frame::Reply(reply)) => match reply.outcome {
@@ -131,23 +134,25 @@ impl Crowd {
         }
         // A refused typing signal looks like a refused follow, so do not request a follow again if it is established.
         match self.follows.find(person, &refusal.room) {
-            Some(follow) if !self.follow_states[follow].stands => self.on_unfollowed(person, follow, &status, now),
+            Some(follow) if !self.follow_states[follow].is_established => {
+                self.on_unfollowed(person, follow, &status, now)
+            }
             None if !refusal.room.is_empty() => self.tally.refused_probes += 1,
-            _ => drop(self.note_trouble(&status)),
+            _ => drop(self.set_last_error(&status)),
         }
         Ok(())
     }
 
     fn on_failure(&mut self, person: u32, number: u32, status: &Status, now: u64) -> Result<()> {
         let Some(request) = self.requests.get_mut(&(person, number)) else { return Ok(()) };
-        request.is_under_way = false;
+        request.is_in_flight = false;
         let Request { kind, room, intended, .. } = *request;
-        if kind.is_answered_by(status) {
+        if kind.is_expected_refusal(status) {
             return self.on_success(person, number, 0, &[], now);
         }
         if kind == Kind::Probe && pause_before_retry(status).is_none() {
             self.tally.refused_probes += 1;
-        } else if let Some(pause) = self.note_failure(kind.operation(), status) {
+        } else if let Some(pause) = self.record_failure(kind.operation(), status) {
             self.set_timer(now + pause, Timer::Resend(person, number));
             return Ok(());
         } else {
@@ -155,7 +160,7 @@ impl Crowd {
         }
         match kind {
             Kind::Join => {
-                bail!("{} cannot join room {}: {}", subject(person), self.follows.room_id(room), self.trouble)
+                bail!("{} cannot join room {}: {}", subject(person), self.follows.room_id(room), self.last_error)
             }
             Kind::Send => self.receipts.push(Receipt { room, person, number, seq: None }),
             _ => {}
@@ -166,8 +171,8 @@ impl Crowd {
     }
 
     /// Counts a retryable failure as a refusal, and any other as an error. Returns the retry delay if it is retryable.
-    pub(super) fn note_failure(&mut self, operation: Operation, status: &Status) -> Option<u64> {
-        let (reason, pause) = (self.note_trouble(status), pause_before_retry(status));
+    pub(super) fn record_failure(&mut self, operation: Operation, status: &Status) -> Option<u64> {
+        let (reason, pause) = (self.set_last_error(status), pause_before_retry(status));
         match pause {
             Some(_) => self.recorder.refusal(operation, &reason),
             None => self.recorder.error(operation, &reason),
@@ -176,15 +181,15 @@ impl Crowd {
     }
 
     /// Stores the status as the last error, and returns its reason.
-    pub(super) fn note_trouble(&mut self, status: &Status) -> String {
+    pub(super) fn set_last_error(&mut self, status: &Status) -> String {
         let reason = wire::reason_of(status).unwrap_or_else(|| format!("code {}", status.code));
-        self.trouble = format!("{} ({reason})", status.message);
+        self.last_error = format!("{} ({reason})", status.message);
         reason
     }
 }
 
 /// Returns the retry delay in microseconds, or `None` if the failure is final.
 fn pause_before_retry(status: &Status) -> Option<u64> {
-    let is_open = wire::is_unknown_outcome(status) || status.code == UNAUTHENTICATED;
-    wire::retry_after(status).map(|pause| pause.as_micros() as u64).or(is_open.then_some(RETRY))
+    let is_retryable = wire::is_unknown_outcome(status) || status.code == UNAUTHENTICATED;
+    wire::retry_after(status).map(|pause| pause.as_micros() as u64).or(is_retryable.then_some(RETRY))
 }

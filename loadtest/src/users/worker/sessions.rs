@@ -16,8 +16,8 @@ use crate::{
     results::Operation,
     users::{
         clock::between,
-        dice::Draw,
         protocol::{AGENT, Step, TOKEN_LIFE},
+        rng::Draw,
     },
 };
 
@@ -40,9 +40,9 @@ enum Connection {
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct FollowState {
     /// Whether the session has requested the follow.
-    pub(super) is_asked: bool,
+    pub(super) is_requested: bool,
     /// Whether the router has confirmed the follow.
-    pub(super) stands: bool,
+    pub(super) is_established: bool,
     /// Whether a [`Timer::MarkRead`] is pending.
     pub(super) will_mark: bool,
 }
@@ -53,7 +53,7 @@ pub(super) struct Person {
     connection: Connection,
     carrier: u16,
     /// The number of sign-in attempts in total. `failures` counts those since the last welcome.
-    tries: u32,
+    attempts: u32,
     failures: u8,
     has_turn: bool,
     has_joined: bool,
@@ -67,7 +67,7 @@ pub(super) struct Person {
     pub(super) away_until: u64,
     /// When the session or its follows should have been requested. `requested_at` is when they were.
     due: u64,
-    asked: u64,
+    requested_at: u64,
     /// The reconnect delay that the router requested for the end of this session.
     pub(super) reconnect_after_ms: Option<u32>,
 }
@@ -166,12 +166,12 @@ impl Crowd {
     }
 
     pub(super) fn give_turn(&mut self, person: u32) {
-        let (now, has_pace_of_cluster) = (self.clock.now(), !matches!(self.step, Step::Run(_) | Step::CatchUp));
+        let (now, is_closed_loop) = (self.clock.now(), !matches!(self.step, Step::Run(_) | Step::CatchUp));
         let state = self.person_mut(person);
         if std::mem::replace(&mut state.has_turn, true) {
             return;
         }
-        if has_pace_of_cluster {
+        if is_closed_loop {
             state.due = now;
         }
         let connection = state.connection;
@@ -179,7 +179,7 @@ impl Crowd {
         match connection {
             Connection::Waiting => self.sign_in(person),
             Connection::Online => {
-                self.person_mut(person).asked = now;
+                self.person_mut(person).requested_at = now;
                 self.load_page(person, now);
                 self.follow_rooms(person);
                 self.settle(person);
@@ -198,7 +198,8 @@ impl Crowd {
         if !self.person(person).is_online() || self.has_requests(person) {
             return;
         }
-        if self.step == Step::Follow && self.follows.of(person).any(|follow| !self.follow_states[follow].stands) {
+        if self.step == Step::Follow && self.follows.of(person).any(|follow| !self.follow_states[follow].is_established)
+        {
             return;
         }
         self.person_mut(person).has_joined = true;
@@ -215,7 +216,7 @@ impl Crowd {
             state.connection = Connection::Offline;
             return self.end_turn(person);
         }
-        state.tries += 1;
+        state.attempts += 1;
         let Some((carrier, sessions)) = self.choose_carrier(person) else {
             return self.back_off(person, Duration::ZERO);
         };
@@ -227,13 +228,13 @@ impl Crowd {
         });
         let hello = Hello { token: self.token(person), cursors: cursors.collect(), agent: AGENT.to_owned() };
         if let Err(error) = sessions.open(person, hello) {
-            self.trouble = error.to_string();
+            self.last_error = error.to_string();
             return self.back_off(person, Duration::ZERO);
         }
-        self.follow_states[follows].iter_mut().for_each(|follow| follow.is_asked = true);
+        self.follow_states[follows].iter_mut().for_each(|follow| follow.is_requested = true);
         let now = self.clock.now();
         let state = self.person_mut(person);
-        (state.connection, state.carrier, state.asked) = (Connection::Opening, carrier, now);
+        (state.connection, state.carrier, state.requested_at) = (Connection::Opening, carrier, now);
     }
 
     pub(super) fn token(&self, person: u32) -> String {
@@ -245,8 +246,8 @@ impl Crowd {
         let (routers, socket) = (&self.job.office_routers[self.plan.office(person)], self.plan.has_socket(person));
         let all = routers.iter().map(|router| carriers::number(*router, socket));
         let mut up = all.filter_map(|carrier| Some((carrier, self.carriers[usize::from(carrier)].as_ref()?)));
-        let mut dice = self.plan.dice(Draw::Router, person, self.person(person).tries.into());
-        up.nth(dice.below(up.clone().count() as u64) as usize)
+        let mut rng = self.plan.rng(Draw::Router, person, self.person(person).attempts.into());
+        up.nth(rng.below(up.clone().count() as u64) as usize)
     }
 
     /// Schedules another sign-in attempt. The user keeps their turn, so that an overloaded cluster does not get more
@@ -255,8 +256,8 @@ impl Crowd {
         let state = self.person_mut(person);
         let longest = (BACKOFF.0 << state.failures.min(10)).min(BACKOFF.1);
         (state.connection, state.failures) = (Connection::Waiting, state.failures.saturating_add(1));
-        let mut dice = self.plan.dice(Draw::Pause, person, self.person(person).tries.into());
-        let pause = (hint.as_micros() as u64).max(longest / 2 + dice.below(longest / 2));
+        let mut rng = self.plan.rng(Draw::Pause, person, self.person(person).attempts.into());
+        let pause = (hint.as_micros() as u64).max(longest / 2 + rng.below(longest / 2));
         self.set_timer(self.clock.now() + pause, Timer::SignIn(person));
     }
 
@@ -266,9 +267,9 @@ impl Crowd {
         }
         self.set_connection(person, Connection::Online);
         let state = self.person_mut(person);
-        let (operation, due, asked) = (state.operation(), state.due, state.asked);
+        let (operation, due, requested_at) = (state.operation(), state.due, state.requested_at);
         state.failures = 0;
-        self.recorder.record(operation, between(due, now), between(asked, now));
+        self.recorder.record(operation, between(due, now), between(requested_at, now));
         if !self.is_setting_up() {
             self.end_turn(person);
         }
@@ -285,10 +286,11 @@ impl Crowd {
         let Person { connection, is_wanted, has_turn, .. } = *self.person(person);
         self.set_connection(person, Connection::Offline);
         for follow in &mut self.follow_states[self.follows.of(person)] {
-            (follow.is_asked, follow.stands) = (false, false);
+            (follow.is_requested, follow.is_established) = (false, false);
         }
-        self.recall_requests(person);
-        let told = self.person_mut(person).reconnect_after_ms.take().map(|ms| Duration::from_millis(ms.into()));
+        self.reset_in_flight(person);
+        let reconnect_after =
+            self.person_mut(person).reconnect_after_ms.take().map(|ms| Duration::from_millis(ms.into()));
         if connection == Connection::Closing {
             self.end_turn(person);
             return if is_wanted {
@@ -296,8 +298,8 @@ impl Crowd {
             };
         }
         let status = status.unwrap_or_default();
-        let (operation, hint) = (self.person(person).operation(), told.max(wire::retry_after(&status)));
-        let reason = self.note_trouble(&status);
+        let (operation, hint) = (self.person(person).operation(), reconnect_after.max(wire::retry_after(&status)));
+        let reason = self.set_last_error(&status);
         match hint {
             Some(_) => self.recorder.refusal(operation, &reason),
             None => self.recorder.error(operation, &reason),
@@ -316,7 +318,7 @@ impl Crowd {
     pub(super) fn follow_rooms(&mut self, person: u32) {
         let Some(session) = self.session(person).filter(|_| self.step != Step::Join).cloned() else { return };
         for follow in self.follows.of(person) {
-            if self.follow_states[follow].is_asked {
+            if self.follow_states[follow].is_requested {
                 continue;
             }
             let room = self.follows.room_id(self.follows.room(follow)).to_owned();
@@ -324,16 +326,16 @@ impl Crowd {
             if session.send(person, frame).is_err() {
                 return self.set_timer(self.clock.now() + RETRY, Timer::Refollow(person));
             }
-            self.follow_states[follow].is_asked = true;
+            self.follow_states[follow].is_requested = true;
         }
     }
 
     pub(super) fn on_followed(&mut self, person: u32, follow: usize, now: u64) {
-        self.follow_states[follow].stands = true;
+        self.follow_states[follow].is_established = true;
         self.person_mut(person).resumes = true;
         if self.step == Step::Follow {
-            let took = between(self.person(person).asked, now);
-            self.recorder.record(Operation::Join, took, took);
+            let latency = between(self.person(person).requested_at, now);
+            self.recorder.record(Operation::Join, latency, latency);
             self.settle(person);
         }
     }
@@ -342,8 +344,8 @@ impl Crowd {
     /// missing messages.
     pub(super) fn on_unfollowed(&mut self, person: u32, follow: usize, status: &Status, now: u64) {
         let state = &mut self.follow_states[follow];
-        (state.is_asked, state.stands) = (false, false);
-        let pause = self.note_failure(Operation::Join, status).unwrap_or(BACKOFF.1);
+        (state.is_requested, state.is_established) = (false, false);
+        let pause = self.record_failure(Operation::Join, status).unwrap_or(BACKOFF.1);
         self.set_timer(now + pause, Timer::Refollow(person));
     }
 

@@ -13,30 +13,30 @@ use hansard_proto::{
 use super::reads::ReadContext;
 
 /// Handles a legacy read. Returns `None` for any other call.
-pub(super) async fn answer(cx: &ReadContext<'_>, call: &Call) -> Result<Option<Outcome>, Status> {
+pub(super) async fn handle(cx: &ReadContext<'_>, call: &Call) -> Result<Option<Outcome>, Status> {
     Ok(Some(match call {
-        Call::ReadRoom(wanted) => Outcome::Room(rooms::get(cx, wanted).await?),
-        Call::ScanRooms(wanted) => Outcome::Rooms(rooms::list(cx, wanted).await?),
-        Call::ScanMembers(wanted) => Outcome::Members(rooms::members(cx, wanted).await?),
-        Call::ReadUnread(wanted) => Outcome::Unread(rooms::unread(cx, wanted).await?),
-        Call::ReadThread(wanted) => Outcome::Thread(rooms::thread(cx, wanted).await?),
-        Call::ReadPins(wanted) => Outcome::Pins(rooms::pins(cx, wanted).await?),
-        Call::ReadMentions(wanted) => Outcome::Mentions(rooms::mentions(cx, wanted).await?),
-        Call::ScanActs(wanted) => Outcome::Acts(people::acts(cx, wanted).await?),
-        Call::ReadPolicy(ReadPolicy { about: Some(About::Contacts(wanted)) }) => {
-            Outcome::Policy(people::contacts(cx, wanted).await?)
+        Call::ReadRoom(params) => Outcome::Room(rooms::get(cx, params).await?),
+        Call::ScanRooms(params) => Outcome::Rooms(rooms::list(cx, params).await?),
+        Call::ScanMembers(params) => Outcome::Members(rooms::members(cx, params).await?),
+        Call::ReadUnread(params) => Outcome::Unread(rooms::unread(cx, params).await?),
+        Call::ReadThread(params) => Outcome::Thread(rooms::thread(cx, params).await?),
+        Call::ReadPins(params) => Outcome::Pins(rooms::pins(cx, params).await?),
+        Call::ReadMentions(params) => Outcome::Mentions(rooms::mentions(cx, params).await?),
+        Call::ScanActs(params) => Outcome::Acts(people::approvals(cx, params).await?),
+        Call::ReadPolicy(ReadPolicy { about: Some(About::Contacts(params)) }) => {
+            Outcome::Policy(people::contacts(cx, params).await?)
         }
-        Call::ReadPolicy(ReadPolicy { about: Some(About::Asks(wanted)) }) => {
-            Outcome::Policy(people::asks(cx, wanted).await?)
+        Call::ReadPolicy(ReadPolicy { about: Some(About::Asks(params)) }) => {
+            Outcome::Policy(people::contact_requests(cx, params).await?)
         }
-        Call::ScanStopped(wanted) => Outcome::Stopped(audit::stopped(cx, wanted).await?),
-        Call::ReadSigners(wanted) => Outcome::RecordEntries(audit::signers(cx, wanted).await?),
-        Call::ReadHashes(wanted) => Outcome::Hashes(audit::hashes(cx, wanted).await?),
-        Call::ReadRecordCheckpoint(wanted) => Outcome::RecordCheckpoint(audit::checkpoint(cx, wanted).await?),
-        Call::LookAtShard(wanted) if wanted.seqs.is_empty() => Outcome::Look(audit::look(cx, wanted).await?),
-        Call::AskReview(wanted) if wanted.decide.is_none() => Outcome::Reviews(audit::reviews(cx, wanted).await?),
-        Call::Quarantine(wanted) if wanted.release.is_none() => {
-            Outcome::Quarantine(audit::quarantine(cx, wanted).await?)
+        Call::ScanStopped(params) => Outcome::Stopped(audit::stopped(cx, params).await?),
+        Call::ReadSigners(params) => Outcome::RecordEntries(audit::signers(cx, params).await?),
+        Call::ReadHashes(params) => Outcome::Hashes(audit::hashes(cx, params).await?),
+        Call::ReadRecordCheckpoint(params) => Outcome::RecordCheckpoint(audit::checkpoint(cx, params).await?),
+        Call::LookAtShard(params) if params.seqs.is_empty() => Outcome::Look(audit::access(cx, params).await?),
+        Call::AskReview(params) if params.decide.is_none() => Outcome::Reviews(audit::reviews(cx, params).await?),
+        Call::Quarantine(params) if params.release.is_none() => {
+            Outcome::Quarantine(audit::quarantine(cx, params).await?)
         }
         _ => return Ok(None),
     }))

@@ -4,8 +4,8 @@
 use hansard_domain::{
     PersonId,
     meta::{
-        accounts::Act,
-        book::{Ask, Pair},
+        accounts::ApprovalRequest,
+        book::{ContactRequest, Pair},
     },
 };
 use hansard_proto::{
@@ -19,25 +19,28 @@ use crate::rpc::{
     reads::{ReadContext, accounts, contacts},
 };
 
-pub(super) async fn acts(cx: &ReadContext<'_>, wanted: &wire::ScanActs) -> Result<wire::ActPage, Status> {
-    let found = match wanted.act {
-        0 => accounts::acts(cx, wanted.only_open, wanted.before, limit(wanted.limit)).await?,
-        act => accounts::acts(cx, false, act.saturating_add(1), 1).await?,
+pub(super) async fn approvals(cx: &ReadContext<'_>, params: &wire::ScanActs) -> Result<wire::ActPage, Status> {
+    let found = match params.act {
+        0 => accounts::approvals(cx, params.only_open, params.before, limit(params.limit)).await?,
+        approval => accounts::approvals(cx, false, approval.saturating_add(1), 1).await?,
     };
-    let acts = found.items.into_iter().filter(|(act, _)| wanted.act == 0 || wanted.act == *act);
-    let view = |(act, row): (u64, Act)| wire::ActView { act, row: row.encode().into() };
-    Ok(wire::ActPage { acts: acts.map(view).collect(), more: found.more && wanted.act == 0 })
+    let approvals = found.items.into_iter().filter(|(approval, _)| params.act == 0 || params.act == *approval);
+    let view = |(approval, row): (u64, ApprovalRequest)| wire::ActView { act: approval, row: row.encode().into() };
+    Ok(wire::ActPage { acts: approvals.map(view).collect(), more: found.more && params.act == 0 })
 }
 
-pub(super) async fn contacts(cx: &ReadContext<'_>, wanted: &wire::ScanContacts) -> Result<wire::PolicyView, Status> {
-    let after: Vec<PersonId> = wanted.after.iter().map(|id| id_of_bytes("after", id)).collect::<Result<_, _>>()?;
-    let found = contacts::contacts(cx, wanted.all, after.try_into().ok(), limit(wanted.limit)).await?;
+pub(super) async fn contacts(cx: &ReadContext<'_>, params: &wire::ScanContacts) -> Result<wire::PolicyView, Status> {
+    let after: Vec<PersonId> = params.after.iter().map(|id| id_of_bytes("after", id)).collect::<Result<_, _>>()?;
+    let found = contacts::contacts(cx, params.all, after.try_into().ok(), limit(params.limit)).await?;
     let view = |(pair, row): &Pair| wire::ContactView { people: pair.map(bytes).to_vec(), row: row.encode().into() };
     Ok(wire::PolicyView { contacts: found.items.iter().map(view).collect(), more: found.more, ..Default::default() })
 }
 
-pub(super) async fn asks(cx: &ReadContext<'_>, wanted: &wire::ScanAsks) -> Result<wire::PolicyView, Status> {
-    let found = contacts::asks(cx, wanted.all, wanted.before, limit(wanted.limit)).await?;
-    let view = |(ask, row): &(u64, Ask)| wire::AskView { ask: *ask, row: row.encode().into() };
+pub(super) async fn contact_requests(
+    cx: &ReadContext<'_>,
+    params: &wire::ScanAsks,
+) -> Result<wire::PolicyView, Status> {
+    let found = contacts::contact_requests(cx, params.all, params.before, limit(params.limit)).await?;
+    let view = |(ask, row): &(u64, ContactRequest)| wire::AskView { ask: *ask, row: row.encode().into() };
     Ok(wire::PolicyView { asks: found.items.iter().map(view).collect(), more: found.more, ..Default::default() })
 }

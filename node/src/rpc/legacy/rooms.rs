@@ -29,8 +29,8 @@ fn id_bytes(id: &str) -> Bytes {
     id.parse::<PersonId>().map(bytes).unwrap_or_default()
 }
 
-fn page_size(asked: u32) -> i32 {
-    limit(asked) as i32
+fn page_size(requested: u32) -> i32 {
+    limit(requested) as i32
 }
 
 fn room_view(room: v1::Room) -> wire::RoomView {
@@ -52,26 +52,26 @@ fn room_view(room: v1::Room) -> wire::RoomView {
     }
 }
 
-pub(super) async fn get(cx: &ReadContext<'_>, wanted: &wire::ReadRoom) -> Result<wire::RoomView, Status> {
-    let found = v1::GetRoomRequest { room: id_text("room", &wanted.room)? }.read(cx).await?;
+pub(super) async fn get(cx: &ReadContext<'_>, params: &wire::ReadRoom) -> Result<wire::RoomView, Status> {
+    let found = v1::GetRoomRequest { room: id_text("room", &params.room)? }.read(cx).await?;
     Ok(room_view(found.room.unwrap_or_default()))
 }
 
-pub(super) async fn list(cx: &ReadContext<'_>, wanted: &wire::ScanRooms) -> Result<wire::RoomPage, Status> {
-    let filter = match (wanted.invited, wanted.public) {
+pub(super) async fn list(cx: &ReadContext<'_>, params: &wire::ScanRooms) -> Result<wire::RoomPage, Status> {
+    let filter = match (params.invited, params.public) {
         (true, _) => v1::RoomFilter::Invited,
         (false, true) => v1::RoomFilter::Public,
         (false, false) => v1::RoomFilter::Joined,
     };
-    let (page_size, page_token) = (page_size(wanted.limit), id_text("after", &wanted.after)?);
+    let (page_size, page_token) = (page_size(params.limit), id_text("after", &params.after)?);
     let page = v1::ListRoomsRequest { filter: filter.into(), page_size, page_token }.read(cx).await?;
     let last = id_bytes(&page.next_page_token);
     Ok(wire::RoomPage { rooms: page.rooms.into_iter().map(room_view).collect(), more: !last.is_empty(), last })
 }
 
-pub(super) async fn members(cx: &ReadContext<'_>, wanted: &wire::ScanMembers) -> Result<wire::MemberPage, Status> {
-    let (room, page_token) = (id_text("room", &wanted.room)?, id_text("after", &wanted.after)?);
-    let page = v1::ListMembersRequest { room, page_size: page_size(wanted.limit), page_token }.read(cx).await?;
+pub(super) async fn members(cx: &ReadContext<'_>, params: &wire::ScanMembers) -> Result<wire::MemberPage, Status> {
+    let (room, page_token) = (id_text("room", &params.room)?, id_text("after", &params.after)?);
+    let page = v1::ListMembersRequest { room, page_size: page_size(params.limit), page_token }.read(cx).await?;
     let members = page.members.iter().map(|member| wire::MemberView {
         person: id_bytes(&member.person),
         role: member.role.cast_unsigned(),
@@ -80,9 +80,9 @@ pub(super) async fn members(cx: &ReadContext<'_>, wanted: &wire::ScanMembers) ->
     Ok(wire::MemberPage { members: members.collect(), more: !page.next_page_token.is_empty() })
 }
 
-pub(super) async fn unread(cx: &ReadContext<'_>, wanted: &wire::ReadUnread) -> Result<wire::UnreadPage, Status> {
-    let rooms = wanted.rooms.iter().map(|room| id_text("rooms", room)).collect::<Result<_, _>>()?;
-    let (page_size, page_token) = (page_size(wanted.limit), id_text("after", &wanted.after)?);
+pub(super) async fn unread(cx: &ReadContext<'_>, params: &wire::ReadUnread) -> Result<wire::UnreadPage, Status> {
+    let rooms = params.rooms.iter().map(|room| id_text("rooms", room)).collect::<Result<_, _>>()?;
+    let (page_size, page_token) = (page_size(params.limit), id_text("after", &params.after)?);
     let page = v1::ListUnreadRequest { rooms, page_size, page_token }.read(cx).await?;
     let unread = page.unread.into_iter().map(|unread| wire::UnreadView {
         room: id_bytes(&unread.room),
@@ -95,9 +95,9 @@ pub(super) async fn unread(cx: &ReadContext<'_>, wanted: &wire::ReadUnread) -> R
     Ok(wire::UnreadPage { unread: unread.collect(), more: !page.next_page_token.is_empty() })
 }
 
-pub(super) async fn thread(cx: &ReadContext<'_>, wanted: &wire::ReadThread) -> Result<wire::ThreadPage, Status> {
-    let (person, room, root) = (cx.who.person, id_of_bytes("room", &wanted.room)?, wanted.root_seq);
-    let (limit, after, before) = (limit(wanted.limit), wanted.after_seq, wanted.before_seq);
+pub(super) async fn thread(cx: &ReadContext<'_>, params: &wire::ReadThread) -> Result<wire::ThreadPage, Status> {
+    let (person, room, root) = (cx.caller.person, id_of_bytes("room", &params.room)?, params.root_seq);
+    let (limit, after, before) = (limit(params.limit), params.after_seq, params.before_seq);
     let request = HistoryRequest { after, before, limit, limit_bytes: MAX_PAGE_BYTES, from_now: false };
     let page = cx.room(room, move |rows| read::thread(rows, person, room, root, &request)).await?;
     Ok(wire::ThreadPage {
@@ -110,17 +110,17 @@ pub(super) async fn thread(cx: &ReadContext<'_>, wanted: &wire::ReadThread) -> R
     })
 }
 
-pub(super) async fn pins(cx: &ReadContext<'_>, wanted: &wire::ReadPins) -> Result<wire::PinPage, Status> {
-    let (person, room) = (cx.who.person, id_of_bytes("room", &wanted.room)?);
+pub(super) async fn pins(cx: &ReadContext<'_>, params: &wire::ReadPins) -> Result<wire::PinPage, Status> {
+    let (person, room) = (cx.caller.person, id_of_bytes("room", &params.room)?);
     let pins = cx.room(room, move |rows| read::pins(rows, person, room)).await?;
     Ok(wire::PinPage { entries: pins.into_iter().map(Into::into).collect() })
 }
 
-pub(super) async fn mentions(cx: &ReadContext<'_>, wanted: &wire::ReadMentions) -> Result<wire::MentionPage, Status> {
-    let room: Option<RoomId> = optional_id_of_bytes("before_room", &wanted.before_room)?;
-    let (person, before, limit) = (cx.who.person, room.map(|room| (wanted.before_us, room)), limit(wanted.limit));
+pub(super) async fn mentions(cx: &ReadContext<'_>, params: &wire::ReadMentions) -> Result<wire::MentionPage, Status> {
+    let room: Option<RoomId> = optional_id_of_bytes("before_room", &params.before_room)?;
+    let (person, before, limit) = (cx.caller.person, room.map(|room| (params.before_us, room)), limit(params.limit));
     let page = cx.rows(move |rows| read::mentions(rows, person, before, limit)).await?;
-    let view = |read::MentionView { room, entry, told_us, unread, .. }| wire::MentionView {
+    let view = |read::MentionView { room, entry, notified_us: told_us, unread, .. }| wire::MentionView {
         room: bytes(room),
         entry: Some(entry.into()),
         told_us,

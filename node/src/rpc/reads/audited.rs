@@ -6,13 +6,13 @@ use hansard_domain::{
     limits::MAX_PAGE,
     read::{
         Quarantined,
-        audit::{AuditedEntry, RoomInScope, TalkRequest},
+        audit::{AuditedEntry, ConversationRequest, RoomInScope},
     },
 };
 use hansard_proto::{
     audit_fields::{self, index_of_token, key_of_token, token_of_index, token_of_key},
     cluster::v1::node_call::Call,
-    convert::{audit as shown, id_of_bytes, named, timestamp},
+    convert::{audit as shown, id_of_bytes, person_text, timestamp},
     fields,
     rpc::Status,
     v1,
@@ -21,32 +21,37 @@ use hansard_proto::{
 use super::{Read, ReadContext, audit::unreadable, event};
 use crate::{
     error::invalid,
-    rpc::{looks::PendingLook, quarantine, reviews},
+    rpc::{audited_access::PendingAccess, quarantine, reviews},
 };
 
-pub(super) fn look<'a>(cx: &ReadContext<'a>, asked: Option<v1::Look>) -> Result<PendingLook<'a>, Status> {
-    let v1::Look { case, reason } = audit_fields::look(asked)?;
+pub(super) fn pending_access<'a>(
+    cx: &ReadContext<'a>,
+    justification: Option<v1::Look>,
+) -> Result<PendingAccess<'a>, Status> {
+    let v1::Look { case, reason } = audit_fields::audited_access(justification)?;
     let Some(Call::Read(read)) = &cx.call.call else { return Err(invalid("audited access requires a request id")) };
     let request = id_of_bytes("request_id", &read.request_id)?;
-    Ok(PendingLook { node: cx.node, shard: cx.shard()?, who: cx.who, request, case, reason })
+    Ok(PendingAccess { node: cx.node, shard: cx.shard()?, caller: cx.caller, request, case, reason })
 }
 
 fn entries(room: RoomId, found: &[AuditedEntry]) -> Vec<v1::TalkEntry> {
-    found.iter().map(|(entry, state)| shown::talk_entry(event(room, entry), *state as u32)).collect()
+    found.iter().map(|(entry, state)| shown::conversation_entry(event(room, entry), *state as u32)).collect()
 }
 
 impl Read for v1::ListTalkRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListTalkResponse, Status> {
         let (room, limit) = (fields::room(&self.room)?, fields::page_size(self.page_size)? as usize);
         let (after, before, as_written) = (self.after_seq, self.before_seq, self.as_written);
-        fields::one_way(after, before)?;
-        let request = TalkRequest { after, before, limit, at_us: audit_fields::time_us("at", self.at)?, as_written };
-        let (page, presence, later) = look(cx, self.look)?.talk(room, request, self.with_people).await?;
+        fields::single_direction(after, before)?;
+        let request =
+            ConversationRequest { after, before, limit, at_us: audit_fields::time_us("at", self.at)?, as_written };
+        let (page, presence, later) =
+            pending_access(cx, self.look)?.conversation(room, request, self.with_people).await?;
         let people = presence
             .members()
-            .map(|(person, role)| v1::Participant { person: named(person), role: role.number().into() });
+            .map(|(person, role)| v1::Participant { person: person_text(person), role: role.number().into() });
         let later = later.into_iter().map(|reader| v1::LaterReader {
-            person: named(reader.person),
+            person: person_text(reader.person),
             role: reader.role.number().into(),
             joined_seq: reader.joined_seq,
             joined: Some(timestamp(reader.joined_us)),
@@ -68,7 +73,7 @@ impl Read for v1::ListTalkRequest {
 impl Read for v1::ListVersionsRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListVersionsResponse, Status> {
         let (room, seq) = (fields::room(&self.room)?, fields::seq("seq", self.seq)?);
-        let found = look(cx, self.look)?.versions(room, seq).await?;
+        let found = pending_access(cx, self.look)?.versions(room, seq).await?;
         Ok(v1::ListVersionsResponse { entries: entries(room, &found) })
     }
 }
@@ -76,12 +81,12 @@ impl Read for v1::ListVersionsRequest {
 impl Read for v1::ListScopedRoomsRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListScopedRoomsResponse, Status> {
         let (size, after) = (fields::page_size(self.page_size)? as usize, fields::page_token(&self.page_token)?);
-        let (found, next) = look(cx, self.look)?.rooms(after, size).await?;
+        let (found, next) = pending_access(cx, self.look)?.rooms(after, size).await?;
         let room = |(view, pair): RoomInScope| v1::ScopedRoom {
             room: view.room.to_string(),
             name: view.name,
             visibility: view.visibility.number().into(),
-            pair: pair.into_iter().flatten().map(named).collect(),
+            pair: pair.into_iter().flatten().map(person_text).collect(),
             members: view.members,
             created: Some(timestamp(view.created_us)),
             head_seq: view.head,
@@ -94,7 +99,7 @@ impl Read for v1::ListScopedRoomsRequest {
 impl Read for v1::ListReviewsRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListReviewsResponse, Status> {
         let (size, after) = (fields::page_size(self.page_size)? as usize, index_of_token(&self.page_token)?);
-        let (found, next) = reviews::list(look(cx, self.look)?, self.decided, after, size).await?;
+        let (found, next) = reviews::list(pending_access(cx, self.look)?, self.decided, after, size).await?;
         let items = found.into_iter().map(shown::review).collect::<Option<_>>().ok_or_else(unreadable)?;
         Ok(v1::ListReviewsResponse { items, next_page_token: token_of_index(next) })
     }
@@ -103,8 +108,8 @@ impl Read for v1::ListReviewsRequest {
 impl Read for v1::ListQuarantineRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListQuarantineResponse, Status> {
         let (size, after) = (fields::page_size(self.page_size)? as usize, key_of_token(&self.page_token)?);
-        let (found, next) = quarantine::list(cx.node, &cx.shard()?, cx.who, after, size).await?;
-        let file = |Quarantined { room, place, file, message, verdict }| {
+        let (found, next) = quarantine::list(cx.node, &cx.shard()?, cx.caller, after, size).await?;
+        let file = |Quarantined { room, position: place, file, message, verdict }| {
             let file = shown::file(file, v1::FileState::Unspecified);
             shown::quarantined(place as u32, file, event(room, &message), event(room, &verdict))
         };

@@ -15,7 +15,7 @@ use hansard_proto::{
     reason,
     rpc::Status,
     status, v1,
-    weight::answer_kib,
+    weight::response_kib,
     with_methods,
 };
 use hansard_storage::{ShardRows, StoreError};
@@ -49,8 +49,8 @@ pub(in crate::rpc) struct Inline<'a> {
 
 impl Inline<'_> {
     pub(super) fn read<T>(self, read: impl FnOnce(&ShardRows) -> Result<T, StoreError>) -> Result<T, Status> {
-        let left = self.reads_left.load(Ordering::Relaxed).checked_sub(1).ok_or_else(not_batchable)?;
-        self.reads_left.store(left, Ordering::Relaxed);
+        let remaining = self.reads_left.load(Ordering::Relaxed).checked_sub(1).ok_or_else(not_batchable)?;
+        self.reads_left.store(remaining, Ordering::Relaxed);
         read(&self.shard.rows()).map_err(|error| reply::reading(ReadError::from(error)))
     }
 }
@@ -72,7 +72,7 @@ pub(in crate::rpc) async fn confirm(node: &Node, call: &wire::NodeCall) -> Confi
     {
         let view = node.member.view();
         for target in batch.shards.iter().take(MAX_SHARDS) {
-            let shard = view.as_ref().and_then(|view| calls::addressed(node, view, &call_for(target)).ok());
+            let shard = view.as_ref().and_then(|view| calls::addressed_shard(node, view, &call_for(target)).ok());
             confirmations.push(confirm_shard(shard));
         }
     }
@@ -86,7 +86,7 @@ async fn confirm_shard(shard: Option<ShardHandle>) -> Option<ShardHandle> {
 }
 
 /// Handles a batched read, and returns each shard's public response.
-pub(in crate::rpc) async fn answer(
+pub(in crate::rpc) async fn handle(
     cx: &ReadContext<'_>,
     batch: &wire::ReadShards,
     confirmed: Confirmed,
@@ -114,11 +114,11 @@ async fn read_each(cx: &ReadContext<'_>, batch: &wire::ReadShards) -> Result<Vec
     }
     let mut reads = stream::iter(reads).buffered(CONCURRENT_SHARDS).boxed();
     let (mut responses, mut bytes) = (Vec::new(), 0);
-    let max_bytes = cx.call.call.as_ref().map_or(0, answer_kib) as usize * 1_024;
+    let max_bytes = cx.call.call.as_ref().map_or(0, response_kib) as usize * 1_024;
     while let Some(response) = reads.next().await {
         let response = match response {
             // The other shards would refuse too, and each would record its refusal.
-            Err(why) if status::code_of(&why) == Code::PermissionDenied => return Err(why),
+            Err(error) if status::code_of(&error) == Code::PermissionDenied => return Err(error),
             response => response.ok(),
         };
         bytes += response.as_ref().map_or(0, Bytes::len);
@@ -187,13 +187,14 @@ async fn read_list<M: Read + List>(
         shards.extend(run);
     }
     let Some(first) = shards.first().cloned() else { return Ok(vec![None; batch.shards.len()]) };
-    let (node, who, is_ownerless, limit) = (cx.node.clone(), cx.who, cx.is_ownerless, batch.limit as usize);
+    let (node, caller, is_ownerless, limit) = (cx.node.clone(), cx.caller, cx.is_ownerless, batch.limit as usize);
     let job = move |_: &ShardRows| {
         let (call, reads_left) = (wire::NodeCall::default(), AtomicUsize::new(EXTRA_READS));
         let read = |index: usize, request: M| {
             reads_left.fetch_add(1, Ordering::Relaxed);
             let inline = Some(Inline { shard: &shards[index], reads_left: &reads_left });
-            let cx = ReadContext { node: &node, view: &view, call: &call, who, is_ownerless, as_of_us: None, inline };
+            let cx =
+                ReadContext { node: &node, view: &view, call: &call, caller, is_ownerless, as_of_us: None, inline };
             // A list's handler awaits only its rows, which are ready immediately here.
             request.read(&cx).now_or_never().unwrap_or_else(|| Err(not_batchable()))
         };

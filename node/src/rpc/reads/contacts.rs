@@ -3,7 +3,7 @@
 use hansard_domain::{
     PersonId, Refusal,
     limits::MAX_PAGE,
-    meta::book::{self, Ask, Pair},
+    meta::book::{self, ContactRequest, Pair},
     read::Listing,
 };
 use hansard_proto::{
@@ -21,10 +21,14 @@ impl Read for v1::ListContactsRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListContactsResponse, Status> {
         let after = fields::page_token(&self.page_token)?.map(|PairPosition(pair)| pair);
         let Listing { items, more } = contacts(cx, self.all, after, MAX_PAGE).await?;
-        let asks = if after.is_none() { asks(cx, self.all, 0, MAX_PAGE).await?.items } else { Vec::new() };
+        let contact_requests =
+            if after.is_none() { contact_requests(cx, self.all, 0, MAX_PAGE).await?.items } else { Vec::new() };
         Ok(v1::ListContactsResponse {
             contacts: items.iter().map(people::contact).collect(),
-            asks: asks.into_iter().map(|(number, ask)| people::contact_ask(number, ask)).collect(),
+            asks: contact_requests
+                .into_iter()
+                .map(|(number, request)| people::contact_request(number, request))
+                .collect(),
             next_page_token: next_token(&items, more, |(pair, _)| PairPosition(*pair).to_string()),
         })
     }
@@ -37,35 +41,36 @@ pub(in crate::rpc) async fn contacts(
     after: Option<[PersonId; 2]>,
     size: usize,
 ) -> Result<Listing<Pair>, Status> {
-    let (of, now_us) = ((!all).then_some(cx.who.person), cx.node.member.seams.clock.now_us());
+    let (of, now_us) = ((!all).then_some(cx.caller.person), cx.node.member.seams.clock.now_us());
     read(cx, all, "approved contacts of all users", move |rows| book::contacts(rows, of, after, size, now_us)).await
 }
 
 /// Lists contact requests, newest first: the caller's, or all open requests if `all` is set.
-pub(in crate::rpc) async fn asks(
+pub(in crate::rpc) async fn contact_requests(
     cx: &ReadContext<'_>,
     all: bool,
     before: u64,
     size: usize,
-) -> Result<Listing<(u64, Ask)>, Status> {
-    let caller = cx.who.person;
-    let theirs = move |ask: &Ask| if all { book::is_open(ask) } else { ask.asker == caller };
+) -> Result<Listing<(u64, ContactRequest)>, Status> {
+    let caller = cx.caller.person;
+    let is_listed =
+        move |request: &ContactRequest| if all { book::is_open(request) } else { request.requester == caller };
     // Information barriers apply to the requester's texts even if the approver is an operator.
-    let visibility = Visibility::of(cx.node, Some(Principal { operator: false, ..cx.who }));
-    let look = move |rows: &ShardRows| {
-        let mut found = book::asks(rows, before, size, theirs)?;
-        for (_, ask) in &mut found.items {
-            if visibility.is_across_barrier(ask.asker)? {
-                ask.name.clear();
-                ask.reason.clear();
+    let visibility = Visibility::of(cx.node, Some(Principal { operator: false, ..cx.caller }));
+    let query = move |rows: &ShardRows| {
+        let mut found = book::contact_requests(rows, before, size, is_listed)?;
+        for (_, request) in &mut found.items {
+            if visibility.is_across_barrier(request.requester)? {
+                request.name.clear();
+                request.reason.clear();
             }
         }
         Ok(found)
     };
-    let mut found = read(cx, all, "contact requests of all users", look).await?;
+    let mut found = read(cx, all, "contact requests of all users", query).await?;
     if !all {
         // The requester must not learn whether the requested user exists.
-        found.items.iter_mut().for_each(|(_, ask)| ask.person = PersonId::SYSTEM);
+        found.items.iter_mut().for_each(|(_, request)| request.person = PersonId::SYSTEM);
     }
     Ok(found)
 }
@@ -75,24 +80,24 @@ pub(in crate::rpc) async fn asks(
 async fn read<T: Send + 'static>(
     cx: &ReadContext<'_>,
     all: bool,
-    what: &str,
-    look: impl FnOnce(&ShardRows) -> Result<T, StoreError> + Send + 'static,
+    description: &str,
+    query: impl FnOnce(&ShardRows) -> Result<T, StoreError> + Send + 'static,
 ) -> Result<T, Status> {
-    let who = cx.who;
-    let look = move |rows: &ShardRows| (!all || may_see_all(rows, who)?).then(|| look(rows)).transpose();
-    let found = read_meta(cx.node, look).await?;
+    let caller = cx.caller;
+    let query = move |rows: &ShardRows| (!all || may_see_all(rows, caller)?).then(|| query(rows)).transpose();
+    let found = read_meta(cx.node, query).await?;
     let found = found.ok_or_else(|| status::from_refusal(Refusal::NotApprover))?;
-    if all && who.operator {
-        audit::note_look(cx.node, who, what.to_owned()).await?;
+    if all && caller.operator {
+        audit::record_list_access(cx.node, caller, description.to_owned()).await?;
     }
     Ok(found)
 }
 
 /// Returns whether the caller may see the contacts of all users.
-fn may_see_all(rows: &ShardRows, who: Principal) -> Result<bool, StoreError> {
-    if who.operator {
+fn may_see_all(rows: &ShardRows, caller: Principal) -> Result<bool, StoreError> {
+    if caller.operator {
         return Ok(true);
     }
-    let Some((_, row)) = book::in_force(rows)? else { return Ok(false) };
-    Ok(book::standing(rows, &row.book, who.person)?.meets(row.book.chapters().approvers))
+    let Some((_, row)) = book::active_policy(rows)? else { return Ok(false) };
+    Ok(book::segments_of(rows, &row.policy, caller.person)?.intersects(row.policy.spec().approvers))
 }

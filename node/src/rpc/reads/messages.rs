@@ -35,17 +35,17 @@ pub(super) fn unread_counts(unread: read::Unread) -> v1::Unread {
 impl Read for v1::ListUnreadRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListUnreadResponse, Status> {
         let (rooms, size) = (fields::rooms(&self.rooms)?, fields::page_size(self.page_size)? as usize);
-        let (person, after) = (cx.who.person, fields::page_token(&self.page_token)?);
+        let (person, after) = (cx.caller.person, fields::page_token(&self.page_token)?);
         if cx.is_ownerless {
             return Ok(v1::ListUnreadResponse::default());
         }
-        let look = move |rows: &ShardRows| {
+        let query = move |rows: &ShardRows| {
             if rooms.is_empty() {
                 return nonempty_page(size, |size| read::unread_all(rows, person, after, size));
             }
             Ok(Listing { items: read::unread(rows, person, &rooms)?, more: false })
         };
-        let Listing { items, more } = cx.rows(look).await?;
+        let Listing { items, more } = cx.rows(query).await?;
         let next_page_token = next_token(&items, more, |unread| unread.room.to_string());
         let unread = items.into_iter().map(unread_counts);
         Ok(v1::ListUnreadResponse { unread: unread.collect(), next_page_token, incomplete: false })
@@ -54,9 +54,10 @@ impl Read for v1::ListUnreadRequest {
 
 impl Read for v1::ListThreadRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListThreadResponse, Status> {
-        let (person, room, root) = (cx.who.person, fields::room(&self.room)?, fields::seq("root_seq", self.root_seq)?);
+        let (person, room, root) =
+            (cx.caller.person, fields::room(&self.room)?, fields::seq("root_seq", self.root_seq)?);
         let (limit, after, before) = (fields::page_size(self.page_size)? as usize, self.after_seq, self.before_seq);
-        fields::one_way(after, before)?;
+        fields::single_direction(after, before)?;
         let request = HistoryRequest { after, before, limit, limit_bytes: MAX_PAGE_BYTES, from_now: false };
         let page = cx.room(room, move |rows| read::thread(rows, person, room, root, &request)).await?;
         let count = |read::Reaction { reaction, count, own }| v1::ReactionCount { reaction, people: count, own };
@@ -89,7 +90,7 @@ fn thread(of: &read::ThreadView) -> v1::Thread {
 
 impl Read for v1::ListFollowedThreadsRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListFollowedThreadsResponse, Status> {
-        let (person, size) = (cx.who.person, fields::page_size(self.page_size)? as usize);
+        let (person, size) = (cx.caller.person, fields::page_size(self.page_size)? as usize);
         let before = time_position(&self.page_token)?;
         let Listing { items, more } =
             cx.rows(move |rows| nonempty_page(size, |size| read::followed_threads(rows, person, before, size))).await?;
@@ -108,7 +109,7 @@ impl Read for v1::ListFollowedThreadsRequest {
 
 impl Read for v1::ListPinsRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListPinsResponse, Status> {
-        let (person, room) = (cx.who.person, fields::room(&self.room)?);
+        let (person, room) = (cx.caller.person, fields::room(&self.room)?);
         let pins = cx.room(room, move |rows| read::pins(rows, person, room)).await?;
         Ok(v1::ListPinsResponse { events: pins.iter().map(|entry| event(room, entry)).collect() })
     }
@@ -137,16 +138,16 @@ async fn inbox(
     token: &str,
     with_replies: bool,
 ) -> Result<(Vec<v1::Mention>, String), Status> {
-    let (person, size, before) = (cx.who.person, fields::page_size(size)? as usize, time_position(token)?);
+    let (person, size, before) = (cx.caller.person, fields::page_size(size)? as usize, time_position(token)?);
     let page =
         move |rows: &ShardRows| nonempty_page(size, |size| read::inbox(rows, person, before, size, with_replies));
     let Listing { items, more } = cx.rows(page).await?;
-    let next = next_token(&items, more, |last| TimePosition { time_us: last.told_us, room: last.room }.to_string());
+    let next = next_token(&items, more, |last| TimePosition { time_us: last.notified_us, room: last.room }.to_string());
     let mentions = items.iter().map(|mention| v1::Mention {
         room: mention.room.to_string(),
         event: Some(event(mention.room, &mention.entry)),
         unread: mention.unread,
-        time: Some(timestamp(mention.told_us)),
+        time: Some(timestamp(mention.notified_us)),
         reply: mention.is_reply,
     });
     Ok((mentions.collect(), next))
@@ -154,7 +155,7 @@ async fn inbox(
 
 impl Read for v1::ListSavedRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListSavedResponse, Status> {
-        let (person, size) = (cx.who.person, fields::page_size(self.page_size)? as usize);
+        let (person, size) = (cx.caller.person, fields::page_size(self.page_size)? as usize);
         let before = time_position(&self.page_token)?;
         let Listing { items, more } = cx.rows(move |rows| read::saved::saved(rows, person, before, size)).await?;
         let next_page_token = next_token(&items, more, |last| {
@@ -173,7 +174,7 @@ impl Read for v1::ListSavedRequest {
 
 impl Read for v1::ListScheduledRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListScheduledResponse, Status> {
-        let (person, size) = (cx.who.person, fields::page_size(self.page_size)? as usize);
+        let (person, size) = (cx.caller.person, fields::page_size(self.page_size)? as usize);
         let before = time_position(&self.page_token)?;
         let Listing { items, more } =
             cx.rows(move |rows| read::scheduled::scheduled(rows, person, before, size)).await?;
@@ -198,7 +199,7 @@ impl Read for v1::ListScheduledRequest {
 
 impl Read for v1::ListReactionsRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListReactionsResponse, Status> {
-        let (person, room, seq) = (cx.who.person, fields::room(&self.room)?, fields::seq("seq", self.seq)?);
+        let (person, room, seq) = (cx.caller.person, fields::room(&self.room)?, fields::seq("seq", self.seq)?);
         let (size, after) = (fields::page_size(self.page_size)? as usize, fields::page_token(&self.page_token)?);
         let page = cx.room(room, move |rows| read::reactors::reactors(rows, person, (room, seq), after, size)).await?;
         let people = page
@@ -211,7 +212,7 @@ impl Read for v1::ListReactionsRequest {
 
 impl Read for v1::ListFilesRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListFilesResponse, Status> {
-        let (person, room) = (cx.who.person, fields::room(&self.room)?);
+        let (person, room) = (cx.caller.person, fields::room(&self.room)?);
         let (size, before) = (fields::page_size(self.page_size)? as usize, fields::page_token(&self.page_token)?);
         let page = cx.room(room, move |rows| read::room_files::with_files(rows, person, room, before, size)).await?;
         let events = page.items.iter().map(|entry| event(room, entry)).collect();

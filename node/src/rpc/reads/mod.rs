@@ -4,15 +4,15 @@
 pub(super) mod accounts;
 mod acknowledgements;
 mod audit;
+mod audited;
 mod backlog;
 pub(super) mod batch;
 pub(super) mod contacts;
-mod cuts;
-mod looks;
 mod messages;
 mod name_history;
 mod offices;
 mod operators;
+mod partitions;
 mod people;
 mod policy;
 mod proofs;
@@ -67,7 +67,7 @@ pub(super) struct ReadContext<'a> {
     pub(super) node: &'a Arc<Node>,
     pub(super) view: &'a MetaView,
     pub(super) call: &'a wire::NodeCall,
-    pub(super) who: Principal,
+    pub(super) caller: Principal,
     /// Whether the caller is a bot whose owner is deactivated.
     pub(super) is_ownerless: bool,
     /// Set if the shard's leader is unreachable and the caller accepts this replica's stale rows. The value is the time
@@ -82,7 +82,7 @@ impl ReadContext<'_> {
     pub(super) fn shard(&self) -> Result<ShardHandle, Status> {
         match self.inline {
             Some(inline) => Ok(inline.shard.clone()),
-            None => calls::addressed(self.node, self.view, self.call),
+            None => calls::addressed_shard(self.node, self.view, self.call),
         }
     }
 
@@ -108,12 +108,12 @@ impl ReadContext<'_> {
         room: RoomId,
         read: impl FnOnce(&ShardRows) -> Result<Result<T, Refusal>, StoreError> + Send + 'static,
     ) -> Result<T, Status> {
-        let (shard, person) = (self.shard()?, self.who.person);
+        let (shard, person) = (self.shard()?, self.caller.person);
         let rules = shard.clone();
-        let shown = move |rows: &ShardRows| {
-            if rules.shows(rows, person, room, false)? { read(rows) } else { Ok(Err(Refusal::RoomUnknown)) }
+        let read_if_visible = move |rows: &ShardRows| {
+            if rules.is_visible_to(rows, person, room, false)? { read(rows) } else { Ok(Err(Refusal::RoomUnknown)) }
         };
-        self.read(&shard, shown).await
+        self.read(&shard, read_if_visible).await
     }
 
     async fn read<T: Send + 'static>(

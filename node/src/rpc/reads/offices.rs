@@ -16,13 +16,13 @@ use super::{Read, ReadContext};
 use crate::{error::invalid, member::ClusterMember, meta, raft::NodeInfo, rpc::reply};
 
 /// How long an office has to confirm that it is up to date.
-const CONFIRM: Duration = Duration::from_secs(3);
+const CONFIRM_TIMEOUT: Duration = Duration::from_secs(3);
 /// The interval between polls of a node that is behind.
-const ASK_AGAIN: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 impl Read for v1::CheckCommitsRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::CheckCommitsResponse, Status> {
-        let (room, person) = (fields::room(&self.room)?, cx.who.person);
+        let (room, person) = (fields::room(&self.room)?, cx.caller.person);
         if self.seqs.len() > MAX_PAGE {
             return Err(invalid(format!("`seqs` has more than {MAX_PAGE} items; split the request")));
         }
@@ -40,7 +40,7 @@ impl Read for v1::CheckCommitsRequest {
 impl Read for v1::ListUnreachedOfficesRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListUnreachedOfficesResponse, Status> {
         let node = &*cx.node.member;
-        if meta::is_alone(node) {
+        if meta::is_isolated(node) {
             let sites: BTreeSet<String> = node.other_nodes().into_iter().map(|other| other.site).collect();
             let others = sites.into_iter().filter(|site| *site != node.local.site);
             let offices = others.map(|site| v1::UnreachedOffice { site, until: None }).collect();
@@ -60,28 +60,29 @@ impl Read for v1::ListUnreachedOfficesRequest {
 async fn unreached(node: &ClusterMember, site: &str, office: &Office, index: u64) -> Option<v1::UnreachedOffice> {
     let view = node.view()?;
     // Include fenced nodes, because they admit users until their lease expires.
-    let ids = || view.living().filter(|row| row.info.site == site).map(|row| row.info.id);
-    let asked: Vec<_> = ids().filter_map(|id| node.lookup(id)).map(|it| Box::pin(applied(node, it, index))).collect();
-    if asked.is_empty() || tokio::time::timeout(CONFIRM, select_all(asked)).await.is_ok() {
+    let ids = || view.live_nodes().filter(|row| row.info.site == site).map(|row| row.info.id);
+    let polls: Vec<_> =
+        ids().filter_map(|id| node.lookup(id)).map(|it| Box::pin(wait_for_applied(node, it, index))).collect();
+    if polls.is_empty() || tokio::time::timeout(CONFIRM_TIMEOUT, select_all(polls)).await.is_ok() {
         return None;
     }
     // The office may have renewed its lease a moment after its last greeting.
     let silent_for = ids().filter_map(|id| node.registry.silent_for(id)).min().unwrap_or_default();
     let now_us = node.seams.clock.now_us();
-    let left = (Duration::from_secs(office.longest_lease_s(now_us)) + CONFIRM).checked_sub(silent_for)?;
-    Some(v1::UnreachedOffice { site: site.to_owned(), until: Some(timestamp(now_us + left.as_micros() as i64)) })
+    let remaining = (Duration::from_secs(office.longest_lease_s(now_us)) + CONFIRM_TIMEOUT).checked_sub(silent_for)?;
+    Some(v1::UnreachedOffice { site: site.to_owned(), until: Some(timestamp(now_us + remaining.as_micros() as i64)) })
 }
 
 /// Waits until the node `other` has applied `meta` up to `index`.
-async fn applied(node: &ClusterMember, other: NodeInfo, index: u64) {
-    let has_it = |it: &wire::ReplicaState| *it.shard == *ShardId::META.as_bytes() && it.applied_index >= index;
+async fn wait_for_applied(node: &ClusterMember, other: NodeInfo, index: u64) {
+    let is_caught_up = |it: &wire::ReplicaState| *it.shard == *ShardId::META.as_bytes() && it.applied_index >= index;
     loop {
         if let Ok(mut client) = node.peer_clients.client(&other.address)
-            && let Ok(answer) = client.replicas(wire::ReplicasRequest { cluster: node.binding.to_wire() }).await
-            && answer.get_ref().replicas.iter().any(has_it)
+            && let Ok(response) = client.replicas(wire::ReplicasRequest { cluster: node.binding.to_wire() }).await
+            && response.get_ref().replicas.iter().any(is_caught_up)
         {
             return;
         }
-        tokio::time::sleep(ASK_AGAIN).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }

@@ -12,8 +12,9 @@ use crate::{
 impl Read for v1::ListStoppedRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListStoppedResponse, Status> {
         let after = (!self.page_token.is_empty()).then(|| fields::person("page_token", &self.page_token)).transpose();
-        let (found, more) = abuse::stopped(cx.node, cx.who, after, MAX_PAGE).await?;
-        let stopped: Vec<_> = found.iter().map(|(person, stop)| convert::audit::stopped(*person, stop)).collect();
+        let (found, more) = abuse::list_blocked_senders(cx.node, cx.caller, after, MAX_PAGE).await?;
+        let stopped: Vec<_> =
+            found.iter().map(|(person, stop)| convert::audit::blocked_sender(*person, stop)).collect();
         let next_page_token = next_token(&stopped, more, |stopped| stopped.person.clone());
         Ok(v1::ListStoppedResponse { stopped, next_page_token })
     }
@@ -23,12 +24,17 @@ impl Read for v1::ListStoppedRequest {
 impl Read for v1::ListBusiestRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListBusiestResponse, Status> {
         let id = cx.shard()?.id();
-        abuse::only_operators(cx.node, cx.who).await?;
+        abuse::require_operator(cx.node, cx.caller).await?;
         let (since_us, limit) = (audit_fields::time_us("since", self.since)?, limit(self.limit));
-        if since_us < cx.node.member.seams.clock.now_us() - abuse::ALONE_SEES_US {
+        if since_us < cx.node.member.seams.clock.now_us() - abuse::UNSCOPED_LOOKBACK_US {
             return Err(invalid("`since` must be within the last day: older activity is not counted"));
         }
-        audit::note_look(cx.node, cx.who, format!("most active users since {}", convert::timestamp(since_us))).await?;
+        audit::record_list_access(
+            cx.node,
+            cx.caller,
+            format!("most active users since {}", convert::timestamp(since_us)),
+        )
+        .await?;
         let found = cx.rows(move |rows| read::busiest(rows, id, since_us, limit)).await?;
         let people = found.people.into_iter().map(|(person, written)| v1::BusyPerson {
             person: person.to_string(),

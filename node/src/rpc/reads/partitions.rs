@@ -17,10 +17,10 @@ use crate::{
 
 impl Read for v1::ListCutsRequest {
     async fn authorize(&self, cx: &ReadContext<'_>) -> Result<(), Status> {
-        let (who, case, now_us) = (cx.who.person, self.case.clone(), cx.node.member.seams.clock.now_us());
-        let scopes = move |rows: &ShardRows| keeping::scopes(rows, who, &case, now_us, Grant::Reading);
+        let (caller, case, now_us) = (cx.caller.person, self.case.clone(), cx.node.member.seams.clock.now_us());
+        let scopes = move |rows: &ShardRows| keeping::scopes(rows, caller, &case, now_us, Grant::Reading);
         if replica(cx.node)?.read_applied(scopes).await.map_err(reply::reading)?.is_empty() {
-            audit::check_officer(cx.node, cx.who).await?;
+            audit::check_officer(cx.node, cx.caller).await?;
         }
         Ok(())
     }
@@ -30,10 +30,10 @@ impl Read for v1::ListCutsRequest {
         let shard = cx.shard()?.id();
         let shard_name = name_of(cx.view, shard);
         cx.rows(move |rows| {
-            let (found, mut cuts) = (office::cuts(rows, after, size)?, Vec::new());
-            for cut in found.items {
-                let content = read::record(rows, shard, cut.index, 1, 1)?.pop().and_then(|entry| entry.content());
-                let reason = match read::failover::at(rows, shard, cut.index)? {
+            let (found, mut partitions) = (office::partitions(rows, after, size)?, Vec::new());
+            for partition in found.items {
+                let content = read::record(rows, shard, partition.index, 1, 1)?.pop().and_then(|entry| entry.content());
+                let reason = match read::failover::at(rows, shard, partition.index)? {
                     Some(statement) => statement.lost_office().map(|office| {
                         format!("failover: messages written in the office {office} during this period may be lost")
                     }),
@@ -41,19 +41,19 @@ impl Read for v1::ListCutsRequest {
                         .and_then(|bytes| Content::decode(&bytes).ok()?.reason)
                         .map(|reason| stored_text::display_partition(&reason)),
                 };
-                cuts.push(v1::Cut {
+                partitions.push(v1::Cut {
                     shard: shard.to_string(),
                     shard_name: shard_name.clone(),
-                    alone_index: cut.index.to_string(),
-                    back_index: cut.back.map(|back| back.index.to_string()).unwrap_or_default(),
-                    since: Some(timestamp(cut.since_us)),
-                    back: cut.back.map(|back| timestamp(back.time_us)),
+                    alone_index: partition.index.to_string(),
+                    back_index: partition.end.map(|back| back.index.to_string()).unwrap_or_default(),
+                    since: Some(timestamp(partition.since_us)),
+                    back: partition.end.map(|back| timestamp(back.time_us)),
                     reason: reason.unwrap_or_default(),
-                    failover: cut.is_failover(),
+                    failover: partition.is_failover(),
                 });
             }
-            let next_page_token = next_token(&cuts, found.more, |cut| cut.alone_index.clone());
-            Ok(v1::ListCutsResponse { cuts, next_page_token, incomplete: false })
+            let next_page_token = next_token(&partitions, found.more, |partition| partition.alone_index.clone());
+            Ok(v1::ListCutsResponse { cuts: partitions, next_page_token, incomplete: false })
         })
         .await
     }

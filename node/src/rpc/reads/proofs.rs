@@ -5,7 +5,7 @@ use bytes::Bytes;
 use hansard_domain::{
     Refusal, ShardId,
     limits::{MAX_PAGE, MAX_PAGE_BYTES},
-    meta::accounts::audit::{self, Listed, RecordFilter},
+    meta::accounts::audit::{self, ListKind, RecordFilter},
     read,
     tree::Hash,
 };
@@ -28,7 +28,7 @@ use crate::{
 
 /// The maximum number of pages of the audit log of `meta` that one call scans, so that the call is fast however long
 /// the log is.
-pub(super) const PAGES: usize = 20;
+pub(super) const MAX_SCANNED_PAGES: usize = 20;
 
 /// Returns the shard's newest checkpoint, if any, with a consistency proof from the caller's known checkpoint.
 impl Read for v1::GetCheckpointsRequest {
@@ -82,47 +82,47 @@ impl Read for v1::ListRecordHashesRequest {
         if self.subtrees.iter().any(|at| at.index >= size >> at.height) {
             return Err(invalid("the audit log has no such subtree: request only subtrees that a checkpoint covers"));
         }
-        let look = move |rows: &ShardRows| {
+        let query = move |rows: &ShardRows| {
             let mut found = Vec::with_capacity(32 * self.subtrees.len());
             for at in self.subtrees {
                 found.extend(read::subtrees(rows, shard, at.height, at.index, 1)?.concat());
             }
             Ok(found)
         };
-        let found = replica.read_applied(look).await.map_err(reply::reading)?;
+        let found = replica.read_applied(query).await.map_err(reply::reading)?;
         Ok(v1::ListRecordHashesResponse { hashes: found.into() })
     }
 }
 
 /// Returns whether the caller is an operator or records officer, or works on a case.
-pub(super) fn has_to_do_with_record(rows: &ShardRows, principal: Principal) -> Result<bool, StoreError> {
+pub(super) fn has_compliance_role(rows: &ShardRows, principal: Principal) -> Result<bool, StoreError> {
     let own = RecordFilter { person: Some(principal.person), ..RecordFilter::default() };
     Ok(principal.operator
         || audit::is_officer(rows, principal.person)?
-        || !audit::list(rows, Listed::Cases, &own, &[], 1)?.0.is_empty())
+        || !audit::list(rows, ListKind::Cases, &own, &[], 1)?.0.is_empty())
 }
 
 /// Returns the entries in the audit log of `meta` that name voters and signers.
 impl Read for v1::ListSignersRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListSignersResponse, Status> {
-        let (principal, from) = (cx.who, index_of_token(&self.page_token)?);
-        let look = move |rows: &ShardRows| {
-            if !has_to_do_with_record(rows, principal)? {
+        let (principal, from) = (cx.caller, index_of_token(&self.page_token)?);
+        let query = move |rows: &ShardRows| {
+            if !has_compliance_role(rows, principal)? {
                 return Ok(Err(Refusal::NotOfficer));
             }
             let (mut next, mut found) = (from, Vec::new());
-            for _ in 0..PAGES {
+            for _ in 0..MAX_SCANNED_PAGES {
                 let page = read::record(rows, ShardId::META, next, MAX_PAGE, MAX_PAGE_BYTES)?;
                 if page.is_empty() {
                     return Ok(Ok((found, 0)));
                 }
                 next += page.len() as u64;
-                let told = page.iter().filter(|entry| Ledger::is_told_by(entry.header.kind));
-                found.extend(told.map(|entry| Bytes::from(entry.encode())));
+                let signer_entries = page.iter().filter(|entry| Ledger::is_affected_by(entry.header.kind));
+                found.extend(signer_entries.map(|entry| Bytes::from(entry.encode())));
             }
             Ok(Ok((found, next)))
         };
-        let found = replica(cx.node)?.read(look).await.map_err(reply::reading)?;
+        let found = replica(cx.node)?.read(query).await.map_err(reply::reading)?;
         let (entries, next) = found.map_err(status::from_refusal)?;
         Ok(v1::ListSignersResponse { entries, next_page_token: token_of_index(next) })
     }

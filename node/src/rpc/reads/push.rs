@@ -20,7 +20,7 @@ use crate::rpc::people::read_meta;
 
 impl Read for v1::ListPushSubscriptionsRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListPushSubscriptionsResponse, Status> {
-        let (person, now_us) = (cx.who.person, cx.node.member.seams.clock.now_us());
+        let (person, now_us) = (cx.caller.person, cx.node.member.seams.clock.now_us());
         let (sender, found) =
             read_meta(cx.node, move |rows| Ok((push::sender(rows)?, push::subscriptions(rows, person, now_us)?)))
                 .await?;
@@ -36,7 +36,7 @@ impl Read for v1::ListPushSubscriptionsRequest {
 
 impl Read for v1::ListNotificationsRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListNotificationsResponse, Status> {
-        let (person, size) = (cx.who.person, fields::page_size(self.page_size)? as usize);
+        let (person, size) = (cx.caller.person, fields::page_size(self.page_size)? as usize);
         let before = time_position(&self.page_token)?;
         let Listing { items, more } =
             cx.rows(move |rows| nonempty_page(size, |size| notifications(rows, person, before, size))).await?;
@@ -53,7 +53,7 @@ impl Read for v1::ListNotificationsRequest {
 
 impl Read for v1::GetQuietTimesRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::GetQuietTimesResponse, Status> {
-        let (person, room) = (cx.who.person, fields::room(&self.room)?);
+        let (person, room) = (cx.caller.person, fields::room(&self.room)?);
         // This node leads the room's shard, but may not lead `meta`. The local replica is fresh enough, because quiet
         // times are only a hint.
         let meta = cx.node.member.host.replica(ShardId::META).map(|replica| replica.rows());

@@ -57,14 +57,14 @@ fn with_home(cx: &ReadContext<'_>, room: v1::Room) -> v1::Room {
 impl Read for v1::GetRoomRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::GetRoomResponse, Status> {
         let (id, shard, person, is_ownerless) =
-            (fields::room(&self.room)?, cx.shard()?, cx.who.person, cx.is_ownerless);
-        let look = move |rows: &ShardRows| match read::room_view(rows, person, id)? {
+            (fields::room(&self.room)?, cx.shard()?, cx.caller.person, cx.is_ownerless);
+        let query = move |rows: &ShardRows| match read::room_view(rows, person, id)? {
             // The policy also hides the room's current state from former members.
-            _ if !shard.shows(rows, person, id, true)? => Ok(Err(Refusal::RoomUnknown)),
+            _ if !shard.is_visible_to(rows, person, id, true)? => Ok(Err(Refusal::RoomUnknown)),
             Ok(view) => room(&shard, rows, person, view, is_ownerless).map(Ok),
             Err(refusal) => Ok(Err(refusal)),
         };
-        Ok(v1::GetRoomResponse { room: Some(with_home(cx, cx.room(id, look).await?)) })
+        Ok(v1::GetRoomResponse { room: Some(with_home(cx, cx.room(id, query).await?)) })
     }
 }
 
@@ -78,21 +78,21 @@ impl Read for v1::ListRoomsRequest {
             Ok(_) => RoomFilter::Joined,
             Err(_) => Err(fields::field(reason::INVALID_ARGUMENT, "filter", "`filter` has an unknown value"))?,
         };
-        let (person, is_ownerless, mut scanned) = (cx.who.person, cx.is_ownerless, size);
+        let (person, is_ownerless, mut scanned) = (cx.caller.person, cx.is_ownerless, size);
         loop {
             let shard = cx.shard()?;
-            let look = move |rows: &ShardRows| {
+            let query = move |rows: &ShardRows| {
                 let listing = nonempty_page(scanned, |size| read::list_rooms(rows, person, filter, after, size))?;
                 let last = listing.items.last().filter(|_| listing.more).map(|view| view.room);
                 let mut rooms = Vec::new();
                 for view in listing.items {
-                    if filter == RoomFilter::Joined || shard.shows(rows, person, view.room, true)? {
+                    if filter == RoomFilter::Joined || shard.is_visible_to(rows, person, view.room, true)? {
                         rooms.push(room(&shard, rows, person, view, is_ownerless)?);
                     }
                 }
                 Ok((rooms, last))
             };
-            let (mut rooms, last) = cx.rows(look).await?;
+            let (mut rooms, last) = cx.rows(query).await?;
             if !rooms.is_empty() || last.is_none() {
                 let more = last.is_some() || rooms.len() > size;
                 rooms.truncate(size);
@@ -111,11 +111,11 @@ impl Read for v1::ListRoomsRequest {
 impl Read for v1::ListMembersRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListMembersResponse, Status> {
         let (room, size) = (fields::room(&self.room)?, fields::page_size(self.page_size)? as usize);
-        let (person, mut after, mut members) = (cx.who.person, fields::page_token(&self.page_token)?, Vec::new());
+        let (person, mut after, mut members) = (cx.caller.person, fields::page_token(&self.page_token)?, Vec::new());
         // One read skips only a bounded number of former members; the next read queues again and resumes after them.
         loop {
-            let left = size - members.len();
-            let page = cx.room(room, move |rows| read::members(rows, person, room, after, left)).await?;
+            let remaining = size - members.len();
+            let page = cx.room(room, move |rows| read::members(rows, person, room, after, remaining)).await?;
             members.extend(page.items.into_iter().map(|member| v1::Member {
                 person: member.person.to_string(),
                 role: member.role.number().into(),

@@ -10,7 +10,7 @@ use hansard_storage::ShardRows;
 
 use super::{Read, ReadContext, next_token};
 use crate::rpc::{
-    people::{read_as, read_inside},
+    people::{read_as, read_internal},
     visibility::Visibility,
 };
 
@@ -22,29 +22,29 @@ impl Read for v1::GetPicturesRequest {
             return Err(fields::too_long(reason::TOO_MANY_ITEMS, name, count, MAX_PICTURES_AT_ONCE, "items").into());
         }
         let people = fields::people("people", &self.people)?;
-        let look = move |rows: &ShardRows, sight: &Visibility| {
+        let query = move |rows: &ShardRows, visibility: &Visibility| {
             let mut pictures = Vec::new();
             for person in people {
-                if sight.sees(person)?
-                    && let Some(found) = social::face(rows, person)?
-                    && sight.sees_picture(person, ProfileField::Avatar, &found)?
+                if visibility.sees(person)?
+                    && let Some(found) = social::avatar(rows, person)?
+                    && visibility.sees_picture(person, ProfileField::Avatar, &found)?
                 {
                     pictures.push(picture(person.to_string(), found));
                 }
             }
             for name in self.emoji {
                 if let Some(emoji) = social::emoji(rows, &name)?
-                    && !sight.is_from_outside()?
-                    && sight.sees(emoji.creator)?
+                    && !visibility.is_external()?
+                    && visibility.sees(emoji.creator)?
                     && let Some(found) = social::emoji_picture(rows, &name)?
-                    && sight.sees_picture(emoji.creator, ProfileField::Emoji, &found)?
+                    && visibility.sees_picture(emoji.creator, ProfileField::Emoji, &found)?
                 {
                     pictures.push(picture(name, found));
                 }
             }
             Ok(v1::GetPicturesResponse { pictures })
         };
-        read_as(cx.node, cx.who, look).await
+        read_as(cx.node, cx.caller, query).await
     }
 }
 
@@ -61,11 +61,11 @@ impl Read for v1::ListCustomGroupsRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListCustomGroupsResponse, Status> {
         let (size, after) = (fields::page_size(self.page_size)? as usize, fields::page_token(&self.page_token)?);
         let member = (!self.member.is_empty()).then(|| fields::person("member", &self.member)).transpose()?;
-        let caller = cx.who.person;
-        let look = move |rows: &ShardRows, sight: &Visibility| {
+        let caller = cx.caller.person;
+        let query = move |rows: &ShardRows, visibility: &Visibility| {
             let page = social::list_groups(rows, after, size, |group: &CustomGroup| match member {
-                Some(member) if !group.members.contains(&member) || !sight.sees(member)? => Ok(false),
-                _ => sight.sees(group.creator),
+                Some(member) if !group.members.contains(&member) || !visibility.sees(member)? => Ok(false),
+                _ => visibility.sees(group.creator),
             })?;
             let next_page_token = next_token(&page.items, page.more, |(id, _)| id.to_string());
             let mut groups = Vec::with_capacity(page.items.len());
@@ -81,7 +81,7 @@ impl Read for v1::ListCustomGroupsRequest {
             }
             Ok(v1::ListCustomGroupsResponse { groups, next_page_token })
         };
-        Ok(read_inside(cx.node, cx.who, look).await?.unwrap_or_default())
+        Ok(read_internal(cx.node, cx.caller, query).await?.unwrap_or_default())
     }
 }
 
@@ -92,16 +92,16 @@ impl Read for v1::ListEmojiRequest {
         if after.as_deref().is_some_and(|name| !social::is_handle(name)) {
             return Err(fields::bad_page_token().into());
         }
-        let look = move |rows: &ShardRows, sight: &Visibility| {
-            let page = social::list_emoji(rows, after.as_deref(), size, |emoji| sight.sees(emoji.creator))?;
+        let query = move |rows: &ShardRows, visibility: &Visibility| {
+            let page = social::list_emoji(rows, after.as_deref(), size, |emoji| visibility.sees(emoji.creator))?;
             let next_page_token = next_token(&page.items, page.more, |emoji| emoji.name.clone());
-            let shown = |CustomEmoji { name, creator, digest }| v1::CustomEmoji {
+            let to_wire = |CustomEmoji { name, creator, digest }| v1::CustomEmoji {
                 name,
                 creator: creator.to_string(),
                 digest: digest.to_string(),
             };
-            Ok(v1::ListEmojiResponse { emoji: page.items.into_iter().map(shown).collect(), next_page_token })
+            Ok(v1::ListEmojiResponse { emoji: page.items.into_iter().map(to_wire).collect(), next_page_token })
         };
-        Ok(read_inside(cx.node, cx.who, look).await?.unwrap_or_default())
+        Ok(read_internal(cx.node, cx.caller, query).await?.unwrap_or_default())
     }
 }

@@ -65,7 +65,7 @@ impl Read for v1::SyncRoomsRequest {
         let comparison = Comparison {
             home: place.and_then(|place| place.home.as_ref()).map(|home| home.site.clone()).unwrap_or_default(),
             as_of_us: cx.as_of_us,
-            person: cx.who.person,
+            person: cx.caller.person,
             is_ownerless: cx.is_ownerless,
             shard,
             known,
@@ -91,7 +91,7 @@ fn list_versions(rows: &ShardRows, user: PersonId) -> Result<BTreeMap<RoomId, [u
         add(1, item.room, &item.schedule, item.entry.as_ref());
     }
     for item in read::acknowledgements::unacknowledged(rows, user, None, MAX_PAGE)?.items {
-        add(2, item.room, &item.request.asked_seq, Some(&item.entry));
+        add(2, item.room, &item.request.requested_seq, Some(&item.entry));
     }
     Ok(versions)
 }

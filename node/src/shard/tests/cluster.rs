@@ -29,11 +29,11 @@ pub(super) const ROOM: RoomId = RoomId::from_bytes([0x70; 16]);
 pub(super) const ANN: PersonId = PersonId::from_bytes([0xa0; 16]);
 pub(super) const BEN: PersonId = PersonId::from_bytes([0xb0; 16]);
 /// The timeout of all waits: longer than any election or catch-up takes on a busy machine.
-pub(super) const PATIENCE: Duration = Duration::from_secs(30);
+pub(super) const TIMEOUT: Duration = Duration::from_secs(30);
 
 pub(super) struct TestNode {
     pub(super) info: NodeInfo,
-    place: TestStore,
+    backing: TestStore,
     /// The node's clock, and the times that its peers report.
     pub(super) clocks: Arc<Clocks>,
     peers: Option<Arc<Peers>>,
@@ -56,8 +56,8 @@ impl TestNode {
     }
 
     /// Waits until this node's failure detector reports `other` as `lost` (or as not lost).
-    pub(super) async fn holds_lost(&self, other: &NodeInfo, lost: bool) {
-        let until = tokio::time::Instant::now() + PATIENCE;
+    pub(super) async fn wait_lost(&self, other: &NodeInfo, lost: bool) {
+        let until = tokio::time::Instant::now() + TIMEOUT;
         while self.lost(other) != lost {
             assert!(tokio::time::Instant::now() < until, "node {} is not seen to be lost: {lost}", other.id);
             tokio::time::sleep(Duration::from_millis(5)).await;
@@ -66,7 +66,7 @@ impl TestNode {
 
     /// Returns the node's data directory.
     pub(super) fn folder(&self) -> &Path {
-        self.place.folder()
+        self.backing.folder()
     }
 
     fn is_up(&self) -> bool {
@@ -93,7 +93,7 @@ impl Cluster {
             let info = NodeInfo { id, name: format!("n{id}"), site: format!("s{id}"), address: format!("n{id}:1") };
             nodes.push(TestNode {
                 info,
-                place: TestStore::of_node(id, kind),
+                backing: TestStore::of_node(id, kind),
                 clocks: Arc::default(),
                 peers: None,
                 host: None,
@@ -104,13 +104,13 @@ impl Cluster {
         for index in 0..cluster.nodes.len() {
             cluster.boot(index).await;
         }
-        cluster.introduce().await;
+        cluster.connect_all().await;
         cluster
     }
 
     /// Waits until all nodes are connected to each other, so that the first election succeeds without a retry.
-    async fn introduce(&self) {
-        let until = tokio::time::Instant::now() + PATIENCE;
+    async fn connect_all(&self) {
+        let until = tokio::time::Instant::now() + TIMEOUT;
         for here in self.nodes.iter().filter_map(|node| node.peers.as_ref()) {
             for there in &self.nodes {
                 here.update(there.info.clone());
@@ -141,7 +141,7 @@ impl Cluster {
     /// Starts a node from the data on its disk.
     pub(super) async fn boot(&mut self, index: usize) {
         let node = &mut self.nodes[index];
-        let store = node.place.open();
+        let store = node.backing.open();
         let handshake = Handshake::default();
         handshake.set(ClusterId::from_bytes([1; 16]));
         let transport = self.net.of(&node.info.address);
@@ -159,8 +159,8 @@ impl Cluster {
         let host = host.expect("a host");
         let listener = transport.listen(&node.info.address).await.expect("listens");
         let (transfers, detector) = (host.transfers(), peers.detector().clone());
-        let door = Arc::new(Door { host: Arc::downgrade(&host), transfers, detector });
-        let server = PeerServiceServer::new(Serves(door)).max_decoding_message_size(MAX_MESSAGE_BYTES);
+        let weak_host = Arc::new(WeakHost { host: Arc::downgrade(&host), transfers, detector });
+        let server = PeerServiceServer::new(ConsensusService(weak_host)).max_decoding_message_size(MAX_MESSAGE_BYTES);
         let serving =
             tonic::transport::Server::builder().add_service(server).serve_with_incoming(incoming(listener, None));
         node.server = Some(tokio::spawn(async move { drop(serving.await) }));
@@ -170,13 +170,13 @@ impl Cluster {
 
     /// Simulates a power failure: the node neither transfers its leaderships nor flushes.
     pub(super) async fn kill(&mut self, index: usize) {
-        self.net.cut(&self.nodes[index].info.address);
+        self.net.partition(&self.nodes[index].info.address);
         self.take_down(index).await;
     }
 
     /// Simulates a process exit on a machine that stays up, and so refuses connections.
-    pub(super) async fn end(&mut self, index: usize) {
-        self.net.end(&self.nodes[index].info.address);
+    pub(super) async fn exit_process(&mut self, index: usize) {
+        self.net.exit_process(&self.nodes[index].info.address);
         self.take_down(index).await;
     }
 
@@ -185,12 +185,12 @@ impl Cluster {
         node.server.take().expect("the node runs").abort();
         node.peers.take().expect("the node runs").close();
         let host = node.host.take().expect("the node runs");
-        node.place.crash();
+        node.backing.crash();
         for shard in host.shards() {
             host.stop(shard).await.expect("stops");
         }
         drop(host);
-        node.place.wait_closed().await;
+        node.backing.wait_closed().await;
     }
 
     /// Stops all nodes. A real store aborts the process if its directory is deleted while it is open.
@@ -210,14 +210,15 @@ impl Cluster {
 
     /// Waits for a serving leader, and returns its index.
     pub(super) async fn leader(&self) -> usize {
-        self.leader_but(usize::MAX).await
+        self.leader_except(usize::MAX).await
     }
 
     /// Waits for a serving leader other than `except`, and returns its index.
-    pub(super) async fn leader_but(&self, not: usize) -> usize {
-        let until = tokio::time::Instant::now() + PATIENCE;
+    pub(super) async fn leader_except(&self, except: usize) -> usize {
+        let until = tokio::time::Instant::now() + TIMEOUT;
         while tokio::time::Instant::now() < until {
-            for (index, node) in self.nodes.iter().enumerate().filter(|(index, node)| *index != not && node.is_up()) {
+            for (index, node) in self.nodes.iter().enumerate().filter(|(index, node)| *index != except && node.is_up())
+            {
                 if node.host().get(SHARD).is_some_and(|shard| shard.leadership().borrow().serving) {
                     return index;
                 }
@@ -234,7 +235,7 @@ impl Cluster {
 
     /// Submits a request to the current leader, retrying with the same id until there is an outcome.
     pub(super) async fn submit(&self, request: &ProposeRequest) -> Outcome {
-        let until = tokio::time::Instant::now() + PATIENCE;
+        let until = tokio::time::Instant::now() + TIMEOUT;
         loop {
             let leader = self.leader().await;
             match self.nodes[leader].shard().submit(request.clone()).await {
@@ -248,9 +249,9 @@ impl Cluster {
     }
 
     /// Waits until `condition` holds.
-    pub(super) async fn until(&self, what: &str, mut is_so: impl FnMut() -> bool) {
-        let until = tokio::time::Instant::now() + PATIENCE;
-        while !is_so() {
+    pub(super) async fn until(&self, what: &str, mut condition: impl FnMut() -> bool) {
+        let until = tokio::time::Instant::now() + TIMEOUT;
+        while !condition() {
             assert!(tokio::time::Instant::now() < until, "timed out waiting until {what}");
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
@@ -259,7 +260,7 @@ impl Cluster {
     /// Waits until all running replicas have applied the same entries, asserts that their audit logs are equal, and
     /// returns their status.
     pub(super) async fn settled(&self) -> ReplicaStatus {
-        let until = tokio::time::Instant::now() + PATIENCE;
+        let until = tokio::time::Instant::now() + TIMEOUT;
         loop {
             let up = self.nodes.iter().filter(|node| node.is_up());
             let all: Vec<ReplicaStatus> =
@@ -291,7 +292,7 @@ pub(super) fn create(room: RoomId, actor: PersonId, id: u64) -> ProposeRequest {
     request(actor, id, Action::CreateRoom { room, visibility: Visibility::Private, peer: None }, &content)
 }
 
-pub(super) fn say(id: u64, text: &str) -> ProposeRequest {
+pub(super) fn message(id: u64, text: &str) -> ProposeRequest {
     request(ANN, id, Action::SendMessage { room: ROOM }, &Content::text(text))
 }
 
@@ -304,23 +305,23 @@ pub(super) fn seq(outcome: Outcome) -> u64 {
 
 /// A weak reference to a host, for connections. A real process takes its connections with it when killed, so open
 /// connections must not keep a test's host alive.
-struct Door {
+struct WeakHost {
     host: Weak<ShardHost>,
     transfers: Arc<Transfers>,
     detector: Arc<Detector>,
 }
 
-impl Groups for Door {
+impl Groups for WeakHost {
     fn group(&self, shard: ShardId) -> Option<Group> {
         self.host.upgrade()?.group(shard)
     }
 
-    fn floor(&self, shard: ShardId) -> Option<LogId> {
-        self.host.upgrade()?.floor(shard)
+    fn min_candidate_log_id(&self, shard: ShardId) -> Option<LogId> {
+        self.host.upgrade()?.min_candidate_log_id(shard)
     }
 }
 
-impl Stores for Door {
+impl Stores for WeakHost {
     fn store(&self, shard: ShardId) -> Option<ShardStore> {
         self.host.upgrade()?.store(shard)
     }
@@ -331,21 +332,21 @@ impl Stores for Door {
 }
 
 /// Implements only the consensus methods of the peer service.
-struct Serves(Arc<Door>);
+struct ConsensusService(Arc<WeakHost>);
 
-type Answers = Pin<Box<dyn Stream<Item = Result<wire::ConsensusResponse, Status>> + Send>>;
+type ResponseStream = Pin<Box<dyn Stream<Item = Result<wire::ConsensusResponse, Status>> + Send>>;
 
 #[tonic::async_trait]
-impl PeerService for Serves {
-    type ConsensusStream = Answers;
+impl PeerService for ConsensusService {
+    type ConsensusStream = ResponseStream;
 
     async fn consensus(
         &self,
         request: Request<Streaming<wire::ConsensusRequest>>,
-    ) -> Result<Response<Answers>, Status> {
+    ) -> Result<Response<ResponseStream>, Status> {
         let from = handshake::node(request.metadata(), handshake::FROM).expect("peers name themselves");
-        let standing = self.0.detector.opened(from);
-        Ok(Response::new(Box::pin(service::consensus(self.0.clone(), standing, request.into_inner()))))
+        let inbound = self.0.detector.opened(from);
+        Ok(Response::new(Box::pin(service::consensus(self.0.clone(), inbound, request.into_inner()))))
     }
 
     async fn install_snapshot(

@@ -5,16 +5,16 @@ use std::time::Duration;
 
 use hansard_domain::Shard;
 
-use super::cluster::{Cluster, ROOM, SHARD, say, seq, tuning};
+use super::cluster::{Cluster, ROOM, SHARD, message, seq, tuning};
 use crate::raft::service::Stores;
 use crate::raft::test_store::Kind;
 
 const SECRET: &str = "this stays between us";
 
 /// Whether any file under `folder` contains `text`.
-fn holds(folder: &Path, text: &str) -> bool {
+fn contains(folder: &Path, text: &str) -> bool {
     let found = |path: &Path| match path.is_dir() {
-        true => holds(path, text),
+        true => contains(path, text),
         false => std::fs::read(path).is_ok_and(|bytes| bytes.windows(text.len()).any(|at| at == text.as_bytes())),
     };
     std::fs::read_dir(folder).expect("a folder").any(|entry| found(&entry.expect("an entry").path()))
@@ -24,7 +24,7 @@ fn holds(folder: &Path, text: &str) -> bool {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn idle_cluster_scrubs_erased_data_from_disk() {
     let cluster = Cluster::with_room(Kind::Real, tuning()).await;
-    assert_eq!(seq(cluster.submit(&say(2, SECRET)).await), 2);
+    assert_eq!(seq(cluster.submit(&message(2, SECRET)).await), 2);
     cluster.settled().await;
     // Erase the message on each replica, as applying an erasure command would.
     for node in &cluster.nodes {
@@ -33,15 +33,16 @@ async fn idle_cluster_scrubs_erased_data_from_disk() {
         let applied = rules.erase_for_tests(&rows, ROOM, 2).expect("valid rows");
         let mark = rows.applied().expect("something is applied");
         rows.commit_erasing(applied.changes, mark, &applied.erased).expect("committed");
-        assert!(holds(node.folder(), SECRET), "the log still contains the text");
+        assert!(contains(node.folder(), SECRET), "the log still contains the text");
     }
     let within = Duration::from_secs(4);
-    let tasks: Vec<_> = cluster.nodes.iter().map(|node| tokio::spawn(node.host().clone().forget(within))).collect();
-    let has_forgotten = || cluster.nodes.iter().all(|node| !node.host().whole_store().has_to_forget());
-    cluster.until("the erased data is scrubbed", has_forgotten).await;
-    assert!(cluster.nodes.iter().all(|node| !holds(node.folder(), SECRET)));
+    let tasks: Vec<_> =
+        cluster.nodes.iter().map(|node| tokio::spawn(node.host().clone().scrub_erased_data(within))).collect();
+    let is_scrubbed = || cluster.nodes.iter().all(|node| !node.host().node_store().needs_scrub());
+    cluster.until("the erased data is scrubbed", is_scrubbed).await;
+    assert!(cluster.nodes.iter().all(|node| !contains(node.folder(), SECRET)));
     tasks.into_iter().for_each(|task| task.abort());
-    assert_eq!(seq(cluster.submit(&say(3, "later")).await), 3);
+    assert_eq!(seq(cluster.submit(&message(3, "later")).await), 3);
     cluster.settled().await;
     cluster.close().await;
 }

@@ -7,7 +7,7 @@ use futures_util::{TryStreamExt, stream};
 use openraft::storage::{RaftLogReader, RaftLogStorageExt, RaftStateMachine};
 use tokio::sync::watch;
 
-use super::cluster::{Cluster, PATIENCE, SHARD, say, seq, tuning};
+use super::cluster::{Cluster, SHARD, TIMEOUT, message, seq, tuning};
 use crate::raft::service::Stores;
 use crate::raft::test_store::{Kind, TestStore};
 use crate::raft::{LogStore, NoSink, Progress, StateMachine, Tuning};
@@ -16,14 +16,14 @@ use crate::raft::{LogStore, NoSink, Progress, StateMachine, Tuning};
 const LOG_BYTES: u64 = 8 << 20;
 /// The number of 16,000-byte messages. They total twice the log's limit, but are far too few entries to trigger a
 /// snapshot.
-const LONG: u64 = 1_000;
+const LONG_MESSAGES: u64 = 1_000;
 
 /// Waits until a node's log is within its limit, and returns its first and last index.
-async fn is_bounded(cluster: &Cluster, node: usize) -> (u64, u64) {
-    let until = tokio::time::Instant::now() + PATIENCE;
+async fn wait_until_bounded(cluster: &Cluster, node: usize) -> (u64, u64) {
+    let until = tokio::time::Instant::now() + TIMEOUT;
     let host = cluster.nodes[node].host();
-    while !host.log_beyond().is_empty() {
-        assert!(tokio::time::Instant::now() < until, "node {node} keeps {:?}", host.log_beyond());
+    while !host.excess_log().is_empty() {
+        assert!(tokio::time::Instant::now() < until, "node {node} keeps {:?}", host.excess_log());
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
     let bounds = host.store(SHARD).expect("it hosts the shard").log().bounds();
@@ -35,22 +35,22 @@ async fn is_bounded(cluster: &Cluster, node: usize) -> (u64, u64) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn log_is_purged_to_its_limit_despite_a_stopped_replica() {
     let mut cluster = Cluster::with_room(Kind::Simulated, Tuning { log_bytes: LOG_BYTES, ..tuning() }).await;
-    let away = (cluster.leader().await + 1) % 3;
-    cluster.kill(away).await;
-    for id in 0..LONG {
-        seq(cluster.submit(&say(100 + id, &"long".repeat(4_000))).await);
+    let stopped = (cluster.leader().await + 1) % 3;
+    cluster.kill(stopped).await;
+    for id in 0..LONG_MESSAGES {
+        seq(cluster.submit(&message(100 + id, &"long".repeat(4_000))).await);
     }
-    let here: Vec<usize> = (0..3).filter(|node| *node != away).collect();
-    let hosts = here.iter().map(|node| cluster.nodes[*node].host().clone());
+    let running: Vec<usize> = (0..3).filter(|node| *node != stopped).collect();
+    let hosts = running.iter().map(|node| cluster.nodes[*node].host().clone());
     let bounding: Vec<_> = hosts.map(|host| tokio::spawn(host.bound_log())).collect();
-    for node in here {
-        let (first, last) = is_bounded(&cluster, node).await;
-        assert!(last >= LONG, "{last}");
-        assert!(first > LONG / 4 && first <= last, "entries {first} to {last} are kept");
+    for node in running {
+        let (first, last) = wait_until_bounded(&cluster, node).await;
+        assert!(last >= LONG_MESSAGES, "{last}");
+        assert!(first > LONG_MESSAGES / 4 && first <= last, "entries {first} to {last} are kept");
     }
-    cluster.revive(away).await;
+    cluster.revive(stopped).await;
     let status = cluster.settled().await;
-    assert_eq!(status.record.size, 1 + LONG);
+    assert_eq!(status.record.size, 1 + LONG_MESSAGES);
     bounding.into_iter().for_each(|task| task.abort());
 }
 
@@ -58,7 +58,7 @@ async fn log_is_purged_to_its_limit_despite_a_stopped_replica() {
 async fn long_log_is_replayed_without_loading_it_into_memory() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
     for id in 0..400 {
-        seq(cluster.submit(&say(100 + id, &"long".repeat(4_000))).await);
+        seq(cluster.submit(&message(100 + id, &"long".repeat(4_000))).await);
     }
     let expected = cluster.settled().await.record;
     let mut original = LogStore::new(cluster.nodes[0].host().store(SHARD).unwrap().log(), 1 << 20);
@@ -82,7 +82,7 @@ async fn long_log_is_replayed_without_loading_it_into_memory() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn reopened_group_has_flushed_all_applied_rows() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
-    seq(cluster.submit(&say(100, "applied, but not flushed")).await);
+    seq(cluster.submit(&message(100, "applied, but not flushed")).await);
     let host = cluster.nodes[cluster.leader().await].host();
     let rows = host.store(SHARD).expect("it hosts the shard").rows();
     host.stop(SHARD).await.expect("it stops");

@@ -2,13 +2,13 @@
 
 mod changes;
 mod cluster;
+mod disk_scrub;
 mod faults;
-mod forgetting;
 mod levels;
 mod log_bound;
 mod net;
 mod policy_cost;
 mod proposals;
-mod returned;
+mod recreated_replica;
 mod succession;
 mod transfers;

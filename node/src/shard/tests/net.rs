@@ -18,29 +18,29 @@ const BUFFER: usize = 1 << 20;
 #[derive(Default)]
 struct State {
     listeners: HashMap<String, mpsc::UnboundedSender<BoxIo>>,
-    cut: HashSet<String>,
+    partitioned: HashSet<String>,
     moved: HashSet<String>,
-    parted: HashSet<[String; 2]>,
-    connections: Vec<([String; 2], Arc<Fate>)>,
+    partitioned_pairs: HashSet<[String; 2]>,
+    connections: Vec<([String; 2], Arc<Control>)>,
     /// The one-way latency between pairs of nodes. It is zero for pairs that are not listed.
-    distances: HashMap<[String; 2], Duration>,
+    latencies: HashMap<[String; 2], Duration>,
 }
 
 impl State {
     fn refuses(&self, from: &str, to: &str) -> bool {
-        self.cut.contains(from)
-            || self.cut.contains(to)
+        self.partitioned.contains(from)
+            || self.partitioned.contains(to)
             || self.moved.contains(to)
-            || self.parted.contains(&pair(from, to))
+            || self.partitioned_pairs.contains(&pair(from, to))
     }
 
-    fn decide(&mut self, what: Life, hit: impl Fn(&[String; 2]) -> bool) {
-        self.connections.retain(|(ends, fate)| {
+    fn set_health(&mut self, health: Health, hit: impl Fn(&[String; 2]) -> bool) {
+        self.connections.retain(|(ends, control)| {
             let hit = hit(ends);
             if hit {
-                fate.decide(what);
+                control.set_health(health);
             }
-            !hit || what != Life::Broken
+            !hit || health != Health::Broken
         });
     }
 }
@@ -52,7 +52,7 @@ fn pair(a: &str, b: &str) -> [String; 2] {
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-enum Life {
+enum Health {
     #[default]
     Alive,
     /// Data is dropped, and neither end gets an error.
@@ -63,54 +63,54 @@ enum Life {
 
 /// A direction on a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Way {
+pub(super) enum Direction {
     /// From the connecting node to the listening node.
-    There,
+    ToListener,
     /// From the listening node to the connecting node.
-    Back,
+    ToDialler,
 }
 
 /// The fault injection controls of one connection.
-struct Fate {
+struct Control {
     /// The address of the connecting node.
     dialler: String,
-    verdict: Mutex<Verdict>,
+    state: Mutex<ControlState>,
 }
 
 #[derive(Default)]
-struct Verdict {
-    life: Life,
+struct ControlState {
+    health: Health,
     /// The directions in which data is held back.
-    held: HashSet<Way>,
+    held: HashSet<Direction>,
     wakers: Vec<Waker>,
 }
 
-impl Fate {
-    fn new(dialler: &str) -> Arc<Fate> {
-        Arc::new(Fate { dialler: dialler.to_owned(), verdict: Mutex::default() })
+impl Control {
+    fn new(dialler: &str) -> Arc<Control> {
+        Arc::new(Control { dialler: dialler.to_owned(), state: Mutex::default() })
     }
 
-    fn decide(&self, what: Life) {
-        let mut fate = self.verdict.lock().unwrap();
-        fate.life = what;
-        fate.wakers.drain(..).for_each(Waker::wake);
+    fn set_health(&self, health: Health) {
+        let mut control = self.state.lock().unwrap();
+        control.health = health;
+        control.wakers.drain(..).for_each(Waker::wake);
     }
 
-    fn hold(&self, way: Way, held: bool) {
-        let mut fate = self.verdict.lock().unwrap();
-        let _ = if held { fate.held.insert(way) } else { fate.held.remove(&way) };
-        fate.wakers.drain(..).for_each(Waker::wake);
+    fn hold(&self, direction: Direction, held: bool) {
+        let mut control = self.state.lock().unwrap();
+        let _ = if held { control.held.insert(direction) } else { control.held.remove(&direction) };
+        control.wakers.drain(..).for_each(Waker::wake);
     }
 
-    fn look(&self, cx: &Context<'_>) -> Life {
-        let mut fate = self.verdict.lock().unwrap();
-        fate.wakers.retain(|waker| !waker.will_wake(cx.waker()));
-        fate.wakers.push(cx.waker().clone());
-        fate.life
+    fn poll_health(&self, cx: &Context<'_>) -> Health {
+        let mut control = self.state.lock().unwrap();
+        control.wakers.retain(|waker| !waker.will_wake(cx.waker()));
+        control.wakers.push(cx.waker().clone());
+        control.health
     }
 
-    fn holds(&self, way: Way) -> bool {
-        self.verdict.lock().unwrap().held.contains(&way)
+    fn holds(&self, direction: Direction) -> bool {
+        self.state.lock().unwrap().held.contains(&direction)
     }
 }
 
@@ -125,60 +125,61 @@ impl MemNet {
     }
 
     /// Sets the one-way latency between two nodes for new connections. It also delays connection refusals.
-    pub(super) fn place(&self, a: &str, b: &str, distance: Duration) {
-        self.0.lock().unwrap().distances.insert(pair(a, b), distance);
+    pub(super) fn set_latency(&self, a: &str, b: &str, latency: Duration) {
+        self.0.lock().unwrap().latencies.insert(pair(a, b), latency);
     }
 
     /// Partitions a node from all others. Its existing connections go silent.
-    pub(super) fn cut(&self, address: &str) {
+    pub(super) fn partition(&self, address: &str) {
         let mut state = self.0.lock().unwrap();
-        state.cut.insert(address.to_owned());
-        state.decide(Life::Silent, |ends| ends.iter().any(|end| end == address));
+        state.partitioned.insert(address.to_owned());
+        state.set_health(Health::Silent, |ends| ends.iter().any(|end| end == address));
     }
 
     /// Simulates a process exit: the node's connections break, and its address refuses new ones.
-    pub(super) fn end(&self, address: &str) {
-        self.0.lock().unwrap().cut.insert(address.to_owned());
-        self.shake(address);
+    pub(super) fn exit_process(&self, address: &str) {
+        self.0.lock().unwrap().partitioned.insert(address.to_owned());
+        self.break_connections(address);
     }
 
     /// Simulates a move to an address that the other nodes do not know. The node can still connect to them.
     pub(super) fn move_away(&self, address: &str) {
         self.0.lock().unwrap().moved.insert(address.to_owned());
-        self.shake(address);
+        self.break_connections(address);
     }
 
     /// Breaks all connections of a node.
-    pub(super) fn shake(&self, address: &str) {
-        self.0.lock().unwrap().decide(Life::Broken, |ends| ends.iter().any(|end| end == address));
+    pub(super) fn break_connections(&self, address: &str) {
+        self.0.lock().unwrap().set_health(Health::Broken, |ends| ends.iter().any(|end| end == address));
     }
 
     /// Partitions two nodes from each other.
-    pub(super) fn part(&self, a: &str, b: &str) {
+    pub(super) fn partition_pair(&self, a: &str, b: &str) {
         let mut state = self.0.lock().unwrap();
-        let parted = pair(a, b);
-        state.decide(Life::Silent, |ends| *ends == parted);
-        state.parted.insert(parted);
+        let ends_of_pair = pair(a, b);
+        state.set_health(Health::Silent, |ends| *ends == ends_of_pair);
+        state.partitioned_pairs.insert(ends_of_pair);
     }
 
     /// Heals the partition between two nodes. Their old connections break, so that they reconnect.
     pub(super) fn rejoin(&self, a: &str, b: &str) {
         let mut state = self.0.lock().unwrap();
-        let parted = pair(a, b);
-        state.parted.remove(&parted);
-        state.decide(Life::Broken, |ends| *ends == parted);
+        let ends_of_pair = pair(a, b);
+        state.partitioned_pairs.remove(&ends_of_pair);
+        state.set_health(Health::Broken, |ends| *ends == ends_of_pair);
     }
 
     /// Holds back or releases the data in one direction, on the existing connections that `from` opened to `to`.
-    pub(super) fn hold(&self, from: &str, to: &str, way: Way, held: bool) {
+    pub(super) fn hold(&self, from: &str, to: &str, direction: Direction, held: bool) {
         let state = self.0.lock().unwrap();
-        let stand = state.connections.iter().filter(|(ends, fate)| *ends == pair(from, to) && fate.dialler == from);
-        stand.for_each(|(_, fate)| fate.hold(way, held));
+        let matching =
+            state.connections.iter().filter(|(ends, control)| *ends == pair(from, to) && control.dialler == from);
+        matching.for_each(|(_, control)| control.hold(direction, held));
     }
 
     /// Lets a partitioned or exited node make and accept new connections again.
     pub(super) fn heal(&self, address: &str) {
-        self.0.lock().unwrap().cut.remove(address);
+        self.0.lock().unwrap().partitioned.remove(address);
     }
 }
 
@@ -190,22 +191,23 @@ struct MemTransport {
 impl Transport for MemTransport {
     fn connect(&self, address: &str) -> BoxFuture<'static, io::Result<BoxIo>> {
         let mut state = self.net.0.lock().unwrap();
-        let distance = state.distances.get(&pair(&self.me, address)).copied().unwrap_or_default();
+        let latency = state.latencies.get(&pair(&self.me, address)).copied().unwrap_or_default();
         let refused = || io::Error::from(io::ErrorKind::ConnectionRefused);
         let result = if state.refuses(&self.me, address) {
             Err(refused())
         } else if let Some(listener) = state.listeners.get(address) {
-            let fate = Fate::new(&self.me);
+            let control = Control::new(&self.me);
             let (near, far) = tokio::io::duplex(BUFFER);
-            let far = Box::new(MemIo { inner: far, fate: fate.clone(), reads: Way::There });
+            let far = Box::new(MemIo { inner: far, control: control.clone(), reads: Direction::ToListener });
             let sent = listener.send(far);
-            state.connections.push((pair(&self.me, address), fate.clone()));
-            sent.map(|()| far_away(MemIo { inner: near, fate, reads: Way::Back }, distance)).map_err(|_| refused())
+            state.connections.push((pair(&self.me, address), control.clone()));
+            sent.map(|()| with_latency(MemIo { inner: near, control, reads: Direction::ToDialler }, latency))
+                .map_err(|_| refused())
         } else {
             Err(refused())
         };
         Box::pin(async move {
-            tokio::time::sleep(distance * 2).await;
+            tokio::time::sleep(latency * 2).await;
             result
         })
     }
@@ -239,9 +241,9 @@ impl Listener for MemListener {
 /// One end of an in-memory connection. During a partition it goes silent without reporting an error.
 struct MemIo {
     inner: DuplexStream,
-    fate: Arc<Fate>,
+    control: Arc<Control>,
     /// The direction that this end reads.
-    reads: Way,
+    reads: Direction,
 }
 
 fn broken() -> io::Error {
@@ -250,21 +252,21 @@ fn broken() -> io::Error {
 
 impl AsyncRead for MemIo {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        match self.fate.look(cx) {
-            Life::Alive if self.fate.holds(self.reads) => Poll::Pending,
-            Life::Alive => Pin::new(&mut self.inner).poll_read(cx, buf),
-            Life::Silent => Poll::Pending,
-            Life::Broken => Poll::Ready(Err(broken())),
+        match self.control.poll_health(cx) {
+            Health::Alive if self.control.holds(self.reads) => Poll::Pending,
+            Health::Alive => Pin::new(&mut self.inner).poll_read(cx, buf),
+            Health::Silent => Poll::Pending,
+            Health::Broken => Poll::Ready(Err(broken())),
         }
     }
 }
 
 impl AsyncWrite for MemIo {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
-        match self.fate.look(cx) {
-            Life::Alive => Pin::new(&mut self.inner).poll_write(cx, bytes),
-            Life::Silent => Poll::Ready(Ok(bytes.len())),
-            Life::Broken => Poll::Ready(Err(broken())),
+        match self.control.poll_health(cx) {
+            Health::Alive => Pin::new(&mut self.inner).poll_write(cx, bytes),
+            Health::Silent => Poll::Ready(Ok(bytes.len())),
+            Health::Broken => Poll::Ready(Err(broken())),
         }
     }
 
@@ -278,20 +280,24 @@ impl AsyncWrite for MemIo {
 }
 
 /// Wraps a connection so that data is delayed by `latency` in both directions.
-fn far_away(io: MemIo, distance: Duration) -> BoxIo {
-    if distance.is_zero() {
+fn with_latency(io: MemIo, latency: Duration) -> BoxIo {
+    if latency.is_zero() {
         return Box::new(io);
     }
     let (near, inner) = tokio::io::duplex(BUFFER);
     let (from_near, to_near) = tokio::io::split(inner);
     let (from_far, to_far) = tokio::io::split(io);
-    tokio::spawn(travel(from_near, to_far, distance));
-    tokio::spawn(travel(from_far, to_near, distance));
+    tokio::spawn(copy_delayed(from_near, to_far, latency));
+    tokio::spawn(copy_delayed(from_far, to_near, latency));
     Box::new(near)
 }
 
 /// Copies one direction of a connection, delaying each piece and the end of the stream by `latency`.
-async fn travel(mut from: impl AsyncRead + Unpin, mut to: impl AsyncWrite + Unpin + Send + 'static, way: Duration) {
+async fn copy_delayed(
+    mut from: impl AsyncRead + Unpin,
+    mut to: impl AsyncWrite + Unpin + Send + 'static,
+    latency: Duration,
+) {
     let (held, mut due) = mpsc::unbounded_channel::<(Instant, Vec<u8>)>();
     tokio::spawn(async move {
         while let Some((when, piece)) = due.recv().await {
@@ -306,7 +312,7 @@ async fn travel(mut from: impl AsyncRead + Unpin, mut to: impl AsyncWrite + Unpi
     loop {
         // An empty piece marks the end of the stream.
         let read = from.read(&mut buffer).await.unwrap_or(0);
-        if held.send((Instant::now() + way, buffer[..read].to_vec())).is_err() || read == 0 {
+        if held.send((Instant::now() + latency, buffer[..read].to_vec())).is_err() || read == 0 {
             return;
         }
     }

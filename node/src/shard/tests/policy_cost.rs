@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use hansard_domain::meta::book::{Book, Chapters, Contact, Effect, Rule, Segment, Segments, Zone, as_contact};
+use hansard_domain::meta::book::{Contact, Effect, Policy, PolicySpec, Rule, Segment, Segments, Zone, as_contact};
 use hansard_domain::read::members::all_memberships;
 use hansard_domain::{
     Action, Batch, Change, Command, Content, Key, Meeting, Outcome, PersonId, RequestId, Role, RoomId, Shard, ShardId,
@@ -13,20 +13,20 @@ use hansard_storage::{AppliedMark, ShardRows};
 
 use crate::raft::test_store::{Kind, TestStore};
 use crate::shard::handle::unstamped;
-use crate::shard::history_policy::reads_back;
-use crate::shard::room_policy::{PolicyEpoch, PolicyTime, RoomPolicy, leaving};
+use crate::shard::history_policy::may_read_history;
+use crate::shard::room_policy::{PolicyEpoch, PolicyTime, RoomPolicy, excluded_members};
 use crate::shard::rosters::Roster;
 use crate::shard::{ProposeRequest, Rules};
 
 const ROOM: RoomId = RoomId::from_bytes([9; 16]);
 const JOIN: Action = Action::Join { room: ROOM };
 const LEAVE: Action = Action::Leave { room: ROOM };
-const EPOCH: PolicyEpoch = PolicyEpoch { term: 1, book: 1 };
+const EPOCH: PolicyEpoch = PolicyEpoch { term: 1, policy_version: 1 };
 const STAFF: Segments = Segments::zone(Zone::Inside);
 const EXTERNAL: Segments = Segments::zone(Zone::Outside);
 /// A barrier separates research from sales.
-const RESEARCH: Segments = STAFF.and(Segments::of(0));
-const SALES: Segments = STAFF.and(Segments::of(1));
+const RESEARCH: Segments = STAFF.union(Segments::of(0));
+const SALES: Segments = STAFF.union(Segments::of(1));
 
 fn user(number: u64) -> PersonId {
     PersonId::from_bytes((u128::from(number) + 1_000).to_be_bytes())
@@ -38,8 +38,8 @@ struct Fixture {
     rows: ShardRows,
     meta: ShardRows,
     rules: Arc<Rules>,
-    book: Book,
-    policy: RoomPolicy,
+    policy: Policy,
+    room_policy: RoomPolicy,
     index: u64,
     now_us: i64,
     store: TestStore,
@@ -48,15 +48,16 @@ struct Fixture {
 impl Fixture {
     fn new() -> Self {
         let between = [Segments::of(0), Segments::of(1)];
-        let rules = vec![Rule { name: "barrier".into(), effect: Effect::Wall, between, note: String::new() }];
+        let rules = vec![Rule { name: "barrier".into(), effect: Effect::Barrier, between, note: String::new() }];
         let segments = ["research", "sales"].map(|name| Segment { name: name.into(), ..Segment::default() }).into();
-        let book = Book::new(Chapters { segments, rules, ..Chapters::default() }).unwrap().with_contacts_in_rooms();
+        let policy =
+            Policy::new(PolicySpec { segments, rules, ..PolicySpec::default() }).unwrap().with_contacts_in_rooms();
         let (store, id) = (TestStore::new(Kind::Simulated), ShardId::from_bytes([7; 16]));
         let opened = store.open();
         let [rows, meta] = [id, ShardId::META].map(|shard| opened.shard(shard).unwrap().rows());
-        let rules = Rules::of(opened, book.clone(), [(user(0), RESEARCH)]);
-        let (shard, policy) = (Shard::load(id, &rows).unwrap(), RoomPolicy::default());
-        let mut fixture = Self { shard, rows, meta, rules, book, policy, index: 0, now_us: 1, store };
+        let rules = Rules::of(opened, policy.clone(), [(user(0), RESEARCH)]);
+        let (shard, room_policy) = (Shard::load(id, &rows).unwrap(), RoomPolicy::default());
+        let mut fixture = Self { shard, rows, meta, rules, policy, room_policy, index: 0, now_us: 1, store };
         assert!(fixture.apply(user(0), Action::CreateRoom { room: ROOM, visibility: Visibility::Public, peer: None }));
         fixture
     }
@@ -86,7 +87,7 @@ impl Fixture {
     fn submit(&mut self, actor: PersonId, action: Action) -> Meeting {
         let facts = read::facts(&self.rows, actor, &action).unwrap();
         let now = PolicyTime { us: self.now_us, level: 3 };
-        let meeting = self.policy.meeting(&self.rules, &self.rows, EPOCH, (actor, &action), &facts, now).unwrap();
+        let meeting = self.room_policy.meeting(&self.rules, &self.rows, EPOCH, (actor, &action), &facts, now).unwrap();
         assert!(meeting.bars() || self.apply(actor, action));
         meeting
     }
@@ -101,7 +102,7 @@ impl Fixture {
     }
 
     fn segments(&self, person: PersonId) -> Segments {
-        self.rules.standings(&[person]).unwrap()[0]
+        self.rules.segments_of(&[person]).unwrap()[0]
     }
 
     /// Adds a user to the room. An employee joins, while an external user is approved for the room and invited.
@@ -119,7 +120,7 @@ impl Fixture {
     }
 
     fn is_compatible(&self) -> bool {
-        self.roster(|roster| roster.current.are_compatible(&self.rules, (&self.book, ROOM), self.now_us)).unwrap()
+        self.roster(|roster| roster.current.are_compatible(&self.rules, (&self.policy, ROOM), self.now_us)).unwrap()
     }
 
     /// Returns the number of rows read from storage, and the number of users looked up in memory.
@@ -144,9 +145,9 @@ fn cost_in_room_of(size: u64, segments: [Segments; 2], history: Meeting) -> [u64
     assert_eq!(room.submit(user(size + 1), LEAVE), Meeting::Free);
     assert_eq!(room.add(user(size + 4), EXTERNAL), Meeting::Contact);
     room.rules.assign(user(size + 2), STAFF);
-    room.policy.invalidate_occupancy();
+    room.room_policy.invalidate_occupancy();
     assert!(room.is_compatible());
-    assert!(room.policy.has_outsiders(&room.rules, &room.rows, (EPOCH, true), ROOM).unwrap());
+    assert!(room.room_policy.has_outsiders(&room.rules, &room.rows, (EPOCH, true), ROOM).unwrap());
     assert!(!room.rules.is_name_barred(&room.rows, EPOCH.term, ROOM).unwrap());
     assert!(room.roster(|roster| roster.current.has_others(&room.rules, user(0), EXTERNAL)).unwrap());
     assert_eq!(room.submit(user(size + 1), JOIN), Meeting::FromNow);
@@ -196,26 +197,27 @@ fn cached_rosters_decide_like_a_check_of_every_member() {
 }
 
 fn compare(room: &Fixture, person: PersonId) {
-    let (rules, rows, book, now_us) = (&*room.rules, &room.rows, &room.book, room.now_us);
+    let (rules, rows, policy, now_us) = (&*room.rules, &room.rows, &room.policy, room.now_us);
     let (own, all) = (room.segments(person), all_memberships(rows, ROOM).unwrap());
     let current = || all.iter().filter(|(_, is_current)| *is_current).map(|(member, _)| *member);
     let may_share = |pair| rules.may_share(ROOM, pair, now_us);
 
     let is_barred = all.iter().any(|(writer, _)| rules.may_meet([*writer, person], now_us).unwrap().bars());
-    let reads = reads_back(rules, rows, (book, EPOCH.term, ROOM), person, now_us).unwrap();
+    let reads = may_read_history(rules, rows, (policy, EPOCH.term, ROOM), person, now_us).unwrap();
     assert_eq!(reads, own != EXTERNAL && !is_barred);
 
-    let needs_approval =
-        current().any(|other| book.asks_for(own).meets(room.segments(other)) && !may_share([person, other]).unwrap());
-    let union = current().map(|member| room.segments(member)).fold(Segments::NONE, Segments::and);
+    let needs_approval = current().any(|other| {
+        policy.needs_contact_with(own).intersects(room.segments(other)) && !may_share([person, other]).unwrap()
+    });
+    let union = current().map(|member| room.segments(member)).fold(Segments::NONE, Segments::union);
     let has_external = current().any(|other| other != person && room.segments(other) == EXTERNAL);
     room.roster(|roster| {
-        assert_eq!(roster.current.needs_approval(rules, (book, ROOM), person, now_us).unwrap(), needs_approval);
+        assert_eq!(roster.current.needs_approval(rules, (policy, ROOM), person, now_us).unwrap(), needs_approval);
         assert_eq!(roster.current.union(rules).unwrap(), union);
         assert_eq!(roster.current.has_others(rules, person, EXTERNAL).unwrap(), has_external);
     });
 
-    let evicted = leaving(rows, book, ROOM, |people| rules.standings(people), may_share).unwrap();
+    let evicted = excluded_members(rows, policy, ROOM, |people| rules.segments_of(people), may_share).unwrap();
     assert!(!room.is_compatible() || evicted.is_empty());
 }
 
@@ -226,7 +228,7 @@ fn entrant_counts_for_approvals_before_membership_is_applied() {
     room.rules.assign(guest, EXTERNAL);
     room.approve(guest, user(0), 0);
     let (facts, now) = (read::facts(&room.rows, user(0), &action).unwrap(), PolicyTime { us: 1, level: 3 });
-    let meeting = room.policy.meeting(&room.rules, &room.rows, EPOCH, (user(0), &action), &facts, now);
+    let meeting = room.room_policy.meeting(&room.rules, &room.rows, EPOCH, (user(0), &action), &facts, now);
     assert_eq!(meeting.unwrap(), Meeting::Contact);
     assert_eq!(room.add(user(2), STAFF), Meeting::Ask);
     room.rules.assign(guest, STAFF);

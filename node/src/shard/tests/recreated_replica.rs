@@ -1,7 +1,7 @@
 //! A replica that is removed from a node and later re-created there.
 
 use super::cluster::{ANN, ROOM};
-use super::cluster::{Cluster, SHARD, create, say, seq, tuning};
+use super::cluster::{Cluster, SHARD, create, message, seq, tuning};
 use crate::raft::test_store::Kind;
 
 // Promise acked-is-durable.
@@ -14,23 +14,23 @@ async fn recreated_replica_denies_votes_to_candidates_lacking_its_entries() {
     cluster.nodes[0].shard().initialize(cluster.infos(&[0, 1, 2])).await.expect("bootstraps");
     assert_eq!(seq(cluster.submit(&create(ROOM, ANN, 1)).await), 1);
     let leader = cluster.leader().await;
-    let (away, back) = ((leader + 1) % 3, (leader + 2) % 3);
-    cluster.kill(away).await;
+    let (stale, recreated) = ((leader + 1) % 3, (leader + 2) % 3);
+    cluster.kill(stale).await;
     for id in 2..12 {
-        assert_eq!(seq(cluster.submit(&say(id, "acked by two of three")).await), id);
+        assert_eq!(seq(cluster.submit(&message(id, "acked by two of three")).await), id);
     }
-    cluster.nodes[back].host().remove(SHARD).await.expect("the replica is removed");
+    cluster.nodes[recreated].host().remove(SHARD).await.expect("the replica is removed");
     cluster.kill(leader).await;
-    cluster.nodes[back].host().start(SHARD).await.expect("the replica restarts empty");
-    cluster.revive(away).await;
+    cluster.nodes[recreated].host().start(SHARD).await.expect("the replica restarts empty");
+    cluster.revive(stale).await;
     // These two nodes form a majority. Wait long enough for many elections.
     tokio::time::sleep(tuning().election_max * 6).await;
     // Neither may become leader, though they may still consider the dead node their leader.
-    for index in [away, back] {
+    for index in [stale, recreated] {
         let leader = cluster.nodes[index].shard().leadership().borrow().leader;
-        assert!(!leader.is_some_and(|id| [away, back].map(|other| cluster.nodes[other].info.id).contains(&id)));
+        assert!(!leader.is_some_and(|id| [stale, recreated].map(|other| cluster.nodes[other].info.id).contains(&id)));
     }
     cluster.revive(leader).await;
-    assert_eq!(seq(cluster.submit(&say(12, "nothing is gone")).await), 12);
+    assert_eq!(seq(cluster.submit(&message(12, "nothing is gone")).await), 12);
     assert_eq!(cluster.settled().await.record.size, 12);
 }

@@ -3,16 +3,16 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::cluster::{ANN, Cluster, PATIENCE, ROOM, SHARD, TestNode, create, say, seq, tuning};
+use super::cluster::{ANN, Cluster, ROOM, SHARD, TIMEOUT, TestNode, create, message, seq, tuning};
 use crate::raft::service::Stores;
 use crate::raft::test_store::Kind;
-use crate::raft::{CLOSE, Tuning};
+use crate::raft::{CATCH_UP_LAG, Tuning};
 
 const MIB: u64 = 1 << 20;
 /// The transfer rate limit, in bytes per second.
 const RATE: u64 = 2 * MIB;
 /// The number of 16,000-byte messages, which make a snapshot of eight chunks.
-const LONG: u64 = 520;
+const LONG_MESSAGES: u64 = 520;
 
 /// Returns a tuning with frequent snapshots, no log kept before them, and slow transfers. Elections are effectively
 /// disabled, because a new leader would restart the snapshot on a busy machine.
@@ -25,19 +25,19 @@ fn slow() -> Tuning {
 
 /// Returns the snapshot bytes that the fourth node has received since it started. More may have been sent, since other
 /// nodes can also fall behind on a busy machine.
-fn taken(cluster: &Cluster) -> u64 {
-    cluster.nodes[3].host().transfers().taken_bytes()
+fn received(cluster: &Cluster) -> u64 {
+    cluster.nodes[3].host().transfers().received_bytes()
 }
 
 /// Waits until the fourth node has `chunks` chunks of a partial snapshot, and asserts that it never has fewer than
 /// `min_chunks` meanwhile.
-async fn has_chunks(cluster: &Cluster, chunks: u32, least: u32) {
-    let until = tokio::time::Instant::now() + PATIENCE;
+async fn wait_for_chunks(cluster: &Cluster, chunks: u32, min_chunks: u32) {
+    let until = tokio::time::Instant::now() + TIMEOUT;
     let store = cluster.nodes[3].host().store(SHARD).expect("it hosts the shard");
     loop {
-        let here = store.partial().map_or(0, |partial| partial.taken.chunks);
-        assert!(here >= least, "it had {least} chunks, and has {here}");
-        if here >= chunks {
+        let present = store.partial().map_or(0, |partial| partial.progress.chunks);
+        assert!(present >= min_chunks, "it had {min_chunks} chunks, and has {present}");
+        if present >= chunks {
             return;
         }
         assert!(tokio::time::Instant::now() < until, "timed out waiting for {chunks} chunks");
@@ -47,47 +47,47 @@ async fn has_chunks(cluster: &Cluster, chunks: u32, least: u32) {
 
 /// Fills three nodes with long messages, then starts adding a fourth member. Returns the cluster, the task that adds
 /// the member, and its start time.
-async fn growing(tuning: Tuning) -> (Cluster, tokio::task::JoinHandle<()>, tokio::time::Instant) {
+async fn start_adding_node(tuning: Tuning) -> (Cluster, tokio::task::JoinHandle<()>, tokio::time::Instant) {
     let cluster = Cluster::idle(4, Kind::Simulated, tuning).await;
     for node in &cluster.nodes {
         node.host().start(SHARD).await.expect("starts");
     }
     cluster.nodes[0].shard().initialize(cluster.infos(&[0, 1, 2])).await.expect("bootstraps");
     assert_eq!(seq(cluster.submit(&create(ROOM, ANN, 1)).await), 1);
-    for id in 0..LONG {
-        seq(cluster.submit(&say(100 + id, &"long".repeat(4_000))).await);
+    for id in 0..LONG_MESSAGES {
+        seq(cluster.submit(&message(100 + id, &"long".repeat(4_000))).await);
     }
     // Wait for all followers. A lagging follower could not take over the leadership, and the fourth node would be sent
     // the older snapshot that this follower is receiving.
-    let has_all = |node: &TestNode| node.shard().status().record.size == 1 + LONG;
+    let has_all = |node: &TestNode| node.shard().status().record.size == 1 + LONG_MESSAGES;
     cluster.until("three nodes have all messages", || cluster.nodes[..3].iter().all(has_all)).await;
     let leader = cluster.leader().await;
     let (shard, wanted) = (cluster.nodes[leader].shard(), cluster.infos(&[0, 1, 2, 3]));
-    let begun = tokio::time::Instant::now();
+    let started = tokio::time::Instant::now();
     let joining = tokio::spawn(async move {
         shard.change_membership(wanted, Vec::new(), || None).await.expect("it becomes a member")
     });
-    (cluster, joining, begun)
+    (cluster, joining, started)
 }
 
 /// Asserts that all replicas are equal, and that the snapshot was received only once. The margin covers chunks that
 /// were in flight when connections broke.
-async fn ends_well(cluster: &Cluster, taken: u64, messages: u64) {
+async fn assert_transferred_once(cluster: &Cluster, received: u64, messages: u64) {
     let status = cluster.settled().await;
     assert_eq!((status.record.size, status.voters.len()), (1 + messages, 4));
-    let whole = LONG * 16_000;
-    assert!(taken >= whole && taken < whole + 6 * MIB, "{taken} bytes received for a snapshot of {whole}");
+    let total = LONG_MESSAGES * 16_000;
+    assert!(received >= total && received < total + 6 * MIB, "{received} bytes received for a snapshot of {total}");
     assert_eq!(cluster.nodes[3].host().store(SHARD).expect("it hosts the shard").partial(), None);
 }
 
 // Promise heals-itself.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn interrupted_snapshot_resumes_during_concurrent_writes() {
-    let (cluster, mut joining, begun) = growing(slow()).await;
+    let (cluster, mut joining, started) = start_adding_node(slow()).await;
     let interrupt = async {
-        for (chunks, least) in [(4, 0), (6, 4)] {
-            has_chunks(&cluster, chunks, least).await;
-            cluster.net.shake(&cluster.nodes[3].info.address);
+        for (chunks, minimum) in [(4, 0), (6, 4)] {
+            wait_for_chunks(&cluster, chunks, minimum).await;
+            cluster.net.break_connections(&cluster.nodes[3].info.address);
         }
         (&mut joining).await.expect("the fourth node becomes a member");
     };
@@ -95,27 +95,27 @@ async fn interrupted_snapshot_resumes_during_concurrent_writes() {
     let mut meanwhile = 0;
     while futures_util::poll!(&mut interrupt).is_pending() {
         meanwhile += 1;
-        seq(cluster.submit(&say(10_000 + meanwhile, "meanwhile")).await);
+        seq(cluster.submit(&message(10_000 + meanwhile, "meanwhile")).await);
     }
     // Far more entries were written than the snapshot interval, so the snapshot is usable only if the log after it was
     // kept.
     assert!(meanwhile >= 100, "{meanwhile} messages meanwhile");
-    let taken = taken(&cluster);
-    ends_well(&cluster, taken, LONG + meanwhile).await;
-    let least = Duration::from_secs_f64((taken - MIB) as f64 / RATE as f64);
-    assert!(begun.elapsed() >= least, "{taken} bytes in {:?}", begun.elapsed());
+    let received = received(&cluster);
+    assert_transferred_once(&cluster, received, LONG_MESSAGES + meanwhile).await;
+    let minimum = Duration::from_secs_f64((received - MIB) as f64 / RATE as f64);
+    assert!(started.elapsed() >= minimum, "{received} bytes in {:?}", started.elapsed());
 }
 
 /// How long the log is kept for a snapshot that makes no progress. A complete transfer takes `DURATION_FACTOR` times as
 /// long.
-const WAITS: Duration = Duration::from_millis(1_200);
-const LONGER: u32 = 3;
+const KEEP: Duration = Duration::from_millis(1_200);
+const DURATION_FACTOR: u32 = 3;
 
 /// Returns a tuning for transfers that outlast `KEEP`. Its chunks are small, so that two snapshots have most of them in
 /// common.
-fn long() -> Tuning {
-    let rate = (LONG as f64 * 16_000.0 / WAITS.as_secs_f64()) as u64 / u64::from(LONGER);
-    Tuning { snapshot_keep: WAITS, snapshot_bytes_per_second: rate, snapshot_chunk_bytes: 64 << 10, ..slow() }
+fn long_transfer() -> Tuning {
+    let rate = (LONG_MESSAGES as f64 * 16_000.0 / KEEP.as_secs_f64()) as u64 / u64::from(DURATION_FACTOR);
+    Tuning { snapshot_keep: KEEP, snapshot_bytes_per_second: rate, snapshot_chunk_bytes: 64 << 10, ..slow() }
 }
 
 // Promise heals-itself: A snapshot transfer continues however long it takes, and under any leader. If the log has been
@@ -123,70 +123,70 @@ fn long() -> Tuning {
 /// The deliberate bug `log-leaves-copy` makes this test fail; see docs/contribute/testing.md.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn log_is_kept_while_a_slow_snapshot_makes_progress() {
-    let (cluster, mut joining, begun) = growing(long()).await;
+    let (cluster, mut joining, started) = start_adding_node(long_transfer()).await;
     let store = cluster.nodes[3].host().store(SHARD).expect("it hosts the shard");
     let (mut snapshots, mut meanwhile) = (BTreeSet::new(), 0);
     while !joining.is_finished() {
         meanwhile += 1;
-        seq(cluster.submit(&say(10_000 + meanwhile, "meanwhile")).await);
+        seq(cluster.submit(&message(10_000 + meanwhile, "meanwhile")).await);
         snapshots.extend(store.partial().map(|partial| partial.last));
-        assert!(begun.elapsed() < PATIENCE, "the transfer does not finish: {snapshots:?}");
+        assert!(started.elapsed() < TIMEOUT, "the transfer does not finish: {snapshots:?}");
     }
     (&mut joining).await.expect("the fourth node becomes a member");
     assert_eq!(snapshots.len(), 1, "one snapshot suffices: {snapshots:?}");
-    assert!(begun.elapsed() >= WAITS * (LONGER - 1), "it took {:?}", begun.elapsed());
-    let taken = taken(&cluster);
-    ends_well(&cluster, taken, LONG + meanwhile).await;
+    assert!(started.elapsed() >= KEEP * (DURATION_FACTOR - 1), "it took {:?}", started.elapsed());
+    let received = received(&cluster);
+    assert_transferred_once(&cluster, received, LONG_MESSAGES + meanwhile).await;
 }
 
 // Promise heals-itself.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn snapshot_resumes_from_a_new_leader() {
-    let (cluster, joining, _) = growing(long()).await;
-    let whole = (LONG * 16_000 / (64 << 10)) as u32;
-    has_chunks(&cluster, whole / 2, 0).await;
+    let (cluster, joining, _) = start_adding_node(long_transfer()).await;
+    let total = (LONG_MESSAGES * 16_000 / (64 << 10)) as u32;
+    wait_for_chunks(&cluster, total / 2, 0).await;
     joining.abort();
-    let (before, former) = (taken(&cluster), cluster.leader().await);
+    let (before, former) = (received(&cluster), cluster.leader().await);
     let next = (former + 1) % 3;
     let handed = cluster.nodes[former].host().transfer_leader(SHARD, cluster.nodes[next].info.id).await;
     handed.expect("another node leads");
-    seq(cluster.submit(&say(10_000, "the rows are others by now")).await);
+    seq(cluster.submit(&message(10_000, "the rows are others by now")).await);
     let wanted = cluster.infos(&[0, 1, 2, 3]);
     let joined = cluster.nodes[next].shard().change_membership(wanted, Vec::new(), || None).await;
     joined.expect("the fourth node becomes a member");
     let status = cluster.settled().await;
-    assert_eq!((status.record.size, status.voters.len()), (2 + LONG, 4));
-    let after = taken(&cluster) - before;
-    assert!(after < LONG * 16_000 * 2 / 3, "{after} bytes came after {before}");
-    rows_are_equal(&cluster);
+    assert_eq!((status.record.size, status.voters.len()), (2 + LONG_MESSAGES, 4));
+    let after = received(&cluster) - before;
+    assert!(after < LONG_MESSAGES * 16_000 * 2 / 3, "{after} bytes came after {before}");
+    assert_rows_equal(&cluster);
 }
 
 /// Asserts that all nodes have byte-identical rows for the shard.
-fn rows_are_equal(cluster: &Cluster) {
+fn assert_rows_equal(cluster: &Cluster) {
     let read = |node: &TestNode| {
         let store = node.host().store(SHARD).expect("it hosts the shard");
         let mut reader = store.snapshot().expect("there are rows");
         while reader.next_chunk().expect("they are read").is_some() {}
-        reader.taken()
+        reader.progress()
     };
     let all: Vec<_> = cluster.nodes.iter().map(read).collect();
-    assert!(all.iter().all(|taken| *taken == all[0]), "{all:?}");
+    assert!(all.iter().all(|received| *received == all[0]), "{all:?}");
 }
 
 // Promise heals-itself.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn snapshot_resumes_from_flushed_chunks_after_power_failure() {
-    let (mut cluster, joining, _) = growing(slow()).await;
-    has_chunks(&cluster, 4, 0).await;
+    let (mut cluster, joining, _) = start_adding_node(slow()).await;
+    wait_for_chunks(&cluster, 4, 0).await;
     let store = cluster.nodes[3].host().store(SHARD).expect("it hosts the shard");
     store.rows().flush().expect("it is flushed");
     drop(store);
-    let before = taken(&cluster);
+    let before = received(&cluster);
     cluster.kill(3).await;
     cluster.revive(3).await;
-    has_chunks(&cluster, 6, 4).await;
+    wait_for_chunks(&cluster, 6, 4).await;
     joining.await.expect("the fourth node becomes a member");
-    ends_well(&cluster, before + taken(&cluster), LONG).await;
+    assert_transferred_once(&cluster, before + received(&cluster), LONG_MESSAGES).await;
 }
 
 // Promise heals-itself.
@@ -198,30 +198,30 @@ async fn stopped_node_does_not_block_log_purging() {
     let mut cluster = Cluster::with_room(Kind::Simulated, tuning).await;
     let before = 100;
     for id in 0..before {
-        seq(cluster.submit(&say(100_000 + id, &"long".repeat(4_000))).await);
+        seq(cluster.submit(&message(100_000 + id, &"long".repeat(4_000))).await);
     }
     cluster.settled().await;
-    let away = (cluster.leader().await + 1) % 3;
-    cluster.kill(away).await;
+    let stopped = (cluster.leader().await + 1) % 3;
+    cluster.kill(stopped).await;
     let mut id = 0;
     for _ in 0..4 {
         // Check several purges, because the first one happens before the leader attempts a snapshot.
         let leader = cluster.leader().await;
         let store = cluster.nodes[leader].host().store(SHARD).expect("it hosts the shard");
         let purged = || store.log().bounds().purged.map_or(0, |(_, index)| index);
-        let (before, until) = (purged(), tokio::time::Instant::now() + PATIENCE);
+        let (before, until) = (purged(), tokio::time::Instant::now() + TIMEOUT);
         while purged() < before + 60 {
             assert!(tokio::time::Instant::now() < until, "purged to {before}, and no further than {}", purged());
             id += 1;
-            seq(cluster.submit(&say(id + 10, "meanwhile")).await);
+            seq(cluster.submit(&message(id + 10, "meanwhile")).await);
         }
     }
-    cluster.revive(away).await;
+    cluster.revive(stopped).await;
     assert_eq!(cluster.settled().await.record.size, 1 + before + id);
-    let taken = cluster.nodes[away].host().transfers().taken_bytes();
+    let received = cluster.nodes[stopped].host().transfers().received_bytes();
     // Only new rows are transferred. How many depends on how soon the logs were purged.
-    assert!(taken > 0 && taken < before * 16_000 / 2 + id * 1_000, "{taken} bytes came after {id} messages");
-    rows_are_equal(&cluster);
+    assert!(received > 0 && received < before * 16_000 / 2 + id * 1_000, "{received} bytes came after {id} messages");
+    assert_rows_equal(&cluster);
 }
 
 // Promise moves-are-online: Catch-up entries are sent no faster than the rate limit, unless users write faster. A new
@@ -230,25 +230,25 @@ async fn stopped_node_does_not_block_log_purging() {
 /// up while it lacks 20,000 entries.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn new_replica_votes_only_after_rate_limited_catch_up() {
-    let (cluster, mut joining, begun) =
-        growing(Tuning { snapshot_entries: 10_000, keep_entries: 10_000, ..slow() }).await;
+    let (cluster, mut joining, started) =
+        start_adding_node(Tuning { snapshot_entries: 10_000, keep_entries: 10_000, ..slow() }).await;
     let old = cluster.nodes[3].shard();
-    let history = || cluster.nodes[..3].iter().map(|node| node.host().transfers().history_bytes()).sum::<u64>();
+    let catch_up_bytes = || cluster.nodes[..3].iter().map(|node| node.host().transfers().catch_up_bytes()).sum::<u64>();
     let mut meanwhile = 0;
     while !joining.is_finished() {
         meanwhile += 1;
-        seq(cluster.submit(&say(10_000 + meanwhile, "meanwhile")).await);
-        assert!(begun.elapsed() < PATIENCE, "the node does not catch up: {:?}", old.status());
+        seq(cluster.submit(&message(10_000 + meanwhile, "meanwhile")).await);
+        assert!(started.elapsed() < TIMEOUT, "the node does not catch up: {:?}", old.status());
     }
     (&mut joining).await.expect("the fourth node becomes a member");
     // Each entry holds one message, and a new voter may lack only a few entries.
     let applied = old.status().record.size + old.lag().apply;
-    assert!(applied + 2 * CLOSE > LONG, "it became a voter with {applied} entries");
-    let (took, sent) = (begun.elapsed(), history());
-    let least = (LONG - 2 * CLOSE) * 16_000;
-    assert!(sent >= least, "{sent} catch-up bytes were sent");
+    assert!(applied + 2 * CATCH_UP_LAG > LONG_MESSAGES, "it became a voter with {applied} entries");
+    let (took, sent) = (started.elapsed(), catch_up_bytes());
+    let min_bytes = (LONG_MESSAGES - 2 * CATCH_UP_LAG) * 16_000;
+    assert!(sent >= min_bytes, "{sent} catch-up bytes were sent");
     // The 2 MiB margin covers the last append, of half a MiB, and the catch-up credit that new messages earn.
-    assert!(took >= Duration::from_secs_f64((least - 2 * MIB) as f64 / RATE as f64), "{sent} bytes in {took:?}");
+    assert!(took >= Duration::from_secs_f64((min_bytes - 2 * MIB) as f64 / RATE as f64), "{sent} bytes in {took:?}");
     assert!(meanwhile >= 10, "{meanwhile} messages meanwhile");
-    assert_eq!(cluster.settled().await.record.size, 1 + LONG + meanwhile);
+    assert_eq!(cluster.settled().await.record.size, 1 + LONG_MESSAGES + meanwhile);
 }

@@ -8,10 +8,10 @@ use super::part::{Folder, Input, Method, NextStep, Step, Unpacker};
 /// The size of the header without its optional fields.
 const HEADER_BYTES: usize = 36;
 /// The maximum number of bytes before the first folder's blocks.
-const TABLE_BYTES: usize = 1 << 20;
-const MOST_FOLDERS: usize = 4_096;
+const MAX_TABLE_BYTES: usize = 1 << 20;
+const MAX_FOLDERS: usize = 4_096;
 /// The number of bytes of earlier output to which a deflated block may refer.
-const HISTORY: usize = 32 << 10;
+const HISTORY_BYTES: usize = 32 << 10;
 
 /// Returns whether `head` starts a CAB archive that has at least one folder.
 pub(super) fn begins(head: &[u8]) -> bool {
@@ -26,37 +26,37 @@ fn number<const BYTES: usize>(bytes: &[u8], at: usize) -> Option<usize> {
 
 /// Buffers the start of an archive, up to its first block.
 pub(super) struct Table {
-    kept: Vec<u8>,
+    buffer: Vec<u8>,
     wanted: usize,
 }
 
 impl Table {
     pub(super) fn new(head: &[u8]) -> Self {
         // First buffer the folder entries, which end where the file entries begin.
-        Self { kept: Vec::new(), wanted: number::<4>(head, 16).unwrap_or(0).clamp(HEADER_BYTES, TABLE_BYTES) }
+        Self { buffer: Vec::new(), wanted: number::<4>(head, 16).unwrap_or(0).clamp(HEADER_BYTES, MAX_TABLE_BYTES) }
     }
 
     /// Buffers the bytes that belong to the table, and returns their number.
-    pub(super) fn take(&mut self, bytes: &[u8]) -> usize {
-        let taken = bytes.len().min(self.wanted - self.kept.len());
-        self.kept.extend_from_slice(&bytes[..taken]);
-        if self.is_whole() {
-            let first = self.folders_alone().into_iter().flatten().map(|folder| folder.offset as usize).min();
-            self.wanted = first.unwrap_or(0).clamp(self.wanted, TABLE_BYTES);
+    pub(super) fn feed(&mut self, bytes: &[u8]) -> usize {
+        let consumed = bytes.len().min(self.wanted - self.buffer.len());
+        self.buffer.extend_from_slice(&bytes[..consumed]);
+        if self.is_complete() {
+            let first = self.folder_entries().into_iter().flatten().map(|folder| folder.offset as usize).min();
+            self.wanted = first.unwrap_or(0).clamp(self.wanted, MAX_TABLE_BYTES);
         }
-        taken
+        consumed
     }
 
-    pub(super) fn is_whole(&self) -> bool {
-        self.kept.len() == self.wanted
+    pub(super) fn is_complete(&self) -> bool {
+        self.buffer.len() == self.wanted
     }
 
     /// Returns the folders with the sizes of their members, or `None` if the archive cannot be unpacked.
     pub(super) fn folders(&self) -> Option<Vec<Folder>> {
-        let mut folders = self.folders_alone()?;
-        let (mut at, mut files) = (number::<4>(&self.kept, 16)?, Vec::new());
-        for _ in 0..number::<2>(&self.kept, 28)? {
-            let file = self.kept.get(at..)?;
+        let mut folders = self.folder_entries()?;
+        let (mut at, mut files) = (number::<4>(&self.buffer, 16)?, Vec::new());
+        for _ in 0..number::<2>(&self.buffer, 28)? {
+            let file = self.buffer.get(at..)?;
             files.push((number::<2>(file, 8)?, number::<4>(file, 4)? as u64, number::<4>(file, 0)? as u64));
             at += 17 + file.get(16..)?.iter().position(|byte| *byte == 0)?;
         }
@@ -76,21 +76,21 @@ impl Table {
         Some(folders)
     }
 
-    fn folders_alone(&self) -> Option<Vec<Folder>> {
-        let (kept, count) = (&self.kept[..], number::<2>(&self.kept, 26).filter(|count| *count <= MOST_FOLDERS)?);
-        let (first, of_folder, reserved) = match number::<2>(kept, 30)? & 7 {
+    fn folder_entries(&self) -> Option<Vec<Folder>> {
+        let (buffer, count) = (&self.buffer[..], number::<2>(&self.buffer, 26).filter(|count| *count <= MAX_FOLDERS)?);
+        let (first, folder_reserved, reserved) = match number::<2>(buffer, 30)? & 7 {
             0 => (HEADER_BYTES, 0, 0),
             // The header, each folder and each block have reserved bytes.
-            4 => (HEADER_BYTES + 4 + number::<2>(kept, 36)?, number::<1>(kept, 38)?, number::<1>(kept, 39)?),
+            4 => (HEADER_BYTES + 4 + number::<2>(buffer, 36)?, number::<1>(buffer, 38)?, number::<1>(buffer, 39)?),
             // The archive is one of several volumes.
             _ => return None,
         };
         let folder = |at: usize| {
-            let is_deflated = number::<2>(kept, at + 6).filter(|method| method & 0xf <= 1)? & 1 == 1;
-            let method = Method::Cabinet(Blocks { count: number::<2>(kept, at + 4)?, reserved, is_deflated });
-            Some(Folder { offset: number::<4>(kept, at)? as u64, method, sizes: Vec::new() })
+            let is_deflated = number::<2>(buffer, at + 6).filter(|method| method & 0xf <= 1)? & 1 == 1;
+            let method = Method::Cabinet(Blocks { count: number::<2>(buffer, at + 4)?, reserved, is_deflated });
+            Some(Folder { offset: number::<4>(buffer, at)? as u64, method, sizes: Vec::new() })
         };
-        (0..count).map(|index| folder(first + index * (8 + of_folder))).collect()
+        (0..count).map(|index| folder(first + index * (8 + folder_reserved))).collect()
     }
 }
 
@@ -111,53 +111,53 @@ pub(super) struct Cabinet {
     /// `unpacked_bytes` is the block's unpacked size.
     missing: usize,
     packed: Vec<u8>,
-    bytes: usize,
+    unpacked_bytes: usize,
     history: Vec<u8>,
 }
 
 impl Cabinet {
     pub(super) fn new(blocks: Blocks) -> Self {
-        Self { blocks, missing: 0, packed: Vec::new(), bytes: 0, history: Vec::new() }
+        Self { blocks, missing: 0, packed: Vec::new(), unpacked_bytes: 0, history: Vec::new() }
     }
 
-    fn inflate(&mut self, piece: &mut [u8]) -> Option<usize> {
+    fn inflate(&mut self, output: &mut [u8]) -> Option<usize> {
         // The inflater does not accept a dictionary, so the history is fed to it as a preceding stored block.
         let (mut inflater, length) = (Decompress::new(false), self.history.len() as u16);
         let stored = [&[0][..], &length.to_le_bytes(), &(!length).to_le_bytes(), &self.history].concat();
-        inflater.decompress(&stored, piece, FlushDecompress::None).ok()?;
-        inflater.decompress(self.packed.strip_prefix(b"CK")?, piece, FlushDecompress::None).ok()?;
-        if inflater.total_out() != (self.history.len() + self.bytes) as u64 {
+        inflater.decompress(&stored, output, FlushDecompress::None).ok()?;
+        inflater.decompress(self.packed.strip_prefix(b"CK")?, output, FlushDecompress::None).ok()?;
+        if inflater.total_out() != (self.history.len() + self.unpacked_bytes) as u64 {
             return None;
         }
-        self.history.extend_from_slice(piece.get(..self.bytes)?);
-        self.history.drain(..self.history.len().saturating_sub(HISTORY));
+        self.history.extend_from_slice(output.get(..self.unpacked_bytes)?);
+        self.history.drain(..self.history.len().saturating_sub(HISTORY_BYTES));
         self.packed.clear();
-        Some(self.bytes)
+        Some(self.unpacked_bytes)
     }
 }
 
 impl Unpacker for Cabinet {
-    fn step(&mut self, input: Input<'_>, piece: &mut [u8]) -> Option<Step> {
+    fn step(&mut self, input: Input<'_>, output: &mut [u8]) -> Option<Step> {
         if self.missing == 0 && self.blocks.count == 0 {
-            return Some(Step { then: NextStep::End, ..Step::default() });
+            return Some(Step { next: NextStep::End, ..Step::default() });
         }
         if input.bytes.is_empty() {
             return Some(Step::default());
         }
         if self.missing == 0 {
-            (self.missing, self.bytes) = (number::<2>(input.head, 4)?, number::<2>(input.head, 6)?);
+            (self.missing, self.unpacked_bytes) = (number::<2>(input.head, 4)?, number::<2>(input.head, 6)?);
             self.blocks.count -= 1;
-            return Some(Step { taken: 8 + self.blocks.reserved, given: 0, then: NextStep::Block });
+            return Some(Step { consumed: 8 + self.blocks.reserved, produced: 0, next: NextStep::Block });
         }
-        let own = &input.bytes[..self.missing.min(input.bytes.len()).min(piece.len())];
-        self.missing -= own.len();
-        let given = if self.blocks.is_deflated {
-            self.packed.extend_from_slice(own);
-            if self.missing == 0 { self.inflate(piece)? } else { 0 }
+        let block_input = &input.bytes[..self.missing.min(input.bytes.len()).min(output.len())];
+        self.missing -= block_input.len();
+        let produced = if self.blocks.is_deflated {
+            self.packed.extend_from_slice(block_input);
+            if self.missing == 0 { self.inflate(output)? } else { 0 }
         } else {
-            piece[..own.len()].copy_from_slice(own);
-            own.len()
+            output[..block_input.len()].copy_from_slice(block_input);
+            block_input.len()
         };
-        Some(Step { taken: own.len(), given, then: NextStep::More })
+        Some(Step { consumed: block_input.len(), produced, next: NextStep::More })
     }
 }

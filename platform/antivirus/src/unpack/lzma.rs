@@ -9,8 +9,8 @@ use lzma_rust2::{Action, FilterConfig, FilterType, Lzma2Reader, Lzma2Stream, Lzm
 use super::part::{Input, NextStep, Step, Unpacker};
 
 /// The maximum window size, which is enough for `xz -9`. Data that refers further back counts as damaged.
-pub(super) const LARGEST_WINDOW: u32 = 64 << 20;
-const SMALLEST_WINDOW: u32 = 4 << 10;
+pub(super) const MAX_WINDOW: u32 = 64 << 20;
+const MIN_WINDOW: u32 = 4 << 10;
 /// The size of the BCJ2 decoder's own buffers.
 const BCJ2_BUFFERS: u64 = 1 << 20;
 
@@ -39,7 +39,7 @@ impl PackedStream {
         match self.compression {
             Compression::None => 0,
             Compression::Lzma { dictionary, .. } | Compression::Lzma2 { dictionary } => {
-                self.bytes.min(dictionary.min(LARGEST_WINDOW).into()).max(SMALLEST_WINDOW.into()) as u32
+                self.bytes.min(dictionary.min(MAX_WINDOW).into()).max(MIN_WINDOW.into()) as u32
             }
         }
     }
@@ -94,22 +94,22 @@ impl SingleStreamFolder {
 }
 
 impl Unpacker for SingleStreamFolder {
-    fn step(&mut self, input: Input<'_>, piece: &mut [u8]) -> Option<Step> {
-        let own = &input.bytes[..self.packed_bytes.min(input.bytes.len() as u64) as usize];
-        let action = if own.len() as u64 == self.packed_bytes { Action::Finish } else { Action::Run };
+    fn step(&mut self, input: Input<'_>, output: &mut [u8]) -> Option<Step> {
+        let folder_input = &input.bytes[..self.packed_bytes.min(input.bytes.len() as u64) as usize];
+        let action = if folder_input.len() as u64 == self.packed_bytes { Action::Finish } else { Action::Run };
         let counts = |done: lzma_rust2::StreamResult| (done.bytes_consumed, done.bytes_produced);
-        let (taken, given) = match &mut self.decoder {
+        let (consumed, produced) = match &mut self.decoder {
             Decoder::Copy => {
-                let length = own.len().min(piece.len());
-                piece[..length].copy_from_slice(&own[..length]);
+                let length = folder_input.len().min(output.len());
+                output[..length].copy_from_slice(&folder_input[..length]);
                 (length, length)
             }
-            Decoder::Lzma(stream) => counts(stream.process(own, piece, action).ok()?),
-            Decoder::Lzma2(stream) => counts(stream.process(own, piece, action).ok()?),
+            Decoder::Lzma(stream) => counts(stream.process(folder_input, output, action).ok()?),
+            Decoder::Lzma2(stream) => counts(stream.process(folder_input, output, action).ok()?),
         };
-        self.packed_bytes -= taken as u64;
-        self.bytes = self.bytes.checked_sub(given as u64)?;
-        Some(Step { taken, given, then: if self.bytes == 0 { NextStep::End } else { NextStep::More } })
+        self.packed_bytes -= consumed as u64;
+        self.bytes = self.bytes.checked_sub(produced as u64)?;
+        Some(Step { consumed, produced, next: if self.bytes == 0 { NextStep::End } else { NextStep::More } })
     }
 
     fn memory(&self) -> u64 {
@@ -141,23 +141,27 @@ impl Bcj2Folder {
 }
 
 impl Unpacker for Bcj2Folder {
-    fn step(&mut self, input: Input<'_>, piece: &mut [u8]) -> Option<Step> {
+    fn step(&mut self, input: Input<'_>, output: &mut [u8]) -> Option<Step> {
         if let Some(reader) = &mut self.reader {
-            let given = reader.read(piece).ok()?;
-            return Some(Step { taken: 0, given, then: if given == 0 { NextStep::End } else { NextStep::More } });
+            let produced = reader.read(output).ok()?;
+            return Some(Step {
+                consumed: 0,
+                produced,
+                next: if produced == 0 { NextStep::End } else { NextStep::More },
+            });
         }
         // This size is bounded, because it was already reserved from the memory budget.
         let missing = self.packed_bytes as usize - self.packed.len();
-        let taken = missing.min(input.bytes.len());
+        let consumed = missing.min(input.bytes.len());
         self.packed.reserve_exact(missing);
-        self.packed.extend_from_slice(&input.bytes[..taken]);
-        if taken == missing {
+        self.packed.extend_from_slice(&input.bytes[..consumed]);
+        if consumed == missing {
             let mut packed = Bytes::from(std::mem::take(&mut self.packed));
             let [rest, choices, calls, jumps] =
                 self.folder.streams.map(|coded| coded.reader(packed.split_to(coded.packed_bytes as usize)));
             self.reader = Some(Bcj2Reader::new(vec![rest?, calls?, jumps?, choices?], self.folder.bytes));
         }
-        Some(Step { taken, given: 0, then: NextStep::More })
+        Some(Step { consumed, produced: 0, next: NextStep::More })
     }
 
     fn memory(&self) -> u64 {

@@ -8,7 +8,7 @@ use super::part::{Input, NextStep, Step, Unpacker};
 const HEADER: &[u8] = b"content-transfer-encoding";
 
 /// Returns a decoder for the body if `line` is a header that announces base64 or quoted-printable.
-pub(super) fn body_behind(line: &[u8]) -> Option<Body> {
+pub(super) fn body_decoder(line: &[u8]) -> Option<Body> {
     let (name, rest) = line.split_at_checked(HEADER.len())?;
     if !name.eq_ignore_ascii_case(HEADER) {
         return None;
@@ -17,11 +17,11 @@ pub(super) fn body_behind(line: &[u8]) -> Option<Body> {
     // A line that starts with a space or tab continues the previous line.
     let end = value.windows(2).position(|two| two[0] == b'\n' && !matches!(two[1], b' ' | b'\t'));
     let value = &value[..end.unwrap_or(value.len())];
-    let names = |word: &[u8]| value.windows(word.len()).any(|part| part.eq_ignore_ascii_case(word));
-    let encoding = if names(b"base64") {
+    let mentions = |word: &[u8]| value.windows(word.len()).any(|part| part.eq_ignore_ascii_case(word));
+    let encoding = if mentions(b"base64") {
         Encoding::Base64(Sextets::default())
     } else {
-        names(b"quoted-printable").then_some(Encoding::Quoted(Escape::None))?
+        mentions(b"quoted-printable").then_some(Encoding::Quoted(Escape::None))?
     };
     Some(Body { line_ends: 0, encoding })
 }
@@ -67,12 +67,12 @@ enum Escape {
 }
 
 impl Body {
-    fn decode(&mut self, letter: u8) -> Option<u8> {
+    fn decode(&mut self, symbol: u8) -> Option<u8> {
         match &mut self.encoding {
-            Encoding::Base64(sextets) => sextets.add(match letter {
-                b'A'..=b'Z' => letter - b'A',
-                b'a'..=b'z' => letter - b'a' + 26,
-                b'0'..=b'9' => letter - b'0' + 52,
+            Encoding::Base64(sextets) => sextets.add(match symbol {
+                b'A'..=b'Z' => symbol - b'A',
+                b'a'..=b'z' => symbol - b'a' + 26,
+                b'0'..=b'9' => symbol - b'0' + 52,
                 b'+' => 62,
                 b'/' => 63,
                 // Padding ends a group of four characters. It is ignored after the first character, where it is
@@ -84,14 +84,14 @@ impl Body {
                 _ => return None,
             }),
             Encoding::Quoted(escape) => {
-                let digit = char::from(letter).to_digit(16).map(|digit| digit as u8);
+                let digit = char::from(symbol).to_digit(16).map(|digit| digit as u8);
                 let byte;
-                (*escape, byte) = match (*escape, letter, digit) {
+                (*escape, byte) = match (*escape, symbol, digit) {
                     (_, b'=', _) | (Escape::Sign, b' ' | b'\t' | b'\r', _) => (Escape::Sign, None),
                     (Escape::Sign, b'\n', _) => (Escape::None, None),
                     (Escape::Sign, _, Some(high)) => (Escape::Digit(high), None),
                     (Escape::Digit(high), _, Some(low)) => (Escape::None, Some((high << 4) | low)),
-                    _ => (Escape::None, Some(letter)),
+                    _ => (Escape::None, Some(symbol)),
                 };
                 byte
             }
@@ -100,19 +100,19 @@ impl Body {
 }
 
 impl Unpacker for Body {
-    fn step(&mut self, input: Input<'_>, piece: &mut [u8]) -> Option<Step> {
+    fn step(&mut self, input: Input<'_>, output: &mut [u8]) -> Option<Step> {
         let mut step = Step::default();
-        for &letter in input.bytes.iter().take(piece.len()) {
-            step.taken += 1;
-            match (self.line_ends, letter) {
+        for &symbol in input.bytes.iter().take(output.len()) {
+            step.consumed += 1;
+            match (self.line_ends, symbol) {
                 // A zero byte means binary data. Decoding it as text would corrupt any archive in it.
                 (_, 0) if matches!(self.encoding, Encoding::Quoted(_)) => {
-                    return Some(Step { then: NextStep::End, ..step });
+                    return Some(Step { next: NextStep::End, ..step });
                 }
                 (2, _) => {
-                    if let Some(byte) = self.decode(letter) {
-                        piece[step.given] = byte;
-                        step.given += 1;
+                    if let Some(byte) = self.decode(symbol) {
+                        output[step.produced] = byte;
+                        step.produced += 1;
                     }
                 }
                 (_, b'\r') => {}
@@ -133,25 +133,25 @@ impl Unpacker for Body {
 pub(super) struct Uuencoded {
     has_begun: bool,
     /// The number of bytes that the current line has yet to produce, or `None` at the start of a line.
-    left: Option<u8>,
+    remaining: Option<u8>,
     sextets: Sextets,
 }
 
 impl Unpacker for Uuencoded {
-    fn step(&mut self, input: Input<'_>, piece: &mut [u8]) -> Option<Step> {
+    fn step(&mut self, input: Input<'_>, output: &mut [u8]) -> Option<Step> {
         let mut step = Step::default();
-        for &letter in input.bytes.iter().take(piece.len()) {
-            step.taken += 1;
-            match (self.left, letter) {
-                (_, b'\n') => (self.left, self.sextets) = (None, Sextets::default()),
+        for &symbol in input.bytes.iter().take(output.len()) {
+            step.consumed += 1;
+            match (self.remaining, symbol) {
+                (_, b'\n') => (self.remaining, self.sextets) = (None, Sextets::default()),
                 (_, b'\r') | (Some(0), _) => {}
-                (None, _) if !self.has_begun => (self.has_begun, self.left) = (true, Some(0)),
-                (None, b'!'..=b'_') => self.left = Some(letter - b' '),
-                (None, _) => return Some(Step { then: NextStep::End, ..step }),
-                (Some(left), _) => {
-                    if let Some(byte) = self.sextets.add(letter.wrapping_sub(b' ') & 0x3f) {
-                        piece[step.given] = byte;
-                        (step.given, self.left) = (step.given + 1, Some(left - 1));
+                (None, _) if !self.has_begun => (self.has_begun, self.remaining) = (true, Some(0)),
+                (None, b'!'..=b'_') => self.remaining = Some(symbol - b' '),
+                (None, _) => return Some(Step { next: NextStep::End, ..step }),
+                (Some(remaining), _) => {
+                    if let Some(byte) = self.sextets.add(symbol.wrapping_sub(b' ') & 0x3f) {
+                        output[step.produced] = byte;
+                        (step.produced, self.remaining) = (step.produced + 1, Some(remaining - 1));
                     }
                 }
             }

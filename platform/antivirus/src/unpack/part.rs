@@ -1,11 +1,11 @@
 //! Drives the unpacking of one compressed or encoded part of a stream.
 
 use super::stream::Stream;
-use super::{FileState, PIECE, StreamPath, cabinet, lzma};
+use super::{CHUNK_BYTES, FileState, StreamPath, cabinet, lzma};
 use crate::packing::Packing;
 
 /// The memory that every part needs, regardless of its format.
-const BUFFERS: u64 = 256 << 10;
+const BUFFER_BYTES: u64 = 256 << 10;
 
 /// An incremental decoder for one format.
 pub(super) trait Unpacker: Send {
@@ -42,9 +42,9 @@ pub(super) struct Input<'a> {
 #[derive(Default)]
 pub(super) struct Step {
     /// May exceed the length of the input, to skip bytes that have not arrived yet.
-    pub(super) taken: usize,
-    pub(super) given: usize,
-    pub(super) then: NextStep,
+    pub(super) consumed: usize,
+    pub(super) produced: usize,
+    pub(super) next: NextStep,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -95,93 +95,102 @@ impl Method {
 /// A compressed or encoded part of a stream that is being unpacked.
 pub(super) struct Part {
     unpacker: Box<dyn Unpacker>,
-    piece: Vec<u8>,
+    output: Vec<u8>,
     /// The number of bytes that the unpacker has consumed in advance, and that must be skipped when they arrive.
-    owed: usize,
-    held_bytes: u64,
+    skip_bytes: usize,
+    reserved_bytes: u64,
     /// The member that is being unpacked. `path` identifies it, and `remaining` is the number of its bytes still to
     /// come.
     member: Stream,
-    place: StreamPath,
-    left: u64,
+    path: StreamPath,
+    remaining: u64,
     sizes: std::vec::IntoIter<u64>,
 }
 
 impl Part {
-    pub(super) fn new(unpacker: Box<dyn Unpacker>, place: StreamPath, sizes: Vec<u64>) -> Box<Self> {
-        let (member, mut sizes) = (Stream::new(place.clone()), sizes.into_iter());
-        let left = sizes.next().unwrap_or(u64::MAX);
-        Box::new(Self { unpacker, piece: vec![0; PIECE], owed: 0, held_bytes: 0, member, place, left, sizes })
+    pub(super) fn new(unpacker: Box<dyn Unpacker>, path: StreamPath, sizes: Vec<u64>) -> Box<Self> {
+        let (member, mut sizes) = (Stream::new(path.clone()), sizes.into_iter());
+        let remaining = sizes.next().unwrap_or(u64::MAX);
+        Box::new(Self {
+            unpacker,
+            output: vec![0; CHUNK_BYTES],
+            skip_bytes: 0,
+            reserved_bytes: 0,
+            member,
+            path,
+            remaining,
+            sizes,
+        })
     }
 
     /// Consumes up to `max_bytes` of `bytes`. Returns how many belonged to this part, and whether the part continues.
     /// It stops when it ends, is damaged or exceeds a budget.
-    pub(super) fn take(&mut self, bytes: &[u8], most: usize, found: &mut FileState) -> (usize, bool) {
+    pub(super) fn feed(&mut self, bytes: &[u8], max_bytes: usize, state: &mut FileState) -> (usize, bool) {
         let mut at = 0;
         loop {
-            let passed = self.owed.min(most - at);
-            (at, self.owed) = (at + passed, self.owed - passed);
-            if self.owed > 0 {
+            let skipped = self.skip_bytes.min(max_bytes - at);
+            (at, self.skip_bytes) = (at + skipped, self.skip_bytes - skipped);
+            if self.skip_bytes > 0 {
                 return (at, true);
             }
-            let more = self.unpacker.memory().saturating_add(BUFFERS) - self.held_bytes;
-            if !found.hold(more) {
+            let more = self.unpacker.memory().saturating_add(BUFFER_BYTES) - self.reserved_bytes;
+            if !state.reserve(more) {
                 break;
             }
-            self.held_bytes += more;
-            let input = Input { bytes: &bytes[at..most], head: &bytes[at..] };
-            let step = match self.unpacker.step(input, &mut self.piece) {
-                Some(Step { taken: 0, given: 0, then: NextStep::More }) if at == most => return (at, true),
-                Some(Step { taken: 0, given: 0, then: NextStep::More }) | None => {
-                    self.break_off(found);
+            self.reserved_bytes += more;
+            let input = Input { bytes: &bytes[at..max_bytes], head: &bytes[at..] };
+            let step = match self.unpacker.step(input, &mut self.output) {
+                Some(Step { consumed: 0, produced: 0, next: NextStep::More }) if at == max_bytes => return (at, true),
+                Some(Step { consumed: 0, produced: 0, next: NextStep::More }) | None => {
+                    self.abort(state);
                     break;
                 }
                 Some(step) => step,
             };
-            self.give(step.given, found);
-            let beginning = if matches!(step.then, NextStep::Block | NextStep::File) { PIECE } else { 0 };
-            if !found.spend((step.given + beginning) as u64) {
+            self.forward_output(step.produced, state);
+            let start_cost = if matches!(step.next, NextStep::Block | NextStep::File) { CHUNK_BYTES } else { 0 };
+            if !state.spend((step.produced + start_cost) as u64) {
                 break;
             }
-            match step.then {
-                NextStep::End => return ((at + step.taken).min(most), false),
+            match step.next {
+                NextStep::End => return ((at + step.consumed).min(max_bytes), false),
                 NextStep::File => self.member.expect_file(),
                 NextStep::More | NextStep::Block => {}
             }
-            self.owed = step.taken;
+            self.skip_bytes = step.consumed;
         }
         // Consume at least one byte, so that the part's signature is not found again.
-        (at.max(1).min(most), false)
+        (at.max(1).min(max_bytes), false)
     }
 
     /// Called when the data is invalid or the enclosing stream ends. Marks the file as damaged unless the part may end
     /// here.
-    pub(super) fn break_off(&self, found: &mut FileState) {
+    pub(super) fn abort(&self, state: &mut FileState) {
         if !self.unpacker.may_end() {
-            found.packings.add(Packing::Damaged);
+            state.packings.add(Packing::Damaged);
         }
     }
 
-    pub(super) fn finish(self, found: &mut FileState) {
-        self.unpacker.packing().into_iter().for_each(|packing| found.packings.add(packing));
-        self.member.finish(found);
-        found.release(self.held_bytes);
+    pub(super) fn finish(self, state: &mut FileState) {
+        self.unpacker.packing().into_iter().for_each(|packing| state.packings.add(packing));
+        self.member.finish(state);
+        state.release(self.reserved_bytes);
     }
 
     /// Passes the first `produced` bytes of the output buffer to the members to which they belong.
-    fn give(&mut self, given: usize, found: &mut FileState) {
-        let mut rest = &self.piece[..given];
+    fn forward_output(&mut self, produced: usize, state: &mut FileState) {
+        let mut rest = &self.output[..produced];
         while !rest.is_empty() {
-            if self.left == 0 {
-                if let Some((_, member)) = self.place.last_mut() {
+            if self.remaining == 0 {
+                if let Some((_, member)) = self.path.last_mut() {
                     *member += 1;
                 }
-                std::mem::replace(&mut self.member, Stream::new(self.place.clone())).finish(found);
-                self.left = self.sizes.next().unwrap_or(u64::MAX);
+                std::mem::replace(&mut self.member, Stream::new(self.path.clone())).finish(state);
+                self.remaining = self.sizes.next().unwrap_or(u64::MAX);
             }
-            let (own, others) = rest.split_at(self.left.min(rest.len() as u64) as usize);
-            self.member.take(own, found);
-            (rest, self.left) = (others, self.left - own.len() as u64);
+            let (member_bytes, later_bytes) = rest.split_at(self.remaining.min(rest.len() as u64) as usize);
+            self.member.feed(member_bytes, state);
+            (rest, self.remaining) = (later_bytes, self.remaining - member_bytes.len() as u64);
         }
     }
 }

@@ -14,9 +14,9 @@ pub(super) const SIGNATURE: &[u8] = b"7z\xbc\xaf\x27\x1c";
 /// The size of the start header, which gives the position of the main header.
 const START_BYTES: u64 = 32;
 /// The limit on each of three buffers: the header, the data before it, and the decompressed header.
-pub(super) const HEADER_BYTES: u64 = 1 << 20;
+pub(super) const MAX_HEADER_BYTES: u64 = 1 << 20;
 /// The maximum number of folders in an archive. An archive that is not solid has one folder per file.
-const MOST_FOLDERS: u64 = 16_384;
+const MAX_FOLDERS: u64 = 16_384;
 
 const COPY: &[u8] = &[0];
 const LZMA: &[u8] = &[3, 1, 1];
@@ -45,35 +45,41 @@ pub(super) struct Tail {
     /// The number of the archive's bytes consumed so far.
     seen: u64,
     /// The offset at which buffering starts. The header spans from `header_from` to `end`.
-    kept_from: u64,
+    buffer_from: u64,
     header_from: u64,
     end: u64,
-    kept: Vec<u8>,
+    buffer: Vec<u8>,
 }
 
 impl Tail {
     /// Parses the start header. Returns `None` if its checksum is wrong, as when a program that handles 7z merely
     /// contains the signature.
-    pub(super) fn of(start: &[u8]) -> Option<Self> {
+    pub(super) fn parse(start: &[u8]) -> Option<Self> {
         let number = |at: usize| Some(u64::from_le_bytes(*start.get(at..)?.first_chunk()?));
         if crc32(start.get(12..32)?).to_le_bytes() != start[8..12] {
             return None;
         }
         let header_from = number(12)?.saturating_add(START_BYTES);
-        let end = header_from.saturating_add(number(20)?.min(HEADER_BYTES));
-        Some(Self { seen: 0, kept_from: header_from.saturating_sub(HEADER_BYTES), header_from, end, kept: Vec::new() })
+        let end = header_from.saturating_add(number(20)?.min(MAX_HEADER_BYTES));
+        Some(Self {
+            seen: 0,
+            buffer_from: header_from.saturating_sub(MAX_HEADER_BYTES),
+            header_from,
+            end,
+            buffer: Vec::new(),
+        })
     }
 
     /// Consumes the bytes that belong to the archive, and returns their number.
-    pub(super) fn take(&mut self, bytes: &[u8]) -> usize {
+    pub(super) fn feed(&mut self, bytes: &[u8]) -> usize {
         let within = |offset: u64| offset.saturating_sub(self.seen).min(bytes.len() as u64) as usize;
-        let taken = within(self.end);
-        self.kept.extend_from_slice(&bytes[within(self.kept_from)..taken]);
-        self.seen += taken as u64;
-        taken
+        let consumed = within(self.end);
+        self.buffer.extend_from_slice(&bytes[within(self.buffer_from)..consumed]);
+        self.seen += consumed as u64;
+        consumed
     }
 
-    pub(super) fn is_whole(&self) -> bool {
+    pub(super) fn is_complete(&self) -> bool {
         self.seen == self.end
     }
 
@@ -81,7 +87,7 @@ impl Tail {
     /// which scanners use.
     pub(super) fn folders(&self) -> Option<Vec<Folder>> {
         let unpacked;
-        let header = match &self.kept[(self.header_from - self.kept_from) as usize..] {
+        let header = match &self.buffer[(self.header_from - self.buffer_from) as usize..] {
             [] => return Some(Vec::new()),
             [ENCODED_HEADER, rest @ ..] => {
                 unpacked = self.unpack_header(Reader(rest))?;
@@ -102,10 +108,10 @@ impl Tail {
         else {
             return None;
         };
-        let packed = self.kept.get(usize::try_from(offset.checked_sub(self.kept_from)?).ok()?..)?;
+        let packed = self.buffer.get(usize::try_from(offset.checked_sub(self.buffer_from)?).ok()?..)?;
         let mut header = Vec::new();
         let unpacked = coded.reader(Bytes::copy_from_slice(packed))?;
-        unpacked.take(coded.bytes.min(HEADER_BYTES)).read_to_end(&mut header).ok()?;
+        unpacked.take(coded.bytes.min(MAX_HEADER_BYTES)).read_to_end(&mut header).ok()?;
         Some(header)
     }
 }
@@ -197,13 +203,13 @@ impl<'header> Reader<'header> {
     }
 
     /// Consumes the next byte if it equals `byte`, and returns whether it did.
-    fn has(&mut self, byte: u8) -> bool {
+    fn eat(&mut self, byte: u8) -> bool {
         self.0.first() == Some(&byte) && self.byte().is_some()
     }
 
     /// Skips the checksums of `count` streams, if present, and the section's end marker.
     fn end_with_checksums(&mut self, count: u64) -> Option<()> {
-        if self.has(CHECKSUMS) {
+        if self.eat(CHECKSUMS) {
             // Either all streams have a checksum, or a bitmap marks those that do.
             let known = match self.byte()? {
                 0 => self.bytes(count.div_ceil(8))?.iter().map(|bits| u64::from(bits.count_ones())).sum(),
@@ -222,7 +228,7 @@ impl<'header> Reader<'header> {
         self.end_with_checksums(count)?;
         self.expect(UNPACK_INFO)?;
         self.expect(FOLDERS)?;
-        let count = self.number().filter(|count| *count <= MOST_FOLDERS)?;
+        let count = self.number().filter(|count| *count <= MAX_FOLDERS)?;
         // Zero means that the folders follow inline, instead of in an external stream.
         self.expect(0)?;
         let all_steps = (0..count).map(|_| self.steps()).collect::<Option<Vec<_>>>()?;
@@ -235,9 +241,9 @@ impl<'header> Reader<'header> {
             offset = own.iter().try_fold(offset, |offset, bytes| offset.checked_add(*bytes))?;
         }
         self.end_with_checksums(count)?;
-        if self.has(MEMBERS) && self.has(MEMBER_COUNTS) {
+        if self.eat(MEMBERS) && self.eat(MEMBER_COUNTS) {
             let counts = self.numbers(count)?;
-            if self.has(SIZES) {
+            if self.eat(SIZES) {
                 for (folder, members) in folders.iter_mut().zip(counts) {
                     folder.sizes = self.numbers(members.saturating_sub(1))?;
                 }

@@ -78,7 +78,7 @@ pub(super) fn at_start(head: &[u8]) -> Option<Packing> {
 pub(super) fn anywhere(head: &[u8], is_office: bool) -> Option<Packing> {
     if is_rar(head) {
         Some(Packing::Rar)
-    } else if head.starts_with(ENCRYPTED_PART) || (is_office && tells_of_password(head)) {
+    } else if head.starts_with(ENCRYPTED_PART) || (is_office && is_password_marker(head)) {
         Some(Packing::Office)
     } else if matches!(head.strip_prefix(ENCRYPTED_PDF), Some([b' ' | b'\r' | b'\n' | b'<', ..])) {
         Some(Packing::Password)
@@ -98,10 +98,10 @@ pub(super) fn is_binhex(line: &[u8]) -> bool {
 }
 
 /// Returns whether this part of a compound file marks the document as password-protected.
-fn tells_of_password(head: &[u8]) -> bool {
-    let is_text =
+fn is_password_marker(head: &[u8]) -> bool {
+    let is_word_document =
         head.starts_with(b"\xec\xa5") && matches!(head.get(11..), Some([flags, 0xbf | 0xc1, 0, ..]) if flags & 1 == 1);
     let is_workbook =
         head.starts_with(WORKBOOK) && matches!(head.get(20..), Some([0x2f, 0, ..] | [0x86, 0, 0, 0, 0x2f, 0, ..]));
-    is_text || is_workbook || head.starts_with(ENCRYPTED_PRESENTATION) || head.starts_with(ENCRYPTED_PACKAGE)
+    is_word_document || is_workbook || head.starts_with(ENCRYPTED_PRESENTATION) || head.starts_with(ENCRYPTED_PACKAGE)
 }

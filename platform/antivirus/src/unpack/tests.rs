@@ -16,22 +16,22 @@ macro_rules! by_7zip {
     };
 }
 
-fn found_in_pieces(file: &[u8], size: usize) -> Vec<Packing> {
+fn detect_in_chunks(file: &[u8], size: usize) -> Vec<Packing> {
     let (mut packings, mut next) = (Packings::default(), Some(PackingDetector::new()));
     while let Some(mut detector) = next {
-        file.chunks(size).for_each(|piece| detector.take(piece));
+        file.chunks(size).for_each(|chunk| detector.feed(chunk));
         (packings, next) = detector.finish();
     }
-    Packing::ALL.into_iter().filter(|packing| packings.has(*packing)).collect()
+    Packing::ALL.into_iter().filter(|packing| packings.contains(*packing)).collect()
 }
 
 /// Returns the packings detected in `file`, and asserts that the chunk size does not affect the result.
-fn found(file: &[u8]) -> Vec<Packing> {
-    let whole = found_in_pieces(file, usize::MAX);
+fn detect(file: &[u8]) -> Vec<Packing> {
+    let expected = detect_in_chunks(file, usize::MAX);
     for size in [1, 7, 1_500] {
-        assert_eq!(found_in_pieces(file, size), whole, "in pieces of {size}");
+        assert_eq!(detect_in_chunks(file, size), expected, "in pieces of {size}");
     }
-    whole
+    expected
 }
 
 /// Builds a ZIP member as it is written to a pipe, with its length after the content.
@@ -76,12 +76,12 @@ fn workbook(second_record: &[u8]) -> Vec<u8> {
 }
 
 fn samples() -> Vec<(Packing, Vec<u8>)> {
-    let tried = Packing::ALL.into_iter().filter_map(|packing| Some((packing, packing.sample()?)));
+    let self_test_samples = Packing::ALL.into_iter().filter_map(|packing| Some((packing, packing.sample()?)));
     let others = [
         (Packing::Zip, streamed(98, b"by PPMd")),
         (Packing::Zip, streamed(93, b"by Zstandard")),
         (Packing::Zip, streamed(9, b"by Deflate64")),
-        (Packing::Password, zip::of("secret", b"by a password", true)),
+        (Packing::Password, zip::single_file("secret", b"by a password", true)),
         (Packing::Password, b"trailer << /Encrypt 5 0 R >>".to_vec()),
         (Packing::Office, compound(ENCRYPTED_PACKAGE)),
         (Packing::Office, word(0x13)),
@@ -96,14 +96,14 @@ fn samples() -> Vec<(Packing, Vec<u8>)> {
         (Packing::SevenZip, by_7zip!("lzma2")[..100].to_vec()),
         (Packing::Rare, b"\x04\x22\x4d\x18 by LZ4".to_vec()),
     ];
-    tried.chain(others).collect()
+    self_test_samples.chain(others).collect()
 }
 
 /// Returns `file` itself, and `file` nested in various containers.
 fn wrapped(file: &[u8]) -> [(&'static str, Vec<u8>); 9] {
     [
         ("itself", file.to_vec()),
-        ("stored", zip::of("inner", file, false)),
+        ("stored", zip::single_file("inner", file, false)),
         ("stored without a length", streamed(0, file)),
         ("deflated six times", (0..6).fold(file.to_vec(), |inner, _| deflated(&inner))),
         ("behind a damaged member", [streamed(8, b"\xff\xff"), deflated(file)].concat()),
@@ -119,7 +119,7 @@ fn wrapped(file: &[u8]) -> [(&'static str, Vec<u8>); 9] {
 fn packings_are_detected_directly_and_inside_archives() {
     for (number, (packing, sample)) in samples().into_iter().enumerate() {
         for (how, file) in wrapped(&sample) {
-            assert_eq!(found(&file), [packing], "sample {number}, {how}");
+            assert_eq!(detect(&file), [packing], "sample {number}, {how}");
         }
     }
 }
@@ -132,7 +132,7 @@ fn ordinary_files_have_no_packing() {
     let others = [text, program, word(0x12), workbook(b"\xe1\0\x02\0"), by_7zip!("lzma2"), by_7zip!("bcj2")];
     for (number, sample) in short.map(<[u8]>::to_vec).into_iter().chain(others).enumerate() {
         for (how, file) in wrapped(&sample) {
-            assert_eq!(found(&file), [], "sample {number}, {how}");
+            assert_eq!(detect(&file), [], "sample {number}, {how}");
         }
     }
 }
@@ -140,12 +140,12 @@ fn ordinary_files_have_no_packing() {
 #[test]
 fn exceeding_depth_or_size_limit_is_reported() {
     let nested = |depth: usize| (0..depth).fold(b"text".to_vec(), |inner, _| deflated(&inner));
-    assert_eq!(found(&nested(DEEPEST)), []);
-    assert_eq!(found(&nested(DEEPEST + 1)), [Packing::TooMuch]);
+    assert_eq!(detect(&nested(MAX_DEPTH)), []);
+    assert_eq!(detect(&nested(MAX_DEPTH + 1)), [Packing::LimitExceeded]);
     let mut detector = PackingDetector::new();
-    detector.found.unpacked_bytes = MOST_UNPACKED - 2 * PIECE as u64;
-    detector.take(&deflated(&vec![0; 2 * PIECE]));
-    assert!(detector.finish().0.has(Packing::TooMuch));
+    detector.state.unpacked_bytes = MAX_UNPACKED_BYTES - 2 * CHUNK_BYTES as u64;
+    detector.feed(&deflated(&vec![0; 2 * CHUNK_BYTES]));
+    assert!(detector.finish().0.contains(Packing::LimitExceeded));
 }
 
 #[test]
@@ -156,7 +156,7 @@ fn damaged_7z_does_not_panic_or_hide_later_data() {
             let mut damaged = sample.clone();
             damaged[at] ^= change;
             let file = [&damaged[..], &[0xff; 2_000], &rar].concat();
-            assert!(found_in_pieces(&file, usize::MAX).contains(&Packing::Rar), "byte {at} by {change}");
+            assert!(detect_in_chunks(&file, usize::MAX).contains(&Packing::Rar), "byte {at} by {change}");
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use lzma_rust2::{Action, FilterConfig, FilterType, Lzma2Stream, Status};
 
-use super::lzma::{LARGEST_WINDOW, lzma2_dictionary};
+use super::lzma::{MAX_WINDOW, lzma2_dictionary};
 use super::part::{Input, NextStep, Step, Unpacker};
 use crate::zip::crc32;
 
@@ -38,22 +38,22 @@ struct Block {
 }
 
 impl Unpacker for Xz {
-    fn step(&mut self, input: Input<'_>, piece: &mut [u8]) -> Option<Step> {
+    fn step(&mut self, input: Input<'_>, output: &mut [u8]) -> Option<Step> {
         if let (Some(index), Some(block)) = (&mut self.index, &mut self.block) {
-            let done = block.decoder.process(input.bytes, piece, Action::Run).ok()?;
-            let mut taken = done.bytes_consumed;
+            let done = block.decoder.process(input.bytes, output, Action::Run).ok()?;
+            let mut consumed = done.bytes_consumed;
             // The window grows with the output.
             self.memory = self.memory.max(block.decoder.total_out().next_power_of_two().min(block.window.into()));
             if done.status == Status::StreamEnd {
                 let bytes = block.header_bytes + block.decoder.total_in();
-                taken += (bytes.next_multiple_of(4) - bytes + index.check_bytes) as usize;
+                consumed += (bytes.next_multiple_of(4) - bytes + index.check_bytes) as usize;
                 index.blocks += 1;
-                index.record_bytes += number_bytes(bytes + index.check_bytes) + number_bytes(block.decoder.total_out());
+                index.record_bytes += varint_len(bytes + index.check_bytes) + varint_len(block.decoder.total_out());
                 self.block = None;
             }
-            return Some(Step { taken, given: done.bytes_produced, then: NextStep::More });
+            return Some(Step { consumed, produced: done.bytes_produced, next: NextStep::More });
         }
-        let (taken, then) = match (&self.index, input.bytes) {
+        let (consumed, next) = match (&self.index, input.bytes) {
             (_, []) => (0, NextStep::More),
             (None, [0, ..]) => (input.bytes.iter().take_while(|padding| **padding == 0).count(), NextStep::More),
             (None, _) if begins(input.head) => {
@@ -64,17 +64,17 @@ impl Unpacker for Xz {
             }
             (None, _) => (0, NextStep::End),
             (Some(index), [0, ..]) => {
-                let with_checksum = (1 + number_bytes(index.blocks) + index.record_bytes).next_multiple_of(4) + 4;
+                let with_checksum = (1 + varint_len(index.blocks) + index.record_bytes).next_multiple_of(4) + 4;
                 self.index = None;
                 (with_checksum as usize + HEADER_BYTES, NextStep::More)
             }
             (Some(_), [words, ..]) => {
                 let header = input.head.get(..(usize::from(*words) + 1) * 4)?;
-                self.block = Some(Block::of(header)?);
+                self.block = Some(Block::parse(header)?);
                 (header.len(), NextStep::Block)
             }
         };
-        Some(Step { taken, given: 0, then })
+        Some(Step { consumed, produced: 0, next })
     }
 
     fn may_end(&self) -> bool {
@@ -87,7 +87,7 @@ impl Unpacker for Xz {
 }
 
 impl Block {
-    fn of(header: &[u8]) -> Option<Self> {
+    fn parse(header: &[u8]) -> Option<Self> {
         let [_, flags, rest @ ..] = header else { return None };
         let mut rest = rest;
         // Skip the optional packed and unpacked sizes.
@@ -112,7 +112,7 @@ impl Block {
             filters.push(FilterConfig { filter_type, property });
         }
         let [0x21, 1, dictionary, ..] = rest else { return None };
-        let window = lzma2_dictionary(*dictionary).min(LARGEST_WINDOW);
+        let window = lzma2_dictionary(*dictionary).min(MAX_WINDOW);
         let mut decoder = Lzma2Stream::new(window);
         decoder.set_filters(&filters).ok()?;
         Some(Self { header_bytes: header.len() as u64, window, decoder })
@@ -120,6 +120,6 @@ impl Block {
 }
 
 /// Returns the encoded length of a variable-length integer, which has seven bits per byte.
-fn number_bytes(number: u64) -> u64 {
+fn varint_len(number: u64) -> u64 {
     u64::from(number.max(1).ilog2() / 7 + 1)
 }

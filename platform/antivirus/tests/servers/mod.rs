@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const START_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// clamd settings with which no file passes unscanned, for files of up to 120 MB.
 pub const SAFE: &str =
@@ -21,11 +21,11 @@ impl Server {
     fn start(mut command: Command, dir: &Path, port: u16, socket: Option<&str>) -> Server {
         let log = std::fs::File::create(dir.join("log")).unwrap();
         command.stdin(Stdio::null()).stdout(log.try_clone().unwrap()).stderr(log);
-        let (mut server, begun) = (Server(command.spawn().unwrap()), Instant::now());
+        let (mut server, started) = (Server(command.spawn().unwrap()), Instant::now());
         while TcpStream::connect(("127.0.0.1", port)).is_err()
             || socket.is_some_and(|path| UnixStream::connect(path).is_err())
         {
-            let late = begun.elapsed() > PATIENCE || server.0.try_wait().unwrap().is_some();
+            let late = started.elapsed() > START_TIMEOUT || server.0.try_wait().unwrap().is_some();
             assert!(!late, "the server did not start: {}", std::fs::read_to_string(dir.join("log")).unwrap());
             std::thread::sleep(Duration::from_millis(20));
         }
@@ -61,13 +61,13 @@ impl Clamd {
         );
         std::fs::write(dir.path().join("clamd.conf"), config).unwrap();
         let mut clamd = Clamd { server: None, dir, port };
-        clamd.learn("Eicar-Test-Signature", &hansard_antivirus::harmless());
-        clamd.go_on();
+        clamd.add_signature("Eicar-Test-Signature", &hansard_antivirus::eicar_test_file());
+        clamd.restart();
         clamd
     }
 
     /// Adds a signature for files that start with `beginning`. It takes effect at the next start.
-    pub fn learn(&self, name: &str, beginning: &[u8]) {
+    pub fn add_signature(&self, name: &str, beginning: &[u8]) {
         let digits = beginning.iter().fold(String::new(), |mut all, byte| {
             write!(all, "{byte:02x}").unwrap();
             all
@@ -76,7 +76,7 @@ impl Clamd {
     }
 
     /// Starts the clamd process, for example after [`Self::kill`].
-    pub fn go_on(&mut self) {
+    pub fn restart(&mut self) {
         let mut command = program("usr/sbin/clamd");
         command.arg("-c").arg(self.path("clamd.conf"));
         self.server = Some(Server::start(command, self.dir.path(), self.port, Some(&self.socket())));
@@ -110,13 +110,13 @@ pub struct Icap {
 
 impl Icap {
     pub fn start(clamd: &Clamd) -> Icap {
-        let (dir, port, place) = (tempfile::tempdir().unwrap(), free_port(), unpacked());
-        let (at, place, socket) = (dir.path().display(), place.display(), clamd.socket());
+        let (dir, port, root) = (tempfile::tempdir().unwrap(), free_port(), unpacked());
+        let (at, root, socket) = (dir.path().display(), root.display(), clamd.socket());
         let config = format!(
             "Port 127.0.0.1:{port}\nPidFile {at}/pid\nCommandsSocket {at}/ctl\nServerLog {at}/server.log\nTmpDir {at}\n\
-             StartServers 1\nMaxServers 2\nModulesDir {place}/usr/lib/machine/c_icap\n\
-             ServicesDir {place}/usr/lib/machine/c_icap\nTemplateDir {place}/usr/share/c_icap/templates/\n\
-             LoadMagicFile {place}/etc/c-icap/c-icap.magic\nModule common clamd_mod.so\nclamd_mod.ClamdSocket {socket}\n\
+             StartServers 1\nMaxServers 2\nModulesDir {root}/usr/lib/machine/c_icap\n\
+             ServicesDir {root}/usr/lib/machine/c_icap\nTemplateDir {root}/usr/share/c_icap/templates/\n\
+             LoadMagicFile {root}/etc/c-icap/c-icap.magic\nModule common clamd_mod.so\nclamd_mod.ClamdSocket {socket}\n\
              Service antivirus_module virus_scan.so\nvirus_scan.DefaultEngine clamd\n\
              ServiceAlias avscan virus_scan?allow204=on&sizelimit=off&mode=simple\n\
              virus_scan.ScanFileTypes TEXT DATA EXECUTABLE ARCHIVE GRAPHICS STREAM DOCUMENT\n"
@@ -134,9 +134,9 @@ impl Icap {
 }
 
 fn program(path: &str) -> Command {
-    let place = unpacked();
-    let mut command = Command::new(place.join(path));
-    command.env("LD_LIBRARY_PATH", place.join("usr/lib/machine"));
+    let root = unpacked();
+    let mut command = Command::new(root.join(path));
+    command.env("LD_LIBRARY_PATH", root.join("usr/lib/machine"));
     command
 }
 
@@ -146,9 +146,9 @@ fn unpacked() -> PathBuf {
     // Crates at several depths include this file.
     let mut scripts = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().map(|folder| folder.join("scripts/tools.sh"));
     let script = scripts.find(|script| script.exists()).expect("the crate is part of the workspace");
-    let said = Command::new(script).arg("scanners").stdin(Stdio::null()).output().unwrap();
-    assert!(said.status.success(), "failed to fetch clamd: {}", String::from_utf8_lossy(&said.stderr));
-    PathBuf::from(String::from_utf8(said.stdout).unwrap().trim())
+    let output = Command::new(script).arg("scanners").stdin(Stdio::null()).output().unwrap();
+    assert!(output.status.success(), "failed to fetch clamd: {}", String::from_utf8_lossy(&output.stderr));
+    PathBuf::from(String::from_utf8(output.stdout).unwrap().trim())
 }
 
 fn free_port() -> u16 {

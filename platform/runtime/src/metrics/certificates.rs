@@ -20,14 +20,14 @@ pub(super) struct CertificateExpiries(Arc<Mutex<Vec<Identity>>>);
 type Identity = (&'static str, Arc<Tls>);
 
 pub(super) fn register(registry: &mut Registry) -> CertificateExpiries {
-    let shown = CertificateExpiries::default();
-    registry.register_collector(Box::new(shown.clone()));
-    shown
+    let expiries = CertificateExpiries::default();
+    registry.register_collector(Box::new(expiries.clone()));
+    expiries
 }
 
 impl CertificateExpiries {
-    pub(super) fn add(&self, of: &'static str, tls: Arc<Tls>) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).push((of, tls));
+    pub(super) fn add(&self, purpose: &'static str, tls: Arc<Tls>) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).push((purpose, tls));
     }
 }
 
@@ -43,12 +43,12 @@ impl Collector for CertificateExpiries {
         let kind = ConstGauge::new(0.0).metric_type();
         let help = "Time until a certificate in use expires; negative after expiry";
         let mut samples = encoder.encode_descriptor("certificate_left", help, Some(&Unit::Seconds), kind)?;
-        for (of, tls) in self.0.lock().unwrap_or_else(PoisonError::into_inner).iter() {
-            let ends = tls.ends();
-            for (certificate, end_s) in [("own", ends.own_s), ("authority", ends.authority_s)] {
+        for (purpose, tls) in self.0.lock().unwrap_or_else(PoisonError::into_inner).iter() {
+            let expiry = tls.expiry();
+            for (certificate, end_s) in [("own", expiry.own_s), ("authority", expiry.authority_s)] {
                 let Some(end_s) = end_s else { continue };
                 let left = ConstGauge::new(end_s as f64 - now_s);
-                left.encode(samples.encode_family(&[("of", *of), ("certificate", certificate)])?)?;
+                left.encode(samples.encode_family(&[("of", *purpose), ("certificate", certificate)])?)?;
             }
         }
         Ok(())

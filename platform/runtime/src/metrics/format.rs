@@ -26,8 +26,8 @@ impl Format {
             of_kind.max_by(|a: &(bool, f32), b| a.partial_cmp(b).unwrap_or(std::cmp::Ordering::Equal))
         };
         let named = |kinds: &[&str]| quality(kinds).map_or(0.0, |(_, quality)| quality);
-        let open = named(&["application/openmetrics-text", "application/*", "*/*"]);
-        if named(&["text/plain", "text/*"]) > open { Self::Prometheus } else { Self::OpenMetrics }
+        let open_metrics = named(&["application/openmetrics-text", "application/*", "*/*"]);
+        if named(&["text/plain", "text/*"]) > open_metrics { Self::Prometheus } else { Self::OpenMetrics }
     }
 
     pub fn content_type(self) -> &'static str {
@@ -38,27 +38,27 @@ impl Format {
     }
 
     /// Converts OpenMetrics text to this format.
-    pub(super) fn of(self, open: String) -> String {
+    pub(super) fn convert(self, open_metrics: String) -> String {
         match self {
-            Self::OpenMetrics => open,
-            Self::Prometheus => older(&open),
+            Self::OpenMetrics => open_metrics,
+            Self::Prometheus => to_prometheus(&open_metrics),
         }
     }
 }
 
 /// Converts OpenMetrics text to the Prometheus format. That format names a counter like its samples (`_total`), and has
 /// no units, no EOF marker and no `info` type.
-fn older(open: &str) -> String {
-    let kinds = open.lines().filter_map(|line| line.strip_prefix("# TYPE ")?.split_once(' '));
+fn to_prometheus(open_metrics: &str) -> String {
+    let kinds = open_metrics.lines().filter_map(|line| line.strip_prefix("# TYPE ")?.split_once(' '));
     let kinds: BTreeMap<&str, &str> = kinds.collect();
-    let mut text = String::with_capacity(open.len());
-    for line in open.lines().filter(|line| !line.starts_with("# UNIT ") && *line != "# EOF") {
+    let mut text = String::with_capacity(open_metrics.len());
+    for line in open_metrics.lines().filter(|line| !line.starts_with("# UNIT ") && *line != "# EOF") {
         let rewritten = line.strip_prefix("# ").and_then(|comment| {
-            let (what, comment) = comment.split_once(' ')?;
+            let (keyword, comment) = comment.split_once(' ')?;
             let (name, rest) = comment.split_once(' ')?;
             match *kinds.get(name)? {
-                "counter" => Some(format!("# {what} {name}_total {rest}")),
-                "info" => Some(format!("# {what} {name}_info {}", if what == "TYPE" { "gauge" } else { rest })),
+                "counter" => Some(format!("# {keyword} {name}_total {rest}")),
+                "info" => Some(format!("# {keyword} {name}_info {}", if keyword == "TYPE" { "gauge" } else { rest })),
                 _ => None,
             }
         });
@@ -89,10 +89,10 @@ mod tests {
 
     #[test]
     fn prometheus_format_names_counters_like_their_samples() {
-        let open = "# HELP sent Messages sent.\n# TYPE sent counter\nsent_total 1\n# HELP wait_seconds Time.\n\
+        let open_metrics = "# HELP sent Messages sent.\n# TYPE sent counter\nsent_total 1\n# HELP wait_seconds Time.\n\
              # TYPE wait_seconds gauge\n# UNIT wait_seconds seconds\nwait_seconds 2.5\n# HELP build What runs.\n# TYPE build info\nbuild_info{version=\"1\"} 1\n# EOF\n";
-        let older = "# HELP sent_total Messages sent.\n# TYPE sent_total counter\nsent_total 1\n# HELP wait_seconds Time.\n\
+        let expected = "# HELP sent_total Messages sent.\n# TYPE sent_total counter\nsent_total 1\n# HELP wait_seconds Time.\n\
              # TYPE wait_seconds gauge\nwait_seconds 2.5\n# HELP build_info What runs.\n# TYPE build_info gauge\nbuild_info{version=\"1\"} 1\n";
-        assert_eq!(Format::Prometheus.of(open.to_owned()), older);
+        assert_eq!(Format::Prometheus.convert(open_metrics.to_owned()), expected);
     }
 }

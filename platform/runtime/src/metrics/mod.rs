@@ -35,16 +35,16 @@ impl Metrics {
     }
 
     /// Registers the `build` metric, with the version, the process type (`node`, `router`), the name and the site.
-    pub fn introduce(&self, process: &'static str, name: &str, site: &str) {
-        let facts = [("version", env!("CARGO_PKG_VERSION")), ("process", process), ("name", name), ("site", site)];
-        let facts: Vec<(String, String)> = facts.iter().map(|(key, fact)| ((*key).into(), (*fact).into())).collect();
-        self.register(|registry| registry.register("build", "Version, process type, name and site", Info::new(facts)));
+    pub fn register_build_info(&self, process: &'static str, name: &str, site: &str) {
+        let labels = [("version", env!("CARGO_PKG_VERSION")), ("process", process), ("name", name), ("site", site)];
+        let labels: Vec<(String, String)> = labels.iter().map(|(key, fact)| ((*key).into(), (*fact).into())).collect();
+        self.register(|registry| registry.register("build", "Version, process type, name and site", Info::new(labels)));
     }
 
     /// Reports how long the certificates of `tls` remain valid. `purpose` is `internal` for links between processes, or
     /// `clients` for users' clients.
-    pub fn watch_certificates(&self, of: &'static str, tls: &Arc<Tls>) {
-        self.certificates.add(of, tls.clone());
+    pub fn watch_certificates(&self, purpose: &'static str, tls: &Arc<Tls>) {
+        self.certificates.add(purpose, tls.clone());
     }
 
     /// Registers metrics, whose names get the prefix `hansard_`.
@@ -62,7 +62,7 @@ impl Metrics {
             tracing::error!("a metrics collector failed; the exposition is incomplete");
         }
         drop(registry);
-        format.of(text)
+        format.convert(text)
     }
 }
 

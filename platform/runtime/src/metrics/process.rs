@@ -20,13 +20,13 @@ const PAGE_BYTES: u64 = 4096;
 struct Process {
     started_s: f64,
     /// The last known limit on open file descriptors, as the bits of an `f64`.
-    most_files: AtomicU64,
+    max_files: AtomicU64,
 }
 
 pub(super) fn register(registry: &mut Registry) {
     let started_s = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0.0, |since| since.as_secs_f64());
-    let most_files = AtomicU64::new(most_open_files().unwrap_or(f64::INFINITY).to_bits());
-    registry.register_collector(Box::new(Process { started_s, most_files }));
+    let max_files = AtomicU64::new(max_open_files().unwrap_or(f64::INFINITY).to_bits());
+    registry.register_collector(Box::new(Process { started_s, max_files }));
 }
 
 impl Collector for Process {
@@ -36,12 +36,12 @@ impl Collector for Process {
             let help = "CPU time used, user and system";
             cpu.encode(encoder.encode_descriptor("process_cpu", help, Some(&Unit::Seconds), cpu.metric_type())?)?;
         }
-        let (open, most) = self.files(open_files(), most_open_files());
+        let (open, limit) = self.files(open_files(), max_open_files());
         let memory = resident_bytes().map(|bytes| bytes as f64);
         let gauges = [
             ("process_resident_memory", "Resident memory size", Some(Unit::Bytes), memory),
             ("process_open_fds", "Open file descriptors", None, Some(open)),
-            ("process_max_fds", "Maximum number of open file descriptors", None, Some(most)),
+            ("process_max_fds", "Maximum number of open file descriptors", None, Some(limit)),
             ("process_start_time", "Process start time, Unix time", Some(Unit::Seconds), Some(self.started_s)),
         ];
         for (name, help, unit, value) in gauges {
@@ -55,12 +55,12 @@ impl Collector for Process {
 
 impl Process {
     /// Returns the number of open descriptors and their limit. If they cannot be counted, assumes that all are in use.
-    fn files(&self, open: Option<usize>, most: Option<f64>) -> (f64, f64) {
-        if let Some(most) = most {
-            self.most_files.store(most.to_bits(), Ordering::Relaxed);
+    fn files(&self, open: Option<usize>, limit: Option<f64>) -> (f64, f64) {
+        if let Some(limit) = limit {
+            self.max_files.store(limit.to_bits(), Ordering::Relaxed);
         }
-        let most = f64::from_bits(self.most_files.load(Ordering::Relaxed));
-        (open.map_or(most, |open| open as f64), most)
+        let limit = f64::from_bits(self.max_files.load(Ordering::Relaxed));
+        (open.map_or(limit, |open| open as f64), limit)
     }
 }
 
@@ -84,7 +84,7 @@ fn open_files() -> Option<usize> {
 }
 
 /// Returns the soft limit on open files, or `None` if it is unlimited or cannot be read.
-fn most_open_files() -> Option<f64> {
+fn max_open_files() -> Option<f64> {
     let limits = fs::read_to_string("/proc/self/limits").ok()?;
     let soft = limits.lines().find_map(|line| line.strip_prefix("Max open files"))?.split_whitespace().next()?;
     soft.parse().ok()
@@ -96,7 +96,7 @@ mod tests {
 
     #[test]
     fn uncountable_descriptors_are_reported_as_all_open() {
-        let process = Process { started_s: 0.0, most_files: AtomicU64::new(64f64.to_bits()) };
+        let process = Process { started_s: 0.0, max_files: AtomicU64::new(64f64.to_bits()) };
         assert_eq!(process.files(Some(9), Some(128.0)), (9.0, 128.0));
         assert_eq!(process.files(None, None), (128.0, 128.0));
     }

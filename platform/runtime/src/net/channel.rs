@@ -43,8 +43,8 @@ pub fn channel(transport: Arc<dyn Transport>, address: &str, tls: Option<Arc<Tls
         .initial_stream_window_size(STREAM_WINDOW)
         .initial_connection_window_size(CONNECTION_WINDOW)
         .max_frame_size(LINK_FRAME);
-    if let Some(way) = transport.way_to(address) {
-        endpoint = endpoint.user_agent(reach::user_agent(address, way)).map_err(io::Error::other)?;
+    if let Some(target) = transport.redirect_for(address) {
+        endpoint = endpoint.user_agent(reach::user_agent(address, target)).map_err(io::Error::other)?;
     }
     let address = address.to_owned();
     Ok(endpoint.connect_with_connector_lazy(service_fn(move |_: Uri| {
@@ -57,11 +57,12 @@ pub fn channel(transport: Arc<dyn Transport>, address: &str, tls: Option<Arc<Tls
                     None => Ok(io),
                 }
             };
-            let late = |_| {
-                let by = transport.way_to(&address).map(|way| format!(" via {way} (reach)")).unwrap_or_default();
-                io::Error::new(io::ErrorKind::TimedOut, format!("timed out connecting to {address}{by}"))
+            let timed_out = |_| {
+                let via =
+                    transport.redirect_for(&address).map(|target| format!(" via {target} (reach)")).unwrap_or_default();
+                io::Error::new(io::ErrorKind::TimedOut, format!("timed out connecting to {address}{via}"))
             };
-            tokio::time::timeout(CONNECT_TIMEOUT, connect).await.map_err(late)?.map(TokioIo::new)
+            tokio::time::timeout(CONNECT_TIMEOUT, connect).await.map_err(timed_out)?.map(TokioIo::new)
         }
     })))
 }

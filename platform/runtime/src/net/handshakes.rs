@@ -20,7 +20,7 @@ pub const MAX_HANDSHAKES_PER_ADDRESS: usize = MAX_HANDSHAKES / 4;
 /// may connect from one address at the same time. Further connections are closed at once.
 const MAX_WAITING_PER_ADDRESS: usize = 1_024;
 /// How long a queued connection waits for its handshake to start.
-const PATIENCE: Duration = Duration::from_secs(10);
+const QUEUE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The handshake limits of one listener.
 #[derive(Debug)]
@@ -42,18 +42,18 @@ impl Default for Handshakes {
 
 impl Handshakes {
     /// Takes one of the address's handshake shares. Returns `None` if all are in use.
-    pub(super) fn share_of(&self, address: &str) -> Option<Share> {
+    pub(super) fn try_take_share(&self, address: &str) -> Option<Share> {
         self.shares.take(host_of(address))
     }
 
     /// Takes a place in the address's queue for a share. Returns `None` if the queue is full.
-    pub(super) fn queue_of(&self, address: &str) -> Option<Share> {
+    pub(super) fn try_enqueue(&self, address: &str) -> Option<Share> {
         self.waiting.take(host_of(address))
     }
 
     /// Waits for one of the address's handshake shares. Returns `None` on timeout.
-    pub(super) async fn turn_of(&self, address: &str) -> Option<Share> {
-        self.shares.wait(host_of(address), Instant::now() + PATIENCE).await
+    pub(super) async fn wait_for_share(&self, address: &str) -> Option<Share> {
+        self.shares.wait(host_of(address), Instant::now() + QUEUE_TIMEOUT).await
     }
 
     /// Waits for one of the listener's global slots. Dropping the permit frees the slot. Cancel safe.
@@ -102,12 +102,13 @@ mod tests {
     #[test]
     fn per_address_shares_are_limited_and_released() {
         let handshakes = Handshakes::default();
-        let take = |count: usize| -> Vec<Option<Share>> { (0..count).map(|_| handshakes.share_of("a:1")).collect() };
+        let take =
+            |count: usize| -> Vec<Option<Share>> { (0..count).map(|_| handshakes.try_take_share("a:1")).collect() };
         let mut held = take(MAX_HANDSHAKES_PER_ADDRESS);
         assert!(held.iter().all(Option::is_some));
-        assert!(handshakes.share_of("a:2").is_none() && handshakes.share_of("b:1").is_some());
+        assert!(handshakes.try_take_share("a:2").is_none() && handshakes.try_take_share("b:1").is_some());
         held.pop();
         held.extend(take(1));
-        assert!(held.iter().all(Option::is_some) && handshakes.share_of("a:1").is_none());
+        assert!(held.iter().all(Option::is_some) && handshakes.try_take_share("a:1").is_none());
     }
 }

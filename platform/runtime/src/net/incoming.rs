@@ -20,7 +20,7 @@ use crate::turnstile::{PER_ROUND, Turnstile};
 
 pub const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
 /// The maximum number of connections that have completed their handshakes and wait to be served.
-const READY: usize = 64;
+const READY_QUEUE_LEN: usize = 64;
 /// The pause after a failed accept (for example when out of file descriptors), so that the loop does not spin.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
@@ -64,7 +64,7 @@ pub struct PeerIo {
     io: BoxIo,
     info: PeerInfo,
     /// Set until the client is admitted, on public listeners only.
-    patience: Option<AdmissionDeadline>,
+    admission_deadline: Option<AdmissionDeadline>,
 }
 
 impl PeerIo {
@@ -124,18 +124,18 @@ pub fn public_incoming(listener: Box<dyn Listener>, tls: Option<Arc<Tls>>) -> In
     accept(listener, tls, Some(UnadmittedConnections::default()))
 }
 
-fn accept(listener: Box<dyn Listener>, tls: Option<Arc<Tls>>, strangers: Option<UnadmittedConnections>) -> Incoming {
-    let (sender, ready) = mpsc::channel(READY);
+fn accept(listener: Box<dyn Listener>, tls: Option<Arc<Tls>>, unadmitted: Option<UnadmittedConnections>) -> Incoming {
+    let (sender, ready) = mpsc::channel(READY_QUEUE_LEN);
     let refused = Counter::default();
     let local = listener.local_addr();
-    tokio::spawn(accept_all(listener, tls, strangers, sender, refused.clone()));
+    tokio::spawn(accept_all(listener, tls, unadmitted, sender, refused.clone()));
     Incoming { ready, refused, local }
 }
 
 async fn accept_all(
     mut listener: Box<dyn Listener>,
     tls: Option<Arc<Tls>>,
-    strangers: Option<UnadmittedConnections>,
+    unadmitted: Option<UnadmittedConnections>,
     ready: mpsc::Sender<PeerIo>,
     refused: Counter,
 ) {
@@ -159,25 +159,26 @@ async fn accept_all(
                 continue;
             }
         };
-        let Some(admittance) = strangers.as_ref().map_or(Some(Admittance::default()), |all| all.take(&address)) else {
+        let Some(admittance) = unadmitted.as_ref().map_or(Some(Admittance::default()), |all| all.take(&address)) else {
             refused.inc();
             tracing::debug!(%address, "too many unauthenticated connections from this address");
             continue;
         };
-        let patience = strangers.as_ref().map(|_| admittance.patience());
+        let admission_deadline = unadmitted.as_ref().map(|_| admittance.deadline());
         let Some(tls) = tls.clone() else {
             // Without a handshake, no peer can stall this loop. If the channel is full, further connections wait in the
             // backlog.
             let info = PeerInfo { role: None, office: None, encrypted: false, address, admittance };
-            if ready.send(PeerIo { io, info, patience }).await.is_err() {
+            if ready.send(PeerIo { io, info, admission_deadline }).await.is_err() {
                 return;
             }
             continue;
         };
         let info = PeerInfo { role: None, office: None, encrypted: true, address, admittance };
-        let greeting = PendingHandshake { tls, io, info, patience, ready: ready.clone(), refused: refused.clone() };
+        let handshake =
+            PendingHandshake { tls, io, info, admission_deadline, ready: ready.clone(), refused: refused.clone() };
         let turnstile = turnstile.clone();
-        if let Some(share) = handshakes.share_of(&greeting.info.address) {
+        if let Some(share) = handshakes.try_take_share(&handshake.info.address) {
             // One address cannot fill all slots, so only several addresses together can make this wait.
             let slot = tokio::select! {
                 slot = handshakes.slot() => slot,
@@ -185,23 +186,23 @@ async fn accept_all(
             };
             tokio::spawn(async move {
                 let _held = (share, slot);
-                greeting.go_on(&turnstile).await;
+                handshake.run(&turnstile).await;
             });
             continue;
         }
-        let queued = strangers.as_ref().and_then(|_| handshakes.queue_of(&greeting.info.address));
+        let queued = unadmitted.as_ref().and_then(|_| handshakes.try_enqueue(&handshake.info.address));
         let Some(queued) = queued else {
-            greeting.refuse("too many concurrent handshakes from this address");
+            handshake.refuse("too many concurrent handshakes from this address");
             continue;
         };
         let handshakes = handshakes.clone();
         tokio::spawn(async move {
-            let Some(share) = handshakes.turn_of(&greeting.info.address).await else {
-                return greeting.refuse("timed out waiting for other handshakes from this address");
+            let Some(share) = handshakes.wait_for_share(&handshake.info.address).await else {
+                return handshake.refuse("timed out waiting for other handshakes from this address");
             };
             let _held = (share, handshakes.slot().await);
             drop(queued);
-            greeting.go_on(&turnstile).await;
+            handshake.run(&turnstile).await;
         });
     }
 }
@@ -211,23 +212,23 @@ struct PendingHandshake {
     tls: Arc<Tls>,
     io: BoxIo,
     info: PeerInfo,
-    patience: Option<AdmissionDeadline>,
+    admission_deadline: Option<AdmissionDeadline>,
     ready: mpsc::Sender<PeerIo>,
     refused: Counter,
 }
 
 impl PendingHandshake {
-    async fn go_on(self, turnstile: &Turnstile) {
+    async fn run(self, turnstile: &Turnstile) {
         // The turnstile has a place for every handshake slot, so this cannot fail. The timeout starts only afterwards.
         turnstile.pass().await;
-        let Self { tls, io, mut info, patience, ready, refused } = self;
+        let Self { tls, io, mut info, admission_deadline, ready, refused } = self;
         match tokio::time::timeout(HANDSHAKE_TIMEOUT, tls.accept(io)).await {
             Ok(Ok((io, holder))) => {
                 if let Some(holder) = holder {
                     (info.role, info.office) = (Some(holder.role), holder.office);
                 }
                 // If the receiver is gone, the connection is dropped and closes.
-                let _ = ready.send(PeerIo { io, info, patience }).await;
+                let _ = ready.send(PeerIo { io, info, admission_deadline }).await;
             }
             Ok(Err(error)) => {
                 refused.inc();
@@ -257,10 +258,10 @@ impl Connected for PeerIo {
 
 impl AsyncRead for PeerIo {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        match self.patience.as_mut().map(|patience| patience.poll(cx)) {
+        match self.admission_deadline.as_mut().map(|admission_deadline| admission_deadline.poll(cx)) {
             // Report end of file, so that responses in progress are still sent.
             Some(Poll::Ready(true)) => return Poll::Ready(Ok(())),
-            Some(Poll::Ready(false)) => self.patience = None,
+            Some(Poll::Ready(false)) => self.admission_deadline = None,
             Some(Poll::Pending) | None => {}
         }
         Pin::new(&mut self.io).poll_read(cx, buf)

@@ -32,7 +32,7 @@ pub use tls::{Expiry, Holder, Http, Tls, TlsError};
 pub use tls_files::TlsPaths;
 pub use tls_names::office_name;
 use tokio::io::{AsyncRead, AsyncWrite};
-pub use unadmitted::{Admittance, MAX_STRANGERS_PER_ADDRESS, STRANGER_TIMEOUT};
+pub use unadmitted::{ADMISSION_TIMEOUT, Admittance, MAX_UNADMITTED_PER_ADDRESS};
 
 /// A byte stream of any transport.
 pub trait Io: AsyncRead + AsyncWrite + Send + Unpin + 'static {}
@@ -50,7 +50,7 @@ pub trait Transport: Send + Sync + 'static {
     fn listen(&self, address: &str) -> BoxFuture<'static, io::Result<Box<dyn Listener>>>;
 
     /// Returns the address to which connections for `address` are redirected, if any.
-    fn way_to(&self, _address: &str) -> Option<&str> {
+    fn redirect_for(&self, _address: &str) -> Option<&str> {
         None
     }
 }

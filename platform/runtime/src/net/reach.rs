@@ -25,13 +25,13 @@ pub enum ReachError {
     Malformed(String),
     /// Two entries have the same advertised address.
     #[error("reach has two entries for {0}; remove one")]
-    Twice(String),
+    Duplicate(String),
 }
 
 /// A transport that redirects advertised addresses according to the `reach` setting.
 pub struct Reach {
     inner: Arc<dyn Transport>,
-    ways: BTreeMap<String, String>,
+    redirects: BTreeMap<String, String>,
 }
 
 impl Reach {
@@ -39,33 +39,34 @@ impl Reach {
     ///
     /// # Errors
     /// Fails if an entry is malformed or duplicated.
-    pub fn new(inner: Arc<dyn Transport>, lines: &[String]) -> Result<Self, ReachError> {
-        let mut ways = BTreeMap::new();
-        for line in lines {
-            let sides = line.split_once('=').map(|(advertised, way)| (advertised.trim(), way.trim()));
-            let Some((advertised, way)) = sides.filter(|(advertised, way)| is_address(advertised) && is_address(way))
+    pub fn new(inner: Arc<dyn Transport>, entries: &[String]) -> Result<Self, ReachError> {
+        let mut redirects = BTreeMap::new();
+        for entry in entries {
+            let sides = entry.split_once('=').map(|(advertised, target)| (advertised.trim(), target.trim()));
+            let Some((advertised, target)) =
+                sides.filter(|(advertised, target)| is_address(advertised) && is_address(target))
             else {
-                return Err(ReachError::Malformed(line.clone()));
+                return Err(ReachError::Malformed(entry.clone()));
             };
-            if ways.insert(advertised.to_owned(), way.to_owned()).is_some() {
-                return Err(ReachError::Twice(advertised.to_owned()));
+            if redirects.insert(advertised.to_owned(), target.to_owned()).is_some() {
+                return Err(ReachError::Duplicate(advertised.to_owned()));
             }
         }
-        Ok(Self { inner, ways })
+        Ok(Self { inner, redirects })
     }
 }
 
 impl Transport for Reach {
     fn connect(&self, address: &str) -> BoxFuture<'static, io::Result<BoxIo>> {
-        self.inner.connect(self.way_to(address).unwrap_or(address))
+        self.inner.connect(self.redirect_for(address).unwrap_or(address))
     }
 
     fn listen(&self, address: &str) -> BoxFuture<'static, io::Result<Box<dyn Listener>>> {
         self.inner.listen(address)
     }
 
-    fn way_to(&self, address: &str) -> Option<&str> {
-        self.ways.get(address).map(String::as_str)
+    fn redirect_for(&self, address: &str) -> Option<&str> {
+        self.redirects.get(address).map(String::as_str)
     }
 }
 
@@ -79,8 +80,8 @@ fn is_address(text: &str) -> bool {
 }
 
 /// Returns the `user-agent` for calls to `advertised` that are redirected to `target`.
-pub(super) fn user_agent(advertised: &str, way: &str) -> String {
-    format!("{AGENT}{advertised}={way})")
+pub(super) fn user_agent(advertised: &str, target: &str) -> String {
+    format!("{AGENT}{advertised}={target})")
 }
 
 /// Refuses a call whose `reach` entry is for an address other than `advertised`, the address of this node (`name`).
@@ -88,11 +89,11 @@ pub(super) fn user_agent(advertised: &str, way: &str) -> String {
 /// # Errors
 /// Returns a `FAILED_PRECONDITION` status that names the entry.
 pub fn check_reach(headers: &MetadataMap, name: &str, advertised: &str) -> Result<(), Status> {
-    let line = || headers.get("user-agent")?.to_str().ok()?.strip_prefix(AGENT)?.split_once(')')?.0.split_once('=');
-    let Some((meant, way)) = line().filter(|(meant, _)| *meant != advertised) else { return Ok(()) };
+    let entry = || headers.get("user-agent")?.to_str().ok()?.strip_prefix(AGENT)?.split_once(')')?.0.split_once('=');
+    let Some((intended, target)) = entry().filter(|(intended, _)| *intended != advertised) else { return Ok(()) };
     let mut refusal = Status::failed_precondition(format!(
-        "the entry \"{meant}={way}\" of the setting reach leads to {name}, which advertises {advertised}: correct \
-         the entry, or the gateway at {way}"
+        "the entry \"{intended}={target}\" of the setting reach leads to {name}, which advertises {advertised}: correct \
+         the entry, or the gateway at {target}"
     ));
     refusal.metadata_mut().insert(WRONG_REACH, MetadataValue::from_static("1"));
     Err(refusal)
@@ -109,17 +110,17 @@ mod tests {
     use super::*;
     use crate::net::TcpTransport;
 
-    fn reach(lines: &[&str]) -> Result<Reach, String> {
-        let lines: Vec<String> = lines.iter().map(ToString::to_string).collect();
-        Reach::new(Arc::new(TcpTransport), &lines).map_err(|error| error.to_string())
+    fn reach(entries: &[&str]) -> Result<Reach, String> {
+        let entries: Vec<String> = entries.iter().map(ToString::to_string).collect();
+        Reach::new(Arc::new(TcpTransport), &entries).map_err(|error| error.to_string())
     }
 
     // Promise bad-input-is-refused.
     #[test]
     fn malformed_and_duplicate_entries_are_rejected() {
         let good = reach(&["n3.acme:7400 = 10.1.0.7:7400", "[fd00::1]:7400=[::1]:1"]).unwrap();
-        assert_eq!(good.way_to("n3.acme:7400"), Some("10.1.0.7:7400"));
-        assert_eq!(good.way_to("10.1.0.7:7400"), None);
+        assert_eq!(good.redirect_for("n3.acme:7400"), Some("10.1.0.7:7400"));
+        assert_eq!(good.redirect_for("10.1.0.7:7400"), None);
         for bad in ["n3:7400", "n3=m:1", "n3:1=m", "n3:1=:1", "n3:1=m:0", "n3:1=http://m:1", "a:1=b:1=c:1", ""] {
             assert!(reach(&[bad]).err().unwrap().contains(&format!("{bad:?}")), "{bad}");
         }

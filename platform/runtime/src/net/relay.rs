@@ -165,7 +165,7 @@ impl Transport for Relayed {
         self.direct.listen(address)
     }
 
-    fn way_to(&self, address: &str) -> Option<&str> {
-        self.direct.way_to(address)
+    fn redirect_for(&self, address: &str) -> Option<&str> {
+        self.direct.redirect_for(address)
     }
 }

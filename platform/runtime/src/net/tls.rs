@@ -33,46 +33,37 @@ const RELOAD_EVERY: Duration = Duration::from_secs(1);
 const BETWEEN_PROCESSES: &[&SupportedProtocolVersion] = &[&rustls::version::TLS13];
 
 /// The read buffer size for links between processes. Without it, rustls would read 4 KiB at a time.
-const READ: usize = 64 << 10;
+const READ_BUFFER_BYTES: usize = 64 << 10;
 
 /// Why a TLS identity cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum TlsError {
     /// A file is missing, unreadable or invalid.
     #[error("cannot use {path}: {reason}")]
-    Read {
-        path: PathBuf,
-        reason: String,
-    },
+    Read { path: PathBuf, reason: String },
     /// The certificate, key and CA files do not form a usable identity.
     #[error("the TLS identity in {cert} is not usable: {reason}; check that the key belongs to the certificate")]
-    Identity {
-        cert: PathBuf,
-        reason: String,
-    },
+    Identity { cert: PathBuf, reason: String },
     /// Peers would refuse the certificate.
     #[error("peers will refuse the certificate in {cert}: {reason}")]
-    Refused {
-        cert: PathBuf,
-        reason: String,
-    },
+    Refused { cert: PathBuf, reason: String },
 }
 
 /// The HTTP version of a listener. ALPN offers only this version, because the client must use the negotiated one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Http {
     /// HTTP/1.1, for WebSocket.
-    One,
+    Http1,
     /// HTTP/2, for gRPC.
-    Two,
+    Http2,
 }
 
 impl Http {
     /// Returns the ALPN protocol id.
     const fn alpn(self) -> &'static [u8] {
         match self {
-            Self::One => b"http/1.1",
-            Self::Two => b"h2",
+            Self::Http1 => b"http/1.1",
+            Self::Http2 => b"h2",
         }
     }
 }
@@ -98,9 +89,9 @@ struct State {
     loaded: Loaded,
     /// The file contents from which `loaded` was built.
     files: TlsFiles,
-    looked: Instant,
+    checked_at: Instant,
     /// When the expiry was last checked for a warning.
-    warned: Option<Instant>,
+    warned_at: Option<Instant>,
 }
 
 /// When an identity's certificates expire, in Unix seconds. A field is `None` if the date cannot be read.
@@ -125,7 +116,7 @@ impl Tls {
     /// # Errors
     /// The [`TlsError`] names the invalid file and the problem.
     pub fn load(paths: &TlsPaths) -> Result<Arc<Self>, TlsError> {
-        Self::load_for(paths, Http::Two)
+        Self::load_for(paths, Http::Http2)
     }
 
     /// Loads and validates an identity for a listener that speaks `http`.
@@ -134,16 +125,16 @@ impl Tls {
     /// See [`Tls::load`].
     pub fn load_for(paths: &TlsPaths, http: Http) -> Result<Arc<Self>, TlsError> {
         let files = paths.read()?;
-        let state = State { loaded: load(paths, &files, http)?, files, looked: Instant::now(), warned: None };
+        let state = State { loaded: load(paths, &files, http)?, files, checked_at: Instant::now(), warned_at: None };
         let tls = Self { paths: paths.clone(), http, state: Mutex::new(state) };
         tls.warn(&mut tls.lock());
         Ok(Arc::new(tls))
     }
 
     /// Returns when the certificates in use expire.
-    pub fn ends(&self) -> Expiry {
+    pub fn expiry(&self) -> Expiry {
         self.current();
-        self.lock().files.ends()
+        self.lock().files.expiry()
     }
 
     /// Performs the server side of a handshake on `io`. With mutual TLS, the client's certificate must name exactly one
@@ -175,10 +166,10 @@ impl Tls {
     /// Returns the newest usable configuration, reloading the files if a check is due.
     fn current(&self) -> Loaded {
         let mut state = self.lock();
-        if state.looked.elapsed() >= RELOAD_EVERY {
-            state.looked = Instant::now();
+        if state.checked_at.elapsed() >= RELOAD_EVERY {
+            state.checked_at = Instant::now();
             self.reload(&mut state);
-            if state.warned.is_none_or(|warned| warned.elapsed() >= WARN_EVERY) {
+            if state.warned_at.is_none_or(|warned_at| warned_at.elapsed() >= WARN_EVERY) {
                 self.warn(&mut state);
             }
         }
@@ -191,15 +182,15 @@ impl Tls {
 
     /// Logs if this process's own certificate has expired or expires soon. Peers only report that they refuse it.
     fn warn(&self, state: &mut State) {
-        state.warned = Some(Instant::now());
-        let Some(end_s) = state.files.ends().own_s else { return };
+        state.warned_at = Some(Instant::now());
+        let Some(expires_s) = state.files.expiry().own_s else { return };
         let now_s = UnixTime::now().as_secs();
         let cert = self.paths.cert.display();
-        if end_s <= now_s {
-            let days_ago = (now_s - end_s) / DAY_S;
+        if expires_s <= now_s {
+            let days_ago = (now_s - expires_s) / DAY_S;
             tracing::error!(%cert, days_ago, "the certificate of this process has expired: peers refuse connections until it is renewed");
-        } else if (end_s - now_s) / DAY_S < WARN_DAYS {
-            let days_left = (end_s - now_s) / DAY_S;
+        } else if (expires_s - now_s) / DAY_S < WARN_DAYS {
+            let days_left = (expires_s - now_s) / DAY_S;
             tracing::warn!(%cert, days_left, "the certificate of this process expires soon: renew it");
         }
     }
@@ -215,7 +206,7 @@ impl Tls {
         match changed {
             Ok((loaded, files)) => {
                 tracing::info!(cert = %self.paths.cert.display(), "TLS identity reloaded");
-                (state.loaded, state.files, state.warned) = (loaded, files, None);
+                (state.loaded, state.files, state.warned_at) = (loaded, files, None);
             }
             Err(error) => {
                 tracing::warn!(%error, "TLS files changed but cannot be used yet; the old ones stay in use")
@@ -225,7 +216,7 @@ impl Tls {
 }
 
 fn buffered(io: BoxIo) -> BoxIo {
-    Box::new(BufReader::with_capacity(READ, io))
+    Box::new(BufReader::with_capacity(READ_BUFFER_BYTES, io))
 }
 
 fn load(paths: &TlsPaths, files: &TlsFiles, http: Http) -> Result<Loaded, TlsError> {
@@ -264,7 +255,7 @@ fn load(paths: &TlsPaths, files: &TlsFiles, http: Http) -> Result<Loaded, TlsErr
                 .with_custom_certificate_verifier(Arc::new(verifier))
                 .with_client_auth_cert(files.chain()?, files.key()?)
                 .map_err(|error| unusable(error.to_string()))?;
-            client.alpn_protocols = vec![Http::Two.alpn().to_vec()];
+            client.alpn_protocols = vec![Http::Http2.alpn().to_vec()];
             Some(Arc::new(client))
         }
         None => None,

@@ -15,7 +15,7 @@ use super::tls::holder_of;
 use super::tls_names::{check_site, office_of};
 use super::{Role, Tls, TlsError, TlsPaths};
 
-const DAY: u64 = 86_400;
+const DAY_S: u64 = 86_400;
 
 impl TlsPaths {
     /// Checks that the files exist and match, and that the certificate is currently valid. For mutual TLS, also checks
@@ -29,8 +29,8 @@ impl TlsPaths {
         let (chain, now) = (files.chain()?, UnixTime::now());
         let refused = |error: Error| TlsError::Refused { cert: self.cert.clone(), reason: reason(&error, now) };
         match files.roots()? {
-            Some(roots) => mutual(&chain, roots, role, now).map_err(refused),
-            None => dates(&chain, &self.cert, now)?.map_err(refused),
+            Some(roots) => verify_mutual(&chain, roots, role, now).map_err(refused),
+            None => verify_dates(&chain, &self.cert, now)?.map_err(refused),
         }
     }
 
@@ -46,7 +46,12 @@ impl TlsPaths {
 }
 
 /// Verifies the chain as both a server and a client certificate, as peer processes do.
-fn mutual(chain: &[CertificateDer<'_>], roots: Arc<RootCertStore>, role: Role, now: UnixTime) -> Result<(), Error> {
+fn verify_mutual(
+    chain: &[CertificateDer<'_>],
+    roots: Arc<RootCertStore>,
+    role: Role,
+    now: UnixTime,
+) -> Result<(), Error> {
     let provider = Arc::new(aws_lc_rs::default_provider());
     let unusable = |error: rustls::server::VerifierBuilderError| Error::General(error.to_string());
     let name = ServerName::try_from(role.dns_name()).map_err(|error| Error::General(error.to_string()))?;
@@ -60,9 +65,9 @@ fn mutual(chain: &[CertificateDer<'_>], roots: Arc<RootCertStore>, role: Role, n
 
 /// Checks only the validity period, because the CAs that users' clients trust are not known here. This works because
 /// rustls checks the dates before the issuer.
-fn dates(chain: &[CertificateDer<'_>], file: &Path, now: UnixTime) -> Result<Result<(), Error>, TlsError> {
+fn verify_dates(chain: &[CertificateDer<'_>], file: &Path, now: UnixTime) -> Result<Result<(), Error>, TlsError> {
     let unusable = |error: Error| TlsError::Read { path: file.to_owned(), reason: error.to_string() };
-    Ok(match judged_alone(&chain[0], now).map_err(unusable)? {
+    Ok(match verify_self_trusted(&chain[0], now).map_err(unusable)? {
         Err(
             error @ Error::InvalidCertificate(
                 CertificateError::ExpiredContext { .. }
@@ -76,21 +81,21 @@ fn dates(chain: &[CertificateDer<'_>], file: &Path, now: UnixTime) -> Result<Res
 }
 
 /// Verifies a certificate at time `at`, with only the certificate itself as a trusted root.
-fn judged_alone(certificate: &CertificateDer<'_>, at: UnixTime) -> Result<Result<(), Error>, Error> {
+fn verify_self_trusted(certificate: &CertificateDer<'_>, at: UnixTime) -> Result<Result<(), Error>, Error> {
     let mut roots = RootCertStore::empty();
     roots.add(certificate.clone())?;
     let provider = Arc::new(aws_lc_rs::default_provider());
     let verifier = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), provider).build();
     let verifier = verifier.map_err(|error| Error::General(error.to_string()))?;
-    let anybody = ServerName::try_from("localhost").map_err(|error| Error::General(error.to_string()))?;
-    Ok(verifier.verify_server_cert(certificate, &[], &anybody, &[], at).map(|_| ()))
+    let any_name = ServerName::try_from("localhost").map_err(|error| Error::General(error.to_string()))?;
+    Ok(verifier.verify_server_cert(certificate, &[], &any_name, &[], at).map(|_| ()))
 }
 
 /// Returns when a certificate expires in Unix seconds, or `None` if it cannot be parsed.
-pub(super) fn end_of(certificate: &CertificateDer<'_>) -> Option<u64> {
+pub(super) fn expiry_of(certificate: &CertificateDer<'_>) -> Option<u64> {
     // Verifying at the maximum time always fails with an expiry error, which contains the expiry date.
     let end_of_time = UnixTime::since_unix_epoch(Duration::from_secs(u64::MAX));
-    match judged_alone(certificate, end_of_time) {
+    match verify_self_trusted(certificate, end_of_time) {
         Ok(Err(Error::InvalidCertificate(CertificateError::ExpiredContext { not_after, .. }))) => {
             Some(not_after.as_secs())
         }
@@ -99,7 +104,7 @@ pub(super) fn end_of(certificate: &CertificateDer<'_>) -> Option<u64> {
 }
 
 fn reason(error: &Error, now: UnixTime) -> String {
-    let days = |from: UnixTime, to: UnixTime| to.as_secs().saturating_sub(from.as_secs()) / DAY;
+    let days = |from: UnixTime, to: UnixTime| to.as_secs().saturating_sub(from.as_secs()) / DAY_S;
     match error {
         Error::InvalidCertificate(CertificateError::ExpiredContext { not_after, .. }) => {
             format!("it expired {} days ago", days(*not_after, now))

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::TlsError;
 use super::tls::Expiry;
-use super::tls_check::end_of;
+use super::tls_check::expiry_of;
 use crate::text;
 
 /// The paths of a TLS identity's PEM files.
@@ -62,11 +62,11 @@ impl TlsFiles {
         self.cert.certificates()
     }
 
-    pub(super) fn ends(&self) -> Expiry {
-        let last = |file: &PemFile| file.certificates().ok()?.iter().filter_map(end_of).max();
+    pub(super) fn expiry(&self) -> Expiry {
+        let latest_expiry = |file: &PemFile| file.certificates().ok()?.iter().filter_map(expiry_of).max();
         Expiry {
-            own_s: self.chain().ok().and_then(|chain| end_of(&chain[0])),
-            authority_s: self.ca.as_ref().and_then(last),
+            own_s: self.chain().ok().and_then(|chain| expiry_of(&chain[0])),
+            authority_s: self.ca.as_ref().and_then(latest_expiry),
         }
     }
 

@@ -13,7 +13,7 @@ use rustls::{CertificateError, DigitallySignedStruct, Error, SignatureScheme};
 use super::Role;
 
 /// The suffix of a certificate's optional office name.
-const OFFICE: &str = ".office.hansard.internal";
+const OFFICE_SUFFIX: &str = ".office.hansard.internal";
 
 /// Returns the server name to send to the process at `address`: `HOST.PORT.node.hansard.internal` (ADR 32). If that is
 /// not a valid DNS name, as with IPv6, returns only the role's name.
@@ -73,7 +73,7 @@ impl ServerCertVerifier for RoleVerifier {
 
 /// Returns the DNS name that ties a certificate to `office`.
 pub fn office_name(office: &str) -> String {
-    format!("{office}{OFFICE}")
+    format!("{office}{OFFICE_SUFFIX}")
 }
 
 /// The office that a certificate names, in lower case.
@@ -87,7 +87,7 @@ pub(super) fn office_of(leaf: &CertificateDer<'_>) -> io::Result<Option<String>>
         return Err(io::Error::other("cannot read the certificate's DNS names"));
     };
     let names = presented.join(" ").to_ascii_lowercase();
-    let mut offices = names.split(['"', '(', ')', ' ']).filter_map(|name| name.strip_suffix(OFFICE));
+    let mut offices = names.split(['"', '(', ')', ' ']).filter_map(|name| name.strip_suffix(OFFICE_SUFFIX));
     match (offices.next(), offices.next()) {
         (office, None) => Ok(office.map(str::to_owned)),
         _ => Err(io::Error::other("the certificate names several offices; use a separate certificate for each office")),

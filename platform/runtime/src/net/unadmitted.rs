@@ -15,10 +15,10 @@ use crate::shares::{Share, Shares};
 /// The maximum number of unadmitted connections from one address. Further connections are closed at once. This many
 /// take about 100 MiB without TLS. Clients that reconnect through one proxy are admitted much too fast to reach the
 /// limit.
-pub const MAX_STRANGERS_PER_ADDRESS: usize = 8_192;
+pub const MAX_UNADMITTED_PER_ADDRESS: usize = 8_192;
 /// How long a connection may stay unadmitted. This is three times the timeout for a hello, and longer than the interval
 /// between health probes.
-pub const STRANGER_TIMEOUT: Duration = Duration::from_secs(30);
+pub const ADMISSION_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Counts one listener's unadmitted connections by address.
 #[derive(Debug)]
@@ -30,9 +30,9 @@ pub struct Admittance(Arc<AdmittanceState>);
 
 #[derive(Debug, Default)]
 struct AdmittanceState {
-    is: AtomicBool,
+    is_admitted: AtomicBool,
     /// Whether the connection may stay open although no client was admitted.
-    stays: AtomicBool,
+    may_stay_open: AtomicBool,
     share: Mutex<Option<Share>>,
 }
 
@@ -44,7 +44,7 @@ pub(super) struct AdmissionDeadline {
 
 impl Default for UnadmittedConnections {
     fn default() -> Self {
-        Self(Shares::new(MAX_STRANGERS_PER_ADDRESS))
+        Self(Shares::new(MAX_UNADMITTED_PER_ADDRESS))
     }
 }
 
@@ -59,19 +59,19 @@ impl UnadmittedConnections {
 impl Admittance {
     /// Marks the client as admitted. The connection may stay open, and no longer counts towards its address's limit.
     pub fn admit(&self) {
-        if !self.0.is.swap(true, Ordering::Relaxed) {
+        if !self.0.is_admitted.swap(true, Ordering::Relaxed) {
             self.0.share.lock().unwrap_or_else(PoisonError::into_inner).take();
         }
     }
 
     /// Lets the connection stay open for further requests after one was answered, as load balancers expect. It still
     /// counts as unadmitted.
-    pub fn keep(&self) {
-        self.0.stays.store(true, Ordering::Relaxed);
+    pub fn keep_open(&self) {
+        self.0.may_stay_open.store(true, Ordering::Relaxed);
     }
 
-    pub(super) fn patience(&self) -> AdmissionDeadline {
-        AdmissionDeadline { admittance: self.clone(), timer: Box::pin(sleep(STRANGER_TIMEOUT)) }
+    pub(super) fn deadline(&self) -> AdmissionDeadline {
+        AdmissionDeadline { admittance: self.clone(), timer: Box::pin(sleep(ADMISSION_TIMEOUT)) }
     }
 }
 
@@ -79,7 +79,7 @@ impl AdmissionDeadline {
     /// Returns `true` once the deadline has passed, or `false` if the connection was admitted or may stay open.
     pub(super) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<bool> {
         let admitted = &self.admittance.0;
-        if admitted.is.load(Ordering::Relaxed) || admitted.stays.load(Ordering::Relaxed) {
+        if admitted.is_admitted.load(Ordering::Relaxed) || admitted.may_stay_open.load(Ordering::Relaxed) {
             return Poll::Ready(false);
         }
         self.timer.as_mut().poll(cx).map(|()| true)

@@ -40,7 +40,7 @@ pub(super) fn find(own: Option<&str>, variable: impl Fn(&str) -> Option<String>)
     let mut warnings = Vec::new();
     let given = |name: &str| variable(name).map(|value| value.trim().to_owned()).filter(|value| !value.is_empty());
     // A variable for traces takes precedence over the general one.
-    let of_traces = |name: &str| {
+    let traces_variable = |name: &str| {
         let names = [format!("OTEL_EXPORTER_OTLP_TRACES_{name}"), format!("OTEL_EXPORTER_OTLP_{name}")];
         names.into_iter().find_map(|name| given(&name).map(|value| (name, value)))
     };
@@ -58,9 +58,9 @@ pub(super) fn find(own: Option<&str>, variable: impl Fn(&str) -> Option<String>)
     }
     let (endpoint, protocol) = match own {
         Some(own) => (own.trim().to_owned(), None),
-        None => match of_traces("ENDPOINT") {
+        None => match traces_variable("ENDPOINT") {
             Some((name, endpoint)) => {
-                let protocol = of_traces("PROTOCOL").map(|(name, protocol)| match protocol.as_str() {
+                let protocol = traces_variable("PROTOCOL").map(|(name, protocol)| match protocol.as_str() {
                     "grpc" => Protocol::Grpc,
                     "http/protobuf" => Protocol::Http,
                     other => {
@@ -68,11 +68,11 @@ pub(super) fn find(own: Option<&str>, variable: impl Fn(&str) -> Option<String>)
                         Protocol::Http
                     }
                 });
-                let protocol = protocol.unwrap_or_else(|| usual(&endpoint));
+                let protocol = protocol.unwrap_or_else(|| infer_protocol(&endpoint));
                 // The traces endpoint is used unchanged. The general endpoint is a base URL, to which the traces path
                 // is appended.
-                let whole = protocol == Protocol::Grpc || name.contains("TRACES");
-                (if whole { endpoint } else { below(&endpoint) }, Some(protocol))
+                let is_full_url = protocol == Protocol::Grpc || name.contains("TRACES");
+                (if is_full_url { endpoint } else { with_traces_path(&endpoint) }, Some(protocol))
             }
             None => (String::new(), None),
         },
@@ -80,17 +80,18 @@ pub(super) fn find(own: Option<&str>, variable: impl Fn(&str) -> Option<String>)
     if endpoint.is_empty() {
         return CollectorChoice { collector: None, warnings };
     }
-    if let Some((name, compression)) = of_traces("COMPRESSION").filter(|(_, compression)| compression != "none") {
+    if let Some((name, compression)) = traces_variable("COMPRESSION").filter(|(_, compression)| compression != "none") {
         warnings.push(format!("unsupported {name} {compression:?}: traces are sent uncompressed"));
     }
-    let protocol = protocol.unwrap_or_else(|| usual(&endpoint));
-    let endpoint = if protocol == Protocol::Http && !has_path(&endpoint) { below(&endpoint) } else { endpoint };
-    let roots = of_traces("CERTIFICATE").map(|(_, path)| path.into());
+    let protocol = protocol.unwrap_or_else(|| infer_protocol(&endpoint));
+    let endpoint =
+        if protocol == Protocol::Http && !has_path(&endpoint) { with_traces_path(&endpoint) } else { endpoint };
+    let roots = traces_variable("CERTIFICATE").map(|(_, path)| path.into());
     CollectorChoice { collector: Some(Collector { endpoint, protocol, roots }), warnings }
 }
 
 /// Guesses the protocol from the URL: HTTP if it has the port or path of OTLP over HTTP, and gRPC otherwise.
-fn usual(endpoint: &str) -> Protocol {
+fn infer_protocol(endpoint: &str) -> Protocol {
     let http =
         authority(endpoint).ends_with(&format!(":{HTTP_PORT}")) || endpoint.trim_end_matches('/').ends_with(HTTP_PATH);
     if http { Protocol::Http } else { Protocol::Grpc }
@@ -107,7 +108,7 @@ fn has_path(endpoint: &str) -> bool {
 }
 
 /// Appends the traces path to a base URL.
-fn below(endpoint: &str) -> String {
+fn with_traces_path(endpoint: &str) -> String {
     format!("{}/{HTTP_PATH}", endpoint.trim_end_matches('/'))
 }
 
@@ -115,12 +116,12 @@ fn below(endpoint: &str) -> String {
 mod tests {
     use super::*;
 
-    fn found(own: Option<&str>, variables: &[(&str, &str)]) -> CollectorChoice {
+    fn choose(own: Option<&str>, variables: &[(&str, &str)]) -> CollectorChoice {
         find(own, |name| variables.iter().find(|(known, _)| *known == name).map(|(_, value)| (*value).to_owned()))
     }
 
-    fn told(own: Option<&str>, variables: &[(&str, &str)]) -> Option<(Protocol, String)> {
-        let CollectorChoice { collector, warnings } = found(own, variables);
+    fn destination(own: Option<&str>, variables: &[(&str, &str)]) -> Option<(Protocol, String)> {
+        let CollectorChoice { collector, warnings } = choose(own, variables);
         assert_eq!(warnings, Vec::<String>::new());
         collector.map(|collector| (collector.protocol, collector.endpoint))
     }
@@ -141,44 +142,44 @@ mod tests {
     // misconfigured, only traces are lost.
     #[test]
     fn otel_variables_select_endpoint_and_protocol() {
-        assert_eq!(told(None, &[]), None);
-        assert_eq!(told(None, &[(ALL, "http://c:4317")]), grpc("http://c:4317"));
-        assert_eq!(told(None, &[(ALL, "http://c:4318")]), http("http://c:4318/v1/traces"));
+        assert_eq!(destination(None, &[]), None);
+        assert_eq!(destination(None, &[(ALL, "http://c:4317")]), grpc("http://c:4317"));
+        assert_eq!(destination(None, &[(ALL, "http://c:4318")]), http("http://c:4318/v1/traces"));
         assert_eq!(
-            told(None, &[(ALL, "https://c/otlp/"), (PROTOCOL, "http/protobuf")]),
+            destination(None, &[(ALL, "https://c/otlp/"), (PROTOCOL, "http/protobuf")]),
             http("https://c/otlp/v1/traces")
         );
-        assert_eq!(told(None, &[(ALL, "http://c:4318"), (PROTOCOL, "grpc")]), grpc("http://c:4318"));
+        assert_eq!(destination(None, &[(ALL, "http://c:4318"), (PROTOCOL, "grpc")]), grpc("http://c:4318"));
         let both = [(ALL, "http://c:4317"), (TRACES, "http://t:4318/here"), (PROTOCOL, "http/protobuf")];
-        assert_eq!(told(None, &both), http("http://t:4318/here"));
+        assert_eq!(destination(None, &both), http("http://t:4318/here"));
         let by_kind =
             [(TRACES, "http://t:9"), ("OTEL_EXPORTER_OTLP_TRACES_PROTOCOL", "grpc"), (PROTOCOL, "http/protobuf")];
-        assert_eq!(told(None, &by_kind), grpc("http://t:9"));
+        assert_eq!(destination(None, &by_kind), grpc("http://t:9"));
     }
 
     #[test]
     fn disabled_telemetry_has_no_collector() {
-        assert_eq!(told(Some("http://c:4317"), &[("OTEL_SDK_DISABLED", "TRUE")]), None);
-        assert_eq!(told(None, &[(ALL, "http://c:4317"), ("OTEL_TRACES_EXPORTER", "none")]), None);
-        assert_eq!(told(None, &[(ALL, "http://c:4317"), ("OTEL_SDK_DISABLED", "false")]), grpc("http://c:4317"));
-        assert_eq!(told(Some(""), &[(ALL, "http://c:4317")]), None, "an empty setting disables the export");
+        assert_eq!(destination(Some("http://c:4317"), &[("OTEL_SDK_DISABLED", "TRUE")]), None);
+        assert_eq!(destination(None, &[(ALL, "http://c:4317"), ("OTEL_TRACES_EXPORTER", "none")]), None);
+        assert_eq!(destination(None, &[(ALL, "http://c:4317"), ("OTEL_SDK_DISABLED", "false")]), grpc("http://c:4317"));
+        assert_eq!(destination(Some(""), &[(ALL, "http://c:4317")]), None, "an empty setting disables the export");
     }
 
     #[test]
     fn own_setting_overrides_otel_variables() {
         let others = [(ALL, "http://c:4317"), (PROTOCOL, "http/protobuf")];
-        assert_eq!(told(Some("http://own:4317"), &others), grpc("http://own:4317"));
-        assert_eq!(told(Some("http://own:4318"), &others), http("http://own:4318/v1/traces"));
-        assert_eq!(told(Some("https://own/v1/traces"), &others), http("https://own/v1/traces"));
+        assert_eq!(destination(Some("http://own:4317"), &others), grpc("http://own:4317"));
+        assert_eq!(destination(Some("http://own:4318"), &others), http("http://own:4318/v1/traces"));
+        assert_eq!(destination(Some("https://own/v1/traces"), &others), http("https://own/v1/traces"));
     }
 
     #[test]
     fn unsupported_settings_produce_warnings() {
         let odd = [(ALL, "http://c"), (PROTOCOL, "http/json"), ("OTEL_EXPORTER_OTLP_COMPRESSION", "gzip")];
-        let CollectorChoice { collector, warnings } = found(None, &odd);
+        let CollectorChoice { collector, warnings } = choose(None, &odd);
         assert_eq!(collector.unwrap().endpoint, "http://c/v1/traces");
         assert_eq!(warnings.len(), 2, "{warnings:?}");
         assert!(warnings[0].contains("http/json") && warnings[1].contains("gzip"));
-        assert_eq!(found(None, &[(ALL, "http://c"), ("OTEL_TRACES_EXPORTER", "zipkin")]).warnings.len(), 1);
+        assert_eq!(choose(None, &[(ALL, "http://c"), ("OTEL_TRACES_EXPORTER", "zipkin")]).warnings.len(), 1);
     }
 }

@@ -22,7 +22,7 @@ const SYSTEM_ROOTS: [&str; 2] = ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki
 pub(super) struct Exporter {
     inner: SpanExporter,
     endpoint: String,
-    lost: AtomicBool,
+    is_failing: AtomicBool,
 }
 
 impl Exporter {
@@ -47,19 +47,19 @@ impl Exporter {
                 builder.with_endpoint(&endpoint).with_http_client(client).build()
             }
         };
-        Ok(Self { inner: inner.map_err(|error| error.to_string())?, endpoint, lost: AtomicBool::new(false) })
+        Ok(Self { inner: inner.map_err(|error| error.to_string())?, endpoint, is_failing: AtomicBool::new(false) })
     }
 }
 
 impl opentelemetry_sdk::trace::SpanExporter for Exporter {
     async fn export(&self, batch: Vec<SpanData>) -> OTelSdkResult {
         let sent = self.inner.export(batch).await;
-        let (collector, was_lost) = (&self.endpoint, self.lost.swap(sent.is_err(), Ordering::Relaxed));
+        let (collector, was_failing) = (&self.endpoint, self.is_failing.swap(sent.is_err(), Ordering::Relaxed));
         match &sent {
-            Err(error) if !was_lost => {
+            Err(error) if !was_failing => {
                 tracing::warn!(collector, %error, "trace export failed; dropping traces")
             }
-            Ok(()) if was_lost => tracing::info!(collector, "trace export resumed"),
+            Ok(()) if was_failing => tracing::info!(collector, "trace export resumed"),
             _ => {}
         }
         sent

@@ -53,7 +53,7 @@ fn names(request: ExportTraceServiceRequest) -> Vec<String> {
 }
 
 /// Serves one HTTP request, and returns its request line and the names of its spans.
-async fn answer(mut io: impl AsyncRead + AsyncWrite + Unpin) -> (String, Vec<String>) {
+async fn serve_one(mut io: impl AsyncRead + AsyncWrite + Unpin) -> (String, Vec<String>) {
     let mut head = Vec::new();
     while !head.ends_with(b"\r\n\r\n") {
         head.push(io.read_u8().await.unwrap());
@@ -85,7 +85,7 @@ async fn spans_arrive_over_http_and_https() {
         let (roots, acceptor) = tls(&dir, "http/1.1");
         let collector = tokio::spawn(async move {
             let (io, _) = listener.accept().await.unwrap();
-            if secure { answer(acceptor.accept(io).await.unwrap()).await } else { answer(io).await }
+            if secure { serve_one(acceptor.accept(io).await.unwrap()).await } else { serve_one(io).await }
         });
         let scheme = if secure { "https" } else { "http" };
         send(format!("{scheme}://localhost:{}/v1/traces", address.port()), Protocol::Http, Some(roots)).await.unwrap();
@@ -114,7 +114,7 @@ async fn spans_arrive_over_grpc_with_tls() {
     let dir = tempfile::tempdir().unwrap();
     let (roots, acceptor) = tls(&dir, "h2");
     let (listener, address) = listen().await;
-    let (told, mut spans) = mpsc::unbounded_channel();
+    let (sender, mut spans) = mpsc::unbounded_channel();
     let incoming = tokio_stream::StreamExt::then(
         tokio_stream::wrappers::TcpListenerStream::new(listener),
         move |io: io::Result<tokio::net::TcpStream>| {
@@ -122,7 +122,7 @@ async fn spans_arrive_over_grpc_with_tls() {
             async move { acceptor.accept(io?).await }
         },
     );
-    let server = tonic::transport::Server::builder().add_service(TraceServiceServer::new(Grpc(told)));
+    let server = tonic::transport::Server::builder().add_service(TraceServiceServer::new(Grpc(sender)));
     let server = tokio::spawn(server.serve_with_incoming(incoming));
     send(format!("https://localhost:{}", address.port()), Protocol::Grpc, Some(roots)).await.unwrap();
     assert_eq!(spans.recv().await.unwrap(), ["a span"]);
@@ -132,9 +132,9 @@ async fn spans_arrive_over_grpc_with_tls() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn unreachable_collector_only_fails_the_export() {
     // Bind the port without listening, so that connections are refused and no other process can take it.
-    let away = tokio::net::TcpSocket::new_v4().unwrap();
-    away.bind("127.0.0.1:0".parse().unwrap()).unwrap();
+    let closed = tokio::net::TcpSocket::new_v4().unwrap();
+    closed.bind("127.0.0.1:0".parse().unwrap()).unwrap();
     for protocol in [Protocol::Http, Protocol::Grpc] {
-        send(format!("http://{}", away.local_addr().unwrap()), protocol, None).await.unwrap_err();
+        send(format!("http://{}", closed.local_addr().unwrap()), protocol, None).await.unwrap_err();
     }
 }

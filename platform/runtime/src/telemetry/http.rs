@@ -22,7 +22,7 @@ use tokio_rustls::TlsConnector;
 /// The timeout for one request to the collector.
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// The maximum size of a response body, which only reports rejected spans.
-const ANSWER: usize = 64 << 10;
+const MAX_RESPONSE_BYTES: usize = 64 << 10;
 
 /// Posts each batch over a new connection, since there is only one batch every few seconds.
 pub(super) struct Http {
@@ -59,8 +59,8 @@ impl fmt::Debug for Http {
 impl HttpClient for Http {
     async fn send_bytes(&self, request: Request<Bytes>) -> Result<Response<Bytes>, HttpError> {
         let tls = self.tls.clone();
-        let answered = self.runtime.spawn(async { tokio::time::timeout(TIMEOUT, post(request, tls)).await });
-        Ok(answered.await???)
+        let response = self.runtime.spawn(async { tokio::time::timeout(TIMEOUT, post(request, tls)).await });
+        Ok(response.await???)
     }
 }
 
@@ -86,16 +86,16 @@ where
     // A request to a server that is not a proxy has only the path as its target.
     *request.uri_mut() = parts.path_and_query.map(Uri::from).unwrap_or_default();
     let (mut sender, connection) = http1::handshake(TokioIo::new(io)).await.map_err(io::Error::other)?;
-    let ask = async {
-        let answer = sender.send_request(request.map(Body::from)).await.map_err(io::Error::other)?;
-        let (head, body) = answer.into_parts();
-        let body = axum::body::to_bytes(Body::new(body), ANSWER).await.map_err(io::Error::other)?;
+    let round_trip = async {
+        let response = sender.send_request(request.map(Body::from)).await.map_err(io::Error::other)?;
+        let (head, body) = response.into_parts();
+        let body = axum::body::to_bytes(Body::new(body), MAX_RESPONSE_BYTES).await.map_err(io::Error::other)?;
         Ok(Response::from_parts(head, body))
     };
-    let mut ask = pin!(ask);
+    let mut round_trip = pin!(round_trip);
     tokio::select! {
-        answer = &mut ask => answer,
+        response = &mut round_trip => response,
         // The server may close the connection directly after its response.
-        _ = connection => ask.await,
+        _ = connection => round_trip.await,
     }
 }

@@ -33,16 +33,16 @@ use tracing_subscriber::{Layer, fmt};
 use export::Exporter;
 
 /// The default log filter.
-const LOGGED: &str = "info";
+const DEFAULT_LOG_FILTER: &str = "info";
 
 /// Prepended to every filter, which can override it. openraft logs every retry of every group, and Hansard logs the
 /// relevant events (leadership and links) itself. openraft also logs an error for each message to a stopped group, even
 /// if it was stopped on purpose.
-const QUIET: &str = "openraft=error,openraft::raft::raft_inner=off,openraft::core::heartbeat::worker=off";
+const BASE_FILTER: &str = "openraft=error,openraft::raft::raft_inner=off,openraft::core::heartbeat::worker=off";
 
 /// The filter for spans when there is a collector; `OTEL_TRACES_SAMPLER` then samples them. Without a collector, spans
 /// below `info` are not even created.
-const TRACED: &str = "info,hansard=debug,hansard_node=debug,hansard_router=debug,hansard_client=debug";
+const TRACE_FILTER: &str = "info,hansard=debug,hansard_node=debug,hansard_router=debug,hansard_client=debug";
 
 /// The settings for logging and trace export.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -59,12 +59,9 @@ pub struct TelemetryConfig {
 #[derive(Debug, thiserror::Error)]
 pub enum TelemetryError {
     #[error("invalid log filter {filter:?} ({reason}); expected a value such as info,hansard_node=debug")]
-    Filter {
-        filter: String,
-        reason: String,
-    },
+    Filter { filter: String, reason: String },
     #[error("telemetry is already running in this process")]
-    Twice,
+    AlreadyInitialized,
 }
 
 /// Flushes the remaining spans when dropped. Keep it until the process exits.
@@ -90,9 +87,9 @@ pub fn init(config: &TelemetryConfig, service: &str, instance: &str) -> Result<T
         let made = Exporter::new(collector);
         made.map_err(|why| found.warnings.push(format!("cannot export traces to {:?}: {why}", collector.endpoint))).ok()
     });
-    let traced = if exporter.is_some() { TRACED } else { LOGGED };
+    let traced = if exporter.is_some() { TRACE_FILTER } else { DEFAULT_LOG_FILTER };
     let provider = provider(exporter, service, instance);
-    let logged = config.log.as_deref().unwrap_or(LOGGED);
+    let logged = config.log.as_deref().unwrap_or(DEFAULT_LOG_FILTER);
     let traces = tracing_opentelemetry::layer()
         .with_tracer(provider.tracer("hansard"))
         .with_location(false)
@@ -108,13 +105,13 @@ pub fn init(config: &TelemetryConfig, service: &str, instance: &str) -> Result<T
         .with(traces)
         .with(logs.with_filter(filter(logged)?))
         .try_init()
-        .map_err(|_| TelemetryError::Twice)?;
+        .map_err(|_| TelemetryError::AlreadyInitialized)?;
     found.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
     Ok(TelemetryGuard(provider))
 }
 
 fn filter(text: &str) -> Result<EnvFilter, TelemetryError> {
-    EnvFilter::try_new(format!("{QUIET},{text}"))
+    EnvFilter::try_new(format!("{BASE_FILTER},{text}"))
         .map_err(|error| TelemetryError::Filter { filter: text.to_owned(), reason: error.to_string() })
 }
 
@@ -153,15 +150,18 @@ mod tests {
     #[test]
     fn debug_spans_are_enabled_only_with_a_collector() {
         let finest = |text| filter(text).unwrap().max_level_hint();
-        assert_eq!(finest(LOGGED), Some(LevelFilter::INFO), "debug spans are off without a collector");
-        assert_eq!(finest(TRACED), Some(LevelFilter::DEBUG));
+        assert_eq!(finest(DEFAULT_LOG_FILTER), Some(LevelFilter::INFO), "debug spans are off without a collector");
+        assert_eq!(finest(TRACE_FILTER), Some(LevelFilter::DEBUG));
     }
 
     #[test]
     fn stopped_group_logs_are_off_unless_filter_enables_them() {
-        let said = |given: &str| filter(given).unwrap().to_string();
-        assert!(said("info").contains("openraft::raft::raft_inner=off"), "{}", said("info"));
-        let asked = said("info,openraft::raft::raft_inner=debug");
-        assert!(asked.contains("openraft::raft::raft_inner=debug") && !asked.contains("raft_inner=off"), "{asked}");
+        let directives = |given: &str| filter(given).unwrap().to_string();
+        assert!(directives("info").contains("openraft::raft::raft_inner=off"), "{}", directives("info"));
+        let overridden = directives("info,openraft::raft::raft_inner=debug");
+        assert!(
+            overridden.contains("openraft::raft::raft_inner=debug") && !overridden.contains("raft_inner=off"),
+            "{overridden}"
+        );
     }
 }

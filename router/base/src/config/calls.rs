@@ -59,7 +59,7 @@ impl CallConfig {
                 return Err(CallConfigError::Url(url.clone()));
             }
         }
-        if let Some(host) = self.link_hosts.iter().find(|host| !is_name(host.strip_prefix("*.").unwrap_or(host))) {
+        if let Some(host) = self.link_hosts.iter().find(|host| !is_host_name(host.strip_prefix("*.").unwrap_or(host))) {
             return Err(CallConfigError::Host(host.clone()));
         }
         match (self.jitsi_app_id.len(), self.jitsi_secret.0.len(), &self.url) {
@@ -86,15 +86,15 @@ impl CallConfig {
 
     /// Returns Jitsi's name for the meeting (the last path segment), if the link was built by [`Self::new_link`].
     pub fn meeting_of<'a>(&self, link: &'a str) -> Option<&'a str> {
-        let (before, behind) = self.url.as_ref()?.split_once(PLACEHOLDER)?;
-        let name = link.strip_prefix(before)?.strip_suffix(behind)?;
+        let (prefix, suffix) = self.url.as_ref()?.split_once(PLACEHOLDER)?;
+        let name = link.strip_prefix(prefix)?.strip_suffix(suffix)?;
         let is_ours = name.len() == NAME_LETTERS && name.bytes().all(|letter| LETTERS.contains(&letter));
         link.split(['?', '#']).next()?.trim_end_matches('/').rsplit('/').next().filter(|_| is_ours)
     }
 
     /// Returns whether users may supply this link. Links built by [`Self::new_link`] are refused, since they would give
     /// the user a token for another room's meeting.
-    pub fn takes_own_link(&self, link: &str) -> bool {
+    pub fn allows_custom_link(&self, link: &str) -> bool {
         let Some(host) = host_of(link).filter(|_| self.meeting_of(link).is_none()) else { return false };
         self.link_hosts.iter().map(|allowed| allowed.to_ascii_lowercase()).any(|allowed| {
             match allowed.strip_prefix('*') {
@@ -112,11 +112,12 @@ fn host_of(link: &str) -> Option<String> {
     let authority = rest.split(['/', '?', '#']).next()?;
     let (host, port) = authority.split_once(':').unwrap_or((authority, "0"));
     let is_safe = scheme == "https" || (scheme == "http" && is_loopback_host(host));
-    let is_plain = is_name(host) && port.parse::<u16>().is_ok() && link.bytes().all(|byte| byte.is_ascii_graphic());
+    let is_plain =
+        is_host_name(host) && port.parse::<u16>().is_ok() && link.bytes().all(|byte| byte.is_ascii_graphic());
     (is_safe && is_plain).then(|| host.to_ascii_lowercase())
 }
 
-fn is_name(host: &str) -> bool {
+fn is_host_name(host: &str) -> bool {
     host.split('.')
         .all(|label| !label.is_empty() && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-'))
 }
@@ -140,12 +141,12 @@ mod tests {
             "https://us02web.zoom.example/j/1?pwd=a.1",
             "https://MEET.example/l/19%3am%40thread.v2/0?context={\"a\":1}",
         ] {
-            assert!(calls.takes_own_link(link), "{link}");
+            assert!(calls.allows_custom_link(link), "{link}");
         }
-        let made = calls.new_link(&[&[1; 16]]).unwrap();
-        assert_eq!(format!("https://meet.example/{}#config.a=1", calls.meeting_of(&made).unwrap()), made);
+        let generated = calls.new_link(&[&[1; 16]]).unwrap();
+        assert_eq!(format!("https://meet.example/{}#config.a=1", calls.meeting_of(&generated).unwrap()), generated);
         for link in [
-            &made,
+            &generated,
             "http://a.zoom.example/",
             "https://notzoom.example/",
             "https://a.zoom.example.other.example/",
@@ -155,7 +156,7 @@ mod tests {
             "https://meet.example/a and more",
             "javascript://meet.example/%0a1",
         ] {
-            assert!(!calls.takes_own_link(link), "{link}");
+            assert!(!calls.allows_custom_link(link), "{link}");
         }
     }
 

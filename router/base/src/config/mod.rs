@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 pub use calls::{CallConfig, CallConfigError};
 pub use ldap::LdapConfig;
-pub use sign_in::{Hidden, SignInConfig, SignInError, name_of};
+pub use sign_in::{Hidden, SignInConfig, SignInError, issuer_display_name};
 
 use crate::limits::{Capacity, FILE_BYTES, RINGS_BYTES, Rates};
 use crate::pace::MessageRates;
@@ -168,12 +168,12 @@ impl RouterConfig {
             ("person_claim", &self.person_claim),
             ("operator_claim", &self.operator_claim),
         ];
-        let needless = |key| match key {
-            "jwks" => self.sign_in.oidc_client_id.is_some() || self.has_own_people(),
-            "issuer" => self.has_own_people(),
+        let is_optional = |key| match key {
+            "jwks" => self.sign_in.oidc_client_id.is_some() || self.is_password_only(),
+            "issuer" => self.is_password_only(),
             _ => false,
         };
-        if let Some((key, _)) = texts.into_iter().find(|(key, value)| value.is_empty() && !needless(*key)) {
+        if let Some((key, _)) = texts.into_iter().find(|(key, value)| value.is_empty() && !is_optional(*key)) {
             return Err(ConfigError::Empty(key));
         }
         if self.nodes.is_empty() {
@@ -203,7 +203,7 @@ impl RouterConfig {
     }
 
     /// Returns whether there is no external token issuer, and users sign in with local or LDAP passwords.
-    fn has_own_people(&self) -> bool {
+    fn is_password_only(&self) -> bool {
         let by_password = self.sign_in.passwords == Some(true) || self.sign_in.ldap.is_set();
         by_password && self.issuer.is_empty() && self.jwks.is_empty()
     }
@@ -317,10 +317,10 @@ mod tests {
             config.jwks = safe.to_owned();
             config.check().unwrap();
         }
-        for unsafe_way in ["http://id.example/keys", "http://127.0.0.1.example:80/", "http://127.0.0.1:80@id.example/"]
+        for unsafe_url in ["http://id.example/keys", "http://127.0.0.1.example:80/", "http://127.0.0.1:80@id.example/"]
         {
-            config.jwks = unsafe_way.to_owned();
-            assert_eq!(config.check(), Err(ConfigError::PlaintextKeys(unsafe_way.to_owned())));
+            config.jwks = unsafe_url.to_owned();
+            assert_eq!(config.check(), Err(ConfigError::PlaintextKeys(unsafe_url.to_owned())));
         }
         assert_eq!(config.audience, "hansard");
         for wrong in ["https://chat.example", "chat.example:443", "wss://chat.example"] {

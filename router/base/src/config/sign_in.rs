@@ -89,19 +89,19 @@ pub enum SignInError {
         "issuer {0} accepts users of every organisation: name your tenant, as in \
          https://login.microsoftonline.com/TENANT/v2.0"
     )]
-    EveryTenant(String),
+    MultiTenant(String),
     /// Anyone can create an account at the issuer, and sign-in is not restricted to a domain.
     #[error(
         "anyone can create an account at {GOOGLE}: restrict sign-in to your domain, as in oidc_require = \
          [\"hd=example.com\"]"
     )]
-    Everybody,
+    PublicIssuer,
     /// An entry of `oidc_require` is not of the form `claim=value`.
     #[error("invalid oidc_require entry {0:?}: expected claim=value, such as hd=example.com")]
     Require(String),
     /// A client secret is set without a client id.
     #[error("oidc_client_secret is set, but oidc_client_id is not: set both")]
-    SecretAlone,
+    SecretWithoutClientId,
     /// The LDAP settings are invalid.
     #[error("{0}")]
     Ldap(String),
@@ -135,7 +135,7 @@ impl SignInConfig {
             return Err(SignInError::Require(wrong.clone()));
         }
         if self.oidc_client_id.is_none() {
-            return if self.oidc_client_secret.0.is_empty() { Ok(()) } else { Err(SignInError::SecretAlone) };
+            return if self.oidc_client_secret.0.is_empty() { Ok(()) } else { Err(SignInError::SecretWithoutClientId) };
         }
         let issuer = router.issuer.parse::<Uri>().ok();
         let is_url = issuer.as_ref().is_some_and(|uri| matches!(uri.scheme_str(), Some("http" | "https")));
@@ -145,10 +145,10 @@ impl SignInConfig {
         let tenant = router.issuer.split('/').nth(3).unwrap_or_default();
         match issuer.as_ref().and_then(Uri::host) {
             Some(GOOGLE) if !self.oidc_require.iter().any(|item| item.starts_with("hd=")) => {
-                Err(SignInError::Everybody)
+                Err(SignInError::PublicIssuer)
             }
             Some("login.microsoftonline.com") if ["common", "organizations", "consumers"].contains(&tenant) => {
-                Err(SignInError::EveryTenant(router.issuer.clone()))
+                Err(SignInError::MultiTenant(router.issuer.clone()))
             }
             _ => Ok(()),
         }
@@ -166,7 +166,7 @@ fn is_origin(url: &str) -> bool {
 }
 
 /// Derives an issuer's display name from its URL.
-pub fn name_of(issuer: &str) -> String {
+pub fn issuer_display_name(issuer: &str) -> String {
     let host = issuer.parse::<Uri>().ok().and_then(|uri| uri.host().map(str::to_owned)).unwrap_or_default();
     match host.as_str() {
         "login.microsoftonline.com" => "Entra ID".to_owned(),
@@ -208,10 +208,10 @@ mod tests {
         ] {
             check(good).unwrap();
         }
-        assert!(matches!(check("https://login.microsoftonline.com/common/v2.0"), Err(SignInError::EveryTenant(_))));
+        assert!(matches!(check("https://login.microsoftonline.com/common/v2.0"), Err(SignInError::MultiTenant(_))));
         assert!(matches!(check("http://id.example"), Err(SignInError::Issuer(_))));
         assert!(matches!(check("acme"), Err(SignInError::Issuer(_))));
-        assert_eq!(check("https://accounts.google.com"), Err(SignInError::Everybody));
+        assert_eq!(check("https://accounts.google.com"), Err(SignInError::PublicIssuer));
         let own = SignInConfig { oidc_require: vec!["hd=example.com".to_owned()], ..oidc() };
         router("127.0.0.1:1", "https://accounts.google.com", own).unwrap();
     }
@@ -239,7 +239,7 @@ mod tests {
             ("https://id.example/realms/acme", "Keycloak"),
             ("https://id.example", "id.example"),
         ] {
-            assert_eq!(name_of(issuer), name);
+            assert_eq!(issuer_display_name(issuer), name);
         }
     }
 }

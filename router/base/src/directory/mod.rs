@@ -13,13 +13,13 @@ mod tests;
 
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 
-use hansard_domain::placement::Births;
+use hansard_domain::placement::HomeSlots;
 use hansard_domain::{ClusterId, NodeId, PersonId};
 use hansard_proto::cluster::v1 as edge;
 use hansard_proto::rpc::Status;
 use hansard_runtime::Clock;
 
-pub use office::OfficeAlone;
+pub use office::IsolatedOffice;
 pub use routers::Alternates;
 pub use state::{Changes, NoticeStanding, Route, State, Target};
 
@@ -39,19 +39,19 @@ impl Directory {
         Self { state: RwLock::default(), clock }
     }
 
-    /// See [`State::joined`].
-    pub fn joined(&self, cluster: ClusterId, before: Vec<ClusterId>) -> bool {
-        self.write(|state| state.joined(cluster, before))
+    /// See [`State::set_cluster`].
+    pub fn set_cluster(&self, cluster: ClusterId, previous_ids: Vec<ClusterId>) -> bool {
+        self.write(|state| state.set_cluster(cluster, previous_ids))
     }
 
-    /// See [`State::heard`].
-    pub fn heard(&self, link: ConnId, message: &edge::Directory) {
-        self.write(|state| state.heard(link, message));
+    /// See [`State::record_report`].
+    pub fn record_report(&self, link: ConnId, message: &edge::Directory) {
+        self.write(|state| state.record_report(link, message));
     }
 
-    /// See [`State::unlinked`].
-    pub fn unlinked(&self, link: ConnId) {
-        self.write(|state| state.unlinked(link));
+    /// See [`State::remove_report`].
+    pub fn remove_report(&self, link: ConnId) {
+        self.write(|state| state.remove_report(link));
     }
 
     /// See [`State::merge`].
@@ -59,9 +59,9 @@ impl Directory {
         self.write(|state| state.merge(message, &*self.clock))
     }
 
-    /// See [`State::logged_in`].
-    pub(crate) fn logged_in(&self, said: &mut edge::PersonView) {
-        self.write(|state| state.logged_in(said, &*self.clock));
+    /// See [`State::record_login`].
+    pub(crate) fn record_login(&self, view: &mut edge::PersonView) {
+        self.write(|state| state.record_login(view, &*self.clock));
     }
 
     /// See [`State::route`].
@@ -69,9 +69,9 @@ impl Directory {
         self.read().route(target)
     }
 
-    /// See [`State::judge`].
-    pub fn judge(&self, who: &Principal) -> NoticeStanding {
-        self.read().judge(who, &*self.clock)
+    /// See [`State::notice_standing`].
+    pub fn notice_standing(&self, principal: &Principal) -> NoticeStanding {
+        self.read().notice_standing(principal, &*self.clock)
     }
 
     /// See [`State::accepted`].
@@ -85,8 +85,8 @@ impl Directory {
     }
 
     /// Returns how many forced failovers the target's shard has had.
-    pub fn rescues(&self, target: Target) -> u64 {
-        self.read().rescues(target)
+    pub fn failover_count(&self, target: Target) -> u64 {
+        self.read().failover_count(target)
     }
 
     /// See [`State::has_homes`].
@@ -104,9 +104,9 @@ impl Directory {
         self.read().shards_at(site)
     }
 
-    /// See [`State::births`].
-    pub fn births(&self) -> Births {
-        self.read().births()
+    /// See [`State::home_slots`].
+    pub fn home_slots(&self) -> HomeSlots {
+        self.read().home_slots()
     }
 
     /// See [`State::nodes_at`].
@@ -167,7 +167,7 @@ impl Directory {
         if self.read().admits(&*self.clock) {
             return Ok(());
         }
-        let text = match self.read().office.is_over(&*self.clock) {
+        let text = match self.read().office.is_lease_expired(&*self.clock) {
             true => "this office is isolated and its lease has expired, so it refuses all clients until it reconnects",
             false => {
                 "this router refuses clients because it has received no revocation updates for 10 s; try another \
@@ -177,19 +177,19 @@ impl Directory {
         Err(refuse::unavailable(reason::DIRECTORY_STALE, text))
     }
 
-    /// See [`State::alone`].
-    pub fn alone(&self) -> Option<OfficeAlone> {
-        self.read().alone(&*self.clock)
+    /// See [`State::isolation`].
+    pub fn isolation(&self) -> Option<IsolatedOffice> {
+        self.read().isolation(&*self.clock)
     }
 
     /// See [`State::route_now`].
-    pub(crate) fn route_now(&self, target: Target) -> Result<Option<Route>, OfficeAlone> {
+    pub(crate) fn route_now(&self, target: Target) -> Result<Option<Route>, IsolatedOffice> {
         self.read().route_now(target, &*self.clock)
     }
 
-    /// See [`State::deferring`].
-    pub fn deferring(&self) -> Option<Target> {
-        self.read().deferring(&*self.clock)
+    /// See [`State::deferring_shard`].
+    pub fn deferring_shard(&self) -> Option<Target> {
+        self.read().deferring_shard(&*self.clock)
     }
 
     /// Returns the epoch below which the office revoked a user's sessions while it was isolated.

@@ -14,13 +14,13 @@ use crate::limits::{DIRECTORY_DEAD, DIRECTORY_STALE};
 
 /// The status of an isolated office that is running on its lease.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct OfficeAlone {
+pub struct IsolatedOffice {
     /// The office's first shard, whose leader stands in for `meta`.
     pub shard: ShardId,
     /// When the isolation began, in microseconds UTC.
     pub since_us: i64,
     /// The remaining time of the lease.
-    pub left: Duration,
+    pub lease_left: Duration,
     /// The time until which users may sign in, in microseconds UTC.
     pub sign_in_until_us: i64,
 }
@@ -30,35 +30,35 @@ pub struct OfficeAlone {
 pub(super) struct OfficeState {
     /// The latest report that the office is isolated, and when it arrived. It is kept until this router reaches `meta`
     /// again, which may be slightly after the nodes do.
-    alone: Option<(OfficeAlone, Moment)>,
+    isolation: Option<(IsolatedOffice, Moment)>,
     /// The office's first shard, which may hold commands deferred for `meta`, and when its leader last sent an update.
-    spoke: Option<(ShardId, Moment)>,
+    last_update: Option<(ShardId, Moment)>,
     /// The shard that sent the revocation list, and when the list last changed.
-    listed: Option<(ShardId, i64)>,
+    list_version: Option<(ShardId, i64)>,
     tokens: HashSet<String>,
     people: HashMap<PersonId, Revoked>,
 }
 
 impl OfficeState {
-    pub(super) fn hear(&mut self, news: &edge::OfficeNews, clock: &dyn Clock) {
-        let Ok(shard) = ShardId::from_slice(&news.shard) else { return };
-        let (now, left) = (Moment::now(clock), Duration::from_millis(news.left_ms));
-        self.spoke = Some((shard, now));
-        if !left.is_zero() {
-            let &edge::OfficeNews { since_us, sign_in_until_us, .. } = news;
-            self.alone = Some((OfficeAlone { shard, since_us, left, sign_in_until_us }, now));
+    pub(super) fn apply_update(&mut self, update: &edge::OfficeNews, clock: &dyn Clock) {
+        let Ok(shard) = ShardId::from_slice(&update.shard) else { return };
+        let (now, lease_left) = (Moment::now(clock), Duration::from_millis(update.left_ms));
+        self.last_update = Some((shard, now));
+        if !lease_left.is_zero() {
+            let &edge::OfficeNews { since_us, sign_in_until_us, .. } = update;
+            self.isolation = Some((IsolatedOffice { shard, since_us, lease_left, sign_in_until_us }, now));
         }
     }
 
     /// Ends the isolation, because `meta` has confirmed the directory.
-    pub(super) fn hear_meta(&mut self) {
-        self.alone = None;
+    pub(super) fn end_isolation(&mut self) {
+        self.isolation = None;
     }
 
     /// Replaces the office's revocation list, unless the current list is at least as new.
     pub(super) fn replace(&mut self, list: edge::OfficeRevocations, clock: &dyn Clock, changes: &mut Changes) {
         let Ok(shard) = ShardId::from_slice(&list.shard) else { return };
-        if self.listed.is_some_and(|(of, changed_us)| of == shard && changed_us >= list.changed_us) {
+        if self.list_version.is_some_and(|(of, changed_us)| of == shard && changed_us >= list.changed_us) {
             return;
         }
         let (mut tokens, mut people) = (HashSet::new(), HashMap::new());
@@ -76,40 +76,45 @@ impl OfficeState {
             }
         }
         // Sessions that were admitted with the office's epoch must reconnect to get `meta`'s epoch, which may differ.
-        let passed_on = self.people.keys().filter(|person| !people.contains_key(*person));
-        changes.renewed.extend(passed_on.map(|person| (*person, u64::MAX)));
-        (self.listed, self.tokens, self.people) = (Some((shard, list.changed_us)), tokens, people);
+        let forwarded = self.people.keys().filter(|person| !people.contains_key(*person));
+        changes.renewed.extend(forwarded.map(|person| (*person, u64::MAX)));
+        (self.list_version, self.tokens, self.people) = (Some((shard, list.changed_us)), tokens, people);
     }
 
     /// Discards the state if its shard no longer has a home office. Such a shard's leader does not announce when it has
     /// forwarded its revocations to `meta`.
     pub(super) fn keep_if(&mut self, has_home: impl Fn(ShardId) -> bool) {
-        if self.listed.is_some_and(|(shard, _)| !has_home(shard)) {
+        if self.list_version.is_some_and(|(shard, _)| !has_home(shard)) {
             *self = Self::default();
         }
     }
 
     /// Returns the isolation status, if the lease is still running and the last report is fresh enough to admit
     /// clients.
-    pub(super) fn alone(&self, clock: &dyn Clock) -> Option<OfficeAlone> {
-        let (alone, told) = self.alone?;
-        let age = told.elapsed(clock);
-        (age < DIRECTORY_STALE.min(alone.left)).then(|| OfficeAlone { left: alone.left - age, ..alone })
+    pub(super) fn isolation(&self, clock: &dyn Clock) -> Option<IsolatedOffice> {
+        let (isolation, received_at) = self.isolation?;
+        let age = received_at.elapsed(clock);
+        (age < DIRECTORY_STALE.min(isolation.lease_left))
+            .then(|| IsolatedOffice { lease_left: isolation.lease_left - age, ..isolation })
     }
 
     /// Returns whether the office's last isolation report lets sessions stay open, or `None` if there is no report.
     pub(super) fn keeps_sessions(&self, clock: &dyn Clock) -> Option<bool> {
-        self.alone.map(|(alone, told)| told.uptime_elapsed(clock) < DIRECTORY_DEAD && told.elapsed(clock) < alone.left)
+        self.isolation.map(|(isolation, received_at)| {
+            received_at.uptime_elapsed(clock) < DIRECTORY_DEAD && received_at.elapsed(clock) < isolation.lease_left
+        })
     }
 
     /// Returns whether the lease has expired, with no update from the office since.
-    pub(super) fn is_over(&self, clock: &dyn Clock) -> bool {
-        self.alone.is_some_and(|(alone, told)| alone.left < DIRECTORY_STALE && told.elapsed(clock) >= alone.left)
+    pub(super) fn is_lease_expired(&self, clock: &dyn Clock) -> bool {
+        self.isolation.is_some_and(|(isolation, received_at)| {
+            isolation.lease_left < DIRECTORY_STALE && received_at.elapsed(clock) >= isolation.lease_left
+        })
     }
 
     /// Returns the shard that may hold sessions which `meta` does not know yet.
-    pub(super) fn deferring(&self, clock: &dyn Clock) -> Option<ShardId> {
-        self.spoke.filter(|(_, told)| told.elapsed(clock) < DIRECTORY_STALE).map(|(shard, _)| shard)
+    pub(super) fn deferring_shard(&self, clock: &dyn Clock) -> Option<ShardId> {
+        self.last_update.filter(|(_, received_at)| received_at.elapsed(clock) < DIRECTORY_STALE).map(|(shard, _)| shard)
     }
 
     pub(super) fn has_revoked(&self, token_id: &str) -> bool {

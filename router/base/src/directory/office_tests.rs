@@ -24,7 +24,7 @@ fn fresh() -> edge::Directory {
     edge::Directory { revision: 1, fresh: true, ..Default::default() }
 }
 
-fn alone(left_s: u64) -> edge::Directory {
+fn isolated(left_s: u64) -> edge::Directory {
     let office = Some(edge::OfficeNews { shard: bytes(HERE), left_ms: left_s * 1_000, ..Default::default() });
     edge::Directory { office, ..Default::default() }
 }
@@ -37,7 +37,7 @@ fn sessions_survive_isolation_until_the_lease_expires() {
     for second in 1..=110 {
         clock.advance(SECOND);
         if (12..100).contains(&second) {
-            state.merge(alone(100 - second), &clock);
+            state.merge(isolated(100 - second), &clock);
         }
         assert_eq!(state.admits(&clock), second < 10 || (12..100).contains(&second), "after {second} s");
         assert_eq!(state.is_dead(&clock), second >= 100, "after {second} s");
@@ -49,7 +49,7 @@ fn sessions_survive_isolation_until_the_lease_expires() {
 fn lease_requires_recent_updates_from_the_office_quorum() {
     let (mut state, clock) = started();
     assert!(!state.admits(&clock));
-    state.merge(alone(3_600), &clock);
+    state.merge(isolated(3_600), &clock);
     assert!(state.admits(&clock));
     clock.advance(10 * SECOND);
     assert!(!state.admits(&clock) && !state.is_dead(&clock));
@@ -61,11 +61,11 @@ fn lease_requires_recent_updates_from_the_office_quorum() {
 fn calls_stay_in_the_office_until_meta_is_reachable() {
     let (mut state, clock) = started();
     let leader = |state: &State, target| state.route_now(target, &clock).map(|route| route.unwrap().leader).ok();
-    state.merge(alone(3_600), &clock);
+    state.merge(isolated(3_600), &clock);
     let targets = [Target::Meta, Target::Ordinal(0), Target::Ordinal(1)];
     assert_eq!(targets.map(|target| leader(&state, target)), [Some(Some(3)), Some(Some(3)), None]);
     // The nodes reach `meta` again slightly before the router does.
-    state.merge(alone(0), &clock);
+    state.merge(isolated(0), &clock);
     assert!(state.admits(&clock) && !state.is_dead(&clock));
     state.merge(fresh(), &clock);
     assert_eq!(targets.map(|target| leader(&state, target)), [Some(None), Some(Some(3)), Some(None)]);

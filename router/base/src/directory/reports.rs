@@ -27,16 +27,16 @@ struct NodeReport {
 
 impl NodeReports {
     /// Records a node's directory update.
-    pub(super) fn heard(&mut self, link: ConnId, message: &edge::Directory) {
-        let word = self.0.entry(link).or_default();
-        word.revision = word.revision.max(message.revision);
+    pub(super) fn record(&mut self, link: ConnId, message: &edge::Directory) {
+        let report = self.0.entry(link).or_default();
+        report.revision = report.revision.max(message.revision);
         if let Some(placement) = &message.placement {
-            word.placement = Some(placement.clone());
+            report.placement = Some(placement.clone());
         }
         if !message.leaders.is_empty() {
             let leads =
                 |leader: &edge::Leader| Some((ShardId::from_slice(&leader.shard).ok()?, (leader.term, leader.node)));
-            word.leaders = message.leaders.iter().filter_map(leads).collect();
+            report.leaders = message.leaders.iter().filter_map(leads).collect();
         }
     }
 
@@ -47,19 +47,19 @@ impl NodeReports {
 
     /// The highest revision that any node reports, with its placement.
     pub(super) fn newest(&self) -> Option<(u64, Option<&edge::Placement>)> {
-        let newest = self.0.values().max_by_key(|word| (word.revision, word.placement.is_some()))?;
+        let newest = self.0.values().max_by_key(|report| (report.revision, report.placement.is_some()))?;
         Some((newest.revision, newest.placement.as_ref()))
     }
 
     /// The highest term for which any node reports a leader of the shard, and that leader.
     pub(super) fn leader(&self, shard: ShardId) -> Option<(u64, NodeId)> {
-        let said = self.0.values().filter_map(|word| word.leaders.get(&shard).copied());
-        said.filter(|(_, node)| *node != 0).max()
+        let reported = self.0.values().filter_map(|report| report.leaders.get(&shard).copied());
+        reported.filter(|(_, node)| *node != 0).max()
     }
 
     /// Whether any node confirms this leader for this term, or reports a newer term.
-    pub(super) fn bear_out(&self, shard: ShardId, (term, leader): (u64, NodeId)) -> bool {
-        let said = self.0.values().filter_map(|word| word.leaders.get(&shard));
-        said.into_iter().any(|said| *said == (term, leader) || said.0 > term)
+    pub(super) fn confirms(&self, shard: ShardId, (term, leader): (u64, NodeId)) -> bool {
+        let reported = self.0.values().filter_map(|report| report.leaders.get(&shard));
+        reported.into_iter().any(|reported| *reported == (term, leader) || reported.0 > term)
     }
 }

@@ -99,10 +99,11 @@ mod tests {
     #[test]
     fn routers_of_the_local_site_are_listed_first() {
         let routers = list(&[("denver", "a"), ("boston", "b"), ("boston", "c"), ("denver", "a")]);
-        let told = routers.alternates("boston", "b");
-        let by_site: Vec<_> = told.by_site.iter().map(|router| format!("{} {}", router.site, router.url)).collect();
+        let advertised = routers.alternates("boston", "b");
+        let by_site: Vec<_> =
+            advertised.by_site.iter().map(|router| format!("{} {}", router.site, router.url)).collect();
         assert_eq!(by_site, ["boston b", "boston c", "denver a"]);
-        assert_eq!((told.urls, told.site.as_str()), (vec!["c".to_owned(), "a".to_owned()], "boston"));
+        assert_eq!((advertised.urls, advertised.site.as_str()), (vec!["c".to_owned(), "a".to_owned()], "boston"));
         assert_eq!(routers.alternates("denver", "a").urls, ["a", "b", "c"], "another router shares this address");
     }
 

@@ -4,25 +4,25 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use hansard_domain::limits::{REVOKED_TOKEN_GRACE_S, REVOKED_TOKEN_LIFE_S};
-use hansard_domain::placement::Births;
+use hansard_domain::placement::HomeSlots;
 use hansard_domain::{ClusterId, NodeId, PersonId, RoomId, ShardId};
 use hansard_proto::cluster::v1 as edge;
 use hansard_runtime::{Clock, Moment};
 
-use super::office::{OfficeAlone, OfficeState};
+use super::office::{IsolatedOffice, OfficeState};
 use super::reports::NodeReports;
 use super::revoked::Revoked;
 use super::routers::RouterList;
 use crate::conn_id::ConnId;
-use crate::limits::{DIRECTORY_DEAD, DIRECTORY_DOUBT, DIRECTORY_STALE};
+use crate::limits::{DIRECTORY_CONFIRM_TIMEOUT, DIRECTORY_DEAD, DIRECTORY_STALE};
 use crate::principal::Principal;
 
 /// Lower bound on the count used to schedule sweeps of expired tokens; a small set is not worth sweeping.
-const FORGET_FROM: usize = 1_024;
+const MIN_SWEEP_SIZE: usize = 1_024;
 
 /// How long after `meta` last confirmed the directory a router counts as connected, even if its office reports
 /// isolation. This is three heartbeats.
-const CONNECTED: Duration = Duration::from_millis(1_500);
+const CONNECTED_GRACE: Duration = Duration::from_millis(1_500);
 
 /// The shard and node to which a call is sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -76,16 +76,16 @@ pub enum NoticeStanding {
 }
 
 /// The maximum number of cached notice acceptances. When the cache is full it is cleared, and they are fetched again.
-const ACCEPTED: usize = 100_000;
+const MAX_CACHED_ACCEPTANCES: usize = 100_000;
 
 /// A shard's leader.
 #[derive(Debug, Clone, Copy, Default)]
-struct Led {
+struct KnownLeader {
     term: u64,
     /// The leader's id; 0 if unknown.
     node: NodeId,
     /// Since when linked nodes have reported another leader, with none confirming this one.
-    doubted: Option<Moment>,
+    unconfirmed_since: Option<Moment>,
 }
 
 /// The merged state.
@@ -100,7 +100,7 @@ pub struct State {
     pub(super) revision: u64,
     placement: Option<edge::Placement>,
     moved: HashMap<RoomId, usize>,
-    leaders: HashMap<ShardId, Led>,
+    leaders: HashMap<ShardId, KnownLeader>,
     /// The ids of revoked tokens, each with its expiry in Unix seconds.
     pub(super) tokens: HashMap<String, i64>,
     /// The size of `tokens` after the last sweep of expired ones.
@@ -112,9 +112,9 @@ pub struct State {
     /// When a quorum of meta last confirmed this state.
     fresh: Option<Moment>,
     pub(super) office: OfficeState,
-    words: NodeReports,
+    reports: NodeReports,
     /// Since when meta's quorum has confirmed an earlier revision, while no linked node knows the current one.
-    doubted: Option<Moment>,
+    unconfirmed_since: Option<Moment>,
     pub(super) routers: RouterList,
     pub(super) ws_routers: RouterList,
     /// The notice that is in force, if one was published.
@@ -125,8 +125,8 @@ pub struct State {
 
 impl State {
     /// Records the cluster id that a node reports. Returns false if it differs from the one already known.
-    pub fn joined(&mut self, cluster: ClusterId, before: Vec<ClusterId>) -> bool {
-        self.cluster.get_or_insert((cluster, before)).0 == cluster
+    pub fn set_cluster(&mut self, cluster: ClusterId, previous_ids: Vec<ClusterId>) -> bool {
+        self.cluster.get_or_insert((cluster, previous_ids)).0 == cluster
     }
 
     /// Returns the cluster's id and its previous ids from before restores, once they are known.
@@ -135,25 +135,25 @@ impl State {
     }
 
     /// Records a linked node's report, which the caller must also merge; see [`NodeReports`].
-    pub fn heard(&mut self, link: ConnId, message: &edge::Directory) {
-        self.words.heard(link, message);
+    pub fn record_report(&mut self, link: ConnId, message: &edge::Directory) {
+        self.reports.record(link, message);
     }
 
     /// Drops the report of a link that has closed.
-    pub fn unlinked(&mut self, link: ConnId) {
-        self.words.forget(link);
+    pub fn remove_report(&mut self, link: ConnId) {
+        self.reports.forget(link);
     }
 
     /// Merges a directory update from a link, and returns what changed.
     pub fn merge(&mut self, message: edge::Directory, clock: &dyn Clock) -> Changes {
         let mut changes = Changes::default();
         if message.fresh {
-            self.doubt_revision(message.revision, clock, &mut changes);
+            self.reset_unconfirmed_revision(message.revision, clock, &mut changes);
         }
         let newest = message.revision >= self.revision;
         if message.fresh && newest {
             self.fresh = Some(Moment::now(clock));
-            self.office.hear_meta();
+            self.office.end_isolation();
         }
         for revocation in message.revoked {
             self.revoke(revocation, clock, &mut changes);
@@ -161,14 +161,14 @@ impl State {
         if let Some(list) = message.office_revoked {
             self.office.replace(list, clock, &mut changes);
         }
-        if let Some(news) = &message.office {
-            self.office.hear(news, clock);
+        if let Some(update) = &message.office {
+            self.office.apply_update(update, clock);
         }
         self.forget_expired(seconds(clock));
         for leader in message.leaders {
-            self.leads(&leader, &mut changes);
+            self.merge_leader(&leader, &mut changes);
         }
-        self.doubt_leaders(clock, &mut changes);
+        self.reset_unconfirmed_leaders(clock, &mut changes);
         if let Some(placement) = message.placement.filter(|_| newest) {
             self.place(placement, &mut changes);
         }
@@ -191,14 +191,14 @@ impl State {
     }
 
     /// Decides whether the current notice admits a user. Reads only memory.
-    pub fn judge(&self, who: &Principal, clock: &dyn Clock) -> NoticeStanding {
+    pub fn notice_standing(&self, principal: &Principal, clock: &dyn Clock) -> NoticeStanding {
         let Some(notice) = &self.notice else { return NoticeStanding::Free };
-        let accepted = who.notice.max(self.accepted.get(&who.person).copied().unwrap_or(0));
-        if accepted >= notice.version || *notice.published_by == *who.person.as_bytes() {
+        let accepted = principal.notice.max(self.accepted.get(&principal.person).copied().unwrap_or(0));
+        if accepted >= notice.version || *notice.published_by == *principal.person.as_bytes() {
             return NoticeStanding::Free;
         }
-        let before = who.program && who.issued_s.saturating_mul(1_000_000) < notice.published_us;
-        match before && clock.now_us() < notice.programs_until_us {
+        let predates_notice = principal.program && principal.issued_s.saturating_mul(1_000_000) < notice.published_us;
+        match predates_notice && clock.now_us() < notice.programs_until_us {
             true => NoticeStanding::Until(notice.programs_until_us.div_euclid(1_000_000)),
             false => NoticeStanding::Refused(notice.clone()),
         }
@@ -206,7 +206,7 @@ impl State {
 
     /// Records that a user has accepted this version of the notice.
     pub fn accepted(&mut self, person: PersonId, version: u64) {
-        if self.accepted.len() >= ACCEPTED {
+        if self.accepted.len() >= MAX_CACHED_ACCEPTANCES {
             self.accepted.clear();
         }
         self.accepted.insert(person, version);
@@ -239,7 +239,7 @@ impl State {
     }
 
     /// Returns how many forced failovers the target's shard has had.
-    pub(crate) fn rescues(&self, target: Target) -> u64 {
+    pub(crate) fn failover_count(&self, target: Target) -> u64 {
         let (Some(route), Some(placement)) = (self.route(target), &self.placement) else { return 0 };
         placement.shards.iter().find(|place| *place.shard == *route.shard.as_bytes()).map_or(0, |place| place.rescues)
     }
@@ -263,10 +263,10 @@ impl State {
     }
 
     /// Returns the slots in which each office creates new rooms and users.
-    pub fn births(&self) -> Births {
-        let Some(placement) = &self.placement else { return Births::default() };
+    pub fn home_slots(&self) -> HomeSlots {
+        let Some(placement) = &self.placement else { return HomeSlots::default() };
         let homes = placement.shards.iter().map(|place| place.home.as_str());
-        Births::new(homes, placement.slots.iter().map(|ordinal| *ordinal as usize))
+        HomeSlots::new(homes, placement.slots.iter().map(|ordinal| *ordinal as usize))
     }
 
     /// Returns the ids of the nodes at `site`.
@@ -293,7 +293,7 @@ impl State {
     /// Returns whether the state is fresh enough to admit clients.
     pub(crate) fn admits(&self, clock: &dyn Clock) -> bool {
         let is_fresh = self.age(clock).is_some_and(|age| age < DIRECTORY_STALE);
-        self.placement.is_some() && (is_fresh || self.office.alone(clock).is_some())
+        self.placement.is_some() && (is_fresh || self.office.isolation(clock).is_some())
     }
 
     /// Returns whether the state is so stale that sessions must be closed. The age is measured in uptime, so a forward
@@ -304,8 +304,8 @@ impl State {
     }
 
     /// Returns the office's isolation status, if this router currently relies on the office instead of `meta`.
-    pub fn alone(&self, clock: &dyn Clock) -> Option<OfficeAlone> {
-        self.office.alone(clock).filter(|_| self.age(clock).is_none_or(|age| age >= CONNECTED))
+    pub fn isolation(&self, clock: &dyn Clock) -> Option<IsolatedOffice> {
+        self.office.isolation(clock).filter(|_| self.age(clock).is_none_or(|age| age >= CONNECTED_GRACE))
     }
 
     /// Like [`Self::route`], but takes isolation into account. While the office is isolated, the leader of its first
@@ -313,19 +313,21 @@ impl State {
     ///
     /// # Errors
     /// Fails if the office is isolated and is not the shard's home office.
-    pub(crate) fn route_now(&self, target: Target, clock: &dyn Clock) -> Result<Option<Route>, OfficeAlone> {
-        match (self.alone(clock), self.route(target)) {
-            (Some(alone), Some(route)) if target == Target::Meta => {
-                Ok(Some(Route { leader: self.leader(alone.shard), ..route }))
+    pub(crate) fn route_now(&self, target: Target, clock: &dyn Clock) -> Result<Option<Route>, IsolatedOffice> {
+        match (self.isolation(clock), self.route(target)) {
+            (Some(isolation), Some(route)) if target == Target::Meta => {
+                Ok(Some(Route { leader: self.leader(isolation.shard), ..route }))
             }
-            (Some(alone), Some(route)) if self.home_of(route.shard) != self.home_of(alone.shard) => Err(alone),
+            (Some(isolation), Some(route)) if self.home_of(route.shard) != self.home_of(isolation.shard) => {
+                Err(isolation)
+            }
             (_, route) => Ok(route),
         }
     }
 
     /// Returns the office's first shard, while it may hold sessions that `meta` does not know yet.
-    pub(crate) fn deferring(&self, clock: &dyn Clock) -> Option<Target> {
-        let shard = self.office.deferring(clock)?;
+    pub(crate) fn deferring_shard(&self, clock: &dyn Clock) -> Option<Target> {
+        let shard = self.office.deferring_shard(clock)?;
         self.placement.as_ref()?.shards.iter().position(|place| *place.shard == *shard.as_bytes()).map(Target::Ordinal)
     }
 
@@ -341,27 +343,27 @@ impl State {
     /// Returns the second before which this user's tokens are revoked (0 if none are), and the user's highest known
     /// epoch.
     pub fn person_revoked(&self, person: PersonId, clock: &dyn Clock) -> (i64, u64) {
-        let told = [self.people.get(&person), self.logins.get(&person), self.office.revocation_of(person)]
+        let revoked = [self.people.get(&person), self.logins.get(&person), self.office.revocation_of(person)]
             .into_iter()
             .flatten();
-        told.fold((0, 0), |(not_before_s, epoch), told| {
-            (told.not_before_s(clock).max(not_before_s), told.epoch().max(epoch))
+        revoked.fold((0, 0), |(not_before_s, epoch), revoked| {
+            (revoked.not_before_s(clock).max(not_before_s), revoked.epoch().max(epoch))
         })
     }
 
     /// Moves the revocation that `meta` reported at login out of `view` into the directory, where later checks find it
     /// together with its age.
-    pub(crate) fn logged_in(&mut self, said: &mut edge::PersonView, clock: &dyn Clock) {
-        let Ok(person) = PersonId::from_slice(&said.person) else { return };
-        let not_before_s = std::mem::take(&mut said.not_before_s);
+    pub(crate) fn record_login(&mut self, view: &mut edge::PersonView, clock: &dyn Clock) {
+        let Ok(person) = PersonId::from_slice(&view.person) else { return };
+        let not_before_s = std::mem::take(&mut view.not_before_s);
         if not_before_s > 0 {
-            let told = Revoked::new(not_before_s, said.epoch, clock);
-            self.logins.entry(person).or_insert(told).merge(told);
+            let revoked = Revoked::new(not_before_s, view.epoch, clock);
+            self.logins.entry(person).or_insert(revoked).merge(revoked);
         }
     }
 
     fn leader(&self, shard: ShardId) -> Option<NodeId> {
-        self.leaders.get(&shard).map(|led| led.node).filter(|node| *node != 0)
+        self.leaders.get(&shard).map(|known| known.node).filter(|node| *node != 0)
     }
 
     fn slot(&self, slot: u16) -> Option<usize> {
@@ -369,25 +371,26 @@ impl State {
         usize::try_from(ordinal).ok()
     }
 
-    fn leads(&mut self, leader: &edge::Leader, changes: &mut Changes) {
+    fn merge_leader(&mut self, leader: &edge::Leader, changes: &mut Changes) {
         let Ok(shard) = ShardId::from_slice(&leader.shard) else { return };
         let known = self.leaders.entry(shard).or_default();
         // A term has only one leader; a node that does not know it reports 0.
         if leader.term > known.term || (leader.term == known.term && known.node == 0) {
-            known.becomes(shard, (leader.term, leader.node), changes);
+            known.set(shard, (leader.term, leader.node), changes);
         }
     }
 
     /// Adopts the leader that nodes report when none of them has confirmed the known leader for too long.
-    fn doubt_leaders(&mut self, clock: &dyn Clock, changes: &mut Changes) {
+    fn reset_unconfirmed_leaders(&mut self, clock: &dyn Clock, changes: &mut Changes) {
         for (shard, known) in &mut self.leaders {
-            let other = self.words.leader(*shard).filter(|_| !self.words.bear_out(*shard, (known.term, known.node)));
-            match (other, known.doubted) {
-                (None, _) => known.doubted = None,
-                (Some(_), None) => known.doubted = Some(Moment::now(clock)),
-                (Some(other), Some(since)) if since.uptime_elapsed(clock) >= DIRECTORY_DOUBT => {
+            let other =
+                self.reports.leader(*shard).filter(|_| !self.reports.confirms(*shard, (known.term, known.node)));
+            match (other, known.unconfirmed_since) {
+                (None, _) => known.unconfirmed_since = None,
+                (Some(_), None) => known.unconfirmed_since = Some(Moment::now(clock)),
+                (Some(other), Some(since)) if since.uptime_elapsed(clock) >= DIRECTORY_CONFIRM_TIMEOUT => {
                     tracing::warn!(%shard, term = known.term, now = other.0, "shard leader reports an earlier term than before");
-                    known.becomes(*shard, other, changes);
+                    known.set(*shard, other, changes);
                 }
                 _ => {}
             }
@@ -396,17 +399,17 @@ impl State {
 
     /// Handles a revision confirmed by meta's quorum. If it stays behind the known revision for too long, and no linked
     /// node has the known one, the directory falls back to the nodes' revision.
-    fn doubt_revision(&mut self, confirmed: u64, clock: &dyn Clock, changes: &mut Changes) {
-        let newest = self.words.newest().filter(|(newest, _)| *newest < self.revision && confirmed < self.revision);
+    fn reset_unconfirmed_revision(&mut self, confirmed: u64, clock: &dyn Clock, changes: &mut Changes) {
+        let newest = self.reports.newest().filter(|(newest, _)| *newest < self.revision && confirmed < self.revision);
         let Some((revision, placement)) = newest else {
-            self.doubted = None;
+            self.unconfirmed_since = None;
             return;
         };
-        let since = *self.doubted.get_or_insert_with(|| Moment::now(clock));
-        if since.uptime_elapsed(clock) >= DIRECTORY_DOUBT {
+        let since = *self.unconfirmed_since.get_or_insert_with(|| Moment::now(clock));
+        if since.uptime_elapsed(clock) >= DIRECTORY_CONFIRM_TIMEOUT {
             tracing::warn!(known = self.revision, now = revision, "cluster revision went backwards");
             let placement = placement.cloned();
-            (self.revision, self.doubted) = (revision, None);
+            (self.revision, self.unconfirmed_since) = (revision, None);
             if let Some(placement) = placement {
                 self.place(placement, changes);
             }
@@ -428,7 +431,7 @@ impl State {
         if !revocation.token_id.is_empty() {
             let expires_s = match revocation.expires_s {
                 0 => seconds(clock).saturating_add(REVOKED_TOKEN_LIFE_S),
-                told => told,
+                reported => reported,
             };
             match self.tokens.get_mut(&revocation.token_id) {
                 Some(known) => *known = expires_s.max(*known),
@@ -439,10 +442,10 @@ impl State {
             }
         }
         if let Ok(person) = PersonId::from_slice(&revocation.person) {
-            let told = Revoked::new(revocation.not_before_s, revocation.epoch, clock);
+            let reported = Revoked::new(revocation.not_before_s, revocation.epoch, clock);
             let known = self.people.entry(person).or_insert_with(|| Revoked::new(0, 0, clock));
-            let ends_tokens = revocation.not_before_s > known.told_not_before_s();
-            if known.merge(told) {
+            let ends_tokens = revocation.not_before_s > known.raw_not_before_s();
+            if known.merge(reported) {
                 let people = if ends_tokens { &mut changes.people } else { &mut changes.renewed };
                 people.push((person, known.epoch()));
             }
@@ -451,7 +454,7 @@ impl State {
 
     /// Sweeps expired tokens once the set has doubled since the last sweep, which amortises the cost of the full scan.
     fn forget_expired(&mut self, now_s: i64) {
-        if self.tokens.len() > 2 * self.unexpired.max(FORGET_FROM) {
+        if self.tokens.len() > 2 * self.unexpired.max(MIN_SWEEP_SIZE) {
             self.tokens.retain(|_, expires_s| expires_s.saturating_add(REVOKED_TOKEN_GRACE_S) >= now_s);
             self.unexpired = self.tokens.len();
         }
@@ -469,11 +472,11 @@ fn seconds(clock: &dyn Clock) -> i64 {
     clock.now_us().div_euclid(1_000_000)
 }
 
-impl Led {
-    fn becomes(&mut self, shard: ShardId, (term, node): (u64, NodeId), changes: &mut Changes) {
+impl KnownLeader {
+    fn set(&mut self, shard: ShardId, (term, node): (u64, NodeId), changes: &mut Changes) {
         if node != self.node && node != 0 {
             changes.leaders.push((shard, node));
         }
-        *self = Led { term, node, doubted: None };
+        *self = KnownLeader { term, node, unconfirmed_since: None };
     }
 }

@@ -6,12 +6,12 @@ use hansard_runtime::clock::ManualClock;
 
 use super::{Changes, State, Target};
 use crate::conn_id::ConnId;
-use crate::limits::DIRECTORY_DOUBT;
+use crate::limits::DIRECTORY_CONFIRM_TIMEOUT;
 
 const SECOND: i64 = 1_000_000;
 const NOW_S: i64 = 1_700_000_000;
 
-fn begin() -> (State, ManualClock) {
+fn setup() -> (State, ManualClock) {
     (State::default(), ManualClock::new(NOW_S * SECOND))
 }
 
@@ -40,7 +40,7 @@ fn message(revision: u64, placement: Option<edge::Placement>, leaders: Vec<edge:
 
 #[test]
 fn rooms_are_routed_by_slot_unless_moved() {
-    let (mut state, clock) = begin();
+    let (mut state, clock) = setup();
     let (low, high) = (RoomId::from_bytes([0; 16]), RoomId::from_bytes([0xff; 16]));
     assert_eq!(state.route(Target::Room(low)), None);
     state.merge(message(1, Some(placement()), vec![leader(1, 5, 77)]), &clock);
@@ -60,7 +60,7 @@ fn rooms_are_routed_by_slot_unless_moved() {
 
 #[test]
 fn leader_of_the_highest_term_wins() {
-    let (mut state, clock) = begin();
+    let (mut state, clock) = setup();
     let leads = |state: &State| state.route(Target::Ordinal(0)).unwrap().leader;
     state.merge(message(1, Some(placement()), vec![leader(1, 5, 77)]), &clock);
     let none = state.merge(message(1, None, vec![leader(1, 4, 66), leader(1, 5, 0)]), &clock);
@@ -76,7 +76,7 @@ fn leader_of_the_highest_term_wins() {
 // Promise revoked-within-a-second.
 #[test]
 fn revocations_merge_in_parts_and_expire_with_their_tokens() {
-    let (mut state, clock) = begin();
+    let (mut state, clock) = setup();
     let person = PersonId::from_bytes([9; 16]);
     let token =
         |id: &str, expires_s| edge::Revocation { token_id: id.into(), expires_s, ..edge::Revocation::default() };
@@ -92,7 +92,11 @@ fn revocations_merge_in_parts_and_expire_with_their_tokens() {
         ..message(1, Some(placement()), vec![])
     };
     let changes = state.merge(last, &clock);
-    assert_eq!((changes.tokens, changes.people), (vec!["b".to_owned()], vec![]), "only new revocations are reported as changes");
+    assert_eq!(
+        (changes.tokens, changes.people),
+        (vec!["b".to_owned()], vec![]),
+        "only new revocations are reported as changes"
+    );
     assert!(state.token_revoked("a") && state.token_revoked("b") && state.admits(&clock));
 
     // Revocations of expired tokens are dropped, so the set stays bounded however many tokens are revoked.
@@ -111,7 +115,7 @@ fn revocations_merge_in_parts_and_expire_with_their_tokens() {
 // sessions after 30 s.
 #[test]
 fn stale_directory_refuses_clients_then_closes_sessions() {
-    let (mut state, clock) = begin();
+    let (mut state, clock) = setup();
     assert!(!state.admits(&clock) && !state.is_dead(&clock));
     state.merge(message(3, Some(placement()), vec![]), &clock);
     clock.advance(9 * SECOND);
@@ -135,7 +139,7 @@ fn stale_directory_refuses_clients_then_closes_sessions() {
 /// Timers stop while a machine is suspended or paused, but the revocation data still ages.
 #[test]
 fn router_refuses_clients_after_suspend_until_next_update() {
-    let (mut state, clock) = begin();
+    let (mut state, clock) = setup();
     state.merge(message(3, Some(placement()), vec![]), &clock);
     clock.set(clock.now_us() + 3_600 * SECOND);
     assert!(!state.admits(&clock) && !state.is_dead(&clock), "paused by its hypervisor, or the clock was set");
@@ -148,14 +152,14 @@ fn router_refuses_clients_after_suspend_until_next_update() {
 // Promise tokens-are-checked.
 #[test]
 fn future_dated_revocation_spares_tokens_issued_after_it_arrived() {
-    let (mut state, clock) = begin();
+    let (mut state, clock) = setup();
     clock.set((NOW_S + 7_200) * SECOND);
     let person = PersonId::from_bytes([9; 16]);
     let not_before_s = NOW_S + 7_201;
     let revoked = edge::Revocation { person: bytes(person), not_before_s, epoch: 1, ..edge::Revocation::default() };
     state.merge(edge::Directory { revoked: vec![revoked], ..message(1, None, vec![]) }, &clock);
     let mut login = edge::PersonView { person: bytes(person), not_before_s, epoch: 1, ..edge::PersonView::default() };
-    state.logged_in(&mut login, &clock);
+    state.record_login(&mut login, &clock);
     assert_eq!((login.not_before_s, state.person_revoked(person, &clock)), (0, (not_before_s, 1)));
     // A minute passes, and the clock, which was ahead, is corrected.
     clock.advance(60 * SECOND);
@@ -169,32 +173,36 @@ fn link(node: u64) -> ConnId {
 }
 
 /// Delivers a directory update from a linked node.
-fn say(state: &mut State, clock: &ManualClock, node: u64, said: edge::Directory) -> Changes {
-    state.heard(link(node), &said);
-    state.merge(said, clock)
+fn deliver(state: &mut State, clock: &ManualClock, node: u64, update: edge::Directory) -> Changes {
+    state.record_report(link(node), &update);
+    state.merge(update, clock)
 }
 
-fn doubt(clock: &ManualClock) {
-    clock.advance(DIRECTORY_DOUBT.as_micros() as i64);
+fn pass_confirmation_timeout(clock: &ManualClock) {
+    clock.advance(DIRECTORY_CONFIRM_TIMEOUT.as_micros() as i64);
 }
 
 // Promise backups-restore: Routers follow a cluster that was restored to an earlier state, but never a stale leader of
 // a cluster that was not restored.
 #[test]
 fn restored_cluster_is_trusted_despite_lower_terms_and_revisions() {
-    let (mut state, clock) = begin();
+    let (mut state, clock) = setup();
     let mut later = placement();
     later.shards[0].epoch = 11;
-    say(&mut state, &clock, 3, message(9, Some(later), vec![leader(1, 7, 3), leader(2, 7, 3)]));
-    state.unlinked(link(3));
+    deliver(&mut state, &clock, 3, message(9, Some(later), vec![leader(1, 7, 3), leader(2, 7, 3)]));
+    state.remove_report(link(3));
     // The cluster is restored without its last leader. One shard reuses the same term, and the other has a lower term.
     let restored = || message(8, Some(placement()), vec![leader(1, 7, 1), leader(2, 6, 2)]);
-    let news = || message(8, None, vec![]);
-    assert_eq!(say(&mut state, &clock, 1, restored()), Changes::default(), "not adopted yet, since the leader may be stale");
+    let heartbeat = || message(8, None, vec![]);
+    assert_eq!(
+        deliver(&mut state, &clock, 1, restored()),
+        Changes::default(),
+        "not adopted yet, since the leader may be stale"
+    );
     clock.advance(SECOND);
-    assert_eq!(say(&mut state, &clock, 1, news()), Changes::default());
-    doubt(&clock);
-    let changes = say(&mut state, &clock, 1, news());
+    assert_eq!(deliver(&mut state, &clock, 1, heartbeat()), Changes::default());
+    pass_confirmation_timeout(&clock);
+    let changes = deliver(&mut state, &clock, 1, heartbeat());
     let mut leaders = changes.leaders;
     leaders.sort_unstable();
     assert_eq!((leaders, changes.placement), (vec![(shard(1), 1), (shard(2), 2)], true));
@@ -202,29 +210,29 @@ fn restored_cluster_is_trusted_despite_lower_terms_and_revisions() {
     assert_eq!((route.leader, route.epoch), (Some(1), 10));
     clock.advance(20 * SECOND);
     assert!(!state.admits(&clock));
-    say(&mut state, &clock, 1, news());
+    deliver(&mut state, &clock, 1, heartbeat());
     assert!(state.admits(&clock), "its updates are fresh again");
 }
 
 // Promise backups-restore.
 #[test]
 fn stale_leader_is_ignored_while_any_node_confirms_the_newer() {
-    let (mut state, clock) = begin();
+    let (mut state, clock) = setup();
     let leads = |state: &State| state.route(Target::Ordinal(0)).unwrap().leader;
-    say(&mut state, &clock, 2, message(5, Some(placement()), vec![leader(1, 6, 2)]));
-    say(&mut state, &clock, 3, message(5, None, vec![leader(1, 6, 2)]));
+    deliver(&mut state, &clock, 2, message(5, Some(placement()), vec![leader(1, 6, 2)]));
+    deliver(&mut state, &clock, 3, message(5, None, vec![leader(1, 6, 2)]));
     let old = edge::Directory { fresh: false, ..message(4, None, vec![leader(1, 5, 1)]) };
-    say(&mut state, &clock, 1, old);
-    state.unlinked(link(2));
+    deliver(&mut state, &clock, 1, old);
+    state.remove_report(link(2));
     for _ in 0..5 {
-        doubt(&clock);
-        assert_eq!(say(&mut state, &clock, 3, message(5, None, vec![])), Changes::default());
+        pass_confirmation_timeout(&clock);
+        assert_eq!(deliver(&mut state, &clock, 3, message(5, None, vec![])), Changes::default());
     }
     assert_eq!(leads(&state), Some(2), "node 3 still confirms leader 2");
     // A short period in which no node confirms the leader is just an election.
-    say(&mut state, &clock, 3, message(5, None, vec![leader(2, 1, 3)]));
+    deliver(&mut state, &clock, 3, message(5, None, vec![leader(2, 1, 3)]));
     clock.advance(SECOND);
-    say(&mut state, &clock, 3, message(5, None, vec![leader(1, 7, 3)]));
+    deliver(&mut state, &clock, 3, message(5, None, vec![leader(1, 7, 3)]));
     assert_eq!(leads(&state), Some(3));
 }
 
@@ -232,6 +240,6 @@ fn stale_leader_is_ignored_while_any_node_confirms_the_newer() {
 fn different_cluster_id_is_rejected() {
     let mut state = State::default();
     let (a, b) = (hansard_domain::ClusterId::from_bytes([1; 16]), hansard_domain::ClusterId::from_bytes([2; 16]));
-    assert!(state.joined(a, vec![b]) && state.joined(a, vec![b]) && !state.joined(b, Vec::new()));
+    assert!(state.set_cluster(a, vec![b]) && state.set_cluster(a, vec![b]) && !state.set_cluster(b, Vec::new()));
     assert_eq!(state.cluster(), Some(&(a, vec![b])));
 }

@@ -12,7 +12,7 @@ use crate::{reason, refuse};
 
 /// How much of an oversized body is read and discarded, so that the client gets the response instead of a broken
 /// connection.
-const DISCARDED: usize = 1 << 20;
+const MAX_DISCARDED_BYTES: usize = 1 << 20;
 
 /// Reads a body of at most `limit` bytes.
 pub async fn read(body: Body, limit: usize) -> Result<Vec<u8>, Status> {
@@ -21,20 +21,20 @@ pub async fn read(body: Body, limit: usize) -> Result<Vec<u8>, Status> {
 }
 
 async fn read_all(body: Body, limit: usize) -> Result<Vec<u8>, Status> {
-    let (mut chunks, mut whole, mut length) = (body.into_data_stream(), Vec::new(), 0);
+    let (mut chunks, mut buffer, mut length) = (body.into_data_stream(), Vec::new(), 0);
     while let Some(chunk) = chunks.next().await {
         let chunk = chunk.map_err(|error| {
             refuse::frame(reason::INVALID_ARGUMENT, format!("cannot read the request body: {error}"))
         })?;
         length += chunk.len();
         if length <= limit {
-            whole.extend_from_slice(&chunk);
-        } else if length > limit + DISCARDED {
+            buffer.extend_from_slice(&chunk);
+        } else if length > limit + MAX_DISCARDED_BYTES {
             break;
         }
     }
     if length <= limit {
-        return Ok(whole);
+        return Ok(buffer);
     }
     let text = format!("the body is larger than {limit} bytes; nothing was done");
     Err(status::with_metadata(Code::InvalidArgument, reason::FRAME_TOO_LARGE, text, [("limit", limit.to_string())]))

@@ -12,12 +12,12 @@ use crate::reason;
 
 /// Builds a JSON response that must not be cached.
 pub fn json(code: StatusCode, body: impl Into<Body>) -> Response {
-    let mut answer = Response::new(body.into());
-    *answer.status_mut() = code;
-    let headers = answer.headers_mut();
+    let mut response = Response::new(body.into());
+    *response.status_mut() = code;
+    let headers = response.headers_mut();
     headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
     headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
-    answer
+    response
 }
 
 /// Builds the JSON response for a refusal or failure.
@@ -28,8 +28,8 @@ pub fn refused(refused: &Status) -> Response {
         json::encode(&bare).expect("a status without details has a JSON form")
     });
     let code = code(refused);
-    let mut answer = json(code, text);
-    let headers = answer.headers_mut();
+    let mut response = json(code, text);
+    let headers = response.headers_mut();
     if let Some(after) = status::retry_after(refused) {
         // Rounded up to whole seconds, so that the client never retries too early.
         headers.insert(RETRY_AFTER, HeaderValue::from(after.as_secs() + u64::from(after.subsec_nanos() > 0)));
@@ -37,7 +37,7 @@ pub fn refused(refused: &Status) -> Response {
     if code == StatusCode::UNAUTHORIZED {
         headers.insert(WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"));
     }
-    answer
+    response
 }
 
 /// Maps a status to its HTTP code as google/rpc/code.proto does, except that an oversized body gives 413.
@@ -88,9 +88,9 @@ mod tests {
     async fn refusal_with_unknown_details_is_sent_without_them() {
         let detail = prost_types::Any { type_url: "type.googleapis.com/hansard.v9.New".into(), value: vec![] };
         let newer = Status { code: Code::NotFound as i32, message: "gone".into(), details: vec![detail] };
-        let answer = refused(&newer);
-        assert_eq!(answer.status(), StatusCode::NOT_FOUND);
-        let body = axum::body::to_bytes(answer.into_body(), 1 << 10).await.unwrap();
+        let response = refused(&newer);
+        assert_eq!(response.status(), StatusCode::NOT_FOUND);
+        let body = axum::body::to_bytes(response.into_body(), 1 << 10).await.unwrap();
         assert_eq!(&body[..], br#"{"code":5,"message":"gone"}"#);
     }
 }

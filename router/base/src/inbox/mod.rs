@@ -15,16 +15,13 @@ pub use outcome::{CallResult, Lost, ProposalOutcome};
 pub use sweep::Sweep;
 
 use crate::limits::INBOX_SIGNALS;
-use crate::own_news::OwnNews;
+use crate::own_update::OwnUpdate;
 
 /// An event that is not stored, and may be dropped when the client is slow.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum SoftEvent {
     /// A user is typing.
-    Typing {
-        room: RoomId,
-        person: PersonId,
-    },
+    Typing { room: RoomId, person: PersonId },
     /// A user's availability has changed.
     Presence {
         person: PersonId,
@@ -34,7 +31,7 @@ pub enum SoftEvent {
         answer_at_s: i64,
     },
     /// The session user's own state has changed.
-    Own(OwnNews),
+    Own(OwnUpdate),
 }
 
 impl SoftEvent {
@@ -42,7 +39,7 @@ impl SoftEvent {
     fn replaces(&self, before: &Self) -> bool {
         match (self, before) {
             (Self::Presence { person, .. }, Self::Presence { person: before, .. }) => person == before,
-            (Self::Own(OwnNews::ReadMark { room, .. }), Self::Own(OwnNews::ReadMark { room: before, .. })) => {
+            (Self::Own(OwnUpdate::ReadMark { room, .. }), Self::Own(OwnUpdate::ReadMark { room: before, .. })) => {
                 room == before
             }
             _ => self == before,
@@ -51,7 +48,7 @@ impl SoftEvent {
 
     fn read_seq(&self) -> Option<u64> {
         match self {
-            Self::Own(OwnNews::ReadMark { seq, .. }) => Some(*seq),
+            Self::Own(OwnUpdate::ReadMark { seq, .. }) => Some(*seq),
             _ => None,
         }
     }
@@ -62,7 +59,7 @@ impl SoftEvent {
         match self {
             Self::Typing { .. } => 0,
             Self::Presence { .. } => 1,
-            Self::Own(news) if *news == OwnNews::RESYNC => 3,
+            Self::Own(update) if *update == OwnUpdate::RESYNC => 3,
             Self::Own(_) => 2,
         }
     }
@@ -81,9 +78,9 @@ pub struct CloseOrder {
 #[derive(Debug, Default)]
 pub struct InboxContents {
     /// The outcomes of proposals, each with the proposal's number.
-    pub answers: Vec<(u32, ProposalOutcome)>,
+    pub outcomes: Vec<(u32, ProposalOutcome)>,
     /// The rooms with new entries. A room is listed at most once until the session reads it.
-    pub news: Vec<RoomId>,
+    pub updated_rooms: Vec<RoomId>,
     /// Soft state, oldest first.
     pub soft: VecDeque<SoftEvent>,
     /// The order to close the session, if any.
@@ -100,7 +97,7 @@ pub struct Inbox {
 
 #[derive(Debug, Default)]
 struct State {
-    left: InboxContents,
+    contents: InboxContents,
     /// Taken by the task that wakes the session, so that the session is woken only once however much arrives.
     waker: Option<Waker>,
     /// The session has called `SyncRooms`.
@@ -114,10 +111,10 @@ impl Inbox {
 
     /// Queues an outcome. Returns true if it is the first since the inbox was emptied: the caller must then wake the
     /// session after delivering the rest of the batch.
-    pub fn answered(&self, number: u32, answer: ProposalOutcome) -> bool {
-        let left = &mut self.lock().left;
-        left.answers.push((number, answer));
-        left.answers.len() == 1
+    pub fn push_outcome(&self, number: u32, outcome: ProposalOutcome) -> bool {
+        let contents = &mut self.lock().contents;
+        contents.outcomes.push((number, outcome));
+        contents.outcomes.len() == 1
     }
 
     /// Wakes the session.
@@ -126,9 +123,9 @@ impl Inbox {
     }
 
     /// Reports that a room has new entries. The hub does not call this again until the session has read the room.
-    pub fn news(&self, room: RoomId) {
+    pub fn push_room_update(&self, room: RoomId) {
         let mut state = self.lock();
-        state.left.news.push(room);
+        state.contents.updated_rooms.push(room);
         wake(state);
     }
 
@@ -145,20 +142,20 @@ impl Inbox {
     /// Queues a soft event, replacing one that it supersedes. On overflow, drops the oldest event of the lowest rank.
     pub fn soft(&self, soft: SoftEvent) {
         let mut state = self.lock();
-        let (syncs_rooms, left) = (state.syncs_rooms, &mut state.left);
-        if let Some(before) = left.soft.iter_mut().find(|before| soft.replaces(before)) {
+        let (syncs_rooms, contents) = (state.syncs_rooms, &mut state.contents);
+        if let Some(before) = contents.soft.iter_mut().find(|before| soft.replaces(before)) {
             // Read marks arrive both from routers and from nodes, so they may be out of order.
             if soft.read_seq() >= before.read_seq() {
                 *before = soft;
             }
         } else {
-            left.soft.push_back(soft);
-            if left.soft.len() > INBOX_SIGNALS {
-                let least = (0..left.soft.len()).min_by_key(|at| left.soft[*at].rank());
-                let dropped = least.and_then(|at| left.soft.remove(at));
-                let resync = SoftEvent::Own(OwnNews::RESYNC);
-                if syncs_rooms && matches!(dropped, Some(SoftEvent::Own(_))) && !left.soft.contains(&resync) {
-                    left.soft[0] = resync;
+            contents.soft.push_back(soft);
+            if contents.soft.len() > INBOX_SIGNALS {
+                let lowest = (0..contents.soft.len()).min_by_key(|at| contents.soft[*at].rank());
+                let dropped = lowest.and_then(|at| contents.soft.remove(at));
+                let resync = SoftEvent::Own(OwnUpdate::RESYNC);
+                if syncs_rooms && matches!(dropped, Some(SoftEvent::Own(_))) && !contents.soft.contains(&resync) {
+                    contents.soft[0] = resync;
                 }
             }
         }
@@ -168,30 +165,30 @@ impl Inbox {
     /// Orders the session to close; the first order wins.
     pub fn order(&self, order: CloseOrder) {
         let mut state = self.lock();
-        state.left.order.get_or_insert_with(|| Box::new(order));
+        state.contents.order.get_or_insert_with(|| Box::new(order));
         wake(state);
     }
 
     /// Takes everything in the inbox.
     pub fn take(&self) -> InboxContents {
-        std::mem::take(&mut self.lock().left)
+        std::mem::take(&mut self.lock().contents)
     }
 
     /// Takes the inbox's contents, and registers `waker` to be woken when more arrives.
     ///
     /// While the client's outbound queue is full, soft events stay in the inbox, where they are bounded and newer
     /// events replace older ones. Typing events are dropped instead, since they would be stale on delivery.
-    pub fn poll(&self, waker: &Waker, has_room: bool) -> InboxContents {
+    pub fn poll(&self, waker: &Waker, has_capacity: bool) -> InboxContents {
         let mut state = self.lock();
         if !state.waker.as_ref().is_some_and(|registered| registered.will_wake(waker)) {
             state.waker = Some(waker.clone());
         }
-        let mut left = std::mem::take(&mut state.left);
-        if !has_room {
-            left.soft.retain(|soft| !matches!(soft, SoftEvent::Typing { .. }));
-            state.left.soft = std::mem::take(&mut left.soft);
+        let mut contents = std::mem::take(&mut state.contents);
+        if !has_capacity {
+            contents.soft.retain(|soft| !matches!(soft, SoftEvent::Typing { .. }));
+            state.contents.soft = std::mem::take(&mut contents.soft);
         }
-        left
+        contents
     }
 
     /// Drops the waker once the session's task has ended, because the inbox may outlive the task.
@@ -231,13 +228,13 @@ mod tests {
             inbox.soft(presence(1, n));
             inbox.soft(presence(2, n));
             inbox.soft(SoftEvent::Typing { room: ROOM, person: PersonId::from_bytes([1; 16]) });
-            inbox.soft(SoftEvent::Own(OwnNews::ReadMark { room: ROOM, seq: n as u64 }));
-            inbox.news(ROOM);
-            let left = inbox.poll(Waker::noop(), false);
-            assert!(left.soft.is_empty() && left.news == [ROOM], "only soft events are held back");
+            inbox.soft(SoftEvent::Own(OwnUpdate::ReadMark { room: ROOM, seq: n as u64 }));
+            inbox.push_room_update(ROOM);
+            let contents = inbox.poll(Waker::noop(), false);
+            assert!(contents.soft.is_empty() && contents.updated_rooms == [ROOM], "only soft events are held back");
         }
         let last =
-            [presence(1, 1_000), presence(2, 1_000), SoftEvent::Own(OwnNews::ReadMark { room: ROOM, seq: 1_000 })];
+            [presence(1, 1_000), presence(2, 1_000), SoftEvent::Own(OwnUpdate::ReadMark { room: ROOM, seq: 1_000 })];
         assert_eq!(inbox.take().soft, last);
         assert!(inbox.take().soft.is_empty());
     }
@@ -247,17 +244,17 @@ mod tests {
         let inbox = Inbox::new(1);
         inbox.start_room_sync();
         for room in 0..=u8::MAX {
-            inbox.soft(SoftEvent::Own(OwnNews::ReadMark { room: RoomId::from_bytes([room; 16]), seq: 2 }));
+            inbox.soft(SoftEvent::Own(OwnUpdate::ReadMark { room: RoomId::from_bytes([room; 16]), seq: 2 }));
         }
         let soft = inbox.take().soft;
-        let resyncs = soft.iter().filter(|event| **event == SoftEvent::Own(OwnNews::RESYNC)).count();
+        let resyncs = soft.iter().filter(|event| **event == SoftEvent::Own(OwnUpdate::RESYNC)).count();
         assert_eq!((soft.len(), resyncs), (INBOX_SIGNALS, 1));
     }
 
     #[test]
     fn late_read_mark_does_not_replace_a_newer_mark() {
         let inbox = Inbox::new(1);
-        let mark = |seq| SoftEvent::Own(OwnNews::ReadMark { room: ROOM, seq });
+        let mark = |seq| SoftEvent::Own(OwnUpdate::ReadMark { room: ROOM, seq });
         inbox.soft(mark(9));
         inbox.soft(mark(8));
         assert_eq!(inbox.take().soft, [mark(9)]);
@@ -276,7 +273,7 @@ mod tests {
     #[test]
     fn typing_and_presence_do_not_evict_read_marks() {
         let inbox = Inbox::new(1);
-        let mark = |room: u8| SoftEvent::Own(OwnNews::ReadMark { room: RoomId::from_bytes([room; 16]), seq: 1 });
+        let mark = |room: u8| SoftEvent::Own(OwnUpdate::ReadMark { room: RoomId::from_bytes([room; 16]), seq: 1 });
         let bound = u8::try_from(INBOX_SIGNALS).unwrap();
         (0..bound - 1).for_each(|room| inbox.soft(mark(room)));
         (0..=u8::MAX).for_each(|person| inbox.soft(presence(person, 0)));

@@ -25,5 +25,5 @@ pub type CallResult = Result<Outcome, Lost>;
 pub enum ProposalOutcome {
     Committed(Committed),
     /// Any result other than a commit.
-    Otherwise(Box<CallResult>),
+    Other(Box<CallResult>),
 }

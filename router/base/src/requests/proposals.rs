@@ -11,7 +11,7 @@ use crate::refuse::Fault;
 use crate::requests::proposal::Proposal;
 
 /// Builds the proposal for a plain send frame; `None` if its text is invalid.
-pub fn send_of(send: &SendFrame<'_>) -> Option<Proposal> {
+pub fn plain_send(send: &SendFrame<'_>) -> Option<Proposal> {
     let SendFrame { request, room, text } = *send;
     let content = Content::text_bytes(fields::text(text).ok()?);
     Some(Proposal { request, room, action: Action::SendMessage { room }, content })
@@ -20,7 +20,7 @@ pub fn send_of(send: &SendFrame<'_>) -> Option<Proposal> {
 /// Builds the proposal for a message, or for a reply in a thread.
 pub fn send(send: &Send) -> Result<Proposal, Fault> {
     let (request, room) = (fields::request(&send.request_id)?, fields::room(&send.room)?);
-    let content = said(&send.text, &send.mentions, send.mention_all, &send.mention_groups)?;
+    let content = message_content(&send.text, &send.mentions, send.mention_all, &send.mention_groups)?;
     let (automatic, confirmed) = (send.automatic.then(String::new), send.confirmed.then(String::new));
     let content = Content { automatic, confirmed, ..content }.encode();
     let action = match send.thread_seq {
@@ -31,7 +31,7 @@ pub fn send(send: &Send) -> Result<Proposal, Fault> {
 }
 
 /// Builds a message's content from its text and mentions.
-pub fn said(text: &str, people: &[String], all: bool, groups: &[String]) -> Result<Content, Fault> {
+pub fn message_content(text: &str, people: &[String], all: bool, groups: &[String]) -> Result<Content, Fault> {
     Ok(Content {
         mentions: fields::ids("mentions", people, MAX_MENTIONS)?,
         groups: fields::ids("mention_groups", groups, MAX_MENTION_GROUPS)?,
@@ -48,8 +48,8 @@ pub fn mark_read(request: &str, room: &str, seq: u64) -> Result<Proposal, Fault>
 }
 
 /// Encodes content that consists only of a reason. An empty reason gives empty content.
-pub fn because(why: &str) -> Result<Bytes, Fault> {
-    let reason = fields::why(why)?;
+pub fn reason_content(why: &str) -> Result<Bytes, Fault> {
+    let reason = fields::stated_reason(why)?;
     let content = Content { reason: (!reason.is_empty()).then(|| reason.to_owned()), ..Content::default() };
     Ok(content.encode())
 }

@@ -20,7 +20,7 @@ use crate::{reason, refuse};
 use index::Index;
 
 /// The number of cached rate limiters at which eviction of the unused limiters starts.
-const RATES: usize = 65_536;
+const LIMITER_EVICTION_THRESHOLD: usize = 65_536;
 
 #[derive(Debug)]
 struct OpenSession {
@@ -30,13 +30,13 @@ struct OpenSession {
 
 #[derive(Debug, Default)]
 struct State {
-    here: HashMap<u64, OpenSession>,
+    open: HashMap<u64, OpenSession>,
     by_person: Index<PersonId>,
     by_token: Index<Arc<str>>,
     /// Sessions of bots, by the bot's owner.
     by_owner: Index<PersonId>,
     /// Each session's token expiry in Unix seconds, with the session's number, soonest first.
-    ends: BTreeSet<(i64, u64)>,
+    expiries: BTreeSet<(i64, u64)>,
     rates: HashMap<PersonId, Arc<Mutex<Pace>>>,
     /// The size of `rates` after the last eviction.
     active: usize,
@@ -63,13 +63,13 @@ impl Sessions {
     }
 
     /// Allocates the session number for a new connection.
-    pub fn number(&self) -> u64 {
+    pub fn next_number(&self) -> u64 {
         self.next.fetch_add(1, Ordering::Relaxed)
     }
 
     /// Returns the number of open sessions.
     pub fn len(&self) -> usize {
-        self.lock().here.len()
+        self.lock().open.len()
     }
 
     pub fn is_empty(&self) -> bool {
@@ -84,7 +84,7 @@ impl Sessions {
         let mut state = self.lock();
         let of_person = state.by_person.count(&principal.person);
         for (found, limit, whose) in [
-            (state.here.len(), self.rates.sessions, "this router"),
+            (state.open.len(), self.rates.sessions, "this router"),
             (of_person, self.rates.person_sessions, "a user on this router"),
         ] {
             if found >= limit {
@@ -102,23 +102,23 @@ impl Sessions {
         if let Some(owner) = principal.owner {
             state.by_owner.insert(owner, session);
         }
-        state.ends.insert((principal.expires_s, session));
-        state.here.insert(session, OpenSession { principal, inbox });
+        state.expiries.insert((principal.expires_s, session));
+        state.open.insert(session, OpenSession { principal, inbox });
         Ok(())
     }
 
     /// Removes a session. Returns its user if this was the user's last session.
     pub fn leave(&self, session: u64) -> Option<PersonId> {
         let mut state = self.lock();
-        let here = state.here.remove(&session)?;
-        state.ends.remove(&(here.principal.expires_s, session));
-        if let Some(token) = &here.principal.token_id {
+        let open = state.open.remove(&session)?;
+        state.expiries.remove(&(open.principal.expires_s, session));
+        if let Some(token) = &open.principal.token_id {
             state.by_token.remove(token, session);
         }
-        if let Some(owner) = &here.principal.owner {
+        if let Some(owner) = &open.principal.owner {
             state.by_owner.remove(owner, session);
         }
-        let person = here.principal.person;
+        let person = open.principal.person;
         state.by_person.remove(&person, session).then_some(person)
     }
 
@@ -131,7 +131,7 @@ impl Sessions {
     pub fn rate(&self, person: PersonId) -> Arc<Mutex<Pace>> {
         let mut state = self.lock();
         // Evict only once the map has doubled since the last eviction, which amortises the cost of the full scan.
-        if state.rates.len() >= RATES.max(state.active * 2) {
+        if state.rates.len() >= LIMITER_EVICTION_THRESHOLD.max(state.active * 2) {
             state.rates.retain(|_, rate| Arc::strong_count(rate) > 1);
             state.active = state.rates.len();
         }
@@ -140,28 +140,28 @@ impl Sessions {
     }
 
     /// Sends a soft event to all of a user's sessions on this router, other than the session `except`.
-    pub fn tell(&self, person: PersonId, but: Option<u64>, soft: &SoftEvent) {
+    pub fn notify(&self, person: PersonId, except: Option<u64>, soft: &SoftEvent) {
         let state = self.lock();
-        for session in state.by_person.get(&person).filter(|session| Some(**session) != but) {
-            if let Some(here) = state.here.get(session) {
-                here.inbox.soft(soft.clone());
+        for session in state.by_person.get(&person).filter(|session| Some(**session) != except) {
+            if let Some(open) = state.open.get(session) {
+                open.inbox.soft(soft.clone());
             }
         }
     }
 
     /// Subscribes a session to changes of its user's room list. Does nothing for calls outside a session.
     pub fn start_room_sync(&self, session: u64) {
-        if let Some(here) = self.lock().here.get(&session) {
-            here.inbox.start_room_sync();
+        if let Some(open) = self.lock().open.get(&session) {
+            open.inbox.start_room_sync();
         }
     }
 
     /// Sends an event to those of a user's sessions that are subscribed to changes of the room list.
-    pub fn tell_syncing(&self, person: PersonId, soft: &SoftEvent) {
+    pub fn notify_syncing(&self, person: PersonId, soft: &SoftEvent) {
         let state = self.lock();
         for session in state.by_person.get(&person) {
-            if let Some(here) = state.here.get(session).filter(|here| here.inbox.syncs_rooms()) {
-                here.inbox.soft(soft.clone());
+            if let Some(open) = state.open.get(session).filter(|open| open.inbox.syncs_rooms()) {
+                open.inbox.soft(soft.clone());
             }
         }
     }
@@ -170,8 +170,8 @@ impl Sessions {
     pub fn revoke_token(&self, token_id: &str) {
         let state = self.lock();
         for session in state.by_token.get(token_id) {
-            if let Some(here) = state.here.get(session) {
-                here.inbox.order(revoked());
+            if let Some(open) = state.open.get(session) {
+                open.inbox.order(revoked());
             }
         }
     }
@@ -179,15 +179,15 @@ impl Sessions {
     /// Closes the sessions that a user opened before `epoch`. The tokens' issue times are ignored, because the issuer's
     /// clock may be ahead.
     pub fn revoke_person(&self, person: PersonId, epoch: u64) {
-        self.end_before(person, epoch, &revoked());
+        self.close_before_epoch(person, epoch, &revoked());
         // The user's bots must reconnect. If their owner has been deactivated, the nodes then refuse them.
         let text = "the account of this bot's owner has changed: reconnect with the same token";
         let status = refuse::unavailable(reason::ROLE_CHANGED, text);
         let order = CloseOrder { status, after: Some(std::time::Duration::ZERO) };
         let state = self.lock();
         for session in state.by_owner.get(&person) {
-            if let Some(here) = state.here.get(session) {
-                here.inbox.order(order.clone());
+            if let Some(open) = state.open.get(session) {
+                open.inbox.order(order.clone());
             }
         }
     }
@@ -197,14 +197,14 @@ impl Sessions {
     pub fn renew_person(&self, person: PersonId, epoch: u64) {
         let text = "your role has changed: reconnect with the same token";
         let status = refuse::unavailable(reason::ROLE_CHANGED, text);
-        self.end_before(person, epoch, &CloseOrder { status, after: Some(std::time::Duration::ZERO) });
+        self.close_before_epoch(person, epoch, &CloseOrder { status, after: Some(std::time::Duration::ZERO) });
     }
 
-    fn end_before(&self, person: PersonId, epoch: u64, order: &CloseOrder) {
+    fn close_before_epoch(&self, person: PersonId, epoch: u64, order: &CloseOrder) {
         let state = self.lock();
         for session in state.by_person.get(&person) {
-            if let Some(here) = state.here.get(session).filter(|here| here.principal.epoch < epoch) {
-                here.inbox.order(order.clone());
+            if let Some(open) = state.open.get(session).filter(|open| open.principal.epoch < epoch) {
+                open.inbox.order(order.clone());
             }
         }
     }
@@ -215,10 +215,10 @@ impl Sessions {
     /// its clock is corrected.
     pub fn expire(&self, now_s: i64) {
         let mut state = self.lock();
-        while let Some((_, session)) = state.ends.first().copied().filter(|(expires_s, _)| *expires_s <= now_s) {
-            state.ends.pop_first();
-            if let Some(here) = state.here.get(&session) {
-                here.inbox.order(CloseOrder {
+        while let Some((_, session)) = state.expiries.first().copied().filter(|(expires_s, _)| *expires_s <= now_s) {
+            state.expiries.pop_first();
+            if let Some(open) = state.open.get(&session) {
+                open.inbox.order(CloseOrder {
                     status: refuse::unauthenticated(reason::TOKEN_EXPIRED, refuse::EXPIRED_TEXT),
                     after: None,
                 });
@@ -227,17 +227,17 @@ impl Sessions {
     }
 
     /// Closes each session for whose principal `order` returns a close order.
-    pub fn order_some(&self, order: impl Fn(&Principal) -> Option<CloseOrder>) {
-        for here in self.lock().here.values() {
-            if let Some(order) = order(&here.principal) {
-                here.inbox.order(order);
+    pub fn close_matching(&self, order: impl Fn(&Principal) -> Option<CloseOrder>) {
+        for open in self.lock().open.values() {
+            if let Some(order) = order(&open.principal) {
+                open.inbox.order(order);
             }
         }
     }
 
     /// The inboxes of all sessions, for broadcasts.
     pub fn inboxes(&self) -> Vec<Arc<Inbox>> {
-        self.lock().here.values().map(|here| here.inbox.clone()).collect()
+        self.lock().open.values().map(|open| open.inbox.clone()).collect()
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
@@ -270,7 +270,7 @@ mod tests {
     }
 
     fn enter(sessions: &Sessions, principal: Principal) -> Arc<Inbox> {
-        let inbox = Arc::new(Inbox::new(sessions.number()));
+        let inbox = Arc::new(Inbox::new(sessions.next_number()));
         sessions.enter(principal.into(), inbox.clone()).unwrap();
         inbox
     }
@@ -316,21 +316,21 @@ mod tests {
         let sessions = Sessions::new(Rates::default(), MessageRates::default());
         let person = |number: usize| PersonId::from_bytes((number as u128).to_be_bytes());
         let remembered = || sessions.lock().rates.len();
-        let mut active: Vec<_> = (0..RATES).map(|number| sessions.rate(person(number))).collect();
-        assert_eq!(remembered(), RATES);
+        let mut active: Vec<_> = (0..LIMITER_EVICTION_THRESHOLD).map(|number| sessions.rate(person(number))).collect();
+        assert_eq!(remembered(), LIMITER_EVICTION_THRESHOLD);
         // The first limiter over the threshold triggers a scan that evicts nothing. The following insertions must not
         // scan again.
-        for number in RATES..RATES * 2 {
+        for number in LIMITER_EVICTION_THRESHOLD..LIMITER_EVICTION_THRESHOLD * 2 {
             sessions.rate(person(number));
             assert_eq!(remembered(), number + 1);
         }
         active.truncate(10);
-        sessions.rate(person(RATES * 2));
+        sessions.rate(person(LIMITER_EVICTION_THRESHOLD * 2));
         assert_eq!(remembered(), 11, "the active limiters and the newest remain");
         assert!(Arc::ptr_eq(&active[3], &sessions.rate(person(3))), "an active user keeps the same limiter");
-        for number in 0..RATES * 3 {
+        for number in 0..LIMITER_EVICTION_THRESHOLD * 3 {
             sessions.rate(person(number));
-            assert!(remembered() <= RATES);
+            assert!(remembered() <= LIMITER_EVICTION_THRESHOLD);
         }
     }
 
@@ -338,7 +338,8 @@ mod tests {
     fn session_limits_apply_per_user_and_per_router() {
         let rates = Rates { person_sessions: 1, sessions: 2, ..Rates::default() };
         let sessions = Sessions::new(rates, MessageRates::default());
-        let enter = |person| sessions.enter(principal(person, "t", 0).into(), Arc::new(Inbox::new(sessions.number())));
+        let enter =
+            |person| sessions.enter(principal(person, "t", 0).into(), Arc::new(Inbox::new(sessions.next_number())));
         enter(1).unwrap();
         assert!(status::has_reason(&enter(1).unwrap_err(), reason::TOO_MANY_SESSIONS));
         enter(2).unwrap();

@@ -31,14 +31,14 @@ use crate::requests::proposal::{Committed, Proposal};
 use crate::{reason, refuse};
 
 /// The error message for an unknown outcome.
-pub(super) const UNKNOWN: &str =
+pub(super) const UNKNOWN_OUTCOME_TEXT: &str =
     "timed out waiting for the shard's leader; the outcome is unknown: retry with the same request id";
 
 /// How a failed attempt ended, which decides whether to retry.
 #[derive(Debug)]
-enum Again {
+enum AttemptError {
     /// Nothing was done, because the call did not reach the shard's leader. It is retried.
-    Elsewhere(Status),
+    Misrouted(Status),
     /// The call may have taken effect. It is retried.
     Unknown,
     /// The call was refused, and is not retried.
@@ -53,14 +53,14 @@ pub struct Ticket {
     /// The call's id on that link.
     pub call: u64,
     /// The shard's leader when the proposal was queued.
-    led: Option<NodeId>,
+    leader: Option<NodeId>,
 }
 
 /// A first attempt that failed.
 #[derive(Debug)]
-pub struct FailedTry {
-    led: Option<NodeId>,
-    again: Again,
+pub struct FailedAttempt {
+    leader: Option<NodeId>,
+    error: AttemptError,
 }
 
 impl Upstream {
@@ -88,12 +88,12 @@ impl Upstream {
             call: Some(call),
             ..NodeCall::default()
         };
-        let mut answer = self.until(started + CALL_TIMEOUT, target, template, None).await;
-        self.metrics.upstream(&answer, started.elapsed());
-        if let Ok(Outcome::Person(person)) = &mut answer {
-            self.directory.logged_in(person);
+        let mut response = self.retry_until(started + CALL_TIMEOUT, target, template, None).await;
+        self.metrics.upstream(&response, started.elapsed());
+        if let Ok(Outcome::Person(person)) = &mut response {
+            self.directory.record_login(person);
         }
-        answer
+        response
     }
 
     /// Tries the linked nodes in turn, starting with those at this router's site, until one accepts. Use it for calls
@@ -102,7 +102,7 @@ impl Upstream {
     /// # Errors
     /// Fails if no node accepts. `SEARCH_UNAVAILABLE` takes precedence over other refusals, such as a node not
     /// supporting the call.
-    pub async fn ask_any(&self, who: &Principal, call: Call) -> Result<Outcome, Status> {
+    pub async fn call_any(&self, who: &Principal, call: Call) -> Result<Outcome, Status> {
         let _held = self.page_permit(Some(who), Target::Meta, &call).await?;
         let (started, near) = (Instant::now(), self.directory.nodes_at(&self.hello.site));
         let traceparent = telemetry::traceparent(&tracing::Span::current());
@@ -115,7 +115,7 @@ impl Upstream {
         };
         let mut conns = self.conns();
         conns.sort_by_key(|conn| !near.contains(&conn.id.node));
-        let mut refused = refuse::unanswered();
+        let mut refused = refuse::timed_out();
         for conn in conns {
             let deadline = started + CALL_TIMEOUT;
             let left = deadline.saturating_duration_since(Instant::now());
@@ -135,7 +135,7 @@ impl Upstream {
 
     /// Calls all linked nodes concurrently, without retries, and returns the responses that are not refusals. `who` is
     /// `None` when the router calls on its own behalf.
-    pub async fn ask_all(&self, who: Option<&Principal>, call: Call, within: Duration) -> Vec<Outcome> {
+    pub async fn call_all(&self, who: Option<&Principal>, call: Call, within: Duration) -> Vec<Outcome> {
         let (shard, deadline) = (ShardId::META, Instant::now() + within);
         let call = NodeCall {
             shard: bytes(shard),
@@ -145,9 +145,9 @@ impl Upstream {
             ..NodeCall::default()
         };
         let conns = self.conns();
-        let asked = conns.iter().map(|conn| conn.call(shard, call.clone(), deadline));
-        let answers = join_all(asked).await.into_iter().flatten();
-        answers.filter(|answer| !matches!(answer, Outcome::Status(_))).collect()
+        let calls = conns.iter().map(|conn| conn.call(shard, call.clone(), deadline));
+        let responses = join_all(calls).await.into_iter().flatten();
+        responses.filter(|response| !matches!(response, Outcome::Status(_))).collect()
     }
 
     /// Proposes a change and waits until it is committed.
@@ -156,9 +156,9 @@ impl Upstream {
     /// See [`Upstream::call`].
     pub async fn propose(&self, who: &Principal, proposal: Proposal) -> Result<Committed, Status> {
         let target = Target::Room(proposal.room);
-        let answer = self.call(Some(who), target, Call::Propose(self.as_sent(proposal).into_wire())).await;
+        let response = self.call(Some(who), target, Call::Propose(self.as_sent(proposal).into_wire())).await;
         failpoint::pass(Point::RouterAck);
-        committed(answer?)
+        committed(response?)
     }
 
     /// Returns the proposal as it is sent to nodes: unchanged, unless the planted bug `DedupPerRouter` is active.
@@ -185,12 +185,14 @@ impl Upstream {
         traceparent: Option<&str>,
         started: Instant,
         caller: Caller,
-    ) -> Result<Ticket, FailedTry> {
+    ) -> Result<Ticket, FailedAttempt> {
         let target = Target::Room(proposal.room);
-        let (route, conn) = self.aim(target, None).map_err(|again| FailedTry { led: self.led_by(target), again })?;
+        let (route, conn) = self
+            .resolve_route(target, None)
+            .map_err(|error| FailedAttempt { leader: self.current_leader(target), error })?;
         if proposal.action.level() > FIRST && !conn.knows_later_actions() {
-            let again = Again::Refused(status::from_refusal(Refusal::LevelTooLow));
-            return Err(FailedTry { led: route.leader, again });
+            let error = AttemptError::Refused(status::from_refusal(Refusal::LevelTooLow));
+            return Err(FailedAttempt { leader: route.leader, error });
         }
         let call = ProposeCall {
             id: 0,
@@ -208,8 +210,8 @@ impl Upstream {
             content: &proposal.content,
         };
         match conn.propose(call, started + CALL_TIMEOUT, caller) {
-            Ok(call) => Ok(Ticket { conn, call, led: route.leader }),
-            Err(lost) => Err(FailedTry { led: route.leader, again: judge_lost(lost) }),
+            Ok(call) => Ok(Ticket { conn, call, leader: route.leader }),
+            Err(lost) => Err(FailedAttempt { leader: route.leader, error: classify_lost(lost) }),
         }
     }
 
@@ -217,12 +219,12 @@ impl Upstream {
     ///
     /// # Errors
     /// See [`Upstream::call`].
-    pub async fn go_on(
+    pub async fn retry_proposal(
         &self,
         who: &Principal,
         proposal: Proposal,
         started: Instant,
-        first: FailedTry,
+        first: FailedAttempt,
     ) -> Result<Committed, Status> {
         let template = NodeCall {
             principal: Some(who.to_wire()),
@@ -231,80 +233,82 @@ impl Upstream {
         };
         let target = Target::Room(proposal.room);
         let template = NodeCall { call: Some(Call::Propose(proposal.into_wire())), ..template };
-        let answer = self.until(started + CALL_TIMEOUT, target, template, Some(first)).await;
-        self.metrics.upstream(&answer, started.elapsed());
+        let response = self.retry_until(started + CALL_TIMEOUT, target, template, Some(first)).await;
+        self.metrics.upstream(&response, started.elapsed());
         failpoint::pass(Point::RouterAck);
-        committed(answer?)
+        committed(response?)
     }
 
     /// Records the latency of a session's proposal that was committed at the first attempt.
-    pub fn submitted(&self, took: Duration) {
+    pub fn record_first_attempt_commit(&self, took: Duration) {
         self.metrics.upstream_seconds.observe(took.as_secs_f64());
         failpoint::pass(Point::RouterAck);
     }
 
-    async fn until(
+    async fn retry_until(
         &self,
         deadline: Instant,
         target: Target,
         template: NodeCall,
-        mut first: Option<FailedTry>,
+        mut first: Option<FailedAttempt>,
     ) -> Result<Outcome, Status> {
         let (mut pause, mut unknown, mut hint, mut hinted) = (RETRY_PAUSE.0, false, None, false);
         loop {
             let (tried, attempt) = match first.take() {
-                Some(FailedTry { led, again }) => (led, Err(again)),
-                None => (self.led_by(target), self.attempt(deadline, target, hint.take(), template.clone()).await),
-            };
-            let nothing = match attempt {
-                Ok(outcome) => return Ok(outcome),
-                Err(Again::Refused(status)) if unknown && !settles(&status) => {
-                    return Err(status::unknown_outcome(UNKNOWN));
+                Some(FailedAttempt { leader, error: failure }) => (leader, Err(failure)),
+                None => {
+                    (self.current_leader(target), self.attempt(deadline, target, hint.take(), template.clone()).await)
                 }
-                Err(Again::Refused(status)) => return Err(status),
-                Err(Again::Elsewhere(status)) => {
+            };
+            let not_done = match attempt {
+                Ok(outcome) => return Ok(outcome),
+                Err(AttemptError::Refused(status)) if unknown && !is_final_refusal(&status) => {
+                    return Err(status::unknown_outcome(UNKNOWN_OUTCOME_TEXT));
+                }
+                Err(AttemptError::Refused(status)) => return Err(status),
+                Err(AttemptError::Misrouted(status)) => {
                     hint = leader_hint(&status);
                     Some(status)
                 }
-                Err(Again::Unknown) => None,
+                Err(AttemptError::Unknown) => None,
             };
-            unknown |= nothing.is_none();
+            unknown |= not_done.is_none();
             // Follow a leader hint at once, but not twice in a row: two nodes may name each other.
             hinted = hint.is_some() && !hinted;
             let wait = if hinted { Duration::ZERO } else { self.jittered(pause) };
             if Instant::now() + wait >= deadline {
-                let nothing = nothing.filter(|_| !unknown);
-                let error = nothing.map_or_else(|| status::unknown_outcome(UNKNOWN), no_leader);
-                return Err(self.naming_office(target, error));
+                let not_done = not_done.filter(|_| !unknown);
+                let error = not_done.map_or_else(|| status::unknown_outcome(UNKNOWN_OUTCOME_TEXT), no_leader);
+                return Err(self.with_office_name(target, error));
             }
             self.metrics.upstream_retries.inc();
-            pause_for(wait, &self.led, || self.led_by(target) != tried).await;
+            pause_for(wait, &self.leader_changes, || self.current_leader(target) != tried).await;
             pause = (pause * 2).min(RETRY_PAUSE.1);
         }
     }
 
     /// Adds the name of the target's office to an error, if that office is unreachable.
-    pub(super) fn naming_office(&self, target: Target, mut error: Status) -> Status {
-        if let Some(office) = self.directory.home_site(target).filter(|_| self.has_lost_home_of(target)) {
+    pub(super) fn with_office_name(&self, target: Target, mut error: Status) -> Status {
+        if let Some(office) = self.directory.home_site(target).filter(|_| self.is_home_unreachable(target)) {
             error.message = format!("the office {office} is unreachable: {}", error.message);
         }
         error
     }
 
-    fn led_by(&self, target: Target) -> Option<NodeId> {
+    fn current_leader(&self, target: Target) -> Option<NodeId> {
         self.directory.route_now(target).ok()??.leader
     }
 
     /// Returns the route of a call, and the link to the shard's leader (or to `hint`).
-    fn aim(&self, target: Target, hint: Option<NodeId>) -> Result<(Route, Arc<Conn>), Again> {
+    fn resolve_route(&self, target: Target, hint: Option<NodeId>) -> Result<(Route, Arc<Conn>), AttemptError> {
         let out_of_reach = |_| match bug::is(Bug::AloneRefusesTaken) {
-            true => Again::Refused(status::from_refusal(Refusal::NotAllowed)),
-            false => Again::Refused(self.naming_office(target, status::office_alone(self.site()))),
+            true => AttemptError::Refused(status::from_refusal(Refusal::NotAllowed)),
+            false => AttemptError::Refused(self.with_office_name(target, status::office_isolated(self.site()))),
         };
         let route = self.directory.route_now(target).map_err(out_of_reach)?;
-        let route = route.ok_or_else(|| elsewhere("the shard placement is not known yet"))?;
-        let leader = hint.or(route.leader).ok_or_else(|| elsewhere("the shard's leader is not known"))?;
-        let conn = self.conn(leader).ok_or_else(|| elsewhere("the shard's leader cannot be reached"))?;
+        let route = route.ok_or_else(|| misrouted("the shard placement is not known yet"))?;
+        let leader = hint.or(route.leader).ok_or_else(|| misrouted("the shard's leader is not known"))?;
+        let conn = self.conn(leader).ok_or_else(|| misrouted("the shard's leader cannot be reached"))?;
         Ok((route, conn))
     }
 
@@ -314,79 +318,79 @@ impl Upstream {
         target: Target,
         hint: Option<NodeId>,
         mut call: NodeCall,
-    ) -> Result<Outcome, Again> {
-        let (Route { shard, epoch, .. }, conn) = self.aim(target, hint)?;
+    ) -> Result<Outcome, AttemptError> {
+        let (Route { shard, epoch, .. }, conn) = self.resolve_route(target, hint)?;
         (call.shard, call.epoch) = (bytes(shard), epoch);
         let left = deadline.saturating_duration_since(Instant::now());
         call.deadline_ms = u32::try_from(left.as_millis()).unwrap_or(u32::MAX).max(1);
-        judge(conn.call(shard, call, deadline).await)
+        classify(conn.call(shard, call, deadline).await)
     }
 }
 
 impl Ticket {
     /// Turns a response that is not a commit into the state from which to retry.
-    pub fn first(self, answer: CallResult) -> FailedTry {
-        let again = match judge(answer) {
-            Ok(_) => Again::Refused(refuse::wrong_answer().into_status()),
-            Err(again) => again,
+    pub fn into_failed_attempt(self, response: CallResult) -> FailedAttempt {
+        let error = match classify(response) {
+            Ok(_) => AttemptError::Refused(refuse::unexpected_response().into_status()),
+            Err(error) => error,
         };
-        FailedTry { led: self.led, again }
+        FailedAttempt { leader: self.leader, error }
     }
 }
 
 /// Sleeps for `wait`, or until `should_retry` returns true. The condition is checked whenever `notify` is notified.
-async fn pause_for(wait: Duration, told: &Notify, news: impl Fn() -> bool) {
-    let until = Instant::now() + wait;
+async fn pause_for(wait: Duration, notify: &Notify, should_retry: impl Fn() -> bool) {
+    let deadline = Instant::now() + wait;
     loop {
-        let mut told = std::pin::pin!(told.notified());
+        let mut notify = std::pin::pin!(notify.notified());
         // Register before checking, so that no notification is missed.
-        told.as_mut().enable();
-        if news() || tokio::time::timeout_at(until, told).await.is_err() {
+        notify.as_mut().enable();
+        if should_retry() || tokio::time::timeout_at(deadline, notify).await.is_err() {
             return;
         }
     }
 }
 
-fn elsewhere(text: &str) -> Again {
-    Again::Elsewhere(status::new(Code::Unavailable, reason::NO_LEADER, text))
+fn misrouted(text: &str) -> AttemptError {
+    AttemptError::Misrouted(status::new(Code::Unavailable, reason::NO_LEADER, text))
 }
 
 fn committed(outcome: Outcome) -> Result<Committed, Status> {
     match outcome {
         Outcome::Proposed(Proposed { seq, time_us, provisional, .. }) => Ok(Committed { seq, time_us, provisional }),
-        _ => Err(refuse::wrong_answer().into_status()),
+        _ => Err(refuse::unexpected_response().into_status()),
     }
 }
 
-fn judge(answer: CallResult) -> Result<Outcome, Again> {
-    match answer {
-        Ok(Outcome::Status(status)) => Err(judge_status(status)),
+fn classify(response: CallResult) -> Result<Outcome, AttemptError> {
+    match response {
+        Ok(Outcome::Status(status)) => Err(classify_status(status)),
         Ok(outcome) => Ok(outcome),
-        Err(lost) => Err(judge_lost(lost)),
+        Err(lost) => Err(classify_lost(lost)),
     }
 }
 
-fn judge_lost(lost: Lost) -> Again {
+fn classify_lost(lost: Lost) -> AttemptError {
     match lost {
-        Lost::Down => elsewhere("the link to the shard's leader is down"),
-        Lost::Full => Again::Refused(refuse::overloaded("calls to a node", LINK_CALLS)),
-        Lost::Unknown | Lost::Late => Again::Unknown,
+        Lost::Down => misrouted("the link to the shard's leader is down"),
+        Lost::Full => AttemptError::Refused(refuse::overloaded("calls to a node", LINK_CALLS)),
+        Lost::Unknown | Lost::Late => AttemptError::Unknown,
     }
 }
 
-fn judge_status(status: Status) -> Again {
+fn classify_status(status: Status) -> AttemptError {
     let reason = status::reason_of(&status).unwrap_or_default();
     match reason.as_str() {
-        reason::NOT_LEADER | reason::NO_LEADER | reason::STALE_EPOCH => Again::Elsewhere(status),
-        reason::OFFICE_ALONE => Again::Refused(status),
-        _ if matches!(status::code_of(&status), Code::Unavailable | Code::Aborted) => Again::Unknown,
-        _ => Again::Refused(status),
+        reason::NOT_LEADER | reason::NO_LEADER | reason::STALE_EPOCH => AttemptError::Misrouted(status),
+        reason::OFFICE_ALONE => AttemptError::Refused(status),
+        _ if matches!(status::code_of(&status), Code::Unavailable | Code::Aborted) => AttemptError::Unknown,
+        _ => AttemptError::Refused(status),
     }
 }
 
 /// Returns whether a refusal is the request's final outcome. A retryable refusal or a revoked session rejects only this
 /// attempt, and says nothing about earlier attempts.
-fn settles(status: &Status) -> bool {
+fn is_final_refusal(status: &Status) -> bool {
     status::retry_after(status).is_none() && status::code_of(status) != Code::Unauthenticated
 }
 
@@ -414,26 +418,26 @@ mod tests {
     #[test]
     fn retryable_and_auth_refusals_are_not_final() {
         let refused = |code, reason| status::new(code, reason, "no");
-        assert!(settles(&refused(Code::PermissionDenied, "NOT_MEMBER")));
-        assert!(!settles(&refused(Code::Unauthenticated, reason::PERSON_EPOCH_STALE)));
-        assert!(!settles(&refuse::overloaded("calls to a node", LINK_CALLS)));
+        assert!(is_final_refusal(&refused(Code::PermissionDenied, "NOT_MEMBER")));
+        assert!(!is_final_refusal(&refused(Code::Unauthenticated, reason::PERSON_EPOCH_STALE)));
+        assert!(!is_final_refusal(&refuse::overloaded("calls to a node", LINK_CALLS)));
     }
 
     #[tokio::test]
     async fn retry_pause_ends_early_when_its_leader_changes() {
-        let (told, news) = (Arc::new(Notify::new()), Arc::new(AtomicBool::new(false)));
+        let (notify, should_retry) = (Arc::new(Notify::new()), Arc::new(AtomicBool::new(false)));
         #[expect(clippy::disallowed_methods, reason = "a test")]
         let pause = tokio::spawn({
-            let (told, news) = (told.clone(), news.clone());
-            async move { pause_for(LONG, &told, || news.load(Ordering::SeqCst)).await }
+            let (notify, should_retry) = (notify.clone(), should_retry.clone());
+            async move { pause_for(LONG, &notify, || should_retry.load(Ordering::SeqCst)).await }
         });
         for _ in 0..10 {
             tokio::task::yield_now().await;
-            told.notify_waiters();
+            notify.notify_waiters();
         }
         assert!(!pause.is_finished(), "updates of other shards are ignored");
-        news.store(true, Ordering::SeqCst);
-        told.notify_waiters();
+        should_retry.store(true, Ordering::SeqCst);
+        notify.notify_waiters();
         tokio::time::timeout(LONG / 2, pause).await.expect("the pause ends immediately").unwrap();
     }
 

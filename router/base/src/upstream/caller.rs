@@ -20,11 +20,11 @@ pub enum Caller {
 
 /// Delivers a batch of responses, and wakes each session once, after all of its responses are delivered.
 #[derive(Debug, Default)]
-pub(super) struct Answers {
+pub(super) struct ResponseBatch {
     wake: Vec<Arc<Inbox>>,
 }
 
-impl Answers {
+impl ResponseBatch {
     /// Delivers a commit to its caller.
     pub(super) fn committed(&mut self, caller: Caller, committed: Committed) {
         match caller {
@@ -39,15 +39,15 @@ impl Answers {
     }
 
     /// Delivers any other response to its caller.
-    pub(super) fn otherwise(&mut self, caller: Caller, answer: CallResult) {
+    pub(super) fn deliver(&mut self, caller: Caller, result: CallResult) {
         match caller {
-            Caller::Call(caller) => drop(caller.send(answer)),
+            Caller::Call(caller) => drop(caller.send(result)),
             Caller::Session(inbox, number) => {
-                let outcome = match answer {
+                let outcome = match result {
                     Ok(Outcome::Proposed(Proposed { seq, time_us, provisional, .. })) => {
                         ProposalOutcome::Committed(Committed { seq, time_us, provisional })
                     }
-                    answer => ProposalOutcome::Otherwise(Box::new(answer)),
+                    result => ProposalOutcome::Other(Box::new(result)),
                 };
                 self.enqueue(inbox, number, outcome);
             }
@@ -55,13 +55,13 @@ impl Answers {
     }
 
     fn enqueue(&mut self, inbox: Arc<Inbox>, number: u32, outcome: ProposalOutcome) {
-        if inbox.answered(number, outcome) {
+        if inbox.push_outcome(number, outcome) {
             self.wake.push(inbox);
         }
     }
 
     /// Wakes the sessions that received responses.
-    pub(super) fn tell(self) {
+    pub(super) fn wake_sessions(self) {
         self.wake.iter().for_each(|inbox| inbox.wake());
     }
 }

@@ -20,7 +20,7 @@ use tokio::time::Instant;
 use tonic::Code;
 
 use super::batch::{Batches, Item};
-use super::caller::{Answers, Caller};
+use super::caller::{Caller, ResponseBatch};
 use super::near::RoundTrip;
 use super::waiting::{Waiting, WaitingCalls};
 use super::window::{QueuedCall, Window};
@@ -68,7 +68,7 @@ impl Conn {
         if !self.knows_later_actions()
             && let Some(Call::Propose(wanted)) = &mut call.call
         {
-            match convert::spelled_out(wanted) {
+            match convert::to_legacy_form(wanted) {
                 Some(spelled_out) => *wanted = spelled_out,
                 // The node only supports the first feature level, so the cluster is at that level too.
                 None => return Ok(Outcome::Status(status::from_refusal(Refusal::LevelTooLow))),
@@ -78,15 +78,15 @@ impl Conn {
             let text = "the node's release does not support this request";
             return Ok(Outcome::Status(status::new(Code::Unimplemented, reason::METHOD_UNKNOWN, text)));
         }
-        let (caller, answered) = oneshot::channel();
+        let (caller, receiver) = oneshot::channel();
         let waiting = Waiting { shard, deadline, caller: Caller::Call(caller), lane: None };
         let id = self.put(waiting, |id| Item::Call(Box::new(NodeCall { id, ..call })))?;
         self.kick();
-        let forget = Forget { conn: self, id };
-        let answer = answered.await.unwrap_or(Err(Lost::Unknown));
+        let forget = ForgetOnDrop { conn: self, id };
+        let response = receiver.await.unwrap_or(Err(Lost::Unknown));
         // The code that delivered the response has already removed the call, so the guard must not run.
         std::mem::forget(forget);
-        answer
+        response
     }
 
     /// Returns whether the node supports actions of feature levels above the first.
@@ -115,7 +115,7 @@ impl Conn {
         if !state.window.enter(lane) {
             let (id, refused) = state.hold(lane, waiting, item)?;
             drop(state);
-            return if tell(refused, Lost::Full, id) { Err(Lost::Full) } else { Ok(id) };
+            return if fail_evicted(refused, Lost::Full, id) { Err(Lost::Full) } else { Ok(id) };
         }
         waiting.lane = Some(lane);
         let Some(id) = state.waiting.add(waiting) else {
@@ -151,50 +151,50 @@ impl Conn {
     }
 
     /// Delivers a batch of responses: the committed proposals, and all other replies.
-    pub fn answer(&self, committed: wire::Committed, others: Vec<NodeReply>) {
+    pub fn deliver_responses(&self, committed: wire::Committed, others: Vec<NodeReply>) {
         let wire::Committed { calls, seqs, times_us } = committed;
-        let mut answers = Answers::default();
+        let mut responses = ResponseBatch::default();
         let mut state = self.outgoing.lock();
         for (id, (seq, time_us)) in calls.into_iter().zip(seqs.into_iter().zip(times_us)) {
             if let Some(waiting) = state.remove(id) {
-                answers.committed(waiting.caller, Committed { seq, time_us, provisional: false });
+                responses.committed(waiting.caller, Committed { seq, time_us, provisional: false });
             }
         }
         for NodeReply { id, outcome } in others {
             if let Some(outcome) = outcome
                 && let Some(waiting) = state.remove(id)
             {
-                answers.otherwise(waiting.caller, Ok(outcome));
+                responses.deliver(waiting.caller, Ok(outcome));
             }
         }
-        let writer = state.go_on();
+        let writer = state.release_held();
         drop(state);
         wake(writer);
-        answers.tell();
+        responses.wake_sessions();
     }
 
     /// Fails the calls whose deadline has passed. A periodic scan is cheaper than a timer for each call.
     pub(super) fn expire(&self, now: Instant) {
-        self.lose(Lost::Late, |call| call.deadline <= now);
+        self.fail_calls(Lost::Late, |call| call.deadline <= now);
     }
 
     /// Fails the shard's pending calls with an unknown outcome. This node no longer leads the shard, and may never
     /// respond to them.
     pub(super) fn deposed(&self, shard: ShardId) {
-        self.lose(Lost::Unknown, |call| call.shard == shard);
+        self.fail_calls(Lost::Unknown, |call| call.shard == shard);
     }
 
-    fn lose(&self, why: Lost, which: impl Fn(&Waiting) -> bool) {
+    fn fail_calls(&self, why: Lost, which: impl Fn(&Waiting) -> bool) {
         let (lost, writer) = {
             let mut state = self.outgoing.lock();
             let lost = state.waiting.extract(which);
             lost.iter().filter_map(|call| call.lane).for_each(|lane| state.window.done(lane));
-            (lost, state.go_on())
+            (lost, state.release_held())
         };
         wake(writer);
-        let mut answers = Answers::default();
-        lost.into_iter().for_each(|call| answers.otherwise(call.caller, Err(why)));
-        answers.tell();
+        let mut responses = ResponseBatch::default();
+        lost.into_iter().for_each(|call| responses.deliver(call.caller, Err(why)));
+        responses.wake_sessions();
     }
 
     /// Removes a call whose caller has stopped waiting.
@@ -202,7 +202,7 @@ impl Conn {
         let writer = {
             let mut state = self.outgoing.lock();
             state.remove(id);
-            state.go_on()
+            state.release_held()
         };
         wake(writer);
     }
@@ -210,7 +210,7 @@ impl Conn {
     /// Marks the link as closed, and fails all waiting calls with an unknown outcome.
     pub fn close(&self) {
         self.outgoing.close();
-        self.lose(Lost::Unknown, |_| true);
+        self.fail_calls(Lost::Unknown, |_| true);
     }
 
     /// Returns the number of calls that await responses.
@@ -240,12 +240,12 @@ impl State {
         let (item, mut call) = (item(id), BytesMut::new());
         let person = item.person();
         item.encode(&mut call);
-        let too_many = self.window.hold(lane, person, QueuedCall { id, call });
-        Ok((id, too_many.into_iter().filter_map(|held| Some((held.id, self.waiting.remove(held.id)?))).collect()))
+        let evicted = self.window.hold(lane, person, QueuedCall { id, call });
+        Ok((id, evicted.into_iter().filter_map(|held| Some((held.id, self.waiting.remove(held.id)?))).collect()))
     }
 
     /// Queues held calls for sending while the window has room. Returns the writer's waker if any were queued.
-    fn go_on(&mut self) -> Option<Waker> {
+    fn release_held(&mut self) -> Option<Waker> {
         let mut any = false;
         while let Some((lane, held)) = self.window.next() {
             match self.waiting.get_mut(held.id) {
@@ -264,17 +264,17 @@ impl State {
 
 /// Fails these calls with `why`. Returns true if the call `own` is among them. That call is skipped, because its caller
 /// gets the error as a return value.
-fn tell(lost: Vec<(u64, Waiting)>, why: Lost, own: u64) -> bool {
-    let (mut answers, mut of_own) = (Answers::default(), false);
+fn fail_evicted(lost: Vec<(u64, Waiting)>, why: Lost, own: u64) -> bool {
+    let (mut responses, mut includes_own) = (ResponseBatch::default(), false);
     for (id, call) in lost {
         if id == own {
-            of_own = true;
+            includes_own = true;
         } else {
-            answers.otherwise(call.caller, Err(why));
+            responses.deliver(call.caller, Err(why));
         }
     }
-    answers.tell();
-    of_own
+    responses.wake_sessions();
+    includes_own
 }
 
 fn wake(writer: Option<Waker>) {
@@ -355,12 +355,12 @@ impl Stream for Writer {
     }
 }
 
-struct Forget<'a> {
+struct ForgetOnDrop<'a> {
     conn: &'a Conn,
     id: u64,
 }
 
-impl Drop for Forget<'_> {
+impl Drop for ForgetOnDrop<'_> {
     fn drop(&mut self) {
         self.conn.forget(self.id);
     }

@@ -76,8 +76,8 @@ impl Upstream {
             tokio::time::timeout(WELCOME_TIMEOUT, opened).await.map_err(|_| LinkError::Silent)??;
         let cluster = ClusterId::from_slice(&welcome.cluster).map_err(|_| LinkError::NoWelcome)?;
         let node = welcome.node.ok_or(LinkError::NoWelcome)?;
-        let before = welcome.rooms_of.chunks(16).map(ClusterId::from_slice).collect::<Result<_, _>>();
-        if !self.directory.joined(cluster, before.map_err(|_| LinkError::NoWelcome)?) {
+        let previous_ids = welcome.rooms_of.chunks(16).map(ClusterId::from_slice).collect::<Result<_, _>>();
+        if !self.directory.set_cluster(cluster, previous_ids.map_err(|_| LinkError::NoWelcome)?) {
             return Err(LinkError::OtherCluster);
         }
         let id = ConnId { node: node.id, generation: self.generation.fetch_add(1, Ordering::Relaxed) };

@@ -17,7 +17,7 @@ use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
-use hansard_domain::placement::Births;
+use hansard_domain::placement::HomeSlots;
 use hansard_domain::{NodeId, PersonId, ShardId};
 use hansard_proto::cluster::v1::{LinkHello, Signal};
 use hansard_runtime::net::{Relayed, RemoteNode, Tls};
@@ -26,7 +26,7 @@ use tokio::sync::Notify;
 use tokio::sync::futures::Notified;
 use tokio::time::Instant;
 
-pub use call::{FailedTry, Ticket};
+pub use call::{FailedAttempt, Ticket};
 pub use caller::Caller;
 pub use conn::Conn;
 pub use feeds::{Feeds, Start};
@@ -55,7 +55,7 @@ pub struct Upstream {
     /// Notified when a link ends. It wakes the tasks that hold another address of an already linked node.
     unlinked: Notify,
     /// Notified when any shard's leader changes. It wakes the calls that wait for a leader.
-    led: Notify,
+    leader_changes: Notify,
     /// Permits for the paged reads in flight, by user and shard.
     pages: Shares<(PersonId, ShardId)>,
 }
@@ -70,10 +70,23 @@ impl Upstream {
         metrics: Arc<Metrics>,
     ) -> Self {
         let (conns, generation) = (RwLock::default(), AtomicU64::new(1));
-        let (review, unlinked, led) = (Notify::new(), Notify::new(), Notify::new());
+        let (review, unlinked, leader_changes) = (Notify::new(), Notify::new(), Notify::new());
         let pages = Shares::new(PAGES_PER_PERSON);
         let relays = Relayed::new(seams.transport.clone(), tls.clone());
-        Self { directory, seams, tls, relays, hello, metrics, conns, generation, review, unlinked, led, pages }
+        Self {
+            directory,
+            seams,
+            tls,
+            relays,
+            hello,
+            metrics,
+            conns,
+            generation,
+            review,
+            unlinked,
+            leader_changes,
+            pages,
+        }
     }
 
     /// Keeps the routes around failed links up to date. Never returns.
@@ -92,9 +105,9 @@ impl Upstream {
         &self.hello.site
     }
 
-    /// See [`Directory::births`].
-    pub fn births(&self) -> Births {
-        self.directory.births()
+    /// See [`Directory::home_slots`].
+    pub fn home_slots(&self) -> HomeSlots {
+        self.directory.home_slots()
     }
 
     /// The directory by which calls are routed.
@@ -122,7 +135,7 @@ impl Upstream {
         for conn in self.conns().into_iter().filter(|conn| conn.id.node != leader) {
             conn.deposed(shard);
         }
-        self.led.notify_waiters();
+        self.leader_changes.notify_waiters();
     }
 
     /// Fails the calls on all links whose deadline has passed.
@@ -137,7 +150,7 @@ impl Upstream {
     }
 
     /// Returns whether the home office of the target's shard is another office, and none of its nodes is linked.
-    pub fn has_lost_home_of(&self, target: Target) -> bool {
+    pub fn is_home_unreachable(&self, target: Target) -> bool {
         let home = self.directory.home_site(target).filter(|home| *home != self.hello.site);
         home.is_some_and(|home| self.directory.nodes_at(&home).into_iter().all(|node| self.conn(node).is_none()))
     }

@@ -21,14 +21,14 @@ use crate::principal::Principal;
 
 /// How long the nearest replica may take to respond before the router calls the leader. The replica itself calls the
 /// leader, with a shorter timeout.
-const NEAR: Duration = Duration::from_millis(1_500);
+const NEAR_TIMEOUT: Duration = Duration::from_millis(1_500);
 /// How long to wait for the leader before asking the nearest replica whether it has lost contact with the leader. The
 /// question is repeated at this interval.
 pub(super) const HEAD_START: Duration = Duration::from_millis(700);
 /// The number of pings per measurement. The fastest counts, since the others were delayed by queueing.
 const PINGS: usize = 3;
 /// The minimum interval between two measurements of a link.
-const MEASURE_AGAIN: Duration = Duration::from_secs(30);
+const MEASURE_INTERVAL: Duration = Duration::from_secs(30);
 
 /// A link's round-trip time. It is measured only while clients read from nearby replicas.
 #[derive(Debug, Default)]
@@ -51,7 +51,7 @@ impl Conn {
     pub async fn measure_round_trips(&self) {
         loop {
             self.round_trip.wanted.notified().await;
-            let mut quickest = NEAR;
+            let mut quickest = NEAR_TIMEOUT;
             for _ in 0..PINGS {
                 let ping = NodeCall {
                     shard: bytes(ShardId::META),
@@ -59,12 +59,12 @@ impl Conn {
                     ..NodeCall::default()
                 };
                 let sent = Instant::now();
-                if self.call(ShardId::META, ping, sent + NEAR).await.is_ok() {
+                if self.call(ShardId::META, ping, sent + NEAR_TIMEOUT).await.is_ok() {
                     quickest = quickest.min(sent.elapsed());
                 }
             }
             *self.round_trip.measured.lock().unwrap_or_else(PoisonError::into_inner) = Some(quickest);
-            tokio::time::sleep(MEASURE_AGAIN).await;
+            tokio::time::sleep(MEASURE_INTERVAL).await;
         }
     }
 }
@@ -74,9 +74,9 @@ impl Upstream {
     ///
     /// `None` means that the caller must read from the leader: no replica is linked, the replica did not respond in
     /// time, or the user has too many paged reads in flight.
-    pub async fn ask_near(&self, who: &Principal, target: Target, call: Call) -> Option<Outcome> {
+    pub async fn read_near(&self, who: &Principal, target: Target, call: Call) -> Option<Outcome> {
         let _held = self.try_page_permit(who, target)?;
-        self.ask_nearest(who, target, call, false).await.filter(|outcome| !matches!(outcome, Outcome::Status(_)))
+        self.call_nearest(who, target, call, false).await.filter(|outcome| !matches!(outcome, Outcome::Status(_)))
     }
 
     /// Reads from the leader of the target's shard. If the nearest replica has lost contact with that leader, reads
@@ -94,7 +94,7 @@ impl Upstream {
         // One permit covers both the leader and the replica, since only one of them returns the page.
         let _held = self.page_permit(Some(who), target, &call).await?;
         let near = || async {
-            match self.ask_nearest(who, target, call.clone(), true).await? {
+            match self.call_nearest(who, target, call.clone(), true).await? {
                 outcome @ Outcome::AsOf(_) => Some(Ok(outcome)),
                 Outcome::Status(why) if status::has_reason(&why, Refusal::OutOfReach.reason()) => Some(Err(why)),
                 _ => None,
@@ -106,35 +106,35 @@ impl Upstream {
         let from_near = async {
             loop {
                 tokio::time::sleep(std::mem::replace(&mut pause, HEAD_START)).await;
-                if let Some(answer) = near().await {
-                    return answer;
+                if let Some(response) = near().await {
+                    return response;
                 }
             }
         };
-        let answer = tokio::select! {
+        let response = tokio::select! {
             biased;
-            answer = from_leader => answer,
-            answer = from_near => return answer,
+            response = from_leader => response,
+            response = from_near => return response,
         };
-        match answer {
+        match response {
             Err(why) if status::code_of(&why) == Code::Unavailable => near().await.unwrap_or(Err(why)),
-            answer => answer,
+            response => response,
         }
     }
 
-    async fn ask_nearest(&self, who: &Principal, target: Target, call: Call, as_of: bool) -> Option<Outcome> {
+    async fn call_nearest(&self, who: &Principal, target: Target, call: Call, as_of: bool) -> Option<Outcome> {
         let (started, route, conn) = (Instant::now(), self.directory.route(target)?, self.nearest(target)?);
         let call = NodeCall {
             shard: bytes(route.shard),
             epoch: route.epoch,
             principal: Some(who.to_wire()),
             traceparent: telemetry::traceparent(&tracing::Span::current()).unwrap_or_default(),
-            deadline_ms: u32::try_from(NEAR.as_millis()).unwrap_or(u32::MAX),
+            deadline_ms: u32::try_from(NEAR_TIMEOUT.as_millis()).unwrap_or(u32::MAX),
             as_of,
             call: Some(call),
             ..NodeCall::default()
         };
-        let outcome = conn.call(route.shard, call, started + NEAR).await.ok()?;
+        let outcome = conn.call(route.shard, call, started + NEAR_TIMEOUT).await.ok()?;
         if !matches!(outcome, Outcome::Status(_)) {
             self.metrics.upstream_seconds.observe(started.elapsed().as_secs_f64());
         }

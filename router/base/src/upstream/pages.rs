@@ -3,7 +3,7 @@
 use hansard_domain::{PersonId, ShardId};
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::rpc::Status;
-use hansard_proto::weight::answer_kib;
+use hansard_proto::weight::response_kib;
 use hansard_runtime::shares::Share;
 use tokio::time::Instant;
 
@@ -25,17 +25,17 @@ impl Upstream {
         target: Target,
         call: &Call,
     ) -> Result<Option<Share>, Status> {
-        let Some(who) = who.filter(|_| answer_kib(call) > 0) else { return Ok(None) };
-        let share = self.pages.wait(self.holder(who, target), Instant::now() + CALL_TIMEOUT).await;
+        let Some(who) = who.filter(|_| response_kib(call) > 0) else { return Ok(None) };
+        let share = self.pages.wait(self.permit_key(who, target), Instant::now() + CALL_TIMEOUT).await;
         share.map(Some).ok_or_else(|| refuse::overloaded("page reads per user and shard", PAGES_PER_PERSON))
     }
 
     /// Acquires a permit for a paged read, if one is free now.
     pub(super) fn try_page_permit(&self, who: &Principal, target: Target) -> Option<Share> {
-        self.pages.take(self.holder(who, target))
+        self.pages.take(self.permit_key(who, target))
     }
 
-    fn holder(&self, who: &Principal, target: Target) -> (PersonId, ShardId) {
+    fn permit_key(&self, who: &Principal, target: Target) -> (PersonId, ShardId) {
         (who.person, self.directory.route(target).map_or(ShardId::META, |route| route.shard))
     }
 }

@@ -17,7 +17,7 @@ use hansard_runtime::telemetry;
 use tokio::time::Instant;
 use tonic::Code;
 
-use super::call::UNKNOWN;
+use super::call::UNKNOWN_OUTCOME_TEXT;
 use super::near::HEAD_START;
 use super::{Conn, Upstream};
 use crate::directory::{Route, Target};
@@ -111,7 +111,7 @@ impl Upstream {
             Ok(outcome @ Outcome::ShardResponses(_)) => Ok(outcome),
             Ok(Outcome::Status(why)) if is_final(&why) => Err(why),
             Err(Lost::Full) => Err(refuse::overloaded("calls to a node", LINK_CALLS)),
-            Err(Lost::Late) => Err(self.naming_office(target, status::unknown_outcome(UNKNOWN))),
+            Err(Lost::Late) => Err(self.with_office_name(target, status::unknown_outcome(UNKNOWN_OUTCOME_TEXT))),
             _ => return Ok(Vec::new()),
         };
         self.metrics.upstream(&result, started.elapsed());

@@ -7,7 +7,7 @@ use super::caller::Caller;
 use crate::limits::LINK_CALLS;
 
 /// The number of low bits of a call's id that index its slot. The high bits count how often the slot has been used.
-const PLACE_BITS: u32 = LINK_CALLS.trailing_zeros();
+const SLOT_BITS: u32 = LINK_CALLS.trailing_zeros();
 const _: () = assert!(LINK_CALLS.is_power_of_two(), "a slot's index is the low bits of an id");
 
 /// A call that awaits its response.
@@ -23,14 +23,14 @@ pub(super) struct Waiting {
 /// The pending calls of one link, at most [`LINK_CALLS`]. A call's id gives its slot, so no search is needed.
 #[derive(Debug, Default)]
 pub(super) struct WaitingCalls {
-    places: Vec<Slot>,
+    slots: Vec<Slot>,
     free: Vec<u32>,
     added: u64,
 }
 
 #[derive(Debug, Default)]
 struct Slot {
-    turn: u32,
+    generation: u32,
     /// The call with its sequence number, which preserves the order of insertion.
     call: Option<(u64, Waiting)>,
 }
@@ -40,40 +40,40 @@ impl WaitingCalls {
     pub(super) fn add(&mut self, call: Waiting) -> Option<u64> {
         let at = match self.free.pop() {
             Some(at) => at,
-            None if self.places.len() < LINK_CALLS => {
-                self.places.push(Slot::default());
-                self.places.len() as u32 - 1
+            None if self.slots.len() < LINK_CALLS => {
+                self.slots.push(Slot::default());
+                self.slots.len() as u32 - 1
             }
             None => return None,
         };
-        let place = &mut self.places[at as usize];
-        place.turn = place.turn.wrapping_add(1);
-        place.call = Some((self.added, call));
+        let slot = &mut self.slots[at as usize];
+        slot.generation = slot.generation.wrapping_add(1);
+        slot.call = Some((self.added, call));
         self.added += 1;
-        Some(u64::from(place.turn) << PLACE_BITS | u64::from(at))
+        Some(u64::from(slot.generation) << SLOT_BITS | u64::from(at))
     }
 
     /// Removes a call, if it is still pending.
     pub(super) fn remove(&mut self, id: u64) -> Option<Waiting> {
-        let (_, call) = self.place(id)?.call.take()?;
+        let (_, call) = self.slot(id)?.call.take()?;
         self.free.push(at(id) as u32);
         Some(call)
     }
 
     /// Returns a call, if it is still pending.
     pub(super) fn get_mut(&mut self, id: u64) -> Option<&mut Waiting> {
-        self.place(id)?.call.as_mut().map(|(_, call)| call)
+        self.slot(id)?.call.as_mut().map(|(_, call)| call)
     }
 
-    fn place(&mut self, id: u64) -> Option<&mut Slot> {
-        self.places.get_mut(at(id)).filter(|place| u64::from(place.turn) == id >> PLACE_BITS)
+    fn slot(&mut self, id: u64) -> Option<&mut Slot> {
+        self.slots.get_mut(at(id)).filter(|slot| u64::from(slot.generation) == id >> SLOT_BITS)
     }
 
     /// Removes the calls that match `which`, and returns them in the order in which they were added.
     pub(super) fn extract(&mut self, which: impl Fn(&Waiting) -> bool) -> Vec<Waiting> {
         let mut taken = Vec::new();
-        for (at, place) in (0..).zip(&mut self.places) {
-            if let Some(call) = place.call.take_if(|(_, call)| which(call)) {
+        for (at, slot) in (0..).zip(&mut self.slots) {
+            if let Some(call) = slot.call.take_if(|(_, call)| which(call)) {
                 taken.push(call);
                 self.free.push(at);
             }
@@ -83,7 +83,7 @@ impl WaitingCalls {
     }
 
     pub(super) fn len(&self) -> usize {
-        self.places.len() - self.free.len()
+        self.slots.len() - self.free.len()
     }
 }
 

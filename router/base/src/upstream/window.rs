@@ -5,13 +5,13 @@ use bytes::BytesMut;
 use hansard_domain::{PersonId, ShardId};
 use hansard_runtime::FairQueue;
 
-use crate::limits::{HELD_BYTES, HELD_LEAST_BYTES, WINDOW_CALLS, WINDOW_CALLS_PER_SHARD};
+use crate::limits::{HELD_BYTES, HELD_MIN_BYTES, WINDOW_CALLS, WINDOW_CALLS_PER_SHARD};
 
 /// Counts a link's calls in flight, and queues those beyond the bound.
 #[derive(Debug, Default)]
 pub(super) struct Window {
     lanes: Vec<Lane>,
-    under_way: usize,
+    in_flight: usize,
     /// The number of queued calls in all lanes.
     held: usize,
     /// The lane at which the next search for a sendable call starts, so that shards are served round-robin.
@@ -22,7 +22,7 @@ pub(super) struct Window {
 #[derive(Debug)]
 struct Lane {
     shard: ShardId,
-    under_way: usize,
+    in_flight: usize,
     held: FairQueue<PersonId, QueuedCall>,
 }
 
@@ -37,7 +37,7 @@ impl Window {
     /// Returns the index of the shard's lane, and creates the lane if needed. There is one lane per shard of the node.
     pub(super) fn lane(&mut self, shard: ShardId) -> usize {
         self.lanes.iter().position(|lane| lane.shard == shard).unwrap_or_else(|| {
-            self.lanes.push(Lane { shard, under_way: 0, held: FairQueue::new(HELD_BYTES, 0) });
+            self.lanes.push(Lane { shard, in_flight: 0, held: FairQueue::new(HELD_BYTES, 0) });
             self.lanes.len() - 1
         })
     }
@@ -45,25 +45,25 @@ impl Window {
     /// Returns whether a call may be sent immediately, and if so counts it as in flight.
     pub(super) fn enter(&mut self, lane: usize) -> bool {
         // A lane holds calls only while it or the window is full, because `next` runs whenever a call completes.
-        let may = self.lanes[lane].held.is_empty() && self.has_room(lane);
-        if may {
+        let can_send = self.lanes[lane].held.is_empty() && self.has_capacity(lane);
+        if can_send {
             self.count_in_flight(lane);
         }
-        may
+        can_send
     }
 
     /// Queues a call. Returns the calls that were evicted for lack of space, which may include this call.
     pub(super) fn hold(&mut self, lane: usize, person: PersonId, held: QueuedCall) -> Vec<QueuedCall> {
-        let weight = held.call.len().max(HELD_LEAST_BYTES);
-        let too_many = self.lanes[lane].held.push(person, weight, held);
-        self.held = self.held + 1 - too_many.len();
-        too_many
+        let weight = held.call.len().max(HELD_MIN_BYTES);
+        let evicted = self.lanes[lane].held.push(person, weight, held);
+        self.held = self.held + 1 - evicted.len();
+        evicted
     }
 
     /// Counts a call as no longer in flight.
     pub(super) fn done(&mut self, lane: usize) {
-        self.lanes[lane].under_way -= 1;
-        self.under_way -= 1;
+        self.lanes[lane].in_flight -= 1;
+        self.in_flight -= 1;
     }
 
     /// Dequeues the next call that may be sent, with its lane, and counts it as in flight.
@@ -73,7 +73,7 @@ impl Window {
         }
         let lanes = self.lanes.len();
         let mut turns = (0..lanes).map(|step| (self.turn + step) % lanes);
-        let lane = turns.find(|lane| !self.lanes[*lane].held.is_empty() && self.has_room(*lane))?;
+        let lane = turns.find(|lane| !self.lanes[*lane].held.is_empty() && self.has_capacity(*lane))?;
         let held = self.lanes[lane].held.pop()?;
         self.turn = lane + 1;
         self.held -= 1;
@@ -81,13 +81,13 @@ impl Window {
         Some((lane, held))
     }
 
-    fn has_room(&self, lane: usize) -> bool {
-        self.under_way < WINDOW_CALLS && self.lanes[lane].under_way < WINDOW_CALLS_PER_SHARD
+    fn has_capacity(&self, lane: usize) -> bool {
+        self.in_flight < WINDOW_CALLS && self.lanes[lane].in_flight < WINDOW_CALLS_PER_SHARD
     }
 
     fn count_in_flight(&mut self, lane: usize) {
-        self.lanes[lane].under_way += 1;
-        self.under_way += 1;
+        self.lanes[lane].in_flight += 1;
+        self.in_flight += 1;
     }
 }
 
@@ -127,11 +127,11 @@ mod tests {
     fn full_queue_evicts_calls_of_the_heaviest_user() {
         let mut window = Window::default();
         let lane = window.lane(ShardId::from_bytes([1; 16]));
-        let most = (HELD_BYTES / HELD_LEAST_BYTES) as u64;
-        assert!((0..most).all(|id| window.hold(lane, FLOODER, held(id)).is_empty()));
+        let capacity = (HELD_BYTES / HELD_MIN_BYTES) as u64;
+        assert!((0..capacity).all(|id| window.hold(lane, FLOODER, held(id)).is_empty()));
         let ids = |gone: Vec<QueuedCall>| gone.into_iter().map(|held| held.id).collect::<Vec<_>>();
-        assert_eq!(ids(window.hold(lane, OTHER, held(most))), [most - 1]);
-        assert_eq!(ids(window.hold(lane, FLOODER, held(most + 1))), [most + 1]);
-        assert_eq!(window.held as u64, most);
+        assert_eq!(ids(window.hold(lane, OTHER, held(capacity))), [capacity - 1]);
+        assert_eq!(ids(window.hold(lane, FLOODER, held(capacity + 1))), [capacity + 1]);
+        assert_eq!(window.held as u64, capacity);
     }
 }

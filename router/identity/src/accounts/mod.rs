@@ -27,7 +27,7 @@ use hansard_proto::rpc::Status;
 use hansard_proto::status;
 use hansard_router_base::directory::Target;
 use hansard_router_base::principal::{Principal, Scopes};
-use hansard_router_base::refuse::wrong_answer;
+use hansard_router_base::refuse::unexpected_response;
 use hansard_router_base::upstream::Upstream;
 use hansard_runtime::{Clock, Entropy};
 
@@ -69,7 +69,7 @@ pub struct HeldCredential {
 impl Holder {
     /// Decodes a node's view of a user.
     pub fn read(view: &wire::PersonView) -> Result<Self, Status> {
-        let damaged = || wrong_answer().into_status();
+        let damaged = || unexpected_response().into_status();
         let account = match view.account.is_empty() {
             true => Account::default(),
             false => Account::decode(&view.account).map_err(|_| damaged())?,
@@ -138,7 +138,7 @@ impl<'a> Accounts<'a> {
         });
         match self.upstream.call(None, Target::Meta, call).await? {
             Outcome::Person(view) => Holder::read(&view),
-            _ => Err(wrong_answer().into_status()),
+            _ => Err(unexpected_response().into_status()),
         }
     }
 
@@ -152,7 +152,7 @@ impl<'a> Accounts<'a> {
         });
         match self.upstream.call(None, Target::Meta, call).await {
             Ok(Outcome::Person(view)) => Holder::read(&view).map(Some),
-            Ok(_) => Err(wrong_answer().into_status()),
+            Ok(_) => Err(unexpected_response().into_status()),
             Err(refused) if status::has_reason(&refused, Refusal::PersonUnknown.reason()) => Ok(None),
             Err(refused) => Err(refused),
         }
@@ -174,7 +174,7 @@ impl<'a> Accounts<'a> {
         }
         match self.upstream.call(None, Target::Meta, Call::FindAccounts(wanted)).await? {
             Outcome::People(page) => Ok(page.people.into_iter().next()),
-            _ => Err(wrong_answer().into_status()),
+            _ => Err(unexpected_response().into_status()),
         }
     }
 
@@ -188,17 +188,17 @@ impl<'a> Accounts<'a> {
         request: RequestId,
         label: &str,
         life_s: i64,
-        (operator, named): (bool, &str),
+        (operator, provider_session): (bool, &str),
     ) -> Result<(Secret, i64), Status> {
         holder.check_active()?;
-        let secret = Secret::draw(self.entropy);
+        let secret = Secret::generate(self.entropy);
         let expires_s = self.now_s() + life_s;
         let mut attributes = Attributes::default()
             .with(Attribute::Label, truncate(label, 128))
             .with(Attribute::SecretHash, secret.hash())
             .with(Attribute::PageKey, secret.page_key());
-        if !named.is_empty() && named.len() <= MAX_NAME_BYTES {
-            attributes.set(Attribute::ExternalId, named);
+        if !provider_session.is_empty() && provider_session.len() <= MAX_NAME_BYTES {
+            attributes.set(Attribute::ExternalId, provider_session);
         }
         attributes.set_number(Attribute::ExpiresS, Some(expires_s));
         attributes.set_flag(Attribute::Operator, operator);
@@ -217,11 +217,11 @@ impl<'a> Accounts<'a> {
     }
 
     /// The holder of the browser session that has this session id at the identity provider.
-    pub(crate) async fn by_session(&self, named: &str) -> Result<Option<Holder>, Status> {
-        if named.is_empty() {
+    pub(crate) async fn by_session(&self, provider_session: &str) -> Result<Option<Holder>, Status> {
+        if provider_session.is_empty() {
             return Ok(None);
         }
-        let wanted = wire::ReadCredentials { session: named.to_owned(), ..wire::ReadCredentials::default() };
+        let wanted = wire::ReadCredentials { session: provider_session.to_owned(), ..wire::ReadCredentials::default() };
         Ok(read_credential(self.upstream, wanted).await?.and_then(|held| held.holder))
     }
 
@@ -235,13 +235,13 @@ impl<'a> Accounts<'a> {
         let call = Call::ReadCredentials(wanted);
         let Outcome::Credentials(page) = self.upstream.call(Some(&self.principal(holder)?), Target::Meta, call).await?
         else {
-            return Err(wrong_answer().into_status());
+            return Err(unexpected_response().into_status());
         };
         let read = |view: &wire::CredentialView| {
             let row = Credential::decode(&view.row).ok()?;
             Some((CredentialId::from_slice(&view.id).ok()?, row))
         };
-        let all = page.credentials.iter().map(|view| read(view).ok_or_else(|| wrong_answer().into_status()));
+        let all = page.credentials.iter().map(|view| read(view).ok_or_else(|| unexpected_response().into_status()));
         let all = all.collect::<Result<Vec<_>, _>>()?;
         Ok(all.into_iter().filter(|(_, row)| row.kind == kind).collect())
     }
@@ -283,20 +283,22 @@ impl<'a> Accounts<'a> {
         account: &str,
         address: &str,
         right: bool,
-        most: u32,
+        max_attempts: u32,
     ) -> Result<Option<Duration>, Status> {
         let (account, address) = (truncate(account, 256).to_owned(), address.to_owned());
-        let tried = Call::CountGuess(wire::CountGuess { account, address, right, most });
-        match self.upstream.call(None, Target::Meta, tried).await? {
-            Outcome::Guess(told) => Ok((told.wait_ms > 0).then(|| Duration::from_millis(told.wait_ms.into()))),
-            _ => Err(wrong_answer().into_status()),
+        let call = Call::CountGuess(wire::CountGuess { account, address, right, most: max_attempts });
+        match self.upstream.call(None, Target::Meta, call).await? {
+            Outcome::Guess(response) => {
+                Ok((response.wait_ms > 0).then(|| Duration::from_millis(response.wait_ms.into())))
+            }
+            _ => Err(unexpected_response().into_status()),
         }
     }
 
     /// Sets or replaces the user's password hash.
     pub(crate) async fn set_password(&self, holder: &Holder, request: RequestId, hash: &str) -> Result<(), Status> {
         let (id, kind) = (password_id(holder.person), CredentialKind::Password);
-        self.keep(holder, request, (id, kind), Attributes::default(), hash.as_bytes()).await
+        self.store_credential(holder, request, (id, kind), Attributes::default(), hash.as_bytes()).await
     }
 
     /// Finds a passkey by its authenticator's credential id. Its data is the state that was passed to
@@ -320,10 +322,10 @@ impl<'a> Accounts<'a> {
         if name.len() <= MAX_NAME_BYTES {
             attributes.set(Attribute::ExternalId, name);
         }
-        self.keep(holder, request, (passkey_id(raw_id), CredentialKind::Passkey), attributes, state).await
+        self.store_credential(holder, request, (passkey_id(raw_id), CredentialKind::Passkey), attributes, state).await
     }
 
-    async fn keep(
+    async fn store_credential(
         &self,
         holder: &Holder,
         request: RequestId,
@@ -349,26 +351,26 @@ impl<'a> Accounts<'a> {
         let request = RequestId::from_bytes(*names.first_chunk().expect("a hash has 32 bytes"));
         let accept = AccountAction::AcceptInvitation {
             invitation: invitation.id(),
-            person: self.invited(invitation.id()).await?,
+            person: self.invitee_id(invitation.id()).await?,
             attributes: Attributes::default().with(Attribute::UserName, user_name).with(Attribute::Name, name),
             data: password.as_bytes().to_vec().into(),
         };
         let done = self.change(None, request, &accept).await?;
-        Holder::read(&done.person.ok_or_else(|| wrong_answer().into_status())?)
+        Holder::read(&done.person.ok_or_else(|| unexpected_response().into_status())?)
     }
 
     /// Returns the id for an invited user. The id belongs to this router's office, unless an earlier attempt has
     /// already assigned another.
-    async fn invited(&self, invitation: CredentialId) -> Result<PersonId, Status> {
-        let drawn = PersonId::derive(PersonId::SYSTEM, RequestId::from_bytes(*invitation.as_bytes()));
-        let births = self.upstream.births();
-        if births.is_empty() {
-            return Ok(drawn);
+    async fn invitee_id(&self, invitation: CredentialId) -> Result<PersonId, Status> {
+        let derived = PersonId::derive(PersonId::SYSTEM, RequestId::from_bytes(*invitation.as_bytes()));
+        let slots = self.upstream.home_slots();
+        if slots.is_empty() {
+            return Ok(derived);
         }
         // A password reset invitation resolves to an existing user, whose id was not derived by any earlier attempt.
         let earlier = self.known(OWN_ISSUER, &invitation.to_string()).await?.map(|holder| holder.person);
-        let earlier = earlier.filter(|person| births.may_give(drawn, *person));
-        Ok(earlier.unwrap_or_else(|| births.person(self.upstream.site(), drawn)))
+        let earlier = earlier.filter(|person| slots.can_derive(derived, *person));
+        Ok(earlier.unwrap_or_else(|| slots.person(self.upstream.site(), derived)))
     }
 
     /// Commits an account command.
@@ -393,7 +395,7 @@ impl<'a> Accounts<'a> {
             Call::ChangeMeta(wire::ChangeMeta { request_id: bytes(request), kind: kind.number().into(), content });
         match self.upstream.call(who, Target::Meta, call).await? {
             Outcome::MetaChanged(done) => Ok(done),
-            _ => Err(wrong_answer().into_status()),
+            _ => Err(unexpected_response().into_status()),
         }
     }
 
@@ -429,10 +431,10 @@ pub async fn credential(
 async fn read_credential(upstream: &Upstream, wanted: wire::ReadCredentials) -> Result<Option<HeldCredential>, Status> {
     let mut found = None;
     // Query the office's shard first, since it drops a session only after `meta` has stored it.
-    for target in upstream.directory().deferring().into_iter().chain([Target::Meta]) {
+    for target in upstream.directory().deferring_shard().into_iter().chain([Target::Meta]) {
         let Outcome::Credentials(page) = upstream.call(None, target, Call::ReadCredentials(wanted.clone())).await?
         else {
-            return Err(wrong_answer().into_status());
+            return Err(unexpected_response().into_status());
         };
         found = page.credentials.into_iter().next();
         if found.is_some() {
@@ -440,11 +442,11 @@ async fn read_credential(upstream: &Upstream, wanted: wire::ReadCredentials) -> 
         }
     }
     let Some(found) = found else { return Ok(None) };
-    let id = CredentialId::from_slice(&found.id).map_err(|_| wrong_answer().into_status())?;
+    let id = CredentialId::from_slice(&found.id).map_err(|_| unexpected_response().into_status())?;
     if upstream.directory().office_has_revoked(&id.to_string()) {
         return Ok(None);
     }
-    let credential = Credential::decode(&found.row).map_err(|_| wrong_answer().into_status())?;
+    let credential = Credential::decode(&found.row).map_err(|_| unexpected_response().into_status())?;
     Ok(Some(HeldCredential { id, credential, holder: found.person.as_ref().map(Holder::read).transpose()? }))
 }
 

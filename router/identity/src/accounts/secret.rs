@@ -26,14 +26,14 @@ impl std::fmt::Debug for Secret {
 
 impl Secret {
     /// Generates a random secret.
-    pub fn draw(entropy: &dyn Entropy) -> Self {
+    pub fn generate(entropy: &dyn Entropy) -> Self {
         let mut bytes = [0; 32];
         entropy.fill(&mut bytes);
         Self(bytes)
     }
 
     /// Parses the output of [`Secret::text`].
-    pub fn read(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         decode(text)?.try_into().ok().map(Self)
     }
 
@@ -82,7 +82,7 @@ pub struct PageToken {
 
 impl PageToken {
     /// Parses the output of [`Secret::page_token`].
-    pub fn read(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         decode(text)?.try_into().ok().map(|bytes| Self { bytes })
     }
 
@@ -127,10 +127,10 @@ mod tests {
     #[test]
     fn page_token_verifies_only_with_its_session_key() {
         let (own, other) = (Secret([1; 32]), Secret([2; 32]));
-        assert_eq!(Secret::read(&own.text()), Some(own.clone()));
+        assert_eq!(Secret::parse(&own.text()), Some(own.clone()));
         let text = own.page_token(1_800_000_000);
-        assert_eq!(Secret::read(&text), None);
-        let token = PageToken::read(&text).unwrap();
+        assert_eq!(Secret::parse(&text), None);
+        let token = PageToken::parse(&text).unwrap();
         assert_eq!((token.id(), token.expires_s()), (own.id(), 1_800_000_000));
         assert!(token.is_signed_by(&own.page_key()) && !token.is_signed_by(&other.page_key()));
         let mut longer = token;

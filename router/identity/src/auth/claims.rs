@@ -190,14 +190,14 @@ impl Claims {
     }
 
     /// Checks the issuer and audience of a token whose signature has been verified.
-    pub(crate) fn check_parties(&self, wanted: &TokenRules) -> Result<(), TokenError> {
+    pub(crate) fn check_parties(&self, rules: &TokenRules) -> Result<(), TokenError> {
         let issuer = self.text("iss").ok_or(TokenError::Claim { claim: "iss", wanted: "a string" })?;
-        if issuer != wanted.issuer {
-            return Err(TokenError::WrongIssuer(wanted.issuer.clone()));
+        if issuer != rules.issuer {
+            return Err(TokenError::WrongIssuer(rules.issuer.clone()));
         }
-        match self.is_for(&wanted.audience)? {
+        match self.is_for(&rules.audience)? {
             true => Ok(()),
-            false => Err(TokenError::WrongAudience(wanted.audience.clone())),
+            false => Err(TokenError::WrongAudience(rules.audience.clone())),
         }
     }
 
@@ -218,38 +218,38 @@ impl Claims {
 
     /// Checks issuer, audience and times, and extracts the holder. Required claims must be present and valid; a
     /// malformed optional claim does not reject the token.
-    pub fn check(&self, wanted: &TokenRules, now_us: i64) -> Result<Checked, TokenError> {
-        self.check_parties(wanted)?;
-        let (issued_s, expires_s) = self.check_times(wanted.leeway, now_us)?;
+    pub fn check(&self, rules: &TokenRules, now_us: i64) -> Result<Checked, TokenError> {
+        self.check_parties(rules)?;
+        let (issued_s, expires_s) = self.check_times(rules.leeway, now_us)?;
         let expires_s = expires_s.ok_or(TokenError::Claim { claim: "exp", wanted: SECONDS })?;
         let name = |claim| self.text(claim).filter(|name| (1..=MAX_SUBJECT_BYTES).contains(&name.len()));
         let subject = name("sub").ok_or(TokenError::Claim { claim: "sub", wanted: "a string of 1 to 256 bytes" })?;
         // Keep `sub` as the former subject, so that a user who was first known by `sub` keeps their identity.
-        let (subject, former_subject) = match wanted.person_claim.as_str() {
+        let (subject, former_subject) = match rules.person_claim.as_str() {
             "sub" => (subject, ""),
             other => (name(other).ok_or_else(|| TokenError::NoPerson(other.to_owned()))?, subject),
         };
         Ok(Checked {
-            issuer: wanted.issuer.as_str().into(),
+            issuer: rules.issuer.as_str().into(),
             subject: subject.to_owned(),
             former_subject: former_subject.to_owned(),
             // An id that is empty, or too long to be revoked, is treated as absent.
             token_id: self.text("jti").filter(|id| (1..=MAX_TOKEN_ID_BYTES).contains(&id.len())).map(Into::into),
-            issued_s: issued_at(&wanted.issuer, issued_s, expires_s, now_us.div_euclid(1_000_000)),
+            issued_s: issued_at(&rules.issuer, issued_s, expires_s, now_us.div_euclid(1_000_000)),
             expires_s,
-            operator: wanted.operators.holds(&self.0),
+            operator: rules.operators.matches(&self.0),
             trunk: self.text("scope").is_some_and(|scope| scope.split_ascii_whitespace().any(|word| word == "trunk")),
         })
     }
 
     /// Returns whether the operator claim is present, whatever its value.
-    pub(crate) fn tells_operators(&self, rule: &OperatorRule) -> bool {
-        rule.is_told(&self.0)
+    pub(crate) fn has_operator_claim(&self, rule: &OperatorRule) -> bool {
+        rule.is_present(&self.0)
     }
 
     /// Returns whether the claims mark their holder as an operator.
-    pub(crate) fn names_operator(&self, rule: &OperatorRule) -> bool {
-        rule.holds(&self.0)
+    pub(crate) fn grants_operator(&self, rule: &OperatorRule) -> bool {
+        rule.matches(&self.0)
     }
 
     /// Rejects tokens that were not issued for API calls (RFC 8725, 3.12). `kind` is the header's `typ`.
@@ -309,15 +309,15 @@ const ENTRA_ID: [&str; 4] = [
     "https://sts.windows.net/",
 ];
 /// Entra ID backdates `iat` and `nbf` by this many seconds.
-const DATED_BACK_S: i64 = 300;
+const BACKDATED_S: i64 = 300;
 /// The minimum lifetime of an Entra ID token, in seconds from its real issue time.
 const ENTRA_LIFE_S: i64 = 3_600;
 
 /// The token's real issue time, corrected for Entra ID's backdating. Revocations are compared with it.
-fn issued_at(issuer: &str, said_s: i64, expires_s: i64, now_s: i64) -> i64 {
-    let is_dated_back = ENTRA_ID.iter().any(|place| issuer.starts_with(place))
-        && expires_s.saturating_sub(said_s) >= DATED_BACK_S + ENTRA_LIFE_S
+fn issued_at(issuer: &str, claimed_s: i64, expires_s: i64, now_s: i64) -> i64 {
+    let is_backdated = ENTRA_ID.iter().any(|prefix| issuer.starts_with(prefix))
+        && expires_s.saturating_sub(claimed_s) >= BACKDATED_S + ENTRA_LIFE_S
         // The corrected time cannot lie in the future.
-        && said_s.saturating_add(DATED_BACK_S) <= now_s.saturating_add(TOKEN_LEEWAY_S);
-    if is_dated_back { said_s + DATED_BACK_S } else { said_s }
+        && claimed_s.saturating_add(BACKDATED_S) <= now_s.saturating_add(TOKEN_LEEWAY_S);
+    if is_backdated { claimed_s + BACKDATED_S } else { claimed_s }
 }

@@ -9,7 +9,7 @@ use serde::Deserialize;
 use super::fetch::{Fetch, FetchError};
 
 /// The path of the metadata document, below the issuer's URL.
-const PLACE: &str = "/.well-known/openid-configuration";
+const DISCOVERY_PATH: &str = "/.well-known/openid-configuration";
 
 /// A client for an issuer's metadata and endpoints.
 #[derive(Clone)]
@@ -44,15 +44,15 @@ impl Issuer {
 
     /// Fetches and validates the provider's metadata.
     pub(crate) async fn discover(&self) -> Result<Discovered, FetchError> {
-        let fetch = self.fetch(&format!("{}{PLACE}", self.url.trim_end_matches('/')))?;
-        let wrong = |why: String| FetchError::Exchange { url: fetch.url().to_owned(), why };
+        let fetch = self.fetch(&format!("{}{DISCOVERY_PATH}", self.url.trim_end_matches('/')))?;
+        let invalid = |why: String| FetchError::Exchange { url: fetch.url().to_owned(), why };
         let mut found: Discovered =
-            serde_json::from_slice(&fetch.get().await?).map_err(|error| wrong(error.to_string()))?;
+            serde_json::from_slice(&fetch.get().await?).map_err(|error| invalid(error.to_string()))?;
         self.compare(&fetch, &found.issuer)?;
         let is_plain = |url: &str| self.url.starts_with("https:") && !url.starts_with("https:");
-        let places = [&found.authorization_endpoint, &found.token_endpoint, &found.jwks_uri];
-        if let Some(plain) = places.into_iter().find(|url| is_plain(url)) {
-            return Err(wrong(format!("the discovery document lists {plain:?}, which is not encrypted")));
+        let endpoints = [&found.authorization_endpoint, &found.token_endpoint, &found.jwks_uri];
+        if let Some(plain) = endpoints.into_iter().find(|url| is_plain(url)) {
+            return Err(invalid(format!("the discovery document lists {plain:?}, which is not encrypted")));
         }
         // UserInfo is optional, so a plaintext endpoint is dropped instead of failing the sign-in.
         found.userinfo_endpoint.take_if(|url| is_plain(url));
@@ -68,7 +68,7 @@ impl Issuer {
         struct Named {
             issuer: String,
         }
-        let fetch = self.fetch(&format!("{}{PLACE}", self.url.trim_end_matches('/')))?;
+        let fetch = self.fetch(&format!("{}{DISCOVERY_PATH}", self.url.trim_end_matches('/')))?;
         let named: Named = serde_json::from_slice(&fetch.get().await?)
             .map_err(|error| FetchError::Exchange { url: fetch.url().to_owned(), why: error.to_string() })?;
         self.compare(&fetch, &named.issuer)

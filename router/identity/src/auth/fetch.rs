@@ -32,16 +32,10 @@ const USER_AGENT: &str = concat!("hansard/", env!("CARGO_PKG_VERSION"));
 pub enum FetchError {
     /// The URL is invalid.
     #[error("{url:?} is not a valid http or https URL: {why}")]
-    Url {
-        url: String,
-        why: String,
-    },
+    Url { url: String, why: String },
     /// The CA certificates cannot be read.
     #[error("cannot read the CA certificates in {path}: {why}; set `jwks_ca` to a PEM file")]
-    Roots {
-        path: PathBuf,
-        why: String,
-    },
+    Roots { path: PathBuf, why: String },
     /// The provider reports a different issuer from the configured one.
     #[error("{url} reports the issuer {issuer:?}; if this is the right provider, set `issuer` to exactly that value")]
     OtherIssuer {
@@ -52,10 +46,7 @@ pub enum FetchError {
     },
     /// The HTTP request failed.
     #[error("cannot fetch {url}: {why}")]
-    Exchange {
-        url: String,
-        why: String,
-    },
+    Exchange { url: String, why: String },
 }
 
 /// A parsed URL that can be fetched repeatedly.
@@ -75,14 +66,14 @@ impl Fetch {
     /// Parses the URL. For https, also checks that the CA certificates can be read from `roots`, or else from the
     /// system's bundle.
     pub(crate) fn new(url: &str, roots: Option<&Path>, transport: Arc<dyn Transport>) -> Result<Self, FetchError> {
-        let wrong = |why: &str| FetchError::Url { url: url.to_owned(), why: why.to_owned() };
-        let uri: Uri = url.parse().map_err(|error: http::uri::InvalidUri| wrong(&error.to_string()))?;
+        let invalid = |why: &str| FetchError::Url { url: url.to_owned(), why: why.to_owned() };
+        let uri: Uri = url.parse().map_err(|error: http::uri::InvalidUri| invalid(&error.to_string()))?;
         let authority = uri.authority().map(|all| all.as_str().rsplit('@').next().unwrap_or_default().to_owned());
-        let (host, authority) = uri.host().zip(authority).ok_or_else(|| wrong("the host is missing"))?;
+        let (host, authority) = uri.host().zip(authority).ok_or_else(|| invalid("the host is missing"))?;
         let (roots, port) = match uri.scheme_str() {
             Some("http") => (None, 80),
             Some("https") => (Some(roots.unwrap_or(Path::new(SYSTEM_ROOTS)).to_owned()), 443),
-            _ => return Err(wrong("unsupported scheme")),
+            _ => return Err(invalid("unsupported scheme")),
         };
         if let Some(roots) = &roots {
             connector(roots)?;
@@ -99,7 +90,7 @@ impl Fetch {
     }
 
     /// Returns whether another URL has the same scheme, host and port.
-    pub(super) fn is_beside(&self, url: &str) -> bool {
+    pub(super) fn is_same_origin(&self, url: &str) -> bool {
         let server =
             |url: &str| url.parse::<Uri>().ok().and_then(|uri| Some((uri.scheme()?.clone(), uri.authority()?.clone())));
         server(url).is_some_and(|there| server(&self.url) == Some(there))
@@ -107,17 +98,17 @@ impl Fetch {
 
     /// Fetches the URL's body.
     pub(crate) async fn get(&self) -> Result<Vec<u8>, FetchError> {
-        self.get_by(None).await
+        self.get_with_token(None).await
     }
 
     /// Fetches the URL's body, with a bearer token if one is given.
-    pub(crate) async fn get_by(&self, token: Option<&str>) -> Result<Vec<u8>, FetchError> {
+    pub(crate) async fn get_with_token(&self, token: Option<&str>) -> Result<Vec<u8>, FetchError> {
         let mut request = Request::get(&self.path);
         if let Some(token) = token {
             request = request.header(header::AUTHORIZATION, format!("Bearer {token}"));
         }
-        match self.ask(request, Body::empty()).await? {
-            (StatusCode::OK, answer) => Ok(answer),
+        match self.send(request, Body::empty()).await? {
+            (StatusCode::OK, response) => Ok(response),
             (code, _) => Err(self.failed(format!("HTTP status {code}"))),
         }
     }
@@ -132,10 +123,10 @@ impl Fetch {
         if let Some(authorization) = authorization {
             request = request.header(header::AUTHORIZATION, authorization);
         }
-        self.ask(request, form.into()).await
+        self.send(request, form.into()).await
     }
 
-    async fn ask(&self, request: Builder, body: Body) -> Result<(StatusCode, Vec<u8>), FetchError> {
+    async fn send(&self, request: Builder, body: Body) -> Result<(StatusCode, Vec<u8>), FetchError> {
         // The CA file is read for each fetch, since it may be updated while the router runs. Fetches are rare.
         let tls = self.roots.as_deref().map(connector).transpose()?;
         let request = request.header(header::HOST, &self.authority).header(header::USER_AGENT, USER_AGENT);
@@ -161,17 +152,17 @@ impl Fetch {
             }
         };
         let (mut sender, connection) = http1::handshake(TokioIo::new(io)).await.map_err(io::Error::other)?;
-        let ask = async {
+        let round_trip = async {
             let response = sender.send_request(request).await.map_err(io::Error::other)?;
             let code = response.status();
             let body = axum::body::to_bytes(Body::new(response.into_body()), JWKS_BYTES).await;
             Ok((code, body.map_err(io::Error::other)?.into()))
         };
-        let mut ask = pin!(ask);
+        let mut round_trip = pin!(round_trip);
         tokio::select! {
-            answer = &mut ask => answer,
+            result = &mut round_trip => result,
             // A server may close right after its response; if it closed earlier, the request reports the error.
-            _ = connection => ask.await,
+            _ = connection => round_trip.await,
         }
     }
 }
@@ -236,8 +227,8 @@ mod tests {
                 there.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\nhi").await.unwrap();
                 (dialled, String::from_utf8(head).unwrap().to_ascii_lowercase())
             };
-            let (answer, (dialled, head)) = tokio::join!(fetch.get_by(Some("t0k")), serve);
-            assert_eq!((answer.unwrap().as_slice(), dialled.as_str()), (&b"hi"[..], address));
+            let (response, (dialled, head)) = tokio::join!(fetch.get_with_token(Some("t0k")), serve);
+            assert_eq!((response.unwrap().as_slice(), dialled.as_str()), (&b"hi"[..], address));
             let has = |line: &str| head.lines().any(|one| one == line);
             assert!(has(&format!("host: {authority}")) && has("authorization: bearer t0k"), "{head}");
             assert!(head.contains("\r\nuser-agent: hansard/"), "{head}");

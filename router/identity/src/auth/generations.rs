@@ -6,34 +6,34 @@ use std::hash::Hash;
 
 #[derive(Debug)]
 pub(super) struct Generations<K, V> {
-    most: usize,
+    capacity: usize,
     young: HashMap<K, V>,
     old: HashMap<K, V>,
 }
 
 impl<K: Eq + Hash, V: Clone> Generations<K, V> {
     /// Creates a cache of at most `capacity` entries.
-    pub(super) fn new(most: usize) -> Self {
-        Self { most, young: HashMap::new(), old: HashMap::new() }
+    pub(super) fn new(capacity: usize) -> Self {
+        Self { capacity, young: HashMap::new(), old: HashMap::new() }
     }
 
     pub(super) fn get<Q: Eq + Hash + ?Sized>(&mut self, key: &Q) -> Option<V>
     where
         K: Borrow<Q>,
     {
-        if let Some(known) = self.young.get(key) {
-            return Some(known.clone());
+        if let Some(value) = self.young.get(key) {
+            return Some(value.clone());
         }
-        let (key, known) = self.old.remove_entry(key)?;
-        self.put(key, known.clone());
-        Some(known)
+        let (key, value) = self.old.remove_entry(key)?;
+        self.put(key, value.clone());
+        Some(value)
     }
 
-    pub(super) fn put(&mut self, key: K, known: V) {
-        if self.young.len() >= self.most / 2 {
+    pub(super) fn put(&mut self, key: K, value: V) {
+        if self.young.len() >= self.capacity / 2 {
             self.old = std::mem::take(&mut self.young);
         }
-        self.young.insert(key, known);
+        self.young.insert(key, value);
     }
 }
 

@@ -13,7 +13,7 @@ use super::signatures::{Fingerprint, Signatures, fingerprint};
 use super::token::{Unverified, algorithm};
 
 /// The minimum size of an RSA modulus, in bytes. RFC 7518 requires at least 2,048 bits.
-const RSA_BYTES: usize = 256;
+const MIN_RSA_BYTES: usize = 256;
 
 /// A key, and the algorithms that it may be used with. A token cannot choose any other algorithm.
 struct Key {
@@ -65,8 +65,8 @@ impl KeySet {
     }
 
     /// Like [`Self::verify`], but skips verifying a signature that the cache `known` has for the key.
-    pub(super) fn verify_once(&self, token: &Unverified<'_>, known: &Signatures) -> Result<Claims, TokenError> {
-        self.verify_by(token, |key| known.is_good(&key.fingerprint, token.text, || token.is_signed_by(&key.key)))
+    pub(super) fn verify_cached(&self, token: &Unverified<'_>, known: &Signatures) -> Result<Claims, TokenError> {
+        self.verify_by(token, |key| known.is_valid(&key.fingerprint, token.text, || token.is_signed_by(&key.key)))
     }
 
     fn verify_by(&self, token: &Unverified<'_>, has_signed: impl Fn(&Key) -> bool) -> Result<Claims, TokenError> {
@@ -75,10 +75,10 @@ impl KeySet {
         if named.peek().is_some() {
             return if named.any(signed) { token.claims() } else { Err(TokenError::Forged) };
         }
-        let may_be =
+        let is_candidate =
             |key: &&Key| (key.id.is_none() || token.key_id.is_none()) && key.algorithms.contains(&token.algorithm);
-        let mut fitting = self.0.iter().filter(may_be);
-        match (fitting.next(), fitting.next()) {
+        let mut candidates = self.0.iter().filter(is_candidate);
+        match (candidates.next(), candidates.next()) {
             (Some(key), None) if signed(key) => token.claims(),
             _ => Err(TokenError::UnknownKey),
         }
@@ -86,36 +86,36 @@ impl KeySet {
 }
 
 fn usable(jwk: Value) -> Option<Key> {
-    let said = jwk.get("alg").and_then(Value::as_str).map(str::to_owned);
+    let declared = jwk.get("alg").and_then(Value::as_str).map(str::to_owned);
     let fingerprint = fingerprint(&[jwk.to_string().as_bytes()]);
     let jwk: Jwk = serde_json::from_value(jwk).ok()?;
-    if !signs(&jwk) {
+    if !is_signing_key(&jwk) {
         return None;
     }
     let mut algorithms = match &jwk.algorithm {
-        AlgorithmParameters::RSA(key) if is_long(&key.n) => vec![Algorithm::RS256, Algorithm::PS256],
+        AlgorithmParameters::RSA(key) if is_long_enough(&key.n) => vec![Algorithm::RS256, Algorithm::PS256],
         AlgorithmParameters::EllipticCurve(key) if key.curve == EllipticCurve::P256 => vec![Algorithm::ES256],
         AlgorithmParameters::EllipticCurve(key) if key.curve == EllipticCurve::P384 => vec![Algorithm::ES384],
         AlgorithmParameters::OctetKeyPair(key) if key.curve == EllipticCurve::Ed25519 => vec![Algorithm::EdDSA],
         _ => return None,
     };
-    if let Some(said) = said {
-        algorithms.retain(|fitting| algorithm(&said) == Some(*fitting));
+    if let Some(declared) = declared {
+        algorithms.retain(|fitting| algorithm(&declared) == Some(*fitting));
     }
     let key = DecodingKey::from_jwk(&jwk).ok().filter(|_| !algorithms.is_empty())?;
     Some(Key { id: jwk.common.key_id, algorithms, key, fingerprint })
 }
 
 /// Returns whether the key is for signatures. Providers publish encryption keys in the same set.
-fn signs(jwk: &Jwk) -> bool {
+fn is_signing_key(jwk: &Jwk) -> bool {
     let for_signatures = jwk.common.public_key_use.as_ref().is_none_or(|usage| *usage == PublicKeyUse::Signature);
     let may = |operation: &KeyOperations| matches!(operation, KeyOperations::Verify | KeyOperations::Sign);
     for_signatures && jwk.common.key_operations.as_ref().is_none_or(|operations| operations.iter().any(may))
 }
 
-fn is_long(modulus: &str) -> bool {
+fn is_long_enough(modulus: &str) -> bool {
     let bytes = BASE64URL_NOPAD.decode(modulus.as_bytes()).unwrap_or_default();
     let zeros = bytes.iter().take_while(|byte| **byte == 0).count();
     // A modulus of exactly the minimum size must have its highest bit set to be a full 2,048 bits.
-    bytes.len() - zeros > RSA_BYTES || (bytes.len() - zeros == RSA_BYTES && bytes[zeros] >= 0x80)
+    bytes.len() - zeros > MIN_RSA_BYTES || (bytes.len() - zeros == MIN_RSA_BYTES && bytes[zeros] >= 0x80)
 }

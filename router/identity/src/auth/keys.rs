@@ -27,10 +27,7 @@ use super::token::Unverified;
 pub enum KeysError {
     /// The file cannot be read.
     #[error("cannot read the key set {path}: {source}")]
-    Read {
-        path: PathBuf,
-        source: std::io::Error,
-    },
+    Read { path: PathBuf, source: std::io::Error },
     /// The document is not a JWKS.
     #[error("{origin} is not a valid JSON Web Key Set: {source}")]
     Format {
@@ -70,13 +67,13 @@ pub(super) struct Keys {
     known: RwLock<CachedKeys>,
     signatures: Signatures,
     /// When the last attempt to load the keys ended, successful or not.
-    asked: tokio::sync::Mutex<Option<Instant>>,
+    last_attempt: tokio::sync::Mutex<Option<Instant>>,
     /// Limits the requests per client host that wait for a reload.
-    askers: Shares<String>,
+    waiters: Shares<String>,
     /// The provider whose metadata is compared with the `issuer` setting, if the keys do not come from discovery.
     issuer: Option<Issuer>,
     /// Whether the nodes have been asked for their copy of the keys, successfully or not.
-    nodes_asked: AtomicBool,
+    nodes_queried: AtomicBool,
     metrics: Arc<Metrics>,
     clock: Arc<dyn Clock>,
 }
@@ -88,7 +85,7 @@ struct CachedKeys {
     /// The key set as it was received.
     text: Bytes,
     /// When the key set was fetched, in Unix microseconds.
-    told_us: i64,
+    fetched_us: i64,
 }
 
 impl Keys {
@@ -102,12 +99,22 @@ impl Keys {
     ) -> Self {
         // Contact only the server that the settings name for keys.
         let issuer = match &source {
-            Source::Url(fetch) if fetch.is_beside(issuer.url()) => Some(issuer),
+            Source::Url(fetch) if fetch.is_same_origin(issuer.url()) => Some(issuer),
             _ => None,
         };
-        let (known, asked, askers) =
+        let (known, last_attempt, waiters) =
             (RwLock::default(), tokio::sync::Mutex::default(), Shares::new(UNKNOWN_KEYS_PER_ADDRESS));
-        Self { source, known, signatures, asked, askers, issuer, nodes_asked: AtomicBool::new(false), metrics, clock }
+        Self {
+            source,
+            known,
+            signatures,
+            last_attempt,
+            waiters,
+            issuer,
+            nodes_queried: AtomicBool::new(false),
+            metrics,
+            clock,
+        }
     }
 
     /// Verifies a token's signature and returns its claims.
@@ -115,32 +122,32 @@ impl Keys {
     /// An unknown key may be new, so it triggers a rate-limited reload. Reloading can be slow and anyone can name a
     /// nonexistent key, so only a few requests from one `host` may wait for it.
     pub(super) async fn verify(&self, token: &Unverified<'_>, host: &str) -> Result<Claims, TokenError> {
-        match self.trusted().verify_once(token, &self.signatures) {
+        match self.trusted().verify_cached(token, &self.signatures) {
             Err(TokenError::UnknownKey) => {}
             known => return known,
         }
-        let _place = self.askers.take(host.to_owned()).ok_or(TokenError::TooManyUnknown)?;
+        let _permit = self.waiters.take(host.to_owned()).ok_or(TokenError::TooManyUnknown)?;
         let pause = match self.source {
             Source::File(_) => JWKS_FILE_INTERVAL,
             _ => JWKS_UNKNOWN_INTERVAL,
         };
-        self.renew(pause).await;
+        self.reload(pause).await;
         let trusted = self.trusted();
         match self.origin() {
             Some(_) if trusted.is_empty() => Err(TokenError::NoKeys),
-            _ => trusted.verify_once(token, &self.signatures),
+            _ => trusted.verify_cached(token, &self.signatures),
         }
     }
 
     /// Loads keys for the first time.
     pub(super) async fn start(&self) -> Result<(), KeysError> {
-        let mut asked = self.asked.lock().await;
-        self.load(&mut asked).await
+        let mut last_attempt = self.last_attempt.lock().await;
+        self.load(&mut last_attempt).await
     }
 
     /// Reloads the keys periodically, and never returns. After a failure, the current keys stay in use for as long as
     /// they are trusted.
-    pub(super) async fn keep(&self) {
+    pub(super) async fn reload_periodically(&self) {
         let interval = match self.source {
             Source::File(_) => JWKS_FILE_INTERVAL,
             _ => JWKS_URL_INTERVAL,
@@ -148,7 +155,7 @@ impl Keys {
         loop {
             self.check_issuer().await;
             tokio::time::sleep(interval).await;
-            self.renew(interval / 2).await;
+            self.reload(interval / 2).await;
         }
     }
 
@@ -161,15 +168,15 @@ impl Keys {
             Err(error) if !matches!(error, FetchError::OtherIssuer { .. }) => {
                 tracing::debug!(%error, "identity provider discovery failed");
             }
-            said => self.judge_issuer(said.as_ref().err()),
+            result => self.report_issuer(result.as_ref().err()),
         }
     }
 
-    fn judge_issuer(&self, wrong: Option<&FetchError>) {
-        if let Some(error) = wrong {
+    fn report_issuer(&self, mismatch: Option<&FetchError>) {
+        if let Some(error) = mismatch {
             tracing::error!(%error, "the setting `issuer` is wrong: all tokens from the identity provider are rejected");
         }
-        self.metrics.issuer_wrong.set(i64::from(wrong.is_some()));
+        self.metrics.issuer_wrong.set(i64::from(mismatch.is_some()));
     }
 
     /// Returns the name under which routers share these keys through the nodes, or `None` if they are not shared.
@@ -183,66 +190,68 @@ impl Keys {
 
     /// The keys to store at the nodes, for routers that start while the provider is down; `None` if they are not
     /// shared.
-    pub(super) fn told(&self) -> Option<ProviderKeys> {
+    pub(super) fn to_shared(&self) -> Option<ProviderKeys> {
         let origin = self.origin()?.to_owned();
         let known = self.known.read().unwrap_or_else(PoisonError::into_inner);
-        Some(ProviderKeys { origin, keys: known.text.clone(), told_us: known.told_us })
+        Some(ProviderKeys { origin, keys: known.text.clone(), told_us: known.fetched_us })
     }
 
     /// Adopts keys that the nodes got from other routers, if they are newer.
-    pub(super) fn learn(&self, answers: impl Iterator<Item = ProviderKeys>) {
-        let newest = answers.filter(|told| Some(told.origin.as_str()) == self.origin()).max_by_key(|told| told.told_us);
-        if let Some(told) = newest
-            && let Ok(set) = KeySet::read(&told.origin, &told.keys)
+    pub(super) fn adopt_shared(&self, responses: impl Iterator<Item = ProviderKeys>) {
+        let newest = responses
+            .filter(|shared| Some(shared.origin.as_str()) == self.origin())
+            .max_by_key(|shared| shared.told_us);
+        if let Some(shared) = newest
+            && let Ok(set) = KeySet::read(&shared.origin, &shared.keys)
         {
             let mut known = self.known.write().unwrap_or_else(PoisonError::into_inner);
-            if told.told_us > known.told_us {
+            if shared.told_us > known.fetched_us {
                 if known.set.is_empty() {
                     tracing::warn!("using the identity provider's keys cached by the cluster");
                 }
-                *known = CachedKeys { set: Arc::new(set), text: told.keys, told_us: told.told_us };
+                *known = CachedKeys { set: Arc::new(set), text: shared.keys, fetched_us: shared.told_us };
             }
         }
-        self.nodes_asked.store(true, Ordering::Relaxed);
+        self.nodes_queried.store(true, Ordering::Relaxed);
     }
 
     /// Returns whether the router can become ready without waiting for keys: they are loaded, they do not come from a
     /// provider, or the nodes have been asked for their copy.
     pub(super) fn are_settled(&self) -> bool {
-        self.origin().is_none() || self.nodes_asked.load(Ordering::Relaxed) || !self.trusted().is_empty()
+        self.origin().is_none() || self.nodes_queried.load(Ordering::Relaxed) || !self.trusted().is_empty()
     }
 
     /// Seconds since the keys were last fetched from the provider, if they ever were.
     pub(super) fn age_s(&self) -> Option<f64> {
         self.origin()?;
-        let told_us = self.known.read().unwrap_or_else(PoisonError::into_inner).told_us;
-        (told_us != 0).then(|| self.clock.now_us().saturating_sub(told_us) as f64 / 1e6)
+        let fetched_us = self.known.read().unwrap_or_else(PoisonError::into_inner).fetched_us;
+        (fetched_us != 0).then(|| self.clock.now_us().saturating_sub(fetched_us) as f64 / 1e6)
     }
 
     /// Resets the reload rate limit, so that the next unknown key triggers a reload at once.
     #[cfg(test)]
-    pub(super) async fn forget_when_asked(&self) {
-        *self.asked.lock().await = None;
+    pub(super) async fn reset_rate_limit(&self) {
+        *self.last_attempt.lock().await = None;
     }
 
     /// Reloads the keys, unless the last attempt was less than `pause` ago.
-    async fn renew(&self, pause: Duration) {
-        let mut asked = self.asked.lock().await;
-        if asked.is_some_and(|at| at.elapsed() < pause) {
+    async fn reload(&self, pause: Duration) {
+        let mut last_attempt = self.last_attempt.lock().await;
+        if last_attempt.is_some_and(|at| at.elapsed() < pause) {
             return;
         }
-        if let Err(error) = self.load(&mut asked).await {
+        if let Err(error) = self.load(&mut last_attempt).await {
             tracing::warn!(%error, "failed to refresh token keys; keeping the current keys");
         }
     }
 
-    async fn load(&self, asked: &mut Option<Instant>) -> Result<(), KeysError> {
+    async fn load(&self, last_attempt: &mut Option<Instant>) -> Result<(), KeysError> {
         let done = self.read().await;
         // Measured from the end of the attempt, so that a source that fails slowly is not polled continuously.
-        *asked = Some(Instant::now());
+        *last_attempt = Some(Instant::now());
         match done {
             Ok((set, text)) => {
-                let known = CachedKeys { set: Arc::new(set), text, told_us: self.clock.now_us() };
+                let known = CachedKeys { set: Arc::new(set), text, fetched_us: self.clock.now_us() };
                 *self.known.write().unwrap_or_else(PoisonError::into_inner) = known;
                 Ok(())
             }
@@ -260,11 +269,11 @@ impl Keys {
             Source::Nowhere => return Ok(Default::default()),
             Source::Url(fetch) => fetch,
             Source::Issuer(issuer) => {
-                let said = issuer.discover().await;
-                if let Ok(_) | Err(FetchError::OtherIssuer { .. }) = &said {
-                    self.judge_issuer(said.as_ref().err());
+                let result = issuer.discover().await;
+                if let Ok(_) | Err(FetchError::OtherIssuer { .. }) = &result {
+                    self.report_issuer(result.as_ref().err());
                 }
-                found = issuer.fetch(&said?.jwks_uri)?;
+                found = issuer.fetch(&result?.jwks_uri)?;
                 &found
             }
         };
@@ -275,7 +284,7 @@ impl Keys {
     /// Returns the keys, or an empty set if they were last loaded so long ago that they may have been withdrawn.
     fn trusted(&self) -> Arc<KeySet> {
         let known = self.known.read().unwrap_or_else(PoisonError::into_inner);
-        let age_us = self.clock.now_us().saturating_sub(known.told_us);
+        let age_us = self.clock.now_us().saturating_sub(known.fetched_us);
         if age_us < JWKS_TRUST_US { known.set.clone() } else { Arc::default() }
     }
 }

@@ -53,14 +53,14 @@ use person_cache::{CachedPerson, PersonCache};
 use signatures::Signatures;
 
 /// The age, in seconds, at which a stored operator claim from the provider is refreshed. This is half of its validity.
-const CLAIM_NOTED_S: i64 = 30 * 24 * 3_600;
+const CLAIM_REFRESH_S: i64 = 30 * 24 * 3_600;
 /// The timeout for exchanging keys with the nodes, and the interval of the check for new links or keys.
-const SHARE_KEYS: Duration = Duration::from_secs(3);
-const SHARE_ROUND: Duration = Duration::from_millis(250);
+const SHARE_KEYS_TIMEOUT: Duration = Duration::from_secs(3);
+const SHARE_POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// The maximum interval between a router's checks of a stored operator claim, in seconds.
-const CLAIM_CHECKED_S: i64 = 24 * 3_600;
+const CLAIM_CHECK_INTERVAL_S: i64 = 24 * 3_600;
 /// A placeholder id for an operator whose real id cannot be looked up. No user has this id.
-const SOMEBODY: PersonId = PersonId::from_bytes([0xff; 16]);
+const UNKNOWN_OPERATOR: PersonId = PersonId::from_bytes([0xff; 16]);
 
 /// Checks the key file, or the CA file used to fetch keys, without any network request.
 ///
@@ -98,7 +98,7 @@ pub enum Presented {
 /// Checks tokens and resolves their holders.
 pub struct Auth {
     keys: Keys,
-    wanted: TokenRules,
+    rules: TokenRules,
     /// The issuer's name, shared by all principals.
     issuer: Arc<str>,
     people: PersonCache,
@@ -133,7 +133,7 @@ impl Auth {
             }
             started => started?,
         }
-        let wanted = TokenRules {
+        let rules = TokenRules {
             issuer: config.issuer.clone(),
             audience: config.audience.clone(),
             person_claim: config.person_claim.clone(),
@@ -143,7 +143,7 @@ impl Auth {
         let (people, own) =
             (PersonCache::new(config.capacity.cached_people), OwnTokens::new(config.capacity.cached_tokens));
         let issuer = if config.issuer.is_empty() { OWN_ISSUER } else { &config.issuer }.into();
-        Ok(Self { keys, wanted, issuer, people, own, directory, clock, metrics, zone: config.zone() })
+        Ok(Self { keys, rules, issuer, people, own, directory, clock, metrics, zone: config.zone() })
     }
 
     /// The issuer of the company's tokens; the cluster itself if none is configured.
@@ -153,30 +153,30 @@ impl Auth {
 
     /// Reloads the keys and shares them with the nodes. Never returns.
     pub async fn keep_keys_fresh(&self, upstream: &Upstream) {
-        tokio::join!(self.keys.keep(), self.share_keys(upstream));
+        tokio::join!(self.keys.reload_periodically(), self.share_keys(upstream));
     }
 
     /// Sends the provider's keys to the nodes after each new link and each reload, and adopts newer keys from them.
     async fn share_keys(&self, upstream: &Upstream) {
         let mut shared = None;
-        while let Some(told) = self.keys.told() {
-            let now = (upstream.links(), told.told_us);
+        while let Some(provider_keys) = self.keys.to_shared() {
+            let now = (upstream.links(), provider_keys.told_us);
             if !now.0.is_empty() && shared.as_ref() != Some(&now) {
-                let answers = upstream.ask_all(None, Call::ShareKeys(told), SHARE_KEYS).await;
-                let answered = !answers.is_empty();
-                self.keys.learn(answers.into_iter().filter_map(|answer| match answer {
-                    Outcome::ProviderKeys(told) => Some(told),
+                let responses = upstream.call_all(None, Call::ShareKeys(provider_keys), SHARE_KEYS_TIMEOUT).await;
+                let responded = !responses.is_empty();
+                self.keys.adopt_shared(responses.into_iter().filter_map(|response| match response {
+                    Outcome::ProviderKeys(provider_keys) => Some(provider_keys),
                     _ => None,
                 }));
-                if answered {
+                if responded {
                     shared = Some(now);
                 } else {
                     // Retry, since the nodes are a newly started router's only source of keys while the provider is
                     // unreachable.
-                    tokio::time::sleep(SHARE_KEYS).await;
+                    tokio::time::sleep(SHARE_KEYS_TIMEOUT).await;
                 }
             }
-            tokio::time::sleep(SHARE_ROUND).await;
+            tokio::time::sleep(SHARE_POLL_INTERVAL).await;
         }
     }
 
@@ -185,11 +185,11 @@ impl Auth {
     /// # Errors
     /// Returns a description of what the router is waiting for.
     pub fn check_settled(&self) -> Result<(), String> {
-        let waits = "no identity provider keys yet; requesting cached keys from the nodes";
+        let message = "no identity provider keys yet; requesting cached keys from the nodes";
         if let Some(age_s) = self.keys.age_s() {
             self.metrics.keys_age.set(age_s);
         }
-        if self.keys.are_settled() { Ok(()) } else { Err(waits.to_owned()) }
+        if self.keys.are_settled() { Ok(()) } else { Err(message.to_owned()) }
     }
 
     /// Checks a token that came from `host`. May take as long as a reload of the keys.
@@ -216,8 +216,8 @@ impl Auth {
         };
         // In an isolated office, a token issued after the sign-in deadline counts as a new sign-in, and is refused.
         let issued_us = checked.issued_s.saturating_mul(1_000_000);
-        if self.directory.alone().is_some_and(|alone| issued_us > alone.sign_in_until_us) {
-            return Err(status::sign_in_over());
+        if self.directory.isolation().is_some_and(|isolation| issued_us > isolation.sign_in_until_us) {
+            return Err(status::sign_in_period_over());
         }
         let known = self.resolve(&checked, upstream).await?;
         let operator = (checked.operator && !known.denied) || known.operator;
@@ -253,7 +253,7 @@ impl Auth {
         let holder = held.holder.as_ref().ok_or_else(|| self.rejected(TokenError::Malformed))?;
         let (account, has_role) = (&holder.account.attributes, |of: &Attributes| of.has(Attribute::Operator));
         let denied = account.number(Attribute::Claimed).is_some_and(|claimed_s| claimed_s < 0);
-        let scopes = Scopes::read(held.credential.attributes.text(Attribute::Scopes));
+        let scopes = Scopes::parse(held.credential.attributes.text(Attribute::Scopes));
         let principal = Principal {
             person: holder.person,
             epoch: holder.epoch.max(newest(holder.person)),
@@ -282,7 +282,7 @@ impl Auth {
     ///
     /// # Errors
     /// See [`Auth::check`].
-    pub async fn onlooker(&self, token: &str, host: &str) -> Result<Principal, Status> {
+    pub async fn admit_stale_operator(&self, token: &str, host: &str) -> Result<Principal, Status> {
         if self.own.present(token, host).await.is_some() {
             // Only the cluster can resolve its own tokens, so they need a fresh directory.
             self.directory.check_fresh()?;
@@ -295,7 +295,7 @@ impl Auth {
         }
         let (epoch, not_before_s) = known.as_ref().map_or((0, 0), |known| (known.epoch, known.not_before_s));
         let principal = Principal {
-            person: known.map_or(SOMEBODY, |known| known.person),
+            person: known.map_or(UNKNOWN_OPERATOR, |known| known.person),
             epoch,
             operator: false,
             issuer: checked.issuer,
@@ -336,14 +336,14 @@ impl Auth {
     ///
     /// # Errors
     /// Fails if the token is malformed, or is not signed by a trusted key.
-    pub(crate) async fn signed(&self, token: &str, host: &str) -> Result<Claims, TokenError> {
-        self.keys.verify(&Unverified::read(token)?, host).await
+    pub(crate) async fn verify_signature(&self, token: &str, host: &str) -> Result<Claims, TokenError> {
+        self.keys.verify(&Unverified::parse(token)?, host).await
     }
 
     /// Like [`Self::verify_signature`], for a token that may be opaque or from another issuer. Such a token yields
     /// `None`, and triggers no reload of keys.
-    pub(crate) async fn signed_by(&self, issuer: &str, token: &str) -> Option<Claims> {
-        let unverified = Unverified::read(token).ok()?;
+    pub(crate) async fn verify_if_issued_by(&self, issuer: &str, token: &str) -> Option<Claims> {
+        let unverified = Unverified::parse(token).ok()?;
         if unverified.claims().ok()?.text("iss") != Some(issuer) {
             return None;
         }
@@ -352,10 +352,10 @@ impl Auth {
 
     /// Checks a token's signature and claims.
     async fn verify(&self, token: &str, host: &str) -> Result<Checked, TokenError> {
-        let unverified = Unverified::read(token)?;
+        let unverified = Unverified::parse(token)?;
         let claims = self.keys.verify(&unverified, host).await?;
         claims.check_purpose(&unverified.kind)?;
-        claims.check(&self.wanted, self.clock.now_us())
+        claims.check(&self.rules, self.clock.now_us())
     }
 
     async fn resolve(&self, checked: &Checked, upstream: &Upstream) -> Result<CachedPerson, Status> {
@@ -364,19 +364,24 @@ impl Auth {
         // Skip the cache if the user's tokens were revoked since: the user may have left, or have another role.
         if let Some(known) = known.filter(|known| known.epoch >= newest(known.person)) {
             let now_s = self.clock.now_us().div_euclid(1_000_000);
-            if !checked.operator || known.operator || known.denied || known.told_s > now_s - CLAIM_CHECKED_S {
+            if !checked.operator || known.operator || known.denied || known.fetched_s > now_s - CLAIM_CHECK_INTERVAL_S {
                 return Ok(known);
             }
         }
-        let mut known = self.ask(checked, false, upstream).await?;
+        let mut known = self.fetch_person(checked, false, upstream).await?;
         if known.epoch < newest(known.person) {
-            known = self.ask(checked, true, upstream).await?;
+            known = self.fetch_person(checked, true, upstream).await?;
         }
         self.people.put(&checked.subject, known);
         Ok(known)
     }
 
-    async fn ask(&self, checked: &Checked, confirmed: bool, upstream: &Upstream) -> Result<CachedPerson, Status> {
+    async fn fetch_person(
+        &self,
+        checked: &Checked,
+        confirmed: bool,
+        upstream: &Upstream,
+    ) -> Result<CachedPerson, Status> {
         let call = Call::ResolvePerson(ResolvePerson {
             issuer: checked.issuer.to_string(),
             subject: checked.subject.clone(),
@@ -386,7 +391,7 @@ impl Auth {
             site: upstream.site().to_owned(),
         });
         let Outcome::Person(view) = upstream.call(None, Target::Meta, call).await? else {
-            return Err(refuse::wrong_answer().into_status());
+            return Err(refuse::unexpected_response().into_status());
         };
         let holder = Holder::read(&view)?;
         holder.check_active()?;
@@ -395,18 +400,18 @@ impl Auth {
         let (operator, claimed_s) = (known.has(Attribute::Operator), known.number(Attribute::Claimed).unwrap_or(0));
         let denied = claimed_s < 0;
         if checked.operator && !operator && !denied {
-            self.note_claim(&holder, claimed_s, upstream).await;
+            self.record_operator_claim(&holder, claimed_s, upstream).await;
         }
         let Holder { person, epoch, notice, .. } = holder;
-        let told_s = self.clock.now_us().div_euclid(1_000_000);
-        Ok(CachedPerson { person, epoch, not_before_s: view.not_before_s, operator, denied, notice, told_s })
+        let fetched_s = self.clock.now_us().div_euclid(1_000_000);
+        Ok(CachedPerson { person, epoch, not_before_s: view.not_before_s, operator, denied, notice, fetched_s })
     }
 
     /// Records, at most once a month, that the identity provider makes this user an operator, so that a single other
     /// operator cannot lock the user out.
-    async fn note_claim(&self, holder: &Holder, noted_s: i64, upstream: &Upstream) {
+    async fn record_operator_claim(&self, holder: &Holder, noted_s: i64, upstream: &Upstream) {
         let now_s = self.clock.now_us().div_euclid(1_000_000);
-        if noted_s > now_s - CLAIM_NOTED_S {
+        if noted_s > now_s - CLAIM_REFRESH_S {
             return;
         }
         let mut changes = Attributes::default();

@@ -16,13 +16,13 @@ use crate::accounts::{HeldCredential, PageToken, Secret, credential};
 
 /// A parsed cluster-issued token that has not been looked up yet.
 pub struct Token {
-    what: What,
+    kind: TokenKind,
     /// Limits concurrent lookups per address, since anyone can invent a token, and each unknown token costs a call to a
     /// node.
-    _place: Option<Share>,
+    _permit: Option<Share>,
 }
 
-enum What {
+enum TokenKind {
     Secret(Secret),
     Page(PageToken),
 }
@@ -35,26 +35,27 @@ type CachedCredential = (Arc<HeldCredential>, i64);
 pub(super) struct OwnTokens {
     known: Mutex<Generations<CredentialId, CachedCredential>>,
     /// Bounds the concurrent lookups of each client host.
-    askers: Shares<String>,
+    waiters: Shares<String>,
 }
 
 impl OwnTokens {
     /// Creates a cache of at most `capacity` credentials.
-    pub(super) fn new(most: usize) -> Self {
-        let known = Mutex::new(Generations::new(most));
-        Self { known, askers: Shares::new(UNKNOWN_KEYS_PER_ADDRESS) }
+    pub(super) fn new(capacity: usize) -> Self {
+        let known = Mutex::new(Generations::new(capacity));
+        Self { known, waiters: Shares::new(UNKNOWN_KEYS_PER_ADDRESS) }
     }
 
     /// Parses a token, or returns `None` if it is not in the cluster's own format. An uncached token waits for a lookup
     /// slot of its `host` instead of failing, since many users may reconnect at once through one proxy.
     pub(super) async fn present(&self, text: &str, host: &str) -> Option<Result<Token, TokenError>> {
-        let what = Secret::read(text).map(What::Secret).or_else(|| PageToken::read(text).map(What::Page))?;
-        let token = Token { what, _place: None };
+        let kind =
+            Secret::parse(text).map(TokenKind::Secret).or_else(|| PageToken::parse(text).map(TokenKind::Page))?;
+        let token = Token { kind, _permit: None };
         if self.lock().get(&token.id()).is_some() {
             return Some(Ok(token));
         }
-        let place = self.askers.wait(host.to_owned(), Instant::now() + CALL_TIMEOUT).await;
-        Some(place.map(|place| Token { _place: Some(place), ..token }).ok_or(TokenError::TooManyUnknown))
+        let permit = self.waiters.wait(host.to_owned(), Instant::now() + CALL_TIMEOUT).await;
+        Some(permit.map(|permit| Token { _permit: Some(permit), ..token }).ok_or(TokenError::TooManyUnknown))
     }
 
     /// Looks up a token's credential. `newest` returns a user's highest epoch known to this router.
@@ -65,17 +66,17 @@ impl OwnTokens {
         newest: impl Fn(PersonId) -> u64,
         upstream: &Upstream,
     ) -> Result<Option<Arc<HeldCredential>>, Status> {
-        let is_new =
+        let is_current =
             |held: &HeldCredential| held.holder.as_ref().is_none_or(|holder| holder.epoch >= newest(holder.person));
-        let known = self.lock().get(&token.id()).filter(|(held, told_s)| {
+        let known = self.lock().get(&token.id()).filter(|(held, fetched_s)| {
             // A negative age means that the clock was set back; the entry then counts as stale.
-            (0..CREDENTIAL_TRUST_S).contains(&(now_s - told_s)) && is_new(held)
+            (0..CREDENTIAL_TRUST_S).contains(&(now_s - fetched_s)) && is_current(held)
         });
         if let Some((held, _)) = known {
             return Ok(Some(held));
         }
         let mut found = credential(upstream, token.id(), false).await?;
-        if found.as_ref().is_some_and(|held| !is_new(held)) {
+        if found.as_ref().is_some_and(|held| !is_current(held)) {
             found = credential(upstream, token.id(), true).await?;
         }
         let Some(held) = found.map(Arc::new) else { return Ok(None) };
@@ -91,9 +92,9 @@ impl OwnTokens {
 impl Token {
     /// The id of the credential that the token claims to belong to.
     pub(super) fn id(&self) -> CredentialId {
-        match &self.what {
-            What::Secret(secret) => secret.id(),
-            What::Page(token) => token.id(),
+        match &self.kind {
+            TokenKind::Secret(secret) => secret.id(),
+            TokenKind::Page(token) => token.id(),
         }
     }
 
@@ -103,12 +104,12 @@ impl Token {
     /// Fails if the token does not belong to this credential, or has expired.
     pub(super) fn check(&self, held: &HeldCredential, now_s: i64) -> Result<i64, TokenError> {
         let (credential, ends_s) = (&held.credential, held.credential.expires_s());
-        let (good, expires_s) = match &self.what {
-            What::Secret(secret) => {
+        let (good, expires_s) = match &self.kind {
+            TokenKind::Secret(secret) => {
                 let same = credential.attributes.get(Attribute::SecretHash) == secret.hash();
                 (same && credential.kind == CredentialKind::Token, ends_s)
             }
-            What::Page(token) => {
+            TokenKind::Page(token) => {
                 let same = token.is_signed_by(credential.attributes.get(Attribute::PageKey));
                 (same && credential.kind == CredentialKind::Browser, ends_s.min(token.expires_s()))
             }
@@ -139,13 +140,15 @@ mod tests {
     }
 
     async fn presented(text: &str) -> Token {
-        let Some(Ok(token)) = OwnTokens::new(8).present(text, "here").await else { panic!("{text} should parse as a token") };
+        let Some(Ok(token)) = OwnTokens::new(8).present(text, "here").await else {
+            panic!("{text} should parse as a token")
+        };
         token
     }
 
     #[tokio::test]
     async fn token_is_valid_only_for_its_credential_until_expiry() {
-        let (secret, other) = (Secret::draw(&OsEntropy), Secret::draw(&OsEntropy));
+        let (secret, other) = (Secret::generate(&OsEntropy), Secret::generate(&OsEntropy));
         let (browser, script) = (held(&secret, CredentialKind::Browser), held(&secret, CredentialKind::Token));
         let token = presented(&secret.text()).await;
         assert_eq!((token.check(&script, 999), token.check(&script, 1_000)), (Ok(1_000), Err(TokenError::Expired)));

@@ -19,7 +19,7 @@ pub(super) struct CachedPerson {
     /// The newest notice version that the user has accepted.
     pub(super) notice: u64,
     /// When this entry was fetched from `meta`, in Unix seconds.
-    pub(super) told_s: i64,
+    pub(super) fetched_s: i64,
 }
 
 /// Users by subject. The subject is a sufficient key, since a router accepts tokens from only one issuer.
@@ -28,8 +28,8 @@ pub(super) struct PersonCache(Mutex<Generations<Box<str>, CachedPerson>>);
 
 impl PersonCache {
     /// Creates a cache of at most `capacity` users.
-    pub(super) fn new(most: usize) -> Self {
-        Self(Mutex::new(Generations::new(most)))
+    pub(super) fn new(capacity: usize) -> Self {
+        Self(Mutex::new(Generations::new(capacity)))
     }
 
     pub(super) fn get(&self, subject: &str) -> Option<CachedPerson> {

@@ -4,7 +4,7 @@ use serde_json::{Map, Value};
 
 /// Claims that OAuth defines as space-separated lists (RFC 6749). Others are compared whole, so that the role `machine
 /// operator` does not match `operator`.
-const SPACED: [&str; 2] = ["scope", "scp"];
+const SPACE_SEPARATED: [&str; 2] = ["scope", "scp"];
 
 /// The claim that identifies operators, and the values that mark one.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -17,17 +17,17 @@ pub struct OperatorRule {
 
 impl OperatorRule {
     /// Whether the claim is present.
-    pub(super) fn is_told(&self, claims: &Map<String, Value>) -> bool {
+    pub(super) fn is_present(&self, claims: &Map<String, Value>) -> bool {
         find(claims, &self.claim).is_some()
     }
 
     /// Returns whether the holder of these claims is an operator. A missing claim, or a claim in an unknown format,
     /// gives false.
-    pub(super) fn holds(&self, claims: &Map<String, Value>) -> bool {
+    pub(super) fn matches(&self, claims: &Map<String, Value>) -> bool {
         let Some((name, found)) = find(claims, &self.claim) else { return false };
         let wanted = |value: &str| self.values.iter().any(|operator| operator == value);
         match found {
-            Value::String(text) if SPACED.contains(&name) => text.split_ascii_whitespace().any(wanted),
+            Value::String(text) if SPACE_SEPARATED.contains(&name) => text.split_ascii_whitespace().any(wanted),
             Value::Array(values) => values.iter().filter_map(value).any(wanted),
             one => value(one).is_some_and(wanted),
         }
@@ -83,7 +83,7 @@ mod tests {
         for (claim, claims, wanted) in cases {
             let rule =
                 OperatorRule { claim: claim.to_owned(), values: vec!["admin".to_owned(), "operator".to_owned()] };
-            assert_eq!(rule.holds(claims.as_object().unwrap()), wanted, "{claim} of {claims}");
+            assert_eq!(rule.matches(claims.as_object().unwrap()), wanted, "{claim} of {claims}");
         }
     }
 }

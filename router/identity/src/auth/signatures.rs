@@ -25,12 +25,12 @@ pub(super) struct Signatures(Mutex<Generations<Fingerprint, ()>>);
 
 impl Signatures {
     /// Creates a cache of at most `capacity` signatures.
-    pub(super) fn new(most: usize) -> Self {
-        Self(Mutex::new(Generations::new(most)))
+    pub(super) fn new(capacity: usize) -> Self {
+        Self(Mutex::new(Generations::new(capacity)))
     }
 
     /// Returns whether the key signed the token. Calls `verify`, unless an earlier success is cached.
-    pub(super) fn is_good(&self, key: &Fingerprint, token: &str, verify: impl FnOnce() -> bool) -> bool {
+    pub(super) fn is_valid(&self, key: &Fingerprint, token: &str, verify: impl FnOnce() -> bool) -> bool {
         let both = fingerprint(&[key, token.as_bytes()]);
         if self.lock().get(&both).is_some() {
             return true;
@@ -54,10 +54,10 @@ mod tests {
     #[test]
     fn only_valid_signatures_are_cached_per_key_and_token() {
         let signatures = Signatures::new(8);
-        assert!(!signatures.is_good(&[1; 32], "a", || false));
-        assert!(!signatures.is_good(&[1; 32], "a", || false));
-        assert!(signatures.is_good(&[1; 32], "a", || true));
-        assert!(signatures.is_good(&[1; 32], "a", || panic!("a cached signature must not be verified again")));
-        assert!(!signatures.is_good(&[2; 32], "a", || false) && !signatures.is_good(&[1; 32], "b", || false));
+        assert!(!signatures.is_valid(&[1; 32], "a", || false));
+        assert!(!signatures.is_valid(&[1; 32], "a", || false));
+        assert!(signatures.is_valid(&[1; 32], "a", || true));
+        assert!(signatures.is_valid(&[1; 32], "a", || panic!("a cached signature must not be verified again")));
+        assert!(!signatures.is_valid(&[2; 32], "a", || false) && !signatures.is_valid(&[1; 32], "b", || false));
     }
 }

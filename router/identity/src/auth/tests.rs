@@ -100,15 +100,15 @@ fn with(change: &Value) -> Value {
     claims
 }
 
-struct Checks {
+struct Fixture {
     auth: Auth,
     clock: Arc<ManualClock>,
     dir: TempDir,
 }
 
-impl Checks {
+impl Fixture {
     /// Creates an `Auth` that reads these keys from a file.
-    async fn by(keys: Value) -> Self {
+    async fn with_keys(keys: Value) -> Self {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("jwks.json");
         std::fs::write(&path, json!({ "keys": keys }).to_string()).unwrap();
@@ -135,7 +135,7 @@ impl Checks {
         let changed = std::fs::metadata(&path).unwrap().modified().unwrap();
         std::fs::write(&path, text).unwrap();
         std::fs::File::options().write(true).open(&path).unwrap().set_modified(changed).unwrap();
-        self.auth.keys.forget_when_asked().await;
+        self.auth.keys.reset_rate_limit().await;
     }
 }
 
@@ -157,9 +157,9 @@ async fn rsa_ecdsa_and_ed25519_tokens_are_accepted() {
         (key["alg"], key["use"], key["x5c"]) = (signer.alg.into(), "sig".into(), json!(["MII"]));
     }
     for keys in [plain, named] {
-        let checks = Checks::by(keys.into()).await;
+        let fixture = Fixture::with_keys(keys.into()).await;
         for signer in &signers {
-            let checked = checks
+            let checked = fixture
                 .auth
                 .verify(&signer.sign(&claims()), "here")
                 .await
@@ -195,10 +195,13 @@ async fn encryption_short_and_malformed_keys_are_skipped() {
         json!("nonsense"),
     ];
     let keys = odd.iter().cloned().chain([good.public.clone()]).collect::<Vec<_>>();
-    let checks = Checks::by(keys.into()).await;
-    assert!(checks.auth.verify(&good.sign(&claims()), "here").await.is_ok(), "unusable keys do not invalidate the set");
+    let fixture = Fixture::with_keys(keys.into()).await;
+    assert!(
+        fixture.auth.verify(&good.sign(&claims()), "here").await.is_ok(),
+        "unusable keys do not invalidate the set"
+    );
     for signer in [&enc, &ops, &oaep] {
-        assert_eq!(checks.error(&signer.sign(&claims())).await, Some(TokenError::UnknownKey), "{}", signer.kid);
+        assert_eq!(fixture.error(&signer.sign(&claims())).await, Some(TokenError::UnknownKey), "{}", signer.kid);
     }
     let none = KeySet::read("here", json!({ "keys": odd }).to_string().as_bytes()).err().unwrap().to_string();
     assert!(none.contains("here") && none.contains("2,048 bit"), "{none}");
@@ -214,24 +217,24 @@ async fn key_without_id_is_used_only_if_unambiguous() {
         key
     };
     let bare = |signer: &Signer| signer.sign_under(&json!({"alg": signer.alg}), &claims());
-    let checks = Checks::by(json!([nameless(&rsa), nameless(&es), ed.public])).await;
+    let fixture = Fixture::with_keys(json!([nameless(&rsa), nameless(&es), ed.public])).await;
     for token in [rsa.sign(&claims()), bare(&rsa), bare(&es), bare(&ed), ed.sign(&claims())] {
-        assert!(checks.auth.verify(&token, "here").await.is_ok());
+        assert!(fixture.auth.verify(&token, "here").await.is_ok());
     }
     let another = Signer::rsa("RS256", "a");
-    assert_eq!(checks.error(&bare(&another)).await, Some(TokenError::UnknownKey), "the signing key may be new");
+    assert_eq!(fixture.error(&bare(&another)).await, Some(TokenError::UnknownKey), "the signing key may be new");
     // The provider rotates its only key. The new key is found, although neither it nor the token has an id.
-    checks.change(&json!({"keys": [nameless(&another)]}).to_string()).await;
-    assert!(checks.auth.verify(&bare(&another), "here").await.is_ok());
-    let checks = Checks::by(json!([nameless(&rsa), nameless(&another)])).await;
-    assert_eq!(checks.error(&bare(&rsa)).await, Some(TokenError::UnknownKey), "two keys match");
+    fixture.change(&json!({"keys": [nameless(&another)]}).to_string()).await;
+    assert!(fixture.auth.verify(&bare(&another), "here").await.is_ok());
+    let fixture = Fixture::with_keys(json!([nameless(&rsa), nameless(&another)])).await;
+    assert_eq!(fixture.error(&bare(&rsa)).await, Some(TokenError::UnknownKey), "two keys match");
 }
 
 // Promise tokens-are-checked.
 #[tokio::test]
 async fn invalid_required_claim_is_rejected_with_a_specific_error() {
     let signer = Signer::ed25519("ed");
-    let checks = Checks::by(json!([signer.public])).await;
+    let fixture = Fixture::with_keys(json!([signer.public])).await;
     let cases = [
         (json!({"exp": NOW_S}), "expired"),
         (json!({"exp": "-"}), "`exp`"),
@@ -250,11 +253,11 @@ async fn invalid_required_claim_is_rejected_with_a_specific_error() {
         (json!({"iat": NOW_S + 6}), "not valid yet"),
     ];
     for (change, wanted) in cases {
-        let error = checks.error(&signer.sign(&with(&change))).await.expect("not admitted").to_string();
+        let error = fixture.error(&signer.sign(&with(&change))).await.expect("not admitted").to_string();
         assert!(error.contains(wanted), "{change}: {error}");
     }
     let early = with(&json!({"nbf": NOW_S + 5}));
-    assert!(checks.auth.verify(&signer.sign(&early), "here").await.is_ok(), "a small clock skew is tolerated");
+    assert!(fixture.auth.verify(&signer.sign(&early), "here").await.is_ok(), "a small clock skew is tolerated");
 }
 
 // Promise tokens-are-checked: A malformed optional claim does not reject a token, and operators are recognised in each
@@ -262,41 +265,41 @@ async fn invalid_required_claim_is_rejected_with_a_specific_error() {
 #[tokio::test]
 async fn malformed_optional_claim_does_not_reject_the_token() {
     let signer = Signer::ed25519("ed");
-    let checks = Checks::by(json!([signer.public])).await;
+    let fixture = Fixture::with_keys(json!([signer.public])).await;
     let odd =
         [json!(null), json!("staff"), json!(7), json!({"a": [1]}), json!([{"b": null}, 3]), json!("x".repeat(300))];
     for claim in ["roles", "jti", "groups", "scope", "realm_access"] {
         for value in &odd {
             let token = signer.sign(&with(&json!({"roles": "-", "jti": "-", claim: value})));
             let checked =
-                checks.auth.verify(&token, "here").await.unwrap_or_else(|error| panic!("{claim} {value}: {error}"));
+                fixture.auth.verify(&token, "here").await.unwrap_or_else(|error| panic!("{claim} {value}: {error}"));
             assert!(!checked.operator);
             assert_eq!(checked.token_id.as_deref(), value.as_str().filter(|id| claim == "jti" && id.len() <= 256));
         }
     }
     let several = with(&json!({"aud": ["other", 3, "hansard"], "nbf": null}));
-    assert!(checks.auth.verify(&signer.sign(&several), "here").await.is_ok());
+    assert!(fixture.auth.verify(&signer.sign(&several), "here").await.is_ok());
 }
 
 #[tokio::test]
 async fn forged_and_malformed_tokens_are_rejected() {
     let (signer, other) = (Signer::ed25519("ed"), Signer::ed25519("ed"));
     let rsa = Signer::rsa("RS256", "rsa");
-    let checks = Checks::by(json!([signer.public, rsa.public])).await;
-    assert_eq!(checks.error(&other.sign(&claims())).await, Some(TokenError::Forged));
-    assert_eq!(checks.error(&Signer::ed25519("new").sign(&claims())).await, Some(TokenError::UnknownKey));
-    assert_eq!(checks.error(&Signer::ecdsa("ES256", "ed").sign(&claims())).await, Some(TokenError::Forged));
+    let fixture = Fixture::with_keys(json!([signer.public, rsa.public])).await;
+    assert_eq!(fixture.error(&other.sign(&claims())).await, Some(TokenError::Forged));
+    assert_eq!(fixture.error(&Signer::ed25519("new").sign(&claims())).await, Some(TokenError::UnknownKey));
+    assert_eq!(fixture.error(&Signer::ecdsa("ES256", "ed").sign(&claims())).await, Some(TokenError::Forged));
 
     let good = signer.sign(&claims());
     let parts: Vec<&str> = good.split('.').collect();
     let raised = BASE64URL_NOPAD.encode(with(&json!({"sub": "root"})).to_string().as_bytes());
-    assert_eq!(checks.error(&format!("{}.{raised}.{}", parts[0], parts[2])).await, Some(TokenError::Forged));
+    assert_eq!(fixture.error(&format!("{}.{raised}.{}", parts[0], parts[2])).await, Some(TokenError::Forged));
     for token in ["x", "", "a.b.c", &format!("{}.{}", parts[0], parts[1]), &format!("{good}.x.y")] {
-        assert_eq!(checks.error(token).await, Some(TokenError::Malformed), "{token}");
+        assert_eq!(fixture.error(token).await, Some(TokenError::Malformed), "{token}");
     }
     for alg in ["none", "HS256", "RS512", "rs256", ""] {
         let token = signer.sign_under(&json!({"alg": alg, "kid": "ed"}), &claims());
-        assert_eq!(checks.error(&token).await, Some(TokenError::Algorithm), "{alg}");
+        assert_eq!(fixture.error(&token).await, Some(TokenError::Algorithm), "{alg}");
     }
     // Algorithm confusion: an HMAC keyed with the public key, in a token whose header names a public-key algorithm.
     let secret = serde_json::to_vec(&rsa.public).unwrap();
@@ -306,9 +309,9 @@ async fn forged_and_malformed_tokens_are_rejected() {
         jsonwebtoken::Algorithm::HS256,
     );
     let confused = format!("{}.{}.{}", parts[0], parts[1], hmac.unwrap());
-    assert_eq!(checks.error(&confused).await, Some(TokenError::Forged));
+    assert_eq!(fixture.error(&confused).await, Some(TokenError::Forged));
     let critical = signer.sign_under(&json!({"alg": "EdDSA", "kid": "ed", "crit": ["exp"], "exp": 1}), &claims());
-    assert_eq!(checks.error(&critical).await, Some(TokenError::Critical));
+    assert_eq!(fixture.error(&critical).await, Some(TokenError::Critical));
 }
 
 // Promise tokens-are-checked: Keys and certificates are reloaded by content, regardless of file modification times.
@@ -316,15 +319,15 @@ async fn forged_and_malformed_tokens_are_rejected() {
 #[tokio::test]
 async fn key_file_is_reloaded_despite_unchanged_modification_time() {
     let (old, new) = (Signer::ed25519("old"), Signer::ed25519("new"));
-    let checks = Checks::by(json!([old.public])).await;
-    assert_eq!(checks.error(&new.sign(&claims())).await, Some(TokenError::UnknownKey));
+    let fixture = Fixture::with_keys(json!([old.public])).await;
+    assert_eq!(fixture.error(&new.sign(&claims())).await, Some(TokenError::UnknownKey));
     // The new file has the same length and modification time.
-    checks.change(&json!({"keys": [new.public]}).to_string()).await;
-    assert!(checks.auth.verify(&new.sign(&claims()), "here").await.is_ok());
-    checks.change("half a fi").await;
-    assert!(checks.error(&old.sign(&claims())).await.is_some());
+    fixture.change(&json!({"keys": [new.public]}).to_string()).await;
+    assert!(fixture.auth.verify(&new.sign(&claims()), "here").await.is_ok());
+    fixture.change("half a fi").await;
+    assert!(fixture.error(&old.sign(&claims())).await.is_some());
     assert!(
-        checks.auth.verify(&new.sign(&claims()), "here").await.is_ok(),
+        fixture.auth.verify(&new.sign(&claims()), "here").await.is_ok(),
         "a broken file leaves the keys as they are"
     );
 }
@@ -333,37 +336,37 @@ async fn key_file_is_reloaded_despite_unchanged_modification_time() {
 #[tokio::test]
 async fn keys_expire_after_a_day_without_successful_reload() {
     let signer = Signer::ed25519("ed");
-    let checks = Checks::by(json!([signer.public])).await;
+    let fixture = Fixture::with_keys(json!([signer.public])).await;
     let token = signer.sign(&with(&json!({"exp": NOW_S + 1_000_000})));
-    checks.change("nothing").await;
-    checks.clock.advance(86_399 * 1_000_000);
-    assert!(checks.auth.verify(&token, "here").await.is_ok());
-    checks.clock.advance(1_000_000);
-    assert_eq!(checks.error(&token).await, Some(TokenError::UnknownKey));
-    checks.change(&json!({"keys": [signer.public]}).to_string()).await;
-    assert!(checks.auth.verify(&token, "here").await.is_ok(), "keys received again");
+    fixture.change("nothing").await;
+    fixture.clock.advance(86_399 * 1_000_000);
+    assert!(fixture.auth.verify(&token, "here").await.is_ok());
+    fixture.clock.advance(1_000_000);
+    assert_eq!(fixture.error(&token).await, Some(TokenError::UnknownKey));
+    fixture.change(&json!({"keys": [signer.public]}).to_string()).await;
+    assert!(fixture.auth.verify(&token, "here").await.is_ok(), "keys received again");
 }
 
 // Promise tokens-are-checked.
 #[tokio::test]
 async fn cached_token_is_rejected_after_expiry_or_key_change() {
     let (signer, next) = (Signer::ed25519("ed"), Signer::ed25519("ed"));
-    let checks = Checks::by(json!([signer.public])).await;
+    let fixture = Fixture::with_keys(json!([signer.public])).await;
     let (brief, long) = (signer.sign(&claims()), signer.sign(&with(&json!({"exp": NOW_S + 600}))));
-    assert_eq!((checks.error(&brief).await, checks.error(&long).await), (None, None));
-    checks.clock.advance(60 * 1_000_000);
-    assert_eq!((checks.error(&brief).await, checks.error(&long).await), (Some(TokenError::Expired), None));
+    assert_eq!((fixture.error(&brief).await, fixture.error(&long).await), (None, None));
+    fixture.clock.advance(60 * 1_000_000);
+    assert_eq!((fixture.error(&brief).await, fixture.error(&long).await), (Some(TokenError::Expired), None));
     // Another key with the same id replaces the signing key.
-    checks.change(&json!({"keys": [next.public]}).to_string()).await;
-    checks.auth.keys.start().await.unwrap();
-    assert_eq!(checks.error(&long).await, Some(TokenError::Forged));
+    fixture.change(&json!({"keys": [next.public]}).to_string()).await;
+    fixture.auth.keys.start().await.unwrap();
+    assert_eq!(fixture.error(&long).await, Some(TokenError::Forged));
 }
 
 // Promise revoked-within-a-second.
 #[tokio::test]
 async fn tokens_are_revoked_by_user_and_by_token_id() {
     use hansard_proto::cluster::v1 as edge;
-    let Checks { auth, clock, .. } = Checks::by(json!([Signer::ed25519("ed").public])).await;
+    let Fixture { auth, clock, .. } = Fixture::with_keys(json!([Signer::ed25519("ed").public])).await;
     let person = PersonId::from_bytes([3; 16]);
     let issued = |issued_s, epoch| Principal {
         person,
@@ -388,18 +391,26 @@ async fn tokens_are_revoked_by_user_and_by_token_id() {
     auth.directory.merge(edge::Directory { revoked: vec![by_person], ..edge::Directory::default() });
     let valid_from_s = NOW_S + 1 + TOKEN_LEEWAY_S;
     let until = TokenError::RevokedUntil { valid_from_s, now_s: NOW_S };
-    let told = until.clone().into_status();
-    assert!(told.message.contains("2027-01-15T08:00:06Z"), "{}", told.message);
-    assert_eq!(hansard_proto::status::retry_after(&told), Some(std::time::Duration::from_secs(6)));
+    let status = until.clone().into_status();
+    assert!(status.message.contains("2027-01-15T08:00:06Z"), "{}", status.message);
+    assert_eq!(hansard_proto::status::retry_after(&status), Some(std::time::Duration::from_secs(6)));
     // Two tokens: one issued before the revocation by a clock with the maximum tolerated skew, and one issued a second
     // after it by an accurate clock.
     for issued_s in [NOW_S + TOKEN_LEEWAY_S, NOW_S + 2] {
         assert_eq!(auth.check_revoked(&issued(issued_s, 1), 0), Err(until.clone()));
     }
     clock.advance((1 + TOKEN_LEEWAY_S) * 1_000_000);
-    assert_eq!(auth.check_revoked(&issued(valid_from_s - 1, 1), 0), Err(TokenError::Revoked), "an earlier token stays revoked");
+    assert_eq!(
+        auth.check_revoked(&issued(valid_from_s - 1, 1), 0),
+        Err(TokenError::Revoked),
+        "an earlier token stays revoked"
+    );
     assert!(auth.check_revoked(&issued(valid_from_s, 1), 0).is_ok());
-    assert_eq!(auth.check_revoked(&issued(valid_from_s, 0), 0), Err(TokenError::Revoked), "admitted before the revocation");
+    assert_eq!(
+        auth.check_revoked(&issued(valid_from_s, 0), 0),
+        Err(TokenError::Revoked),
+        "admitted before the revocation"
+    );
     let by_id = edge::Revocation { token_id: "t1".into(), ..edge::Revocation::default() };
     auth.directory.merge(edge::Directory { revoked: vec![by_id], ..edge::Directory::default() });
     assert_eq!(auth.check_revoked(&issued(valid_from_s, 1), 0), Err(TokenError::Revoked));
@@ -410,12 +421,12 @@ async fn backdated_entra_id_token_gets_its_real_issue_time() {
     // As measured in keycloakify/oidc-spa#162, `iat` and `nbf` are five minutes before the real issue time, and the
     // token is then valid for an hour or more.
     let (signer, issuer) = (Signer::ed25519("ed"), "https://login.microsoftonline.com/7d4c/v2.0");
-    let mut checks = Checks::by(json!([signer.public])).await;
-    checks.auth.wanted.issuer = issuer.to_owned();
+    let mut fixture = Fixture::with_keys(json!([signer.public])).await;
+    fixture.auth.rules.issuer = issuer.to_owned();
     let issued_s = async |back_s: i64, life_s: i64| {
-        let said_s = NOW_S - back_s;
-        let change = json!({"iss": issuer, "iat": said_s, "nbf": said_s, "exp": said_s + life_s});
-        checks.auth.verify(&signer.sign(&with(&change)), "here").await.unwrap().issued_s - NOW_S
+        let claimed_s = NOW_S - back_s;
+        let change = json!({"iss": issuer, "iat": claimed_s, "nbf": claimed_s, "exp": claimed_s + life_s});
+        fixture.auth.verify(&signer.sign(&with(&change)), "here").await.unwrap().issued_s - NOW_S
     };
     assert_eq!(issued_s(300, 3_900).await, 0);
     assert_eq!(issued_s(400, 5_700).await, -100);
@@ -426,10 +437,10 @@ async fn backdated_entra_id_token_gets_its_real_issue_time() {
 #[tokio::test]
 async fn id_and_logout_tokens_are_rejected_for_api_calls() {
     let signer = Signer::ed25519("ed");
-    let checks = Checks::by(json!([signer.public])).await;
+    let fixture = Fixture::with_keys(json!([signer.public])).await;
     let tried = async |kind: &str, change: Value| {
         let header = json!({"alg": signer.alg, "kid": signer.kid, "typ": kind});
-        checks.auth.verify(&signer.sign_under(&header, &with(&change)), "here").await.err()
+        fixture.auth.verify(&signer.sign_under(&header, &with(&change)), "here").await.err()
     };
     for (kind, good) in [
         ("JWT", json!({})),

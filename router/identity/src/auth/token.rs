@@ -27,7 +27,7 @@ impl<'a> Unverified<'a> {
     ///
     /// # Errors
     /// Fails if the text is not a signed JWT, or uses an unsupported algorithm or critical extension.
-    pub fn read(text: &'a str) -> Result<Self, TokenError> {
+    pub fn parse(text: &'a str) -> Result<Self, TokenError> {
         let (signed, signature) = text.rsplit_once('.').ok_or(TokenError::Malformed)?;
         // Encrypted tokens have five parts.
         let (header, claims) =

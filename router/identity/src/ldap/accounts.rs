@@ -8,30 +8,30 @@ use hansard_proto::rpc::Status;
 use hansard_proto::status;
 use hansard_router_base::principal::Principal;
 use hansard_router_base::reason;
-use hansard_router_base::refuse::wrong_answer;
+use hansard_router_base::refuse::unexpected_response;
 use tonic::Code;
 
 use crate::accounts::{Holder, truncate};
 use crate::context::Identity;
 
 /// The maximum number of attempts for a change that conflicts with concurrent changes.
-const TRIES: usize = 5;
+const MAX_ATTEMPTS: usize = 5;
 /// The value of [`Attribute::Ldap`] for a user who is in the directory.
-pub(super) const THERE: &str = "there";
+pub(super) const PRESENT: &str = "there";
 /// The value of [`Attribute::Ldap`] for a user whom the directory has locked out. The directory may readmit such a
 /// user, but not a user whom an operator has locked out.
-const OUT: &str = "out";
+const DEACTIVATED: &str = "out";
 
 /// Creates or updates the account for an LDAP entry. A user already known through the identity provider or SCIM keeps
 /// their identity. With `readmits`, a lockout by the directory may be lifted.
-pub(super) async fn take_over(
+pub(super) async fn import_account(
     identity: &Identity,
-    keeper: &Principal,
+    sync_principal: &Principal,
     person: &Person,
     readmits: bool,
 ) -> Result<Holder, Status> {
     let (now_s, mut user_name) = (identity.clock.now_us().div_euclid(1_000_000), person.user_name.as_str());
-    for _ in 0..TRIES {
+    for _ in 0..MAX_ATTEMPTS {
         let known = find(identity, &person.id).await?;
         let nothing = Attributes::default();
         let account = known.as_ref().map_or(&nothing, |holder| &holder.account.attributes);
@@ -40,26 +40,29 @@ pub(super) async fn take_over(
         let action = match known {
             Some(holder) if changes.is_empty() => return Ok(holder),
             // In an isolated office, users sign in with their stored account. A later sync applies the changes.
-            Some(holder) if !readmits && identity.directory.alone().is_some() => return Ok(holder),
+            Some(holder) if !readmits && identity.directory.isolation().is_some() => return Ok(holder),
             Some(holder) => {
                 AccountAction::ChangeAccount { person: holder.person, revision: holder.account.revision, changes }
             }
             None => AccountAction::MakeAccount {
-                person: identity.directory.births().person(&person.office, PersonId::derive(keeper.person, request)),
+                person: identity
+                    .directory
+                    .home_slots()
+                    .person(&person.office, PersonId::derive(sync_principal.person, request)),
                 issuer: identity.auth.issuer().to_owned(),
                 subject: person.id.clone(),
                 attributes: changes,
             },
         };
-        match identity.accounts().change(Some(keeper), request, &action).await {
-            Ok(done) => return Holder::read(&done.person.ok_or_else(|| wrong_answer().into_status())?),
+        match identity.accounts().change(Some(sync_principal), request, &action).await {
+            Ok(done) => return Holder::read(&done.person.ok_or_else(|| unexpected_response().into_status())?),
             // An invited user already has this user name. Use the id instead: directory users sign in through LDAP,
             // whatever their user name is here.
             Err(refused) if status::has_reason(&refused, Refusal::NameTaken.reason()) && user_name != person.id => {
                 tracing::warn!("an LDAP user's name is already in use; using their id as the user name");
                 user_name = &person.id;
             }
-            Err(refused) if met_another(&refused) => {}
+            Err(refused) if is_conflict(&refused) => {}
             Err(refused) => return Err(refused),
         }
     }
@@ -72,8 +75,8 @@ pub(super) async fn take_over(
 
 /// Locks out a user who is no longer in the directory. Their messages and display name stay, and their user name is
 /// released.
-pub(super) async fn lock_out(identity: &Identity, keeper: &Principal, id: &str) -> Result<(), Status> {
-    for _ in 0..TRIES {
+pub(super) async fn lock_out(identity: &Identity, sync_principal: &Principal, id: &str) -> Result<(), Status> {
+    for _ in 0..MAX_ATTEMPTS {
         let Some(holder) = find(identity, id).await? else { return Ok(()) };
         let known = &holder.account.attributes;
         let mut changes = Attributes::default();
@@ -82,15 +85,19 @@ pub(super) async fn lock_out(identity: &Identity, keeper: &Principal, id: &str) 
         }
         if !known.has(Attribute::Inactive) {
             changes.set_flag(Attribute::Inactive, true);
-            changes.set(Attribute::Ldap, OUT);
+            changes.set(Attribute::Ldap, DEACTIVATED);
         }
         if changes.is_empty() {
             return Ok(());
         }
         let (person, revision) = (holder.person, holder.account.revision);
         let change = AccountAction::ChangeAccount { person, revision, changes };
-        match identity.accounts().change(Some(keeper), RequestId::from_bytes(identity.entropy.id()), &change).await {
-            Err(refused) if met_another(&refused) => {}
+        match identity
+            .accounts()
+            .change(Some(sync_principal), RequestId::from_bytes(identity.entropy.id()), &change)
+            .await
+        {
+            Err(refused) if is_conflict(&refused) => {}
             done => return done.map(drop),
         }
     }
@@ -101,7 +108,7 @@ pub(super) async fn lock_out(identity: &Identity, keeper: &Principal, id: &str) 
     ))
 }
 
-fn met_another(refused: &Status) -> bool {
+fn is_conflict(refused: &Status) -> bool {
     [Refusal::RevisionStale, Refusal::AccountExists].iter().any(|it| status::has_reason(refused, it.reason()))
 }
 
@@ -124,7 +131,7 @@ async fn find(identity: &Identity, id: &str) -> Result<Option<Holder>, Status> {
 /// The changes that bring the stored attributes in line with the LDAP entry.
 fn changes(person: &Person, user_name: &str, known: &Attributes, readmits: bool, now_s: i64) -> Attributes {
     let mut changes = Attributes::default();
-    let told = [
+    let synced = [
         (Attribute::UserName, user_name, 256),
         (Attribute::ExternalId, &person.id, 256),
         (Attribute::Name, &person.name, 256),
@@ -136,11 +143,11 @@ fn changes(person: &Person, user_name: &str, known: &Attributes, readmits: bool,
     ];
     // Users may edit these attributes themselves, so the directory only fills them in while they are empty.
     let language = person.language.split([',', ';']).next().unwrap_or_default();
-    let first = [(Attribute::Office, person.office.as_str(), 128), (Attribute::Locale, language, 35)];
-    let first = first.into_iter().filter(|(attribute, ..)| !known.has(*attribute));
-    for (attribute, text, most) in told.into_iter().chain(first) {
+    let defaults = [(Attribute::Office, person.office.as_str(), 128), (Attribute::Locale, language, 35)];
+    let defaults = defaults.into_iter().filter(|(attribute, ..)| !known.has(*attribute));
+    for (attribute, text, max_bytes) in synced.into_iter().chain(defaults) {
         let plain: String = text.chars().map(|letter| if letter.is_control() { ' ' } else { letter }).collect();
-        let text = truncate(plain.trim(), most).trim_end();
+        let text = truncate(plain.trim(), max_bytes).trim_end();
         if known.text(attribute) != text {
             changes.set(attribute, text);
         }
@@ -151,13 +158,13 @@ fn changes(person: &Person, user_name: &str, known: &Attributes, readmits: bool,
     let state = match (person.is_active(now_s), known.has(Attribute::Inactive), known.text(Attribute::Ldap)) {
         (false, false, _) => {
             changes.set_flag(Attribute::Inactive, true);
-            OUT
+            DEACTIVATED
         }
-        (true, true, OUT) if readmits => {
+        (true, true, DEACTIVATED) if readmits => {
             changes.set_flag(Attribute::Inactive, false);
-            THERE
+            PRESENT
         }
-        (_, _, "") => THERE,
+        (_, _, "") => PRESENT,
         (.., known) => known,
     };
     if known.text(Attribute::Ldap) != state {
@@ -188,8 +195,8 @@ mod tests {
         assert!(changes(&ann(), "ann", &known, true, 0).is_empty());
         let moved = known.changed(&Attributes::default().with(Attribute::Office, "Boston"));
         assert!(changes(&ann(), "ann", &moved, true, 0).is_empty());
-        let told = changes(&Person { title: "Boss".to_owned(), ..ann() }, "ann", &known, true, 0);
-        assert_eq!(told, Attributes::default().with(Attribute::Title, "Boss"));
+        let diff = changes(&Person { title: "Boss".to_owned(), ..ann() }, "ann", &known, true, 0);
+        assert_eq!(diff, Attributes::default().with(Attribute::Title, "Boss"));
     }
 
     // Promise directory-is-followed.
@@ -202,7 +209,7 @@ mod tests {
         assert!(changes(&ann(), "ann", &out, false, 0).is_empty(), "a lagging controller reactivates no user");
         let by_operator = known.changed(&Attributes::default().with(Attribute::Inactive, [1]));
         assert!(changes(&ann(), "ann", &by_operator, true, 0).is_empty());
-        let ended = Person { ends_s: Some(5), ..ann() };
+        let ended = Person { expires_s: Some(5), ..ann() };
         assert!(
             changes(&ended, "ann", &known, true, 4).is_empty()
                 && changes(&ended, "ann", &known, true, 5).has(Attribute::Inactive)

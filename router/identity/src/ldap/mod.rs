@@ -23,18 +23,18 @@ pub use sync::LEASE_RENEWAL;
 
 use crate::accounts::Holder;
 use crate::context::Identity;
-use crate::leavers;
+use crate::deprovision;
 
 /// The maximum number of concurrent password checks at the directory, per router.
-const CHECKS: usize = 32;
+const MAX_CONCURRENT_CHECKS: usize = 32;
 /// How long a password check may wait for a slot.
-const PATIENCE: Duration = Duration::from_secs(10);
+const CHECK_QUEUE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The client for the company's directory, with its settings.
 pub struct Ldap {
     directory: Directory,
-    every: Duration,
-    most_leavers: usize,
+    sync_interval: Duration,
+    max_deprovisioned: usize,
     /// How many wrong passwords for one account are passed to the directory before further attempts must wait.
     wrong_passwords: u32,
     checks: Semaphore,
@@ -45,9 +45,15 @@ impl Ldap {
     pub fn new(config: &LdapConfig) -> Option<Self> {
         // Invalid settings were already reported when the configuration was checked.
         let directory = config.is_set().then(|| config.directory().ok()).flatten()?;
-        let (every, most_leavers) = (Duration::from_secs(config.look_seconds.max(1)), config.most_leavers);
+        let (sync_interval, max_deprovisioned) = (Duration::from_secs(config.look_seconds.max(1)), config.most_leavers);
         let wrong_passwords = config.wrong_passwords.max(1);
-        Some(Self { directory, every, most_leavers, wrong_passwords, checks: Semaphore::new(CHECKS) })
+        Some(Self {
+            directory,
+            sync_interval,
+            max_deprovisioned,
+            wrong_passwords,
+            checks: Semaphore::new(MAX_CONCURRENT_CHECKS),
+        })
     }
 
     /// Checks a name and password against the directory. The password is never stored.
@@ -67,8 +73,9 @@ impl Ldap {
         if password.is_empty() {
             return Ok(None);
         }
-        let full = || refuse::overloaded("LDAP password checks", CHECKS);
-        let _place = timeout(PATIENCE, self.checks.acquire()).await.ok().and_then(Result::ok).ok_or_else(full)?;
+        let full = || refuse::overloaded("LDAP password checks", MAX_CONCURRENT_CHECKS);
+        let _permit =
+            timeout(CHECK_QUEUE_TIMEOUT, self.checks.acquire()).await.ok().and_then(Result::ok).ok_or_else(full)?;
         let failed = |error: DirectoryError| {
             identity.metrics.ldap_failures.inc();
             tracing::warn!(%error, "LDAP sign-in is unavailable");
@@ -80,8 +87,8 @@ impl Ldap {
         let claimant = self.directory.find(name).await.map_err(failed)?;
         // Count by account, whichever name was used. Unknown names count too, or the response would reveal which exist.
         let id = claimant.as_ref().map_or_else(|| name.to_lowercase(), |claimant| claimant.person().id.clone());
-        let (account, most) = (format!("ldap {id}"), self.wrong_passwords);
-        if let Some(wait) = identity.accounts().count_guess(&account, address, false, most).await? {
+        let (account, max_attempts) = (format!("ldap {id}"), self.wrong_passwords);
+        if let Some(wait) = identity.accounts().count_guess(&account, address, false, max_attempts).await? {
             let text =
                 "too many wrong passwords: wait before trying again, or the company directory may lock the account";
             return Err(status::retryable(Code::ResourceExhausted, reason::RATE_LIMITED, text, wait));
@@ -90,22 +97,22 @@ impl Ldap {
         match claimant.check(password).await.map_err(failed)? {
             SignIn::Refused => Ok(None),
             SignIn::MustChange => {
-                identity.accounts().count_guess(&account, address, true, most).await?;
+                identity.accounts().count_guess(&account, address, true, max_attempts).await?;
                 let text = "you must change your password first: change it where you sign in to your computer";
                 Err(refuse::unauthenticated(reason::SIGN_IN_REFUSED, text))
             }
-            SignIn::In { person, operator } => {
-                identity.accounts().count_guess(&account, address, true, most).await?;
-                let keeper = self.keeper(identity).await?;
-                Ok(Some((accounts::take_over(identity, &keeper, &person, false).await?, operator)))
+            SignIn::Accepted { person, operator } => {
+                identity.accounts().count_guess(&account, address, true, max_attempts).await?;
+                let sync_principal = self.sync_principal(identity).await?;
+                Ok(Some((accounts::import_account(identity, &sync_principal, &person, false).await?, operator)))
             }
         }
     }
 
     /// Returns the principal under which the sync changes accounts. The audit log thus attributes the changes to the
     /// directory, and an operator can stop them by locking this account out.
-    async fn keeper(&self, identity: &Identity) -> Result<Principal, Status> {
-        let (directory, holder) = leavers::directory(identity).await?;
+    async fn sync_principal(&self, identity: &Identity) -> Result<Principal, Status> {
+        let (directory, holder) = deprovision::directory_principal(identity).await?;
         holder.check_active()?;
         Ok(directory)
     }

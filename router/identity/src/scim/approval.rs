@@ -1,14 +1,14 @@
 //! Changes that a directory's token may not make without approval. An approval request is created for a second
 //! operator, and the directory is asked to retry.
 
-use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes, Deed};
+use hansard_domain::meta::accounts::{AccountAction, ApprovalAction, Attribute, Attributes};
 use hansard_domain::{PersonId, Refusal};
 use hansard_proto::cluster::v1::{self as wire, node_call::Call, node_reply::Outcome};
 use hansard_proto::convert::bytes;
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
 use hansard_router_base::directory::Target;
-use hansard_router_base::refuse::wrong_answer;
+use hansard_router_base::refuse::unexpected_response;
 use tonic::Code;
 
 use super::Scim;
@@ -23,22 +23,22 @@ impl Scim<'_> {
         changes: Attributes,
     ) -> Result<(), Status> {
         let change = AccountAction::ChangeAccount { person, revision, changes };
-        let Err(refused) = self.change(self.draw(), &change).await else { return Ok(()) };
+        let Err(refused) = self.change(self.new_request_id(), &change).await else { return Ok(()) };
         if status::has_reason(&refused, Refusal::IsOperator.reason()) {
             let what = "an operator or records officer cannot be deactivated";
-            return Err(self.ask_operators(Deed::LockOut(person), what).await);
+            return Err(self.request_approval(ApprovalAction::LockOut(person), what).await);
         }
-        Err(self.ask_if_needed(refused).await)
+        Err(self.request_approval_if_needed(refused).await)
     }
 
     /// Maps a refusal to the status for the directory. If a change of a user's sign-in name needs approval, creates the
     /// approval request.
-    pub(super) async fn ask_if_needed(&self, refused: Status) -> Status {
+    pub(super) async fn request_approval_if_needed(&self, refused: Status) -> Status {
         if !status::has_reason(&refused, Refusal::SecondPerson.reason()) {
             return refused;
         }
         let what = "the sign-in name of a user who has signed in or may have messages cannot be changed";
-        self.ask_operators(Deed::ChangeSignIns(self.who.person), what).await
+        self.request_approval(ApprovalAction::ChangeSignIns(self.who.person), what).await
     }
 
     /// Refuses an unapproved new identity for a user who has rooms but has never signed in. `meta` checks all other
@@ -61,7 +61,7 @@ impl Scim<'_> {
         let call = Call::ReadPeople(wire::ReadPeople { people: vec![bytes(person)], only_open: false });
         match self.identity.upstream.call(Some(&self.who), Target::Meta, call).await? {
             Outcome::People(page) if page.people.len() == 1 => Holder::read(&page.people[0]),
-            _ => Err(wrong_answer().into_status()),
+            _ => Err(unexpected_response().into_status()),
         }
     }
 
@@ -70,24 +70,24 @@ impl Scim<'_> {
         let who = user.principal();
         for shard in 0..self.identity.directory.shards() {
             let call = Call::FindMembership(wire::Done::default());
-            let answer = self.identity.upstream.call(Some(&who), Target::Ordinal(shard), call).await;
-            if !matches!(answer, Ok(Outcome::NextRoom(found)) if found.room.is_empty()) {
+            let response = self.identity.upstream.call(Some(&who), Target::Ordinal(shard), call).await;
+            if !matches!(response, Ok(Outcome::NextRoom(found)) if found.room.is_empty()) {
                 return true;
             }
         }
         false
     }
 
-    async fn ask_operators(&self, deed: Deed, what: &str) -> Status {
-        let waits = Refusal::SecondPerson.reason();
-        match self.change(self.draw(), &AccountAction::AskAct(deed)).await {
-            Err(refused) if !status::has_reason(&refused, waits) => refused,
+    async fn request_approval(&self, change: ApprovalAction, what: &str) -> Status {
+        let reason = Refusal::SecondPerson.reason();
+        match self.change(self.new_request_id(), &AccountAction::RequestApproval(change)).await {
+            Err(refused) if !status::has_reason(&refused, reason) => refused,
             _ => {
                 let text = format!(
                     "{what} until an operator other than this token's owner approves: see `hansard operator acts`, \
                      then try again"
                 );
-                status::new(Code::Unavailable, waits, text)
+                status::new(Code::Unavailable, reason, text)
             }
         }
     }

@@ -22,24 +22,24 @@ impl Scim<'_> {
             return Err(Refused::bad("invalidFilter", wanted));
         }
         let by = |names: &[&str]| {
-            let asked = query.filter.iter().find(|(path, _)| names.iter().any(|name| path.is(name)));
-            asked.and_then(|(_, value)| value.as_str()).map(str::to_owned)
+            let condition = query.filter.iter().find(|(path, _)| names.iter().any(|name| path.is(name)));
+            condition.and_then(|(_, value)| value.as_str()).map(str::to_owned)
         };
         let none = wire::FindAccounts::default;
         let found = if let Some(id) = by(&["id"]) {
             let people = id.parse::<PersonId>().ok().map(bytes).into_iter().collect();
-            let page = self.ask(Call::ReadPeople(wire::ReadPeople { people, only_open: false })).await?;
-            self.fitting(page, query).await?.0
+            let page = self.call_meta(Call::ReadPeople(wire::ReadPeople { people, only_open: false })).await?;
+            self.matching(page, query).await?.0
         } else if let Some(user_name) = by(&["userName"]).filter(|name| !name.is_empty()) {
-            self.all_found(wire::FindAccounts { user_name, ..none() }, query).await?
+            self.find_all(wire::FindAccounts { user_name, ..none() }, query).await?
         } else if let Some(external_id) = by(&["externalId"]).filter(|id| !id.is_empty()) {
-            self.all_found(wire::FindAccounts { external_id, ..none() }, query).await?
+            self.find_all(wire::FindAccounts { external_id, ..none() }, query).await?
         } else if let Some(address) = by(&["emails"]) {
             // Search by the local part only, since the whole company shares the domain.
-            let own = address.rsplit_once('@').map_or(address.as_str(), |(own, _)| own);
-            self.all_found(wire::FindAccounts { query: own.to_owned(), ..none() }, query).await?
+            let local_part = address.rsplit_once('@').map_or(address.as_str(), |(local_part, _)| local_part);
+            self.find_all(wire::FindAccounts { query: local_part.to_owned(), ..none() }, query).await?
         } else if let Some(words) = by(&["displayName", "name"]) {
-            self.all_found(wire::FindAccounts { query: words, ..none() }, query).await?
+            self.find_all(wire::FindAccounts { query: words, ..none() }, query).await?
         } else {
             let wanted = "users can only be filtered by userName, externalId, id, emails or displayName";
             return Err(Refused::bad("invalidFilter", wanted));
@@ -50,12 +50,12 @@ impl Scim<'_> {
     }
 
     /// Collects the matching users from all pages. If a user were omitted, the provider would create a duplicate.
-    async fn all_found(&self, wanted: wire::FindAccounts, query: &Query) -> Result<Vec<Map<String, Value>>, Refused> {
+    async fn find_all(&self, wanted: wire::FindAccounts, query: &Query) -> Result<Vec<Map<String, Value>>, Refused> {
         let (mut found, mut after) = (Vec::new(), bytes::Bytes::new());
         loop {
             let page = wire::FindAccounts { after, limit: super::MAX_COUNT, ..wanted.clone() };
-            let (fitting, next) = self.fitting(self.ask(Call::FindAccounts(page)).await?, query).await?;
-            found.extend(fitting);
+            let (matching, next) = self.matching(self.call_meta(Call::FindAccounts(page)).await?, query).await?;
+            found.extend(matching);
             after = next;
             if after.is_empty() {
                 return Ok(found);
@@ -64,11 +64,11 @@ impl Scim<'_> {
     }
 
     /// The users of a page that match the filter, and the cursor of the next page.
-    async fn fitting(&self, page: Outcome, query: &Query) -> Result<(Vec<Map<String, Value>>, bytes::Bytes), Refused> {
-        let Outcome::People(page) = page else { return Err(super::wrong_answer()) };
+    async fn matching(&self, page: Outcome, query: &Query) -> Result<(Vec<Map<String, Value>>, bytes::Bytes), Refused> {
+        let Outcome::People(page) = page else { return Err(super::unexpected_response()) };
         let found = self.users(page.people).await?;
         let all = found.iter().map(|user| user.resource(&self.base));
-        Ok((all.filter(|resource| query.fits(resource)).collect(), page.next))
+        Ok((all.filter(|resource| query.matches(resource)).collect(), page.next))
     }
 
     /// A page of all users. It resumes from a cached page boundary if there is one, and otherwise skips users from the
@@ -78,8 +78,8 @@ impl Scim<'_> {
         let mut shown = Vec::new();
         let total = loop {
             let scan = wire::ScanPeople { after, limit: super::MAX_COUNT, users: true };
-            let Outcome::People(page) = self.ask(Call::ScanPeople(scan)).await? else {
-                return Err(super::wrong_answer());
+            let Outcome::People(page) = self.call_meta(Call::ScanPeople(scan)).await? else {
+                return Err(super::unexpected_response());
             };
             after = page.next;
             for view in page.people {
@@ -93,7 +93,7 @@ impl Scim<'_> {
             }
         };
         if let Some(last) = shown.last() {
-            self.identity.page_starts.note(query.start + shown.len(), last.person.clone());
+            self.identity.page_starts.insert(query.start + shown.len(), last.person.clone());
         }
         let users = self.users(shown).await?;
         Ok(list(total, query.start, users.iter().map(|user| self.show_user(user, query)).collect()))

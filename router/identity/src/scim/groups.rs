@@ -30,8 +30,8 @@ pub(super) struct Group {
 
 impl Group {
     fn read(view: &wire::GroupView) -> Result<Self, Refused> {
-        let id = GroupId::from_slice(&view.group).map_err(|_| super::wrong_answer())?;
-        Ok(Self { id, row: Account::decode(&view.row).map_err(|_| super::wrong_answer())? })
+        let id = GroupId::from_slice(&view.group).map_err(|_| super::unexpected_response())?;
+        Ok(Self { id, row: Account::decode(&view.row).map_err(|_| super::unexpected_response())? })
     }
 
     /// Returns the SCIM resource, without its members.
@@ -42,7 +42,15 @@ impl Group {
         if known.has(Attribute::ExternalId) {
             resource.insert("externalId".to_owned(), known.text(Attribute::ExternalId).into());
         }
-        super::finish(&mut resource, json!([CORE[1]]), "Group", &self.id.to_string(), &self.row, &self.version(), base);
+        super::add_common_attributes(
+            &mut resource,
+            json!([CORE[1]]),
+            "Group",
+            &self.id.to_string(),
+            &self.row,
+            &self.version(),
+            base,
+        );
         resource
     }
 
@@ -64,16 +72,16 @@ struct Changes {
     add: BTreeSet<PersonId>,
     remove: BTreeSet<PersonId>,
     /// Whether all members other than those in `add` are to be removed.
-    only: bool,
+    replace_all: bool,
 }
 
 impl Changes {
     /// Replaces the whole membership.
     fn set(&mut self, members: BTreeSet<PersonId>) {
-        (self.add, self.remove, self.only) = (members, BTreeSet::new(), true);
+        (self.add, self.remove, self.replace_all) = (members, BTreeSet::new(), true);
     }
 
-    fn take(&mut self, one: &Operation) -> Result<(), Refused> {
+    fn apply(&mut self, one: &Operation) -> Result<(), Refused> {
         if !one.path.is("members") {
             let value = if one.op == Op::Remove { Value::Null } else { one.value.clone() };
             if let Some(attribute) = attribute(&one.path.attribute).filter(|_| one.path.schema.is_none()) {
@@ -111,8 +119,8 @@ impl Scim<'_> {
     }
 
     async fn groups(&self, wanted: wire::ReadGroups) -> Result<(Vec<Group>, bool), Refused> {
-        let Outcome::Groups(page) = self.ask(Call::ReadGroups(wanted)).await? else {
-            return Err(super::wrong_answer());
+        let Outcome::Groups(page) = self.call_meta(Call::ReadGroups(wanted)).await? else {
+            return Err(super::unexpected_response());
         };
         Ok((page.groups.iter().map(Group::read).collect::<Result<_, _>>()?, page.more))
     }
@@ -139,7 +147,9 @@ impl Scim<'_> {
         loop {
             let (of, limit) = (of.clone(), super::MAX_COUNT);
             let scan = Call::ScanMemberships(wire::ScanMemberships { of, groups, after, limit });
-            let Outcome::Memberships(page) = self.ask(scan).await? else { return Err(super::wrong_answer()) };
+            let Outcome::Memberships(page) = self.call_meta(scan).await? else {
+                return Err(super::unexpected_response());
+            };
             after = page.ids.last().cloned().unwrap_or_default();
             found.extend(page.ids);
             if !page.more {
@@ -170,8 +180,8 @@ impl Scim<'_> {
     /// Lists the groups that match the filter, or a page of all groups if there is no filter.
     pub(super) async fn list_groups(&self, query: &Query) -> Result<Value, Refused> {
         let by = |name: &str| {
-            let asked = query.filter.iter().find(|(path, _)| path.is(name));
-            asked.and_then(|(_, value)| value.as_str()).map(str::to_owned)
+            let condition = query.filter.iter().find(|(path, _)| path.is(name));
+            condition.and_then(|(_, value)| value.as_str()).map(str::to_owned)
         };
         let none = wire::ReadGroups::default;
         let members = self.wanted_members(query).await?;
@@ -204,7 +214,7 @@ impl Scim<'_> {
             let mut resource = group.resource(&self.base);
             let there = members.iter().filter(|(_, groups)| groups.contains(&group.id));
             resource.insert("members".to_owned(), there.map(|(person, _)| json!({"value": person})).collect());
-            query.fits(&resource)
+            query.matches(&resource)
         });
         let (total, mut shown) = (found.len(), Vec::new());
         for group in found.iter().skip(query.start - 1).take(query.count) {
@@ -215,7 +225,7 @@ impl Scim<'_> {
 
     /// Creates a group (`POST`).
     pub(super) async fn create_group(&self, body: &Map<String, Value>) -> Result<Group, Refused> {
-        let (changes, request) = (whole(body)?, self.draw());
+        let (changes, request) = (parse_group(body)?, self.new_request_id());
         let id = GroupId::derive(self.who.person, request);
         let attributes = changes.attributes.clone();
         self.change(request, &AccountAction::MakeGroup { group: id, attributes }).await?;
@@ -228,46 +238,51 @@ impl Scim<'_> {
         &self,
         id: &str,
         body: &Map<String, Value>,
-        seen: &str,
+        if_match: &str,
     ) -> Result<Group, Refused> {
-        self.change_group(id, whole(body)?, seen).await
+        self.change_group(id, parse_group(body)?, if_match).await
     }
 
     /// Modifies a group (`PATCH`).
-    pub(super) async fn patch_group(&self, id: &str, body: &Map<String, Value>, seen: &str) -> Result<Group, Refused> {
+    pub(super) async fn patch_group(
+        &self,
+        id: &str,
+        body: &Map<String, Value>,
+        if_match: &str,
+    ) -> Result<Group, Refused> {
         let mut changes = Changes::default();
         let operations = operations(body)?;
-        super::patch::check_stays(&operations, "displayName")?;
-        operations.iter().try_for_each(|one| changes.take(one))?;
-        self.change_group(id, changes, seen).await
+        super::patch::check_not_removed(&operations, "displayName")?;
+        operations.iter().try_for_each(|one| changes.apply(one))?;
+        self.change_group(id, changes, if_match).await
     }
 
-    async fn change_group(&self, id: &str, changes: Changes, seen: &str) -> Result<Group, Refused> {
+    async fn change_group(&self, id: &str, changes: Changes, if_match: &str) -> Result<Group, Refused> {
         let group = self.group(id).await?;
-        super::check_version(seen, &group.version())?;
+        super::check_version(if_match, &group.version())?;
         let known = &group.row.attributes;
         if known.changed(&changes.attributes) != *known {
             let attributes = changes.attributes.clone();
             let change = AccountAction::ChangeGroup { group: group.id, revision: 0, changes: attributes };
-            self.change(self.draw(), &change).await?;
+            self.change(self.new_request_id(), &change).await?;
         }
         self.change_members(group.id, changes).await?;
         self.group(id).await
     }
 
     async fn change_members(&self, group: GroupId, changes: Changes) -> Result<(), Refused> {
-        let Changes { mut add, mut remove, only, .. } = changes;
-        if only {
+        let Changes { mut add, mut remove, replace_all, .. } = changes;
+        if replace_all {
             let there = self.members(group).await?;
             remove.extend(there.difference(&add));
             add = &add - &there;
         }
         let (add, remove) = (self.known(&Vec::from_iter(add)).await?, Vec::from_iter(remove));
-        let most = super::MAX_COUNT as usize;
-        for at in (0..add.len().max(remove.len())).step_by(most) {
-            let part = |all: &[PersonId]| all.iter().skip(at).take(most).copied().collect();
+        let batch_size = super::MAX_COUNT as usize;
+        for at in (0..add.len().max(remove.len())).step_by(batch_size) {
+            let part = |all: &[PersonId]| all.iter().skip(at).take(batch_size).copied().collect();
             let change = AccountAction::ChangeMembers { group, add: part(&add), remove: part(&remove) };
-            self.change(self.draw(), &change).await?;
+            self.change(self.new_request_id(), &change).await?;
         }
         Ok(())
     }
@@ -280,14 +295,14 @@ impl Scim<'_> {
                 people: part.iter().copied().map(bytes).collect(),
                 only_open: false,
             });
-            let Outcome::People(page) = self.ask(call).await? else { return Err(super::wrong_answer()) };
+            let Outcome::People(page) = self.call_meta(call).await? else { return Err(super::unexpected_response()) };
             known.extend(page.people.iter().filter_map(|person| PersonId::from_slice(&person.person).ok()));
         }
         Ok(known)
     }
 
     /// Makes the directory-managed groups equal to `groups`, each given by its directory id, name and members.
-    pub(crate) async fn keep_groups(&self, groups: Vec<(String, String, BTreeSet<PersonId>)>) -> Result<(), Refused> {
+    pub(crate) async fn sync_groups(&self, groups: Vec<(String, String, BTreeSet<PersonId>)>) -> Result<(), Refused> {
         let (mut before, mut after) = (BTreeMap::new(), bytes::Bytes::new());
         loop {
             let scan = wire::ReadGroups { after, limit: super::MAX_COUNT, ..wire::ReadGroups::default() };
@@ -300,7 +315,7 @@ impl Scim<'_> {
             }
         }
         for (external_id, name, members) in groups {
-            let id = self.keep_group(before.remove(&external_id), &external_id, &name).await?;
+            let id = self.sync_group(before.remove(&external_id), &external_id, &name).await?;
             let mut changes = Changes::default();
             changes.set(members);
             self.change_members(id, changes).await?;
@@ -311,9 +326,9 @@ impl Scim<'_> {
         Ok(())
     }
 
-    async fn keep_group(&self, known: Option<Group>, external_id: &str, name: &str) -> Result<GroupId, Refused> {
+    async fn sync_group(&self, known: Option<Group>, external_id: &str, name: &str) -> Result<GroupId, Refused> {
         let name = truncate(name, 200);
-        let request = self.draw();
+        let request = self.new_request_id();
         let group = known.as_ref().map_or_else(|| GroupId::derive(self.who.person, request), |known| known.id);
         // Groups in different folders of the directory may share a name, so fall back to a name that includes the id.
         for name in [name.to_owned(), format!("{name} ({})", truncate(external_id, 50))] {
@@ -325,7 +340,7 @@ impl Scim<'_> {
                 Some(_) => AccountAction::ChangeGroup { group, revision: 0, changes: attributes },
                 None => AccountAction::MakeGroup { group, attributes },
             };
-            match self.change(self.draw(), &action).await {
+            match self.change(self.new_request_id(), &action).await {
                 Err(refused) if status::has_reason(&refused, Refusal::NameTaken.reason()) => {}
                 done => {
                     done?;
@@ -337,18 +352,18 @@ impl Scim<'_> {
     }
 
     /// Deletes a group; its members' accounts stay.
-    pub(super) async fn delete_group(&self, id: &str, seen: &str) -> Result<(), Refused> {
+    pub(super) async fn delete_group(&self, id: &str, if_match: &str) -> Result<(), Refused> {
         let group = self.group(id).await?;
-        super::check_version(seen, &group.version())?;
-        let mut nobody = Changes::default();
-        nobody.set(BTreeSet::new());
-        self.change_members(group.id, nobody).await?;
-        Ok(self.change(self.draw(), &AccountAction::EndGroup(group.id)).await.map(drop)?)
+        super::check_version(if_match, &group.version())?;
+        let mut no_members = Changes::default();
+        no_members.set(BTreeSet::new());
+        self.change_members(group.id, no_members).await?;
+        Ok(self.change(self.new_request_id(), &AccountAction::EndGroup(group.id)).await.map(drop)?)
     }
 }
 
 /// Parses a complete group resource.
-fn whole(body: &Map<String, Value>) -> Result<Changes, Refused> {
+fn parse_group(body: &Map<String, Value>) -> Result<Changes, Refused> {
     let mut changes = Changes::default();
     for name in ["displayName", "externalId"] {
         let value = get(body, name).unwrap_or(&Value::Null);
@@ -401,21 +416,21 @@ mod tests {
         let changes = |operations: Value| {
             let mut changes = Changes::default();
             let body = json!({"Operations": operations});
-            super::operations(body.as_object().unwrap()).unwrap().iter().for_each(|one| changes.take(one).unwrap());
+            super::operations(body.as_object().unwrap()).unwrap().iter().for_each(|one| changes.apply(one).unwrap());
             changes
         };
         let people = |ids: &[&String]| ids.iter().map(|id| id.parse().unwrap()).collect::<BTreeSet<PersonId>>();
         let added = changes(json!([{"op": "Add", "path": "members", "value": [{"value": ann}, {"value": ben}]}]));
-        assert_eq!((added.add, added.only), (people(&[&ann, &ben]), false));
-        for words in [
+        assert_eq!((added.add, added.replace_all), (people(&[&ann, &ben]), false));
+        for operation in [
             json!({"op": "Remove", "path": "members", "value": [{"value": ann}]}),
             json!({"op": "remove", "path": format!("members[value eq \"{ann}\"]")}),
         ] {
-            let gone = changes(json!([words]));
-            assert_eq!((gone.remove, gone.only), (people(&[&ann]), false), "{words}");
+            let gone = changes(json!([operation]));
+            assert_eq!((gone.remove, gone.replace_all), (people(&[&ann]), false), "{operation}");
         }
         let none = changes(json!([{"op": "remove", "path": "members"}]));
-        assert!(none.only && none.add.is_empty());
+        assert!(none.replace_all && none.add.is_empty());
         let renamed = changes(json!([{"op": "Replace", "value": {"displayName": "Support"}}]));
         assert_eq!(renamed.attributes.text(Attribute::Name), "Support");
     }

@@ -8,7 +8,7 @@ use super::Scim;
 use super::error::Refused;
 use super::users::User;
 use crate::accounts::Holder;
-use crate::leavers;
+use crate::deprovision;
 
 /// The key under which an external id that could not be assigned is stored. It is never returned.
 pub(super) const REFUSED_ID: &str = "urn:hansard:refused-external-id";
@@ -21,17 +21,17 @@ impl Scim<'_> {
     /// new id, or empty.
     ///
     /// Returns whether the id should be stored in the account. A deactivated user is locked out either way.
-    pub(super) async fn tie(&self, user: &User, id: &str, inactive: bool) -> Result<bool, Refused> {
+    pub(super) async fn link_external_id(&self, user: &User, id: &str, inactive: bool) -> Result<bool, Refused> {
         let before = user.account.attributes.text(Attribute::ExternalId);
         if inactive != user.account.attributes.has(Attribute::Inactive) {
             for known in [before, user.refused_id().unwrap_or_default(), id] {
-                self.follow(user.person, known, inactive).await?;
+                self.propagate_active_state(user.person, known, inactive).await?;
             }
         }
         if id.is_empty() {
             return Ok(true);
         }
-        match self.signs_in_by(id).await? {
+        match self.find_by_subject(id).await? {
             Some(holder) if holder.person == user.person => Ok(true),
             Some(other) if id != before && !inactive => Err(self.refuse_id(user, id, &other).await?),
             Some(_) => Ok(id == before),
@@ -40,7 +40,7 @@ impl Scim<'_> {
     }
 
     /// Finds the user who has this subject at the identity provider.
-    pub(super) async fn signs_in_by(&self, id: &str) -> Result<Option<Holder>, Refused> {
+    pub(super) async fn find_by_subject(&self, id: &str) -> Result<Option<Holder>, Refused> {
         match id.is_empty() {
             true => Ok(None),
             false => Ok(self.identity.accounts().known(self.identity.auth.issuer(), id).await?),
@@ -53,7 +53,7 @@ impl Scim<'_> {
         let link = AccountAction::LinkSubject { person, issuer, subject };
         let linked = async {
             self.check_new_identity(person).await?;
-            self.change(self.draw(), &link).await
+            self.change(self.new_request_id(), &link).await
         };
         let Err(refused) = linked.await else { return Ok(true) };
         if !is_new {
@@ -64,17 +64,17 @@ impl Scim<'_> {
             );
             return Ok(true);
         }
-        let not_alone = [Refusal::SecondPerson, Refusal::IsOperator];
-        if inactive && not_alone.iter().any(|refusal| status::has_reason(&refused, refusal.reason())) {
+        let needs_approval = [Refusal::SecondPerson, Refusal::IsOperator];
+        if inactive && needs_approval.iter().any(|refusal| status::has_reason(&refused, refusal.reason())) {
             return Ok(false);
         }
-        Err(self.ask_if_needed(refused).await.into())
+        Err(self.request_approval_if_needed(refused).await.into())
     }
 
     /// Applies the user's active state to a separate account that signed in with this id before the directory assigned
     /// it.
-    async fn follow(&self, person: PersonId, id: &str, inactive: bool) -> Result<(), Refused> {
-        let Some(other) = self.signs_in_by(id).await? else { return Ok(()) };
+    async fn propagate_active_state(&self, person: PersonId, id: &str, inactive: bool) -> Result<(), Refused> {
+        let Some(other) = self.find_by_subject(id).await? else { return Ok(()) };
         let known = &other.account.attributes;
         if other.person == person || known.has(Attribute::UserName) || known.has(Attribute::Inactive) == inactive {
             return Ok(());
@@ -90,9 +90,9 @@ impl Scim<'_> {
         if other.account.attributes.has(Attribute::UserName) {
             return Ok(Refused::taken("this externalId"));
         }
-        let mut said = user.said.clone();
-        said.insert(REFUSED_ID.to_owned(), id.into());
-        self.keep(user.person, &said).await?;
+        let mut stored = user.stored.clone();
+        stored.insert(REFUSED_ID.to_owned(), id.into());
+        self.store_resource(user.person, &stored).await?;
         let detail = "another account has already signed in with this externalId: delete this user and create it again to \
              link it to that account, which keeps its rooms";
         Ok(Refused { status: 409, kind: Some("uniqueness"), detail: detail.to_owned() })
@@ -100,8 +100,8 @@ impl Scim<'_> {
 
     /// Checks the guard against mass lockouts. If the lockout is blocked, the directory is asked to retry, since an
     /// operator may confirm it.
-    pub(super) async fn check_leaver(&self, person: PersonId) -> Result<(), Refused> {
-        match leavers::held(self.identity, &[person], self.identity.most_leavers).await? {
+    pub(super) async fn check_deprovision_limit(&self, person: PersonId) -> Result<(), Refused> {
+        match deprovision::blocked(self.identity, &[person], self.identity.max_deprovisioned).await? {
             Some(detail) => Err(Refused { status: 503, kind: None, detail }),
             None => Ok(()),
         }

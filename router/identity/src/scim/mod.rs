@@ -61,7 +61,7 @@ struct ScimResponse {
 }
 
 /// Handles a request whose path begins with [`PREFIX`]. `who` is the result of authenticating the request.
-pub async fn answer(identity: &Identity, who: Result<Principal, Status>, request: Request<Bytes>) -> Response<Bytes> {
+pub async fn handle(identity: &Identity, who: Result<Principal, Status>, request: Request<Bytes>) -> Response<Bytes> {
     let scim_response = match who.and_then(|who| Scim::of(identity, who, request.headers())) {
         Ok(scim) => scim.serve(&request).await,
         Err(status) => Err(status.into()),
@@ -100,14 +100,14 @@ impl<'a> Scim<'a> {
             return Err(refused);
         }
         let host = headers.get(header::HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
-        let place = place(identity.public_url.as_deref(), &identity.advertise_ws, host);
-        Ok(Self { identity, who, base: format!("{place}{PREFIX}") })
+        let base_url = base_url(identity.public_url.as_deref(), &identity.advertise_ws, host);
+        Ok(Self { identity, who, base: format!("{base_url}{PREFIX}") })
     }
 }
 
 /// Returns the base URL at which a directory reaches this router: the configured URL, or else a URL built from the
 /// request's host.
-fn place(public_url: Option<&str>, advertise_ws: &str, host: &str) -> String {
+fn base_url(public_url: Option<&str>, advertise_ws: &str, host: &str) -> String {
     let own = advertise_ws.replacen("ws", "http", 1);
     let own = own.strip_suffix("/v1/connect").unwrap_or(&own);
     match (public_url, own.split_once("://")) {
@@ -122,8 +122,9 @@ impl Scim<'_> {
         let path = request.uri().path();
         let path: Vec<&str> =
             path.strip_prefix(PREFIX).unwrap_or(path).split('/').filter(|part| !part.is_empty()).collect();
-        let seen = request.headers().get(header::IF_MATCH).and_then(|value| value.to_str().ok()).unwrap_or_default();
-        let query = Query::read(&parameters(request.uri().query().unwrap_or_default()))?;
+        let if_match =
+            request.headers().get(header::IF_MATCH).and_then(|value| value.to_str().ok()).unwrap_or_default();
+        let query = Query::parse(&parameters(request.uri().query().unwrap_or_default()))?;
         let body = || object(request.body());
         let method = request.method();
         Ok(match (method.as_str(), &path[..]) {
@@ -133,29 +134,29 @@ impl Scim<'_> {
             ("GET", ["ResourceTypes", id]) => ScimResponse::one_of(schema::types(&self.base), id)?,
             ("GET", ["Schemas", id]) => ScimResponse::one_of(schema::schemas(&self.base), id)?,
             ("GET", ["Users"]) => ScimResponse::of(self.list_users(&query).await?),
-            ("POST", ["Users", ".search"]) => ScimResponse::of(self.list_users(&Query::read(&body()?)?).await?),
-            ("POST", ["Users"]) => self.user_made(&self.create_user(body()?).await?, &query),
-            ("GET", ["Users", id]) => self.user_shown(&self.user(id).await?, &query),
-            ("PUT", ["Users", id]) => self.user_shown(&self.replace_user(id, body()?, seen).await?, &query),
-            ("PATCH", ["Users", id]) => self.user_shown(&self.patch_user(id, &body()?, seen).await?, &query),
-            ("DELETE", ["Users", id]) => self.delete_user(id, seen).await.map(|()| ScimResponse::nothing())?,
+            ("POST", ["Users", ".search"]) => ScimResponse::of(self.list_users(&Query::parse(&body()?)?).await?),
+            ("POST", ["Users"]) => self.user_created_response(&self.create_user(body()?).await?, &query),
+            ("GET", ["Users", id]) => self.user_response(&self.user(id).await?, &query),
+            ("PUT", ["Users", id]) => self.user_response(&self.replace_user(id, body()?, if_match).await?, &query),
+            ("PATCH", ["Users", id]) => self.user_response(&self.patch_user(id, &body()?, if_match).await?, &query),
+            ("DELETE", ["Users", id]) => self.delete_user(id, if_match).await.map(|()| ScimResponse::no_content())?,
             ("GET", ["Groups"]) => ScimResponse::of(self.list_groups(&query).await?),
-            ("POST", ["Groups", ".search"]) => ScimResponse::of(self.list_groups(&Query::read(&body()?)?).await?),
-            ("POST", ["Groups"]) => self.group_shown(&self.create_group(&body()?).await?, &query, 201).await?,
-            ("GET", ["Groups", id]) => self.group_shown(&self.group(id).await?, &query, 200).await?,
+            ("POST", ["Groups", ".search"]) => ScimResponse::of(self.list_groups(&Query::parse(&body()?)?).await?),
+            ("POST", ["Groups"]) => self.group_response(&self.create_group(&body()?).await?, &query, 201).await?,
+            ("GET", ["Groups", id]) => self.group_response(&self.group(id).await?, &query, 200).await?,
             ("PUT", ["Groups", id]) => {
-                self.group_shown(&self.replace_group(id, &body()?, seen).await?, &query, 200).await?
+                self.group_response(&self.replace_group(id, &body()?, if_match).await?, &query, 200).await?
             }
             ("PATCH", ["Groups", id]) => {
-                let group = self.patch_group(id, &body()?, seen).await?;
+                let group = self.patch_group(id, &body()?, if_match).await?;
                 match group.is_large() && !query.names_attributes() {
                     // RFC 7644, 3.5.2 allows a response without the group, which is what Microsoft asks for.
-                    true => ScimResponse { version: Some(group.version()), ..ScimResponse::nothing() },
-                    false => self.group_shown(&group, &query, 200).await?,
+                    true => ScimResponse { version: Some(group.version()), ..ScimResponse::no_content() },
+                    false => self.group_response(&group, &query, 200).await?,
                 }
             }
-            ("DELETE", ["Groups", id]) => self.delete_group(id, seen).await.map(|()| ScimResponse::nothing())?,
-            ("POST", [".search"]) => ScimResponse::of(self.search(Query::read(&body()?)?).await?),
+            ("DELETE", ["Groups", id]) => self.delete_group(id, if_match).await.map(|()| ScimResponse::no_content())?,
+            ("POST", [".search"]) => ScimResponse::of(self.search(Query::parse(&body()?)?).await?),
             ("POST", ["Bulk"]) | (_, ["Me"]) => {
                 return Err(Refused { status: 501, kind: None, detail: "this endpoint is not supported".to_owned() });
             }
@@ -184,21 +185,21 @@ impl Scim<'_> {
         Ok(query::list(total, start, resources))
     }
 
-    fn user_shown(&self, user: &users::User, query: &Query) -> ScimResponse {
+    fn user_response(&self, user: &users::User, query: &Query) -> ScimResponse {
         ScimResponse { version: Some(Self::user_version(user)), ..ScimResponse::of(self.show_user(user, query)) }
     }
 
-    fn user_made(&self, user: &users::User, query: &Query) -> ScimResponse {
-        self.user_shown(user, query).made()
+    fn user_created_response(&self, user: &users::User, query: &Query) -> ScimResponse {
+        self.user_response(user, query).created()
     }
 
-    async fn group_shown(&self, group: &groups::Group, query: &Query, status: u16) -> Result<ScimResponse, Refused> {
-        let answer =
+    async fn group_response(&self, group: &groups::Group, query: &Query, status: u16) -> Result<ScimResponse, Refused> {
+        let response =
             ScimResponse { version: Some(group.version()), ..ScimResponse::of(self.show_group(group, query).await?) };
-        Ok(if status == 201 { answer.made() } else { answer })
+        Ok(if status == 201 { response.created() } else { response })
     }
 
-    async fn ask(&self, call: Call) -> Result<Outcome, Refused> {
+    async fn call_meta(&self, call: Call) -> Result<Outcome, Refused> {
         Ok(self.identity.upstream.call(Some(&self.who), Target::Meta, call).await?)
     }
 
@@ -207,7 +208,7 @@ impl Scim<'_> {
     }
 
     /// Generates a new request id. Providers send none, so a repeated request simply finds the result of the first.
-    fn draw(&self) -> RequestId {
+    fn new_request_id(&self) -> RequestId {
         RequestId::from_bytes(self.identity.entropy.id())
     }
 }
@@ -226,12 +227,12 @@ impl ScimResponse {
         found.map(Self::of).ok_or_else(|| Refused::not_found("resource with this id"))
     }
 
-    fn nothing() -> Self {
+    fn no_content() -> Self {
         Self { status: 204, ..Self::default() }
     }
 
     /// Turns the response into `201 Created`, with a location.
-    fn made(self) -> Self {
+    fn created(self) -> Self {
         let location = self.body.as_ref().and_then(|body| body["meta"]["location"].as_str()).map(str::to_owned);
         Self { status: 201, location, ..self }
     }
@@ -239,16 +240,16 @@ impl ScimResponse {
 
 /// Runs all request parsers, for fuzzing.
 pub fn read(filter: &str, change: &str) -> Result<(), Refused> {
-    let query = Query::read(&Map::from_iter([("filter".to_owned(), filter.into())]))?;
+    let query = Query::parse(&Map::from_iter([("filter".to_owned(), filter.into())]))?;
     let mut resource = object(br#"{"userName": "ann", "emails": [{"type": "work", "value": "a"}]}"#)?;
     patch::operations(&object(change.as_bytes())?)?.iter().try_for_each(|one| one.apply(&mut resource))?;
-    query.fits(&resource);
+    query.matches(&resource);
     query.project(resource);
     Ok(())
 }
 
 /// Adds the attributes that all resources have: `schemas`, `id` and `meta`.
-fn finish(
+fn add_common_attributes(
     resource: &mut Map<String, Value>,
     schemas: Value,
     kind: &str,
@@ -271,8 +272,8 @@ fn finish(
 }
 
 /// Checks the `If-Match` precondition. `if_match` is the header's value, or empty if there is none.
-fn check_version(seen: &str, version: &str) -> Result<(), Refused> {
-    if seen.is_empty() || seen.split(',').any(|one| one.trim() == "*" || one.trim() == version) {
+fn check_version(if_match: &str, version: &str) -> Result<(), Refused> {
+    if if_match.is_empty() || if_match.split(',').any(|one| one.trim() == "*" || one.trim() == version) {
         return Ok(());
     }
     Err(Refused {
@@ -314,8 +315,8 @@ fn not_allowed(method: &Method) -> Refused {
     Refused { status: 405, kind: None, detail: format!("{method} is not allowed on this path") }
 }
 
-fn wrong_answer() -> Refused {
-    refuse::wrong_answer().into_status().into()
+fn unexpected_response() -> Refused {
+    refuse::unexpected_response().into_status().into()
 }
 
 #[cfg(test)]
@@ -332,9 +333,9 @@ mod tests {
     #[test]
     fn base_url_prefers_public_url_then_request_host() {
         let own = "ws://127.0.0.1:7501/v1/connect";
-        assert_eq!(place(Some("https://chat.example.com"), own, "10.0.0.1:7501"), "https://chat.example.com");
-        assert_eq!(place(None, own, "chat:7501"), "http://chat:7501");
-        assert_eq!(place(None, own, ""), "http://127.0.0.1:7501");
+        assert_eq!(base_url(Some("https://chat.example.com"), own, "10.0.0.1:7501"), "https://chat.example.com");
+        assert_eq!(base_url(None, own, "chat:7501"), "http://chat:7501");
+        assert_eq!(base_url(None, own, ""), "http://127.0.0.1:7501");
     }
 
     #[test]

@@ -9,7 +9,7 @@ use super::schema::ENTERPRISE;
 /// The maximum number of operations in one request.
 const MAX_OPERATIONS: usize = 1_000;
 /// The boolean attributes, whose values may also be sent as strings.
-const TRUTHS: [&str; 2] = ["active", "primary"];
+const BOOLEAN_ATTRIBUTES: [&str; 2] = ["active", "primary"];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Op {
@@ -44,14 +44,14 @@ pub(super) fn operations(body: &Map<String, Value>) -> Result<Vec<Operation>, Re
         };
         let value = get(one, "value").cloned().unwrap_or_default();
         match (get(one, "path").and_then(Value::as_str), value) {
-            (Some(path), value) => spread(op, Path::read(path)?, value, &mut found)?,
+            (Some(path), value) => expand(op, Path::parse(path)?, value, &mut found)?,
             (None, Value::Object(values)) if op != Op::Remove => {
                 for (name, value) in values {
-                    let path = Path::read(&name)?;
+                    let path = Path::parse(&name)?;
                     // As in a resource, an object keyed by a schema holds all attributes of that extension.
-                    let is_whole =
+                    let is_extension =
                         value.is_object() && path.schema.as_deref().is_some_and(|schema| schema != ENTERPRISE);
-                    spread(op, if is_whole { Path::whole(name) } else { path }, value, &mut found)?;
+                    expand(op, if is_extension { Path::whole(name) } else { path }, value, &mut found)?;
                 }
             }
             (None, _) => {
@@ -63,7 +63,7 @@ pub(super) fn operations(body: &Map<String, Value>) -> Result<Vec<Operation>, Re
 }
 
 /// Refuses operations that remove a required attribute.
-pub(super) fn check_stays(operations: &[Operation], attribute: &str) -> Result<(), Refused> {
+pub(super) fn check_not_removed(operations: &[Operation], attribute: &str) -> Result<(), Refused> {
     match operations.iter().any(|one| one.op == Op::Remove && one.path.is(attribute)) {
         true => {
             Err(Refused::bad("mutability", format!("`{attribute}` is required: it can be replaced but not removed")))
@@ -73,11 +73,11 @@ pub(super) fn check_stays(operations: &[Operation], attribute: &str) -> Result<(
 }
 
 /// Expands an operation on a whole extension into one operation per attribute.
-fn spread(op: Op, path: Path, value: Value, found: &mut Vec<Operation>) -> Result<(), Refused> {
+fn expand(op: Op, path: Path, value: Value, found: &mut Vec<Operation>) -> Result<(), Refused> {
     match value {
         Value::Object(values) if path.attribute.is_empty() => {
             for (name, value) in values {
-                let path = Path { schema: path.schema.clone(), ..Path::read(&name)? };
+                let path = Path { schema: path.schema.clone(), ..Path::parse(&name)? };
                 found.push(Operation { op, path, value });
             }
         }
@@ -94,7 +94,7 @@ impl Operation {
         let longer = key(resource, &format!("{schema}:{}", self.path.attribute));
         if let (Value::Object(values), true) = (&self.value, resource.get(&longer).is_some_and(Value::is_object)) {
             let within = |(name, value): (&String, &Value)| {
-                let path = Path { schema: Some(longer.clone()), ..Path::read(name)? };
+                let path = Path { schema: Some(longer.clone()), ..Path::parse(name)? };
                 Operation { op: self.op, path, value: value.clone() }.apply(resource)
             };
             return values.iter().try_for_each(within);
@@ -118,7 +118,7 @@ impl Operation {
             ([], None) if self.op == Op::Remove => match (object.get_mut(&name), &self.value) {
                 // Entra ID lists the values to remove in `value`.
                 (Some(Value::Array(there)), Value::Array(gone)) => {
-                    there.retain(|one| !gone.iter().any(|it| is(one, it)))
+                    there.retain(|one| !gone.iter().any(|it| matches_fields(one, it)))
                 }
                 _ => drop(object.remove(&name)),
             },
@@ -132,7 +132,7 @@ impl Operation {
             },
             (filter, part) => {
                 let all = object.entry(name.clone()).or_insert_with(|| json!([]));
-                self.change_some(all.as_array_mut().ok_or_else(mismatch)?, filter, part.as_deref())?;
+                self.change_matching(all.as_array_mut().ok_or_else(mismatch)?, filter, part.as_deref())?;
             }
         }
         let empty = |value: &Value| match value {
@@ -147,7 +147,7 @@ impl Operation {
     }
 
     fn set_whole(&self, object: &mut Map<String, Value>, name: &str) -> Result<(), Refused> {
-        let value = tidy(name, &self.value)?;
+        let value = normalize(name, &self.value)?;
         match (object.get_mut(name).filter(|_| self.op == Op::Add), value) {
             (Some(Value::Array(there)), Value::Array(more)) => {
                 for one in more {
@@ -167,12 +167,17 @@ impl Operation {
         let name = key(whole, part);
         match self.op {
             Op::Remove => drop(whole.remove(&name)),
-            Op::Add | Op::Replace => drop(whole.insert(name.clone(), tidy(&name, &self.value)?)),
+            Op::Add | Op::Replace => drop(whole.insert(name.clone(), normalize(&name, &self.value)?)),
         }
         Ok(())
     }
 
-    fn change_some(&self, all: &mut Vec<Value>, filter: &[(String, Value)], part: Option<&str>) -> Result<(), Refused> {
+    fn change_matching(
+        &self,
+        all: &mut Vec<Value>,
+        filter: &[(String, Value)],
+        part: Option<&str>,
+    ) -> Result<(), Refused> {
         let fits = |one: &Value| {
             let has = |(name, wanted): &(String, Value)| get(one.as_object()?, name).map(|found| same(found, wanted));
             filter.iter().all(|wanted| has(wanted).unwrap_or(false))
@@ -191,7 +196,7 @@ impl Operation {
                 (Some(part), _) => self.set(one, part)?,
                 (None, Value::Object(more)) => {
                     for (name, value) in more {
-                        one.insert(key(one, name), tidy(name, value)?);
+                        one.insert(key(one, name), normalize(name, value)?);
                     }
                 }
                 (None, _) => return Err(mismatch()),
@@ -202,7 +207,7 @@ impl Operation {
 }
 
 /// Whether a value matches all fields of `named`.
-fn is(one: &Value, named: &Value) -> bool {
+fn matches_fields(one: &Value, named: &Value) -> bool {
     match (one, named) {
         (Value::Object(one), Value::Object(named)) => {
             !named.is_empty()
@@ -213,8 +218,8 @@ fn is(one: &Value, named: &Value) -> bool {
 }
 
 /// Normalises boolean attributes, which Entra ID sends as strings.
-fn tidy(name: &str, value: &Value) -> Result<Value, Refused> {
-    if !TRUTHS.iter().any(|truth| truth.eq_ignore_ascii_case(name)) || value.is_null() {
+fn normalize(name: &str, value: &Value) -> Result<Value, Refused> {
+    if !BOOLEAN_ATTRIBUTES.iter().any(|truth| truth.eq_ignore_ascii_case(name)) || value.is_null() {
         return Ok(value.clone());
     }
     [true, false]
@@ -244,12 +249,12 @@ mod tests {
     // Promise directory-is-followed.
     #[test]
     fn entra_id_and_okta_patches_deactivate_a_user() {
-        for words in [
+        for operation in [
             json!({"op": "Replace", "path": "active", "value": "False"}),
             json!({"op": "Add", "path": "active", "value": "False"}),
             json!({"op": "replace", "value": {"active": false}}),
         ] {
-            assert_eq!(patched(json!({"active": true}), json!([words])), json!({"active": false}), "{words}");
+            assert_eq!(patched(json!({"active": true}), json!([operation])), json!({"active": false}), "{operation}");
         }
     }
 

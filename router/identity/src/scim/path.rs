@@ -20,7 +20,7 @@ pub(super) struct Path {
 
 impl Path {
     /// Parses an attribute path.
-    pub(super) fn read(text: &str) -> Result<Self, Refused> {
+    pub(super) fn parse(text: &str) -> Result<Self, Refused> {
         let bad = || Refused::bad("invalidPath", format!("`{}` is not a valid attribute path", shortened(text)));
         let (schema, rest) = without_schema(text.trim());
         let (attribute, rest) = rest.split_at(rest.find(['.', '[']).unwrap_or(rest.len()));
@@ -86,7 +86,7 @@ pub(super) fn comparisons(text: &str) -> Result<Vec<(Path, Value)>, Refused> {
         let value = values.next().and_then(Result::ok).filter(|value| !value.is_object() && !value.is_array());
         let value = value.ok_or_else(bad)?;
         rest = after.trim_start()[values.byte_offset()..].trim_start();
-        found.push((Path::read(path)?, value));
+        found.push((Path::parse(path)?, value));
         if rest.is_empty() {
             return Ok(found);
         }
@@ -198,24 +198,24 @@ mod tests {
 
     #[test]
     fn provider_paths_parse_and_malformed_paths_are_refused() {
-        let work = Path::read("emails[type eq \"work\"].value").unwrap();
+        let work = Path::parse("emails[type eq \"work\"].value").unwrap();
         assert_eq!((work.attribute.as_str(), work.part.as_deref()), ("emails", Some("value")));
         assert_eq!(work.filter, [("type".to_owned(), json!("work"))]);
-        let number = Path::read(&format!("{ENTERPRISE}:employeeNumber")).unwrap();
+        let number = Path::parse(&format!("{ENTERPRISE}:employeeNumber")).unwrap();
         assert_eq!((number.schema.as_deref(), number.attribute.as_str()), (Some(ENTERPRISE), "employeeNumber"));
         let own = "urn:ietf:params:scim:schemas:extension:CustomExtensionName:2.0:User";
         for (path, attribute, part) in [("", "", None), (":tag", "tag", None), (":boss.value", "boss", Some("value"))] {
-            let found = Path::read(&format!("{own}{path}")).unwrap();
+            let found = Path::parse(&format!("{own}{path}")).unwrap();
             assert_eq!(
                 (found.schema.as_deref(), found.attribute.as_str(), found.part.as_deref()),
                 (Some(own), attribute, part)
             );
         }
-        let sites = Path::read(&format!("{own}:sites[type eq \"a:b\"].value")).unwrap();
+        let sites = Path::parse(&format!("{own}:sites[type eq \"a:b\"].value")).unwrap();
         assert_eq!((sites.schema.as_deref(), sites.attribute.as_str()), (Some(own), "sites"));
-        assert!(Path::read(&format!("{}:userName", CORE[0])).unwrap().is("USERNAME"));
+        assert!(Path::parse(&format!("{}:userName", CORE[0])).unwrap().is("USERNAME"));
         for bad in ["", ".", "a b", "emails[type eq \"work\"", "emails[a[b eq 1] eq 2]", "emails[type eq 1]x", "a..b"] {
-            assert!(Path::read(bad).is_err(), "{bad}");
+            assert!(Path::parse(bad).is_err(), "{bad}");
         }
     }
 

@@ -22,7 +22,7 @@ pub(super) struct Query {
 
 impl Query {
     /// Parses the parameters from a URL's query, or from the body of a search.
-    pub(super) fn read(parameters: &Map<String, Value>) -> Result<Self, Refused> {
+    pub(super) fn parse(parameters: &Map<String, Value>) -> Result<Self, Refused> {
         let number = |name: &str, default: usize| match get(parameters, name) {
             None | Some(Value::Null) => Ok(default),
             // Values below the minimum are raised to it.
@@ -35,9 +35,9 @@ impl Query {
         let paths = |name: &str| -> Result<Vec<Path>, Refused> {
             match get(parameters, name) {
                 Some(Value::String(text)) => {
-                    text.split(',').filter(|one| !one.trim().is_empty()).map(Path::read).collect()
+                    text.split(',').filter(|one| !one.trim().is_empty()).map(Path::parse).collect()
                 }
-                Some(Value::Array(all)) => all.iter().filter_map(Value::as_str).map(Path::read).collect(),
+                Some(Value::Array(all)) => all.iter().filter_map(Value::as_str).map(Path::parse).collect(),
                 _ => Ok(Vec::new()),
             }
         };
@@ -58,13 +58,13 @@ impl Query {
 
     /// Returns whether the response should include this attribute.
     pub(super) fn shows(&self, attribute: &str) -> bool {
-        let asked = self.attributes.is_empty() || self.attributes.iter().any(|path| path.is(attribute));
-        asked && !self.excluded.iter().any(|path| path.is(attribute) && path.part.is_none())
+        let requested = self.attributes.is_empty() || self.attributes.iter().any(|path| path.is(attribute));
+        requested && !self.excluded.iter().any(|path| path.is(attribute) && path.part.is_none())
     }
 
     /// Returns whether a resource matches the filter.
-    pub(super) fn fits(&self, resource: &Map<String, Value>) -> bool {
-        self.filter.iter().all(|(path, wanted)| found(resource, path).iter().any(|value| same(value, wanted)))
+    pub(super) fn matches(&self, resource: &Map<String, Value>) -> bool {
+        self.filter.iter().all(|(path, wanted)| values_at(resource, path).iter().any(|value| same(value, wanted)))
     }
 
     /// Reduces a resource to the requested attributes. `id` and `schemas` are always kept.
@@ -105,7 +105,7 @@ pub(super) fn parts(list: &Value) -> (usize, Vec<Value>) {
 }
 
 /// Returns the values at a path.
-fn found<'a>(resource: &'a Map<String, Value>, path: &Path) -> Vec<&'a Value> {
+fn values_at<'a>(resource: &'a Map<String, Value>, path: &Path) -> Vec<&'a Value> {
     let object = match &path.schema {
         Some(schema) => get(resource, schema).and_then(Value::as_object),
         None => Some(resource),
@@ -115,7 +115,7 @@ fn found<'a>(resource: &'a Map<String, Value>, path: &Path) -> Vec<&'a Value> {
         Some(one) => vec![one],
         None => vec![],
     };
-    let fits = |value: &Value| {
+    let matches = |value: &Value| {
         path.filter.iter().all(|(name, wanted)| {
             value.as_object().and_then(|value| get(value, name)).is_some_and(|value| same(value, wanted))
         })
@@ -123,7 +123,7 @@ fn found<'a>(resource: &'a Map<String, Value>, path: &Path) -> Vec<&'a Value> {
     // For a complex attribute, the default sub-attribute is `value`.
     let part = path.part.as_deref().unwrap_or("value");
     let of = |value: &'a Value| value.as_object().map_or(Some(value), |parts| get(parts, part));
-    values.into_iter().filter(|value| fits(value)).filter_map(of).collect()
+    values.into_iter().filter(|value| matches(value)).filter_map(of).collect()
 }
 
 fn copy(path: &Path, from: &Map<String, Value>, to: &mut Map<String, Value>) {
@@ -188,7 +188,7 @@ mod tests {
     use super::*;
 
     fn query(parameters: Value) -> Query {
-        Query::read(parameters.as_object().unwrap()).unwrap()
+        Query::parse(parameters.as_object().unwrap()).unwrap()
     }
 
     #[test]
@@ -209,15 +209,16 @@ mod tests {
 
     #[test]
     fn paging_is_clamped_and_filters_match_ignoring_case() {
-        let asked = query(json!({"startIndex": "-3", "count": "9999999"}));
-        assert_eq!((asked.start, asked.count), (1, MAX_PAGE));
+        let requested = query(json!({"startIndex": "-3", "count": "9999999"}));
+        assert_eq!((requested.start, requested.count), (1, MAX_PAGE));
         assert_eq!(query(json!({"count": -1})).count, 0);
-        assert!(Query::read(json!({"count": "many"}).as_object().unwrap()).is_err());
+        assert!(Query::parse(json!({"count": "many"}).as_object().unwrap()).is_err());
         let ann = json!({"userName": "ann", "emails": [{"type": "work", "value": "Ann@example.com"}]});
-        let fits = |filter: &str| query(json!({"filter": filter})).fits(ann.as_object().unwrap());
-        assert!(fits("emails[type eq \"work\"].value eq \"ann@example.com\" and userName eq \"ANN\""));
+        let matches = |filter: &str| query(json!({"filter": filter})).matches(ann.as_object().unwrap());
+        assert!(matches("emails[type eq \"work\"].value eq \"ann@example.com\" and userName eq \"ANN\""));
         assert!(
-            fits("emails eq \"ann@example.com\"") && !fits("emails[type eq \"home\"].value eq \"ann@example.com\"")
+            matches("emails eq \"ann@example.com\"")
+                && !matches("emails[type eq \"home\"].value eq \"ann@example.com\"")
         );
     }
 }

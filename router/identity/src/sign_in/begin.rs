@@ -16,7 +16,7 @@ use super::site::Site;
 use crate::accounts::{Holder, Secret};
 
 /// How long to wait for this router to learn that a user's sessions were revoked.
-const PATIENCE: Duration = Duration::from_secs(10);
+const REVOCATION_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The cookie that holds a browser's session.
 pub(super) const COOKIE: &str = "hansard";
@@ -30,36 +30,39 @@ pub(super) async fn begin(
     peer: &PeerInfo,
     (holder, operator): (&Holder, bool),
 ) -> Result<HeaderValue, Status> {
-    begin_named(sign_in, site, headers, peer, (holder, operator, "")).await
+    begin_with_provider_session(sign_in, site, headers, peer, (holder, operator, "")).await
 }
 
 /// Like [`begin`], with the identity provider's session id.
-pub(super) async fn begin_named(
+pub(super) async fn begin_with_provider_session(
     sign_in: &SignIn,
     site: &Site,
     headers: &HeaderMap,
     peer: &PeerInfo,
     who: (&Holder, bool, &str),
 ) -> Result<HeaderValue, Status> {
-    begin_by(sign_in, site, headers, peer, who, RequestId::from_bytes(sign_in.identity.entropy.id())).await
+    begin_with_request_id(sign_in, site, headers, peer, who, RequestId::from_bytes(sign_in.identity.entropy.id())).await
 }
 
 /// Like [`begin_with_provider_session`], with a given request id. The cluster refuses to create a second session with
 /// the same id.
-pub(super) async fn begin_by(
+pub(super) async fn begin_with_request_id(
     sign_in: &SignIn,
     site: &Site,
     headers: &HeaderMap,
     peer: &PeerInfo,
-    (holder, operator, named): (&Holder, bool, &str),
+    (holder, operator, provider_session): (&Holder, bool, &str),
     request: RequestId,
 ) -> Result<HeaderValue, Status> {
     let life_s = i64::try_from(sign_in.config.browser_session_hours * 3_600).unwrap_or(i64::MAX);
-    let (secret, _) =
-        sign_in.identity.accounts().begin_session(holder, request, &label(headers), life_s, (operator, named)).await?;
+    let (secret, _) = sign_in
+        .identity
+        .accounts()
+        .begin_session(holder, request, &label(headers), life_s, (operator, provider_session))
+        .await?;
     peer.admittance.admit();
-    if let Some(before) = site.cookie(headers, COOKIE).and_then(Secret::read)
-        && let Err(status) = forget(sign_in, &before).await
+    if let Some(previous) = site.cookie(headers, COOKIE).and_then(Secret::parse)
+        && let Err(status) = end_session(sign_in, &previous).await
     {
         tracing::debug!(status.code, "failed to end the browser's previous session; it stays valid until it expires");
     }
@@ -70,31 +73,35 @@ pub(super) async fn begin_by(
 ///
 /// The old password may have been used by others, so all existing sessions are revoked. The revocation covers the whole
 /// current second, so the new session waits for the next second.
-pub(super) async fn begin_anew(sign_in: &SignIn, own: &OwnPageRequest, holder: &Holder) -> Result<HeaderValue, Status> {
+pub(super) async fn revoke_all_and_begin(
+    sign_in: &SignIn,
+    own: &OwnPageRequest,
+    holder: &Holder,
+) -> Result<HeaderValue, Status> {
     sign_in.identity.accounts().end_all(holder, RequestId::from_bytes(sign_in.identity.entropy.id())).await?;
     sleep(Duration::from_millis(1_100)).await;
     // Calls with the old epoch are refused, so wait for the new epoch. Routers learn it within a second unless they are
     // overloaded.
     let newest = || sign_in.identity.directory.person_revoked(holder.person).1;
-    let heard = async {
+    let epoch_raised = async {
         while newest() <= holder.epoch {
             sleep(Duration::from_millis(50)).await;
         }
     };
-    let _ = timeout(PATIENCE, heard).await;
+    let _ = timeout(REVOCATION_TIMEOUT, epoch_raised).await;
     let holder = Holder { epoch: newest().max(holder.epoch), ..holder.clone() };
     begin(sign_in, &own.site, &own.headers, &own.peer, (&holder, false)).await
 }
 
 /// Ends the session of this secret, if there is one.
-pub(super) async fn forget(sign_in: &SignIn, secret: &Secret) -> Result<(), Status> {
+pub(super) async fn end_session(sign_in: &SignIn, secret: &Secret) -> Result<(), Status> {
     let Some(held) = sign_in.identity.accounts().by_secret(secret).await? else { return Ok(()) };
     let Some(holder) = held.holder else { return Ok(()) };
     sign_in.identity.accounts().end(&holder, RequestId::of_sign_out(sign_in.identity.entropy.id()), held.id).await
 }
 
 /// An empty response that sets a cookie.
-pub(super) fn done(cookie: HeaderValue) -> Response {
+pub(super) fn cookie_response(cookie: HeaderValue) -> Response {
     (StatusCode::NO_CONTENT, [(SET_COOKIE, cookie)]).into_response()
 }
 

@@ -8,21 +8,21 @@ use std::sync::LazyLock;
 static COMMON: LazyLock<HashSet<&str>> =
     LazyLock::new(|| include_str!("common_passwords.txt").split_ascii_whitespace().collect());
 /// Digits and symbols that commonly stand in for letters.
-const SIGNS: [(char, char); 9] =
+const SUBSTITUTIONS: [(char, char); 9] =
     [('0', 'o'), ('1', 'i'), ('3', 'e'), ('4', 'a'), ('5', 's'), ('7', 't'), ('@', 'a'), ('$', 's'), ('!', 'i')];
 /// Up to this many digits and symbols around a common word do not make it safe: enough for a year and punctuation.
-const AROUND: usize = 6;
+const MAX_PADDING: usize = 6;
 
 /// Returns whether a password is in the list, or is only a common word with substituted or added digits and symbols.
 pub(super) fn is_common(password: &str) -> bool {
-    let small = password.to_lowercase();
-    if COMMON.contains(small.as_str()) {
+    let lowercase = password.to_lowercase();
+    if COMMON.contains(lowercase.as_str()) {
         return true;
     }
-    let word = small.trim_matches(|letter: char| !letter.is_alphabetic());
-    let letter = |sign: char| SIGNS.iter().find(|(is, _)| *is == sign).map_or(sign, |(_, means)| *means);
-    let around = small.chars().count() - word.chars().count();
-    around <= AROUND && COMMON.contains(word.chars().map(letter).collect::<String>().as_str())
+    let word = lowercase.trim_matches(|letter: char| !letter.is_alphabetic());
+    let letter = |sign: char| SUBSTITUTIONS.iter().find(|(is, _)| *is == sign).map_or(sign, |(_, means)| *means);
+    let padding = lowercase.chars().count() - word.chars().count();
+    padding <= MAX_PADDING && COMMON.contains(word.chars().map(letter).collect::<String>().as_str())
 }
 
 #[cfg(test)]

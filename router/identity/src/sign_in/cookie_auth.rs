@@ -19,18 +19,18 @@ use crate::accounts::Secret;
 ///
 /// # Errors
 /// Fails if another site's page made the request, or if the session has ended.
-pub async fn visitor(sign_in: &SignIn, head: &Parts) -> Result<Option<Principal>, Status> {
+pub async fn authenticate_cookie(sign_in: &SignIn, head: &Parts) -> Result<Option<Principal>, Status> {
     let (peer, headers) = (peer(&head.extensions)?, &head.headers);
     let Ok(site) = sign_in.site(headers, &peer) else { return Ok(None) };
-    let Some(secret) = site.cookie(headers, COOKIE).and_then(Secret::read) else { return Ok(None) };
+    let Some(secret) = site.cookie(headers, COOKIE).and_then(Secret::parse) else { return Ok(None) };
     match head.method.is_safe() {
         true => site.check_visit(headers)?,
         false => site.check_own(headers)?,
     }
     // Checking the cookie takes a call to the cluster, so it needs one of the address's slots.
-    let place = sign_in.place(&peer).await?;
+    let permit = sign_in.acquire_slot(&peer).await?;
     let held = sign_in.identity.accounts().by_secret(&secret).await?;
-    drop(place);
+    drop(permit);
     let held = held.ok_or_else(|| refuse::unauthenticated(reason::SIGNED_OUT, "sign in first"))?;
     let (token, _) = sign_in.identity.accounts().page_token(&secret, &held.credential);
     let who = sign_in

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::extract::{Request, State};
 use axum::response::Response;
-use hansard_router_base::config::name_of;
+use hansard_router_base::config::issuer_display_name;
 use hansard_router_base::http_util::response;
 use hansard_router_base::reason;
 use http::StatusCode;
@@ -13,14 +13,14 @@ use serde_json::json;
 use tonic::Code;
 
 use super::SignIn;
-use super::begin::{begin, done};
+use super::begin::{begin, cookie_response};
 use super::request::{OwnPageRequest, Refused, peer};
 
 /// `GET /v1/sign-in`: lists the sign-in methods for the page to offer.
 pub(super) async fn options(State(sign_in): State<Arc<SignIn>>, request: Request) -> Result<Response, Refused> {
     let config = &sign_in.config;
     let site = sign_in.site(request.headers(), &peer(request.extensions())?)?;
-    let name = || config.oidc_name.clone().unwrap_or_else(|| name_of(sign_in.identity.auth.issuer()));
+    let name = || config.oidc_name.clone().unwrap_or_else(|| issuer_display_name(sign_in.identity.auth.issuer()));
     let demo: Vec<_> = config.demo_people.iter().map(|name| json!({ "name": name })).collect();
     let offered = json!({
         "company": config.company,
@@ -52,5 +52,5 @@ pub(super) async fn demo(State(sign_in): State<Arc<SignIn>>, own: OwnPageRequest
     // The first demo user is an operator, so that operators' features can be shown.
     let operator = sign_in.config.demo_people.first() == Some(&name);
     let holder = sign_in.identity.accounts().person(sign_in.identity.auth.issuer(), &name, "").await?;
-    Ok(done(begin(&sign_in, &own.site, &own.headers, &own.peer, (&holder, operator)).await?))
+    Ok(cookie_response(begin(&sign_in, &own.site, &own.headers, &own.peer, (&holder, operator)).await?))
 }

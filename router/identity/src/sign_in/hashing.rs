@@ -21,16 +21,17 @@ const MIN_CHARACTERS: usize = 10;
 const MAX_BYTES: usize = 1_024;
 /// The memory per hash in KiB, and the number of passes. These are OWASP's recommendations, and take 20 to 40 ms on one
 /// core.
-const MEMORY: u32 = 19 * 1_024;
+const MEMORY_KIB: u32 = 19 * 1_024;
 const PASSES: u32 = 2;
 /// The maximum number of concurrent hashes.
 const THREADS: usize = 2;
 /// The maximum number of hashes that wait for a thread.
 const WAITING: usize = 256;
 /// How long a hash may wait for a thread.
-const PATIENCE: Duration = Duration::from_secs(10);
+const QUEUE_TIMEOUT: Duration = Duration::from_secs(10);
 /// A dummy hash, verified for accounts without a password so that timing does not reveal them.
-const NOBODYS: &str = "$argon2id$v=19$m=19456,t=2,p=1$aGFuc2FyZC1ub2JvZHk$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
+const DUMMY_HASH: &str =
+    "$argon2id$v=19$m=19456,t=2,p=1$aGFuc2FyZC1ub2JvZHk$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
 
 /// Hashes and verifies passwords, a bounded number at a time.
 #[derive(Debug)]
@@ -54,37 +55,37 @@ impl Passwords {
             let salt = SaltString::encode_b64(&salt).ok()?;
             Some(hasher().hash_password(password.as_bytes(), &salt).ok()?.to_string())
         });
-        hashed.await?.ok_or_else(broken)
+        hashed.await?.ok_or_else(internal_error)
     }
 
     /// Verifies a password against the stored hash. Takes equally long if there is none.
-    pub(crate) async fn fits(&self, password: String, kept: Option<String>) -> Result<bool, Status> {
+    pub(crate) async fn verify(&self, password: String, stored: Option<String>) -> Result<bool, Status> {
         let verified = self.run(move || {
-            let hash = PasswordHash::new(kept.as_deref().unwrap_or(NOBODYS)).ok()?;
-            Some(hasher().verify_password(password.as_bytes(), &hash).is_ok() && kept.is_some())
+            let hash = PasswordHash::new(stored.as_deref().unwrap_or(DUMMY_HASH)).ok()?;
+            Some(hasher().verify_password(password.as_bytes(), &hash).is_ok() && stored.is_some())
         });
-        verified.await?.ok_or_else(broken)
+        verified.await?.ok_or_else(internal_error)
     }
 
     async fn run<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> Result<T, Status> {
         let full = || refuse::overloaded("password checks", WAITING);
         let _waits = self.waiting.try_acquire().map_err(|_| full())?;
-        let thread = timeout(PATIENCE, self.threads.clone().acquire_owned()).await.map_err(|_| full())?;
+        let thread = timeout(QUEUE_TIMEOUT, self.threads.clone().acquire_owned()).await.map_err(|_| full())?;
         let done = tokio::task::spawn_blocking(move || {
             // The permit moves into the task, which keeps running if the client disconnects.
             let _thread = thread;
             work()
         });
-        done.await.map_err(|_| broken())
+        done.await.map_err(|_| internal_error())
     }
 }
 
 fn hasher() -> Argon2<'static> {
-    let params = Params::new(MEMORY, PASSES, 1, None).expect("the parameters are valid");
+    let params = Params::new(MEMORY_KIB, PASSES, 1, None).expect("the parameters are valid");
     Argon2::new(Algorithm::Argon2id, Version::V0x13, params)
 }
 
-fn broken() -> Status {
+fn internal_error() -> Status {
     status::new(Code::Internal, reason::INTERNAL, "the password could not be checked")
 }
 
@@ -128,13 +129,13 @@ mod tests {
     #[tokio::test]
     async fn password_verifies_only_against_its_own_hash() {
         let (passwords, entropy) = (Passwords::default(), SeededEntropy::new(1));
-        let kept = passwords.hash("correct horse".to_owned(), &entropy).await.unwrap();
-        assert!(kept.starts_with("$argon2id$v=19$m=19456,t=2,p=1$"), "{kept}");
-        assert_ne!(passwords.hash("correct horse".to_owned(), &entropy).await.unwrap(), kept, "salted");
-        assert!(passwords.fits("correct horse".to_owned(), Some(kept.clone())).await.unwrap());
-        assert!(!passwords.fits("Correct horse".to_owned(), Some(kept)).await.unwrap());
+        let stored = passwords.hash("correct horse".to_owned(), &entropy).await.unwrap();
+        assert!(stored.starts_with("$argon2id$v=19$m=19456,t=2,p=1$"), "{stored}");
+        assert_ne!(passwords.hash("correct horse".to_owned(), &entropy).await.unwrap(), stored, "salted");
+        assert!(passwords.verify("correct horse".to_owned(), Some(stored.clone())).await.unwrap());
+        assert!(!passwords.verify("Correct horse".to_owned(), Some(stored)).await.unwrap());
         let begun = Instant::now();
-        assert!(!passwords.fits("correct horse".to_owned(), None).await.unwrap());
+        assert!(!passwords.verify("correct horse".to_owned(), None).await.unwrap());
         assert!(begun.elapsed() > Duration::from_millis(2), "an account without a password takes as long");
     }
 

@@ -17,7 +17,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::SignIn;
-use super::begin::{begin, begin_anew, done};
+use super::begin::{begin, cookie_response, revoke_all_and_begin};
 use super::hashing::check_new;
 use super::passwords::check_offered;
 use super::request::{OwnPageRequest, Refused, peer};
@@ -38,23 +38,23 @@ struct Guest {
 
 /// `GET /v1/invitation`: returns the invitee's details and the inviter's name.
 pub(super) async fn invited(State(sign_in): State<Arc<SignIn>>, request: Request) -> Result<Response, Refused> {
-    let _place = sign_in.place(&peer(request.extensions())?).await?;
+    let _permit = sign_in.acquire_slot(&peer(request.extensions())?).await?;
     let (_, held) = find(&sign_in, request.headers()).await?;
-    let said = &held.credential.attributes;
+    let attributes = &held.credential.attributes;
     // A password reset link stores only the user name, so the display name comes from the account.
     let mut user = None;
-    if let Some(person) = said.id(Attribute::Guest).filter(|_| said.has(Attribute::Email)) {
-        let found = sign_in.identity.accounts().by_user_name(said.text(Attribute::Email)).await?;
+    if let Some(person) = attributes.id(Attribute::Guest).filter(|_| attributes.has(Attribute::Email)) {
+        let found = sign_in.identity.accounts().by_user_name(attributes.text(Attribute::Email)).await?;
         user = found.filter(|found| found.person == person);
     }
-    let told = json!({
+    let body = json!({
         "company": sign_in.config.company,
-        "name": user.as_ref().map_or(said, |user| &user.account.attributes).text(Attribute::Name),
-        "email": said.text(Attribute::Email),
+        "name": user.as_ref().map_or(attributes, |user| &user.account.attributes).text(Attribute::Name),
+        "email": attributes.text(Attribute::Email),
         "by": held.holder.as_ref().map(|holder| holder.name()),
         "expires": convert::timestamp_s(held.credential.expires_s()).to_string(),
     });
-    Ok(response::json(StatusCode::OK, told.to_string()))
+    Ok(response::json(StatusCode::OK, body.to_string()))
 }
 
 /// `POST /v1/invitation`: accepts the invitation and signs the user in.
@@ -75,7 +75,7 @@ pub(super) async fn accept(State(sign_in): State<Arc<SignIn>>, own: OwnPageReque
     };
     let holder = sign_in.identity.accounts().accept(&secret, &guest.user_name, &guest.name, &hash).await?;
     if held.credential.attributes.id(Attribute::Guest).is_none() {
-        return Ok(done(begin(&sign_in, &own.site, &own.headers, &own.peer, (&holder, false)).await?));
+        return Ok(cookie_response(begin(&sign_in, &own.site, &own.headers, &own.peer, (&holder, false)).await?));
     }
     // A user who resets their password by choosing a passkey has still lost the old password. Others may know it, so
     // remove it.
@@ -86,18 +86,18 @@ pub(super) async fn accept(State(sign_in): State<Arc<SignIn>>, own: OwnPageReque
             .end(&holder, RequestId::from_bytes(sign_in.identity.entropy.id()), password_id(holder.person))
             .await?;
     }
-    Ok(done(begin_anew(&sign_in, &own, &holder).await?))
+    Ok(cookie_response(revoke_all_and_begin(&sign_in, &own, &holder).await?))
 }
 
 async fn find(sign_in: &SignIn, headers: &HeaderMap) -> Result<(Secret, HeldCredential), Status> {
-    let over = || {
+    let expired = || {
         refuse::unauthenticated(
             reason::SIGN_IN_REFUSED,
             "this invitation has expired or was already used: ask for a new one",
         )
     };
-    let secret = bearer(headers).and_then(Secret::read).ok_or_else(over)?;
+    let secret = bearer(headers).and_then(Secret::parse).ok_or_else(expired)?;
     let held = sign_in.identity.accounts().by_secret(&secret).await?;
     let held = held.filter(|held| held.credential.kind == CredentialKind::Invitation);
-    Ok((secret, held.ok_or_else(over)?))
+    Ok((secret, held.ok_or_else(expired)?))
 }

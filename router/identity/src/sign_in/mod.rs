@@ -28,7 +28,7 @@ use hansard_router_base::config::{RouterConfig, SignInConfig};
 use hansard_runtime::net::Transport;
 use hansard_runtime::shares::Shares;
 
-pub use cookie_auth::visitor;
+pub use cookie_auth::authenticate_cookie;
 pub use redirect::field;
 
 use crate::auth::OperatorRule;
@@ -38,7 +38,7 @@ use hashing::Passwords;
 use oidc::Provider;
 
 /// The maximum number of concurrent unauthenticated requests from one address. Further requests wait.
-const GUESTS: usize = 64;
+const MAX_UNAUTHENTICATED: usize = 64;
 
 /// The state of the sign-in handlers.
 pub struct SignIn {
@@ -47,7 +47,7 @@ pub struct SignIn {
     config: SignInConfig,
     provider: Option<Provider>,
     passwords: Passwords,
-    guests: Shares<String>,
+    unauthenticated: Shares<String>,
 }
 
 impl SignIn {
@@ -70,7 +70,7 @@ impl SignIn {
             config: config.sign_in.clone(),
             provider: Provider::new(config, operators, transport),
             passwords: Passwords::default(),
-            guests: Shares::new(GUESTS),
+            unauthenticated: Shares::new(MAX_UNAUTHENTICATED),
         }
     }
 }
@@ -81,15 +81,15 @@ pub fn routes() -> Router<Arc<SignIn>> {
         .route("/v1/sign-in", get(demo::options))
         .route("/v1/sign-in/demo", post(demo::demo))
         .route("/v1/sign-in/password", post(passwords::sign_in))
-        .route("/v1/sign-in/passkey/begin", post(passkeys::begin_using))
-        .route("/v1/sign-in/passkey/finish", post(passkeys::finish_using))
-        .route("/v1/sign-in/oidc", get(oidc::go))
-        .route(oidc::CALLBACK, get(oidc::come_back))
+        .route("/v1/sign-in/passkey/begin", post(passkeys::begin_authentication))
+        .route("/v1/sign-in/passkey/finish", post(passkeys::finish_authentication))
+        .route("/v1/sign-in/oidc", get(oidc::start))
+        .route(oidc::CALLBACK, get(oidc::callback))
         .route("/v1/sign-in/oidc/logout", post(oidc::logout))
         .route("/v1/invitation", get(invitation::invited).post(invitation::accept))
         .route("/v1/session/token", post(session::token))
         .route("/v1/session/end", post(session::end))
         .route("/v1/account/password", post(passwords::change_password))
-        .route("/v1/account/passkey/begin", post(passkeys::begin_adding))
-        .route("/v1/account/passkey/finish", post(passkeys::finish_adding))
+        .route("/v1/account/passkey/begin", post(passkeys::begin_registration))
+        .route("/v1/account/passkey/finish", post(passkeys::finish_registration))
 }

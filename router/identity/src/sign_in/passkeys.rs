@@ -17,7 +17,7 @@ use http::header::SET_COOKIE;
 use serde_json::{Value, json};
 
 use super::SignIn;
-use super::begin::{begin_by, done};
+use super::begin::{begin_with_request_id, cookie_response};
 use super::passwords::check_offered;
 use super::request::{OwnPageRequest, Refused};
 use super::webauthn::{ALGORITHMS, ExpectedClientData, MadePasskey, Passkey, PasskeyError, Used};
@@ -26,7 +26,7 @@ use crate::accounts::sha256;
 /// The cookie that holds a challenge.
 const COOKIE: &str = "hansard-passkey";
 /// How long a challenge stays valid.
-const SECONDS: i64 = 300;
+const CHALLENGE_LIFE_S: i64 = 300;
 
 impl From<PasskeyError> for Refused {
     fn from(error: PasskeyError) -> Self {
@@ -35,44 +35,59 @@ impl From<PasskeyError> for Refused {
 }
 
 /// `POST /v1/sign-in/passkey/begin`.
-pub(super) async fn begin_using(State(sign_in): State<Arc<SignIn>>, own: OwnPageRequest) -> Result<Response, Refused> {
+pub(super) async fn begin_authentication(
+    State(sign_in): State<Arc<SignIn>>,
+    own: OwnPageRequest,
+) -> Result<Response, Refused> {
     check_offered(&sign_in)?;
-    let options = |challenge: &str| json!({ "challenge": challenge, "rpId": own.site.host(), "timeout": SECONDS * 1_000, "userVerification": "required" });
+    let options = |challenge: &str| json!({ "challenge": challenge, "rpId": own.site.host(), "timeout": CHALLENGE_LIFE_S * 1_000, "userVerification": "required" });
     Ok(challenge(&sign_in, &own, options))
 }
 
 /// `POST /v1/sign-in/passkey/finish`, with `PublicKeyCredential.toJSON()`.
-pub(super) async fn finish_using(State(sign_in): State<Arc<SignIn>>, own: OwnPageRequest) -> Result<Response, Refused> {
+pub(super) async fn finish_authentication(
+    State(sign_in): State<Arc<SignIn>>,
+    own: OwnPageRequest,
+) -> Result<Response, Refused> {
     check_offered(&sign_in)?;
     let used: Used = own.read()?;
-    let (id, challenge, origin) = (used.id()?, challenged(&sign_in, &own)?, own.site.origin());
+    let (id, challenge, origin) = (used.id()?, current_challenge(&sign_in, &own)?, own.site.origin());
     let unknown = || refuse::unauthenticated(reason::SIGN_IN_REFUSED, "this passkey is not registered");
     let held = sign_in.identity.accounts().passkey(&id).await?.ok_or_else(unknown)?;
-    let (holder, kept) = held.holder.zip(Passkey::read(&held.credential.data)).ok_or_else(unknown)?;
-    let now = used.check(&kept, &ExpectedClientData { challenge, origin: &origin, host: own.site.host() })?;
+    let (holder, stored) = held.holder.zip(Passkey::read(&held.credential.data)).ok_or_else(unknown)?;
+    let updated = used.check(&stored, &ExpectedClientData { challenge, origin: &origin, host: own.site.host() })?;
     let known = &held.credential.attributes;
     // Write only if the state changed. Writing just to add the id, which passkeys of earlier releases lack, would reset
     // the passkey's date. An isolated office skips the write: the counter only grows, so a later sign-in catches up.
-    if now != kept && sign_in.identity.directory.alone().is_none() {
+    if updated != stored && sign_in.identity.directory.isolation().is_none() {
         let (request, label) = (RequestId::from_bytes(sign_in.identity.entropy.id()), known.text(Attribute::Label));
-        sign_in.identity.accounts().add_passkey(&holder, request, &id, label, &now.to_bytes()).await?;
+        sign_in.identity.accounts().add_passkey(&holder, request, &id, label, &updated.to_bytes()).await?;
     }
-    let request = answer_to(challenge);
-    let begun = begin_by(&sign_in, &own.site, &own.headers, &own.peer, (&holder, false, ""), request).await;
-    Ok(done(begun.map_err(|refused| match status::has_reason(&refused, Refusal::RequestReused.reason()) {
-        true => refuse::unauthenticated(reason::SIGN_IN_REFUSED, "this passkey response was already used: try again"),
-        false => refused,
+    let request = request_id_for(challenge);
+    let begun =
+        begin_with_request_id(&sign_in, &own.site, &own.headers, &own.peer, (&holder, false, ""), request).await;
+    Ok(cookie_response(begun.map_err(|refused| {
+        match status::has_reason(&refused, Refusal::RequestReused.reason()) {
+            true => {
+                refuse::unauthenticated(reason::SIGN_IN_REFUSED, "this passkey response was already used: try again")
+            }
+            false => refused,
+        }
     })?))
 }
 
 /// `POST /v1/account/passkey/begin`.
-pub(super) async fn begin_adding(State(sign_in): State<Arc<SignIn>>, own: OwnPageRequest) -> Result<Response, Refused> {
+pub(super) async fn begin_registration(
+    State(sign_in): State<Arc<SignIn>>,
+    own: OwnPageRequest,
+) -> Result<Response, Refused> {
     check_offered(&sign_in)?;
     let who = own.signed_in(&sign_in).await?.holder;
     let company = Some(sign_in.config.company.as_str()).filter(|name| !name.is_empty()).unwrap_or("Hansard");
-    let there = sign_in.identity.accounts().credentials(&who, CredentialKind::Passkey).await?;
-    let names = there.iter().map(|(_, row)| row.attributes.text(Attribute::ExternalId)).filter(|name| !name.is_empty());
-    let there: Vec<Value> = names.map(|name| json!({ "type": "public-key", "id": name })).collect();
+    let existing = sign_in.identity.accounts().credentials(&who, CredentialKind::Passkey).await?;
+    let names =
+        existing.iter().map(|(_, row)| row.attributes.text(Attribute::ExternalId)).filter(|name| !name.is_empty());
+    let existing: Vec<Value> = names.map(|name| json!({ "type": "public-key", "id": name })).collect();
     let keys: Vec<Value> = ALGORITHMS.iter().map(|alg| json!({ "type": "public-key", "alg": alg })).collect();
     let options = |challenge: &str| {
         json!({
@@ -82,8 +97,8 @@ pub(super) async fn begin_adding(State(sign_in): State<Arc<SignIn>>, own: OwnPag
             "pubKeyCredParams": keys,
             // Without this list an authenticator would overwrite its passkey, and the old passkey would stay listed but
             // unusable.
-            "excludeCredentials": there,
-            "timeout": SECONDS * 1_000,
+            "excludeCredentials": existing,
+            "timeout": CHALLENGE_LIFE_S * 1_000,
             "attestation": "none",
             "authenticatorSelection": { "residentKey": "required", "requireResidentKey": true, "userVerification": "required" },
         })
@@ -92,18 +107,18 @@ pub(super) async fn begin_adding(State(sign_in): State<Arc<SignIn>>, own: OwnPag
 }
 
 /// `POST /v1/account/passkey/finish`, with `PublicKeyCredential.toJSON()` and an optional `label`.
-pub(super) async fn finish_adding(
+pub(super) async fn finish_registration(
     State(sign_in): State<Arc<SignIn>>,
     own: OwnPageRequest,
 ) -> Result<Response, Refused> {
     check_offered(&sign_in)?;
     let who = own.signed_in(&sign_in).await?.holder;
-    let (made, said): (MadePasskey, Value) = (own.read()?, own.read()?);
-    let (challenge, origin) = (challenged(&sign_in, &own)?, own.site.origin());
+    let (made, body): (MadePasskey, Value) = (own.read()?, own.read()?);
+    let (challenge, origin) = (current_challenge(&sign_in, &own)?, own.site.origin());
     let (id, passkey) = made.check(&ExpectedClientData { challenge, origin: &origin, host: own.site.host() })?;
-    let label = said["label"].as_str().unwrap_or("Passkey");
-    sign_in.identity.accounts().add_passkey(&who, answer_to(challenge), &id, label, &passkey.to_bytes()).await?;
-    Ok(done(own.site.set_cookie(COOKIE, "", 0, false)))
+    let label = body["label"].as_str().unwrap_or("Passkey");
+    sign_in.identity.accounts().add_passkey(&who, request_id_for(challenge), &id, label, &passkey.to_bytes()).await?;
+    Ok(cookie_response(own.site.set_cookie(COOKIE, "", 0, false)))
 }
 
 /// Responds with a new challenge, which consists of the time and 24 random bytes, and stores it in a cookie.
@@ -112,25 +127,26 @@ fn challenge(sign_in: &SignIn, own: &OwnPageRequest, options: impl FnOnce(&str) 
     sign_in.identity.entropy.fill(&mut bytes);
     bytes[..8].copy_from_slice(&now_s(sign_in).to_be_bytes());
     let challenge = BASE64URL_NOPAD.encode(&bytes);
-    let cookie = own.site.set_cookie(COOKIE, &challenge, SECONDS, false);
+    let cookie = own.site.set_cookie(COOKIE, &challenge, CHALLENGE_LIFE_S, false);
     ([(SET_COOKIE, cookie)], response::json(StatusCode::OK, options(&challenge).to_string())).into_response()
 }
 
 /// Returns the challenge from the browser's cookie, unless it has expired.
-fn challenged<'a>(sign_in: &SignIn, own: &'a OwnPageRequest) -> Result<&'a str, Status> {
+fn current_challenge<'a>(sign_in: &SignIn, own: &'a OwnPageRequest) -> Result<&'a str, Status> {
     let challenge = own.site.cookie(&own.headers, COOKIE);
-    let drawn_s = challenge.and_then(|text| {
+    let issued_s = challenge.and_then(|text| {
         let bytes = BASE64URL_NOPAD.decode(text.as_bytes()).ok()?;
         bytes.first_chunk().map(|time| i64::from_be_bytes(*time))
     });
     // Another router's clock may be ahead.
-    let fresh = drawn_s.is_some_and(|drawn_s| (drawn_s - SECONDS..=drawn_s + SECONDS).contains(&now_s(sign_in)));
+    let fresh = issued_s
+        .is_some_and(|issued_s| (issued_s - CHALLENGE_LIFE_S..=issued_s + CHALLENGE_LIFE_S).contains(&now_s(sign_in)));
     let late = || refuse::unauthenticated(reason::SIGN_IN_REFUSED, "the passkey request has expired: try again");
     challenge.filter(|_| fresh).ok_or_else(late)
 }
 
 /// Derives the request id from the challenge, so that a replayed response has the same id.
-fn answer_to(challenge: &str) -> RequestId {
+fn request_id_for(challenge: &str) -> RequestId {
     let hash = sha256(&[b"hansard passkey answer", challenge.as_bytes()]);
     RequestId::from_bytes(*hash.first_chunk().expect("a hash has 32 bytes"))
 }

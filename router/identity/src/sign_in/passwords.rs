@@ -12,7 +12,7 @@ use serde::Deserialize;
 use tonic::Code;
 
 use super::SignIn;
-use super::begin::{begin, begin_anew, done};
+use super::begin::{begin, cookie_response, revoke_all_and_begin};
 use super::hashing::check_new;
 use super::request::{OwnPageRequest, Refused};
 use crate::accounts::Holder;
@@ -39,25 +39,25 @@ pub(super) async fn sign_in(State(sign_in): State<Arc<SignIn>>, own: OwnPageRequ
     }
     let account = name.to_lowercase();
     count(&sign_in, &own, &account).await?;
-    let (holder, operator) = match by_directory(&sign_in, (&name, &password), &own.peer.host()).await {
+    let (holder, operator) = match check_ldap(&sign_in, (&name, &password), &own.peer.host()).await {
         Ok(Some(found)) => found,
         // Fall back to local passwords: an invited user is not in the directory, and the directory may be down.
-        asked => {
+        ldap_result => {
             let found = match sign_in.config.has_passwords() {
                 true => sign_in.identity.accounts().by_user_name(&name).await?,
                 false => None,
             };
-            let fits = check(&sign_in, found, password).await;
-            (fits.map_err(|refused| asked.err().unwrap_or(refused))?, false)
+            let verified = check(&sign_in, found, password).await;
+            (verified.map_err(|refused| ldap_result.err().unwrap_or(refused))?, false)
         }
     };
     sign_in.identity.accounts().count_guess(&account, &own.peer.host(), true, 0).await?;
-    Ok(done(begin(&sign_in, &own.site, &own.headers, &own.peer, (&holder, operator)).await?))
+    Ok(cookie_response(begin(&sign_in, &own.site, &own.headers, &own.peer, (&holder, operator)).await?))
 }
 
 /// Checks the credentials against LDAP. Returns the user and whether the directory makes them an operator, or `None` if
 /// the credentials are wrong or LDAP is not configured.
-async fn by_directory(sign_in: &SignIn, given: (&str, &str), address: &str) -> Result<Option<(Holder, bool)>, Status> {
+async fn check_ldap(sign_in: &SignIn, given: (&str, &str), address: &str) -> Result<Option<(Holder, bool)>, Status> {
     let Some(ldap) = &sign_in.ldap else { return Ok(None) };
     ldap.check(&sign_in.identity, given, address).await
 }
@@ -83,7 +83,7 @@ pub(super) async fn change_password(
         .accounts()
         .set_password(&holder, RequestId::from_bytes(sign_in.identity.entropy.id()), &hash)
         .await?;
-    Ok(done(begin_anew(&sign_in, &own, &holder).await?))
+    Ok(cookie_response(revoke_all_and_begin(&sign_in, &own, &holder).await?))
 }
 
 /// Fails if local passwords and passkeys are disabled.
@@ -106,13 +106,13 @@ async fn count(sign_in: &SignIn, own: &OwnPageRequest, account: &str) -> Result<
 
 /// Verifies a local password. The error does not reveal whether the name or the password was wrong.
 async fn check(sign_in: &SignIn, found: Option<Holder>, password: String) -> Result<Holder, Status> {
-    let kept = match &found {
+    let stored = match &found {
         Some(holder) => sign_in.identity.accounts().password(holder.person).await?,
         None => None,
     };
-    let fits = sign_in.passwords.fits(password, kept).await?;
+    let verified = sign_in.passwords.verify(password, stored).await?;
     let refused = || refuse::unauthenticated(reason::SIGN_IN_REFUSED, "incorrect user name or password");
-    found.filter(|_| fits).ok_or_else(|| {
+    found.filter(|_| verified).ok_or_else(|| {
         sign_in.identity.metrics.sign_in_refused("wrong_password");
         refused()
     })

@@ -8,11 +8,11 @@ const MAX_BYTES: usize = 512;
 
 /// The requested path if it is on this site, else `/`. Browsers read `//host`, `/\host` and `/<tab>/host` as other
 /// sites.
-pub(crate) fn place(asked: Option<&str>) -> &str {
-    let asked = asked.unwrap_or_default();
-    let plain = asked.len() <= MAX_BYTES && asked.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\');
-    let inside = asked.starts_with('/') && !asked.starts_with("//") && !asked.starts_with("/v1/");
-    if plain && inside { asked } else { "/" }
+pub(crate) fn safe_return_path(requested: Option<&str>) -> &str {
+    let requested = requested.unwrap_or_default();
+    let plain = requested.len() <= MAX_BYTES && requested.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\');
+    let inside = requested.starts_with('/') && !requested.starts_with("//") && !requested.starts_with("/v1/");
+    if plain && inside { requested } else { "/" }
 }
 
 /// Returns the decoded value of a field in a query string or form body.
@@ -30,7 +30,7 @@ mod tests {
     #[test]
     fn return_path_never_leads_to_another_site() {
         for own in ["/", "/rooms/42?at=7", "/rooms/42#x", "/a//b"] {
-            assert_eq!(place(Some(own)), own);
+            assert_eq!(safe_return_path(Some(own)), own);
         }
         let long = format!("/{}", "a".repeat(MAX_BYTES));
         for other in [
@@ -47,9 +47,9 @@ mod tests {
             "/\u{e9}",
             &long,
         ] {
-            assert_eq!(place(Some(other)), "/", "{other:?}");
+            assert_eq!(safe_return_path(Some(other)), "/", "{other:?}");
         }
-        assert_eq!(place(None), "/");
+        assert_eq!(safe_return_path(None), "/");
     }
 
     #[test]

@@ -17,7 +17,7 @@ use serde::de::DeserializeOwned;
 use tokio::time::Instant;
 
 use super::site::Site;
-use super::{GUESTS, SignIn};
+use super::{MAX_UNAUTHENTICATED, SignIn};
 
 /// A refusal that is sent as a JSON response.
 #[derive(Debug)]
@@ -41,7 +41,7 @@ pub(crate) struct OwnPageRequest {
     pub(super) headers: HeaderMap,
     pub(super) peer: PeerInfo,
     body: Vec<u8>,
-    _place: Share,
+    _permit: Share,
 }
 
 impl FromRequest<Arc<SignIn>> for OwnPageRequest {
@@ -52,17 +52,17 @@ impl FromRequest<Arc<SignIn>> for OwnPageRequest {
         let peer = peer(&head.extensions)?;
         let site = sign_in.site(&head.headers, &peer)?;
         site.check_own(&head.headers)?;
-        let _place = sign_in.place(&peer).await?;
+        let _permit = sign_in.acquire_slot(&peer).await?;
         let body = body::read(body, MAX_FRAME_BYTES).await?;
-        Ok(Self { site, headers: head.headers, peer, body, _place })
+        Ok(Self { site, headers: head.headers, peer, body, _permit })
     }
 }
 
 impl OwnPageRequest {
     /// Parses the JSON body.
     pub(super) fn read<T: DeserializeOwned>(&self) -> Result<T, Status> {
-        let wrong = |error| refuse::frame(reason::INVALID_ARGUMENT, format!("invalid request body: {error}"));
-        serde_json::from_slice(&self.body).map_err(wrong)
+        let invalid = |error| refuse::frame(reason::INVALID_ARGUMENT, format!("invalid request body: {error}"));
+        serde_json::from_slice(&self.body).map_err(invalid)
     }
 
     /// Returns whether the body is empty.
@@ -73,7 +73,7 @@ impl OwnPageRequest {
 
 /// Returns the connection's peer.
 pub(super) fn peer(extensions: &http::Extensions) -> Result<PeerInfo, Status> {
-    let unknown = || refuse::wrong_answer().into_status();
+    let unknown = || refuse::unexpected_response().into_status();
     extensions.get::<PeerInfo>().cloned().ok_or_else(unknown)
 }
 
@@ -83,8 +83,8 @@ impl SignIn {
     }
 
     /// Waits for one of the address's slots for unauthenticated requests.
-    pub(super) async fn place(&self, peer: &PeerInfo) -> Result<Share, Status> {
-        let permit = self.guests.wait(peer.host(), Instant::now() + UNARY_TIMEOUT).await;
-        permit.ok_or_else(|| refuse::overloaded("unauthenticated requests from this address", GUESTS))
+    pub(super) async fn acquire_slot(&self, peer: &PeerInfo) -> Result<Share, Status> {
+        let permit = self.unauthenticated.wait(peer.host(), Instant::now() + UNARY_TIMEOUT).await;
+        permit.ok_or_else(|| refuse::overloaded("unauthenticated requests from this address", MAX_UNAUTHENTICATED))
     }
 }

@@ -14,7 +14,7 @@ use serde_json::json;
 use tokio::time::Instant;
 
 use super::SignIn;
-use super::begin::{COOKIE, done, forget};
+use super::begin::{COOKIE, cookie_response, end_session};
 use super::request::{OwnPageRequest, Refused};
 use crate::accounts::{HeldCredential, Holder, Secret};
 
@@ -30,7 +30,7 @@ impl OwnPageRequest {
     pub(super) async fn signed_in(&self, sign_in: &SignIn) -> Result<SignedIn, Status> {
         sign_in.identity.directory.check_fresh()?;
         let signed_out = || refuse::unauthenticated(reason::SIGNED_OUT, "sign in first");
-        let secret = self.site.cookie(&self.headers, COOKIE).and_then(Secret::read).ok_or_else(signed_out)?;
+        let secret = self.site.cookie(&self.headers, COOKIE).and_then(Secret::parse).ok_or_else(signed_out)?;
         let held = sign_in.identity.accounts().by_secret(&secret).await?.ok_or_else(signed_out)?;
         let holder = held.holder.clone().ok_or_else(signed_out)?;
         // Apply the same checks as for page tokens: the user may have left, or have signed out everywhere.
@@ -52,8 +52,8 @@ pub(super) async fn token(State(sign_in): State<Arc<SignIn>>, own: OwnPageReques
     let who = own.signed_in(&sign_in).await?;
     let (token, expires_s) = sign_in.identity.accounts().page_token(&who.secret, &who.held.credential);
     let expires = convert::timestamp_s(expires_s).to_string();
-    let told = json!({ "token": token, "expires": expires, "person": who.holder.person.to_string() });
-    Ok(response::json(StatusCode::OK, told.to_string()))
+    let body = json!({ "token": token, "expires": expires, "person": who.holder.person.to_string() });
+    Ok(response::json(StatusCode::OK, body.to_string()))
 }
 
 #[derive(Default, Deserialize)]
@@ -68,8 +68,8 @@ pub(super) async fn end(State(sign_in): State<Arc<SignIn>>, own: OwnPageRequest)
     if everywhere {
         let who = own.signed_in(&sign_in).await?;
         sign_in.identity.accounts().end_all(&who.holder, RequestId::from_bytes(sign_in.identity.entropy.id())).await?;
-    } else if let Some(secret) = own.site.cookie(&own.headers, COOKIE).and_then(Secret::read) {
-        forget(&sign_in, &secret).await?;
+    } else if let Some(secret) = own.site.cookie(&own.headers, COOKIE).and_then(Secret::parse) {
+        end_session(&sign_in, &secret).await?;
     }
-    Ok(done(own.site.set_cookie(COOKIE, "", 0, false)))
+    Ok(cookie_response(own.site.set_cookie(COOKIE, "", 0, false)))
 }

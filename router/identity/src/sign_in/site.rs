@@ -22,7 +22,7 @@ impl Site {
         if let Some((scheme, authority)) = public_url.and_then(|url| url.split_once("://")) {
             return Ok(Self::new(scheme == "https", authority));
         }
-        let authority = one(headers, &HOST).filter(|host| is_authority(host));
+        let authority = single_header(headers, &HOST).filter(|host| is_authority(host));
         let missing = || refuse::frame(reason::INVALID_ARGUMENT, "the request has no valid Host header");
         Ok(Self::new(peer.encrypted, authority.ok_or_else(missing)?))
     }
@@ -57,8 +57,8 @@ impl Site {
 
     /// Refuses cross-site requests, which could carry this site's cookies (CSRF).
     pub(crate) fn check_own(&self, headers: &HeaderMap) -> Result<(), Status> {
-        let from = one(headers, &ORIGIN);
-        let fetched = one(headers, &HeaderName::from_static("sec-fetch-site"));
+        let from = single_header(headers, &ORIGIN);
+        let fetched = single_header(headers, &HeaderName::from_static("sec-fetch-site"));
         if from == Some(&self.origin()) && fetched.is_none_or(|site| site == "same-origin") {
             return Ok(());
         }
@@ -72,7 +72,7 @@ impl Site {
 
     /// Refuses a resource that another site's page embeds. Browsers send `Sec-Fetch-Site` only to secure origins.
     pub(crate) fn check_visit(&self, headers: &HeaderMap) -> Result<(), Status> {
-        let from = one(headers, &HeaderName::from_static("sec-fetch-site"));
+        let from = single_header(headers, &HeaderName::from_static("sec-fetch-site"));
         if from.is_none_or(|site| site == "same-origin" || site == "none") {
             return Ok(());
         }
@@ -100,22 +100,22 @@ impl Site {
     }
 
     /// Returns `Set-Cookie` headers that delete all of the request's cookies whose names have this prefix.
-    pub(crate) fn forget_cookies(&self, headers: &HeaderMap, beginning: &str) -> Vec<HeaderValue> {
+    pub(crate) fn clear_cookies(&self, headers: &HeaderMap, beginning: &str) -> Vec<HeaderValue> {
         let beginning = format!("{}{beginning}", self.prefix());
         let all = headers.get_all(COOKIE).into_iter().filter_map(|value| value.to_str().ok());
         let names = all.flat_map(|all| all.split(';')).filter_map(|pair| Some(pair.trim().split_once('=')?.0));
         names.filter(|name| name.starts_with(&beginning)).filter_map(|name| self.header(name, "", 0, true)).collect()
     }
 
-    /// A header that sets a cookie for `seconds`; 0 deletes it. With `from_elsewhere` the cookie is also sent on
+    /// A header that sets a cookie for `seconds`; 0 deletes it. With `cross_site` the cookie is also sent on
     /// navigations from other sites.
-    pub(crate) fn set_cookie(&self, name: &str, value: &str, seconds: i64, from_elsewhere: bool) -> HeaderValue {
-        let header = self.header(&self.cookie_name(name), value, seconds, from_elsewhere);
+    pub(crate) fn set_cookie(&self, name: &str, value: &str, seconds: i64, cross_site: bool) -> HeaderValue {
+        let header = self.header(&self.cookie_name(name), value, seconds, cross_site);
         header.expect("cookie names and values are base64url")
     }
 
-    fn header(&self, name: &str, value: &str, seconds: i64, from_elsewhere: bool) -> Option<HeaderValue> {
-        let same_site = if from_elsewhere { "Lax" } else { "Strict" };
+    fn header(&self, name: &str, value: &str, seconds: i64, cross_site: bool) -> Option<HeaderValue> {
+        let same_site = if cross_site { "Lax" } else { "Strict" };
         let secure = if self.secure { "; Secure" } else { "" };
         let text = format!("{name}={value}; Path=/; Max-Age={seconds}; HttpOnly; SameSite={same_site}{secure}");
         HeaderValue::try_from(text).ok()
@@ -123,7 +123,7 @@ impl Site {
 }
 
 /// A header's value, if there is exactly one.
-fn one<'a>(headers: &'a HeaderMap, name: &HeaderName) -> Option<&'a str> {
+fn single_header<'a>(headers: &'a HeaderMap, name: &HeaderName) -> Option<&'a str> {
     let mut all = headers.get_all(name).into_iter();
     all.next().filter(|_| all.next().is_none())?.to_str().ok()
 }
@@ -155,12 +155,12 @@ mod tests {
 
     #[test]
     fn only_same_origin_requests_are_accepted() {
-        let asked = |more: &[(&'static str, &str)]| {
+        let is_accepted = |more: &[(&'static str, &str)]| {
             let headers = headers(&[&[("host", "localhost:20413")], more].concat());
             Site::of(None, &headers, &peer(false)).unwrap().check_own(&headers).is_ok()
         };
-        assert!(asked(&[("origin", "http://localhost:20413")]));
-        assert!(asked(&[("origin", "http://localhost:20413"), ("sec-fetch-site", "same-origin")]));
+        assert!(is_accepted(&[("origin", "http://localhost:20413")]));
+        assert!(is_accepted(&[("origin", "http://localhost:20413"), ("sec-fetch-site", "same-origin")]));
         for foreign in [
             &[][..],
             &[("origin", "null")],
@@ -172,7 +172,7 @@ mod tests {
             &[("origin", "http://localhost:20413"), ("sec-fetch-site", "cross-site")],
             &[("sec-fetch-site", "same-origin")],
         ] {
-            assert!(!asked(foreign), "{foreign:?}");
+            assert!(!is_accepted(foreign), "{foreign:?}");
         }
     }
 
@@ -206,7 +206,7 @@ mod tests {
             None,
             "a cookie set over plaintext is ignored over TLS"
         );
-        let forgotten = site("localhost:2", false).forget_cookies(&both, "hansard-");
+        let forgotten = site("localhost:2", false).clear_cookies(&both, "hansard-");
         assert_eq!(forgotten.len(), 2);
         assert_eq!(forgotten[0], "hansard-1=; Path=/; Max-Age=0; HttpOnly; SameSite=Lax");
         for host in ["", "a b", "evil/", "a@b", "a\"b"] {

@@ -108,10 +108,12 @@ struct UsedResponse {
 
 impl ExpectedClientData<'_> {
     fn check(&self, purpose: &str, client_data: &[u8], authenticator: &[u8]) -> Result<(), PasskeyError> {
-        let said: ClientData = serde_json::from_slice(client_data).map_err(|_| PasskeyError::Malformed)?;
-        let meant = said.purpose == purpose && said.challenge == self.challenge && said.origin == self.origin;
+        let client_json: ClientData = serde_json::from_slice(client_data).map_err(|_| PasskeyError::Malformed)?;
+        let is_expected = client_json.purpose == purpose
+            && client_json.challenge == self.challenge
+            && client_json.origin == self.origin;
         let own_host = authenticator.get(..FLAGS) == Some(digest(&SHA256, self.host.as_bytes()).as_ref());
-        if !meant || !own_host {
+        if !is_expected || !own_host {
             return Err(PasskeyError::OtherPurpose);
         }
         let flags = authenticator.get(FLAGS).copied().unwrap_or_default();
@@ -121,10 +123,10 @@ impl ExpectedClientData<'_> {
 
 impl MadePasskey {
     /// Verifies the registration, and returns the authenticator's credential id and the new passkey.
-    pub(crate) fn check(&self, wanted: &ExpectedClientData<'_>) -> Result<(Vec<u8>, Passkey), PasskeyError> {
+    pub(crate) fn check(&self, expected: &ExpectedClientData<'_>) -> Result<(Vec<u8>, Passkey), PasskeyError> {
         let (client_data, authenticator) =
             (decode(&self.response.client_data)?, decode(&self.response.authenticator_data)?);
-        wanted.check("webauthn.create", &client_data, &authenticator)?;
+        expected.check("webauthn.create", &client_data, &authenticator)?;
         let length = authenticator.get(ID_LENGTH..ID_LENGTH + 2).ok_or(PasskeyError::Malformed)?;
         let length = usize::from(u16::from_be_bytes([length[0], length[1]]));
         let id = authenticator.get(ID_LENGTH + 2..ID_LENGTH + 2 + length).filter(|id| !id.is_empty());
@@ -145,20 +147,20 @@ impl Used {
     }
 
     /// Verifies the assertion, and returns the passkey with its updated counter.
-    pub(crate) fn check(&self, kept: &Passkey, wanted: &ExpectedClientData<'_>) -> Result<Passkey, PasskeyError> {
+    pub(crate) fn check(&self, stored: &Passkey, expected: &ExpectedClientData<'_>) -> Result<Passkey, PasskeyError> {
         let (client_data, authenticator) =
             (decode(&self.response.client_data)?, decode(&self.response.authenticator_data)?);
-        wanted.check("webauthn.get", &client_data, &authenticator)?;
+        expected.check("webauthn.get", &client_data, &authenticator)?;
         let signed = [&authenticator[..], digest(&SHA256, &client_data).as_ref()].concat();
-        let (algorithm, key) = kept.key()?;
+        let (algorithm, key) = stored.key()?;
         let signature = decode(&self.response.signature)?;
         UnparsedPublicKey::new(algorithm, key).verify(&signed, &signature).map_err(|_| PasskeyError::Forged)?;
         let counter = counter(&authenticator)?;
         // Authenticators without a counter always report 0.
-        if counter <= kept.counter && (counter, kept.counter) != (0, 0) {
+        if counter <= stored.counter && (counter, stored.counter) != (0, 0) {
             return Err(PasskeyError::Copied);
         }
-        Ok(Passkey { counter, ..kept.clone() })
+        Ok(Passkey { counter, ..stored.clone() })
     }
 }
 
@@ -204,7 +206,7 @@ mod tests {
 
     use super::*;
 
-    const WANTED: ExpectedClientData<'_> =
+    const EXPECTED: ExpectedClientData<'_> =
         ExpectedClientData { challenge: "c", origin: "https://chat.example", host: "chat.example" };
 
     enum Key {
@@ -223,7 +225,7 @@ mod tests {
     impl Device {
         fn new() -> Self {
             let key = EcdsaKeyPair::generate(&ECDSA_P256_SHA256_ASN1_SIGNING).unwrap();
-            Self { key: Key::Ec(key), counter: 0, flags: 0x45, host: WANTED.host }
+            Self { key: Key::Ec(key), counter: 0, flags: 0x45, host: EXPECTED.host }
         }
 
         fn public(&self) -> (Vec<u8>, i32) {
@@ -240,20 +242,20 @@ mod tests {
             data
         }
 
-        fn make(&self, said: &serde_json::Value) -> Result<(Vec<u8>, Passkey), PasskeyError> {
+        fn make(&self, client_json: &serde_json::Value) -> Result<(Vec<u8>, Passkey), PasskeyError> {
             let attested = [&self.data()[..], &[0; 16], &[0, 3], b"idX", b"a COSE key"].concat();
             let (key, algorithm) = self.public();
             let made = json!({"id": "aWRY", "type": "public-key", "response": {
-                "clientDataJSON": BASE64URL_NOPAD.encode(said.to_string().as_bytes()),
+                "clientDataJSON": BASE64URL_NOPAD.encode(client_json.to_string().as_bytes()),
                 "authenticatorData": BASE64URL_NOPAD.encode(&attested),
                 "publicKey": BASE64URL_NOPAD.encode(&key), "publicKeyAlgorithm": algorithm, "transports": ["internal"],
             }});
-            serde_json::from_value::<MadePasskey>(made).unwrap().check(&WANTED)
+            serde_json::from_value::<MadePasskey>(made).unwrap().check(&EXPECTED)
         }
 
-        fn answer(&self, said: &serde_json::Value) -> Used {
-            let (data, said) = (self.data(), said.to_string());
-            let signed = [&data[..], digest(&SHA256, said.as_bytes()).as_ref()].concat();
+        fn assertion(&self, client_json: &serde_json::Value) -> Used {
+            let (data, client_json) = (self.data(), client_json.to_string());
+            let signed = [&data[..], digest(&SHA256, client_json.as_bytes()).as_ref()].concat();
             let signature = match &self.key {
                 Key::Ec(pair) => pair.sign(&SystemRandom::new(), &signed).unwrap().as_ref().to_vec(),
                 Key::Rsa(pair) => {
@@ -263,7 +265,7 @@ mod tests {
                 }
             };
             let used = json!({"id": "aWRY", "response": {
-                "clientDataJSON": BASE64URL_NOPAD.encode(said.as_bytes()),
+                "clientDataJSON": BASE64URL_NOPAD.encode(client_json.as_bytes()),
                 "authenticatorData": BASE64URL_NOPAD.encode(&data),
                 "signature": BASE64URL_NOPAD.encode(&signature), "userHandle": null,
             }});
@@ -271,7 +273,7 @@ mod tests {
         }
     }
 
-    fn said(purpose: &str, challenge: &str, origin: &str) -> serde_json::Value {
+    fn client_json(purpose: &str, challenge: &str, origin: &str) -> serde_json::Value {
         json!({"type": purpose, "challenge": challenge, "origin": origin, "crossOrigin": false})
     }
 
@@ -279,43 +281,43 @@ mod tests {
     fn es256_and_rs256_passkeys_verify_their_own_assertions() {
         let rsa = Device { key: Key::Rsa(RsaKeyPair::generate(KeySize::Rsa2048).unwrap()), ..Device::new() };
         for device in [Device::new(), rsa] {
-            let (id, passkey) = device.make(&said("webauthn.create", "c", WANTED.origin)).unwrap();
+            let (id, passkey) = device.make(&client_json("webauthn.create", "c", EXPECTED.origin)).unwrap();
             assert_eq!(id, b"idX");
             let passkey = Passkey::read(&passkey.to_bytes()).unwrap();
-            let used = device.answer(&said("webauthn.get", "c", WANTED.origin));
+            let used = device.assertion(&client_json("webauthn.get", "c", EXPECTED.origin));
             assert_eq!(used.id().unwrap(), id);
-            assert_eq!(used.check(&passkey, &WANTED), Ok(passkey.clone()));
-            let other = Device::new().make(&said("webauthn.create", "c", WANTED.origin)).unwrap().1;
-            assert_eq!(used.check(&other, &WANTED), Err(PasskeyError::Forged));
+            assert_eq!(used.check(&passkey, &EXPECTED), Ok(passkey.clone()));
+            let other = Device::new().make(&client_json("webauthn.create", "c", EXPECTED.origin)).unwrap().1;
+            assert_eq!(used.check(&other, &EXPECTED), Err(PasskeyError::Forged));
         }
     }
 
     #[test]
     fn assertion_for_another_purpose_or_origin_is_refused() {
         let device = Device::new();
-        let passkey = device.make(&said("webauthn.create", "c", WANTED.origin)).unwrap().1;
+        let passkey = device.make(&client_json("webauthn.create", "c", EXPECTED.origin)).unwrap().1;
         for (purpose, challenge, origin) in [
-            ("webauthn.create", "c", WANTED.origin),
-            ("webauthn.get", "d", WANTED.origin),
+            ("webauthn.create", "c", EXPECTED.origin),
+            ("webauthn.get", "d", EXPECTED.origin),
             ("webauthn.get", "c", "https://chat.example.evil"),
         ] {
-            let used = device.answer(&said(purpose, challenge, origin));
-            assert_eq!(used.check(&passkey, &WANTED), Err(PasskeyError::OtherPurpose));
+            let used = device.assertion(&client_json(purpose, challenge, origin));
+            assert_eq!(used.check(&passkey, &EXPECTED), Err(PasskeyError::OtherPurpose));
         }
-        let right = said("webauthn.get", "c", WANTED.origin);
+        let right = client_json("webauthn.get", "c", EXPECTED.origin);
         let elsewhere = Device { host: "evil.example", ..device };
-        assert_eq!(elsewhere.answer(&right).check(&passkey, &WANTED), Err(PasskeyError::OtherPurpose));
-        let unverified = Device { host: WANTED.host, flags: 0x41, ..elsewhere };
-        assert_eq!(unverified.answer(&right).check(&passkey, &WANTED), Err(PasskeyError::Unverified));
+        assert_eq!(elsewhere.assertion(&right).check(&passkey, &EXPECTED), Err(PasskeyError::OtherPurpose));
+        let unverified = Device { host: EXPECTED.host, flags: 0x41, ..elsewhere };
+        assert_eq!(unverified.assertion(&right).check(&passkey, &EXPECTED), Err(PasskeyError::Unverified));
     }
 
     #[test]
     fn cloned_passkey_is_detected_by_signature_counter() {
         let device = Device { counter: 7, ..Device::new() };
-        let passkey = device.make(&said("webauthn.create", "c", WANTED.origin)).unwrap().1;
-        let right = said("webauthn.get", "c", WANTED.origin);
-        assert_eq!(device.answer(&right).check(&passkey, &WANTED), Err(PasskeyError::Copied));
+        let passkey = device.make(&client_json("webauthn.create", "c", EXPECTED.origin)).unwrap().1;
+        let right = client_json("webauthn.get", "c", EXPECTED.origin);
+        assert_eq!(device.assertion(&right).check(&passkey, &EXPECTED), Err(PasskeyError::Copied));
         let later = Device { counter: 8, ..device };
-        assert_eq!(later.answer(&right).check(&passkey, &WANTED).unwrap().counter, 8);
+        assert_eq!(later.assertion(&right).check(&passkey, &EXPECTED).unwrap().counter, 8);
     }
 }

@@ -39,7 +39,7 @@ pub struct Tag {
 #[derive(Debug, Clone, PartialEq)]
 pub enum ClientFrame {
     /// A keepalive of the transport itself, which carries no request.
-    Nothing,
+    Keepalive,
     /// A valid send, already converted to the proposal to commit.
     Send(Proposal),
     /// Any other frame, including a send that still needs validation.
@@ -68,7 +68,7 @@ impl Codec {
         let message = ConnectResponse { frame: Some(frame) };
         match self {
             Self::Proto => message.encode_to_vec().into(),
-            Self::Json => json::encode(&message).unwrap_or_else(|error| unwritable(call, &error)).into(),
+            Self::Json => json::encode(&message).unwrap_or_else(|error| encoding_failure_frame(call, &error)).into(),
         }
     }
 
@@ -85,7 +85,7 @@ impl Codec {
     /// Encodes an ack.
     pub fn ack(self, tag: Tag, committed: Committed) -> Bytes {
         let (Tag { request, room, spelling }, Committed { seq, time_us, provisional }) = (tag, committed);
-        if self == Self::Proto && spelling.is_plain() && !provisional {
+        if self == Self::Proto && spelling.is_canonical() && !provisional {
             return hot::ack(request, room, seq, time_us).into();
         }
         self.encode(Frame::Ack(Ack {
@@ -94,7 +94,7 @@ impl Codec {
             seq,
             time: Some(convert::timestamp(time_us)),
             provisional,
-            request_id_as_sent: spelling.unless_plain(request),
+            request_id_as_sent: spelling.format_if_noncanonical(request),
         }))
     }
 
@@ -105,7 +105,7 @@ impl Codec {
     pub fn decode(self, bytes: &[u8]) -> Result<ClientFrame, FrameFault> {
         let frame = match self {
             Self::Proto => {
-                if let Some(proposal) = hot::read_send(bytes).and_then(|send| proposals::send_of(&send)) {
+                if let Some(proposal) = hot::read_send(bytes).and_then(|send| proposals::plain_send(&send)) {
                     return Ok(ClientFrame::Send(proposal));
                 }
                 let malformed = |error| {
@@ -125,7 +125,7 @@ impl Codec {
 
 /// Builds the replacement for a frame that JSON cannot encode because it has details of a type that only newer nodes
 /// know. If the frame answered a `call`, the client still gets a reply to it.
-fn unwritable(call: Option<u64>, error: &json::JsonError) -> String {
+fn encoding_failure_frame(call: Option<u64>, error: &json::JsonError) -> String {
     tracing::error!(%error, "failed to encode a frame as JSON");
     let text = "this router cannot encode the response as JSON";
     let status = Some(status::new(tonic::Code::Internal, reason::INTERNAL, text));
@@ -156,7 +156,7 @@ mod tests {
         "\u{1}".repeat(bytes)
     }
 
-    fn written(body: prost_types::Any) -> ConnectResponse {
+    fn json_round_trip(body: prost_types::Any) -> ConnectResponse {
         let reply = Reply { id: 7, outcome: Some(reply::Outcome::Body(body)) };
         let bytes = Codec::Json.encode_bounded(Frame::Reply(reply));
         assert!(bytes.len() <= REPLY_BYTES, "{} bytes", bytes.len());
@@ -185,11 +185,12 @@ mod tests {
             history((0..MAX_PAGE).map(|_| event(MAX_PAGE_BYTES / MAX_PAGE)).collect()),
             pack(&ListRoomsResponse { rooms, ..ListRoomsResponse::default() }),
         ] {
-            let Some(Frame::Reply(Reply { id: 7, outcome })) = written(body.clone()).frame else { panic!() };
+            let Some(Frame::Reply(Reply { id: 7, outcome })) = json_round_trip(body.clone()).frame else { panic!() };
             assert!(matches!(outcome, Some(reply::Outcome::Body(read)) if read.value.len() == body.value.len()));
         }
         let huge = history((0..few * 2).map(|_| event(MAX_TEXT_BYTES)).collect());
-        let Some(Frame::Reply(Reply { id: 7, outcome: Some(reply::Outcome::Status(status)) })) = written(huge).frame
+        let Some(Frame::Reply(Reply { id: 7, outcome: Some(reply::Outcome::Status(status)) })) =
+            json_round_trip(huge).frame
         else {
             panic!("expected an error reply with the call's id");
         };

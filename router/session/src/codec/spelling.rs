@@ -26,14 +26,14 @@ impl Spelling {
     }
 
     /// Whether this is the canonical spelling, which the router itself uses.
-    pub(crate) fn is_plain(self) -> bool {
+    pub(crate) fn is_canonical(self) -> bool {
         self == Self::default()
     }
 
     /// Returns the id as the client spelled it, or an empty string if that is the canonical spelling.
-    pub(crate) fn unless_plain(self, id: RequestId) -> String {
+    pub(crate) fn format_if_noncanonical(self, id: RequestId) -> String {
         let mut text = String::new();
-        if self.is_plain() {
+        if self.is_canonical() {
             return text;
         }
         for (at, digit) in id.to_string().chars().enumerate() {
@@ -49,10 +49,10 @@ impl Spelling {
 
 /// Returns the two fields that identify a request in a response: the canonical id, and the client's spelling if it
 /// differs. Text that is not an id is echoed unchanged.
-pub fn fields(asked: &str) -> (String, String) {
-    match asked.parse::<RequestId>() {
-        Ok(id) => (id.to_string(), Spelling::of(asked).unless_plain(id)),
-        Err(_) => (asked.to_owned(), String::new()),
+pub fn fields(as_sent: &str) -> (String, String) {
+    match as_sent.parse::<RequestId>() {
+        Ok(id) => (id.to_string(), Spelling::of(as_sent).format_if_noncanonical(id)),
+        Err(_) => (as_sent.to_owned(), String::new()),
     }
 }
 
@@ -63,13 +63,13 @@ mod tests {
     #[test]
     fn original_spelling_is_returned_with_canonical_id() {
         let digits = "6f1cc2bd0a3b4c5d8e9fa0b1c2d3e4f5";
-        for asked in [
+        for as_sent in [
             "6f1cc2bd-0a3b-4c5d-8e9f-a0b1c2d3e4f5",
             "6F1CC2BD-0A3B-4C5D-8E9F-A0B1C2D3E4F5",
             "6F1CC2BD0A3B4C5D8E9FA0B1C2D3E4F5",
             "6f1cC2bd-0a3b-4c5d-8e9f-a0b1c2d3e4F5",
         ] {
-            assert_eq!(fields(asked), (digits.to_owned(), asked.to_owned()));
+            assert_eq!(fields(as_sent), (digits.to_owned(), as_sent.to_owned()));
         }
         assert_eq!(fields(digits), (digits.to_owned(), String::new()), "a canonical id is not repeated");
         assert_eq!(fields("my-first"), ("my-first".to_owned(), String::new()));

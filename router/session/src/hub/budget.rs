@@ -26,8 +26,8 @@ impl RingBytes {
 /// Limits the total size of all rings, in bytes.
 #[derive(Debug)]
 pub(super) struct Budget {
-    most: usize,
-    kept: Arc<RingBytes>,
+    max_bytes: usize,
+    used: Arc<RingBytes>,
     order: Mutex<Order>,
 }
 
@@ -40,27 +40,27 @@ struct Order {
 
 impl Budget {
     /// Creates a budget that limits all rings together to `max_bytes`.
-    pub(super) fn new(most: usize) -> Self {
-        Self { most, kept: Arc::default(), order: Mutex::default() }
+    pub(super) fn new(max_bytes: usize) -> Self {
+        Self { max_bytes, used: Arc::default(), order: Mutex::default() }
     }
 
     /// Creates a ring whose entries count towards this budget.
     pub(super) fn ring(&self) -> Ring {
-        Ring::counted_by(self.kept.clone())
+        Ring::counted_by(self.used.clone())
     }
 
     /// Returns the bytes currently used by all rings.
     pub(super) fn bytes(&self) -> usize {
-        self.kept.0.load(Ordering::Relaxed)
+        self.used.0.load(Ordering::Relaxed)
     }
 
     /// The number of bytes by which the rings exceed the budget.
     pub(super) fn excess(&self) -> usize {
-        self.bytes().saturating_sub(self.most)
+        self.bytes().saturating_sub(self.max_bytes)
     }
 
     /// Records that a room's ring received entries, which moves it to the end of the eviction order.
-    pub(super) fn pushed(&self, id: RoomId, ring: &mut Ring) {
+    pub(super) fn touch(&self, id: RoomId, ring: &mut Ring) {
         let mut order = self.order();
         if ring.place.is_some() && order.rooms.last_key_value().map(|(place, _)| *place) == ring.place {
             return;
@@ -75,7 +75,7 @@ impl Budget {
     }
 
     /// Returns the least recently active room and its position in the eviction order.
-    pub(super) fn quietest(&self) -> Option<(u64, RoomId)> {
+    pub(super) fn least_recently_active(&self) -> Option<(u64, RoomId)> {
         self.order().rooms.first_key_value().map(|(place, id)| (*place, *id))
     }
 

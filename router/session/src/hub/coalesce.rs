@@ -29,7 +29,7 @@ impl WriteDemand {
 
     /// Counts one write for each follower. Returns whether the router is busy.
     pub(super) fn add(&mut self, followers: usize, now: Instant) -> bool {
-        !self.0.owe(u32::try_from(followers).unwrap_or(u32::MAX), COOL_DOWN, now).is_zero()
+        !self.0.take_on_credit(u32::try_from(followers).unwrap_or(u32::MAX), COOL_DOWN, now).is_zero()
     }
 }
 

@@ -12,12 +12,12 @@ struct Follower {
     person: PersonId,
     inbox: Arc<Inbox>,
     /// The follower's last index in `waiting`. The follower is waiting only if its inbox is still at that index.
-    place: usize,
+    index: usize,
 }
 
 impl Follower {
     fn is_in(&self, waiting: &[Arc<Inbox>]) -> bool {
-        waiting.get(self.place).is_some_and(|inbox| Arc::ptr_eq(inbox, &self.inbox))
+        waiting.get(self.index).is_some_and(|inbox| Arc::ptr_eq(inbox, &self.inbox))
     }
 }
 
@@ -41,14 +41,14 @@ impl Followers {
     /// Adds a follower. It is notified of new entries only after its first read.
     pub(super) fn add(&mut self, person: PersonId, inbox: Arc<Inbox>) {
         self.remove(inbox.session);
-        self.all.insert(inbox.session, Follower { person, inbox, place: usize::MAX });
+        self.all.insert(inbox.session, Follower { person, inbox, index: usize::MAX });
     }
 
     pub(super) fn remove(&mut self, session: u64) {
-        let Some(gone) = self.all.remove(&session).filter(|gone| gone.is_in(&self.waiting)) else { return };
-        self.waiting.swap_remove(gone.place);
-        if let Some(moved) = self.waiting.get(gone.place).and_then(|inbox| self.all.get_mut(&inbox.session)) {
-            moved.place = gone.place;
+        let Some(removed) = self.all.remove(&session).filter(|removed| removed.is_in(&self.waiting)) else { return };
+        self.waiting.swap_remove(removed.index);
+        if let Some(moved) = self.waiting.get(removed.index).and_then(|inbox| self.all.get_mut(&inbox.session)) {
+            moved.index = removed.index;
         }
     }
 
@@ -62,7 +62,7 @@ impl Followers {
             // Reserve space for all followers, since the others will also read and then wait.
             self.waiting.reserve_exact(followers);
         }
-        follower.place = self.waiting.len();
+        follower.index = self.waiting.len();
         self.waiting.push(follower.inbox.clone());
     }
 

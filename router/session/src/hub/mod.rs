@@ -38,7 +38,7 @@ use room::{Feed, Room};
 use rooms::{Hub, Rooms};
 
 /// How often a hub without a feed retries its subscription.
-const KEEP_INTERVAL: Duration = Duration::from_millis(100);
+const RESUBSCRIBE_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The side effects of handling a feed message.
 #[derive(Debug, Default)]
@@ -57,7 +57,7 @@ pub struct Hubs {
     wanted: Mutex<HashSet<RoomId>>,
     /// The rooms that each user is known to be a member of, at most [`PRESENCE_ROOMS`] each. Followers of those rooms
     /// receive the user's presence.
-    seen: Mutex<HashMap<PersonId, Vec<RoomId>>>,
+    rooms_by_member: Mutex<HashMap<PersonId, Vec<RoomId>>>,
     /// The memory budget of all rings. Lock order: `rooms`, then a room, then `rooms_by_member` or this budget.
     budget: Budget,
     /// Presence is disabled in rooms with more followers than this.
@@ -74,11 +74,11 @@ impl Hubs {
     /// Creates an empty set of hubs whose rings together use at most `ring_bytes`. Presence is published only in rooms
     /// with at most `presence_followers` followers. The number of worker `threads` determines when the router is busy.
     pub fn new(ring_bytes: usize, presence_followers: usize, threads: usize) -> Self {
-        let (rooms, wanted, seen) = (Rooms::new(), Mutex::default(), Mutex::default());
+        let (rooms, wanted, rooms_by_member) = (Rooms::new(), Mutex::default(), Mutex::default());
         Self {
             rooms,
             wanted,
-            seen,
+            rooms_by_member,
             budget: Budget::new(ring_bytes),
             presence_followers,
             wake: Notify::new(),
@@ -109,7 +109,7 @@ impl Hubs {
             if !room.detach(session) {
                 return;
             }
-            room.comes_from()
+            room.feed_connection()
         };
         if let Some(hub) = rooms.remove(&id) {
             self.forget(id, &lock(&hub));
@@ -126,7 +126,7 @@ impl Hubs {
     }
 
     /// Returns the bytes currently used by all rings.
-    pub fn kept(&self) -> usize {
+    pub fn used_bytes(&self) -> usize {
         self.budget.bytes()
     }
 
@@ -153,7 +153,7 @@ impl Hubs {
         };
         let (mut room, mut changed) = (lock(&hub), Vec::new());
         if let Some(at) = &feed.subscribed
-            && room.stand(conn, at.after_seq, &mut changed)
+            && room.on_subscribed(conn, at.after_seq, &mut changed)
         {
             lock(&self.wanted).remove(&id);
         }
@@ -161,21 +161,21 @@ impl Hubs {
         let mut is_urgent = feed.subscribed.is_some() || feed.entries.is_empty();
         let entries = feed.entries.iter().map(|entry| SharedEvent::from_entry(id, entry));
         let entries = entries.inspect(|entry| is_urgent |= entry.ends.is_some() || entry.erases);
-        let whole = room.feed(conn, entries, &mut changed);
-        let ended = feed.ended.is_some() && room.ended(conn, Instant::now());
+        let is_contiguous = room.feed(conn, entries, &mut changed);
+        let ended = feed.ended.is_some() && room.on_feed_ended(conn, Instant::now());
         if !feed.entries.is_empty() {
-            self.budget.pushed(id, &mut room.ring);
+            self.budget.touch(id, &mut room.ring);
         }
         let woken = self.coalesce(id, &mut room, feed.entries.len(), is_urgent);
         drop(room);
         // Notify the followers after releasing the room's lock, which each of them needs for reading.
-        woken.into_iter().for_each(|inbox| inbox.news(id));
-        self.shed();
-        if !whole || ended {
+        woken.into_iter().for_each(|inbox| inbox.push_room_update(id));
+        self.enforce_budget();
+        if !is_contiguous || ended {
             self.want(id);
         }
         let members = if changed.is_empty() { changed } else { self.learn(id, changed, |_, _| {}) };
-        FeedOutcome { hole: !whole, members }
+        FeedOutcome { hole: !is_contiguous, members }
     }
 
     /// Returns the followers to wake now for new entries, and schedules the wake-ups of the others.
@@ -223,13 +223,13 @@ impl Hubs {
         let woken = room.coalescer.take_due(now);
         self.move_deadline(id, None, room.coalescer.deadline());
         drop(room);
-        woken.into_iter().for_each(|inbox| inbox.news(id));
+        woken.into_iter().for_each(|inbox| inbox.push_room_update(id));
     }
 
     /// Handles a lost node connection: every hub that it fed subscribes again.
     pub fn on_disconnect(&self, conn: ConnId) {
         for (id, hub) in self.rooms.all() {
-            if lock(&hub).ended(conn, Instant::now()) {
+            if lock(&hub).on_feed_ended(conn, Instant::now()) {
                 self.want(id);
             }
         }
@@ -239,7 +239,7 @@ impl Hubs {
     pub fn on_leaders(&self, feeds: &dyn Feeds) {
         for (id, hub) in self.rooms.all() {
             let mut room = lock(&hub);
-            let Some(conn) = room.comes_from() else { continue };
+            let Some(conn) = room.feed_connection() else { continue };
             if feeds.leader(id).is_some_and(|leader| leader != conn.node) {
                 room.feed = Feed::Wanted;
                 feeds.unsubscribe(conn, id);
@@ -251,37 +251,38 @@ impl Hubs {
 
     /// Forwards a typing signal to a room's followers. Returns whether it was forwarded.
     pub fn typing(&self, id: RoomId, person: PersonId, now: Instant) -> bool {
-        let Some(hearers) = self.rooms.get(id).and_then(|hub| lock(&hub).typing(person, now)) else { return false };
-        hearers.into_iter().for_each(|inbox| inbox.soft(SoftEvent::Typing { room: id, person }));
+        let Some(recipients) = self.rooms.get(id).and_then(|hub| lock(&hub).typing(person, now)) else { return false };
+        recipients.into_iter().for_each(|inbox| inbox.soft(SoftEvent::Typing { room: id, person }));
         true
     }
 
     /// Records the current and former members of a followed room. Returns the users newly known to be members.
-    pub fn see(&self, id: RoomId, people: &People) -> Vec<PersonId> {
-        self.learn(id, Vec::new(), |known, changed| known.learn(people, changed))
+    pub fn observe_members(&self, id: RoomId, people: &People) -> Vec<PersonId> {
+        self.learn(id, Vec::new(), |known, changed| known.merge(people, changed))
     }
 
     /// Records that a user was a member at `seq`. Returns whether the user is newly known to be a member.
-    pub fn see_one(&self, id: RoomId, person: PersonId, seq: u64) -> bool {
-        let learn =
-            |known: &mut People, changed: &mut Vec<_>| changed.extend(known.is_in(person, seq).then_some(person));
+    pub fn observe_member(&self, id: RoomId, person: PersonId, seq: u64) -> bool {
+        let learn = |known: &mut People, changed: &mut Vec<_>| {
+            changed.extend(known.record_member(person, seq).then_some(person))
+        };
         !self.learn(id, Vec::new(), learn).is_empty()
     }
 
     /// Sends a soft event to a room's followers, unless presence is disabled in the room.
-    pub fn tell(&self, id: RoomId, soft: &SoftEvent) {
+    pub fn broadcast(&self, id: RoomId, soft: &SoftEvent) {
         if let Some(hub) = self.rooms.get(id) {
             lock(&hub).audience().for_each(|inbox| inbox.soft(soft.clone()));
         }
     }
 
     /// Sends a soft event about a user to the followers of all that user's rooms, once per session.
-    pub fn tell_of(&self, person: PersonId, soft: &SoftEvent) {
-        let mut told = HashSet::new();
+    pub fn broadcast_about(&self, person: PersonId, soft: &SoftEvent) {
+        let mut notified = HashSet::new();
         for (_, hub) in self.rooms_with(person) {
             let room = lock(&hub);
-            for inbox in room.audience().filter(|_| room.people.has(person)) {
-                if told.insert(inbox.session) {
+            for inbox in room.audience().filter(|_| room.people.is_member(person)) {
+                if notified.insert(inbox.session) {
                     inbox.soft(soft.clone());
                 }
             }
@@ -292,14 +293,14 @@ impl Hubs {
     pub fn members(&self, id: RoomId) -> Vec<PersonId> {
         let Some(hub) = self.rooms.get(id) else { return Vec::new() };
         let room = lock(&hub);
-        if room.tells_presence() { room.people.members().collect() } else { Vec::new() }
+        if room.is_presence_enabled() { room.people.members().collect() } else { Vec::new() }
     }
 
     /// Returns the rooms that receive a user's presence, each with a seq at which the user was a member.
-    pub fn concerned(&self, person: PersonId) -> Vec<(RoomId, u64)> {
+    pub fn presence_rooms(&self, person: PersonId) -> Vec<(RoomId, u64)> {
         let rooms = self.rooms_with(person).into_iter().filter_map(|(id, hub)| {
             let room = lock(&hub);
-            Some((id, room.people.member_at(person).filter(|_| room.tells_presence())?))
+            Some((id, room.people.member_at(person).filter(|_| room.is_presence_enabled())?))
         });
         rooms.collect()
     }
@@ -310,14 +311,14 @@ impl Hubs {
             if lock(&self.wanted).is_empty() {
                 self.wake.notified().await;
             }
-            self.keep_once(feeds, Instant::now());
+            self.subscribe_wanted(feeds, Instant::now());
             // Wake early only when a room newly needs a feed, so that a failing subscription does not spin.
-            let _ = tokio::time::timeout(KEEP_INTERVAL, self.wake.notified()).await;
+            let _ = tokio::time::timeout(RESUBSCRIBE_INTERVAL, self.wake.notified()).await;
         }
     }
 
     /// Subscribes for each hub that has no feed.
-    pub(crate) fn keep_once(&self, feeds: &dyn Feeds, now: Instant) {
+    pub(crate) fn subscribe_wanted(&self, feeds: &dyn Feeds, now: Instant) {
         let wanted: Vec<RoomId> = lock(&self.wanted).iter().copied().collect();
         for id in wanted {
             let hub = {
@@ -330,20 +331,20 @@ impl Hubs {
                 hub.clone()
             };
             let mut room = lock(&hub);
-            let Some(start) = room.wants(now) else {
-                if matches!(room.feed, Feed::Standing(_)) {
+            let Some(start) = room.subscription_due(now) else {
+                if matches!(room.feed, Feed::Confirmed(_)) {
                     lock(&self.wanted).remove(&id);
                 }
                 continue;
             };
             if let Some(conn) = feeds.subscribe(id, start) {
-                room.feed = Feed::Asked(conn, now);
+                room.feed = Feed::Requested(conn, now);
             }
         }
     }
 
     fn rooms_with(&self, person: PersonId) -> Vec<(RoomId, Hub)> {
-        let rooms = lock(&self.seen).get(&person).cloned().unwrap_or_default();
+        let rooms = lock(&self.rooms_by_member).get(&person).cloned().unwrap_or_default();
         rooms.into_iter().filter_map(|id| Some((id, self.rooms.get(id)?))).collect()
     }
 
@@ -363,12 +364,12 @@ impl Hubs {
         if changed.is_empty() {
             return changed;
         }
-        let mut seen = lock(&self.seen);
+        let mut rooms_by_member = lock(&self.rooms_by_member);
         changed.retain(|person| {
-            let member = room.people.has(*person);
+            let member = room.people.is_member(*person);
             match member {
-                true => add(&mut seen, *person, id),
-                false => remove(&mut seen, *person, id),
+                true => add(&mut rooms_by_member, *person, id),
+                false => remove(&mut rooms_by_member, *person, id),
             }
             member
         });
@@ -377,10 +378,10 @@ impl Hubs {
 
     /// Evicts entries from the least recently active rooms until the rings fit the budget. The excess is only what was
     /// pushed since the last call, so this is cheap.
-    fn shed(&self) {
+    fn enforce_budget(&self) {
         let mut excess = self.budget.excess();
         while excess > 0 {
-            let Some((place, id)) = self.budget.quietest() else { return };
+            let Some((place, id)) = self.budget.least_recently_active() else { return };
             let hub = self.rooms.get(id);
             let mut room = hub.as_deref().map(lock);
             // Skip the ring if it got new entries meanwhile, or if its hub was dropped and recreated.
@@ -394,8 +395,8 @@ impl Hubs {
 
     fn forget(&self, id: RoomId, room: &Room) {
         room.ring.place.into_iter().for_each(|place| self.budget.forget(place));
-        let mut seen = lock(&self.seen);
-        room.people.members().for_each(|person| remove(&mut seen, person, id));
+        let mut rooms_by_member = lock(&self.rooms_by_member);
+        room.people.members().for_each(|person| remove(&mut rooms_by_member, person, id));
     }
 
     fn want(&self, id: RoomId) {
@@ -404,8 +405,8 @@ impl Hubs {
     }
 }
 
-fn add(seen: &mut HashMap<PersonId, Vec<RoomId>>, person: PersonId, id: RoomId) {
-    let rooms = seen.entry(person).or_default();
+fn add(rooms_by_member: &mut HashMap<PersonId, Vec<RoomId>>, person: PersonId, id: RoomId) {
+    let rooms = rooms_by_member.entry(person).or_default();
     if rooms.len() < PRESENCE_ROOMS && !rooms.contains(&id) {
         // Most users are seen in one or two rooms, and a plain `push` would allocate space for four.
         rooms.reserve_exact(1);
@@ -413,11 +414,11 @@ fn add(seen: &mut HashMap<PersonId, Vec<RoomId>>, person: PersonId, id: RoomId) 
     }
 }
 
-fn remove(seen: &mut HashMap<PersonId, Vec<RoomId>>, person: PersonId, id: RoomId) {
-    let Some(rooms) = seen.get_mut(&person) else { return };
+fn remove(rooms_by_member: &mut HashMap<PersonId, Vec<RoomId>>, person: PersonId, id: RoomId) {
+    let Some(rooms) = rooms_by_member.get_mut(&person) else { return };
     rooms.retain(|known| *known != id);
     if rooms.is_empty() {
-        seen.remove(&person);
+        rooms_by_member.remove(&person);
     }
 }
 

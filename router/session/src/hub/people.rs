@@ -9,7 +9,7 @@ use hansard_domain::PersonId;
 
 /// A user's last observed membership state in a room.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct Standing {
+struct Observation {
     seq: u64,
     member: bool,
 }
@@ -17,44 +17,50 @@ struct Standing {
 /// A room's observed members, each with the seq of the observation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct People {
-    known: BTreeMap<PersonId, Standing>,
+    known: BTreeMap<PersonId, Observation>,
     /// The maximum number of members tracked. The limit including former members is twice this number.
-    most: usize,
+    capacity: usize,
     /// The number of former members in `known`.
-    out: usize,
+    former_count: usize,
 }
 
 impl People {
     /// Creates an empty set that tracks about `capacity` members.
-    pub fn new(most: usize) -> Self {
-        Self { known: BTreeMap::new(), most, out: 0 }
+    pub fn new(capacity: usize) -> Self {
+        Self { known: BTreeMap::new(), capacity, former_count: 0 }
     }
 
     /// Records that the user was a member at `seq`. Returns whether the user's known membership changed.
-    pub fn is_in(&mut self, person: PersonId, seq: u64) -> bool {
-        self.note(person, Standing { seq, member: true })
+    pub fn record_member(&mut self, person: PersonId, seq: u64) -> bool {
+        self.record(person, Observation { seq, member: true })
     }
 
     /// Records that the user's membership ended at `seq`. Returns whether the user's known membership changed.
-    pub(crate) fn is_out(&mut self, person: PersonId, seq: u64) -> bool {
-        self.note(person, Standing { seq, member: false })
+    pub(crate) fn record_departure(&mut self, person: PersonId, seq: u64) -> bool {
+        self.record(person, Observation { seq, member: false })
     }
 
     /// Records what an entry shows: its actor is a member, and the user in `ends` no longer is. Users whose known
     /// membership changes are added to `changed`.
-    pub fn saw(&mut self, seq: u64, actor: Option<PersonId>, ends: Option<PersonId>, changed: &mut Vec<PersonId>) {
-        changed.extend(ends.filter(|person| self.is_out(*person, seq)));
-        changed.extend(actor.filter(|actor| ends != Some(*actor) && self.is_in(*actor, seq)));
+    pub fn observe_entry(
+        &mut self,
+        seq: u64,
+        actor: Option<PersonId>,
+        ends: Option<PersonId>,
+        changed: &mut Vec<PersonId>,
+    ) {
+        changed.extend(ends.filter(|person| self.record_departure(*person, seq)));
+        changed.extend(actor.filter(|actor| ends != Some(*actor) && self.record_member(*actor, seq)));
     }
 
     /// Whether the user is known to be a member.
-    pub fn has(&self, person: PersonId) -> bool {
+    pub fn is_member(&self, person: PersonId) -> bool {
         self.known.get(&person).is_some_and(|known| known.member)
     }
 
     /// Whether the user's membership is known to have ended.
-    pub(crate) fn has_lost(&self, person: PersonId) -> bool {
-        self.out > 0 && self.known.get(&person).is_some_and(|known| !known.member)
+    pub(crate) fn is_former_member(&self, person: PersonId) -> bool {
+        self.former_count > 0 && self.known.get(&person).is_some_and(|known| !known.member)
     }
 
     pub fn members(&self) -> impl Iterator<Item = PersonId> + '_ {
@@ -67,7 +73,7 @@ impl People {
     }
 
     /// Records that entries up to `to` were skipped. They may have ended any membership observed earlier.
-    pub(crate) fn passed_over(&mut self, to: u64, changed: &mut Vec<PersonId>) {
+    pub(crate) fn skip_to(&mut self, to: u64, changed: &mut Vec<PersonId>) {
         self.known.retain(|person, known| {
             let holds = known.seq >= to || !known.member;
             changed.extend((!holds).then_some(*person));
@@ -76,23 +82,23 @@ impl People {
     }
 
     /// Evicts the users observed least recently, until `capacity` or slightly more remain.
-    pub(crate) fn keep_newest(&mut self, most: usize) {
-        let Some(beyond) = self.known.len().checked_sub(most).filter(|beyond| *beyond > 0) else { return };
+    pub(crate) fn keep_newest(&mut self, capacity: usize) {
+        let Some(excess) = self.known.len().checked_sub(capacity).filter(|excess| *excess > 0) else { return };
         let mut seqs: Vec<u64> = self.known.values().map(|known| known.seq).collect();
-        let (_, oldest_kept, _) = seqs.select_nth_unstable(beyond);
+        let (_, oldest_kept, _) = seqs.select_nth_unstable(excess);
         let oldest_kept = *oldest_kept;
         self.known.retain(|_, known| known.seq >= oldest_kept);
-        self.out = self.known.values().filter(|known| !known.member).count();
+        self.former_count = self.known.values().filter(|known| !known.member).count();
     }
 
     /// Merges in the observations of another set.
-    pub(crate) fn learn(&mut self, others: &Self, changed: &mut Vec<PersonId>) {
-        let news = others.known.iter().filter(|(person, standing)| self.note(**person, **standing));
-        changed.extend(news.map(|(person, _)| *person));
+    pub(crate) fn merge(&mut self, others: &Self, changed: &mut Vec<PersonId>) {
+        let updates = others.known.iter().filter(|(person, observation)| self.record(**person, **observation));
+        changed.extend(updates.map(|(person, _)| *person));
     }
 
     /// Records an observation. Returns whether the user's known membership changed.
-    fn note(&mut self, person: PersonId, now: Standing) -> bool {
+    fn record(&mut self, person: PersonId, now: Observation) -> bool {
         let mut was_member = false;
         if let Some(known) = self.known.get_mut(&person) {
             // At the same seq, an observed end of membership wins: that entry ended it.
@@ -100,33 +106,33 @@ impl People {
                 return false;
             }
             was_member = known.member;
-            self.out -= usize::from(!was_member);
+            self.former_count -= usize::from(!was_member);
             *known = now;
         } else if self.make_room(now.member) {
             self.known.insert(person, now);
         } else {
             return false;
         }
-        self.out += usize::from(!now.member);
+        self.former_count += usize::from(!now.member);
         now.member != was_member
     }
 
     /// Makes space for one more user, and returns whether there is any. Half of the space is reserved for former
     /// members: even in the largest room, they must be tracked so that they stop receiving soft events.
     fn make_room(&mut self, member: bool) -> bool {
-        let is_full = member && self.known.len() - self.out >= self.most;
-        !is_full && (self.known.len() < 2 * self.most || self.forget_one())
+        let is_full = member && self.known.len() - self.former_count >= self.capacity;
+        !is_full && (self.known.len() < 2 * self.capacity || self.evict_former_member())
     }
 
     /// Evicts the former member who left earliest. Returns false if all tracked users are still members.
-    fn forget_one(&mut self) -> bool {
-        if self.out == 0 {
+    fn evict_former_member(&mut self) -> bool {
+        if self.former_count == 0 {
             return false;
         }
         let former = self.known.iter().filter(|(_, known)| !known.member);
         let Some(longest) = former.min_by_key(|(_, known)| known.seq).map(|(person, _)| *person) else { return false };
         self.known.remove(&longest);
-        self.out -= 1;
+        self.former_count -= 1;
         true
     }
 }
@@ -142,39 +148,45 @@ mod tests {
     #[test]
     fn highest_seq_wins_regardless_of_arrival_order() {
         let mut people = People::new(2);
-        assert!(people.is_in(BOB, 3) && !people.is_in(BOB, 7));
-        assert!(people.is_out(BOB, 9));
-        assert!(!people.is_in(BOB, 7) && !people.is_in(BOB, 9), "late observations from before the removal are ignored");
-        assert!(!people.has(BOB) && people.has_lost(BOB));
-        assert!(people.is_in(BOB, 12), "invited again");
-        people.is_out(BOB, 9);
+        assert!(people.record_member(BOB, 3) && !people.record_member(BOB, 7));
+        assert!(people.record_departure(BOB, 9));
+        assert!(
+            !people.record_member(BOB, 7) && !people.record_member(BOB, 9),
+            "late observations from before the removal are ignored"
+        );
+        assert!(!people.is_member(BOB) && people.is_former_member(BOB));
+        assert!(people.record_member(BOB, 12), "invited again");
+        people.record_departure(BOB, 9);
         assert_eq!(people.member_at(BOB), Some(12));
     }
 
     #[test]
     fn member_limit_reserves_space_for_former_members() {
         let mut people = People::new(1);
-        assert!(people.is_in(BOB, 1));
-        assert!(!people.is_in(ANN, 2), "the member limit is reached");
-        people.is_out(ANN, 3);
-        assert!(people.has_lost(ANN));
-        people.is_out(EVE, 4);
-        assert!(people.has(BOB) && people.has_lost(EVE) && !people.has_lost(ANN), "the earliest former member is evicted");
+        assert!(people.record_member(BOB, 1));
+        assert!(!people.record_member(ANN, 2), "the member limit is reached");
+        people.record_departure(ANN, 3);
+        assert!(people.is_former_member(ANN));
+        people.record_departure(EVE, 4);
+        assert!(
+            people.is_member(BOB) && people.is_former_member(EVE) && !people.is_former_member(ANN),
+            "the earliest former member is evicted"
+        );
     }
 
     #[test]
     fn skipped_entries_invalidate_earlier_memberships() {
         let mut people = People::new(9);
-        people.is_in(ANN, 1);
-        people.is_in(BOB, 5);
-        people.is_out(EVE, 2);
+        people.record_member(ANN, 1);
+        people.record_member(BOB, 5);
+        people.record_departure(EVE, 2);
         let mut changed = Vec::new();
-        people.passed_over(5, &mut changed);
-        assert!(!people.has(ANN) && people.has(BOB) && changed == [ANN]);
-        assert!(!people.is_in(EVE, 1), "a known departure survives skipped entries");
+        people.skip_to(5, &mut changed);
+        assert!(!people.is_member(ANN) && people.is_member(BOB) && changed == [ANN]);
+        assert!(!people.record_member(EVE, 1), "a known departure survives skipped entries");
         let mut others = People::new(9);
         changed.clear();
-        others.learn(&people, &mut changed);
-        assert!(changed == [BOB] && others.has_lost(EVE));
+        others.merge(&people, &mut changed);
+        assert!(changed == [BOB] && others.is_former_member(EVE));
     }
 }

@@ -29,7 +29,7 @@ pub(crate) enum Pushed {
     /// The entry was appended.
     Added,
     /// The entry was a duplicate, and was ignored.
-    Known,
+    Duplicate,
     /// The entry was rejected because earlier entries are missing.
     Hole,
 }
@@ -40,15 +40,15 @@ pub(crate) struct Ring {
     after: Option<u64>,
     entries: VecDeque<Arc<SharedEvent>>,
     bytes: usize,
-    kept: Arc<RingBytes>,
+    total_bytes: Arc<RingBytes>,
     /// The ring's position in the eviction order of its budget.
     pub(super) place: Option<u64>,
 }
 
 impl Ring {
     /// Creates a ring whose entries count towards the shared total `total_bytes`.
-    pub(super) fn counted_by(kept: Arc<RingBytes>) -> Self {
-        Self { kept, ..Self::default() }
+    pub(super) fn counted_by(total_bytes: Arc<RingBytes>) -> Self {
+        Self { total_bytes, ..Self::default() }
     }
 
     /// The newest seq that the ring covers, or `None` until its subscription is confirmed.
@@ -57,7 +57,7 @@ impl Ring {
     }
 
     /// Records a confirmed subscription for entries after `after`. Existing entries are kept if that leaves no gap.
-    pub(crate) fn stand(&mut self, after: u64) {
+    pub(crate) fn on_subscribed(&mut self, after: u64) {
         if self.head().is_none_or(|head| after > head) {
             self.entries.clear();
             self.bytes = 0;
@@ -69,13 +69,13 @@ impl Ring {
     pub(crate) fn push(&mut self, mut entry: SharedEvent) -> Pushed {
         let Some(head) = self.head() else { return Pushed::Hole };
         if entry.seq <= head {
-            return Pushed::Known;
+            return Pushed::Duplicate;
         }
         if entry.seq != head + 1 {
             return Pushed::Hole;
         }
         self.bytes += entry.cost();
-        entry.count(&self.kept);
+        entry.count(&self.total_bytes);
         self.entries.push_back(Arc::new(entry));
         while self.entries.len() > RING_ENTRIES || (self.bytes > RING_BYTES && self.entries.len() > 1) {
             self.drop_oldest();
@@ -97,15 +97,15 @@ impl Ring {
 
     /// Drops the oldest entries until `bytes` bytes are freed or the ring is empty. Returns how much was freed.
     pub(crate) fn shed(&mut self, bytes: usize) -> usize {
-        let mut gone = 0;
-        while gone < bytes {
+        let mut freed = 0;
+        while freed < bytes {
             let Some(oldest) = self.drop_oldest() else {
                 self.entries = VecDeque::new();
                 break;
             };
-            gone += oldest.weight();
+            freed += oldest.weight();
         }
-        gone
+        freed
     }
 
     fn drop_oldest(&mut self) -> Option<Arc<SharedEvent>> {
@@ -137,7 +137,7 @@ mod tests {
     fn read_returns_entries_after_cursor() {
         let mut ring = Ring::default();
         assert!(matches!(ring.read(0, 9), Read::NotReady));
-        ring.stand(10);
+        ring.on_subscribed(10);
         for seq in 11..=15 {
             assert_eq!(ring.push(entry(seq)), Pushed::Added);
         }
@@ -152,9 +152,9 @@ mod tests {
     fn push_detects_duplicates_and_holes() {
         let mut ring = Ring::default();
         assert_eq!(ring.push(entry(1)), Pushed::Hole);
-        ring.stand(0);
+        ring.on_subscribed(0);
         assert_eq!(ring.push(entry(1)), Pushed::Added);
-        assert_eq!(ring.push(entry(1)), Pushed::Known);
+        assert_eq!(ring.push(entry(1)), Pushed::Duplicate);
         assert_eq!(ring.push(entry(3)), Pushed::Hole);
         assert_eq!(ring.head(), Some(1));
     }
@@ -162,12 +162,12 @@ mod tests {
     #[test]
     fn resubscription_keeps_entries_unless_it_leaves_a_gap() {
         let mut ring = Ring::default();
-        ring.stand(0);
+        ring.on_subscribed(0);
         ring.push(entry(1));
         ring.push(entry(2));
-        ring.stand(2);
+        ring.on_subscribed(2);
         assert_eq!(seqs(ring.read(0, 9)), [1, 2]);
-        ring.stand(5);
+        ring.on_subscribed(5);
         assert!(matches!(ring.read(2, 9), Read::Behind));
         assert_eq!(ring.head(), Some(5));
     }
@@ -175,7 +175,7 @@ mod tests {
     #[test]
     fn shedding_drops_oldest_entries_and_stays_contiguous() {
         let mut ring = Ring::default();
-        ring.stand(0);
+        ring.on_subscribed(0);
         (1..=4).for_each(|seq| assert_eq!(ring.push(entry(seq)), Pushed::Added));
         assert!(ring.shed(1) > 0);
         assert!(matches!(ring.read(0, 9), Read::Behind));
@@ -190,7 +190,7 @@ mod tests {
     #[test]
     fn ring_keeps_at_most_its_entry_limit() {
         let mut ring = Ring::default();
-        ring.stand(0);
+        ring.on_subscribed(0);
         for seq in 1..=(RING_ENTRIES as u64 + 10) {
             ring.push(entry(seq));
         }

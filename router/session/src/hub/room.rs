@@ -19,10 +19,10 @@ use super::people::People;
 use super::ring::{Pushed, Read, Ring};
 
 /// The maximum number of users that a room tracks for typing and presence.
-const REMEMBERED: usize = 1_024;
+const MAX_TRACKED_PEOPLE: usize = 1_024;
 
 /// The delay before subscribing again after a feed ends, which usually means that the leader is changing.
-const ASK_PAUSE: Duration = Duration::from_millis(50);
+const RESUBSCRIBE_DELAY: Duration = Duration::from_millis(50);
 
 /// The state of a room's subscription to its leader's feed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -30,9 +30,9 @@ pub(super) enum Feed {
     /// There is no feed; the room needs to subscribe.
     Wanted,
     /// The subscription was requested on this connection at this time, and is not confirmed yet.
-    Asked(ConnId, Instant),
+    Requested(ConnId, Instant),
     /// The subscription is confirmed on this connection.
-    Standing(ConnId),
+    Confirmed(ConnId),
 }
 
 #[derive(Debug)]
@@ -45,7 +45,7 @@ pub(super) struct Room {
     followers: Followers,
     pub(super) coalescer: Coalescer,
     /// The ring has changed since followers were last woken.
-    has_news: bool,
+    has_updates: bool,
     /// Presence is disabled if the room has more followers than this.
     presence_followers: usize,
     typed: HashMap<PersonId, Instant>,
@@ -62,17 +62,17 @@ impl Room {
             not_before: None,
             followers: Followers::new(),
             coalescer: Coalescer::default(),
-            has_news: false,
+            has_updates: false,
             presence_followers,
             typed: HashMap::new(),
-            people: People::new(REMEMBERED),
+            people: People::new(MAX_TRACKED_PEOPLE),
         }
     }
 
     /// Adds a follower and notifies it at once. Entries that arrived between its last page and now were announced only
     /// to the other followers.
     pub(super) fn attach(&mut self, person: PersonId, inbox: Arc<Inbox>) {
-        inbox.news(self.id);
+        inbox.push_room_update(self.id);
         self.followers.add(person, inbox);
     }
 
@@ -94,33 +94,33 @@ impl Room {
 
     /// Returns the followers that the caller must notify of changes made by [`Room::on_subscribed`] and [`Room::feed`].
     pub(super) fn take_woken(&mut self) -> Vec<Arc<Inbox>> {
-        if std::mem::take(&mut self.has_news) { self.followers.take_waiting() } else { Vec::new() }
+        if std::mem::take(&mut self.has_updates) { self.followers.take_waiting() } else { Vec::new() }
     }
 
     /// Returns the position to subscribe from, or `None` if no subscription is due.
-    pub(super) fn wants(&self, now: Instant) -> Option<Start> {
+    pub(super) fn subscription_due(&self, now: Instant) -> Option<Start> {
         match self.feed {
-            Feed::Standing(_) => None,
+            Feed::Confirmed(_) => None,
             Feed::Wanted if self.not_before.is_some_and(|at| now < at) => None,
-            Feed::Asked(_, at) if now.saturating_duration_since(at) < SUBSCRIBE_TIMEOUT => None,
-            Feed::Asked(..) | Feed::Wanted if bug::is(Bug::ResubscribeSkips) => Some(Start::Now),
-            Feed::Asked(..) | Feed::Wanted => Some(self.ring.head().map_or(Start::Now, Start::After)),
+            Feed::Requested(_, at) if now.saturating_duration_since(at) < SUBSCRIBE_TIMEOUT => None,
+            Feed::Requested(..) | Feed::Wanted if bug::is(Bug::ResubscribeSkips) => Some(Start::Now),
+            Feed::Requested(..) | Feed::Wanted => Some(self.ring.head().map_or(Start::Now, Start::After)),
         }
     }
 
     /// Handles a confirmed subscription. Returns whether `conn` is the room's current feed connection. For `changed`,
     /// see [`Room::feed`].
-    pub(super) fn stand(&mut self, conn: ConnId, after: u64, changed: &mut Vec<PersonId>) -> bool {
-        let ours = self.comes_from() == Some(conn);
-        if ours {
-            self.feed = Feed::Standing(conn);
+    pub(super) fn on_subscribed(&mut self, conn: ConnId, after: u64, changed: &mut Vec<PersonId>) -> bool {
+        let is_current = self.feed_connection() == Some(conn);
+        if is_current {
+            self.feed = Feed::Confirmed(conn);
             if self.ring.head().is_none_or(|head| after > head) {
-                self.people.passed_over(after, changed);
+                self.people.skip_to(after, changed);
             }
-            self.ring.stand(after);
-            self.has_news = true;
+            self.ring.on_subscribed(after);
+            self.has_updates = true;
         }
-        ours
+        is_current
     }
 
     /// Appends entries from the feed. Users whose known membership changes are added to `changed`. Returns false if the
@@ -131,46 +131,46 @@ impl Room {
         entries: impl Iterator<Item = SharedEvent>,
         changed: &mut Vec<PersonId>,
     ) -> bool {
-        if self.feed != Feed::Standing(conn) {
+        if self.feed != Feed::Confirmed(conn) {
             return true;
         }
-        let mut whole = true;
+        let mut is_contiguous = true;
         for entry in entries {
-            self.people.saw(entry.seq, entry.actor, entry.ends, changed);
+            self.people.observe_entry(entry.seq, entry.actor, entry.ends, changed);
             if entry.erases {
                 // Cached entries may still hold the erased content, so drop them. Followers re-read them from storage.
                 self.ring.shed(usize::MAX);
             }
             match self.ring.push(entry) {
-                Pushed::Added => self.has_news = true,
-                Pushed::Known => {}
+                Pushed::Added => self.has_updates = true,
+                Pushed::Duplicate => {}
                 Pushed::Hole => {
-                    whole = false;
+                    is_contiguous = false;
                     break;
                 }
             }
         }
-        if !whole {
+        if !is_contiguous {
             self.feed = Feed::Wanted;
         }
-        whole
+        is_contiguous
     }
 
     /// Handles the end of the feed on `conn`. Returns whether that was the room's current feed connection.
-    pub(super) fn ended(&mut self, conn: ConnId, now: Instant) -> bool {
-        let ours = self.comes_from() == Some(conn);
-        if ours {
+    pub(super) fn on_feed_ended(&mut self, conn: ConnId, now: Instant) -> bool {
+        let is_current = self.feed_connection() == Some(conn);
+        if is_current {
             self.feed = Feed::Wanted;
-            self.not_before = Some(now + ASK_PAUSE);
+            self.not_before = Some(now + RESUBSCRIBE_DELAY);
         }
-        ours
+        is_current
     }
 
     /// Returns the connection of the room's requested or confirmed subscription.
-    pub(super) fn comes_from(&self) -> Option<ConnId> {
+    pub(super) fn feed_connection(&self) -> Option<ConnId> {
         match self.feed {
             Feed::Wanted => None,
-            Feed::Asked(conn, _) | Feed::Standing(conn) => Some(conn),
+            Feed::Requested(conn, _) | Feed::Confirmed(conn) => Some(conn),
         }
     }
 
@@ -178,7 +178,7 @@ impl Room {
     /// frequent.
     pub(super) fn typing(&mut self, person: PersonId, now: Instant) -> Option<Vec<Arc<Inbox>>> {
         let recent = |last: &Instant| now.saturating_duration_since(*last) < TYPING_INTERVAL;
-        if self.typed.get(&person).is_some_and(recent) || self.people.has_lost(person) {
+        if self.typed.get(&person).is_some_and(recent) || self.people.is_former_member(person) {
             return None;
         }
         if self.followers.len() > CROWD_FOLLOWERS {
@@ -187,7 +187,7 @@ impl Room {
                 return None;
             }
         }
-        if self.typed.len() >= REMEMBERED {
+        if self.typed.len() >= MAX_TRACKED_PEOPLE {
             // Clearing the whole map is harmless: each user's next typing signal is simply forwarded again.
             self.typed.clear();
         }
@@ -196,18 +196,18 @@ impl Room {
     }
 
     /// Whether members receive each other's presence. It is disabled in rooms with too many followers.
-    pub(super) fn tells_presence(&self) -> bool {
+    pub(super) fn is_presence_enabled(&self) -> bool {
         self.followers.len() <= self.presence_followers
     }
 
     /// Returns the inboxes that receive the presence of the room's members.
     pub(super) fn audience(&self) -> impl Iterator<Item = &Arc<Inbox>> + '_ {
-        self.tells_presence().then(|| self.members()).into_iter().flatten()
+        self.is_presence_enabled().then(|| self.members()).into_iter().flatten()
     }
 
     /// The followers' inboxes, except those of former members that have not yet read up to their removal.
     fn members(&self) -> impl Iterator<Item = &Arc<Inbox>> + '_ {
-        self.followers.iter().filter(|(person, _)| !self.people.has_lost(*person)).map(|(_, inbox)| inbox)
+        self.followers.iter().filter(|(person, _)| !self.people.is_former_member(*person)).map(|(_, inbox)| inbox)
     }
 }
 
@@ -228,19 +228,19 @@ mod tests {
         inboxes.iter().map(|inbox| inbox.session).collect()
     }
 
-    fn standing() -> (Room, Arc<Inbox>) {
+    fn subscribed_room() -> (Room, Arc<Inbox>) {
         let mut room = Room::new(RoomId::from_bytes([7; 16]), 9);
         let inbox = Arc::new(Inbox::new(1));
         room.attach(BOB, inbox.clone());
-        room.feed = Feed::Asked(CONN, Instant::now());
-        assert!(room.stand(CONN, 0, &mut Vec::new()));
+        room.feed = Feed::Requested(CONN, Instant::now());
+        assert!(room.on_subscribed(CONN, 0, &mut Vec::new()));
         (room, inbox)
     }
 
     #[test]
     fn follower_is_notified_once_until_it_reads() {
-        let (mut room, inbox) = standing();
-        assert_eq!(inbox.take().news.len(), 1);
+        let (mut room, inbox) = subscribed_room();
+        assert_eq!(inbox.take().updated_rooms.len(), 1);
         assert!(room.feed(CONN, entries(1..=2), &mut Vec::new()));
         assert!(room.take_woken().is_empty(), "it was notified on joining and has not read yet");
         room.read(1, 0, 9);
@@ -252,14 +252,14 @@ mod tests {
     // Promise delivered-once.
     #[test]
     fn attach_notifies_of_entries_since_last_page() {
-        let (mut room, _other) = standing();
+        let (mut room, _other) = subscribed_room();
         assert!(room.feed(CONN, entries(1..=1), &mut Vec::new()));
         // The session has read a page up to seq 1, and reads the ring before it is attached.
         let late = Arc::new(Inbox::new(2));
         assert!(matches!(room.read(2, 1, 9), Read::Entries { entries, more: false } if entries.is_empty()));
         assert!(room.feed(CONN, entries(2..=2), &mut Vec::new()));
         room.attach(BOB, late.clone());
-        assert_eq!(late.take().news, [room.id], "its only notification of 2");
+        assert_eq!(late.take().updated_rooms, [room.id], "its only notification of 2");
         assert!(matches!(room.read(2, 1, 9), Read::Entries { entries, .. } if entries.len() == 1));
         assert!(room.feed(CONN, entries(3..=3), &mut Vec::new()));
         assert_eq!(sessions(room.take_woken()), [2]);
@@ -267,34 +267,34 @@ mod tests {
 
     #[test]
     fn hole_causes_resubscription_after_last_contiguous_entry() {
-        let (mut room, _inbox) = standing();
+        let (mut room, _inbox) = subscribed_room();
         assert!(room.feed(CONN, entries(1..=2), &mut Vec::new()));
         assert!(!room.feed(CONN, entries(4..=4), &mut Vec::new()));
-        assert_eq!(room.wants(Instant::now()), Some(Start::After(2)));
+        assert_eq!(room.subscription_due(Instant::now()), Some(Start::After(2)));
     }
 
     #[test]
     fn feeds_of_former_connections_are_ignored() {
-        let (mut room, _inbox) = standing();
+        let (mut room, _inbox) = subscribed_room();
         let former = ConnId { node: 2, generation: 9 };
         assert!(room.feed(former, entries(5..=5), &mut Vec::new()));
-        assert!(!room.stand(former, 99, &mut Vec::new()));
-        assert!(!room.ended(former, Instant::now()));
-        assert_eq!(room.comes_from(), Some(CONN));
+        assert!(!room.on_subscribed(former, 99, &mut Vec::new()));
+        assert!(!room.on_feed_ended(former, Instant::now()));
+        assert_eq!(room.feed_connection(), Some(CONN));
     }
 
     #[test]
     fn unconfirmed_subscription_is_retried_after_timeout() {
         let mut room = Room::new(RoomId::from_bytes([7; 16]), 9);
         let now = Instant::now();
-        room.feed = Feed::Asked(CONN, now);
-        assert_eq!(room.wants(now), None);
-        assert_eq!(room.wants(now + SUBSCRIBE_TIMEOUT), Some(Start::Now));
+        room.feed = Feed::Requested(CONN, now);
+        assert_eq!(room.subscription_due(now), None);
+        assert_eq!(room.subscription_due(now + SUBSCRIBE_TIMEOUT), Some(Start::Now));
     }
 
     #[test]
     fn typing_is_forwarded_once_per_interval() {
-        let (mut room, _inbox) = standing();
+        let (mut room, _inbox) = subscribed_room();
         let (person, now) = (PersonId::from_bytes([1; 16]), Instant::now());
         assert_eq!(room.typing(person, now).map(sessions), Some(vec![1]));
         assert!(room.typing(person, now + Duration::from_millis(10)).is_none());
@@ -304,10 +304,10 @@ mod tests {
     // Promise presence-is-current.
     #[test]
     fn removed_member_neither_sends_nor_receives_typing() {
-        let (mut room, _of_bob) = standing();
+        let (mut room, _of_bob) = subscribed_room();
         let (ann, of_ann) = (PersonId::from_bytes([1; 16]), Arc::new(Inbox::new(2)));
         room.attach(ann, of_ann);
-        room.people.is_in(BOB, 0);
+        room.people.record_member(BOB, 0);
         let removal = SharedEvent::new(Event { seq: 1, ..Event::default() }, Some(ann), Some(BOB));
         let mut changed = Vec::new();
         assert!(room.feed(CONN, std::iter::once(removal), &mut changed));

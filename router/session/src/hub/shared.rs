@@ -22,7 +22,7 @@ pub struct SharedEvent {
     /// The user whose membership this entry ends.
     pub ends: Option<PersonId>,
     /// The seq of the earlier message that this entry updates. Only users who may see that message get the entry.
-    pub(crate) tells_of: Option<u64>,
+    pub(crate) target_seq: Option<u64>,
     /// Whether this entry erases the content of earlier entries.
     pub(super) erases: bool,
     proto: Bytes,
@@ -47,16 +47,16 @@ impl SharedEvent {
     pub fn new(event: Event, actor: Option<PersonId>, ends: Option<PersonId>) -> Self {
         // A concealed entry has no target, so its target seq is 0. No user can see seq 0, so the entry is always
         // withheld.
-        let tells =
-            Kind::ALL.iter().any(|kind| (kind.tells_of_target() || kind.is_concealed()) && kind.name() == event.kind);
-        let (seq, tells_of) = (event.seq, tells.then_some(event.target_seq));
+        let has_target =
+            Kind::ALL.iter().any(|kind| (kind.reveals_target() || kind.is_concealed()) && kind.name() == event.kind);
+        let (seq, target_seq) = (event.seq, has_target.then_some(event.target_seq));
         let erases = !event.gone_seqs.is_empty();
         let frame = ConnectResponse { frame: Some(Frame::Event(event)) };
         Self {
             seq,
             actor,
             ends,
-            tells_of,
+            target_seq,
             erases,
             proto: frame.encode_to_vec().into(),
             json: OnceLock::new(),
@@ -83,16 +83,16 @@ impl SharedEvent {
     }
 
     /// Adds the entry's bytes to `total_bytes` until it is dropped. A JSON copy is added when it is created.
-    pub(super) fn count(&mut self, kept: &Arc<RingBytes>) {
-        kept.add(self.weight());
-        self.counted_by = Some(kept.clone());
+    pub(super) fn count(&mut self, total_bytes: &Arc<RingBytes>) {
+        total_bytes.add(self.weight());
+        self.counted_by = Some(total_bytes.clone());
     }
 
     fn to_json(&self) -> Bytes {
         let text = json::encode_dynamic("hansard.v1.ConnectResponse", &self.proto);
         let json: Bytes = text.expect("a frame that this process encoded is valid").into();
-        if let Some(kept) = &self.counted_by {
-            kept.add(json.len());
+        if let Some(total_bytes) = &self.counted_by {
+            total_bytes.add(json.len());
         }
         json
     }
@@ -100,8 +100,8 @@ impl SharedEvent {
 
 impl Drop for SharedEvent {
     fn drop(&mut self) {
-        if let Some(kept) = &self.counted_by {
-            kept.sub(self.weight());
+        if let Some(total_bytes) = &self.counted_by {
+            total_bytes.sub(self.weight());
         }
     }
 }

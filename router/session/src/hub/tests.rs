@@ -39,7 +39,7 @@ fn hubs(rooms: u8) -> Hubs {
     for number in 1..=rooms {
         hubs.attach(room(number), PersonId::from_bytes([number; 16]), Arc::new(Inbox::new(1)));
     }
-    hubs.keep_once(&OneNode, Instant::now());
+    hubs.subscribe_wanted(&OneNode, Instant::now());
     for number in 1..=rooms {
         let subscribed = Some(SubscribedAt { after_seq: 0 });
         hubs.on_feed(CONN, room(number), RoomFeed { subscribed, ..RoomFeed::default() }, &OneNode);
@@ -47,7 +47,7 @@ fn hubs(rooms: u8) -> Hubs {
     hubs
 }
 
-fn say(hubs: &Hubs, number: u8, seq: u64) {
+fn feed_message(hubs: &Hubs, number: u8, seq: u64) {
     let entry = Entry {
         seq,
         kind: Kind::Message.number().into(),
@@ -91,13 +91,13 @@ fn late_confirmation_from_former_leader_does_not_stop_resubscription() {
     hubs.on_leaders(&moved);
     let subscribed = || RoomFeed { subscribed: Some(SubscribedAt { after_seq: 0 }), ..RoomFeed::default() };
     hubs.on_feed(CONN, room(1), subscribed(), &moved);
-    hubs.keep_once(&moved, Instant::now());
+    hubs.subscribe_wanted(&moved, Instant::now());
     assert_eq!(moved.0.load(Ordering::Relaxed), 1, "the hub subscribes at the new leader");
     hubs.on_feed(CONN, room(1), subscribed(), &moved);
-    hubs.keep_once(&moved, Instant::now() + hansard_router_base::limits::SUBSCRIBE_TIMEOUT);
+    hubs.subscribe_wanted(&moved, Instant::now() + hansard_router_base::limits::SUBSCRIBE_TIMEOUT);
     assert_eq!(moved.0.load(Ordering::Relaxed), 2, "an unconfirmed subscription is retried");
     hubs.on_feed(NEXT, room(1), subscribed(), &moved);
-    hubs.keep_once(&moved, Instant::now() + 2 * hansard_router_base::limits::SUBSCRIBE_TIMEOUT);
+    hubs.subscribe_wanted(&moved, Instant::now() + 2 * hansard_router_base::limits::SUBSCRIBE_TIMEOUT);
     assert_eq!(moved.0.load(Ordering::Relaxed), 2, "a confirmed subscription is not retried");
 }
 
@@ -108,47 +108,55 @@ fn rings_stay_within_budget_by_evicting_quiet_rooms() {
     let hubs = hubs(10);
     for number in 1..=10 {
         for seq in 1..=20 {
-            say(&hubs, number, seq);
-            assert!(hubs.kept() <= BUDGET, "{} bytes", hubs.kept());
+            feed_message(&hubs, number, seq);
+            assert!(hubs.used_bytes() <= BUDGET, "{} bytes", hubs.used_bytes());
         }
-        assert_eq!(read(&hubs, number, 0).map(|entries| entries.len()), Some(20), "the active room keeps all its entries");
+        assert_eq!(
+            read(&hubs, number, 0).map(|entries| entries.len()),
+            Some(20),
+            "the active room keeps all its entries"
+        );
     }
-    assert!(hubs.kept() > BUDGET / 2, "entries that fit the budget are kept");
+    assert!(hubs.used_bytes() > BUDGET / 2, "entries that fit the budget are kept");
     assert!(read(&hubs, 1, 0).is_none(), "a follower that is behind must read from storage");
-    assert_eq!(read(&hubs, 1, 20).map(|entries| entries.len()), Some(0), "a follower that has caught up waits for updates");
+    assert_eq!(
+        read(&hubs, 1, 20).map(|entries| entries.len()),
+        Some(0),
+        "a follower that has caught up waits for updates"
+    );
     // The least recently active room gets new messages, so another room's entries are evicted.
     for seq in 21..=40 {
-        say(&hubs, 1, seq);
+        feed_message(&hubs, 1, seq);
     }
     assert_eq!(read(&hubs, 1, 20).map(|entries| entries.len()), Some(20));
-    assert!(hubs.kept() <= BUDGET);
+    assert!(hubs.used_bytes() <= BUDGET);
 }
 
 #[test]
 fn json_copies_count_towards_ring_budget() {
     let hubs = hubs(2);
-    (1..=20).for_each(|seq| say(&hubs, 1, seq));
-    let before = hubs.kept();
+    (1..=20).for_each(|seq| feed_message(&hubs, 1, seq));
+    let before = hubs.used_bytes();
     let json: usize = read(&hubs, 1, 0).unwrap().iter().map(|entry| entry.encoded(Codec::Json).len()).sum();
     assert!(json > 20_000);
-    assert_eq!(hubs.kept(), before + json);
+    assert_eq!(hubs.used_bytes(), before + json);
     // Encoding the entries again reuses the same JSON copies.
     read(&hubs, 1, 0).unwrap().iter().for_each(|entry| drop(entry.encoded(Codec::Json)));
-    assert_eq!(hubs.kept(), before + json);
-    (1..=40).for_each(|seq| say(&hubs, 2, seq));
-    assert!(hubs.kept() <= BUDGET);
+    assert_eq!(hubs.used_bytes(), before + json);
+    (1..=40).for_each(|seq| feed_message(&hubs, 2, seq));
+    assert!(hubs.used_bytes() <= BUDGET);
 }
 
 #[test]
 fn unfollowed_rooms_release_their_memory() {
     let hubs = hubs(3);
-    (1..=3).for_each(|number| (1..=3).for_each(|seq| say(&hubs, number, seq)));
+    (1..=3).for_each(|number| (1..=3).for_each(|seq| feed_message(&hubs, number, seq)));
     let held = read(&hubs, 2, 2).unwrap();
     (1..=3).for_each(|number| hubs.detach(room(number), 1, &OneNode));
-    assert!(hubs.kept() > 0, "a reader still holds an entry");
+    assert!(hubs.used_bytes() > 0, "a reader still holds an entry");
     drop(held);
-    assert_eq!(hubs.kept(), 0);
-    assert_eq!(hubs.budget.quietest(), None);
+    assert_eq!(hubs.used_bytes(), 0);
+    assert_eq!(hubs.budget.least_recently_active(), None);
 }
 
 // Promise delivered-once.
@@ -159,28 +167,28 @@ fn large_room_wakes_each_follower_once_and_limits_typing() {
     let crowd: Vec<_> = (2..20_000).map(|session| Arc::new(Inbox::new(session))).collect();
     for inbox in &crowd {
         hubs.attach(room(1), person(inbox.session), inbox.clone());
-        hubs.see_one(room(1), person(inbox.session), 0);
-        assert_eq!(inbox.take().news, [room(1)]);
+        hubs.observe_member(room(1), person(inbox.session), 0);
+        assert_eq!(inbox.take().updated_rooms, [room(1)]);
         hubs.read(room(1), inbox.session, 0, 9);
     }
     let (gone, staying) = crowd.split_at(5_000);
     gone.iter().for_each(|inbox| hubs.detach(room(1), inbox.session, &OneNode));
-    (1..=2).for_each(|seq| say(&hubs, 1, seq));
-    assert!(gone.iter().all(|inbox| Arc::strong_count(inbox) == 1 && inbox.take().news.is_empty()));
+    (1..=2).for_each(|seq| feed_message(&hubs, 1, seq));
+    assert!(gone.iter().all(|inbox| Arc::strong_count(inbox) == 1 && inbox.take().updated_rooms.is_empty()));
     for inbox in staying {
-        assert_eq!(inbox.take().news, [room(1)]);
+        assert_eq!(inbox.take().updated_rooms, [room(1)]);
         assert!(matches!(hubs.read(room(1), inbox.session, 0, 9), Read::Entries { entries, .. } if entries.len() == 2));
     }
 
     // The last follower joined after the hub reached its limit of tracked members.
-    let (removed, hearer) = (&crowd[crowd.len() - 1], &staying[0]);
-    let (kind, whom) = (Kind::Removed.number().into(), bytes(person(removed.session)));
-    let entries = vec![Entry { seq: 3, kind, person: whom, ..Entry::default() }];
+    let (removed, recipient) = (&crowd[crowd.len() - 1], &staying[0]);
+    let (kind, removed_id) = (Kind::Removed.number().into(), bytes(person(removed.session)));
+    let entries = vec![Entry { seq: 3, kind, person: removed_id, ..Entry::default() }];
     hubs.on_feed(CONN, room(1), RoomFeed { entries, ..RoomFeed::default() }, &OneNode);
     let now = Instant::now();
     assert_eq!((2..100).filter(|typist| hubs.typing(room(1), person(*typist), now)).count(), CROWD_TYPISTS);
-    hubs.tell_of(person(2), &SoftEvent::Presence { person: person(2), availability: 1, answer_at_s: 0 });
-    assert_eq!((hearer.take().soft.len(), removed.take().soft.len()), (CROWD_TYPISTS, 0));
+    hubs.broadcast_about(person(2), &SoftEvent::Presence { person: person(2), availability: 1, answer_at_s: 0 });
+    assert_eq!((recipient.take().soft.len(), removed.take().soft.len()), (CROWD_TYPISTS, 0));
     assert!(hubs.members(room(1)).is_empty(), "a new follower receives no presence");
 }
 
@@ -191,24 +199,24 @@ async fn delayed_followers_are_woken_by_the_deadline_or_by_a_removal() {
     let crowd: Vec<_> = (2..1_002).map(|session| Arc::new(Inbox::new(session))).collect();
     crowd.iter().for_each(|inbox| hubs.attach(room(1), PersonId::SYSTEM, inbox.clone()));
     let count_woken = || {
-        let woken: Vec<_> = crowd.iter().filter(|inbox| !inbox.take().news.is_empty()).collect();
+        let woken: Vec<_> = crowd.iter().filter(|inbox| !inbox.take().updated_rooms.is_empty()).collect();
         for inbox in &woken {
             hubs.read(room(1), inbox.session, 0, 1);
         }
         woken.len()
     };
     let scenario = async {
-        (1..=4).for_each(|seq| say(&hubs, 1, seq));
+        (1..=4).for_each(|seq| feed_message(&hubs, 1, seq));
         assert_eq!(count_woken(), 1_000);
-        say(&hubs, 1, 5);
+        feed_message(&hubs, 1, 5);
         assert_eq!(count_woken(), 500);
         tokio::time::sleep(Duration::from_millis(5)).await;
-        say(&hubs, 1, 6);
+        feed_message(&hubs, 1, 6);
         assert_eq!(count_woken(), 0);
         tokio::time::sleep(COALESCE_DELAY + Duration::from_millis(2)).await;
         assert_eq!(count_woken(), 1_000);
 
-        say(&hubs, 1, 7);
+        feed_message(&hubs, 1, 7);
         assert_eq!(count_woken(), 500);
         let (kind, person) = (Kind::Removed.number().into(), bytes(PersonId::from_bytes([9; 16])));
         let entries = vec![Entry { seq: 8, kind, person, ..Entry::default() }];

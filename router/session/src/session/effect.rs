@@ -37,7 +37,7 @@ pub enum Effect {
     /// Detach the session from the room's hub.
     Detach(RoomId),
     /// Report to the hub that the user is a member at this seq, along with the members observed in replayed pages.
-    Saw(RoomId, u64, People),
+    ObservedMembers(RoomId, u64, People),
     /// Notify a room that the user is typing.
     Typing(RoomId),
     /// Publish the user's availability.
@@ -84,13 +84,13 @@ pub struct End {
 
 impl End {
     /// Whether the client should reconnect, to this router or another. False if it needs a new token first.
-    pub fn invites_back(&self) -> bool {
+    pub fn should_reconnect(&self) -> bool {
         let rejected = self.status.as_ref().is_some_and(|status| code_of(status) == Code::Unauthenticated);
         self.after.is_some() && !rejected
     }
 
     /// Returns the final `reconnect` frame, or `None` if there is no status to report.
-    pub fn farewell(&self) -> Option<Frame> {
+    pub fn reconnect_frame(&self) -> Option<Frame> {
         let status = self.status.clone()?;
         let after = Some(duration(self.after.unwrap_or_default()));
         Some(Frame::Reconnect(Reconnect { address: String::new(), after, status: Some(status) }))
@@ -135,6 +135,6 @@ pub trait Rings {
 }
 
 /// Whether an entry ends the membership of `person`.
-pub(crate) fn ends(entry: &SharedEvent, person: PersonId) -> bool {
+pub(crate) fn ends_membership(entry: &SharedEvent, person: PersonId) -> bool {
     entry.ends == Some(person) && !bug::is(Bug::RemovedStillServed)
 }

@@ -17,7 +17,7 @@ use std::collections::{BTreeSet, VecDeque};
 
 use hansard_domain::bug::{self, Bug};
 use hansard_domain::limits::MAX_FOLLOWS;
-use hansard_domain::{GapReason, PersonId, RoomId, Sight};
+use hansard_domain::{GapReason, PersonId, RoomId, VisibleRanges};
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
 use hansard_proto::v1::connect_response::Frame;
@@ -27,17 +27,17 @@ use hansard_router_base::reason;
 use tokio::time::Instant;
 use tonic::Code;
 
-use super::effect::{Effect, PageRequest, Rings, ends};
+use super::effect::{Effect, PageRequest, Rings, ends_membership};
 use super::page::{Item, Page};
 use super::room_map::RoomMap;
 use crate::hub::{People, Read};
 
 /// The maximum number of live entries that one room delivers before the next room has its turn.
-const TURN: usize = 64;
+const ENTRIES_PER_TURN: usize = 64;
 /// The number of users whose membership a follow tracks from page to page until it is live. The newest are kept.
-const REMEMBERED: usize = 64;
+const TRACKED_PEOPLE: usize = 64;
 /// Additional capacity for the users seen on the current page.
-const OF_PAGE: usize = PAGE_ENTRIES as usize;
+const PEOPLE_PER_PAGE: usize = PAGE_ENTRIES as usize;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Step {
@@ -59,11 +59,11 @@ struct Follow {
     cursor: u64,
     from_now: bool,
     /// The follow has been confirmed to the client.
-    standing: bool,
+    is_confirmed: bool,
     /// Whether the session is attached to the room's hub.
     attached: bool,
     /// The parts of the room that the user may see, according to the last page.
-    sight: Sight,
+    sight: VisibleRanges,
     /// The memberships observed in earlier pages. They are kept until the follow is live.
     people: Option<Box<People>>,
     step: Step,
@@ -103,9 +103,9 @@ impl Follows {
             generation: self.generation,
             cursor: after,
             from_now,
-            standing: false,
+            is_confirmed: false,
             attached: false,
-            sight: Sight::default(),
+            sight: VisibleRanges::default(),
             people: None,
             step: Step::Replay,
         };
@@ -129,46 +129,46 @@ impl Follows {
     }
 
     /// Handles the hub's notification that the room has new entries.
-    pub fn news(&mut self, room: RoomId) {
+    pub fn on_update(&mut self, room: RoomId) {
         if self.rooms.get(room).is_some_and(|follow| follow.step == Step::Live) {
             self.live.push_back(room);
         }
     }
 
     /// Handles the result of a page request.
-    pub fn page(&mut self, request: PageRequest, answer: Result<Page, Status>, now: Instant, out: &mut Vec<Effect>) {
+    pub fn page(&mut self, request: PageRequest, response: Result<Page, Status>, now: Instant, out: &mut Vec<Effect>) {
         let room = request.room;
         self.pages.retain(|paging| *paging != room);
         let Some(follow) = self.rooms.get_mut(room) else { return };
         if follow.generation != request.generation {
             // This page belongs to an earlier follow. The follow that replaced it may now request its own.
             if follow.step == Step::Held {
-                self.go(room, Step::Replay);
+                self.set_step(room, Step::Replay);
             }
             return;
         }
-        match answer {
+        match response {
             Err(status) if status::is_unknown_outcome(&status) || status::retry_after(&status).is_some() => {
                 self.wait(room, now);
             }
             Err(status) => self.end(room, status, out),
             Ok(page) => {
-                if !follow.standing && !follow.from_now && follow.cursor > page.head {
+                if !follow.is_confirmed && !follow.from_now && follow.cursor > page.head {
                     let ahead = cursor_ahead(follow.cursor, page.head);
                     return self.end(room, ahead, out);
                 }
-                stand(follow, room, &page, out);
-                note_people(follow.people.get_or_insert_with(|| Box::new(no_people())), &page);
+                confirm(follow, room, &page, out);
+                record_members(follow.people.get_or_insert_with(|| Box::new(no_people())), &page);
                 follow.sight = page.sight;
                 let before = follow.cursor;
-                let whole = deliver(follow, room, page.items, out);
+                let delivered = deliver(follow, room, page.items, out);
                 let progress = follow.cursor > before;
                 let cursor = follow.cursor;
-                match whole {
+                match delivered {
                     Delivered::Hole => self.end(room, hole(cursor), out),
                     _ if page.ended => self.end(room, ended(), out),
                     _ if cursor >= page.head => self.go_live(room, out),
-                    _ if progress => self.go(room, Step::Replay),
+                    _ if progress => self.set_step(room, Step::Replay),
                     // The page is empty although more entries exist, so retry later.
                     _ => self.wait(room, now),
                 }
@@ -181,21 +181,21 @@ impl Follows {
         while budget > 0 {
             let Some(room) = self.live.pop_front() else { break };
             let Some(follow) = self.rooms.get_mut(room).filter(|follow| follow.step == Step::Live) else { continue };
-            match rings.read(room, follow.cursor, budget.min(TURN)) {
+            match rings.read(room, follow.cursor, budget.min(ENTRIES_PER_TURN)) {
                 Read::NotReady => {}
                 Read::Behind if bug::is(Bug::ResubscribeSkips) => {
                     follow.cursor += 1;
                     self.live.push_back(room);
                 }
-                Read::Behind => self.go(room, Step::Replay),
+                Read::Behind => self.set_step(room, Step::Replay),
                 Read::Entries { entries, more } => {
                     budget -= entries.len().min(budget);
                     let mut last = false;
                     for entry in entries {
                         assert_eq!(entry.seq, follow.cursor + 1, "a ring is contiguous");
                         follow.cursor = entry.seq;
-                        last = ends(&entry, person);
-                        out.push(match entry.tells_of.and_then(|of| follow.sight.withholds(entry.seq, Some(of))) {
+                        last = ends_membership(&entry, person);
+                        out.push(match entry.target_seq.and_then(|of| follow.sight.withholds(entry.seq, Some(of))) {
                             None => Effect::Event(entry),
                             Some(reason) => withheld(room, entry.seq, reason),
                         });
@@ -221,7 +221,7 @@ impl Follows {
             self.pages.push(room);
             follow.step = Step::Paging;
             let (generation, after, from_now) = (follow.generation, follow.cursor, follow.from_now);
-            out.push(Effect::Page(PageRequest { room, generation, after, from_now, is_first: !follow.standing }));
+            out.push(Effect::Page(PageRequest { room, generation, after, from_now, is_first: !follow.is_confirmed }));
         }
         if self.live.is_empty() && self.replays.is_empty() && self.pages.is_empty() {
             // Idle sessions hold no buffers.
@@ -239,7 +239,7 @@ impl Follows {
         while let Some(&(at, room)) = self.waiting.first().filter(|(at, _)| *at <= now) {
             self.waiting.pop_first();
             if self.rooms.get(room).is_some_and(|follow| follow.step == Step::Waiting(at)) {
-                self.go(room, Step::Replay);
+                self.set_step(room, Step::Replay);
             }
         }
     }
@@ -249,7 +249,7 @@ impl Follows {
         self.waiting.first().map(|(at, _)| *at)
     }
 
-    fn go(&mut self, room: RoomId, step: Step) {
+    fn set_step(&mut self, room: RoomId, step: Step) {
         let Some(follow) = self.rooms.get_mut(room) else { return };
         follow.step = step;
         match step {
@@ -269,22 +269,22 @@ impl Follows {
         }
         let people = follow.people.take().map_or_else(no_people, |people| *people);
         // This must come after the attach: before it, the room may have no hub to record these users.
-        out.push(Effect::Saw(room, follow.cursor, people));
-        self.go(room, Step::Live);
+        out.push(Effect::ObservedMembers(room, follow.cursor, people));
+        self.set_step(room, Step::Live);
     }
 
     fn wait(&mut self, room: RoomId, now: Instant) {
         self.waiting.insert((now + PAGE_RETRY, room));
-        self.go(room, Step::Waiting(now + PAGE_RETRY));
+        self.set_step(room, Step::Waiting(now + PAGE_RETRY));
     }
 
     fn end(&mut self, room: RoomId, status: Status, out: &mut Vec<Effect>) {
-        let standing = self.rooms.get(room).is_some_and(|follow| follow.standing);
+        let is_confirmed = self.rooms.get(room).is_some_and(|follow| follow.is_confirmed);
         self.forget(room, out);
         let (room, status) = (room.to_string(), Some(status));
         send(
             out,
-            match standing {
+            match is_confirmed {
                 true => Frame::Unfollowed(Unfollowed { room, status }),
                 false => Frame::Refusal(Refusal { room, status, ..Refusal::default() }),
             },
@@ -311,25 +311,25 @@ enum Delivered {
     Hole,
 }
 
-fn stand(follow: &mut Follow, room: RoomId, page: &Page, out: &mut Vec<Effect>) {
+fn confirm(follow: &mut Follow, room: RoomId, page: &Page, out: &mut Vec<Effect>) {
     if follow.from_now {
         follow.from_now = false;
         follow.cursor = page.head;
     }
-    if !follow.standing {
-        follow.standing = true;
+    if !follow.is_confirmed {
+        follow.is_confirmed = true;
         let (after_seq, head_seq) = (follow.cursor, page.head);
         send(out, Frame::Followed(Followed { room: room.to_string(), after_seq, head_seq }));
     }
 }
 
 fn no_people() -> People {
-    People::new(REMEMBERED + OF_PAGE)
+    People::new(TRACKED_PEOPLE + PEOPLE_PER_PAGE)
 }
 
 /// Records the memberships that a page shows: its senders, and the users who left or were removed.
-fn note_people(people: &mut People, page: &Page) {
-    people.keep_newest(REMEMBERED);
+fn record_members(people: &mut People, page: &Page) {
+    people.keep_newest(TRACKED_PEOPLE);
     for item in &page.items {
         match item {
             Item::Event(event) => {
@@ -339,9 +339,9 @@ fn note_people(people: &mut People, page: &Page) {
                     "removed" => event.person.parse().ok(),
                     _ => None,
                 };
-                people.saw(event.seq, actor, ends, &mut Vec::new());
+                people.observe_entry(event.seq, actor, ends, &mut Vec::new());
             }
-            Item::Gap { to, .. } => people.passed_over(to + 1, &mut Vec::new()),
+            Item::Gap { to, .. } => people.skip_to(to + 1, &mut Vec::new()),
         }
     }
 }

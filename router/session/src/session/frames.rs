@@ -14,7 +14,7 @@ use hansard_proto::v1::{
 };
 use hansard_router_base::inbox::SoftEvent;
 use hansard_router_base::limits::{MAX_AGENT_BYTES, MAX_CALLS, MAX_SENDS, MAX_TOKEN_BYTES};
-use hansard_router_base::own_news::{OwnNews, ROOM_CREATED_SEQ};
+use hansard_router_base::own_update::{OwnUpdate, ROOM_CREATED_SEQ};
 use hansard_router_base::refuse::{Fault, field, overloaded, too_long, unauthenticated};
 use hansard_router_base::requests::proposal::Proposal;
 use hansard_router_base::requests::proposals;
@@ -77,7 +77,7 @@ impl Open {
                 format!("a session can follow at most {MAX_FOLLOWS} rooms; unfollow some, or open another session");
             let limit = [("limit", MAX_FOLLOWS.to_string())];
             let status = status::with_metadata(Code::ResourceExhausted, reason::TOO_MANY_FOLLOWS, text, limit);
-            refused("", &follow.room, Fault::Here(status), out);
+            refused("", &follow.room, Fault::Router(status), out);
         }
     }
 
@@ -93,10 +93,10 @@ impl Open {
                 availability,
                 answer_at: (answer_at_s != 0).then(|| convert::timestamp_s(answer_at_s)),
             })),
-            SoftEvent::Own(OwnNews::ReadMark { room, seq }) => mark(room, seq),
-            SoftEvent::Own(OwnNews::Added { room }) => mark(room, ROOM_CREATED_SEQ),
-            SoftEvent::Own(OwnNews::Left { .. }) => None,
-            SoftEvent::Own(OwnNews::Changed { state, room }) => Some(Frame::OwnChange(OwnChange {
+            SoftEvent::Own(OwnUpdate::ReadMark { room, seq }) => mark(room, seq),
+            SoftEvent::Own(OwnUpdate::Added { room }) => mark(room, ROOM_CREATED_SEQ),
+            SoftEvent::Own(OwnUpdate::Left { .. }) => None,
+            SoftEvent::Own(OwnUpdate::Changed { state, room }) => Some(Frame::OwnChange(OwnChange {
                 state: state.into(),
                 room: room.map(|room| room.to_string()).unwrap_or_default(),
             })),
@@ -112,7 +112,7 @@ impl Open {
     }
 
     fn propose(&mut self, proposal: Result<Proposal, Fault>, request_id: &str, room: &str, out: &mut Vec<Effect>) {
-        match proposal.and_then(|proposal| self.take_in(proposal)) {
+        match proposal.and_then(|proposal| self.reserve_send_slot(proposal)) {
             Ok(proposal) => out.push(Effect::Propose(proposal, Spelling::of(request_id))),
             Err(fault) => refused(request_id, room, fault, out),
         }
@@ -121,15 +121,15 @@ impl Open {
     /// Handles a send that has already been validated.
     pub(super) fn on_send(&mut self, proposal: Proposal, out: &mut Vec<Effect>) {
         let (request, room) = (proposal.request, proposal.room);
-        match self.take_in(proposal) {
+        match self.reserve_send_slot(proposal) {
             Ok(proposal) => out.push(Effect::Propose(proposal, Spelling::default())),
             Err(fault) => refused(&request.to_string(), &room.to_string(), fault, out),
         }
     }
 
-    fn take_in(&mut self, proposal: Proposal) -> Result<Proposal, Fault> {
+    fn reserve_send_slot(&mut self, proposal: Proposal) -> Result<Proposal, Fault> {
         if self.sends >= MAX_SENDS {
-            return Err(Fault::Here(overloaded("sends and read marks per session", MAX_SENDS)));
+            return Err(Fault::Router(overloaded("sends and read marks per session", MAX_SENDS)));
         }
         self.sends += 1;
         Ok(proposal)
@@ -170,12 +170,12 @@ pub(super) fn refuse(frame: &RequestFrame, status: Status, out: &mut Vec<Effect>
             ("", "")
         }
     };
-    refused(request_id, room, Fault::Here(status), out);
+    refused(request_id, room, Fault::Router(status), out);
 }
 
 /// Refuses a valid send with a status produced by this router.
 pub(super) fn refuse_send(send: &Proposal, status: Status, out: &mut Vec<Effect>) {
-    refused(&send.request.to_string(), &send.room.to_string(), Fault::Here(status), out);
+    refused(&send.request.to_string(), &send.room.to_string(), Fault::Router(status), out);
 }
 
 /// Refuses a malformed frame, addressing the error to the ids in `about`.
@@ -183,7 +183,7 @@ pub(super) fn refuse_malformed(about: FrameIds, status: Status, out: &mut Vec<Ef
     let FrameIds { request_id, room, call } = about;
     match call {
         Some(id) => refuse_call(id, status, out),
-        None => refused(&request_id, &room, Fault::Here(status), out),
+        None => refused(&request_id, &room, Fault::Router(status), out),
     }
 }
 

@@ -5,8 +5,6 @@
 //! new ──hello──▶ admitting ──on_admitted──▶ open ──end──▶ over
 //! ```
 
-#[cfg(test)]
-mod answer_tests;
 mod effect;
 mod follow;
 #[cfg(test)]
@@ -16,6 +14,8 @@ mod page;
 mod pending_follows;
 #[cfg(test)]
 mod rate_tests;
+#[cfg(test)]
+mod response_tests;
 mod room_map;
 #[cfg(test)]
 mod splice_tests;
@@ -34,7 +34,7 @@ use hansard_proto::v1::connect_response::Frame;
 use hansard_proto::v1::{self, ConnectRequest, Refusal, Reply, Welcome, connect_request, reply};
 use hansard_router_base::inbox::SoftEvent;
 use hansard_router_base::limits::{FOLLOW_COST, HELLO_TIMEOUT, IDLE_TIMEOUT, MAX_MALFORMED, PING_INTERVAL, Rates};
-use hansard_router_base::own_news::OwnNews;
+use hansard_router_base::own_update::OwnUpdate;
 use hansard_router_base::pace::Pace;
 use hansard_router_base::principal::Principal;
 use hansard_router_base::requests::proposal::{Committed, Proposal};
@@ -55,9 +55,9 @@ use pending_follows::PendingFollows;
 pub struct Session {
     state: State,
     bucket: Bucket,
-    heard: Instant,
+    last_received: Instant,
     /// When the last keepalive probe was sent to the client.
-    probed: Instant,
+    last_probed: Instant,
     /// Whether the session probes its client and has an idle timeout. On a trunk, the shared connection does this
     /// instead.
     pings: bool,
@@ -81,7 +81,7 @@ struct Open {
     /// The user's rate limiter, shared by all their sessions on this router.
     rate: Arc<Mutex<Pace>>,
     follows: Follows,
-    owed: PendingFollows,
+    pending_follows: PendingFollows,
     sends: usize,
     calls: usize,
 }
@@ -90,7 +90,14 @@ impl Session {
     /// Creates the session for a new connection.
     pub fn new(now: Instant, rates: &Rates) -> Self {
         let bucket = Bucket::new(rates.session_per_second, rates.session_burst, now);
-        Self { state: State::New(now + HELLO_TIMEOUT), bucket, heard: now, probed: now, pings: true, malformed: 0 }
+        Self {
+            state: State::New(now + HELLO_TIMEOUT),
+            bucket,
+            last_received: now,
+            last_probed: now,
+            pings: true,
+            malformed: 0,
+        }
     }
 
     /// Disables keepalive probes and the idle timeout.
@@ -115,9 +122,9 @@ impl Session {
 
     /// Handles a frame from the client, or a failure to decode one.
     pub fn on_frame(&mut self, now: Instant, frame: Result<ClientFrame, FrameFault>, out: &mut Vec<Effect>) {
-        self.heard = now;
+        self.last_received = now;
         let frame = match frame {
-            Ok(ClientFrame::Nothing) => return,
+            Ok(ClientFrame::Keepalive) => return,
             Ok(ClientFrame::Send(send)) => return self.on_send(now, send, out),
             Ok(ClientFrame::Frame(ConnectRequest { frame: Some(frame) })) => frame,
             Ok(ClientFrame::Frame(ConnectRequest { frame: None })) => {
@@ -136,7 +143,7 @@ impl Session {
         };
         match &mut self.state {
             State::New(_) => self.on_first(frame, out),
-            State::Admitting(_) => self.end(Some(early()), None, out),
+            State::Admitting(_) => self.end(Some(frame_before_welcome()), None, out),
             State::Open(_) if matches!(frame, connect_request::Frame::Hello(_)) => {
                 let twice = refuse::frame(
                     reason::FRAME_OUT_OF_ORDER,
@@ -144,9 +151,9 @@ impl Session {
                 );
                 self.end(Some(twice), None, out);
             }
-            State::Open(open) => match paced(&mut self.bucket, open, cost(&frame), now) {
+            State::Open(open) => match charge_rate_limit(&mut self.bucket, open, cost(&frame), now) {
                 Ok(()) => {
-                    open.owed.heed(&frame);
+                    open.pending_follows.cancel_if_superseded(&frame);
                     open.on_frame(frame, out);
                 }
                 Err(wait) => frames::refuse(&frame, refuse::rate_limited(wait), out),
@@ -158,8 +165,8 @@ impl Session {
     fn on_send(&mut self, now: Instant, send: Proposal, out: &mut Vec<Effect>) {
         match &mut self.state {
             State::New(_) => self.end(Some(hello_expected()), None, out),
-            State::Admitting(_) => self.end(Some(early()), None, out),
-            State::Open(open) => match paced(&mut self.bucket, open, 1, now) {
+            State::Admitting(_) => self.end(Some(frame_before_welcome()), None, out),
+            State::Open(open) => match charge_rate_limit(&mut self.bucket, open, 1, now) {
                 Ok(()) => open.on_send(send, out),
                 Err(wait) => frames::refuse_send(&send, refuse::rate_limited(wait), out),
             },
@@ -173,10 +180,10 @@ impl Session {
     }
 
     /// Handles the result of authenticating the token.
-    pub fn on_admitted(&mut self, now: Instant, answer: Result<Admission, Status>, out: &mut Vec<Effect>) {
+    pub fn on_admitted(&mut self, now: Instant, result: Result<Admission, Status>, out: &mut Vec<Effect>) {
         let State::Admitting(cursors) = &mut self.state else { return };
         let cursors = std::mem::take(cursors);
-        let Admission { principal, rate, session, alternates, for_load_tests, has_homes } = match answer {
+        let Admission { principal, rate, session, alternates, for_load_tests, has_homes } = match result {
             Ok(admission) => admission,
             Err(status) => {
                 let after = status::retry_after(&status);
@@ -197,11 +204,11 @@ impl Session {
             has_homes,
         };
         out.push(Effect::Send(Box::new(Frame::Welcome(welcome))));
-        let (follows, owed) = (Follows::default(), PendingFollows::default());
-        let mut open = Open { principal, rate, follows, owed, sends: 0, calls: 0 };
+        let (follows, pending_follows) = (Follows::default(), PendingFollows::default());
+        let mut open = Open { principal, rate, follows, pending_follows, sends: 0, calls: 0 };
         for v1::Cursor { room, after_seq } in cursors {
             match fields::room(&room) {
-                Ok(room) => open.owed.push(room, after_seq),
+                Ok(room) => open.pending_follows.push(room, after_seq),
                 // This follow will be refused without reading a page, so it is not charged to the rate limit.
                 Err(_) => open.follow(v1::Follow { room, after_seq, from_now: false }, out),
             }
@@ -211,14 +218,14 @@ impl Session {
     }
 
     /// Handles the result of proposing a send or a read mark.
-    pub fn on_committed(&mut self, tag: Tag, answer: Result<Committed, Status>, out: &mut Vec<Effect>) {
+    pub fn on_committed(&mut self, tag: Tag, result: Result<Committed, Status>, out: &mut Vec<Effect>) {
         let State::Open(open) = &mut self.state else { return };
         open.sends -= 1;
-        out.push(match answer {
+        out.push(match result {
             Ok(committed) => Effect::Ack(tag, committed),
             Err(status) => {
                 let (request_id, room) = (tag.request.to_string(), tag.room.to_string());
-                let request_id_as_sent = tag.spelling.unless_plain(tag.request);
+                let request_id_as_sent = tag.spelling.format_if_noncanonical(tag.request);
                 let refusal = Refusal { request_id, room, status: Some(status), request_id_as_sent };
                 Effect::Send(Box::new(Frame::Refusal(refusal)))
             }
@@ -226,10 +233,10 @@ impl Session {
     }
 
     /// Handles the response to a call.
-    pub fn on_reply(&mut self, id: u64, answer: Result<prost_types::Any, Status>, out: &mut Vec<Effect>) {
+    pub fn on_reply(&mut self, id: u64, result: Result<prost_types::Any, Status>, out: &mut Vec<Effect>) {
         let State::Open(open) = &mut self.state else { return };
         open.calls -= 1;
-        let outcome = match answer {
+        let outcome = match result {
             Ok(body) => reply::Outcome::Body(body),
             Err(status) => reply::Outcome::Status(status),
         };
@@ -237,23 +244,23 @@ impl Session {
     }
 
     /// Handles the result of a request for a page of history.
-    pub fn on_page(&mut self, now: Instant, request: PageRequest, answer: Result<Page, Status>, out: &mut Vec<Effect>) {
+    pub fn on_page(&mut self, now: Instant, request: PageRequest, result: Result<Page, Status>, out: &mut Vec<Effect>) {
         if let State::Open(open) = &mut self.state {
-            open.follows.page(request, answer, now, out);
+            open.follows.page(request, result, now, out);
         }
     }
 
     /// Handles a notification that a followed room has new entries.
-    pub fn on_news(&mut self, room: hansard_domain::RoomId) {
+    pub fn on_update(&mut self, room: hansard_domain::RoomId) {
         if let State::Open(open) = &mut self.state {
-            open.follows.news(room);
+            open.follows.on_update(room);
         }
     }
 
     /// Handles a soft event, such as typing, presence or a read mark.
     pub fn on_soft(&mut self, soft: SoftEvent, out: &mut Vec<Effect>) {
         let State::Open(open) = &mut self.state else { return };
-        if let SoftEvent::Own(OwnNews::Left { room, .. }) = soft {
+        if let SoftEvent::Own(OwnUpdate::Left { room, .. }) = soft {
             open.follows.left(room, out);
         } else if let Some(frame) = open.soft(soft) {
             out.push(Effect::Send(Box::new(frame)));
@@ -261,8 +268,8 @@ impl Session {
     }
 
     /// Stops the current silence from counting against the client, because the router is not reading from it.
-    pub fn excuse_silence(&mut self, now: Instant) {
-        self.heard = now;
+    pub fn reset_idle_timer(&mut self, now: Instant) {
+        self.last_received = now;
     }
 
     /// Handles the timeouts, probes and retries that are due at `now`.
@@ -273,14 +280,14 @@ impl Session {
                 let missing = refuse::frame(reason::HELLO_MISSING, "no `hello` received within 10 s");
                 self.end(Some(missing), None, out);
             }
-            State::Open(_) if self.pings && now >= self.heard + IDLE_TIMEOUT => {
+            State::Open(_) if self.pings && now >= self.last_received + IDLE_TIMEOUT => {
                 let text = "no frame received for three ping intervals; reconnect";
                 let idle = status::new(Code::DeadlineExceeded, reason::IDLE, text);
                 self.end(Some(idle), Some(Duration::ZERO), out);
             }
             State::Open(open) => {
                 if self.pings && now >= probe_at {
-                    self.probed = now;
+                    self.last_probed = now;
                     out.push(Effect::Probe);
                 }
                 open.follows.tick(now);
@@ -292,21 +299,21 @@ impl Session {
 
     /// Returns when a silent client is probed next.
     fn probe_at(&self) -> Instant {
-        self.heard.max(self.probed) + PING_INTERVAL
+        self.last_received.max(self.last_probed) + PING_INTERVAL
     }
 
     /// Returns when `on_tick` is due to check a silent client. The call may be slightly late. This time never moves
     /// back.
     pub fn next_liveness_check(&self) -> Option<Instant> {
         let is_watched = self.pings && matches!(self.state, State::Open(_));
-        is_watched.then(|| self.probe_at().min(self.heard + IDLE_TIMEOUT))
+        is_watched.then(|| self.probe_at().min(self.last_received + IDLE_TIMEOUT))
     }
 
     /// Returns when `on_tick` is due for a reason other than a liveness check. It is `None` for an idle session.
     pub fn next_tick(&self) -> Option<Instant> {
         match &self.state {
             State::New(by) => Some(*by),
-            State::Open(open) => open.follows.next_tick().into_iter().chain(open.owed.due()).min(),
+            State::Open(open) => open.follows.next_tick().into_iter().chain(open.pending_follows.due()).min(),
             State::Admitting(_) | State::Over => None,
         }
     }
@@ -368,7 +375,10 @@ impl Open {
     fn resume(&mut self, bucket: &mut Bucket, now: Instant, out: &mut Vec<Effect>) {
         loop {
             let rate = &self.rate;
-            let Some((room, after_seq)) = self.owed.next(now, || take(bucket, rate, FOLLOW_COST, now)) else { break };
+            let Some((room, after_seq)) = self.pending_follows.next(now, || take(bucket, rate, FOLLOW_COST, now))
+            else {
+                break;
+            };
             self.follow(v1::Follow { room: room.to_string(), after_seq, from_now: false }, out);
         }
     }
@@ -378,7 +388,7 @@ fn hello_expected() -> Status {
     refuse::frame(reason::HELLO_EXPECTED, "the first frame must be `hello`, with a token")
 }
 
-fn early() -> Status {
+fn frame_before_welcome() -> Status {
     refuse::frame(reason::FRAME_OUT_OF_ORDER, "wait for `welcome` before sending the next frame")
 }
 
@@ -390,13 +400,13 @@ fn cost(frame: &connect_request::Frame) -> u32 {
     }
 }
 
-fn paced(bucket: &mut Bucket, open: &Open, cost: u32, now: Instant) -> Result<(), Duration> {
+fn charge_rate_limit(bucket: &mut Bucket, open: &Open, cost: u32, now: Instant) -> Result<(), Duration> {
     take(bucket, &open.rate, cost, now)
 }
 
 /// Takes `cost` tokens from both the session's bucket and the user's bucket, or from neither.
-fn take(bucket: &mut Bucket, of_person: &Mutex<Pace>, cost: u32, now: Instant) -> Result<(), Duration> {
+fn take(bucket: &mut Bucket, person_rate: &Mutex<Pace>, cost: u32, now: Instant) -> Result<(), Duration> {
     bucket.take(cost, now)?;
-    let taken = of_person.lock().unwrap_or_else(PoisonError::into_inner).take(cost, now);
-    taken.inspect_err(|_| bucket.give(cost))
+    let taken = person_rate.lock().unwrap_or_else(PoisonError::into_inner).take(cost, now);
+    taken.inspect_err(|_| bucket.refund(cost))
 }

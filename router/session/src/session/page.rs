@@ -1,6 +1,6 @@
 //! A page of a room's history, as a node builds it for one user.
 
-use hansard_domain::{Interval, RoomId, Sight};
+use hansard_domain::{Interval, RoomId, VisibleRanges};
 use hansard_proto::cluster::v1 as edge;
 use hansard_proto::v1::Event;
 use hansard_router_base::convert;
@@ -14,7 +14,7 @@ pub struct Page {
     /// Whether the user's view of the room ends with this page.
     pub ended: bool,
     /// The parts of the room that the user may see. It is used to filter later live entries.
-    pub(crate) sight: Sight,
+    pub(crate) sight: VisibleRanges,
 }
 
 /// One item of a page.
@@ -49,11 +49,11 @@ impl Page {
 }
 
 /// Converts the seq ranges that a user may see. If the node sends none, everything is visible.
-fn sight(visible: &[edge::SeqRange]) -> Sight {
+fn sight(visible: &[edge::SeqRange]) -> VisibleRanges {
     if visible.is_empty() {
-        return Sight::whole();
+        return VisibleRanges::all();
     }
     let interval =
         |range: &edge::SeqRange| Interval { from: range.from_seq, to: (range.to_seq > 0).then_some(range.to_seq) };
-    Sight::new(visible.iter().map(interval).collect())
+    VisibleRanges::new(visible.iter().map(interval).collect())
 }

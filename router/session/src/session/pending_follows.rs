@@ -11,7 +11,7 @@ use hansard_proto::v1::connect_request::Frame;
 use tokio::time::Instant;
 
 /// Minimum time between attempts to take from the rate limit, so that wakeups cost less than the follows they start.
-const STEP: Duration = Duration::from_millis(10);
+const MIN_RETRY_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The follows that wait for the rate limit.
 #[derive(Debug, Default)]
@@ -35,7 +35,7 @@ impl PendingFollows {
         if self.cursors.is_empty() || self.due.is_some_and(|due| now < due) {
             return None;
         }
-        self.due = pay().err().map(|wait| now + wait.max(STEP));
+        self.due = pay().err().map(|wait| now + wait.max(MIN_RETRY_INTERVAL));
         let next = if self.due.is_none() { self.cursors.pop_front() } else { None };
         if self.cursors.is_empty() {
             self.cursors.shrink_to_fit();
@@ -49,7 +49,7 @@ impl PendingFollows {
     }
 
     /// Lets a client's later frame about a room override the pending follow from its hello.
-    pub(super) fn heed(&mut self, frame: &Frame) {
+    pub(super) fn cancel_if_superseded(&mut self, frame: &Frame) {
         let room = match frame {
             _ if self.cursors.is_empty() => return,
             Frame::Follow(follow) => &follow.room,
@@ -57,7 +57,7 @@ impl PendingFollows {
             _ => return,
         };
         if let Ok(room) = fields::room(room) {
-            self.cursors.retain(|(owed, _)| *owed != room);
+            self.cursors.retain(|(pending, _)| *pending != room);
         }
     }
 }

@@ -5,24 +5,24 @@ use hansard_proto::v1::Send;
 use hansard_proto::v1::connect_request::Frame as RequestFrame;
 use hansard_proto::v1::connect_response::Frame;
 
-use super::tests::{REQUEST, ROOM, opened, refused, say, sent};
+use super::tests::{REQUEST, ROOM, handle_frame, opened, refused, sent};
 use super::*;
 use crate::codec::Codec;
 
 #[test]
 fn malformed_frame_refusal_carries_the_frames_ids() {
     let (mut session, now, _) = opened(vec![]);
-    let mut answer = |about: FrameIds| {
+    let mut respond = |about: FrameIds| {
         let mut out = Vec::new();
         session.on_frame(now, Err(FrameFault::Malformed("no".into(), about)), &mut out);
         assert_eq!(refused(&out), "FRAME_MALFORMED");
         sent(&out)[0].clone()
     };
     let (uuid, digits) = ("08080808-0808-0808-0808-080808080808", REQUEST.to_string());
-    let send = answer(FrameIds { request_id: uuid.into(), room: ROOM.to_string(), call: None });
+    let send = respond(FrameIds { request_id: uuid.into(), room: ROOM.to_string(), call: None });
     let Frame::Refusal(refusal) = send else { panic!("{send:?}") };
     assert_eq!((refusal.request_id, refusal.request_id_as_sent, refusal.room), (digits, uuid.into(), ROOM.to_string()));
-    let call = answer(FrameIds { call: Some(77), ..FrameIds::default() });
+    let call = respond(FrameIds { call: Some(77), ..FrameIds::default() });
     assert!(matches!(call, Frame::Reply(reply) if reply.id == 77));
 }
 
@@ -42,7 +42,7 @@ fn response_has_canonical_and_original_request_id() {
             ..Send::default()
         })
     };
-    let out = say(&mut session, now, send("x"));
+    let out = handle_frame(&mut session, now, send("x"));
     let [Effect::Propose(_, spelling)] = out[..] else { panic!("{out:?}") };
     let tag = Tag { request: REQUEST, room: ROOM, spelling };
     for codec in [Codec::Json, Codec::Proto] {
@@ -56,7 +56,7 @@ fn response_has_canonical_and_original_request_id() {
     }
     let mut out = Vec::new();
     session.on_committed(tag, Err(status::unknown_outcome("x")), &mut out);
-    out.extend(say(&mut session, now, send("")));
+    out.extend(handle_frame(&mut session, now, send("")));
     for frame in sent(&out) {
         let Frame::Refusal(refusal) = frame else { panic!("{frame:?}") };
         assert_eq!((&refusal.request_id, refusal.request_id_as_sent.as_str()), (&REQUEST.to_string(), uuid));
@@ -80,7 +80,7 @@ fn client_that_only_answers_probes_stays_connected() {
     for answer in 0..3 {
         let now = start + Duration::from_secs(answer * 30);
         let mut out = Vec::new();
-        session.on_frame(now, Ok(crate::codec::ClientFrame::Nothing), &mut out);
+        session.on_frame(now, Ok(crate::codec::ClientFrame::Keepalive), &mut out);
         assert!(out.is_empty());
         assert_eq!(session.next_liveness_check(), Some(now + PING_INTERVAL));
         session.on_tick(now + PING_INTERVAL, &mut out);

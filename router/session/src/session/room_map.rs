@@ -3,7 +3,7 @@
 use hansard_domain::RoomId;
 
 /// Below this number of rooms, the map grows its capacity by only one element at a time.
-const EXACT: usize = 8;
+const EXACT_GROWTH_LIMIT: usize = 8;
 
 /// Values sorted by room id.
 #[derive(Debug)]
@@ -36,7 +36,7 @@ impl<T> RoomMap<T> {
         match self.find(room) {
             Ok(at) => self.0[at].1 = value,
             Err(at) => {
-                if self.0.len() < EXACT {
+                if self.0.len() < EXACT_GROWTH_LIMIT {
                     self.0.reserve_exact(1);
                 }
                 self.0.insert(at, (room, value));

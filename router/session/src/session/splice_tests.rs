@@ -3,7 +3,7 @@
 
 use std::cell::RefCell;
 
-use hansard_domain::{PersonId, RoomId, Sight};
+use hansard_domain::{PersonId, RoomId, VisibleRanges};
 use hansard_proto::status;
 use hansard_proto::v1::Event;
 use hansard_proto::v1::connect_response::Frame;
@@ -24,7 +24,7 @@ const ME: PersonId = PersonId::from_bytes([1; 16]);
 #[derive(Debug, Clone)]
 enum Step {
     /// A message is posted to the room.
-    Say,
+    Post,
     /// The user is removed.
     Remove,
     /// The user is invited again.
@@ -42,7 +42,7 @@ enum Step {
     /// The oldest pending page request fails.
     Fail,
     /// The client follows the room again, from its current cursor.
-    Again,
+    Refollow,
     /// The client accepts this many frames.
     Pump(u8),
     /// Time passes.
@@ -51,7 +51,7 @@ enum Step {
 
 fn steps() -> impl Strategy<Value = Vec<Step>> {
     let step = prop_oneof![
-        6 => Just(Step::Say),
+        6 => Just(Step::Post),
         1 => Just(Step::Remove),
         1 => Just(Step::Invite),
         4 => (1u8..5).prop_map(Step::Feed),
@@ -60,7 +60,7 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
         1 => (1u16..1_000).prop_map(Step::Shed),
         4 => (1u8..6).prop_map(Step::Page),
         1 => Just(Step::Fail),
-        1 => Just(Step::Again),
+        1 => Just(Step::Refollow),
         5 => (1u8..6).prop_map(Step::Pump),
         1 => Just(Step::Tick),
     ];
@@ -79,7 +79,7 @@ struct World {
     pages: Vec<PageRequest>,
     now: Instant,
     /// The delivered seqs in order, each with `true` for an event or `false` for a gap.
-    got: Vec<(u64, bool)>,
+    delivered: Vec<(u64, bool)>,
     following: bool,
     /// Whether the hub notifies this session of new entries.
     attached: bool,
@@ -102,7 +102,7 @@ impl World {
             after,
             pages: Vec::new(),
             now: Instant::now(),
-            got: Vec::new(),
+            delivered: Vec::new(),
             following: true,
             attached: false,
         };
@@ -117,7 +117,7 @@ impl World {
     fn step(&mut self, step: &Step) {
         let mut out = Vec::new();
         match step {
-            Step::Say => self.log.push((self.member, false)),
+            Step::Post => self.log.push((self.member, false)),
             Step::Remove if self.member => {
                 self.log.push((true, true));
                 self.member = false;
@@ -127,16 +127,16 @@ impl World {
                 self.member = true;
             }
             Step::Remove | Step::Invite => {}
-            Step::Feed(most) => self.feed(u64::from(*most)),
-            Step::Restart => self.stand(self.head()),
+            Step::Feed(max_entries) => self.feed(u64::from(*max_entries)),
+            Step::Restart => self.subscribe_at(self.head()),
             Step::Resume(back) => {
                 let head = self.ring.borrow().head().unwrap_or(0);
-                self.stand(head.saturating_sub(u64::from(*back)));
+                self.subscribe_at(head.saturating_sub(u64::from(*back)));
             }
             Step::Shed(bytes) => drop(self.ring.borrow_mut().shed(usize::from(*bytes))),
-            Step::Page(most) if !self.pages.is_empty() => {
+            Step::Page(max_entries) if !self.pages.is_empty() => {
                 let request = self.pages.remove(0);
-                let page = self.page(request.after, usize::from(*most));
+                let page = self.page(request.after, usize::from(*max_entries));
                 self.follows.page(request, Ok(page), self.now, &mut out);
             }
             Step::Fail if !self.pages.is_empty() => {
@@ -145,11 +145,11 @@ impl World {
                 self.follows.page(request, Err(failed), self.now, &mut out);
             }
             Step::Page(_) | Step::Fail => {}
-            Step::Again if self.following => {
-                let after = self.got.last().map_or(self.after, |(seq, _)| *seq);
+            Step::Refollow if self.following => {
+                let after = self.delivered.last().map_or(self.after, |(seq, _)| *seq);
                 assert!(self.follows.start(ROOM, after, false, &mut out));
             }
-            Step::Again => {}
+            Step::Refollow => {}
             Step::Pump(budget) => {
                 let mut follows = std::mem::take(&mut self.follows);
                 follows.pump(ME, usize::from(*budget), self, &mut out);
@@ -163,46 +163,46 @@ impl World {
         self.take(out);
     }
 
-    fn stand(&mut self, at: u64) {
-        self.ring.borrow_mut().stand(at);
+    fn subscribe_at(&mut self, at: u64) {
+        self.ring.borrow_mut().on_subscribed(at);
         self.fed = at;
-        self.tell();
+        self.notify();
     }
 
-    fn tell(&mut self) {
+    fn notify(&mut self) {
         if self.attached {
-            self.follows.news(ROOM);
+            self.follows.on_update(ROOM);
         }
     }
 
-    fn feed(&mut self, most: u64) {
+    fn feed(&mut self, max_entries: u64) {
         if self.ring.borrow().head().is_none() {
             return;
         }
-        for seq in self.fed + 1..=self.head().min(self.fed + most) {
+        for seq in self.fed + 1..=self.head().min(self.fed + max_entries) {
             let ends = self.log[seq as usize - 1].1.then_some(ME);
             self.ring.borrow_mut().push(SharedEvent::new(Event { seq, ..Event::default() }, None, ends));
             self.fed = seq;
         }
-        self.tell();
+        self.notify();
     }
 
     /// Builds a page as the domain crate does: with gaps where the user was not a member, up to the end of the user's
     /// view.
-    fn page(&self, after: u64, most: usize) -> Page {
+    fn page(&self, after: u64, max_entries: usize) -> Page {
         let visible_to = match self.member {
             true => self.head(),
             false => self.log.iter().rposition(|(_, ends)| *ends).map_or(0, |at| at as u64 + 1),
         };
         let mut items = Vec::new();
-        for seq in (after + 1..=visible_to).take(most) {
+        for seq in (after + 1..=visible_to).take(max_entries) {
             items.push(match self.log[seq as usize - 1].0 {
                 true => Item::Event(Event { seq, ..Event::default() }),
                 false => Item::Gap { from: seq, to: seq, reason: 2 },
             });
         }
         let to = after + items.len() as u64;
-        Page { items, head: visible_to, ended: !self.member && to >= visible_to, sight: Sight::whole() }
+        Page { items, head: visible_to, ended: !self.member && to >= visible_to, sight: VisibleRanges::all() }
     }
 
     fn take(&mut self, out: Vec<Effect>) {
@@ -212,10 +212,10 @@ impl World {
                     self.pages.push(request);
                     assert_eq!(self.pages.len(), 1, "one page of a room at a time");
                 }
-                Effect::Event(event) => self.got.push((event.seq, true)),
+                Effect::Event(event) => self.delivered.push((event.seq, true)),
                 Effect::Send(frame) => match *frame {
-                    Frame::Event(event) => self.got.push((event.seq, true)),
-                    Frame::Gap(gap) => self.got.extend((gap.from_seq..=gap.to_seq).map(|seq| (seq, false))),
+                    Frame::Event(event) => self.delivered.push((event.seq, true)),
+                    Frame::Gap(gap) => self.delivered.extend((gap.from_seq..=gap.to_seq).map(|seq| (seq, false))),
                     Frame::Unfollowed(_) => self.following = false,
                     Frame::Followed(_) => {}
                     other => panic!("{other:?}"),
@@ -223,13 +223,13 @@ impl World {
                 Effect::Attach(_) => {
                     assert!(self.member, "a former member is not attached");
                     self.attached = true;
-                    self.tell();
+                    self.notify();
                     if self.ring.borrow().head().is_none() {
-                        self.stand(self.head());
+                        self.subscribe_at(self.head());
                     }
                 }
                 Effect::Detach(_) => self.attached = false,
-                Effect::Saw(..) => {}
+                Effect::ObservedMembers(..) => {}
                 other => panic!("{other:?}"),
             }
         }
@@ -244,8 +244,8 @@ impl World {
     }
 
     fn check(&self, after: u64) {
-        for (at, (seq, event)) in self.got.iter().enumerate() {
-            assert_eq!(*seq, after + 1 + at as u64, "exactly once and in order: {:?}", self.got);
+        for (at, (seq, event)) in self.delivered.iter().enumerate() {
+            assert_eq!(*seq, after + 1 + at as u64, "exactly once and in order: {:?}", self.delivered);
             assert_eq!(self.log[*seq as usize - 1].0, *event, "an entry that the user may not see is a gap: {seq}");
         }
     }
@@ -262,7 +262,7 @@ proptest! {
         }
         world.settle();
         world.check(after);
-        let last = world.got.last().map_or(after, |(seq, _)| *seq);
+        let last = world.delivered.last().map_or(after, |(seq, _)| *seq);
         if world.following {
             prop_assert!(world.member, "a former member's follow has ended");
             prop_assert_eq!(last, world.head(), "nothing is missing at the end");

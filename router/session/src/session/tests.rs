@@ -59,7 +59,7 @@ pub(super) fn admission(now: Instant) -> Admission {
     }
 }
 
-pub(super) fn say(session: &mut Session, now: Instant, frame: RequestFrame) -> Vec<Effect> {
+pub(super) fn handle_frame(session: &mut Session, now: Instant, frame: RequestFrame) -> Vec<Effect> {
     let mut out = Vec::new();
     session.on_frame(now, Ok(ConnectRequest { frame: Some(frame) }.into()), &mut out);
     out
@@ -68,7 +68,7 @@ pub(super) fn say(session: &mut Session, now: Instant, frame: RequestFrame) -> V
 pub(super) fn opened(cursors: Vec<Cursor>) -> (Session, Instant, Vec<Effect>) {
     let now = Instant::now();
     let mut session = Session::new(now, &Rates::default());
-    say(&mut session, now, RequestFrame::Hello(Hello { token: "t".into(), cursors, ..Hello::default() }));
+    handle_frame(&mut session, now, RequestFrame::Hello(Hello { token: "t".into(), cursors, ..Hello::default() }));
     let mut out = Vec::new();
     session.on_admitted(now, Ok(admission(now)), &mut out);
     (session, now, out)
@@ -110,9 +110,9 @@ fn first_frame_must_be_hello() {
     let now = Instant::now();
     for first in [RequestFrame::Ping(Ping { nonce: 1 }), send_frame("x", "y")] {
         let mut session = Session::new(now, &Rates::default());
-        let out = say(&mut session, now, first);
+        let out = handle_frame(&mut session, now, first);
         assert_eq!(ended(&out), ("HELLO_EXPECTED", Code::InvalidArgument, false));
-        assert!(session.is_over() && say(&mut session, now, hello()).is_empty());
+        assert!(session.is_over() && handle_frame(&mut session, now, hello()).is_empty());
     }
 }
 
@@ -126,10 +126,10 @@ fn late_or_repeated_hello_ends_session() {
     assert_eq!(ended(&out).0, "HELLO_MISSING");
 
     let (mut session, now, _) = opened(vec![]);
-    assert_eq!(ended(&say(&mut session, now, hello())), ("FRAME_OUT_OF_ORDER", Code::InvalidArgument, true));
+    assert_eq!(ended(&handle_frame(&mut session, now, hello())), ("FRAME_OUT_OF_ORDER", Code::InvalidArgument, true));
     let mut session = Session::new(now, &Rates::default());
-    say(&mut session, now, hello());
-    assert_eq!(ended(&say(&mut session, now, RequestFrame::Ping(Ping::default()))).0, "FRAME_OUT_OF_ORDER");
+    handle_frame(&mut session, now, hello());
+    assert_eq!(ended(&handle_frame(&mut session, now, RequestFrame::Ping(Ping::default()))).0, "FRAME_OUT_OF_ORDER");
 }
 
 #[test]
@@ -143,7 +143,7 @@ fn hello_without_token_or_with_oversized_fields_ends_session() {
     ];
     for (hello, reason) in cases {
         let mut session = Session::new(now, &Rates::default());
-        assert_eq!(ended(&say(&mut session, now, RequestFrame::Hello(hello))).0, reason);
+        assert_eq!(ended(&handle_frame(&mut session, now, RequestFrame::Hello(hello))).0, reason);
     }
 }
 
@@ -165,7 +165,7 @@ fn admission_sends_welcome_and_follows_hello_cursors() {
 fn failed_admission_ends_session_with_reason() {
     let now = Instant::now();
     let mut session = Session::new(now, &Rates::default());
-    say(&mut session, now, hello());
+    handle_frame(&mut session, now, hello());
     let mut out = Vec::new();
     session.on_admitted(now, Err(refuse::unauthenticated("TOKEN_REVOKED", "x")), &mut out);
     assert_eq!(ended(&out), ("TOKEN_REVOKED", Code::Unauthenticated, false));
@@ -174,36 +174,39 @@ fn failed_admission_ends_session_with_reason() {
 #[test]
 fn silent_client_is_disconnected_after_idle_timeout() {
     let (mut session, now, _) = opened(vec![]);
-    say(&mut session, now + Duration::from_secs(30), RequestFrame::Ping(Ping { nonce: 4 }));
+    handle_frame(&mut session, now + Duration::from_secs(30), RequestFrame::Ping(Ping { nonce: 4 }));
     let mut out = Vec::new();
     session.on_tick(now + Duration::from_secs(89), &mut out);
     assert!(matches!(out[..], [Effect::Probe]), "{out:?}");
-    session.excuse_silence(now + Duration::from_secs(35));
+    session.reset_idle_timer(now + Duration::from_secs(35));
     session.on_tick(now + Duration::from_secs(94), &mut out);
-    assert!(!out.iter().any(|effect| matches!(effect, Effect::End(_))), "time in which the router was not reading does not count");
+    assert!(
+        !out.iter().any(|effect| matches!(effect, Effect::End(_))),
+        "time in which the router was not reading does not count"
+    );
     session.on_tick(now + Duration::from_secs(95), &mut out);
     assert_eq!(ended(&out).0, "IDLE");
-    assert!(matches!(out.last(), Some(Effect::End(end)) if end.invites_back()));
+    assert!(matches!(out.last(), Some(Effect::End(end)) if end.should_reconnect()));
 }
 
 #[test]
 fn sends_are_validated_limited_and_acked() {
     let (mut session, now, _) = opened(vec![]);
-    assert_eq!(refused(&say(&mut session, now, send_frame("lobby", "x"))), "BAD_ID");
+    assert_eq!(refused(&handle_frame(&mut session, now, send_frame("lobby", "x"))), "BAD_ID");
     let room = ROOM.to_string();
-    assert_eq!(refused(&say(&mut session, now, send_frame(&room, ""))), "TEXT_EMPTY");
+    assert_eq!(refused(&handle_frame(&mut session, now, send_frame(&room, ""))), "TEXT_EMPTY");
     let long = "x".repeat(MAX_TEXT_BYTES + 1);
-    assert_eq!(refused(&say(&mut session, now, send_frame(&room, &long))), "TEXT_TOO_LONG");
+    assert_eq!(refused(&handle_frame(&mut session, now, send_frame(&room, &long))), "TEXT_TOO_LONG");
     let anonymous = RequestFrame::Send(Send { room: room.clone(), text: "x".into(), ..Send::default() });
-    assert_eq!(refused(&say(&mut session, now, anonymous)), "BAD_REQUEST_ID");
+    assert_eq!(refused(&handle_frame(&mut session, now, anonymous)), "BAD_REQUEST_ID");
     for _ in 0..MAX_SENDS {
-        assert!(matches!(say(&mut session, now, send_frame(&room, "x"))[..], [Effect::Propose(..)]));
+        assert!(matches!(handle_frame(&mut session, now, send_frame(&room, "x"))[..], [Effect::Propose(..)]));
     }
-    let full = say(&mut session, now, send_frame(&room, "x"));
+    let full = handle_frame(&mut session, now, send_frame(&room, "x"));
     let Effect::Refused(status) = &full[0] else { panic!() };
     assert!(retry_after(status).is_some() && has_reason(status, "OVERLOADED"));
     let mark = SetReadMark { request_id: REQUEST.to_string(), room: room.clone(), seq: 0 };
-    assert_eq!(refused(&say(&mut session, now, RequestFrame::ReadMark(mark))), "BAD_SEQ");
+    assert_eq!(refused(&handle_frame(&mut session, now, RequestFrame::ReadMark(mark))), "BAD_SEQ");
     let mut out = Vec::new();
     let tag = Tag { request: REQUEST, room: ROOM, spelling: Spelling::default() };
     session.on_committed(tag, Ok(Committed { seq: 9, time_us: 1, provisional: false }), &mut out);
@@ -215,16 +218,16 @@ fn sends_are_validated_limited_and_acked() {
             Committed { seq: 9, time_us: 1, provisional: false }
         )
     );
-    assert!(matches!(say(&mut session, now, send_frame(&room, "x"))[..], [Effect::Propose(..)]));
+    assert!(matches!(handle_frame(&mut session, now, send_frame(&room, "x"))[..], [Effect::Propose(..)]));
 }
 
 #[test]
 fn calls_are_bounded_and_answered_by_id() {
     let (mut session, now, _) = opened(vec![]);
     for id in 0..MAX_CALLS as u64 {
-        say(&mut session, now, RequestFrame::Call(Call { id, ..Call::default() }));
+        handle_frame(&mut session, now, RequestFrame::Call(Call { id, ..Call::default() }));
     }
-    assert_eq!(refused(&say(&mut session, now, RequestFrame::Call(Call::default()))), "OVERLOADED");
+    assert_eq!(refused(&handle_frame(&mut session, now, RequestFrame::Call(Call::default()))), "OVERLOADED");
     let mut out = Vec::new();
     session.on_reply(3, Ok(prost_types::Any::default()), &mut out);
     assert!(matches!(sent(&out)[..], [Frame::Reply(reply)] if reply.id == 3));
@@ -239,7 +242,7 @@ fn follows_over_limit_are_refused_without_ending_session() {
         RequestFrame::Follow(Follow { room: RoomId::from_bytes(id).to_string(), ..Follow::default() })
     };
     for number in 0..MAX_FOLLOWS + 100 {
-        let out = say(&mut session, now, follow(number));
+        let out = handle_frame(&mut session, now, follow(number));
         match number < MAX_FOLLOWS {
             true => assert!(out.is_empty()),
             false => assert_eq!(refused(&out), "TOO_MANY_FOLLOWS"),
@@ -249,8 +252,8 @@ fn follows_over_limit_are_refused_without_ending_session() {
     session.pump(1_000, &NoRings, &mut out);
     assert_eq!(out.len(), MAX_PAGES, "concurrent page requests are limited");
     assert!(!session.is_over());
-    say(&mut session, now, RequestFrame::Unfollow(Unfollow { room: RoomId::default().to_string() }));
-    assert!(say(&mut session, now, follow(10_001)).is_empty());
+    handle_frame(&mut session, now, RequestFrame::Unfollow(Unfollow { room: RoomId::default().to_string() }));
+    assert!(handle_frame(&mut session, now, follow(10_001)).is_empty());
 }
 
 #[test]

@@ -138,7 +138,7 @@ impl Transport for Multiplexed<'_> {
     }
 
     fn close(&mut self, end: &End) {
-        if let Some(frame) = end.farewell().filter(|_| end.welcomed) {
+        if let Some(frame) = end.reconnect_frame().filter(|_| end.welcomed) {
             self.batch.frame(self.number, Codec::Proto.encode(frame));
         }
         self.batch.closed(self.number, end.status.clone());

@@ -79,7 +79,7 @@ struct Credential {
 
 async fn admit(edge: &Arc<Edge>, headers: &http::HeaderMap, peer: &PeerInfo) -> Result<Credential, Status> {
     let principal = Arc::new(admission::admit_trunk(&edge.identity, &edge.call_slots, headers, peer).await?);
-    let credential = Credential { edge: edge.clone(), inbox: Arc::new(Inbox::new(edge.sessions.number())) };
+    let credential = Credential { edge: edge.clone(), inbox: Arc::new(Inbox::new(edge.sessions.next_number())) };
     edge.sessions.enter(principal.clone(), credential.inbox.clone())?;
     // Check again: a revocation that arrived before the trunk was registered would have missed it.
     edge.identity.auth.check_revoked(&principal, 0).map_err(|error| error.into_status())?;
@@ -89,7 +89,7 @@ async fn admit(edge: &Arc<Edge>, headers: &http::HeaderMap, peer: &PeerInfo) -> 
 impl Drop for Credential {
     fn drop(&mut self) {
         if let Some(person) = self.edge.sessions.leave(self.inbox.session) {
-            self.edge.presence.gone(person);
+            self.edge.presence.on_last_session_closed(person);
         }
     }
 }
@@ -145,7 +145,7 @@ impl Trunk {
 
     /// Reads one message and drives some sessions. Ready if there may be more to do.
     fn poll_step(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Ending>> {
-        ready!(self.poll_room(cx))?;
+        ready!(self.poll_capacity(cx))?;
         let read = self.poll_read(cx)?;
         for _ in 0..SESSIONS_AT_ONCE {
             // Once Tokio's cooperative budget is exhausted, everything that a session polls returns `Pending`.
@@ -154,13 +154,13 @@ impl Trunk {
             }
             let Some(number) = self.ready.pop(cx.waker()) else { return read.map(Ok) };
             self.drive(number);
-            ready!(self.poll_room(cx))?;
+            ready!(self.poll_capacity(cx))?;
         }
         Poll::Ready(Ok(()))
     }
 
     /// Ready when the outbound queue has space. Ends the trunk if the client reads nothing for too long.
-    fn poll_room(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Ending>> {
+    fn poll_capacity(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Ending>> {
         if let Poll::Ready(room) = self.batch.poll_ready(cx) {
             self.stalled = None;
             return Poll::Ready(room.map_err(|Disconnected| None));
@@ -181,10 +181,10 @@ impl Trunk {
         };
         let malformed = |error| refuse::frame(reason::FRAME_MALFORMED, format!("invalid OpenTrunkRequest: {error}"));
         let request = OpenTrunkRequest::decode(message).map_err(malformed)?;
-        Poll::Ready(request.inputs.into_iter().try_for_each(|input| self.take(input)).map_err(Some))
+        Poll::Ready(request.inputs.into_iter().try_for_each(|input| self.handle_input(input)).map_err(Some))
     }
 
-    fn take(&mut self, TrunkInput { session: number, input }: TrunkInput) -> Result<(), Status> {
+    fn handle_input(&mut self, TrunkInput { session: number, input }: TrunkInput) -> Result<(), Status> {
         if matches!(input, Some(Input::Open(_))) {
             self.open(number)?;
         }
@@ -210,8 +210,9 @@ impl Trunk {
             return Err(refuse::frame(reason::FRAME_OUT_OF_ORDER, text));
         }
         // The router's session limit counts only admitted sessions, so limit those that await admission here.
-        let most = self.credential.edge.sessions.rates().sessions;
-        let full = || (self.channels.len() >= most).then(|| refuse::overloaded("sessions per trunk", most));
+        let max_sessions = self.credential.edge.sessions.rates().sessions;
+        let full =
+            || (self.channels.len() >= max_sessions).then(|| refuse::overloaded("sessions per trunk", max_sessions));
         match self.draining.clone().or_else(full) {
             Some(status) => self.batch.closed(number, Some(status)),
             None => {

@@ -3,7 +3,7 @@
 //! 0.3.
 
 mod audit;
-mod looks;
+mod audited_reads;
 mod people;
 mod policy;
 mod rooms;
@@ -14,7 +14,7 @@ use hansard_proto::cluster::v1::Read;
 use hansard_proto::methods::Unary;
 use hansard_proto::{status, v1};
 use hansard_router_base::directory::Target;
-use hansard_router_base::refuse::{Fault, wrong_answer};
+use hansard_router_base::refuse::{Fault, unexpected_response};
 use prost::Message;
 
 use super::Cx;
@@ -27,11 +27,11 @@ macro_rules! translated {
         pub(super) async fn read(cx: &Cx<'_>, target: Target, read: Read) -> Result<Bytes, Fault> {
             match read.method.as_str() {
                 $(v1::$request::PATH => {
-                    let request = v1::$request::decode(read.request).map_err(|_| wrong_answer())?;
+                    let request = v1::$request::decode(read.request).map_err(|_| unexpected_response())?;
                     Ok($translate(cx, target, request $(, read.$more)?).await?.encode_to_vec().into())
                 })*
                 // Methods that these releases lack require a later feature level.
-                _ => Err(Fault::There(status::from_refusal(Refusal::LevelTooLow))),
+                _ => Err(Fault::Node(status::from_refusal(Refusal::LevelTooLow))),
             }
         }
     };
@@ -51,12 +51,12 @@ translated! {
     ListGroupsRequest => people::groups,
     ListGroupMembersRequest => people::group_members,
     ListCredentialsRequest => people::credentials,
-    ListActsRequest => people::acts,
+    ListActsRequest => people::approval_requests,
     GetPolicyRequest => policy::get,
     ListContactsRequest => policy::contacts,
     ListCasesRequest => audit::cases,
     ListScopesRequest => audit::scopes,
-    ListDeedsRequest => audit::deeds,
+    ListDeedsRequest => audit::audit_events,
     ListHoldsRequest => audit::holds,
     ListRetentionRequest => audit::retention,
     ListAcceptancesRequest => audit::acceptances,
@@ -66,9 +66,9 @@ translated! {
     ListSignersRequest => audit::signers,
     ListRecordHashesRequest => audit::hashes,
     GetCheckpointsRequest => audit::checkpoint,
-    ListQuarantineRequest => looks::quarantine,
-    ListScopedRoomsRequest => looks::rooms [request_id],
-    ListTalkRequest => looks::talk [request_id],
-    ListVersionsRequest => looks::versions [request_id],
-    ListReviewsRequest => looks::reviews [request_id],
+    ListQuarantineRequest => audited_reads::quarantine,
+    ListScopedRoomsRequest => audited_reads::rooms [request_id],
+    ListTalkRequest => audited_reads::conversation [request_id],
+    ListVersionsRequest => audited_reads::versions [request_id],
+    ListReviewsRequest => audited_reads::reviews [request_id],
 }

@@ -9,7 +9,7 @@ use hansard_proto::fields::{self, WordPosition};
 use hansard_proto::v1;
 use hansard_router_base::convert;
 use hansard_router_base::directory::Target;
-use hansard_router_base::refuse::{Fault, wrong_answer};
+use hansard_router_base::refuse::{Fault, unexpected_response};
 
 use crate::unary::{Cx, views};
 
@@ -23,8 +23,12 @@ fn after_word(token: &str) -> Result<Bytes, Fault> {
 }
 
 /// Reads a page of users. Also returns the position of the next page, if there is one.
-pub(super) async fn ask(cx: &Cx<'_>, target: Target, call: Call) -> Result<(Vec<PersonView>, Option<Bytes>), Fault> {
-    let Outcome::People(page) = cx.ask(target, call).await? else { return Err(wrong_answer()) };
+pub(super) async fn read_people(
+    cx: &Cx<'_>,
+    target: Target,
+    call: Call,
+) -> Result<(Vec<PersonView>, Option<Bytes>), Fault> {
+    let Outcome::People(page) = cx.call_node(target, call).await? else { return Err(unexpected_response()) };
     let next = if page.next.is_empty() { page.people.last().map(|last| last.person.clone()) } else { Some(page.next) };
     Ok((page.people.iter().map(views::person).collect(), next.filter(|_| page.more)))
 }
@@ -36,11 +40,11 @@ fn listed(cx: &Cx<'_>, found: &[PersonView]) -> Vec<v1::Person> {
 pub(super) async fn get(
     cx: &Cx<'_>,
     target: Target,
-    asked: v1::GetPeopleRequest,
+    req: v1::GetPeopleRequest,
 ) -> Result<v1::GetPeopleResponse, Fault> {
-    let wanted = if asked.ids.is_empty() { vec![cx.who.person] } else { fields::people("ids", &asked.ids)? };
+    let wanted = if req.ids.is_empty() { vec![cx.who.person] } else { fields::people("ids", &req.ids)? };
     let wanted = wire::ReadPeople { people: wanted.into_iter().map(bytes).collect(), only_open: false };
-    let (found, _) = ask(cx, target, Call::ReadPeople(wanted)).await?;
+    let (found, _) = read_people(cx, target, Call::ReadPeople(wanted)).await?;
     let shown = |person| people::seen_by(cx.who.person, person, cx.edge.clock.now_us());
     Ok(v1::GetPeopleResponse { people: found.iter().map(shown).collect() })
 }
@@ -48,10 +52,11 @@ pub(super) async fn get(
 pub(super) async fn list(
     cx: &Cx<'_>,
     target: Target,
-    asked: v1::ListPeopleRequest,
+    req: v1::ListPeopleRequest,
 ) -> Result<v1::ListPeopleResponse, Fault> {
-    let (limit, after) = (fields::page_size(asked.page_size)?, after(&asked.page_token)?);
-    let (found, last) = ask(cx, target, Call::ScanPeople(wire::ScanPeople { after, limit, users: false })).await?;
+    let (limit, after) = (fields::page_size(req.page_size)?, after(&req.page_token)?);
+    let (found, last) =
+        read_people(cx, target, Call::ScanPeople(wire::ScanPeople { after, limit, users: false })).await?;
     let next_page_token = people::token_after(last.as_ref().and_then(convert::person), &found);
     Ok(v1::ListPeopleResponse { people: listed(cx, &found), next_page_token })
 }
@@ -59,11 +64,11 @@ pub(super) async fn list(
 pub(super) async fn find(
     cx: &Cx<'_>,
     target: Target,
-    asked: v1::FindPeopleRequest,
+    req: v1::FindPeopleRequest,
 ) -> Result<v1::FindPeopleResponse, Fault> {
-    let (query, limit) = (fields::query(&asked.query)?.to_owned(), fields::page_size(asked.page_size)?);
-    let wanted = wire::FindAccounts { query, after: after_word(&asked.page_token)?, limit, ..Default::default() };
-    let (found, next) = ask(cx, target, Call::FindAccounts(wanted)).await?;
+    let (query, limit) = (fields::query(&req.query)?.to_owned(), fields::page_size(req.page_size)?);
+    let wanted = wire::FindAccounts { query, after: after_word(&req.page_token)?, limit, ..Default::default() };
+    let (found, next) = read_people(cx, target, Call::FindAccounts(wanted)).await?;
     let next_page_token = WordPosition(next.unwrap_or_default().into()).to_string();
     Ok(v1::FindPeopleResponse { people: listed(cx, &found), next_page_token })
 }
@@ -71,12 +76,14 @@ pub(super) async fn find(
 pub(super) async fn groups(
     cx: &Cx<'_>,
     target: Target,
-    asked: v1::ListGroupsRequest,
+    req: v1::ListGroupsRequest,
 ) -> Result<v1::ListGroupsResponse, Fault> {
-    let (query, limit) = (fields::query(&asked.query)?, fields::page_size(asked.page_size)?);
-    let after = if query.is_empty() { after(&asked.page_token)? } else { after_word(&asked.page_token)? };
+    let (query, limit) = (fields::query(&req.query)?, fields::page_size(req.page_size)?);
+    let after = if query.is_empty() { after(&req.page_token)? } else { after_word(&req.page_token)? };
     let wanted = wire::ReadGroups { query: query.to_owned(), after, limit, ..Default::default() };
-    let Outcome::Groups(page) = cx.ask(target, Call::ReadGroups(wanted)).await? else { return Err(wrong_answer()) };
+    let Outcome::Groups(page) = cx.call_node(target, Call::ReadGroups(wanted)).await? else {
+        return Err(unexpected_response());
+    };
     let found: Vec<_> = page.groups.iter().map(views::group).collect::<Result<_, _>>()?;
     let next_page_token = match query {
         "" => found.last().filter(|_| page.more).map(|(id, _)| id.to_string()).unwrap_or_default(),
@@ -88,39 +95,41 @@ pub(super) async fn groups(
 pub(super) async fn group_members(
     cx: &Cx<'_>,
     target: Target,
-    asked: v1::ListGroupMembersRequest,
+    req: v1::ListGroupMembersRequest,
 ) -> Result<v1::ListGroupMembersResponse, Fault> {
-    let (of, limit) = (bytes(fields::person("group", &asked.group)?), fields::page_size(asked.page_size)?);
+    let (of, limit) = (bytes(fields::person("group", &req.group)?), fields::page_size(req.page_size)?);
     let call =
-        Call::ScanMemberships(wire::ScanMemberships { of, after: after(&asked.page_token)?, limit, groups: false });
-    let Outcome::Memberships(page) = cx.ask(target, call).await? else { return Err(wrong_answer()) };
+        Call::ScanMemberships(wire::ScanMemberships { of, after: after(&req.page_token)?, limit, groups: false });
+    let Outcome::Memberships(page) = cx.call_node(target, call).await? else { return Err(unexpected_response()) };
     let last = page.ids.last().filter(|_| page.more).and_then(convert::person);
-    let (found, _) = ask(cx, target, Call::ReadPeople(wire::ReadPeople { people: page.ids, only_open: true })).await?;
+    let (found, _) =
+        read_people(cx, target, Call::ReadPeople(wire::ReadPeople { people: page.ids, only_open: true })).await?;
     Ok(v1::ListGroupMembersResponse { people: listed(cx, &found), next_page_token: people::token_after(last, &found) })
 }
 
 pub(super) async fn credentials(
     cx: &Cx<'_>,
     target: Target,
-    asked: v1::ListCredentialsRequest,
+    req: v1::ListCredentialsRequest,
 ) -> Result<v1::ListCredentialsResponse, Fault> {
-    let person = bytes(fields::person_or(cx.who.person, "person", &asked.person)?);
+    let person = bytes(fields::person_or(cx.who.person, "person", &req.person)?);
     let call = Call::ReadCredentials(wire::ReadCredentials { person, ..Default::default() });
-    let Outcome::Credentials(page) = cx.ask(target, call).await? else { return Err(wrong_answer()) };
+    let Outcome::Credentials(page) = cx.call_node(target, call).await? else { return Err(unexpected_response()) };
     let credentials = page.credentials.iter().map(views::credential).collect::<Result<_, _>>()?;
     Ok(v1::ListCredentialsResponse { credentials })
 }
 
-pub(super) async fn acts(
+pub(super) async fn approval_requests(
     cx: &Cx<'_>,
     target: Target,
-    asked: v1::ListActsRequest,
+    req: v1::ListActsRequest,
 ) -> Result<v1::ListActsResponse, Fault> {
-    let limit = fields::page_size(asked.page_size)?;
-    let before = if asked.page_token.is_empty() { 0 } else { fields::number("page_token", &asked.page_token)? };
-    let call = Call::ScanActs(wire::ScanActs { only_open: asked.only_open, before, limit, act: 0 });
-    let Outcome::Acts(page) = cx.ask(target, call).await? else { return Err(wrong_answer()) };
-    let acts: Vec<_> = page.acts.iter().map(|view| views::act(view.act, &view.row)).collect::<Result<_, _>>()?;
-    let next_page_token = acts.last().filter(|_| page.more).map(|act| act.id.clone()).unwrap_or_default();
-    Ok(v1::ListActsResponse { acts, next_page_token })
+    let limit = fields::page_size(req.page_size)?;
+    let before = if req.page_token.is_empty() { 0 } else { fields::number("page_token", &req.page_token)? };
+    let call = Call::ScanActs(wire::ScanActs { only_open: req.only_open, before, limit, act: 0 });
+    let Outcome::Acts(page) = cx.call_node(target, call).await? else { return Err(unexpected_response()) };
+    let approval_requests: Vec<_> =
+        page.acts.iter().map(|view| views::approval_request(view.act, &view.row)).collect::<Result<_, _>>()?;
+    let next_page_token = approval_requests.last().filter(|_| page.more).map(|act| act.id.clone()).unwrap_or_default();
+    Ok(v1::ListActsResponse { acts: approval_requests, next_page_token })
 }

@@ -4,31 +4,31 @@ use std::collections::HashMap;
 
 use bytes::Bytes;
 use hansard_domain::limits::MAX_PAGE;
-use hansard_domain::meta::book::{Ask, Contact, Pair};
+use hansard_domain::meta::book::{Contact, ContactRequest, Pair};
 use hansard_domain::{GroupId, PersonId};
-use hansard_policy::book::write;
+use hansard_policy::rules::write;
 use hansard_proto::cluster::v1::{self as wire, node_call::Call, read_policy::About};
 use hansard_proto::convert::{bytes, people};
 use hansard_proto::fields::{self, PairPosition};
 use hansard_proto::v1;
 use hansard_router_base::convert;
 use hansard_router_base::directory::Target;
-use hansard_router_base::refuse::{Fault, wrong_answer};
+use hansard_router_base::refuse::{Fault, unexpected_response};
 
 use crate::unary::Cx;
-use crate::unary::policy::{ask_policy, groups_of, read_book};
+use crate::unary::policy::{decode_policy, groups_of, query_policy};
 
 pub(super) async fn get(
     cx: &Cx<'_>,
     target: Target,
-    asked: v1::GetPolicyRequest,
+    req: v1::GetPolicyRequest,
 ) -> Result<v1::GetPolicyResponse, Fault> {
-    let view = ask_policy(cx, About::Version(asked.version)).await?;
+    let view = query_policy(cx, About::Version(req.version)).await?;
     if view.version == 0 {
         return Ok(v1::GetPolicyResponse::default());
     }
-    let book = read_book(&view.book)?;
-    let segments = &book.chapters().segments;
+    let policy = decode_policy(&view.book)?;
+    let segments = &policy.spec().segments;
     let groups: Vec<Bytes> = segments.iter().flat_map(|segment| &segment.groups).map(|group| bytes(*group)).collect();
     let named: Vec<Bytes> = segments.iter().flat_map(|segment| &segment.people).map(|person| bytes(*person)).collect();
     let (mut group_names, mut person_names) = (HashMap::new(), HashMap::new());
@@ -38,33 +38,35 @@ pub(super) async fn get(
     }
     for named in named.chunks(MAX_PAGE) {
         let wanted = wire::ReadPeople { people: named.to_vec(), only_open: false };
-        let (found, _) = super::people::ask(cx, target, Call::ReadPeople(wanted)).await?;
-        person_names.extend(found.iter().map(|person| (person.person, people::name_in_book(person))));
+        let (found, _) = super::people::read_people(cx, target, Call::ReadPeople(wanted)).await?;
+        person_names.extend(found.iter().map(|person| (person.person, people::name_in_policy(person))));
     }
     let group = |id: GroupId| group_names.get(&id).cloned().unwrap_or_else(|| id.to_string());
     let person = |id: PersonId| person_names.get(&id).cloned().unwrap_or_else(|| id.to_string());
     let since = (view.since_us != 0).then(|| convert::timestamp(view.since_us));
-    Ok(v1::GetPolicyResponse { version: view.version, text: write(&book, group, person), since })
+    Ok(v1::GetPolicyResponse { version: view.version, text: write(&policy, group, person), since })
 }
 
 pub(super) async fn contacts(
     cx: &Cx<'_>,
     _: Target,
-    asked: v1::ListContactsRequest,
+    req: v1::ListContactsRequest,
 ) -> Result<v1::ListContactsResponse, Fault> {
-    let (all, limit, after) = (asked.all, MAX_PAGE as u32, fields::page_token(&asked.page_token)?);
+    let (all, limit, after) = (req.all, MAX_PAGE as u32, fields::page_token(&req.page_token)?);
     let after = after.map(|PairPosition(pair)| pair.map(bytes).to_vec()).unwrap_or_default();
-    let page = ask_policy(cx, About::Contacts(wire::ScanContacts { all, after, limit })).await?;
-    let asks = match asked.page_token.is_empty() {
-        true => ask_policy(cx, About::Asks(wire::ScanAsks { all, before: 0, limit })).await?.asks,
+    let page = query_policy(cx, About::Contacts(wire::ScanContacts { all, after, limit })).await?;
+    let asks = match req.page_token.is_empty() {
+        true => query_policy(cx, About::Asks(wire::ScanAsks { all, before: 0, limit })).await?.asks,
         false => Vec::new(),
     };
-    let contacts: Vec<Pair> = page.contacts.iter().map(contact).collect::<Option<_>>().ok_or_else(wrong_answer)?;
+    let contacts: Vec<Pair> =
+        page.contacts.iter().map(contact).collect::<Option<_>>().ok_or_else(unexpected_response)?;
     let next = contacts.last().filter(|_| page.more).map(|(pair, _)| PairPosition(*pair).to_string());
-    let ask = |view: &wire::AskView| Some(people::contact_ask(view.ask, Ask::decode(&view.row).ok()?));
+    let to_contact_request =
+        |view: &wire::AskView| Some(people::contact_request(view.ask, ContactRequest::decode(&view.row).ok()?));
     Ok(v1::ListContactsResponse {
         contacts: contacts.iter().map(people::contact).collect(),
-        asks: asks.iter().map(ask).collect::<Option<_>>().ok_or_else(wrong_answer)?,
+        asks: asks.iter().map(to_contact_request).collect::<Option<_>>().ok_or_else(unexpected_response)?,
         next_page_token: next.unwrap_or_default(),
     })
 }

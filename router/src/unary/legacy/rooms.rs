@@ -8,7 +8,7 @@ use hansard_proto::convert::bytes;
 use hansard_proto::fields::{self, TimePosition};
 use hansard_proto::v1;
 use hansard_router_base::directory::Target;
-use hansard_router_base::refuse::{Fault, field, wrong_answer};
+use hansard_router_base::refuse::{Fault, field, unexpected_response};
 use hansard_router_base::{convert, reason};
 
 use super::people;
@@ -22,25 +22,25 @@ fn next_token<T>(items: &[T], more: bool, token_after: impl Fn(&T) -> String) ->
     items.last().filter(|_| more).map(token_after).unwrap_or_default()
 }
 
-pub(super) async fn get(cx: &Cx<'_>, target: Target, asked: v1::GetRoomRequest) -> Result<v1::GetRoomResponse, Fault> {
-    let call = Call::ReadRoom(wire::ReadRoom { room: bytes(fields::room(&asked.room)?) });
-    let Outcome::Room(view) = cx.ask(target, call).await? else { return Err(wrong_answer()) };
+pub(super) async fn get(cx: &Cx<'_>, target: Target, req: v1::GetRoomRequest) -> Result<v1::GetRoomResponse, Fault> {
+    let call = Call::ReadRoom(wire::ReadRoom { room: bytes(fields::room(&req.room)?) });
+    let Outcome::Room(view) = cx.call_node(target, call).await? else { return Err(unexpected_response()) };
     Ok(v1::GetRoomResponse { room: Some(convert::room_view(&view)) })
 }
 
 pub(super) async fn list(
     cx: &Cx<'_>,
     target: Target,
-    asked: v1::ListRoomsRequest,
+    req: v1::ListRoomsRequest,
 ) -> Result<v1::ListRoomsResponse, Fault> {
-    let (mut after, mut limit) = (after_room(&asked.page_token)?, fields::page_size(asked.page_size)?);
-    let (public, invited) = match v1::RoomFilter::try_from(asked.filter) {
+    let (mut after, mut limit) = (after_room(&req.page_token)?, fields::page_size(req.page_size)?);
+    let (public, invited) = match v1::RoomFilter::try_from(req.filter) {
         Ok(filter) => (filter == v1::RoomFilter::Public, filter == v1::RoomFilter::Invited),
         Err(_) => return Err(field(reason::INVALID_ARGUMENT, "filter", "`filter` has an unknown value")),
     };
     loop {
         let call = Call::ScanRooms(wire::ScanRooms { public, invited, after, limit });
-        let Outcome::Rooms(page) = cx.ask(target, call).await? else { return Err(wrong_answer()) };
+        let Outcome::Rooms(page) = cx.call_node(target, call).await? else { return Err(unexpected_response()) };
         // A node at the first feature level has no pending invitations, and ignores this filter.
         if invited && page.rooms.iter().any(|room| room.invited == 0) {
             return Ok(v1::ListRoomsResponse::default());
@@ -58,11 +58,11 @@ pub(super) async fn list(
 pub(super) async fn members(
     cx: &Cx<'_>,
     target: Target,
-    asked: v1::ListMembersRequest,
+    req: v1::ListMembersRequest,
 ) -> Result<v1::ListMembersResponse, Fault> {
-    let (room, limit) = (bytes(fields::room(&asked.room)?), fields::page_size(asked.page_size)?);
-    let call = Call::ScanMembers(wire::ScanMembers { room, after: people::after(&asked.page_token)?, limit });
-    let Outcome::Members(page) = cx.ask(target, call).await? else { return Err(wrong_answer()) };
+    let (room, limit) = (bytes(fields::room(&req.room)?), fields::page_size(req.page_size)?);
+    let call = Call::ScanMembers(wire::ScanMembers { room, after: people::after(&req.page_token)?, limit });
+    let Outcome::Members(page) = cx.call_node(target, call).await? else { return Err(unexpected_response()) };
     let members = page.members.iter().map(|member| v1::Member {
         person: convert::person_text(&member.person),
         role: i32::try_from(member.role).unwrap_or(0),
@@ -76,14 +76,14 @@ pub(super) async fn members(
 pub(super) async fn unread(
     cx: &Cx<'_>,
     target: Target,
-    asked: v1::ListUnreadRequest,
+    req: v1::ListUnreadRequest,
 ) -> Result<v1::ListUnreadResponse, Fault> {
     let call = Call::ReadUnread(wire::ReadUnread {
-        rooms: fields::rooms(&asked.rooms)?.into_iter().map(bytes).collect(),
-        after: after_room(&asked.page_token)?,
-        limit: fields::page_size(asked.page_size)?,
+        rooms: fields::rooms(&req.rooms)?.into_iter().map(bytes).collect(),
+        after: after_room(&req.page_token)?,
+        limit: fields::page_size(req.page_size)?,
     });
-    let Outcome::Unread(page) = cx.ask(target, call).await? else { return Err(wrong_answer()) };
+    let Outcome::Unread(page) = cx.call_node(target, call).await? else { return Err(unexpected_response()) };
     let unread = page.unread.into_iter().map(|unread| v1::Unread {
         marked_seq: 0,
         reply_seqs: Vec::new(),
@@ -103,13 +103,13 @@ pub(super) async fn unread(
 pub(super) async fn thread(
     cx: &Cx<'_>,
     target: Target,
-    asked: v1::ListThreadRequest,
+    req: v1::ListThreadRequest,
 ) -> Result<v1::ListThreadResponse, Fault> {
-    let (room, root_seq) = (fields::room(&asked.room)?, fields::seq("root_seq", asked.root_seq)?);
-    let (limit, after_seq, before_seq) = (fields::page_size(asked.page_size)?, asked.after_seq, asked.before_seq);
-    fields::one_way(after_seq, before_seq)?;
+    let (room, root_seq) = (fields::room(&req.room)?, fields::seq("root_seq", req.root_seq)?);
+    let (limit, after_seq, before_seq) = (fields::page_size(req.page_size)?, req.after_seq, req.before_seq);
+    fields::single_direction(after_seq, before_seq)?;
     let call = Call::ReadThread(wire::ReadThread { room: bytes(room), root_seq, after_seq, before_seq, limit });
-    let Outcome::Thread(page) = cx.ask(target, call).await? else { return Err(wrong_answer()) };
+    let Outcome::Thread(page) = cx.call_node(target, call).await? else { return Err(unexpected_response()) };
     Ok(v1::ListThreadResponse {
         following: false,
         events: page.entries.iter().map(|entry| convert::event(room, entry)).collect(),
@@ -121,29 +121,25 @@ pub(super) async fn thread(
     })
 }
 
-pub(super) async fn pins(
-    cx: &Cx<'_>,
-    target: Target,
-    asked: v1::ListPinsRequest,
-) -> Result<v1::ListPinsResponse, Fault> {
-    let room = fields::room(&asked.room)?;
+pub(super) async fn pins(cx: &Cx<'_>, target: Target, req: v1::ListPinsRequest) -> Result<v1::ListPinsResponse, Fault> {
+    let room = fields::room(&req.room)?;
     let call = Call::ReadPins(wire::ReadPins { room: bytes(room) });
-    let Outcome::Pins(page) = cx.ask(target, call).await? else { return Err(wrong_answer()) };
+    let Outcome::Pins(page) = cx.call_node(target, call).await? else { return Err(unexpected_response()) };
     Ok(v1::ListPinsResponse { events: page.entries.iter().map(|entry| convert::event(room, entry)).collect() })
 }
 
 pub(super) async fn mentions(
     cx: &Cx<'_>,
     target: Target,
-    asked: v1::ListMentionsRequest,
+    req: v1::ListMentionsRequest,
 ) -> Result<v1::ListMentionsResponse, Fault> {
-    let before: Option<TimePosition> = fields::page_token(&asked.page_token)?;
+    let before: Option<TimePosition> = fields::page_token(&req.page_token)?;
     let call = Call::ReadMentions(wire::ReadMentions {
         before_us: before.map_or(0, |before| before.time_us),
         before_room: before.map(|before| bytes(before.room)).unwrap_or_default(),
-        limit: fields::page_size(asked.page_size)?,
+        limit: fields::page_size(req.page_size)?,
     });
-    let Outcome::Mentions(page) = cx.ask(target, call).await? else { return Err(wrong_answer()) };
+    let Outcome::Mentions(page) = cx.call_node(target, call).await? else { return Err(unexpected_response()) };
     let token_after = |last: &wire::MentionView| format!("{}.{}", last.told_us, convert::room_text(&last.room));
     let next_page_token = next_token(&page.mentions, page.more, token_after);
     let mentions = page.mentions.iter().filter_map(|mention| {

@@ -3,7 +3,7 @@
 mod text;
 
 use data_encoding::HEXLOWER;
-use hansard_domain::limits::{DEFAULT_FOUND, MAX_FOUND, MAX_PAGE, MAX_QUERY_BYTES};
+use hansard_domain::limits::{DEFAULT_SEARCH_PAGE, MAX_PAGE, MAX_QUERY_BYTES, MAX_SEARCH_PAGE};
 use hansard_domain::{PersonId, Refusal, RoomId};
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
@@ -12,29 +12,29 @@ use hansard_proto::convert::bytes;
 use hansard_proto::fields;
 use hansard_proto::{status, v1};
 use hansard_router_base::directory::Target;
-use hansard_router_base::refuse::{Fault, field, too_long, wrong_answer};
+use hansard_router_base::refuse::{Fault, field, too_long, unexpected_response};
 use hansard_router_base::{convert, reason};
 use tonic::Code;
 
-use self::text::{Now, Typed};
+use self::text::{Now, Query};
 use super::{Cx, Serve, people};
 
 /// The maximum number of users that one name may match.
-const NAMESAKES: u32 = 20;
+const MAX_NAME_MATCHES: u32 = 20;
 
 /// The maximum number of senders in one search.
-const SENDERS: usize = 100;
+const MAX_SENDERS: usize = 100;
 
 /// The maximum time zone offset from UTC, in minutes.
-const OFFSET: i32 = 18 * 60;
+const MAX_UTC_OFFSET_MINUTES: i32 = 18 * 60;
 
 /// The maximum size of a page token, in bytes. Valid tokens are shorter.
-const TOKEN: usize = 64;
+const MAX_PAGE_TOKEN_BYTES: usize = 64;
 
 /// Builds a search of the audit log, or `None` if nothing can match. `in:` accepts only ids, because the auditor's own
 /// rooms are irrelevant here.
-pub(super) async fn in_record(cx: &Cx<'_>, asked: v1::SearchMessagesRequest) -> Result<Option<Search>, Fault> {
-    let (search, is_possible) = search(cx, asked, false).await?;
+pub(super) async fn audit_search(cx: &Cx<'_>, req: v1::SearchMessagesRequest) -> Result<Option<Search>, Fault> {
+    let (search, is_possible) = search(cx, req, false).await?;
     Ok(is_possible.then_some(search))
 }
 
@@ -43,18 +43,15 @@ pub(super) fn excerpt(pieces: Vec<hansard_proto::cluster::v1::Piece>) -> Vec<v1:
     pieces.into_iter().map(|piece| v1::SearchPiece { text: piece.text, r#match: piece.r#match }).collect()
 }
 
-pub(super) async fn messages(
-    cx: &Cx<'_>,
-    asked: v1::SearchMessagesRequest,
-) -> Result<v1::SearchMessagesResponse, Fault> {
-    let (call, is_possible) = search(cx, asked, true).await?;
+pub(super) async fn messages(cx: &Cx<'_>, req: v1::SearchMessagesRequest) -> Result<v1::SearchMessagesResponse, Fault> {
+    let (call, is_possible) = search(cx, req, true).await?;
     if !is_possible {
         // The rooms named in the text and those named in the fields do not overlap.
         return Ok(v1::SearchMessagesResponse::default());
     }
-    let Outcome::Found(found) = cx.edge.upstream.ask_any(cx.who, Call::Search(call)).await.map_err(Fault::There)?
+    let Outcome::Found(found) = cx.edge.upstream.call_any(cx.who, Call::Search(call)).await.map_err(Fault::Node)?
     else {
-        return Err(wrong_answer());
+        return Err(unexpected_response());
     };
     let hits = found.messages.into_iter().filter_map(|message| {
         let (room, entry) = (convert::room(&message.room)?, message.entry?);
@@ -70,58 +67,58 @@ pub(super) async fn messages(
 
 /// Builds the search, and returns whether anything can match it. With `own`, it covers the caller's rooms, which may be
 /// given by name.
-async fn search(cx: &Cx<'_>, asked: v1::SearchMessagesRequest, own: bool) -> Result<(Search, bool), Fault> {
-    if asked.text.len() > MAX_QUERY_BYTES {
-        return Err(too_long(reason::TEXT_TOO_LONG, "text", asked.text.len(), MAX_QUERY_BYTES, "bytes"));
+async fn search(cx: &Cx<'_>, req: v1::SearchMessagesRequest, own: bool) -> Result<(Search, bool), Fault> {
+    if req.text.len() > MAX_QUERY_BYTES {
+        return Err(too_long(reason::TEXT_TOO_LONG, "text", req.text.len(), MAX_QUERY_BYTES, "bytes"));
     }
-    let offset_minutes = asked.utc_offset_minutes;
-    if !(-OFFSET..=OFFSET).contains(&offset_minutes) {
+    let offset_minutes = req.utc_offset_minutes;
+    if !(-MAX_UTC_OFFSET_MINUTES..=MAX_UTC_OFFSET_MINUTES).contains(&offset_minutes) {
         let why = "`utc_offset_minutes`, the caller's offset from UTC, must be -1080 to 1080";
         return Err(field(reason::INVALID_ARGUMENT, "utc_offset_minutes", why));
     }
-    let limit = match usize::try_from(asked.page_size) {
-        Ok(0) => DEFAULT_FOUND,
-        Ok(size) if size <= MAX_FOUND => size,
-        _ => return Err(field(reason::BAD_PAGE, "page_size", format!("`page_size` must be 0 to {MAX_FOUND}"))),
+    let limit = match usize::try_from(req.page_size) {
+        Ok(0) => DEFAULT_SEARCH_PAGE,
+        Ok(size) if size <= MAX_SEARCH_PAGE => size,
+        _ => return Err(field(reason::BAD_PAGE, "page_size", format!("`page_size` must be 0 to {MAX_SEARCH_PAGE}"))),
     };
-    let best_first = match v1::SearchOrder::try_from(asked.order) {
+    let best_first = match v1::SearchOrder::try_from(req.order) {
         Ok(order) => order == v1::SearchOrder::Best,
         Err(_) => return Err(field(reason::INVALID_ARGUMENT, "order", "`order` has an unknown value")),
     };
-    let token = HEXLOWER.decode(asked.page_token.as_bytes()).ok().filter(|token| token.len() <= TOKEN);
+    let token = HEXLOWER.decode(req.page_token.as_bytes()).ok().filter(|token| token.len() <= MAX_PAGE_TOKEN_BYTES);
     let bad_token = || Fault::from(fields::bad_page_token());
     let after = token.ok_or_else(bad_token)?.into();
-    let typed = text::read(&asked.text, Now { now_us: cx.edge.clock.now_us(), offset_minutes })?;
+    let parsed = text::read(&req.text, Now { now_us: cx.edge.clock.now_us(), offset_minutes })?;
 
     let time_us = |time: &Option<prost_types::Timestamp>| {
         time.as_ref().map(|time| time.seconds.saturating_mul(1_000_000).saturating_add(i64::from(time.nanos) / 1_000))
     };
-    let from_us = time_us(&asked.after).max(typed.from_us);
-    let until_us = [time_us(&asked.before), typed.until_us].into_iter().flatten().min();
-    let mut senders = fields::people("senders", &asked.senders)?;
-    let named = named_people(cx, &typed).await?;
+    let from_us = time_us(&req.after).max(parsed.from_us);
+    let until_us = [time_us(&req.before), parsed.until_us].into_iter().flatten().min();
+    let mut senders = fields::people("senders", &req.senders)?;
+    let named = named_people(cx, &parsed).await?;
     let mut is_possible =
         until_us.is_none_or(|until_us| until_us > 0 && from_us.is_none_or(|from_us| from_us < until_us));
-    is_possible &= both(&mut senders, named);
-    if senders.len() > SENDERS {
-        return Err(too_long(reason::TOO_MANY_ITEMS, "senders", senders.len(), SENDERS, "items"));
+    is_possible &= intersect(&mut senders, named);
+    if senders.len() > MAX_SENDERS {
+        return Err(too_long(reason::TOO_MANY_ITEMS, "senders", senders.len(), MAX_SENDERS, "items"));
     }
-    let mut wanted = fields::rooms(&asked.rooms)?;
-    is_possible &= both(&mut wanted, if own { named_rooms(cx, &typed).await? } else { rooms_by_id(&typed)? });
-    let mentions = if asked.mentions_me || typed.mentions_me { mentions(cx).await? } else { Vec::new() };
-    let is_empty = typed.phrases.is_empty() && senders.is_empty() && wanted.is_empty() && mentions.is_empty();
-    if is_possible && is_empty && !typed.has_file && from_us.is_none() && until_us.is_none() {
+    let mut wanted = fields::rooms(&req.rooms)?;
+    is_possible &= intersect(&mut wanted, if own { named_rooms(cx, &parsed).await? } else { rooms_by_id(&parsed)? });
+    let mentions = if req.mentions_me || parsed.mentions_me { mentions(cx).await? } else { Vec::new() };
+    let is_empty = parsed.phrases.is_empty() && senders.is_empty() && wanted.is_empty() && mentions.is_empty();
+    if is_possible && is_empty && !parsed.has_file && from_us.is_none() && until_us.is_none() {
         return Err(field(reason::INVALID_ARGUMENT, "text", "the search is empty: specify `text` or a filter"));
     }
     let search = Search {
-        phrases: typed.phrases,
+        phrases: parsed.phrases,
         rooms: wanted.into_iter().map(bytes).collect(),
         senders: senders.into_iter().map(bytes).collect(),
         mentions: mentions.into_iter().map(bytes).collect(),
         from_us: from_us.unwrap_or(0).max(0),
         until_us: until_us.unwrap_or(0),
         best_first,
-        has_file: typed.has_file,
+        has_file: parsed.has_file,
         limit: limit as u32,
         after,
     };
@@ -129,7 +126,7 @@ async fn search(cx: &Cx<'_>, asked: v1::SearchMessagesRequest, own: bool) -> Res
 }
 
 /// Intersects two filters, where an empty list means no restriction. Returns false if the intersection is empty.
-fn both<T: PartialEq>(list: &mut Vec<T>, other: Vec<T>) -> bool {
+fn intersect<T: PartialEq>(list: &mut Vec<T>, other: Vec<T>) -> bool {
     if list.is_empty() {
         *list = other;
     } else if !other.is_empty() {
@@ -139,14 +136,14 @@ fn both<T: PartialEq>(list: &mut Vec<T>, other: Vec<T>) -> bool {
     true
 }
 
-fn nowhere(refusal: Refusal, why: String) -> Fault {
-    Fault::Here(status::with_metadata(Code::NotFound, refusal.reason(), why, [("field", "text".to_owned())]))
+fn not_found(refusal: Refusal, why: String) -> Fault {
+    Fault::Router(status::with_metadata(Code::NotFound, refusal.reason(), why, [("field", "text".to_owned())]))
 }
 
 /// Resolves `from:` by id, subject or user name, or else to all users whose name starts with the text.
-async fn named_people(cx: &Cx<'_>, typed: &Typed) -> Result<Vec<PersonId>, Fault> {
+async fn named_people(cx: &Cx<'_>, parsed: &Query) -> Result<Vec<PersonId>, Fault> {
     let mut found = Vec::new();
-    for name in &typed.from {
+    for name in &parsed.from {
         if name.eq_ignore_ascii_case("me") {
             found.push(cx.who.person);
             continue;
@@ -155,16 +152,16 @@ async fn named_people(cx: &Cx<'_>, typed: &Typed) -> Result<Vec<PersonId>, Fault
             found.push(id);
             continue;
         }
-        if let Some(id) = people::found(cx, name).await? {
+        if let Some(id) = people::find_by_name(cx, name).await? {
             found.push(id);
             continue;
         }
-        let query = FindAccounts { query: name.clone(), limit: NAMESAKES, ..FindAccounts::default() };
-        let Outcome::People(page) = cx.ask(Target::Meta, Call::FindAccounts(query)).await? else {
-            return Err(wrong_answer());
+        let query = FindAccounts { query: name.clone(), limit: MAX_NAME_MATCHES, ..FindAccounts::default() };
+        let Outcome::People(page) = cx.call_node(Target::Meta, Call::FindAccounts(query)).await? else {
+            return Err(unexpected_response());
         };
         if page.people.is_empty() {
-            return Err(nowhere(Refusal::PersonUnknown, format!("unknown user {name:?} in `from:`")));
+            return Err(not_found(Refusal::PersonUnknown, format!("unknown user {name:?} in `from:`")));
         }
         found.extend(page.people.iter().filter_map(|person| convert::person(&person.person)));
     }
@@ -172,9 +169,9 @@ async fn named_people(cx: &Cx<'_>, typed: &Typed) -> Result<Vec<PersonId>, Fault
 }
 
 /// Resolves `in:` by id or by the exact name of one of the caller's rooms, or else to all their rooms with that prefix.
-async fn named_rooms(cx: &Cx<'_>, typed: &Typed) -> Result<Vec<RoomId>, Fault> {
+async fn named_rooms(cx: &Cx<'_>, parsed: &Query) -> Result<Vec<RoomId>, Fault> {
     let (mut found, mut own) = (Vec::new(), None);
-    for name in &typed.rooms {
+    for name in &parsed.rooms {
         if let Ok(id) = name.parse() {
             found.push(id);
             continue;
@@ -192,26 +189,26 @@ async fn named_rooms(cx: &Cx<'_>, typed: &Typed) -> Result<Vec<RoomId>, Fault> {
         }
         if found.len() == before {
             let why = format!("unknown room {name:?} in `in:`; use the name of one of your rooms");
-            return Err(nowhere(Refusal::RoomUnknown, why));
+            return Err(not_found(Refusal::RoomUnknown, why));
         }
     }
     Ok(found)
 }
 
 /// Resolves `in:`, accepting only room ids.
-fn rooms_by_id(typed: &Typed) -> Result<Vec<RoomId>, Fault> {
+fn rooms_by_id(parsed: &Query) -> Result<Vec<RoomId>, Fault> {
     let id = |name: &String| {
         let why = format!("in an audit search, `in:` requires a room id from ListScopedRooms, not {name:?}");
         name.parse().map_err(|_| field(reason::INVALID_ARGUMENT, "text", why))
     };
-    typed.rooms.iter().map(id).collect()
+    parsed.rooms.iter().map(id).collect()
 }
 
 async fn own_rooms(cx: &Cx<'_>) -> Result<Vec<(String, RoomId)>, Fault> {
     let (mut own, mut page_token) = (Vec::new(), String::new());
     loop {
-        let asked = v1::ListRoomsRequest { page_size: MAX_PAGE as i32, page_token, ..v1::ListRoomsRequest::default() };
-        let page = asked.serve(cx).await?;
+        let req = v1::ListRoomsRequest { page_size: MAX_PAGE as i32, page_token, ..v1::ListRoomsRequest::default() };
+        let page = req.serve(cx).await?;
         own.extend(page.rooms.iter().filter_map(|room| Some((room.name.to_lowercase(), room.id.parse().ok()?))));
         page_token = page.next_page_token;
         if page_token.is_empty() {
@@ -224,8 +221,8 @@ async fn own_rooms(cx: &Cx<'_>) -> Result<Vec<(String, RoomId)>, Fault> {
 async fn mentions(cx: &Cx<'_>) -> Result<Vec<PersonId>, Fault> {
     let (own, limit) = (bytes(cx.who.person), MAX_PAGE as u32);
     let groups = ScanMemberships { of: own, groups: true, limit, ..ScanMemberships::default() };
-    let Outcome::Memberships(page) = cx.ask(Target::Meta, Call::ScanMemberships(groups)).await? else {
-        return Err(wrong_answer());
+    let Outcome::Memberships(page) = cx.call_node(Target::Meta, Call::ScanMemberships(groups)).await? else {
+        return Err(unexpected_response());
     };
     let (member, page_size) = (cx.who.person.to_string(), MAX_PAGE as i32);
     let custom = v1::ListCustomGroupsRequest { member, page_size, page_token: String::new() };

@@ -15,7 +15,7 @@ const QUOTES: [char; 7] = ['"', '“', '”', '„', '‟', '«', '»'];
 
 /// A parsed search query.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(super) struct Typed {
+pub(super) struct Query {
     /// Single words, and quoted phrases whose words must be adjacent.
     pub(super) phrases: Vec<String>,
     /// The senders given with `from:`, as user names, ids or `me`.
@@ -41,12 +41,12 @@ pub(super) struct Now {
 }
 
 /// Parses a search query.
-pub(super) fn read(text: &str, now: Now) -> Result<Typed, Fault> {
-    let (mut typed, mut rest) = (Typed::default(), text);
+pub(super) fn read(text: &str, now: Now) -> Result<Query, Fault> {
+    let (mut query, mut rest) = (Query::default(), text);
     loop {
         rest = rest.trim_start();
         if rest.is_empty() {
-            return Ok(typed);
+            return Ok(query);
         }
         let (name, value) = match rest.split_once(':') {
             Some((name, value)) if is_field(name) && !value.is_empty() && !value.starts_with(char::is_whitespace) => {
@@ -57,7 +57,7 @@ pub(super) fn read(text: &str, now: Now) -> Result<Typed, Fault> {
         let (word, after) = word(value);
         rest = after;
         if !word.trim().is_empty() {
-            typed.put(name.as_deref(), word, now)?;
+            query.put(name.as_deref(), word, now)?;
         }
     }
 }
@@ -81,7 +81,7 @@ fn word(text: &str) -> (&str, &str) {
     }
 }
 
-impl Typed {
+impl Query {
     fn put(&mut self, field: Option<&str>, word: &str, now: Now) -> Result<(), Fault> {
         match field {
             None => self.phrases.push(word.to_owned()),
@@ -106,7 +106,7 @@ impl Typed {
             Some("mentions") if word.trim_start_matches('@').eq_ignore_ascii_case("me") => self.mentions_me = true,
             Some(other) => {
                 let known = if other == "has" { "`has:mentions` or `has:file`" } else { "`mentions:me`" };
-                return Err(wrong(format!("unknown filter `{other}:{word}`: use {known}, {AS_WORDS}")));
+                return Err(invalid_text(format!("unknown filter `{other}:{word}`: use {known}, {AS_WORDS}")));
             }
         }
         Ok(())
@@ -116,7 +116,7 @@ impl Typed {
 /// An error hint on how to search for text that looks like a field.
 const AS_WORDS: &str = "or put the text in quotes to search for it literally";
 
-fn wrong(text: String) -> Fault {
+fn invalid_text(text: String) -> Fault {
     field(reason::INVALID_ARGUMENT, "text", text)
 }
 
@@ -130,16 +130,18 @@ fn date(name: &str, word: &str, now: Now) -> Result<Range<i64>, Fault> {
         word => days(word),
     };
     let days = days.ok_or_else(|| {
-        wrong(format!("invalid date in `{name}:{word}`: use a form such as 2026-03-17, 2026-03 or 2026, {AS_WORDS}"))
+        invalid_text(format!(
+            "invalid date in `{name}:{word}`: use a form such as 2026-03-17, 2026-03 or 2026, {AS_WORDS}"
+        ))
     })?;
     Ok(days.start * DAY_US - offset_us..days.end * DAY_US - offset_us)
 }
 
 /// Parses `2026`, `2026-03` or `2026-03-17` into a range of days since 1970.
 fn days(word: &str) -> Option<Range<i64>> {
-    let number = |digits: &str, most: usize| {
-        let is_one = (1..=most).contains(&digits.len()) && digits.bytes().all(|byte| byte.is_ascii_digit());
-        if is_one { digits.parse::<u16>().ok() } else { None }
+    let number = |digits: &str, max_digits: usize| {
+        let is_number = (1..=max_digits).contains(&digits.len()) && digits.bytes().all(|byte| byte.is_ascii_digit());
+        if is_number { digits.parse::<u16>().ok() } else { None }
     };
     let day = |year: u16, month: u16, day: u16| {
         let date = Timestamp::date(year.into(), u8::try_from(month).ok()?, u8::try_from(day).ok()?).ok()?;
@@ -166,8 +168,8 @@ mod tests {
     const BERLIN: Now = Now { now_us: 1_773_790_200_000_000, offset_minutes: 60 };
 
     fn phrases(text: &str) -> Vec<String> {
-        let typed = read(text, BERLIN).unwrap();
-        assert_eq!(Typed { phrases: vec![], ..typed }, Typed::default(), "{text:?} has no fields");
+        let query = read(text, BERLIN).unwrap();
+        assert_eq!(Query { phrases: vec![], ..query }, Query::default(), "{text:?} has no fields");
         read(text, BERLIN).unwrap().phrases
     }
 
@@ -195,12 +197,12 @@ mod tests {
 
     #[test]
     fn fields_set_sender_room_and_date_filters() {
-        let typed =
+        let query =
             read(r#"From:ann from:"Bob Lee" in:#ops has:mentions has:File on:2026-03 before:2026-03-17 x"#, BERLIN)
                 .unwrap();
         let hour_us = 60 * MINUTE_US;
         let day = |month, day| Timestamp::date(2026, month, day).unwrap().seconds * 1_000_000 - hour_us;
-        let wanted = Typed {
+        let wanted = Query {
             phrases: vec!["x".to_owned()],
             from: vec!["ann".to_owned(), "Bob Lee".to_owned()],
             rooms: vec!["ops".to_owned()],
@@ -209,8 +211,8 @@ mod tests {
             mentions_me: true,
             has_file: true,
         };
-        assert_eq!(typed, wanted);
-        let of = |text| read(text, BERLIN).map(|typed| (typed.from_us, typed.until_us)).map_err(|_| ());
+        assert_eq!(query, wanted);
+        let of = |text| read(text, BERLIN).map(|query| (query.from_us, query.until_us)).map_err(|_| ());
         assert_eq!(of("on:today"), Ok((Some(day(3, 18)), Some(day(3, 19)))));
         assert_eq!(of("after:yesterday"), Ok((Some(day(3, 17)), None)));
         assert_eq!(of("on:2026-12"), of("after:2026-12-01 before:2027-01-01"));

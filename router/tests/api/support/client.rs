@@ -23,7 +23,7 @@ use tonic::Streaming;
 use tonic::transport::Channel;
 
 /// The timeout for any step of a test. It is generous, as test machines can be slow.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(20);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The transport of a test client.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -50,7 +50,7 @@ pub(crate) struct Client {
 /// The next item received from the router.
 #[allow(clippy::large_enum_variant, reason = "few are alive at a time")]
 #[derive(Debug)]
-pub(crate) enum Came {
+pub(crate) enum Received {
     Frame(Frame),
     /// The stream ended. Holds the gRPC status reason or the WebSocket close reason.
     End(String),
@@ -72,7 +72,7 @@ impl Client {
         Self { wire, next: 0 }
     }
 
-    pub(crate) async fn say(&mut self, frame: RequestFrame) {
+    pub(crate) async fn send_frame(&mut self, frame: RequestFrame) {
         let request = ConnectRequest { frame: Some(frame) };
         match &mut self.wire {
             Wire::Grpc(sender, _) => sender.send(request).await.unwrap(),
@@ -89,18 +89,18 @@ impl Client {
         let _ = socket.send(message).await;
     }
 
-    pub(crate) async fn next(&mut self) -> Came {
-        tokio::time::timeout(PATIENCE, self.next_of_wire()).await.expect("timed out waiting for a frame")
+    pub(crate) async fn next(&mut self) -> Received {
+        tokio::time::timeout(TIMEOUT, self.next_of_wire()).await.expect("timed out waiting for a frame")
     }
 
-    async fn next_of_wire(&mut self) -> Came {
+    async fn next_of_wire(&mut self) -> Received {
         let frame = match &mut self.wire {
             Wire::Grpc(_, stream) => match stream.message().await {
                 Ok(Some(response)) => response,
-                Ok(None) => return Came::End(String::new()),
+                Ok(None) => return Received::End(String::new()),
                 Err(status) => {
                     let status: Status = status.into();
-                    return Came::End(hansard_proto::status::reason_of(&status).unwrap_or(status.message));
+                    return Received::End(hansard_proto::status::reason_of(&status).unwrap_or(status.message));
                 }
             },
             Wire::Ws(socket, _) => loop {
@@ -108,21 +108,21 @@ impl Client {
                     Some(Ok(Message::Text(text))) => break json::decode(&text).unwrap(),
                     Some(Ok(Message::Binary(bytes))) => break ConnectResponse::decode(bytes).unwrap(),
                     Some(Ok(Message::Close(close))) => {
-                        return Came::End(close.map(|close| close.reason.to_string()).unwrap_or_default());
+                        return Received::End(close.map(|close| close.reason.to_string()).unwrap_or_default());
                     }
                     Some(Ok(_)) => {}
-                    Some(Err(error)) => return Came::End(error.to_string()),
-                    None => return Came::End(String::new()),
+                    Some(Err(error)) => return Received::End(error.to_string()),
+                    None => return Received::End(String::new()),
                 }
             },
         };
-        Came::Frame(frame.frame.unwrap())
+        Received::Frame(frame.frame.unwrap())
     }
 
     pub(crate) async fn frame(&mut self) -> Frame {
         match self.next().await {
-            Came::Frame(frame) => frame,
-            Came::End(why) => panic!("the session ended: {why}"),
+            Received::Frame(frame) => frame,
+            Received::End(why) => panic!("the session ended: {why}"),
         }
     }
 
@@ -137,15 +137,15 @@ impl Client {
 
     /// Waits for the session to end, discarding other frames, and returns the reason.
     pub(crate) async fn end(&mut self) -> String {
-        let mut told = None;
+        let mut reconnect_reason = None;
         loop {
             match self.next().await {
-                Came::End(why) if why.is_empty() => return told.unwrap_or_default(),
-                Came::End(why) => return told.unwrap_or(why),
-                Came::Frame(Frame::Reconnect(reconnect)) => {
-                    told = hansard_proto::status::reason_of(&reconnect.status.unwrap());
+                Received::End(why) if why.is_empty() => return reconnect_reason.unwrap_or_default(),
+                Received::End(why) => return reconnect_reason.unwrap_or(why),
+                Received::Frame(Frame::Reconnect(reconnect)) => {
+                    reconnect_reason = hansard_proto::status::reason_of(&reconnect.status.unwrap());
                 }
-                Came::Frame(_) => {}
+                Received::Frame(_) => {}
             }
         }
     }
@@ -155,7 +155,7 @@ impl Client {
     }
 
     pub(crate) async fn hello_with(&mut self, token: &str, cursors: Vec<Cursor>) -> Welcome {
-        self.say(RequestFrame::Hello(Hello { token: token.into(), cursors, agent: "test".into() })).await;
+        self.send_frame(RequestFrame::Hello(Hello { token: token.into(), cursors, agent: "test".into() })).await;
         match self.frame().await {
             Frame::Welcome(welcome) => welcome,
             other => panic!("{other:?}"),
@@ -163,8 +163,8 @@ impl Client {
     }
 
     pub(crate) async fn try_hello(&mut self, token: &str) -> bool {
-        self.say(RequestFrame::Hello(Hello { token: token.into(), ..Hello::default() })).await;
-        matches!(self.next().await, Came::Frame(Frame::Welcome(_)))
+        self.send_frame(RequestFrame::Hello(Hello { token: token.into(), ..Hello::default() })).await;
+        matches!(self.next().await, Received::Frame(Frame::Welcome(_)))
     }
 
     pub(crate) async fn call<Q: prost::Message + Name, A: prost::Message + Name + Default>(
@@ -174,7 +174,7 @@ impl Client {
     ) -> Result<A, Status> {
         self.next += 1;
         let id = self.next;
-        self.say(RequestFrame::Call(Call { id, method: method.into(), body: Some(pack(request)) })).await;
+        self.send_frame(RequestFrame::Call(Call { id, method: method.into(), body: Some(pack(request)) })).await;
         let outcome = self.wait(|frame| match frame {
             Frame::Reply(reply) if reply.id == id => reply.outcome,
             _ => None,
@@ -195,7 +195,7 @@ impl Client {
     }
 
     pub(crate) async fn follow(&mut self, room: &str, after_seq: u64) -> Followed {
-        self.say(RequestFrame::Follow(Follow { room: room.into(), after_seq, from_now: false })).await;
+        self.send_frame(RequestFrame::Follow(Follow { room: room.into(), after_seq, from_now: false })).await;
         self.wait(|frame| match frame {
             Frame::Followed(followed) => Some(followed),
             Frame::Refusal(refusal) => panic!("{refusal:?}"),
@@ -205,8 +205,13 @@ impl Client {
     }
 
     pub(crate) async fn send(&mut self, room: &str, text: &str) {
-        self.say(RequestFrame::Send(Send { request_id: request_id(), room: room.into(), text: text.into(), ..Send::default() }))
-            .await;
+        self.send_frame(RequestFrame::Send(Send {
+            request_id: request_id(),
+            room: room.into(),
+            text: text.into(),
+            ..Send::default()
+        }))
+        .await;
     }
 
     pub(crate) async fn ack(&mut self) -> Ack {
@@ -247,9 +252,9 @@ pub(crate) async fn websocket(
     let stream = TcpStream::connect(&router.ws_addr).await.unwrap();
     match client_async(request, stream).await {
         Ok((socket, _)) => Ok(socket),
-        Err(tokio_tungstenite::tungstenite::Error::Http(answer)) => {
-            let text = answer.body().as_ref().map(|body| String::from_utf8_lossy(body).into_owned());
-            Err((answer.status().as_u16(), text.unwrap_or_default()))
+        Err(tokio_tungstenite::tungstenite::Error::Http(response)) => {
+            let text = response.body().as_ref().map(|body| String::from_utf8_lossy(body).into_owned());
+            Err((response.status().as_u16(), text.unwrap_or_default()))
         }
         Err(error) => panic!("{error}"),
     }

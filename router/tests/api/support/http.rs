@@ -6,17 +6,17 @@ use serde_json::Value;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
-use super::client::PATIENCE;
+use super::client::TIMEOUT;
 
 #[derive(Debug)]
-pub(crate) struct Answer {
+pub(crate) struct HttpResponse {
     pub(crate) code: u16,
     /// The headers by lower-case name. Repeated headers are joined with newlines.
     pub(crate) headers: BTreeMap<String, String>,
     pub(crate) body: String,
 }
 
-impl Answer {
+impl HttpResponse {
     /// Parses the body as JSON. Returns null if it is not valid JSON.
     pub(crate) fn json(&self) -> Value {
         serde_json::from_str(&self.body).unwrap_or_default()
@@ -29,12 +29,12 @@ impl Answer {
 }
 
 /// Sends a request and reads the whole response. `start` is the method and path, such as `GET /`.
-pub(crate) async fn ask(address: &str, start: &str, headers: &[(&str, &str)], body: &str) -> Answer {
+pub(crate) async fn send_request(address: &str, start: &str, headers: &[(&str, &str)], body: &str) -> HttpResponse {
     let mut stream = begin(address, start, headers, body.len()).await;
     // Ignore write errors: a server may respond before it has read the whole body.
     let _ = stream.write_all(body.as_bytes()).await;
     let mut bytes = Vec::new();
-    tokio::time::timeout(PATIENCE, stream.read_to_end(&mut bytes))
+    tokio::time::timeout(TIMEOUT, stream.read_to_end(&mut bytes))
         .await
         .expect("the response arrives in time")
         .expect("the response can be read");
@@ -50,7 +50,7 @@ pub(crate) async fn ask(address: &str, start: &str, headers: &[(&str, &str)], bo
         }
         all.push_str(value);
     }
-    Answer { code, headers, body: body.to_owned() }
+    HttpResponse { code, headers, body: body.to_owned() }
 }
 
 /// Sends only a request's head, with a `content-length` of `length`.

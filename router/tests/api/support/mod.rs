@@ -55,7 +55,7 @@ impl Stage {
         let set = |config: &mut RouterConfig| (config.rates, config.rings_bytes) = (rates, rings_bytes);
         let router = start_router(&jwks, &node_address, set).await;
         let stage = Self { node, node_address, router, key, jwks };
-        stage.admitted_by(&stage.router).await;
+        stage.wait_until_ready(&stage.router).await;
         stage
     }
 
@@ -75,8 +75,8 @@ impl Stage {
     }
 
     /// Signs a token with the given id and lifetime in seconds.
-    pub(crate) fn token_with(&self, subject: &str, id: &str, lives_s: i64) -> String {
-        self.sign(subject, lives_s, json!({"jti": id}))
+    pub(crate) fn token_with(&self, subject: &str, id: &str, lifetime_s: i64) -> String {
+        self.sign(subject, lifetime_s, json!({"jti": id}))
     }
 
     /// Signs a token that may open trunks.
@@ -84,10 +84,10 @@ impl Stage {
         self.sign("generator", 600, json!({"scope": "trunk", "roles": ["operator"]}))
     }
 
-    fn sign(&self, subject: &str, lives_s: i64, mut claims: serde_json::Value) -> String {
+    fn sign(&self, subject: &str, lifetime_s: i64, mut claims: serde_json::Value) -> String {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs() as i64;
         let common =
-            json!({"iss": "https://id", "sub": subject, "aud": "hansard", "iat": now - 5, "exp": now + lives_s});
+            json!({"iss": "https://id", "sub": subject, "aud": "hansard", "iat": now - 5, "exp": now + lifetime_s});
         claims.as_object_mut().unwrap().extend(common.as_object().unwrap().clone());
         let header = Header { kid: Some("k".into()), ..Header::new(Algorithm::EdDSA) };
         jsonwebtoken::encode(&header, &claims, &self.key).unwrap()
@@ -101,7 +101,7 @@ impl Stage {
     }
 
     /// Waits until a router admits users.
-    pub(crate) async fn admitted_by(&self, router: &RouterHandle) {
+    pub(crate) async fn wait_until_ready(&self, router: &RouterHandle) {
         for _ in 0..200 {
             let mut probe = Client::connect(Carrier::Grpc, router).await;
             if probe.try_hello(&self.token("probe")).await {

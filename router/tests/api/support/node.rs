@@ -41,9 +41,9 @@ pub(crate) struct FakeNode {
     /// The number of upcoming proposals that are refused with `NOT_LEADER`.
     pub(crate) not_leader: AtomicU64,
     /// The number of upcoming proposals that are applied, but whose link breaks before the response.
-    pub(crate) swallow: AtomicU64,
+    pub(crate) lost_responses: AtomicU64,
     /// The number of upcoming proposals that are refused with `OVERLOADED`, once `lost_responses` is zero.
-    pub(crate) turn_away: AtomicU64,
+    pub(crate) overloaded: AtomicU64,
     /// The user whose history requests are held without a response until `release_pages`.
     pub(crate) holds_pages_of: Mutex<Option<PersonId>>,
     /// The held history requests, each with its link.
@@ -72,7 +72,7 @@ impl FakeNode {
             loop {
                 tokio::time::sleep(Duration::from_millis(200)).await;
                 if !beating.silent.load(Ordering::SeqCst) {
-                    beating.tell(Directory { revision: 1, fresh: true, ..Directory::default() });
+                    beating.send_directory(Directory { revision: 1, fresh: true, ..Directory::default() });
                 }
             }
         });
@@ -85,7 +85,7 @@ impl FakeNode {
     }
 
     /// Sends a directory update to all routers.
-    pub(crate) fn tell(&self, directory: Directory) {
+    pub(crate) fn send_directory(&self, directory: Directory) {
         self.to_all(|_| Some(LinkResponse { directory: Some(directory.clone()), ..LinkResponse::default() }));
     }
 
@@ -150,7 +150,7 @@ impl FakeNode {
             let status = status::with_metadata(Code::Unavailable, "NOT_LEADER", "x", [("leader", "1".to_owned())]);
             return self.reply(link, call.id, Outcome::Status(status));
         }
-        if self.swallow.load(Ordering::SeqCst) == 0 && spend(&self.turn_away) {
+        if self.lost_responses.load(Ordering::SeqCst) == 0 && spend(&self.overloaded) {
             let later = Duration::from_millis(1);
             return self.reply(
                 link,
@@ -158,8 +158,8 @@ impl FakeNode {
                 Outcome::Status(status::retryable(Code::ResourceExhausted, "OVERLOADED", "x", later)),
             );
         }
-        let (outcome, new) = self.world.lock().unwrap().answer(call);
-        if spend(&self.swallow) {
+        let (outcome, new) = self.world.lock().unwrap().handle(call);
+        if spend(&self.lost_responses) {
             return self.break_links();
         }
         self.reply(link, call.id, outcome);
@@ -223,7 +223,7 @@ pub(crate) fn placement(nodes: &[(u64, &str)]) -> Placement {
     }
 }
 
-fn everything(address: &str) -> Directory {
+fn full_directory(address: &str) -> Directory {
     let leader = |shard| Leader { shard: bytes(shard), term: 1, node: 1 };
     Directory {
         revision: 1,
@@ -256,7 +256,7 @@ impl EdgeService for Served {
             let cluster = if is_unjoined { vec![] } else { vec![9; 16] }.into();
             let welcome = LinkWelcome { node: Some(info), cluster, protocol: 1, ..LinkWelcome::default() };
             let welcome = LinkResponse { welcome: Some(welcome), ..LinkResponse::default() };
-            let directory = LinkResponse { directory: Some(everything(&address)), ..LinkResponse::default() };
+            let directory = LinkResponse { directory: Some(full_directory(&address)), ..LinkResponse::default() };
             sender.try_send(Ok(welcome)).unwrap();
             sender.try_send(Ok(directory)).unwrap();
             node.links.lock().unwrap().insert(link, LinkTo { sender, rooms: vec![] });

@@ -51,7 +51,7 @@ pub(crate) fn person(subject: &str) -> PersonId {
 
 impl World {
     /// Handles a call. Returns its outcome, and the new entry with its room if the call created one.
-    pub(crate) fn answer(&mut self, call: &NodeCall) -> (Outcome, Option<(RoomId, Entry)>) {
+    pub(crate) fn handle(&mut self, call: &NodeCall) -> (Outcome, Option<(RoomId, Entry)>) {
         let who = call.principal.as_ref().and_then(|who| PersonId::from_slice(&who.person).ok()).unwrap_or_default();
         match call.call.as_ref().unwrap() {
             Call::Propose(propose) => self.propose(who, propose),

@@ -13,7 +13,7 @@ use crate::slot::Slot;
 /// Copies of one node's data.
 pub(super) struct Copies {
     /// The data as it was when the node stopped.
-    pub(super) whole: PathBuf,
+    pub(super) pristine: PathBuf,
     /// The copy that is corrupted and opened.
     pub(super) work: PathBuf,
     /// The data as it was some time earlier.
@@ -26,49 +26,49 @@ type Stamps = BTreeMap<PathBuf, (u64, SystemTime)>;
 impl Copies {
     /// Returns the paths of a node's copies. The older copy may already exist.
     pub(super) fn of(root: &Path, slot: &Slot) -> Self {
-        let [whole, work, older] = ["whole", "work", "older"].map(|name| root.join(format!("{}.{name}", slot.name)));
-        Self { whole, work, older }
+        let [pristine, work, older] = ["whole", "work", "older"].map(|name| root.join(format!("{}.{name}", slot.name)));
+        Self { pristine, work, older }
     }
 
     /// Returns the same copies, but with a separate working copy for `worker`.
     pub(super) fn of_worker(&self, worker: usize) -> Self {
         let work = self.work.with_extension(format!("work{worker}"));
-        Self { whole: self.whole.clone(), work, older: self.older.clone() }
+        Self { pristine: self.pristine.clone(), work, older: self.older.clone() }
     }
 
     /// Creates the pristine copy and the working copy.
     pub(super) fn take(&self, data: &Path) -> Result<()> {
-        remake(data, &self.whole)?;
-        self.renew()
+        copy_data(data, &self.pristine)?;
+        self.reset()
     }
 
     /// Resets the working copy to the pristine copy.
-    pub(super) fn renew(&self) -> Result<()> {
-        remake(&self.whole, &self.work)
+    pub(super) fn reset(&self) -> Result<()> {
+        copy_data(&self.pristine, &self.work)
     }
 
     /// Saves the data of a running node, file by file, as the older copy.
     pub(super) fn keep_older(&self, data: &Path) -> Result<()> {
-        remake(data, &self.older)
+        copy_data(data, &self.older)
     }
 
     /// Turns the pristine copy into the older copy.
-    pub(super) fn grow_older(&self) -> Result<()> {
+    pub(super) fn rotate(&self) -> Result<()> {
         remove(&self.older)?;
         remove(&self.work)?;
-        Ok(fs::rename(&self.whole, &self.older)?)
+        Ok(fs::rename(&self.pristine, &self.older)?)
     }
 
     /// Returns the older copy of a file, if it exists and differs.
     pub(super) fn older(&self, file: &Path) -> Option<PathBuf> {
         let older = self.older.join(file);
-        let differs = fs::read(&older).ok()? != fs::read(self.whole.join(file)).ok()?;
+        let differs = fs::read(&older).ok()? != fs::read(self.pristine.join(file)).ok()?;
         differs.then_some(older)
     }
 
     /// Restores one file of the working copy.
-    pub(super) fn mend(&self, file: &Path) -> Result<()> {
-        copy(&self.whole.join(file), &self.work.join(file))
+    pub(super) fn restore_file(&self, file: &Path) -> Result<()> {
+        copy(&self.pristine.join(file), &self.work.join(file))
     }
 
     /// Returns the stamps of the working copy's data files.
@@ -90,7 +90,7 @@ pub(super) fn remove(directory: &Path) -> Result<()> {
     }
 }
 
-fn remake(from: &Path, to: &Path) -> Result<()> {
+fn copy_data(from: &Path, to: &Path) -> Result<()> {
     remove(to)?;
     for folder in ["log", "state"] {
         fs::create_dir_all(to.join(folder))?;

@@ -10,11 +10,11 @@ use rand::Rng;
 use rand::rngs::StdRng;
 use rand::seq::{IteratorRandom, SliceRandom};
 
-use super::offices::{PATIENCE, ROUTERS};
+use super::offices::{ROUTERS, TIMEOUT};
 use crate::faults::Outcome;
 use crate::faults::links::{Pairs, both_ways, pairs};
 use crate::host::network::{Filter, SITES, dropped, filter, unfilter};
-use crate::load::{Diary, Load, Probe, Seat};
+use crate::load::{Load, Probe, Recorder, Seat};
 use crate::rig::{Rig, router_address};
 
 /// The longest that any site may wait for an ack while one link is down.
@@ -36,21 +36,27 @@ impl Outage {
     }
 
     fn start(pairs: Pairs, seconds: u64) -> Result<Self> {
-        let dropped_before = dropped(Filter::Cut)?;
-        filter(Filter::Cut, &pairs, seconds + PATIENCE.as_secs())?;
+        let dropped_before = dropped(Filter::Partition)?;
+        filter(Filter::Partition, &pairs, seconds + TIMEOUT.as_secs())?;
         Ok(Self { pairs, dropped_before })
     }
 
     /// Ends the outage, which counts as installed only if it dropped packets.
     pub(super) fn repair(self, name: &str) -> Result<Outcome> {
-        unfilter(Filter::Cut, &self.pairs);
-        let took_effect = dropped(Filter::Cut)? > self.dropped_before;
+        unfilter(Filter::Partition, &self.pairs);
+        let took_effect = dropped(Filter::Partition)? > self.dropped_before;
         Ok(if took_effect { Outcome::Installed(name.to_owned()) } else { Outcome::Indeterminate(name.to_owned()) })
     }
 }
 
 /// Fails a link that company-wide rooms depend on, and probes those rooms from every site.
-pub(super) fn fail_link(rig: &Rig, load: &Load, diary: &Diary, one_way: bool, rng: &mut StdRng) -> Result<Outcome> {
+pub(super) fn fail_link(
+    rig: &Rig,
+    load: &Load,
+    recorder: &Recorder,
+    one_way: bool,
+    rng: &mut StdRng,
+) -> Result<Outcome> {
     let token = rig.issuer.token("owner", &[])?;
     let connecting = ROUTERS.map(|router| Probe::connect(Seat::At(router), &token, load.rooms()));
     let probes = rig.block_on(try_join_all(connecting)).context("connecting the probes")?;
@@ -60,11 +66,11 @@ pub(super) fn fail_link(rig: &Rig, load: &Load, diary: &Diary, one_way: bool, rn
         false => (both_ways(&hosts(rig, from), &hosts(rig, to)), format!("between {} and {}", SITES[from], SITES[to])),
     };
     let outage = Outage::start(blocked, seconds)?;
-    rig.journal.say(format!("the link {link} is down for {seconds} s"));
-    let waits = probes.iter().map(|probe| probe.longest_wait(diary, Duration::from_secs(seconds), ACK_LIMIT));
+    rig.journal.log(format!("the link {link} is down for {seconds} s"));
+    let waits = probes.iter().map(|probe| probe.longest_wait(recorder, Duration::from_secs(seconds), ACK_LIMIT));
     for (site, wait) in SITES.into_iter().zip(rig.block_on(async { Ok(join_all(waits).await) })?) {
         match wait {
-            Ok(wait) => rig.journal.say(format!("{site} got acks in company-wide rooms within {wait:.1?}")),
+            Ok(wait) => rig.journal.log(format!("{site} got acks in company-wide rooms within {wait:.1?}")),
             Err(error) => rig.journal.fail(format!("{site}, while the link {link} was down: {error:#}")),
         }
     }

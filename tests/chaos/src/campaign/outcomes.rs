@@ -50,13 +50,13 @@ impl std::fmt::Display for Table {
         for ((target, manner), counts) in &self.rows {
             counts.iter().for_each(|(outcome, count)| *sums.entry(*outcome).or_default() += count);
             let manner = format!("{manner:?}").to_lowercase();
-            writeln!(out, "  {target:<12} {manner:<9} {}", said(counts))?;
+            writeln!(out, "  {target:<12} {manner:<9} {}", format_counts(counts))?;
         }
-        writeln!(out, "corruptions={}: {}", self.count(), said(&sums))
+        writeln!(out, "corruptions={}: {}", self.count(), format_counts(&sums))
     }
 }
 
-fn said(counts: &BTreeMap<Outcome, u64>) -> String {
+fn format_counts(counts: &BTreeMap<Outcome, u64>) -> String {
     let of = |(outcome, name)| format!("{:>4} {name}", counts.get(outcome).copied().unwrap_or(0), name = name);
     NAMES.iter().map(|(outcome, name)| of((outcome, name))).collect::<Vec<_>>().join(", ")
 }

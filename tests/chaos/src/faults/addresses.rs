@@ -6,7 +6,7 @@ use anyhow::Result;
 use super::{Fault, Kind, Lane, Outcome};
 use crate::claims::Needs;
 use crate::rig::Rig;
-use crate::slot::STOP;
+use crate::slot::STOP_TIMEOUT;
 
 pub(super) const KIND: Kind = Kind {
     name: "addresses",
@@ -22,7 +22,7 @@ impl Fault for Addresses {
     fn install(&mut self, rig: &Rig, nodes: &[usize]) -> Result<Outcome> {
         std::thread::scope(|scope| {
             let stopping: Vec<_> =
-                nodes.iter().map(|node| scope.spawn(|| rig.slots[*node].process.stop(STOP))).collect();
+                nodes.iter().map(|node| scope.spawn(|| rig.slots[*node].process.stop(STOP_TIMEOUT))).collect();
             stopping.into_iter().try_for_each(|stopped| stopped.join().expect("stopping does not panic"))
         })?;
         let port = rig.change_port()?;

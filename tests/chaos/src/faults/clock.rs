@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use anyhow::Result;
 use rand::Rng;
 
-use super::{Fault, Kind, Lane, Outcome, only};
+use super::{Fault, Kind, Lane, Outcome, claimed_node};
 use crate::claims::Needs;
 use crate::host::network::inside;
 use crate::http::metric;
@@ -33,9 +33,9 @@ pub(super) const AHEAD: Kind = Kind {
 
 /// The time allowed for the shift to take effect. libfaketime reads its file once a second, but another fault may pause
 /// or restart the process.
-const FELT: Duration = Duration::from_secs(40);
+const EFFECT_TIMEOUT: Duration = Duration::from_secs(40);
 /// The tolerance of the observed shift, in seconds. It is less than half of the smallest shift.
-const NEAR: f64 = 0.9;
+const TOLERANCE: f64 = 0.9;
 
 struct Clock {
     shift_s: i64,
@@ -43,12 +43,13 @@ struct Clock {
 
 impl Fault for Clock {
     fn install(&mut self, rig: &Rig, nodes: &[usize]) -> Result<Outcome> {
-        let slot = only(rig, nodes)?;
+        let slot = claimed_node(rig, nodes)?;
         slot.shift_clock(self.shift_s)?;
         let what = format!("{}: {:+} s", slot.name, self.shift_s);
         let wanted = self.shift_s as f64;
-        let felt = |ahead: RangeInclusive<f64>| wanted - NEAR < *ahead.start() && *ahead.end() < wanted + NEAR;
-        Ok(if rig.wait(FELT, || ahead(slot).is_ok_and(felt)) {
+        let is_shifted =
+            |ahead: RangeInclusive<f64>| wanted - TOLERANCE < *ahead.start() && *ahead.end() < wanted + TOLERANCE;
+        Ok(if rig.wait(EFFECT_TIMEOUT, || ahead(slot).is_ok_and(is_shifted)) {
             Outcome::Installed(what)
         } else {
             let seen = ahead(slot).map_or_else(|error| error.to_string(), |ahead| format!("{ahead:.1?} s ahead"));
@@ -57,10 +58,12 @@ impl Fault for Clock {
     }
 
     fn undo(&mut self, rig: &Rig, nodes: &[usize]) -> Result<()> {
-        let slot = only(rig, nodes)?;
+        let slot = claimed_node(rig, nodes)?;
         slot.shift_clock(0)?;
         // Wait until the process sees the correct time, or the next clock fault could leave too many clocks wrong.
-        rig.wait(FELT, || slot.process.pid().is_none() || ahead(slot).is_ok_and(|ahead| ahead.start().abs() < NEAR));
+        rig.wait(EFFECT_TIMEOUT, || {
+            slot.process.pid().is_none() || ahead(slot).is_ok_and(|ahead| ahead.start().abs() < TOLERANCE)
+        });
         Ok(())
     }
 }

@@ -10,13 +10,13 @@ use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{Rng, SeedableRng};
 
-use super::{Fault, Kind, Lane, Outcome, only};
+use super::{Fault, Kind, Lane, Outcome, claimed_node};
 use crate::claims::Needs;
-use crate::damage::{MANNERS, Manner, TARGETS, Target, copy, damage, mend};
+use crate::damage::{MANNERS, Manner, TARGETS, Target, copy, damage, restore_file};
 use crate::members::{await_gone, replace};
 use crate::progress::of_node;
 use crate::rig::Rig;
-use crate::slot::{STOP, Slot};
+use crate::slot::{STOP_TIMEOUT, Slot};
 
 pub(super) const KIND: Kind = Kind {
     name: "corrupt",
@@ -29,9 +29,9 @@ pub(super) const KIND: Kind = Kind {
 /// The number of corruptions. Each is repaired before the next.
 const ROUNDS: usize = 6;
 /// The time allowed for a node either to refuse its data, or to open it and respond to probes.
-const DECIDES: Duration = Duration::from_secs(60);
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long to wait for a running node to hit corruption that it did not detect at startup.
-const MEETS: Duration = Duration::from_secs(2);
+const LATE_EXIT_WAIT: Duration = Duration::from_secs(2);
 /// The age of the older copies.
 const AGE: Duration = Duration::from_secs(2);
 
@@ -43,34 +43,34 @@ struct Corrupt {
 
 impl Fault for Corrupt {
     fn install(&mut self, rig: &Rig, nodes: &[usize]) -> Result<Outcome> {
-        let slot = only(rig, nodes)?;
-        let aside = Aside::new(&rig.paths.root, slot)?;
-        aside.keep_older(slot)?;
+        let slot = claimed_node(rig, nodes)?;
+        let saved = SavedFiles::new(&rig.paths.root, slot)?;
+        saved.keep_older(slot)?;
         rig.sleep(AGE);
         match self.rng.random() {
             true => slot.process.kill()?,
-            false => slot.process.stop(STOP)?,
+            false => slot.process.stop(STOP_TIMEOUT)?,
         }
         let (mut damages, mut refusals) = (0, 0);
         for round in 0..ROUNDS {
             let manner = MANNERS[(round + self.rng.random_range(0..MANNERS.len())) % MANNERS.len()];
-            let Some((target, path)) = self.pick(slot, manner, &aside)? else { continue };
-            let original = aside.original();
+            let Some((target, path)) = self.pick(slot, manner, &saved)? else { continue };
+            let original = saved.original();
             copy(&path, &original)?;
-            let older = aside.older(&path);
+            let older = saved.older(&path);
             let Some(how) = damage(&path, target, manner, older.as_deref(), &mut self.rng)? else { continue };
             damages += 1;
-            let refused = refuses(rig, slot)?;
+            let refused = refuses_to_start(rig, slot)?;
             let file = path.strip_prefix(slot.data()).unwrap_or(&path).display();
-            let words = if refused { slot.process.last_words() } else { "it runs".to_owned() };
-            rig.journal.say(format!("{}: {file} {how}: {words}", slot.name));
+            let words = if refused { slot.process.last_log_line() } else { "it runs".to_owned() };
+            rig.journal.log(format!("{}: {file} {how}: {words}", slot.name));
             if !refused {
-                rig.journal.say(format!("{} runs on damaged data: it is replaced", slot.name));
+                rig.journal.log(format!("{} runs on damaged data: it is replaced", slot.name));
                 self.old = replace(rig, slot)?;
                 break;
             }
             refusals += 1;
-            mend(&original, &path)?;
+            restore_file(&original, &path)?;
         }
         slot.process.start()?;
         let what = format!("{}: {damages} files damaged in turn, {refusals} refused and restored", slot.name);
@@ -84,31 +84,31 @@ impl Fault for Corrupt {
 
 impl Corrupt {
     /// Chooses a file to corrupt. All kinds of files are equally likely, however many files each has.
-    fn pick(&mut self, slot: &Slot, manner: Manner, aside: &Aside) -> Result<Option<(&'static Target, PathBuf)>> {
+    fn pick(&mut self, slot: &Slot, manner: Manner, saved: &SavedFiles) -> Result<Option<(&'static Target, PathBuf)>> {
         static ALL: [Target; TARGETS.len()] = TARGETS;
         let vital: Vec<&Target> = ALL.iter().filter(|target| target.vital).collect();
         let target = *vital.choose(&mut self.rng).context("targets")?;
         let files = target.files(&slot.data())?.into_iter().map(|file| slot.data().join(file));
-        let fits = |path: &PathBuf| manner != Manner::Stale || aside.older(path).is_some();
+        let fits = |path: &PathBuf| manner != Manner::Stale || saved.older(path).is_some();
         let files: Vec<PathBuf> = files.filter(fits).collect();
         Ok(files.choose(&mut self.rng).map(|path| (target, path.clone())))
     }
 }
 
 /// Starts a node, and returns whether it exits instead of serving.
-pub(crate) fn refuses(rig: &Rig, slot: &Slot) -> Result<bool> {
+pub(crate) fn refuses_to_start(rig: &Rig, slot: &Slot) -> Result<bool> {
     slot.process.start()?;
-    let ended = || slot.process.pid().is_none() || slot.process.ended().is_some();
-    rig.wait(DECIDES, || ended() || of_node(&slot.address).is_ok());
-    Ok(rig.wait(MEETS, ended))
+    let ended = || slot.process.pid().is_none() || slot.process.take_exit_status().is_some();
+    rig.wait(STARTUP_TIMEOUT, || ended() || of_node(&slot.address).is_ok());
+    Ok(rig.wait(LATE_EXIT_WAIT, ended))
 }
 
 /// Copies of a node's files in a separate directory.
-struct Aside {
+struct SavedFiles {
     directory: PathBuf,
 }
 
-impl Aside {
+impl SavedFiles {
     fn new(root: &Path, slot: &Slot) -> Result<Self> {
         let directory = root.join(format!("{}.aside", slot.name));
         if directory.exists() {
@@ -142,7 +142,7 @@ impl Aside {
     }
 }
 
-impl Drop for Aside {
+impl Drop for SavedFiles {
     fn drop(&mut self) {
         // The next instance removes any leftovers.
         let _ = fs::remove_dir_all(&self.directory);

@@ -3,7 +3,7 @@
 use anyhow::Result;
 use rand::Rng;
 
-use super::{Fault, Kind, Lane, Outcome, only};
+use super::{Fault, Kind, Lane, Outcome, claimed_node};
 use crate::claims::Needs;
 use crate::rig::Rig;
 
@@ -22,18 +22,18 @@ struct Cpu {
 
 impl Fault for Cpu {
     fn install(&mut self, rig: &Rig, nodes: &[usize]) -> Result<Outcome> {
-        let slot = only(rig, nodes)?;
+        let slot = claimed_node(rig, nodes)?;
         slot.cgroup.limit_cpu(Some(self.percent))?;
         let before = slot.cgroup.cpu_throttled()?;
         // An idle node may stay within its quota. This write shares the node's cgroup and takes several periods, so it
         // is throttled.
-        slot.write_beside("bs=1M count=64")?;
+        slot.write_in_cgroup("bs=1M count=64")?;
         let throttled = slot.cgroup.cpu_throttled()? - before;
         let what = format!("{}: {} % of a core; it had to wait {throttled} times", slot.name, self.percent);
         Ok(if throttled > 0 { Outcome::Installed(what) } else { Outcome::Indeterminate(what) })
     }
 
     fn undo(&mut self, rig: &Rig, nodes: &[usize]) -> Result<()> {
-        only(rig, nodes)?.cgroup.limit_cpu(None)
+        claimed_node(rig, nodes)?.cgroup.limit_cpu(None)
     }
 }

@@ -2,9 +2,9 @@
 
 use anyhow::Result;
 
-use super::{Fault, Kind, Lane, Outcome, only};
+use super::{Fault, Kind, Lane, Outcome, claimed_node};
 use crate::claims::Needs;
-use crate::members::{admit, await_gone, await_share, ids};
+use crate::members::{admit, await_gone, await_replicas, ids};
 use crate::rig::Rig;
 
 pub(super) const KIND: Kind = Kind {
@@ -21,7 +21,7 @@ struct Decommission {
 
 impl Fault for Decommission {
     fn install(&mut self, rig: &Rig, nodes: &[usize]) -> Result<Outcome> {
-        let slot = only(rig, nodes)?;
+        let slot = claimed_node(rig, nodes)?;
         let old = ids(rig, slot)?;
         for id in &old {
             rig.operator.decommission(*id)?;
@@ -35,6 +35,6 @@ impl Fault for Decommission {
     }
 
     fn undo(&mut self, rig: &Rig, _: &[usize]) -> Result<()> {
-        self.fresh.map_or(Ok(()), |fresh| await_share(rig, fresh))
+        self.fresh.map_or(Ok(()), |fresh| await_replicas(rig, fresh))
     }
 }

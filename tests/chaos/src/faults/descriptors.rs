@@ -6,11 +6,11 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 
-use super::{Fault, Kind, Lane, Outcome, only};
+use super::{Fault, Kind, Lane, Outcome, claimed_node};
 use crate::claims::Needs;
 use crate::host::network::inside;
 use crate::host::shell::sh;
-use crate::http::Knock;
+use crate::http::HealthProbe;
 use crate::rig::Rig;
 use crate::slot::Slot;
 
@@ -19,80 +19,80 @@ pub(super) const KIND: Kind = Kind {
     lane: Lane::Disturb,
     needs: Needs::Node,
     seconds: 4..=12,
-    draw: |_, _| Box::new(Descriptors { pid: 0, before: String::new(), held: vec![], waits: None }),
+    draw: |_, _| Box::new(Descriptors { pid: 0, before: String::new(), held: vec![], waiting: None }),
 };
 
 /// The time allowed for using up the last descriptor.
-const FELT: Duration = Duration::from_secs(20);
+const EFFECT_TIMEOUT: Duration = Duration::from_secs(20);
 /// A connection counts as not accepted if it gets no response in this time and no descriptor is left.
-const ANSWER: Duration = Duration::from_secs(1);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(1);
 /// The pause between two connection attempts.
-const AGAIN: Duration = Duration::from_millis(100);
+const RETRY_DELAY: Duration = Duration::from_millis(100);
 /// The time allowed for accepting the waiting connection once descriptors are available again.
-const LET_IN: Duration = Duration::from_secs(30);
+const ACCEPT_TIMEOUT: Duration = Duration::from_secs(30);
 /// The time that a process may take to exit after closing its connections.
-const ENDS: Duration = Duration::from_secs(5);
+const EXIT_TIMEOUT: Duration = Duration::from_secs(5);
 
 struct Descriptors {
     pid: u32,
     /// The original limits, as `soft:hard`.
     before: String,
     /// The connections that took the remaining descriptors.
-    held: Vec<Knock>,
+    held: Vec<HealthProbe>,
     /// The first connection that was not accepted.
-    waits: Option<Knock>,
+    waiting: Option<HealthProbe>,
 }
 
 impl Fault for Descriptors {
     fn install(&mut self, rig: &Rig, nodes: &[usize]) -> Result<Outcome> {
-        let slot = only(rig, nodes)?;
+        let slot = claimed_node(rig, nodes)?;
         let pid = slot.process.pid().context("the process has just exited")?;
-        let said = sh(&format!("prlimit --pid {pid} --nofile --noheadings --raw --output SOFT,HARD"))?;
-        (self.pid, self.before) = (pid, said.trim().replace(' ', ":"));
-        let most = open(pid)?.len() as u64;
-        sh(&format!("prlimit --pid {pid} --nofile={most}:{}", self.before.rsplit(':').next().unwrap_or_default()))?;
-        let until = Instant::now() + FELT;
-        while self.waits.is_none() && Instant::now() < until && !rig.stopping() {
-            if has_ended(slot) {
-                return Ok(Outcome::Installed(format!("{}: {most}, and it ended", slot.name)));
+        let limits = sh(&format!("prlimit --pid {pid} --nofile --noheadings --raw --output SOFT,HARD"))?;
+        (self.pid, self.before) = (pid, limits.trim().replace(' ', ":"));
+        let limit = open(pid)?.len() as u64;
+        sh(&format!("prlimit --pid {pid} --nofile={limit}:{}", self.before.rsplit(':').next().unwrap_or_default()))?;
+        let until = Instant::now() + EFFECT_TIMEOUT;
+        while self.waiting.is_none() && Instant::now() < until && !rig.is_aborted() {
+            if has_exited(slot) {
+                return Ok(Outcome::Installed(format!("{}: {limit}, and it ended", slot.name)));
             }
-            let Ok(mut knock) = inside(&slot.process.namespace, || Knock::at(&slot.address)) else {
+            let Ok(mut probe) = inside(&slot.process.namespace, || HealthProbe::send(&slot.address)) else {
                 // The node has just exited, or is not serving yet.
-                rig.sleep(AGAIN);
+                rig.sleep(RETRY_DELAY);
                 continue;
             };
-            if knock.is_answered(ANSWER)? {
-                self.held.push(knock);
-            } else if is_used_up(pid, most) {
-                self.waits = Some(knock);
+            if probe.responds_within(RESPONSE_TIMEOUT)? {
+                self.held.push(probe);
+            } else if is_used_up(pid, limit) {
+                self.waiting = Some(probe);
             }
         }
-        let what = format!("{}: {most}, {} of them taken by connections", slot.name, self.held.len());
-        Ok(match self.waits {
+        let what = format!("{}: {limit}, {} of them taken by connections", slot.name, self.held.len());
+        Ok(match self.waiting {
             Some(_) => Outcome::Installed(format!("{what}, and the next one waits")),
             None => Outcome::Indeterminate(format!("{what}, and it takes more")),
         })
     }
 
     fn undo(&mut self, rig: &Rig, nodes: &[usize]) -> Result<()> {
-        let slot = only(rig, nodes)?;
+        let slot = claimed_node(rig, nodes)?;
         // The process may have exited and been replaced by one with the original limits.
-        if has_ended(slot) || slot.process.pid() != Some(self.pid) {
+        if has_exited(slot) || slot.process.pid() != Some(self.pid) {
             return Ok(());
         }
         sh(&format!("prlimit --pid {} --nofile={}", self.pid, self.before))?;
-        if let Some(mut knock) = self.waits.take() {
+        if let Some(mut probe) = self.waiting.take() {
             // The connections of an exiting process break before its exit is visible.
-            let let_in = knock.is_answered(LET_IN)? || rig.wait(ENDS, || has_ended(slot));
-            ensure!(let_in || rig.stopping(), "{} does not accept the waiting connection", slot.name);
+            let accepted = probe.responds_within(ACCEPT_TIMEOUT)? || rig.wait(EXIT_TIMEOUT, || has_exited(slot));
+            ensure!(accepted || rig.is_aborted(), "{} does not accept the waiting connection", slot.name);
         }
         self.held.clear();
         Ok(())
     }
 }
 
-fn has_ended(slot: &Slot) -> bool {
-    slot.process.pid().is_none() || slot.process.ended().is_some()
+fn has_exited(slot: &Slot) -> bool {
+    slot.process.pid().is_none() || slot.process.take_exit_status().is_some()
 }
 
 /// Returns the descriptors that a process has open.
@@ -102,6 +102,6 @@ fn open(pid: u32) -> Result<BTreeSet<u64>> {
 }
 
 /// Whether every number below the limit is in use, in which case the kernel allocates no more.
-fn is_used_up(pid: u32, most: u64) -> bool {
-    open(pid).is_ok_and(|open| (0..most).all(|number| open.contains(&number)))
+fn is_used_up(pid: u32, limit: u64) -> bool {
+    open(pid).is_ok_and(|open| (0..limit).all(|number| open.contains(&number)))
 }

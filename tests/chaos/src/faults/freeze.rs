@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 
-use super::{Fault, Kind, Lane, Outcome, only};
+use super::{Fault, Kind, Lane, Outcome, claimed_node};
 use crate::claims::Needs;
 use crate::rig::Rig;
 
@@ -13,16 +13,16 @@ pub(super) const KIND: Kind =
     Kind { name: "freeze", lane: Lane::Disturb, needs: Needs::Node, seconds: 1..=15, draw: |_, _| Box::new(Freeze) };
 
 /// The time allowed for the freeze. A thread that waits for the disk freezes only afterwards.
-const STANDS: Duration = Duration::from_secs(5);
+const FREEZE_TIMEOUT: Duration = Duration::from_secs(5);
 
 struct Freeze;
 
 impl Fault for Freeze {
     fn install(&mut self, rig: &Rig, nodes: &[usize]) -> Result<Outcome> {
-        let slot = only(rig, nodes)?;
+        let slot = claimed_node(rig, nodes)?;
         let pid = slot.process.pid().context("the process has just exited")?;
         slot.cgroup.freeze()?;
-        Ok(if rig.wait(STANDS, || slot.cgroup.is_frozen(pid).is_ok_and(|frozen| frozen)) {
+        Ok(if rig.wait(FREEZE_TIMEOUT, || slot.cgroup.is_frozen(pid).is_ok_and(|frozen| frozen)) {
             Outcome::Installed(slot.name.clone())
         } else {
             Outcome::Indeterminate(format!("{} is not frozen", slot.name))
@@ -30,6 +30,6 @@ impl Fault for Freeze {
     }
 
     fn undo(&mut self, rig: &Rig, nodes: &[usize]) -> Result<()> {
-        only(rig, nodes)?.cgroup.thaw()
+        claimed_node(rig, nodes)?.cgroup.thaw()
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::Result;
 use rand::Rng;
 
-use super::{Fault, Kind, Lane, Outcome, only};
+use super::{Fault, Kind, Lane, Outcome, claimed_node};
 use crate::claims::Needs;
 use crate::host::shell::sh;
 use crate::http::metric;
@@ -22,7 +22,7 @@ pub(super) const KIND: Kind = Kind {
 };
 
 /// The time allowed for the node to refuse messages or exit.
-const FELT: Duration = Duration::from_secs(5);
+const EFFECT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The extra bytes left free in successive attempts to fill the disk.
 const SPARE: [u64; 4] = [1 << 20, 4 << 20, 16 << 20, 64 << 20];
@@ -35,7 +35,7 @@ struct FullDisk {
 
 impl Fault for FullDisk {
     fn install(&mut self, rig: &Rig, nodes: &[usize]) -> Result<Outcome> {
-        let slot = only(rig, nodes)?;
+        let slot = claimed_node(rig, nodes)?;
         let filler = slot.volume.path().join("filler");
         self.filler = Some(filler.clone());
         // The node keeps writing, gigabytes during a snapshot, so the free space may shrink before it is allocated.
@@ -49,8 +49,9 @@ impl Fault for FullDisk {
             fill(*last)?;
         }
         let what = format!("{}: {} MiB left", slot.name, slot.volume.free_bytes()? >> 20);
-        let felt = || slot.process.ended().is_some() || slot.process.pid().is_none() || refuses_more(slot);
-        Ok(if rig.wait(FELT, felt) {
+        let took_effect =
+            || slot.process.take_exit_status().is_some() || slot.process.pid().is_none() || refuses_messages(slot);
+        Ok(if rig.wait(EFFECT_TIMEOUT, took_effect) {
             Outcome::Installed(what)
         } else {
             Outcome::Indeterminate(format!("{what}: it still accepts messages"))
@@ -61,13 +62,13 @@ impl Fault for FullDisk {
         if let Some(filler) = self.filler.take().filter(|filler| filler.exists()) {
             std::fs::remove_file(filler)?;
             // Without the sync, a later power failure could bring the filler back permanently.
-            std::fs::File::open(only(rig, nodes)?.volume.path())?.sync_all()?;
+            std::fs::File::open(claimed_node(rig, nodes)?.volume.path())?.sync_all()?;
         }
         // The node may have exited for lack of space. The supervisor restarts it.
-        only(rig, nodes).map(drop)
+        claimed_node(rig, nodes).map(drop)
     }
 }
 
-fn refuses_more(slot: &Slot) -> bool {
+fn refuses_messages(slot: &Slot) -> bool {
     metric(&slot.address, "node_accepting").is_ok_and(|accepting| accepting == 0.0)
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 
-use super::{Fault, Kind, Lane, Outcome, only};
+use super::{Fault, Kind, Lane, Outcome, claimed_node};
 use crate::claims::Needs;
 use crate::host::network::namespace;
 use crate::host::process::Process;
@@ -19,9 +19,9 @@ pub(super) const KIND: Kind = Kind {
 };
 
 /// Nodes sync constantly. If no sync fails in this time, there was nothing to sync.
-const FAILS: Duration = Duration::from_secs(10);
+const INJECTION_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a node may keep running after a failed sync.
-const ENDS: Duration = Duration::from_secs(5);
+const EXIT_TIMEOUT: Duration = Duration::from_secs(5);
 
 struct IoError {
     tracer: Option<Process>,
@@ -29,12 +29,12 @@ struct IoError {
 
 impl Fault for IoError {
     fn install(&mut self, rig: &Rig, nodes: &[usize]) -> Result<Outcome> {
-        let slot = only(rig, nodes)?;
+        let slot = claimed_node(rig, nodes)?;
         let pid = slot.process.pid().context("the process has just exited")?.to_string();
-        let told = rig.paths.logs.join(format!("{}.strace", slot.name));
+        let strace_log = rig.paths.logs.join(format!("{}.strace", slot.name));
         // Remove the output of an earlier fault, if there is any.
-        let _ = std::fs::remove_file(&told);
-        let path = told.display().to_string();
+        let _ = std::fs::remove_file(&strace_log);
+        let path = strace_log.display().to_string();
         let inject = "inject=fdatasync,fsync:error=EIO";
         let tracer = Process {
             namespace: namespace(&slot.name),
@@ -48,11 +48,13 @@ impl Fault for IoError {
         };
         tracer.start()?;
         self.tracer = Some(tracer);
-        let failed = || std::fs::read_to_string(&told).is_ok_and(|text| text.contains("INJECTED"));
-        if !rig.wait(FAILS, failed) {
+        let failed = || std::fs::read_to_string(&strace_log).is_ok_and(|text| text.contains("INJECTED"));
+        if !rig.wait(INJECTION_TIMEOUT, failed) {
             return Ok(Outcome::Indeterminate(format!("{} has synced nothing", slot.name)));
         }
-        if !rig.wait(ENDS, || slot.process.pid().is_none() || slot.process.ended().is_some()) && !rig.stopping() {
+        if !rig.wait(EXIT_TIMEOUT, || slot.process.pid().is_none() || slot.process.take_exit_status().is_some())
+            && !rig.is_aborted()
+        {
             rig.journal.fail(format!("{} keeps running after a failed sync", slot.name));
         }
         Ok(Outcome::Installed(slot.name.clone()))
@@ -60,8 +62,8 @@ impl Fault for IoError {
 
     fn undo(&mut self, rig: &Rig, nodes: &[usize]) -> Result<()> {
         if let Some(tracer) = self.tracer.take() {
-            tracer.stop(ENDS)?;
+            tracer.stop(EXIT_TIMEOUT)?;
         }
-        only(rig, nodes)?.process.start()
+        claimed_node(rig, nodes)?.process.start()
     }
 }

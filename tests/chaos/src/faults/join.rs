@@ -6,7 +6,7 @@ use anyhow::{Context, Result};
 
 use super::{Fault, Kind, Lane, Outcome};
 use crate::claims::Needs;
-use crate::members::{await_gone, await_share, start_at};
+use crate::members::{await_gone, await_replicas, start_at};
 use crate::rig::Rig;
 
 pub(super) const KIND: Kind = Kind {
@@ -18,7 +18,7 @@ pub(super) const KIND: Kind = Kind {
 };
 
 /// How long to wait for another fault to release the node before it is removed.
-const PATIENCE: Duration = Duration::from_secs(60);
+const CLAIM_TIMEOUT: Duration = Duration::from_secs(60);
 
 struct Join {
     /// The slot number and the node id.
@@ -31,7 +31,7 @@ impl Fault for Join {
         let slot = free.context("there is no free slot for a node")?;
         let id = start_at(rig, slot)?;
         self.joined = Some((slot.number, id));
-        await_share(rig, id)?;
+        await_replicas(rig, id)?;
         Ok(Outcome::Installed(format!("{}: {id}", slot.name)))
     }
 
@@ -40,7 +40,7 @@ impl Fault for Join {
         rig.operator.decommission(id)?;
         await_gone(rig, &[id])?;
         rig.claims.set_serving(number, false);
-        let _hands = rig.claims.take_node(number, PATIENCE).context("another fault does not release the node")?;
+        let _claim = rig.claims.take_node(number, CLAIM_TIMEOUT).context("another fault does not release the node")?;
         rig.slots[number].wipe()
     }
 }

@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 
-use super::{Fault, Kind, Lane, Outcome, only};
+use super::{Fault, Kind, Lane, Outcome, claimed_node};
 use crate::claims::Needs;
 use crate::rig::Rig;
 
@@ -13,12 +13,12 @@ struct Kill;
 
 impl Fault for Kill {
     fn install(&mut self, rig: &Rig, nodes: &[usize]) -> Result<Outcome> {
-        let slot = only(rig, nodes)?;
+        let slot = claimed_node(rig, nodes)?;
         slot.process.kill()?;
         Ok(Outcome::Installed(slot.name.clone()))
     }
 
     fn undo(&mut self, rig: &Rig, nodes: &[usize]) -> Result<()> {
-        only(rig, nodes)?.process.start()
+        claimed_node(rig, nodes)?.process.start()
     }
 }

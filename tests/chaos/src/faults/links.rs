@@ -6,25 +6,25 @@ use std::time::Duration;
 use anyhow::{Result, bail};
 use rand::rngs::StdRng;
 
-use super::{Fault, Kind, Lane, Outcome, only, sole};
+use super::{Fault, Kind, Lane, Outcome, claimed_node, claimed_number};
 use crate::claims::Needs;
 use crate::host::network::{Filter, SITES, dropped, filter, unfilter};
 use crate::rig::Rig;
 use crate::slot::Slot;
 
 /// Two nodes cannot reach each other, but both can reach all other hosts.
-pub(super) const PARTITION: Kind = kind("partition", Needs::Link(Filter::Cut), 15, |_, seconds| {
-    Links::draw(seconds, Filter::Cut, |rig, nodes| {
-        let [a, b] = two(rig, nodes)?;
+pub(super) const PARTITION: Kind = kind("partition", Needs::Link(Filter::Partition), 15, |_, seconds| {
+    Links::draw(seconds, Filter::Partition, |rig, nodes| {
+        let [a, b] = node_pair(rig, nodes)?;
         let pairs = both_ways(from_ref(&a.address), from_ref(&b.address));
         Ok((pairs, format!("{} and {}", a.name, b.name)))
     })
 });
 
 /// Packets between two nodes are dropped in one direction.
-pub(super) const ONE_WAY: Kind = kind("one_way", Needs::Link(Filter::Cut), 15, |_, seconds| {
-    Links::draw(seconds, Filter::Cut, |rig, nodes| {
-        let [a, b] = two(rig, nodes)?;
+pub(super) const ONE_WAY: Kind = kind("one_way", Needs::Link(Filter::Partition), 15, |_, seconds| {
+    Links::draw(seconds, Filter::Partition, |rig, nodes| {
+        let [a, b] = node_pair(rig, nodes)?;
         let pairs = pairs(from_ref(&a.address), from_ref(&b.address));
         Ok((pairs, format!("from {} to {}", a.name, b.name)))
     })
@@ -33,16 +33,16 @@ pub(super) const ONE_WAY: Kind = kind("one_way", Needs::Link(Filter::Cut), 15, |
 /// A fifth of the packets from and to a node are lost.
 pub(super) const LOSS: Kind = kind("loss", Needs::Links(Filter::Lossy), 15, |_, seconds| {
     Links::draw(seconds, Filter::Lossy, |rig, nodes| {
-        let node = only(rig, nodes)?;
+        let node = claimed_node(rig, nodes)?;
         let others: Vec<String> = rig.addresses().into_iter().map(|(_, address)| address).collect();
         Ok((both_ways(from_ref(&node.address), &others), node.name.clone()))
     })
 });
 
 /// A site, including its routers, is partitioned from the other sites.
-pub(super) const SITE_CUT: Kind = kind("site_cut", Needs::Border(Filter::Cut), 12, |_, seconds| {
-    Links::draw(seconds, Filter::Cut, |rig, sites| {
-        let site = sole(sites)?;
+pub(super) const SITE_PARTITION: Kind = kind("site_cut", Needs::Border(Filter::Partition), 12, |_, seconds| {
+    Links::draw(seconds, Filter::Partition, |rig, sites| {
+        let site = claimed_number(sites)?;
         let (inside, outside): (Vec<_>, Vec<_>) = rig.addresses().into_iter().partition(|(at, _)| *at == site);
         let [inside, outside] = [inside, outside].map(|side| side.into_iter().map(|(_, a)| a).collect::<Vec<_>>());
         Ok((both_ways(&inside, &outside), SITES[site].to_owned()))
@@ -54,7 +54,7 @@ const fn kind(name: &'static str, needs: Needs, longest: u64, draw: fn(&mut StdR
 }
 
 /// Nodes and routers communicate constantly. If no packet is dropped in this time, the filter does not work.
-const TAKES_HOLD: Duration = Duration::from_secs(3);
+const EFFECT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Source and destination addresses.
 pub(crate) type Pairs = Vec<(String, String)>;
@@ -82,8 +82,8 @@ impl Fault for Links {
         // The kernel removes the filter after its timeout, even if this program dies.
         filter(self.filter, &pairs, self.seconds + 1)?;
         self.filtered = pairs;
-        let took_hold = rig.wait(TAKES_HOLD, || dropped(self.filter).is_ok_and(|now| now > before));
-        Ok(if took_hold {
+        let took_effect = rig.wait(EFFECT_TIMEOUT, || dropped(self.filter).is_ok_and(|now| now > before));
+        Ok(if took_effect {
             Outcome::Installed(what)
         } else {
             Outcome::Indeterminate(format!("{what}: nothing dropped"))
@@ -106,7 +106,7 @@ pub(crate) fn both_ways(from: &[String], to: &[String]) -> Pairs {
 }
 
 /// Returns the two nodes that a fault claimed.
-fn two<'a>(rig: &'a Rig, nodes: &[usize]) -> Result<[&'a Slot; 2]> {
+fn node_pair<'a>(rig: &'a Rig, nodes: &[usize]) -> Result<[&'a Slot; 2]> {
     let [a, b] = *nodes else { bail!("two nodes are needed, and {nodes:?} were given") };
     Ok([&rig.slots[a], &rig.slots[b]])
 }

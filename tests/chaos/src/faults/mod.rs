@@ -113,7 +113,7 @@ pub(crate) const KINDS: [Kind; 31] = [
     returned_replica::KIND,
     rolling::KIND,
     router_kill::KIND,
-    links::SITE_CUT,
+    links::SITE_PARTITION,
     slow_disk::KIND,
     thin_pipe::KIND,
     wan_delay::KIND,
@@ -121,11 +121,11 @@ pub(crate) const KINDS: [Kind; 31] = [
 ];
 
 /// Returns the single node that a fault claimed.
-fn only<'a>(rig: &'a Rig, nodes: &[usize]) -> Result<&'a Slot> {
-    rig.slots.get(sole(nodes)?).context("there is no such node")
+fn claimed_node<'a>(rig: &'a Rig, nodes: &[usize]) -> Result<&'a Slot> {
+    rig.slots.get(claimed_number(nodes)?).context("there is no such node")
 }
 
 /// Returns the single number that a fault claimed.
-fn sole(numbers: &[usize]) -> Result<usize> {
+fn claimed_number(numbers: &[usize]) -> Result<usize> {
     numbers.first().copied().context("nothing was given")
 }

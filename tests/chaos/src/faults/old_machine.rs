@@ -3,11 +3,11 @@
 
 use anyhow::{Context, Result};
 
-use super::{Fault, Kind, Lane, Outcome, only};
+use super::{Fault, Kind, Lane, Outcome, claimed_node};
 use crate::claims::Needs;
-use crate::members::{await_gone, await_share, ids, start_at};
+use crate::members::{await_gone, await_replicas, ids, start_at};
 use crate::rig::Rig;
-use crate::supervisor::ends_by_itself;
+use crate::supervisor::exits_after_start;
 
 pub(super) const KIND: Kind = Kind {
     name: "old_machine",
@@ -24,7 +24,7 @@ struct OldMachine {
 
 impl Fault for OldMachine {
     fn install(&mut self, rig: &Rig, nodes: &[usize]) -> Result<Outcome> {
-        let slot = only(rig, nodes)?;
+        let slot = claimed_node(rig, nodes)?;
         let free = rig.slots.iter().find(|slot| !rig.claims.serves(slot.number));
         let successor = free.context("there is no free slot for a node")?;
         let old = ids(rig, slot)?;
@@ -36,18 +36,18 @@ impl Fault for OldMachine {
         }
         await_gone(rig, &old)?;
         slot.process.start()?;
-        let ended = ends_by_itself(rig, slot);
-        let words = slot.process.last_words();
-        if !ended || !words.contains("decommissioned") {
+        let ended = exits_after_start(rig, slot);
+        let last_line = slot.process.last_log_line();
+        if !ended || !last_line.contains("decommissioned") {
             let what = if ended { "exits without a reason" } else { "keeps running" };
-            rig.journal.fail(format!("{} was decommissioned as {old:?}, and {what}: {words}", slot.name));
+            rig.journal.fail(format!("{} was decommissioned as {old:?}, and {what}: {last_line}", slot.name));
         }
         // This slot is now the free one.
         slot.wipe()?;
-        Ok(Outcome::Installed(format!("{}: {old:?}, {words}", slot.name)))
+        Ok(Outcome::Installed(format!("{}: {old:?}, {last_line}", slot.name)))
     }
 
     fn undo(&mut self, rig: &Rig, _: &[usize]) -> Result<()> {
-        self.fresh.map_or(Ok(()), |fresh| await_share(rig, fresh))
+        self.fresh.map_or(Ok(()), |fresh| await_replicas(rig, fresh))
     }
 }

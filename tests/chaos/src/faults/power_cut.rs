@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 
-use super::{Fault, Kind, Lane, Outcome, only};
+use super::{Fault, Kind, Lane, Outcome, claimed_node};
 use crate::claims::Needs;
 use crate::rig::Rig;
 use crate::slot::lose_power;
@@ -19,12 +19,12 @@ struct PowerCut;
 
 impl Fault for PowerCut {
     fn install(&mut self, rig: &Rig, nodes: &[usize]) -> Result<Outcome> {
-        let slot = only(rig, nodes)?;
+        let slot = claimed_node(rig, nodes)?;
         lose_power(&[slot])?;
         Ok(Outcome::Installed(slot.name.clone()))
     }
 
     fn undo(&mut self, rig: &Rig, nodes: &[usize]) -> Result<()> {
-        only(rig, nodes)?.process.start()
+        claimed_node(rig, nodes)?.process.start()
     }
 }

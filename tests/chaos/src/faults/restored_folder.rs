@@ -10,14 +10,14 @@ use anyhow::{Result, bail, ensure};
 use rand::Rng;
 use rustix::process::Signal;
 
-use super::{Fault, Kind, Lane, Outcome, only};
+use super::{Fault, Kind, Lane, Outcome, claimed_node};
 use crate::claims::Needs;
-use crate::folder::{Copied, held};
+use crate::folder::{DataCopy, read_shards};
 use crate::inspect::Shard;
-use crate::members::{await_gone, await_share, ids, replace, succeed};
+use crate::members::{await_gone, await_replicas, ids, replace, take_over};
 use crate::rig::Rig;
-use crate::slot::{STOP, Slot};
-use crate::supervisor::ends_by_itself;
+use crate::slot::{STOP_TIMEOUT, Slot};
+use crate::supervisor::exits_after_start;
 
 pub(super) const KIND: Kind = Kind {
     name: "restored_folder",
@@ -26,7 +26,7 @@ pub(super) const KIND: Kind = Kind {
     seconds: 0..=0,
     draw: |rng, _| {
         let (of_running, age) = (rng.random(), Duration::from_secs(rng.random_range(10..30)));
-        Box::new(RestoredFolder { of_running, age, stage: Stage::Whole })
+        Box::new(RestoredFolder { of_running, age, stage: Stage::Initial })
     },
 };
 
@@ -43,63 +43,64 @@ struct RestoredFolder {
 
 /// The progress of the fault.
 enum Stage {
-    Whole,
+    Initial,
     /// The node was rejected and is rejoining. Holds its id and the content of its directory.
-    TurnedAway(u64, BTreeMap<String, Shard>),
+    Rejected(u64, BTreeMap<String, Shard>),
     /// The node was not rejected, so the nodes with these ids were replaced.
     Replaced(Vec<u64>),
 }
 
 impl Fault for RestoredFolder {
     fn install(&mut self, rig: &Rig, nodes: &[usize]) -> Result<Outcome> {
-        let slot = only(rig, nodes)?;
+        let slot = claimed_node(rig, nodes)?;
         let [id] = ids(rig, slot)?[..] else { bail!("{} is not one node", slot.name) };
         let copied = self.copy(rig, slot)?;
         rig.sleep(self.age);
         slot.process.kill()?;
-        copied.put_back(slot)?;
+        copied.restore(slot)?;
         let shards = copied.shards()?;
         slot.process.start()?;
-        let turned_away = ends_by_itself(rig, slot);
-        let (words, of) = (slot.process.last_words(), if self.of_running { "running" } else { "stopped" });
-        let what = format!("{}: a copy of the {of} node, {:?} old: {words}", slot.name, self.age);
-        if turned_away {
-            slot.process.set(REJOIN, id.to_string());
+        let rejected = exits_after_start(rig, slot);
+        let (last_line, of) = (slot.process.last_log_line(), if self.of_running { "running" } else { "stopped" });
+        let what = format!("{}: a copy of the {of} node, {:?} old: {last_line}", slot.name, self.age);
+        if rejected {
+            slot.process.set_env(REJOIN, id.to_string());
             slot.process.start()?;
-            self.stage = Stage::TurnedAway(id, shards);
+            self.stage = Stage::Rejected(id, shards);
         } else {
-            rig.journal.fail(format!("{} runs on an older copy of its folder, and is replaced: {words}", slot.name));
+            rig.journal
+                .fail(format!("{} runs on an older copy of its folder, and is replaced: {last_line}", slot.name));
             self.stage = Stage::Replaced(replace(rig, slot)?);
         }
         Ok(Outcome::Installed(what))
     }
 
     fn undo(&mut self, rig: &Rig, nodes: &[usize]) -> Result<()> {
-        let slot = only(rig, nodes)?;
+        let slot = claimed_node(rig, nodes)?;
         let (id, shards) = match &self.stage {
-            Stage::Whole => return slot.process.start(),
+            Stage::Initial => return slot.process.start(),
             Stage::Replaced(old) => return await_gone(rig, old),
-            Stage::TurnedAway(id, shards) => (*id, shards),
+            Stage::Rejected(id, shards) => (*id, shards),
         };
-        let fresh = succeed(rig, slot, &[id])?;
+        let fresh = take_over(rig, slot, &[id])?;
         await_gone(rig, &[id])?;
-        await_share(rig, fresh)?;
+        await_replicas(rig, fresh)?;
         let kept = slot.data().join(format!("kept-{id}"));
-        ensure!(held(&kept)? == *shards, "{} does not hold the rejected node's data", kept.display());
+        ensure!(read_shards(&kept)? == *shards, "{} does not hold the rejected node's data", kept.display());
         Ok(fs::remove_dir_all(kept)?)
     }
 }
 
 impl RestoredFolder {
-    fn copy(&self, rig: &Rig, slot: &Slot) -> Result<Copied> {
+    fn copy(&self, rig: &Rig, slot: &Slot) -> Result<DataCopy> {
         if self.of_running {
             slot.process.signal(Signal::STOP)?;
-            let copied = Copied::take(rig, slot);
+            let copied = DataCopy::take(rig, slot);
             slot.process.signal(Signal::CONT)?;
             return copied;
         }
-        slot.process.stop(STOP)?;
-        let copied = Copied::take(rig, slot);
+        slot.process.stop(STOP_TIMEOUT)?;
+        let copied = DataCopy::take(rig, slot);
         slot.process.start()?;
         copied
     }

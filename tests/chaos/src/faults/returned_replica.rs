@@ -8,7 +8,7 @@ use hansard_client::v1::{GetClusterStatusResponse, Node, NodeState, Shard};
 
 use super::{Fault, Kind, Lane, Outcome};
 use crate::claims::Needs;
-use crate::folder::Copied;
+use crate::folder::DataCopy;
 use crate::members::move_replica;
 use crate::progress::of_node;
 use crate::rig::Rig;
@@ -27,14 +27,14 @@ pub(super) const KIND: Kind = Kind {
 
 /// How long to wait for a replica that can make the trip. Nodes may be unreachable, and replicas may still be moving
 /// after an earlier fault.
-const FOUND: Duration = Duration::from_secs(300);
+const FIND_TIMEOUT: Duration = Duration::from_secs(300);
 /// How long to wait for other faults to release the node.
-const PATIENCE: Duration = Duration::from_secs(600);
+const CLAIM_TIMEOUT: Duration = Duration::from_secs(600);
 /// The time allowed for a node to delete a replica that moved away. It keeps the data for a minute, counted again from
 /// each restart.
-const REMOVED: Duration = Duration::from_secs(300);
+const REMOVAL_TIMEOUT: Duration = Duration::from_secs(300);
 /// A node syncs applied entries within this time.
-const SYNCED: Duration = Duration::from_secs(1);
+const SYNC_DELAY: Duration = Duration::from_secs(1);
 
 struct ReturnedReplica;
 
@@ -54,14 +54,14 @@ impl Fault for ReturnedReplica {
         };
         let slot = rig.slot_at(&address)?;
         let _taken =
-            rig.claims.take_node(slot.number, PATIENCE).context("another fault does not release the node")?;
+            rig.claims.take_node(slot.number, CLAIM_TIMEOUT).context("another fault does not release the node")?;
         bring_up(rig, &[slot.number]);
         // Replicas may have moved while other faults held the node.
         let trip = find(rig, |trip| trip.address == address).context("no replica of the node can go and come back")?;
         move_replica(rig, &trip.shard, trip.home, trip.away)?;
-        let until = Instant::now() + REMOVED;
+        let until = Instant::now() + REMOVAL_TIMEOUT;
         while applied(slot, &trip.shard).is_none_or(|applied| applied.is_some()) {
-            if Instant::now() > until || rig.stopping() {
+            if Instant::now() > until || rig.is_aborted() {
                 return Ok(Outcome::Indeterminate(format!("{} keeps shard {}", slot.name, trip.shard)));
             }
             rig.sleep(Duration::from_millis(200));
@@ -69,9 +69,9 @@ impl Fault for ReturnedReplica {
         }
         move_replica(rig, &trip.shard, trip.away, trip.home)?;
         let back = applied(slot, &trip.shard).flatten().unwrap_or(0);
-        rig.sleep(SYNCED);
+        rig.sleep(SYNC_DELAY);
         slot.process.kill()?;
-        let kept = Copied::take(rig, slot)?.shards()?.get(&trip.shard).map_or(0, |shard| shard.last);
+        let kept = DataCopy::take(rig, slot)?.shards()?.get(&trip.shard).map_or(0, |shard| shard.last);
         slot.process.start()?;
         let what = format!("{}: shard {} came back, up to {back}, and has {kept}", slot.name, trip.shard);
         if kept < back {
@@ -88,7 +88,7 @@ impl Fault for ReturnedReplica {
 /// Waits for a trip that satisfies `wanted`.
 fn find(rig: &Rig, wanted: impl Fn(&Trip) -> bool) -> Option<Trip> {
     let mut found = None;
-    rig.wait(FOUND, || {
+    rig.wait(FIND_TIMEOUT, || {
         found = rig.operator.status().ok().and_then(|status| trips(&status).into_iter().find(&wanted));
         found.is_some()
     });

@@ -7,7 +7,7 @@ use anyhow::Result;
 use super::{Fault, Kind, Lane, Outcome};
 use crate::claims::Needs;
 use crate::rig::Rig;
-use crate::slot::STOP;
+use crate::slot::STOP_TIMEOUT;
 
 pub(super) const KIND: Kind = Kind {
     name: "rolling",
@@ -18,7 +18,7 @@ pub(super) const KIND: Kind = Kind {
 };
 
 /// How long to wait for another fault to release a node before skipping the node.
-const PATIENCE: Duration = Duration::from_secs(20);
+const CLAIM_TIMEOUT: Duration = Duration::from_secs(20);
 /// The time that a node gets to start before the next one stops.
 const PAUSE: Duration = Duration::from_millis(1_500);
 
@@ -28,8 +28,8 @@ impl Fault for Rolling {
     fn install(&mut self, rig: &Rig, _: &[usize]) -> Result<Outcome> {
         let mut restarted = 0;
         for slot in rig.slots.iter().filter(|slot| rig.claims.serves(slot.number)) {
-            let Some(_hands) = rig.claims.take_node(slot.number, PATIENCE) else { continue };
-            let stopped = slot.process.stop(STOP);
+            let Some(_claim) = rig.claims.take_node(slot.number, CLAIM_TIMEOUT) else { continue };
+            let stopped = slot.process.stop(STOP_TIMEOUT);
             slot.process.start()?;
             stopped?;
             restarted += 1;

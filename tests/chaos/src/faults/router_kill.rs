@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 
-use super::{Fault, Kind, Lane, Outcome, sole};
+use super::{Fault, Kind, Lane, Outcome, claimed_number};
 use crate::claims::Needs;
 use crate::rig::Rig;
 
@@ -18,12 +18,12 @@ struct RouterKill;
 
 impl Fault for RouterKill {
     fn install(&mut self, rig: &Rig, routers: &[usize]) -> Result<Outcome> {
-        let router = sole(routers)?;
+        let router = claimed_number(routers)?;
         rig.routers[router].kill()?;
         Ok(Outcome::Installed(format!("router{router}")))
     }
 
     fn undo(&mut self, rig: &Rig, routers: &[usize]) -> Result<()> {
-        rig.routers[sole(routers)?].start()
+        rig.routers[claimed_number(routers)?].start()
     }
 }

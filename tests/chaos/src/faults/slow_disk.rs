@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Result, ensure};
 use rand::Rng;
 
-use super::{Fault, Kind, Lane, Outcome, only};
+use super::{Fault, Kind, Lane, Outcome, claimed_node};
 use crate::claims::Needs;
 use crate::rig::Rig;
 use crate::slot::Slot;
@@ -19,7 +19,7 @@ pub(super) const KIND: Kind = Kind {
 };
 
 /// The minimum duration of the test writes. They should take half a second, less the kernel's burst allowance.
-const FELT: Duration = Duration::from_millis(250);
+const MIN_WRITE_TIME: Duration = Duration::from_millis(250);
 
 struct SlowDisk {
     /// The limit, in writes per second.
@@ -29,9 +29,9 @@ struct SlowDisk {
 
 impl SlowDisk {
     /// Times half a second's worth of synced writes, made in addition to the node's own.
-    fn write_some(&self, slot: &Slot) -> Result<Duration> {
+    fn time_writes(&self, slot: &Slot) -> Result<Duration> {
         let before = Instant::now();
-        let written = slot.write_beside(&format!("bs=4k count={} oflag=dsync", self.writes / 2))?;
+        let written = slot.write_in_cgroup(&format!("bs=4k count={} oflag=dsync", self.writes / 2))?;
         ensure!(written, "writing to the disk of {} failed", slot.name);
         Ok(before.elapsed())
     }
@@ -39,18 +39,18 @@ impl SlowDisk {
 
 impl Fault for SlowDisk {
     fn install(&mut self, rig: &Rig, nodes: &[usize]) -> Result<Outcome> {
-        let slot = only(rig, nodes)?;
+        let slot = claimed_node(rig, nodes)?;
         self.device = slot.volume.device()?;
         slot.cgroup.limit_writes(&self.device, self.writes)?;
-        let took = self.write_some(slot)?;
+        let took = self.time_writes(slot)?;
         let what = format!("{}: {} writes/s; half as many took {took:.1?}", slot.name, self.writes);
-        Ok(if took >= FELT { Outcome::Installed(what) } else { Outcome::Indeterminate(what) })
+        Ok(if took >= MIN_WRITE_TIME { Outcome::Installed(what) } else { Outcome::Indeterminate(what) })
     }
 
     fn undo(&mut self, rig: &Rig, nodes: &[usize]) -> Result<()> {
         match self.device.is_empty() {
             true => Ok(()),
-            false => only(rig, nodes)?.cgroup.limit_writes(&self.device, 0),
+            false => claimed_node(rig, nodes)?.cgroup.limit_writes(&self.device, 0),
         }
     }
 }

@@ -6,42 +6,42 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result};
 use rand::Rng;
 
-use super::{Fault, Kind, Lane, Outcome, sole};
+use super::{Fault, Kind, Lane, Outcome, claimed_number};
 use crate::claims::Needs;
-use crate::host::network::{SITES, join, part, switch};
+use crate::host::network::{SITES, insert_taps, remove_taps, switch};
 use crate::host::process::Process;
 use crate::rig::Rig;
 
 pub(super) const KIND: Kind = Kind {
     name: "wan_delay",
     lane: Lane::Disturb,
-    needs: Needs::Line,
+    needs: Needs::WanLink,
     seconds: 5..=15,
-    draw: |rng, _| Box::new(WanDelay { delay_ms: rng.random_range(10..=120), carrier: None }),
+    draw: |rng, _| Box::new(WanDelay { delay_ms: rng.random_range(10..=120), relay: None }),
 };
 
 struct WanDelay {
     delay_ms: u64,
-    carrier: Option<Process>,
+    relay: Option<Process>,
 }
 
 impl Fault for WanDelay {
     fn install(&mut self, rig: &Rig, sites: &[usize]) -> Result<Outcome> {
-        let site = sole(sites)?;
-        self.carrier = Some(delay(rig, site, self.delay_ms)?);
+        let site = claimed_number(sites)?;
+        self.relay = Some(delay(rig, site, self.delay_ms)?);
         let slot = rig.slots.iter().find(|slot| slot.site == site).context("a site has nodes")?;
         // The first attempt may be delayed while the bridges learn the new path.
         let tries = (0..3).map(|_| round_trip(&slot.address)).collect::<Result<Vec<Duration>>>()?;
         let took = tries.into_iter().min().unwrap_or_default();
         let what = format!("{}: {} ms each way; connecting took {took:?}", SITES[site], self.delay_ms);
-        let took_hold = took >= Duration::from_millis(2 * self.delay_ms);
-        Ok(if took_hold { Outcome::Installed(what) } else { Outcome::Indeterminate(what) })
+        let took_effect = took >= Duration::from_millis(2 * self.delay_ms);
+        Ok(if took_effect { Outcome::Installed(what) } else { Outcome::Indeterminate(what) })
     }
 
     fn undo(&mut self, _: &Rig, sites: &[usize]) -> Result<()> {
-        let joined = join(sole(sites)?);
-        if let Some(carrier) = self.carrier.take() {
-            carrier.kill()?;
+        let joined = remove_taps(claimed_number(sites)?);
+        if let Some(relay) = self.relay.take() {
+            relay.kill()?;
         }
         joined
     }
@@ -49,10 +49,10 @@ impl Fault for WanDelay {
 
 /// Delays all traffic in and out of a site. Returns the relay process.
 pub(crate) fn delay(rig: &Rig, site: usize, delay_ms: u64) -> Result<Process> {
-    let [far, near] = part(site)?;
+    let [far, near] = insert_taps(site)?;
     let program = std::env::current_exe()?.display().to_string();
     let delay = delay_ms.to_string();
-    let carrier = Process {
+    let relay = Process {
         namespace: switch(),
         command: [&*program, "carry", "--delay-ms", &delay, &far, &near].map(str::to_owned).to_vec(),
         environment: Default::default(),
@@ -60,8 +60,8 @@ pub(crate) fn delay(rig: &Rig, site: usize, delay_ms: u64) -> Result<Process> {
         log: rig.paths.logs.join("carrier.log"),
         child: None.into(),
     };
-    carrier.start()?;
-    Ok(carrier)
+    relay.start()?;
+    Ok(relay)
 }
 
 /// Measures the time until a connection is accepted or refused.

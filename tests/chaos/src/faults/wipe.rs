@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 
-use super::{Fault, Kind, Lane, Outcome, only};
+use super::{Fault, Kind, Lane, Outcome, claimed_node};
 use crate::claims::Needs;
 use crate::members::{await_gone, replace};
 use crate::rig::Rig;
@@ -21,7 +21,7 @@ struct Wipe {
 
 impl Fault for Wipe {
     fn install(&mut self, rig: &Rig, nodes: &[usize]) -> Result<Outcome> {
-        let slot = only(rig, nodes)?;
+        let slot = claimed_node(rig, nodes)?;
         self.old = replace(rig, slot)?;
         Ok(Outcome::Installed(slot.name.clone()))
     }

@@ -1,7 +1,7 @@
 //! Checks the guarantees for files: an upload never loses acked bytes, and only members can download a sent file,
 //! intact.
 
-use super::http::Answer;
+use super::http::Response;
 
 /// The progress of an upload, as its client sees it.
 #[derive(Debug, Default)]
@@ -17,7 +17,7 @@ impl Progress {
     ///
     /// # Errors
     /// Fails if the offset is below the acked bytes or above the sent bytes.
-    pub(super) fn told(&mut self, offset: u64) -> Result<(), String> {
+    pub(super) fn resume_at(&mut self, offset: u64) -> Result<(), String> {
         let Self { acked, sent } = *self;
         if offset < acked {
             return Err(format!("an upload that was acked to {acked} has to resume from {offset}"));
@@ -34,8 +34,8 @@ impl Progress {
 ///
 /// # Errors
 /// Fails if the content differs from the file that was sent.
-pub(super) fn judge_member(content: &[u8], answer: &Answer) -> Result<bool, String> {
-    let Answer { code, body, .. } = answer;
+pub(super) fn judge_member(content: &[u8], response: &Response) -> Result<bool, String> {
+    let Response { code, body, .. } = response;
     match code {
         200 if body == content => Ok(true),
         200 => Err(format!("a member got {} bytes that are not the {} that were sent", body.len(), content.len())),
@@ -47,9 +47,9 @@ pub(super) fn judge_member(content: &[u8], answer: &Answer) -> Result<bool, Stri
 ///
 /// # Errors
 /// Fails if the request succeeded.
-pub(super) fn judge_stranger(answer: &Answer) -> Result<bool, String> {
-    match answer.code {
-        200..400 => Err(format!("a stranger got {} and {} bytes", answer.code, answer.body.len())),
+pub(super) fn judge_stranger(response: &Response) -> Result<bool, String> {
+    match response.code {
+        200..400 => Err(format!("a stranger got {} and {} bytes", response.code, response.body.len())),
         code => Ok(code < 500),
     }
 }
@@ -58,26 +58,26 @@ pub(super) fn judge_stranger(answer: &Answer) -> Result<bool, String> {
 mod tests {
     use super::*;
 
-    fn answer(code: u16, body: &str) -> Answer {
-        Answer { code, headers: Default::default(), body: body.into() }
+    fn response(code: u16, body: &str) -> Response {
+        Response { code, headers: Default::default(), body: body.into() }
     }
 
     #[test]
     fn upload_offset_outside_acked_and_sent_range_is_detected() {
         let mut progress = Progress { acked: 0, sent: 9 };
-        assert_eq!((progress.told(5), progress.told(5), progress.told(9)), (Ok(()), Ok(()), Ok(())));
-        assert!(progress.told(8).unwrap_err().contains("acked to 9"));
-        assert!(progress.told(10).unwrap_err().contains("said to be at 10"));
+        assert_eq!((progress.resume_at(5), progress.resume_at(5), progress.resume_at(9)), (Ok(()), Ok(()), Ok(())));
+        assert!(progress.resume_at(8).unwrap_err().contains("acked to 9"));
+        assert!(progress.resume_at(10).unwrap_err().contains("said to be at 10"));
     }
 
     #[test]
     fn altered_download_and_non_member_access_are_detected() {
-        assert_eq!(judge_member(b"film", &answer(200, "film")), Ok(true));
-        assert_eq!(judge_member(b"film", &answer(409, "it waits for its verdict")), Ok(false));
+        assert_eq!(judge_member(b"film", &response(200, "film")), Ok(true));
+        assert_eq!(judge_member(b"film", &response(409, "it waits for its verdict")), Ok(false));
         for wrong in ["fil", "flim", "film "] {
-            assert!(judge_member(b"film", &answer(200, wrong)).is_err());
+            assert!(judge_member(b"film", &response(200, wrong)).is_err());
         }
-        assert_eq!((judge_stranger(&answer(404, "")), judge_stranger(&answer(503, ""))), (Ok(true), Ok(false)));
-        assert!(judge_stranger(&answer(200, "film")).is_err() && judge_stranger(&answer(206, "f")).is_err());
+        assert_eq!((judge_stranger(&response(404, "")), judge_stranger(&response(503, ""))), (Ok(true), Ok(false)));
+        assert!(judge_stranger(&response(200, "film")).is_err() && judge_stranger(&response(206, "f")).is_err());
     }
 }

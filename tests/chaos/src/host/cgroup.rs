@@ -61,7 +61,7 @@ impl Cgroup {
     }
 
     /// Returns how often the memory limit was hit.
-    pub(crate) fn memory_refused(&self) -> Result<u64> {
+    pub(crate) fn memory_limit_hits(&self) -> Result<u64> {
         Ok(self.read("memory", "memory.failcnt")?.trim().parse()?)
     }
 

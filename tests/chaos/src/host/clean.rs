@@ -11,7 +11,7 @@ use super::shell::{attempt, sh};
 use super::{PREFIX, network};
 
 /// The time allowed for killed processes to exit.
-const PATIENCE: Duration = Duration::from_secs(10);
+const KILL_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Kills processes, and removes the volumes in `directory`, namespaces, links and control groups. Ignores missing
 /// resources.
@@ -52,7 +52,7 @@ fn groups(kind: &str) -> impl Iterator<Item = PathBuf> {
 
 /// Kills only the processes in the harness's control groups and namespaces.
 fn kill_all() {
-    let until = Instant::now() + PATIENCE;
+    let until = Instant::now() + KILL_TIMEOUT;
     loop {
         let pids = pids();
         if pids.is_empty() || Instant::now() > until {

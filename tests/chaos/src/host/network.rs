@@ -14,7 +14,7 @@ use anyhow::{Context, Result, anyhow};
 use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
 
 use super::PREFIX;
-use super::shell::{attempt, feed, sh};
+use super::shell::{attempt, sh, sh_with_input};
 
 /// The site names, indexed by site number.
 pub(crate) const SITES: [&str; 3] = ["boston", "denver", "bangalore"];
@@ -44,7 +44,7 @@ table bridge chaos {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Filter {
     /// Drops all packets.
-    Cut,
+    Partition,
     /// Drops a fifth of the packets.
     Lossy,
 }
@@ -52,7 +52,7 @@ pub(crate) enum Filter {
 impl Filter {
     fn set(self) -> &'static str {
         match self {
-            Filter::Cut => "cut",
+            Filter::Partition => "cut",
             Filter::Lossy => "lossy",
         }
     }
@@ -84,7 +84,8 @@ pub(crate) fn make() -> Result<()> {
         sh(&format!("ip -n {switch} link set up{site} master core up"))?;
         sh(&format!("ip -n {switch} link set down{site} master site{site} up"))?;
     }
-    feed(&format!("ip netns exec {switch} nft -f -"), RULES).context("the kernel's nftables must know bridges")?;
+    sh_with_input(&format!("ip netns exec {switch} nft -f -"), RULES)
+        .context("the kernel's nftables must know bridges")?;
     sh(&format!("ip link add {HOST_LINK} type veth peer name host netns {switch}"))?;
     sh(&format!("ip -n {switch} link set host master core up"))?;
     sh(&format!("ip addr add {NETWORK}.{HOST}/24 dev {HOST_LINK}"))?;
@@ -137,9 +138,9 @@ pub(crate) fn unfilter(filter: Filter, pairs: &[(String, String)]) {
 
 /// Returns the number of packets that a filter has dropped.
 pub(crate) fn dropped(filter: Filter) -> Result<u64> {
-    let said = nft(&format!("list counter bridge chaos {}", filter.set()))?;
-    let mut words = said.split_whitespace().skip_while(|word| *word != "packets");
-    words.nth(1).and_then(|number| number.parse().ok()).with_context(|| format!("no count in {said:?}"))
+    let output = nft(&format!("list counter bridge chaos {}", filter.set()))?;
+    let mut words = output.split_whitespace().skip_while(|word| *word != "packets");
+    words.nth(1).and_then(|number| number.parse().ok()).with_context(|| format!("no count in {output:?}"))
 }
 
 /// Removes all filters, delays and bandwidth limits.
@@ -147,18 +148,18 @@ pub(crate) fn heal() -> Result<()> {
     nft("flush set bridge chaos cut")?;
     nft("flush set bridge chaos lossy")?;
     for site in 0..SITES.len() {
-        thicken(site);
-        join(site)?;
+        unlimit_bandwidth(site);
+        remove_taps(site)?;
     }
     Ok(())
 }
 
 fn nft(command: &str) -> Result<String> {
-    feed(&format!("ip netns exec {} nft -f -", switch()), &format!("{command}\n"))
+    sh_with_input(&format!("ip netns exec {} nft -f -", switch()), &format!("{command}\n"))
 }
 
 /// Limits the bandwidth in and out of a site.
-pub(crate) fn thin(site: usize, kilobits: u64) -> Result<()> {
+pub(crate) fn limit_bandwidth(site: usize, kilobits: u64) -> Result<()> {
     let switch = switch();
     for end in ["up", "down"] {
         let shape = format!("root tbf rate {kilobits}kbit burst 8kb latency 300ms");
@@ -168,21 +169,21 @@ pub(crate) fn thin(site: usize, kilobits: u64) -> Result<()> {
 }
 
 /// Returns the number of packets that the bandwidth limit has delayed.
-pub(crate) fn held_up(site: usize) -> Result<u64> {
-    let said = sh(&format!("ip netns exec {} tc -s qdisc show dev up{site} root", switch()))?;
-    let mut words = said.split_whitespace().skip_while(|word| *word != "overlimits");
-    words.nth(1).and_then(|number| number.parse().ok()).with_context(|| format!("no count in {said:?}"))
+pub(crate) fn delayed_packets(site: usize) -> Result<u64> {
+    let output = sh(&format!("ip netns exec {} tc -s qdisc show dev up{site} root", switch()))?;
+    let mut words = output.split_whitespace().skip_while(|word| *word != "overlimits");
+    words.nth(1).and_then(|number| number.parse().ok()).with_context(|| format!("no count in {output:?}"))
 }
 
 /// Removes the bandwidth limit.
-pub(crate) fn thicken(site: usize) {
+pub(crate) fn unlimit_bandwidth(site: usize) {
     for end in ["up", "down"] {
         attempt(&format!("ip netns exec {} tc qdisc del dev {end}{site} root", switch()));
     }
 }
 
 /// Replaces a site's link with a pair of TAP interfaces, and returns their names.
-pub(crate) fn part(site: usize) -> Result<[String; 2]> {
+pub(crate) fn insert_taps(site: usize) -> Result<[String; 2]> {
     let switch = switch();
     // Take the link down first, because frames would loop forever over two paths.
     sh(&format!("ip -n {switch} link set up{site} down"))?;
@@ -195,7 +196,7 @@ pub(crate) fn part(site: usize) -> Result<[String; 2]> {
 }
 
 /// Removes the TAP interfaces, and restores the site's link.
-pub(crate) fn join(site: usize) -> Result<()> {
+pub(crate) fn remove_taps(site: usize) -> Result<()> {
     let switch = switch();
     for name in [format!("far{site}"), format!("near{site}")] {
         attempt(&format!("ip -n {switch} link del {name}"));

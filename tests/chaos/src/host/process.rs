@@ -33,7 +33,7 @@ impl Process {
     }
 
     /// Sets an environment variable, effective from the next start.
-    pub(crate) fn set(&self, name: &'static str, value: String) {
+    pub(crate) fn set_env(&self, name: &'static str, value: String) {
         self.environment.lock().unwrap_or_else(PoisonError::into_inner).insert(name, value);
     }
 
@@ -64,7 +64,7 @@ impl Process {
     }
 
     /// Returns the exit status once, after the process has exited.
-    pub(crate) fn ended(&self) -> Option<ExitStatus> {
+    pub(crate) fn take_exit_status(&self) -> Option<ExitStatus> {
         let mut child = self.child();
         let status = child.as_mut()?.try_wait().ok()??;
         *child = None;
@@ -92,7 +92,7 @@ impl Process {
         }
         self.signal(Signal::TERM)?;
         let until = Instant::now() + within;
-        while self.pid().is_some() && self.ended().is_none() {
+        while self.pid().is_some() && self.take_exit_status().is_none() {
             if Instant::now() > until {
                 self.kill()?;
                 bail!("{} did not end within {within:?} of SIGTERM, and was killed", self.namespace);
@@ -103,7 +103,7 @@ impl Process {
     }
 
     /// Returns the last non-empty line of the log.
-    pub(crate) fn last_words(&self) -> String {
+    pub(crate) fn last_log_line(&self) -> String {
         let tail = tail(&self.log, 2_000).unwrap_or_default();
         tail.lines().rev().find(|line| !line.trim().is_empty()).unwrap_or_default().chars().take(300).collect()
     }

@@ -11,16 +11,16 @@ use anyhow::{Context, Result, bail};
 /// # Errors
 /// Fails if the command cannot be started or is unsuccessful. The error includes its output.
 pub(crate) fn sh(line: &str) -> Result<String> {
-    feed(line, "")
+    sh_with_input(line, "")
 }
 
 /// Like [`sh`], with standard input.
-pub(crate) fn feed(line: &str, input: &str) -> Result<String> {
-    let (success, said) = run(line, input)?;
+pub(crate) fn sh_with_input(line: &str, input: &str) -> Result<String> {
+    let (success, printed) = run(line, input)?;
     if !success {
-        bail!("`{line}` failed: {}", said.trim());
+        bail!("`{line}` failed: {}", printed.trim());
     }
-    Ok(said)
+    Ok(printed)
 }
 
 /// Runs a command line that is allowed to fail, such as the removal of something that may not exist.
@@ -42,6 +42,6 @@ fn run(line: &str, input: &str) -> Result<(bool, String)> {
         .with_context(|| format!("{program} cannot be run; scripts/deps.sh test installs it"))?;
     child.stdin.take().context("no standard input")?.write_all(input.as_bytes())?;
     let output = child.wait_with_output()?;
-    let said = [output.stdout, output.stderr].concat();
-    Ok((output.status.success(), String::from_utf8_lossy(&said).into_owned()))
+    let printed = [output.stdout, output.stderr].concat();
+    Ok((output.status.success(), String::from_utf8_lossy(&printed).into_owned()))
 }

@@ -16,7 +16,7 @@ const TAP_WITHOUT_HEADER: i16 = 0x0002 | 0x1000;
 
 /// Shuts down a mounted filesystem as a power failure would. Nothing more reaches its device, and unsynced data is
 /// lost.
-pub(crate) fn cut_power(root: &File) -> rustix::io::Result<()> {
+pub(crate) fn power_off(root: &File) -> rustix::io::Result<()> {
     // SAFETY: the request reads a u32 behind the pointer, which is what is passed.
     #[expect(unsafe_code, reason = "a request to the kernel; nothing safe wraps it")]
     unsafe {

@@ -17,7 +17,7 @@ use super::sys;
 const BYTES: u64 = 6 << 30;
 
 /// The time allowed for all users of a filesystem to release it.
-const PATIENCE: Duration = Duration::from_secs(20);
+const UNMOUNT_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A filesystem in a file.
 #[derive(Debug, Clone)]
@@ -57,16 +57,16 @@ impl Volume {
     /// Each `ip netns exec` has a copy of all mounts, and the kernel keeps a filesystem while any copy exists. Mounting
     /// it again in that time would return the same filesystem, still shut down.
     pub(crate) fn unmount(&self) -> Result<()> {
-        let until = Instant::now() + PATIENCE;
-        let patient = |done: &dyn Fn() -> Result<()>| loop {
+        let until = Instant::now() + UNMOUNT_TIMEOUT;
+        let retry = |done: &dyn Fn() -> Result<()>| loop {
             match done() {
                 Err(error) if Instant::now() > until => return Err(error),
                 Err(_) => std::thread::sleep(Duration::from_millis(20)),
                 Ok(()) => return Ok(()),
             }
         };
-        patient(&|| sh(&format!("umount {}", self.mounted.display())).map(drop))?;
-        patient(&|| {
+        retry(&|| sh(&format!("umount {}", self.mounted.display())).map(drop))?;
+        retry(&|| {
             let devices = sh(&format!("losetup --noheadings --output NAME --associated {}", self.image.display()))?;
             ensure!(devices.trim().is_empty(), "{} is unmounted and still in use", self.image.display());
             Ok(())
@@ -84,11 +84,11 @@ impl Volume {
 
     /// Simulates a power failure: nothing more reaches the disk. [`boot`](Self::boot) checks that unsynced data was
     /// lost.
-    pub(crate) fn cut_power(&self) -> Result<()> {
+    pub(crate) fn power_off(&self) -> Result<()> {
         let root = self.open()?;
         let unsynced = self.unsynced();
         std::fs::write(&unsynced, "not synced")?;
-        sys::cut_power(&root).with_context(|| format!("cutting the power of {}", self.mounted.display()))?;
+        sys::power_off(&root).with_context(|| format!("cutting the power of {}", self.mounted.display()))?;
         ensure!(std::fs::write(&unsynced, "too late").is_err(), "{} is written without power", self.mounted.display());
         Ok(())
     }
@@ -129,8 +129,8 @@ impl Volume {
 
     /// Returns `major:minor` of the underlying device.
     pub(crate) fn device(&self) -> Result<String> {
-        let said = sh(&format!("findmnt -n -o MAJ:MIN {}", self.mounted.display()))?;
-        Ok(said.trim().to_owned())
+        let output = sh(&format!("findmnt -n -o MAJ:MIN {}", self.mounted.display()))?;
+        Ok(output.trim().to_owned())
     }
 
     /// Bytes that can still be written.

@@ -11,12 +11,12 @@ use anyhow::{Result, anyhow};
 use super::sys::open_tap;
 
 /// The maximum number of frames in flight in one direction. Further frames are dropped, as by a network router.
-const ON_THE_WAY: usize = 20_000;
+const MAX_IN_FLIGHT: usize = 20_000;
 /// The longest frame, with room to spare.
 const FRAME: usize = 4_096;
 
 /// Relays frames until an interface is removed.
-pub(crate) fn carry(names: &[String; 2], delay: Duration) -> Result<()> {
+pub(crate) fn relay(names: &[String; 2], delay: Duration) -> Result<()> {
     let [a, b] = [open_tap(&names[0])?, open_tap(&names[1])?];
     let there = one_way(a.try_clone()?, b.try_clone()?, delay);
     let back = one_way(b, a, delay);
@@ -28,7 +28,7 @@ pub(crate) fn carry(names: &[String; 2], delay: Duration) -> Result<()> {
 
 fn one_way(mut from: File, mut to: File, delay: Duration) -> thread::JoinHandle<Result<()>> {
     thread::spawn(move || {
-        let (held, due) = sync_channel::<(Instant, Vec<u8>)>(ON_THE_WAY);
+        let (held, due) = sync_channel::<(Instant, Vec<u8>)>(MAX_IN_FLIGHT);
         let out = thread::spawn(move || {
             for (when, frame) in due {
                 thread::sleep(when.saturating_duration_since(Instant::now()));

@@ -16,9 +16,9 @@ use tokio::time::{Instant, timeout_at};
 /// The maximum number of items received at a time.
 const BATCH: usize = 256;
 /// How often the stop conditions are checked in an idle room.
-const GLANCE: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The session length of a subscriber that keeps reconnecting, in seconds.
-const STAY: std::ops::Range<u64> = 3..20;
+const SESSION_SECONDS: std::ops::Range<u64> = 3..20;
 
 /// Follows until it has received every room completely. `heads` provides their last seqs once sending has stopped.
 pub(super) async fn run<F: Future<Output = Result<Client, ClientError>>>(
@@ -34,7 +34,7 @@ pub(super) async fn run<F: Future<Output = Result<Client, ClientError>>>(
     for visit in 0.. {
         let client = connect(number + visit).await?;
         let stays = number.is_multiple_of(2);
-        let stay = Duration::from_secs(if stays { 3_600 } else { rng.random_range(STAY) });
+        let stay = Duration::from_secs(if stays { 3_600 } else { rng.random_range(SESSION_SECONDS) });
         let until = Instant::now() + stay;
         let visits = cursors.iter_mut().enumerate().map(|(room, cursor)| {
             let visit = Visit { room: &rooms[room], number: room, until, heads: &heads, history: &history };
@@ -77,8 +77,8 @@ impl Visit<'_> {
             if now >= self.until {
                 return Ok(false);
             }
-            let glance = timeout_at(self.until.min(now + GLANCE), follow.next_many(&mut items, BATCH)).await;
-            if glance.is_ok_and(|count| count == 0) {
+            let received = timeout_at(self.until.min(now + POLL_INTERVAL), follow.next_many(&mut items, BATCH)).await;
+            if received.is_ok_and(|count| count == 0) {
                 return Ok(false);
             }
             let mut history = self.history.lock().await;

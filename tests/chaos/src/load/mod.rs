@@ -1,8 +1,8 @@
 //! The message workload: senders and subscribers, each of which writes a history.
 
-mod diary;
 mod follower;
 mod probe;
+mod recorder;
 mod seat;
 mod sender;
 pub(crate) mod steady;
@@ -20,8 +20,8 @@ use hansard_client::{Client, ClientError, Config, Item, Start};
 use tokio::task::JoinHandle;
 
 use crate::rig::{Rig, router_urls};
-pub(crate) use diary::{Diary, Outcome};
 pub(crate) use probe::Probe;
+pub(crate) use recorder::{Outcome, Recorder};
 pub(crate) use seat::Seat;
 use sender::Sender;
 use tally::Tally;
@@ -36,18 +36,18 @@ const SHARES: [f64; 2] = [1.0 / 32.0, 7.0 / 32.0];
 const FOLLOWERS: usize = 4;
 
 /// The time allowed for the cluster to accept a connection.
-const SERVES: Duration = Duration::from_secs(120);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(120);
 /// The time allowed for sends in flight to finish. It is longer than any sender's retries.
-const ENDS: Duration = Duration::from_secs(90);
+const FINISH_TIMEOUT: Duration = Duration::from_secs(90);
 /// The time allowed for subscribers to reach the end of a room.
-const SEEN: Duration = Duration::from_secs(120);
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The running senders and subscribers.
 pub(crate) struct Load {
     rooms: Arc<Vec<String>>,
     tally: Arc<Tally>,
     /// Tells the senders to stop.
-    enough: Arc<AtomicBool>,
+    stopping: Arc<AtomicBool>,
     /// For each sender, whether its client keeps no provisional message.
     settled: [Arc<AtomicBool>; SENDERS],
     senders: Vec<JoinHandle<Result<()>>>,
@@ -66,7 +66,7 @@ pub(crate) async fn connect(token: &str, first: usize) -> Result<Client, ClientE
 
 fn settings(routers: Vec<String>, token: &str) -> Config {
     Config {
-        connect_deadline: SERVES,
+        connect_deadline: CONNECT_TIMEOUT,
         // Long enough to get an outcome during all but the longest faults.
         deadline: Duration::from_secs(45),
         ..Config::new(routers, token)
@@ -80,17 +80,17 @@ impl Load {
         let senders = (0..SENDERS).map(|n| rig.issuer.token(&format!("sender{n}"), &[])).collect::<Result<Vec<_>>>()?;
         let followers =
             (0..FOLLOWERS).map(|n| rig.issuer.token(&format!("follower{n}"), &[])).collect::<Result<Vec<_>>>()?;
-        let everybody: Vec<String> = senders.iter().chain(&followers).cloned().collect();
+        let members: Vec<String> = senders.iter().chain(&followers).cloned().collect();
         let runtime = &rig.operator.runtime;
-        let rooms = Arc::new(rig.block_on(make_rooms(&owner, &everybody, seats)).context("making rooms")?);
+        let rooms = Arc::new(rig.block_on(make_rooms(&owner, &members, seats)).context("making rooms")?);
         let tally = Arc::new(Tally::new(ROOMS));
-        let enough = Arc::new(AtomicBool::new(false));
+        let stopping = Arc::new(AtomicBool::new(false));
         let (heads, known) = tokio::sync::watch::channel(None);
         let (clock, histories) = (rig.journal.clock(), &rig.paths.histories);
         let mut load = Self {
             rooms: rooms.clone(),
             tally: tally.clone(),
-            enough: enough.clone(),
+            stopping: stopping.clone(),
             settled: Default::default(),
             senders: vec![],
             followers: vec![],
@@ -104,7 +104,7 @@ impl Load {
                 rooms: rooms.clone(),
                 tally: tally.clone(),
                 ledger: rig.ledger.clone(),
-                enough: enough.clone(),
+                stopping: stopping.clone(),
                 is_settled: load.settled[number].clone(),
                 clock,
                 rate: rate as f64 * SHARES[number % 2],
@@ -146,16 +146,16 @@ impl Load {
     }
 
     /// Returns when the last room gave such an ack, or `None` if a room has not yet.
-    pub(crate) fn all_rooms_took(&self) -> Option<u64> {
+    pub(crate) fn all_rooms_acked(&self) -> Option<u64> {
         self.tally.all_acked()
     }
 
     /// Stops the senders, and waits for all outstanding outcomes.
     pub(crate) fn finish_sending(&mut self, rig: &Rig) -> Result<()> {
-        self.enough.store(true, Ordering::SeqCst);
+        self.stopping.store(true, Ordering::SeqCst);
         rig.block_on(async {
             for sender in self.senders.drain(..) {
-                tokio::time::timeout(ENDS, sender).await.context("a sender does not end")???;
+                tokio::time::timeout(FINISH_TIMEOUT, sender).await.context("a sender does not end")???;
             }
             Ok(())
         })
@@ -172,7 +172,7 @@ impl Load {
             }
             self.heads.send_replace(Some(heads));
             for follower in self.followers {
-                tokio::time::timeout(SEEN, follower)
+                tokio::time::timeout(CATCH_UP_TIMEOUT, follower)
                     .await
                     .context("a subscriber does not see the end of its rooms")???;
             }
@@ -185,7 +185,7 @@ impl Load {
 async fn head(client: &Client, room: &str) -> Result<u64> {
     let mut follow = client.follow(room, Start::Now)?;
     loop {
-        match tokio::time::timeout(SEEN, follow.next()).await.context("a room does not answer")? {
+        match tokio::time::timeout(CATCH_UP_TIMEOUT, follow.next()).await.context("a room does not answer")? {
             Some(Item::Followed { head_seq, .. }) => return Ok(head_seq),
             Some(Item::Ended(error)) => return Err(error.into()),
             Some(_) => {}
@@ -194,13 +194,13 @@ async fn head(client: &Client, room: &str) -> Result<u64> {
     }
 }
 
-async fn make_rooms(owner: &str, everybody: &[String], seats: &[Seat]) -> Result<Vec<String>> {
+async fn make_rooms(owner: &str, members: &[String], seats: &[Seat]) -> Result<Vec<String>> {
     let owners = futures_util::future::try_join_all(seats.iter().map(|seat| seat.connect(owner, 0))).await?;
     let mut rooms = vec![];
     for (number, owner) in (0..ROOMS).zip(owners.iter().cycle()) {
         rooms.push(owner.create_room(&format!("room {number}"), "", Visibility::Public).await?.id);
     }
-    let entering = everybody.iter().map(async |token| {
+    let entering = members.iter().map(async |token| {
         let client = connect(token, 0).await?;
         for room in &rooms {
             client.join(room).await?;

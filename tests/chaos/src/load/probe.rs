@@ -7,7 +7,7 @@ use futures_util::future::{join_all, try_join_all};
 use hansard_client::{Client, RequestId};
 use tokio::time::{Instant, sleep};
 
-use super::{Diary, Outcome, Seat};
+use super::{Outcome, Recorder, Seat};
 
 /// The pause between two rounds of messages.
 const PAUSE: Duration = Duration::from_secs(2);
@@ -32,12 +32,18 @@ impl Probe {
     ///
     /// # Errors
     /// Fails if a message is not acked within `limit`.
-    pub(crate) async fn longest_wait(&self, diary: &Diary, duration: Duration, limit: Duration) -> Result<Duration> {
+    pub(crate) async fn longest_wait(
+        &self,
+        recorder: &Recorder,
+        duration: Duration,
+        limit: Duration,
+    ) -> Result<Duration> {
         let (start, mut longest) = (Instant::now(), Duration::ZERO);
         while start.elapsed() < duration {
             let round = Instant::now();
             let sends = self.rooms.iter().map(async |room| {
-                let outcome = diary.say(&self.client, room, &format!("probe {}", RequestId::fresh()), limit).await?;
+                let outcome =
+                    recorder.send(&self.client, room, &format!("probe {}", RequestId::fresh()), limit).await?;
                 ensure!(matches!(outcome, Outcome::Acked(_)), "no ack in room {room} within {limit:?}: {outcome:?}");
                 Ok(())
             });

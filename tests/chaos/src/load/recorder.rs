@@ -22,8 +22,8 @@ pub(crate) enum Outcome {
 }
 
 impl From<Result<u64, ClientError>> for Outcome {
-    fn from(said: Result<u64, ClientError>) -> Self {
-        match said {
+    fn from(result: Result<u64, ClientError>) -> Self {
+        match result {
             Ok(seq) => Self::Acked(seq),
             Err(ClientError::Refused(detail)) => Self::Refused(detail.reason),
             Err(_) => Self::Unknown,
@@ -33,12 +33,12 @@ impl From<Result<u64, ClientError>> for Outcome {
 
 /// Writes each send and its outcome to a history.
 #[derive(Debug)]
-pub(crate) struct Diary {
+pub(crate) struct Recorder {
     history: Mutex<Writer>,
     clock: RunClock,
 }
 
-impl Diary {
+impl Recorder {
     pub(crate) fn new(history: Writer, clock: RunClock) -> Self {
         Self { history: Mutex::new(history), clock }
     }
@@ -53,14 +53,14 @@ impl Diary {
     }
 
     /// Sends and records a message, retrying until `timeout`.
-    pub(crate) async fn say(&self, client: &Client, room: &str, text: &str, patience: Duration) -> Result<Outcome> {
-        let until = Instant::now() + patience;
+    pub(crate) async fn send(&self, client: &Client, room: &str, text: &str, timeout: Duration) -> Result<Outcome> {
+        let until = Instant::now() + timeout;
         let send = |id| async move { client.send_with(room, text, id, until).await.map(|sent| sent.seq).into() };
-        self.note(room, text, send).await
+        self.record(room, text, send).await
     }
 
     /// Calls `send` with a new request id, and records the attempt and its outcome.
-    pub(crate) async fn note<F>(&self, room: &str, text: &str, send: impl FnOnce(RequestId) -> F) -> Result<Outcome>
+    pub(crate) async fn record<F>(&self, room: &str, text: &str, send: impl FnOnce(RequestId) -> F) -> Result<Outcome>
     where
         F: Future<Output = Outcome>,
     {

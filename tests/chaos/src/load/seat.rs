@@ -10,7 +10,7 @@ use super::{connect, settings};
 use crate::rig::{router_address, router_url, router_urls};
 
 /// Longer than an isolated office's router refuses connections after its lease has expired.
-const CUT_OFF: Duration = Duration::from_secs(3_600);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(3_600);
 
 /// The router that a user prefers.
 #[derive(Debug, Clone, Copy)]
@@ -38,7 +38,11 @@ impl Seat {
             })
         }));
         let routers = [vec![router_url(router)], router_urls()].concat();
-        Client::connect(Config { connector: Some(connector), connect_deadline: CUT_OFF, ..settings(routers, token) })
-            .await
+        Client::connect(Config {
+            connector: Some(connector),
+            connect_deadline: CONNECT_TIMEOUT,
+            ..settings(routers, token)
+        })
+        .await
     }
 }

@@ -20,7 +20,7 @@ use tokio::time::{Instant, sleep_until};
 use super::Seat;
 use super::tally::Tally;
 use crate::journal::RunClock;
-use crate::ledger::{Ledger, Said};
+use crate::ledger::{AckedMessage, Ledger};
 
 /// The maximum number of sends in flight for a bursting sender. It equals a router's limit per session.
 const WINDOW: usize = 256;
@@ -31,7 +31,7 @@ const BURST: u32 = 8;
 /// One in this many sends gets a very short deadline, so that its outcome may stay unknown.
 const IMPATIENT: u32 = 24;
 /// How long the other sends are retried.
-const PATIENCE: Duration = Duration::from_secs(60);
+const SEND_TIMEOUT: Duration = Duration::from_secs(60);
 
 pub(super) struct Sender {
     pub(super) number: usize,
@@ -40,7 +40,7 @@ pub(super) struct Sender {
     pub(super) rooms: Arc<Vec<String>>,
     pub(super) tally: Arc<Tally>,
     pub(super) ledger: Arc<Ledger>,
-    pub(super) enough: Arc<AtomicBool>,
+    pub(super) stopping: Arc<AtomicBool>,
     /// Set while its client keeps no provisional message.
     pub(super) is_settled: Arc<AtomicBool>,
     pub(super) clock: RunClock,
@@ -71,15 +71,15 @@ impl Sender {
         let mut settlements = client.settlements();
         let (window, burst) = if self.waits { (1, 1) } else { (WINDOW, BURST) };
         let pause = Duration::from_secs_f64(f64::from(burst) / self.rate);
-        let mut under_way = FuturesUnordered::new();
+        let mut in_flight = FuturesUnordered::new();
         let mut due = Instant::now();
         let mut count = 0;
-        while !self.enough.load(Ordering::SeqCst) {
+        while !self.stopping.load(Ordering::SeqCst) {
             // Do not catch up after a delay, or each fault would be followed by a burst of load.
             due = Instant::now().max(due + pause);
             loop {
                 tokio::select! {
-                    Some(sent) = under_way.next(), if !under_way.is_empty() => self.note(&sent)?,
+                    Some(sent) = in_flight.next(), if !in_flight.is_empty() => self.note(&sent)?,
                     () = sleep_until(due) => break,
                 }
             }
@@ -91,13 +91,13 @@ impl Sender {
             }
             for _ in 0..burst {
                 let room = rng.random_range(0..self.rooms.len());
-                if under_way.len() < window && self.busy[room] < ROOM_WINDOW {
-                    under_way.push(self.begin(&client, room, count, &mut rng)?);
+                if in_flight.len() < window && self.busy[room] < ROOM_WINDOW {
+                    in_flight.push(self.begin(&client, room, count, &mut rng)?);
                     count += 1;
                 }
             }
         }
-        while let Some(sent) = under_way.next().await {
+        while let Some(sent) = in_flight.next().await {
             self.note(&sent)?;
         }
         self.note_resends(&mut settlements)?;
@@ -132,13 +132,13 @@ impl Sender {
         let op = id.to_string();
         let text = format!("{}.{count} {}", self.number, "x".repeat(rng.random_range(0..160)));
         let impatient = rng.random_ratio(1, IMPATIENT);
-        let patience = if impatient { Duration::from_millis(rng.random_range(2..200)) } else { PATIENCE };
+        let timeout = if impatient { Duration::from_millis(rng.random_range(2..200)) } else { SEND_TIMEOUT };
         let room_id = self.rooms[room].clone();
         let invoked = self.clock.now();
         self.history.line(&Line::Invoke { op: &op, room: &room_id, text: (&*text).into(), at: invoked })?;
         let client = client.clone();
         Ok(async move {
-            let outcome = client.send_with(&room_id, text.clone(), id, Instant::now() + patience).await;
+            let outcome = client.send_with(&room_id, text.clone(), id, Instant::now() + timeout).await;
             let is_provisional = outcome.as_ref().is_ok_and(|receipt| client.is_provisional(receipt));
             Sent { op, room, text, invoked, outcome, is_provisional }
         })
@@ -150,7 +150,8 @@ impl Sender {
         match &sent.outcome {
             Ok(receipt) => {
                 self.tally.ack(sent.room, sent.invoked, now);
-                self.ledger.said(&self.rooms[sent.room], Said { seq: receipt.seq, text: sent.text.clone() });
+                self.ledger
+                    .record_message(&self.rooms[sent.room], AckedMessage { seq: receipt.seq, text: sent.text.clone() });
                 self.history.line(&match sent.is_provisional {
                     true => Line::Provisional { op, seq: receipt.seq, at: now },
                     false => Line::Ack { op, seq: receipt.seq, at: now },

@@ -16,7 +16,7 @@ use serde_json::json;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 
-use super::{Diary, Outcome, SEEN, SENDERS, follower, head, settings};
+use super::{CATCH_UP_TIMEOUT, Outcome, Recorder, SENDERS, follower, head, settings};
 use crate::args;
 use crate::journal::Journal;
 
@@ -50,13 +50,13 @@ pub(crate) async fn run(args: &args::Load) -> Result<()> {
     send(args, &clients, &rooms).await?;
 
     heads.send_replace(Some(try_join_all(rooms.iter().map(|room| head(&clients[0], room))).await?));
-    let results = tokio::time::timeout(SEEN, subscribers.join_all()).await;
+    let results = tokio::time::timeout(CATCH_UP_TIMEOUT, subscribers.join_all()).await;
     results.context("a subscriber did not receive the last messages")?.into_iter().collect()
 }
 
 /// Sends until standard input ends. A slow ack does not delay later sends.
 async fn send(args: &args::Load, clients: &[Client], rooms: &[String]) -> Result<()> {
-    let history = Arc::new(Diary::new(Writer::create(&args.out, Kind::Client, &args.name)?, Journal::new().clock()));
+    let history = Arc::new(Recorder::new(Writer::create(&args.out, Kind::Client, &args.name)?, Journal::new().clock()));
     let (notify, mut lines) = mpsc::channel(1);
     std::thread::spawn(move || std::io::stdin().lines().try_for_each(|_| notify.blocking_send(())));
     let mut schedule = tokio::time::interval(Duration::from_secs(1) / args.rate.get());
@@ -66,7 +66,7 @@ async fn send(args: &args::Load, clients: &[Client], rooms: &[String]) -> Result
             due = schedule.tick() => {
                 let (client, room) = (clients[count % clients.len()].clone(), rooms[count % rooms.len()].clone());
                 let (history, text) = (history.clone(), format!("{} message {count}", args.name));
-                sends.spawn(async move { Ok((history.say(&client, &room, &text, DEADLINE).await?, due.elapsed())) });
+                sends.spawn(async move { Ok((history.send(&client, &room, &text, DEADLINE).await?, due.elapsed())) });
             }
             line = lines.recv() => {
                 reports.spawn(report(std::mem::take(&mut sends)));

@@ -15,52 +15,52 @@ use hansard_checker::Writer as History;
 use hansard_checker::format::Kind;
 use tokio::task::JoinHandle;
 
-use crate::load::{Diary, connect};
+use crate::load::{Recorder, connect};
 use crate::rig::Rig;
-use judge::{Change, Try, judge};
+use judge::{Attempt, Change, judge};
 
 const WRITERS: usize = 2;
 /// How long the workload continues after all faults are repaired. Every leader must then enforce a new policy within a
 /// second.
 const AFTERWARDS: Duration = Duration::from_secs(7);
 /// The time allowed for work in progress to finish. It is longer than all retry timeouts.
-const ENDS: Duration = Duration::from_secs(90);
+const FINISH_TIMEOUT: Duration = Duration::from_secs(90);
 /// The maximum number of violations that are reported individually.
-const TOLD: usize = 10;
+const MAX_REPORTED: usize = 10;
 
 /// The running operators and writers.
 pub(crate) struct Rules {
-    seen: Arc<Seen>,
+    shared: Arc<Shared>,
     tasks: Vec<JoinHandle<Result<()>>>,
 }
 
 /// The state that the operators and writers share.
 #[derive(Default)]
-struct Seen {
+struct Shared {
     /// Tells all tasks to stop.
-    enough: AtomicBool,
-    told: Mutex<Told>,
+    stopping: AtomicBool,
+    observations: Mutex<Observations>,
 }
 
 #[derive(Default)]
-struct Told {
+struct Observations {
     /// For each change, the user that it separates from the writers. The entry is added before the change is made.
-    apart: Vec<String>,
+    separated: Vec<String>,
     changes: Vec<Change>,
-    tries: Vec<Try>,
+    attempts: Vec<Attempt>,
     /// The number of sends that the policy refused.
     forbidden: u64,
     /// Refusals for other reasons, none of which is expected.
-    odd: Vec<String>,
+    unexpected: Vec<String>,
 }
 
-impl Seen {
-    fn told(&self) -> MutexGuard<'_, Told> {
-        self.told.lock().unwrap_or_else(PoisonError::into_inner)
+impl Shared {
+    fn observations(&self) -> MutexGuard<'_, Observations> {
+        self.observations.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn is_enough(&self) -> bool {
-        self.enough.load(Ordering::SeqCst)
+    fn is_stopping(&self) -> bool {
+        self.stopping.load(Ordering::SeqCst)
     }
 }
 
@@ -72,7 +72,7 @@ fn word(change: usize) -> String {
 impl Rules {
     /// Starts the operators and writers. The writers join `rooms`.
     pub(crate) fn start(rig: &Rig, rooms: &Arc<Vec<String>>) -> Result<Self> {
-        let (seen, clock) = (Arc::new(Seen::default()), rig.journal.clock());
+        let (shared, clock) = (Arc::new(Shared::default()), rig.journal.clock());
         let writers = (0..WRITERS).map(|number| rig.issuer.token(&format!("writer{number}"), &[]));
         let writers = writers.collect::<Result<Vec<String>>>()?;
         let enter = async |token: &String| {
@@ -86,44 +86,48 @@ impl Rules {
         let mut tasks = vec![];
         for (number, token) in writers.into_iter().enumerate() {
             let history = History::create(&rig.paths.histories, Kind::Client, &format!("writer{number}"))?;
-            let diary = Diary::new(history, clock);
-            let writer = writer::Writer { number, token, rooms: rooms.clone(), seen: seen.clone(), diary };
+            let recorder = Recorder::new(history, clock);
+            let writer = writer::Writer { number, token, rooms: rooms.clone(), shared: shared.clone(), recorder };
             tasks.push(runtime.spawn(writer.run()));
         }
-        let operators = operators::Operators { issuer: rig.issuer.clone(), writers: people, clock, seen: seen.clone() };
+        let operators =
+            operators::Operators { issuer: rig.issuer.clone(), writers: people, clock, seen: shared.clone() };
         tasks.push(runtime.spawn(operators.run()));
-        Ok(Self { seen, tasks })
+        Ok(Self { shared, tasks })
     }
 
     /// Stops the workload a while after the faults were repaired, and reports violations. Returns the number of
     /// expected refusals.
     pub(crate) fn finish(self, rig: &Rig, healed: Instant) -> Result<u64> {
         rig.linger(AFTERWARDS.saturating_sub(healed.elapsed()));
-        self.seen.enough.store(true, Ordering::SeqCst);
+        self.shared.stopping.store(true, Ordering::SeqCst);
         rig.block_on(async {
             for task in self.tasks {
-                tokio::time::timeout(ENDS, task).await.context("a task of the policy workload does not finish")???;
+                tokio::time::timeout(FINISH_TIMEOUT, task)
+                    .await
+                    .context("a task of the policy workload does not finish")???;
             }
             Ok(())
         })?;
-        let told = self.seen.told();
-        let found = judge(&told.changes, &told.tries, |from, to| rig.calm.lasted(from, to));
-        let (changes, tries) = (told.changes.len(), told.tries.len());
-        rig.journal.say(format!(
-            "{changes} changes of rules, {tries} tries of what they ban, {} of them refused; {} had to have their answer within a second; \
+        let observations = self.shared.observations();
+        let found =
+            judge(&observations.changes, &observations.attempts, |from, to| rig.fault_periods.is_undisturbed(from, to));
+        let (changes, attempts) = (observations.changes.len(), observations.attempts.len());
+        rig.journal.log(format!(
+            "{changes} changes of rules, {attempts} tries of what they ban, {} of them refused; {} had to have their answer within a second; \
              the latest passed {} ms after a ban was acked",
-            told.tries.iter().filter(|one| !one.passed).count(),
+            observations.attempts.iter().filter(|one| !one.passed).count(),
             found.in_time,
             found.latest / 1_000_000,
         ));
-        let wrong: Vec<&String> = found.wrong.iter().chain(&told.odd).collect();
-        wrong.iter().take(TOLD).for_each(|why| rig.journal.fail(format!("rules: {why}")));
-        if wrong.len() > TOLD {
-            rig.journal.fail(format!("rules: {} violations in all", wrong.len()));
+        let violations: Vec<&String> = found.violations.iter().chain(&observations.unexpected).collect();
+        violations.iter().take(MAX_REPORTED).for_each(|why| rig.journal.fail(format!("rules: {why}")));
+        if violations.len() > MAX_REPORTED {
+            rig.journal.fail(format!("rules: {} violations in all", violations.len()));
         }
-        if told.forbidden == 0 {
+        if observations.forbidden == 0 {
             rig.journal.fail("rules: nothing was refused, so nothing was tried");
         }
-        Ok(told.forbidden)
+        Ok(observations.forbidden)
     }
 }

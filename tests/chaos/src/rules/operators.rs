@@ -8,21 +8,21 @@ use hansard_client::{Client, ClientError, RequestId};
 use hansard_tokens::Issuer;
 
 use super::judge::{Change, NEVER};
-use super::{Seen, word};
+use super::{Shared, word};
 use crate::journal::RunClock;
 use crate::load::connect;
 
 /// How long a policy is active before the next one is proposed.
-const HOLDS: Duration = Duration::from_secs(2);
+const POLICY_LIFETIME: Duration = Duration::from_secs(2);
 /// The interval between checks of the stop flag, and between retries.
-const GLANCE: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 pub(super) struct Operators {
     pub(super) issuer: Arc<Issuer>,
     /// The user ids of the writers.
     pub(super) writers: Vec<String>,
     pub(super) clock: RunClock,
-    pub(super) seen: Arc<Seen>,
+    pub(super) seen: Arc<Shared>,
 }
 
 impl Operators {
@@ -34,21 +34,21 @@ impl Operators {
             // Each change uses a new user, who was never behind a barrier before.
             let token = self.issuer.token(&format!("other{change}"), &[])?;
             let other = Person::new(token).session().await?.person();
-            self.seen.told().apart.push(other.clone());
-            for _ in 0..HOLDS.as_millis() / GLANCE.as_millis() {
-                if self.seen.is_enough() {
+            self.seen.observations().separated.push(other.clone());
+            for _ in 0..POLICY_LIFETIME.as_millis() / POLL_INTERVAL.as_millis() {
+                if self.seen.is_stopping() {
                     return Ok(());
                 }
-                tokio::time::sleep(GLANCE).await;
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
-            let book = &book(change, &self.writers, &other);
-            let propose = |client: Client| async move { client.propose_policy(book).await };
-            let act = author.insist(propose).await.context("proposing a policy")?;
-            let (act, begun) = (&act.id, self.clock.now());
-            self.seen.told().changes.push(Change { begun, acked: NEVER });
-            let confirm = |client: Client| async move { client.confirm_act(act).await };
-            second.insist(confirm).await.context("approving a policy")?;
-            self.seen.told().changes[change].acked = self.clock.now();
+            let policy = &policy(change, &self.writers, &other);
+            let propose = |client: Client| async move { client.propose_policy(policy).await };
+            let approval = author.call_with_retry(propose).await.context("proposing a policy")?;
+            let (approval, begun) = (&approval.id, self.clock.now());
+            self.seen.observations().changes.push(Change { begun, acked: NEVER });
+            let confirm = |client: Client| async move { client.confirm_act(approval).await };
+            second.call_with_retry(confirm).await.context("approving a policy")?;
+            self.seen.observations().changes[change].acked = self.clock.now();
         }
         Ok(())
     }
@@ -76,19 +76,19 @@ impl Person {
 
     /// Retries a call with the same request id until its outcome is known. It has no timeout, since
     /// [`Rules::finish`](super::Rules::finish) has one.
-    async fn insist<T, F>(&mut self, say: impl Fn(Client) -> F) -> Result<T, ClientError>
+    async fn call_with_retry<T, F>(&mut self, call: impl Fn(Client) -> F) -> Result<T, ClientError>
     where
         F: Future<Output = Result<T, ClientError>>,
     {
         let id = RequestId::fresh();
         loop {
-            let said = match self.session().await {
-                Ok(client) => say(client.with_request_id(id)).await,
+            let result = match self.session().await {
+                Ok(client) => call(client.with_request_id(id)).await,
                 Err(error) => Err(error),
             };
-            match said {
+            match result {
                 Err(ClientError::Unknown { .. } | ClientError::Unreachable(_) | ClientError::Closed) => {
-                    tokio::time::sleep(GLANCE).await;
+                    tokio::time::sleep(POLL_INTERVAL).await;
                 }
                 other => return other,
             }
@@ -97,7 +97,7 @@ impl Person {
 }
 
 /// Returns the policy file for a change.
-fn book(change: usize, writers: &[String], other: &str) -> String {
+fn policy(change: usize, writers: &[String], other: &str) -> String {
     format!(
         r#"[segments.writers]
 people = {writers:?}

@@ -53,7 +53,7 @@ pub(crate) enum Seen {
     Event(u128, u64, String),
     Missing(u128, u64, u64),
     /// The subscriber reconnects, and follows a room from after this seq.
-    Back(u128, u64),
+    Resume(u128, u64),
     End(u128, u64),
 }
 
@@ -193,7 +193,7 @@ fn write_send(out: &mut Writer, send: &Send) {
 fn write_seen(out: &mut Writer, seen: &[Seen]) {
     let mut started = std::collections::BTreeSet::new();
     for item in seen {
-        let (Seen::Event(room, ..) | Seen::Missing(room, ..) | Seen::Back(room, _) | Seen::End(room, _)) = item;
+        let (Seen::Event(room, ..) | Seen::Missing(room, ..) | Seen::Resume(room, _) | Seen::End(room, _)) = item;
         let (room, new) = (&*id(*room), started.insert(*room));
         if new {
             out.line(&Follower::Start { room, after: 0 }).unwrap();
@@ -201,7 +201,7 @@ fn write_seen(out: &mut Writer, seen: &[Seen]) {
         let line = match item {
             Seen::Event(_, seq, text) => Follower::Event { room, seq: *seq, text: (&**text).into() },
             Seen::Missing(_, from, to) => Follower::Missing { room, from: *from, to: *to },
-            Seen::Back(_, after) => Follower::Start { room, after: *after },
+            Seen::Resume(_, after) => Follower::Start { room, after: *after },
             Seen::End(_, seq) => Follower::End { room, seq: *seq },
         };
         out.line(&line).unwrap();

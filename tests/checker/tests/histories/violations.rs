@@ -10,14 +10,14 @@ fn checked(run: &Run) -> anyhow::Result<Summary> {
 }
 
 /// Corrupts a run, and returns the kinds of violations that are reported.
-fn found(damage: impl FnOnce(&mut Run)) -> Vec<Violation> {
+fn violations(damage: impl FnOnce(&mut Run)) -> Vec<Violation> {
     let mut run = run(&Size::default());
     damage(&mut run);
     let summary = checked(&run).unwrap();
-    let mut found: Vec<Violation> = summary.report.examples().iter().map(|(violation, _)| *violation).collect();
-    found.dedup();
-    assert_eq!(found.is_empty(), summary.report.total() == 0);
-    found
+    let mut violations: Vec<Violation> = summary.report.examples().iter().map(|(violation, _)| *violation).collect();
+    violations.dedup();
+    assert_eq!(violations.is_empty(), summary.report.total() == 0);
+    violations
 }
 
 /// Applies the same corruption to every node, so that only the senders' histories reveal it.
@@ -56,7 +56,7 @@ fn correct_run_has_no_violations() {
 // Promise acked-is-durable.
 #[test]
 fn missing_acked_send_is_reported_as_lost() {
-    let found = found(|run| {
+    let violations = violations(|run| {
         let at = acked_entry(run);
         let gone = run.nodes[0][0].entries[at].clone();
         everywhere(run, |replica| {
@@ -71,17 +71,17 @@ fn missing_acked_send_is_reported_as_lost() {
             }
         }
     });
-    assert_eq!(found, [Violation::Lost]);
+    assert_eq!(violations, [Violation::Lost]);
 }
 
 #[test]
 fn missing_last_acked_send_is_reported_as_lost() {
-    let found = found(|run| {
+    let violations = violations(|run| {
         let last = run.nodes[0][0].entries.len() - 1;
         everywhere(run, |replica| drop(replica.entries.remove(last)));
         run.compared -= 1;
     });
-    assert_eq!(found, [Violation::Lost]);
+    assert_eq!(violations, [Violation::Lost]);
 }
 
 /// Appends an entry to room 2 on every node.
@@ -96,70 +96,70 @@ fn append(run: &mut Run, op: u128, text: &str) {
 // Promise acked-is-durable.
 #[test]
 fn acked_send_stored_twice_is_reported_as_doubled() {
-    let found = found(|run| {
+    let violations = violations(|run| {
         let entry = run.nodes[0][0].entries[acked_entry(run)].clone();
         let send = run.clients.iter_mut().flatten().find(|send| send.op == entry.op).unwrap();
         assert_eq!(send.text, entry.text);
         append(run, entry.op, &entry.text);
     });
-    assert_eq!(found, [Violation::Doubled]);
+    assert_eq!(violations, [Violation::Doubled]);
 }
 
 // Promise retries-are-safe.
 #[test]
 fn unknown_send_stored_twice_is_reported_as_doubled() {
-    let found = found(|run| {
+    let violations = violations(|run| {
         let is_there = |op| run.nodes[0][0].entries.iter().any(|entry| entry.op == op);
         let mut unknown = run.clients.iter().flatten().filter(|send| send.outcome == Outcome::Unknown);
         let send = unknown.find(|send| send.room == 2 && is_there(send.op)).unwrap().clone();
         append(run, send.op, &send.text);
     });
-    assert_eq!(found, [Violation::Doubled]);
+    assert_eq!(violations, [Violation::Doubled]);
 }
 
 #[test]
 fn send_acked_twice_is_reported_as_doubled() {
-    let found = found(|run| {
+    let violations = violations(|run| {
         let mut again = run.clients[0].iter().find(|send| matches!(send.outcome, Outcome::Acked(..))).unwrap().clone();
         again.at += 10;
         run.clients[1].push(again);
     });
-    assert_eq!(found, [Violation::Doubled]);
+    assert_eq!(violations, [Violation::Doubled]);
 }
 
 // Promise one-order.
 #[test]
 fn unsent_message_is_reported_as_phantom() {
-    assert_eq!(found(|run| append(run, 999_999, "who said that?")), [Violation::Phantom]);
+    assert_eq!(violations(|run| append(run, 999_999, "who said that?")), [Violation::Phantom]);
 }
 
 // Promise retries-are-safe.
 #[test]
 fn stored_refused_message_is_reported_as_phantom() {
-    let found = found(|run| {
+    let violations = violations(|run| {
         let refused = run.clients.iter().flatten().find(|send| send.outcome == Outcome::Refused).unwrap().clone();
         append(run, refused.op, &refused.text);
     });
-    assert_eq!(found, [Violation::Phantom]);
+    assert_eq!(violations, [Violation::Phantom]);
 }
 
 #[test]
 fn altered_message_is_reported_as_phantom() {
-    let found = found(|run| {
+    let violations = violations(|run| {
         let at = acked_entry(run);
         everywhere(run, |replica| replica.entries[at].text.push('!'));
     });
-    assert_eq!(found, [Violation::Phantom]);
+    assert_eq!(violations, [Violation::Phantom]);
 }
 
 #[test]
 fn ack_with_wrong_seq_is_reported_as_reordered() {
-    let found = found(|run| {
+    let violations = violations(|run| {
         let send = run.clients[2].iter_mut().find(|send| matches!(send.outcome, Outcome::Acked(..))).unwrap();
         let Outcome::Acked(seq, _) = &mut send.outcome else { unreachable!() };
         *seq += 1;
     });
-    assert_eq!(found, [Violation::Reordered]);
+    assert_eq!(violations, [Violation::Reordered]);
 }
 
 /// Swaps two adjacent messages of a room, and the seqs in their acks.
@@ -203,7 +203,7 @@ fn swap(run: &mut Run, of_one_client: bool) {
 // Promise one-order.
 #[test]
 fn real_time_order_violation_is_reported_as_reordered() {
-    assert_eq!(found(|run| swap(run, false)), [Violation::Reordered]);
+    assert_eq!(violations(|run| swap(run, false)), [Violation::Reordered]);
 }
 
 #[test]
@@ -227,7 +227,7 @@ fn client_order_violation_is_reported_as_reordered() {
 #[test]
 fn unknown_send_must_follow_messages_acked_before_it_began() {
     let outcome = |late: bool| {
-        found(move |run| {
+        violations(move |run| {
             let op = run.nodes[0][0].entries[acked_entry(run)].op;
             let send = run.clients.iter_mut().flatten().find(|send| send.op == op).unwrap();
             send.outcome = Outcome::Unknown;
@@ -242,20 +242,20 @@ fn unknown_send_must_follow_messages_acked_before_it_began() {
 // Promise one-order.
 #[test]
 fn skipped_seq_is_reported_as_gap() {
-    let found = found(|run| {
+    let violations = violations(|run| {
         let at = acked_entry(run);
         everywhere(run, |replica| {
             let room = replica.entries[at].room;
             replica.entries[at..].iter_mut().filter(|entry| entry.room == room).for_each(|entry| entry.seq += 1);
         });
     });
-    assert!(found.contains(&Violation::Gap), "{found:?}");
+    assert!(violations.contains(&Violation::Gap), "{violations:?}");
 }
 
 // Promise delivered-once.
 #[test]
 fn missed_repeated_or_altered_events_are_stream_violations() {
-    let stream = |damage: fn(&mut Vec<Seen>)| found(|run| damage(&mut run.followers[1]));
+    let stream = |damage: fn(&mut Vec<Seen>)| violations(|run| damage(&mut run.followers[1]));
     let event = |seen: &[Seen]| (50..).find(|at| matches!(seen[*at], Seen::Event(..))).unwrap();
     assert_eq!(event(&run(&Size::default()).followers[0]), 50);
     assert_eq!(stream(|seen| drop(seen.remove(50))), [Violation::Stream]);
@@ -279,21 +279,21 @@ fn missed_repeated_or_altered_events_are_stream_violations() {
 #[test]
 fn resuming_from_wrong_cursor_is_a_stream_violation() {
     let back = |come: fn(&mut Vec<Seen>, u128, u64)| {
-        found(|run| {
+        violations(|run| {
             let seen = &mut run.followers[1];
             let Seen::Event(room, seq, _) = seen[50] else { unreachable!() };
             come(seen, room, seq);
         })
     };
-    assert_eq!(back(|seen, room, seq| seen.insert(51, Seen::Back(room, seq))), []);
+    assert_eq!(back(|seen, room, seq| seen.insert(51, Seen::Resume(room, seq))), []);
     let skip = |seen: &mut Vec<Seen>, room, seq| {
         seen.retain(|item| !matches!(item, Seen::Event(other, at, _) if (*other, *at) == (room, seq + 1)));
-        seen.insert(51, Seen::Back(room, seq + 1));
+        seen.insert(51, Seen::Resume(room, seq + 1));
     };
     assert_eq!(back(skip), [Violation::Stream]);
     let repeat = |seen: &mut Vec<Seen>, room, seq| {
         let had = seen[50].clone();
-        seen.splice(51..51, [Seen::Back(room, seq - 1), had]);
+        seen.splice(51..51, [Seen::Resume(room, seq - 1), had]);
     };
     assert_eq!(back(repeat), [Violation::Stream]);
 }
@@ -301,17 +301,17 @@ fn resuming_from_wrong_cursor_is_a_stream_violation() {
 // Promise replicas-agree.
 #[test]
 fn differing_lagging_or_missing_voters_are_reported() {
-    let changed = found(|run| run.nodes[2][0].entries[120].text.push('!'));
+    let changed = violations(|run| run.nodes[2][0].entries[120].text.push('!'));
     assert_eq!(changed, [Violation::Replica]);
-    assert_eq!(found(|run| drop(run.nodes[1][0].entries.pop())), [Violation::Replica]);
-    assert_eq!(found(|run| drop(run.nodes[1].pop())), [Violation::Replica]);
-    assert_eq!(found(|run| run.voters[2] = "n9".to_owned()), [Violation::Replica]);
+    assert_eq!(violations(|run| drop(run.nodes[1][0].entries.pop())), [Violation::Replica]);
+    assert_eq!(violations(|run| drop(run.nodes[1].pop())), [Violation::Replica]);
+    assert_eq!(violations(|run| run.voters[2] = "n9".to_owned()), [Violation::Replica]);
     // A replica that is not a voter may lag.
     let lags = |run: &mut Run| {
         run.nodes[1][0].entries.pop();
         run.voters.remove(1);
     };
-    assert_eq!(found(lags), []);
+    assert_eq!(violations(lags), []);
 }
 
 #[test]
@@ -321,21 +321,21 @@ fn replicas_may_have_extra_entries_only_if_they_agree() {
     }
     for first in [0, 2] {
         let more = |run: &mut Run| [first, 1].iter().for_each(|node| refusals(run, *node, 1));
-        assert_eq!(found(more), []);
+        assert_eq!(violations(more), []);
     }
     let others = |run: &mut Run| [1, 2].iter().for_each(|node| refusals(run, *node, *node as u128));
-    assert_eq!(found(others), [Violation::Replica]);
+    assert_eq!(violations(others), [Violation::Replica]);
 }
 
 // Promise replicas-agree.
 #[test]
 fn wrong_merkle_root_is_reported() {
-    assert_eq!(found(|run| run.nodes[1][0].root = Some([3; 32])), [Violation::Tree]);
+    assert_eq!(violations(|run| run.nodes[1][0].root = Some([3; 32])), [Violation::Tree]);
 }
 
 #[test]
 fn entry_time_far_from_true_time_is_reported() {
-    let shifted = |seconds: i64| found(|run| run.began_us -= seconds * 1_000_000);
+    let shifted = |seconds: i64| violations(|run| run.began_us -= seconds * 1_000_000);
     assert_eq!(shifted(7_200), [Violation::Time]);
     assert_eq!(shifted(30), []);
 }
@@ -347,8 +347,8 @@ fn truncated_history_is_an_error() {
     let node = directory.path().join("node-n1.history");
     let text = std::fs::read_to_string(&node).unwrap();
     let end = text.trim_end().rfind('\n').unwrap();
-    for (cut, why) in [(&text[..=end], "before its end"), (&text[..end - 20], "cut short")] {
-        std::fs::write(&node, cut).unwrap();
+    for (truncated, why) in [(&text[..=end], "before its end"), (&text[..end - 20], "cut short")] {
+        std::fs::write(&node, truncated).unwrap();
         let error = check_files(&[directory.path().to_owned()], 1).unwrap_err();
         assert!(format!("{error:#}").contains(why), "{error:#}");
     }

@@ -1,10 +1,10 @@
 //! Byte-level mutations that ignore the input's structure.
 
 use super::MAX_INPUT;
-use crate::rng::Dice;
+use crate::rng::InputRng;
 
 /// Applies one random mutation.
-pub(super) fn step(input: &mut Vec<u8>, other: &[u8], rng: &mut Dice) {
+pub(super) fn step(input: &mut Vec<u8>, other: &[u8], rng: &mut InputRng) {
     let Some(range) = rng.range(input.len()) else {
         input.extend_from_slice(other);
         return;
@@ -31,15 +31,15 @@ pub(super) fn step(input: &mut Vec<u8>, other: &[u8], rng: &mut Dice) {
 }
 
 /// Repeats a range, usually a few times.
-fn repeat(input: &mut Vec<u8>, range: std::ops::Range<usize>, rng: &mut Dice) {
+fn repeat(input: &mut Vec<u8>, range: std::ops::Range<usize>, rng: &mut InputRng) {
     let piece = input[range.clone()].to_vec();
-    let most = (MAX_INPUT / piece.len()).min(4_096);
-    let times = if rng.one_in(16) { rng.small(most) } else { 1 + rng.below(3) };
+    let max = (MAX_INPUT / piece.len()).min(4_096);
+    let times = if rng.one_in(16) { rng.small(max) } else { 1 + rng.below(3) };
     input.splice(range.end..range.end, piece.repeat(times));
 }
 
 /// Replaces a range with part of another valid input.
-fn splice(input: &mut Vec<u8>, range: std::ops::Range<usize>, other: &[u8], rng: &mut Dice) {
+fn splice(input: &mut Vec<u8>, range: std::ops::Range<usize>, other: &[u8], rng: &mut InputRng) {
     if let Some(from) = rng.range(other.len()) {
         input.splice(range, other[from].iter().copied());
     }

@@ -1,9 +1,9 @@
 //! Overwrites a random position with an interesting number, as a big-endian or little-endian integer or a varint.
 
-use crate::rng::Dice;
+use crate::rng::InputRng;
 
 /// Applies one random mutation.
-pub(super) fn step(input: &mut Vec<u8>, rng: &mut Dice) {
+pub(super) fn step(input: &mut Vec<u8>, rng: &mut InputRng) {
     let Some(range) = rng.range(input.len()) else { return };
     let at = range.start;
     let value = interesting(input.len(), rng);
@@ -23,7 +23,7 @@ pub(super) fn step(input: &mut Vec<u8>, rng: &mut Dice) {
 }
 
 /// Returns a boundary value, a number near a power of two or near the input's length, or a random number.
-fn interesting(len: usize, rng: &mut Dice) -> u64 {
+fn interesting(len: usize, rng: &mut InputRng) -> u64 {
     let near = (rng.below(9) as u64).wrapping_sub(4);
     match rng.below(6) {
         0 => near,
@@ -36,7 +36,7 @@ fn interesting(len: usize, rng: &mut Dice) -> u64 {
 }
 
 /// Encodes a varint, sometimes with padding that makes it overlong or invalid.
-pub(super) fn varint(mut value: u64, rng: &mut Dice) -> Vec<u8> {
+pub(super) fn varint(mut value: u64, rng: &mut InputRng) -> Vec<u8> {
     let mut out = Vec::new();
     while value >= 0x80 {
         out.push(value as u8 | 0x80);

@@ -3,17 +3,17 @@
 use std::ops::Range;
 
 use super::{MAX_INPUT, bytes, numbers};
-use crate::rng::Dice;
+use crate::rng::InputRng;
 
 /// The position of a field in the input.
 struct Field {
-    whole: Range<usize>,
+    span: Range<usize>,
     /// The content of a length-delimited field.
     content: Option<Range<usize>>,
 }
 
 /// Applies one random mutation to the message or to a nested message.
-pub(super) fn step(input: &mut Vec<u8>, other: &[u8], rng: &mut Dice) {
+pub(super) fn step(input: &mut Vec<u8>, other: &[u8], rng: &mut InputRng) {
     let fields = fields(input);
     if fields.is_empty() {
         return bytes::step(input, other, rng);
@@ -27,10 +27,10 @@ pub(super) fn step(input: &mut Vec<u8>, other: &[u8], rng: &mut Dice) {
         return replace(input, field, content, &inner);
     }
     match rng.below(6) {
-        0 => drop(input.drain(field.whole.clone())),
+        0 => drop(input.drain(field.span.clone())),
         1 => double(input, field, rng),
         2 => {
-            let taken = input.drain(field.whole.clone()).collect::<Vec<u8>>();
+            let taken = input.drain(field.span.clone()).collect::<Vec<u8>>();
             input.extend(taken);
         }
         3 => retag(input, field, rng),
@@ -40,23 +40,23 @@ pub(super) fn step(input: &mut Vec<u8>, other: &[u8], rng: &mut Dice) {
 }
 
 /// Appends copies of the field, sometimes very many.
-fn double(input: &mut Vec<u8>, field: &Field, rng: &mut Dice) {
-    let whole = input[field.whole.clone()].to_vec();
-    let times = if rng.one_in(16) { rng.small(MAX_INPUT / whole.len()) } else { 1 + rng.below(2) };
-    input.extend(whole.repeat(times));
+fn double(input: &mut Vec<u8>, field: &Field, rng: &mut InputRng) {
+    let encoded = input[field.span.clone()].to_vec();
+    let times = if rng.one_in(16) { rng.small(MAX_INPUT / encoded.len()) } else { 1 + rng.below(2) };
+    input.extend(encoded.repeat(times));
 }
 
 /// Changes the field's number and wire type.
-fn retag(input: &mut Vec<u8>, field: &Field, rng: &mut Dice) {
+fn retag(input: &mut Vec<u8>, field: &Field, rng: &mut InputRng) {
     let number = if rng.one_in(4) { rng.number() >> rng.below(64) } else { 1 + rng.below(24) as u64 };
     let tag = numbers::varint(number << 3 | rng.below(8) as u64, rng);
-    input.splice(field.whole.start..=field.whole.start, tag);
+    input.splice(field.span.start..=field.span.start, tag);
 }
 
 /// Wraps the field in many levels of itself.
-fn nest(input: &mut Vec<u8>, field: &Field, rng: &mut Dice) {
-    let tag = input[field.whole.start];
-    let mut inner = input[field.whole.clone()].to_vec();
+fn nest(input: &mut Vec<u8>, field: &Field, rng: &mut InputRng) {
+    let tag = input[field.span.start];
+    let mut inner = input[field.span.clone()].to_vec();
     for _ in 0..1 << rng.below(9) {
         let mut outer = vec![tag & !7 | 2];
         put_length(&mut outer, inner.len());
@@ -66,20 +66,20 @@ fn nest(input: &mut Vec<u8>, field: &Field, rng: &mut Dice) {
         outer.extend_from_slice(&inner);
         inner = outer;
     }
-    input.splice(field.whole.clone(), inner);
+    input.splice(field.span.clone(), inner);
 }
 
 /// Appends a field from another input.
-fn adopt(input: &mut Vec<u8>, other: &[u8], rng: &mut Dice) {
+fn adopt(input: &mut Vec<u8>, other: &[u8], rng: &mut InputRng) {
     let theirs = fields(other);
     if !theirs.is_empty() {
-        input.extend_from_slice(&other[rng.one_of(&theirs).whole.clone()]);
+        input.extend_from_slice(&other[rng.one_of(&theirs).span.clone()]);
     }
 }
 
 fn replace(input: &mut Vec<u8>, field: &Field, content: &Range<usize>, inner: &[u8]) {
     // Keep the tag, and replace the length and the content.
-    let tag = tag_end(input, field.whole.start).unwrap_or(content.start);
+    let tag = tag_end(input, field.span.start).unwrap_or(content.start);
     let mut with_length = Vec::with_capacity(inner.len() + 5);
     put_length(&mut with_length, inner.len());
     with_length.extend_from_slice(inner);
@@ -100,7 +100,7 @@ fn fields(input: &[u8]) -> Vec<Field> {
     let mut fields = Vec::new();
     let mut at = 0;
     while let Some(field) = field(input, at) {
-        at = field.whole.end;
+        at = field.span.end;
         fields.push(field);
     }
     fields
@@ -120,7 +120,7 @@ fn field(input: &[u8], start: usize) -> Option<Field> {
         5 => (at + 4, None),
         _ => return None,
     };
-    (end <= input.len()).then_some(Field { whole: start..end, content })
+    (end <= input.len()).then_some(Field { span: start..end, content })
 }
 
 fn read_varint(input: &[u8]) -> Option<(u64, usize)> {

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use super::MAX_INPUT;
-use crate::rng::Dice;
+use crate::rng::InputRng;
 
 /// Numbers that parsers often mishandle.
 const NUMBERS: [&str; 16] = [
@@ -50,7 +50,7 @@ const PIECES: [&str; 20] = [
 ];
 
 /// Applies one random mutation.
-pub(super) fn step(input: &mut Vec<u8>, words: &[&str], rng: &mut Dice) {
+pub(super) fn step(input: &mut Vec<u8>, words: &[&str], rng: &mut InputRng) {
     let tokens = tokens(input);
     let Some(token) = (!tokens.is_empty()).then(|| rng.one_of(&tokens).clone()) else {
         input.extend_from_slice(rng.one_of(&PIECES).as_bytes());
@@ -71,7 +71,7 @@ pub(super) fn step(input: &mut Vec<u8>, words: &[&str], rng: &mut Dice) {
 }
 
 /// Wraps a token in one or many pairs of brackets.
-fn nest(input: &mut Vec<u8>, token: Range<usize>, rng: &mut Dice) {
+fn nest(input: &mut Vec<u8>, token: Range<usize>, rng: &mut InputRng) {
     let depth = 1 << rng.below(12);
     let (open, close) = *rng.one_of(&[("[", "]"), ("{\"a\":", "}"), ("(", ")")]);
     let inner = input[token.clone()].to_vec();
@@ -80,14 +80,14 @@ fn nest(input: &mut Vec<u8>, token: Range<usize>, rng: &mut Dice) {
 }
 
 /// Repeats a token many times.
-fn lengthen(input: &mut Vec<u8>, token: Range<usize>, rng: &mut Dice) {
+fn lengthen(input: &mut Vec<u8>, token: Range<usize>, rng: &mut InputRng) {
     let piece = input[token.clone()].to_vec();
     let times = rng.small(MAX_INPUT / piece.len());
     input.splice(token, piece.repeat(times.max(1)));
 }
 
 /// Duplicates a span that starts at a token, such as a key and its value.
-fn double_between(input: &mut Vec<u8>, token: Range<usize>, rng: &mut Dice) {
+fn double_between(input: &mut Vec<u8>, token: Range<usize>, rng: &mut InputRng) {
     let until = (token.end + rng.small(64)).min(input.len());
     let piece = input[token.start..until].to_vec();
     input.splice(until..until, piece);

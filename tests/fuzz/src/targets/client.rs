@@ -6,8 +6,8 @@ use prost::Message;
 use tonic::Code;
 
 use crate::corpus::messages::samples;
-use crate::law::{demand, refused, settles};
-use crate::target::{Seen, Shape, Target, Verdict};
+use crate::property::{reencodes_stably, refused, require};
+use crate::target::{Handled, Shape, Target, Verdict};
 
 pub(super) const TARGETS: [Target; 5] = [
     protobuf("client/frame-up", || samples("hansard.v1.ConnectRequest"), message::<v1::ConnectRequest>),
@@ -27,19 +27,19 @@ pub(super) const fn protobuf(name: &'static str, seeds: fn() -> Vec<Vec<u8>>, ch
 
 /// Unknown fields are skipped and fields may come in any order, so only the re-encoded form must be stable.
 pub(super) fn message<M: Message + Default>(input: &[u8]) -> Verdict {
-    settles(input, |bytes| M::decode(bytes).map(|message| message.encode_to_vec()))
+    reencodes_stably(input, |bytes| M::decode(bytes).map(|message| message.encode_to_vec()))
 }
 
 /// Any frame that the hand-written decoder accepts must have the same meaning for the generated decoder.
 fn plain_send(input: &[u8]) -> Verdict {
-    let Some(hot::SendFrame { request, room, text }) = hot::read_send(input) else { return Ok(Seen::Refused) };
+    let Some(hot::SendFrame { request, room, text }) = hot::read_send(input) else { return Ok(Handled::Refused) };
     let (request_id, room) = (request.to_string(), room.to_string());
     let send = v1::Send { request_id, room, text: text.to_owned(), ..v1::Send::default() };
     same(input, &v1::ConnectRequest { frame: Some(v1::connect_request::Frame::Send(send)) })
 }
 
 fn plain_ack(input: &[u8]) -> Verdict {
-    let Some(hot::AckFrame { request, room, seq, time }) = hot::read_ack(input) else { return Ok(Seen::Refused) };
+    let Some(hot::AckFrame { request, room, seq, time }) = hot::read_ack(input) else { return Ok(Handled::Refused) };
     let ack =
         v1::Ack { request_id: request.to_string(), room: room.to_owned(), seq, time: Some(time), ..v1::Ack::default() };
     same(input, &v1::ConnectResponse { frame: Some(v1::connect_response::Frame::Ack(ack)) })
@@ -47,8 +47,8 @@ fn plain_ack(input: &[u8]) -> Verdict {
 
 fn same<M: Message + Default + PartialEq + std::fmt::Debug>(input: &[u8], read: &M) -> Verdict {
     let generated = M::decode(input);
-    demand(generated.as_ref().is_ok_and(|generated| generated == read), || format!("{read:?}, not {generated:?}"))?;
-    Ok(Seen::Taken)
+    require(generated.as_ref().is_ok_and(|generated| generated == read), || format!("{read:?}, not {generated:?}"))?;
+    Ok(Handled::Accepted)
 }
 
 fn statuses() -> Vec<Vec<u8>> {
@@ -63,16 +63,16 @@ fn statuses() -> Vec<Vec<u8>> {
 fn status_details(input: &[u8]) -> Verdict {
     let carried = tonic::Status::with_details(Code::Unavailable, "gone", input.to_vec().into());
     let read = status::from_tonic(&carried);
-    demand((read.code, read.message.as_str()) == (Code::Unavailable as i32, "gone"), || format!("{read:?}"))?;
-    demand(status::is_unknown_outcome(&read), || "the code decides what the outcome is".to_owned())?;
+    require((read.code, read.message.as_str()) == (Code::Unavailable as i32, "gone"), || format!("{read:?}"))?;
+    require(status::is_unknown_outcome(&read), || "the code decides what the outcome is".to_owned())?;
     let again = status::from_tonic(&status::to_tonic(&read));
-    demand(again == read, || format!("{read:?} becomes {again:?}"))?;
+    require(again == read, || format!("{read:?} becomes {again:?}"))?;
     // The accessors are safe on any details.
-    let asked = (status::reason_of(&read), status::retry_after(&read), status::refusal_of(&read));
+    let accessed = (status::reason_of(&read), status::retry_after(&read), status::refusal_of(&read));
     let found = read.details.iter().any(any::is::<rpc::ErrorInfo>);
-    demand(found || asked.0.is_none(), || format!("a reason {:?} without an ErrorInfo", asked.0))?;
+    require(found || accessed.0.is_none(), || format!("a reason {:?} without an ErrorInfo", accessed.0))?;
     match rpc::Status::decode(input) {
-        Ok(_) => Ok(Seen::Taken),
+        Ok(_) => Ok(Handled::Accepted),
         Err(error) => refused(input, &error),
     }
 }

@@ -13,17 +13,17 @@ use prost::Message;
 use tonic::metadata::MetadataMap;
 
 use super::client::{message, protobuf};
-use crate::corpus::golden::whole;
+use crate::corpus::golden::decode_hex;
 use crate::corpus::messages::samples;
-use crate::law::{canonical, demand, one_form, refused, settles};
-use crate::target::{Seen, Shape, Target, Verdict};
+use crate::property::{canonical, reencodes_stably, refused, require, round_trips_exactly};
+use crate::target::{Handled, Shape, Target, Verdict};
 
 pub(super) const TARGETS: [Target; 12] = [
     protobuf("cluster/link-up", requests, link_up),
     protobuf("cluster/link-down", || samples("hansard.cluster.v1.LinkResponse"), link_down),
-    protobuf("cluster/consensus-up", consensus_up, |input| settles(input, raft::consensus_request)),
+    protobuf("cluster/consensus-up", consensus_up, |input| reencodes_stably(input, raft::consensus_request)),
     protobuf("cluster/consensus-down", || samples("hansard.cluster.v1.ConsensusResponse"), consensus_down),
-    protobuf("cluster/snapshot", snapshots, |input| settles(input, raft::snapshot_message)),
+    protobuf("cluster/snapshot", snapshots, |input| reencodes_stably(input, raft::snapshot_message)),
     protobuf("cluster/greet", || samples("hansard.cluster.v1.GreetResponse"), message::<wire::GreetResponse>),
     protobuf(
         "cluster/host-shard",
@@ -42,7 +42,7 @@ pub(super) const TARGETS: [Target; 12] = [
     ),
     Target::new("cluster/log-payload", payloads, one_payload),
     Target::new("cluster/membership", memberships, membership),
-    Target::new("cluster/handshake", handshakes, handshaken).shaped(Shape::Text(&[])),
+    Target::new("cluster/handshake", handshakes, handshake_header).shaped(Shape::Text(&[])),
 ];
 
 fn requests() -> Vec<Vec<u8>> {
@@ -79,7 +79,7 @@ fn link_up(input: &[u8]) -> Verdict {
     }
     by_hand.extend_from_slice(rest);
     let (read, again) = (wire::LinkRequest::decode(input), wire::LinkRequest::decode(&by_hand[..]));
-    demand(read.as_ref().ok() == again.as_ref().ok(), || format!("{read:?} is {again:?} by hand"))?;
+    require(read.as_ref().ok() == again.as_ref().ok(), || format!("{read:?} is {again:?} by hand"))?;
     let request = match read {
         Ok(request) => request,
         Err(error) => return refused(input, &error),
@@ -92,7 +92,7 @@ fn link_up(input: &[u8]) -> Verdict {
             true => propose(request, &action, wanted.content.clone()),
             false => Some(propose_encoded(request, &action, wanted.content.clone())),
         };
-        demand(written.as_ref() == Some(wanted), || format!("{wanted:?} is read, and written as {written:?}"))?;
+        require(written.as_ref() == Some(wanted), || format!("{wanted:?} is read, and written as {written:?}"))?;
     }
     message::<wire::LinkRequest>(input)
 }
@@ -106,11 +106,11 @@ fn link_down(input: &[u8]) -> Verdict {
     for entry in response.feeds.iter().flat_map(|feed| &feed.entries) {
         if let Ok(read) = Entry::try_from(entry) {
             let again = Entry::try_from(&wire::Entry::from(&read));
-            demand(again.as_ref() == Ok(&read), || format!("{read:?} comes back as {again:?}"))?;
+            require(again.as_ref() == Ok(&read), || format!("{read:?} comes back as {again:?}"))?;
         }
         if let Ok(event) = event_from_wire(RoomId::default(), entry) {
             let in_range = event.time.is_some_and(|time| (0..=253_402_300_799).contains(&time.seconds));
-            demand(!in_range || json::encode(&event).is_ok(), || format!("{event:?} has no JSON form"))?;
+            require(!in_range || json::encode(&event).is_ok(), || format!("{event:?} has no JSON form"))?;
         }
     }
     message::<wire::LinkResponse>(input)
@@ -131,7 +131,7 @@ fn consensus_up() -> Vec<Vec<u8>> {
 }
 
 fn consensus_down(input: &[u8]) -> Verdict {
-    settles(input, raft::consensus_response)
+    reencodes_stably(input, raft::consensus_response)
 }
 
 fn snapshots() -> Vec<Vec<u8>> {
@@ -156,26 +156,26 @@ fn snapshots() -> Vec<Vec<u8>> {
 }
 
 fn payloads() -> Vec<Vec<u8>> {
-    let membership = whole(include_str!("../../../../node/src/raft/golden/membership_v1.hex"));
+    let membership = decode_hex(include_str!("../../../../node/src/raft/golden/membership_v1.hex"));
     vec![vec![1, 0], b"\x01\x01a batch".to_vec(), membership]
 }
 
 /// A batch extends to the end of its payload.
 fn one_payload(input: &[u8]) -> Verdict {
-    one_form(input, raft::log_payload)
+    round_trips_exactly(input, raft::log_payload)
 }
 
 fn memberships() -> Vec<Vec<u8>> {
-    vec![vec![0, 0, 0, 0], whole(include_str!("../../../../node/src/raft/golden/stored_membership_v1.hex"))]
+    vec![vec![0, 0, 0, 0], decode_hex(include_str!("../../../../node/src/raft/golden/stored_membership_v1.hex"))]
 }
 
 fn membership(input: &[u8]) -> Verdict {
     // Empty input means the empty membership, which is encoded differently.
     if input.is_empty() {
-        return Ok(Seen::Taken);
+        return Ok(Handled::Accepted);
     }
     if input.len() == 1 {
-        return settles(input, raft::stored_membership);
+        return reencodes_stably(input, raft::stored_membership);
     }
     canonical(input, raft::stored_membership)
 }
@@ -185,13 +185,13 @@ fn handshakes() -> Vec<Vec<u8>> {
 }
 
 /// A node id that is parsed from a header survives a round trip.
-fn handshaken(input: &[u8]) -> Verdict {
-    let Ok(value) = input.try_into() else { return Ok(Seen::Refused) };
+fn handshake_header(input: &[u8]) -> Verdict {
+    let Ok(value) = input.try_into() else { return Ok(Handled::Refused) };
     let mut headers = MetadataMap::new();
     headers.insert(handshake::FROM, value);
-    let Some(node) = handshake::node(&headers, handshake::FROM) else { return Ok(Seen::Refused) };
+    let Some(node) = handshake::node(&headers, handshake::FROM) else { return Ok(Handled::Refused) };
     let sent = handshake::Handshake::default().request(node, node, ());
     let read = [handshake::FROM, handshake::TO].map(|header| handshake::node(sent.metadata(), header));
-    demand(read == [Some(node); 2], || format!("{node} is sent, and read as {read:?}"))?;
-    Ok(Seen::Taken)
+    require(read == [Some(node); 2], || format!("{node} is sent, and read as {read:?}"))?;
+    Ok(Handled::Accepted)
 }

@@ -3,8 +3,8 @@
 use hansard_runtime::config::{Key, Kind};
 use hansard_runtime::fuzzing as runtime;
 
-use crate::law::refused;
-use crate::target::{Seen, Shape, Target, Verdict};
+use crate::property::refused;
+use crate::target::{Handled, Shape, Target, Verdict};
 
 pub(super) const TARGETS: [Target; 2] = [
     Target::new("config/file", files, file).shaped(Shape::Text(&WORDS)).allowed(64 << 10, 1_024),
@@ -29,7 +29,7 @@ fn files() -> Vec<Vec<u8>> {
 
 /// An accepted file has only known keys.
 fn file(input: &[u8]) -> Verdict {
-    let Ok(text) = std::str::from_utf8(input) else { return Ok(Seen::Refused) };
+    let Ok(text) = std::str::from_utf8(input) else { return Ok(Handled::Refused) };
     known_keys(input, runtime::config_file(&KEYS, text))
 }
 
@@ -40,7 +40,7 @@ fn environments() -> Vec<Vec<u8>> {
 }
 
 fn environment(input: &[u8]) -> Verdict {
-    let Ok(text) = std::str::from_utf8(input) else { return Ok(Seen::Refused) };
+    let Ok(text) = std::str::from_utf8(input) else { return Ok(Handled::Refused) };
     let variables = text.lines().filter_map(|line| line.split_once('='));
     let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned()));
     known_keys(input, runtime::config_environment(&KEYS, variables))
@@ -51,7 +51,7 @@ fn known_keys(input: &[u8], read: Result<Vec<String>, hansard_runtime::config::C
         Err(error) => refused(input, &error),
         Ok(names) => match names.iter().find(|name| KEYS.iter().all(|key| key.name != *name)) {
             Some(unknown) => Err(format!("{unknown:?} is no known key")),
-            None => Ok(Seen::Taken),
+            None => Ok(Handled::Accepted),
         },
     }
 }

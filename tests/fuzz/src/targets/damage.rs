@@ -6,8 +6,8 @@ use std::sync::Arc;
 use hansard_domain::ShardId;
 use hansard_storage::{FreshIdentity, LogEntry, OpenError, Options, Seams, SimDisk, SimEngine, Store, WriterMode};
 
-use crate::law::{demand, refused};
-use crate::target::{Seen, Target, Verdict};
+use crate::property::{refused, require};
+use crate::target::{Handled, Target, Verdict};
 
 pub(super) const TARGETS: [Target; 1] = [Target::new("storage/log-segment", damages, damaged).allowed(2 << 20, 1)];
 
@@ -21,14 +21,14 @@ const BATCH: u64 = 10;
 /// segment's length), the length (u32), and how often the store is reopened first (u16, modulo 4).
 fn damages() -> Vec<Vec<u8>> {
     // These seeds corrupt an unwritten part of the segment, so the store opens with all entries.
-    let harmless = |what: u8, times: u16| {
-        [&[what, 0][..], &60_000_u32.to_be_bytes(), &5_u32.to_be_bytes(), &times.to_be_bytes()].concat()
+    let harmless = |kind: u8, times: u16| {
+        [&[kind, 0][..], &60_000_u32.to_be_bytes(), &5_u32.to_be_bytes(), &times.to_be_bytes()].concat()
     };
     vec![harmless(0, 0), harmless(1, 1), harmless(2, 2), harmless(3, 0)]
 }
 
 struct Damage {
-    what: u8,
+    kind: u8,
     byte: u8,
     from: usize,
     count: usize,
@@ -40,15 +40,15 @@ impl Damage {
         let (head, opened) = input.split_last_chunk::<2>()?;
         let (head, count) = head.split_last_chunk::<4>()?;
         let (head, from) = head.split_last_chunk::<4>()?;
-        let [what, byte] = head else { return None };
+        let [kind, byte] = head else { return None };
         let (from, count) = (u32::from_be_bytes(*from) as usize, u32::from_be_bytes(*count) as usize);
-        Some(Self { what: *what, byte: *byte, from, count, opened: u16::from_be_bytes(*opened) % 4 })
+        Some(Self { kind: *kind, byte: *byte, from, count, opened: u16::from_be_bytes(*opened) % 4 })
     }
 
-    fn strike(&self, segment: &mut Vec<u8>) {
+    fn apply(&self, segment: &mut Vec<u8>) {
         let from = self.from % segment.len();
         let range: Range<usize> = from..from.saturating_add(self.count).min(segment.len());
-        match self.what % 4 {
+        match self.kind % 4 {
             0 => segment[range].fill(self.byte),
             1 => segment[range].iter_mut().for_each(|byte| *byte ^= self.byte),
             2 => segment.truncate(from),
@@ -58,7 +58,7 @@ impl Damage {
 }
 
 fn damaged(input: &[u8]) -> Verdict {
-    let Some(damage) = Damage::read(input) else { return Ok(Seen::Refused) };
+    let Some(damage) = Damage::read(input) else { return Ok(Handled::Refused) };
     let disk = SimDisk::new(1);
     let store = open(&disk).expect("a new store opens");
     let shard = store.shard(SHARD).expect("a shard");
@@ -73,14 +73,14 @@ fn damaged(input: &[u8]) -> Verdict {
         drop(open(&disk).expect("the disk is sound"));
         disk.crash();
     }
-    disk.edit(SEGMENT, |segment| damage.strike(segment));
+    disk.edit(SEGMENT, |segment| damage.apply(segment));
     match open(&disk) {
         Err(error) => refused(input, &error),
         Ok(store) => {
             let shard = store.shard(SHARD).map_err(|error| error.to_string())?;
             let entries = shard.log().read(1, u64::MAX, usize::MAX).map_err(|error| error.to_string())?;
-            demand(entries.len() as u64 == ENTRIES, || format!("{} of {ENTRIES} entries are left", entries.len()))?;
-            Ok(Seen::Taken)
+            require(entries.len() as u64 == ENTRIES, || format!("{} of {ENTRIES} entries are left", entries.len()))?;
+            Ok(Handled::Accepted)
         }
     }
 }

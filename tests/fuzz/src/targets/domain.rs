@@ -1,14 +1,14 @@
 //! Targets for the `domain` formats that are stored in the log and sent between nodes.
 
 use bytes::Bytes;
-use hansard_domain::meta::accounts::Deed;
-use hansard_domain::meta::accounts::audit::{RecordDeed, RetentionTarget};
+use hansard_domain::meta::accounts::ApprovalAction;
+use hansard_domain::meta::accounts::audit::{AuditEvent, RetentionTarget};
 use hansard_domain::meta::{MetaBatch, MetaCommand, MetaOutcome};
 use hansard_domain::read::RecordEntry;
 use hansard_domain::{Batch, CodecError, Content, Header, HoldId, Outcome, file};
 
 use crate::corpus::golden::values;
-use crate::law::{canonical, one_form};
+use crate::property::{canonical, round_trips_exactly};
 use crate::target::{Target, Verdict};
 
 pub(super) const TARGETS: [Target; 10] = [
@@ -18,7 +18,7 @@ pub(super) const TARGETS: [Target; 10] = [
     Target::new("domain/outcome", outcomes, outcome),
     Target::new("domain/header", headers, header),
     Target::new("domain/record-entry", record_entries, record_entry),
-    Target::new("domain/record-deed", record_deeds, record_deed),
+    Target::new("domain/record-deed", audit_events, audit_event),
     Target::new("domain/meta-batch", meta_batches, meta_batch),
     Target::new("domain/meta-command", meta_commands, meta_command),
     Target::new("domain/meta-outcome", meta_outcomes, meta_outcome),
@@ -70,7 +70,7 @@ fn contents() -> Vec<Vec<u8>> {
 
 fn content(input: &[u8]) -> Verdict {
     // The fields extend to the end of the input, so a prefix can be valid content too.
-    one_form(input, |bytes| Content::decode(bytes).map(|content| content.encode().to_vec()))
+    round_trips_exactly(input, |bytes| Content::decode(bytes).map(|content| content.encode().to_vec()))
 }
 
 fn file_texts() -> Vec<Vec<u8>> {
@@ -81,7 +81,7 @@ fn file_texts() -> Vec<Vec<u8>> {
 
 /// The file list of a message, or a scanner's verdict on one file.
 fn file_text(input: &[u8]) -> Verdict {
-    one_form(input, |bytes| {
+    round_trips_exactly(input, |bytes| {
         let text = std::str::from_utf8(bytes).map_err(|_| "no text")?;
         let files = file::files(text).map(|files| file::files_text(&files));
         let again = files.or_else(|| file::Verdict::read(text).map(|verdict| verdict.to_string()));
@@ -113,16 +113,17 @@ fn record_entry(input: &[u8]) -> Verdict {
     canonical(input, |bytes| RecordEntry::decode(&Bytes::copy_from_slice(bytes)).map(|entry| entry.encode()))
 }
 
-fn record_deeds() -> Vec<Vec<u8>> {
-    let less = Deed::KeepLess { of: RetentionTarget::Everything, rule: Some(86_400) };
-    let acts = [None, Some(Deed::LiftHold(HoldId::from_bytes([7; 16]))), Some(less)].into_iter().cycle();
+fn audit_events() -> Vec<Vec<u8>> {
+    let less = ApprovalAction::ShortenRetention { target: RetentionTarget::Everything, rule: Some(86_400) };
+    let changes = [None, Some(ApprovalAction::LiftHold(HoldId::from_bytes([7; 16]))), Some(less)].into_iter().cycle();
     let entries = record_entries().into_iter().map(|entry| RecordEntry::decode(&entry.into()).expect("golden"));
-    let deeds = entries.zip(acts).map(|(entry, act)| RecordDeed { case: "2026-14".to_owned(), act, entry });
-    deeds.map(|deed| deed.encode()).collect()
+    let events =
+        entries.zip(changes).map(|(entry, change)| AuditEvent { case: "2026-14".to_owned(), approval: change, entry });
+    events.map(|event| event.encode()).collect()
 }
 
-fn record_deed(input: &[u8]) -> Verdict {
-    canonical(input, |bytes| RecordDeed::decode(&Bytes::copy_from_slice(bytes)).map(|deed| deed.encode()))
+fn audit_event(input: &[u8]) -> Verdict {
+    canonical(input, |bytes| AuditEvent::decode(&Bytes::copy_from_slice(bytes)).map(|event| event.encode()))
 }
 
 fn meta_batches() -> Vec<Vec<u8>> {

@@ -4,7 +4,7 @@ use std::fs;
 
 use hansard_antivirus::fuzzing::is_plainly_packed;
 
-use crate::target::{Seen, Target, Verdict};
+use crate::target::{Handled, Target, Verdict};
 
 pub(super) const TARGETS: [Target; 1] = [Target::new("files/containers", samples, containers)
     // A header of a few bytes may ask for a dictionary, up to the 80 MiB that docs/administer/unscannable-files.md states.
@@ -22,5 +22,5 @@ fn samples() -> Vec<Vec<u8>> {
 /// No file makes the parser panic or exceed its limits, however the file is split into chunks.
 fn containers(input: &[u8]) -> Verdict {
     let piece_bytes = [100, 1_500, usize::MAX][input.len() % 3];
-    Ok(if is_plainly_packed(input, piece_bytes) { Seen::Taken } else { Seen::Refused })
+    Ok(if is_plainly_packed(input, piece_bytes) { Handled::Accepted } else { Handled::Refused })
 }

@@ -6,8 +6,8 @@ use hansard_checker::check_files;
 use tempfile::TempDir;
 
 use crate::corpus::histories;
-use crate::law::{demand, refused};
-use crate::target::{Seen, Shape, Target, Verdict};
+use crate::property::{refused, require};
+use crate::target::{Handled, Shape, Target, Verdict};
 
 pub(super) const TARGETS: [Target; 1] = [Target::new("history/files", || vec![histories::run()], history)
     .shaped(Shape::Text(&[
@@ -37,10 +37,10 @@ fn history(input: &[u8]) -> Verdict {
     });
     match check_files(&paths, 1) {
         Err(error) => refused(input, &format!("{error:#}")),
-        Ok(summary) if summary.report.total() > 0 => Ok(Seen::Refused),
+        Ok(summary) if summary.report.total() > 0 => Ok(Handled::Refused),
         Ok(summary) => {
-            demand(summary.acked <= summary.entries, || format!("all is well with {summary:?}"))?;
-            Ok(Seen::Taken)
+            require(summary.acked <= summary.entries, || format!("all is well with {summary:?}"))?;
+            Ok(Handled::Accepted)
         }
     }
 }

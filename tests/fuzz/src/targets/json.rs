@@ -5,8 +5,8 @@ use hansard_proto::v1;
 use prost::{Message, Name};
 
 use crate::corpus::messages::samples;
-use crate::law::{refused, settles};
-use crate::target::{Seen, Shape, Target, Verdict};
+use crate::property::{reencodes_stably, refused};
+use crate::target::{Handled, Shape, Target, Verdict};
 
 pub(super) const TARGETS: [Target; 3] = [
     text("json/frame-up", || texts("hansard.v1.ConnectRequest"), read::<v1::ConnectRequest>),
@@ -56,8 +56,8 @@ pub(super) fn texts(full_name: &str) -> Vec<Vec<u8>> {
 
 /// Accepted JSON can be encoded again, and that form is stable.
 fn read<M: Message + Name + Default>(input: &[u8]) -> Verdict {
-    let Ok(text) = std::str::from_utf8(input) else { return Ok(Seen::Refused) };
-    settles(text.as_bytes(), |bytes| {
+    let Ok(text) = std::str::from_utf8(input) else { return Ok(Handled::Refused) };
+    reencodes_stably(text.as_bytes(), |bytes| {
         let text = std::str::from_utf8(bytes).expect("it was checked, or written by serde_json");
         let message: M = json::decode(text)?;
         json::encode(&message).map(String::into_bytes).map_err(|error| unwritable(&error))
@@ -80,9 +80,9 @@ fn written<M: Message + Name + Default + PartialEq>(input: &[u8]) -> Verdict {
         Err(error) => return refused(input, &error),
     };
     match json::decode::<M>(&text) {
-        Ok(read) if read == message => Ok(Seen::Taken),
+        Ok(read) if read == message => Ok(Handled::Accepted),
         // Non-canonical bytes inside an `Any` are normalised by the round trip.
-        Ok(read) if json::encode(&read).is_ok_and(|again| again == text) => Ok(Seen::Taken),
+        Ok(read) if json::encode(&read).is_ok_and(|again| again == text) => Ok(Handled::Accepted),
         Ok(_) => Err(format!("{text} is read as something else")),
         Err(error) => Err(format!("{text} is refused: {error}")),
     }

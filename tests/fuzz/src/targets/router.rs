@@ -6,14 +6,14 @@ use hansard_domain::RoomId;
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::v1::{self, connect_request::Frame as Asked, connect_response::Frame};
 use hansard_proto::{any, json, pool};
-use hansard_router::fuzzing::{Calls, Conversation, Deed, routes, websocket_messages};
+use hansard_router::fuzzing::{Calls, Conversation, RouterAction, routes, websocket_messages};
 use prost::Message;
 
 use super::client::protobuf;
 use super::json::texts;
 use crate::corpus::messages::samples;
-use crate::law::{demand, refused};
-use crate::target::{Seen, Shape, Target, Verdict};
+use crate::property::{refused, require};
+use crate::target::{Handled, Shape, Target, Verdict};
 
 pub(super) const TARGETS: [Target; 6] = [
     Target::new("router/session", sessions, |input| session(input, false)).allowed(256 << 10, 4_096),
@@ -27,7 +27,7 @@ pub(super) const TARGETS: [Target; 6] = [
 ];
 
 /// The maximum numbers of proposals and calls that a session may have in flight.
-const MAX_UNANSWERED: (usize, usize) = (256, 64);
+const MAX_IN_FLIGHT: (usize, usize) = (256, 64);
 
 const ROOM: &str = "0123456789abcdef0123456789abcdef";
 
@@ -46,18 +46,18 @@ fn websocket_streams() -> Vec<Vec<u8>> {
 
 /// The messages do not depend on how the stream is split, are no longer than the input, and have valid UTF-8 in texts.
 fn websocket(input: &[u8]) -> Verdict {
-    let whole = websocket_messages(input, usize::MAX);
+    let unsplit = websocket_messages(input, usize::MAX);
     for at_once in [1, 7] {
-        demand(websocket_messages(input, at_once) == whole, || {
+        require(websocket_messages(input, at_once) == unsplit, || {
             format!("{at_once} bytes at a time are read otherwise")
         })?;
     }
-    let (messages, is_violation) = whole;
+    let (messages, is_violation) = unsplit;
     let bytes: usize = messages.iter().map(|(_, payload)| payload.len()).sum();
-    demand(bytes <= input.len(), || format!("{bytes} bytes of payload"))?;
+    require(bytes <= input.len(), || format!("{bytes} bytes of payload"))?;
     let is_text = |(opcode, payload): &(u8, Vec<u8>)| *opcode != 1 || str::from_utf8(payload).is_ok();
-    demand(messages.iter().all(is_text), || "a text is no UTF-8".to_owned())?;
-    Ok(if is_violation || messages.is_empty() { Seen::Refused } else { Seen::Taken })
+    require(messages.iter().all(is_text), || "a text is no UTF-8".to_owned())?;
+    Ok(if is_violation || messages.is_empty() { Handled::Refused } else { Handled::Accepted })
 }
 
 fn hello() -> v1::ConnectRequest {
@@ -94,29 +94,29 @@ fn session(input: &[u8], json: bool) -> Verdict {
     let mut conversation = Conversation::new(json);
     let (mut proposals, mut calls, mut ended, mut welcomed) = (0, 0, false, false);
     for frame in frames(input, json) {
-        let deeds = conversation.say(frame);
-        demand(!ended || deeds.is_empty(), || "the session acts after it has ended".to_owned())?;
-        demand(deeds.len() <= 8 + frame.len() * 2, || format!("{} effects for one frame", deeds.len()))?;
-        for deed in deeds {
-            match deed {
-                Deed::Propose => proposals += 1,
-                Deed::Call(_) => calls += 1,
-                Deed::Page(_) => {}
-                Deed::Tell(frame) => frame.map_or(Ok(()), |frame| writable(&conversation, frame))?,
-                Deed::Answer(frame) => {
+        let effects = conversation.handle_frame(frame);
+        require(!ended || effects.is_empty(), || "the session acts after it has ended".to_owned())?;
+        require(effects.len() <= 8 + frame.len() * 2, || format!("{} effects for one frame", effects.len()))?;
+        for effect in effects {
+            match effect {
+                RouterAction::Propose => proposals += 1,
+                RouterAction::Call(_) => calls += 1,
+                RouterAction::Page(_) => {}
+                RouterAction::Broadcast(frame) => frame.map_or(Ok(()), |frame| writable(&conversation, frame))?,
+                RouterAction::Respond(frame) => {
                     welcomed |= matches!(frame.frame, Some(Frame::Welcome(_)));
                     writable(&conversation, frame)?;
                 }
-                Deed::End(frame) => {
+                RouterAction::End(frame) => {
                     ended = true;
                     frame.map_or(Ok(()), |frame| writable(&conversation, frame))?;
                 }
             }
         }
-        let under_way = (proposals, calls);
-        demand(under_way <= MAX_UNANSWERED && calls <= MAX_UNANSWERED.1, || format!("{under_way:?} are under way"))?;
+        let in_flight = (proposals, calls);
+        require(in_flight <= MAX_IN_FLIGHT && calls <= MAX_IN_FLIGHT.1, || format!("{in_flight:?} are under way"))?;
     }
-    Ok(if welcomed && !ended { Seen::Taken } else { Seen::Refused })
+    Ok(if welcomed && !ended { Handled::Accepted } else { Handled::Refused })
 }
 
 fn frames(input: &[u8], json: bool) -> Vec<&[u8]> {
@@ -136,13 +136,13 @@ fn frames(input: &[u8], json: bool) -> Vec<&[u8]> {
 /// compared, because the order of map entries is unspecified.
 fn writable(conversation: &Conversation, frame: v1::ConnectResponse) -> Result<(), String> {
     json::encode(&frame).map_err(|error| format!("{frame:?} has no JSON form: {error}"))?;
-    let written = conversation.written(frame.clone());
+    let written = conversation.encode(frame.clone());
     let read = match std::str::from_utf8(&written).ok().map(json::decode::<v1::ConnectResponse>) {
         Some(Ok(read)) => Some(read),
         _ => v1::ConnectResponse::decode(&written[..]).ok(),
     };
     let kind = |frame: &v1::ConnectResponse| frame.frame.as_ref().map(std::mem::discriminant);
-    demand(read.is_some_and(|read| kind(&read) == kind(&frame)), || format!("{frame:?} is written otherwise"))
+    require(read.is_some_and(|read| kind(&read) == kind(&frame)), || format!("{frame:?} is written otherwise"))
 }
 
 /// Call frames for every method of these services.
@@ -171,11 +171,11 @@ fn call(input: &[u8]) -> Verdict {
         Err(error) => return refused(input, &error),
     };
     match ROUTER.with(|router| router.call(&call.method, call.body)) {
-        None | Some(Ok(_)) => Ok(Seen::Taken),
+        None | Some(Ok(_)) => Ok(Handled::Accepted),
         Some(Err(status)) => {
             let reason = hansard_proto::status::reason_of(&status);
-            demand(reason.is_some(), || format!("{status:?} has no reason"))?;
-            demand(json::encode(&status).is_ok(), || format!("{status:?} has no JSON form"))?;
+            require(reason.is_some(), || format!("{status:?} has no reason"))?;
+            require(json::encode(&status).is_ok(), || format!("{status:?} has no JSON form"))?;
             refused(input, &status.message)
         }
     }
@@ -196,10 +196,10 @@ fn directories() -> Vec<Vec<u8>> {
     };
     let leader = wire::Leader { shard: vec![1; 16].into(), term: 3, node: 2 };
     let leaders = vec![leader];
-    let whole =
+    let complete =
         wire::Directory { revision: 1, fresh: true, placement: Some(placement), leaders, ..wire::Directory::default() };
     // Each sample is a separate input, because decoding them as one `LinkResponse` would merge them.
-    samples("hansard.cluster.v1.Directory").into_iter().chain([whole.encode_to_vec()]).collect()
+    samples("hansard.cluster.v1.Directory").into_iter().chain([complete.encode_to_vec()]).collect()
 }
 
 /// Rooms are routed only to shards in the placement, and merging the same update twice changes nothing.
@@ -213,11 +213,13 @@ fn directory(input: &[u8]) -> Verdict {
     let places = message.placement.iter().flat_map(|placement| &placement.shards);
     let known: Vec<_> = places.map(|place| place.shard.clone()).collect();
     for (shard, _) in once.iter().flatten() {
-        demand(known.iter().any(|known| known[..] == shard[..]), || format!("{shard:?} is no shard of the placement"))?;
+        require(known.iter().any(|known| known[..] == shard[..]), || {
+            format!("{shard:?} is no shard of the placement")
+        })?;
     }
     let twice = routes(vec![message.clone(), message], &rooms);
-    demand(once == twice, || format!("{once:?} becomes {twice:?}"))?;
-    Ok(Seen::Taken)
+    require(once == twice, || format!("{once:?} becomes {twice:?}"))?;
+    Ok(Handled::Accepted)
 }
 
 fn pages() -> Vec<Vec<u8>> {
@@ -236,17 +238,17 @@ fn page(input: &[u8]) -> Verdict {
         Err(error) => return refused(input, &error),
     };
     let mut conversation = Conversation::new(false);
-    conversation.say(&hello().encode_to_vec());
+    conversation.handle_frame(&hello().encode_to_vec());
     let mut cursor = 3;
-    for deed in conversation.page(&page) {
-        let Deed::Answer(v1::ConnectResponse { frame: Some(frame) }) = deed else { continue };
+    for effect in conversation.page(&page) {
+        let RouterAction::Respond(v1::ConnectResponse { frame: Some(frame) }) = effect else { continue };
         let (from, to) = match &frame {
             Frame::Event(event) => (event.seq, event.seq),
             Frame::Gap(gap) => (gap.from_seq, gap.to_seq),
             _ => continue,
         };
-        demand(from == cursor + 1 && to >= from, || format!("{from} to {to} after {cursor}"))?;
+        require(from == cursor + 1 && to >= from, || format!("{from} to {to} after {cursor}"))?;
         cursor = to;
     }
-    Ok(Seen::Taken)
+    Ok(Handled::Accepted)
 }

@@ -1,17 +1,17 @@
 //! A target for each table whose rows have content. Rows come from disk, and from other nodes' snapshots.
 
 use bytes::Bytes;
-use hansard_domain::fuzzing::{EVENT_KEY_BYTES, answer, row};
+use hansard_domain::fuzzing::{EVENT_KEY_BYTES, dedup_row, row};
 use hansard_domain::limits::SLOTS;
 use hansard_domain::{CodecError, Table};
 
-use crate::corpus::golden::{lines, whole};
-use crate::law::{canonical, one_form, settles};
+use crate::corpus::golden::{decode_hex, lines};
+use crate::property::{canonical, reencodes_stably, round_trips_exactly};
 use crate::target::{Target, Verdict};
 
 macro_rules! target {
     ($name:literal, $table:ident) => {
-        Target::new($name, || of(Table::$table), |input| canonical(input, |bytes| again(Table::$table, bytes)))
+        Target::new($name, || of(Table::$table), |input| canonical(input, |bytes| round_trip(Table::$table, bytes)))
     };
 }
 
@@ -22,14 +22,14 @@ pub(super) const TARGETS: [Target; 25] = [
     Target::new("rows/event", events, event).allowed(16 << 10, 96),
     // A position can take as little as two bytes, and each becomes an entry of several hundred bytes.
     Target::new("rows/record", records, record).allowed(16 << 10, 512),
-    Target::new("rows/requests", || dedups(2), |input| canonical(input, |bytes| again(Table::Dedup, bytes))),
+    Target::new("rows/requests", || dedups(2), |input| canonical(input, |bytes| round_trip(Table::Dedup, bytes))),
     Target::new("rows/request", || dedups(1), request),
     target!("rows/read-mark", ReadMark),
     target!("rows/person", Person),
     target!("rows/subject", Subject),
     target!("rows/node", Node),
     target!("rows/shard", Shard),
-    Target::new("rows/slots", slots, |input| canonical(input, |bytes| again(Table::Slot, bytes))),
+    Target::new("rows/slots", slots, |input| canonical(input, |bytes| round_trip(Table::Slot, bytes))),
     target!("rows/moved", Moved),
     target!("rows/revoked", Revoked),
     target!("rows/epoch", Epoch),
@@ -57,12 +57,12 @@ fn keyed(table: Table) -> Vec<(Vec<u8>, Vec<u8>)> {
     ];
     let rows = files.into_iter().flat_map(lines).filter_map(|(name, value)| {
         let (found, key) = name.split_once(' ')?;
-        (found == format!("{table:?}")).then(|| (whole(key), value))
+        (found == format!("{table:?}")).then(|| (decode_hex(key), value))
     });
     rows.collect()
 }
 
-fn again(table: Table, bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
+fn round_trip(table: Table, bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
     row(table, &[], &Bytes::copy_from_slice(bytes))
 }
 
@@ -90,11 +90,11 @@ fn records() -> Vec<Vec<u8>> {
 
 /// A block may list its rooms in any order, but the encoder uses a fixed one.
 fn record(input: &[u8]) -> Verdict {
-    settles(input, |bytes| again(Table::Record, bytes))
+    reencodes_stably(input, |bytes| round_trip(Table::Record, bytes))
 }
 
 fn request(input: &[u8]) -> Verdict {
-    one_form(input, |bytes| answer(&Bytes::copy_from_slice(bytes)))
+    round_trips_exactly(input, |bytes| dedup_row(&Bytes::copy_from_slice(bytes)))
 }
 
 /// Version 2 rows are blocks, and version 1 rows are the single outcomes that `meta` stores.

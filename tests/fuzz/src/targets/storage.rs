@@ -3,28 +3,32 @@
 
 use hansard_storage::{LogEntry, fuzzing as storage};
 
-use crate::corpus::golden::whole;
-use crate::law::{canonical, one_form};
-use crate::target::{Seen, Target, Verdict};
+use crate::corpus::golden::decode_hex;
+use crate::property::{canonical, round_trips_exactly};
+use crate::target::{Handled, Target, Verdict};
 
 pub(super) const TARGETS: [Target; 13] = [
-    Target::new("storage/identity", identities, |input| canonical(input, storage::identity)).sealed(seal_end),
-    Target::new("storage/lives", lives, |input| canonical(input, storage::lives)).sealed(seal_end),
-    Target::new("storage/segment-header", segment_headers, |input| one_form(input, segment_header)).sealed(seal_end),
-    Target::new("storage/log-record", records, log_record).sealed(seal_record),
+    Target::new("storage/identity", identities, |input| canonical(input, storage::identity))
+        .with_checksums(fix_trailing_crc),
+    Target::new("storage/lives", incarnations, |input| canonical(input, storage::lives))
+        .with_checksums(fix_trailing_crc),
+    Target::new("storage/segment-header", segment_headers, |input| round_trips_exactly(input, segment_header))
+        .with_checksums(fix_trailing_crc),
+    Target::new("storage/log-record", records, log_record).with_checksums(fix_record_crc),
     Target::new("storage/log-after-a-break", breaks, log_after_a_break),
-    Target::new("storage/log-entry", entries, log_entry).sealed(seal_end),
+    Target::new("storage/log-entry", entries, log_entry).with_checksums(fix_trailing_crc),
     Target::new("storage/applied-mark", marks, |input| canonical(input, storage::applied_mark)),
     Target::new("storage/applied-mark-row", mark_rows, |input| canonical(input, storage::applied_mark_row)),
     Target::new("storage/store-row", store_rows, |input| canonical(input, storage::directory_store_row)),
     Target::new("storage/shard-row", shard_rows, |input| canonical(input, storage::directory_shard_row)),
     Target::new("storage/partial-row", partial_rows, |input| canonical(input, storage::directory_partial_row)),
     Target::new("storage/former-row", former_rows, |input| canonical(input, storage::directory_former_row)),
-    Target::new("storage/snapshot-chunk", chunks, |input| canonical(input, storage::snapshot_chunk)).sealed(seal_end),
+    Target::new("storage/snapshot-chunk", chunks, |input| canonical(input, storage::snapshot_chunk))
+        .with_checksums(fix_trailing_crc),
 ];
 
 /// Sets the last four bytes to the big-endian CRC32C of all preceding bytes.
-fn seal_end(input: &mut [u8]) {
+fn fix_trailing_crc(input: &mut [u8]) {
     if let Some(body) = input.len().checked_sub(4) {
         let crc = crc32c::crc32c(&input[..body]);
         input[body..].copy_from_slice(&crc.to_be_bytes());
@@ -32,7 +36,7 @@ fn seal_end(input: &mut [u8]) {
 }
 
 /// Sets the checksum of the first record, using the body length in its header.
-fn seal_record(input: &mut [u8]) {
+fn fix_record_crc(input: &mut [u8]) {
     const HEAD: usize = 32;
     let Some(len) = input.get(4..8).map(|len| u32::from_be_bytes(len.try_into().expect("four bytes"))) else { return };
     let Some(body) = input.get(HEAD..HEAD.saturating_add(len as usize)) else { return };
@@ -41,19 +45,19 @@ fn seal_record(input: &mut [u8]) {
 }
 
 fn identities() -> Vec<Vec<u8>> {
-    vec![whole(include_str!("../../../../storage/tests/golden/identity.hex"))]
+    vec![decode_hex(include_str!("../../../../storage/tests/golden/identity.hex"))]
 }
 
-fn lives() -> Vec<Vec<u8>> {
-    vec![whole(include_str!("../../../../storage/tests/golden/lives.hex"))]
+fn incarnations() -> Vec<Vec<u8>> {
+    vec![decode_hex(include_str!("../../../../storage/tests/golden/lives.hex"))]
 }
 
 fn former_rows() -> Vec<Vec<u8>> {
-    vec![whole(include_str!("../../../../storage/tests/golden/former_row.hex"))]
+    vec![decode_hex(include_str!("../../../../storage/tests/golden/former_row.hex"))]
 }
 
 fn segment_headers() -> Vec<Vec<u8>> {
-    let golden = whole(include_str!("../../../../storage/tests/golden/segment_header.hex"));
+    let golden = decode_hex(include_str!("../../../../storage/tests/golden/segment_header.hex"));
     let header = storage::segment_header(&golden).expect("golden");
     vec![header]
 }
@@ -66,7 +70,7 @@ fn segment_header(input: &[u8]) -> Result<Vec<u8>, hansard_storage::CodecError> 
 }
 
 fn log() -> Vec<u8> {
-    whole(include_str!("../../../../storage/tests/golden/records.hex"))
+    decode_hex(include_str!("../../../../storage/tests/golden/records.hex"))
 }
 
 fn records() -> Vec<Vec<u8>> {
@@ -82,7 +86,7 @@ fn records() -> Vec<Vec<u8>> {
 
 /// Checks the first record. The remaining bytes belong to later records.
 fn log_record(input: &[u8]) -> Verdict {
-    one_form(input, |bytes| {
+    round_trips_exactly(input, |bytes| {
         let mut written = storage::log_record(bytes)?;
         written.extend_from_slice(&bytes[written.len().min(bytes.len())..]);
         Ok::<_, hansard_storage::CodecError>(written)
@@ -97,8 +101,8 @@ fn breaks() -> Vec<Vec<u8>> {
 fn log_after_a_break(input: &[u8]) -> Verdict {
     const SMALLEST: usize = 32;
     match storage::records_after_a_break(input) {
-        0 => Ok(Seen::Refused),
-        found if found <= input.len() / SMALLEST => Ok(Seen::Taken),
+        0 => Ok(Handled::Refused),
+        found if found <= input.len() / SMALLEST => Ok(Handled::Accepted),
         found => Err(format!("{found} records in {} bytes", input.len())),
     }
 }
@@ -115,11 +119,11 @@ fn log_entry(input: &[u8]) -> Verdict {
 }
 
 fn marks() -> Vec<Vec<u8>> {
-    vec![whole(include_str!("../../../../storage/tests/golden/applied_mark.hex"))]
+    vec![decode_hex(include_str!("../../../../storage/tests/golden/applied_mark.hex"))]
 }
 
 fn partial_rows() -> Vec<Vec<u8>> {
-    vec![whole(include_str!("../../../../storage/tests/golden/partial_row.hex"))]
+    vec![decode_hex(include_str!("../../../../storage/tests/golden/partial_row.hex"))]
 }
 
 fn mark_rows() -> Vec<Vec<u8>> {
@@ -132,9 +136,9 @@ fn store_rows() -> Vec<Vec<u8>> {
 }
 
 fn shard_rows() -> Vec<Vec<u8>> {
-    vec![whole(include_str!("../../../../storage/tests/golden/shard_row.hex"))]
+    vec![decode_hex(include_str!("../../../../storage/tests/golden/shard_row.hex"))]
 }
 
 fn chunks() -> Vec<Vec<u8>> {
-    vec![whole(include_str!("../../../../storage/tests/golden/snapshot_chunk.hex"))]
+    vec![decode_hex(include_str!("../../../../storage/tests/golden/snapshot_chunk.hex"))]
 }

@@ -10,8 +10,8 @@ use hansard_proto::convert::{id_of_text, text};
 use hansard_router::fuzzing as router;
 use hansard_runtime::fuzzing as runtime;
 
-use crate::law::{demand, refused, settles};
-use crate::target::{Seen, Shape, Target, Verdict};
+use crate::property::{reencodes_stably, refused, require};
+use crate::target::{Handled, Shape, Target, Verdict};
 
 pub(super) const TARGETS: [Target; 7] = [
     words("text/id", ids, id),
@@ -28,8 +28,8 @@ const fn words(name: &'static str, seeds: fn() -> Vec<Vec<u8>>, check: fn(&[u8])
 }
 
 /// Checks that parsing and formatting gives a stable text. Invalid UTF-8 counts as refused.
-fn again<E: Display>(input: &[u8], read: impl Fn(&str) -> Result<String, E>) -> Verdict {
-    settles(input, |bytes| {
+fn round_trip<E: Display>(input: &[u8], read: impl Fn(&str) -> Result<String, E>) -> Verdict {
+    reencodes_stably(input, |bytes| {
         let text = std::str::from_utf8(bytes).map_err(|error| error.to_string())?;
         read(text).map(String::into_bytes).map_err(|error| error.to_string())
     })
@@ -41,11 +41,11 @@ fn ids() -> Vec<Vec<u8>> {
 
 /// The two parsers of ids agree, and so do the two formatters.
 fn id(input: &[u8]) -> Verdict {
-    let seen = again(input, |text| text.parse::<RoomId>().map(|room| room.to_string()))?;
+    let seen = round_trip(input, |text| text.parse::<RoomId>().map(|room| room.to_string()))?;
     if let Ok(text) = std::str::from_utf8(input) {
         let other: Option<RoomId> = id_of_text("room", text).ok();
-        demand(other == text.parse().ok(), || "the readers differ".to_owned())?;
-        demand(other.is_none_or(|room| self::text(room) == room.to_string()), || "the writers differ".to_owned())?;
+        require(other == text.parse().ok(), || "the readers differ".to_owned())?;
+        require(other.is_none_or(|room| self::text(room) == room.to_string()), || "the writers differ".to_owned())?;
     }
     Ok(seen)
 }
@@ -65,26 +65,26 @@ fn proofs() -> Vec<Vec<u8>> {
 
 /// A proof survives a round trip.
 fn proof(input: &[u8]) -> Verdict {
-    again(input, |text| TlogProof::parse(text).map(|proof| proof.to_string()))
+    round_trip(input, |text| TlogProof::parse(text).map(|proof| proof.to_string()))
 }
 
 /// A parsed checkpoint formats to exactly the bytes that were signed.
 fn checkpoint(input: &[u8]) -> Verdict {
-    let seen = again(input, |text| Note::parse(text).map(|note| note.to_string()))?;
+    let seen = round_trip(input, |text| Note::parse(text).map(|note| note.to_string()))?;
     let note = std::str::from_utf8(input).ok().and_then(|text| Note::parse(text).ok());
     if let Some((note, read)) = note.and_then(|note| Checkpoint::parse(&note.text).ok().map(|read| (note, read))) {
-        demand(note.text.starts_with(&read.to_string()), || format!("{:?} is written as {read}", note.text))?;
+        require(note.text.starts_with(&read.to_string()), || format!("{:?} is written as {read}", note.text))?;
     }
     Ok(seen)
 }
 
 /// Clients and routers accept the same request ids.
 fn request_id(input: &[u8]) -> Verdict {
-    let seen = again(input, |text| RequestId::from_str(text).map(|id| id.to_string()))?;
+    let seen = round_trip(input, |text| RequestId::from_str(text).map(|id| id.to_string()))?;
     if let Ok(text) = std::str::from_utf8(input) {
         let client = text.parse::<RequestId>().ok().map(|id| id.to_string());
         let router = text.parse::<hansard_domain::RequestId>().ok().map(|id| id.to_string());
-        demand(client == router, || format!("a client reads {client:?}, a router {router:?}"))?;
+        require(client == router, || format!("a client reads {client:?}, a router {router:?}"))?;
     }
     Ok(seen)
 }
@@ -94,7 +94,7 @@ fn page_tokens() -> Vec<Vec<u8>> {
 }
 
 fn page_token(input: &[u8]) -> Verdict {
-    again(input, router::page_token)
+    round_trip(input, router::page_token)
 }
 
 fn traceparents() -> Vec<Vec<u8>> {
@@ -103,7 +103,7 @@ fn traceparents() -> Vec<Vec<u8>> {
 }
 
 fn traceparent(input: &[u8]) -> Verdict {
-    again(input, |text| runtime::traceparent(text).ok_or("no traceparent"))
+    round_trip(input, |text| runtime::traceparent(text).ok_or("no traceparent"))
 }
 
 /// A SCIM filter and, on the next line, a patch, as the company's directory sends them.
@@ -114,10 +114,10 @@ fn directories() -> Vec<Vec<u8>> {
 
 fn directory(input: &[u8]) -> Verdict {
     let Some((filter, change)) = std::str::from_utf8(input).ok().and_then(|text| text.split_once('\n')) else {
-        return Ok(Seen::Refused);
+        return Ok(Handled::Refused);
     };
     match router::directory_change(filter, change) {
-        Ok(()) => Ok(Seen::Taken),
+        Ok(()) => Ok(Handled::Accepted),
         Err(error) => refused(input, &error),
     }
 }

@@ -4,8 +4,8 @@ use std::sync::LazyLock;
 
 use hansard_router::fuzzing::Verifier;
 
-use crate::law::{demand, refused};
-use crate::target::{Seen, Shape, Target, Verdict};
+use crate::property::{refused, require};
+use crate::target::{Handled, Shape, Target, Verdict};
 
 pub(super) const TARGETS: [Target; 2] = [
     Target::new("token/jwt", tokens, token).shaped(Shape::Text(&WORDS)).allowed(64 << 10, 256),
@@ -46,14 +46,14 @@ fn tokens() -> Vec<Vec<u8>> {
 
 /// An accepted token has the same header and claims as one of the signed tokens.
 fn token(input: &[u8]) -> Verdict {
-    let Ok(text) = std::str::from_utf8(input) else { return Ok(Seen::Refused) };
+    let Ok(text) = std::str::from_utf8(input) else { return Ok(Handled::Refused) };
     match verifier().check(text, NOW_US) {
         Err(error) => refused(input, &error),
         Ok(holder) => {
             let signed = |token: &str| token.rsplit_once('.').map(|(signed, _)| signed.to_owned());
             let genuine = TOKENS.lines().any(|token| signed(token) == signed(text));
-            demand(genuine, || format!("a forged token is admitted: {holder:?}"))?;
-            Ok(Seen::Taken)
+            require(genuine, || format!("a forged token is admitted: {holder:?}"))?;
+            Ok(Handled::Accepted)
         }
     }
 }
@@ -70,8 +70,8 @@ fn key_set(input: &[u8]) -> Verdict {
     };
     let plain = std::str::from_utf8(input).is_ok_and(|text| !text.contains('\\'));
     for id in verifier.key_ids().filter(|_| plain) {
-        let stands = input.windows(id.len().max(1)).any(|window| window == id.as_bytes()) || id.is_empty();
-        demand(stands, || format!("{id:?} is no id of the set"))?;
+        let occurs = input.windows(id.len().max(1)).any(|window| window == id.as_bytes()) || id.is_empty();
+        require(occurs, || format!("{id:?} is no id of the set"))?;
     }
-    Ok(Seen::Taken)
+    Ok(Handled::Accepted)
 }

@@ -7,19 +7,21 @@ use rand::{Rng, seq::IndexedRandom};
 use turmoil::Sim;
 
 use super::{Broken, Faults};
-use crate::{keeper::Keeper, machine::Machine, trace::note};
+use crate::{machine::Machine, supervisor::Supervisor, trace::note};
 
 /// The number of state blocks that are corrupted at once.
 const BAD_BLOCKS: u32 = 4;
 /// The minimum payload length for which a search of the log finds only the entry itself.
-const TELLING: usize = 16;
+const MIN_UNIQUE_BYTES: usize = 16;
 
 impl Faults {
     /// Makes an upcoming write, sync or flush fail. The process must then exit.
-    pub(super) fn fail_disk(&mut self, keeper: &Keeper, now: Duration) {
+    pub(super) fn fail_disk(&mut self, supervisor: &Supervisor, now: Duration) {
         let (after, until) = (self.rng.random_range(0..8), now + self.length());
-        let Some(node) = self.some_node(keeper).filter(|node| !self.is_broken(&Broken::BadDisk(*node))) else { return };
-        let machine = &keeper.machines[node];
+        let Some(node) = self.some_node(supervisor).filter(|node| !self.is_broken(&Broken::BadDisk(*node))) else {
+            return;
+        };
+        let machine = &supervisor.machines[node];
         let (kind, faults) = match self.rng.random_range(0..4) {
             0 => ("write fails", SimDiskFaults { write_error_after: Some(after), ..SimDiskFaults::default() }),
             1 => ("sync fails", SimDiskFaults { sync_error_after: Some(after), ..SimDiskFaults::default() }),
@@ -38,59 +40,64 @@ impl Faults {
     }
 
     /// Leaves a disk with little or no free space.
-    pub(super) fn fill_disk(&mut self, keeper: &Keeper, now: Duration) {
+    pub(super) fn fill_disk(&mut self, supervisor: &Supervisor, now: Duration) {
         let (room, until) = (self.rng.random_range(0..800 << 10), now + self.length());
-        let Some(node) = self.some_node(keeper).filter(|node| !self.is_broken(&Broken::BadDisk(*node))) else { return };
-        let disk = keeper.machines[node].disk();
+        let Some(node) = self.some_node(supervisor).filter(|node| !self.is_broken(&Broken::BadDisk(*node))) else {
+            return;
+        };
+        let disk = supervisor.machines[node].disk();
         let capacity = Some(disk.used_bytes() + room);
         disk.set_faults(SimDiskFaults { capacity, ..SimDiskFaults::default() });
         note(&format!("FAULT the disk of node{node} has room for {room} bytes"));
         self.break_until(until, Broken::BadDisk(node), "full disk");
     }
 
-    pub(super) fn slow_disk(&mut self, keeper: &Keeper, now: Duration) {
+    pub(super) fn slow_disk(&mut self, supervisor: &Supervisor, now: Duration) {
         let until = now + self.length();
-        let Some(node) = self.some_node(keeper).filter(|node| !self.is_broken(&Broken::SlowDisk(*node))) else {
+        let Some(node) = self.some_node(supervisor).filter(|node| !self.is_broken(&Broken::SlowDisk(*node))) else {
             return;
         };
-        keeper.machines[node].state().slow = true;
+        supervisor.machines[node].state().slow = true;
         self.break_until(until, Broken::SlowDisk(node), "slow disk");
     }
 
     /// Corrupts a bit of the log, or blocks of the state. This is done only while no other data is lost, because the
     /// cluster guarantees to survive the loss of one node.
-    pub(super) fn damage(&mut self, sim: &mut Sim<'_>, keeper: &mut Keeper, now: Duration) {
-        let (dice, back) = (self.rng.random::<u64>(), now + self.length());
-        let Some(node) = self.some_node(keeper).filter(|_| keeper.may_lose()) else { return };
+    pub(super) fn damage(&mut self, sim: &mut Sim<'_>, supervisor: &mut Supervisor, now: Duration) {
+        let (random, back) = (self.rng.random::<u64>(), now + self.length());
+        let Some(node) = self.some_node(supervisor).filter(|_| supervisor.may_lose()) else { return };
         if self.rng.random() {
-            self.flip(sim, keeper, node, dice, back);
-        } else if (0..BAD_BLOCKS).filter(|at| keeper.machines[node].engine().damage(dice.rotate_left(*at))).count() > 0
+            self.flip(sim, supervisor, node, random, back);
+        } else if (0..BAD_BLOCKS)
+            .filter(|at| supervisor.machines[node].engine().damage(random.rotate_left(*at)))
+            .count()
+            > 0
         {
             note(&format!("FAULT blocks of the state of node{node} turn bad"));
-            keeper.machines[node].state().damaged = true;
+            supervisor.machines[node].state().damaged = true;
             self.count("state damaged");
         }
     }
 
     /// Flips a bit of the log, and restarts the node, because it reads its entire log only at startup.
-    fn flip(&mut self, sim: &mut Sim<'_>, keeper: &mut Keeper, node: usize, dice: u64, back: Duration) {
-        let machine = &keeper.machines[node];
-        let place = if self.rng.random() { newest_entry(machine, dice) } else { self.old_byte(machine, dice) };
+    fn flip(&mut self, sim: &mut Sim<'_>, supervisor: &mut Supervisor, node: usize, random: u64, back: Duration) {
+        let machine = &supervisor.machines[node];
+        let place = if self.rng.random() { newest_entry(machine, random) } else { self.old_byte(machine, random) };
         let Some((segment, at)) = place else { return };
-        let bit = (dice % 8) as u8;
+        let bit = (random % 8) as u8;
         note(&format!("FAULT a bit of {segment} of node{node} flips at {at}, and its process exits"));
         machine.disk().flip_bit(&segment, at, bit);
-        keeper.machines[node].state().damaged = true;
-        keeper.end(sim, node, false, back);
+        supervisor.machines[node].state().damaged = true;
+        supervisor.kill(sim, node, false, back);
         self.count("log damaged");
     }
 
     /// Chooses a random byte of a closed segment.
-    fn old_byte(&mut self, machine: &Machine, dice: u64) -> Option<(String, usize)> {
+    fn old_byte(&mut self, machine: &Machine, random: u64) -> Option<(String, usize)> {
         let disk = machine.disk();
         let mut segments = segments(&disk);
         segments.pop();
-        let newest = segments.last().filter(|_| dice.is_multiple_of(2));
+        let newest = segments.last().filter(|_| random.is_multiple_of(2));
         let segment = newest.or(segments.choose(&mut self.rng))?;
         let len = disk.len(segment).ok()??;
         Some((segment.clone(), self.rng.random_range(0..len as usize)))
@@ -98,17 +105,17 @@ impl Faults {
 }
 
 /// Chooses a byte of a shard's latest log entry, which is not yet in the flushed state.
-fn newest_entry(machine: &Machine, dice: u64) -> Option<(String, usize)> {
+fn newest_entry(machine: &Machine, random: u64) -> Option<(String, usize)> {
     let (store, disk) = (machine.store()?, machine.disk());
     let shards = store.shards();
-    let log = store.shard(*shards.get(dice as usize % shards.len().max(1))?).ok()?.log();
+    let log = store.shard(*shards.get(random as usize % shards.len().max(1))?).ok()?.log();
     let (_, last) = log.bounds().last?;
     let entry = log.read(last, last + 1, usize::MAX).ok()?.pop()?;
-    let payload = Some(&entry.payload).filter(|payload| payload.len() >= TELLING)?;
+    let payload = Some(&entry.payload).filter(|payload| payload.len() >= MIN_UNIQUE_BYTES)?;
     let find = |segment: String| {
         let bytes = disk.read(&segment).ok()??;
         let at = bytes.windows(payload.len()).position(|window| window == &payload[..])?;
-        Some((segment, at + (dice >> 8) as usize % payload.len()))
+        Some((segment, at + (random >> 8) as usize % payload.len()))
     };
     segments(&disk).into_iter().rev().find_map(find)
 }

@@ -6,16 +6,16 @@ use rand::Rng;
 use turmoil::Sim;
 
 use super::{Broken, Faults};
-use crate::layout::{SITES, everybody, servers, split};
+use crate::layout::{SITES, all_hosts, servers, split};
 
 impl Faults {
     /// Partitions a whole site, including its users, from the others.
-    pub(super) fn cut_site(&mut self, sim: &mut Sim<'_>, now: Duration) {
+    pub(super) fn partition_site(&mut self, sim: &mut Sim<'_>, now: Duration) {
         let (here, there) = split(self.rng.random_range(0..SITES.len()));
         let until = now + self.length();
         for a in &here {
             for b in &there {
-                self.link(sim, Broken::Cut(a.clone(), b.clone()), until, "site link cut");
+                self.link(sim, Broken::Partition(a.clone(), b.clone()), until, "site link cut");
             }
         }
     }
@@ -25,7 +25,7 @@ impl Faults {
         let (a, b) = self.pair();
         let until = now + self.length();
         match self.rng.random_range(0..26) {
-            0..9 => self.link(sim, Broken::Cut(a, b), until, "link cut"),
+            0..9 => self.link(sim, Broken::Partition(a, b), until, "link cut"),
             9..15 => self.link(sim, Broken::OneWay(a, b), until, "link cut one way"),
             15..20 => self.link(sim, Broken::Held(a, b), until, "link held"),
             _ => self.link(sim, Broken::Slow(a, b), until, "link slow"),
@@ -33,7 +33,7 @@ impl Faults {
     }
 
     fn pair(&mut self) -> (String, String) {
-        let (from, to) = (servers(), everybody());
+        let (from, to) = (servers(), all_hosts());
         let a = self.rng.random_range(0..from.len());
         let b = (a + self.rng.random_range(1..to.len())) % to.len();
         (from[a].clone(), to[b].clone())
@@ -49,7 +49,7 @@ impl Faults {
             return;
         }
         match &broken {
-            Broken::Cut(a, b) => sim.partition(a.as_str(), b.as_str()),
+            Broken::Partition(a, b) => sim.partition(a.as_str(), b.as_str()),
             Broken::OneWay(a, b) => sim.partition_oneway(a.as_str(), b.as_str()),
             Broken::Held(a, b) => sim.hold(a.as_str(), b.as_str()),
             Broken::Slow(a, b) => {
@@ -63,7 +63,7 @@ impl Faults {
 
 fn ends(broken: &Broken) -> Option<(&String, &String)> {
     match broken {
-        Broken::Cut(a, b) | Broken::OneWay(a, b) | Broken::Held(a, b) | Broken::Slow(a, b) => Some((a, b)),
+        Broken::Partition(a, b) | Broken::OneWay(a, b) | Broken::Held(a, b) | Broken::Slow(a, b) => Some((a, b)),
         _ => None,
     }
 }

@@ -13,10 +13,10 @@ use rand::{Rng, rngs::StdRng};
 use turmoil::Sim;
 
 use crate::{
-    keeper::Keeper,
     layout::{NODES, ROUTERS},
     machine::Copied,
     seed::Plan,
+    supervisor::Supervisor,
     trace::note,
 };
 
@@ -24,10 +24,10 @@ use crate::{
 pub(crate) const LIMITS: &str = "HANSARD_SIM_LIMITS";
 
 /// How long after the faults begin the disks are copied for later rollbacks. Some messages exist by then.
-const COPIED: Duration = Duration::from_secs(3);
+const COPY_DELAY: Duration = Duration::from_secs(3);
 /// The minimum age of a copy that is restored. Nodes report their progress to each other every 3 s, so a newer loss
 /// cannot be detected.
-const TELLING: Duration = Duration::from_secs(5);
+const MIN_COPY_AGE: Duration = Duration::from_secs(5);
 const HOUR_US: i64 = 3_600_000_000;
 const DAY_US: i64 = 24 * HOUR_US;
 /// The minimum duration for which a clock stays far ahead.
@@ -37,7 +37,7 @@ const FAR_AHEAD: Duration = Duration::from_secs(5);
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Broken {
     Router(usize),
-    Cut(String, String),
+    Partition(String, String),
     OneWay(String, String),
     Held(String, String),
     Slow(String, String),
@@ -83,8 +83,8 @@ impl Faults {
             broken: BTreeSet::new(),
             latency,
             blackout_due: false,
-            copy_at: Some(from + COPIED),
-            old_at: from + COPIED + TELLING,
+            copy_at: Some(from + COPY_DELAY),
+            old_at: from + COPY_DELAY + MIN_COPY_AGE,
             copies: BTreeMap::new(),
             leap: plan.leap.map(|(after, days)| (from + after, days * DAY_US)),
             leapt_us: 0,
@@ -95,59 +95,60 @@ impl Faults {
     }
 
     /// Repairs the faults that have expired, and injects a new one if it is due.
-    pub(crate) fn step(&mut self, sim: &mut Sim<'_>, keeper: &mut Keeper, now: Duration) {
+    pub(crate) fn step(&mut self, sim: &mut Sim<'_>, supervisor: &mut Supervisor, now: Duration) {
         while let Some((until, _)) = self.broken.first()
             && *until <= now
         {
             let (_, broken) = self.broken.pop_first().expect("there is a first");
-            self.mend(sim, keeper, &broken);
+            self.repair(sim, supervisor, &broken);
         }
         if let Some((_, by)) = self.leap.take_if(|(at, _)| *at <= now) {
             note(&format!("FAULT all clocks leap by {by} us"));
-            keeper.machines.iter().for_each(|machine| machine.clock.jump(by));
+            supervisor.machines.iter().for_each(|machine| machine.clock.jump(by));
             self.leapt_us = by;
             self.count("all clocks leapt");
         }
         if self.copy_at.take_if(|at| *at <= now).is_some() {
             note("the disks are copied");
-            let up = keeper.up();
-            self.copies = up.into_iter().map(|node| (node, keeper.machines[node].copy(self.rng.random()))).collect();
+            let up = supervisor.up();
+            self.copies =
+                up.into_iter().map(|node| (node, supervisor.machines[node].copy(self.rng.random()))).collect();
         }
         if now >= self.next {
             self.next = now + Duration::from_millis(self.rng.random_range(200..2_200));
-            self.inject(sim, keeper, now);
+            self.inject(sim, supervisor, now);
         }
     }
 
     /// Repairs all faults, at the end of the fault phase.
-    pub(crate) fn heal(&mut self, sim: &mut Sim<'_>, keeper: &mut Keeper, now: Duration) {
+    pub(crate) fn heal(&mut self, sim: &mut Sim<'_>, supervisor: &mut Supervisor, now: Duration) {
         note("heal");
         for (_, broken) in std::mem::take(&mut self.broken) {
-            self.mend(sim, keeper, &broken);
+            self.repair(sim, supervisor, &broken);
         }
-        keeper.heal(sim, now);
+        supervisor.heal(sim, now);
     }
 
-    fn inject(&mut self, sim: &mut Sim<'_>, keeper: &mut Keeper, now: Duration) {
+    fn inject(&mut self, sim: &mut Sim<'_>, supervisor: &mut Supervisor, now: Duration) {
         if std::mem::take(&mut self.blackout_due) {
-            return self.black_out(sim, keeper, now);
+            return self.black_out(sim, supervisor, now);
         }
         match self.rng.random_range(0..100) {
-            0..8 if self.upgrades => self.exchange(sim, keeper, now),
-            0..20 => self.crash(sim, keeper, now),
-            20..24 => self.black_out(sim, keeper, now),
-            24..26 => self.change_addresses(sim, keeper, now),
+            0..8 if self.upgrades => self.switch_release(sim, supervisor, now),
+            0..20 => self.crash(sim, supervisor, now),
+            20..24 => self.black_out(sim, supervisor, now),
+            24..26 => self.change_addresses(sim, supervisor, now),
             26..32 => self.crash_router(sim, now),
-            32..35 => self.lose(sim, keeper, now),
-            35..39 if self.limits => self.put_back(sim, keeper, now),
-            35..39 => self.crash(sim, keeper, now),
-            39..46 => self.cut_site(sim, now),
+            32..35 => self.lose(sim, supervisor, now),
+            35..39 if self.limits => self.roll_back(sim, supervisor, now),
+            35..39 => self.crash(sim, supervisor, now),
+            39..46 => self.partition_site(sim, now),
             46..65 => self.break_link(sim, now),
-            65..71 => self.shift_clock(keeper, now),
-            71..81 => self.fail_disk(keeper, now),
-            81..85 => self.fill_disk(keeper, now),
-            85..90 => self.slow_disk(keeper, now),
-            _ => self.damage(sim, keeper, now),
+            65..71 => self.shift_clock(supervisor, now),
+            71..81 => self.fail_disk(supervisor, now),
+            81..85 => self.fill_disk(supervisor, now),
+            85..90 => self.slow_disk(supervisor, now),
+            _ => self.damage(sim, supervisor, now),
         }
     }
 
@@ -160,9 +161,9 @@ impl Faults {
     }
 
     /// Chooses a random node, and returns it if it is running.
-    fn some_node(&mut self, keeper: &Keeper) -> Option<usize> {
+    fn some_node(&mut self, supervisor: &Supervisor) -> Option<usize> {
         let node = self.rng.random_range(0..NODES);
-        keeper.up().contains(&node).then_some(node)
+        supervisor.up().contains(&node).then_some(node)
     }
 
     fn break_until(&mut self, until: Duration, broken: Broken, kind: &'static str) {
@@ -175,17 +176,17 @@ impl Faults {
         self.broken.iter().any(|(_, other)| other == broken)
     }
 
-    fn mend(&self, sim: &mut Sim<'_>, keeper: &Keeper, broken: &Broken) {
+    fn repair(&self, sim: &mut Sim<'_>, supervisor: &Supervisor, broken: &Broken) {
         note(&format!("REPAIR {broken:?}"));
         match broken {
             Broken::Router(router) => sim.bounce(crate::layout::router_name(*router)),
-            Broken::Cut(a, b) => sim.repair(a.as_str(), b.as_str()),
+            Broken::Partition(a, b) => sim.repair(a.as_str(), b.as_str()),
             Broken::OneWay(a, b) => sim.repair_oneway(a.as_str(), b.as_str()),
             Broken::Held(a, b) => sim.release(a.as_str(), b.as_str()),
             Broken::Slow(a, b) => sim.set_link_max_message_latency(a.as_str(), b.as_str(), self.latency),
-            Broken::SlowDisk(node) => keeper.machines[*node].state().slow = false,
-            Broken::BadDisk(node) => keeper.machines[*node].mend_disk(),
-            Broken::Ahead(node, by) => keeper.machines[*node].clock.jump(-by),
+            Broken::SlowDisk(node) => supervisor.machines[*node].state().slow = false,
+            Broken::BadDisk(node) => supervisor.machines[*node].repair_disk(),
+            Broken::Ahead(node, by) => supervisor.machines[*node].clock.jump(-by),
         }
     }
 
@@ -200,7 +201,7 @@ impl Faults {
 
     /// Either shifts a node's clock permanently by a few seconds, or sets it hours to decades ahead for a long while.
     /// At most one clock is far ahead.
-    fn shift_clock(&mut self, keeper: &Keeper, now: Duration) {
+    fn shift_clock(&mut self, supervisor: &Supervisor, now: Duration) {
         let (node, far) = (self.rng.random_range(0..NODES), self.rng.random::<bool>() && self.limits);
         let by =
             if far { HOUR_US << self.rng.random_range(0..20) } else { self.rng.random_range(-30_000_000..30_000_000) };
@@ -209,7 +210,7 @@ impl Faults {
             return;
         }
         note(&format!("FAULT the clock of node{node} jumps by {by} us"));
-        keeper.machines[node].clock.jump(by);
+        supervisor.machines[node].clock.jump(by);
         match far {
             true => self.break_until(until, Broken::Ahead(node, by), crate::limits::CLOCK_FAR_AHEAD),
             false => self.count("clock jumped"),

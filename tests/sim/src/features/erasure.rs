@@ -18,7 +18,7 @@ use hansard_storage::{ShardRows, Store};
 use rand::{Rng, rngs::StdRng};
 use tokio::time::{sleep, timeout};
 
-use super::insist;
+use super::call_with_retry;
 use crate::{
     evidence::{Evidence, scan},
     history::History,
@@ -55,8 +55,8 @@ pub(crate) async fn run(history: History, mut rng: StdRng) -> turmoil::Result {
         let room = Box::pin(write(&user, &witness, &secret)).await?;
         for change in 0..2 {
             let title = SetProfileRequest { title: Some(format!("rank {round}.{change}")), ..Default::default() };
-            let patience = Duration::from_millis(rng.random_range(5..300));
-            drop(timeout(patience, witness.set_profile(title)).await);
+            let wait = Duration::from_millis(rng.random_range(5..300));
+            drop(timeout(wait, witness.set_profile(title)).await);
             sleep(PAUSE).await;
             let people = retry(&user, async |user| user.get_people(&[witness.person()]).await).await?;
             let titles = people.into_iter().map(|person| person.title).filter(|title| !title.is_empty());
@@ -79,7 +79,7 @@ pub(crate) async fn run(history: History, mut rng: StdRng) -> turmoil::Result {
 }
 
 async fn retry<T>(client: &Client, call: impl AsyncFn(Client) -> Result<T, ClientError>) -> Result<T, ClientError> {
-    insist(client, call).await.1
+    call_with_retry(client, call).await.1
 }
 
 /// Writes `secret` into a profile and a new room, and returns the room.
@@ -116,7 +116,7 @@ async fn erase(officer: &Client, user: &str) -> Result<bool, ClientError> {
 
 /// Returns the violations, and removes these users' rooms from the evidence, because other invariants do not know them.
 pub(crate) fn check(erasures: &Erasures, stores: &[(usize, Store)], evidence: &mut Evidence) -> Result<Vec<String>> {
-    let (mut wrong, mut logged, mut exempt) = (Vec::new(), Vec::new(), BTreeSet::new());
+    let (mut violations, mut logged, mut exempt) = (Vec::new(), Vec::new(), BTreeSet::new());
     evidence.rooms.retain(|_, room| {
         let is_ours = room.entries.first().is_some_and(|first| erasures.users.contains(&first.actor));
         if is_ours {
@@ -130,7 +130,8 @@ pub(crate) fn check(erasures: &Erasures, stores: &[(usize, Store)], evidence: &m
         let is_current = |node: usize| replicas.iter().any(|it| it.node == node && Some(it.head.applied) == newest);
         for (node, store) in stores.iter().filter(|(node, _)| is_current(*node)) {
             let rows = store.shard(*shard)?.rows();
-            wrong.extend(leftovers(erasures, &rows)?.iter().map(|what| format!("node{node}, shard {shard}: {what}")));
+            violations
+                .extend(leftovers(erasures, &rows)?.iter().map(|what| format!("node{node}, shard {shard}: {what}")));
             if *shard == ShardId::META {
                 exempt.extend(values_before_histories(&rows)?);
             }
@@ -139,12 +140,12 @@ pub(crate) fn check(erasures: &Erasures, stores: &[(usize, Store)], evidence: &m
     for title in erasures.shown.difference(&exempt) {
         let count = logged.iter().filter(|text| text.strip_prefix("Title: ") == Some(title.as_str())).count();
         if count != 1 {
-            wrong.push(format!("the title {title:?} was shown, and is in the profile history {count} times"));
+            violations.push(format!("the title {title:?} was shown, and is in the profile history {count} times"));
         }
     }
     let served = erasures.erased.iter().filter(|(secret, seen)| seen.contains(secret.as_str()));
-    wrong.extend(served.map(|(secret, seen)| format!("{secret} was served after its erasure: {seen}")));
-    Ok(wrong.into_iter().map(|what| format!("erasure: {what}")).collect())
+    violations.extend(served.map(|(secret, seen)| format!("{secret} was served after its erasure: {seen}")));
+    Ok(violations.into_iter().map(|what| format!("erasure: {what}")).collect())
 }
 
 /// Describes the rows that still contain an erased text.

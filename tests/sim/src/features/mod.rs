@@ -56,7 +56,7 @@ pub(crate) async fn run(routers: Vec<String>, history: History, rng: StdRng) -> 
     let (author, reader) = (connect("author").await?, connect("reader").await?);
     let third = connect("third").await?;
     let others = [reader.person(), third.person()];
-    let opened = insist(&author, async |author| author.open_group_talk(&others).await).await.1?;
+    let opened = call_with_retry(&author, async |author| author.open_group_talk(&others).await).await.1?;
     let room = opened.room.filter(|_| opened.left_out.is_empty()).ok_or("the conversation lacks a member")?.id;
     history.with(|inner| inner.features.room = Some(room.clone()));
     let users = Users { author, reader, room, history };
@@ -81,7 +81,7 @@ async fn converse(users: &Users, mut rng: StdRng) -> turmoil::Result {
 }
 
 /// Repeats a request with one id until its outcome is known.
-async fn insist<T>(
+async fn call_with_retry<T>(
     client: &Client,
     call: impl AsyncFn(Client) -> Result<T, ClientError>,
 ) -> (RequestId, Result<T, ClientError>) {
@@ -109,7 +109,7 @@ impl Users {
         by: &Client,
         call: impl AsyncFn(Client) -> Result<Commit, ClientError>,
     ) -> Option<u64> {
-        let (id, outcome) = insist(by, call).await;
+        let (id, outcome) = call_with_retry(by, call).await;
         let commit = outcome.inspect_err(|error| self.surprise(format!("{kind:?} as {id}: {error}"))).ok()?;
         note(&format!("{kind:?} as {id} has seq {}", commit.seq));
         self.history.with(|inner| inner.features.acks.push((kind, id, commit.clone())));
@@ -130,7 +130,7 @@ impl Users {
     }
 
     async fn cancel(&self, seq: u64) {
-        match insist(&self.author, async |author| author.cancel_scheduled(&self.room, seq).await).await.1 {
+        match call_with_retry(&self.author, async |author| author.cancel_scheduled(&self.room, seq).await).await.1 {
             Ok(_) => self.history.with(|inner| inner.features.cancelled.push(seq)),
             // The message has already been sent.
             Err(error) if error.reason() == Some("NOT_SCHEDULED") => {}
@@ -142,12 +142,13 @@ impl Users {
     async fn confirm_and_follow(&self) -> Option<()> {
         let (room, due) = (&self.room, (SystemTime::now() + Duration::from_secs(3_000)).into());
         let root = self.send(Draft::new("please confirm")).await?;
-        let ask = async |author: Client| author.ask_acknowledgement(room, root, due).await;
-        self.change(Kind::AcknowledgementAsked, &self.author, ask).await?;
+        let request = async |author: Client| author.ask_acknowledgement(room, root, due).await;
+        self.change(Kind::AcknowledgementAsked, &self.author, request).await?;
         self.change(Kind::Acknowledged, &self.reader, async |reader| reader.acknowledge(room, root).await).await?;
-        let followed = insist(&self.reader, async |reader| reader.follow_thread(room, root, false).await).await.1;
+        let followed =
+            call_with_retry(&self.reader, async |reader| reader.follow_thread(room, root, false).await).await.1;
         let reply = self.send(Draft::new("a reply").in_reply_to(root)).await?;
-        match followed.and(insist(&self.reader, async |reader| reader.followed_threads(5, "").await).await.1) {
+        match followed.and(call_with_retry(&self.reader, async |reader| reader.followed_threads(5, "").await).await.1) {
             Ok(page) if page.incomplete => {}
             Ok(page) if page.threads.iter().any(|it| it.last.as_ref().is_some_and(|last| last.seq == reply)) => {}
             other => self.surprise(format!("the follower of {root} does not see reply {reply}: {other:?}")),
@@ -159,7 +160,7 @@ impl Users {
     async fn finish(&self) -> turmoil::Result {
         let (soon, has_leapt) = (SystemTime::now() + SOON, self.history.with(|inner| inner.leapt_us != 0));
         loop {
-            let mut page = insist(&self.author, async |author| author.scheduled(100, "").await).await.1?;
+            let mut page = call_with_retry(&self.author, async |author| author.scheduled(100, "").await).await.1?;
             page.messages.retain(|message| message.refusal.is_empty());
             if page.messages.is_empty() && !page.incomplete {
                 break;

@@ -5,7 +5,7 @@ use std::time::Duration;
 use hansard_client::{Client, v1::SetProfileRequest};
 use hansard_domain::{Kind, RoomId};
 
-use super::insist;
+use super::call_with_retry;
 use crate::{evidence::Evidence, history::History};
 
 const PAUSE: Duration = Duration::from_secs(3);
@@ -23,7 +23,7 @@ pub(super) async fn run(user: &Client, history: &History) -> turmoil::Result {
     for number in 0_u32.. {
         let is_last = history.with(|inner| inner.features.must_stop);
         let change = SetProfileRequest { title: Some(number.to_string()), ..SetProfileRequest::default() };
-        insist(user, async |user| user.set_profile(change.clone()).await).await.1?;
+        call_with_retry(user, async |user| user.set_profile(change.clone()).await).await.1?;
         history.with(|inner| inner.features.profile.titles.push(format!("Title: {number}")));
         if is_last {
             break;

@@ -13,7 +13,7 @@ pub(crate) fn check(features: &Features, evidence: &mut Evidence) -> Vec<String>
     };
     let made_by = |id: &str| room.entries.iter().filter(|entry| entry.is_made_by(id)).collect::<Vec<&Stored>>();
     let failover = room.entries.iter().find(|entry| entry.kind == Kind::RoomRestored).map(|entry| entry.seq);
-    let mut wrong = if failover.is_none() { features.surprises.clone() } else { Vec::new() };
+    let mut violations = if failover.is_none() { features.surprises.clone() } else { Vec::new() };
     for (kind, id, commit) in &features.acks {
         let may_be_lost = commit.provisional && failover.is_some();
         let found = made_by(&id.to_string());
@@ -24,7 +24,7 @@ pub(crate) fn check(features: &Features, evidence: &mut Evidence) -> Vec<String>
             _ => false,
         };
         if !is_right {
-            wrong.push(format!("{kind:?} {id} was acked with {commit:?}, and is stored as {found:?}"));
+            violations.push(format!("{kind:?} {id} was acked with {commit:?}, and is stored as {found:?}"));
         }
     }
     for seq in room.entries.iter().filter(|entry| entry.kind == Kind::Scheduled).map(|entry| entry.seq) {
@@ -39,9 +39,9 @@ pub(crate) fn check(features: &Features, evidence: &mut Evidence) -> Vec<String>
             _ => false,
         };
         if !is_right {
-            wrong.push(format!("scheduled message {seq} (cancelled: {is_cancelled}) was sent as {sent:?}"));
+            violations.push(format!("scheduled message {seq} (cancelled: {is_cancelled}) was sent as {sent:?}"));
         }
     }
-    wrong.extend(super::profile::check(&features.profile, evidence));
-    wrong.into_iter().map(|what| format!("features: {what}")).collect()
+    violations.extend(super::profile::check(&features.profile, evidence));
+    violations.into_iter().map(|what| format!("features: {what}")).collect()
 }

@@ -5,16 +5,16 @@ use super::{Evidence, History, shows};
 use crate::{evidence::Room, history::Seen};
 
 pub(super) fn check(history: &History, evidence: &Evidence) -> Vec<String> {
-    let mut wrong = Vec::new();
+    let mut violations = Vec::new();
     for (client, person) in &history.people {
         for (room, held) in &evidence.rooms {
             let seen = history.seen.get(&(*client, room.clone())).map(Vec::as_slice).unwrap_or_default();
             if let Err(what) = run(seen.iter().map(|(_, seen)| seen), held, person) {
-                wrong.push(format!("client{client} in {room}: {what}"));
+                violations.push(format!("client{client} in {room}: {what}"));
             }
         }
     }
-    wrong
+    violations
 }
 
 fn run<'a>(seen: impl Iterator<Item = &'a Seen>, room: &Room, person: &str) -> Result<(), String> {

@@ -34,7 +34,7 @@ use hansard_domain::Kind;
 
 use crate::{
     evidence::{Evidence, Stored},
-    history::{Deed, Done, Inner as History, Shown},
+    history::{Inner as History, Op, Operation, Shown},
 };
 
 /// Checks the clients' histories against the nodes' data.
@@ -77,17 +77,17 @@ pub(crate) fn check_some(history: &History, evidence: &Evidence, is_chosen: impl
 }
 
 /// Whether an entry is the effect of an operation.
-fn is_effect(done: &Done, entry: &Stored, history: &History) -> bool {
+fn is_effect(done: &Operation, entry: &Stored, history: &History) -> bool {
     let person = |client: &usize| history.people.get(client);
-    let (kind, about) = match &done.deed {
-        Deed::Send => (Kind::Message, (None, None)),
-        Deed::Reply(target) => (Kind::Reply, (Some(*target), None)),
-        Deed::Edit(target) => (Kind::Edit, (Some(*target), None)),
-        Deed::Redact(target) => (Kind::Redaction, (Some(*target), None)),
-        Deed::Join => (Kind::Joined, (None, None)),
-        Deed::Leave => (Kind::Left, (None, None)),
-        Deed::Invite(guest) => (Kind::Invited, (None, person(guest))),
-        Deed::Remove(guest) => (Kind::Removed, (None, person(guest))),
+    let (kind, about) = match &done.op {
+        Op::Send => (Kind::Message, (None, None)),
+        Op::Reply(target) => (Kind::Reply, (Some(*target), None)),
+        Op::Edit(target) => (Kind::Edit, (Some(*target), None)),
+        Op::Redact(target) => (Kind::Redaction, (Some(*target), None)),
+        Op::Join => (Kind::Joined, (None, None)),
+        Op::Leave => (Kind::Left, (None, None)),
+        Op::Invite(guest) => (Kind::Invited, (None, person(guest))),
+        Op::Remove(guest) => (Kind::Removed, (None, person(guest))),
     };
     (entry.kind, (entry.target, entry.person.as_ref())) == (kind, about)
         && entry.text == done.text

@@ -9,21 +9,21 @@ use crate::{
 };
 
 pub(super) fn check(history: &History, evidence: &Evidence) -> Vec<String> {
-    let mut wrong = Vec::new();
+    let mut violations = Vec::new();
     for page in &history.pages {
         let Some(room) = evidence.rooms.get(&page.room) else { continue };
-        if let Err(what) = whole(page, room) {
-            wrong.push(format!("client{} read {:?} of {}: {what}", page.client, page.span, page.room));
+        if let Err(what) = check_page(page, room) {
+            violations.push(format!("client{} read {:?} of {}: {what}", page.client, page.span, page.room));
         }
         if let Some(missed) = missed(page, history).filter(|_| stays(page.client)) {
             let what = format!("saw {} as newest of {}, where {missed} was acked before", page.head, page.room);
-            wrong.push(format!("client{} asked at {:?} and {what}", page.client, page.begun));
+            violations.push(format!("client{} asked at {:?} and {what}", page.client, page.begun));
         }
     }
-    wrong
+    violations
 }
 
-fn whole(page: &Paged, room: &Room) -> Result<(), String> {
+fn check_page(page: &Paged, room: &Room) -> Result<(), String> {
     let mut next = page.span.map_or(0, |(from, _)| from);
     for item in &page.items {
         if item.span().0 != next {

@@ -5,7 +5,7 @@ use super::{Evidence, History};
 use crate::history::Outcome;
 
 pub(super) fn check(history: &History, _: &Evidence) -> Vec<String> {
-    let mut wrong = Vec::new();
+    let mut violations = Vec::new();
     for done in &history.done {
         let (Some(first), Some((_, outcome))) = (done.reuses.map(|at| &history.done[at]), &done.ended) else {
             continue;
@@ -16,8 +16,8 @@ pub(super) fn check(history: &History, _: &Evidence) -> Vec<String> {
             Outcome::Unknown => true,
         };
         if !fits {
-            wrong.push(format!("{done:?} has the id of {first:?}"));
+            violations.push(format!("{done:?} has the id of {first:?}"));
         }
     }
-    wrong
+    violations
 }

@@ -7,7 +7,7 @@ use hansard_domain::{Interval, Kind, ShardId, level::NEWEST};
 use super::{ALL, check};
 use crate::{
     evidence::{Evidence, Head, Record, Replica, Stored},
-    history::{Deed, Done, Inner as History, Outcome, Paged, Seen, Shown},
+    history::{Inner as History, Op, Operation, Outcome, Paged, Seen, Shown},
     layout::ROOMS,
     os::EPOCH_S,
 };
@@ -22,10 +22,10 @@ fn at(seconds: u64) -> Duration {
     Duration::from_secs(seconds)
 }
 
-fn done(client: usize, deed: Deed, text: &str, begun: u64, outcome: Outcome) -> Done {
+fn done(client: usize, op: Op, text: &str, begun: u64, outcome: Outcome) -> Operation {
     let ended = Some((at(begun + 1), outcome));
     let (request, room, text) = (format!("of {begun}"), ROOM.to_owned(), text.to_owned());
-    Done { client, request, room, deed, text, reuses: None, begun: at(begun), ended }
+    Operation { client, request, room, op, text, reuses: None, begun: at(begun), ended }
 }
 
 fn stored(seq: u64, kind: Kind, actor: &str, text: &str, begun: u64) -> Stored {
@@ -61,11 +61,11 @@ fn world() -> (History, Evidence) {
     let history = History {
         people: [(ANN, "ann".to_owned()), (BEN, "ben".to_owned())].into(),
         done: vec![
-            done(BEN, Deed::Join, "", 2, Outcome::Acked(2)),
-            done(ANN, Deed::Send, "one", 4, Outcome::Acked(3)),
-            done(ANN, Deed::Send, "two", 6, Outcome::Acked(4)),
-            done(ANN, Deed::Send, "three", 8, Outcome::Unknown),
-            done(BEN, Deed::Leave, "", 10, Outcome::Acked(5)),
+            done(BEN, Op::Join, "", 2, Outcome::Acked(2)),
+            done(ANN, Op::Send, "one", 4, Outcome::Acked(3)),
+            done(ANN, Op::Send, "two", 6, Outcome::Acked(4)),
+            done(ANN, Op::Send, "three", 8, Outcome::Unknown),
+            done(BEN, Op::Leave, "", 10, Outcome::Acked(5)),
         ],
         pages: vec![Paged { client: ANN, room: ROOM.to_owned(), begun: at(14), span: Some((1, 5)), head: 5, items }],
         seen: [ANN, BEN].map(|client| ((client, ROOM.to_owned()), seen.clone())).into(),
@@ -73,8 +73,8 @@ fn world() -> (History, Evidence) {
     };
     let mut evidence = Evidence::default();
     let room = evidence.rooms.entry(ROOM.to_owned()).or_default();
-    room.sight.insert("ann".to_owned(), vec![Interval { from: 1, to: None }]);
-    room.sight.insert("ben".to_owned(), vec![Interval { from: 1, to: Some(5) }]);
+    room.visible.insert("ann".to_owned(), vec![Interval { from: 1, to: None }]);
+    room.visible.insert("ben".to_owned(), vec![Interval { from: 1, to: Some(5) }]);
     room.entries = entries;
     let head = Head { size: 5, root: [7; 32], applied: (1, 9), voters: vec![[1, 2, 3].into()] };
     evidence.replicas.insert(SHARD, (0..3).map(|node| Replica { node, head: head.clone(), rows: 1 }).collect());
@@ -104,8 +104,8 @@ const DAMAGES: [(&str, Damage); 20] = [
         (entries[2].seq, entries[3].seq) = (4, 3);
     }),
     ("request_reuse", |history, _| {
-        let again = done(ANN, Deed::Send, "another", 12, Outcome::Acked(3));
-        history.done.push(Done { reuses: Some(1), ..again });
+        let again = done(ANN, Op::Send, "another", 12, Outcome::Acked(3));
+        history.done.push(Operation { reuses: Some(1), ..again });
     }),
     ("refusals", |history, _| history.done[3].ended = Some((at(9), Outcome::Refused("NOT_MEMBER".to_owned())))),
     ("followers", |history, _| drop(history.seen.get_mut(&(ANN, ROOM.to_owned())).unwrap().remove(2))),
@@ -114,7 +114,7 @@ const DAMAGES: [(&str, Damage); 20] = [
         history.seen.get_mut(&(BEN, ROOM.to_owned())).unwrap().push((at(13), Seen::Event(late)));
     }),
     ("pages", |history, _| drop(history.pages[0].items.remove(2))),
-    ("redacted_hidden", |history, _| history.done.push(done(ANN, Deed::Redact(3), "", 12, Outcome::Acked(6)))),
+    ("redacted_hidden", |history, _| history.done.push(done(ANN, Op::Redact(3), "", 12, Outcome::Acked(6)))),
     ("threads_counted", |_, evidence| {
         evidence.rooms.get_mut(ROOM).unwrap().replies.insert(("ann".to_owned(), 3), 1);
     }),

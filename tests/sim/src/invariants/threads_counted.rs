@@ -5,15 +5,16 @@ use hansard_domain::Kind;
 use super::{Evidence, History};
 
 pub(super) fn check(_: &History, evidence: &Evidence) -> Vec<String> {
-    let mut wrong = Vec::new();
+    let mut violations = Vec::new();
     for (id, room) in &evidence.rooms {
-        for ((person, root), told) in &room.replies {
+        for ((person, root), reported) in &room.replies {
             let replies = room.entries.iter().filter(|entry| entry.kind == Kind::Reply && entry.target == Some(*root));
             let seen = replies.filter(|entry| !entry.redacted && room.sees(person, entry.seq)).count() as u64;
-            if *told != seen {
-                wrong.push(format!("{person} gets a count of {told} replies to {root} in {id}, and sees {seen}"));
+            if *reported != seen {
+                violations
+                    .push(format!("{person} gets a count of {reported} replies to {root} in {id}, and sees {seen}"));
             }
         }
     }
-    wrong
+    violations
 }

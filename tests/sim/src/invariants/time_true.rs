@@ -7,7 +7,7 @@ use crate::os::EPOCH_S;
 const NEAR_US: i64 = 120_000_000;
 
 pub(super) fn check(history: &History, evidence: &Evidence) -> Vec<String> {
-    let mut wrong = Vec::new();
+    let mut violations = Vec::new();
     for done in history.done.iter().filter(|done| done.reuses.is_none()) {
         let Some((ended, seq)) = done.ended.as_ref().map(|(ended, _)| *ended).zip(done.acked()) else { continue };
         let Some(entry) = evidence.entry(&done.room, seq) else { continue };
@@ -15,8 +15,8 @@ pub(super) fn check(history: &History, evidence: &Evidence) -> Vec<String> {
         let (begun, ended) = (done.begun.as_micros() as i64, ended.as_micros() as i64);
         let is_near = |at: i64| (begun - NEAR_US..=ended + NEAR_US).contains(&at);
         if !is_near(at) && !is_near(at - history.leapt_us) {
-            wrong.push(format!("{done:?} is dated {at} us after the begin of the simulation"));
+            violations.push(format!("{done:?} is dated {at} us after the begin of the simulation"));
         }
     }
-    wrong
+    violations
 }

@@ -4,17 +4,17 @@ use super::{Evidence, History, is_effect};
 use crate::history::Outcome;
 
 pub(super) fn check(history: &History, evidence: &Evidence) -> Vec<String> {
-    let mut wrong = Vec::new();
+    let mut violations = Vec::new();
     for done in history.done.iter().filter(|done| done.reuses.is_none() && done.acked().is_none()) {
-        let most = match &done.ended {
+        let max_effects = match &done.ended {
             Some((_, Outcome::Refused(_))) => 0,
             _ => 1,
         };
-        let found = evidence.places(&done.request);
+        let found = evidence.entries_of_request(&done.request);
         let fits = found.iter().all(|(room, entry)| *room == done.room && is_effect(done, entry, history));
-        if found.len() > most || !fits {
-            wrong.push(format!("{done:?} is in the record: {found:?}"));
+        if found.len() > max_effects || !fits {
+            violations.push(format!("{done:?} is in the record: {found:?}"));
         }
     }
-    wrong
+    violations
 }

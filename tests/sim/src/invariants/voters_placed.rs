@@ -4,16 +4,16 @@
 use super::{Evidence, History};
 
 pub(super) fn check(_: &History, evidence: &Evidence) -> Vec<String> {
-    let mut wrong = Vec::new();
+    let mut violations = Vec::new();
     for (shard, replicas) in &evidence.replicas {
         for replica in replicas {
             let (node, named, counted) = (replica.node, &evidence.voters[shard], &replica.head.voters);
             if counted != std::slice::from_ref(named) {
-                wrong.push(format!(
+                violations.push(format!(
                     "shard {shard}: node{node} counts the votes of {counted:?}, placement names {named:?}"
                 ));
             }
         }
     }
-    wrong
+    violations
 }

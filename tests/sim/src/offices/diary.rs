@@ -16,7 +16,7 @@ use crate::history::now;
 
 /// The rooms that exist from the start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Place {
+pub(super) enum RoomKind {
     /// Its home is the office that gets isolated.
     Office,
     /// A private room whose home is Boston.
@@ -28,7 +28,7 @@ pub(super) enum Place {
 }
 
 /// The rooms in which all users write, indexed by their owner.
-pub(super) const TALKS: [Place; 3] = [Place::Office, Place::Boston, Place::Spread];
+pub(super) const MAIN_ROOMS: [RoomKind; 3] = [RoomKind::Office, RoomKind::Boston, RoomKind::Spread];
 
 /// A request to create a room, and its responses.
 #[derive(Clone, Debug)]
@@ -46,21 +46,21 @@ pub(super) struct Creation {
 pub(super) struct Notes {
     /// The office's shard, once replica placement has settled.
     pub(super) shard: Option<ShardId>,
-    pub(super) rooms: BTreeMap<Place, String>,
+    pub(super) rooms: BTreeMap<RoomKind, String>,
     /// The number of users and operators that are ready for the partition.
     pub(super) ready: usize,
     /// When the partition began.
-    pub(super) cut_from: Option<Duration>,
+    pub(super) partition_start: Option<Duration>,
     /// When the partition ended, by a repair or by the office's destruction.
-    pub(super) cut_to: Option<Duration>,
+    pub(super) partition_end: Option<Duration>,
     /// When a replica in the office first recorded the isolation.
-    pub(super) alone_at: Option<Duration>,
+    pub(super) isolated_at: Option<Duration>,
     /// When a replica of `meta` first had the legal hold.
     pub(super) held_at: Option<Duration>,
     /// When each user's revocation was acked.
     pub(super) revoked: BTreeMap<usize, Duration>,
     /// Whether the forced failover is complete.
-    pub(super) is_rescued: bool,
+    pub(super) is_failed_over: bool,
     /// The last time at which no off-site replica of the office's shard had three voters after a failover.
     pub(super) few_voters_at: Duration,
     /// Whether an off-site replica has had three voters.
@@ -71,7 +71,7 @@ pub(super) struct Notes {
     /// The branches that members entered.
     pub(super) branches: BTreeSet<String>,
     /// The rooms that the stranger could read or enter.
-    pub(super) glimpses: BTreeSet<String>,
+    pub(super) stranger_accesses: BTreeSet<String>,
     /// The requests whose ack was provisional.
     pub(super) provisional: BTreeSet<String>,
     /// The number of those requests that a device still keeps.
@@ -109,14 +109,14 @@ impl Diary {
     }
 
     /// Waits until a room exists, and returns its id.
-    pub(super) async fn room(&self, place: Place) -> String {
+    pub(super) async fn room(&self, place: RoomKind) -> String {
         self.wait(|notes| notes.rooms.get(&place).cloned()).await
     }
 
     /// Waits until `time` after the partition began, and returns whether it still lasts.
-    pub(super) async fn after_cut_began(&self, time: Duration) -> bool {
-        let from = self.wait(|notes| notes.cut_from).await;
+    pub(super) async fn sleep_into_partition(&self, time: Duration) -> bool {
+        let from = self.wait(|notes| notes.partition_start).await;
         sleep((from + time).saturating_sub(now())).await;
-        self.with(|notes| notes.cut_to.is_none())
+        self.with(|notes| notes.partition_end.is_none())
     }
 }

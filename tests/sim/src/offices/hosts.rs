@@ -54,13 +54,13 @@ pub(super) fn all(story: Story) -> Vec<(String, usize)> {
 }
 
 /// Sets the latencies between the sites.
-pub(super) fn spread(sim: &Sim<'_>, story: Story) {
+pub(super) fn set_latencies(sim: &Sim<'_>, story: Story) {
     let hosts = all(story);
     for (at, (a, here)) in hosts.iter().enumerate() {
         for (b, there) in hosts[..at].iter().filter(|(_, there)| there != here) {
-            let way = Duration::from_millis(DISTANCES[*here][*there]);
-            sim.set_link_latency(a.as_str(), b.as_str(), way);
-            sim.set_link_max_message_latency(a.as_str(), b.as_str(), way + way / 10);
+            let latency = Duration::from_millis(DISTANCES[*here][*there]);
+            sim.set_link_latency(a.as_str(), b.as_str(), latency);
+            sim.set_link_max_message_latency(a.as_str(), b.as_str(), latency + latency / 10);
         }
     }
 }
@@ -72,7 +72,8 @@ pub(super) async fn connect(
     diary: &Diary,
     rng: &mut StdRng,
 ) -> Result<Client, ClientError> {
-    let router = if diary.with(|diary| diary.cut_to.is_some()) { rng.random_range(0..SITES.len()) } else { site };
+    let router =
+        if diary.with(|diary| diary.partition_end.is_some()) { rng.random_range(0..SITES.len()) } else { site };
     let (connect_deadline, deadline) = (Duration::from_secs(3), Duration::from_secs(4));
     let config = Config::new([router_url(router)], token);
     Client::connect(Config { connector: Some(connector()), connect_deadline, deadline, ..config }).await

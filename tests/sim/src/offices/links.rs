@@ -32,9 +32,9 @@ impl Play<'_> {
 
     fn flap(&mut self) -> Result<()> {
         let (all, up_at) = (hosts::all(self.story), self.run.sim.elapsed() + FLAP);
-        self.set_line(&all, false);
+        self.set_wan_link(&all, false);
         self.watch_until(up_at)?;
-        self.set_line(&all, true);
+        self.set_wan_link(&all, true);
         self.diary.with(|notes| notes.connected.push(up_at + RECONNECT..up_at + FLAP));
         self.watch_until(up_at + FLAP)
     }

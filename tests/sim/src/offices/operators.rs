@@ -7,12 +7,12 @@ use hansard_client::{
     Client, ClientError,
     v1::{HomeForm, Office, retention::Of},
 };
-use hansard_node::rebuild::{LostChange, OfficeRecovery, Remains};
+use hansard_node::rebuild::{LostChange, OfficeRecovery, SurvivingData};
 use rand::rngs::StdRng;
 use tokio::time::sleep;
 
 use super::{
-    diary::{Diary, Place},
+    diary::{Diary, RoomKind},
     hosts::{self, BOSTON, OFFICE, REVOKED_IN_OFFICE, REVOKED_OUTSIDE, connect},
     story::{Ending, LEASE, SILENCE, Story, Survivors},
 };
@@ -20,7 +20,7 @@ use crate::{
     history::{History, now},
     layout::{SITES, node_address},
     net::TurmoilTransport,
-    operator::{hold, keep},
+    operator::{hold, set_retention},
     tokens::token,
     trace::note,
 };
@@ -40,7 +40,7 @@ async fn sign_in(name: &str, site: usize, diary: &Diary, rng: &mut StdRng) -> Cl
 }
 
 /// Retries an action until it succeeds or `is_late` returns `true`. Returns whether it succeeded.
-async fn insist(what: &str, is_late: impl Fn() -> bool, once: impl AsyncFn() -> Result<(), ClientError>) -> bool {
+async fn retry(what: &str, is_late: impl Fn() -> bool, once: impl AsyncFn() -> Result<(), ClientError>) -> bool {
     while !is_late() {
         let Err(error) = once().await else {
             note(&format!("OPERATOR {what}"));
@@ -60,26 +60,27 @@ pub(super) async fn outside(story: Story, history: History, diary: Diary) -> tur
     for site in [OFFICE, BOSTON] {
         let form = if site == OFFICE && story.is_inside { HomeForm::Inside } else { HomeForm::Near };
         let strict = (site == OFFICE && story.is_strict).then_some(true);
-        let (site, alone) = (SITES[site].to_owned(), LEASE.try_into().ok());
-        let office = Office { site, shards: 1, form: form.into(), alone, ..Default::default() };
+        let (site, lease) = (SITES[site].to_owned(), LEASE.try_into().ok());
+        let office = Office { site, shards: 1, form: form.into(), alone: lease, ..Default::default() };
         let set = async || {
-            let act = first.set_office_with(office.clone(), strict).await?.act.expect("configuring an office needs approval");
-            second.confirm_act(&act.id).await.map(drop)
+            let approval =
+                first.set_office_with(office.clone(), strict).await?.act.expect("configuring an office needs approval");
+            second.confirm_act(&approval.id).await.map(drop)
         };
-        insist("set an office", || false, set).await;
+        retry("set an office", || false, set).await;
     }
-    let brief = diary.room(Place::Brief).await;
-    while !keep(&first, Of::Room(brief.clone()), BRIEF, &mut rng).await? {}
+    let brief = diary.room(RoomKind::Brief).await;
+    while !set_retention(&first, Of::Room(brief.clone()), BRIEF, &mut rng).await? {}
     diary.with(|notes| notes.ready += 1);
     let holding = async {
         // Wait until the office has noticed that `meta` is unreachable. Until then it may erase expired messages.
-        diary.after_cut_began(SILENCE - Duration::from_secs(1)).await;
+        diary.sleep_into_partition(SILENCE - Duration::from_secs(1)).await;
         while diary.with(|notes| notes.held_at.is_none() && !notes.is_over) && !hold(&first, &brief).await {
             sleep(PAUSE).await;
         }
     };
     let revoking = revoke(&first, REVOKED_OUTSIDE, &history, &diary);
-    tokio::join!(holding, revoking, rescue(story, [&first, &second], &diary));
+    tokio::join!(holding, revoking, force_failover(story, [&first, &second], &diary));
     Ok(())
 }
 
@@ -94,24 +95,24 @@ pub(super) async fn in_office(story: Story, history: History, diary: Diary) -> t
 
 /// Suspends a user while the office is isolated.
 async fn revoke(operator: &Client, index: usize, history: &History, diary: &Diary) {
-    diary.after_cut_began(SILENCE + Duration::from_secs(1)).await;
+    diary.sleep_into_partition(SILENCE + Duration::from_secs(1)).await;
     let person = history.with(|inner| inner.people[&index].clone());
-    let is_late = || diary.with(|notes| notes.cut_to.is_some());
-    let cut = async || operator.cut_person(&person, "the laptop was stolen").await.map(drop);
-    if insist(&format!("suspend person{index}"), is_late, cut).await {
+    let is_late = || diary.with(|notes| notes.partition_end.is_some());
+    let suspend = async || operator.cut_person(&person, "the laptop was stolen").await.map(drop);
+    if retry(&format!("suspend person{index}"), is_late, suspend).await {
         diary.with(|notes| notes.revoked.insert(index, now()));
     }
 }
 
-async fn rescue(story: Story, [first, second]: [&Client; 2], diary: &Diary) {
+async fn force_failover(story: Story, [first, second]: [&Client; 2], diary: &Diary) {
     match story.ending {
         Ending::Rejoin => return,
-        Ending::Fire => diary.wait(|notes| notes.cut_to).await,
-        Ending::Rescue => diary.wait(|notes| notes.cut_from).await,
+        Ending::Fire => diary.wait(|notes| notes.partition_end).await,
+        Ending::LiveFailover => diary.wait(|notes| notes.partition_start).await,
     };
     let agree = async || {
-        let act = first.ask_to_rescue(SITES[OFFICE], story.ending == Ending::Fire).await?;
-        second.confirm_act(&act.id).await.map(drop)
+        let approval = first.ask_to_rescue(SITES[OFFICE], story.ending == Ending::Fire).await?;
+        second.confirm_act(&approval.id).await.map(drop)
     };
     let is_begun = async || first.cluster_status().await.is_ok_and(|status| !status.rescues.is_empty());
     while let Err(error) = agree().await {
@@ -130,13 +131,14 @@ async fn rescue(story: Story, [first, second]: [&Client; 2], diary: &Diary) {
     if story.survivors != Survivors::Devices {
         recover_from_disks(story, diary).await;
     }
-    diary.with(|notes| notes.is_rescued = true);
+    diary.with(|notes| notes.is_failed_over = true);
 }
 
 /// Does what `hansard recover-office` does, twice. The second run must find nothing left to replay.
 async fn recover_from_disks(story: Story, diary: &Diary) {
-    diary.wait(|notes| notes.cut_to).await;
-    let remains = Remains::of(diary.with(|notes| std::mem::take(&mut notes.disks))).expect("the disks can be read");
+    diary.wait(|notes| notes.partition_end).await;
+    let remains =
+        SurvivingData::of(diary.with(|notes| std::mem::take(&mut notes.disks))).expect("the disks can be read");
     let nodes = hosts::nodes(story, false).into_iter().map(node_address).collect();
     let mut recovery = OfficeRecovery::new(Arc::new(TurmoilTransport), None, nodes);
     for is_first in [true, false] {

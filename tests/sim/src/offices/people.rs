@@ -18,19 +18,19 @@ use rand::{Rng, rngs::StdRng};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{
-    diary::{Creation, Diary, Place, TALKS},
+    diary::{Creation, Diary, MAIN_ROOMS, RoomKind},
     hosts::{BOSTON, DENVER, OFFICE, OWNERS, PATIENT, PEOPLE, REVOKED_IN_OFFICE, REVOKED_OUTSIDE, STRANGER, connect},
     story::{Ending, Story, Survivors},
 };
 use crate::{
     features,
-    history::{Deed, Done, History, Outcome, Seen, now},
+    history::{History, Op, Operation, Outcome, Seen, now},
     layout::router_url,
     tokens::token,
     trace::note,
     workload::{
-        deeds::{attempt, finish},
         judge,
+        ops::{attempt, finish},
     },
 };
 
@@ -59,29 +59,30 @@ pub(super) async fn run(index: usize, story: Story, history: History, diary: Dia
     session("enter").enter().await?;
     diary.with(|notes| notes.ready += 1);
     if index == STRANGER {
-        return session("pry").pry().await;
+        return session("pry").intrude().await;
     }
-    let mut doings: Vec<LocalBoxFuture<'_, turmoil::Result>> = Vec::new();
+    let mut activities: Vec<LocalBoxFuture<'_, turmoil::Result>> = Vec::new();
     let is_revoked = [REVOKED_IN_OFFICE, REVOKED_OUTSIDE].contains(&index);
-    let places = if is_revoked { &TALKS[..1] } else { &TALKS[..] };
-    for place in places.iter().copied().chain((index == 0).then_some(Place::Brief)) {
+    let places = if is_revoked { &MAIN_ROOMS[..1] } else { &MAIN_ROOMS[..] };
+    for place in places.iter().copied().chain((index == 0).then_some(RoomKind::Brief)) {
         let room = diary.room(place).await;
-        if index < OWNERS && place != Place::Brief {
-            doings.push(session(&format!("follow {room}")).follow(room.clone()).boxed_local());
+        if index < OWNERS && place != RoomKind::Brief {
+            activities.push(session(&format!("follow {room}")).follow(room.clone()).boxed_local());
         }
-        doings.push(session(&room).talk(room).boxed_local());
+        activities.push(session(&room).chat(room).boxed_local());
     }
     if !is_revoked && PEOPLE[index] != DENVER {
-        let origin = diary.room(if PEOPLE[index] == OFFICE { Place::Boston } else { Place::Office }).await;
-        doings.push(session("branch").branch(origin).boxed_local());
-        doings.push(session("create").create().boxed_local());
+        let origin = diary.room(if PEOPLE[index] == OFFICE { RoomKind::Boston } else { RoomKind::Office }).await;
+        activities.push(session("branch").branch(origin).boxed_local());
+        activities.push(session("create").create().boxed_local());
     }
     if index == 0 {
-        doings.push(features::run(vec![router_url(OFFICE)], history.clone(), plan.rng("features", 0)).boxed_local());
-        doings.push(session("kept direct").open_direct(STRANGER).boxed_local());
-        doings.push(session("lost direct").open_direct(PATIENT).boxed_local());
+        activities
+            .push(features::run(vec![router_url(OFFICE)], history.clone(), plan.rng("features", 0)).boxed_local());
+        activities.push(session("kept direct").open_direct(STRANGER).boxed_local());
+        activities.push(session("lost direct").open_direct(PATIENT).boxed_local());
     }
-    try_join_all(doings).await.map(drop)
+    try_join_all(activities).await.map(drop)
 }
 
 impl Session {
@@ -97,8 +98,8 @@ impl Session {
 
     /// Sleeps for a random time, and returns whether to continue. Occasionally drops the session, so that the user
     /// signs in again.
-    async fn pause(&mut self, most_ms: u64) -> bool {
-        sleep(Duration::from_millis(self.rng.random_range(most_ms / 8..most_ms))).await;
+    async fn pause(&mut self, max_ms: u64) -> bool {
+        sleep(Duration::from_millis(self.rng.random_range(max_ms / 8..max_ms))).await;
         if self.rng.random_ratio(1, 20) {
             self.client = None;
         }
@@ -113,27 +114,27 @@ impl Session {
             }
         };
         self.history.with(|inner| inner.people.insert(self.index, client.person()));
-        let own = TALKS.get(self.index).copied().into_iter().chain((self.index == 0).then_some(Place::Brief));
+        let own = MAIN_ROOMS.get(self.index).copied().into_iter().chain((self.index == 0).then_some(RoomKind::Brief));
         for place in own {
-            let visibility = if place == Place::Boston { Visibility::Private } else { Visibility::Public };
+            let visibility = if place == RoomKind::Boston { Visibility::Private } else { Visibility::Public };
             let room = client.create_room(&format!("{place:?}"), "", visibility).await?;
             note(&format!("created {place:?} as {}, at home in {:?}", room.id, room.home));
             self.diary.with(|notes| notes.rooms.insert(place, room.id));
         }
         if PEOPLE[self.index] == BOSTON {
-            let room = self.diary.room(Place::Boston).await;
+            let room = self.diary.room(RoomKind::Boston).await;
             for guest in (0..=PATIENT).filter(|guest| *guest != self.index) {
                 let person = self.diary.wait(|_| self.history.with(|inner| inner.people.get(&guest).cloned())).await;
                 client.invite(&room, &person, Role::Member).await?;
             }
         }
-        for (owner, place) in TALKS.into_iter().enumerate() {
-            if ![owner, STRANGER].contains(&self.index) && place != Place::Boston {
+        for (owner, place) in MAIN_ROOMS.into_iter().enumerate() {
+            if ![owner, STRANGER].contains(&self.index) && place != RoomKind::Boston {
                 client.join(&self.diary.room(place).await).await?;
             }
         }
         if self.index <= PATIENT {
-            let room = self.diary.room(Place::Boston).await;
+            let room = self.diary.room(RoomKind::Boston).await;
             // The invitation may not have arrived yet.
             while client.history(&room, 0, 0, 1).await.is_err() {
                 let _ = client.join(&room).await;
@@ -143,12 +144,12 @@ impl Session {
     }
 
     /// Sends messages, which the SDK retries itself, and edits, which are plain calls.
-    async fn talk(mut self, room: String) -> turmoil::Result {
+    async fn chat(mut self, room: String) -> turmoil::Result {
         let mut last = None;
         while self.pause(900).await {
-            let deed = last.filter(|_| self.rng.random_ratio(1, 3)).map_or(Deed::Send, Deed::Edit);
-            let outcome = self.act(&room, deed).await;
-            if let (Deed::Send, Some(Outcome::Acked(seq))) = (deed, outcome) {
+            let op = last.filter(|_| self.rng.random_ratio(1, 3)).map_or(Op::Send, Op::Edit);
+            let outcome = self.perform(&room, op).await;
+            if let (Op::Send, Some(Outcome::Acked(seq))) = (op, outcome) {
                 last = Some(seq);
             }
         }
@@ -156,19 +157,18 @@ impl Session {
     }
 
     /// Performs an operation with one request id, in attempts so short that some end before their response arrives.
-    async fn act(&mut self, room: &str, deed: Deed) -> Option<Outcome> {
+    async fn perform(&mut self, room: &str, op: Op) -> Option<Outcome> {
         let mut client = self.client().await?;
         let id = RequestId::fresh();
         let (request, text) = (id.to_string(), format!("said as {id}"));
-        note(&format!("{deed:?} in {room} as {id}"));
+        note(&format!("{op:?} in {room} as {id}"));
         let (room, begun) = (room.to_owned(), now());
-        let done = Done { client: self.index, request, room, deed, text, reuses: None, begun, ended: None };
+        let done = Operation { client: self.index, request, room, op, text, reuses: None, begun, ended: None };
         let at = self.history.begin(done.clone());
         let mut outcome = Outcome::Unknown;
         for _ in 0..if self.index == PATIENT { usize::MAX } else { TRIES } {
             let until = Instant::now() + Duration::from_millis(self.rng.random_range(100..900));
-            if let Ok(Some(known)) =
-                judge(attempt(&client, &done.room, deed, &done.text, id, &self.history, until).await)
+            if let Ok(Some(known)) = judge(attempt(&client, &done.room, op, &done.text, id, &self.history, until).await)
             {
                 outcome = known;
                 break;
@@ -198,7 +198,7 @@ impl Session {
         tokio::task::spawn_local(async move {
             tokio::select! {
                 biased;
-                _ = diary.wait(|notes| notes.cut_to), if is_lost => device.close(),
+                _ = diary.wait(|notes| notes.partition_end), if is_lost => device.close(),
                 _ = device.settled() => {}
             }
             diary.with(|notes| notes.unsettled -= 1);
@@ -212,8 +212,8 @@ impl Session {
             let mut creation = Creation { request: id.to_string(), begun: now(), rooms: Vec::new(), is_refused: false };
             for _ in 0..TRIES {
                 let Some(client) = self.client().await else { continue };
-                let patience = Duration::from_millis(self.rng.random_range(20..1_500));
-                match timeout(patience, client.with_request_id(id).create_room("new", "", Visibility::Private)).await {
+                let wait = Duration::from_millis(self.rng.random_range(20..1_500));
+                match timeout(wait, client.with_request_id(id).create_room("new", "", Visibility::Private)).await {
                     Ok(Ok(room)) => creation.rooms.push((now(), room.id)),
                     Ok(Err(ClientError::Refused(_))) => {
                         creation.is_refused = creation.rooms.is_empty();
@@ -233,7 +233,7 @@ impl Session {
     async fn open_direct(mut self, peer: usize) -> turmoil::Result {
         let person = self.diary.wait(|_| self.history.with(|inner| inner.people.get(&peer).cloned())).await;
         if peer != STRANGER {
-            self.diary.wait(|notes| notes.cut_from).await;
+            self.diary.wait(|notes| notes.partition_start).await;
         }
         while self.pause(2_000).await {
             let Some(client) = self.client().await else { continue };
@@ -247,13 +247,13 @@ impl Session {
 
     /// Once a room is unreachable, continues the conversation in its branch.
     async fn branch(mut self, origin: String) -> turmoil::Result {
-        while self.diary.after_cut_began(Duration::ZERO).await && self.pause(900).await {
+        while self.diary.sleep_into_partition(Duration::ZERO).await && self.pause(900).await {
             let Some(client) = self.client().await else { continue };
             match enter_branch(&client, &origin, "").await {
                 Ok(branch) => {
                     note(&format!("continues in {branch}, a branch of {origin}"));
                     self.diary.with(|notes| notes.branches.insert(branch.clone()));
-                    return self.talk(branch).await;
+                    return self.chat(branch).await;
                 }
                 Err(error) => note(&format!("no branch of {origin}: {error}")),
             }
@@ -262,8 +262,8 @@ impl Session {
     }
 
     /// Tries every way into the private room and its branches.
-    async fn pry(mut self) -> turmoil::Result {
-        let private = self.diary.room(Place::Boston).await;
+    async fn intrude(mut self) -> turmoil::Result {
+        let private = self.diary.room(RoomKind::Boston).await;
         while self.pause(1_500).await {
             let Some(client) = self.client().await else { continue };
             let branches = self.diary.with(|notes| notes.branches.clone());
@@ -277,7 +277,7 @@ impl Session {
                     _ => read_as_of(&client, &room).await.is_ok(),
                 };
                 if is_in {
-                    self.diary.with(|notes| notes.glimpses.insert(format!("{way} {room}")));
+                    self.diary.with(|notes| notes.stranger_accesses.insert(format!("{way} {room}")));
                 }
             });
             futures_util::future::join_all(tries).await;

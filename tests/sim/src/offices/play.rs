@@ -14,10 +14,10 @@ use hansard_storage::Store;
 use rand::{Rng, rngs::StdRng, seq::IndexedRandom};
 
 use super::{
-    diary::{Diary, TALKS},
+    diary::{Diary, MAIN_ROOMS},
     hosts::{self, BOSTON, OFFICE, PATIENT, PEOPLE},
     invariants::{self, Case},
-    story::{Ending, Story, Survivors, TROUBLE, Trouble},
+    story::{Ending, FAULT_DELAY, OfficeFault, Story, Survivors},
 };
 use crate::{
     evidence::{self, Evidence},
@@ -30,7 +30,7 @@ use crate::{
 /// How long users write before the partition.
 const BEFORE: Duration = Duration::from_secs(2);
 /// The interval between checks of the replicas during the partition.
-const GLANCE: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The minimum time for which users write after the partition. Revoked users try every router meanwhile.
 const AFTER: Duration = Duration::from_secs(12);
 
@@ -49,8 +49,8 @@ pub(super) struct Play<'a> {
 impl<'a> Play<'a> {
     pub(super) fn new(mut run: Run<'a>, story: Story, diary: Diary) -> Self {
         // The machines of an office that is failed over while still running are out of the operators' reach.
-        run.keeper.reuses_retired = false;
-        hosts::spread(&run.sim, story);
+        run.supervisor.reuses_retired = false;
+        hosts::set_latencies(&run.sim, story);
         Self { run, story, diary, rng: story.plan().rng("trouble", 0), in_office: None, jump_us: 0 }
     }
 
@@ -60,16 +60,16 @@ impl<'a> Play<'a> {
         self.break_links()?;
         let from = self.run.sim.elapsed();
         note("FAULT the office is partitioned");
-        self.diary.with(|notes| (notes.cut_from, notes.alone_at) = (Some(from), None));
-        self.set_line(&hosts::all(self.story), false);
-        if self.story.length > TROUBLE {
-            self.watch_until(from + TROUBLE)?;
-            self.make_trouble();
+        self.diary.with(|notes| (notes.partition_start, notes.isolated_at) = (Some(from), None));
+        self.set_wan_link(&hosts::all(self.story), false);
+        if self.story.length > FAULT_DELAY {
+            self.watch_until(from + FAULT_DELAY)?;
+            self.inject_office_fault();
         }
         self.watch_until(from + self.story.length)?;
         let people: Vec<String> = self.run.history.with(|inner| inner.people.values().cloned().collect());
         self.in_office = Some(Evidence::read(&self.stores(true), &people)?);
-        self.end_cut();
+        self.end_partition();
         self.recover()
     }
 
@@ -77,7 +77,7 @@ impl<'a> Play<'a> {
     fn prepare(&mut self) -> Result<()> {
         let (story, diary) = (self.story, self.diary.clone());
         self.run.until("the shards are at home", START, |run| {
-            let view = evidence::view(&run.keeper.stores());
+            let view = evidence::view(&run.supervisor.stores());
             let shard = view.and_then(|view| settled_home(&view, story));
             diary.with(|notes| notes.shard = shard);
             Ok(shard.is_some())
@@ -92,7 +92,7 @@ impl<'a> Play<'a> {
 
     fn stores(&self, in_office: bool) -> Vec<(usize, Store)> {
         let nodes = hosts::nodes(self.story, in_office);
-        self.run.keeper.stores().into_iter().filter(|(node, _)| nodes.contains(node)).collect()
+        self.run.supervisor.stores().into_iter().filter(|(node, _)| nodes.contains(node)).collect()
     }
 
     /// Advances time, and notes when the replicas first show the isolation, the legal hold, and the voters of the
@@ -106,12 +106,12 @@ impl<'a> Play<'a> {
         };
         while self.run.sim.elapsed() < until {
             let before = self.run.sim.elapsed();
-            while self.run.sim.elapsed() < before + GLANCE {
+            while self.run.sim.elapsed() < before + POLL_INTERVAL {
                 self.run.step()?;
             }
             let now = self.run.sim.elapsed();
-            let is_alone =
-                rows(self.stores(true), shard).any(|rows| office::state(&rows).is_ok_and(|is| is.is_alone()));
+            let is_isolated =
+                rows(self.stores(true), shard).any(|rows| office::state(&rows).is_ok_and(|is| is.is_isolated()));
             let is_held =
                 rows(self.stores(false), ShardId::META).any(|rows| holds(&rows).is_ok_and(|(_, all)| !all.is_empty()));
             // A forced failover continues in a term that no election reaches.
@@ -124,7 +124,7 @@ impl<'a> Play<'a> {
                 if !notes.has_voters {
                     notes.few_voters_at = now;
                 }
-                notes.alone_at = notes.alone_at.or(is_alone.then_some(before));
+                notes.isolated_at = notes.isolated_at.or(is_isolated.then_some(before));
                 notes.held_at = notes.held_at.or(is_held.then_some(now));
             });
         }
@@ -132,7 +132,7 @@ impl<'a> Play<'a> {
     }
 
     /// Breaks or repairs the links between the given hosts in the office and all hosts outside it.
-    pub(super) fn set_line(&self, hosts: &[(String, usize)], is_up: bool) {
+    pub(super) fn set_wan_link(&self, hosts: &[(String, usize)], is_up: bool) {
         let sim = &self.run.sim;
         for (a, _) in hosts.iter().filter(|(_, site)| *site == OFFICE) {
             for (b, _) in hosts::all(self.story).iter().filter(|(_, site)| *site != OFFICE) {
@@ -148,44 +148,44 @@ impl<'a> Play<'a> {
     }
 
     /// Injects the story's fault in the office. Half of the time, it also kills a node outside.
-    fn make_trouble(&mut self) {
+    fn inject_office_fault(&mut self) {
         let office = hosts::nodes(self.story, true);
         let (mut ending, mut jump_us) = (Vec::new(), 0);
         match self.story.trouble {
-            Trouble::AllRestart => ending.clone_from(&office),
-            Trouble::OneRestarts => ending.extend(office.choose(&mut self.rng)),
-            Trouble::ClocksBack => jump_us = self.rng.random_range(-25_000_000..-8_000_000),
-            Trouble::ClocksAhead => jump_us = self.rng.random_range(2_000_000..25_000_000),
-            Trouble::Nothing => {}
+            OfficeFault::AllRestart => ending.clone_from(&office),
+            OfficeFault::OneRestarts => ending.extend(office.choose(&mut self.rng)),
+            OfficeFault::ClocksBack => jump_us = self.rng.random_range(-25_000_000..-8_000_000),
+            OfficeFault::ClocksAhead => jump_us = self.rng.random_range(2_000_000..25_000_000),
+            OfficeFault::Nothing => {}
         }
         if self.rng.random() {
             ending.extend(hosts::nodes(self.story, false).choose(&mut self.rng));
         }
         note(&format!("FAULT nodes {ending:?} end, and the office's clocks jump by {jump_us} us"));
-        office.iter().for_each(|node| self.run.keeper.machines[*node].clock.jump(jump_us));
+        office.iter().for_each(|node| self.run.supervisor.machines[*node].clock.jump(jump_us));
         self.jump_us = jump_us;
         for node in ending {
             let back = self.run.sim.elapsed() + Duration::from_millis(self.rng.random_range(100..1_500));
-            self.run.keeper.end(&mut self.run.sim, node, self.rng.random(), back);
+            self.run.supervisor.kill(&mut self.run.sim, node, self.rng.random(), back);
         }
     }
 
-    fn end_cut(&mut self) {
-        self.diary.with(|notes| notes.cut_to = Some(self.run.sim.elapsed()));
+    fn end_partition(&mut self) {
+        self.diary.with(|notes| notes.partition_end = Some(self.run.sim.elapsed()));
         if self.story.ending == Ending::Rejoin {
             note("REPAIR the WAN link is up");
-            return self.set_line(&hosts::all(self.story), true);
+            return self.set_wan_link(&hosts::all(self.story), true);
         }
         note("FAULT the office is destroyed; its users continue from home");
         for node in hosts::nodes(self.story, true) {
             if self.story.survivors != Survivors::Devices {
-                let disk = self.run.keeper.machines[node].remains(self.rng.random());
+                let disk = self.run.supervisor.machines[node].remains(self.rng.random());
                 self.diary.with(|notes| notes.disks.extend(disk));
             }
-            self.run.keeper.lose(&mut self.run.sim, node, Duration::MAX);
+            self.run.supervisor.lose(&mut self.run.sim, node, Duration::MAX);
         }
         self.run.sim.crash(router_name(OFFICE));
-        self.set_line(&hosts::clients(), true);
+        self.set_wan_link(&hosts::clients(), true);
     }
 
     /// Corrects the office's clocks if it has all voters of its shard, as an operator must: a node with a wrong clock
@@ -194,7 +194,7 @@ impl<'a> Play<'a> {
         if self.story.is_inside && self.story.ending == Ending::Rejoin && self.jump_us != 0 {
             note("an operator corrects the office's clocks");
             for node in hosts::nodes(self.story, true) {
-                self.run.keeper.machines[node].clock.jump(-self.jump_us);
+                self.run.supervisor.machines[node].clock.jump(-self.jump_us);
             }
         }
     }
@@ -206,17 +206,17 @@ impl<'a> Play<'a> {
         self.correct_clocks();
         self.run.history.with(|inner| inner.features.must_stop = true);
         if self.story.ending != Ending::Rejoin {
-            self.run.until("the office is failed over", LIVENESS, |_| Ok(diary.with(|notes| notes.is_rescued)))?;
+            self.run.until("the office is failed over", LIVENESS, |_| Ok(diary.with(|notes| notes.is_failed_over)))?;
         }
-        let rooms = diary.with(|notes| TALKS.map(|place| notes.rooms[&place].clone()));
+        let rooms = diary.with(|notes| MAIN_ROOMS.map(|place| notes.rooms[&place].clone()));
         self.run.until("all users write in all rooms again", LIVENESS, |run| {
-            let talks = |client, room: &String| {
+            let has_ack = |client, room: &String| {
                 run.history.with(|inner| {
                     let mut since = inner.done.iter().rev().take_while(|done| done.begun > to);
                     since.any(|done| done.client == client && done.room == *room && done.acked().is_some())
                 })
             };
-            Ok((0..=PATIENT).all(|client| rooms.iter().all(|room| talks(client, room))))
+            Ok((0..=PATIENT).all(|client| rooms.iter().all(|room| has_ack(client, room))))
         })?;
         note("all users write again");
         self.run
@@ -225,7 +225,7 @@ impl<'a> Play<'a> {
         self.run.until("no scheduled message is pending", LIVENESS, |run| {
             Ok(run.history.with(|inner| inner.features.has_stopped))
         })?;
-        self.run.until("the cluster is healthy", LIVENESS, |run| evidence::is_settled(&run.keeper.stores()))?;
+        self.run.until("the cluster is healthy", LIVENESS, |run| evidence::is_settled(&run.supervisor.stores()))?;
         self.run.settle()
     }
 
@@ -233,13 +233,13 @@ impl<'a> Play<'a> {
         let in_office = self.in_office.as_ref().context("the run stopped before the partition ended")?;
         let mut evidence = self.run.evidence()?;
         self.diary.with(|notes| {
-            let cut = notes.cut_from.unwrap_or_default()..notes.cut_to.unwrap_or_default();
+            let partition = notes.partition_start.unwrap_or_default()..notes.partition_end.unwrap_or_default();
             self.run.history.with(|history| {
-                let case = Case { story: self.story, cut, notes, history, in_office, evidence: &evidence };
-                let (mut wrong, (usual, moved)) = (invariants::check(&case), case.usual_history());
-                wrong.extend(features::check(&history.features, &mut evidence));
-                wrong.extend(invariants::check_usual(notes, &usual, &moved, &mut evidence));
-                Ok(wrong)
+                let case = Case { story: self.story, partition, notes, history, in_office, evidence: &evidence };
+                let (mut violations, (usual, moved)) = (invariants::check(&case), case.usual_history());
+                violations.extend(features::check(&history.features, &mut evidence));
+                violations.extend(invariants::check_usual(notes, &usual, &moved, &mut evidence));
+                Ok(violations)
             })
         })
     }

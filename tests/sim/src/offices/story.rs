@@ -16,7 +16,7 @@ pub(super) const LEASE: Duration = Duration::from_secs(20);
 /// An office becomes isolated after this long without contact: a quarter of the lease.
 pub(super) const SILENCE: Duration = Duration::from_secs(5);
 /// The time from the start of the partition to the fault in the office.
-pub(super) const TROUBLE: Duration = Duration::from_secs(10);
+pub(super) const FAULT_DELAY: Duration = Duration::from_secs(10);
 
 /// How the partition ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,7 +26,7 @@ pub(super) enum Ending {
     /// The office is destroyed, and two operators declare it gone.
     Fire,
     /// The office is failed over while it still runs, without being declared gone, and is destroyed afterwards.
-    Rescue,
+    LiveFailover,
 }
 
 impl Ending {
@@ -34,14 +34,14 @@ impl Ending {
         match self {
             Self::Rejoin => "cut and joined",
             Self::Fire => "burnt and rescued",
-            Self::Rescue => "rescued alive",
+            Self::LiveFailover => "rescued alive",
         }
     }
 }
 
 /// The fault that occurs in the office during the partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Trouble {
+pub(super) enum OfficeFault {
     AllRestart,
     ClocksBack,
     OneRestarts,
@@ -49,7 +49,7 @@ pub(super) enum Trouble {
     Nothing,
 }
 
-impl Trouble {
+impl OfficeFault {
     const ALL: [Self; 5] = [Self::AllRestart, Self::ClocksBack, Self::OneRestarts, Self::ClocksAhead, Self::Nothing];
 
     pub(super) fn name(self) -> &'static str {
@@ -102,7 +102,7 @@ pub(super) struct Story {
     /// The duration of the partition.
     pub(super) length: Duration,
     pub(super) ending: Ending,
-    pub(super) trouble: Trouble,
+    pub(super) trouble: OfficeFault,
     pub(super) link_fault: LinkFault,
     pub(super) survivors: Survivors,
     pub(super) is_strict: bool,
@@ -117,10 +117,11 @@ impl Story {
             // Every second destruction happens before the office has noticed its isolation.
             2 if number % 8 == 2 => (Ending::Fire, 2_500..4_000),
             2 => (Ending::Fire, 14_000..18_000),
-            _ => (Ending::Rescue, 30_000..34_000),
+            _ => (Ending::LiveFailover, 30_000..34_000),
         };
         let length = Duration::from_millis(rng.random_range(millis));
-        let trouble = if length > TROUBLE { Trouble::ALL[(number / 2 % 5) as usize] } else { Trouble::Nothing };
+        let trouble =
+            if length > FAULT_DELAY { OfficeFault::ALL[(number / 2 % 5) as usize] } else { OfficeFault::Nothing };
         let link_fault = match number % 7 {
             0 => LinkFault::OneLink,
             2 => LinkFault::Flapping,
@@ -134,7 +135,7 @@ impl Story {
 
     pub(super) fn size(self) -> Size {
         let nodes = 2 * SITES.len() + usize::from(self.is_inside);
-        Size { nodes, founders: nodes, routers: SITES.len(), shards: 3 }
+        Size { nodes, initial_nodes: nodes, routers: SITES.len(), shards: 3 }
     }
 
     /// Returns a plan whose clocks are as close as a time server keeps them, because a starting node relies on a time

@@ -10,7 +10,7 @@ use tokio::time::sleep;
 
 use super::Person;
 use crate::{
-    history::{Deed, Inner},
+    history::{Inner, Op},
     layout::{CLIENTS, PRIVATE_ROOM, ROOMS},
     trace::note,
 };
@@ -29,13 +29,13 @@ impl Person {
         self.rooms = self.history.with(|inner| inner.rooms.values().cloned().collect());
         for (at, room) in self.rooms.clone().into_iter().enumerate().filter(|(at, _)| *at != index) {
             if at != PRIVATE_ROOM {
-                self.insist(&room, Deed::Join).await?;
+                self.perform_with_retry(&room, Op::Join).await?;
             }
         }
         if index == PRIVATE_ROOM {
             let room = self.rooms[PRIVATE_ROOM].clone();
             for guest in (0..CLIENTS).filter(|guest| *guest != index) {
-                self.insist(&room, Deed::Invite(guest)).await?;
+                self.perform_with_retry(&room, Op::Invite(guest)).await?;
             }
         }
         self.history.with(|inner| inner.entered += 1);
@@ -60,8 +60,8 @@ impl Person {
         Ok(created.room.expect("a created room has an id").id)
     }
 
-    async fn until(&self, is: impl Fn(&Inner) -> bool) {
-        while !self.history.with(|inner| is(inner)) {
+    async fn until(&self, condition: impl Fn(&Inner) -> bool) {
+        while !self.history.with(|inner| condition(inner)) {
             sleep(Duration::from_millis(50)).await;
         }
     }

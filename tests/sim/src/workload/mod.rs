@@ -1,9 +1,9 @@
 //! The simulated users. They enter rooms, send, edit, redact, leave and rejoin, read history, follow, and reconnect to
 //! any router.
 
-pub(crate) mod deeds;
 mod entering;
 mod following;
+pub(crate) mod ops;
 mod reading;
 mod room_list;
 
@@ -16,7 +16,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::{
     features,
-    history::{Deed, Done, History, Outcome},
+    history::{History, Op, Operation, Outcome},
     layout::{ROOMS, ROUTERS, router_url, stays},
     net::connector,
     seed::Plan,
@@ -43,13 +43,13 @@ pub(crate) async fn run(index: usize, seed: u64, history: History) -> turmoil::R
     person.enter().await?;
     let follow = |room: &String| following::follow(index, room.clone(), plan.rng(room, index), history.clone());
     let follows: Vec<_> = person.rooms.iter().map(follow).collect();
-    let deeds = async {
-        for number in 0..plan.deeds {
+    let operations = async {
+        for number in 0..plan.ops_per_user {
             sleep(Duration::from_millis(person.rng.random_range(20..700))).await;
             if person.rng.random_ratio(1, 15) {
                 person.reconnect().await?;
             }
-            person.one(number).await?;
+            person.random_action(number).await?;
         }
         history.with(|inner| inner.clients_done.insert(index));
         note("has done all");
@@ -64,7 +64,7 @@ pub(crate) async fn run(index: usize, seed: u64, history: History) -> turmoil::R
             _ => Ok(()),
         }
     };
-    tokio::try_join!(deeds, try_join_all(follows), Box::pin(features)).map(drop)
+    tokio::try_join!(operations, try_join_all(follows), Box::pin(features)).map(drop)
 }
 
 /// Connects as the user with this index, starting at a random router, and retries indefinitely.
@@ -93,62 +93,62 @@ impl Person {
     }
 
     /// Performs one random action.
-    async fn one(&mut self, number: usize) -> Result<(), ClientError> {
+    async fn random_action(&mut self, number: usize) -> Result<(), ClientError> {
         let at = self.rng.random_range(0..self.rooms.len());
         let room = self.rooms[at].clone();
         let text = format!("{}.{number}", self.index);
         match self.rng.random_range(0..100) {
             0..12 => self.read(&room).await,
             12..22 => match self.any_message(|inner, mine| inner.client == mine, &room) {
-                Some(seq) => self.act(&room, Deed::Edit(seq), text).await,
-                None => self.act(&room, Deed::Send, text).await,
+                Some(seq) => self.perform(&room, Op::Edit(seq), text).await,
+                None => self.perform(&room, Op::Send, text).await,
             },
             22..28 => match self.any_message(|inner, mine| inner.client == mine || at == mine, &room) {
-                Some(seq) => self.act(&room, Deed::Redact(seq), format!("why {text}")).await,
-                None => self.act(&room, Deed::Send, text).await,
+                Some(seq) => self.perform(&room, Op::Redact(seq), format!("why {text}")).await,
+                None => self.perform(&room, Op::Send, text).await,
             },
-            28..36 => self.again(&room, text).await,
+            28..36 => self.reuse_request_id(&room, text).await,
             36..42 => self.burst(&room, &text).await,
             42..50 if !stays(self.index) => {
-                let deed = if self.rng.random() { Deed::Leave } else { Deed::Join };
-                self.act(&room, deed, String::new()).await
+                let op = if self.rng.random() { Op::Leave } else { Op::Join };
+                self.perform(&room, op, String::new()).await
             }
             42..50 if at == self.index => {
                 let guest = self.rng.random_range(ROOMS..crate::layout::CLIENTS);
                 match self.rng.random() {
-                    true => self.act(&room, Deed::Remove(guest), format!("why {text}")).await,
-                    false => self.act(&room, Deed::Invite(guest), String::new()).await,
+                    true => self.perform(&room, Op::Remove(guest), format!("why {text}")).await,
+                    false => self.perform(&room, Op::Invite(guest), String::new()).await,
                 }
             }
-            50..60 => match self.any_message(|said, _| said.deed == Deed::Send, &room) {
-                Some(seq) => self.act(&room, Deed::Reply(seq), text).await,
-                None => self.act(&room, Deed::Send, text).await,
+            50..60 => match self.any_message(|sent, _| sent.op == Op::Send, &room) {
+                Some(seq) => self.perform(&room, Op::Reply(seq), text).await,
+                None => self.perform(&room, Op::Send, text).await,
             },
-            _ => self.act(&room, Deed::Send, text).await,
+            _ => self.perform(&room, Op::Send, text).await,
         }
     }
 
     /// Returns the seq of a random acked message in this room that satisfies `fits`.
-    fn any_message(&mut self, fits: impl Fn(&Done, usize) -> bool, room: &str) -> Option<u64> {
+    fn any_message(&mut self, fits: impl Fn(&Operation, usize) -> bool, room: &str) -> Option<u64> {
         let mine = self.index;
         let seqs: Vec<u64> = self.history.with(|inner| {
-            let said = |done: &&Done| matches!(done.deed, Deed::Send | Deed::Reply(_));
-            let sends = inner.done.iter().filter(said).filter(|done| done.room == room && fits(done, mine));
+            let is_message = |done: &&Operation| matches!(done.op, Op::Send | Op::Reply(_));
+            let sends = inner.done.iter().filter(is_message).filter(|done| done.room == room && fits(done, mine));
             sends.filter_map(|done| done.acked()).collect()
         });
         seqs.choose(&mut self.rng).copied()
     }
 
     /// Returns the deadline of an attempt. It is very short unless `patient` is set.
-    fn patience(&mut self, patient: bool) -> Instant {
+    fn attempt_deadline(&mut self, patient: bool) -> Instant {
         let millis = if patient { self.rng.random_range(500..8_000) } else { self.rng.random_range(5..300) };
         Instant::now() + Duration::from_millis(millis)
     }
 }
 
 /// Converts an attempt's result to an outcome, or to `None` if it must be retried.
-pub(crate) fn judge(answer: Result<u64, ClientError>) -> Result<Option<Outcome>, ClientError> {
-    Ok(match answer {
+pub(crate) fn judge(result: Result<u64, ClientError>) -> Result<Option<Outcome>, ClientError> {
+    Ok(match result {
         Ok(seq) => Some(Outcome::Acked(seq)),
         Err(ClientError::Unknown { .. }) => None,
         Err(ClientError::Refused(detail)) => Some(Outcome::Refused(detail.reason)),

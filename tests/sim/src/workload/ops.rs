@@ -14,49 +14,49 @@ use tokio::time::{Instant, error::Elapsed, timeout_at};
 
 use super::{Person, judge};
 use crate::{
-    history::{Deed, Done, History, Outcome, now},
+    history::{History, Op, Operation, Outcome, now},
     trace::note,
 };
 
 impl Person {
     /// Performs an operation. It is usually retried until its outcome is known, but sometimes abandoned early.
-    pub(super) async fn act(&mut self, room: &str, deed: Deed, text: String) -> Result<(), ClientError> {
+    pub(super) async fn perform(&mut self, room: &str, op: Op, text: String) -> Result<(), ClientError> {
         let id = RequestId::fresh();
         let patient = !self.rng.random_ratio(1, 8);
-        self.settle(room, deed, text, id, None, patient).await
+        self.settle(room, op, text, id, None, patient).await
     }
 
     /// Retries an operation until it is committed or refused.
-    pub(super) async fn insist(&mut self, room: &str, deed: Deed) -> Result<(), ClientError> {
-        self.settle(room, deed, String::new(), RequestId::fresh(), None, true).await
+    pub(super) async fn perform_with_retry(&mut self, room: &str, op: Op) -> Result<(), ClientError> {
+        self.settle(room, op, String::new(), RequestId::fresh(), None, true).await
     }
 
     /// Sends a message with the request id of an earlier one, with either the same or a different text.
-    pub(super) async fn again(&mut self, room: &str, text: String) -> Result<(), ClientError> {
+    pub(super) async fn reuse_request_id(&mut self, room: &str, text: String) -> Result<(), ClientError> {
         let (mine, here) = (self.index, room.to_owned());
-        let known: Vec<(usize, Done)> = self.history.with(|inner| {
+        let known: Vec<(usize, Operation)> = self.history.with(|inner| {
             let sends = inner.done.iter().enumerate().filter(|(_, done)| {
-                done.client == mine && done.room == here && done.deed == Deed::Send && done.reuses.is_none()
+                done.client == mine && done.room == here && done.op == Op::Send && done.reuses.is_none()
             });
             sends.filter(|(_, done)| done.acked().is_some()).map(|(at, done)| (at, done.clone())).collect()
         });
         let Some((at, first)) = known.choose(&mut self.rng) else {
-            return self.act(room, Deed::Send, text).await;
+            return self.perform(room, Op::Send, text).await;
         };
         let text = if self.rng.random() { first.text.clone() } else { text };
         let id: RequestId = first.request.parse().expect("the history has valid request ids");
-        self.settle(room, Deed::Send, text, id, Some(*at), true).await
+        self.settle(room, Op::Send, text, id, Some(*at), true).await
     }
 
     /// Sends several messages concurrently.
     pub(super) async fn burst(&mut self, room: &str, text: &str) -> Result<(), ClientError> {
-        let until = self.patience(true);
+        let until = self.attempt_deadline(true);
         let sends = ["a", "b", "c"].map(|part| {
             let (text, id) = (format!("{text}{part}"), RequestId::fresh());
-            let at = self.begin(room, Deed::Send, text.clone(), id, None);
+            let at = self.begin(room, Op::Send, text.clone(), id, None);
             let (client, room, history) = (self.client.clone(), room.to_owned(), self.history.clone());
             async move {
-                let outcome = judge(attempt(&client, &room, Deed::Send, &text, id, &history, until).await)?;
+                let outcome = judge(attempt(&client, &room, Op::Send, &text, id, &history, until).await)?;
                 finish(&history, at, outcome.unwrap_or(Outcome::Unknown));
                 Ok(())
             }
@@ -67,17 +67,17 @@ impl Person {
     async fn settle(
         &mut self,
         room: &str,
-        deed: Deed,
+        op: Op,
         text: String,
         id: RequestId,
         reuses: Option<usize>,
         patient: bool,
     ) -> Result<(), ClientError> {
-        let at = self.begin(room, deed, text.clone(), id, reuses);
+        let at = self.begin(room, op, text.clone(), id, reuses);
         let outcome = loop {
-            let until = self.patience(patient);
-            let answer = attempt(&self.client, room, deed, &text, id, &self.history, until).await;
-            match judge(answer)? {
+            let until = self.attempt_deadline(patient);
+            let result = attempt(&self.client, room, op, &text, id, &self.history, until).await;
+            match judge(result)? {
                 Some(outcome) => break outcome,
                 None if !patient => break Outcome::Unknown,
                 // The other router knows nothing of the request, so the shard must deduplicate it.
@@ -89,10 +89,10 @@ impl Person {
         Ok(())
     }
 
-    fn begin(&self, room: &str, deed: Deed, text: String, id: RequestId, reuses: Option<usize>) -> usize {
-        note(&format!("{deed:?} {text:?} in {room} as {id}"));
+    fn begin(&self, room: &str, op: Op, text: String, id: RequestId, reuses: Option<usize>) -> usize {
+        note(&format!("{op:?} {text:?} in {room} as {id}"));
         let (client, request, room) = (self.index, id.to_string(), room.to_owned());
-        self.history.begin(Done { client, request, room, deed, text, reuses, begun: now(), ended: None })
+        self.history.begin(Operation { client, request, room, op, text, reuses, begun: now(), ended: None })
     }
 }
 
@@ -100,7 +100,7 @@ impl Person {
 pub(crate) fn finish(history: &History, at: usize, outcome: Outcome) {
     history.with(|inner| {
         let done = &inner.done[at];
-        note(&format!("{:?} {:?} as {}: {outcome:?}", done.deed, done.text, done.request));
+        note(&format!("{:?} {:?} as {}: {outcome:?}", done.op, done.text, done.request));
     });
     history.end(at, outcome);
 }
@@ -109,7 +109,7 @@ pub(crate) fn finish(history: &History, at: usize, outcome: Outcome) {
 pub(crate) async fn attempt(
     client: &Client,
     room: &str,
-    deed: Deed,
+    op: Op,
     text: &str,
     id: RequestId,
     history: &History,
@@ -120,33 +120,33 @@ pub(crate) async fn attempt(
     macro_rules! call {
         ($method:literal, $response:ty, $request:expr) => {{
             let request = $request;
-            let answer: Result<$response, _> =
+            let result: Result<$response, _> =
                 call(client, concat!("hansard.v1.", $method), &request, &id, until).await;
-            answer.map(|response| response.commit)
+            result.map(|response| response.commit)
         }};
     }
-    let commit: Option<Commit> = match deed {
-        Deed::Send => return client.send_with(&room, text, id, until).await.map(|receipt| receipt.seq),
-        Deed::Reply(target_seq) => {
+    let commit: Option<Commit> = match op {
+        Op::Send => return client.send_with(&room, text, id, until).await.map(|receipt| receipt.seq),
+        Op::Reply(target_seq) => {
             let (client, draft) = (client.with_request_id(id), Draft::new(text).in_reply_to(target_seq));
             let sent = timeout_at(until, client.send_draft(&room, &draft)).await;
             return sent.map_err(given_up)?.map(|receipt| receipt.seq);
         }
-        Deed::Edit(target_seq) => {
+        Op::Edit(target_seq) => {
             let request = EditMessageRequest { request_id, room, target_seq, text };
             call!("MessageService/EditMessage", EditMessageResponse, request)
         }
-        Deed::Redact(target_seq) => {
+        Op::Redact(target_seq) => {
             let request = RedactMessageRequest { request_id, room, target_seq, reason: text };
             call!("MessageService/RedactMessage", RedactMessageResponse, request)
         }
-        Deed::Join => call!("RoomService/JoinRoom", JoinRoomResponse, JoinRoomRequest { request_id, room }),
-        Deed::Leave => call!("RoomService/LeaveRoom", LeaveRoomResponse, LeaveRoomRequest { request_id, room }),
-        Deed::Invite(guest) => {
+        Op::Join => call!("RoomService/JoinRoom", JoinRoomResponse, JoinRoomRequest { request_id, room }),
+        Op::Leave => call!("RoomService/LeaveRoom", LeaveRoomResponse, LeaveRoomRequest { request_id, room }),
+        Op::Invite(guest) => {
             let request = InviteMemberRequest { request_id, room, person: person(guest), role: Role::Member.into() };
             call!("RoomService/InviteMember", InviteMemberResponse, request)
         }
-        Deed::Remove(guest) => {
+        Op::Remove(guest) => {
             let request = RemoveMemberRequest { request_id, room, person: person(guest), reason: text };
             call!("RoomService/RemoveMember", RemoveMemberResponse, request)
         }

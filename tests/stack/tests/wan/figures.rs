@@ -15,7 +15,7 @@ use super::{SITES, World, lead};
 /// The number of sequential messages per table row, unless the variable `SENDS` overrides it.
 const SENDS: usize = 200;
 /// The time allowed for replica placement to settle.
-const MOVED: Duration = Duration::from_secs(300);
+const PLACEMENT_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Two users in the same office.
 struct Colleagues {
@@ -39,7 +39,9 @@ impl Colleagues {
                 from.elapsed()
             };
             let read = async {
-                while !matches!(follow.next().await.expect("the follow stays open"), Item::Event(event) if event.text == text) {}
+                while !matches!(follow.next().await.expect("the follow stays open"), Item::Event(event) if event.text == text)
+                {
+                }
                 from.elapsed()
             };
             let (acked, read) = tokio::join!(acked, read);
@@ -67,21 +69,26 @@ impl Colleagues {
 }
 
 /// Makes each site an office with one shard, and waits until each shard is led from its office.
-async fn set_offices([first, second]: &[Client; 2], beyond: bool) {
+async fn set_offices([first, second]: &[Client; 2], offsite_ack: bool) {
     for site in SITES {
-        let (site, form, alone) = (site.to_owned(), HomeForm::Near.into(), Duration::from_secs(3_600).try_into().ok());
-        let office = Office { site, shards: 1, form, alone, ack_at_home: !beyond, ..Default::default() };
-        let act = first.set_office(office).await.expect("the request is accepted").act.expect("it waits for a second operator");
-        second.confirm_act(&act.id).await.expect("done");
+        let (site, form, lease) = (site.to_owned(), HomeForm::Near.into(), Duration::from_secs(3_600).try_into().ok());
+        let office = Office { site, shards: 1, form, alone: lease, ack_at_home: !offsite_ack, ..Default::default() };
+        let approval = first
+            .set_office(office)
+            .await
+            .expect("the request is accepted")
+            .act
+            .expect("it waits for a second operator");
+        second.confirm_act(&approval.id).await.expect("done");
     }
-    let deadline = Instant::now() + MOVED;
-    while !are_home(&first.cluster_status().await.expect("a status")) {
+    let deadline = Instant::now() + PLACEMENT_TIMEOUT;
+    while !shards_are_at_home(&first.cluster_status().await.expect("a status")) {
         assert!(Instant::now() < deadline, "the shards don't come home: {:?}", first.cluster_status().await);
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
 }
 
-fn are_home(status: &GetClusterStatusResponse) -> bool {
+fn shards_are_at_home(status: &GetClusterStatusResponse) -> bool {
     let is_at = |id: &u64, site: &str| status.nodes.iter().any(|node| node.id == *id && node.site == site);
     status.shards.iter().filter(|shard| shard.name != "meta").all(|shard| {
         let at_home = shard.voters.iter().filter(|id| is_at(id, &shard.home)).count();
@@ -113,17 +120,17 @@ async fn a_colleague_reads_sooner_at_home() {
         join_all(offices.iter().zip(&spread).map(|(office, room)| office.measure(room, &what))).await;
     }
     let at_home = join_all(offices.iter().map(|office| office.room(office.site))).await;
-    for (beyond, what) in [(true, "at home"), (false, "at home, without `beyond`")] {
-        set_offices(&operators, beyond).await;
+    for (offsite_ack, what) in [(true, "at home"), (false, "at home, without `beyond`")] {
+        set_offices(&operators, offsite_ack).await;
         let rows = join_all(offices.iter().zip(&at_home).map(|(office, room)| office.measure(room, what))).await;
         for ([read, ack], site) in rows.into_iter().zip(SITES) {
-            let way = world.nearest_quorum(site);
+            let round_trip = world.nearest_quorum(site);
             assert!(
-                read < within(way),
+                read < within(round_trip),
                 "{what}: a colleague in {site} reads after {read:?}, as if it had left the office"
             );
-            let fits = if beyond { ack >= way } else { ack < within(way) };
-            assert!(fits, "{what}: an ack in {site} takes {ack:?}, the off-site round trip {way:?}");
+            let fits = if offsite_ack { ack >= round_trip } else { ack < within(round_trip) };
+            assert!(fits, "{what}: an ack in {site} takes {ack:?}, the off-site round trip {round_trip:?}");
         }
     }
     for node in world.nodes {

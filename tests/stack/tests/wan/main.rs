@@ -39,7 +39,7 @@ const SENDS: usize = 15;
 /// three round trips of 220 ms (pre-vote, vote, first entry), and a message needs another plus the router's hop: 1.4 s
 /// in total. If the leader's site is partitioned, 750 ms of silence and an election turn of 250 ms replace the first
 /// round trip: 2.2 s in total. The rest allows for two busy cores.
-const LOSS: Duration = Duration::from_secs(3);
+const MAX_FAILOVER_TIME: Duration = Duration::from_secs(3);
 
 struct World {
     map: Arc<Map>,
@@ -243,21 +243,21 @@ async fn ack_takes_one_round_trip_to_nearest_quorum() {
         lead(&clients[0], &room, world.ids[n]).await;
         for (client, office) in clients.iter().zip(SITES) {
             client.send(&room, "the first one finds the leader").await.expect("committed");
-            let way = world.nearest_quorum(leader) + world.round_trip(office, leader);
-            let times = time_until_quick(way + SLACK, async || {
+            let latency = world.nearest_quorum(leader) + world.round_trip(office, leader);
+            let times = time_until_quick(latency + SLACK, async || {
                 client.send(&room, "hello, all").await.expect("committed");
             })
             .await;
             let quickest = times[0];
             println!(
-                "leader in {leader}, person in {office}: {quickest:?}, p50 {:?}, the network latency is {way:?}",
+                "leader in {leader}, person in {office}: {quickest:?}, p50 {:?}, the network latency is {latency:?}",
                 times[times.len() / 2]
             );
             assert!(
-                quickest <= way + SLACK,
-                "{times:?} from {office} with the leader in {leader}; the network latency is {way:?}"
+                quickest <= latency + SLACK,
+                "{times:?} from {office} with the leader in {leader}; the network latency is {latency:?}"
             );
-            assert!(quickest >= way, "{quickest:?} is faster than light: the test measures nothing");
+            assert!(quickest >= latency, "{quickest:?} is faster than light: the test measures nothing");
         }
     }
     for node in world.nodes {
@@ -278,13 +278,14 @@ async fn stale_read_is_served_at_the_readers_site() {
         let sent = boston.send(&room, "hello, all").await.expect("committed").seq;
         let from = Instant::now();
         let newest = boston.history(&room, 0, 0, 0).await.expect("a page");
-        let (newest_took, way) = (from.elapsed(), world.nearest_quorum(leader) + world.round_trip("boston", leader));
+        let (newest_took, latency) =
+            (from.elapsed(), world.nearest_quorum(leader) + world.round_trip("boston", leader));
         assert_eq!((newest.head_seq, newest.staleness), (sent, None));
-        assert!(newest_took >= way, "{newest_took:?} is faster than light: the test measures nothing");
+        assert!(newest_took >= latency, "{newest_took:?} is faster than light: the test measures nothing");
         // The first read waits for the leader, and later reads are local. They may still lag slightly.
-        let asked = Instant::now();
+        let started = Instant::now();
         let mut page = boston.history_within(old, &room, 0, 0, 0).await.expect("a page");
-        while page.head_seq < sent && asked.elapsed() < old {
+        while page.head_seq < sent && started.elapsed() < old {
             tokio::time::sleep(Duration::from_millis(5)).await;
             page = boston.history_within(old, &room, 0, 0, 0).await.expect("a page");
         }
@@ -317,9 +318,9 @@ async fn time_a_send(world: &World, client: &Client, room: &str, what: &str) {
     client.send(room, "is anybody there?").await.expect("committed, if late");
     let took = from.elapsed();
     println!("{what}: acked after {took:?}");
-    let way = world.round_trip("boston", "bangalore");
-    assert!(took >= way, "{took:?}: the leader was not lost, the test measures nothing");
-    assert!(took <= within(LOSS), "{what}: acked after {took:?}");
+    let latency = world.round_trip("boston", "bangalore");
+    assert!(took >= latency, "{took:?}: the leader was not lost, the test measures nothing");
+    assert!(took <= within(MAX_FAILOVER_TIME), "{what}: acked after {took:?}");
 }
 
 // Promise fast-failover: Over three distant sites, the loss of a leader or of its site delays no message by more than 3
@@ -337,7 +338,7 @@ async fn leader_loss_delays_acks_at_most_three_seconds() {
         world.revive(n).await;
     }
     lead(&client, &room, world.ids[1]).await;
-    world.map.cut("denver");
+    world.map.partition("denver");
     time_a_send(&world, &client, &room, "the leader's site, Denver, is partitioned").await;
     for node in world.nodes {
         node.kill().await;

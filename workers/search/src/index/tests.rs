@@ -3,7 +3,7 @@ use std::time::{Duration, Instant};
 use hansard_domain::read::RecordEntry;
 use hansard_domain::record::Header;
 use hansard_domain::{
-    Body, Content, ContentState, Interval, Kind, PersonId, RequestId, RoomId, Salt, Sealed, ShardId, Sight,
+    Body, Content, ContentState, Envelope, Interval, Kind, PersonId, RequestId, RoomId, Salt, ShardId, VisibleRanges,
 };
 use hansard_proto::cluster::v1::Search;
 use hansard_proto::convert::bytes;
@@ -31,18 +31,18 @@ impl Record {
         let mut header = Header::new(SHARD, index, index as i64 * 1_000, kind, actor, RequestId::from_bytes([3; 16]));
         header.room = Some(room);
         header.seq = Some(1 + self.entries.iter().filter(|entry| entry.header.room == Some(room)).count() as u64);
-        let body = Body::Kept { salt: Salt([7; 32]), content: Sealed::clear(content.encode()) };
+        let body = Body::Kept { salt: Salt([7; 32]), content: Envelope::clear(content.encode()) };
         self.entries.push(RecordEntry { header, state: ContentState::Shown, changed_by: 0, body });
         &mut self.entries.last_mut().expect("one was added").header
     }
 
-    fn say(&mut self, room: RoomId, actor: PersonId, text: &str) {
+    fn post(&mut self, room: RoomId, actor: PersonId, text: &str) {
         self.add(Kind::Message, room, actor, &Content::text(text));
     }
 }
 
-fn whole() -> Audience {
-    Audience::of(vec![(HR, Sight::whole()), (OPS, Sight::whole())])
+fn all_rooms() -> Audience {
+    Audience::of(vec![(HR, VisibleRanges::all()), (OPS, VisibleRanges::all())])
 }
 
 fn search(phrases: &[&str]) -> Search {
@@ -65,10 +65,10 @@ fn only_auditors_find_scheduled_text_until_erased() {
     record.add(Kind::Erased, OPS, BOB, &Content { gone: Some("1".into()), ..Content::default() });
     let audit = SearchQuery { is_audit: true, ..SearchQuery::read(&search(&["merger"])).unwrap() };
     for (entry, hits) in record.entries.chunks(1).zip([1, 0]) {
-        index.take(SHARD, entry).unwrap();
+        index.add(SHARD, entry).unwrap();
         index.commit().unwrap();
-        assert_eq!(index.find(&audit, &whole(), 10).unwrap().len(), hits);
-        assert_eq!(find(&index, &whole(), &search(&["merger"])), []);
+        assert_eq!(index.find(&audit, &all_rooms(), 10).unwrap().len(), hits);
+        assert_eq!(find(&index, &all_rooms(), &search(&["merger"])), []);
     }
 }
 
@@ -76,7 +76,7 @@ fn only_auditors_find_scheduled_text_until_erased() {
 fn edited_message_still_matches_has_file() {
     let mut record = Record::default();
     record.add(Kind::Message, OPS, ANN, &Content { files: Some("a file".into()), ..Content::text("draft") });
-    record.say(OPS, ANN, "draft");
+    record.post(OPS, ANN, "draft");
     for seq in [1, 2] {
         record.add(Kind::Edit, OPS, ANN, &Content::text("final")).target = Some(seq);
     }
@@ -84,11 +84,11 @@ fn edited_message_still_matches_has_file() {
         let folder = tempfile::tempdir().unwrap();
         let index = Index::open(folder.path(), "c").unwrap();
         for part in record.entries.chunks(together) {
-            index.take(SHARD, part).unwrap();
+            index.add(SHARD, part).unwrap();
             index.commit().unwrap();
         }
         for word in ["draft", "final"] {
-            assert_eq!(find(&index, &whole(), &Search { has_file: true, ..search(&[word]) }), [(0x10, 1)]);
+            assert_eq!(find(&index, &all_rooms(), &Search { has_file: true, ..search(&[word]) }), [(0x10, 1)]);
         }
     }
 }
@@ -97,16 +97,16 @@ fn edited_message_still_matches_has_file() {
 fn words_phrases_and_filters_match_visible_messages() {
     let folder = tempfile::tempdir().unwrap();
     let (index, mut record) = (Index::open(folder.path(), "c").unwrap(), Record::default());
-    record.say(OPS, ANN, "The deploy failed: root cause unknown");
-    record.say(OPS, BOB, "cause of the root rot; deployment is on hold");
-    record.say(HR, ANN, "会議は東京都で");
-    let told = Content { mentions: Some(ANN.to_string()), ..Content::text("Deploy again, Ann? 🚀") };
-    record.add(Kind::Reply, OPS, BOB, &told);
-    index.take(SHARD, &record.entries).unwrap();
-    assert!(find(&index, &whole(), &search(&["deploy"])).is_empty(), "no hits before a commit");
+    record.post(OPS, ANN, "The deploy failed: root cause unknown");
+    record.post(OPS, BOB, "cause of the root rot; deployment is on hold");
+    record.post(HR, ANN, "会議は東京都で");
+    let mention = Content { mentions: Some(ANN.to_string()), ..Content::text("Deploy again, Ann? 🚀") };
+    record.add(Kind::Reply, OPS, BOB, &mention);
+    index.add(SHARD, &record.entries).unwrap();
+    assert!(find(&index, &all_rooms(), &search(&["deploy"])).is_empty(), "no hits before a commit");
     index.commit().unwrap();
 
-    let all = |phrases: &[&str]| find(&index, &whole(), &search(phrases));
+    let all = |phrases: &[&str]| find(&index, &all_rooms(), &search(phrases));
     assert_eq!(all(&["DEPLOY"]), [(0x10, 3), (0x10, 1)], "the newest first");
     assert_eq!(all(&["deploy*"]), [(0x10, 3), (0x10, 2), (0x10, 1)]);
     assert_eq!(all(&["root cause"]), [(0x10, 1)]);
@@ -119,14 +119,14 @@ fn words_phrases_and_filters_match_visible_messages() {
     assert_eq!(all(&["?!"]), [], "punctuation matches nothing");
     assert_eq!(all(&["?!", "deploy"]).len(), 2);
 
-    let of = |search: Search| find(&index, &whole(), &search);
+    let of = |search: Search| find(&index, &all_rooms(), &search);
     assert_eq!(of(Search { senders: vec![bytes(BOB)], ..search(&["deploy"]) }), [(0x10, 3)]);
     assert_eq!(of(Search { mentions: vec![bytes(ANN)], ..Search::default() }), [(0x10, 3)]);
     assert_eq!(of(Search { from_us: 1_000, until_us: 3_000, ..Search::default() }), [(0x20, 1), (0x10, 2)]);
     assert_eq!(of(Search { best_first: true, ..search(&["cause"]) }).len(), 2);
 
     // Bob joined at the second message, and is not in the other room.
-    let since = Sight::new(vec![Interval { from: 2, to: None }]);
+    let since = VisibleRanges::new(vec![Interval { from: 2, to: None }]);
     let bob = Audience::of(vec![(OPS, since)]);
     assert_eq!(find(&index, &bob, &Search { from_us: 1, ..Search::default() }), [(0x10, 3), (0x10, 2)]);
     assert_eq!(find(&index, &Audience::of(vec![]), &search(&["deploy"])), []);
@@ -141,18 +141,18 @@ fn paging_misses_no_hit_across_merges() {
     let mut record = Record::default();
     for number in 0..60 {
         let room = if number % 3 == 0 { HR } else { OPS };
-        record.say(room, ANN, &format!("word{} {}", number % 2, "and more ".repeat(number % 5)));
+        record.post(room, ANN, &format!("word{} {}", number % 2, "and more ".repeat(number % 5)));
     }
     for part in record.entries.chunks(7) {
-        index.take(SHARD, part).unwrap();
+        index.add(SHARD, part).unwrap();
         index.commit().unwrap();
     }
     for best_first in [false, true] {
         let mut wanted = SearchQuery::read(&Search { best_first, ..search(&["word1"]) }).unwrap();
         let mut all: Vec<Hit> = Vec::new();
         loop {
-            let page = index.find(&wanted, &whole(), 7).unwrap();
-            wanted.after = page.last().map(|last| last.place);
+            let page = index.find(&wanted, &all_rooms(), 7).unwrap();
+            wanted.after = page.last().map(|last| last.key);
             all.extend(&page);
             if page.len() < 7 {
                 break;
@@ -160,7 +160,7 @@ fn paging_misses_no_hit_across_merges() {
             index.merge_all().unwrap();
         }
         assert_eq!(all.len(), 30, "{best_first}");
-        assert!(all.is_sorted_by(|a, b| a.place > b.place));
+        assert!(all.is_sorted_by(|a, b| a.key > b.key));
     }
 }
 
@@ -170,17 +170,21 @@ fn erasure_removes_all_versions_from_index_files() {
     let folder = tempfile::tempdir().unwrap();
     let mut record = Record::default();
     let index = Index::open(folder.path(), "c").unwrap();
-    record.say(OPS, ANN, "xylophone");
-    record.say(OPS, ANN, "later");
+    record.post(OPS, ANN, "xylophone");
+    record.post(OPS, ANN, "later");
     record.add(Kind::Edit, OPS, ANN, &Content::text("marimba")).target = Some(1);
-    index.take(SHARD, &record.entries[..2]).unwrap();
+    index.add(SHARD, &record.entries[..2]).unwrap();
     index.commit().unwrap();
-    index.take(SHARD, &record.entries[2..]).unwrap();
+    index.add(SHARD, &record.entries[2..]).unwrap();
     index.commit().unwrap();
-    let found = index.find(&SearchQuery::read(&search(&["marimba"])).unwrap(), &whole(), 9).unwrap();
+    let found = index.find(&SearchQuery::read(&search(&["marimba"])).unwrap(), &all_rooms(), 9).unwrap();
     assert_eq!(found.iter().map(|found| (found.seq, found.edit)).collect::<Vec<_>>(), [(1, 3)]);
-    assert_eq!(find(&index, &whole(), &Search { from_us: 1_000, ..search(&["marimba"]) }), [], "an edit keeps its time");
-    let left = Audience::of(vec![(OPS, Sight::new(vec![Interval { from: 1, to: Some(2) }]))]);
+    assert_eq!(
+        find(&index, &all_rooms(), &Search { from_us: 1_000, ..search(&["marimba"]) }),
+        [],
+        "an edit keeps its time"
+    );
+    let left = Audience::of(vec![(OPS, VisibleRanges::new(vec![Interval { from: 1, to: Some(2) }]))]);
     assert_eq!(find(&index, &left, &search(&["marimba"])), [], "it was edited after they had left");
     assert_eq!(find(&index, &left, &search(&["xylophone"])), [(0x10, 1)]);
 
@@ -202,23 +206,23 @@ fn erasure_removes_all_versions_from_index_files() {
     let gone = |seqs: &str| Content { gone: Some(seqs.to_owned()), ..Content::default() };
     record.add(Kind::Erased, OPS, BOB, &gone("1"));
     for word in ["cello", "oboe", "harp", "lute"] {
-        record.say(OPS, ANN, word);
+        record.post(OPS, ANN, word);
     }
-    record.say(HR, ANN, "organ");
+    record.post(HR, ANN, "organ");
     record.add(Kind::Edit, OPS, ANN, &Content::text("viola")).target = Some(8);
     record.add(Kind::Expired, OPS, PersonId::SYSTEM, &gone("5-6,9"));
     record.add(Kind::Redaction, OPS, ANN, &Content::default()).target = Some(7);
-    index.take(SHARD, &record.entries[3..]).unwrap();
-    index.forget_words().unwrap();
+    index.add(SHARD, &record.entries[3..]).unwrap();
+    index.purge_deleted().unwrap();
     let words =
         ["xylophone", "marimba", "cello", "oboe", "harp", "viola", "lute", "organ", "later"].map(|it| has(&index, it));
     assert_eq!(words, [0, 0, 0, 0, 1, 0, 1, 1, 1], "redacted words stay for auditors");
-    assert_eq!(find(&index, &whole(), &search(&["later"])), [(0x10, 2)]);
+    assert_eq!(find(&index, &all_rooms(), &search(&["later"])), [(0x10, 2)]);
     // A reopened index resumes at the same position.
     drop(index);
     let index = Index::open(folder.path(), "c").unwrap();
     assert_eq!((index.next(SHARD), index.next(ShardId::META)), (12, 0));
-    assert_eq!(find(&index, &whole(), &search(&["later"])), [(0x10, 2)]);
+    assert_eq!(find(&index, &all_rooms(), &search(&["later"])), [(0x10, 2)]);
 }
 
 #[test]
@@ -226,14 +230,14 @@ fn searched_time_advances_only_after_commit() {
     let folder = tempfile::tempdir().unwrap();
     let (index, mut record) = (Index::open(folder.path(), "c").unwrap(), Record::default());
     assert_eq!((index.next(SHARD), index.next(ShardId::META), index.searched_us()), (0, 0, 0));
-    index.is_at_the_end(ShardId::META, 9_000_000);
+    index.on_caught_up(ShardId::META, 9_000_000);
     assert_eq!(index.searched_us(), 0, "one shard has not reported yet");
-    index.is_at_the_end(SHARD, 7_000_000);
+    index.on_caught_up(SHARD, 7_000_000);
     assert_eq!(index.searched_us(), 6_000_000);
-    record.say(OPS, ANN, "hello");
+    record.post(OPS, ANN, "hello");
     record.entries[0].header.time_us = 8_000_000;
-    index.take(SHARD, &record.entries).unwrap();
-    index.is_at_the_end(SHARD, 9_500_000);
+    index.add(SHARD, &record.entries).unwrap();
+    index.on_caught_up(SHARD, 9_500_000);
     assert_eq!(index.searched_us(), 6_000_000);
     let until = Instant::now() + Duration::from_secs(30);
     while index.searched_us() == 6_000_000 {
@@ -242,7 +246,7 @@ fn searched_time_advances_only_after_commit() {
         std::thread::yield_now();
     }
     assert_eq!(index.searched_us(), 8_000_000);
-    assert_eq!(find(&index, &whole(), &search(&["hello"])), [(0x10, 1)]);
+    assert_eq!(find(&index, &all_rooms(), &search(&["hello"])), [(0x10, 1)]);
 }
 
 #[test]
@@ -251,12 +255,12 @@ fn reading_progress_does_not_wait_for_the_writer() {
     let (index, mut record) = (Index::open(folder.path(), "c").unwrap(), Record::default());
     assert_eq!(index.next(SHARD), 0);
     let writer = index.lock();
-    index.is_at_the_end(SHARD, 5_000_000);
+    index.on_caught_up(SHARD, 5_000_000);
     assert_eq!(index.searched_us(), 4_000_000);
     drop(writer);
-    record.say(OPS, ANN, "said meanwhile");
-    index.take(SHARD, &record.entries).unwrap();
-    index.is_at_the_end(SHARD, 9_000_000);
+    record.post(OPS, ANN, "said meanwhile");
+    index.add(SHARD, &record.entries).unwrap();
+    index.on_caught_up(SHARD, 9_000_000);
     assert_eq!(index.searched_us(), 4_000_000, "the new entry is uncommitted");
     index.commit().unwrap();
     assert_eq!(index.searched_us(), 8_000_000);
@@ -266,10 +270,10 @@ fn reading_progress_does_not_wait_for_the_writer() {
 fn index_opens_after_any_file_is_corrupted() {
     let folder = tempfile::tempdir().unwrap();
     let mut record = Record::default();
-    record.say(OPS, ANN, "The deploy failed");
+    record.post(OPS, ANN, "The deploy failed");
     let fill = || {
         let index = Index::open(folder.path(), "c").unwrap();
-        index.take(SHARD, &record.entries).unwrap();
+        index.add(SHARD, &record.entries).unwrap();
         index.commit().unwrap();
         let files = std::fs::read_dir(folder.path().join("index")).unwrap().map(|file| file.unwrap().path());
         files.collect::<Vec<_>>().len()
@@ -292,7 +296,7 @@ fn index_opens_after_any_file_is_corrupted() {
 fn only_auditors_find_names_topics_reactions_and_reasons() {
     let folder = tempfile::tempdir().unwrap();
     let (index, mut record) = (Index::open(folder.path(), "c").unwrap(), Record::default());
-    let with = |value: &str| Content::of_named([(value, "merger")]).unwrap();
+    let with = |value: &str| Content::from_named([(value, "merger")]).unwrap();
     record.add(Kind::RoomCreated, OPS, ANN, &Content { name: Some("ops".into()), ..with("topic") });
     record.add(Kind::Renamed, OPS, ANN, &with("name"));
     record.add(Kind::Topic, OPS, PersonId::SYSTEM, &with("topic")).person = Some(ANN);
@@ -305,10 +309,10 @@ fn only_auditors_find_names_topics_reactions_and_reasons() {
     let wanted = Search { senders: vec![bytes(ANN)], ..search(&["merger"]) };
     let audit = SearchQuery { is_audit: true, ..SearchQuery::read(&wanted).unwrap() };
     for (entries, hits) in [(0..6, 6), (6..7, 4), (7..8, 0)] {
-        index.take(SHARD, &record.entries[entries]).unwrap();
+        index.add(SHARD, &record.entries[entries]).unwrap();
         index.commit().unwrap();
-        assert_eq!(index.find(&audit, &whole(), 10).unwrap().len(), hits);
-        assert_eq!(find(&index, &whole(), &wanted), []);
+        assert_eq!(index.find(&audit, &all_rooms(), 10).unwrap().len(), hits);
+        assert_eq!(find(&index, &all_rooms(), &wanted), []);
     }
 }
 
@@ -319,12 +323,12 @@ fn invisible_characters_and_markdown_do_not_hide_a_word() {
     let texts =
         ["kes\u{200b}trel", "kes\u{2060}trel", "kes\u{e0020}trel", "kes**trel**", "kestrel_plan", "a\u{200b}kestrel"];
     for text in texts {
-        record.say(OPS, ANN, text);
+        record.post(OPS, ANN, text);
     }
-    record.say(OPS, ANN, "kes trel");
-    index.take(SHARD, &record.entries).unwrap();
+    record.post(OPS, ANN, "kes trel");
+    index.add(SHARD, &record.entries).unwrap();
     index.commit().unwrap();
     for word in ["kestrel", "ke\u{200b}strel"] {
-        assert_eq!(find(&index, &whole(), &search(&[word])).len(), texts.len());
+        assert_eq!(find(&index, &all_rooms(), &search(&[word])).len(), texts.len());
     }
 }

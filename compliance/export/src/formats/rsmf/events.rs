@@ -11,36 +11,36 @@ use crate::formats::parts::Part;
 use crate::formats::{Entry, OutputContext};
 
 /// The maximum length of a reaction in RSMF, in characters.
-const LETTERS: usize = 30;
+const MAX_REACTION_CHARS: usize = 30;
 
 /// Returns the events of one room on one day.
-pub(super) fn events(place: &OutputContext<'_>, day: &Day) -> Vec<Value> {
+pub(super) fn events(context: &OutputContext<'_>, day: &Day) -> Vec<Value> {
     let messages = day.entries.iter().filter(|(entry, _)| entry.kind == "message");
     let messages: HashMap<u64, &Entry> = messages.map(|(entry, _)| (entry.seq, entry)).collect();
-    let mut done: BTreeMap<u64, Vec<&Entry>> = BTreeMap::new();
+    let mut changes: BTreeMap<u64, Vec<&Entry>> = BTreeMap::new();
     let mut found = Vec::new();
     for (entry, parts) in &day.entries {
-        let belongs = matches!(entry.kind.as_str(), "edit" | "redaction" | "reaction" | "reaction_ended");
-        if let Some(message) = entry.target_seq.filter(|message| belongs && messages.contains_key(message)) {
-            done.entry(message).or_default().push(entry);
+        let is_change = matches!(entry.kind.as_str(), "edit" | "redaction" | "reaction" | "reaction_ended");
+        if let Some(message) = entry.target_seq.filter(|message| is_change && messages.contains_key(message)) {
+            changes.entry(message).or_default().push(entry);
             continue;
         }
-        let mut event = event(place, entry);
-        event["body"] = (place.in_words(entry) + &parts.told()).into();
+        let mut event = event(context, entry);
+        event["body"] = (context.describe_entry(entry) + &parts.oversize_notes()).into();
         if entry.kind == "message"
-            && let Some(answered) = entry.target_seq.filter(|answered| messages.contains_key(answered))
+            && let Some(parent) = entry.target_seq.filter(|parent| messages.contains_key(parent))
         {
-            event["parent"] = answered.to_string().into();
+            event["parent"] = parent.to_string().into();
         }
-        if !parts.inside.is_empty() {
+        if !parts.attached.is_empty() {
             let named = |part: &Part| json!({ "id": part.id(), "display": part.name(), "size": part.file.bytes });
-            event["attachments"] = parts.inside.iter().map(named).collect();
+            event["attachments"] = parts.attached.iter().map(named).collect();
         }
         found.push((entry, event));
     }
     let complete = |(entry, mut event): (&Entry, Value)| {
-        if let Some(done) = done.get(&entry.seq).filter(|_| entry.kind == "message") {
-            belonging(place, entry, done, &mut event);
+        if let Some(changes) = changes.get(&entry.seq).filter(|_| entry.kind == "message") {
+            add_changes(context, entry, changes, &mut event);
         }
         event
     };
@@ -48,31 +48,32 @@ pub(super) fn events(place: &OutputContext<'_>, day: &Day) -> Vec<Value> {
 }
 
 /// Builds an event without its edits and reactions.
-fn event(place: &OutputContext<'_>, entry: &Entry) -> Value {
-    let came = |person: &str| {
-        place.members(&entry.room).iter().any(|spell| spell.person == person && spell.from_seq == entry.seq)
+fn event(context: &OutputContext<'_>, entry: &Entry) -> Value {
+    let joined = |person: &str| {
+        context.members(&entry.room).iter().any(|period| period.person == person && period.from_seq == entry.seq)
     };
     // The participant of a join or leave event is the affected user, even if another user acted.
-    let (kind, who) = match (entry.kind.as_str(), entry.person.as_deref()) {
+    let (kind, participant) = match (entry.kind.as_str(), entry.person.as_deref()) {
         ("message", _) => ("message", &*entry.actor),
         ("joined", _) => ("join", &*entry.actor),
-        ("invited", Some(person)) if came(person) => ("join", person),
+        ("invited", Some(person)) if joined(person) => ("join", person),
         ("left", _) => ("leave", &*entry.actor),
         ("removed", Some(person)) => ("leave", person),
         _ => ("unknown", &*entry.actor),
     };
     let mut custom = vec![json!({ "name": "leaf", "value": entry.leaf })];
-    if let Some(number) = place.numbered.of(&entry.room, entry.seq) {
+    if let Some(number) = context.numbered.of(&entry.room, entry.seq) {
         custom.push(json!({ "name": "number", "value": number }));
     }
     if let Some(written) = written(entry) {
         custom.push(json!({ "name": "written", "value": written }));
-        custom.push(json!({ "name": "released by", "value": place.people.name(entry.text("reviewer"), &entry.time) }));
+        custom
+            .push(json!({ "name": "released by", "value": context.people.name(entry.text("reviewer"), &entry.time) }));
     }
     json!({
         "id": entry.seq.to_string(),
         "type": kind,
-        "participant": who,
+        "participant": participant,
         "conversation": entry.room,
         "timestamp": entry.time,
         "deleted": matches!(entry.state.as_str(), "redacted" | "erased"),
@@ -81,11 +82,11 @@ fn event(place: &OutputContext<'_>, entry: &Entry) -> Value {
 }
 
 /// Adds a message's edits, reactions and deletion to its event, in order.
-fn belonging(place: &OutputContext<'_>, message: &Entry, done: &[&Entry], event: &mut Value) {
+fn add_changes(context: &OutputContext<'_>, message: &Entry, changes: &[&Entry], event: &mut Value) {
     let (mut text, mut edits, mut custom) = (message.text("text"), Vec::new(), Vec::new());
     let mut reactions: BTreeMap<String, Vec<&str>> = BTreeMap::new();
-    for entry in done {
-        let value: String = entry.text("reaction").chars().take(LETTERS).collect();
+    for entry in changes {
+        let value: String = entry.text("reaction").chars().take(MAX_REACTION_CHARS).collect();
         match entry.kind.as_str() {
             "edit" => {
                 let new = entry.text("text");
@@ -103,7 +104,7 @@ fn belonging(place: &OutputContext<'_>, message: &Entry, done: &[&Entry], event:
         }
         let of = format!("of {} {}", entry.kind, entry.seq);
         custom.push(json!({ "name": format!("leaf {of}"), "value": entry.leaf }));
-        if let Some(number) = place.numbered.of(&entry.room, entry.seq) {
+        if let Some(number) = context.numbered.of(&entry.room, entry.seq) {
             custom.push(json!({ "name": format!("number {of}"), "value": number }));
         }
         // RSMF has no field for reasons or removed reactions, and limits the length of a reaction.

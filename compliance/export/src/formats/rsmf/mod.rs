@@ -9,7 +9,7 @@ use std::io::Write;
 use serde_json::{Value, json};
 
 use self::events::events;
-use super::mail::{Base64Body, TEXT, date, head, text_body};
+use super::mail::{Base64Body, TEXT, date, encode_header, text_body};
 use super::parts::Parts;
 use super::quoting::indent;
 use super::{Entry, OutputContext, Room, Writer};
@@ -18,12 +18,12 @@ use crate::zip::{self, crc32};
 
 /// The maximum number of events and files per e-mail. Relativity recommends splitting above this many events, and a ZIP
 /// archive holds at most 65,535 files.
-const MOST: usize = 10_000;
+const MAX_ITEMS: usize = 10_000;
 const BOUNDARY: &str = "hansard-rsmf";
 
 /// Writes the RSMF format, one e-mail for each room and day.
 pub(super) struct RsmfWriter<'a> {
-    place: OutputContext<'a>,
+    context: OutputContext<'a>,
     /// The current, unwritten day of each room.
     rooms: BTreeMap<String, Day>,
 }
@@ -36,16 +36,16 @@ struct Day {
 }
 
 impl<'a> RsmfWriter<'a> {
-    pub(super) fn new(place: OutputContext<'a>) -> Self {
-        Self { place, rooms: BTreeMap::new() }
+    pub(super) fn new(context: OutputContext<'a>) -> Self {
+        Self { context, rooms: BTreeMap::new() }
     }
 
     fn write(&self, room: &str, day: &Day) -> Result<()> {
         let (Some((first, _)), Some((last, _))) = (day.entries.first(), day.entries.last()) else { return Ok(()) };
-        let OutputContext { people, manifest, export, .. } = self.place;
-        let events = events(&self.place, day);
-        let there = self.there(room, day, first);
-        let mut named: BTreeSet<&str> = there.iter().copied().collect();
+        let OutputContext { people, manifest, export, .. } = self.context;
+        let events = events(&self.context, day);
+        let present = self.conversation_members(room, day, first);
+        let mut named: BTreeSet<&str> = present.iter().copied().collect();
         for (entry, _) in &day.entries {
             named.extend([Some(entry.actor.as_str()), entry.person.as_deref()].into_iter().flatten());
         }
@@ -57,13 +57,13 @@ impl<'a> RsmfWriter<'a> {
             participant
         });
         // The custodian is the exported user, or else the earliest member who is a participant.
-        let chosen = manifest.person.as_deref().filter(|person| there.contains(person));
+        let chosen = manifest.person.as_deref().filter(|person| present.contains(person));
         let custodian = chosen.or_else(|| {
-            let opened = self.place.members(room).iter().map(|spell| spell.person.as_str());
-            opened.chain(there.iter().copied()).find(|person| there.contains(person))
+            let opened = self.context.members(room).iter().map(|period| period.person.as_str());
+            opened.chain(present.iter().copied()).find(|person| present.contains(person))
         });
         let mut conversation = json!({
-            "id": room, "display": day.room.name, "platform": "Hansard", "participants": there,
+            "id": room, "display": day.room.name, "platform": "Hansard", "participants": present,
             "type": if day.room.is_direct { "direct" } else { "channel" },
         });
         if let Some(custodian) = custodian {
@@ -76,13 +76,13 @@ impl<'a> RsmfWriter<'a> {
             "conversations": [conversation],
             "events": events,
         }))?;
-        let said = |(entry, parts): &(Entry, Parts)| {
-            let (who, what) = (people.name(&entry.actor, &entry.time), self.place.in_words(entry));
-            indent(&format!("{who}: {what}{}", parts.told())) + "\n"
+        let transcript_line = |(entry, parts): &(Entry, Parts)| {
+            let (author, what) = (people.name(&entry.actor, &entry.time), self.context.describe_entry(entry));
+            indent(&format!("{author}: {what}{}", parts.oversize_notes())) + "\n"
         };
-        let text: String = day.entries.iter().map(said).collect();
+        let text: String = day.entries.iter().map(transcript_line).collect();
         let date_of_first = first.time.get(..10).unwrap_or_default();
-        let mut out = self.place.open(&format!("{room}/{date_of_first}-{:09}.rsmf", first.seq), true)?;
+        let mut out = self.context.open(&format!("{room}/{date_of_first}-{:09}.rsmf", first.seq), true)?;
         write!(
             out,
             "X-RSMF-Version: 2.0.0\r\nX-RSMF-Generator: Hansard {release}\r\nX-RSMF-BeginDate: {begin}\r\nX-RSMF-EndDate: {end}\r\n\
@@ -91,7 +91,7 @@ impl<'a> RsmfWriter<'a> {
              --{BOUNDARY}\r\n{TEXT}{text}\
              --{BOUNDARY}\r\nContent-Type: application/zip; name=\"rsmf.zip\"\r\nContent-Disposition: attachment; filename=\"rsmf.zip\"\r\n\
              Content-Transfer-Encoding: base64\r\n\r\n",
-            name = head(&day.room.name),
+            name = encode_header(&day.room.name),
             cluster = manifest.cluster,
             date = date(&first.time),
             release = manifest.release,
@@ -101,15 +101,15 @@ impl<'a> RsmfWriter<'a> {
         )?;
         let mut archive = zip::Archive::new(Base64Body::new(&mut out));
         archive.add("rsmf_manifest.json", archived.len() as u64, crc32(0, &archived))?.write_all(&archived)?;
-        for part in day.entries.iter().flat_map(|(_, parts)| &parts.inside) {
+        for part in day.entries.iter().flat_map(|(_, parts)| &parts.attached) {
             // The ZIP header contains the checksum, so the file is read twice.
             let mut crc = 0;
             part.read(export, |piece| {
                 crc = crc32(crc, piece);
                 Ok(())
             })?;
-            let held = archive.add(&part.id(), part.file.bytes, crc)?;
-            part.read(export, |piece| held.write_all(piece))?;
+            let writer = archive.add(&part.id(), part.file.bytes, crc)?;
+            part.read(export, |piece| writer.write_all(piece))?;
         }
         archive.finish()?.finish()?;
         write!(out, "--{BOUNDARY}--\r\n")?;
@@ -119,27 +119,28 @@ impl<'a> RsmfWriter<'a> {
     /// Returns the conversation's participants as RSMF defines them: everyone who was ever in a direct message, or a
     /// room's members at the day's first entry. If the membership is unknown, as in some partial exports, returns the
     /// day's authors.
-    fn there<'b>(&'b self, room: &str, day: &'b Day, first: &Entry) -> Vec<&'b str> {
-        let spells = self.place.members(room).iter();
-        let there =
-            spells.filter(|spell| day.room.is_direct || spell.has(first.seq)).map(|spell| spell.person.as_str());
-        let mut there: BTreeSet<&str> = there.collect();
-        if there.is_empty() {
-            there.extend(day.entries.iter().map(|(entry, _)| entry.actor.as_str()));
+    fn conversation_members<'b>(&'b self, room: &str, day: &'b Day, first: &Entry) -> Vec<&'b str> {
+        let periods = self.context.members(room).iter();
+        let conversation_members = periods
+            .filter(|period| day.room.is_direct || period.contains(first.seq))
+            .map(|period| period.person.as_str());
+        let mut conversation_members: BTreeSet<&str> = conversation_members.collect();
+        if conversation_members.is_empty() {
+            conversation_members.extend(day.entries.iter().map(|(entry, _)| entry.actor.as_str()));
         }
-        there.into_iter().collect()
+        conversation_members.into_iter().collect()
     }
 }
 
 impl Writer for RsmfWriter<'_> {
-    fn take(&mut self, room: &Room, entry: &Entry) -> Result<()> {
-        let parts = Parts::of(entry, self.place.most);
-        let (count, bytes) = (parts.inside.len(), parts.bytes());
+    fn write_entry(&mut self, room: &Room, entry: &Entry) -> Result<()> {
+        let parts = Parts::of(entry, self.context.max_attachment_bytes);
+        let (count, bytes) = (parts.attached.len(), parts.bytes());
         let ends = |day: &Day| {
             let date = |entry: &Entry| entry.time.get(..10).map(str::to_owned);
-            day.entries.len() + day.files.0 >= MOST
+            day.entries.len() + day.files.0 >= MAX_ITEMS
                 || day.room.name != room.name
-                || day.files.1 + bytes > self.place.most
+                || day.files.1 + bytes > self.context.max_attachment_bytes
                 || day.entries.last().is_some_and(|(last, _)| date(last) != date(entry))
         };
         if self.rooms.get(&entry.room).is_some_and(ends)

@@ -18,7 +18,7 @@ async fn export(entries: &[Value]) -> TempDir {
         line.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
         lines += &format!("{line}\n");
     }
-    fs::write(file_of(folder.path(), SHARD), lines).unwrap();
+    fs::write(shard_file_path(folder.path(), SHARD), lines).unwrap();
     let manifest = manifest(&[]).counted(folder.path(), &BTreeMap::from([(SHARD, entries.len() as u64)])).unwrap();
     let people = people(&[(ANN, "ann"), (BOB, "bob")]);
     write(folder.path(), &manifest, &Format::ALL, &people, &BTreeMap::new()).await.unwrap();
@@ -54,7 +54,7 @@ async fn every_typed_field_is_in_every_format() {
         let encoded = day.rsplit("\r\n\r\n").next().unwrap().split("--").next().unwrap().replace("\r\n", "");
         // The archive is not compressed.
         let archive = String::from_utf8_lossy(&BASE64.decode(encoded.as_bytes()).unwrap()).into_owned();
-        for rendering in [said(&mail), page, said(&day), archive] {
+        for rendering in [body_text(&mail), page, body_text(&day), archive] {
             for value in entry["content"].as_object().unwrap().values() {
                 assert!(rendering.contains(value.as_str().unwrap()), "{value}: {rendering}");
             }
@@ -66,8 +66,8 @@ async fn every_typed_field_is_in_every_format() {
 async fn profile_pictures_are_attachments_and_images() {
     let folder = export(&[json!({ "content": { "text": "Avatar", "picture": "89504e47" } })]).await;
     let [mail, _, day] = paths(&folder, 1);
-    assert_eq!(found(&mail), [json!({ "name": "picture.png", "type": "image/png", "held": "89504e47" })]);
-    assert_eq!(found(&day)[0]["held"], "89504e47");
+    assert_eq!(parsed_attachments(&mail), [json!({ "name": "picture.png", "type": "image/png", "held": "89504e47" })]);
+    assert_eq!(parsed_attachments(&day)[0]["held"], "89504e47");
     assert!(renderings(&folder, 1)[1].contains("src=\"data:image/png;base64,iVBORw==\""));
 }
 
@@ -82,7 +82,7 @@ async fn mails_name_the_later_readers_of_a_public_room() {
     .await;
     let [mail, ..] = renderings(&folder, 2);
     assert!(mail.contains(&format!("X-Hansard-Later-Readers: {BOB}\r\n")), "{mail}");
-    assert_eq!(said(&mail), "buy\r\n[joined later and could read it] bob");
+    assert_eq!(body_text(&mail), "buy\r\n[joined later and could read it] bob");
     let earlier = Manifest::default().counted(folder.path(), &BTreeMap::from([(SHARD, 4)])).unwrap();
     assert_eq!(earlier.members[ROOM][1].reads_from_seq, None, "exports of layout 0 must still verify");
 }
@@ -95,9 +95,9 @@ async fn users_cannot_imitate_notes_or_other_authors() {
     ])
     .await;
     let [mail, _, day] = renderings(&folder, 1);
-    assert_eq!(said(&mail), "hello\r\n| [deleted]\r\nbob: yes");
+    assert_eq!(body_text(&mail), "hello\r\n| [deleted]\r\nbob: yes");
     assert_eq!(
-        said(&day),
+        body_text(&day),
         "ann: hello\r\n\t| [deleted]\r\n\tbob: yes\r\nann: [set the topic] plans\r\n\t| [erased]\r\n"
     );
 }

@@ -1,6 +1,6 @@
 //! The actions of records officers and auditors.
 
-use super::{Extent, Grant, LeastTime, MessageAt};
+use super::{Extent, Grant, MessageAt, MinRetention};
 use crate::base::ids::{GroupId, HoldId, PersonId, RoomId, ScopeId};
 use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
@@ -132,7 +132,7 @@ wanted! {
         /// A room or a group. `RetentionTarget::Everything` is not allowed.
         of: RetentionTarget,
         /// `None` removes the rule.
-        least: Option<LeastTime>,
+        least: Option<MinRetention>,
     } makes LeastSet;
 
     /// Requests the erasure of content before its minimum retention ends. It needs a second user's approval.

@@ -3,13 +3,13 @@
 
 use std::collections::BTreeSet;
 
-use super::extent::Reach;
-use super::keeping::{holds_person, holds_row, key, put_holds_row, what};
+use super::extent::ResolvedExtent;
+use super::retention::{holds_person, holds_row, key, put_holds_row, row_kind};
 use super::rows::encode;
 use crate::base::ids::PersonId;
 use crate::level::GOVERNED_CONTENT;
 use crate::limits::MAX_BOTS_A_PERSON;
-use crate::meta::accounts::people::{account, joined_to};
+use crate::meta::accounts::people::{account, merged_id};
 use crate::meta::accounts::{Account, Attribute, Attributes, Cx};
 use crate::meta::rows::decode_cluster;
 use crate::stage::Stage;
@@ -19,7 +19,7 @@ use crate::store::rows::{Rows, Table, expect_intact};
 
 /// Returns the account, followed by its current and former owners if it is a bot.
 pub fn with_owners<R: Rows>(rows: &R, person: PersonId) -> Result<Vec<PersonId>, R::Error> {
-    Ok(std::iter::once(person).chain(linked(rows, what::BOT_OWNER, person)?).collect())
+    Ok(std::iter::once(person).chain(linked(rows, row_kind::BOT_OWNER, person)?).collect())
 }
 
 /// A user's current and former bots, or `None` if the cluster's feature level has no index.
@@ -29,15 +29,15 @@ pub(in crate::meta::accounts) fn ever_owned<R: Rows>(
 ) -> Result<Option<BTreeSet<PersonId>>, R::Error> {
     let cluster = rows.get(Table::Cluster, keys::SINGLE)?;
     let level = cluster.map_or(0, |row| expect_intact(decode_cluster(&row), Table::Cluster).raised_to);
-    (level >= GOVERNED_CONTENT).then(|| linked(rows, what::OWNED_BOT, owner)).transpose()
+    (level >= GOVERNED_CONTENT).then(|| linked(rows, row_kind::OWNED_BOT, owner)).transpose()
 }
 
 /// Adds the bots of the users whom a hold or scope covers.
-pub(super) fn with_bots<R: Rows>(rows: &R, mut reach: Reach) -> Result<Reach, R::Error> {
+pub(super) fn with_bots<R: Rows>(rows: &R, mut reach: ResolvedExtent) -> Result<ResolvedExtent, R::Error> {
     if let Some(people) = &mut reach.people {
         let mut bots = BTreeSet::new();
         for person in people.iter() {
-            bots.extend(linked(rows, what::OWNED_BOT, *person)?);
+            bots.extend(linked(rows, row_kind::OWNED_BOT, *person)?);
         }
         people.extend(bots);
     }
@@ -87,7 +87,7 @@ pub(in crate::meta) fn index_all(stage: &mut Stage<'_>) -> Result<(), ReadFailed
     })?;
     for bot in candidates {
         if let Some(owner) = account(stage, bot)?.attributes.id(Attribute::Owner) {
-            let successor = joined_to(stage, owner)?;
+            let successor = merged_id(stage, owner)?;
             link(stage, owner, bot);
             link(stage, successor, bot);
         }
@@ -105,7 +105,7 @@ fn revise_holds(stage: &mut Stage<'_>) -> Result<(), ReadFailed> {
 }
 
 fn link(stage: &mut Stage<'_>, owner: PersonId, bot: PersonId) {
-    for (kind, from, to) in [(what::OWNED_BOT, owner, bot), (what::BOT_OWNER, bot, owner)] {
+    for (kind, from, to) in [(row_kind::OWNED_BOT, owner, bot), (row_kind::BOT_OWNER, bot, owner)] {
         let pair = [&key(kind, from.as_bytes())[..], &to.as_bytes()[..]].concat();
         stage.put(Table::Keeping, &pair, Some(encode(&true)));
     }
@@ -122,7 +122,8 @@ fn linked<R: Rows>(rows: &R, kind: u8, from: PersonId) -> Result<BTreeSet<Person
 
 /// A user's bots, including those in uncommitted changes.
 fn bots_of(stage: &Stage<'_>, owner: PersonId) -> Result<BTreeSet<PersonId>, ReadFailed> {
-    let (prefix, mut found) = (key(what::OWNED_BOT, owner.as_bytes()), linked(&stage.rows, what::OWNED_BOT, owner)?);
+    let (prefix, mut found) =
+        (key(row_kind::OWNED_BOT, owner.as_bytes()), linked(&stage.rows, row_kind::OWNED_BOT, owner)?);
     let staged = stage.changed(Table::Keeping).filter_map(|pair| pair.strip_prefix(&prefix[..]));
     found.extend(staged.filter_map(|bot| PersonId::from_slice(bot).ok()));
     Ok(found)

@@ -3,15 +3,15 @@
 use bytes::Bytes;
 
 use super::Extent;
-use super::keeping::{self, what};
+use super::retention::{self, row_kind};
 use super::rows::{Case, Grant, Hold, Scope, ScopeState, decode, encode};
-use super::time::surely;
+use super::time::at_most_trusted;
 use crate::base::ids::{HoldId, PersonId, ScopeId};
 use crate::base::refusal::Refusal;
-use crate::level::SECOND_PEOPLE;
+use crate::level::TWO_PERSON_RULE;
 use crate::limits::{MAX_CASE_BYTES, MAX_CASE_SCOPES, MAX_REASON_BYTES, MAX_TITLE_BYTES, SCOPE_LIFE_US};
 use crate::meta::accounts::people::is_known;
-use crate::meta::accounts::{Checked, Cx, Deed, acts, two_person};
+use crate::meta::accounts::{ApprovalAction, Checked, Cx, acts, two_person};
 use crate::model::field::Field;
 use crate::stage::Stage;
 use crate::store::dyn_rows::ReadFailed;
@@ -20,9 +20,9 @@ use crate::store::rows::{Rows, Table, expect_intact};
 
 /// Returns a case's key: its number, zero-padded so that cases sort by number. Returns `None` for an invalid number.
 pub(super) fn key(number: &str) -> Option<[u8; MAX_CASE_BYTES]> {
-    let line = !number.trim().is_empty() && !number.chars().any(char::is_control);
+    let is_valid_line = !number.trim().is_empty() && !number.chars().any(char::is_control);
     let mut key = [0; MAX_CASE_BYTES];
-    key.get_mut(..number.len()).filter(|_| line)?.copy_from_slice(number.as_bytes());
+    key.get_mut(..number.len()).filter(|_| is_valid_line)?.copy_from_slice(number.as_bytes());
     Some(key)
 }
 
@@ -54,8 +54,9 @@ fn put(stage: &mut Stage<'_>, case: &Case) {
 }
 
 pub(super) fn save(cx: &mut Cx<'_, '_>, number: &str, title: &str, closed: bool) -> Checked {
-    let line = title.len() <= MAX_TITLE_BYTES && !title.trim().is_empty() && !title.chars().any(char::is_control);
-    if key(number).is_none() || !line {
+    let is_valid_line =
+        title.len() <= MAX_TITLE_BYTES && !title.trim().is_empty() && !title.chars().any(char::is_control);
+    if key(number).is_none() || !is_valid_line {
         return Ok(Err(Refusal::InvalidContent));
     }
     let opened = || Case { number: number.to_owned(), opened_by: cx.actor, opened_us: cx.time_us, ..Case::default() };
@@ -66,10 +67,10 @@ pub(super) fn save(cx: &mut Cx<'_, '_>, number: &str, title: &str, closed: bool)
         false => 0,
     };
     if closed {
-        for id in before.scopes.iter().filter(|_| cx.level >= SECOND_PEOPLE) {
+        for id in before.scopes.iter().filter(|_| cx.level >= TWO_PERSON_RULE) {
             let scope = get::<Scope>(cx.stage, Table::Scope, id.as_bytes())?;
             let open = scope.is_some_and(|scope| scope.state != ScopeState::Ended && cx.time_us < scope.ends_us);
-            if open && is_about_actor(cx, *id, false)? {
+            if open && scope_covers_actor(cx, *id, false)? {
                 return Ok(Err(Refusal::AboutYou));
             }
         }
@@ -84,7 +85,7 @@ pub(super) fn save(cx: &mut Cx<'_, '_>, number: &str, title: &str, closed: bool)
     Ok(Ok(()))
 }
 
-pub(super) fn ask(
+pub(super) fn request_scope(
     cx: &mut Cx<'_, '_>,
     id: ScopeId,
     number: &str,
@@ -93,16 +94,16 @@ pub(super) fn ask(
     ends_us: i64,
     grant: Grant,
 ) -> Checked {
-    if !extent.fits(false) || !(cx.time_us..=cx.time_us + SCOPE_LIFE_US).contains(&ends_us) {
+    if !extent.is_valid(false) || !(cx.time_us..=cx.time_us + SCOPE_LIFE_US).contains(&ends_us) {
         return Ok(Err(Refusal::InvalidContent));
     }
     // Statistics must cover all users, because statistics on a few users would identify them.
     let is_narrow = extent.people.len() + extent.groups.len() + extent.rooms.len() > 0;
-    if grant == Grant::Figures && is_narrow {
+    if grant == Grant::Statistics && is_narrow {
         return Ok(Err(Refusal::InvalidContent));
     }
-    let voice = acts::voice(cx.stage, auditor)?;
-    if voice == acts::voice(cx.stage, cx.actor)? {
+    let principal = acts::principal(cx.stage, auditor)?;
+    if principal == acts::principal(cx.stage, cx.actor)? {
         return Ok(Err(Refusal::OwnScope));
     }
     if !is_known(cx.stage, auditor)? {
@@ -111,15 +112,19 @@ pub(super) fn ask(
     let Some(mut case) = case(cx.stage, number)?.filter(|case| case.closed_us == 0) else {
         return Ok(Err(Refusal::CaseUnknown));
     };
-    let mut theirs = open_scopes(cx, voice)?;
-    if case.scopes.len() >= MAX_CASE_SCOPES || theirs.len() >= MAX_CASE_SCOPES {
+    let mut auditor_scopes = open_scopes(cx, principal)?;
+    if case.scopes.len() >= MAX_CASE_SCOPES || auditor_scopes.len() >= MAX_CASE_SCOPES {
         return Ok(Err(Refusal::TooMany));
     }
-    if let Err(refusal) = acts::enter(cx, Deed::GiveScope(id))? {
+    if let Err(refusal) = acts::submit(cx, ApprovalAction::GrantScope(id))? {
         return Ok(Err(refusal));
     }
-    theirs.push(id);
-    cx.stage.put(Table::Keeping, &keeping::key(what::AUDITOR, voice.as_bytes()), Some(encode(&theirs)));
+    auditor_scopes.push(id);
+    cx.stage.put(
+        Table::Keeping,
+        &retention::key(row_kind::AUDITOR, principal.as_bytes()),
+        Some(encode(&auditor_scopes)),
+    );
     case.scopes.push(id);
     put(cx.stage, &case);
     let scope = Scope {
@@ -128,18 +133,19 @@ pub(super) fn ask(
         extent: extent.clone(),
         ends_us,
         grant,
-        state: ScopeState::Asked,
-        asked_by: cx.actor,
-        asked_us: cx.time_us,
+        state: ScopeState::Pending,
+        requested_by: cx.actor,
+        requested_us: cx.time_us,
     };
     cx.stage.put(Table::Scope, id.as_bytes(), Some(encode(&scope)));
     Ok(Ok(()))
 }
 
 /// Returns the pending and active scopes of a user and their bots.
-fn open_scopes(cx: &Cx<'_, '_>, voice: PersonId) -> Result<Vec<ScopeId>, ReadFailed> {
-    let listed = get::<Vec<ScopeId>>(cx.stage, Table::Keeping, &keeping::key(what::AUDITOR, voice.as_bytes()))?;
-    let (now_us, mut open) = (surely(cx.stage, cx.time_us)?, Vec::new());
+fn open_scopes(cx: &Cx<'_, '_>, principal: PersonId) -> Result<Vec<ScopeId>, ReadFailed> {
+    let listed =
+        get::<Vec<ScopeId>>(cx.stage, Table::Keeping, &retention::key(row_kind::AUDITOR, principal.as_bytes()))?;
+    let (now_us, mut open) = (at_most_trusted(cx.stage, cx.time_us)?, Vec::new());
     for id in listed.unwrap_or_default() {
         let scope = get::<Scope>(cx.stage, Table::Scope, id.as_bytes())?;
         let is_open = |scope: &Scope| scope.state != ScopeState::Ended && now_us < scope.ends_us;
@@ -150,22 +156,22 @@ fn open_scopes(cx: &Cx<'_, '_>, voice: PersonId) -> Result<Vec<ScopeId>, ReadFai
 
 /// Whether a user or one of their bots has a pending or active scope.
 pub(in crate::meta::accounts) fn is_auditor(cx: &Cx<'_, '_>, person: PersonId) -> Result<bool, ReadFailed> {
-    Ok(!open_scopes(cx, acts::voice(cx.stage, person)?)?.is_empty())
+    Ok(!open_scopes(cx, acts::principal(cx.stage, person)?)?.is_empty())
 }
 
 /// Whether a scope covers the actor, who then must not decide on it. Two exceptions apply: the actor may approve a
 /// scope that covers them only through a group, and the requester may always withdraw a scope.
-pub(in crate::meta::accounts) fn is_about_actor(
+pub(in crate::meta::accounts) fn scope_covers_actor(
     cx: &Cx<'_, '_>,
     id: ScopeId,
-    agrees: bool,
+    is_approving: bool,
 ) -> Result<bool, ReadFailed> {
     let Some(scope) = get::<Scope>(cx.stage, Table::Scope, id.as_bytes())? else { return Ok(false) };
-    Ok(!two_person::is_same(cx, scope.asked_by)? && names_actor(cx, &scope.extent, !agrees)?)
+    Ok(!two_person::is_actor(cx, scope.requested_by)? && names_actor(cx, &scope.extent, !is_approving)?)
 }
 
 /// Whether a hold covers the actor, by name or through a group.
-pub(in crate::meta::accounts) fn holds_of_actor(cx: &Cx<'_, '_>, id: HoldId) -> Result<bool, ReadFailed> {
+pub(in crate::meta::accounts) fn hold_covers_actor(cx: &Cx<'_, '_>, id: HoldId) -> Result<bool, ReadFailed> {
     match get::<Hold>(cx.stage, Table::Hold, id.as_bytes())? {
         Some(hold) => names_actor(cx, &hold.extent, true),
         None => Ok(false),
@@ -174,11 +180,11 @@ pub(in crate::meta::accounts) fn holds_of_actor(cx: &Cx<'_, '_>, id: HoldId) -> 
 
 fn names_actor(cx: &Cx<'_, '_>, extent: &Extent, by_group: bool) -> Result<bool, ReadFailed> {
     for person in &extent.people {
-        if two_person::is_same(cx, *person)? {
+        if two_person::is_actor(cx, *person)? {
             return Ok(true);
         }
     }
-    let own = [cx.actor, acts::voice(cx.stage, cx.actor)?];
+    let own = [cx.actor, acts::principal(cx.stage, cx.actor)?];
     for group in extent.groups.iter().filter(|_| by_group) {
         for person in &own {
             if cx.stage.get(Table::GroupMember, &keys::pair(group.as_bytes(), person.as_bytes()))?.is_some() {
@@ -190,14 +196,15 @@ fn names_actor(cx: &Cx<'_, '_>, extent: &Extent, by_group: bool) -> Result<bool,
 }
 
 /// Applies the approval or rejection of a scope.
-pub(super) fn settle(cx: &mut Cx<'_, '_>, id: ScopeId, yes: bool) -> Checked {
-    let asked = get::<Scope>(cx.stage, Table::Scope, id.as_bytes())?.filter(|scope| scope.state == ScopeState::Asked);
-    let Some(scope) = asked else {
+pub(super) fn settle(cx: &mut Cx<'_, '_>, id: ScopeId, approve: bool) -> Checked {
+    let pending =
+        get::<Scope>(cx.stage, Table::Scope, id.as_bytes())?.filter(|scope| scope.state == ScopeState::Pending);
+    let Some(scope) = pending else {
         // The scope was ended in the meantime, so a rejection has nothing left to do.
-        return Ok(if yes { Err(Refusal::ScopeUnknown) } else { Ok(()) });
+        return Ok(if approve { Err(Refusal::ScopeUnknown) } else { Ok(()) });
     };
-    if yes {
-        if acts::voice(cx.stage, scope.auditor)? == acts::voice(cx.stage, cx.actor)? {
+    if approve {
+        if acts::principal(cx.stage, scope.auditor)? == acts::principal(cx.stage, cx.actor)? {
             return Ok(Err(Refusal::OwnScope));
         }
         let Some(mut case) = case(cx.stage, &scope.case)?.filter(|case| case.closed_us == 0) else {
@@ -208,15 +215,16 @@ pub(super) fn settle(cx: &mut Cx<'_, '_>, id: ScopeId, yes: bool) -> Checked {
             put(cx.stage, &case);
         }
     }
-    let state = if yes { ScopeState::Given } else { ScopeState::Ended };
+    let state = if approve { ScopeState::Granted } else { ScopeState::Ended };
     cx.stage.put(Table::Scope, id.as_bytes(), Some(encode(&Scope { state, ..scope })));
     Ok(Ok(()))
 }
 
 pub(super) fn end(cx: &mut Cx<'_, '_>, id: ScopeId) -> Checked {
-    let there = get::<Scope>(cx.stage, Table::Scope, id.as_bytes())?.filter(|scope| scope.state != ScopeState::Ended);
-    let Some(scope) = there else { return Ok(Err(Refusal::ScopeUnknown)) };
-    if cx.level >= SECOND_PEOPLE && is_about_actor(cx, id, false)? {
+    let existing =
+        get::<Scope>(cx.stage, Table::Scope, id.as_bytes())?.filter(|scope| scope.state != ScopeState::Ended);
+    let Some(scope) = existing else { return Ok(Err(Refusal::ScopeUnknown)) };
+    if cx.level >= TWO_PERSON_RULE && scope_covers_actor(cx, id, false)? {
         return Ok(Err(Refusal::AboutYou));
     }
     cx.stage.put(Table::Scope, id.as_bytes(), Some(encode(&Scope { state: ScopeState::Ended, ..scope })));
@@ -224,27 +232,27 @@ pub(super) fn end(cx: &mut Cx<'_, '_>, id: ScopeId) -> Checked {
 }
 
 /// Checks that the actor gives a reason and has an active scope in this case that includes the `required` grant.
-pub(super) fn look(cx: &mut Cx<'_, '_>, number: &str, reason: &str, wanted: Grant) -> Checked {
-    judge(|table, key| cx.stage.get(table, key), cx.actor, (number, reason), wanted, cx.time_us)
+pub(super) fn authorize_access(cx: &mut Cx<'_, '_>, number: &str, reason: &str, required: Grant) -> Checked {
+    check_access(|table, key| cx.stage.get(table, key), cx.actor, (number, reason), required, cx.time_us)
 }
 
 /// Checks against committed rows whether an auditor has access. Callers use this to avoid logging the same refusal
 /// again.
-pub fn may_look<R: Rows>(
+pub fn may_access<R: Rows>(
     rows: &R,
     auditor: PersonId,
     case: &str,
     reason: &str,
     now_us: i64,
 ) -> Result<Result<(), Refusal>, R::Error> {
-    judge(|table, key| rows.get(table, key), auditor, (case, reason), Grant::Reviews, now_us)
+    check_access(|table, key| rows.get(table, key), auditor, (case, reason), Grant::Reviews, now_us)
 }
 
-fn judge<E>(
+fn check_access<E>(
     get: impl Fn(Table, &[u8]) -> Result<Option<Bytes>, E>,
     auditor: PersonId,
     (number, reason): (&str, &str),
-    wanted: Grant,
+    required: Grant,
     now_us: i64,
 ) -> Result<Result<(), Refusal>, E> {
     if number.trim().is_empty() || reason.trim().is_empty() {
@@ -253,19 +261,19 @@ fn judge<E>(
     if reason.len() > MAX_REASON_BYTES {
         return Ok(Err(Refusal::TextTooLong));
     }
-    in_force(get, auditor, number, wanted, now_us)
+    check_active_scope(get, auditor, number, required, now_us)
 }
 
 /// Checks that the actor has an active scope in this case that allows reading.
-pub(super) fn is_reading(cx: &mut Cx<'_, '_>, number: &str) -> Checked {
-    in_force(|table, key| cx.stage.get(table, key), cx.actor, number, Grant::Reading, cx.time_us)
+pub(super) fn check_can_read(cx: &mut Cx<'_, '_>, number: &str) -> Checked {
+    check_active_scope(|table, key| cx.stage.get(table, key), cx.actor, number, Grant::Reading, cx.time_us)
 }
 
-fn in_force<E>(
+fn check_active_scope<E>(
     get: impl Fn(Table, &[u8]) -> Result<Option<Bytes>, E>,
     auditor: PersonId,
     number: &str,
-    wanted: Grant,
+    required: Grant,
     now_us: i64,
 ) -> Result<Result<(), Refusal>, E> {
     let row = match key(number) {
@@ -276,15 +284,15 @@ fn in_force<E>(
     let Some(case) = case.filter(|case| case.closed_us == 0 && case.people.contains(&auditor)) else {
         return Ok(Err(Refusal::CaseUnknown));
     };
-    let (mut any, mut good) = (false, false);
+    let (mut has_scope, mut has_grant) = (false, false);
     for id in case.scopes {
         let Some(row) = get(Table::Scope, id.as_bytes())? else { continue };
         let scope: Scope = expect_intact(decode(&row), Table::Scope);
-        let now = scope.auditor == auditor && scope.is_in_force(now_us);
-        any |= now;
-        good |= now && scope.grant.includes(wanted);
+        let is_active = scope.auditor == auditor && scope.is_in_force(now_us);
+        has_scope |= is_active;
+        has_grant |= is_active && scope.grant.includes(required);
     }
-    Ok(match (any, good) {
+    Ok(match (has_scope, has_grant) {
         (false, _) => Err(Refusal::ScopeEnded),
         (true, false) => Err(Refusal::OutOfScope),
         (true, true) => Ok(()),
@@ -294,6 +302,6 @@ fn in_force<E>(
 impl Scope {
     /// Whether the scope is approved and has not expired at `now_us`.
     pub fn is_in_force(&self, now_us: i64) -> bool {
-        self.state == ScopeState::Given && now_us < self.ends_us
+        self.state == ScopeState::Granted && now_us < self.ends_us
     }
 }

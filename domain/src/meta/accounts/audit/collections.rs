@@ -4,8 +4,8 @@
 //! A key in [`Table::Keeping`] consists of the row kind (1 byte), the collection id (16 bytes) and, for a message, its
 //! room and seq.
 
-use super::cases::{get, is_reading};
-use super::keeping::{key, what};
+use super::cases::{check_can_read, get};
+use super::retention::{key, row_kind};
 use super::rows::encode;
 use crate::base::ids::{CollectionId, PersonId, RoomId};
 use crate::base::refusal::Refusal;
@@ -27,9 +27,9 @@ coded! {
         name: String,
         /// The purpose of the collection.
         note: String,
-        made_by: PersonId,
+        created_by: PersonId,
         /// The creation time, in microseconds UTC.
-        made_us: i64,
+        created_us: i64,
         /// The number of messages in the collection.
         messages: u64,
     }
@@ -53,21 +53,21 @@ coded! {
 }
 
 pub(super) fn collection_key(id: CollectionId) -> [u8; 17] {
-    key(what::COLLECTION, id.as_bytes())
+    key(row_kind::COLLECTION, id.as_bytes())
 }
 
 /// Returns the key prefix of a collection's messages.
 pub(super) fn collected_key(id: CollectionId) -> [u8; 17] {
-    key(what::COLLECTED, id.as_bytes())
+    key(row_kind::COLLECTED, id.as_bytes())
 }
 
 impl MessageAt {
-    fn key(&self, of: CollectionId) -> Vec<u8> {
-        [&collected_key(of)[..], self.room.as_bytes(), &self.seq.to_be_bytes()].concat()
+    fn key(&self, collection: CollectionId) -> Vec<u8> {
+        [&collected_key(collection)[..], self.room.as_bytes(), &self.seq.to_be_bytes()].concat()
     }
 
     /// Parses the key of a [`Collected`] row.
-    pub fn of_key(key: &[u8]) -> Option<Self> {
+    pub fn from_key(key: &[u8]) -> Option<Self> {
         let (rest, seq) = key.split_last_chunk()?;
         let room = RoomId::from_bytes(*rest.last_chunk()?);
         Some(Self { room, seq: u64::from_be_bytes(*seq) })
@@ -75,8 +75,8 @@ impl MessageAt {
 }
 
 /// Whether `text` is valid as a name or tag: not blank, within the length limit, and free of control characters.
-fn is_line(text: &str, most: usize) -> bool {
-    !text.trim().is_empty() && text.len() <= most && !text.chars().any(char::is_control)
+fn is_line(text: &str, max_bytes: usize) -> bool {
+    !text.trim().is_empty() && text.len() <= max_bytes && !text.chars().any(char::is_control)
 }
 
 fn put(stage: &mut Stage<'_>, id: CollectionId, collection: &Collection) {
@@ -91,21 +91,21 @@ pub(super) fn save(cx: &mut Cx<'_, '_>, case: &str, name: &str, note: &str) -> C
     if note.len() > MAX_REASON_BYTES {
         return Ok(Err(Refusal::TextTooLong));
     }
-    if let Err(refusal) = is_reading(cx, case)? {
+    if let Err(refusal) = check_can_read(cx, case)? {
         return Ok(Err(refusal));
     }
     let id = CollectionId::derive(case, name);
     let collection = match get::<Collection>(cx.stage, Table::Keeping, &collection_key(id))? {
         Some(before) => Collection { note: note.to_owned(), ..before },
         None => {
-            let all = key(what::COLLECTIONS, &[0; 16]);
+            let all = key(row_kind::COLLECTIONS, &[0; 16]);
             let count: u64 = get(cx.stage, Table::Keeping, &all)?.unwrap_or_default();
             if count >= MAX_COLLECTIONS {
                 return Ok(Err(Refusal::TooMany));
             }
             cx.stage.put(Table::Keeping, &all, Some(encode(&(count + 1))));
             let (case, name, note) = (case.to_owned(), name.to_owned(), note.to_owned());
-            Collection { case, name, note, made_by: cx.actor, made_us: cx.time_us, messages: 0 }
+            Collection { case, name, note, created_by: cx.actor, created_us: cx.time_us, messages: 0 }
         }
     };
     put(cx.stage, id, &collection);
@@ -117,9 +117,9 @@ pub(super) fn collect(
     cx: &mut Cx<'_, '_>,
     (case, name): (&str, &str),
     messages: &[MessageAt],
-    said: Option<(&str, &[String])>,
+    annotation: Option<(&str, &[String])>,
 ) -> Checked {
-    let (note, tags) = said.unwrap_or_default();
+    let (note, tags) = annotation.unwrap_or_default();
     let fits = (1..=MAX_COLLECTED_AT_ONCE).contains(&messages.len()) && tags.len() <= MAX_TAGS;
     if !fits || !tags.iter().all(|tag| is_line(tag, MAX_TAG_BYTES)) {
         return Ok(Err(Refusal::InvalidContent));
@@ -127,14 +127,14 @@ pub(super) fn collect(
     if note.len() > MAX_REASON_BYTES {
         return Ok(Err(Refusal::TextTooLong));
     }
-    if let Err(refusal) = is_reading(cx, case)? {
+    if let Err(refusal) = check_can_read(cx, case)? {
         return Ok(Err(refusal));
     }
     let id = CollectionId::derive(case, name);
     let Some(mut collection) = get::<Collection>(cx.stage, Table::Keeping, &collection_key(id))? else {
         return Ok(Err(Refusal::CollectionUnknown));
     };
-    let said = said.map(|(note, tags)| {
+    let annotation = annotation.map(|(note, tags)| {
         let (note, tags) = (note.to_owned(), tags.to_vec());
         encode(&Collected { note, tags, by: cx.actor, time_us: cx.time_us })
     });
@@ -145,8 +145,8 @@ pub(super) fn collect(
         if changes.contains(&key) {
             continue;
         }
-        let was_there = get::<Collected>(cx.stage, Table::Keeping, &key)?.is_some();
-        match (was_there, said.is_some()) {
+        let existed = get::<Collected>(cx.stage, Table::Keeping, &key)?.is_some();
+        match (existed, annotation.is_some()) {
             (false, true) => collection.messages += 1,
             (true, false) => collection.messages = collection.messages.saturating_sub(1),
             _ => {}
@@ -157,7 +157,7 @@ pub(super) fn collect(
         return Ok(Err(Refusal::TooMany));
     }
     for key in changes {
-        cx.stage.put(Table::Keeping, &key, said.clone());
+        cx.stage.put(Table::Keeping, &key, annotation.clone());
     }
     put(cx.stage, id, &collection);
     Ok(Ok(()))

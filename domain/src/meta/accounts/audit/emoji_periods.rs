@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 use sha2::{Digest, Sha256};
 
 use super::cases::get;
-use super::keeping::{self, what};
+use super::retention::{self, row_kind};
 use super::rows::{decode, encode};
 use crate::base::ids::PersonId;
 use crate::level::GOVERNED_CONTENT;
@@ -19,7 +19,7 @@ type Emoji<'a> = (PersonId, &'a str, &'a str);
 
 fn key((creator, name, digest): Emoji<'_>) -> [u8; 17] {
     let hash: [u8; 32] = Sha256::digest(format!("{creator} {name} {digest}")).into();
-    keeping::key(what::EMOJI_PERIOD, &std::array::from_fn(|at| hash[at]))
+    retention::key(row_kind::EMOJI_PERIOD, &std::array::from_fn(|at| hash[at]))
 }
 
 /// Records that an emoji was added or removed.

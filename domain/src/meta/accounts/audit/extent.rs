@@ -7,7 +7,7 @@ use crate::base::wire::{CodecError, Reader};
 use crate::limits::{MAX_EXTENT_GROUPS, MAX_HOLD_WORDS, MAX_TITLE_BYTES};
 use crate::model::content::Content;
 use crate::model::field::{Field, coded};
-use crate::model::sight::Sight;
+use crate::model::visible_ranges::VisibleRanges;
 
 coded! {
     /// A selection of messages. Each non-empty field narrows it: with both `people` and `rooms`, it selects what those
@@ -30,20 +30,20 @@ coded! {
 impl Extent {
     /// Whether the extent has at least one criterion and is within the limits. If `words` is true, it may have words
     /// but no groups. Otherwise it may have groups but no words.
-    pub(super) fn fits(&self, words: bool) -> bool {
+    pub(super) fn is_valid(&self, words: bool) -> bool {
         let lists = self.people.len() + self.groups.len() + self.rooms.len() + self.words.len();
-        let says = lists > 0 || self.from_us != 0 || self.until_us != 0;
+        let has_criteria = lists > 0 || self.from_us != 0 || self.until_us != 0;
         let ordered = self.until_us == 0 || self.from_us < self.until_us;
-        let good = |word: &String| !word.trim().is_empty() && word.len() <= MAX_TITLE_BYTES;
+        let is_valid_word = |word: &String| !word.trim().is_empty() && word.len() <= MAX_TITLE_BYTES;
         let parts = if words { self.groups.is_empty() } else { self.words.is_empty() };
         let bounded = self.groups.len() <= MAX_EXTENT_GROUPS && self.words.len() <= MAX_HOLD_WORDS;
-        says && ordered && parts && bounded && self.words.iter().all(good)
+        has_criteria && ordered && parts && bounded && self.words.iter().all(is_valid_word)
     }
 }
 
 /// An [`Extent`] whose groups are expanded to their members, so that a shard can evaluate it.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Reach {
+pub struct ResolvedExtent {
     /// Selects the messages that these users could see. `None` means any user.
     pub people: Option<Vec<PersonId>>,
     /// Empty means all rooms.
@@ -56,7 +56,7 @@ pub struct Reach {
     pub until_us: i64,
 }
 
-impl Reach {
+impl ResolvedExtent {
     /// Resolves an extent, given the members of its groups.
     pub fn new(extent: &Extent, members: Vec<PersonId>) -> Self {
         let named = !extent.people.is_empty() || !extent.groups.is_empty();
@@ -104,14 +104,15 @@ impl Reach {
 
 /// Whether an entry is within one of the extents. Each extent is paired with the parts of the room that its users could
 /// see.
-pub fn in_scope(views: &[(Vec<Sight>, Reach)], seq: u64, row: &EventRow) -> bool {
-    let told = row.target.filter(|_| row.kind.tells_of_target());
-    let seen = |sights: &[Sight]| sights.iter().any(|sight| sight.withholds(seq, told).is_none());
+pub fn in_scope(views: &[(Vec<VisibleRanges>, ResolvedExtent)], seq: u64, row: &EventRow) -> bool {
+    let target = row.target.filter(|_| row.kind.reveals_target());
+    let seen = |sights: &[VisibleRanges]| sights.iter().any(|sight| sight.withholds(seq, target).is_none());
     // A scheduled message was visible only to its author.
     let author = row.person.unwrap_or(row.actor);
-    let is_theirs =
-        |reach: &Reach| !row.kind.is_concealed() || reach.people.as_ref().is_none_or(|people| people.contains(&author));
-    views.iter().any(|(sights, reach)| reach.has_time(row.time_us) && seen(sights) && is_theirs(reach))
+    let author_matches = |extent: &ResolvedExtent| {
+        !row.kind.is_concealed() || extent.people.as_ref().is_none_or(|people| people.contains(&author))
+    };
+    views.iter().any(|(sights, extent)| extent.has_time(row.time_us) && seen(sights) && author_matches(extent))
 }
 
 #[cfg(test)]
@@ -121,7 +122,7 @@ mod tests {
     #[test]
     fn word_holds_ignore_invisible_characters_and_markdown() {
         let words = ["falcon", "project her\u{ad}on", "a_b", "\u{2060}"].map(str::to_owned).to_vec();
-        let hold = Reach { words, ..Reach::default() };
+        let hold = ResolvedExtent { words, ..ResolvedExtent::default() };
         for text in ["FAL\u{200b}CON", "fal\u{e0020}con", "fal**con**", "project\n_heron_", "a_\u{200b}b"] {
             assert!(hold.has_word(text), "{text:?}");
         }

@@ -4,19 +4,19 @@
 
 use super::RetentionTarget;
 use super::cases::{check_open, get};
-use super::keeping::{holds_row, key, put_holds_row, reasoned, what};
+use super::retention::{check_reason, holds_row, key, put_holds_row, row_kind};
 use super::rows::{ScopeState, decode, encode};
 use crate::base::ids::{ErasureId, GroupId, PersonId, RoomId};
 use crate::base::refusal::Refusal;
 use crate::base::wire::{CodecError, Reader};
-use crate::meta::accounts::{Checked, Cx, Deed, acts};
+use crate::meta::accounts::{ApprovalAction, Checked, Cx, acts};
 use crate::model::field::{Field, coded};
 use crate::store::dyn_rows::ReadFailed;
 use crate::store::rows::{Rows, Table, expect_intact};
 
 coded! {
     /// A minimum retention period.
-    struct LeastTime {
+    struct MinRetention {
         seconds: u64,
         /// If set, the content cannot be erased early, and the rule cannot be relaxed or removed.
         strict: bool,
@@ -26,7 +26,7 @@ coded! {
     struct LeftGroup {
         /// When the user left the group, in microseconds UTC.
         until_us: i64,
-        least: LeastTime,
+        minimum: MinRetention,
     }
 
     /// A request to erase content before its minimum retention ends.
@@ -39,65 +39,69 @@ coded! {
         /// The author, if the erasure is limited to one user.
         person: Option<PersonId>,
         /// The selected seqs, as text.
-        what: String,
+        seqs: String,
         state: ScopeState,
-        asked_by: PersonId,
+        requested_by: PersonId,
         /// When the erasure was requested, in microseconds UTC. Later messages are not covered.
-        asked_us: i64,
+        requested_us: i64,
     }
 }
 
-impl Copy for LeastTime {}
+impl Copy for MinRetention {}
 
-impl LeastTime {
+impl MinRetention {
     /// Returns the weakest rule that satisfies both rules.
-    fn and(self, other: Self) -> Self {
+    fn strictest(self, other: Self) -> Self {
         Self { seconds: self.seconds.max(other.seconds), strict: self.strict || other.strict }
     }
 }
 
-fn least_key(of: RetentionTarget) -> Option<[u8; 17]> {
-    match of {
+fn rule_key(target: RetentionTarget) -> Option<[u8; 17]> {
+    match target {
         RetentionTarget::Everything => None,
-        RetentionTarget::Room(room) => Some(key(what::LEAST_OF_ROOM, room.as_bytes())),
-        RetentionTarget::Group(group) => Some(key(what::LEAST_OF_GROUP, group.as_bytes())),
+        RetentionTarget::Room(room) => Some(key(row_kind::ROOM_MIN_RETENTION, room.as_bytes())),
+        RetentionTarget::Group(group) => Some(key(row_kind::GROUP_MIN_RETENTION, group.as_bytes())),
     }
 }
 
 /// Sets a rule immediately if it is not strict and does not shorten the period. Otherwise creates an approval request.
-pub(super) fn set(cx: &mut Cx<'_, '_>, of: RetentionTarget, least: Option<LeastTime>) -> Checked {
-    match judge(cx, of, least)? {
-        Ok(true) => put(cx, of, least),
-        Ok(false) => acts::enter(cx, Deed::SetLeast { of, least }),
+pub(super) fn set(cx: &mut Cx<'_, '_>, target: RetentionTarget, minimum: Option<MinRetention>) -> Checked {
+    match check_rule(cx, target, minimum)? {
+        Ok(true) => put(cx, target, minimum),
+        Ok(false) => acts::submit(cx, ApprovalAction::SetMinRetention { target, minimum }),
         Err(refusal) => Ok(Err(refusal)),
     }
 }
 
 /// Applies an approved rule. Validates it again, because the current rule may have changed since the request.
-pub(super) fn settle_rule(cx: &mut Cx<'_, '_>, of: RetentionTarget, least: Option<LeastTime>) -> Checked {
-    match judge(cx, of, least)? {
-        Ok(_) => put(cx, of, least),
+pub(super) fn settle_rule(cx: &mut Cx<'_, '_>, target: RetentionTarget, minimum: Option<MinRetention>) -> Checked {
+    match check_rule(cx, target, minimum)? {
+        Ok(_) => put(cx, target, minimum),
         Err(refusal) => Ok(Err(refusal)),
     }
 }
 
 /// Validates a new rule, and returns whether it can be set without approval.
-fn judge(cx: &Cx<'_, '_>, of: RetentionTarget, least: Option<LeastTime>) -> Result<Result<bool, Refusal>, ReadFailed> {
-    let Some(key) = least_key(of).filter(|_| least.is_none_or(|least| least.seconds > 0)) else {
+fn check_rule(
+    cx: &Cx<'_, '_>,
+    target: RetentionTarget,
+    minimum: Option<MinRetention>,
+) -> Result<Result<bool, Refusal>, ReadFailed> {
+    let Some(key) = rule_key(target).filter(|_| minimum.is_none_or(|minimum| minimum.seconds > 0)) else {
         return Ok(Err(Refusal::InvalidAction));
     };
-    let before: Option<LeastTime> = get(cx.stage, Table::Keeping, &key)?;
-    let kept = |before: LeastTime| least.is_some_and(|least| least.seconds >= before.seconds);
-    let is_strict = least.is_some_and(|least| least.strict);
-    if before.is_some_and(|before| before.strict && !(is_strict && kept(before))) {
+    let before: Option<MinRetention> = get(cx.stage, Table::Keeping, &key)?;
+    let is_not_shorter = |before: MinRetention| minimum.is_some_and(|minimum| minimum.seconds >= before.seconds);
+    let is_strict = minimum.is_some_and(|minimum| minimum.strict);
+    if before.is_some_and(|before| before.strict && !(is_strict && is_not_shorter(before))) {
         return Ok(Err(Refusal::KeptByLaw));
     }
-    Ok(Ok(!is_strict && before.is_none_or(kept)))
+    Ok(Ok(!is_strict && before.is_none_or(is_not_shorter)))
 }
 
-fn put(cx: &mut Cx<'_, '_>, of: RetentionTarget, least: Option<LeastTime>) -> Checked {
-    let key = least_key(of).expect("validated earlier");
-    cx.stage.put(Table::Keeping, &key, least.map(|least| encode(&least)));
+fn put(cx: &mut Cx<'_, '_>, target: RetentionTarget, minimum: Option<MinRetention>) -> Checked {
+    let key = rule_key(target).expect("validated earlier");
+    cx.stage.put(Table::Keeping, &key, minimum.map(|minimum| encode(&minimum)));
     // Raise the revision, as for a hold. A shard that has seen the new revision refuses erasures based on the old
     // rules.
     let (revision, count) = holds_row(cx.stage)?;
@@ -106,19 +110,24 @@ fn put(cx: &mut Cx<'_, '_>, of: RetentionTarget, least: Option<LeastTime>) -> Ch
 }
 
 /// Records that a user left a group, so that the group's minimum retention still covers their earlier messages.
-pub(in crate::meta::accounts) fn left(cx: &mut Cx<'_, '_>, group: GroupId, person: PersonId) -> Result<(), ReadFailed> {
-    let rule: Option<LeastTime> = get(cx.stage, Table::Keeping, &key(what::LEAST_OF_GROUP, group.as_bytes()))?;
-    if let Some(least) = rule {
-        let key = key(what::LEFT_GROUP, person.as_bytes());
+pub(in crate::meta::accounts) fn record_group_exit(
+    cx: &mut Cx<'_, '_>,
+    group: GroupId,
+    person: PersonId,
+) -> Result<(), ReadFailed> {
+    let rule: Option<MinRetention> =
+        get(cx.stage, Table::Keeping, &key(row_kind::GROUP_MIN_RETENTION, group.as_bytes()))?;
+    if let Some(minimum) = rule {
+        let key = key(row_kind::LEFT_GROUP, person.as_bytes());
         let before: Option<LeftGroup> = get(cx.stage, Table::Keeping, &key)?;
-        let least = before.map_or(least, |before| before.least.and(least));
-        cx.stage.put(Table::Keeping, &key, Some(encode(&LeftGroup { until_us: cx.time_us, least })));
+        let minimum = before.map_or(minimum, |before| before.minimum.strictest(minimum));
+        cx.stage.put(Table::Keeping, &key, Some(encode(&LeftGroup { until_us: cx.time_us, minimum })));
     }
     Ok(())
 }
 
 /// Requests an early erasure, unless the same request is already pending.
-pub(super) fn ask(
+pub(super) fn request_early_erasure(
     cx: &mut Cx<'_, '_>,
     (case, ground): (&str, &str),
     room: RoomId,
@@ -130,75 +139,80 @@ pub(super) fn ask(
     {
         return Ok(Err(refusal));
     }
-    if let Err(refusal) = reasoned(ground) {
+    if let Err(refusal) = check_reason(ground) {
         return Ok(Err(refusal));
     }
     let id = ErasureId::derive(room, person, what);
     let before: Option<EarlyErasure> = get(cx.stage, Table::Keeping, &erasure_key(id))?;
-    if before.is_some_and(|before| before.state == ScopeState::Asked) {
+    if before.is_some_and(|before| before.state == ScopeState::Pending) {
         return Ok(Ok(()));
     }
-    if let Err(refusal) = acts::enter(cx, Deed::EraseEarly(id))? {
+    if let Err(refusal) = acts::submit(cx, ApprovalAction::EraseEarly(id))? {
         return Ok(Err(refusal));
     }
-    let asked = EarlyErasure {
+    let request = EarlyErasure {
         case: case.to_owned(),
         ground: ground.to_owned(),
         room,
         person,
-        what: what.to_owned(),
-        state: ScopeState::Asked,
-        asked_by: cx.actor,
-        asked_us: cx.time_us,
+        seqs: what.to_owned(),
+        state: ScopeState::Pending,
+        requested_by: cx.actor,
+        requested_us: cx.time_us,
     };
-    cx.stage.put(Table::Keeping, &erasure_key(id), Some(encode(&asked)));
+    cx.stage.put(Table::Keeping, &erasure_key(id), Some(encode(&request)));
     Ok(Ok(()))
 }
 
 /// Applies the approval or rejection of an early erasure.
-pub(super) fn settle_erasure(cx: &mut Cx<'_, '_>, id: ErasureId, yes: bool) -> Checked {
-    if let Some(asked) = get::<EarlyErasure>(cx.stage, Table::Keeping, &erasure_key(id))? {
-        let state = if yes { ScopeState::Given } else { ScopeState::Ended };
-        cx.stage.put(Table::Keeping, &erasure_key(id), Some(encode(&EarlyErasure { state, ..asked })));
+pub(super) fn settle_erasure(cx: &mut Cx<'_, '_>, id: ErasureId, approve: bool) -> Checked {
+    if let Some(request) = get::<EarlyErasure>(cx.stage, Table::Keeping, &erasure_key(id))? {
+        let state = if approve { ScopeState::Granted } else { ScopeState::Ended };
+        cx.stage.put(Table::Keeping, &erasure_key(id), Some(encode(&EarlyErasure { state, ..request })));
     }
     Ok(Ok(()))
 }
 
 fn erasure_key(id: ErasureId) -> [u8; 17] {
-    key(what::EARLY_ERASURE, id.as_bytes())
+    key(row_kind::EARLY_ERASURE, id.as_bytes())
 }
 
 /// Returns all minimum retention rules, starting with the rules for rooms.
-pub fn least_times<R: Rows>(rows: &R) -> Result<Vec<(RetentionTarget, LeastTime)>, R::Error> {
+pub fn min_retention_rules<R: Rows>(rows: &R) -> Result<Vec<(RetentionTarget, MinRetention)>, R::Error> {
     let mut found = Vec::new();
-    rows.scan(Table::Keeping, &[what::LEAST_OF_ROOM], &[what::LEFT_GROUP], false, &mut |key, value| {
-        found.extend(read_least(key, value));
+    rows.scan(Table::Keeping, &[row_kind::ROOM_MIN_RETENTION], &[row_kind::LEFT_GROUP], false, &mut |key, value| {
+        found.extend(decode_min_retention(key, value));
         true
     })?;
     Ok(found)
 }
 
 /// Decodes a minimum retention rule from its key and row.
-pub fn read_least(key: &[u8], row: &[u8]) -> Option<(RetentionTarget, LeastTime)> {
+pub fn decode_min_retention(key: &[u8], row: &[u8]) -> Option<(RetentionTarget, MinRetention)> {
     let id = *key.get(1..)?.first_chunk()?;
-    let of = match key[0] {
-        what::LEAST_OF_ROOM => RetentionTarget::Room(RoomId::from_bytes(id)),
-        what::LEAST_OF_GROUP => RetentionTarget::Group(GroupId::from_bytes(id)),
+    let target = match key[0] {
+        row_kind::ROOM_MIN_RETENTION => RetentionTarget::Room(RoomId::from_bytes(id)),
+        row_kind::GROUP_MIN_RETENTION => RetentionTarget::Group(GroupId::from_bytes(id)),
         _ => return None,
     };
-    Some((of, decode(row).ok()?))
+    Some((target, decode(row).ok()?))
 }
 
 /// Returns the minimum retention, if any, for messages that a user wrote in groups that they have left.
 pub fn left_group<R: Rows>(rows: &R, person: PersonId) -> Result<Option<LeftGroup>, R::Error> {
-    let row = rows.get(Table::Keeping, &key(what::LEFT_GROUP, person.as_bytes()))?;
+    let row = rows.get(Table::Keeping, &key(row_kind::LEFT_GROUP, person.as_bytes()))?;
     Ok(row.map(|row| expect_intact(decode(&row), Table::Keeping)))
 }
 
 /// Returns the time up to which the early erasure of this content is approved, in microseconds UTC, or 0 if it is not
 /// approved.
-pub fn erased_early<R: Rows>(rows: &R, room: RoomId, person: Option<PersonId>, what: &str) -> Result<i64, R::Error> {
+pub fn early_erasure_cutoff_us<R: Rows>(
+    rows: &R,
+    room: RoomId,
+    person: Option<PersonId>,
+    what: &str,
+) -> Result<i64, R::Error> {
     let row = rows.get(Table::Keeping, &erasure_key(ErasureId::derive(room, person, what)))?;
     let found: Option<EarlyErasure> = row.map(|row| expect_intact(decode(&row), Table::Keeping));
-    Ok(found.filter(|found| found.state == ScopeState::Given).map_or(0, |found| found.asked_us))
+    Ok(found.filter(|found| found.state == ScopeState::Granted).map_or(0, |found| found.requested_us))
 }

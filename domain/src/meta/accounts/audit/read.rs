@@ -4,9 +4,9 @@ use super::action::{AuditAction, RetentionTarget};
 use super::bots::{with_bots, with_owners};
 use super::cases::key;
 use super::collections::{Collection, collected_key, collection_key};
-use super::deeds::RecordDeed;
-use super::extent::{Extent, Reach};
-use super::keeping::{self, acceptance_key, notice_key, what};
+use super::events::AuditEvent;
+use super::extent::{Extent, ResolvedExtent};
+use super::retention::{self, acceptance_key, notice_key, row_kind};
 use super::rows::{Acceptance, Case, Grant, Hold, Notice, Scope, decode};
 use std::ops::Range;
 
@@ -16,20 +16,20 @@ use crate::base::ids::{CollectionId, GroupId, HoldId, PersonId, RoomId, ScopeId}
 use crate::base::kind::Kind;
 use crate::limits::{MAX_EXTENT_PEOPLE, MAX_PAGE};
 use crate::meta::accounts::groups::Added;
-use crate::meta::accounts::{Account, Attribute, members_of, voice_of};
+use crate::meta::accounts::{Account, Attribute, members_of, principal_of};
 use crate::model::field::Field;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
 /// The maximum number of rows scanned for one page, so that a page takes only milliseconds with any filter.
-const LOOKED_AT: usize = 4 * MAX_PAGE;
+const MAX_SCANNED_ROWS: usize = 4 * MAX_PAGE;
 
 const DAY_US: i64 = 24 * 3_600 * 1_000_000;
 
 /// The compliance lists that [`list`] can return.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u8)]
-pub enum Listed {
+pub enum ListKind {
     /// [`Case`]s, by number.
     Cases = 1,
     /// [`Scope`]s, by id.
@@ -43,16 +43,16 @@ pub enum Listed {
     /// [`Acceptance`]s, by user.
     Acceptances = 6,
     /// [`AuditEvent`]s, the newest first.
-    Deeds = 7,
+    AuditEvents = 7,
     /// [`Collection`]s, by id.
     Collections = 8,
     /// The [`Collected`](super::Collected) messages of the collection with the filter's id, by room and seq.
     Collected = 9,
     /// [`MinRetention`](super::MinRetention) rules, by [`RetentionTarget`].
-    LeastTimes = 10,
+    MinRetention = 10,
 }
 
-impl Listed {
+impl ListKind {
     pub const fn from_number(number: u8) -> Option<Self> {
         Some(match number {
             1 => Self::Cases,
@@ -61,32 +61,32 @@ impl Listed {
             4 => Self::Retention,
             5 => Self::Notices,
             6 => Self::Acceptances,
-            7 => Self::Deeds,
+            7 => Self::AuditEvents,
             8 => Self::Collections,
             9 => Self::Collected,
-            10 => Self::LeastTimes,
+            10 => Self::MinRetention,
             _ => return None,
         })
     }
 
     /// Returns the list's table, its start and end keys, and whether it is scanned in reverse.
-    const fn place(self) -> (Table, &'static [u8], &'static [u8], bool) {
+    const fn key_range(self) -> (Table, &'static [u8], &'static [u8], bool) {
         match self {
             Self::Cases => (Table::Case, &[], &[0xff], false),
             Self::Scopes => (Table::Scope, &[], &[0xff; 17], false),
             Self::Holds => (Table::Hold, &[], &[0xff; 17], false),
-            Self::Retention => (Table::Keeping, &[what::EVERYTHING], &[what::NOTICE], false),
-            Self::Notices => (Table::Keeping, &[what::NOTICE], &[what::ACCEPTANCE], true),
-            Self::Acceptances => (Table::Keeping, &[what::ACCEPTANCE], &[what::ACCEPTANCE + 1], false),
-            Self::Deeds => (Table::Audited, &[], &[0xff; 9], true),
-            Self::Collections => (Table::Keeping, &[what::COLLECTION], &[what::COLLECTED], false),
-            Self::Collected => (Table::Keeping, &[what::COLLECTED], &[what::COLLECTED + 1], false),
-            Self::LeastTimes => (Table::Keeping, &[what::LEAST_OF_ROOM], &[what::LEFT_GROUP], false),
+            Self::Retention => (Table::Keeping, &[row_kind::EVERYTHING], &[row_kind::NOTICE], false),
+            Self::Notices => (Table::Keeping, &[row_kind::NOTICE], &[row_kind::ACCEPTANCE], true),
+            Self::Acceptances => (Table::Keeping, &[row_kind::ACCEPTANCE], &[row_kind::ACCEPTANCE + 1], false),
+            Self::AuditEvents => (Table::Audited, &[], &[0xff; 9], true),
+            Self::Collections => (Table::Keeping, &[row_kind::COLLECTION], &[row_kind::COLLECTED], false),
+            Self::Collected => (Table::Keeping, &[row_kind::COLLECTED], &[row_kind::COLLECTED + 1], false),
+            Self::MinRetention => (Table::Keeping, &[row_kind::ROOM_MIN_RETENTION], &[row_kind::LEFT_GROUP], false),
         }
     }
 
     /// Returns the key prefix of the row with this id, or of the messages of the collection with this id.
-    fn begin_with(self, id: &[u8]) -> Vec<u8> {
+    fn key_prefix(self, id: &[u8]) -> Vec<u8> {
         match (self, CollectionId::from_slice(id)) {
             (Self::Collections, Ok(id)) => collection_key(id).to_vec(),
             (Self::Collected, Ok(id)) => collected_key(id).to_vec(),
@@ -116,12 +116,12 @@ pub type Listing = (Vec<(Vec<u8>, Vec<u8>)>, Vec<u8>);
 /// Returns a page of rows. `after` is the last key that the previous page scanned.
 pub fn list<R: Rows>(
     rows: &R,
-    listed: Listed,
+    listed: ListKind,
     filter: &RecordFilter,
     after: &[u8],
     limit: usize,
 ) -> Result<Listing, R::Error> {
-    let (table, first, end, newest_first) = listed.place();
+    let (table, first, end, newest_first) = listed.key_range();
     let (from, to) = match (after.is_empty(), newest_first) {
         (true, _) => (first.to_vec(), end.to_vec()),
         // Clamp the client's cursor, so that it cannot reach rows of another list.
@@ -131,35 +131,35 @@ pub fn list<R: Rows>(
     let (from, to) = match filter.id.is_empty() {
         true => (from, to),
         false => {
-            let own = listed.begin_with(&filter.id);
-            let end = if listed == Listed::Collected { keys::end_of(&own) } else { keys::after(&own) };
+            let own = listed.key_prefix(&filter.id);
+            let end = if listed == ListKind::Collected { keys::end_of(&own) } else { keys::after(&own) };
             (from.max(own), to.min(end))
         }
     };
-    let (limit, mut looked, mut more) = (limit.clamp(1, MAX_PAGE), Vec::new(), false);
+    let (limit, mut scanned, mut more) = (limit.clamp(1, MAX_PAGE), Vec::new(), false);
     rows.scan(table, &from, &to, newest_first, &mut |key, value| {
-        more = looked.len() == LOOKED_AT;
+        more = scanned.len() == MAX_SCANNED_ROWS;
         if !more {
-            looked.push((key.to_vec(), value.to_vec()));
+            scanned.push((key.to_vec(), value.to_vec()));
         }
         !more
     })?;
     let (mut found, mut last) = (Vec::new(), Vec::new());
-    for (key, value) in looked {
+    for (key, value) in scanned {
         if found.len() == limit {
             more = true;
             break;
         }
         last.clone_from(&key);
-        found.extend(fitting(rows, listed, filter, &key, value)?.map(|value| (key, value)));
+        found.extend(filter_row(rows, listed, filter, &key, value)?.map(|value| (key, value)));
     }
     Ok((found, if more { last } else { Vec::new() }))
 }
 
 /// Returns the row in its response encoding, or `None` if it does not match the filter.
-fn fitting<R: Rows>(
+fn filter_row<R: Rows>(
     rows: &R,
-    listed: Listed,
+    listed: ListKind,
     filter: &RecordFilter,
     key: &[u8],
     value: Vec<u8>,
@@ -167,17 +167,21 @@ fn fitting<R: Rows>(
     let of_case = |case: &str| filter.case.is_empty() || filter.case == case;
     let of = |person: PersonId| filter.person.is_none_or(|wanted| wanted == person);
     let fits = match listed {
-        Listed::Cases => {
+        ListKind::Cases => {
             let case: Case = expect_intact(decode(&value), Table::Case);
             of_case(&case.number) && filter.person.is_none_or(|wanted| case.people.contains(&wanted))
         }
-        Listed::Scopes => {
+        ListKind::Scopes => {
             let scope: Scope = expect_intact(decode(&value), Table::Scope);
             of_case(&scope.case) && of(scope.auditor)
         }
-        Listed::Holds => of_case(&expect_intact(decode::<Hold>(&value), Table::Hold).case),
-        Listed::Retention | Listed::Notices | Listed::Acceptances | Listed::Collected | Listed::LeastTimes => true,
-        Listed::Collections => {
+        ListKind::Holds => of_case(&expect_intact(decode::<Hold>(&value), Table::Hold).case),
+        ListKind::Retention
+        | ListKind::Notices
+        | ListKind::Acceptances
+        | ListKind::Collected
+        | ListKind::MinRetention => true,
+        ListKind::Collections => {
             let case = expect_intact(decode::<Collection>(&value), Table::Keeping).case;
             of_case(&case)
                 && match (filter.person, filter.in_force_us) {
@@ -186,13 +190,13 @@ fn fitting<R: Rows>(
                     (None, _) => true,
                 }
         }
-        Listed::Deeds => {
+        ListKind::AuditEvents => {
             let index = u64::from_be_bytes(key.try_into().expect("keys of this table are indexes"));
-            let Some(deed) = RecordDeed::at(rows, index)? else { return Ok(None) };
-            let header = &deed.entry.header;
+            let Some(event) = AuditEvent::at(rows, index)? else { return Ok(None) };
+            let header = &event.entry.header;
             let fits =
-                of(header.actor) && filter.kind.is_none_or(|wanted| wanted == header.kind) && of_case(&deed.case);
-            return Ok(fits.then(|| deed.encode()));
+                of(header.actor) && filter.kind.is_none_or(|wanted| wanted == header.kind) && of_case(&event.case);
+            return Ok(fits.then(|| event.encode()));
         }
     };
     Ok(fits.then_some(value))
@@ -226,12 +230,12 @@ pub fn scopes<R: Rows>(
     auditor: PersonId,
     case: &str,
     now_us: i64,
-    wanted: Grant,
+    required: Grant,
 ) -> Result<Vec<Scope>, R::Error> {
     let mut found = Vec::new();
     for id in case_of(rows, case)?.map_or_else(Vec::new, |case| case.scopes) {
         let is_theirs = |scope: &Scope| scope.auditor == auditor && scope.is_in_force(now_us);
-        found.extend(scope(rows, id)?.filter(|scope| is_theirs(scope) && scope.grant.includes(wanted)));
+        found.extend(scope(rows, id)?.filter(|scope| is_theirs(scope) && scope.grant.includes(required)));
     }
     Ok(found)
 }
@@ -240,12 +244,12 @@ pub fn scopes<R: Rows>(
 /// time zones.
 pub fn may_count<R: Rows>(rows: &R, case: &str, time_us: Range<i64>, now_us: i64) -> Result<bool, R::Error> {
     for id in case_of(rows, case)?.map_or_else(Vec::new, |case| case.scopes) {
-        let lets = |scope: Scope| {
+        let allows = |scope: Scope| {
             let Extent { from_us, until_us, .. } = scope.extent;
             let is_covered = from_us <= time_us.start + DAY_US && (until_us == 0 || time_us.end <= until_us + DAY_US);
-            is_covered && scope.grant == Grant::Figures && scope.is_in_force(now_us)
+            is_covered && scope.grant == Grant::Statistics && scope.is_in_force(now_us)
         };
-        if scope(rows, id)?.is_some_and(lets) {
+        if scope(rows, id)?.is_some_and(allows) {
             return Ok(true);
         }
     }
@@ -253,11 +257,16 @@ pub fn may_count<R: Rows>(rows: &R, case: &str, time_us: Range<i64>, now_us: i64
 }
 
 /// Whether an auditor has an active scope that names the user and allows reading.
-pub fn scope_about<R: Rows>(rows: &R, auditor: PersonId, person: PersonId, now_us: i64) -> Result<bool, R::Error> {
+pub fn has_scope_covering<R: Rows>(
+    rows: &R,
+    auditor: PersonId,
+    person: PersonId,
+    now_us: i64,
+) -> Result<bool, R::Error> {
     let own = RecordFilter { person: Some(auditor), ..RecordFilter::default() };
     let (ids, mut after) = (with_owners(rows, person)?, Vec::new());
     loop {
-        let (found, next) = list(rows, Listed::Scopes, &own, &after, MAX_PAGE)?;
+        let (found, next) = list(rows, ListKind::Scopes, &own, &after, MAX_PAGE)?;
         let scopes = found.into_iter().map(|(_, row)| expect_intact(decode::<Scope>(&row), Table::Scope));
         let mut scopes = scopes.filter(|scope| scope.is_in_force(now_us) && scope.grant.includes(Grant::Reading));
         let is_about = scopes.any(|scope| ids.iter().any(|id| scope.extent.people.contains(id)));
@@ -270,12 +279,12 @@ pub fn scope_about<R: Rows>(rows: &R, auditor: PersonId, person: PersonId, now_u
 
 /// Resolves a scope's extent, or returns `None` if its groups have too many members. Members whom the auditor added
 /// after the scope was requested are excluded, so that auditors cannot widen their own scope.
-pub fn reach<R: Rows>(rows: &R, scope: &Scope) -> Result<Option<Reach>, R::Error> {
-    let (extent, auditor) = (&scope.extent, voice_of(rows, scope.auditor)?);
-    let own = |group: &GroupId, member: &PersonId| -> Result<bool, R::Error> {
+pub fn resolve_scope<R: Rows>(rows: &R, scope: &Scope) -> Result<Option<ResolvedExtent>, R::Error> {
+    let (extent, auditor) = (&scope.extent, principal_of(rows, scope.auditor)?);
+    let added_by_auditor = |group: &GroupId, member: &PersonId| -> Result<bool, R::Error> {
         let row = rows.get(Table::GroupMember, &keys::pair(group.as_bytes(), member.as_bytes()))?;
         let added = row.and_then(|row| expect_intact(Added::decode(&row), Table::GroupMember));
-        Ok(added.is_some_and(|added| added.by == auditor && added.time_us >= scope.asked_us))
+        Ok(added.is_some_and(|added| added.by == auditor && added.time_us >= scope.requested_us))
     };
     let mut members = Vec::new();
     for group in &extent.groups {
@@ -284,7 +293,7 @@ pub fn reach<R: Rows>(rows: &R, scope: &Scope) -> Result<Option<Reach>, R::Error
             let page = members_of(rows, *group, after.as_ref(), MAX_PAGE)?;
             after = page.items.last().copied();
             for member in page.items.into_iter().map(PersonId::from_bytes) {
-                if !own(group, &member)? {
+                if !added_by_auditor(group, &member)? {
                     members.push(member);
                 }
             }
@@ -297,36 +306,36 @@ pub fn reach<R: Rows>(rows: &R, scope: &Scope) -> Result<Option<Reach>, R::Error
         }
     }
     // Bots do not count towards the limit, or a user could disable a scope by creating them.
-    with_bots(rows, Reach::new(extent, members)).map(Some)
+    with_bots(rows, ResolvedExtent::new(extent, members)).map(Some)
 }
 
 /// Returns the revision of the holds that a room shard enforces. In `meta`, returns the current revision.
-pub(crate) fn heeded<R: Rows>(rows: &R) -> Result<u64, R::Error> {
-    let row = rows.get(Table::Keeping, &keeping::key(what::HOLDS, &[0; 16]))?;
+pub(crate) fn holds_revision<R: Rows>(rows: &R) -> Result<u64, R::Error> {
+    let row = rows.get(Table::Keeping, &retention::key(row_kind::HOLDS, &[0; 16]))?;
     Ok(row.map_or(0, |row| expect_intact(decode::<(u64, u64)>(&row), Table::Keeping).0))
 }
 
 /// Returns the row in which a room shard counts its erasures.
 pub(crate) fn erasures<R: Rows>(rows: &R) -> Result<Option<Bytes>, R::Error> {
-    rows.get(Table::Keeping, &keeping::key(what::ERASURES, &[0; 16]))
+    rows.get(Table::Keeping, &retention::key(row_kind::ERASURES, &[0; 16]))
 }
 
 /// Returns the seq up to which retention has nothing left to erase in a room.
 pub(crate) fn expired<R: Rows>(rows: &R, room: RoomId, with_labels: bool) -> Result<u64, R::Error> {
-    let row = rows.get(Table::Keeping, &keeping::expired_key(room, with_labels))?;
+    let row = rows.get(Table::Keeping, &retention::expired_key(room, with_labels))?;
     Ok(row.map_or(0, |row| expect_intact(decode(&row), Table::Keeping)))
 }
 
 /// Returns the revision of the holds, and all active holds.
-pub fn holds<R: Rows>(rows: &R) -> Result<(u64, Vec<Reach>), R::Error> {
+pub fn holds<R: Rows>(rows: &R) -> Result<(u64, Vec<ResolvedExtent>), R::Error> {
     // Read the revision first, because `rows` may advance meanwhile. A decision made without a hold must not carry a
     // revision that includes that hold.
-    let revision = heeded(rows)?;
+    let revision = holds_revision(rows)?;
     let mut found = Vec::new();
     rows.scan(Table::Hold, &[], &[0xff; 17], false, &mut |_, value| {
         let hold: Hold = expect_intact(decode(value), Table::Hold);
         if hold.lifted_us == 0 {
-            found.push(Reach::new(&hold.extent, Vec::new()));
+            found.push(ResolvedExtent::new(&hold.extent, Vec::new()));
         }
         true
     })?;
@@ -336,18 +345,18 @@ pub fn holds<R: Rows>(rows: &R) -> Result<(u64, Vec<Reach>), R::Error> {
 /// Returns all retention periods in seconds, where 0 means forever.
 pub fn retention<R: Rows>(rows: &R) -> Result<Vec<(RetentionTarget, u64)>, R::Error> {
     let mut found = Vec::new();
-    rows.scan(Table::Keeping, &[what::EVERYTHING], &[what::NOTICE], false, &mut |key, value| {
-        found.push((kept_of(key), expect_intact(decode(value), Table::Keeping)));
+    rows.scan(Table::Keeping, &[row_kind::EVERYTHING], &[row_kind::NOTICE], false, &mut |key, value| {
+        found.push((target_of_key(key), expect_intact(decode(value), Table::Keeping)));
         true
     })?;
     Ok(found)
 }
 
-fn kept_of(key: &[u8]) -> RetentionTarget {
+fn target_of_key(key: &[u8]) -> RetentionTarget {
     let id = *key.last_chunk().expect("keys of this table end with an id");
     match key[0] {
-        what::ROOM => RetentionTarget::Room(RoomId::from_bytes(id)),
-        what::GROUP => RetentionTarget::Group(GroupId::from_bytes(id)),
+        row_kind::ROOM => RetentionTarget::Room(RoomId::from_bytes(id)),
+        row_kind::GROUP => RetentionTarget::Group(GroupId::from_bytes(id)),
         _ => RetentionTarget::Everything,
     }
 }
@@ -355,14 +364,14 @@ fn kept_of(key: &[u8]) -> RetentionTarget {
 impl RetentionTarget {
     /// Decodes a row of [`ListKind::Retention`] into its target and its period in seconds.
     pub fn read(key: &[u8], row: &[u8]) -> Option<(Self, u64)> {
-        (key.len() == 17).then(|| kept_of(key)).zip(decode(row).ok())
+        (key.len() == 17).then(|| target_of_key(key)).zip(decode(row).ok())
     }
 }
 
 /// Returns the current notice and its version.
 pub fn newest_notice<R: Rows>(rows: &R) -> Result<Option<(u64, Notice)>, R::Error> {
     let mut found = None;
-    rows.scan(Table::Keeping, &notice_key(0), &[what::ACCEPTANCE], true, &mut |key, value| {
+    rows.scan(Table::Keeping, &notice_key(0), &[row_kind::ACCEPTANCE], true, &mut |key, value| {
         let version = u64::from_be_bytes(*key.last_chunk().expect("these end with a version"));
         found = Some((version, expect_intact(decode(value), Table::Keeping)));
         false

@@ -9,7 +9,7 @@ use super::{Extent, RetentionTarget};
 use crate::base::ids::{HoldId, PersonId, RoomId};
 use crate::base::refusal::Refusal;
 use crate::limits::{MAX_HOLDS, MAX_ISSUER_BYTES, MAX_NOTES_BYTES, MAX_REASON_BYTES};
-use crate::meta::accounts::{Checked, Cx, Deed, acts};
+use crate::meta::accounts::{ApprovalAction, Checked, Cx, acts};
 use crate::meta::view::NoticeHead;
 use crate::stage::Stage;
 use crate::store::dyn_rows::ReadFailed;
@@ -17,7 +17,7 @@ use crate::store::keys;
 use crate::store::rows::{Rows, Table};
 
 /// The row kinds, each of which is the first byte of a key.
-pub(crate) mod what {
+pub(crate) mod row_kind {
     /// A single row. In `meta`: the revision of the holds and the number of active holds. In a room shard: the revision
     /// that the shard enforces.
     pub(crate) const HOLDS: u8 = 0;
@@ -47,8 +47,8 @@ pub(crate) mod what {
     /// Replaces `EXPIRED` at feature level 4, because earlier scans skipped room names and topics.
     pub(crate) const EXPIRED_WITH_LABELS: u8 = 18;
     /// Minimum retention periods, keyed by room and by group.
-    pub(crate) const LEAST_OF_ROOM: u8 = 13;
-    pub(crate) const LEAST_OF_GROUP: u8 = 14;
+    pub(crate) const ROOM_MIN_RETENTION: u8 = 13;
+    pub(crate) const GROUP_MIN_RETENTION: u8 = 14;
     /// Keyed by user: the minimum retention of messages written in groups that the user has left.
     pub(crate) const LEFT_GROUP: u8 = 15;
     /// Early erasure requests, keyed by an id derived from the content to erase.
@@ -60,52 +60,52 @@ pub(crate) mod what {
     pub(crate) const EMOJI_PERIOD: u8 = 26;
 }
 
-pub(crate) fn key(what: u8, id: &[u8; 16]) -> [u8; 17] {
-    let mut key = [what; 17];
+pub(crate) fn key(row_kind: u8, id: &[u8; 16]) -> [u8; 17] {
+    let mut key = [row_kind; 17];
     key[1..].copy_from_slice(id);
     key
 }
 
 /// Returns the key of the row that records how far the request ids of read marks have been purged.
 pub(crate) fn marks_key() -> [u8; 17] {
-    key(what::MARKS, &[0; 16])
+    key(row_kind::MARKS, &[0; 16])
 }
 
 pub(super) fn expired_key(room: RoomId, with_labels: bool) -> [u8; 17] {
-    key(if with_labels { what::EXPIRED_WITH_LABELS } else { what::EXPIRED }, room.as_bytes())
+    key(if with_labels { row_kind::EXPIRED_WITH_LABELS } else { row_kind::EXPIRED }, room.as_bytes())
 }
 
-pub(super) fn kept_key(of: RetentionTarget) -> [u8; 17] {
-    match of {
-        RetentionTarget::Everything => key(what::EVERYTHING, &[0; 16]),
-        RetentionTarget::Room(room) => key(what::ROOM, room.as_bytes()),
-        RetentionTarget::Group(group) => key(what::GROUP, group.as_bytes()),
+pub(super) fn retention_key(target: RetentionTarget) -> [u8; 17] {
+    match target {
+        RetentionTarget::Everything => key(row_kind::EVERYTHING, &[0; 16]),
+        RetentionTarget::Room(room) => key(row_kind::ROOM, room.as_bytes()),
+        RetentionTarget::Group(group) => key(row_kind::GROUP, group.as_bytes()),
     }
 }
 
 pub(super) fn notice_key(version: u64) -> [u8; 17] {
     let mut id = [0; 16];
     id[8..].copy_from_slice(&version.to_be_bytes());
-    key(what::NOTICE, &id)
+    key(row_kind::NOTICE, &id)
 }
 
 pub(super) fn acceptance_key(person: PersonId) -> [u8; 17] {
-    key(what::ACCEPTANCE, person.as_bytes())
+    key(row_kind::ACCEPTANCE, person.as_bytes())
 }
 
 /// Returns the revision of the holds and the number of active holds. In a room shard, the revision is the one that the
 /// shard enforces, and the number is unused.
 pub(crate) fn holds_row(stage: &Stage<'_>) -> Result<(u64, u64), ReadFailed> {
-    Ok(get(stage, Table::Keeping, &key(what::HOLDS, &[0; 16]))?.unwrap_or_default())
+    Ok(get(stage, Table::Keeping, &key(row_kind::HOLDS, &[0; 16]))?.unwrap_or_default())
 }
 
 pub(crate) fn put_holds_row(stage: &mut Stage<'_>, revision: u64, count: u64) {
-    stage.put(Table::Keeping, &key(what::HOLDS, &[0; 16]), Some(encode(&(revision, count))));
+    stage.put(Table::Keeping, &key(row_kind::HOLDS, &[0; 16]), Some(encode(&(revision, count))));
 }
 
 /// Increments a room shard's count of erasures.
 pub(crate) fn count_erasure(stage: &mut Stage<'_>) -> Result<(), ReadFailed> {
-    let key = key(what::ERASURES, &[0; 16]);
+    let key = key(row_kind::ERASURES, &[0; 16]);
     let count: u64 = get(stage, Table::Keeping, &key)?.unwrap_or_default();
     stage.put(Table::Keeping, &key, Some(encode(&(count + 1))));
     Ok(())
@@ -116,7 +116,7 @@ pub(crate) fn put_expired(stage: &mut Stage<'_>, room: RoomId, seq: u64, with_la
     stage.put(Table::Keeping, &expired_key(room, with_labels), Some(encode(&seq)));
 }
 
-pub(super) fn reasoned(reason: &str) -> Result<(), Refusal> {
+pub(super) fn check_reason(reason: &str) -> Result<(), Refusal> {
     match reason.trim().is_empty() {
         true => Err(Refusal::LookUnexplained),
         false if reason.len() > MAX_REASON_BYTES => Err(Refusal::TextTooLong),
@@ -124,11 +124,11 @@ pub(super) fn reasoned(reason: &str) -> Result<(), Refusal> {
     }
 }
 
-pub(super) fn hold(cx: &mut Cx<'_, '_>, id: HoldId, case: &str, reason: &str, extent: &Extent) -> Checked {
-    if let Err(refusal) = reasoned(reason).and(check_open(cx.stage, case)?) {
+pub(super) fn place_hold(cx: &mut Cx<'_, '_>, id: HoldId, case: &str, reason: &str, extent: &Extent) -> Checked {
+    if let Err(refusal) = check_reason(reason).and(check_open(cx.stage, case)?) {
         return Ok(Err(refusal));
     }
-    if !extent.fits(true) {
+    if !extent.is_valid(true) {
         return Ok(Err(Refusal::InvalidContent));
     }
     let (revision, count) = holds_row(cx.stage)?;
@@ -148,7 +148,7 @@ pub(super) fn hold(cx: &mut Cx<'_, '_>, id: HoldId, case: &str, reason: &str, ex
     Ok(Ok(()))
 }
 
-fn in_force(stage: &Stage<'_>, id: HoldId) -> Result<Option<Hold>, ReadFailed> {
+fn active_hold(stage: &Stage<'_>, id: HoldId) -> Result<Option<Hold>, ReadFailed> {
     Ok(get::<Hold>(stage, Table::Hold, id.as_bytes())?.filter(|hold| hold.lifted_us == 0))
 }
 
@@ -160,7 +160,7 @@ pub(in crate::meta::accounts) fn holds_person(stage: &Stage<'_>, person: PersonI
         true
     })?;
     for id in ids {
-        let Some(Hold { extent: Extent { people, rooms, words, .. }, .. }) = in_force(stage, id)? else { continue };
+        let Some(Hold { extent: Extent { people, rooms, words, .. }, .. }) = active_hold(stage, id)? else { continue };
         if people.contains(&person) || (people.is_empty() && rooms.is_empty() && words.is_empty()) {
             return Ok(true);
         }
@@ -169,11 +169,11 @@ pub(in crate::meta::accounts) fn holds_person(stage: &Stage<'_>, person: PersonI
 }
 
 pub(super) fn check_lift(cx: &mut Cx<'_, '_>, id: HoldId) -> Checked {
-    Ok(in_force(cx.stage, id)?.map(drop).ok_or(Refusal::HoldUnknown))
+    Ok(active_hold(cx.stage, id)?.map(drop).ok_or(Refusal::HoldUnknown))
 }
 
 pub(super) fn lift(cx: &mut Cx<'_, '_>, id: HoldId) -> Checked {
-    let Some(hold) = in_force(cx.stage, id)? else { return Ok(Err(Refusal::HoldUnknown)) };
+    let Some(hold) = active_hold(cx.stage, id)? else { return Ok(Err(Refusal::HoldUnknown)) };
     let lifted = Hold { lifted_us: cx.time_us, ..hold };
     cx.stage.put(Table::Hold, id.as_bytes(), Some(encode(&lifted)));
     let (revision, count) = holds_row(cx.stage)?;
@@ -182,8 +182,8 @@ pub(super) fn lift(cx: &mut Cx<'_, '_>, id: HoldId) -> Checked {
 }
 
 /// Sets a retention rule immediately if it cannot shorten retention. Otherwise creates an approval request.
-pub(super) fn retain(cx: &mut Cx<'_, '_>, of: RetentionTarget, rule: Option<u64>) -> Checked {
-    let before = get::<u64>(cx.stage, Table::Keeping, &kept_key(of))?;
+pub(super) fn request_retention(cx: &mut Cx<'_, '_>, target: RetentionTarget, rule: Option<u64>) -> Checked {
+    let before = get::<u64>(cx.stage, Table::Keeping, &retention_key(target))?;
     let longer = match (before, rule) {
         // 0 means forever, which never shortens retention.
         (_, Some(0)) => true,
@@ -192,14 +192,14 @@ pub(super) fn retain(cx: &mut Cx<'_, '_>, of: RetentionTarget, rule: Option<u64>
         (Some(before), Some(rule)) => rule >= before,
     };
     match longer {
-        true => set(cx.stage, of, rule),
-        false => return acts::enter(cx, Deed::KeepLess { of, rule }),
+        true => set(cx.stage, target, rule),
+        false => return acts::submit(cx, ApprovalAction::ShortenRetention { target, rule }),
     }
     Ok(Ok(()))
 }
 
-pub(super) fn set(stage: &mut Stage<'_>, of: RetentionTarget, rule: Option<u64>) {
-    stage.put(Table::Keeping, &kept_key(of), rule.map(|seconds| encode(&seconds)));
+pub(super) fn set(stage: &mut Stage<'_>, target: RetentionTarget, rule: Option<u64>) {
+    stage.put(Table::Keeping, &retention_key(target), rule.map(|seconds| encode(&seconds)));
 }
 
 /// Checks that an erasure states a legal basis, and that its case, if any, is open. The room's shard checks the holds.
@@ -209,7 +209,7 @@ pub(in crate::meta::accounts) fn check_erasure(cx: &mut Cx<'_, '_>, case: &str, 
     {
         return Ok(Err(refusal));
     }
-    Ok(reasoned(ground))
+    Ok(check_reason(ground))
 }
 
 pub(super) fn publish(cx: &mut Cx<'_, '_>, text: &str, address: &str, programs_until_us: i64) -> Checked {

@@ -1,11 +1,11 @@
-//! The rows of cases, scopes, holds and notices. As in all rows, readable text is wrapped in a `Sealed` envelope.
+//! The rows of cases, scopes, holds and notices. As in all rows, readable text is wrapped in a `Envelope` envelope.
 
 use bytes::Bytes;
 
 use super::{Collected, Collection, Extent};
 use crate::base::ids::{PersonId, ScopeId};
 use crate::base::wire::{CodecError, Reader, Write};
-use crate::crypto::sealed::Sealed;
+use crate::crypto::envelope::Envelope;
 use crate::limits::MAX_META_BYTES;
 use crate::model::field::{Field, coded};
 use crate::store::rows::Table;
@@ -39,9 +39,9 @@ coded! {
         ends_us: i64,
         grant: Grant,
         state: ScopeState,
-        asked_by: PersonId,
+        requested_by: PersonId,
         /// When the scope was requested, in microseconds UTC.
-        asked_us: i64,
+        requested_us: i64,
     }
 
     /// A legal hold, which protects content from erasure.
@@ -90,7 +90,7 @@ pub enum Grant {
     /// Allows deciding on messages that await review, but no other reading.
     Reviews = 2,
     /// Allows anonymous usage statistics, but no reading.
-    Figures = 3,
+    Statistics = 3,
 }
 
 impl Grant {
@@ -98,8 +98,8 @@ impl Grant {
     pub const fn includes(self, other: Self) -> bool {
         match other {
             Self::Reading => matches!(self, Self::Reading | Self::DirectExports),
-            Self::Reviews => !matches!(self, Self::Figures),
-            Self::DirectExports | Self::Figures => self as u8 == other as u8,
+            Self::Reviews => !matches!(self, Self::Statistics),
+            Self::DirectExports | Self::Statistics => self as u8 == other as u8,
         }
     }
 }
@@ -116,7 +116,7 @@ impl Field for Grant {
             0 => Ok(Self::Reading),
             1 => Ok(Self::DirectExports),
             2 => Ok(Self::Reviews),
-            3 => Ok(Self::Figures),
+            3 => Ok(Self::Statistics),
             _ => Err(r.malformed()),
         }
     }
@@ -128,15 +128,15 @@ impl Field for Grant {
 pub enum ScopeState {
     /// The scope awaits a second user's approval.
     #[default]
-    Asked = 1,
+    Pending = 1,
     /// The scope is approved, and is active until it expires.
-    Given = 2,
+    Granted = 2,
     /// The scope was rejected or ended early.
     Ended = 3,
 }
 
 impl Field for ScopeState {
-    const EXAMPLE: Self = Self::Given;
+    const EXAMPLE: Self = Self::Granted;
 
     fn put(&self, out: &mut Vec<u8>) {
         out.put_u8(*self as u8);
@@ -144,8 +144,8 @@ impl Field for ScopeState {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         match r.u8()? {
-            1 => Ok(Self::Asked),
-            2 => Ok(Self::Given),
+            1 => Ok(Self::Pending),
+            2 => Ok(Self::Granted),
             3 => Ok(Self::Ended),
             _ => Err(r.malformed()),
         }
@@ -155,30 +155,30 @@ impl Field for ScopeState {
 pub(in crate::meta::accounts) fn encode<T: Field>(value: &T) -> Vec<u8> {
     let mut content = Vec::new();
     value.put(&mut content);
-    seal(content.into())
+    wrap_envelope(content.into())
 }
 
 pub(in crate::meta::accounts) fn decode<T: Field>(bytes: &[u8]) -> Result<T, CodecError> {
-    let content = unsealed(bytes)?;
+    let content = open_envelope(bytes)?;
     let mut r = Reader::new(&content, "compliance row");
     let value = T::read(&mut r)?;
     r.end()?;
     Ok(value)
 }
 
-fn seal(content: Bytes) -> Vec<u8> {
+fn wrap_envelope(content: Bytes) -> Vec<u8> {
     let mut out = vec![VERSION];
-    Sealed::clear(content).encode(&mut out);
+    Envelope::clear(content).encode(&mut out);
     out
 }
 
-fn unsealed(bytes: &[u8]) -> Result<Bytes, CodecError> {
+fn open_envelope(bytes: &[u8]) -> Result<Bytes, CodecError> {
     let mut r = Reader::new(bytes, "compliance row");
     r.version(VERSION)?;
-    let sealed = Sealed::decode_bounded(&mut r, MAX_META_BYTES)?;
+    let envelope = Envelope::decode_bounded(&mut r, MAX_META_BYTES)?;
     r.end()?;
     // Without the key, an encrypted row must fail to decode instead of appearing empty.
-    Some(sealed).filter(|sealed| sealed.scheme == 0).map(|sealed| sealed.bytes).ok_or(r.malformed())
+    Some(envelope).filter(|envelope| envelope.scheme == 0).map(|envelope| envelope.bytes).ok_or(r.malformed())
 }
 
 /// Implements the public encoding in which nodes send these rows to routers.
@@ -209,7 +209,7 @@ pub(in crate::meta::accounts) fn row(table: Table, bytes: &[u8]) -> Option<Resul
         Table::Scope => Scope::decode(bytes).map(|row| row.encode()),
         Table::Hold => Hold::decode(bytes).map(|row| row.encode()),
         // The payload's type depends on the key, so only the envelope is checked.
-        Table::Keeping => unsealed(bytes).map(seal),
+        Table::Keeping => open_envelope(bytes).map(wrap_envelope),
         Table::Audited => Ok(bytes.to_vec()),
         _ => return None,
     })

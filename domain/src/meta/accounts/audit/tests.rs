@@ -7,12 +7,12 @@ use super::*;
 use crate::base::ids::{CollectionId, GroupId, HoldId, PersonId, RoomId, ScopeId};
 use crate::base::kind::Kind;
 use crate::meta::accounts::tests::{ANN, BEN, CID, OLGA, World};
-use crate::meta::accounts::{AccountAction, Attributes, CredentialKind, Deed, id_of_hash};
+use crate::meta::accounts::{AccountAction, ApprovalAction, Attributes, CredentialKind, id_of_hash};
 use crate::meta::{MetaAction, MetaOutcome};
 
 const OFFICER: RuleId = RuleId::OfficersKeepRecords;
 const OPERATOR: RuleId = RuleId::OperatorsOperate;
-const LOOKS: RuleId = RuleId::AuditorsLook;
+const AUDITOR: RuleId = RuleId::AuditorsAccess;
 const ROOM: RoomId = RoomId::from_bytes([0x10; 16]);
 const SCOPE: ScopeId = ScopeId::from_bytes([3; 16]);
 const HOLD: HoldId = HoldId::from_bytes([4; 16]);
@@ -39,30 +39,30 @@ fn case(closed: bool) -> AccountAction {
     audit(AuditAction::SaveCase { number: "2026-17".into(), title: "Leak".into(), closed })
 }
 
-fn look(case: &str, reason: &str) -> AccountAction {
+fn access(case: &str, reason: &str) -> AccountAction {
     let (case, reason) = (case.into(), reason.into());
     audit(AuditAction::Look { case, reason, room: Some(ROOM), what: String::new() })
 }
 
-fn ask_scope(world: &World, auditor: PersonId, extent: Extent) -> AccountAction {
+fn request_scope(world: &World, auditor: PersonId, extent: Extent) -> AccountAction {
     let (case, ends_us) = ("2026-17".into(), world.now_us + HOUR_US);
     audit(AuditAction::AskScope { scope: SCOPE, case, auditor, extent, ends_us, grant: Grant::Reading })
 }
 
 /// Returns a world in which Ann is a records officer and has opened a case.
-fn office() -> World {
+fn world_with_case() -> World {
     let mut world = World::with_operator();
-    let officer = AccountAction::AskAct(Deed::SetOfficer { person: ANN, officer: true });
+    let officer = AccountAction::RequestApproval(ApprovalAction::SetOfficer { person: ANN, officer: true });
     world.ok(OLGA, OPERATOR, officer);
-    assert_eq!(world.refused(CID, OFFICER, AccountAction::ConfirmAct(1)), Refusal::NotOperator);
-    world.ok(BEN, OPERATOR, AccountAction::ConfirmAct(1));
+    assert_eq!(world.refused(CID, OFFICER, AccountAction::Approve(1)), Refusal::NotOperator);
+    world.ok(BEN, OPERATOR, AccountAction::Approve(1));
     assert_eq!(is_officer(&world.rows, ANN), Ok(true));
     assert_eq!(world.refused(CID, OFFICER, case(false)), Refusal::NotOfficer);
     world.ok(ANN, OFFICER, case(false));
     world
 }
 
-fn listed(world: &World, what: Listed, filter: &RecordFilter) -> Vec<Vec<u8>> {
+fn listed(world: &World, what: ListKind, filter: &RecordFilter) -> Vec<Vec<u8>> {
     let (mut found, mut after) = (Vec::new(), Vec::new());
     loop {
         let Ok((page, next)) = list(&world.rows, what, filter, &after, 1);
@@ -77,47 +77,50 @@ fn listed(world: &World, what: Listed, filter: &RecordFilter) -> Vec<Vec<u8>> {
 // Promise audits-are-scoped.
 #[test]
 fn audited_access_needs_approved_scope_case_and_reason() {
-    let mut world = office();
-    let own = ask_scope(&world, ANN, of_room());
+    let mut world = world_with_case();
+    let own = request_scope(&world, ANN, of_room());
     assert_eq!(world.refused(ANN, OFFICER, own), Refusal::OwnScope);
-    let everything = ask_scope(&world, BEN, Extent::default());
+    let everything = request_scope(&world, BEN, Extent::default());
     assert_eq!(world.refused(ANN, OFFICER, everything), Refusal::InvalidContent, "a scope needs a criterion");
-    let asked = ask_scope(&world, BEN, of_room());
-    world.ok(ANN, OFFICER, asked);
-    assert_eq!(world.refused(BEN, LOOKS, look("2026-17", "mail of March")), Refusal::CaseUnknown, "pending");
-    assert_eq!(world.refused(ANN, OFFICER, AccountAction::ConfirmAct(2)), Refusal::OwnAct);
-    assert_eq!(world.refused(BEN, OPERATOR, AccountAction::ConfirmAct(2)), Refusal::OwnScope, "not by its auditor");
-    assert_eq!(world.refused(CID, OFFICER, AccountAction::ConfirmAct(2)), Refusal::NotOperator);
-    world.ok(OLGA, OPERATOR, AccountAction::ConfirmAct(2));
+    let request = request_scope(&world, BEN, of_room());
+    world.ok(ANN, OFFICER, request);
+    assert_eq!(world.refused(BEN, AUDITOR, access("2026-17", "mail of March")), Refusal::CaseUnknown, "pending");
+    assert_eq!(world.refused(ANN, OFFICER, AccountAction::Approve(2)), Refusal::OwnAct);
+    assert_eq!(world.refused(BEN, OPERATOR, AccountAction::Approve(2)), Refusal::OwnScope, "not by its auditor");
+    assert_eq!(world.refused(CID, OFFICER, AccountAction::Approve(2)), Refusal::NotOperator);
+    world.ok(OLGA, OPERATOR, AccountAction::Approve(2));
 
-    world.ok(BEN, LOOKS, look("2026-17", "mail of March"));
-    let may = |person| may_look(&world.rows, person, "2026-17", "mail of March", world.now_us);
+    world.ok(BEN, AUDITOR, access("2026-17", "mail of March"));
+    let may = |person| may_access(&world.rows, person, "2026-17", "mail of March", world.now_us);
     assert_eq!((may(BEN), may(CID)), (Ok(Ok(())), Ok(Err(Refusal::CaseUnknown))));
     for (case, reason) in [("", "why"), ("2026-17", " ")] {
-        assert_eq!(world.refused(BEN, LOOKS, look(case, reason)), Refusal::LookUnexplained);
+        assert_eq!(world.refused(BEN, AUDITOR, access(case, reason)), Refusal::LookUnexplained);
     }
-    assert_eq!(world.refused(CID, LOOKS, look("2026-17", "why")), Refusal::CaseUnknown);
+    assert_eq!(world.refused(CID, AUDITOR, access("2026-17", "why")), Refusal::CaseUnknown);
     assert_eq!(
-        world.refused(OLGA, LOOKS, look("2026-17", "why")),
+        world.refused(OLGA, AUDITOR, access("2026-17", "why")),
         Refusal::CaseUnknown,
         "the operator role does not grant reading"
     );
     let (case, reason, what) = ("2026-17".into(), "court".into(), String::new());
     let direct = audit(AuditAction::Export { case, reason, room: None, what, direct: true });
-    assert_eq!(world.refused(BEN, LOOKS, direct), Refusal::OutOfScope);
+    assert_eq!(world.refused(BEN, AUDITOR, direct), Refusal::OutOfScope);
 
-    let looks = RecordFilter { person: Some(BEN), ..RecordFilter::default() };
-    let entries = listed(&world, Listed::Deeds, &looks);
-    let entry = RecordDeed::decode(&entries[0].clone().into()).expect("an audit event").entry;
+    let filter = RecordFilter { person: Some(BEN), ..RecordFilter::default() };
+    let entries = listed(&world, ListKind::AuditEvents, &filter);
+    let entry = AuditEvent::decode(&entries[0].clone().into()).expect("an audit event").entry;
     let content = entry.content().expect("the content is readable");
     assert_eq!((entries.len(), entry.header.kind), (1, Kind::AuditorRead));
-    assert_eq!(AuditAction::from_content(Kind::AuditorRead, &content).map(audit), Ok(look("2026-17", "mail of March")));
-    assert_eq!(listed(&world, Listed::Scopes, &RecordFilter { person: Some(CID), ..looks }).len(), 0);
+    assert_eq!(
+        AuditAction::from_content(Kind::AuditorRead, &content).map(audit),
+        Ok(access("2026-17", "mail of March"))
+    );
+    assert_eq!(listed(&world, ListKind::Scopes, &RecordFilter { person: Some(CID), ..filter }).len(), 0);
 
     let Ok(scopes_now) = scopes(&world.rows, BEN, "2026-17", world.now_us, Grant::Reading);
     assert_eq!(scopes_now.len(), 1);
     world.now_us += 2 * HOUR_US;
-    assert_eq!(world.refused(BEN, LOOKS, look("2026-17", "late")), Refusal::ScopeEnded);
+    assert_eq!(world.refused(BEN, AUDITOR, access("2026-17", "late")), Refusal::ScopeEnded);
     let end = audit(AuditAction::EndScope { scope: SCOPE });
     world.ok(ANN, OFFICER, end.clone());
     assert_eq!(world.refused(ANN, OFFICER, end), Refusal::ScopeUnknown);
@@ -126,41 +129,42 @@ fn audited_access_needs_approved_scope_case_and_reason() {
 // Promise audits-are-scoped: An operator's or records officer's access by role is logged first.
 #[test]
 fn only_operators_and_officers_access_data_without_a_case() {
-    let mut world = office();
+    let mut world = world_with_case();
     for (actor, rule) in [(OLGA, OPERATOR), (ANN, OFFICER)] {
-        world.ok(actor, rule, look("", ""));
+        world.ok(actor, rule, access("", ""));
     }
-    assert_eq!(world.refused(CID, OFFICER, look("", "")), Refusal::NotOfficer);
-    assert_eq!(world.refused(OLGA, OPERATOR, look("", &"x".repeat(2_000))), Refusal::TextTooLong);
-    assert_eq!(world.refused(OLGA, LOOKS, look("", "why")), Refusal::LookUnexplained, "a scope needs a case");
-    let looks = RecordFilter { kind: Some(Kind::AuditorRead), ..RecordFilter::default() };
-    assert_eq!(listed(&world, Listed::Deeds, &looks).len(), 2);
+    assert_eq!(world.refused(CID, OFFICER, access("", "")), Refusal::NotOfficer);
+    assert_eq!(world.refused(OLGA, OPERATOR, access("", &"x".repeat(2_000))), Refusal::TextTooLong);
+    assert_eq!(world.refused(OLGA, AUDITOR, access("", "why")), Refusal::LookUnexplained, "a scope needs a case");
+    let filter = RecordFilter { kind: Some(Kind::AuditorRead), ..RecordFilter::default() };
+    assert_eq!(listed(&world, ListKind::AuditEvents, &filter).len(), 2);
 }
 
 // Promise all-is-recorded.
 #[test]
 fn audit_events_list_approvals_and_rejections_by_case() {
-    let mut world = office();
-    let asked = ask_scope(&world, BEN, of_room());
-    world.ok(ANN, OFFICER, asked);
-    world.ok(OLGA, OPERATOR, AccountAction::ConfirmAct(2));
+    let mut world = world_with_case();
+    let request = request_scope(&world, BEN, of_room());
+    world.ok(ANN, OFFICER, request);
+    world.ok(OLGA, OPERATOR, AccountAction::Approve(2));
     world.ok(ANN, OFFICER, audit(AuditAction::EndScope { scope: SCOPE }));
     let (case, reason) = ("2026-17".into(), "court order".into());
     world.ok(ANN, OFFICER, audit(AuditAction::PlaceHold { hold: HOLD, case, reason, extent: of_room() }));
-    for settle in [AccountAction::RefuseAct(3), AccountAction::ConfirmAct(4)] {
-        world.ok(ANN, OFFICER, AccountAction::AskAct(Deed::LiftHold(HOLD)));
+    for settle in [AccountAction::Reject(3), AccountAction::Approve(4)] {
+        world.ok(ANN, OFFICER, AccountAction::RequestApproval(ApprovalAction::LiftHold(HOLD)));
         world.ok(OLGA, OPERATOR, settle);
     }
     world.ok(ANN, OFFICER, audit(AuditAction::SetRetention { of: RetentionTarget::Everything, rule: Some(100) }));
-    world.ok(OLGA, OPERATOR, AccountAction::ConfirmAct(5));
+    world.ok(OLGA, OPERATOR, AccountAction::Approve(5));
 
-    let told = |case: &str| {
-        let rows = listed(&world, Listed::Deeds, &RecordFilter { case: case.into(), ..RecordFilter::default() });
-        let deed = |row: Vec<u8>| RecordDeed::decode(&row.into()).expect("an audit event");
-        let say = |deed: RecordDeed| (deed.entry.header.kind, deed.entry.header.actor, deed.act);
-        rows.into_iter().map(deed).map(say).collect::<Vec<_>>()
+    let events = |case: &str| {
+        let rows =
+            listed(&world, ListKind::AuditEvents, &RecordFilter { case: case.into(), ..RecordFilter::default() });
+        let event = |row: Vec<u8>| AuditEvent::decode(&row.into()).expect("an audit event");
+        let summarize = |event: AuditEvent| (event.entry.header.kind, event.entry.header.actor, event.approval);
+        rows.into_iter().map(event).map(summarize).collect::<Vec<_>>()
     };
-    let (scope, lift) = (Some(Deed::GiveScope(SCOPE)), Some(Deed::LiftHold(HOLD)));
+    let (scope, lift) = (Some(ApprovalAction::GrantScope(SCOPE)), Some(ApprovalAction::LiftHold(HOLD)));
     let of_case = [
         (Kind::ActConfirmed, OLGA, lift),
         (Kind::ActAsked, ANN, lift),
@@ -172,16 +176,16 @@ fn audit_events_list_approvals_and_rejections_by_case() {
         (Kind::ScopeAsked, ANN, None),
         (Kind::CaseSaved, ANN, None),
     ];
-    assert_eq!(told("2026-17"), of_case);
-    let less = Deed::KeepLess { of: RetentionTarget::Everything, rule: Some(100) };
-    assert_eq!(told("")[..2], [(Kind::ActConfirmed, OLGA, Some(less)), (Kind::RetentionSet, ANN, None)]);
-    assert_eq!(told("").len(), of_case.len() + 2, "appointing an officer is not an audit event");
+    assert_eq!(events("2026-17"), of_case);
+    let less = ApprovalAction::ShortenRetention { target: RetentionTarget::Everything, rule: Some(100) };
+    assert_eq!(events("")[..2], [(Kind::ActConfirmed, OLGA, Some(less)), (Kind::RetentionSet, ANN, None)]);
+    assert_eq!(events("").len(), of_case.len() + 2, "appointing an officer is not an audit event");
 }
 
 // Promise audits-are-scoped.
 #[test]
 fn collections_are_visible_only_to_auditors_of_the_case() {
-    let mut world = office();
+    let mut world = world_with_case();
     let save = |note: &str| {
         let (case, name, note) = ("2026-17".into(), "The offer".into(), note.into());
         audit(AuditAction::SaveCollection { case, name, note })
@@ -192,49 +196,49 @@ fn collections_are_visible_only_to_auditors_of_the_case() {
         let tags = tags.iter().map(|tag| (*tag).to_owned()).collect();
         audit(AuditAction::Collect { case, name, messages, out, note, tags })
     };
-    assert_eq!(world.refused(ANN, LOOKS, save("")), Refusal::CaseUnknown, "the officer role grants no scope");
-    let asked = ask_scope(&world, BEN, of_room());
-    world.ok(ANN, OFFICER, asked);
-    world.ok(OLGA, OPERATOR, AccountAction::ConfirmAct(2));
-    assert_eq!(world.refused(BEN, LOOKS, collect("The offer", &[3], false, &[])), Refusal::CollectionUnknown);
-    world.ok(BEN, LOOKS, save("for the court"));
-    world.ok(BEN, LOOKS, collect("The offer", &[9, 3, 9], false, &["price"]));
-    world.ok(BEN, LOOKS, save("for the judge"));
-    assert_eq!(world.refused(BEN, LOOKS, collect("The offer", &[3], false, &["a\nb"])), Refusal::InvalidContent);
+    assert_eq!(world.refused(ANN, AUDITOR, save("")), Refusal::CaseUnknown, "the officer role grants no scope");
+    let request = request_scope(&world, BEN, of_room());
+    world.ok(ANN, OFFICER, request);
+    world.ok(OLGA, OPERATOR, AccountAction::Approve(2));
+    assert_eq!(world.refused(BEN, AUDITOR, collect("The offer", &[3], false, &[])), Refusal::CollectionUnknown);
+    world.ok(BEN, AUDITOR, save("for the court"));
+    world.ok(BEN, AUDITOR, collect("The offer", &[9, 3, 9], false, &["price"]));
+    world.ok(BEN, AUDITOR, save("for the judge"));
+    assert_eq!(world.refused(BEN, AUDITOR, collect("The offer", &[3], false, &["a\nb"])), Refusal::InvalidContent);
 
     let id = CollectionId::derive("2026-17", "The offer");
     let Ok(Some(found)) = collection(&world.rows, id) else { panic!("the row is missing") };
-    assert_eq!((found.messages, &*found.note, found.made_by), (2, "for the judge", BEN));
+    assert_eq!((found.messages, &*found.note, found.created_by), (2, "for the judge", BEN));
     let of = |person| RecordFilter { person: Some(person), ..RecordFilter::default() };
-    assert_eq!([BEN, CID].map(|person| listed(&world, Listed::Collections, &of(person)).len()), [1, 0]);
+    assert_eq!([BEN, CID].map(|person| listed(&world, ListKind::Collections, &of(person)).len()), [1, 0]);
     let inside = RecordFilter { id: id.as_bytes().to_vec(), ..RecordFilter::default() };
-    let messages = |world: &World| listed(world, Listed::Collected, &inside);
+    let messages = |world: &World| listed(world, ListKind::Collected, &inside);
     assert_eq!(
         messages(&world).iter().map(|row| Collected::decode(row).unwrap().tags).collect::<Vec<_>>(),
         [["price"]; 2]
     );
-    let Ok((rows, _)) = list(&world.rows, Listed::Collected, &inside, &[], 10);
-    assert_eq!(MessageAt::of_key(&rows[0].0), Some(MessageAt { room: ROOM, seq: 3 }));
-    world.ok(BEN, LOOKS, collect("The offer", &[3, 4], true, &[]));
+    let Ok((rows, _)) = list(&world.rows, ListKind::Collected, &inside, &[], 10);
+    assert_eq!(MessageAt::from_key(&rows[0].0), Some(MessageAt { room: ROOM, seq: 3 }));
+    world.ok(BEN, AUDITOR, collect("The offer", &[3, 4], true, &[]));
     assert_eq!(messages(&world).len(), 1);
-    let deeds = RecordFilter { kind: Some(Kind::Collected), ..RecordFilter::default() };
-    assert_eq!(listed(&world, Listed::Deeds, &deeds).len(), 2);
+    let filter = RecordFilter { kind: Some(Kind::Collected), ..RecordFilter::default() };
+    assert_eq!(listed(&world, ListKind::AuditEvents, &filter).len(), 2);
 }
 
 // Promise two-person-rule: A single operator cannot take over the account of another operator, a records officer or an
 // auditor by resetting its password.
 #[test]
 fn operator_cannot_self_approve_through_bot_or_password_reset() {
-    let mut world = office();
-    let (bot, robot) = bot_of(OLGA);
-    world.ok(OLGA, RuleId::PeopleKeepAccounts, robot);
-    let own = ask_scope(&world, bot, of_room());
+    let mut world = world_with_case();
+    let (bot, create_bot) = bot_of(OLGA);
+    world.ok(OLGA, RuleId::PeopleKeepAccounts, create_bot);
+    let own = request_scope(&world, bot, of_room());
     assert_eq!(world.refused(OLGA, OPERATOR, own), Refusal::OwnScope);
-    world.ok(OLGA, OPERATOR, AccountAction::AskAct(Deed::SetOfficer { person: bot, officer: true }));
-    world.ok(BEN, OPERATOR, AccountAction::ConfirmAct(2));
-    let asked = ask_scope(&world, BEN, of_room());
-    world.ok(OLGA, OPERATOR, asked);
-    assert_eq!(world.refused(bot, OFFICER, AccountAction::ConfirmAct(3)), Refusal::OwnAct);
+    world.ok(OLGA, OPERATOR, AccountAction::RequestApproval(ApprovalAction::SetOfficer { person: bot, officer: true }));
+    world.ok(BEN, OPERATOR, AccountAction::Approve(2));
+    let request = request_scope(&world, BEN, of_room());
+    world.ok(OLGA, OPERATOR, request);
+    assert_eq!(world.refused(bot, OFFICER, AccountAction::Approve(3)), Refusal::OwnAct);
 
     let password = reset(&world, [5; 32], ANN);
     assert_eq!(world.refused(OLGA, OPERATOR, password), Refusal::IsOperator);
@@ -252,13 +256,13 @@ fn reset(world: &World, secret: [u8; 32], guest: PersonId) -> AccountAction {
 // Promise two-person-rule.
 #[test]
 fn operator_cannot_reset_an_auditors_password() {
-    let mut world = office();
-    let (bot, robot) = bot_of(BEN);
-    world.ok(BEN, RuleId::PeopleKeepAccounts, robot);
+    let mut world = world_with_case();
+    let (bot, create_bot) = bot_of(BEN);
+    world.ok(BEN, RuleId::PeopleKeepAccounts, create_bot);
     let before = reset(&world, [5; 32], BEN);
     world.ok(OLGA, OPERATOR, before);
-    let asked = ask_scope(&world, BEN, of_room());
-    world.ok(ANN, OFFICER, asked);
+    let request = request_scope(&world, BEN, of_room());
+    world.ok(ANN, OFFICER, request);
     let accept = |secret: [u8; 32]| AccountAction::AcceptInvitation {
         invitation: id_of_hash(&secret),
         person: PersonId::from_bytes([0xee; 16]),
@@ -268,7 +272,7 @@ fn operator_cannot_reset_an_auditors_password() {
     let enter = RuleId::InvitedEnter;
     for confirmed in [false, true] {
         if confirmed {
-            world.ok(OLGA, OPERATOR, AccountAction::ConfirmAct(2));
+            world.ok(OLGA, OPERATOR, AccountAction::Approve(2));
         }
         for guest in [BEN, bot] {
             let password = reset(&world, [6; 32], guest);
@@ -285,21 +289,25 @@ fn operator_cannot_reset_an_auditors_password() {
 
 #[test]
 fn closing_a_case_permanently_ends_its_scopes() {
-    let mut world = office();
-    let asked = ask_scope(&world, BEN, of_room());
-    world.ok(ANN, OFFICER, asked);
-    world.ok(OLGA, OPERATOR, AccountAction::ConfirmAct(2));
+    let mut world = world_with_case();
+    let request = request_scope(&world, BEN, of_room());
+    world.ok(ANN, OFFICER, request);
+    world.ok(OLGA, OPERATOR, AccountAction::Approve(2));
     world.ok(ANN, OFFICER, case(true));
-    assert_eq!(world.refused(BEN, LOOKS, look("2026-17", "why")), Refusal::CaseUnknown);
+    assert_eq!(world.refused(BEN, AUDITOR, access("2026-17", "why")), Refusal::CaseUnknown);
     world.ok(ANN, OFFICER, case(false));
-    assert_eq!(world.refused(BEN, LOOKS, look("2026-17", "why")), Refusal::ScopeEnded, "the scope ended with the case");
+    assert_eq!(
+        world.refused(BEN, AUDITOR, access("2026-17", "why")),
+        Refusal::ScopeEnded,
+        "the scope ended with the case"
+    );
     let Ok(Some(found)) = case_of(&world.rows, "2026-17") else { panic!("the row is missing") };
     assert_eq!((found.people, found.closed_us), (vec![BEN], 0));
 }
 
 #[test]
 fn hold_applies_immediately_but_lifting_needs_approval() {
-    let mut world = office();
+    let mut world = world_with_case();
     let place = |hold, extent| {
         audit(AuditAction::PlaceHold { hold, case: "2026-17".into(), reason: "court order".into(), extent })
     };
@@ -310,40 +318,40 @@ fn hold_applies_immediately_but_lifting_needs_approval() {
     let Ok((revision, held)) = holds(&world.rows);
     assert_eq!((revision, held.len()), (1, 1));
     assert!(held[0].has_word("the MERGER is on") && !held[0].has_word("lunch"));
-    world.ok(ANN, OFFICER, AccountAction::AskAct(Deed::LiftHold(HOLD)));
-    assert_eq!(world.refused(ANN, OFFICER, AccountAction::ConfirmAct(2)), Refusal::OwnAct);
-    world.ok(OLGA, OPERATOR, AccountAction::ConfirmAct(2));
+    world.ok(ANN, OFFICER, AccountAction::RequestApproval(ApprovalAction::LiftHold(HOLD)));
+    assert_eq!(world.refused(ANN, OFFICER, AccountAction::Approve(2)), Refusal::OwnAct);
+    world.ok(OLGA, OPERATOR, AccountAction::Approve(2));
     let Ok((revision, held)) = holds(&world.rows);
     assert_eq!((revision, held.len()), (2, 0));
-    let lift = AccountAction::AskAct(Deed::LiftHold(HOLD));
+    let lift = AccountAction::RequestApproval(ApprovalAction::LiftHold(HOLD));
     assert_eq!(world.refused(ANN, OFFICER, lift), Refusal::HoldUnknown);
 }
 
 #[test]
 fn shortening_retention_needs_approval_but_extending_does_not() {
-    let mut world = office();
+    let mut world = world_with_case();
     let set = |rule| audit(AuditAction::SetRetention { of: RetentionTarget::Everything, rule });
     let rules = |world: &World| retention(&world.rows).unwrap_or_default();
     world.ok(ANN, OFFICER, set(Some(100)));
     assert_eq!(rules(&world), [], "shortening the default needs approval");
-    world.ok(OLGA, OPERATOR, AccountAction::ConfirmAct(2));
+    world.ok(OLGA, OPERATOR, AccountAction::Approve(2));
     assert_eq!(rules(&world), [(RetentionTarget::Everything, 100)]);
     world.ok(ANN, OFFICER, set(Some(200)));
     assert_eq!(rules(&world), [(RetentionTarget::Everything, 200)], "applies immediately");
     world.ok(ANN, OFFICER, set(Some(150)));
     assert_eq!(rules(&world), [(RetentionTarget::Everything, 200)]);
-    world.ok(OLGA, OPERATOR, AccountAction::RefuseAct(3));
+    world.ok(OLGA, OPERATOR, AccountAction::Reject(3));
     world.ok(ANN, OFFICER, set(Some(0)));
     assert_eq!(rules(&world), [(RetentionTarget::Everything, 0)]);
     let room = audit(AuditAction::SetRetention { of: RetentionTarget::Room(ROOM), rule: Some(0) });
     world.ok(ANN, OFFICER, room);
-    let rows = listed(&world, Listed::Retention, &RecordFilter::default());
+    let rows = listed(&world, ListKind::Retention, &RecordFilter::default());
     assert_eq!(rows.len(), 2);
 }
 
 #[test]
 fn accepting_current_notice_also_covers_the_users_bots() {
-    let mut world = office();
+    let mut world = world_with_case();
     let publish = |text: &str, address: &str| {
         audit(AuditAction::PublishNotice { text: text.into(), address: address.into(), programs_until_us: 0 })
     };
@@ -356,14 +364,14 @@ fn accepting_current_notice_also_covers_the_users_bots() {
     }
     world.ok(ANN, OFFICER, publish("Chats are recorded.", "https://chat.example.com"));
     world.ok(BEN, RuleId::PeopleAccept, accept(1));
-    let (bot, robot) = bot_of(BEN);
-    world.ok(BEN, RuleId::PeopleKeepAccounts, robot);
+    let (bot, create_bot) = bot_of(BEN);
+    world.ok(BEN, RuleId::PeopleKeepAccounts, create_bot);
     assert_eq!([BEN, CID, bot].map(|id| accepted(&world, id)), [Ok(Some(1)), Ok(Some(0)), Ok(Some(1))]);
     world.ok(ANN, OFFICER, publish("All chats are recorded.", "https://chat.example.com"));
     assert_eq!(world.meta.view().notice.as_ref().map(|notice| notice.version), Some(2));
     assert_eq!(world.refused(CID, RuleId::PeopleAccept, accept(1)), Refusal::NoticeChanged);
-    assert_eq!(listed(&world, Listed::Notices, &RecordFilter::default()).len(), 2);
-    assert_eq!(listed(&world, Listed::Acceptances, &RecordFilter::default()).len(), 2, "Ben and the publisher");
+    assert_eq!(listed(&world, ListKind::Notices, &RecordFilter::default()).len(), 2);
+    assert_eq!(listed(&world, ListKind::Acceptances, &RecordFilter::default()).len(), 2, "Ben and the publisher");
 }
 
 #[test]
@@ -380,75 +388,75 @@ fn audit_actions_and_rows_round_trip() {
 // Promise holds-keep: Erasing content before its minimum retention ends needs approval, or is impossible.
 #[test]
 fn erasure_before_minimum_retention_needs_approval() {
-    let mut world = office();
-    let least = |seconds: Option<u64>, strict| {
-        let least = seconds.map(|seconds| LeastTime { seconds, strict });
-        audit(AuditAction::SetLeast { of: RetentionTarget::Room(ROOM), least })
+    let mut world = world_with_case();
+    let minimum = |seconds: Option<u64>, strict| {
+        let minimum = seconds.map(|seconds| MinRetention { seconds, strict });
+        audit(AuditAction::SetLeast { of: RetentionTarget::Room(ROOM), least: minimum })
     };
-    let rules = |world: &World| least_times(&world.rows).unwrap_or_default();
-    let rule = |seconds, strict| vec![(RetentionTarget::Room(ROOM), LeastTime { seconds, strict })];
-    let everything = AuditAction::SetLeast { of: RetentionTarget::Everything, least: Some(LeastTime::default()) };
+    let rules = |world: &World| min_retention_rules(&world.rows).unwrap_or_default();
+    let rule = |seconds, strict| vec![(RetentionTarget::Room(ROOM), MinRetention { seconds, strict })];
+    let everything = AuditAction::SetLeast { of: RetentionTarget::Everything, least: Some(MinRetention::default()) };
     assert_eq!(world.refused(ANN, OFFICER, audit(everything)), Refusal::InvalidAction);
-    let revision = heeded(&world.rows);
-    world.ok(ANN, OFFICER, least(Some(100), false));
+    let revision = holds_revision(&world.rows);
+    world.ok(ANN, OFFICER, minimum(Some(100), false));
     assert_eq!(rules(&world), rule(100, false), "applies immediately");
-    assert_ne!(heeded(&world.rows), revision, "earlier erasure decisions are invalidated");
-    world.ok(ANN, OFFICER, least(None, false));
+    assert_ne!(holds_revision(&world.rows), revision, "earlier erasure decisions are invalidated");
+    world.ok(ANN, OFFICER, minimum(None, false));
     assert_eq!(rules(&world), rule(100, false));
-    world.ok(OLGA, OPERATOR, AccountAction::ConfirmAct(2));
+    world.ok(OLGA, OPERATOR, AccountAction::Approve(2));
     assert_eq!(rules(&world), []);
-    world.ok(ANN, OFFICER, least(Some(100), true));
+    world.ok(ANN, OFFICER, minimum(Some(100), true));
     assert_eq!(rules(&world), [], "a strict rule needs approval");
-    world.ok(OLGA, OPERATOR, AccountAction::ConfirmAct(3));
-    for less in [least(None, false), least(Some(200), false), least(Some(99), true)] {
+    world.ok(OLGA, OPERATOR, AccountAction::Approve(3));
+    for less in [minimum(None, false), minimum(Some(200), false), minimum(Some(99), true)] {
         assert_eq!(world.refused(ANN, OFFICER, less), Refusal::KeptByLaw);
     }
     assert_eq!(rules(&world), rule(100, true));
 
-    let ask = || {
+    let request = || {
         let (case, ground, what) = (String::new(), "GDPR 17".to_owned(), "3,4".to_owned());
         audit(AuditAction::AskErasure { case, ground, room: ROOM, person: None, what })
     };
-    let let_go = |world: &World, what| erased_early(&world.rows, ROOM, None, what);
-    world.ok(ANN, OFFICER, ask());
-    let asked_us = world.now_us;
-    world.ok(ANN, OFFICER, ask());
-    assert_eq!(world.refused(ANN, OFFICER, AccountAction::ConfirmAct(4)), Refusal::OwnAct);
-    assert_eq!(let_go(&world, "3,4"), Ok(0));
-    world.ok(OLGA, OPERATOR, AccountAction::ConfirmAct(4));
-    assert_eq!((let_go(&world, "3,4"), let_go(&world, "3,5")), (Ok(asked_us), Ok(0)));
-    assert_eq!(world.refused(OLGA, OPERATOR, AccountAction::ConfirmAct(5)), Refusal::ActUnknown, "no duplicate request");
+    let cutoff_us = |world: &World, what| early_erasure_cutoff_us(&world.rows, ROOM, None, what);
+    world.ok(ANN, OFFICER, request());
+    let requested_us = world.now_us;
+    world.ok(ANN, OFFICER, request());
+    assert_eq!(world.refused(ANN, OFFICER, AccountAction::Approve(4)), Refusal::OwnAct);
+    assert_eq!(cutoff_us(&world, "3,4"), Ok(0));
+    world.ok(OLGA, OPERATOR, AccountAction::Approve(4));
+    assert_eq!((cutoff_us(&world, "3,4"), cutoff_us(&world, "3,5")), (Ok(requested_us), Ok(0)));
+    assert_eq!(world.refused(OLGA, OPERATOR, AccountAction::Approve(5)), Refusal::ActUnknown, "no duplicate request");
 }
 
 // Promise holds-keep.
 #[test]
 fn group_minimum_retention_still_applies_after_member_leaves() {
-    let mut world = office();
+    let mut world = world_with_case();
     let group = GroupId::from_bytes([0x77; 16]);
     let attributes = Attributes::default().with(Attribute::Name, "Traders");
     world.ok(OLGA, OPERATOR, AccountAction::MakeGroup { group, attributes });
     let change = |add, remove| AccountAction::ChangeMembers { group, add, remove };
     world.ok(OLGA, OPERATOR, change(vec![BEN, CID], vec![]));
     world.ok(OLGA, OPERATOR, change(vec![], vec![CID]));
-    let least = LeastTime { seconds: 100, strict: false };
-    world.ok(ANN, OFFICER, audit(AuditAction::SetLeast { of: RetentionTarget::Group(group), least: Some(least) }));
+    let minimum = MinRetention { seconds: 100, strict: false };
+    world.ok(ANN, OFFICER, audit(AuditAction::SetLeast { of: RetentionTarget::Group(group), least: Some(minimum) }));
     world.ok(OLGA, OPERATOR, change(vec![], vec![BEN]));
-    assert_eq!(left_group(&world.rows, BEN), Ok(Some(LeftGroup { until_us: world.now_us, least })));
+    assert_eq!(left_group(&world.rows, BEN), Ok(Some(LeftGroup { until_us: world.now_us, minimum })));
     assert_eq!(left_group(&world.rows, CID), Ok(None), "there was no rule then");
 }
 
 // Promise holds-keep.
 #[test]
 fn expired_credentials_are_purged_only_by_trusted_time() {
-    let mut world = office();
+    let mut world = world_with_case();
     world.level = 3;
-    let believed_us = world.now_us;
-    let note = |revision, believed_us| {
-        MetaAction::NoteTime(BelievedTime { revision, believed_us, said_us: believed_us, said_for_us: 0 })
+    let trusted_us = world.now_us;
+    let note = |revision, trusted_us| {
+        MetaAction::RecordTime(TrustedTime { revision, trusted_us, clock_us: trusted_us, clock_agreed_for_us: 0 })
     };
     let refused = |outcome| matches!(outcome, MetaOutcome::Refused(_));
-    assert!(refused(world.run(ANN, OPERATOR.number(), note(1, believed_us))));
-    assert!(!refused(world.run(PersonId::SYSTEM, 0, note(1, believed_us))));
+    assert!(refused(world.run(ANN, OPERATOR.number(), note(1, trusted_us))));
+    assert!(!refused(world.run(PersonId::SYSTEM, 0, note(1, trusted_us))));
     assert!(refused(world.run(PersonId::SYSTEM, 0, note(1, i64::MAX))), "the revision is stale");
     let token = |secret: u8, ends_s| {
         let mut attributes = Attributes::default().with(Attribute::SecretHash, [secret; 32]);
@@ -458,14 +466,14 @@ fn expired_credentials_are_purged_only_by_trusted_time() {
     };
     let kept = |world: &World| crate::meta::accounts::credential(&world.rows, id_of_hash(&[1; 32]));
     let hour_s = 3_600;
-    world.ok(BEN, RuleId::PeopleKeepAccounts, token(1, believed_us / 1_000_000 + hour_s));
+    world.ok(BEN, RuleId::PeopleKeepAccounts, token(1, trusted_us / 1_000_000 + hour_s));
     // The leader's clock is a year ahead.
     world.now_us += 365 * 24 * HOUR_US;
     let later_s = world.now_us / 1_000_000 + hour_s;
     world.ok(BEN, RuleId::PeopleKeepAccounts, token(2, later_s));
     assert!(kept(&world).is_ok_and(|found| found.is_some()));
-    world.ok(OLGA, OPERATOR, AccountAction::AskAct(Deed::BelieveTime { time_us: world.now_us }));
-    world.ok(BEN, OPERATOR, AccountAction::ConfirmAct(2));
+    world.ok(OLGA, OPERATOR, AccountAction::RequestApproval(ApprovalAction::TrustClocks { time_us: world.now_us }));
+    world.ok(BEN, OPERATOR, AccountAction::Approve(2));
     world.ok(BEN, RuleId::PeopleKeepAccounts, token(3, later_s));
     assert!(kept(&world).is_ok_and(|found| found.is_none()));
 }
@@ -474,10 +482,14 @@ fn expired_credentials_are_purged_only_by_trusted_time() {
 fn slow_clock_does_not_shorten_auto_approval_delay() {
     let mut world = World::with_operator();
     world.level = 3;
-    let believed_us = world.now_us + 72 * HOUR_US;
-    let noted = BelievedTime { revision: 1, believed_us, said_us: believed_us, said_for_us: 0 };
-    world.run(PersonId::SYSTEM, 0, MetaAction::NoteTime(noted));
-    world.ok(OLGA, OPERATOR, AccountAction::AskAct(Deed::SetOperator { person: ANN, operator: true }));
-    let Ok(open) = crate::meta::accounts::open_acts(&world.rows);
-    assert_eq!(open[0].1.alone_us, believed_us + 24 * HOUR_US);
+    let trusted_us = world.now_us + 72 * HOUR_US;
+    let noted = TrustedTime { revision: 1, trusted_us, clock_us: trusted_us, clock_agreed_for_us: 0 };
+    world.run(PersonId::SYSTEM, 0, MetaAction::RecordTime(noted));
+    world.ok(
+        OLGA,
+        OPERATOR,
+        AccountAction::RequestApproval(ApprovalAction::SetOperator { person: ANN, operator: true }),
+    );
+    let Ok(open) = crate::meta::accounts::open_approval_requests(&world.rows);
+    assert_eq!(open[0].1.auto_approve_us, trusted_us + 24 * HOUR_US);
 }

@@ -3,13 +3,13 @@
 //! together. Nodes compute the trusted time (see `hansard-node`), and it is stored here so that it outlives them.
 
 use super::cases::get;
-use super::keeping::what;
+use super::retention::row_kind;
 use super::rows::{decode, encode};
 use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
 use crate::base::wire::{CodecError, Reader};
-use crate::level::BELIEVED_TIME;
-use crate::limits::BELIEVED_AFTER_US;
+use crate::level::TRUSTED_TIME;
+use crate::limits::TRUSTED_AFTER_US;
 use crate::meta::{MetaCommand, MetaOutcome, MetaView};
 use crate::model::field::{Field, coded};
 use crate::stage::Stage;
@@ -18,33 +18,33 @@ use crate::store::rows::{Rows, Table, expect_intact};
 
 coded! {
     /// The trusted cluster time, and the clock reading at which it was recorded.
-    struct BelievedTime {
+    struct TrustedTime {
         /// The number of updates so far, including this one.
         revision: u64,
         /// The trusted time, in microseconds UTC.
-        believed_us: i64,
+        trusted_us: i64,
         /// The time on the clocks of a majority of nodes, in microseconds UTC. If it is far ahead, it is not trusted
         /// yet.
-        said_us: i64,
+        clock_us: i64,
         /// How long the clocks had agreed on `clock_us` while the nodes were running, in microseconds.
-        said_for_us: i64,
+        clock_agreed_for_us: i64,
     }
 }
 
-impl Copy for BelievedTime {}
+impl Copy for TrustedTime {}
 
-const KEY: [u8; 17] = [what::TIME; 17];
+const KEY: [u8; 17] = [row_kind::TIME; 17];
 
 /// Returns the trusted cluster time, or `None` if it has never been recorded.
-pub fn believed<R: Rows>(rows: &R) -> Result<Option<BelievedTime>, R::Error> {
+pub fn trusted_time<R: Rows>(rows: &R) -> Result<Option<TrustedTime>, R::Error> {
     Ok(rows.get(Table::Keeping, &KEY)?.map(|row| expect_intact(decode(&row), Table::Keeping)))
 }
 
-fn noted(stage: &Stage<'_>) -> Result<Option<BelievedTime>, ReadFailed> {
+fn stored(stage: &Stage<'_>) -> Result<Option<TrustedTime>, ReadFailed> {
     get(stage, Table::Keeping, &KEY)
 }
 
-fn put(stage: &mut Stage<'_>, time: &BelievedTime) {
+fn put(stage: &mut Stage<'_>, time: &TrustedTime) {
     stage.put(Table::Keeping, &KEY, Some(encode(time)));
 }
 
@@ -53,15 +53,15 @@ pub(in crate::meta) fn note(
     stage: &mut Stage<'_>,
     view: &MetaView,
     command: &MetaCommand,
-    time: &BelievedTime,
+    time: &TrustedTime,
 ) -> Result<MetaOutcome, ReadFailed> {
     if command.actor != PersonId::SYSTEM {
         return Ok(MetaOutcome::Refused(Refusal::NotAllowed));
     }
-    if command.level < BELIEVED_TIME {
+    if command.level < TRUSTED_TIME {
         return Ok(MetaOutcome::Refused(Refusal::LevelTooLow));
     }
-    if noted(stage)?.map_or(0, |before| before.revision) + 1 != time.revision {
+    if stored(stage)?.map_or(0, |before| before.revision) + 1 != time.revision {
         return Ok(MetaOutcome::Refused(Refusal::PolicyChanged));
     }
     put(stage, time);
@@ -70,22 +70,22 @@ pub(in crate::meta) fn note(
 }
 
 /// Advances the trusted time to `time_us` after an approval. Does nothing if the trusted time has already passed it.
-pub(in crate::meta::accounts) fn believe(stage: &mut Stage<'_>, time_us: i64) -> Result<(), ReadFailed> {
-    let before = noted(stage)?.unwrap_or_default();
-    if before.believed_us < time_us {
-        let (revision, said_for_us) = (before.revision + 1, BELIEVED_AFTER_US);
-        put(stage, &BelievedTime { revision, believed_us: time_us, said_us: time_us, said_for_us });
+pub(in crate::meta::accounts) fn trust_time(stage: &mut Stage<'_>, time_us: i64) -> Result<(), ReadFailed> {
+    let before = stored(stage)?.unwrap_or_default();
+    if before.trusted_us < time_us {
+        let (revision, clock_agreed_for_us) = (before.revision + 1, TRUSTED_AFTER_US);
+        put(stage, &TrustedTime { revision, trusted_us: time_us, clock_us: time_us, clock_agreed_for_us });
     }
     Ok(())
 }
 
 /// Returns the earlier of `time_us` and the trusted time. Use it to decide what has expired, since a clock may be fast.
-pub(in crate::meta) fn surely(stage: &Stage<'_>, time_us: i64) -> Result<i64, ReadFailed> {
-    Ok(noted(stage)?.map_or(time_us, |noted| time_us.min(noted.believed_us)))
+pub(in crate::meta) fn at_most_trusted(stage: &Stage<'_>, time_us: i64) -> Result<i64, ReadFailed> {
+    Ok(stored(stage)?.map_or(time_us, |noted| time_us.min(noted.trusted_us)))
 }
 
 /// Returns the later of `time_us` and the trusted time. Use it to start a waiting period, which a slow clock would
 /// otherwise shorten.
-pub(in crate::meta) fn at_least(stage: &Stage<'_>, time_us: i64) -> Result<i64, ReadFailed> {
-    Ok(noted(stage)?.map_or(time_us, |noted| time_us.max(noted.believed_us)))
+pub(in crate::meta) fn at_least_trusted(stage: &Stage<'_>, time_us: i64) -> Result<i64, ReadFailed> {
+    Ok(stored(stage)?.map_or(time_us, |noted| time_us.max(noted.trusted_us)))
 }

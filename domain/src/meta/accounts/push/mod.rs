@@ -76,7 +76,7 @@ impl PushAction {
     }
 
     /// Whether the action comes from the push worker instead of a user.
-    pub const fn is_of_worker(&self) -> bool {
+    pub const fn is_from_worker(&self) -> bool {
         matches!(self, Self::SetSender { .. } | Self::Expire { .. })
     }
 }
@@ -89,8 +89,12 @@ pub(super) fn apply(cx: &mut Cx<'_, '_>, action: &PushAction) -> Checked {
     match action {
         PushAction::SetSender { sender } => cx.stage.put(Table::PushSender, keys::SINGLE, Some(encode(sender))),
         PushAction::Subscribe { person, credential, target } => return subscribe(cx, *person, *credential, target),
-        PushAction::Unsubscribe { person, credential } => end(cx.stage, *person, |it| it.credential == *credential)?,
-        PushAction::Expire { person, created_us } => end(cx.stage, *person, |it| it.created_us == *created_us)?,
+        PushAction::Unsubscribe { person, credential } => {
+            remove_matching(cx.stage, *person, |it| it.credential == *credential)?
+        }
+        PushAction::Expire { person, created_us } => {
+            remove_matching(cx.stage, *person, |it| it.created_us == *created_us)?
+        }
         PushAction::Test { person } if list(cx.stage, *person)?.is_empty() => return Ok(Err(Refusal::NotSubscribed)),
         PushAction::Test { .. } => {}
     }
@@ -127,20 +131,24 @@ fn list(stage: &Stage<'_>, person: PersonId) -> Result<Vec<Subscription>, ReadFa
     Ok(get(stage, Table::PushSubscriptions, person.as_bytes())?.unwrap_or_default())
 }
 
-fn end(stage: &mut Stage<'_>, person: PersonId, ends: impl Fn(&Subscription) -> bool) -> Result<(), ReadFailed> {
-    let (ended, kept): (Vec<_>, Vec<_>) = list(stage, person)?.into_iter().partition(ends);
-    if !ended.is_empty() {
+fn remove_matching(
+    stage: &mut Stage<'_>,
+    person: PersonId,
+    predicate: impl Fn(&Subscription) -> bool,
+) -> Result<(), ReadFailed> {
+    let (removed, kept): (Vec<_>, Vec<_>) = list(stage, person)?.into_iter().partition(predicate);
+    if !removed.is_empty() {
         stage.put(Table::PushSubscriptions, person.as_bytes(), (!kept.is_empty()).then(|| encode(&kept)));
     }
     Ok(())
 }
 
 /// Removes all of a user's subscriptions.
-pub(in crate::meta) fn end_all(stage: &mut Stage<'_>, person: PersonId) -> Result<(), ReadFailed> {
-    end(stage, person, |_| true)
+pub(in crate::meta) fn remove_all(stage: &mut Stage<'_>, person: PersonId) -> Result<(), ReadFailed> {
+    remove_matching(stage, person, |_| true)
 }
 
 /// Removes the subscription of the browser with this credential, if it has one.
-pub(in crate::meta) fn end_of_browser(stage: &mut Stage<'_>, id: CredentialId) -> Result<(), ReadFailed> {
-    credential(stage, id)?.map_or(Ok(()), |found| end(stage, found.person, |it| it.credential == id))
+pub(in crate::meta) fn remove_for_browser(stage: &mut Stage<'_>, id: CredentialId) -> Result<(), ReadFailed> {
+    credential(stage, id)?.map_or(Ok(()), |found| remove_matching(stage, found.person, |it| it.credential == id))
 }

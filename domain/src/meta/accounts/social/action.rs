@@ -103,7 +103,7 @@ impl SocialAction {
     }
 
     /// Whether the action counts towards the daily limit. Removals never count.
-    pub(super) fn adds(&self) -> bool {
+    pub(super) fn is_rate_limited(&self) -> bool {
         match self {
             Self::SetFace { .. } => true,
             Self::ChangeMembers { add, .. } => !add.is_empty(),

@@ -1,7 +1,7 @@
 //! Custom emoji. Their pictures are in a separate table, so that listing emoji does not read the pictures.
 
 use super::rows::name_key;
-use super::{CustomEmoji, Picture, count, manages, usage};
+use super::{CustomEmoji, Picture, may_manage, update_usage, usage};
 use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
 use crate::limits::{MAX_EMOJI, MAX_EMOJI_A_PERSON};
@@ -22,13 +22,13 @@ pub(super) fn add(cx: &mut Cx<'_, '_>, name: &str, picture: &Picture) -> Checked
     cx.stage.put(Table::Emoji, &key, Some(encode(&emoji)));
     cx.stage.put(Table::EmojiPicture, &key, Some(encode(picture)));
     record_emoji(cx, (creator, name, picture.digest.to_string().as_str()), true)?;
-    count(cx, creator, |usage| usage.emoji += 1).map(Ok)
+    update_usage(cx, creator, |usage| usage.emoji += 1).map(Ok)
 }
 
 pub(super) fn remove(cx: &mut Cx<'_, '_>, name: &str) -> Checked {
     let key = name_key(name);
     let Some(emoji) = get::<CustomEmoji>(cx.stage, Table::Emoji, &key)? else { return Ok(Err(Refusal::EmojiUnknown)) };
-    if !manages(cx, emoji.creator) {
+    if !may_manage(cx, emoji.creator) {
         return Ok(Err(Refusal::NotCreator));
     }
     delete(cx, &emoji).map(Ok)
@@ -39,5 +39,5 @@ pub(super) fn delete(cx: &mut Cx<'_, '_>, emoji: &CustomEmoji) -> Result<(), Rea
     cx.stage.put(Table::Emoji, &key, None);
     cx.stage.put(Table::EmojiPicture, &key, None);
     record_emoji(cx, (emoji.creator, emoji.name.as_str(), emoji.digest.to_string().as_str()), false)?;
-    count(cx, emoji.creator, |usage| usage.emoji -= 1)
+    update_usage(cx, emoji.creator, |usage| usage.emoji -= 1)
 }

@@ -1,7 +1,7 @@
 //! Custom groups. They are small, so the members are stored in the group's row.
 
 use super::rows::name_key;
-use super::{CustomGroup, count, manages, usage};
+use super::{CustomGroup, may_manage, update_usage, usage};
 use crate::base::ids::{GroupId, PersonId};
 use crate::base::refusal::Refusal;
 use crate::limits::{MAX_CUSTOM_GROUP_MEMBERS, MAX_CUSTOM_GROUPS, MAX_CUSTOM_GROUPS_A_PERSON};
@@ -12,7 +12,7 @@ use crate::store::rows::Table;
 
 pub(super) fn create(cx: &mut Cx<'_, '_>, id: GroupId, name: &str, members: &[PersonId]) -> Checked {
     let creator = cx.actor;
-    if group(cx, id)?.is_some() || named(cx, name)?.is_some() {
+    if group(cx, id)?.is_some() || find_by_name(cx, name)?.is_some() {
         return Ok(Err(Refusal::NameTaken));
     }
     let (own, all) = (usage(cx, creator)?.groups, usage(cx, PersonId::SYSTEM)?.groups);
@@ -20,19 +20,19 @@ pub(super) fn create(cx: &mut Cx<'_, '_>, id: GroupId, name: &str, members: &[Pe
         return Ok(Err(Refusal::TooManyGroups));
     }
     let empty = CustomGroup { name: name.to_owned(), creator, members: Vec::new() };
-    if let Err(refusal) = put_with(cx, id, empty, members)? {
+    if let Err(refusal) = put_with_members(cx, id, empty, members)? {
         return Ok(Err(refusal));
     }
     cx.stage.put(Table::CustomGroupName, &name_key(name), Some(encode(&id)));
-    count(cx, creator, |usage| usage.groups += 1).map(Ok)
+    update_usage(cx, creator, |usage| usage.groups += 1).map(Ok)
 }
 
 pub(super) fn rename(cx: &mut Cx<'_, '_>, id: GroupId, name: &str) -> Checked {
     let Some(group) = group(cx, id)? else { return Ok(Err(Refusal::GroupUnknown)) };
-    if !manages(cx, group.creator) {
+    if !may_manage(cx, group.creator) {
         return Ok(Err(Refusal::NotCreator));
     }
-    if named(cx, name)?.is_some_and(|other| other != id) {
+    if find_by_name(cx, name)?.is_some_and(|other| other != id) {
         return Ok(Err(Refusal::NameTaken));
     }
     cx.stage.put(Table::CustomGroupName, &name_key(&group.name), None);
@@ -43,16 +43,16 @@ pub(super) fn rename(cx: &mut Cx<'_, '_>, id: GroupId, name: &str) -> Checked {
 
 pub(super) fn change_members(cx: &mut Cx<'_, '_>, id: GroupId, add: &[PersonId], remove: &[PersonId]) -> Checked {
     let Some(mut group) = group(cx, id)? else { return Ok(Err(Refusal::GroupUnknown)) };
-    if !manages(cx, group.creator) && !group.members.contains(&cx.actor) {
+    if !may_manage(cx, group.creator) && !group.members.contains(&cx.actor) {
         return Ok(Err(Refusal::NotCreator));
     }
     group.members.retain(|member| !remove.contains(member));
-    put_with(cx, id, group, add)
+    put_with_members(cx, id, group, add)
 }
 
 pub(super) fn end(cx: &mut Cx<'_, '_>, id: GroupId) -> Checked {
     let Some(group) = group(cx, id)? else { return Ok(Err(Refusal::GroupUnknown)) };
-    if !manages(cx, group.creator) {
+    if !may_manage(cx, group.creator) {
         return Ok(Err(Refusal::NotCreator));
     }
     delete(cx, id, &group).map(Ok)
@@ -61,11 +61,11 @@ pub(super) fn end(cx: &mut Cx<'_, '_>, id: GroupId) -> Checked {
 pub(super) fn delete(cx: &mut Cx<'_, '_>, id: GroupId, group: &CustomGroup) -> Result<(), ReadFailed> {
     cx.stage.put(Table::CustomGroup, id.as_bytes(), None);
     cx.stage.put(Table::CustomGroupName, &name_key(&group.name), None);
-    count(cx, group.creator, |usage| usage.groups -= 1)
+    update_usage(cx, group.creator, |usage| usage.groups -= 1)
 }
 
 /// Adds members to a group and writes its row.
-fn put_with(cx: &mut Cx<'_, '_>, id: GroupId, mut group: CustomGroup, add: &[PersonId]) -> Checked {
+fn put_with_members(cx: &mut Cx<'_, '_>, id: GroupId, mut group: CustomGroup, add: &[PersonId]) -> Checked {
     group.members.extend(add);
     group.members.sort_unstable();
     group.members.dedup();
@@ -85,6 +85,6 @@ fn group(cx: &Cx<'_, '_>, id: GroupId) -> Result<Option<CustomGroup>, ReadFailed
     get(cx.stage, Table::CustomGroup, id.as_bytes())
 }
 
-fn named(cx: &Cx<'_, '_>, name: &str) -> Result<Option<GroupId>, ReadFailed> {
+fn find_by_name(cx: &Cx<'_, '_>, name: &str) -> Result<Option<GroupId>, ReadFailed> {
     get(cx.stage, Table::CustomGroupName, &name_key(name))
 }

@@ -5,8 +5,8 @@
 //! content rules are checked before a command is proposed, as they are for messages.
 
 mod action;
+mod avatars;
 mod emoji;
-mod faces;
 mod groups;
 mod profile;
 mod profile_erasure;
@@ -19,11 +19,11 @@ mod tests;
 
 pub use action::{SocialAction, is_handle};
 pub use profile::{ProfileField, ProfileItem, emoji_in, history_request, profile_items, replaced_picture};
-pub use profile_erasure::{ProfileEntry, has_acted, is_answered, is_profile_kind};
-pub use read::{emoji, emoji_picture, face, group, is_reserved, list_emoji, list_groups, may_be_named};
+pub use profile_erasure::{ProfileEntry, has_outcome, has_sent_command, is_profile_kind};
+pub use read::{avatar, emoji, emoji_picture, group, is_name_allowed, is_reserved, list_emoji, list_groups};
 pub use rows::{CustomEmoji, CustomGroup, Digest, Picture, Usage};
 
-pub(super) use faces::remove as remove_face;
+pub(super) use avatars::remove as remove_face;
 pub(super) use profile::{is_own_change, name_origin};
 pub(super) use rows::row;
 
@@ -49,13 +49,13 @@ pub(super) fn apply(cx: &mut Cx<'_, '_>, action: &SocialAction) -> Checked {
     }
     let (before, day) = (usage(cx, cx.actor)?, cx.time_us.div_euclid(DAY_US));
     let changes = if before.day == day { before.changes } else { 0 };
-    if action.adds() && changes >= MAX_SOCIAL_CHANGES_A_DAY {
+    if action.is_rate_limited() && changes >= MAX_SOCIAL_CHANGES_A_DAY {
         return Ok(Err(Refusal::TooManyChanges));
     }
     let done = match action {
-        SocialAction::SetFace { person, picture } => faces::set(cx, *person, picture),
-        SocialAction::RemoveFace { person } => faces::remove(cx, *person).map(Ok),
-        SocialAction::EraseFace { person, case, ground } => faces::erase(cx, *person, case, ground),
+        SocialAction::SetFace { person, picture } => avatars::set(cx, *person, picture),
+        SocialAction::RemoveFace { person } => avatars::remove(cx, *person).map(Ok),
+        SocialAction::EraseFace { person, case, ground } => avatars::erase(cx, *person, case, ground),
         SocialAction::CreateGroup { group, name, members } => groups::create(cx, *group, name, members),
         SocialAction::RenameGroup { group, name } => groups::rename(cx, *group, name),
         SocialAction::ChangeMembers { group, add, remove } => groups::change_members(cx, *group, add, remove),
@@ -64,7 +64,7 @@ pub(super) fn apply(cx: &mut Cx<'_, '_>, action: &SocialAction) -> Checked {
         SocialAction::RemoveEmoji { name } => emoji::remove(cx, name),
         SocialAction::EraseProfile { index, holds, ground, .. } => profile_erasure::erase(cx, *index, *holds, ground),
     }?;
-    if done.is_ok() && action.adds() {
+    if done.is_ok() && action.is_rate_limited() {
         let after = Usage { day, changes: changes + 1, ..usage(cx, cx.actor)? };
         cx.stage.put(Table::Usage, cx.actor.as_bytes(), Some(encode(&after)));
     }
@@ -76,7 +76,7 @@ fn usage(cx: &Cx<'_, '_>, person: PersonId) -> Result<Usage, ReadFailed> {
 }
 
 /// Updates the usage counters of a creator and of the whole cluster.
-fn count(cx: &mut Cx<'_, '_>, creator: PersonId, change: fn(&mut Usage)) -> Result<(), ReadFailed> {
+fn update_usage(cx: &mut Cx<'_, '_>, creator: PersonId, change: fn(&mut Usage)) -> Result<(), ReadFailed> {
     for person in [creator, PersonId::SYSTEM] {
         let mut counts = usage(cx, person)?;
         change(&mut counts);
@@ -86,6 +86,6 @@ fn count(cx: &mut Cx<'_, '_>, creator: PersonId, change: fn(&mut Usage)) -> Resu
 }
 
 /// Whether the actor is this creator, or an operator.
-fn manages(cx: &Cx<'_, '_>, creator: PersonId) -> bool {
+fn may_manage(cx: &Cx<'_, '_>, creator: PersonId) -> bool {
     cx.actor == creator || cx.rule == RuleId::OperatorsOperate.number()
 }

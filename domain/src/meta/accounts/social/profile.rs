@@ -3,12 +3,12 @@
 //! Each such value becomes a message in its author's profile history before `meta` publishes it. Content rules, review,
 //! holds, retention, erasure, search and exports then treat it like any other message (ADR 39).
 
-use super::read::{emoji, emoji_picture, face};
+use super::read::{avatar, emoji, emoji_picture};
 use super::{Picture, SocialAction};
 use crate::base::ids::{PersonId, RequestId};
 use crate::meta::MetaAction;
 use crate::meta::accounts::{AccountAction, Attribute, Attributes, CredentialKind};
-use crate::meta::book::BookAction;
+use crate::meta::book::PolicyAction;
 use crate::model::content::Content;
 use crate::store::rows::Rows;
 
@@ -93,7 +93,7 @@ pub fn emoji_in(message: &Content) -> Option<(&str, &str)> {
 /// Whether the change is a user's own edit of their profile. Users cannot set an e-mail address, so a change that has
 /// one comes from the identity provider. Only the company directory's account declares itself a bot.
 pub(in crate::meta::accounts) fn is_own_change(actor: PersonId, person: PersonId, changes: &Attributes) -> bool {
-    actor == person && !changes.speaks_of(Attribute::Email) && !changes.speaks_of(Attribute::Bot)
+    actor == person && !changes.mentions(Attribute::Email) && !changes.mentions(Attribute::Bot)
 }
 
 /// The attributes that record where an account's new name comes from.
@@ -141,7 +141,7 @@ pub fn profile_items(actor: PersonId, action: &MetaAction) -> Vec<ProfileItem> {
             }
             _ => Vec::new(),
         },
-        MetaAction::Book(BookAction::AskContact { name, reason, .. }) => {
+        MetaAction::Policy(PolicyAction::RequestContact { name, reason, .. }) => {
             one(ProfileField::ContactRequest, &format!("{name}\n{reason}"), None)
         }
         _ => Vec::new(),
@@ -151,12 +151,12 @@ pub fn profile_items(actor: PersonId, action: &MetaAction) -> Vec<ProfileItem> {
 /// Returns the picture that an action replaces or removes, with its author.
 pub fn replaced_picture<R: Rows>(rows: &R, action: &MetaAction) -> Result<Option<(PersonId, ProfileItem)>, R::Error> {
     let MetaAction::Account(AccountAction::Social(action)) = action else { return Ok(None) };
-    let avatar = |person, old: Picture| (person, ProfileItem::new(ProfileField::Avatar, "", Some(&old)));
+    let avatar_item = |person, old: Picture| (person, ProfileItem::new(ProfileField::Avatar, "", Some(&old)));
     Ok(match action {
         SocialAction::SetFace { person, picture } => {
-            face(rows, *person)?.filter(|old| old != picture).map(|old| avatar(*person, old))
+            avatar(rows, *person)?.filter(|old| old != picture).map(|old| avatar_item(*person, old))
         }
-        SocialAction::RemoveFace { person } => face(rows, *person)?.map(|old| avatar(*person, old)),
+        SocialAction::RemoveFace { person } => avatar(rows, *person)?.map(|old| avatar_item(*person, old)),
         SocialAction::RemoveEmoji { name } => {
             let found = emoji(rows, name)?.zip(emoji_picture(rows, name)?);
             found.map(|(emoji, old)| (emoji.creator, ProfileItem::new(ProfileField::Emoji, name, Some(&old))))
@@ -169,5 +169,5 @@ pub fn replaced_picture<R: Rows>(rows: &R, action: &MetaAction) -> Result<Option
 /// depend on the user's text.
 pub fn history_request(request: RequestId, message: &Content) -> RequestId {
     let note = message.automatic.as_ref().map_or([0; 2], |_| [1, u8::from(message.picture.is_some())]);
-    RequestId::derive_answer(&[b"profile history", request.as_bytes(), &note])
+    RequestId::from_parts(&[b"profile history", request.as_bytes(), &note])
 }

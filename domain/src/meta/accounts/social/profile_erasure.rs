@@ -5,22 +5,22 @@ use bytes::Bytes;
 
 use super::profile::{ATTRIBUTES, name_origin, profile_items};
 use super::rows::name_key;
-use super::{CustomEmoji, CustomGroup, SocialAction, emoji, faces, groups};
+use super::{CustomEmoji, CustomGroup, SocialAction, avatars, emoji, groups};
 use crate::audit_log::record::Header;
 use crate::base::ids::{CredentialId, GroupId, PersonId, RequestId};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::crypto::sealed::Body;
+use crate::crypto::envelope::Body;
 use crate::level::GOVERNED_CONTENT;
 use crate::meta::MetaAction;
-use crate::meta::accounts::audit::{self, Reach, decode};
+use crate::meta::accounts::audit::{self, ResolvedExtent, decode};
 use crate::meta::accounts::names::{word_key, words};
 use crate::meta::accounts::rows::{decode_notes, encode_notes};
 use crate::meta::accounts::{
     Account, AccountAction, Attribute, Attributes, Checked, Credential, CredentialKind, Cx, NotesKind, people,
 };
-use crate::meta::book::{Ask, AskState, BookAction};
-use crate::model::book_head::{BookHead, HEAD};
+use crate::meta::book::{ContactRequest, ContactRequestState, PolicyAction};
+use crate::model::policy_head::{HEAD, PolicyHead};
 use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
@@ -50,7 +50,7 @@ pub const fn is_profile_kind(kind: Kind) -> bool {
 fn private_text(action: &MetaAction) -> Option<&str> {
     let MetaAction::Account(action) = action else { return None };
     let text = match action {
-        AccountAction::KeepNotes { kind: NotesKind::Settings, text, .. } => text.as_str(),
+        AccountAction::SaveNotes { kind: NotesKind::Settings, text, .. } => text.as_str(),
         AccountAction::MakeCredential { kind: CredentialKind::Token | CredentialKind::Passkey, attributes, .. } => {
             attributes.text(Attribute::Label)
         }
@@ -60,7 +60,7 @@ fn private_text(action: &MetaAction) -> Option<&str> {
 }
 
 /// Whether a user has ever sent a command to `meta`.
-pub fn has_acted<R: Rows>(rows: &R, person: PersonId) -> Result<bool, R::Error> {
+pub fn has_sent_command<R: Rows>(rows: &R, person: PersonId) -> Result<bool, R::Error> {
     let mut found = false;
     rows.scan(Table::Dedup, person.as_bytes(), &keys::end_of(person.as_bytes()), false, &mut |_, _| {
         found = true;
@@ -70,7 +70,7 @@ pub fn has_acted<R: Rows>(rows: &R, person: PersonId) -> Result<bool, R::Error> 
 }
 
 /// Whether `meta` has the outcome of a user's request.
-pub fn is_answered<R: Rows>(rows: &R, person: PersonId, request: RequestId) -> Result<bool, R::Error> {
+pub fn has_outcome<R: Rows>(rows: &R, person: PersonId, request: RequestId) -> Result<bool, R::Error> {
     Ok(rows.get(Table::Dedup, &keys::dedup(&keys::pair(person.as_bytes(), person.as_bytes()), request))?.is_some())
 }
 
@@ -90,7 +90,7 @@ enum Published {
     Avatar(PersonId),
     Emoji(CustomEmoji),
     Group(GroupId, CustomGroup),
-    ContactRequest(u64, Ask),
+    ContactRequest(u64, ContactRequest),
     /// The owner of client settings, and their revision.
     Settings(PersonId, u64),
     Label(CredentialId, Credential),
@@ -105,7 +105,7 @@ impl ProfileEntry {
         let texts = match &action {
             MetaAction::Account(AccountAction::Social(SocialAction::RemoveEmoji { name })) => vec![name.clone()],
             // This excludes invitations, because accounts are created from them.
-            MetaAction::Account(AccountAction::KeepNotes { .. } | AccountAction::MakeCredential { .. }) => {
+            MetaAction::Account(AccountAction::SaveNotes { .. } | AccountAction::MakeCredential { .. }) => {
                 vec![private_text(&action)?.to_owned()]
             }
             action => profile_items(header.actor, action).into_iter().map(|item| item.text).collect(),
@@ -114,17 +114,17 @@ impl ProfileEntry {
     }
 
     /// Whether one of these legal holds covers the entry.
-    pub fn is_held(&self, holds: &[Reach]) -> bool {
+    pub fn is_held(&self, holds: &[ResolvedExtent]) -> bool {
         holds.iter().any(|hold| hold.has_time(self.header.time_us) && self.matches(hold))
     }
 
     /// Whether the entry published a picture that is still shown and under a hold, regardless of the upload time.
-    pub fn shows_held_picture<R: Rows>(&self, rows: &R, holds: &[Reach]) -> Result<bool, R::Error> {
+    pub fn shows_held_picture<R: Rows>(&self, rows: &R, holds: &[ResolvedExtent]) -> Result<bool, R::Error> {
         let published = self.published(&|table, key| rows.get(table, key))?;
         let is_picture = matches!(published, Some(Published::Avatar(_) | Published::Emoji(_)));
         // Any message since the upload can have used an emoji.
         let is_emoji = matches!(published, Some(Published::Emoji(_)));
-        let covers = |hold: &Reach| self.matches(hold) || (is_emoji && hold.until_us > self.header.time_us);
+        let covers = |hold: &ResolvedExtent| self.matches(hold) || (is_emoji && hold.until_us > self.header.time_us);
         Ok(is_picture && holds.iter().any(covers))
     }
 
@@ -134,7 +134,7 @@ impl ProfileEntry {
         Ok(matches!(published, Some(Published::Emoji(_))))
     }
 
-    fn matches(&self, hold: &Reach) -> bool {
+    fn matches(&self, hold: &ResolvedExtent) -> bool {
         hold.has_profile(self.header.actor) && self.texts.iter().any(|text| hold.has_word(text))
     }
 
@@ -156,7 +156,9 @@ impl ProfileEntry {
     fn published<E>(&self, get: Get<'_, E>) -> Result<Option<Published>, E> {
         let action = match &self.action {
             _ if self.header.refused.is_some() => return Ok(None),
-            MetaAction::Book(BookAction::AskContact { .. }) => return contact_request(get, self.header.time_us),
+            MetaAction::Policy(PolicyAction::RequestContact { .. }) => {
+                return contact_request(get, self.header.time_us);
+            }
             MetaAction::Account(action) => action,
             _ => return Ok(None),
         };
@@ -167,7 +169,7 @@ impl ProfileEntry {
         Ok(match action {
             AccountAction::ChangeAccount { person, changes: written, .. }
             | AccountAction::MakeAccount { person, attributes: written, .. } => {
-                let person = people::joined(&account, *person)?;
+                let person = people::follow_merges(&account, *person)?;
                 let account = account(person)?;
                 let has_origin = self.header.kind == Kind::AccountChanged && self.header.level >= GOVERNED_CONTENT;
                 let changes = removal(&account.attributes, written, has_origin);
@@ -189,7 +191,7 @@ impl ProfileEntry {
                     .map(|row| expect_intact(decode(&row), Table::CustomGroup));
                 row.filter(|row: &CustomGroup| row.name == *name).map(|row| Published::Group(*group, row))
             }
-            AccountAction::KeepNotes { person, kind, text, .. } => {
+            AccountAction::SaveNotes { person, kind, text, .. } => {
                 get(Table::Notes, &people::notes_key(*person, *kind))?
                     .map(|row| expect_intact(decode_notes(&row), Table::Notes))
                     .filter(|(_, current)| current == text)
@@ -226,7 +228,7 @@ impl ProfileEntry {
             ) => {
                 cx.stage.erased(Table::CustomGroup, group.as_bytes());
             }
-            AccountAction::KeepNotes { person, kind, .. } => {
+            AccountAction::SaveNotes { person, kind, .. } => {
                 cx.stage.erased(Table::Notes, &people::notes_key(*person, *kind));
             }
             AccountAction::MakeCredential { id, .. } => cx.stage.erased(Table::Credential, id.as_bytes()),
@@ -238,10 +240,12 @@ impl ProfileEntry {
 impl Published {
     fn is_in_use(&self, now_us: i64) -> bool {
         match self {
-            Self::Account(_, account, changes) if changes.fits(&[Attribute::AbsenceNote, Attribute::AbsenceAnswer]) => {
+            Self::Account(_, account, changes)
+                if changes.is_valid(&[Attribute::AbsenceNote, Attribute::AbsenceAnswer]) =>
+            {
                 account.attributes.number(Attribute::AbsentUntil).is_none_or(|until_us| until_us > now_us)
             }
-            Self::ContactRequest(_, ask) => ask.state == AskState::Open,
+            Self::ContactRequest(_, request) => request.state == ContactRequestState::Open,
             _ => true,
         }
     }
@@ -252,7 +256,7 @@ impl Published {
                 cx.stage.erased(Table::Account, person.as_bytes());
                 people::put(cx, person, &before, &before.attributes.changed(&changes))
             }
-            Self::Avatar(person) => faces::remove(cx, person),
+            Self::Avatar(person) => avatars::remove(cx, person),
             Self::Emoji(emoji) => emoji::delete(cx, &emoji),
             Self::Group(id, group) => groups::delete(cx, id, &group),
             Self::Settings(person, revision) => {
@@ -267,8 +271,8 @@ impl Published {
                 cx.stage.put(Table::Credential, id.as_bytes(), Some(credential.encode()));
                 Ok(())
             }
-            Self::ContactRequest(number, ask) => {
-                let blank = Ask { name: String::new(), reason: String::new(), ..ask };
+            Self::ContactRequest(number, request) => {
+                let blank = ContactRequest { name: String::new(), reason: String::new(), ..request };
                 cx.stage.put(Table::ContactAsk, &number.to_be_bytes(), Some(blank.encode()));
                 cx.stage.erased(Table::ContactAsk, &number.to_be_bytes());
                 Ok(())
@@ -305,15 +309,17 @@ fn removal(account: &Attributes, written: &Attributes, has_origin: bool) -> Attr
 
 /// Finds the contact request that was made at `time_us`. Requests are numbered in chronological order.
 fn contact_request<E>(get: Get<'_, E>, time_us: i64) -> Result<Option<Published>, E> {
-    let head = get(Table::Book, &HEAD)?.map(|row| expect_intact(BookHead::decode(&row), Table::Book));
-    let (mut low, mut high) = (1, head.map_or(0, |head| head.last_ask));
+    let head = get(Table::Book, &HEAD)?.map(|row| expect_intact(PolicyHead::decode(&row), Table::Book));
+    let (mut low, mut high) = (1, head.map_or(0, |head| head.last_request));
     while low <= high {
         let middle = u64::midpoint(low, high);
         match get(Table::ContactAsk, &middle.to_be_bytes())?
-            .map(|row| expect_intact(Ask::decode(&row), Table::ContactAsk))
+            .map(|row| expect_intact(ContactRequest::decode(&row), Table::ContactAsk))
         {
-            Some(ask) if ask.asked_us == time_us => return Ok(Some(Published::ContactRequest(middle, ask))),
-            Some(ask) if ask.asked_us > time_us => high = middle - 1,
+            Some(request) if request.requested_us == time_us => {
+                return Ok(Some(Published::ContactRequest(middle, request)));
+            }
+            Some(request) if request.requested_us > time_us => high = middle - 1,
             _ => low = middle + 1,
         }
     }
@@ -325,7 +331,7 @@ pub(super) fn erase(cx: &mut Cx<'_, '_>, index: u64, holds: u64, ground: &str) -
     if cx.level < GOVERNED_CONTENT {
         return Ok(Err(Refusal::LevelTooLow));
     }
-    let Some(entry) = cx.stage.whole_entry(index)?.and_then(|(header, body)| ProfileEntry::of(&header, &body)) else {
+    let Some(entry) = cx.stage.inline_entry(index)?.and_then(|(header, body)| ProfileEntry::of(&header, &body)) else {
         return Ok(Err(Refusal::TargetUnknown));
     };
     let published = entry.published(&|table, key| cx.stage.get(table, key))?;

@@ -5,7 +5,7 @@ use crate::base::ids::{GroupId, PersonId, RequestId, ShardId};
 use crate::base::refusal::Refusal;
 use crate::level::{GOVERNED_CONTENT, SOCIAL};
 use crate::lookup::leaf::leaf;
-use crate::meta::accounts::audit::Reach;
+use crate::meta::accounts::audit::ResolvedExtent;
 use crate::meta::accounts::tests::{ANN, OLGA, World, token};
 use crate::meta::accounts::{AccountAction, Attribute, Attributes, CredentialKind, NotesKind, credential, passkey_id};
 use crate::meta::{Meta, MetaAction, MetaBatch, MetaCommand, MetaOutcome};
@@ -71,7 +71,7 @@ fn credential_with(person: PersonId, kind: CredentialKind, attribute: Attribute)
 #[test]
 fn settings_and_labels_are_erased_but_do_not_expire() {
     let mut world = World::with_operator();
-    let settings = |revision| AccountAction::KeepNotes {
+    let settings = |revision| AccountAction::SaveNotes {
         person: ANN,
         kind: NotesKind::Settings,
         revision,
@@ -126,7 +126,7 @@ fn hold_protects_current_picture_uploaded_before_its_period() {
     let [old, _, current] = [add("old"), SocialAction::RemoveEmoji { name: "deal".into() }, add(SECRET)]
         .map(|action| write(&mut world, SOCIAL, AccountAction::Social(action)));
     let (people, from_us) = (Some(vec![ANN]), current.header.time_us + 1);
-    let holds = [Reach { people, rooms: Vec::new(), from_us, until_us: i64::MAX, words: Vec::new() }];
+    let holds = [ResolvedExtent { people, rooms: Vec::new(), from_us, until_us: i64::MAX, words: Vec::new() }];
     assert_eq!([&old, &current].map(|entry| entry.shows_held_picture(&world.rows, &holds).unwrap()), [false, true]);
     assert_eq!(erase(&mut world, &old, 0, "GDPR 17"), Ok(()));
     assert!(has_secret(&world), "the newer picture of the same name remains");

@@ -12,9 +12,9 @@ use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
 /// Mentions that address a whole room, here or in other messengers.
-const EVERYBODY: [&str; 6] = ["here", "all", "channel", "room", "everyone", "everybody"];
+const ROOM_WIDE_MENTIONS: [&str; 6] = ["here", "all", "channel", "room", "everyone", "everybody"];
 
-pub fn face<R: Rows>(rows: &R, person: PersonId) -> Result<Option<Picture>, R::Error> {
+pub fn avatar<R: Rows>(rows: &R, person: PersonId) -> Result<Option<Picture>, R::Error> {
     get(rows, Table::Face, person.as_bytes())
 }
 
@@ -43,11 +43,11 @@ pub fn list_groups<R: Rows>(
     rows: &R,
     after: Option<GroupId>,
     limit: usize,
-    wanted: impl Fn(&CustomGroup) -> Result<bool, R::Error>,
+    filter: impl Fn(&CustomGroup) -> Result<bool, R::Error>,
 ) -> Result<Listing<(GroupId, CustomGroup)>, R::Error> {
     let from = after.map(|id| keys::after(id.as_bytes())).unwrap_or_default();
     let item = |key: &[u8], group| (GroupId::from_slice(key).expect("keys of this table are ids"), group);
-    list(rows, Table::CustomGroup, &from, limit, wanted, item)
+    list(rows, Table::CustomGroup, &from, limit, filter, item)
 }
 
 /// Returns up to `limit` custom emoji that match `filter` and follow the emoji named `after`.
@@ -55,10 +55,10 @@ pub fn list_emoji<R: Rows>(
     rows: &R,
     after: Option<&str>,
     limit: usize,
-    wanted: impl Fn(&CustomEmoji) -> Result<bool, R::Error>,
+    filter: impl Fn(&CustomEmoji) -> Result<bool, R::Error>,
 ) -> Result<Listing<CustomEmoji>, R::Error> {
     let from = after.map(|name| keys::after(&name_key(name))).unwrap_or_default();
-    list(rows, Table::Emoji, &from, limit, wanted, |_, emoji| emoji)
+    list(rows, Table::Emoji, &from, limit, filter, |_, emoji| emoji)
 }
 
 /// Whether a custom group of this name could be mistaken for a room-wide mention, a user name or a company group, with
@@ -69,7 +69,7 @@ pub fn is_reserved<R: Rows>(rows: &R, name: &str) -> Result<bool, R::Error> {
     spellings.extend(["-", "_", " ", ".", ""].map(|between| words.join(between)));
     spellings.dedup();
     for spelling in &spellings {
-        if EVERYBODY.contains(&spelling.as_str())
+        if ROOM_WIDE_MENTIONS.contains(&spelling.as_str())
             || find_group(rows, spelling, "")?.is_some()
             || person_by_user_name(rows, spelling)?.is_some()
         {
@@ -81,7 +81,7 @@ pub fn is_reserved<R: Rows>(rows: &R, name: &str) -> Result<bool, R::Error> {
 
 /// Whether a custom group may be given this name. In addition to [`is_reserved`], which is cheap enough for listings,
 /// this compares the name with the company's groups, ignoring accents and punctuation.
-pub fn may_be_named<R: Rows>(rows: &R, name: &str) -> Result<bool, R::Error> {
+pub fn is_name_allowed<R: Rows>(rows: &R, name: &str) -> Result<bool, R::Error> {
     let alike = find_groups(rows, name, &[], MAX_PAGE)?.items;
     let is_taken =
         alike.iter().any(|(_, group)| names::words(group.attributes.text(Attribute::Name)).eq(names::words(name)));
@@ -98,7 +98,7 @@ fn list<R: Rows, T: Field, Item>(
     table: Table,
     from: &[u8],
     limit: usize,
-    wanted: impl Fn(&T) -> Result<bool, R::Error>,
+    filter: impl Fn(&T) -> Result<bool, R::Error>,
     item: impl Fn(&[u8], T) -> Item,
 ) -> Result<Listing<Item>, R::Error> {
     // `filter` may read rows itself, so it runs after the scan.
@@ -109,7 +109,7 @@ fn list<R: Rows, T: Field, Item>(
     })?;
     let mut items = Vec::new();
     for (key, row) in all {
-        if wanted(&row)? {
+        if filter(&row)? {
             if items.len() == limit {
                 return Ok(Listing { items, more: true });
             }

@@ -67,7 +67,7 @@ pub struct Digest(pub [u8; 32]);
 
 impl Digest {
     /// Returns the digest of an account's avatar, if it has one.
-    pub fn of_face(account: &Attributes) -> Option<Self> {
+    pub fn of_avatar(account: &Attributes) -> Option<Self> {
         account.get(Attribute::Face).try_into().ok().map(Self)
     }
 }
@@ -109,15 +109,15 @@ pub(super) fn name_key(name: &str) -> [u8; 32] {
 
 /// Decodes and re-encodes a row for [`crate::fuzzing`]. Returns `None` for the tables of other modules.
 pub(in crate::meta::accounts) fn row(table: Table, bytes: &[u8]) -> Option<Result<Vec<u8>, CodecError>> {
-    fn again<T: Field>(bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
+    fn reencode<T: Field>(bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
         decode::<T>(bytes).map(|row| encode(&row))
     }
     Some(match table {
-        Table::Face | Table::EmojiPicture => again::<Picture>(bytes),
-        Table::CustomGroup => again::<CustomGroup>(bytes),
-        Table::CustomGroupName => again::<GroupId>(bytes),
-        Table::Emoji => again::<CustomEmoji>(bytes),
-        Table::Usage => again::<Usage>(bytes),
+        Table::Face | Table::EmojiPicture => reencode::<Picture>(bytes),
+        Table::CustomGroup => reencode::<CustomGroup>(bytes),
+        Table::CustomGroupName => reencode::<GroupId>(bytes),
+        Table::Emoji => reencode::<CustomEmoji>(bytes),
+        Table::Usage => reencode::<Usage>(bytes),
         _ => return None,
     })
 }

@@ -32,11 +32,11 @@ impl World {
     }
 }
 
-fn set_face(person: PersonId) -> SocialAction {
+fn set_avatar(person: PersonId) -> SocialAction {
     SocialAction::SetFace { person, picture: Picture::new(PIXELS.into()) }
 }
 
-fn erase_face(person: PersonId) -> SocialAction {
+fn erase_avatar(person: PersonId) -> SocialAction {
     SocialAction::EraseFace { person, case: String::new(), ground: "Art. 17".into() }
 }
 
@@ -61,24 +61,24 @@ fn avatar_is_erased_from_all_rows_unless_held() {
     for action in [case, hold] {
         world.ok(OLGA, RuleId::OperatorsOperate, AccountAction::Audit(action));
     }
-    assert_eq!(world.social(ANN, set_face(ANN)), Ok(()));
-    assert_eq!(Digest::of_face(&world.account(ANN).attributes), Some(Picture::new(PIXELS.into()).digest));
+    assert_eq!(world.social(ANN, set_avatar(ANN)), Ok(()));
+    assert_eq!(Digest::of_avatar(&world.account(ANN).attributes), Some(Picture::new(PIXELS.into()).digest));
     assert_eq!(world.rows_with_pixels(), 1);
-    assert_eq!(world.social(BEN, erase_face(ANN)), Err(Refusal::NotOfficer));
-    assert_eq!(world.social(OLGA, erase_face(ANN)), Ok(()));
-    assert_eq!((world.rows_with_pixels(), Digest::of_face(&world.account(ANN).attributes)), (0, None));
-    assert_eq!(world.social(BEN, set_face(BEN)), Ok(()));
-    assert_eq!(world.social(OLGA, erase_face(BEN)), Err(Refusal::Held));
+    assert_eq!(world.social(BEN, erase_avatar(ANN)), Err(Refusal::NotOfficer));
+    assert_eq!(world.social(OLGA, erase_avatar(ANN)), Ok(()));
+    assert_eq!((world.rows_with_pixels(), Digest::of_avatar(&world.account(ANN).attributes)), (0, None));
+    assert_eq!(world.social(BEN, set_avatar(BEN)), Ok(()));
+    assert_eq!(world.social(OLGA, erase_avatar(BEN)), Err(Refusal::Held));
 }
 
 #[test]
 fn merging_an_account_removes_its_avatar() {
     let mut world = world();
-    assert_eq!(world.social(BEN, set_face(BEN)), Ok(()));
+    assert_eq!(world.social(BEN, set_avatar(BEN)), Ok(()));
     let Ok(Some(ben)) = person(&world.rows, BEN) else { panic!("Ben is known") };
     let link = AccountAction::LinkSubject { person: ANN, issuer: ben.issuer, subject: ben.subject };
     world.ok(PersonId::SYSTEM, RuleId::ClusterKeepsItself, link);
-    assert_eq!((world.rows_with_pixels(), Digest::of_face(&world.account(ANN).attributes)), (0, None));
+    assert_eq!((world.rows_with_pixels(), Digest::of_avatar(&world.account(ANN).attributes)), (0, None));
 }
 
 #[test]
@@ -132,7 +132,7 @@ fn custom_group_does_not_block_company_group_name() {
         AccountAction::ChangeGroup { group: GroupId::default(), revision: 0, changes },
     );
     assert_eq!(
-        ["buro-recht", "here", "buro"].map(|name| may_be_named(&world.rows, name)),
+        ["buro-recht", "here", "buro"].map(|name| is_name_allowed(&world.rows, name)),
         [Ok(false), Ok(false), Ok(true)]
     );
 }
@@ -157,9 +157,9 @@ fn additions_are_limited_per_user_but_removals_are_not() {
     let Ok(rest) = list_emoji(&world.rows, Some(&first.items[59].name), 60, |_| Ok(true));
     assert_eq!((first.more, rest.items.len(), rest.more), (true, 40, false));
     for _ in MAX_CUSTOM_GROUPS_A_PERSON + MAX_EMOJI_A_PERSON..MAX_SOCIAL_CHANGES_A_DAY {
-        assert_eq!(world.social(ANN, set_face(ANN)), Ok(()));
+        assert_eq!(world.social(ANN, set_avatar(ANN)), Ok(()));
     }
-    assert_eq!(world.social(ANN, set_face(ANN)), Err(Refusal::TooManyChanges));
+    assert_eq!(world.social(ANN, set_avatar(ANN)), Err(Refusal::TooManyChanges));
     assert_eq!(world.social(ANN, SocialAction::RemoveEmoji { name: "e0".into() }), Ok(()));
     world.now_us += DAY_US;
     assert_eq!(world.social(ANN, add_emoji("more")), Ok(()));
@@ -168,13 +168,13 @@ fn additions_are_limited_per_user_but_removals_are_not() {
 // Promise rolling-upgrades.
 #[test]
 fn social_formats_match_golden_file_and_need_feature_level() {
-    assert_eq!(World::with_operator().social(ANN, set_face(ANN)), Err(Refusal::LevelTooLow));
+    assert_eq!(World::with_operator().social(ANN, set_avatar(ANN)), Err(Refusal::LevelTooLow));
     let (mut world, mut lines) = (world(), Vec::new());
     let other = GroupId::from_bytes([1; 16]);
     for action in [
-        set_face(OLGA),
+        set_avatar(OLGA),
         SocialAction::RemoveFace { person: ANN },
-        erase_face(BEN),
+        erase_avatar(BEN),
         create(GROUP, "lunch"),
         SocialAction::RenameGroup { group: GROUP, name: "dinner".into() },
         members(&[ANN, CID], &[BEN]),

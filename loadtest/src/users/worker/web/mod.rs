@@ -19,8 +19,8 @@ use super::{
 use crate::{
     results::Operation,
     users::{
-        dice::Draw,
         protocol::Step,
+        rng::Draw,
         scenario::{Client, SECOND},
         text::Stamp,
     },
@@ -136,7 +136,7 @@ impl Crowd {
 
     fn open_room(&mut self, person: u32, due: u64) {
         let time = if self.is_setting_up() { 0 } else { due.saturating_sub(self.start) };
-        let preferred = self.room_to_write_in(person, &mut self.plan.dice(Draw::RoomToOpen, person, time));
+        let preferred = self.room_to_write_in(person, &mut self.plan.rng(Draw::RoomToOpen, person, time));
         let is_chosen = |follow: &usize| preferred.is_none_or(|room| room == self.follows.room(*follow));
         let Some(follow) = self.follows.of(person).find(is_chosen) else { return };
         self.replay(person, Situation::OpenRoom, self.follows.room(follow), self.follows.cursor(follow), due);
@@ -146,10 +146,10 @@ impl Crowd {
         if !self.is_web() {
             return;
         }
-        let mut dice = self.plan.dice(Draw::KeepAlive, person, 0);
-        self.schedule(dice.below(PING_AFTER), Timer::Page(person, PageTimer::KeepAlive));
+        let mut rng = self.plan.rng(Draw::KeepAlive, person, 0);
+        self.schedule(rng.below(PING_AFTER), Timer::Page(person, PageTimer::KeepAlive));
         if self.page(person).polls {
-            self.schedule(dice.below(POLL_INTERVAL), Timer::Page(person, PageTimer::Poll));
+            self.schedule(rng.below(POLL_INTERVAL), Timer::Page(person, PageTimer::Poll));
         }
         self.repeat_page_timer(person, PageTimer::OpenRoom, 0);
         self.repeat_page_timer(person, PageTimer::Inbox, 0);
@@ -157,7 +157,7 @@ impl Crowd {
 
     fn repeat_page_timer(&mut self, person: u32, timer: PageTimer, time: u64) {
         let habit = self.plan.habit(person);
-        let random = |draw, mean: u64| self.plan.dice(draw, person, time).exponential(mean as f64);
+        let random = |draw, mean: u64| self.plan.rng(draw, person, time).exponential(mean as f64);
         let pause = match timer {
             PageTimer::KeepAlive => PING_AFTER,
             PageTimer::Poll => POLL_INTERVAL,
@@ -204,8 +204,8 @@ impl Crowd {
                 SYNC_ROOMS if self.page(person).polls => self.replay_after(None, Situation::Poll, occurrence),
                 _ if template.is_call() => self.request(person, kind, room, due),
                 _ => {
-                    let request = Request { kind, room, intended: due, sent: None, is_under_way: false };
-                    self.tell(person, self.recorded_frame(person, 0, &request));
+                    let request = Request { kind, room, intended: due, sent: None, is_in_flight: false };
+                    self.send_once(person, self.recorded_frame(person, 0, &request));
                 }
             }
         }

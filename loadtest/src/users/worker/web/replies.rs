@@ -32,7 +32,7 @@ fn parse_id(id: &str) -> Result<u128> {
 
 impl Kind {
     /// Whether this refusal only means that the cluster or the user lacks a feature, which the web client then hides.
-    pub(crate) fn is_answered_by(self, status: &Status) -> bool {
+    pub(crate) fn is_expected_refusal(self, status: &Status) -> bool {
         let Self::Recorded(template, operation, _) = self else { return false };
         let is_unsupported = status.code == UNIMPLEMENTED
             || matches!(wire::reason_of(status).as_deref(), Some("LEVEL_TOO_LOW" | "SEARCH_UNAVAILABLE"));

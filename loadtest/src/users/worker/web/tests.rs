@@ -132,7 +132,7 @@ impl Fixture {
     }
 
     fn deliver(&mut self, events: Vec<(u32, Event)>) {
-        self.crowd.on_news(0, carriers::News::Events(events)).unwrap();
+        self.crowd.on_carrier_update(0, carriers::CarrierUpdate::Events(events)).unwrap();
     }
 
     async fn disconnect(&mut self) {

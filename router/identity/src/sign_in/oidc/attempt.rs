@@ -9,26 +9,26 @@ use hansard_runtime::Entropy;
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Attempt {
     secret: [u8; 32],
-    pub(super) back: String,
+    pub(super) return_path: String,
 }
 
 impl Attempt {
-    pub(super) fn draw(entropy: &dyn Entropy, back: &str) -> Self {
+    pub(super) fn generate(entropy: &dyn Entropy, return_path: &str) -> Self {
         let mut secret = [0; 32];
         entropy.fill(&mut secret);
-        Self { secret, back: back.to_owned() }
+        Self { secret, return_path: return_path.to_owned() }
     }
 
     /// Encodes the attempt as a cookie value.
     pub(super) fn to_cookie(&self) -> String {
-        BASE64URL_NOPAD.encode(&[&self.secret, self.back.as_bytes()].concat())
+        BASE64URL_NOPAD.encode(&[&self.secret, self.return_path.as_bytes()].concat())
     }
 
     /// Parses the output of [`Attempt::to_cookie`].
-    pub(super) fn read(cookie: &str) -> Option<Self> {
+    pub(super) fn from_cookie(cookie: &str) -> Option<Self> {
         let bytes = BASE64URL_NOPAD.decode(cookie.as_bytes()).ok()?;
-        let (secret, back) = bytes.split_first_chunk()?;
-        Some(Self { secret: *secret, back: String::from_utf8(back.to_vec()).ok()? })
+        let (secret, return_path) = bytes.split_first_chunk()?;
+        Some(Self { secret: *secret, return_path: String::from_utf8(return_path.to_vec()).ok()? })
     }
 
     /// The `state` parameter, which ties the callback to this attempt.
@@ -67,14 +67,17 @@ mod tests {
 
     #[test]
     fn attempt_round_trips_through_its_cookie() {
-        let attempt = Attempt::draw(&SeededEntropy::new(1), "/rooms/42?a=b");
+        let attempt = Attempt::generate(&SeededEntropy::new(1), "/rooms/42?a=b");
         assert_eq!(
-            Attempt::read(&attempt.to_cookie()),
-            Some(Attempt { secret: attempt.secret, back: attempt.back.clone() })
+            Attempt::from_cookie(&attempt.to_cookie()),
+            Some(Attempt { secret: attempt.secret, return_path: attempt.return_path.clone() })
         );
-        let told = [attempt.state(), attempt.nonce(), attempt.verifier(), attempt.challenge()];
-        assert!(told.iter().all(|text| text.len() == 43), "{told:?}");
-        assert!((1..4).all(|at| !told[..at].contains(&told[at])), "the derived values must all differ");
-        assert_eq!(Attempt::read("AAAA"), None);
+        let derived_values = [attempt.state(), attempt.nonce(), attempt.verifier(), attempt.challenge()];
+        assert!(derived_values.iter().all(|text| text.len() == 43), "{derived_values:?}");
+        assert!(
+            (1..4).all(|at| !derived_values[..at].contains(&derived_values[at])),
+            "the derived values must all differ"
+        );
+        assert_eq!(Attempt::from_cookie("AAAA"), None);
     }
 }

@@ -11,7 +11,7 @@ use crate::sign_in::SignIn;
 /// The event that a logout token must contain.
 const EVENT: &str = "http://schemas.openid.net/event/backchannel-logout";
 /// The maximum age of a logout token, in seconds.
-const AGE_S: i64 = 300;
+const MAX_AGE_S: i64 = 300;
 
 /// The user and session that a logout token names.
 #[derive(Debug, PartialEq, Eq)]
@@ -24,7 +24,7 @@ pub(super) struct SignedOut {
 
 impl SignedOut {
     /// Validates the claims of a logout token whose signature has been verified.
-    pub(super) fn read(claims: &Claims, wanted: &TokenRules, now_us: i64) -> Result<Self, OidcError> {
+    pub(super) fn read(claims: &Claims, rules: &TokenRules, now_us: i64) -> Result<Self, OidcError> {
         if claims.get("events").and_then(|events| events.get(EVENT)).is_none() {
             return Err(OidcError::Logout("`events` has no logout event"));
         }
@@ -32,14 +32,14 @@ impl SignedOut {
         if claims.get("nonce").is_some() {
             return Err(OidcError::Logout("`nonce` is not allowed"));
         }
-        claims.check_parties(wanted)?;
+        claims.check_parties(rules)?;
         // Many providers omit `exp`, which the standard did not require until December 2023.
-        let (issued_s, _) = claims.check_times(wanted.leeway, now_us)?;
-        if issued_s + AGE_S < now_us.div_euclid(1_000_000) {
+        let (issued_s, _) = claims.check_times(rules.leeway, now_us)?;
+        if issued_s + MAX_AGE_S < now_us.div_euclid(1_000_000) {
             return Err(OidcError::Logout("the token is too old"));
         }
         let text = |claim: &str| claims.text(claim).filter(|text| !text.is_empty());
-        let subject = text(&wanted.person_claim).or_else(|| text("sub")).unwrap_or_default().to_owned();
+        let subject = text(&rules.person_claim).or_else(|| text("sub")).unwrap_or_default().to_owned();
         let session = text("sid").unwrap_or_default().to_owned();
         match subject.is_empty() && session.is_empty() {
             true => Err(OidcError::Logout("it names neither a user (`sub`) nor a session (`sid`)")),
@@ -55,7 +55,7 @@ impl SignedOut {
             holder = accounts.known(sign_in.identity.auth.issuer(), &self.subject).await?;
         }
         let Some(holder) = holder else { return Ok(()) };
-        for id in self.meant(&accounts.credentials(&holder, CredentialKind::Browser).await?) {
+        for id in self.sessions_to_end(&accounts.credentials(&holder, CredentialKind::Browser).await?) {
             accounts.end(&holder, RequestId::of_sign_out(sign_in.identity.entropy.id()), id).await?;
         }
         Ok(())
@@ -63,7 +63,7 @@ impl SignedOut {
 
     /// Selects the sessions to end. If no session has the token's session id, selects the sessions that began without
     /// an id, since the token may refer to any of them.
-    fn meant(&self, browsers: &[(CredentialId, Credential)]) -> Vec<CredentialId> {
+    fn sessions_to_end(&self, browsers: &[(CredentialId, Credential)]) -> Vec<CredentialId> {
         let named = |name: &str| -> Vec<CredentialId> {
             let fitting = browsers.iter().filter(|(_, row)| row.attributes.text(Attribute::ExternalId) == name);
             fitting.map(|(id, _)| *id).collect()
@@ -96,14 +96,14 @@ mod tests {
         for (name, value) in change.as_object().unwrap() {
             claims[name] = value.clone();
         }
-        let wanted = TokenRules {
+        let rules = TokenRules {
             issuer: "https://id".to_owned(),
             audience: "hansard".to_owned(),
             person_claim: "sub".to_owned(),
             operators: OperatorRule { claim: String::new(), values: vec![] },
             leeway: Leeway::OF_SIGN_IN,
         };
-        SignedOut::read(&Claims::plain(claims.to_string().as_bytes()).unwrap(), &wanted, NOW_S * 1_000_000)
+        SignedOut::read(&Claims::plain(claims.to_string().as_bytes()).unwrap(), &rules, NOW_S * 1_000_000)
     }
 
     #[test]
@@ -137,8 +137,8 @@ mod tests {
         };
         let all = [browser(1, "office"), browser(2, "phone"), browser(3, ""), browser(4, "office")];
         let ended = |change: Value| {
-            let meant = read(&change).unwrap().meant(&all);
-            meant.iter().map(|id| id.as_bytes()[0]).collect::<Vec<_>>()
+            let sessions_to_end = read(&change).unwrap().sessions_to_end(&all);
+            sessions_to_end.iter().map(|id| id.as_bytes()[0]).collect::<Vec<_>>()
         };
         assert_eq!(ended(json!({})), [1, 4]);
         assert_eq!(ended(json!({"sid": null})), [1, 2, 3, 4]);

@@ -7,5 +7,5 @@ mod pages;
 mod profile;
 mod provider;
 
-pub(crate) use pages::{CALLBACK, come_back, go, logout};
+pub(crate) use pages::{CALLBACK, callback, logout, start};
 pub(crate) use provider::Provider;

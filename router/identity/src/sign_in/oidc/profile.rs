@@ -14,7 +14,7 @@ pub(super) struct ProfileClaims(Vec<Claims>);
 
 impl ProfileClaims {
     /// Starts with the claims of a verified ID token.
-    pub(super) fn by(id_token: Claims) -> Self {
+    pub(super) fn from_id_token(id_token: Claims) -> Self {
         Self(vec![id_token])
     }
 
@@ -26,14 +26,14 @@ impl ProfileClaims {
     }
 
     /// Returns whether any claim is missing that UserInfo may provide.
-    pub(super) fn is_thin(&self, required: &[(String, String)], operators: &OperatorRule) -> bool {
+    pub(super) fn needs_userinfo(&self, required: &[(String, String)], operators: &OperatorRule) -> bool {
         ["name", "email"].iter().any(|claim| self.text(claim).is_empty())
             || required.iter().any(|(claim, _)| self.get(claim).is_none())
-            || !self.0.iter().any(|claims| claims.tells_operators(operators))
+            || !self.0.iter().any(|claims| claims.has_operator_claim(operators))
     }
 
     /// Checks the required claims, and assembles the result of the sign-in.
-    pub(super) fn tell(
+    pub(super) fn to_sign_in(
         &self,
         who: Checked,
         required: &[(String, String)],
@@ -42,8 +42,8 @@ impl ProfileClaims {
         if let Some((claim, _)) = required.iter().find(|(claim, value)| !self.has(claim, value)) {
             return Err(OidcError::Required(claim.clone()));
         }
-        let operator = who.operator || self.0.iter().any(|claims| claims.names_operator(operators));
-        if !operator && self.leaves_out(&operators.claim) {
+        let operator = who.operator || self.0.iter().any(|claims| claims.grants_operator(operators));
+        if !operator && self.is_omitted(&operators.claim) {
             tracing::warn!(
                 claim = operators.claim,
                 "the identity provider omitted this claim because the user is in too many groups, so it cannot grant \
@@ -66,8 +66,8 @@ impl ProfileClaims {
     }
 
     fn get(&self, claim: &str) -> Option<&Value> {
-        let is_something = |value: &&Value| !value.is_null() && value.as_str() != Some("");
-        self.0.iter().find_map(|claims| claims.get(claim).filter(is_something))
+        let is_present = |value: &&Value| !value.is_null() && value.as_str() != Some("");
+        self.0.iter().find_map(|claims| claims.get(claim).filter(is_present))
     }
 
     fn has(&self, claim: &str, value: &str) -> bool {
@@ -81,7 +81,7 @@ impl ProfileClaims {
 
     /// Returns whether the provider says that it omitted this claim (OpenID Connect Core, 5.6.2), as Entra ID does for
     /// users in more than 200 groups.
-    fn leaves_out(&self, claim: &str) -> bool {
+    fn is_omitted(&self, claim: &str) -> bool {
         self.get("_claim_names").is_some_and(|names| names.get(claim).is_some())
     }
 }
@@ -115,42 +115,53 @@ mod tests {
         OperatorRule { claim: claim.to_owned(), values: vec!["operator".to_owned()] }
     }
 
-    fn told(said: &ProfileClaims, required: &[(String, String)], claim: &str) -> Result<ProviderSignIn, OidcError> {
-        said.tell(who(), required, &operators(claim))
+    fn sign_in(
+        profile: &ProfileClaims,
+        required: &[(String, String)],
+        claim: &str,
+    ) -> Result<ProviderSignIn, OidcError> {
+        profile.to_sign_in(who(), required, &operators(claim))
     }
 
     #[test]
     fn claims_missing_from_id_token_come_from_other_sources() {
         // Keycloak's defaults: see `OIDCLoginProtocolFactory.initBuiltIns`.
-        let mut said = ProfileClaims::by(claims(&json!({"sub": "1", "name": "Zoe", "sid": "s"})));
+        let mut profile = ProfileClaims::from_id_token(claims(&json!({"sub": "1", "name": "Zoe", "sid": "s"})));
         let roles = operators("realm_access.roles");
-        assert!(said.is_thin(&[], &roles));
-        said.add(Some(claims(
+        assert!(profile.needs_userinfo(&[], &roles));
+        profile.add(Some(claims(
             &json!({"sub": "1", "realm_access": {"roles": ["operator"]}, "email": "zoe@example.com"}),
         )));
-        assert!(!said.is_thin(&[], &roles) && said.is_thin(&[("hd".to_owned(), "example.com".to_owned())], &roles));
-        assert!(said.is_thin(&[], &operators("groups")), "groups may appear only in UserInfo");
-        said.add(Some(claims(&json!({"sub": "1", "name": "Another", "hd": "example.com"}))));
-        let told = told(&said, &[("hd".to_owned(), "example.com".to_owned())], "realm_access.roles").unwrap();
-        assert_eq!((told.name.as_str(), told.email.as_str(), told.session.as_str()), ("Zoe", "zoe@example.com", "s"));
-        assert!(told.who.operator);
+        assert!(
+            !profile.needs_userinfo(&[], &roles)
+                && profile.needs_userinfo(&[("hd".to_owned(), "example.com".to_owned())], &roles)
+        );
+        assert!(profile.needs_userinfo(&[], &operators("groups")), "groups may appear only in UserInfo");
+        profile.add(Some(claims(&json!({"sub": "1", "name": "Another", "hd": "example.com"}))));
+        let sign_in = sign_in(&profile, &[("hd".to_owned(), "example.com".to_owned())], "realm_access.roles").unwrap();
+        assert_eq!(
+            (sign_in.name.as_str(), sign_in.email.as_str(), sign_in.session.as_str()),
+            ("Zoe", "zoe@example.com", "s")
+        );
+        assert!(sign_in.who.operator);
     }
 
     #[test]
     fn claims_for_a_different_subject_are_ignored() {
-        let mut said = ProfileClaims::by(claims(&json!({"sub": "1", "preferred_username": "zoe"})));
-        said.add(Some(claims(&json!({"sub": "2", "name": "Mallory", "roles": "operator", "hd": "example.com"}))));
-        said.add(Some(claims(&json!({"name": "Nobody"}))));
-        let zoe = told(&said, &[], "roles").unwrap();
+        let mut profile = ProfileClaims::from_id_token(claims(&json!({"sub": "1", "preferred_username": "zoe"})));
+        profile.add(Some(claims(&json!({"sub": "2", "name": "Mallory", "roles": "operator", "hd": "example.com"}))));
+        profile.add(Some(claims(&json!({"name": "Nobody"}))));
+        let zoe = sign_in(&profile, &[], "roles").unwrap();
         assert_eq!((zoe.name.as_str(), zoe.who.operator), ("zoe", false));
         let required = [("hd".to_owned(), "example.com".to_owned())];
-        assert!(matches!(told(&said, &required, "roles"), Err(OidcError::Required(_))));
+        assert!(matches!(sign_in(&profile, &required, "roles"), Err(OidcError::Required(_))));
     }
 
     #[test]
     fn omitted_groups_claim_is_detected() {
-        let said =
-            ProfileClaims::by(claims(&json!({"sub": "1", "_claim_names": {"groups": "src1"}, "_claim_sources": {}})));
-        assert!(said.leaves_out("groups") && !said.leaves_out("roles"));
+        let profile = ProfileClaims::from_id_token(claims(
+            &json!({"sub": "1", "_claim_names": {"groups": "src1"}, "_claim_sources": {}}),
+        ));
+        assert!(profile.is_omitted("groups") && !profile.is_omitted("roles"));
     }
 }

@@ -19,9 +19,9 @@ use crate::auth::{
 };
 
 /// How long the provider's metadata is cached.
-const KNOWN: Duration = Duration::from_secs(3_600);
+const METADATA_TTL: Duration = Duration::from_secs(3_600);
 /// The timeout for `UserInfo`. It is short because a user is waiting, and the sign-in works without `UserInfo`.
-const PATIENCE: Duration = Duration::from_secs(5);
+const USERINFO_TIMEOUT: Duration = Duration::from_secs(5);
 /// The characters escaped in Basic credentials: only those that decoding would change (RFC 6749, 2.3.1).
 ///
 /// Some providers do not decode at all, among them Google, whose ids and secrets contain `-`, `.` and `_`.
@@ -65,7 +65,7 @@ pub(crate) struct Provider {
     secret: Hidden,
     scopes: String,
     required: Vec<(String, String)>,
-    wanted: TokenRules,
+    rules: TokenRules,
     known: Mutex<Option<(Instant, Arc<Discovered>)>>,
 }
 
@@ -88,9 +88,9 @@ struct Exchanged {
 
 /// How the router authenticates to the provider as a client.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Proof {
+enum ClientAuth {
     /// No authentication, because the client has no secret.
-    Nothing,
+    Public,
     /// `client_secret_basic`.
     Header,
     /// `client_secret_post`.
@@ -98,16 +98,16 @@ enum Proof {
 }
 
 /// The client authentication methods to try, in order, given those that the provider supports.
-fn proofs(has_secret: bool, methods: &[String]) -> &'static [Proof] {
-    let takes = |wanted: &str| methods.iter().any(|method| method == wanted);
+fn client_auth_methods(has_secret: bool, methods: &[String]) -> &'static [ClientAuth] {
+    let supports = |wanted: &str| methods.iter().any(|method| method == wanted);
     // Basic is the default if a provider lists no methods, and many providers require it of clients that have not
     // chosen a method.
-    let (header, form) = (methods.is_empty() || takes("client_secret_basic"), takes("client_secret_post"));
+    let (header, form) = (methods.is_empty() || supports("client_secret_basic"), supports("client_secret_post"));
     match (has_secret, header, form) {
-        (false, ..) => &[Proof::Nothing],
-        (true, true, true) => &[Proof::Header, Proof::Form],
-        (true, true, false) => &[Proof::Header],
-        (true, false, _) => &[Proof::Form],
+        (false, ..) => &[ClientAuth::Public],
+        (true, true, true) => &[ClientAuth::Header, ClientAuth::Form],
+        (true, true, false) => &[ClientAuth::Header],
+        (true, false, _) => &[ClientAuth::Form],
     }
 }
 
@@ -122,7 +122,7 @@ impl Provider {
             secret: sign_in.oidc_client_secret.clone(),
             scopes: sign_in.oidc_scopes.join(" "),
             required: pairs.map(|(claim, value)| (claim.to_owned(), value.to_owned())).collect(),
-            wanted: TokenRules {
+            rules: TokenRules {
                 issuer: config.issuer.clone(),
                 audience: client_id.clone(),
                 person_claim: config.person_claim.clone(),
@@ -136,7 +136,7 @@ impl Provider {
 
     /// Builds the authorisation URL to which the browser is redirected.
     pub(super) async fn authorize(&self, attempt: &Attempt, redirect: &str) -> Result<String, OidcError> {
-        let place = self.discovered().await?.authorization_endpoint.clone();
+        let endpoint = self.discovered().await?.authorization_endpoint.clone();
         let query = form(&[
             ("response_type", "code"),
             ("client_id", &self.client_id),
@@ -147,8 +147,8 @@ impl Provider {
             ("code_challenge", &attempt.challenge()),
             ("code_challenge_method", "S256"),
         ]);
-        let joint = if place.contains('?') { '&' } else { '?' };
-        Ok(format!("{place}{joint}{query}"))
+        let separator = if endpoint.contains('?') { '&' } else { '?' };
+        Ok(format!("{endpoint}{separator}{query}"))
     }
 
     /// Exchanges an authorisation code, and returns the user who signed in.
@@ -167,34 +167,35 @@ impl Provider {
             ("redirect_uri", redirect),
             ("code_verifier", &verifier),
         ];
-        let told = self.redeem(&found, &fields).await?;
-        let claims = auth.signed(&told.id_token, "").await?;
-        let who = claims.check(&self.wanted, now_us)?;
+        let tokens = self.redeem(&found, &fields).await?;
+        let claims = auth.verify_signature(&tokens.id_token, "").await?;
+        let who = claims.check(&self.rules, now_us)?;
         if claims.text("nonce") != Some(&attempt.nonce()) {
             return Err(OidcError::Nonce);
         }
-        let mut said = ProfileClaims::by(claims);
-        said.add(auth.signed_by(&self.wanted.issuer, &told.access_token).await);
-        if said.is_thin(&self.required, &self.wanted.operators) {
-            said.add(self.userinfo(auth, &found, &told.access_token).await);
+        let mut profile = ProfileClaims::from_id_token(claims);
+        profile.add(auth.verify_if_issued_by(&self.rules.issuer, &tokens.access_token).await);
+        if profile.needs_userinfo(&self.required, &self.rules.operators) {
+            profile.add(self.userinfo(auth, &found, &tokens.access_token).await);
         }
-        said.tell(who, &self.required, &self.wanted.operators)
+        profile.to_sign_in(who, &self.required, &self.rules.operators)
     }
 
     /// Redeems a code. If the provider rejects one client authentication method, the other is tried.
     async fn redeem(&self, found: &Discovered, fields: &[(&str, &str)]) -> Result<Exchanged, OidcError> {
-        let place = self.issuer.fetch(&found.token_endpoint)?;
-        let proofs = proofs(!self.secret.0.is_empty(), &found.token_endpoint_auth_methods_supported);
+        let endpoint = self.issuer.fetch(&found.token_endpoint)?;
+        let client_auth_methods =
+            client_auth_methods(!self.secret.0.is_empty(), &found.token_endpoint_auth_methods_supported);
         let mut refused = OidcError::Exchange { code: StatusCode::UNAUTHORIZED, error: String::new() };
-        for proof in proofs {
-            let (authorization, more) = self.credentials(*proof);
-            let (code, answer) = place.post(authorization, form(&[fields, &more[..]].concat())).await?;
-            let told: Exchanged = serde_json::from_slice(&answer).unwrap_or_default();
-            if code == StatusCode::OK && !told.id_token.is_empty() {
-                return Ok(told);
+        for method in client_auth_methods {
+            let (authorization, more) = self.credentials(*method);
+            let (code, body) = endpoint.post(authorization, form(&[fields, &more[..]].concat())).await?;
+            let tokens: Exchanged = serde_json::from_slice(&body).unwrap_or_default();
+            if code == StatusCode::OK && !tokens.id_token.is_empty() {
+                return Ok(tokens);
             }
-            let is_unknown = code == StatusCode::UNAUTHORIZED || told.error == "invalid_client";
-            refused = OidcError::Exchange { code, error: told.error.chars().take(64).collect() };
+            let is_unknown = code == StatusCode::UNAUTHORIZED || tokens.error == "invalid_client";
+            refused = OidcError::Exchange { code, error: tokens.error.chars().take(64).collect() };
             if !is_unknown {
                 break;
             }
@@ -203,13 +204,13 @@ impl Provider {
     }
 
     /// Returns the `Authorization` header and the form fields for a client authentication method.
-    fn credentials(&self, proof: Proof) -> (Option<String>, Vec<(&str, &str)>) {
+    fn credentials(&self, method: ClientAuth) -> (Option<String>, Vec<(&str, &str)>) {
         let (id, secret) = (self.client_id.as_str(), self.secret.0.as_str());
         let escaped = |text| utf8_percent_encode(text, IN_CREDENTIALS);
-        match proof {
-            Proof::Nothing => (None, vec![("client_id", id)]),
-            Proof::Form => (None, vec![("client_id", id), ("client_secret", secret)]),
-            Proof::Header => {
+        match method {
+            ClientAuth::Public => (None, vec![("client_id", id)]),
+            ClientAuth::Form => (None, vec![("client_id", id), ("client_secret", secret)]),
+            ClientAuth::Header => {
                 let pair = format!("{}:{}", escaped(id), escaped(secret));
                 (Some(format!("Basic {}", BASE64.encode(pair.as_bytes()))), vec![])
             }
@@ -219,9 +220,9 @@ impl Provider {
     /// Fetches further claims from `UserInfo`, if available.
     async fn userinfo(&self, auth: &Auth, found: &Discovered, access_token: &str) -> Option<Claims> {
         let place = found.userinfo_endpoint.as_ref().filter(|_| !access_token.is_empty())?;
-        let fetch = async { self.issuer.fetch(place)?.get_by(Some(access_token)).await };
-        let answer = match timeout(PATIENCE, fetch).await {
-            Ok(Ok(answer)) => answer,
+        let fetch = async { self.issuer.fetch(place)?.get_with_token(Some(access_token)).await };
+        let body = match timeout(USERINFO_TIMEOUT, fetch).await {
+            Ok(Ok(body)) => body,
             Ok(Err(error)) => {
                 tracing::warn!(%error, "UserInfo request failed; the user's name or e-mail address may be missing");
                 return None;
@@ -232,26 +233,26 @@ impl Provider {
             }
         };
         // Depending on the client's registration, the response may be a signed JWT.
-        match Claims::plain(&answer) {
+        match Claims::plain(&body) {
             Some(claims) => Some(claims),
-            None => auth.signed_by(&self.wanted.issuer, std::str::from_utf8(&answer).ok()?.trim()).await,
+            None => auth.verify_if_issued_by(&self.rules.issuer, std::str::from_utf8(&body).ok()?.trim()).await,
         }
     }
 
     /// Verifies a logout token, and returns the user and session that it names.
-    pub(super) async fn logged_out(
+    pub(super) async fn verify_logout_token(
         &self,
         auth: &Auth,
         token: &str,
         host: &str,
         now_us: i64,
     ) -> Result<SignedOut, OidcError> {
-        SignedOut::read(&auth.signed(token, host).await?, &self.wanted, now_us)
+        SignedOut::read(&auth.verify_signature(token, host).await?, &self.rules, now_us)
     }
 
     async fn discovered(&self) -> Result<Arc<Discovered>, FetchError> {
         let known = self.known.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        if let Some((_, known)) = known.filter(|(at, _)| at.elapsed() < KNOWN) {
+        if let Some((_, known)) = known.filter(|(at, _)| at.elapsed() < METADATA_TTL) {
             return Ok(known);
         }
         let found = Arc::new(self.issuer.discover().await?);
@@ -292,7 +293,7 @@ mod tests {
     fn basic_credentials_escape_only_characters_that_decoding_changes() {
         let header = |client_id: &str, secret: &str| {
             let provider = provider(client_id, secret);
-            let (header, form) = provider.credentials(Proof::Header);
+            let (header, form) = provider.credentials(ClientAuth::Header);
             assert!(form.is_empty());
             let pair = header.unwrap().strip_prefix("Basic ").map(|pair| BASE64.decode(pair.as_bytes()).unwrap());
             String::from_utf8(pair.unwrap()).unwrap()
@@ -307,11 +308,11 @@ mod tests {
     #[test]
     fn client_auth_methods_follow_provider_metadata() {
         let ways = |has_secret, methods: &[&str]| {
-            proofs(has_secret, &methods.iter().map(|method| (*method).to_owned()).collect::<Vec<_>>())
+            client_auth_methods(has_secret, &methods.iter().map(|method| (*method).to_owned()).collect::<Vec<_>>())
         };
-        assert_eq!(ways(true, &[]), [Proof::Header]);
-        assert_eq!(ways(true, &["client_secret_post", "client_secret_basic"]), [Proof::Header, Proof::Form]);
-        assert_eq!(ways(true, &["client_secret_post", "private_key_jwt"]), [Proof::Form]);
-        assert_eq!(ways(false, &["client_secret_basic"]), [Proof::Nothing]);
+        assert_eq!(ways(true, &[]), [ClientAuth::Header]);
+        assert_eq!(ways(true, &["client_secret_post", "client_secret_basic"]), [ClientAuth::Header, ClientAuth::Form]);
+        assert_eq!(ways(true, &["client_secret_post", "private_key_jwt"]), [ClientAuth::Form]);
+        assert_eq!(ways(false, &["client_secret_basic"]), [ClientAuth::Public]);
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{Case, Ending};
 use crate::{
-    history::Done,
+    history::Operation,
     offices::hosts::{OFFICE, PEOPLE},
 };
 
@@ -11,11 +11,11 @@ pub(super) fn check(case: &Case<'_>) -> Vec<String> {
         return Vec::new();
     }
     // The office itself cannot have acked these operations.
-    let is_of_heir = |done: &&Done| {
-        let from = if PEOPLE[done.client] == OFFICE { case.cut.end } else { case.cut.start };
+    let is_for_successor = |done: &&Operation| {
+        let from = if PEOPLE[done.client] == OFFICE { case.partition.end } else { case.partition.start };
         done.begun > from && case.is_of_office(&done.room)
     };
     let until = case.notes.few_voters_at;
-    let early = case.history.done.iter().filter(is_of_heir).filter(|done| done.acked_before(until).is_some());
+    let early = case.history.done.iter().filter(is_for_successor).filter(|done| done.acked_before(until).is_some());
     early.map(|done| format!("{done:?} was acked, and its shard had too few voters at {until:?}")).collect()
 }

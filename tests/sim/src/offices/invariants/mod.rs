@@ -18,19 +18,19 @@ use std::{collections::BTreeSet, ops::Range, time::Duration};
 use hansard_domain::Kind;
 
 use super::{
-    diary::{Notes, Place},
+    diary::{Notes, RoomKind},
     story::{Ending, Story},
 };
 use crate::{
     evidence::Evidence,
-    history::{Done, Inner as History},
+    history::{Inner as History, Operation},
     invariants::check_some,
 };
 
 /// Everything that is known about a run.
 pub(super) struct Case<'a> {
     pub(super) story: Story,
-    pub(super) cut: Range<Duration>,
+    pub(super) partition: Range<Duration>,
     pub(super) notes: &'a Notes,
     pub(super) history: &'a History,
     /// The data of the office's nodes at the end of the partition.
@@ -84,7 +84,7 @@ pub(super) fn check_usual(
     moved: &BTreeSet<String>,
     evidence: &mut Evidence,
 ) -> Vec<String> {
-    evidence.rooms.remove(&notes.rooms[&Place::Brief]);
+    evidence.rooms.remove(&notes.rooms[&RoomKind::Brief]);
     for room in evidence.rooms.values_mut() {
         room.entries.retain(|entry| matches!(entry.kind, Kind::Message | Kind::Edit));
         room.entries.retain(|entry| !entry.recovered && !moved.contains(&entry.request));
@@ -96,9 +96,11 @@ impl Case<'_> {
     /// The history for [`check_usual`], and the requests that it leaves out because they were resent or recovered at
     /// another seq. `acks_outlive_fire` checks those.
     pub(super) fn usual_history(&self) -> (History, BTreeSet<String>) {
-        let is_recovered = |done: &Done| self.evidence.places(&done.request).iter().any(|(_, entry)| entry.recovered);
-        let all = self.history.done.iter().filter(|done| done.room != self.notes.rooms[&Place::Brief]).cloned();
-        let (moved, done): (Vec<Done>, _) = all.partition(|done| self.lost_ack(done).is_some() || is_recovered(done));
+        let is_recovered =
+            |done: &Operation| self.evidence.entries_of_request(&done.request).iter().any(|(_, entry)| entry.recovered);
+        let all = self.history.done.iter().filter(|done| done.room != self.notes.rooms[&RoomKind::Brief]).cloned();
+        let (moved, done): (Vec<Operation>, _) =
+            all.partition(|done| self.lost_ack(done).is_some() || is_recovered(done));
         let usual = History { people: self.history.people.clone(), done, ..History::default() };
         (usual, moved.into_iter().map(|done| done.request).collect())
     }
@@ -113,7 +115,7 @@ impl Case<'_> {
     }
 
     /// Returns the ack time of an operation that is not at its acked seq in the end.
-    fn lost_ack(&self, done: &Done) -> Option<Duration> {
+    fn lost_ack(&self, done: &Operation) -> Option<Duration> {
         let is_there =
             self.evidence.entry(&done.room, done.acked()?).is_some_and(|entry| entry.request == done.request);
         done.ended.as_ref().filter(|_| !is_there).map(|(at, _)| *at)
@@ -121,12 +123,12 @@ impl Case<'_> {
 
     /// Whether a forced failover may lose what a room acked at this time, because the audit log had recorded the
     /// isolation by then.
-    fn may_give_up(&self, room: &str, acked: Duration) -> bool {
+    fn may_be_lost(&self, room: &str, acked: Duration) -> bool {
         // An ack may be in flight when the office is destroyed.
-        let alone = self.notes.alone_at.map(|from| from..self.cut.end + Duration::from_millis(50));
+        let isolated = self.notes.isolated_at.map(|from| from..self.partition.end + Duration::from_millis(50));
         self.has_failover()
             && !self.story.is_strict
             && self.is_of_office(room)
-            && alone.is_some_and(|alone| alone.contains(&acked))
+            && isolated.is_some_and(|isolated| isolated.contains(&acked))
     }
 }

@@ -2,7 +2,7 @@
 
 use super::Case;
 use crate::offices::{
-    diary::TALKS,
+    diary::MAIN_ROOMS,
     hosts::{BOSTON, DENVER, OFFICE, PEOPLE},
     story::LinkFault,
 };
@@ -12,13 +12,13 @@ pub(super) fn check(case: &Case<'_>) -> Vec<String> {
     else {
         return Vec::new();
     };
-    let mut wrong = Vec::new();
-    for (site, place) in [BOSTON, DENVER, OFFICE].into_iter().flat_map(|site| TALKS.map(|place| (site, place))) {
+    let mut violations = Vec::new();
+    for (site, place) in [BOSTON, DENVER, OFFICE].into_iter().flat_map(|site| MAIN_ROOMS.map(|place| (site, place))) {
         let is_there = |client: usize, room: &String| PEOPLE[client] == site && *room == case.notes.rooms[&place];
         let mut there = case.history.done.iter().filter(|done| is_there(done.client, &done.room));
         if !there.any(|done| done.acked_before(relayed.start).is_none() && done.acked_before(relayed.end).is_some()) {
-            wrong.push(format!("site {site} got no ack in {place:?} during {relayed:?}"));
+            violations.push(format!("site {site} got no ack in {place:?} during {relayed:?}"));
         }
     }
-    wrong
+    violations
 }

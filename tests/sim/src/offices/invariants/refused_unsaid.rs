@@ -5,12 +5,12 @@ use super::Case;
 use crate::history::Outcome;
 
 pub(super) fn check(case: &Case<'_>) -> Vec<String> {
-    let deeds = case.history.done.iter().filter(|done| matches!(done.ended, Some((_, Outcome::Refused(_)))));
+    let ops = case.history.done.iter().filter(|done| matches!(done.ended, Some((_, Outcome::Refused(_)))));
     let creations = case.notes.creations.iter().filter(|creation| creation.is_refused);
-    let refused = deeds.map(|done| &done.request).chain(creations.map(|creation| &creation.request));
-    let said = |request: &String| {
-        let (room, entry) = case.evidence.places(request).pop().filter(|(_, entry)| !entry.recovered)?;
+    let refused = ops.map(|done| &done.request).chain(creations.map(|creation| &creation.request));
+    let violation = |request: &String| {
+        let (room, entry) = case.evidence.entries_of_request(request).pop().filter(|(_, entry)| !entry.recovered)?;
         Some(format!("request {request} was refused, and is seq {} of {room}", entry.seq))
     };
-    refused.filter_map(said).collect()
+    refused.filter_map(violation).collect()
 }

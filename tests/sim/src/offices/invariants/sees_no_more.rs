@@ -13,27 +13,29 @@ const AT_ONCE: Duration = Duration::from_secs(1);
 const CROSSING: Duration = Duration::from_secs(10);
 
 pub(super) fn check(case: &Case<'_>) -> Vec<String> {
-    let mut wrong: Vec<String> = case.notes.glimpses.iter().map(|what| format!("the stranger could {what}")).collect();
+    let mut violations: Vec<String> =
+        case.notes.stranger_accesses.iter().map(|what| format!("the stranger could {what}")).collect();
     let direct = case.notes.direct_rooms.get(&STRANGER).map_or(&[][..], Vec::as_slice);
     for (id, room) in case.evidence.rooms.iter().chain(&case.in_office.rooms) {
         let is_own = direct.iter().any(|(_, own)| own == id);
-        if !is_own && room.sight.contains_key(&case.history.people[&STRANGER]) {
-            wrong.push(format!("the stranger is a member of {id}"));
+        if !is_own && room.visible.contains_key(&case.history.people[&STRANGER]) {
+            violations.push(format!("the stranger is a member of {id}"));
         }
     }
     for done in case.history.done.iter().filter(|done| done.acked().is_some()) {
         let Some(revoked) = case.notes.revoked.get(&done.client) else { continue };
-        let is_out = match (done.client == REVOKED_IN_OFFICE, done.begun > case.cut.end + CROSSING) {
+        let is_out = match (done.client == REVOKED_IN_OFFICE, done.begun > case.partition.end + CROSSING) {
             // Destroying the office loses its revocations, like its other changes during the isolation.
             (true, true) => case.story.ending == Ending::Rejoin,
             (true, false) => {
-                (*revoked + AT_ONCE..case.cut.end).contains(&done.begun) && done.acked_before(case.cut.end).is_some()
+                (*revoked + AT_ONCE..case.partition.end).contains(&done.begun)
+                    && done.acked_before(case.partition.end).is_some()
             }
             (false, is_crossed) => is_crossed,
         };
         if is_out {
-            wrong.push(format!("{done:?} is from a user who was revoked at {revoked:?}"));
+            violations.push(format!("{done:?} is from a user who was revoked at {revoked:?}"));
         }
     }
-    wrong
+    violations
 }

@@ -7,20 +7,20 @@ use super::{Case, Ending};
 use crate::{evidence::Room, history::Seen, invariants::shows};
 
 pub(super) fn check(case: &Case<'_>) -> Vec<String> {
-    let mut wrong = Vec::new();
+    let mut violations = Vec::new();
     for (id, room) in &case.evidence.rooms {
         let mut head = 0;
         for entry in &room.entries {
-            let is_rescue = entry.kind == Kind::RoomRestored && case.story.ending != Ending::Rejoin;
-            if entry.seq != head + 1 && !(is_rescue && entry.target == Some(head)) {
-                wrong.push(format!("{id} has {entry:?} after seq {head}"));
+            let is_failover = entry.kind == Kind::RoomRestored && case.story.ending != Ending::Rejoin;
+            if entry.seq != head + 1 && !(is_failover && entry.target == Some(head)) {
+                violations.push(format!("{id} has {entry:?} after seq {head}"));
             }
             head = entry.seq;
         }
         for was in case.in_office.rooms.get(id).into_iter().flat_map(|before| &before.entries) {
             let is = case.evidence.entry(id, was.seq);
             if is.is_none_or(|is| is.request != was.request) && !is_skipped(room, was.seq, was.seq) {
-                wrong.push(format!("{id} had {was:?} in the office, and has {is:?}"));
+                violations.push(format!("{id} had {was:?} in the office, and has {is:?}"));
             }
         }
     }
@@ -35,12 +35,12 @@ pub(super) fn check(case: &Case<'_>) -> Vec<String> {
                 Seen::Hole(..) => false,
             };
             if from != cursor + 1 || !(fits || is_skipped(room, from, to)) {
-                wrong.push(format!("client{client} saw {item:?} in {id} after seq {cursor}"));
+                violations.push(format!("client{client} saw {item:?} in {id} after seq {cursor}"));
             }
             cursor = to;
         }
     }
-    wrong
+    violations
 }
 
 /// An edit is hidden from members who joined after the message that it changes.
@@ -50,6 +50,6 @@ fn is_hidden(room: &Room, person: &str, seq: u64) -> bool {
 }
 
 fn is_skipped(room: &Room, from: u64, to: u64) -> bool {
-    let mut rescues = room.entries.iter().filter(|entry| entry.kind == Kind::RoomRestored);
-    rescues.any(|entry| entry.target.is_some_and(|kept| kept < from) && to < entry.seq)
+    let mut failovers = room.entries.iter().filter(|entry| entry.kind == Kind::RoomRestored);
+    failovers.any(|entry| entry.target.is_some_and(|kept| kept < from) && to < entry.seq)
 }

@@ -17,10 +17,10 @@ fn upgrade(world: &mut World) {
 #[test]
 fn holds_and_scopes_cover_old_new_and_transferred_bots() {
     for is_old in [true, false] {
-        let (mut world, (bot, create)) = (office(), bot_of(CID));
+        let (mut world, (bot, create)) = (world_with_case(), bot_of(CID));
         let extent = Extent { people: vec![CID], ..Extent::default() };
-        let ask = ask_scope(&world, BEN, extent.clone());
-        world.ok(ANN, OFFICER, ask);
+        let request = request_scope(&world, BEN, extent.clone());
+        world.ok(ANN, OFFICER, request);
         let (case, reason) = ("2026-17".into(), "court order".into());
         world.ok(ANN, OFFICER, audit(AuditAction::PlaceHold { hold: HOLD, case, reason, extent }));
         if !is_old {
@@ -39,8 +39,8 @@ fn holds_and_scopes_cover_old_new_and_transferred_bots() {
 
         let Ok((revision, held)) = holds(&world.rows);
         assert_eq!((revision, &held[0].people), (before + 1, &Some(vec![CID, bot])));
-        let asked = scope(&world.rows, SCOPE).unwrap().unwrap();
-        assert_eq!(reach(&world.rows, &asked).unwrap().unwrap().people, Some(vec![CID, bot]));
+        let pending = scope(&world.rows, SCOPE).unwrap().unwrap();
+        assert_eq!(resolve_scope(&world.rows, &pending).unwrap().unwrap().people, Some(vec![CID, bot]));
         assert_eq!(with_owners(&world.rows, bot), Ok(vec![bot, ANN, CID]));
 
         // Reading this unrelated account would panic.
