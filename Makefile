@@ -10,7 +10,7 @@ export ROCKSDB ?= system
 ENV := source scripts/env.sh
 PROGRAMS := $${CARGO_TARGET_DIR:-target}/release
 
-.PHONY: help deps deps-test deps-faults build dist up test faults nightly bench instructions properties fuzz sim seeded-bugs failpoints chaos upgrade k8s-test packages lint terms gen docs web fmt env
+.PHONY: help deps deps-test deps-faults build dist up test faults nightly bench instructions properties fuzz sim seeded-bugs failpoints chaos upgrade k8s-test packages lint gen docs web fmt env
 
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { gsub(/ [|] /, sprintf("\n%22s", ""), $$2); printf "  make %-12s %s\n", $$1, $$2 }' Makefile
@@ -86,9 +86,6 @@ packages: $(if $(HANSARD),,dist) ## Build the Debian package and container image
 
 lint: deps-test ## Check formatting, types, lints, licences, manifests, the manual and the built web client
 	@$(ENV) && exec scripts/suites.py make lint
-
-terms: deps ## Record the counts of non-standard terms after they have fallen
-	@$(ENV) && scripts/cargo.sh build --bin xtask && "$(PROGRAMS)/xtask" terms
 
 gen: deps ## Regenerate the protobuf code, the reference pages of the manual, and the Helm chart
 	@$(ENV) && HANSARD_GEN=1 scripts/cargo.sh test --test generated --test protocol_doc

@@ -1,8 +1,7 @@
 //! Prints one finding per line, and fails if there are any. `xtask promises` lists each promise with its tests instead.
-//! `xtask terms` records the term counts that have fallen.
 
 use std::{
-    env, fs,
+    env,
     io::{self, ErrorKind, Write},
     process::ExitCode,
 };
@@ -16,11 +15,7 @@ fn main() -> anyhow::Result<ExitCode> {
     match arguments.as_slice() {
         [] => Ok(print_findings(&tree)),
         [command] if command == "promises" => print_promises(&tree),
-        [command] if command == "terms" => {
-            fs::write(Tree::root().join(checks::terms::COUNTS), checks::terms::lowered(&tree))?;
-            Ok(ExitCode::SUCCESS)
-        }
-        _ => bail!("usage: xtask [promises | terms]"),
+        _ => bail!("usage: xtask [promises]"),
     }
 }
 

@@ -4,7 +4,7 @@ use crate::{finding::Finding, tree::Tree};
 
 const PATH: &str = "tests/suites.toml";
 /// The Makefile targets that need no suite of their own.
-const EXEMPT_TARGETS: [&str; 17] = [
+const EXEMPT_TARGETS: [&str; 16] = [
     "help",
     "deps",
     "deps-test",
@@ -17,7 +17,6 @@ const EXEMPT_TARGETS: [&str; 17] = [
     "nightly",
     "bench",
     "lint",
-    "terms",
     "gen",
     "web",
     "fmt",
