@@ -94,7 +94,7 @@ class Checker:
         expect("the released text", event("released")["text"], special["released"]["text"])
         expect("the releasing reviewer", event("released")["releasedBy"], self.people["erin"]["id"])
         expect("the mentioned users", event("mention")["mentions"], [self.people["bob"]["id"]])
-        expect("whether the out-of-office reply is automatic", event("answer of somebody absent")["automatic"], True)
+        expect("whether the out-of-office reply is automatic", event("out-of-office reply")["automatic"], True)
         texts = [event.get("text") for event in histories[EXAMPLES].values()]
         expect(
             "whether unreleased texts are visible",

@@ -166,7 +166,7 @@ def absences(maker: Maker) -> None:
                 absence={"availability": "AVAILABILITY_AWAY", "note": "on holiday", "until": in_days(7)},
             )
     question = maker.call_in_room("cagla.ozturk", "SendMessage", ABSENT, text="Which blue shall the display have?")
-    maker.note("answer of somebody absent", ABSENT, maker.wait_for_entry("cagla.ozturk", ABSENT, question, "message"))
+    maker.note("out-of-office reply", ABSENT, maker.wait_for_entry("cagla.ozturk", ABSENT, question, "message"))
 
 
 def room_lifecycle(maker: Maker) -> None:

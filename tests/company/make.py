@@ -39,7 +39,7 @@ def wait_for_barrier(maker: Maker, room: Room) -> None:
         if maker.staff.people[subject].department == "Sales":
             seq = maker.wait_for_entry(room.owner, room.name, seq, "removed")
             maker.members[room.name].remove(subject)
-    maker.note("split by a wall", room.name, seq)
+    maker.note("split by a barrier", room.name, seq)
 
 
 def add_examples(maker: Maker, rooms: list[Room]) -> None:

@@ -354,7 +354,7 @@ def check(folder: pathlib.Path, known: Known) -> str:
         check_ends(folder, manifest, known)
     masked = unhashed.check(folder, manifest)
     summary = f"{count} entries match the audit log, and are signed" + ("" if known.keys else " with keys that were not checked against --known")
-    summary += f"; {masked} of them have blackened passages, and nothing proves the rest of their texts" if masked else ""
+    summary += f"; {masked} of them have masked passages, and nothing proves the rest of their texts" if masked else ""
     return summary if is_complete else f"{summary}; they are a selection, not the complete audit log"
 
 

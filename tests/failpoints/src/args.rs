@@ -16,7 +16,7 @@ pub(crate) struct Args {
     /// The seed that selects the nodes, the order of the fail points, and the pass on which each fires.
     #[arg(long, default_value_t = 1, env = "SEED")]
     pub(crate) seed: u64,
-    /// Only these fail points or scenes (such as `talk` or `behind`), separated by commas [default: all].
+    /// Only these fail points or scenes (such as `send` or `behind`), separated by commas [default: all].
     #[arg(long, value_delimiter = ',', env = "ONLY")]
     pub(crate) only: Vec<String>,
 }

@@ -10,11 +10,11 @@ use crate::process::Trigger;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum Scene {
     /// Three empty nodes bootstrap a cluster.
-    Founding,
+    Bootstrap,
     /// A node joins.
     Joining,
     /// Users send messages.
-    Talk,
+    Send,
     /// Users send messages, and the node leads one of their rooms.
     Lead,
     /// New users are enrolled, and the node leads `meta`.
@@ -50,11 +50,11 @@ pub(crate) fn scene(point: Point) -> Scene {
     use Point::*;
     match point {
         BallastMake | SegmentCreate | WitnessCreate | IdentityWrite | IdentityWritten | ClusterBound | ShardCreated
-        | FoundingAsked | FoundingBound | Founded | ShardBegan | LivesWrite | LifeNoted => Scene::Founding,
+        | FoundingAsked | FoundingBound | Founded | ShardBegan | LivesWrite | LifeNoted => Scene::Bootstrap,
         JoinBound => Scene::Joining,
         LogWrite | LogSync | LogSynced | WitnessWrite | WitnessSync | MarkWrite | MarkSync | SegmentRotated
         | SegmentReleased | Relocate | SegmentHeader | SegmentNamed | SegmentRetire | StateWrite | StateCommitted
-        | StateFlush | StateFlushed | SnapshotBuilt | LogPurged | AppendFlushed | AppendAnswer | Applied => Scene::Talk,
+        | StateFlush | StateFlushed | SnapshotBuilt | LogPurged | AppendFlushed | AppendAnswer | Applied => Scene::Send,
         RoomAnswer | LinkReply => Scene::Lead,
         MetaAnswer => Scene::Enroll,
         VoteSaved | VoteAnswer => Scene::HandOver,

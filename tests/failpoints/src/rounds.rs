@@ -34,7 +34,7 @@ impl Run {
             self.fire_at_start(server, &trigger)?;
             return self.restart(server);
         }
-        let after = if scene == Scene::Talk { self.rng.random_range(0..MAX_SKIPPED_PASSES) } else { 0 };
+        let after = if scene == Scene::Send { self.rng.random_range(0..MAX_SKIPPED_PASSES) } else { 0 };
         let trigger = Trigger { after, ..trigger };
         self.cluster.servers[server].arm(&[trigger])?;
         self.await_trigger(server, &trigger, scene)?;

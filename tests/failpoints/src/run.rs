@@ -94,7 +94,7 @@ impl Run {
     /// Fires, in random order, the triggers that need only the normal load.
     fn rounds(&mut self) -> Result<()> {
         let of = |scene| plan::of_scene(&self.triggers, scene);
-        let scenes = [Scene::Talk, Scene::Lead, Scene::Enroll, Scene::HandOver, Scene::Router, Scene::Full];
+        let scenes = [Scene::Send, Scene::Lead, Scene::Enroll, Scene::HandOver, Scene::Router, Scene::Full];
         let mut triggers: Vec<(Scene, Trigger)> =
             scenes.into_iter().flat_map(|scene| of(scene).into_iter().map(move |trigger| (scene, trigger))).collect();
         triggers.shuffle(&mut self.rng);

@@ -35,7 +35,7 @@ const REMOVAL_TIMEOUT: Duration = Duration::from_secs(240);
 impl Run {
     /// Bootstraps a cluster from three empty disks, while the nodes crash at every fail point on the way.
     pub(crate) fn bootstrap(&mut self) -> Result<()> {
-        let mut left = plan::of_scene(&self.triggers, Scene::Founding);
+        let mut left = plan::of_scene(&self.triggers, Scene::Bootstrap);
         let mut armed: [Vec<Trigger>; INITIAL_NODES] = Default::default();
         for (node, armed) in armed.iter_mut().enumerate() {
             *armed = self.start_armed(node, &left)?;

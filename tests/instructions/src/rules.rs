@@ -19,7 +19,7 @@ const TEXT: &str = "Good morning all, the meeting about the new office moves to 
 
 pub(crate) const ALL: &[Workload] = &[
     Workload { name: "content rules: a text of 200 bytes, 100 patterns, 1,000 words, all numbers", run: content },
-    Workload { name: "brake: a message of somebody who speaks in two talks", run: throttle },
+    Workload { name: "spam throttle: a message from a user active in two rooms", run: throttle },
 ];
 
 fn content() -> u64 {

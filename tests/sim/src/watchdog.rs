@@ -16,7 +16,7 @@ pub(crate) fn start(seed: u64) {
             let now = os::elapsed();
             if seen.replace(now) == Some(now) {
                 println!("VIOLATION liveness: some task never yields, so time is stalled at {now:?}");
-                println!("seed={seed} stands still");
+                println!("seed={seed} is stalled");
                 process::exit(1);
             }
         }

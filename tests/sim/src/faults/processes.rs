@@ -18,7 +18,7 @@ impl Faults {
     pub(super) fn crash(&mut self, sim: &mut Sim<'_>, supervisor: &mut Supervisor, now: Duration) {
         let (power, back) = (self.rng.random_bool(0.5), now + self.length());
         let Some(node) = self.some_node(supervisor) else { return };
-        note(&format!("FAULT node{node} ends {}", if power { "by a power cut" } else { "by a kill" }));
+        note(&format!("FAULT node{node} stops {}", if power { "by a power cut" } else { "by a kill" }));
         supervisor.kill(sim, node, power, back);
         self.count(if power { "power cut" } else { "kill" });
     }
@@ -33,7 +33,7 @@ impl Faults {
             return;
         }
         note(&format!(
-            "FAULT node{node} ends, and comes back with {} release",
+            "FAULT node{node} stops, and comes back with {} release",
             if earlier { "the earlier" } else { "the newer" }
         ));
         machine.state().earlier = earlier;

@@ -32,9 +32,9 @@ pub(super) enum Ending {
 impl Ending {
     pub(super) fn name(self) -> &'static str {
         match self {
-            Self::Rejoin => "cut and joined",
-            Self::Fire => "burnt and rescued",
-            Self::LiveFailover => "rescued alive",
+            Self::Rejoin => "partition and repair",
+            Self::Fire => "failover after destruction",
+            Self::LiveFailover => "failover while running",
         }
     }
 }

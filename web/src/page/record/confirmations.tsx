@@ -42,7 +42,7 @@ export function Confirmations(props: Props): VNode {
   const [found, setFound] = useState<Found>();
   const toggle = (): void => (found ? setFound(undefined) : void read(props).then(setFound, showError));
   return (
-    <div class="system goes-on who-confirmed">
+    <div class="system continued who-confirmed">
       <button type="button" class="link" aria-expanded={!!found} onClick={toggle}>
         {t('audit-confirmations')}
       </button>

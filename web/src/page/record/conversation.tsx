@@ -22,7 +22,7 @@ const WIDE = '(min-width: 1000px)';
 
 export function Conversation({ room }: { room: string }): VNode {
   return (
-    <main class="page talk">
+    <main class="page conversation">
       <WithAuditedAccess>{look => <ConversationView look={look} room={room} />}</WithAuditedAccess>
     </main>
   );

@@ -70,8 +70,8 @@ function Line({ entry: { event = {}, state }, look, room, isTarget }: Props): VN
     return (
       <>
         <SystemLine entry={entry} isActive={false} isContinuation />
-        {topic && <p class="system goes-on">{`${t('audit-text-kind', { kind: 'topic' })}: ${topic}`}</p>}
-        {reason && <p class="system goes-on">{t('because', { reason })}</p>}
+        {topic && <p class="system continued">{`${t('audit-text-kind', { kind: 'topic' })}: ${topic}`}</p>}
+        {reason && <p class="system continued">{t('because', { reason })}</p>}
       </>
     );
   }
@@ -101,7 +101,7 @@ function Line({ entry: { event = {}, state }, look, room, isTarget }: Props): VN
         </div>
         <Released event={event} />
         <Scheduled event={event} />
-        <div class="beside deeds">
+        <div class="beside audit-events">
           {isChanged && kind === 'message' && (
             <button type="button" class="link" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
               {t(isOpen ? 'hide-versions' : 'show-versions')}

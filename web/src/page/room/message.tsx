@@ -101,7 +101,7 @@ function Message({ entry, isContinuation, isActive, isInThread, isTarget }: Mess
   const { threadSeq } = copy ?? entry.event;
   return (
     <article
-      class={`message ${isContinuation ? 'goes-on' : ''} ${isToMe ? 'to-me' : ''} ${isTarget ? 'sought' : ''}`}
+      class={`message ${isContinuation ? 'continued' : ''} ${isToMe ? 'to-me' : ''} ${isTarget ? 'sought' : ''}`}
       tabIndex={isActive ? 0 : -1}
       data-seq={entry.seq}
       aria-labelledby={`m${entry.seq}`}

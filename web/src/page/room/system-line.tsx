@@ -63,7 +63,7 @@ export function SystemLine({ entry, isActive, isContinuation }: Props): VNode {
     direct: event.visibility === 'VISIBILITY_DIRECT' || !event.name ? 'yes' : 'no',
   };
   return (
-    <p class={isContinuation ? 'system goes-on' : 'system'} tabIndex={isActive ? 0 : -1} data-seq={entry.seq}>
+    <p class={isContinuation ? 'system continued' : 'system'} tabIndex={isActive ? 0 : -1} data-seq={entry.seq}>
       {isOfBranch ? (
         <BranchEvent event={event} />
       ) : kind === 'room_restored' ? (

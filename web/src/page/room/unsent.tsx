@@ -28,7 +28,7 @@ export function UnsentRow({ unsent, isContinuation }: { unsent: Unsent; isContin
   const { body, files = [], refused } = unsent;
   const extras = writingExtras.value;
   return (
-    <div class={`message unsent ${isContinuation ? 'goes-on' : ''} ${refused ? 'refused' : ''}`}>
+    <div class={`message unsent ${isContinuation ? 'continued' : ''} ${refused ? 'refused' : ''}`}>
       {isContinuation ? <span class="aside" /> : <Avatar id={me.value} />}
       <div class="said">
         {!isContinuation && (
