@@ -19,7 +19,6 @@ function createFormats() {
     day: new Intl.DateTimeFormat(locale, { weekday: 'long', day: 'numeric', month: 'long' }),
     dayAndYear: new Intl.DateTimeFormat(locale, { day: 'numeric', month: 'long', year: 'numeric' }),
     full: new Intl.DateTimeFormat(locale, { dateStyle: 'full', timeStyle: 'medium' }),
-    second: new Intl.DateTimeFormat(locale, { timeStyle: 'medium' }),
     short: new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyle: 'short' }),
     date: new Intl.DateTimeFormat(locale, { dateStyle: 'medium' }),
   };
@@ -63,7 +62,6 @@ export function watchClock(): void {
 }
 
 export const timeOf = (time: number): string => formats().clock.format(time);
-export const timeWithSecondsOf = (time: number): string => formats().second.format(time);
 export const shortDateTimeOf = (time: number): string => formats().short.format(time);
 export const dateOf = (time: number): string => formats().date.format(time);
 export const numberOf = (count: number): string => number.format(count);

@@ -234,5 +234,3 @@ function Typing({ id }: { id: string }): VNode {
     </p>
   );
 }
-
-export type { OpenRoom };
