@@ -7,8 +7,9 @@ use std::io::{self, BufRead, BufReader, BufWriter, Cursor, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use hansard_zip::{Archive, crc32};
+
 use crate::error::{ErrorContext, Result};
-use crate::zip::{Archive, crc32};
 
 /// The size of the read buffer.
 const READ_BUFFER_BYTES: usize = 64 << 10;

@@ -25,7 +25,6 @@ pub mod people;
 pub mod production;
 pub mod proofs;
 pub mod sums;
-mod zip;
 
 use std::path::{Path, PathBuf};
 

@@ -7,18 +7,19 @@ use crate::{finding::Finding, tree::Tree};
 
 /// Each crate, by the last component of its folder, with the workspace crates that it may depend on. Crates under
 /// `tests/` use [`TESTS`] instead.
-const LAYERS: [(&str, &[&str]); 30] = [
+const LAYERS: [(&str, &[&str]); 31] = [
     ("allocator", &[]),
     ("domain", &[]),
     ("failpoint", &[]),
     ("text", &[]),
+    ("zip", &[]),
     ("runtime", &["text"]),
     ("web", &[]),
     ("proto", &["domain"]),
     ("storage", &["domain", "failpoint", "text"]),
     ("policy", &["dlp", "domain"]),
     ("evidence", &["domain"]),
-    ("export", &["domain", "evidence", "proto"]),
+    ("export", &["domain", "evidence", "proto", "zip"]),
     ("ldap", &["text"]),
     ("objects", &["text"]),
     ("antivirus", &[]),

@@ -6,6 +6,7 @@ mod events;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
 
+use hansard_zip::{Archive, crc32};
 use serde_json::{Value, json};
 
 use self::events::events;
@@ -14,7 +15,6 @@ use super::parts::Parts;
 use super::quoting::indent;
 use super::{Entry, OutputContext, Room, Writer};
 use crate::error::Result;
-use crate::zip::{self, crc32};
 
 /// The maximum number of events and files per e-mail. Relativity recommends splitting above this many events, and a ZIP
 /// archive holds at most 65,535 files.
@@ -99,7 +99,7 @@ impl<'a> RsmfWriter<'a> {
             end = last.time,
             text = text_body(&text),
         )?;
-        let mut archive = zip::Archive::new(Base64Body::new(&mut out));
+        let mut archive = Archive::new(Base64Body::new(&mut out));
         archive.add("rsmf_manifest.json", archived.len() as u64, crc32(0, &archived))?.write_all(&archived)?;
         for part in day.entries.iter().flat_map(|(_, parts)| &parts.attached) {
             // The ZIP header contains the checksum, so the file is read twice.

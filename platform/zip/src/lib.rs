@@ -20,12 +20,12 @@ const fn table() -> [u32; 256] {
 const TABLE: [u32; 256] = table();
 
 /// Updates the CRC-32 `so_far` with `bytes`. The initial value is 0.
-pub(crate) fn crc32(so_far: u32, bytes: &[u8]) -> u32 {
+pub fn crc32(so_far: u32, bytes: &[u8]) -> u32 {
     !bytes.iter().fold(!so_far, |crc: u32, byte| crc >> 8 ^ TABLE[usize::from(crc as u8 ^ byte)])
 }
 
 /// A ZIP archive being written. All files are dated 1980, so that equal exports are identical byte for byte.
-pub(crate) struct Archive<W> {
+pub struct Archive<W> {
     out: W,
     /// The number of bytes written.
     at: u64,
@@ -35,12 +35,12 @@ pub(crate) struct Archive<W> {
 }
 
 impl<W: Write> Archive<W> {
-    pub(crate) fn new(out: W) -> Self {
+    pub fn new(out: W) -> Self {
         Self { out, at: 0, files: 0, directory: Vec::new() }
     }
 
     /// Writes the header of a file with this size and checksum, and returns the writer for its content.
-    pub(crate) fn add(&mut self, name: &str, size: u64, crc: u32) -> io::Result<&mut W> {
+    pub fn add(&mut self, name: &str, size: u64, crc: u32) -> io::Result<&mut W> {
         let len = u16::try_from(name.len()).expect("file names are short");
         // Version 2.0, names in UTF-8, stored, 1 January 1980.
         let mut common: Vec<u8> = [20_u16, 0x0800, 0, 0, 0x0021].iter().flat_map(|field| field.to_le_bytes()).collect();
@@ -60,7 +60,7 @@ impl<W: Write> Archive<W> {
     }
 
     /// Writes the central directory, and returns the underlying writer.
-    pub(crate) fn finish(mut self) -> io::Result<W> {
+    pub fn finish(mut self) -> io::Result<W> {
         self.out.write_all(&self.directory)?;
         self.out.write_all(b"PK\x05\x06\0\0\0\0")?;
         self.out.write_all(&[self.files.to_le_bytes(), self.files.to_le_bytes()].concat())?;
