@@ -7,7 +7,7 @@ use std::io::{self, BufRead, BufReader, BufWriter, Cursor, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use hansard_zip::{Archive, crc32};
+use hansard_zip::{Archive, Format};
 
 use crate::error::{ErrorContext, Result};
 
@@ -168,9 +168,9 @@ impl Memory {
 
     /// Returns all files as a ZIP archive, under a directory called `folder`.
     pub fn into_archive(self, folder: &str) -> Result<Vec<u8>> {
-        let mut archive = Archive::new(Vec::new());
+        let mut archive = Archive::new(Vec::new(), Format::STORED);
         for (name, bytes) in self.contents.into_inner().unwrap_or_else(PoisonError::into_inner).files {
-            archive.add(&format!("{folder}/{name}"), bytes.len() as u64, crc32(0, &bytes))?.write_all(&bytes)?;
+            archive.add(&format!("{folder}/{name}"), &bytes)?;
         }
         Ok(archive.finish()?)
     }

@@ -23,7 +23,6 @@ mod scanner;
 mod self_test;
 mod unpack;
 mod wire;
-mod zip;
 
 pub use address::{Address, AddressError};
 pub use content::Content;

@@ -2,13 +2,13 @@
 //! no scanner has the password of an Office document.
 
 use std::fmt;
-use std::io::Read;
+use std::io::{Read, Write};
 
 use bzip2::read::BzEncoder;
 use flate2::read::ZlibEncoder;
+use hansard_zip::Format;
 
-use crate::self_test::eicar_test_file;
-use crate::zip;
+use crate::self_test::{ZIP_FORMAT, build_zip, eicar_test_file};
 
 /// A way of packing a file that a scanner may skip without reporting it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -147,21 +147,12 @@ const LZMA: [u8; 82] = [
 /// Builds a ZIP archive of the EICAR test file, compressed with LZMA (method 14) with an end marker.
 fn zip_by_lzma() -> Vec<u8> {
     let packed = [&[9, 4, 5, 0], &LZMA[..]].concat();
-    let (name, virus) = (b"eicar.com", eicar_test_file());
-    let mut header = Vec::new();
-    [63_u16, 2, 14, 0, 0x5c21].iter().for_each(|part| header.extend(part.to_le_bytes()));
-    [zip::crc32(&virus), packed.len() as u32, virus.len() as u32]
-        .iter()
-        .for_each(|part| header.extend(part.to_le_bytes()));
-    header.extend((name.len() as u16).to_le_bytes());
-    header.extend([0; 2]);
-    let member = [&b"PK\x03\x04"[..], &header, name, &packed].concat();
-    let directory = [&b"PK\x01\x02\x3f\x03"[..], &header, &[0; 14], name].concat();
-    let mut end = b"PK\x05\x06\0\0\0\0\x01\0\x01\0".to_vec();
-    end.extend((directory.len() as u32).to_le_bytes());
-    end.extend((member.len() as u32).to_le_bytes());
-    end.extend([0; 2]);
-    [member, directory, end].concat()
+    let virus = eicar_test_file();
+    let format = Format { made_by: 0x033f, version: 63, flags: 2, method: 14, ..ZIP_FORMAT };
+    build_zip(format, |archive| {
+        let crc = crc32fast::hash(&virus);
+        archive.start_file("eicar.com", crc, packed.len() as u64, virus.len() as u64)?.write_all(&packed)
+    })
 }
 
 fn read_all(mut encoder: impl Read) -> Vec<u8> {
@@ -198,12 +189,12 @@ fn rar(content: &[u8]) -> Vec<u8> {
         head.extend(flags.to_le_bytes());
         head.extend((7 + rest.len() as u16).to_le_bytes());
         head.extend(rest);
-        [&(zip::crc32(&head) as u16).to_le_bytes()[..], &head].concat()
+        [&(crc32fast::hash(&head) as u16).to_le_bytes()[..], &head].concat()
     };
     let (name, bytes) = (b"eicar.com", (content.len() as u32).to_le_bytes());
     let mut file = [bytes, bytes].concat();
     file.push(3);
-    file.extend(zip::crc32(content).to_le_bytes());
+    file.extend(crc32fast::hash(content).to_le_bytes());
     file.extend(0x5c21_0000_u32.to_le_bytes());
     file.extend([20, 0x30]);
     file.extend((name.len() as u16).to_le_bytes());

@@ -5,21 +5,25 @@
 //! `MaxFileSize`, for archives nested too deeply, and for encrypted archives. The self-test hides the test file behind
 //! each of these limits.
 
-use std::io;
+use std::{io, mem};
 
 use bytes::Bytes;
+use crc32fast::Hasher;
+use hansard_zip::{Archive, Format};
 
 use crate::address::Address;
 use crate::content::Content;
 use crate::error::SelfTestError;
 use crate::scanner::{Scanner, Verdict};
-use crate::zip::{self, Archive, Member};
 
 /// A depth of nested archives that is greater than scanners unpack.
 const NESTING_DEPTH: usize = 30;
 
 /// The maximum size of a ZIP archive without ZIP64, the format that all scanners support.
 const MAX_ARCHIVE_BYTES: u64 = u32::MAX as u64;
+
+/// The format of the test archives: uncompressed, without flags, and dated 2026.
+pub(crate) const ZIP_FORMAT: Format = Format { flags: 0, date: 0x5c21, ..Format::STORED };
 
 /// Returns the harmless EICAR test file. It is stored reversed, so that scanners do not flag this source file or the
 /// binary.
@@ -45,12 +49,12 @@ impl Scanner {
                 "The scanner has no signatures.",
             ));
         }
-        let encrypted = zip::single_file("eicar.com", &[&[0; 12], &virus[..]].concat(), true);
+        let encrypted = zip_archive("eicar.com", &[&[0; 12], &virus[..]].concat(), true);
         if self.scan(encrypted.len() as u64, in_memory(encrypted)).await? == Verdict::Clean {
             let remedy = "Set `AlertEncrypted yes` in clamd.conf.";
             return Err(self.unfit("an encrypted archive", remedy, "Configure it to block encrypted files."));
         }
-        let deep = (0..NESTING_DEPTH).fold(virus.clone(), |file, _| zip::single_file("inner", &file, false));
+        let deep = (0..NESTING_DEPTH).fold(virus.clone(), |file, _| zip_archive("inner", &file, false));
         if self.scan(deep.len() as u64, in_memory(deep)).await? == Verdict::Clean {
             let remedy = "Set `AlertExceedsMax yes` in clamd.conf.";
             return Err(self.unfit(
@@ -86,17 +90,43 @@ fn in_memory(file: Vec<u8>) -> impl Fn() -> std::vec::IntoIter<Bytes> {
     move || vec![file.clone()].into_iter()
 }
 
+/// Builds an archive in memory, with the files that `fill` adds.
+pub(crate) fn build_zip(format: Format, fill: impl FnOnce(&mut Archive<Vec<u8>>) -> io::Result<()>) -> Vec<u8> {
+    let mut archive = Archive::new(Vec::new(), format);
+    fill(&mut archive).and_then(|()| archive.finish()).expect("writing to memory cannot fail")
+}
+
+/// Builds an archive that contains one file. `encrypted` only flags the file as password-protected.
+pub(crate) fn zip_archive(name: &str, content: &[u8], encrypted: bool) -> Vec<u8> {
+    build_zip(Format { flags: encrypted.into(), ..ZIP_FORMAT }, |archive| archive.add(name, content))
+}
+
 /// Builds an archive of at most `max_bytes`, which contains zeros followed by the virus. Also returns its size.
 fn large(virus: &[u8], max_bytes: u64) -> (u64, LargeFile) {
     // The headers and the central directory take fewer than 400 bytes.
     let count = max_bytes.saturating_sub(virus.len() as u64 + 400);
-    let mut archive = Archive::new();
-    let zeros = Member { name: "zeros", bytes: count as u32, crc: zip::crc32_of_zeros(count), encrypted: false };
-    let head = archive.member(&zeros);
-    let last = Member { name: "eicar.com", bytes: virus.len() as u32, crc: zip::crc32(virus), encrypted: false };
-    let tail = [archive.member(&last), virus.to_vec(), archive.end()].concat();
+    let mut head = Vec::new();
+    let tail = build_zip(ZIP_FORMAT, |archive| {
+        // The zeros are left out here, and `LargeFile` supplies them between the head and the tail.
+        head = mem::take(archive.start_file("zeros", crc32_of_zeros(count), count, count)?);
+        archive.add("eicar.com", virus)
+    });
     let size = (head.len() + tail.len()) as u64 + count;
     (size, LargeFile { head: Some(head.into()), zeros: count, tail: Some(tail.into()) })
+}
+
+/// Computes the CRC-32 of `count` zero bytes without reading them, by combining runs that double in length.
+fn crc32_of_zeros(mut count: u64) -> u32 {
+    let (mut sum, mut run) = (Hasher::new(), Hasher::new());
+    run.update(&[0]);
+    while count > 0 {
+        if count & 1 == 1 {
+            sum.combine(&run);
+        }
+        run.combine(&run.clone());
+        count >>= 1;
+    }
+    sum.finalize()
 }
 
 #[derive(Clone)]
@@ -121,6 +151,14 @@ impl Content for LargeFile {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn crc32_matches_check_value_and_zero_shortcut() {
+        assert_eq!(crc32fast::hash(b"123456789"), 0xcbf4_3926);
+        for count in [0, 1, 2, 255, 100_000] {
+            assert_eq!(crc32_of_zeros(count), crc32fast::hash(&vec![0; count as usize]), "{count}");
+        }
+    }
 
     #[test]
     fn binary_does_not_contain_eicar_string() {

@@ -22,7 +22,7 @@ const LAYERS: [(&str, &[&str]); 31] = [
     ("export", &["domain", "evidence", "proto", "zip"]),
     ("ldap", &["text"]),
     ("objects", &["text"]),
-    ("antivirus", &[]),
+    ("antivirus", &["zip"]),
     ("dlp", &[]),
     ("files", &["objects"]),
     ("node", &["domain", "evidence", "failpoint", "policy", "proto", "runtime", "storage"]),

@@ -8,7 +8,6 @@ use lzma_rust2::FilterType;
 
 use super::lzma::{Bcj2, Compression, PackedStream, lzma2_dictionary};
 use super::part::{Folder, Method};
-use crate::zip::crc32;
 
 pub(super) const SIGNATURE: &[u8] = b"7z\xbc\xaf\x27\x1c";
 /// The size of the start header, which gives the position of the main header.
@@ -56,7 +55,7 @@ impl Tail {
     /// contains the signature.
     pub(super) fn parse(start: &[u8]) -> Option<Self> {
         let number = |at: usize| Some(u64::from_le_bytes(*start.get(at..)?.first_chunk()?));
-        if crc32(start.get(12..32)?).to_le_bytes() != start[8..12] {
+        if crc32fast::hash(start.get(12..32)?).to_le_bytes() != start[8..12] {
             return None;
         }
         let header_from = number(12)?.saturating_add(START_BYTES);

@@ -5,7 +5,7 @@ use flate2::{Compression, GzBuilder};
 
 use super::signatures::{COMPOUND_FILE, ENCRYPTED_PACKAGE, ENCRYPTED_PRESENTATION, WORKBOOK};
 use super::*;
-use crate::zip;
+use crate::self_test::zip_archive;
 
 mod containers;
 
@@ -81,7 +81,7 @@ fn samples() -> Vec<(Packing, Vec<u8>)> {
         (Packing::Zip, streamed(98, b"by PPMd")),
         (Packing::Zip, streamed(93, b"by Zstandard")),
         (Packing::Zip, streamed(9, b"by Deflate64")),
-        (Packing::Password, zip::single_file("secret", b"by a password", true)),
+        (Packing::Password, zip_archive("secret", b"by a password", true)),
         (Packing::Password, b"trailer << /Encrypt 5 0 R >>".to_vec()),
         (Packing::Office, compound(ENCRYPTED_PACKAGE)),
         (Packing::Office, word(0x13)),
@@ -103,7 +103,7 @@ fn samples() -> Vec<(Packing, Vec<u8>)> {
 fn wrapped(file: &[u8]) -> [(&'static str, Vec<u8>); 9] {
     [
         ("itself", file.to_vec()),
-        ("stored", zip::single_file("inner", file, false)),
+        ("stored", zip_archive("inner", file, false)),
         ("stored without a length", streamed(0, file)),
         ("deflated six times", (0..6).fold(file.to_vec(), |inner, _| deflated(&inner))),
         ("behind a damaged member", [streamed(8, b"\xff\xff"), deflated(file)].concat()),

@@ -4,7 +4,6 @@ use lzma_rust2::{Action, FilterConfig, FilterType, Lzma2Stream, Status};
 
 use super::lzma::{MAX_WINDOW, lzma2_dictionary};
 use super::part::{Input, NextStep, Step, Unpacker};
-use crate::zip::crc32;
 
 const SIGNATURE: &[u8] = b"\xfd7zXZ\0";
 /// The size of a stream's header, and also of its footer.
@@ -12,7 +11,9 @@ const HEADER_BYTES: usize = 12;
 
 /// Returns whether `head` starts an xz stream. The checksum rules out programs that merely contain the signature.
 pub(super) fn begins(head: &[u8]) -> bool {
-    head.starts_with(SIGNATURE) && head.len() >= HEADER_BYTES && crc32(&head[6..8]).to_le_bytes() == head[8..12]
+    head.starts_with(SIGNATURE)
+        && head.len() >= HEADER_BYTES
+        && crc32fast::hash(&head[6..8]).to_le_bytes() == head[8..12]
 }
 
 #[derive(Default)]

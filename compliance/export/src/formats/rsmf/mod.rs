@@ -6,7 +6,7 @@ mod events;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
 
-use hansard_zip::{Archive, crc32};
+use hansard_zip::{Archive, Format};
 use serde_json::{Value, json};
 
 use self::events::events;
@@ -99,16 +99,16 @@ impl<'a> RsmfWriter<'a> {
             end = last.time,
             text = text_body(&text),
         )?;
-        let mut archive = Archive::new(Base64Body::new(&mut out));
-        archive.add("rsmf_manifest.json", archived.len() as u64, crc32(0, &archived))?.write_all(&archived)?;
+        let mut archive = Archive::new(Base64Body::new(&mut out), Format::STORED);
+        archive.add("rsmf_manifest.json", &archived)?;
         for part in day.entries.iter().flat_map(|(_, parts)| &parts.attached) {
             // The ZIP header contains the checksum, so the file is read twice.
-            let mut crc = 0;
+            let mut crc = crc32fast::Hasher::new();
             part.read(export, |piece| {
-                crc = crc32(crc, piece);
+                crc.update(piece);
                 Ok(())
             })?;
-            let writer = archive.add(&part.id(), part.file.bytes, crc)?;
+            let writer = archive.start_file(&part.id(), crc.finalize(), part.file.bytes, part.file.bytes)?;
             part.read(export, |piece| writer.write_all(piece))?;
         }
         archive.finish()?.finish()?;
