@@ -1,7 +1,6 @@
 //! The expected content of a room. Every text is derived from a seed, the room and the message's number, so anything
 //! read back can be checked, in any order and any number of times.
 
-use std::fmt;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use hansard_client::v1::Event;
@@ -81,7 +80,7 @@ pub(crate) struct Readback<'a> {
 }
 
 /// Counts of the messages that a readback found to be lost, duplicated or wrong.
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ReadbackErrors {
     /// Acked but not stored.
     pub(crate) lost: u64,
@@ -89,14 +88,6 @@ pub(crate) struct ReadbackErrors {
     pub(crate) doubled: u64,
     /// Stored with a different text, or at a different seq than was acked.
     pub(crate) wrong: u64,
-}
-
-/// Written by hand because reports print it: their text must not depend on the type's name.
-impl fmt::Debug for ReadbackErrors {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { lost, doubled, wrong } = self;
-        f.debug_struct("Found").field("lost", lost).field("doubled", doubled).field("wrong", wrong).finish()
-    }
 }
 
 impl ReadbackErrors {

@@ -69,7 +69,7 @@ pub enum WireError {
     #[error("no session with this number is open")]
     NotOpen,
     /// The frame is larger than 512 KiB.
-    #[error("the frame is too large; the limit is 64 KiB")]
+    #[error("the frame is too large; the limit is 512 KiB")]
     TooLarge,
     /// The trunk has ended, or [`Sessions::abort`] was called.
     #[error("the connection is closed; reconnect")]

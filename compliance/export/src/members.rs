@@ -8,7 +8,6 @@ use serde::{Deserialize, Serialize};
 
 /// One period of a user's membership in a room.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(expecting = "struct Spell")] // The name used in error messages about a damaged manifest.
 pub struct MembershipPeriod {
     /// The user's id.
     pub person: String,

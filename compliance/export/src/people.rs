@@ -24,7 +24,6 @@ const WORKERS: [&str; 6] = ["digest", "export", "files", "scan", "search", "watc
 
 /// A user's name and addresses, valid from the time `from`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(expecting = "struct Called")] // The name used in error messages about a damaged file.
 pub struct NameRecord {
     from: String,
     #[serde(default, skip_serializing_if = "String::is_empty")]

@@ -124,7 +124,7 @@ fn check_manifest(folder: &str, path: &str, manifest: &Table) -> Vec<Finding> {
     let folder = folder.rsplit('/').next().unwrap_or(folder);
     let listed = LAYERS.iter().find(|(name, _)| *name == folder).map(|(_, lower)| *lower);
     let Some(lower) = is_test.then_some(TESTS).or(listed) else {
-        return vec![Finding::file(path, "this crate has no layer: assign one in xtask/src/checks/floors.rs")];
+        return vec![Finding::file(path, "this crate has no layer: assign one in xtask/src/checks/crate_layers.rs")];
     };
     let normal = names(manifest, "dependencies");
     let tests = names(manifest, "dev-dependencies");

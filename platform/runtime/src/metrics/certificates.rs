@@ -33,7 +33,7 @@ impl CertificateExpiries {
 
 impl fmt::Debug for CertificateExpiries {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Shown")
+        f.write_str("CertificateExpiries")
     }
 }
 
