@@ -35,8 +35,8 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 const SEND_BUFFER_BYTES: u32 = 256 << 10;
 
 /// Creates the HTTP client of a store.
-#[derive(Debug, Default)]
-pub(crate) struct Connector {}
+#[derive(Debug)]
+pub(crate) struct Connector;
 
 impl HttpConnector for Connector {
     fn connect(&self, _: &ClientOptions) -> object_store::Result<HttpClient> {

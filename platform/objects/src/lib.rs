@@ -129,7 +129,7 @@ impl Objects {
                     .with_secret_access_key(secret)
                     // Google Cloud Storage and some other S3-compatible stores do not support bulk deletion.
                     .with_disable_bulk_delete(true)
-                    .with_http_connector(http::Connector::default());
+                    .with_http_connector(http::Connector);
                 if *checksums {
                     // With a checksum, the store rejects corrupted uploads. Buckets with Object Lock require one.
                     builder = builder.with_checksum_algorithm(Checksum::SHA256);

@@ -2,7 +2,7 @@
 //! `/livez`, `/readyz`, `/startupz` and `/jobs`, and the standard gRPC health service.
 //!
 //! - Startup: the log has been replayed.
-//! - Liveness: the process is not stuck. It never depends on a quorum, because a restart cannot restore one.
+//! - Liveness: the process responds. It never depends on a quorum, because a restart cannot restore one.
 //! - Readiness: the process has caught up and is not draining. Otherwise, the body of `/readyz` gives the reason.
 
 use std::fmt;
@@ -41,7 +41,6 @@ pub struct Health {
 struct Flags {
     started: AtomicBool,
     ready: AtomicBool,
-    live: AtomicBool,
     draining: AtomicBool,
     /// The latest reason for not being ready.
     unready_reason: Mutex<String>,
@@ -51,12 +50,11 @@ struct Flags {
 }
 
 impl Health {
-    /// Creates a state that is live, but neither started nor ready.
+    /// Creates a state that is neither started nor ready.
     pub fn new() -> Self {
         let flags = Flags {
             started: AtomicBool::new(false),
             ready: AtomicBool::new(false),
-            live: AtomicBool::new(true),
             draining: AtomicBool::new(false),
             unready_reason: Mutex::new("starting up".to_owned()),
             remark: Mutex::default(),
@@ -96,11 +94,6 @@ impl Health {
         *self.flags.remark.lock().unwrap_or_else(PoisonError::into_inner) = remark;
     }
 
-    /// Sets liveness. `false` asks the orchestrator to restart the process.
-    pub fn set_live(&self, live: bool) {
-        self.set(&self.flags.live, live);
-    }
-
     /// Marks the process as draining. It is never ready again afterwards.
     pub fn set_draining(&self) {
         self.set(&self.flags.draining, true);
@@ -127,11 +120,6 @@ impl Health {
         Some(self.flags.unready_reason.lock().unwrap_or_else(PoisonError::into_inner).clone())
     }
 
-    /// Returns `false` if the process is stuck.
-    pub fn live(&self) -> bool {
-        self.flags.live.load(Ordering::SeqCst)
-    }
-
     fn set(&self, flag: &AtomicBool, value: bool) {
         if flag.swap(value, Ordering::SeqCst) != value {
             self.changed.notify_one();
@@ -141,7 +129,7 @@ impl Health {
     fn service_status(&self, service: &str) -> ServingStatus {
         let good = match service {
             "startup" => self.started(),
-            "liveness" => self.live(),
+            "liveness" => true,
             _ => self.ready(),
         };
         if good { ServingStatus::Serving } else { ServingStatus::NotServing }
@@ -243,7 +231,7 @@ fn router(health: Health, metrics: Metrics) -> Router {
     });
     Router::new()
         .route("/jobs", jobs)
-        .route("/livez", probe(Health::live))
+        .route("/livez", probe(|_| true))
         .route("/readyz", ready)
         .route("/startupz", probe(Health::started))
         .route("/metrics", metrics)

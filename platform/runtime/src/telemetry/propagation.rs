@@ -1,12 +1,8 @@
-//! Propagates a request's trace context as a W3C `traceparent`, in gRPC metadata or as a plain string.
+//! Propagates a request's trace context as a W3C `traceparent` string.
 
 use opentelemetry::trace::{SpanContext, SpanId, TraceContextExt, TraceFlags, TraceId, TraceState};
-use tonic::metadata::MetadataMap;
 use tracing::Span;
 use tracing_opentelemetry::OpenTelemetrySpanExt;
-
-/// The header and metadata key.
-const KEY: &str = "traceparent";
 
 /// Returns the `traceparent` of `span`, or `None` if the span is disabled or telemetry is not running.
 pub fn traceparent(span: &Span) -> Option<String> {
@@ -41,20 +37,6 @@ pub fn link_trace(span: &Span, traceparent: &str) {
     }
 }
 
-/// Puts the current span's `traceparent` into a request's metadata.
-pub fn inject_trace(metadata: &mut MetadataMap) {
-    if let Some(value) = traceparent(&Span::current()).and_then(|value| value.parse().ok()) {
-        metadata.insert(KEY, value);
-    }
-}
-
-/// Calls [`continue_trace`] with the `traceparent` in a request's metadata.
-pub fn continue_trace_from(span: &Span, metadata: &MetadataMap) {
-    if let Some(value) = metadata.get(KEY).and_then(|value| value.to_str().ok()) {
-        continue_trace(span, value);
-    }
-}
-
 pub(crate) fn parse(text: &str) -> Option<SpanContext> {
     let mut parts = text.split('-');
     let (version, trace, span, flags) = (parts.next()?, parts.next()?, parts.next()?, parts.next()?);
@@ -78,16 +60,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn trace_id_propagates_through_metadata() {
+    fn trace_id_propagates_through_traceparent() {
         let provider = SdkTracerProvider::builder().build();
         let layer = tracing_opentelemetry::layer().with_tracer(provider.tracer("test"));
         tracing::subscriber::with_default(tracing_subscriber::registry().with(layer), || {
-            let mut metadata = MetadataMap::new();
             let here = tracing::info_span!("here");
-            here.in_scope(|| inject_trace(&mut metadata));
+            let sent = traceparent(&here).unwrap();
             let there = tracing::info_span!("there");
-            continue_trace_from(&there, &metadata);
-            let (sent, received) = (traceparent(&here).unwrap(), traceparent(&there).unwrap());
+            continue_trace(&there, &sent);
+            let received = traceparent(&there).unwrap();
             assert_eq!(sent[..35], received[..35], "the trace id and version must be kept");
             assert_ne!(sent, received);
         });
