@@ -82,6 +82,12 @@ impl People {
         name.or_else(|| self.field_at(person, time, |record| &record.subject)).unwrap_or(person).to_owned()
     }
 
+    /// Returns a user's latest display name.
+    pub(crate) fn newest_name(&self, person: &str) -> String {
+        // A tilde sorts after every timestamp.
+        self.name(person, "~")
+    }
+
     /// Returns a user's e-mail address at `time`, if it is known and safe to use in a header.
     pub fn email(&self, person: &str, time: &str) -> Option<&str> {
         let email = self.field_at(person, time, |record| &record.email)?;
@@ -96,7 +102,7 @@ impl People {
 
     /// Returns each user's latest name.
     pub fn newest(&self) -> BTreeMap<String, String> {
-        self.0.keys().map(|person| (person.clone(), self.name(person, "~"))).collect()
+        self.0.keys().map(|person| (person.clone(), self.newest_name(person))).collect()
     }
 }
 

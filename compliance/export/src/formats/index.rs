@@ -59,7 +59,7 @@ impl Index {
         let title = match &context.manifest.collection {
             Some(collection) => escaped(collection),
             None => match &context.manifest.person {
-                Some(person) => format!("Personal data of {}", escaped(&context.people.name(person, "~"))),
+                Some(person) => format!("Personal data of {}", escaped(&context.people.newest_name(person))),
                 None => "Conversations".to_owned(),
             },
         };

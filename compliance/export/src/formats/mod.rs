@@ -26,7 +26,7 @@ use tokio::task::yield_now;
 
 use self::describe::Changes;
 use self::out::{Comparison, OutputFile};
-pub use self::quoting::{quote, unquote};
+pub use self::quoting::quote;
 use self::room::{Room, Rooms};
 use crate::attached::Present;
 use crate::error::Result;

@@ -15,11 +15,6 @@ pub fn quote(text: &str) -> String {
     prefix_lines(text, MARK, |_, line| line.starts_with('|') || line.contains(|c| BRACKETS.contains(c)))
 }
 
-/// Restores the original text by removing one mark from each line.
-pub fn unquote(text: &str) -> String {
-    text.split_inclusive(LINE_ENDS).map(|line| line.strip_prefix(MARK).unwrap_or(line)).collect()
-}
-
 /// Marks the continuation lines of a note, which can only come from a user-written value in it.
 pub(crate) fn note(text: &str) -> String {
     prefix_lines(text, MARK, |number, _| number > 0)
@@ -46,6 +41,11 @@ fn prefix_lines(text: &str, prefix: &str, applies: impl Fn(usize, &str) -> bool)
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// Restores the original text by removing one mark from each line.
+    fn unquote(text: &str) -> String {
+        text.split_inclusive(LINE_ENDS).map(|line| line.strip_prefix(MARK).unwrap_or(line)).collect()
+    }
 
     #[test]
     fn quoting_is_reversible_and_marks_every_imitated_note() {
