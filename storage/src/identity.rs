@@ -1,7 +1,7 @@
 //! The ids of the store, node and cluster that a data directory belongs to.
 
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use hansard_domain::ClusterId;
 use hansard_domain::level::{self, FIRST, Release};
@@ -11,6 +11,7 @@ use crate::codec::{CodecError, Cursor};
 use crate::disk::Disk;
 use crate::encryption::{self, Encryptor};
 use crate::error::{OpenError, StoreError};
+use crate::locked;
 use crate::options::FatalHook;
 
 /// The file's name in the data directory.
@@ -136,7 +137,7 @@ impl IdentityFile {
     }
 
     pub(crate) fn lock(&self) -> MutexGuard<'_, Identity> {
-        self.current.lock().unwrap_or_else(PoisonError::into_inner)
+        locked(&self.current)
     }
 
     pub(crate) fn level(&self) -> u64 {

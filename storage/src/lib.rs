@@ -41,6 +41,8 @@ mod log;
 mod snapshot;
 mod state;
 
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
 pub use aside::{put_in_place, set_aside};
 pub use codec::CodecError;
 pub use disk::{Disk, DiskFile, RealDisk, SimDisk, disk_bytes};
@@ -69,3 +71,8 @@ pub use snapshot::{
 pub use state::{RowsView, ShardRows};
 pub use stats::{Stats, StatsView};
 pub use store::Store;
+
+/// Locks `mutex`, even if a thread panicked while holding it.
+fn locked<T: ?Sized>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

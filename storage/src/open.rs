@@ -25,10 +25,6 @@ use crate::state::tables::Tables;
 use crate::stats::Stats;
 use crate::store::Inner;
 
-pub(crate) struct OpenedDirectory {
-    pub(crate) inner: Inner,
-}
-
 /// The repair that a shard needs before it can be used.
 enum Repair {
     None,
@@ -41,7 +37,7 @@ enum Repair {
     Replay,
 }
 
-pub(crate) fn open(options: &Options, seams: Seams) -> Result<OpenedDirectory, OpenError> {
+pub(crate) fn open(options: &Options, seams: Seams) -> Result<Inner, OpenError> {
     check(options)?;
     let disk = seams.disk;
     let lock = take_lock(disk.as_ref(), options)?;
@@ -107,7 +103,7 @@ pub(crate) fn open(options: &Options, seams: Seams) -> Result<OpenedDirectory, O
         identity.write(disk.as_ref()).map_err(OpenError::io("writing IDENTITY"))?;
         failpoint::pass(Point::IdentityWritten);
     }
-    let inner = Inner {
+    Ok(Inner {
         identity: file,
         incarnations,
         last_lsn_at_open: last_lsn,
@@ -125,8 +121,7 @@ pub(crate) fn open(options: &Options, seams: Seams) -> Result<OpenedDirectory, O
         reencryptor: Mutex::new(None),
         background: Mutex::new(None),
         _lock: lock,
-    };
-    Ok(OpenedDirectory { inner })
+    })
 }
 
 fn check(options: &Options) -> Result<(), OpenError> {

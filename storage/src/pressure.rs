@@ -6,12 +6,13 @@
 //! manifest can hit a full disk. Retrying that write can lose the manifest, and with it the node's data.
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use hansard_failpoint::{self as failpoint, Point};
 
 use crate::disk::Disk;
 use crate::error::OpenError;
+use crate::locked;
 use crate::options::FatalHook;
 use crate::stats::Stats;
 
@@ -59,7 +60,7 @@ impl SpaceMonitor {
     }
 
     pub(crate) fn pressure(&self) -> StorePressure {
-        *self.latest.lock().unwrap_or_else(PoisonError::into_inner)
+        *locked(&self.latest)
     }
 
     /// Returns whether there is enough space for deferrable work, which uses extra space until compactions reclaim it.
@@ -102,7 +103,7 @@ impl SpaceMonitor {
         } else if !had_ballast && self.ballast_bytes > 0 && has_space {
             self.make_ballast();
         }
-        let mut latest = self.latest.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut latest = locked(&self.latest);
         let accepting = free >= self.stop_below && (latest.ballast || self.ballast_bytes == 0);
         if accepting != latest.accepting {
             tracing::warn!(free_bytes = free, accepting, "writes paused or resumed because free disk space changed");
@@ -115,7 +116,7 @@ impl SpaceMonitor {
         let made =
             failpoint::io(Point::BallastMake).and_then(|()| self.disk.create(BALLAST, self.ballast_bytes, &|_| ()));
         match made {
-            Ok(_) => self.latest.lock().unwrap_or_else(PoisonError::into_inner).ballast = true,
+            Ok(_) => locked(&self.latest).ballast = true,
             Err(error) => {
                 let _ = self.disk.remove(BALLAST);
                 tracing::warn!(%error, "failed to create the ballast file");
@@ -126,7 +127,7 @@ impl SpaceMonitor {
     /// Deletes the ballast file, so that votes, tail marks and the next segment still fit. Returns whether that freed
     /// space.
     pub(crate) fn free_ballast(&self) -> bool {
-        let mut latest = self.latest.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut latest = locked(&self.latest);
         latest.accepting = false;
         if !std::mem::take(&mut latest.ballast) {
             return false;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
@@ -16,8 +16,9 @@ use crate::engine::{RocksOptions, WriteOp};
 use crate::error::{OpenError, SnapshotError, StoreError};
 use crate::identity::{Identity, IdentityFile};
 use crate::incarnations::Incarnations;
+use crate::locked;
 use crate::log::NodeLog;
-use crate::open::{self, OpenedDirectory};
+use crate::open;
 use crate::options::{FatalHook, Options, Seams, WriterMode};
 use crate::pressure::{SpaceMonitor, StorePressure};
 use crate::seeds::Seeds;
@@ -73,10 +74,6 @@ pub struct Store {
     pub(crate) inner: Arc<Inner>,
 }
 
-fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Store {
     /// Opens or creates the directory. Blocks while it reads the entire log.
     ///
@@ -85,8 +82,7 @@ impl Store {
     /// [`OpenError`].
     pub fn open(options: Options, seams: Seams) -> Result<Self, OpenError> {
         let mode = seams.writer;
-        let OpenedDirectory { inner } = open::open(&options, seams)?;
-        let inner = Arc::new(inner);
+        let inner = Arc::new(open::open(&options, seams)?);
         if mode == WriterMode::Thread {
             let background = Background::start(&inner).map_err(OpenError::io("starting the flush thread"))?;
             *locked(&inner.background) = Some(background);

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use bytes::Bytes;
 
 use super::{Disk, DiskFile, DiskLock};
+use crate::locked;
 
 /// The unit that a crash keeps or loses. Devices write single sectors atomically, but not whole batches.
 const SECTOR: usize = 512;
@@ -135,7 +136,7 @@ impl SimDisk {
     }
 
     fn inner(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+        locked(&self.inner)
     }
 
     /// Replaces the planned faults.

@@ -21,7 +21,7 @@ mod tests;
 
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use aws_lc_rs::aead::{AES_256_GCM_SIV, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use hansard_domain::Table;
@@ -37,6 +37,7 @@ pub(crate) use rows::{decrypt_value, is_encrypted_block};
 use crate::disk::{Disk, RealDisk};
 use crate::engine::EngineError;
 use crate::error::OpenError;
+use crate::locked;
 
 /// The first byte of encrypted data, which the key id follows. Unencrypted rows begin with a version, which never gets
 /// this high.
@@ -111,7 +112,7 @@ impl Encryptor {
     }
 
     fn key_list(&self) -> MutexGuard<'_, Option<KeyList>> {
-        self.key_list.lock().unwrap_or_else(PoisonError::into_inner)
+        locked(&self.key_list)
     }
 
     /// Starts encrypting new data. First durably records that the directory needs the newest key.

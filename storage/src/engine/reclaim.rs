@@ -12,7 +12,7 @@ use std::collections::VecDeque;
 use std::io;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::time::Instant;
 
@@ -22,6 +22,7 @@ use rocksdb::{BottommostLevelCompaction, CompactOptions, DB, LiveFile};
 use super::EngineError;
 use super::rocks::{failed, property};
 use crate::disk::free_bytes;
+use crate::locked;
 
 /// The fraction of garbage at which blob files are rewritten, however busy the node is. At a third, reclaiming one byte
 /// of garbage rewrites two live bytes.
@@ -95,10 +96,6 @@ fn read_ranges(mut bytes: &[u8]) -> VecDeque<Range> {
         Some(Bytes::copy_from_slice(key))
     };
     std::iter::from_fn(|| Some(Range { from: key()?, to: key()?, dropped_at: 0 })).collect()
-}
-
-fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Reclaimer {

@@ -3,11 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use bytes::Bytes;
 
 use super::{Engine, EngineError, View, Visit, WriteBatch, WriteOp};
+use crate::locked;
 
 type Map = BTreeMap<Vec<u8>, Bytes>;
 
@@ -45,7 +46,7 @@ impl SimEngine {
     }
 
     fn inner(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+        locked(&self.inner)
     }
 
     /// Injects a failure after `flushes` more successful flushes. The failed flush makes nothing durable.

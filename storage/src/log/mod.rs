@@ -16,7 +16,7 @@ mod writer;
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 use std::{io, iter};
@@ -26,6 +26,7 @@ use hansard_domain::bug::{self, Bug};
 
 use crate::disk::DiskFile;
 use crate::encryption::Encryptor;
+use crate::locked;
 use crate::options::{FatalHook, WriterMode};
 use crate::state::former_replica::FormerReplica;
 use crate::stats::Stats;
@@ -58,10 +59,6 @@ pub(crate) struct Shared {
     target_bytes: u64,
     witness: Witness,
     encryptor: Option<Arc<Encryptor>>,
-}
-
-fn locked<T: ?Sized>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Shared {

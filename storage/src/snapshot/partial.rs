@@ -1,9 +1,10 @@
 //! The progress of a snapshot that is being received. It is stored in a directory row that is written atomically with
 //! each chunk's rows, so that both agree after a crash.
 
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
 use crate::codec::{CodecError, Cursor, put_varint};
+use crate::locked;
 use crate::mark::{AppliedMark, LogPosition};
 use crate::state::directory::Keyspace;
 
@@ -93,19 +94,19 @@ pub(crate) struct UnfinishedSnapshots {
 
 impl UnfinishedSnapshots {
     pub(crate) fn partial(&self) -> Option<PartialRow> {
-        self.partial.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        locked(&self.partial).clone()
     }
 
     pub(crate) fn set_partial(&self, row: Option<PartialRow>) {
-        *self.partial.lock().unwrap_or_else(PoisonError::into_inner) = row;
+        *locked(&self.partial) = row;
     }
 
     pub(crate) fn base(&self) -> Option<PartialRow> {
-        self.base.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        locked(&self.base).clone()
     }
 
     pub(crate) fn set_base(&self, row: Option<PartialRow>) {
-        *self.base.lock().unwrap_or_else(PoisonError::into_inner) = row;
+        *locked(&self.base) = row;
     }
 
     /// Returns the base and the partial snapshot, if they exist.

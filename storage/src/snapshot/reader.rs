@@ -1,7 +1,7 @@
 //! Reads a snapshot chunk by chunk from a point-in-time view, starting at the first chunk or after any chunk that was
 //! read before.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use bytes::Bytes;
 use hansard_domain::Table;
@@ -10,6 +10,7 @@ use hansard_domain::bug::{self, Bug};
 use super::format::{ChunkBuilder, MAX_ROW};
 use super::partial::SnapshotProgress;
 use crate::error::SnapshotError;
+use crate::locked;
 use crate::mark::AppliedMark;
 use crate::state::RowsView;
 
@@ -64,7 +65,7 @@ impl SnapshotSource {
     }
 
     fn chunk_starts(&self) -> MutexGuard<'_, Vec<ChunkStart>> {
-        self.chunk_starts.lock().unwrap_or_else(PoisonError::into_inner)
+        locked(&self.chunk_starts)
     }
 
     /// Remembers where the next chunk starts.

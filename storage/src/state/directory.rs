@@ -3,12 +3,12 @@
 
 use std::collections::BTreeMap;
 
-use bytes::Bytes;
 use hansard_domain::{ClusterId, ShardId};
 
 use crate::codec::{CodecError, Cursor};
 use crate::engine::View;
 use crate::error::StoreError;
+use crate::log::record::{position, put_position};
 use crate::mark::{AppliedMark, LogPosition};
 use crate::snapshot::partial::PartialRow;
 use crate::state::former_replica::FormerReplica;
@@ -141,11 +141,7 @@ impl ShardRow {
         let mut out = vec![VERSION];
         out.extend_from_slice(&self.keyspace.to_be_bytes());
         out.push(u8::from(self.removed));
-        out.push(u8::from(self.installed.is_some()));
-        if let Some((term, index)) = self.installed {
-            out.extend_from_slice(&term.to_be_bytes());
-            out.extend_from_slice(&index.to_be_bytes());
-        }
+        put_position(&mut out, self.installed);
         out
     }
 
@@ -153,7 +149,7 @@ impl ShardRow {
         let mut cursor = Cursor::new(row);
         cursor.version(VERSION)?;
         let (keyspace, removed) = (cursor.u32()?, cursor.flag()?);
-        let installed = if cursor.flag()? { Some((cursor.u64()?, cursor.u64()?)) } else { None };
+        let installed = position(&mut cursor)?;
         cursor.finish()?;
         Ok(Self { keyspace, removed, installed })
     }
@@ -259,16 +255,15 @@ pub(crate) fn pending_erasures(view: &dyn View) -> Result<Option<PendingErasures
 /// Returns the next keyspace to allocate.
 pub(crate) fn next_keyspace(view: &dyn View) -> Result<Keyspace, StoreError> {
     match view.get(&next_key())? {
-        Some(row) => {
-            let row: Bytes = row;
-            Ok(Cursor::new(&row).u32()?)
-        }
+        Some(row) => Ok(Cursor::new(&row).u32()?),
         None => Ok(1),
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use bytes::Bytes;
+
     use super::*;
 
     #[test]

@@ -5,7 +5,7 @@
 //! not learn of later erasures in that shard, so another row records since when such leftovers may exist.
 
 use std::collections::BTreeMap;
-use std::sync::{MutexGuard, PoisonError};
+use std::sync::MutexGuard;
 
 use bytes::Bytes;
 
@@ -15,6 +15,7 @@ use crate::codec::{CodecError, Cursor, put_varint};
 use crate::encryption::KeyId;
 use crate::engine::{EngineError, WriteOp};
 use crate::error::StoreError;
+use crate::locked;
 
 const VERSION: u8 = 1;
 
@@ -116,7 +117,7 @@ impl Tables {
     }
 
     fn lock_pending_erasures(&self) -> MutexGuard<'_, Option<PendingErasures>> {
-        self.pending_erasures.lock().unwrap_or_else(PoisonError::into_inner)
+        locked(&self.pending_erasures)
     }
 
     /// Returns the erased data that may still be on the disk.
@@ -157,15 +158,19 @@ impl Tables {
     /// Drops a replaced keyspace that still holds erased data, and schedules a scrub. Writes `ops` in the same batch.
     pub(crate) fn drop_and_scrub(&self, keyspace: Keyspace, mut ops: Vec<WriteOp>) -> Result<(), StoreError> {
         ops.extend(drop_keyspace(keyspace));
-        let plaintext = self.has_plaintext();
-        self.write_with_erasures(ops, |pending| pending.has_blobs |= plaintext)
+        self.schedule_scrub(ops)
     }
 
     /// Schedules a scrub before rows that still hold erased data are replaced. After a crash during the switch, a start
     /// could not distinguish them from other unused rows.
     pub(crate) fn schedule_scrub_of_replaced(&self) -> Result<(), StoreError> {
+        self.schedule_scrub(Vec::new())
+    }
+
+    /// Schedules a scrub of dropped rows, and writes `ops` in the same batch.
+    fn schedule_scrub(&self, ops: Vec<WriteOp>) -> Result<(), StoreError> {
         let plaintext = self.has_plaintext();
-        self.write_with_erasures(Vec::new(), |pending| pending.has_blobs |= plaintext)
+        self.write_with_erasures(ops, |pending| pending.has_blobs |= plaintext)
     }
 
     /// Returns whether blob files may hold unencrypted data. Encrypted blobs need no scrub, since they are unreadable
@@ -198,9 +203,7 @@ impl Tables {
 
     /// Schedules a scrub of the leftover rows of removed replicas.
     pub(crate) fn schedule_leftover_scrub(&self) -> Result<(), StoreError> {
-        let plaintext = self.has_plaintext();
-        let done = vec![WriteOp::Delete(directory::leftovers_key().into())];
-        self.write_with_erasures(done, |pending| pending.has_blobs |= plaintext)
+        self.schedule_scrub(vec![WriteOp::Delete(directory::leftovers_key().into())])
     }
 }
 

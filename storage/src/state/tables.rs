@@ -15,6 +15,7 @@ use super::pending_erasures::PendingErasures;
 use crate::encryption::{Encryptor, is_encrypted_block};
 use crate::engine::{Engine, EngineError, MIN_BLOB_BYTES, WriteBatch, WriteOp};
 use crate::error::StoreError;
+use crate::locked;
 use crate::log::Front;
 use crate::mark::{AppliedMark, LogPosition};
 use crate::options::FatalHook;
@@ -56,16 +57,16 @@ impl ShardTables {
     }
 
     pub(crate) fn applied(&self) -> Option<AppliedMark> {
-        self.applied.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        locked(&self.applied).clone()
     }
 
     fn set_applied(&self, mark: AppliedMark) {
-        *self.applied.lock().unwrap_or_else(PoisonError::into_inner) = Some(mark);
+        *locked(&self.applied) = Some(mark);
     }
 
     /// Returns the position up to which the rows survive a crash.
     pub(crate) fn durable(&self) -> Option<LogPosition> {
-        *self.durable.lock().unwrap_or_else(PoisonError::into_inner)
+        *locked(&self.durable)
     }
 
     pub(super) fn written(&self) -> u64 {
@@ -74,11 +75,11 @@ impl ShardTables {
 
     /// Takes the lock that must be held to change the shard's rows.
     pub(crate) fn writing(&self) -> MutexGuard<'_, ()> {
-        self.writing.lock().unwrap_or_else(PoisonError::into_inner)
+        locked(&self.writing)
     }
 
     fn publish(&self, position: Option<LogPosition>) {
-        let mut durable = self.durable.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut durable = locked(&self.durable);
         if position.map(|(_, index)| index) > durable.map(|(_, index)| index) {
             *durable = position;
         }
@@ -128,7 +129,7 @@ impl Tables {
     }
 
     fn shards(&self) -> MutexGuard<'_, BTreeMap<ShardId, Arc<ShardTables>>> {
-        self.shards.lock().unwrap_or_else(PoisonError::into_inner)
+        locked(&self.shards)
     }
 
     pub(crate) fn unflushed(&self) -> u64 {
@@ -166,7 +167,7 @@ impl Tables {
     }
 
     pub(crate) fn new_keyspace(&self) -> Result<Keyspace, StoreError> {
-        let mut next = self.next_keyspace.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut next = locked(&self.next_keyspace);
         let keyspace = *next;
         *next = keyspace.checked_add(1).expect("the generation counter does not overflow");
         self.write(vec![WriteOp::Put(directory::next_key().into(), next.to_be_bytes().to_vec().into())])?;
@@ -221,7 +222,7 @@ impl Tables {
         mark: AppliedMark,
         erased: &[(Table, Key)],
     ) -> Result<(), StoreError> {
-        let _guard = shard.writing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _guard = locked(&shard.writing);
         let keyspace = {
             let current = shard.current();
             if current.removed {
@@ -288,13 +289,13 @@ impl Tables {
 
     /// Makes all writes durable, and updates each shard's durable position.
     pub(crate) fn flush(&self) -> Result<(), StoreError> {
-        let _guard = self.flushing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _guard = locked(&self.flushing);
         self.flush_now()
     }
 
     /// Makes a shard's rows durable up to `position`, unless they already are. One flush serves all waiting shards.
     pub(crate) fn flush_to(&self, shard: &ShardTables, position: LogPosition) -> Result<(), StoreError> {
-        let _guard = self.flushing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _guard = locked(&self.flushing);
         if shard.durable() >= Some(position) { Ok(()) } else { self.flush_now() }
     }
 
@@ -331,7 +332,7 @@ impl Tables {
         mark: AppliedMark,
         front: &Front,
     ) -> Result<Keyspace, StoreError> {
-        let _guard = shard.writing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _guard = locked(&shard.writing);
         self.flush()?;
         let position = mark.position();
         failpoint::pass(Point::SnapshotSwitch);
@@ -419,7 +420,7 @@ impl Tables {
         let shards: Vec<_> = self.shards().values().cloned().collect();
         let partials = shards.iter().flat_map(|shard| shard.unfinished.all()).map(|row| row.keyspace);
         let used: Vec<Keyspace> = shards.iter().map(|s| s.current().row.keyspace).chain(partials).collect();
-        let next = *self.next_keyspace.lock().unwrap_or_else(PoisonError::into_inner);
+        let next = *locked(&self.next_keyspace);
         for keyspace in (1..next).filter(|k| !used.contains(k)) {
             let mut any = false;
             let (from, to) = (directory::keyspace_start(keyspace), directory::keyspace_start(keyspace + 1));
