@@ -232,26 +232,23 @@ impl Client {
     /// For operators: requests that a user gain or lose the operator role. A second operator must approve.
     pub async fn ask_operator(&self, person: &str, operator: bool) -> Result<Act, ClientError> {
         let set = SetOperator { person: person.to_owned(), operator };
-        let what = Some(Deed { deed: Some(deed::Deed::SetOperator(set)) });
-        let request = AskActRequest { request_id: self.request_id().to_string(), what };
-        let response: AskActResponse =
-            self.call("hansard.v1.AccountService/AskAct", &request, Some(&request.request_id)).await?;
-        required(response.act, "act")
+        self.request_approval(deed::Deed::SetOperator(set)).await
     }
 
     /// For operators: requests that a user gain or lose the records officer role. A second operator must approve.
     pub async fn ask_officer(&self, person: &str, officer: bool) -> Result<Act, ClientError> {
         let set = SetOfficer { person: person.to_owned(), officer };
-        let what = Some(Deed { deed: Some(deed::Deed::SetOfficer(set)) });
-        let request = AskActRequest { request_id: self.request_id().to_string(), what };
-        let response: AskActResponse =
-            self.call("hansard.v1.AccountService/AskAct", &request, Some(&request.request_id)).await?;
-        required(response.act, "act")
+        self.request_approval(deed::Deed::SetOfficer(set)).await
     }
 
     /// For operators: requests that the cluster trust its clocks, which have jumped to `time`.
     pub async fn ask_to_believe_clocks(&self, time: prost_types::Timestamp) -> Result<Act, ClientError> {
-        let what = Some(Deed { deed: Some(deed::Deed::BelieveTime(BelieveTime { time: Some(time) })) });
+        self.request_approval(deed::Deed::BelieveTime(BelieveTime { time: Some(time) })).await
+    }
+
+    /// Creates an approval request for `change`.
+    async fn request_approval(&self, change: deed::Deed) -> Result<Act, ClientError> {
+        let what = Some(Deed { deed: Some(change) });
         let request = AskActRequest { request_id: self.request_id().to_string(), what };
         let response: AskActResponse =
             self.call("hansard.v1.AccountService/AskAct", &request, Some(&request.request_id)).await?;

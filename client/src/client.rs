@@ -1,7 +1,7 @@
 //! The [`Client`] handle that programs use.
 
 use std::{
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::{Arc, Mutex, MutexGuard},
     time::Duration,
 };
 
@@ -22,7 +22,7 @@ use crate::{
     core::Core,
     driver::Driver,
     error::Detail,
-    id,
+    id, lock,
     requests::{Key, Outcome, ServerResponse},
     rooms::required,
 };
@@ -125,7 +125,7 @@ impl Client {
             Ok(Ok(())) => Ok(client),
             Ok(Err(_)) => Err(core.ended().unwrap_or(ClientError::Closed)),
             Err(_) => {
-                let reason = last_error.lock().unwrap_or_else(PoisonError::into_inner).clone();
+                let reason = lock(&last_error).clone();
                 Err(ClientError::Unreachable(reason))
             }
         }
@@ -160,7 +160,7 @@ impl Client {
     }
 
     fn unused(&self) -> MutexGuard<'_, Option<RequestId>> {
-        self.handle.unused.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.handle.unused)
     }
 
     /// Sends a message with an explicit request id and deadline. The id must be new, or belong to an earlier attempt to

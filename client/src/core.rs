@@ -2,7 +2,7 @@
 
 use std::{
     collections::{BTreeMap, VecDeque},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::{Arc, Mutex, MutexGuard},
     task::{Context, Poll, Waker},
     time::Duration,
 };
@@ -24,6 +24,7 @@ use crate::{
     ClientError, Config, Item, RequestId, Start,
     follow::Shared,
     follows::{Counts, Ended, Follows},
+    lock,
     provisional::Provisional,
     requests::{Key, Outcome, Requests, ServerResponse},
 };
@@ -107,7 +108,7 @@ impl Core {
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.state)
     }
 
     /// Submits a request. It is sent now, or as soon as a session is established.

@@ -21,7 +21,7 @@ use crate::{
     core::{Control, Core},
     dial::{DialError, LastRouter, Session, dial, is_from_router},
     heartbeat::{Action, Heartbeat},
-    nearest, rng,
+    lock, nearest, rng,
 };
 
 /// The number of frames read in one batch before timers are checked.
@@ -241,7 +241,7 @@ impl Driver {
     }
 
     fn record_error(&self, reason: String) {
-        *self.last_error.lock().unwrap_or_else(std::sync::PoisonError::into_inner) = reason;
+        *lock(&self.last_error) = reason;
     }
 }
 

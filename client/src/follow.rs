@@ -1,14 +1,14 @@
 //! The reader's side of a followed room.
 
 use std::sync::{
-    Arc, Mutex, PoisonError,
+    Arc, Mutex,
     atomic::{AtomicBool, Ordering},
 };
 
 use hansard_proto::v1::{Event, Gap};
 use tokio::sync::mpsc;
 
-use crate::{ClientError, core::Core};
+use crate::{ClientError, core::Core, lock};
 
 /// Where a follow starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,11 +58,11 @@ pub(crate) struct Shared {
 
 impl Shared {
     pub(crate) fn end(&self, error: ClientError) {
-        *self.end.lock().unwrap_or_else(PoisonError::into_inner) = Some(error);
+        *lock(&self.end) = Some(error);
     }
 
     fn take_end(&self) -> Option<ClientError> {
-        self.end.lock().unwrap_or_else(PoisonError::into_inner).take()
+        lock(&self.end).take()
     }
 }
 

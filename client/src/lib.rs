@@ -56,6 +56,8 @@ mod fake;
 #[cfg(test)]
 mod tests;
 
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
 pub use accounts::Issued;
 pub use as_of::AsOf;
 pub use checkpoints::HistoryError;
@@ -71,3 +73,8 @@ pub use id::RequestId;
 pub use prost::{Message, Name};
 pub use provisional::{Settled, Settlement};
 pub use sessionless::{accept_notice, look_at_cluster, read_notice};
+
+/// Locks `mutex`, even if a thread panicked while holding it.
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

@@ -3,7 +3,7 @@
 
 use std::{
     collections::BTreeMap,
-    sync::{Mutex, MutexGuard, PoisonError},
+    sync::{Mutex, MutexGuard},
     time::Duration,
 };
 
@@ -11,7 +11,7 @@ use futures_util::{StreamExt, stream};
 use hansard_proto::v1::{CheckCommitsRequest, CheckCommitsResponse, Commit, CommitState};
 use tokio::sync::{broadcast, watch};
 
-use crate::{Client, ClientError, Receipt, change::Change};
+use crate::{Client, ClientError, Receipt, change::Change, lock};
 
 /// The maximum memory for kept changes, in bytes.
 const MAX_BYTES: usize = 64 << 20;
@@ -85,7 +85,7 @@ impl Provisional {
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.state)
     }
 
     /// Keeps a change that got a provisional ack.

@@ -16,7 +16,7 @@ mod trunk_state;
 #[cfg(test)]
 mod tests;
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 pub use frame::{AckView, EventView, Frame, View};
 use hansard_proto::{
@@ -198,8 +198,4 @@ fn aborted() -> Status {
 
 fn lost(message: impl Into<String>) -> Status {
     status::new(Code::Unavailable, CONNECTION_LOST, message)
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -16,11 +16,11 @@ use tokio::{
 };
 
 use super::{
-    BATCH, Event, Events, Sessions, Shutdown, Source, Status, Transport, WireError, aborted, halves, lock,
+    BATCH, Event, Events, Sessions, Shutdown, Source, Status, Transport, WireError, aborted, halves,
     socket::{Socket, Target},
     tickets::Tickets,
 };
-use crate::ClientError;
+use crate::{ClientError, lock};
 
 /// The capacity of a socket's write queue. It equals the router's limit on in-flight sends per session.
 const WAITING_FRAMES: usize = 256;

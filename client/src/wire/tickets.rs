@@ -13,8 +13,7 @@ use rustls::{
     pki_types::{CertificateDer, pem::PemObject},
 };
 
-use super::lock;
-use crate::ClientError;
+use crate::{ClientError, lock};
 
 /// The maximum number of sessions whose tickets are kept, at about 2 KB each. It exceeds the number of sockets that a
 /// process can have.

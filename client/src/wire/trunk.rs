@@ -18,12 +18,13 @@ use tonic::{
 };
 
 use super::{
-    Event, Events, Sessions, Shutdown, Source, Status, Transport, WireError, aborted, halves, lock, lost,
+    Event, Events, Sessions, Shutdown, Source, Status, Transport, WireError, aborted, halves, lost,
     trunk_state::TrunkState,
 };
 use crate::{
     ClientError, Config,
     dial::{self, DialError},
+    lock,
 };
 
 /// The gRPC path that opens a trunk.
