@@ -1,7 +1,7 @@
 //! `load append`: many publishers send to many rooms, and every acked message is then read back.
 
 use std::{
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::{Arc, Mutex},
     time::Duration,
 };
 
@@ -17,6 +17,7 @@ use crate::{
     args::AppendArgs,
     latency::Latencies,
     ledger::{Findings, Ledger},
+    lock,
     payload::{Stamp, TextGenerator},
     preload,
     readback::read_room,
@@ -66,10 +67,6 @@ struct State {
     ledger: Ledger,
     writer: TextGenerator,
     due: u64,
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Runs the test; returns whether it passed.

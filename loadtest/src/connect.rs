@@ -2,7 +2,7 @@
 
 use std::{future::Future, time::Duration};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result};
 use tokio::time::{Instant, sleep};
 
 use crate::{
@@ -12,9 +12,6 @@ use crate::{
     report::Report,
     target::{Target, with_target},
 };
-
-/// The number of file descriptors needed in addition to the sessions.
-const OTHER_FILES: u64 = 64;
 
 /// Runs `count` futures concurrently and collects their results in order. Stops at the first error.
 pub(crate) async fn try_join_n<T, F>(count: usize, mut start: impl FnMut() -> F) -> Result<Vec<T>>
@@ -44,10 +41,7 @@ where
 
 /// Runs the test; returns whether it passed.
 pub(crate) async fn run(args: ConnectArgs) -> Result<bool> {
-    let needed = u64::from(args.sessions) + OTHER_FILES;
-    if process::open_files_limit().is_some_and(|limit| limit < needed) {
-        bail!("{} sessions need {needed} open files; raise the limit: ulimit -n {needed}", args.sessions);
-    }
+    process::require_open_files(args.sessions, "sessions")?;
     let report = with_target(&args.common, async |target| measure(&args, target).await).await?;
     report.print(args.common.output)
 }

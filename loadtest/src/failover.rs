@@ -3,7 +3,7 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
+        Arc, Mutex, MutexGuard,
         atomic::{AtomicBool, Ordering},
     },
     time::Duration,
@@ -22,6 +22,7 @@ use tokio::{
 use crate::{
     args::FailoverArgs,
     latency::Latencies,
+    lock,
     readback::read_room,
     report::Report,
     target::{Target, with_target},
@@ -171,7 +172,7 @@ async fn wait_until_healthy(operator: &Client) -> Result<GetClusterStatusRespons
 
 impl RoomSender {
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.state)
     }
 
     fn acked(&self, sent: Sent) {

@@ -7,7 +7,7 @@ use std::{
     future::poll_fn,
     pin::pin,
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
+        Arc, Mutex,
         atomic::{AtomicU64, Ordering},
     },
     time::Duration,
@@ -28,6 +28,7 @@ use tokio::{
 use crate::{
     args::FanoutArgs,
     latency::Latencies,
+    lock,
     payload::{Stamp, TextGenerator},
     process,
     report::Report,
@@ -71,16 +72,9 @@ impl Room {
     }
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 /// Runs the test; returns whether it passed.
 pub(crate) async fn run(args: FanoutArgs) -> Result<bool> {
-    let needed = u64::from(args.followers) + 64;
-    if process::open_files_limit().is_some_and(|limit| limit < needed) {
-        bail!("{} followers need {needed} open files; raise the limit: ulimit -n {needed}", args.followers);
-    }
+    process::require_open_files(args.followers, "followers")?;
     // Unlike the current-thread scheduler, this one runs a newly woken task next. A message therefore passes through
     // the tasks of its follower without queueing behind the other followers at each step.
     let runtime = Builder::new_multi_thread().worker_threads(1).thread_name("followers").enable_all().build()?;

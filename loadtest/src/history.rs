@@ -1,7 +1,7 @@
 //! `load history`: reads pages from full rooms, forwards and backwards from any position.
 
 use std::{
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::{Arc, Mutex, MutexGuard},
     time::Duration,
 };
 
@@ -16,6 +16,7 @@ use crate::{
     args::HistoryArgs,
     fill::{self, Room},
     latency::Latencies,
+    lock,
     meter::Costs,
     payload::TextGenerator,
     readback::{check, read_room},
@@ -48,7 +49,7 @@ struct Tally {
 
 impl Load {
     fn tally(&self) -> MutexGuard<'_, Tally> {
-        self.tally.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.tally)
     }
 }
 

@@ -32,12 +32,17 @@ mod target;
 mod transcript;
 mod users;
 
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
 use anyhow::Result;
 
 pub use args::{
     AppendArgs, ConnectArgs, FailoverArgs, FanoutArgs, HistoryArgs, LoadCommand, Output, RecoveryArgs, SearchArgs,
 };
 pub use scrape::metrics_page;
+
+/// The client name that sessions report.
+const AGENT: &str = concat!("hansard-load/", env!("CARGO_PKG_VERSION"));
 
 /// Runs a load test and prints its report. Returns whether all correctness checks and thresholds passed. Stops any
 /// processes that it started, even after Ctrl-C.
@@ -58,4 +63,9 @@ pub fn run(command: LoadCommand) -> Result<bool> {
             LoadCommand::Report(args) => results::rerender(&args).map(|()| true),
         }
     })
+}
+
+/// Locks `mutex`, even if a thread panicked while holding it.
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -5,6 +5,11 @@ use std::{
     fs,
 };
 
+use anyhow::{Result, bail};
+
+/// The number of file descriptors that a test needs in addition to its connections.
+const OTHER_FILES: u64 = 64;
+
 /// The length of a clock tick in `/proc/PID/stat`, in microseconds. `USER_HZ` is 100 on Linux.
 const TICK_US: u64 = 10_000;
 
@@ -63,6 +68,15 @@ pub(crate) fn open_files_limit() -> Option<u64> {
     let limits = fs::read_to_string("/proc/self/limits").ok()?;
     let line = limits.lines().find_map(|line| line.strip_prefix("Max open files"))?;
     line.split_whitespace().next()?.parse().ok()
+}
+
+/// Checks that this process may open `count` connections. The error calls them `noun`.
+pub(crate) fn require_open_files(count: u32, noun: &str) -> Result<()> {
+    let needed = u64::from(count) + OTHER_FILES;
+    if open_files_limit().is_some_and(|limit| limit < needed) {
+        bail!("{count} {noun} need {needed} open files; raise the limit: ulimit -n {needed}");
+    }
+    Ok(())
 }
 
 struct Stat {

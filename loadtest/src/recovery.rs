@@ -3,7 +3,7 @@
 use std::{
     collections::BTreeMap,
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
+        Arc, Mutex, MutexGuard,
         atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering},
     },
     time::Duration,
@@ -21,6 +21,7 @@ use crate::{
     fill::{self, Room},
     history::verify_rooms,
     latency::Latencies,
+    lock,
     meter::Costs,
     report::Report,
     scrape,
@@ -139,7 +140,7 @@ async fn measure(args: &RecoveryArgs, target: &Target) -> Result<Report> {
 
 impl Traffic {
     fn latencies(&self) -> MutexGuard<'_, [Latencies; PHASES.len()]> {
-        self.latencies.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.latencies)
     }
 }
 

@@ -18,6 +18,7 @@ use serde::Deserialize;
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::{
+    AGENT,
     args::Common,
     dev::{Dev, STOP_TIMEOUT, Size},
     meter::Meter,
@@ -26,7 +27,6 @@ use crate::{
 
 /// How long a user at a terminal has to react to the warning about a production cluster.
 const TIME_TO_CANCEL: Duration = Duration::from_secs(10);
-const AGENT: &str = concat!("hansard-load/", env!("CARGO_PKG_VERSION"));
 
 pub(crate) struct Target {
     routers: Vec<String>,

@@ -1,10 +1,11 @@
 //! The expected content of a room. Every text is derived from a seed, the room and the message's number, so anything
 //! read back can be checked, in any order and any number of times.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 
 use hansard_client::v1::Event;
 
+use crate::lock;
 use crate::payload::{Stamp, TextGenerator};
 
 /// Determines the texts that are sent to a room.
@@ -37,7 +38,7 @@ impl Transcript {
     }
 
     fn acks(&self) -> MutexGuard<'_, Vec<u64>> {
-        self.acks.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.acks)
     }
 
     /// Allocates the next message number.

@@ -4,7 +4,7 @@ use std::{
     fs,
     io::{self, Write},
     net::SocketAddr,
-    sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc},
+    sync::{Arc, Mutex, MutexGuard, mpsc},
     thread,
     time::{Duration, Instant, SystemTime},
 };
@@ -24,6 +24,7 @@ use super::{
     threshold::Threshold,
     units,
 };
+use crate::lock;
 
 /// The configuration of a [`Monitor`].
 #[derive(Clone, Debug, Default)]
@@ -99,7 +100,7 @@ impl Shared {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.state)
     }
 
     async fn sample(&self, sampler: &mut Sampler) {

@@ -14,12 +14,10 @@ use super::{
     clock::Offset,
     scenario::Source,
 };
-use crate::results::Interval;
+use crate::{AGENT, results::Interval};
 
 /// The maximum number of rooms or receipts in one message.
 pub(super) const LIST_ITEMS: usize = 8_192;
-/// The client name that sessions report.
-pub(super) const AGENT: &str = concat!("hansard-load/", env!("CARGO_PKG_VERSION"));
 /// The lifetime of tokens. In a longer run, users reconnect with a new token, as real users do.
 pub(super) const TOKEN_LIFE: Duration = Duration::from_secs(12 * 3_600);
 

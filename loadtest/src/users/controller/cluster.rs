@@ -12,12 +12,13 @@ use hansard_client::{
 use serde::Deserialize;
 
 use crate::{
+    AGENT,
     dev::{Dev, Size},
     results::{Role, Server},
     users::{
         args::UsersArgs,
         capacity,
-        protocol::{AGENT, Access, Router, TOKEN_LIFE},
+        protocol::{Access, Router, TOKEN_LIFE},
         scenario::{Scenario, Zone},
     },
 };

@@ -13,10 +13,11 @@ use super::{
     crowd::{Crowd, Timer},
 };
 use crate::{
+    AGENT,
     results::Operation,
     users::{
         clock::between,
-        protocol::{AGENT, Step, TOKEN_LIFE},
+        protocol::{Step, TOKEN_LIFE},
         rng::Draw,
     },
 };
