@@ -1,5 +1,5 @@
-//! Writes ZIP archives sequentially, without seeking and without compressing anything. Exports use them for RSMF and for
-//! downloads, and the antivirus self-test uses them to hide its test file.
+//! Writes ZIP archives sequentially, without seeking and without compressing anything. Exports use them for RSMF and
+//! for downloads, and the antivirus self-test uses them to hide its test file.
 
 use std::io::{self, Write};
 
@@ -19,7 +19,7 @@ pub struct Format {
 }
 
 impl Format {
-    /// Uncompressed files with UTF-8 names. They are dated 1 January 1980, so that equal contents give identical archives.
+    /// Uncompressed files with UTF-8 names. All are dated 1980, so that equal contents give identical archives.
     pub const STORED: Self = Self { made_by: 20, version: 20, flags: 0x0800, method: 0, date: 0x0021 };
 }
 
