@@ -24,7 +24,7 @@ import { showError } from './actions.ts';
 import { Announcer } from './announcer.tsx';
 import { Composer } from './composer.tsx';
 import { MessageList } from './message-list.tsx';
-import { type OpenRoom, openRoom } from './open-room.ts';
+import { openRoom } from './open-room.ts';
 import { RemoveDialog } from './remove-dialog.tsx';
 import { RoomIcon, titleOf } from './title.tsx';
 
