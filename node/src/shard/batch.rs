@@ -6,6 +6,7 @@ use bytes::BufMut;
 use hansard_domain::limits::{MAX_BATCH_COMMANDS, MAX_FOUND_RULES_BYTES, MAX_META_COMMANDS};
 use hansard_domain::meta::{MetaBatch, MetaCommand, MetaOutcome};
 use hansard_domain::{Action, Batch, Command, Envelope, Outcome, PersonId, RequestId, Review, Salt};
+use hansard_policy::Permit;
 use hansard_runtime::Entropy;
 
 use super::request::ProposeRequest;
@@ -166,4 +167,13 @@ fn proposal(encoded: &[u8], decoded: Decoded) -> Proposal {
     let mut payload = batch_payload(encoded.len());
     payload.put_slice(encoded);
     Proposal { payload: payload.freeze(), decoded: Some(decoded), spans: Vec::new() }
+}
+
+pub(super) fn permitted(permit: &Permit, request: ProposeRequest) -> Permitted {
+    let fits = (permit.actor(), permit.action()) == (request.actor, &request.action);
+    assert!(fits, "a permit is for one person and one action");
+    Permitted {
+        policy_version: permit.policy_version(),
+        ..Permitted::new(request, permit.level(), permit.rule().number())
+    }
 }

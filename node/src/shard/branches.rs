@@ -1,20 +1,15 @@
 //! Proposes the commands that connect a branch with its origin. The two rooms are in different shards, so the caller
 //! must already have read the other room.
 
-use hansard_domain::{
-    Action, Content, Facts, Outcome, PersonId, Refusal, RequestId, RoomId, RuleId, authorize,
-    level::{GOVERNED_CONTENT, OFFICES},
-    read,
-};
+use hansard_domain::level::{GOVERNED_CONTENT, OFFICES};
+use hansard_domain::{Action, Content, Facts, Outcome, PersonId, Refusal, RequestId, RoomId, RuleId, authorize, read};
 
-use super::{
-    batch::Permitted,
-    erasure::ErasureTarget,
-    error::ProposeError,
-    handle::{ShardHandle, unreadable},
-    request::ProposeRequest,
-    room_policy::PolicyTime,
-};
+use super::batch::Permitted;
+use super::error::{ProposeError, unreadable};
+use super::handle::ShardHandle;
+use super::min_retention::ErasureTarget;
+use super::request::ProposeRequest;
+use super::room_policy::PolicyTime;
 
 /// The reason recorded when a branch is changed to match its origin.
 const REASON: &str = "to match the original room";

@@ -41,7 +41,7 @@ impl ShardHost {
             if let Err(error) = blocking(|| self.expire_left_behind()) {
                 tracing::error!(%error, "failed to check for data left by removed replicas");
             }
-            if !self.node_store().needs_scrub() {
+            if !self.seams.store.needs_scrub() {
                 (delay, since) = (within / 2, None);
                 continue;
             }
@@ -60,7 +60,7 @@ impl ShardHost {
 
     /// Schedules the data of removed replicas for scrubbing once it is older than `LEFT_BEHIND_US`.
     fn expire_left_behind(&self) -> Result<(), StoreError> {
-        let (store, Some(now_us)) = (self.node_store(), self.trusted_us()) else { return Ok(()) };
+        let (store, Some(now_us)) = (&self.seams.store, self.seams.clocks.trusted_us()) else { return Ok(()) };
         match store.leftovers_since()? {
             Some(0) => store.set_leftovers_since(now_us),
             Some(since_us) if now_us - since_us > LEFT_BEHIND_US => store.schedule_leftover_scrub(),
@@ -70,10 +70,10 @@ impl ShardHost {
 
     async fn scrub_now(&self, within: Duration, poll_interval: Duration) -> Result<Duration, StoreError> {
         let (started, mut is_late) = (Instant::now(), false);
-        let scrub = blocking(|| self.node_store().begin_scrub())?;
+        let scrub = blocking(|| self.seams.store.begin_scrub())?;
         sleep(FOLLOWER_GRACE.min(within / 4)).await;
-        while !blocking(|| self.node_store().poll_scrub(&scrub))? {
-            let kept = self.node_store().entries_blocking_scrub(&scrub);
+        while !blocking(|| self.seams.store.poll_scrub(&scrub))? {
+            let kept = self.seams.store.entries_blocking_scrub(&scrub);
             for (shard, index) in &kept {
                 if let Some(replica) = self.replica(*shard) {
                     replica.purge_log_to(*index).await;

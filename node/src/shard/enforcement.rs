@@ -15,15 +15,13 @@ use hansard_storage::{ShardRows, StoreError};
 use tokio::sync::broadcast::error::RecvError;
 use tokio::time::Instant;
 
-use super::{
-    batch::Permitted,
-    error::ProposeError,
-    handle::{ShardHandle, unreadable},
-    request::ProposeRequest,
-    room_policy::{PolicyEpoch, SETTLE_TIME, excluded_members},
-    rosters::Roster,
-    rules::AffectedUsers,
-};
+use super::batch::Permitted;
+use super::error::{ProposeError, unreadable};
+use super::handle::ShardHandle;
+use super::request::ProposeRequest;
+use super::room_policy::{PolicyEpoch, SETTLE_TIME, excluded_members};
+use super::rosters::Roster;
+use super::rules::AffectedUsers;
 
 /// The maximum number of concurrent removals.
 const MAX_CONCURRENT_REMOVALS: usize = 256;
@@ -33,11 +31,6 @@ const RETRY_DELAY: Duration = Duration::from_millis(500);
 const REASON: &str = "company policy";
 
 impl ShardHandle {
-    /// Returns the current term and policy version, under which commands are evaluated.
-    pub(super) fn epoch(&self) -> PolicyEpoch {
-        PolicyEpoch { term: self.leads().term, policy_version: self.rules.version() }
-    }
-
     /// Enforces the policy in a room before it is written to, unless that was already done in this epoch.
     pub(super) async fn make_compliant(&self, epoch: PolicyEpoch, room: Option<RoomId>) -> Result<(), ProposeError> {
         let Some(room) = room.filter(|room| !self.room_policy.is_compliant(epoch, *room)) else { return Ok(()) };

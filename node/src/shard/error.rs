@@ -168,3 +168,8 @@ pub enum HostError {
     #[error("the node is shutting down")]
     ShuttingDown,
 }
+
+pub(crate) fn unreadable(error: StoreError) -> ProposeError {
+    tracing::error!(%error, "cannot read from storage");
+    ProposeError::Unknown { reason: "cannot read from storage" }
+}

@@ -7,7 +7,10 @@ use hansard_domain::read::first_level;
 use hansard_domain::read::retention::{Erasable, MinRetentionState};
 use hansard_domain::{Action, Content, Outcome, PersonId, RoomId, RuleId};
 
-use super::{batch::Permitted, erasure::ErasureTarget, error::ProposeError, handle::ShardHandle};
+use super::batch::Permitted;
+use super::error::ProposeError;
+use super::handle::ShardHandle;
+use super::min_retention::ErasureTarget;
 
 impl ShardHandle {
     /// Erases the next page of a user's level 1 texts, starting at index `from`, and reports those that must be kept.

@@ -1,50 +1,45 @@
-//! The handle to a room shard: authorises requests against the policy, proposes them, and records refusals.
+//! The handle to a room shard: its state, and the steps of proposing that all commands share.
+//!
+//! The layers above add their own methods to [`ShardHandle`]. This module calls none of them.
 
 use std::ops::Deref;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
-use futures_util::{StreamExt, stream};
-use hansard_domain::limits::MAX_BATCH_COMMANDS;
-use hansard_domain::{
-    Action, Command, Content, Envelope, Facts, LoadedFacts, Outcome, PersonId, Refusal, RequestId, RoomId, RuleId,
-    Salt, read,
-};
+use hansard_domain::{Action, Content, Facts, LoadedFacts, Outcome, PersonId, Refusal, RequestId, RuleId, read};
 use hansard_failpoint::{self as failpoint, Point};
-use hansard_policy::{Permit, check, decide};
-use hansard_storage::{Store, StoreError};
+use hansard_policy::Permit;
+use hansard_storage::Store;
 
-use super::{
-    batch::{Permitted, Seams},
-    error::{MembershipError, ProposeError, ReadError},
-    home_guard::HomeGuard,
-    pacer::Pacer,
-    people::People,
-    permit_cache::PermitCache,
-    proposer::Proposals,
-    refusals::{Refusals, Verdict},
-    replica::Replica,
-    request::{ProposeRequest, RefusalReport},
-    responder::Responder,
-    room_policy::{PolicyEpoch, PolicyTime, RoomPolicy},
-    rules::Rules,
-};
+use super::batch::{Permitted, Seams, permitted};
+use super::error::{ProposeError, unreadable};
+use super::home_guard::HomeGuard;
+use super::lag;
+use super::office_lease::LeaseState;
+use super::offsite_ack::{POLL_INTERVAL, ProvisionalIndex};
+use super::pacer::Pacer;
+use super::people::People;
+use super::permit_cache::PermitCache;
+use super::proposer::Proposals;
+use super::refusals::Refusals;
+use super::replica::Replica;
+use super::request::{ProposeRequest, unstamped};
+use super::room_policy::{PolicyEpoch, PolicyTime, RoomPolicy};
+use super::rules::Rules;
 
-/// The interval between sweeps. A refusal count is recorded at most this long after its minute ends.
-pub(crate) const SWEEP_PERIOD: Duration = Duration::from_secs(5);
-/// The timeout for recording refusal counts before a leadership transfer.
-const FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
+/// How long a finality check waits for off-site replication to catch up.
+const FINALITY_WAIT: Duration = Duration::from_secs(1);
 
 /// This node's replica of a room shard. Clones refer to the same replica.
 #[derive(Clone)]
 pub struct ShardHandle {
-    replica: Replica,
-    proposals: Proposals<Permitted>,
+    pub(super) replica: Replica,
+    pub(super) proposals: Proposals<Permitted>,
     seams: Seams,
     store: Store,
     pub(super) guard: Arc<HomeGuard>,
     pub(super) refusals: Arc<Mutex<Refusals>>,
-    permits: Arc<PermitCache>,
+    pub(super) permits: Arc<PermitCache>,
     people: People,
     pub(super) rules: Arc<Rules>,
     pub(super) room_policy: Arc<RoomPolicy>,
@@ -62,8 +57,7 @@ impl Deref for ShardHandle {
 }
 
 impl ShardHandle {
-    #[expect(clippy::disallowed_methods, reason = "the jobs `shard-sweep`, `rule-enforcement`, `cuts` and `beyond`")]
-    pub(super) fn start(
+    pub(super) fn new(
         guard: Arc<HomeGuard>,
         seams: Seams,
         store: Store,
@@ -75,7 +69,7 @@ impl ShardHandle {
         let people = People::new(store.clone());
         let (refusals, permits, room_policy) = (Arc::default(), Arc::default(), Arc::default());
         let sampling_key = Arc::default();
-        let handle = ShardHandle {
+        ShardHandle {
             replica,
             proposals,
             seams,
@@ -87,115 +81,6 @@ impl ShardHandle {
             rules,
             room_policy,
             sampling_key,
-        };
-        tokio::spawn(handle.clone().sweep());
-        tokio::spawn(handle.clone().enforce_policy());
-        tokio::spawn(handle.clone().record_partitions());
-        tokio::spawn(handle.guard.clone().release_responses());
-        handle
-    }
-
-    /// The fast path: proposes immediately if cached facts permit the request, and calls `respond` with the outcome.
-    /// Otherwise returns both arguments, for the caller to use [`ShardHandle::submit`].
-    pub fn submit_cached<A>(&self, request: ProposeRequest, respond: A) -> Result<(), (ProposeRequest, A)>
-    where
-        A: FnOnce(Result<Outcome, ProposeError>) + Send + 'static,
-    {
-        let (epoch, actor, action) = (self.epoch(), request.actor, request.action);
-        let admitted = self.ready().and_then(|()| self.guard.admits());
-        let Some(permit) = admitted.ok().and_then(|()| self.cached_permit(epoch, &request)) else {
-            return Err((request, respond));
-        };
-        let permits = self.permits.clone();
-        let respond = Responder::new(move |result| {
-            failpoint::pass(Point::RoomAnswer);
-            if let Ok(outcome) = result {
-                permits.learn(epoch, actor, &action, outcome);
-            }
-            respond(result);
-        });
-        self.proposals.put(permitted(&permit, request), respond);
-        Ok(())
-    }
-
-    /// Authorises a request against the locally applied state and proposes it; apply checks it again. Refusals are
-    /// recorded, up to a rate limit, and returned. A retry gets its original outcome, even if it is now forbidden.
-    ///
-    /// # Errors
-    /// Fails if the proposal has no outcome; see [`ProposeError`].
-    pub async fn submit(&self, mut request: ProposeRequest) -> Result<Outcome, ProposeError> {
-        self.ready()?;
-        // Routers do not know the feature level, so they always send the variant with a token.
-        if let Action::ScheduleWithToken { room, target, .. } = request.action
-            && self.level() < request.action.level()
-        {
-            request.action = Action::Schedule { room, target };
-        }
-        if let Err(error) = self.guard.admits() {
-            return self.earlier_outcome_or(&request, error).await;
-        }
-        self.refuse_retired_id(&request)?;
-        let content = Content::decode(&request.content).ok().filter(|content| !content.is_privileged());
-        let Some(content) = content else {
-            return self.refuse(&request, Refusal::InvalidContent).await;
-        };
-        let action = self.without_lost_thread(request.action)?;
-        if content.mentions.is_some() || content.groups.is_some() {
-            return Box::pin(self.submit_with_mentions(ProposeRequest { action, ..request }, content)).await;
-        }
-        self.submit_admitted(ProposeRequest { action, ..request }, content).await
-    }
-
-    /// The part of [`ShardHandle::submit`] that applies the policy and proposes.
-    pub(super) async fn submit_admitted(
-        &self,
-        request: ProposeRequest,
-        content: Content,
-    ) -> Result<Outcome, ProposeError> {
-        let (epoch, actor, action) = (self.epoch(), request.actor, request.action);
-        if let Some(permit) = self.cached_permit(epoch, &request) {
-            return self.propose_and_learn(epoch, permitted(&permit, request)).await;
-        }
-        self.make_compliant(epoch, action.place()).await?;
-        let rows = self.rows();
-        let facts = read::facts(&rows, actor, &action).map_err(unreadable)?;
-        let meeting = self.room_policy.meeting(&self.rules, &rows, epoch, (actor, &action), &facts, self.policy_time());
-        let meeting = meeting.map_err(unreadable)?;
-        match decide(actor, &action, &content, &Facts { meeting, ..self.facts_for(epoch, &request, &facts) }) {
-            Ok(permit) => {
-                let mut item = permitted(&permit, request);
-                let barred = self.check_files(epoch, &rows, (actor, &action), &content).map_err(unreadable)?;
-                if let Some(note) = barred {
-                    item.rule = RuleId::FilesAreBarred.number();
-                    return self.refuse_with_note(item, note).await;
-                }
-                if let Some(note) = self.screen(epoch, &rows, &mut item, &content).map_err(unreadable)? {
-                    return self.refuse_with_note(item, note).await;
-                }
-                // Automatic messages skip the auto-reply lookup. Caching the permit then would make the next message
-                // skip it too.
-                if self.add_message_effects(epoch, &rows, &mut item, &content, &facts).map_err(unreadable)? {
-                    self.permits.insert(epoch, actor, &action, facts);
-                }
-                self.propose_and_learn(epoch, item).await
-            }
-            Err(refusal) => {
-                let seen = read::first_outcome(&rows, &unstamped(&request)).map_err(unreadable)?;
-                match seen {
-                    Some(first @ Outcome::Committed { .. }) => self.wait_for_offsite().await.map(|()| first),
-                    Some(Outcome::Refused(first)) => self.refuse(&request, first).await,
-                    None if check(self.store.level(), actor, &action, &content).is_err() => {
-                        self.refuse(&request, refusal).await
-                    }
-                    // No rule permits the request. The command may carry the policy's objection, which apply cannot
-                    // work out itself.
-                    None => {
-                        let outcome =
-                            self.deny(epoch, meeting.rule().map_or(0, RuleId::number), request, refusal).await?;
-                        self.explain(actor, &action, outcome)
-                    }
-                }
-            }
         }
     }
 
@@ -214,7 +99,7 @@ impl ShardHandle {
         self.store.level()
     }
 
-    fn policy_time(&self) -> PolicyTime {
+    pub(super) fn policy_time(&self) -> PolicyTime {
         PolicyTime { us: self.now_us(), level: self.level() }
     }
 
@@ -234,19 +119,6 @@ impl ShardHandle {
     /// Returns a lower bound on the current time, for decisions that must not be taken early.
     pub(super) fn min_now_us(&self) -> Option<i64> {
         self.seams.clocks.lower_bound_us()
-    }
-
-    /// Returns a permit based on the cached facts of the user's last send in this room.
-    fn cached_permit(&self, epoch: PolicyEpoch, request: &ProposeRequest) -> Option<Permit> {
-        let facts = self.permits.get(epoch, request.actor, &request.action)?;
-        // Mentions and files need lookups in the rows, so such messages take the slow path.
-        let content = Content::decode(&request.content)
-            .ok()
-            .filter(|content| !content.has_mentions() && content.files.is_none())?;
-        if content.is_privileged() || self.needs_screening(request, &content) {
-            return None;
-        }
-        decide(request.actor, &request.action, &content, &self.facts_for(epoch, request, &facts)).ok()
     }
 
     pub(super) async fn propose_and_learn(&self, epoch: PolicyEpoch, item: Permitted) -> Result<Outcome, ProposeError> {
@@ -274,49 +146,6 @@ impl ShardHandle {
         outcome
     }
 
-    /// Records one user's refusals that were counted elsewhere, such as in a router. Idempotent for a request id.
-    ///
-    /// # Errors
-    /// Fails if the proposal has no outcome. After `Unknown`, retry with the same request id.
-    pub async fn report_refusals(&self, request: RequestId, report: RefusalReport) -> Result<(), ProposeError> {
-        self.ready()?;
-        self.record(request, report).await
-    }
-
-    async fn record(&self, request: RequestId, report: RefusalReport) -> Result<(), ProposeError> {
-        let RefusalReport { person, room, reason, count, first_us, last_us } = report;
-        let request = ProposeRequest {
-            actor: person,
-            operator: false,
-            request,
-            action: Action::Refused { room, reason: reason.number(), count, first_us, last_us },
-            content: bytes::Bytes::new(),
-        };
-        // No permit is needed: the shard itself issues this entry, not a user.
-        let item = Permitted::new(request, self.store.level(), RuleId::RefusalsAreRecorded.number());
-        self.proposals.propose(item, self.timeout()).await.map(drop)
-    }
-
-    /// Moves or deletes a worker's cursor, and returns its new position.
-    ///
-    /// # Errors
-    /// Fails if the proposal has no outcome. Retrying is safe.
-    pub async fn move_cursor(
-        &self,
-        worker: PersonId,
-        action: Action,
-        content: bytes::Bytes,
-    ) -> Result<u64, ProposeError> {
-        self.ready()?;
-        let request = ProposeRequest { actor: worker, operator: false, request: self.random_id(), action, content };
-        // No permit is needed: the caller has checked the worker's certificate.
-        let item = Permitted::new(request, self.store.level(), RuleId::WorkersMark.number());
-        match self.proposals.propose(item, self.timeout()).await? {
-            Outcome::Committed { seq, .. } => Ok(seq),
-            Outcome::Refused(_) => Err(ProposeError::Unknown { reason: "the shard refused the cursor" }),
-        }
-    }
-
     /// Fails if this replica is not the serving leader, or if the disk is nearly full.
     pub(super) fn ready(&self) -> Result<(), ProposeError> {
         let leadership = self.leads();
@@ -339,110 +168,6 @@ impl ShardHandle {
         self.replica.inner.tuning.propose_timeout
     }
 
-    /// Records one refusal of a user, or only counts it if the user has had many in this minute.
-    ///
-    /// # Errors
-    /// Fails if the proposal has no outcome. A retry after `Unknown` may record the refusal twice.
-    pub async fn note_refusal(
-        &self,
-        person: PersonId,
-        room: Option<RoomId>,
-        reason: Refusal,
-    ) -> Result<(), ProposeError> {
-        self.note(person, room, reason).await.map(drop)
-    }
-
-    async fn note(&self, person: PersonId, room: Option<RoomId>, reason: Refusal) -> Result<Verdict, ProposeError> {
-        self.ready()?;
-        let now_us = self.seams.now_us();
-        let verdict = self.count(person, room, reason, now_us);
-        if verdict == Verdict::Record {
-            let report = RefusalReport { person, room, reason, count: 1, first_us: now_us, last_us: now_us };
-            self.report_refusals(self.random_id(), report).await?;
-        }
-        Ok(verdict)
-    }
-
-    fn count(&self, person: PersonId, room: Option<RoomId>, reason: Refusal, now_us: i64) -> Verdict {
-        self.refusals.lock().expect("lock not poisoned").note(person, room, reason, now_us)
-    }
-
-    /// Transfers leadership after recording the refusal counts, which only the leader holds and would otherwise be
-    /// lost. Fails like `Replica::transfer_leader`.
-    pub(super) async fn transfer_leader(&self, to: u64) -> Result<(), MembershipError> {
-        // Checked first: a failed transfer is retried, and recording the counts each time would write more than one
-        // entry a minute.
-        self.replica.may_hand_over(to)?;
-        if to != self.node() {
-            self.record_counts().await;
-        }
-        self.replica.transfer_leader(to).await
-    }
-
-    /// Records all refusal counts, if this replica leads. Runs even on a nearly full disk, since the entries are few
-    /// and the counts would otherwise be lost.
-    pub(super) async fn record_counts(&self) {
-        if !self.leads().serving {
-            return;
-        }
-        let counts = self.refusals.lock().expect("lock not poisoned").take();
-        let recording =
-            stream::iter(counts).for_each_concurrent(MAX_BATCH_COMMANDS, |report| self.record_or_lose(report));
-        if tokio::time::timeout(FLUSH_TIMEOUT, recording).await.is_err() {
-            tracing::warn!(shard = %self.id(), "timed out recording refusal counts");
-        }
-    }
-
-    pub(super) async fn record_or_lose(&self, report: RefusalReport) {
-        if let Err(error) = self.record(self.random_id(), report).await {
-            tracing::warn!(%error, count = report.count, "failed to record refusal counts");
-        }
-    }
-
-    /// Returns a refusal that does not depend on the shard's state. The refusal is recorded first. If it is only
-    /// counted, a quorum must confirm that this replica leads instead.
-    pub(super) async fn refuse(&self, request: &ProposeRequest, refusal: Refusal) -> Result<Outcome, ProposeError> {
-        if self.note(request.actor, request.action.room(), refusal).await? == Verdict::Counted {
-            self.read_index().await.map_err(unconfirmed)?;
-            self.wait_for_offsite().await?;
-        }
-        Ok(Outcome::Refused(refusal))
-    }
-
-    /// Refuses a request that the locally applied facts forbid.
-    ///
-    /// The refusal goes through the log, so that apply decides and remembers it: an earlier attempt of the same request
-    /// may still be in flight, and would be permitted if the facts change before it arrives.
-    ///
-    /// If the user has too many refusals in this minute, the refusal is only counted. A quorum must still confirm the
-    /// leadership, since a deposed leader's stale rows could refuse a user who has been admitted meanwhile. `rule`
-    /// gives apply the reason when the policy forbids the request.
-    pub(super) async fn deny(
-        &self,
-        epoch: PolicyEpoch,
-        rule: u16,
-        request: ProposeRequest,
-        refusal: Refusal,
-    ) -> Result<Outcome, ProposeError> {
-        let (person, room) = (request.actor, request.action.room());
-        match self.count(person, room, refusal, self.seams.now_us()) {
-            Verdict::Record => {
-                self.put(Permitted {
-                    policy_version: epoch.policy_version,
-                    ..Permitted::new(request, self.level(), rule)
-                })
-                .await
-            }
-            Verdict::Counted => {
-                self.read_index().await.map_err(unconfirmed)?;
-                // Any earlier attempt that was in flight has been applied by now.
-                let first = read::first_outcome(&self.rows(), &unstamped(&request)).map_err(unreadable)?;
-                self.wait_for_offsite().await?;
-                Ok(first.unwrap_or(Outcome::Refused(refusal)))
-            }
-        }
-    }
-
     /// Builds a maintenance command that the shard issues itself, as the system actor.
     pub(super) fn system_command(&self, action: Action, content: &Content, rule: RuleId) -> Permitted {
         let (actor, request) = (PersonId::SYSTEM, self.random_id());
@@ -458,44 +183,71 @@ impl ShardHandle {
     pub(crate) fn people(&self) -> &People {
         &self.people
     }
-}
 
-pub(super) fn permitted(permit: &Permit, request: ProposeRequest) -> Permitted {
-    let fits = (permit.actor(), permit.action()) == (request.actor, &request.action);
-    assert!(fits, "a permit is for one person and one action");
-    Permitted {
-        policy_version: permit.policy_version(),
-        ..Permitted::new(request, permit.level(), permit.rule().number())
+    /// Returns the current term and policy version, under which commands are evaluated.
+    pub(super) fn epoch(&self) -> PolicyEpoch {
+        PolicyEpoch { term: self.leads().term, policy_version: self.rules.version() }
     }
-}
 
-/// Builds the command that a request would become, with only the fields that request deduplication compares.
-pub(super) fn unstamped(request: &ProposeRequest) -> Command {
-    Command {
-        request: request.request,
-        actor: request.actor,
-        stamp_us: 0,
-        level: 0,
-        rule: 0,
-        policy: 0,
-        salt: Salt([0; 32]),
-        content: Envelope::clear(request.content.clone()),
-        action: request.action,
-        mentioned: Vec::new(),
-        review: None,
+    /// Waits until the current state of the rows may be acknowledged to a writer. Responses to proposals have already
+    /// waited for this.
+    ///
+    /// # Errors
+    /// Fails with an unknown outcome if no off-site replica confirms in time.
+    pub(crate) async fn wait_for_offsite(&self) -> Result<(), ProposeError> {
+        self.guard.wait_for_offsite(self.last_index(), 1).await
     }
-}
 
-pub(crate) fn unreadable(error: StoreError) -> ProposeError {
-    tracing::error!(%error, "cannot read from storage");
-    ProposeError::Unknown { reason: "cannot read from storage" }
-}
+    /// Returns a handle that shows whether this shard's acks are provisional.
+    pub(crate) fn provisional_index(&self) -> Arc<ProvisionalIndex> {
+        self.guard.provisional_index.clone()
+    }
 
-/// Maps a failed quorum confirmation of a refusal to an error that tells the caller that nothing was done.
-fn unconfirmed(error: ReadError) -> ProposeError {
-    match error {
-        ReadError::NotLeader { leader } => ProposeError::NotLeader { leader },
-        ReadError::Overloaded => ProposeError::Overloaded { retry_after: SWEEP_PERIOD },
-        ReadError::NoQuorum | ReadError::Stopped | ReadError::Store(_) => ProposeError::NotLeader { leader: None },
+    /// Whether the current state of the rows has reached an off-site replica, waiting up to `FINALITY_WAIT` for that.
+    pub(crate) async fn has_off_site_copy(&self) -> bool {
+        let index = self.last_index();
+        let caught_up = async {
+            while self.guard.offsite_progress().is_none_or(|progress| progress.index < index) {
+                tokio::time::sleep(POLL_INTERVAL).await;
+            }
+        };
+        tokio::time::timeout(FINALITY_WAIT, caught_up).await.is_ok()
+    }
+
+    /// Returns a log index that covers the current rows. Rows are committed before the applied index is published, so
+    /// only the end of the log is certain to cover them.
+    fn last_index(&self) -> u64 {
+        let applied = self.progress().applied().borrow().1;
+        lag::last_index(&self.inner.group).max(applied)
+    }
+
+    /// Returns the outcome of an earlier attempt of a request. See [`read::retries::started_call`] for
+    /// `generated_link`.
+    pub(crate) async fn find_outcome(
+        &self,
+        request: &ProposeRequest,
+        generated_link: bool,
+    ) -> Result<Option<Outcome>, ProposeError> {
+        self.read_index().await.map_err(|_| ProposeError::NotLeader { leader: None })?;
+        let first = match generated_link {
+            true => read::retries::started_call(&self.rows(), &unstamped(request)).map_err(unreadable)?,
+            false => read::retries::outcome(&self.rows(), &unstamped(request)).map_err(unreadable)?,
+        };
+        // Reusing the id for a different request would be a new refusal, which could not be recorded here.
+        let first = first.filter(|first| *first != Outcome::Refused(Refusal::RequestReused));
+        if first.is_some() {
+            self.wait_for_offsite().await?;
+        }
+        Ok(first)
+    }
+
+    /// Returns the state of this shard's lease on this node, leader or not, or `None` if the shard has no home office.
+    pub fn lease_state(&self) -> Option<LeaseState> {
+        self.guard.lease_state()
+    }
+
+    /// Returns the number of responses that are waiting for off-site replication.
+    pub(crate) fn pending_responses(&self) -> usize {
+        self.guard.pending.count()
     }
 }

@@ -13,13 +13,15 @@ use openraft::async_runtime::watch::WatchReceiver;
 
 use super::error::ProposeError;
 use super::office_lease::{Inherited, LeaseState, OfficeLease};
-use super::offsite_ack::{OffsiteProgress, PendingResponses, ProvisionalIndex};
+use super::offsite_ack::{OffsiteProgress, POLL_INTERVAL, PendingResponses, ProvisionalIndex};
 use super::replica::Replica;
 use crate::raft::Detector;
 use crate::sync::Mutex;
 
 /// The error for too many pending responses. If the WAN link is up, they are replicated within the retry delay.
 const TOO_MANY_PENDING: ProposeError = ProposeError::Overloaded { retry_after: Duration::from_millis(250) };
+
+const OFFSITE_TIMEOUT: ProposeError = ProposeError::Unknown { reason: "timed out waiting for an off-site replica" };
 
 /// Enforces the lease and off-site acks for one replica of a room shard.
 pub(super) struct HomeGuard {
@@ -211,5 +213,46 @@ impl HomeGuard {
             offsite.is_reachable |= id == group.node_id() || !self.detector.lost(*id);
         }
         Some(offsite)
+    }
+
+    /// Waits until the log up to `index` may be acknowledged. `responses` is the number of writers that are waiting.
+    ///
+    /// # Errors
+    /// Fails with an unknown outcome: the entry is committed, but would be lost if the office were destroyed.
+    pub(super) async fn wait_for_offsite(&self, index: u64, responses: usize) -> Result<(), ProposeError> {
+        let mut progress = self.offsite_progress().ok_or(OFFSITE_TIMEOUT)?;
+        if bug::is(Bug::AckNotBeyond) {
+            return Ok(());
+        }
+        if progress.index < index && !progress.allows_provisional {
+            let wait = self.pending.add(index, responses);
+            // The entry may have been replicated between the check above and joining the queue.
+            self.pending.release(self.offsite_progress());
+            let waited = tokio::time::timeout(self.replica.inner.tuning.propose_timeout, wait).await;
+            progress = waited.ok().and_then(Result::ok).ok_or(OFFSITE_TIMEOUT)?;
+        }
+        if progress.index < index {
+            self.provisional_index.raise_to(index);
+        }
+        Ok(())
+    }
+
+    /// Releases pending responses as their entries are replicated off-site. Runs until the shard stops.
+    pub(super) async fn release_responses(self: Arc<Self>) {
+        let (mut leadership, mut data) = (self.replica.leadership(), self.replica.inner.group.data_metrics());
+        loop {
+            let has_pending = self.pending.count() > 0;
+            tokio::select! {
+                biased;
+                changed = leadership.changed() => if changed.is_err() { break },
+                changed = data.changed(), if has_pending => if changed.is_err() { break },
+                () = self.pending.became_non_empty.notified() => {}
+                () = tokio::time::sleep(POLL_INTERVAL), if has_pending => {}
+            }
+            if self.pending.count() > 0 {
+                self.pending.release(self.offsite_progress());
+            }
+        }
+        self.pending.release(None);
     }
 }

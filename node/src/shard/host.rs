@@ -7,8 +7,7 @@ use std::time::Duration;
 
 use hansard_domain::ShardId;
 use hansard_domain::meta::MetaView;
-use hansard_runtime::Entropy;
-use hansard_storage::{ShardStore, Store};
+use hansard_storage::ShardStore;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -19,36 +18,19 @@ use super::home_guard::HomeGuard;
 use super::lag;
 use super::meta::MetaShard;
 use super::names::Names;
-use super::office_lease::OfficeLease;
+use super::office_lease::{LeaseState, OfficeLease, micros};
 use super::pacer::Pacer;
 use super::readers::Readers;
 use super::replica::{Consensus, Replica};
 use super::rules::Rules;
-use crate::clocks::Clocks;
+use super::seams::HostSeams;
 use crate::raft::blocking::blocking;
 use crate::raft::service::{Groups, Stores};
 use crate::raft::types::{Group, LogId};
-use crate::raft::{
-    Admission, ApplySink, Detector, LogStore, Network, NodeInfo, Peers, Progress, StateMachine, Timings, Transfers,
-    Tuning,
-};
+use crate::raft::{Admission, Detector, LogStore, Network, Progress, StateMachine, Timings, Transfers};
 
 /// How often a slow startup logs its progress.
 const LOG_INTERVAL: Duration = Duration::from_secs(5);
-
-/// The dependencies of a [`ShardHost`].
-pub struct HostSeams {
-    pub local: NodeInfo,
-    pub store: Store,
-    pub peers: Arc<Peers>,
-    /// The wall clock for timestamps, checked against the peers' clocks.
-    pub clocks: Arc<Clocks>,
-    /// The random source for salts and ids.
-    pub entropy: Arc<dyn Entropy>,
-    /// Receives the results of apply.
-    pub sink: Arc<dyn ApplySink>,
-    pub tuning: Tuning,
-}
 
 /// Owns all replicas of this node. There is one host per process.
 pub struct ShardHost {
@@ -317,20 +299,6 @@ impl ShardHost {
         &self.lease
     }
 
-    /// Returns the shards that keep the log above its size limit, each with the last index that it must purge.
-    pub(super) fn excess_log(&self) -> Vec<(ShardId, u64)> {
-        self.seams.store.entries_exceeding(self.seams.tuning.log_bytes)
-    }
-
-    pub(super) fn node_store(&self) -> &Store {
-        &self.seams.store
-    }
-
-    /// Returns the trusted cluster time, for irreversible expiry, or `None` until it is known.
-    pub(super) fn trusted_us(&self) -> Option<i64> {
-        self.seams.clocks.trusted_us()
-    }
-
     pub fn timings(&self) -> &Timings {
         &self.timings
     }
@@ -359,7 +327,7 @@ impl ShardHost {
         if *self.stopping.borrow() {
             return Err(HostError::ShuttingDown);
         }
-        let (store, failover_term) = self.open_store(shard).await?;
+        let (store, failover_term) = self.seams.open_store(shard, &self.lease.view()).await?;
         let hosted = self.join(shard, store, failover_term).await?;
         {
             let mut shards = self.shards.lock().expect("lock not poisoned");
@@ -405,7 +373,9 @@ impl ShardHost {
         } else {
             let (store, pacer, rules) = (self.seams.store.clone(), self.pacer.clone(), self.rules.clone());
             let guard = HomeGuard::new(replica, self.lease.clone(), peers.detector().clone());
-            Hosted::Rooms(ShardHandle::start(guard, seams, store, pacer, rules))
+            let handle = ShardHandle::new(guard, seams, store, pacer, rules);
+            handle.start_jobs();
+            Hosted::Rooms(handle)
         })
     }
 
@@ -426,6 +396,23 @@ impl ShardHost {
         if let Some(mut machine) = machine {
             while machine.changed().await.is_ok() {}
         }
+    }
+
+    /// Returns the lease state of this node's office, using the longest lease known to the node or to its replicas of
+    /// the office's shards. Returns `None` if the node's site is not an office.
+    pub fn lease_state(&self) -> Option<LeaseState> {
+        let (lease, view) = (self.lease(), self.lease().view());
+        let own = lease.lease_state(view.offices.get(lease.site())?.lease_s, false, || None);
+        if own == LeaseState::Connected {
+            return Some(own);
+        }
+        let of_shards = view.shards_at(lease.site()).filter_map(|place| self.get(place.shard)?.lease_state());
+        of_shards.chain([own]).max_by_key(|lease_state| match *lease_state {
+            LeaseState::Expired { since_us } => (0, since_us),
+            LeaseState::Starting => (1, 0),
+            LeaseState::Isolated { left, .. } => (2, micros(left)),
+            LeaseState::Connected => (3, 0),
+        })
     }
 }
 

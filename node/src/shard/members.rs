@@ -1,4 +1,6 @@
 //! A replica's Raft membership: bootstrap, membership changes and leadership transfer.
+//!
+//! Observers are members without a vote. Every node has a replica of `meta`, and offices have replicas of other shards.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -10,6 +12,7 @@ use openraft::{ChangeMembers, RaftMetrics};
 
 use super::error::MembershipError;
 use super::lag;
+use super::leadership::Leadership;
 use super::replica::Replica;
 use crate::raft::types::{Types, parts};
 use crate::raft::{Member, NodeInfo};
@@ -138,7 +141,7 @@ impl Replica {
     /// Waits until the effective membership is also committed. A membership takes effect when it is appended, perhaps
     /// by an earlier attempt. While only the leader has it, a new leader may discard it, and would then need a former
     /// voter that has been switched off.
-    pub(super) async fn membership_committed(&self) -> Result<(), MembershipError> {
+    async fn membership_committed(&self) -> Result<(), MembershipError> {
         let appended = {
             let server = self.inner.group.server_metrics();
             let server = server.borrow_watched();
@@ -168,17 +171,13 @@ impl Replica {
         tokio::time::timeout(timeout, caught_up).await.map_err(timed_out)?.map(drop)
     }
 
-    pub(super) async fn change(
-        &self,
-        what: &'static str,
-        change: ChangeMembers<u64, Member>,
-    ) -> Result<(), MembershipError> {
+    async fn change(&self, what: &'static str, change: ChangeMembers<u64, Member>) -> Result<(), MembershipError> {
         self.wait_until_published(what, self.inner.group.change_membership(change, false)).await
     }
 
     /// Waits for a membership change, and then until the metrics show it. openraft responds before it updates its
     /// metrics, so a caller that read them immediately could see the old or the joint voters.
-    pub(super) async fn wait_until_published(
+    async fn wait_until_published(
         &self,
         what: &'static str,
         change: impl Future<Output = Result<ClientWriteResponse<Types>, WriteError>>,
@@ -226,9 +225,51 @@ impl Replica {
         let group = &self.inner.group;
         group.trigger().transfer_leader(to).await.map_err(|e| MembershipError::Stopped(e.to_string()))?;
         let timeout: Duration = self.inner.tuning.election_max * 3;
-        let other = |now: &super::Leadership| now.leader.is_some_and(|leader| leader != me);
+        let other = |now: &Leadership| now.leader.is_some_and(|leader| leader != me);
         let timed_out = |_| MembershipError::TimedOut { what: "transferring leadership", after: timeout };
         self.wait_leadership(timeout, other).await.map(drop).map_err(timed_out)
+    }
+
+    /// Adds an observer without waiting for it to catch up. Idempotent.
+    ///
+    /// # Errors
+    /// Fails if this node is not the leader, or another change is in progress.
+    pub async fn add_observer(&self, node: NodeInfo) -> Result<(), MembershipError> {
+        let timeout = self.inner.tuning.propose_timeout;
+        let added = tokio::time::timeout(timeout, self.inner.group.add_learner(node.id, node.into(), false)).await;
+        let timed_out = |_| MembershipError::TimedOut { what: "adding an observer", after: timeout };
+        added.map_err(timed_out)?.map(drop).map_err(membership_error)
+    }
+
+    /// Removes an observer.
+    ///
+    /// # Errors
+    /// Fails if this node is not the leader, or another change is in progress.
+    pub async fn remove_observer(&self, node: u64) -> Result<(), MembershipError> {
+        self.change("removing an observer", ChangeMembers::RemoveNodes(BTreeSet::from([node]))).await
+    }
+
+    /// Changes which members vote. Former voters stay as observers.
+    ///
+    /// # Errors
+    /// Fails if this node is not the leader, a new voter is not a member, or another change is in progress.
+    pub async fn set_voters(&self, voters: BTreeSet<u64>) -> Result<(), MembershipError> {
+        self.change_votes(ChangeMembers::ReplaceAllVoters(voters)).await
+    }
+
+    /// Completes a change that is in [joint consensus](Replica::is_joint). Does nothing if there is none.
+    ///
+    /// # Errors
+    /// Fails if this node is not the leader, or the change's first step is not committed.
+    pub async fn finish_change(&self) -> Result<(), MembershipError> {
+        match self.is_joint() {
+            true => self.change_votes(ChangeMembers::AddVoterIds(BTreeSet::new())).await,
+            false => Ok(()),
+        }
+    }
+
+    async fn change_votes(&self, change: ChangeMembers<u64, Member>) -> Result<(), MembershipError> {
+        self.wait_until_published("changing the voters", self.inner.group.change_membership(change, true)).await
     }
 }
 
@@ -242,7 +283,7 @@ async fn until_aborted(abort_reason: impl Fn() -> Option<MembershipError>) -> Me
     }
 }
 
-pub(super) fn membership_error(error: WriteError) -> MembershipError {
+fn membership_error(error: WriteError) -> MembershipError {
     match error {
         RaftError::Fatal(error) => MembershipError::Stopped(error.to_string()),
         RaftError::APIError(ClientWriteError::ForwardToLeader(to) | ClientWriteError::LogEntryDiscarded(to)) => {

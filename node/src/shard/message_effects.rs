@@ -1,42 +1,15 @@
 //! Attaches a message's side effects to its command: mentions, and an absent recipient's auto-reply.
 
-use hansard_domain::level::GOVERNED_CONTENT;
-use hansard_domain::{Action, Content, LoadedFacts, Outcome, PersonId, Refusal, RoomId, read};
+use hansard_domain::{Action, Content, LoadedFacts, PersonId, RoomId, read};
 use hansard_policy::decide;
 use hansard_storage::{ShardRows, StoreError};
 
-use super::{
-    batch::Permitted,
-    error::ProposeError,
-    handle::{ShardHandle, permitted, unreadable, unstamped},
-    request::ProposeRequest,
-    room_policy::PolicyEpoch,
-};
+use super::batch::{Permitted, permitted};
+use super::handle::ShardHandle;
+use super::request::{ProposeRequest, unstamped};
+use super::room_policy::PolicyEpoch;
 
 impl ShardHandle {
-    /// Submits a message after removing mentions of unknown ids, which could smuggle arbitrary bytes past the content
-    /// rules.
-    pub(super) async fn submit_with_mentions(
-        &self,
-        request: ProposeRequest,
-        content: Content,
-    ) -> Result<Outcome, ProposeError> {
-        // A leader of an earlier release would not recognise the retry of a changed request.
-        let Some(room) = request.action.place().filter(|_| self.level() >= GOVERNED_CONTENT) else {
-            return self.submit_admitted(request, content).await;
-        };
-        let content =
-            content.retain_mentions(|id| self.people().is_known(&self.rows(), room, id)).map_err(unreadable)?;
-        match self.submit_admitted(ProposeRequest { content: content.encode(), ..request }, content).await? {
-            // The first attempt may have kept different mentions, because other ids were known then. Look up its
-            // outcome.
-            reused @ Outcome::Refused(Refusal::RequestReused) => {
-                Ok(self.find_outcome(&request, false).await?.unwrap_or(reused))
-            }
-            outcome => Ok(outcome),
-        }
-    }
-
     /// Attaches mentions and the auto-reply. Returns false if the auto-reply was not looked up.
     pub(super) fn add_message_effects(
         &self,

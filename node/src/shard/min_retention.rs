@@ -6,18 +6,26 @@ use std::collections::HashMap;
 
 use hansard_domain::limits::MAX_PAGE;
 use hansard_domain::meta::accounts::audit::{
-    LeftGroup, MinRetention, RetentionTarget, early_erasure_cutoff_us, left_group, min_retention_rules, with_owners,
+    LeftGroup, MinRetention, RetentionTarget, early_erasure_cutoff_us, left_group, with_owners,
 };
 use hansard_domain::meta::accounts::groups_of;
-use hansard_domain::read::{branches, retention::MinRetentionState};
+use hansard_domain::read::branches;
+use hansard_domain::read::retention::MinRetentionState;
 use hansard_domain::{GroupId, PersonId, RoomId};
 use hansard_storage::{ShardRows, StoreError};
 
-use super::{
-    erasure::ErasureTarget,
-    error::ProposeError,
-    handle::{ShardHandle, unreadable},
-};
+use super::batch::Item;
+use super::error::{ProposeError, unreadable};
+use super::handle::ShardHandle;
+
+/// The messages to erase.
+#[derive(Clone, Debug)]
+pub enum ErasureTarget {
+    /// The messages with these seqs.
+    Messages(Vec<u64>),
+    /// A user's messages after this seq, one page per call.
+    Of(PersonId, u64),
+}
 
 /// The minimum retention rules, with a cache of the rules that apply to each writer.
 pub(super) struct MinRetentionRules {

@@ -12,8 +12,7 @@ use hansard_runtime::{Clock, Moment};
 
 use super::handle::ShardHandle;
 use super::home_guard::{OfficeTerms, OffsiteStatus};
-use super::host::ShardHost;
-use super::office_lease::{LeaseState, between, micros, silence};
+use super::office_lease::{between, micros, silence};
 
 /// How often a shard with a home office checks its connectivity.
 pub(crate) const PERIOD: Duration = Duration::from_millis(200);
@@ -116,16 +115,6 @@ fn apart(one_us: i64, other_us: i64) -> Duration {
 }
 
 impl ShardHandle {
-    /// Returns the state of this shard's lease on this node, leader or not, or `None` if the shard has no home office.
-    pub fn lease_state(&self) -> Option<LeaseState> {
-        self.guard.lease_state()
-    }
-
-    /// Returns the number of responses that are waiting for off-site replication.
-    pub(crate) fn pending_responses(&self) -> usize {
-        self.guard.pending.count()
-    }
-
     /// Records the office's isolation and lease in the audit log and the rows, whenever this replica leads. Runs until
     /// the shard stops.
     pub(super) async fn record_partitions(self) {
@@ -193,25 +182,6 @@ impl ShardHandle {
         let item = self.system_command(action, &Content { reason, ..Content::default() }, RuleId::ClusterKeepsItself);
         // A failed action is retried at the next poll.
         let _ = self.put_system(item).await;
-    }
-}
-
-impl ShardHost {
-    /// Returns the lease state of this node's office, using the longest lease known to the node or to its replicas of
-    /// the office's shards. Returns `None` if the node's site is not an office.
-    pub fn lease_state(&self) -> Option<LeaseState> {
-        let (lease, view) = (self.lease(), self.lease().view());
-        let own = lease.lease_state(view.offices.get(lease.site())?.lease_s, false, || None);
-        if own == LeaseState::Connected {
-            return Some(own);
-        }
-        let of_shards = view.shards_at(lease.site()).filter_map(|place| self.get(place.shard)?.lease_state());
-        of_shards.chain([own]).max_by_key(|lease_state| match *lease_state {
-            LeaseState::Expired { since_us } => (0, since_us),
-            LeaseState::Starting => (1, 0),
-            LeaseState::Isolated { left, .. } => (2, micros(left)),
-            LeaseState::Connected => (3, 0),
-        })
     }
 }
 

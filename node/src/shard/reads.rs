@@ -8,7 +8,8 @@ use openraft::errors::{LinearizableReadError, RaftError};
 use tokio::sync::{Semaphore, mpsc, oneshot};
 
 use super::error::ReadError;
-use super::replica::Consensus;
+use crate::raft::Progress;
+use crate::raft::types::Group;
 
 /// The maximum number of reads that wait for a confirmation. Further reads are rejected.
 pub(super) const MAX_QUEUED: usize = 8_192;
@@ -38,7 +39,7 @@ impl From<Unconfirmed> for ReadError {
 
 /// Confirms reads until all handles of the shard are dropped. openraft waits for a quorum for at most one lease.
 #[expect(clippy::disallowed_methods, reason = "ends with one round of reads")]
-pub(super) async fn confirm(consensus: Consensus, mut queue: mpsc::Receiver<Reader>) {
+pub(super) async fn confirm(group: Group, progress: Arc<Progress>, mut queue: mpsc::Receiver<Reader>) {
     let rounds = Arc::new(Semaphore::new(MAX_ROUNDS));
     let mut waiting = Vec::new();
     loop {
@@ -47,9 +48,9 @@ pub(super) async fn confirm(consensus: Consensus, mut queue: mpsc::Receiver<Read
             return;
         }
         let readers = std::mem::take(&mut waiting);
-        let consensus = consensus.clone();
+        let (group, progress) = (group.clone(), progress.clone());
         tokio::spawn(async move {
-            let confirmed = one_round(&consensus).await;
+            let confirmed = one_round(&group, &progress).await;
             drop(round);
             for reader in readers {
                 // A reader may have given up.
@@ -60,11 +61,10 @@ pub(super) async fn confirm(consensus: Consensus, mut queue: mpsc::Receiver<Read
 }
 
 /// Gets a read index confirmed by a quorum, and waits until this replica has applied it.
-async fn one_round(consensus: &Consensus) -> Result<(), Unconfirmed> {
+async fn one_round(group: &Group, progress: &Progress) -> Result<(), Unconfirmed> {
     if bug::is(Bug::StaleReads) {
         return Ok(());
     }
-    let Consensus { group, progress, .. } = consensus;
     let linearizer = group.get_read_linearizer(ReadPolicy::ReadIndex).await.map_err(|error| match error {
         RaftError::APIError(LinearizableReadError::ForwardToLeader(to)) => Unconfirmed::NotLeader(to.leader_id),
         RaftError::APIError(LinearizableReadError::QuorumNotEnough(_)) => Unconfirmed::NoQuorum,

@@ -4,6 +4,7 @@
 //! as one count per reason.
 
 use std::collections::HashMap;
+use std::time::Duration;
 
 use hansard_domain::{PersonId, Refusal, RoomId};
 
@@ -11,6 +12,8 @@ use super::request::RefusalReport;
 
 /// The number of refusals per user and minute that are recorded individually.
 pub const MAX_RECORDED_PER_MINUTE: u32 = 10;
+/// The interval between sweeps. A refusal count is recorded at most this long after its minute ends.
+pub(crate) const SWEEP_PERIOD: Duration = Duration::from_secs(5);
 pub const MINUTE_US: i64 = 60_000_000;
 /// The maximum number of users tracked at a time. The refusals of further users are counted together under the system
 /// user.

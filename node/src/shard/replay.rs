@@ -1,12 +1,11 @@
 //! Replays changes from a history that was lost in a forced failover.
 
-use hansard_domain::read::failover;
 use hansard_domain::read::replay::{self, LostEntry, Plan, Survivor};
 use hansard_domain::{Action, Content, Outcome, Refusal, RuleId};
 
 use super::batch::Permitted;
-use super::error::ProposeError;
-use super::handle::{ShardHandle, unreadable};
+use super::error::{ProposeError, unreadable};
+use super::handle::ShardHandle;
 use super::request::ProposeRequest;
 
 impl ShardHandle {
@@ -55,14 +54,5 @@ impl ShardHandle {
             }
             Err(error) => Err(error),
         }
-    }
-
-    /// Turns a reply to a message that a failover lost into a plain message, so that the reply is not lost with it.
-    /// Skipped seqs stay skipped, so every retry becomes the same request.
-    pub(super) fn without_lost_thread(&self, action: Action) -> Result<Action, ProposeError> {
-        let Action::Reply { room, target } = action else { return Ok(action) };
-        let has_failed_over = self.guard.lease.view().failover_counts.contains_key(&self.id());
-        let is_lost = has_failed_over && failover::is_skipped(&self.rows(), room, target).map_err(unreadable)?;
-        Ok(if is_lost { Action::SendMessage { room } } else { action })
     }
 }

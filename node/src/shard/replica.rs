@@ -28,7 +28,6 @@ use crate::ticks::Ticks;
 const CATCH_UP_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// This node's membership in a shard's Raft group, and the state that its tasks share.
-#[derive(Clone)]
 pub(super) struct Consensus {
     pub(super) group: Group,
     pub(super) progress: Arc<Progress>,
@@ -88,7 +87,7 @@ impl Replica {
         clock: Arc<dyn Clock>,
         tuning: Tuning,
     ) -> Replica {
-        let Consensus { group, progress, admission, names, ticks, .. } = consensus.clone();
+        let Consensus { group, progress, admission, names, ticks } = consensus;
         let (leadership_tx, leadership) = watch::channel(Leadership::default());
         let (reads, queue) = mpsc::channel(reads::MAX_QUEUED);
         let watch = leadership::Watch {
@@ -106,7 +105,7 @@ impl Replica {
             Succession { shard: id, group: group.clone(), detector: detector.clone(), turn: tuning.heartbeat };
         tokio::spawn(succession.run(leadership.clone()));
         tokio::spawn(heartbeats::run(group.clone(), leadership.clone(), ticks));
-        tokio::spawn(reads::confirm(consensus, queue));
+        tokio::spawn(reads::confirm(group.clone(), progress.clone(), queue));
         Replica {
             inner: Arc::new(Inner {
                 id,
@@ -319,6 +318,20 @@ impl Replica {
             Ok(Ok(seen)) => Ok(*seen),
             Ok(Err(_)) => Err(ReadError::Stopped),
             Err(_) => Err(ReadError::NoQuorum),
+        }
+    }
+
+    /// Purges the log up to `index`. If no snapshot covers it yet, triggers one instead, and a later check purges.
+    pub(super) async fn purge_log_to(&self, index: u64) {
+        let group = &self.inner.group;
+        let snapshot = group.data_metrics().borrow_watched().snapshot;
+        let done = if snapshot.is_some_and(|snapshot| snapshot.index >= index) {
+            group.trigger().purge_log(index).await
+        } else {
+            group.trigger().snapshot().await
+        };
+        if let Err(error) = done {
+            tracing::debug!(shard = %self.id(), %error, "cannot purge the log: the Raft group has stopped");
         }
     }
 }

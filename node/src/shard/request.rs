@@ -1,7 +1,7 @@
 //! The requests that a room shard accepts.
 
 use bytes::Bytes;
-use hansard_domain::{Action, PersonId, Refusal, RequestId, RoomId};
+use hansard_domain::{Action, Command, Envelope, PersonId, Refusal, RequestId, RoomId, Salt};
 
 /// A user's request to a room shard.
 #[derive(Clone, Debug)]
@@ -29,4 +29,21 @@ pub struct RefusalReport {
     pub first_us: i64,
     /// The time of the last refusal, in microseconds UTC.
     pub last_us: i64,
+}
+
+/// Builds the command that a request would become, with only the fields that request deduplication compares.
+pub(super) fn unstamped(request: &ProposeRequest) -> Command {
+    Command {
+        request: request.request,
+        actor: request.actor,
+        stamp_us: 0,
+        level: 0,
+        rule: 0,
+        policy: 0,
+        salt: Salt([0; 32]),
+        content: Envelope::clear(request.content.clone()),
+        action: request.action,
+        mentioned: Vec::new(),
+        review: None,
+    }
 }

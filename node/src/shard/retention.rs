@@ -15,6 +15,12 @@ use hansard_storage::{ShardRows, StoreError};
 
 use super::min_retention::MinRetentionRules;
 
+/// Expiry is batched, so that a room is not notified of each message. It may run late by the retention period divided
+/// by this number, and by a day at most.
+pub(super) const EXPIRY_DELAY_DIVISOR: i64 = 30;
+/// One day in microseconds, the limit on how late expiry may run. See [`EXPIRY_DELAY_DIVISOR`].
+pub(super) const DAY_US: i64 = 24 * 3_600 * 1_000_000;
+
 /// The retention rules, with a cache of each writer's period. All times are microseconds.
 pub(super) struct Retention {
     rooms: HashMap<RoomId, i64>,

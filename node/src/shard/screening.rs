@@ -4,7 +4,7 @@
 //! The matching rule goes into the log with the command, and so does a refusal, so that a request's outcome never
 //! changes.
 
-use std::hash::{DefaultHasher, Hash, Hasher};
+use std::hash::DefaultHasher;
 
 use hansard_domain::meta::book::{ContentAction, Segments};
 use hansard_domain::{
@@ -14,13 +14,11 @@ use hansard_policy::decide;
 use hansard_policy::rules::Screen;
 use hansard_storage::{ShardRows, StoreError};
 
-use super::{
-    batch::Permitted,
-    error::ProposeError,
-    handle::{ShardHandle, permitted, unreadable},
-    request::ProposeRequest,
-    room_policy::PolicyEpoch,
-};
+use super::batch::{Permitted, permitted};
+use super::error::{ProposeError, unreadable};
+use super::handle::ShardHandle;
+use super::request::ProposeRequest;
+use super::room_policy::PolicyEpoch;
 
 impl ShardHandle {
     /// Whether a content rule or review sampling may apply to a message, which must then take the slow path.

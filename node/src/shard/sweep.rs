@@ -1,18 +1,22 @@
 //! The periodic work of a room shard.
 
-use hansard_domain::level::FIRST;
-use hansard_domain::{Action, PersonId, RuleId, read};
+use hansard_domain::level::{FIRST, LIGHT_MARKS, TIME_INDEX};
+use hansard_domain::read::{self, retention};
+use hansard_domain::{Action, Content, PersonId, RuleId};
 
-use super::{
-    batch::Permitted,
-    erasure::Expiry,
-    handle::{SWEEP_PERIOD, ShardHandle},
-    request::ProposeRequest,
-};
+use super::batch::Permitted;
+use super::expiry::Expiry;
+use super::handle::ShardHandle;
+use super::refusals::SWEEP_PERIOD;
+use super::request::ProposeRequest;
+
+/// The steps of each incremental task per sweep, each a few milliseconds of apply. That leaves most of the shard's time
+/// to users' commands, and still deletes about four thousand request ids a second: a hundred million within a day.
+const STEPS_PER_SWEEP: usize = 20;
 
 impl ShardHandle {
     /// Runs periodic work until the shard stops: raising the feature level, recording refusal counts whose minute is
-    /// over, expiry, and cleaning up after old read marks.
+    /// over, expiry, cleaning up after old read marks, and building the time index.
     pub(super) async fn sweep(self) {
         let (mut leadership, mut raised_to, mut expiry) = (self.leadership(), FIRST, Expiry::default());
         loop {
@@ -51,5 +55,38 @@ impl ShardHandle {
             self.put_system(raise).await.ok()?;
         }
         Some(level)
+    }
+
+    /// Deletes the request ids that read marks of earlier feature levels left. The next sweep retries a failed step.
+    async fn forget_marks(&self) {
+        for _ in 0..STEPS_PER_SWEEP {
+            let rows = self.rows();
+            // A shard that has never been written to has no level.
+            let is_supported = read::level(&rows).ok().flatten().is_some_and(|level| level >= LIGHT_MARKS);
+            if !is_supported || !self.leads().serving || !retention::has_marks_to_forget(&rows).unwrap_or(false) {
+                return;
+            }
+            let step = self.system_command(Action::ForgetMarks {}, &Content::default(), RuleId::ClusterKeepsItself);
+            if self.put_system(step).await.is_err() {
+                return;
+            }
+        }
+    }
+
+    /// Continues to build the time index for data from earlier feature levels. The next sweep retries a failed step.
+    async fn build_time_index(&self) {
+        for _ in 0..STEPS_PER_SWEEP {
+            let rows = self.rows();
+            let is_due = self.leads().serving
+                && !read::is_time_index_complete(&rows).unwrap_or(true)
+                && read::level(&rows).ok().flatten().is_some_and(|level| level >= TIME_INDEX);
+            if !is_due {
+                return;
+            }
+            let step = self.system_command(Action::BuildTimeIndex {}, &Content::default(), RuleId::ClusterKeepsItself);
+            if self.put_system(step).await.is_err() {
+                return;
+            }
+        }
     }
 }

@@ -22,63 +22,28 @@ use tokio::sync::{oneshot, watch};
 
 use super::batch::{Item, Permitted, Seams};
 use super::error::HostError;
-use super::host::ShardHost;
 use super::request::ProposeRequest;
 use super::resume::resume_actions;
+use super::seams::HostSeams;
 use crate::raft::blocking::blocking;
 use crate::raft::entry::encode_payload;
 use crate::raft::types::{Membership, Payload};
 use crate::raft::{LogStore, Member, NoSink, StateMachine};
 
-/// The end of a fenced replica's log.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct LogEnd {
-    /// The term and index of the last entry.
-    pub(crate) last: LogPosition,
-    /// The newest term that the replica has seen.
-    pub(crate) term: u64,
-}
-
-impl ShardHost {
-    /// Stops the replica of a shard that awaits its successor, and returns the end of its log, or `None` if this node
-    /// has no data for the shard. The replica accepts no entries, even after a restart, until `meta` names the
-    /// successor.
-    ///
-    /// # Errors
-    /// Fails if this node does not know yet that the shard awaits a successor, or if storage fails.
-    pub(crate) async fn fence(&self, shard: ShardId) -> Result<Option<LogEnd>, HostError> {
-        let _guard = self.changing.lock().await;
-        // Until other nodes have noted this start, the local data may be an outdated copy.
-        if self.suspended() || !self.lease().view().awaits_successor(shard) {
-            return Err(HostError::Failover { shard, why: "this node has not caught up with meta yet".to_owned() });
-        }
-        self.close(shard).await;
-        let failed = |source| HostError::Store { shard, source };
-        // Flush, because only `meta`'s rows keep the replica closed after a restart.
-        blocking(|| self.seams.store.flush()).map_err(failed)?;
-        if !self.seams.store.shards().contains(&shard) {
-            return Ok(None);
-        }
-        let store = self.seams.store.shard(shard).map_err(failed)?;
-        let vote = store.log().vote();
-        store.log().barrier().await.map_err(|error| HostError::Failover { shard, why: error.to_string() })?;
-        Ok(last_entry(&store).map(|last| LogEnd { last, term: last.0.max(vote.map_or(0, |vote| vote.term)) }))
-    }
-
+impl HostSeams {
     /// Opens a replica's store, and applies any pending forced failover to it. Also returns the term in which the shard
     /// resumed after its last forced failover, or 0.
-    pub(super) async fn open_store(&self, shard: ShardId) -> Result<(ShardStore, u64), HostError> {
-        let view = self.lease().view();
+    pub(super) async fn open_store(&self, shard: ShardId, view: &MetaView) -> Result<(ShardStore, u64), HostError> {
         if view.awaits_successor(shard) {
             return Err(HostError::Failover { shard, why: "a surviving replica is being selected".to_owned() });
         }
-        let store = blocking(|| self.seams.store.shard(shard)).map_err(|source| HostError::Store { shard, source })?;
+        let store = blocking(|| self.store.shard(shard)).map_err(|source| HostError::Store { shard, source })?;
         let Some(failover) = view.shard_failovers.get(&shard) else { return Ok((store, 0)) };
         let successor = &failover.successor;
         if store.log().vote().is_none_or(|vote| vote.term < successor.term) {
             let failed = |error: io::Error| HostError::Failover { shard, why: error.to_string() };
-            if successor.node == self.seams.local.id && last_entry(&store) >= Some(successor.last) {
-                self.take_over(&store, &view, failover).await.map_err(failed)?;
+            if successor.node == self.local.id && last_entry(&store) >= Some(successor.last) {
+                self.take_over(&store, view, failover).await.map_err(failed)?;
                 tracing::info!(%shard, office = failover.site.as_str(), index = successor.last.1, "shard failed over to this node");
             }
             // This vote makes the replica reject all leaders from before the failover.
@@ -97,7 +62,7 @@ impl ShardHost {
         let (log, successor) = (store.log(), &failover.successor);
         if log.bounds().last < Some(successor.last) {
             // A snapshot was installed, but the log has not been purged up to it yet.
-            blocking(|| self.seams.store.flush()).map_err(io::Error::other)?;
+            blocking(|| self.store.flush()).map_err(io::Error::other)?;
             log.purge(successor.last).await?;
         }
         // An earlier attempt may have left some of its entries.
@@ -116,7 +81,7 @@ impl ShardHost {
     /// Applies the whole log, because an entry may have been acknowledged even though this replica never learnt that it
     /// was committed.
     async fn apply_up_to(&self, store: &ShardStore, last: u64) -> io::Result<()> {
-        let (tuning, view) = (&self.seams.tuning, watch::Sender::default());
+        let (tuning, view) = (&self.tuning, watch::Sender::default());
         let loaded = blocking(|| StateMachine::load(store.clone(), view, Arc::new(NoSink), Arc::default(), tuning));
         let mut machine = loaded.map_err(io::Error::other)?;
         let mut log = LogStore::new(store.log(), tuning.append_bytes);
@@ -134,7 +99,7 @@ impl ShardHost {
     /// Builds the first batches after a failover. They record the point from which the audit log resumes, and make each
     /// room skip the seqs that may have been issued.
     fn first_commands(&self, store: &ShardStore, view: &MetaView, failover: &ShardFailover) -> io::Result<Vec<Bytes>> {
-        let seams = Seams { clocks: self.seams.clocks.clone(), entropy: self.seams.entropy.clone() };
+        let seams = Seams { clocks: self.clocks.clone(), entropy: self.entropy.clone() };
         let now_us = seams.clocks.stamp().map_err(|wrong| io::Error::other(wrong.to_string()))?;
         let rows = store.rows();
         let state = Shard::load(store.id(), &rows).map_err(io::Error::other)?;
@@ -183,7 +148,7 @@ fn hold_scheduled(rows: &ShardRows) -> Result<Vec<(Action, Content)>, StoreError
 }
 
 /// Returns the position of a replica's last entry, in its log or in a snapshot that it has just installed.
-fn last_entry(store: &ShardStore) -> Option<LogPosition> {
+pub(super) fn last_entry(store: &ShardStore) -> Option<LogPosition> {
     store.log().bounds().last.max(store.rows().applied().map(|mark| mark.position()))
 }
 

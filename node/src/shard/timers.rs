@@ -5,8 +5,8 @@ use hansard_domain::read::acknowledgements::to_remind;
 use hansard_domain::{Action, Content, PersonId, Refusal, RuleId, Timer};
 
 use super::batch::Permitted;
-use super::error::ProposeError;
-use super::handle::{ShardHandle, unreadable};
+use super::error::{ProposeError, unreadable};
+use super::handle::ShardHandle;
 
 impl ShardHandle {
     /// Ends the timer of a scheduled message that was sent or refused.

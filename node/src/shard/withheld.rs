@@ -5,19 +5,19 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use hansard_domain::content::seqs_text;
 use hansard_domain::limits::MAX_ERASED;
+use hansard_domain::meta::accounts::audit::RetentionTarget;
 use hansard_domain::read::retention::MinRetentionState;
 use hansard_domain::read::{self, QueueCursor};
 use hansard_domain::{Action, Content, Outcome, PersonId, Refusal, ReviewItem, RoomId, RuleId};
 use hansard_storage::ShardRows;
 
-use super::{
-    batch::Permitted,
-    erasure::{DAY_US, EXPIRY_DELAY_DIVISOR, ErasureTarget, Expiry, MAX_ATTEMPTS, RETRY_DELAY},
-    error::ProposeError,
-    handle::ShardHandle,
-    request::ProposeRequest,
-    retention::Retention,
-};
+use super::batch::Permitted;
+use super::error::ProposeError;
+use super::handle::ShardHandle;
+use super::holds::{MAX_ATTEMPTS, RETRY_DELAY};
+use super::min_retention::ErasureTarget;
+use super::request::ProposeRequest;
+use super::retention::{DAY_US, EXPIRY_DELAY_DIVISOR, Retention};
 
 /// The start of a scan of the review queue.
 const START: QueueCursor = (false, 0);
@@ -95,9 +95,13 @@ impl ShardHandle {
 
     /// Erases one page of expired withheld texts. Returns where and when to continue, or `None` if it cannot be done
     /// now.
-    pub(super) async fn expire_withheld(&self, expiry: &Expiry, now_us: i64) -> Option<(QueueCursor, i64)> {
-        let (at, _) = expiry.withheld;
-        let keep = Retention::new(&expiry.rules, self.people().meta().ok()?, self.rows()).ok()?;
+    pub(super) async fn expire_withheld(
+        &self,
+        rules: &[(RetentionTarget, u64)],
+        at: QueueCursor,
+        now_us: i64,
+    ) -> Option<(QueueCursor, i64)> {
+        let keep = Retention::new(rules, self.people().meta().ok()?, self.rows()).ok()?;
         let again_us = now_us.saturating_add((keep.min_period_us() / EXPIRY_DELAY_DIVISOR).min(DAY_US));
         let keep = Arc::new(Mutex::new(keep));
         let is_old = move |item: &ReviewItem| {

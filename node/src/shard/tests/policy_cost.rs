@@ -12,8 +12,8 @@ use hansard_domain::{
 use hansard_storage::{AppliedMark, ShardRows};
 
 use crate::raft::test_store::{Kind, TestStore};
-use crate::shard::handle::unstamped;
 use crate::shard::history_policy::may_read_history;
+use crate::shard::request::unstamped;
 use crate::shard::room_policy::{PolicyEpoch, PolicyTime, RoomPolicy, excluded_members};
 use crate::shard::rosters::Roster;
 use crate::shard::{ProposeRequest, Rules};
