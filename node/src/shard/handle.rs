@@ -11,21 +11,21 @@ use hansard_failpoint::{self as failpoint, Point};
 use hansard_policy::Permit;
 use hansard_storage::Store;
 
-use super::batch::{Permitted, Seams, permitted};
 use super::error::{ProposeError, unreadable};
-use super::home_guard::HomeGuard;
-use super::lag;
-use super::office_lease::LeaseState;
-use super::offsite_ack::{POLL_INTERVAL, ProvisionalIndex};
-use super::pacer::Pacer;
+use super::office::home_guard::HomeGuard;
+use super::office::lease::LeaseState;
+use super::office::offsite_ack::{POLL_INTERVAL, ProvisionalIndex};
 use super::people::People;
-use super::permit_cache::PermitCache;
-use super::proposer::Proposals;
+use super::policy::permit_cache::PermitCache;
+use super::policy::room_policy::{PolicyEpoch, PolicyTime, RoomPolicy};
+use super::policy::rules::Rules;
+use super::propose::batch::{Permitted, Seams, permitted};
+use super::propose::pacer::Pacer;
+use super::propose::proposer::Proposals;
 use super::refusals::Refusals;
 use super::replica::Replica;
+use super::replica::lag;
 use super::request::{ProposeRequest, unstamped};
-use super::room_policy::{PolicyEpoch, PolicyTime, RoomPolicy};
-use super::rules::Rules;
 
 /// How long a finality check waits for off-site replication to catch up.
 const FINALITY_WAIT: Duration = Duration::from_secs(1);

@@ -7,9 +7,9 @@ use hansard_domain::meta::{MetaCommand, MetaOutcome, MetaView};
 use hansard_failpoint::{self as failpoint, Point};
 use tokio::sync::watch;
 
-use super::batch::Seams;
 use super::error::{MembershipError, ProposeError};
-use super::proposer::Proposals;
+use super::propose::batch::Seams;
+use super::propose::proposer::Proposals;
 use super::replica::Replica;
 
 /// This node's replica of `meta`. Clones refer to the same replica.

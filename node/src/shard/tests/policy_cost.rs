@@ -12,10 +12,10 @@ use hansard_domain::{
 use hansard_storage::{AppliedMark, ShardRows};
 
 use crate::raft::test_store::{Kind, TestStore};
-use crate::shard::history_policy::may_read_history;
+use crate::shard::policy::history::may_read_history;
+use crate::shard::policy::room_policy::{PolicyEpoch, PolicyTime, RoomPolicy, excluded_members};
+use crate::shard::policy::rosters::Roster;
 use crate::shard::request::unstamped;
-use crate::shard::room_policy::{PolicyEpoch, PolicyTime, RoomPolicy, excluded_members};
-use crate::shard::rosters::Roster;
 use crate::shard::{ProposeRequest, Rules};
 
 const ROOM: RoomId = RoomId::from_bytes([9; 16]);

@@ -1,0 +1,12 @@
+//! The commands of a room shard: users' requests and their refusals, and the commands that operators, workers and
+//! timers issue.
+
+mod branches;
+mod containment;
+mod internal;
+mod message_effects;
+mod profile_history;
+mod refuse;
+mod replay;
+mod submit;
+mod timers;

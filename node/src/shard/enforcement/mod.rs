@@ -1,0 +1,6 @@
+//! Applies the policy to a room shard: information barriers, content rules and file restrictions.
+
+mod barriers;
+mod files;
+mod labels;
+mod screening;

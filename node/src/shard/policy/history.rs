@@ -1,0 +1,49 @@
+//! Decides whether the policy lets a user who joins a room read its earlier messages.
+
+use hansard_domain::meta::book::{Policy, Zone};
+use hansard_domain::read::branches::governed_as;
+use hansard_domain::{PersonId, RoomId, read};
+use hansard_storage::{ShardRows, StoreError};
+
+use super::rules::Rules;
+
+/// Whether a user who joins a public room now may read its history. They may if the policy would have let them read all
+/// of it when it was written.
+pub(in crate::shard) fn may_read_history(
+    rules: &Rules,
+    rows: &ShardRows,
+    (policy, term, room): (&Policy, u64, RoomId),
+    person: PersonId,
+    now_us: i64,
+) -> Result<bool, StoreError> {
+    let own = rules.segments_of(&[person])?[0];
+    if own.has(Zone::Outside) {
+        return Ok(false);
+    }
+    let scope = (policy, governed_as(rows, room)?);
+    rules.rosters.with(rows, (term, room), |roster| {
+        Ok(roster.current.is_readable_by(rules, scope, person, now_us)?
+            && roster.former.is_readable_by(rules, scope, person, now_us)?)
+    })
+}
+
+/// Like [`may_read_history`], for a private room, which must also share its history. A user from whom the policy
+/// withholds any files may not read it, because their presence would have kept those files out.
+pub(super) fn may_read_shared_history(
+    rules: &Rules,
+    rows: &ShardRows,
+    (policy, term, room): (&Policy, u64, RoomId),
+    person: PersonId,
+    now_us: i64,
+) -> Result<bool, StoreError> {
+    let is_shared = read::room_state(rows, room)?.is_some_and(|state| state.settings.shared_from.is_some());
+    Ok(is_shared
+        && !has_file_restrictions(rules, policy, person)?
+        && may_read_history(rules, rows, (policy, term, room), person, now_us)?)
+}
+
+/// Whether the policy withholds any files from a user.
+pub(super) fn has_file_restrictions(rules: &Rules, policy: &Policy, person: PersonId) -> Result<bool, StoreError> {
+    let own = rules.segments_of(&[person])?[0];
+    Ok(policy.spec().files.iter().any(|rule| rule.to.intersects(own)))
+}

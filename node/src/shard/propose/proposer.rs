@@ -1,0 +1,278 @@
+//! The single task that proposes for a shard. It batches all waiting commands into one entry, and keeps a few entries
+//! in flight.
+//!
+//! While the node's entries are being synced and replicated, the next batches fill up (see [`super::pacer`]).
+
+use std::any::Any;
+use std::sync::Arc;
+use std::time::Duration;
+
+use hansard_domain::Outcome;
+use hansard_domain::bug::{self, Bug};
+use hansard_domain::limits::MAX_BATCH_BYTES;
+use openraft::errors::{ClientWriteError, ForwardToLeader};
+use openraft::impls::OneshotResponder;
+use openraft::raft::ClientWriteResult;
+use tokio::sync::{OwnedRwLockReadGuard, OwnedSemaphorePermit, RwLock, Semaphore, oneshot, watch};
+use tokio::time::Instant;
+
+use super::batch::{Item, Seams};
+use super::pacer::{InFlightGuard, Pacer};
+use super::queue::{Handle, Queue, Waiting, queue};
+use super::responder::Responder;
+use crate::raft::{
+    Proposal, Timings,
+    types::{Group, Types},
+};
+use crate::shard::error::ProposeError;
+use crate::shard::office::home_guard::HomeGuard;
+use crate::shard::replica::Replica;
+use crate::shard::replica::leadership::Leadership;
+
+/// The maximum number of entries in flight. Three hide the round trip and the sync; more would make entries small.
+const MAX_IN_FLIGHT: usize = 3;
+/// The error for a command that was not proposed because of load. Capacity may free up a few entries later.
+const OVERLOADED: ProposeError = ProposeError::Overloaded { retry_after: Duration::from_millis(100) };
+const LEASE_EXPIRED: ProposeError =
+    ProposeError::Unknown { reason: "the lease of the shard's home office has expired" };
+
+/// A handle to a shard's proposer.
+pub(in crate::shard) struct Proposals<T: Item>(Arc<Handle<T>>);
+
+impl<T: Item> Clone for Proposals<T> {
+    fn clone(&self) -> Self {
+        Proposals(self.0.clone())
+    }
+}
+
+impl<T: Item> Proposals<T> {
+    /// Starts the proposer of `replica`, which exits when its last handle is dropped. `meta` has no `guard`.
+    #[expect(clippy::disallowed_methods, reason = "ends with the replica")]
+    pub(in crate::shard) fn start(
+        replica: &Replica,
+        seams: Seams,
+        pacer: Arc<Pacer>,
+        guard: Option<Arc<HomeGuard>>,
+    ) -> Proposals<T> {
+        let (handle, queue) = queue();
+        let proposer = Proposer {
+            group: replica.inner.group.clone(),
+            leadership: replica.leadership(),
+            seams,
+            pacer,
+            guard,
+            timeout: replica.inner.tuning.propose_timeout,
+            in_flight: Arc::new(Semaphore::new(MAX_IN_FLIGHT)),
+            gate: replica.inner.gate.clone(),
+            timings: replica.progress().timings().clone(),
+        };
+        tokio::spawn(proposer.run(queue));
+        Proposals(Arc::new(handle))
+    }
+
+    /// Queues a command for proposal. `responder` receives the outcome, or the reason why there is none.
+    pub(in crate::shard) fn put(&self, item: T, responder: Responder<T::Outcome>) {
+        let waiting = Waiting { item, responder, span: tracing::debug_span!("commit") };
+        match self.0.put(waiting) {
+            Ok(rejected) => rejected.into_iter().for_each(|waiting| waiting.responder.send(Err(OVERLOADED))),
+            Err(waiting) => waiting.responder.send(Err(ProposeError::NotLeader { leader: None })),
+        }
+    }
+
+    /// Proposes a command and waits up to `timeout` for its outcome.
+    pub(in crate::shard) async fn propose(&self, item: T, timeout: Duration) -> Result<T::Outcome, ProposeError> {
+        let (sender, outcome) = oneshot::channel();
+        // The caller may have given up.
+        self.put(item, Responder::new(|result| drop(sender.send(result))));
+        match tokio::time::timeout(timeout, outcome).await {
+            Ok(Ok(outcome)) => outcome,
+            Ok(Err(_)) => Err(ProposeError::Unknown { reason: "the shard stopped" }),
+            Err(_) => Err(ProposeError::Unknown { reason: "the commit timed out" }),
+        }
+    }
+}
+
+struct Proposer {
+    group: Group,
+    leadership: watch::Receiver<Leadership>,
+    seams: Seams,
+    pacer: Arc<Pacer>,
+    guard: Option<Arc<HomeGuard>>,
+    timeout: Duration,
+    in_flight: Arc<Semaphore>,
+    /// Each entry holds a read lock until it finishes, so the write lock quiesces the shard.
+    gate: Arc<RwLock<()>>,
+    timings: Arc<Timings>,
+}
+
+/// The slot and the gate lock that an entry holds until it finishes.
+type EntryGuards = (OwnedSemaphorePermit, OwnedRwLockReadGuard<()>);
+
+impl Proposer {
+    async fn run<T: Item>(mut self, queue: Queue<T>) {
+        while queue.wait_non_empty().await {
+            match self.slot().await {
+                Ok(slot) => {
+                    let guards = (slot, self.gate.clone().read_owned().await);
+                    self.pacer.turn().await;
+                    let batch = gather(queue.take(T::MAX_COMMANDS, MAX_BATCH_BYTES));
+                    let in_flight_guard = self.pacer.start_entry(batch.items.len());
+                    self.propose(batch, guards, in_flight_guard).await;
+                }
+                Err(error) => {
+                    for waiting in queue.take(usize::MAX, usize::MAX) {
+                        waiting.responder.send(Err(error.clone()));
+                    }
+                }
+            }
+        }
+    }
+
+    /// Acquires a slot for one more in-flight entry. Fails if this replica is not serving, or if no slot frees up in
+    /// time.
+    async fn slot(&mut self) -> Result<OwnedSemaphorePermit, ProposeError> {
+        let now = *self.leadership.borrow_and_update();
+        if !now.serving {
+            return Err(ProposeError::NotLeader { leader: now.leader });
+        }
+        if let Ok(slot) = self.in_flight.clone().try_acquire_owned() {
+            return Ok(slot);
+        }
+        tokio::select! {
+            slot = self.in_flight.clone().acquire_owned() => slot.map_err(|_| OVERLOADED),
+            lost = self.leadership.wait_for(|now| !now.serving) => {
+                Err(ProposeError::NotLeader { leader: lost.ok().and_then(|now| now.leader) })
+            }
+            () = tokio::time::sleep(self.timeout) => Err(OVERLOADED),
+        }
+    }
+
+    #[expect(clippy::disallowed_methods, reason = "ends with one entry")]
+    async fn propose<T: Item>(&self, batch: Gathered<T>, guards: EntryGuards, in_flight_guard: InFlightGuard) {
+        let Gathered { items, responders, spans } = batch;
+        // This is the last check of the clock before the entry's timestamp becomes permanent.
+        let stamp_us = match self.seams.clocks.stamp() {
+            Ok(stamp_us) => stamp_us,
+            Err(wrong) => return fail_all::<T>(responders, &ProposeError::WrongClock(wrong)),
+        };
+        // The lease is checked after stamping, so that no entry is dated later than the lease's expiry.
+        match self.guard.as_ref().map_or(Ok(()), |guard| guard.may_propose()) {
+            Ok(()) => {}
+            // Report an unknown outcome, because some commands may be retries of committed ones, which only the rows
+            // show.
+            Err(ProposeError::LeaseExpired) => return fail_all::<T>(responders, &LEASE_EXPIRED),
+            Err(error) => return fail_all::<T>(responders, &error),
+        }
+        let entry = Proposal { spans, ..T::entry(items, stamp_us, &self.seams) };
+        let started = Instant::now();
+        let (responder, result) = OneshotResponder::<Types, _>::new_pair();
+        if self.group.write(entry).responder(responder).await.is_err() {
+            fail_all::<T>(responders, &ProposeError::NotLeader { leader: None });
+            return;
+        }
+        let (timeout, timings, guard) = (self.timeout, self.timings.clone(), self.guard.clone());
+        let finish = async move {
+            let applied = finish::<T>(result, responders, timeout).await;
+            timings.commits.observe(started.elapsed());
+            // Release the slot now: the next entry need not wait for this one's off-site replication.
+            drop((guards, in_flight_guard));
+            if let Some(applied) = applied {
+                applied.respond(guard.as_deref()).await;
+            }
+        };
+        tokio::spawn(finish);
+    }
+}
+
+/// The commands of one entry, with their responders and the spans of the traced commands.
+struct Gathered<T: Item> {
+    items: Vec<T>,
+    responders: Vec<Responder<T::Outcome>>,
+    spans: Vec<tracing::Span>,
+}
+
+fn gather<T: Item>(taken: Vec<Waiting<T>>) -> Gathered<T> {
+    let (mut items, mut responders, mut spans) =
+        (Vec::with_capacity(taken.len()), Vec::with_capacity(taken.len()), Vec::new());
+    for waiting in taken {
+        if !waiting.span.is_disabled() {
+            spans.push(waiting.span);
+        }
+        items.push(waiting.item);
+        responders.push(waiting.responder);
+    }
+    Gathered { items, responders, spans }
+}
+
+/// An applied entry, with the responders that await its outcomes.
+struct AppliedEntry<T: Item> {
+    index: u64,
+    outcomes: Vec<T::Outcome>,
+    responders: Vec<Responder<T::Outcome>>,
+}
+
+impl<T: Item> AppliedEntry<T> {
+    /// Sends the outcomes, after any off-site replication that the shard's home office requires.
+    async fn respond(self, guard: Option<&HomeGuard>) {
+        let AppliedEntry { index, outcomes, responders } = self;
+        assert!(outcomes.len() >= responders.len(), "each command has one outcome");
+        let is_repeat = |of: &T::Outcome| {
+            matches!(<dyn Any>::downcast_ref::<Outcome>(of), Some(Outcome::Committed { repeated: true, .. }))
+        };
+        if let Some(guard) = guard
+            && !(bug::is(Bug::RepeatNotBeyond) && outcomes.iter().all(is_repeat))
+            && let Err(error) = guard.wait_for_offsite(index, responders.len()).await
+        {
+            return fail_all::<T>(responders, &error);
+        }
+        for (responder, outcome) in responders.into_iter().zip(outcomes) {
+            responder.send(Ok(outcome));
+        }
+    }
+}
+
+/// Waits until an entry is applied. If it fails or times out, reports the error to `responders` and returns `None`.
+/// Even after a timeout, returns only once the entry has finished.
+async fn finish<T: Item>(
+    result: impl Future<Output = Result<ClientWriteResult<Types>, impl Sized>>,
+    responders: Vec<Responder<T::Outcome>>,
+    timeout: Duration,
+) -> Option<AppliedEntry<T>> {
+    let mut result = std::pin::pin!(result);
+    let Ok(result) = tokio::time::timeout(timeout, &mut result).await else {
+        fail_all::<T>(responders, &ProposeError::Unknown { reason: "the commit timed out" });
+        // Keep holding the slot, so that a leader without a quorum does not pile up entries.
+        let _ = result.await;
+        return None;
+    };
+    match result {
+        Ok(Ok(response)) => {
+            return Some(AppliedEntry {
+                index: response.log_id.index,
+                outcomes: T::outcomes(response.data),
+                responders,
+            });
+        }
+        Ok(Err(error)) => fail_all::<T>(responders, &propose_error(&error)),
+        Err(_) => fail_all::<T>(responders, &ProposeError::Unknown { reason: "the shard stopped" }),
+    }
+    None
+}
+
+fn propose_error(error: &ClientWriteError<Types>) -> ProposeError {
+    match error {
+        ClientWriteError::ForwardToLeader(ForwardToLeader { leader_id, .. }) => {
+            ProposeError::NotLeader { leader: *leader_id }
+        }
+        ClientWriteError::LogEntryDiscarded(_) => ProposeError::Unknown { reason: "the leader changed" },
+        ClientWriteError::ChangeMembershipError(_) | ClientWriteError::PreconditionFailed(_) => {
+            ProposeError::Unknown { reason: "the Raft group refused an entry" }
+        }
+    }
+}
+
+fn fail_all<T: Item>(responders: Vec<Responder<T::Outcome>>, error: &ProposeError) {
+    for responder in responders {
+        responder.send(Err(error.clone()));
+    }
+}

@@ -1,0 +1,166 @@
+//! Erases the messages of a room shard that are past their retention period.
+
+use std::collections::HashMap;
+use std::time::Duration;
+
+use hansard_domain::bug::{self, Bug};
+use hansard_domain::content::seqs_text;
+use hansard_domain::level::{ACCOUNTS, EXPIRED_THROUGH, GOVERNED_CONTENT};
+use hansard_domain::limits::MAX_ERASED;
+use hansard_domain::meta::accounts::audit::{ResolvedExtent, RetentionTarget, retention};
+use hansard_domain::read::QueueCursor;
+use hansard_domain::read::profile::ProfileChanges;
+use hansard_domain::read::profile_emoji::ProfileEmoji;
+use hansard_domain::read::retention::{self, Due};
+use hansard_domain::{Action, Content, Outcome, RoomId, RuleId};
+use hansard_storage::ShardRows;
+use tokio::time::Instant;
+
+use super::periods::{DAY_US, EXPIRY_DELAY_DIVISOR, Retention};
+use crate::shard::handle::ShardHandle;
+use crate::shard::propose::batch::Permitted;
+
+/// The maximum number of rooms that one expiry round checks.
+const ROOMS_PER_ROUND: usize = 1_000;
+
+/// The time limit of one expiry round, so that the shard's other periodic work is not starved.
+const ROUND_TIME_LIMIT: Duration = Duration::from_secs(2);
+
+/// The progress of expiry in one room.
+#[derive(Clone, Copy, Default)]
+struct Progress {
+    /// Nothing up to this seq is left to expire.
+    done: u64,
+    /// Where the current scan resumes, if one is in progress.
+    at: Option<u64>,
+    /// When the room is next due, in microseconds UTC. During a scan it covers only the part scanned so far.
+    wake_us: i64,
+}
+
+/// The progress of expiry in all rooms, valid for one set of retention rules and one revision of the holds.
+#[derive(Default)]
+pub(in crate::shard) struct Expiry {
+    rules: Vec<(RetentionTarget, u64)>,
+    holds: u64,
+    /// Whether the scans include room names and topics. They start again when this changes.
+    with_labels: bool,
+    rooms: HashMap<RoomId, Progress>,
+    after: Option<RoomId>,
+    /// Where and when (microseconds UTC) the scan of withheld texts resumes.
+    withheld: (QueueCursor, i64),
+}
+
+impl ShardHandle {
+    /// Runs one round of erasing messages that are past their retention period. Failures are retried in the next round.
+    pub(in crate::shard) async fn expire(&self, expiry: &mut Expiry) {
+        if !self.leads().serving || self.level() < ACCOUNTS {
+            return;
+        }
+        let rules = self.people().meta().and_then(|meta| meta.map_or(Ok(Vec::new()), |meta| retention(&meta)));
+        let Ok(rules) = rules else { return };
+        if rules.iter().all(|(_, seconds)| *seconds == 0) {
+            *expiry = Expiry::default();
+            return;
+        }
+        // Erasure is irreversible, so it runs only on a trusted clock.
+        let Some(now_us) = self.trusted_us() else { return };
+        let Ok(Some((revision, held))) = self.current_holds().await else { return };
+        let Ok(with_labels) = retention::erases_labels(&self.rows()) else { return };
+        if (&rules, revision, with_labels) != (&expiry.rules, expiry.holds, expiry.with_labels) {
+            *expiry = Expiry { rules, holds: revision, with_labels, ..Expiry::default() };
+        }
+        let until = Instant::now() + ROUND_TIME_LIMIT;
+        while Instant::now() < until && expiry.withheld.1 <= now_us {
+            match self.expire_withheld(&expiry.rules, expiry.withheld.0, now_us).await {
+                Some(next) => expiry.withheld = next,
+                None => return,
+            }
+        }
+        let after = expiry.after;
+        let Ok(rooms) = self.read_applied(move |rows| retention::rooms(rows, after, ROOMS_PER_ROUND)).await else {
+            return;
+        };
+        expiry.after = rooms.items.last().copied().filter(|_| rooms.more);
+        for room in rooms.items {
+            let mut progress = expiry.rooms.get(&room).copied().unwrap_or_default();
+            while Instant::now() < until && (progress.at.is_some() || progress.wake_us <= now_us) {
+                match self.expire_some(room, expiry, &held, progress, now_us).await {
+                    Some(next) => progress = next,
+                    None => return,
+                }
+            }
+            expiry.rooms.insert(room, progress);
+        }
+    }
+
+    /// Runs one step of expiry in a room. Returns `None` if it cannot be done now.
+    async fn expire_some(
+        &self,
+        room: RoomId,
+        expiry: &Expiry,
+        held: &[ResolvedExtent],
+        before: Progress,
+        now_us: i64,
+    ) -> Option<Progress> {
+        let held = if bug::is(Bug::ExpiryIgnoresHolds) { Vec::new() } else { held.to_vec() };
+        let from = before.at.unwrap_or(before.done);
+        let mut keep = Retention::new(&expiry.rules, self.people().meta().ok()?, self.rows()).ok()?;
+        let shortest_us = keep.shortest_us(room);
+        let meta = self.people().meta().ok()?;
+        let scan = move |rows: &ShardRows| {
+            let profile = meta.as_ref().map(|meta| ProfileChanges::load(rows, meta, room, from)).transpose()?;
+            let emoji = ProfileEmoji::load(rows, meta.as_ref(), room, from)?;
+            let (held, longest_us) = (emoji.extend_holds(held), keep.longest_us());
+            let keep_us = |person, time_us: i64| {
+                let (keep_us, age_us) = (keep.of(room, person, time_us), now_us.saturating_sub(time_us));
+                let keep_us = keep_us.max(emoji.keep_us(time_us, now_us, longest_us));
+                match profile.as_ref().map_or(Ok(false), |profile| profile.is_in_use(time_us, now_us)) {
+                    Ok(false) => keep_us,
+                    // A value that is in use stays until the next check.
+                    Ok(true) => {
+                        keep_us.max(age_us.saturating_add((shortest_us / EXPIRY_DELAY_DIVISOR).clamp(1, DAY_US)))
+                    }
+                    Err(error) => {
+                        keep.failed = Some(error);
+                        i64::MAX
+                    }
+                }
+            };
+            let due = retention::due(rows, room, &held, from, now_us, shortest_us, keep_us)?;
+            keep.failed.map_or(Ok(due), Err)
+        };
+        let Due { seqs, changed, done, next, next_us, oldest_us, restate } = self.read_applied(scan).await.ok()?;
+        if let Some((person, label)) = restate {
+            let outcome = self
+                .put_system(self.system_command(Action::Restate { room, person }, &label, RuleId::RetentionEnds))
+                .await;
+            return matches!(outcome, Ok(Outcome::Committed { .. })).then_some(before);
+        }
+        // Messages written from now on expire after the shortest retention period at the earliest.
+        let mut wake_us = next_us.min(now_us.saturating_add(shortest_us));
+        if before.at.is_some() {
+            wake_us = wake_us.min(before.wake_us);
+        }
+        let late_us = oldest_us.saturating_add((shortest_us / EXPIRY_DELAY_DIVISOR).min(DAY_US));
+        let postpone = seqs.len() < MAX_ERASED / 2 && late_us > now_us;
+        let done = if from == before.done && !postpone { done } else { before.done };
+        if postpone {
+            wake_us = wake_us.min(late_us);
+        } else if !seqs.is_empty() {
+            // A network partition may have begun since the holds were read.
+            if !self.holds_are_current() {
+                return None;
+            }
+            // The progress is recorded so that a later leader does not scan from the start. The command's level
+            // tells replicas whether the scan included names and topics.
+            let level = self.level();
+            let can_record = level >= EXPIRED_THROUGH && (expiry.with_labels || level < GOVERNED_CONTENT);
+            let through = (done > before.done && can_record).then(|| done.to_string());
+            let content = Content { gone: Some(seqs_text(&seqs)), through, ..Content::default() };
+            let expire = Action::Expire { room, holds: expiry.holds, changed };
+            let expire = Permitted { level, ..self.system_command(expire, &content, RuleId::RetentionEnds) };
+            let Ok(Outcome::Committed { .. }) = self.put_system(expire).await else { return None };
+        }
+        Some(Progress { done, at: next, wake_us })
+    }
+}
