@@ -169,7 +169,10 @@ pub enum HostError {
     ShuttingDown,
 }
 
+pub(super) const UNREADABLE: ProposeError = ProposeError::Unknown { reason: "cannot read from storage" };
+
+/// Logs a failed read of the rows, and reports the outcome as unknown.
 pub(crate) fn unreadable(error: StoreError) -> ProposeError {
     tracing::error!(%error, "cannot read from storage");
-    ProposeError::Unknown { reason: "cannot read from storage" }
+    UNREADABLE
 }

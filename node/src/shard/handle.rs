@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use hansard_domain::{Action, Content, Facts, LoadedFacts, Outcome, PersonId, Refusal, RequestId, RuleId, read};
 use hansard_failpoint::{self as failpoint, Point};
-use hansard_policy::Permit;
 use hansard_storage::Store;
 
 use super::error::{ProposeError, unreadable};
@@ -19,7 +18,7 @@ use super::people::People;
 use super::policy::permit_cache::PermitCache;
 use super::policy::room_policy::{PolicyEpoch, PolicyTime, RoomPolicy};
 use super::policy::rules::Rules;
-use super::propose::batch::{Permitted, Seams, permitted};
+use super::propose::batch::{Permitted, Seams};
 use super::propose::pacer::Pacer;
 use super::propose::proposer::Proposals;
 use super::refusals::Refusals;
@@ -128,17 +127,6 @@ impl ShardHandle {
         Ok(outcome)
     }
 
-    /// Proposes a request that `permit` authorises.
-    ///
-    /// # Errors
-    /// Fails if the proposal has no outcome; see [`ProposeError`].
-    ///
-    /// # Panics
-    /// Panics if the permit is for another user or action, because that would bypass the policy.
-    pub async fn propose(&self, permit: Permit, request: ProposeRequest) -> Result<Outcome, ProposeError> {
-        self.put(permitted(&permit, request)).await
-    }
-
     pub(super) async fn put(&self, item: Permitted) -> Result<Outcome, ProposeError> {
         self.ready()?;
         let outcome = self.proposals.propose(item, self.timeout()).await;
@@ -148,11 +136,7 @@ impl ShardHandle {
 
     /// Fails if this replica is not the serving leader, or if the disk is nearly full.
     pub(super) fn ready(&self) -> Result<(), ProposeError> {
-        let leadership = self.leads();
-        if !leadership.serving {
-            let leader = leadership.leader.filter(|&leader| leader != self.node());
-            return Err(ProposeError::NotLeader { leader });
-        }
+        self.require_serving()?;
         if !self.store.accepting() {
             return Err(ProposeError::StorageFull);
         }

@@ -39,11 +39,7 @@ impl MetaShard {
     /// # Errors
     /// Fails if the proposal has no outcome; see [`ProposeError`].
     pub async fn propose(&self, command: MetaCommand) -> Result<MetaOutcome, ProposeError> {
-        let now = self.leads();
-        if !now.serving {
-            let leader = now.leader.filter(|&leader| leader != self.node());
-            return Err(ProposeError::NotLeader { leader });
-        }
+        self.require_serving()?;
         let outcome = self.proposals.propose(command, self.replica.inner.tuning.propose_timeout).await;
         failpoint::pass(Point::MetaAnswer);
         outcome

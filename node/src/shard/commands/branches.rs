@@ -6,7 +6,6 @@ use hansard_domain::{Action, Content, Facts, Outcome, PersonId, Refusal, Request
 
 use crate::shard::error::{ProposeError, unreadable};
 use crate::shard::handle::ShardHandle;
-use crate::shard::policy::room_policy::PolicyTime;
 use crate::shard::propose::batch::Permitted;
 use crate::shard::request::ProposeRequest;
 use crate::shard::retention::ErasureTarget;
@@ -24,7 +23,7 @@ impl ShardHandle {
         self.guard.admits()?;
         let (epoch, actor, action) = (self.epoch(), request.actor, request.action);
         self.make_compliant(epoch, action.place()).await?;
-        let (rows, now) = (self.rows(), PolicyTime { us: self.now_us(), level: self.level() });
+        let (rows, now) = (self.rows(), self.policy_time());
         let facts = read::facts(&rows, actor, &action).map_err(unreadable)?;
         let meeting = self.room_policy.meeting(&self.rules, &rows, epoch, (actor, &action), &facts, now);
         let meeting = meeting.map_err(unreadable)?;

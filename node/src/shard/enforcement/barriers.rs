@@ -15,13 +15,12 @@ use hansard_storage::{ShardRows, StoreError};
 use tokio::sync::broadcast::error::RecvError;
 use tokio::time::Instant;
 
-use crate::shard::error::{ProposeError, unreadable};
+use crate::shard::error::{ProposeError, UNREADABLE, unreadable};
 use crate::shard::handle::ShardHandle;
 use crate::shard::policy::room_policy::{PolicyEpoch, SETTLE_TIME, excluded_members};
 use crate::shard::policy::rosters::Roster;
 use crate::shard::policy::rules::AffectedUsers;
 use crate::shard::propose::batch::Permitted;
-use crate::shard::request::ProposeRequest;
 
 /// The maximum number of concurrent removals.
 const MAX_CONCURRENT_REMOVALS: usize = 256;
@@ -79,7 +78,7 @@ impl ShardHandle {
         };
         let read_failed = |error| {
             tracing::warn!(%error, "failed to check rooms against the policy");
-            ProposeError::Unknown { reason: "cannot read from storage" }
+            UNREADABLE
         };
         let excluded = self.read_applied(find_excluded).await.map_err(read_failed)?;
         let removals = excluded.into_iter().map(|(room, person)| self.remove_by_policy(epoch, room, person));
@@ -90,15 +89,10 @@ impl ShardHandle {
     }
 
     async fn remove_by_policy(&self, epoch: PolicyEpoch, room: RoomId, person: PersonId) -> Result<(), ProposeError> {
-        let content = Content { reason: Some(REASON.to_owned()), ..Content::default() }.encode();
-        let action = Action::Remove { room, person };
-        let request =
-            ProposeRequest { actor: PersonId::SYSTEM, operator: false, request: self.random_id(), action, content };
+        let content = Content { reason: Some(REASON.to_owned()), ..Content::default() };
         // The removal is issued by the active policy, not by a user.
-        let item = Permitted {
-            policy_version: epoch.policy_version,
-            ..Permitted::new(request, self.level(), RuleId::PolicySeparates.number())
-        };
+        let removal = self.system_command(Action::Remove { room, person }, &content, RuleId::PolicySeparates);
+        let item = Permitted { policy_version: epoch.policy_version, ..removal };
         // A refusal is ignored: if the user has already left, the goal is met.
         self.propose_and_learn(epoch, item).await.map(drop)
     }
@@ -211,17 +205,12 @@ impl ShardHandle {
 
     /// Commits the entry that activates the policy version in this shard, if it is missing, then checks every room.
     async fn enforce_in_all_rooms(&self, epoch: PolicyEpoch) -> Result<(), ProposeError> {
-        let read_failed = |_| ProposeError::Unknown { reason: "cannot read from storage" };
-        if self.read_applied(hansard_domain::meta::book::version_of_shard).await.map_err(read_failed)?
+        if self.read_applied(hansard_domain::meta::book::version_of_shard).await.map_err(|_| UNREADABLE)?
             < epoch.policy_version
         {
-            let (action, content) = (Action::TakeBook { version: epoch.policy_version }, bytes::Bytes::new());
-            let activation =
-                ProposeRequest { actor: PersonId::SYSTEM, operator: false, request: self.random_id(), action, content };
-            let rule = RuleId::ClusterKeepsItself.number();
-            let activation =
-                Permitted { policy_version: epoch.policy_version, ..Permitted::new(activation, self.level(), rule) };
-            self.propose_and_learn(epoch, activation).await?;
+            let action = Action::TakeBook { version: epoch.policy_version };
+            let activation = self.system_command(action, &Content::default(), RuleId::ClusterKeepsItself);
+            self.propose_and_learn(epoch, Permitted { policy_version: epoch.policy_version, ..activation }).await?;
         }
         self.enforce_in_rooms(epoch, None).await?;
         self.room_policy.mark_all_compliant(epoch);
@@ -240,7 +229,7 @@ impl ShardHandle {
         let mut after = None;
         loop {
             let rooms = self.read_applied(move |rows| read::room_ids(rows, of, after, MAX_PAGE)).await;
-            let rooms = rooms.map_err(|_| ProposeError::Unknown { reason: "cannot read from storage" })?;
+            let rooms = rooms.map_err(|_| UNREADABLE)?;
             if self.epoch() != epoch {
                 return Err(ProposeError::Unknown { reason: "the policy or the leader changed" });
             }

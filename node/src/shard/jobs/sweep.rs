@@ -2,12 +2,12 @@
 
 use hansard_domain::level::{FIRST, LIGHT_MARKS, TIME_INDEX};
 use hansard_domain::read::{self, retention};
-use hansard_domain::{Action, Content, PersonId, RuleId};
+use hansard_domain::{Action, Content, RuleId};
+use hansard_storage::ShardRows;
 
 use crate::shard::handle::ShardHandle;
 use crate::shard::propose::batch::Permitted;
 use crate::shard::refusals::SWEEP_PERIOD;
-use crate::shard::request::ProposeRequest;
 use crate::shard::retention::expiry::Expiry;
 
 /// The steps of each incremental task per sweep, each a few milliseconds of apply. That leaves most of the shard's time
@@ -44,49 +44,47 @@ impl ShardHandle {
         let level = self.level();
         let shard_level = read::level(&self.rows()).ok()?;
         if shard_level.is_some_and(|shard_level| shard_level < level) {
-            let raise = ProposeRequest {
-                actor: PersonId::SYSTEM,
-                operator: false,
-                request: self.random_id(),
-                action: Action::RaiseLevel { level },
-                content: bytes::Bytes::new(),
-            };
-            let raise = Permitted::new(raise, level, RuleId::ClusterKeepsItself.number());
-            self.put_system(raise).await.ok()?;
+            let raise =
+                self.system_command(Action::RaiseLevel { level }, &Content::default(), RuleId::ClusterKeepsItself);
+            self.put_system(Permitted { level, ..raise }).await.ok()?;
         }
         Some(level)
     }
 
-    /// Deletes the request ids that read marks of earlier feature levels left. The next sweep retries a failed step.
+    /// Deletes the request ids that read marks of earlier feature levels left.
     async fn forget_marks(&self) {
-        for _ in 0..STEPS_PER_SWEEP {
-            let rows = self.rows();
-            // A shard that has never been written to has no level.
-            let is_supported = read::level(&rows).ok().flatten().is_some_and(|level| level >= LIGHT_MARKS);
-            if !is_supported || !self.leads().serving || !retention::has_marks_to_forget(&rows).unwrap_or(false) {
-                return;
-            }
-            let step = self.system_command(Action::ForgetMarks {}, &Content::default(), RuleId::ClusterKeepsItself);
-            if self.put_system(step).await.is_err() {
-                return;
-            }
-        }
+        let is_due = |rows: &ShardRows| {
+            has_level(rows, LIGHT_MARKS)
+                && self.leads().serving
+                && retention::has_marks_to_forget(rows).unwrap_or(false)
+        };
+        self.run_steps(Action::ForgetMarks {}, is_due).await;
     }
 
-    /// Continues to build the time index for data from earlier feature levels. The next sweep retries a failed step.
+    /// Continues to build the time index for data from earlier feature levels.
     async fn build_time_index(&self) {
+        let is_due = |rows: &ShardRows| {
+            self.leads().serving && !read::is_time_index_complete(rows).unwrap_or(true) && has_level(rows, TIME_INDEX)
+        };
+        self.run_steps(Action::BuildTimeIndex {}, is_due).await;
+    }
+
+    /// Proposes `step` repeatedly while it is due. The next sweep retries a failed step.
+    async fn run_steps(&self, step: Action, is_due: impl Fn(&ShardRows) -> bool) {
         for _ in 0..STEPS_PER_SWEEP {
             let rows = self.rows();
-            let is_due = self.leads().serving
-                && !read::is_time_index_complete(&rows).unwrap_or(true)
-                && read::level(&rows).ok().flatten().is_some_and(|level| level >= TIME_INDEX);
-            if !is_due {
+            if !is_due(&rows) {
                 return;
             }
-            let step = self.system_command(Action::BuildTimeIndex {}, &Content::default(), RuleId::ClusterKeepsItself);
-            if self.put_system(step).await.is_err() {
+            let command = self.system_command(step, &Content::default(), RuleId::ClusterKeepsItself);
+            if self.put_system(command).await.is_err() {
                 return;
             }
         }
     }
+}
+
+/// Whether the shard has reached the feature level. A shard that has never been written to has no level.
+fn has_level(rows: &ShardRows, wanted: u64) -> bool {
+    read::level(rows).ok().flatten().is_some_and(|level| level >= wanted)
 }

@@ -14,7 +14,7 @@ use openraft::async_runtime::watch::WatchReceiver;
 use super::lease::{Inherited, LeaseState, OfficeLease};
 use super::offsite_ack::{OffsiteProgress, POLL_INTERVAL, PendingResponses, ProvisionalIndex};
 use crate::raft::Detector;
-use crate::shard::error::ProposeError;
+use crate::shard::error::{ProposeError, UNREADABLE};
 use crate::shard::replica::Replica;
 use crate::sync::Mutex;
 
@@ -126,7 +126,7 @@ impl HomeGuard {
     }
 
     pub(in crate::shard) fn state(&self) -> Result<OfficeState, ProposeError> {
-        office::state(&self.replica.rows()).map_err(|_| ProposeError::Unknown { reason: "cannot read from storage" })
+        office::state(&self.replica.rows()).map_err(|_| UNREADABLE)
     }
 
     /// Returns the state of the shard's lease on this node, or `None` if the shard has no home office.

@@ -287,7 +287,7 @@ impl RoomPolicy {
         let segments = rules.segments_of(&[person])?[0];
         loop {
             self.current_occupancy(rules, rows, epoch, room, |all| barred.intersects(all))?;
-            let let_in = self.with(epoch, |cache| {
+            let admission = self.with(epoch, |cache| {
                 // If the occupancy was evicted or went stale meanwhile, the loop reads it again.
                 let occupancy = cache.occupancies.get_mut(&room).filter(|occupancy| !occupancy.is_stale)?;
                 if barred.intersects(occupancy.segments) {
@@ -297,8 +297,8 @@ impl RoomPolicy {
                 *occupancy = Occupancy { segments: occupancy.segments.union(segments), grown: now, is_stale: false };
                 Some(Some(cache.record_admission(room, now)))
             });
-            let Some(let_in) = let_in else { continue };
-            let Some(entrants) = let_in else { return Ok(false) };
+            let Some(admission) = admission else { continue };
+            let Some(entrants) = admission else { return Ok(false) };
             entrants.lock().expect("lock not poisoned").admit(person, SETTLE_TIME);
             return Ok(true);
         }

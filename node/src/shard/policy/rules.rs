@@ -18,6 +18,7 @@ use tokio::sync::{broadcast, watch};
 
 use super::rosters::Rosters;
 use crate::raft::blocking::blocking;
+use crate::shard::people::People;
 
 /// The maximum number of cached users, at about 60 bytes each. On overflow the cache is cleared.
 const MAX_CACHED_PEOPLE: usize = 262_144;
@@ -31,7 +32,7 @@ pub(in crate::shard) type AffectedUsers = Arc<Vec<PersonId>>;
 
 /// The active policy and its cache of users' segments, shared by all shards of a node.
 pub(crate) struct Rules {
-    store: Store,
+    users: People,
     /// The version of the active policy, or 0 without one. Atomic because every send reads it.
     version: AtomicU64,
     /// Whether the policy has content rules. Atomic because every send reads it.
@@ -81,7 +82,7 @@ impl Rules {
     pub(in crate::shard) fn new(store: Store) -> Arc<Rules> {
         let (version, state, updates) = (AtomicU64::new(0), Mutex::default(), broadcast::Sender::new(UPDATES_CAPACITY));
         let (has_content_rules, screen, rosters) = (AtomicBool::new(false), RwLock::default(), Rosters::default());
-        Arc::new(Rules { store, version, has_content_rules, screen, state, updates, rosters })
+        Arc::new(Rules { users: People::new(store), version, has_content_rules, screen, state, updates, rosters })
     }
 
     /// Changes a user's segments, as an entry of meta would.
@@ -208,10 +209,7 @@ impl Rules {
 
     /// Returns the locally applied rows of `meta`, or `None` in tests that run without `meta`.
     pub(crate) fn meta(&self) -> Result<Option<ShardRows>, StoreError> {
-        match self.store.shards().contains(&ShardId::META) {
-            true => Ok(Some(self.store.shard(ShardId::META)?.rows())),
-            false => Ok(None),
-        }
+        self.users.meta()
     }
 
     /// Returns the segments of each of `people`, in the same order.

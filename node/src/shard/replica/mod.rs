@@ -22,7 +22,7 @@ use openraft::async_runtime::watch::WatchReceiver;
 use tokio::sync::{OwnedRwLockWriteGuard, RwLock, mpsc, oneshot, watch};
 
 use self::freshness::Freshness;
-use super::error::ReadError;
+use super::error::{ProposeError, ReadError};
 
 use self::lag::Lag;
 use self::leadership::Leadership;
@@ -157,6 +157,16 @@ impl Replica {
 
     pub(crate) fn leads(&self) -> Leadership {
         *self.inner.leadership.borrow()
+    }
+
+    /// Fails unless this replica is the serving leader.
+    pub(super) fn require_serving(&self) -> Result<(), ProposeError> {
+        let now = self.leads();
+        if now.serving {
+            Ok(())
+        } else {
+            Err(ProposeError::NotLeader { leader: now.leader.filter(|&leader| leader != self.node()) })
+        }
     }
 
     /// Quiesces the shard: waits until all entries proposed here have finished, and blocks new ones until the guard is

@@ -1,6 +1,6 @@
-//! Erasure on request in a room shard. The leader decides here what to erase, because it can read the contents.
-//! Each command names the revision of the holds and the last edit that the decision was based on, so a concurrent hold
-//! or edit invalidates it.
+//! Erasure on request in a room shard. The leader decides here what to erase, because it can read the contents. Each
+//! command names the revision of the holds and the last edit that the decision was based on, so a concurrent hold or
+//! edit invalidates it.
 
 use hansard_domain::content::seqs_text;
 use hansard_domain::read::profile_emoji::ProfileEmoji;

@@ -16,7 +16,7 @@ use hansard_domain::{Action, Content, Outcome, RoomId, RuleId};
 use hansard_storage::ShardRows;
 use tokio::time::Instant;
 
-use super::periods::{DAY_US, EXPIRY_DELAY_DIVISOR, Retention};
+use super::periods::{Retention, max_expiry_delay_us};
 use crate::shard::handle::ShardHandle;
 use crate::shard::propose::batch::Permitted;
 
@@ -104,30 +104,28 @@ impl ShardHandle {
     ) -> Option<Progress> {
         let held = if bug::is(Bug::ExpiryIgnoresHolds) { Vec::new() } else { held.to_vec() };
         let from = before.at.unwrap_or(before.done);
-        let mut keep = Retention::new(&expiry.rules, self.people().meta().ok()?, self.rows()).ok()?;
-        let shortest_us = keep.shortest_us(room);
+        let mut periods = Retention::new(&expiry.rules, self.people().meta().ok()?, self.rows()).ok()?;
+        let shortest_us = periods.shortest_us(room);
         let meta = self.people().meta().ok()?;
         let scan = move |rows: &ShardRows| {
             let profile = meta.as_ref().map(|meta| ProfileChanges::load(rows, meta, room, from)).transpose()?;
             let emoji = ProfileEmoji::load(rows, meta.as_ref(), room, from)?;
-            let (held, longest_us) = (emoji.extend_holds(held), keep.longest_us());
+            let (held, longest_us) = (emoji.extend_holds(held), periods.longest_us());
             let keep_us = |person, time_us: i64| {
-                let (keep_us, age_us) = (keep.of(room, person, time_us), now_us.saturating_sub(time_us));
+                let (keep_us, age_us) = (periods.of(room, person, time_us), now_us.saturating_sub(time_us));
                 let keep_us = keep_us.max(emoji.keep_us(time_us, now_us, longest_us));
                 match profile.as_ref().map_or(Ok(false), |profile| profile.is_in_use(time_us, now_us)) {
                     Ok(false) => keep_us,
                     // A value that is in use stays until the next check.
-                    Ok(true) => {
-                        keep_us.max(age_us.saturating_add((shortest_us / EXPIRY_DELAY_DIVISOR).clamp(1, DAY_US)))
-                    }
+                    Ok(true) => keep_us.max(age_us.saturating_add(max_expiry_delay_us(shortest_us).max(1))),
                     Err(error) => {
-                        keep.failed = Some(error);
+                        periods.failed = Some(error);
                         i64::MAX
                     }
                 }
             };
             let due = retention::due(rows, room, &held, from, now_us, shortest_us, keep_us)?;
-            keep.failed.map_or(Ok(due), Err)
+            periods.failed.map_or(Ok(due), Err)
         };
         let Due { seqs, changed, done, next, next_us, oldest_us, restate } = self.read_applied(scan).await.ok()?;
         if let Some((person, label)) = restate {
@@ -141,7 +139,7 @@ impl ShardHandle {
         if before.at.is_some() {
             wake_us = wake_us.min(before.wake_us);
         }
-        let late_us = oldest_us.saturating_add((shortest_us / EXPIRY_DELAY_DIVISOR).min(DAY_US));
+        let late_us = oldest_us.saturating_add(max_expiry_delay_us(shortest_us));
         let postpone = seqs.len() < MAX_ERASED / 2 && late_us > now_us;
         let done = if from == before.done && !postpone { done } else { before.done };
         if postpone {

@@ -15,11 +15,12 @@ use hansard_storage::{ShardRows, StoreError};
 
 use super::min_retention::MinRetentionRules;
 
-/// Expiry is batched, so that a room is not notified of each message. It may run late by the retention period divided
-/// by this number, and by a day at most.
-pub(super) const EXPIRY_DELAY_DIVISOR: i64 = 30;
-/// One day in microseconds, the limit on how late expiry may run. See [`EXPIRY_DELAY_DIVISOR`].
-pub(super) const DAY_US: i64 = 24 * 3_600 * 1_000_000;
+/// Returns how late expiry may run: a thirtieth of the retention period, and a day at most. Expiry is batched, so that a
+/// room is not notified of each message.
+pub(super) fn max_expiry_delay_us(period_us: i64) -> i64 {
+    const DAY_US: i64 = 24 * 3_600 * 1_000_000;
+    (period_us / 30).min(DAY_US)
+}
 
 /// The retention rules, with a cache of each writer's period. All times are microseconds.
 pub(super) struct Retention {

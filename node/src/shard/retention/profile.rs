@@ -10,7 +10,7 @@ use hansard_domain::{PersonId, RoomId, ShardId, read};
 use hansard_storage::{ShardRows, StoreError};
 
 use super::ErasureTarget;
-use super::periods::{DAY_US, EXPIRY_DELAY_DIVISOR, Retention};
+use super::periods::{Retention, max_expiry_delay_us};
 use crate::shard::error::{ProposeError, ReadError};
 use crate::shard::handle::ShardHandle;
 use crate::shard::meta::MetaShard;
@@ -75,15 +75,17 @@ impl MetaShard {
         let (meta, rooms) = (self.rows(), self.rows());
         let find = move |rows: &ShardRows| {
             let (revision, held) = holds(rows)?;
-            let mut keep = Retention::new(&rules, Some(meta), rooms)?;
-            let (entries, next) = scan(rows, from, now_us.saturating_sub(keep.min_period_us()), |entry| {
+            let mut periods = Retention::new(&rules, Some(meta), rooms)?;
+            let (entries, next) = scan(rows, from, now_us.saturating_sub(periods.min_period_us()), |entry| {
                 let (author, time_us) = (entry.header.actor, entry.header.time_us);
-                let is_old = time_us.saturating_add(keep.of(RoomId::of_profile(author), author, time_us)) <= now_us;
+                let is_old = time_us.saturating_add(periods.of(RoomId::of_profile(author), author, time_us)) <= now_us;
                 Ok(is_old && !entry.is_held(&held) && !entry.is_in_use(rows, now_us)?)
             })?;
-            let pause_us = if next.is_some() { 0 } else { (keep.min_period_us() / EXPIRY_DELAY_DIVISOR).min(DAY_US) };
+            let pause_us = if next.is_some() { 0 } else { max_expiry_delay_us(periods.min_period_us()) };
             let erasures = entries.iter().map(|entry| entry.erasure(revision, "")).collect();
-            keep.failed.map_or(Ok(ProfileExpiry { erasures, next: next.unwrap_or(0), next_us: now_us + pause_us }), Err)
+            periods
+                .failed
+                .map_or(Ok(ProfileExpiry { erasures, next: next.unwrap_or(0), next_us: now_us + pause_us }), Err)
         };
         self.read_applied(find).await
     }

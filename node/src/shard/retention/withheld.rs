@@ -13,7 +13,7 @@ use hansard_storage::ShardRows;
 
 use super::ErasureTarget;
 use super::holds::{MAX_ATTEMPTS, RETRY_DELAY};
-use super::periods::{DAY_US, EXPIRY_DELAY_DIVISOR, Retention};
+use super::periods::{Retention, max_expiry_delay_us};
 use crate::shard::error::ProposeError;
 use crate::shard::handle::ShardHandle;
 use crate::shard::propose::batch::Permitted;
@@ -101,12 +101,12 @@ impl ShardHandle {
         at: QueueCursor,
         now_us: i64,
     ) -> Option<(QueueCursor, i64)> {
-        let keep = Retention::new(rules, self.people().meta().ok()?, self.rows()).ok()?;
-        let again_us = now_us.saturating_add((keep.min_period_us() / EXPIRY_DELAY_DIVISOR).min(DAY_US));
-        let keep = Arc::new(Mutex::new(keep));
+        let periods = Retention::new(rules, self.people().meta().ok()?, self.rows()).ok()?;
+        let again_us = now_us.saturating_add(max_expiry_delay_us(periods.min_period_us()));
+        let periods = Arc::new(Mutex::new(periods));
         let is_old = move |item: &ReviewItem| {
-            let mut keep = keep.lock().unwrap_or_else(PoisonError::into_inner);
-            let keep_us = item.action.place().map_or(i64::MAX, |room| keep.of(room, item.writer, item.written_us));
+            let mut periods = periods.lock().unwrap_or_else(PoisonError::into_inner);
+            let keep_us = item.action.place().map_or(i64::MAX, |room| periods.of(room, item.writer, item.written_us));
             item.written_us.saturating_add(keep_us) <= now_us
         };
         let (_, next) = self.erase_withheld_page(None, at, is_old).await.ok()?;
