@@ -4,7 +4,7 @@
 //! The matching rule goes into the log with the command, and so does a refusal, so that a request's outcome never
 //! changes.
 
-use std::hash::DefaultHasher;
+use std::hash::{DefaultHasher, Hash, Hasher};
 
 use hansard_domain::meta::book::{ContentAction, Segments};
 use hansard_domain::{

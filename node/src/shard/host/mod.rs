@@ -41,7 +41,7 @@ const LOG_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Owns all replicas of this node. There is one host per process.
 pub struct ShardHost {
-    seams: HostSeams,
+    pub(super) seams: HostSeams,
     /// Shared by the room shards. `meta` has its own pacer, so that it never waits for them.
     pacer: Arc<Pacer>,
     transfers: Arc<Transfers>,

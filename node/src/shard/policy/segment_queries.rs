@@ -7,7 +7,6 @@ use hansard_storage::StoreError;
 
 use super::rules::Rules;
 use super::segment_index::{SegmentGroup, SegmentIndex};
-use crate::shard::propose::batch::Item;
 
 impl SegmentGroup {
     fn except(&self, user: PersonId) -> impl Iterator<Item = PersonId> {

@@ -141,7 +141,7 @@ impl Replica {
     /// Waits until the effective membership is also committed. A membership takes effect when it is appended, perhaps
     /// by an earlier attempt. While only the leader has it, a new leader may discard it, and would then need a former
     /// voter that has been switched off.
-    async fn membership_committed(&self) -> Result<(), MembershipError> {
+    pub(in crate::shard) async fn membership_committed(&self) -> Result<(), MembershipError> {
         let appended = {
             let server = self.inner.group.server_metrics();
             let server = server.borrow_watched();
@@ -177,7 +177,7 @@ impl Replica {
 
     /// Waits for a membership change, and then until the metrics show it. openraft responds before it updates its
     /// metrics, so a caller that read them immediately could see the old or the joint voters.
-    async fn wait_until_published(
+    pub(in crate::shard) async fn wait_until_published(
         &self,
         what: &'static str,
         change: impl Future<Output = Result<ClientWriteResponse<Types>, WriteError>>,

@@ -6,7 +6,7 @@ use std::collections::HashMap;
 
 use hansard_domain::limits::MAX_PAGE;
 use hansard_domain::meta::accounts::audit::{
-    LeftGroup, MinRetention, RetentionTarget, early_erasure_cutoff_us, left_group, with_owners,
+    LeftGroup, MinRetention, RetentionTarget, early_erasure_cutoff_us, left_group, min_retention_rules, with_owners,
 };
 use hansard_domain::meta::accounts::groups_of;
 use hansard_domain::read::branches;
@@ -17,7 +17,6 @@ use hansard_storage::{ShardRows, StoreError};
 use super::ErasureTarget;
 use crate::shard::error::{ProposeError, unreadable};
 use crate::shard::handle::ShardHandle;
-use crate::shard::propose::batch::Item;
 
 /// The minimum retention rules, with a cache of the rules that apply to each writer.
 pub(super) struct MinRetentionRules {

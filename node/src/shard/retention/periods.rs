@@ -15,8 +15,8 @@ use hansard_storage::{ShardRows, StoreError};
 
 use super::min_retention::MinRetentionRules;
 
-/// Returns how late expiry may run: a thirtieth of the retention period, and a day at most. Expiry is batched, so that a
-/// room is not notified of each message.
+/// Returns how late expiry may run: a thirtieth of the retention period, and a day at most. Expiry is batched, so that
+/// a room is not notified of each message.
 pub(super) fn max_expiry_delay_us(period_us: i64) -> i64 {
     const DAY_US: i64 = 24 * 3_600 * 1_000_000;
     (period_us / 30).min(DAY_US)

@@ -65,7 +65,8 @@ impl ShardHandle {
 }
 
 impl MetaShard {
-    /// Finds expired profile entries from the index `from` on. They follow the retention of the author's profile history.
+    /// Finds expired profile entries from the index `from` on. They follow the retention of the author's profile
+    /// history.
     pub(crate) async fn expired_profiles(
         &self,
         rules: Vec<(RetentionTarget, u64)>,

@@ -38,7 +38,7 @@ async fn idle_cluster_scrubs_erased_data_from_disk() {
     let within = Duration::from_secs(4);
     let tasks: Vec<_> =
         cluster.nodes.iter().map(|node| tokio::spawn(node.host().clone().scrub_erased_data(within))).collect();
-    let is_scrubbed = || cluster.nodes.iter().all(|node| !node.host().node_store().needs_scrub());
+    let is_scrubbed = || cluster.nodes.iter().all(|node| !node.host().seams.store.needs_scrub());
     cluster.until("the erased data is scrubbed", is_scrubbed).await;
     assert!(cluster.nodes.iter().all(|node| !contains(node.folder(), SECRET)));
     tasks.into_iter().for_each(|task| task.abort());
