@@ -1,11 +1,11 @@
-const CACHE = 'hansard-' + "fbc7089bfe1d";
-const FILES = ["/","/icon.svg","/assets/common-CaXHXh-L.js","/assets/common-_fn-LMGa.js","/assets/files-B3Qm5NgI.js","/assets/index-CbapqTJI.js","/assets/opening-CjXQJF60.css","/assets/worker-CwjZp0jD.js"];
+const CACHE = 'hansard-' + "4069994e1537";
+const FILES = ["/","/icon.svg","/assets/common-BKXCDa-s.js","/assets/common-D4TFyFpH.js","/assets/files-CAmgoOnN.js","/assets/index-DbvUcPDY.js","/assets/opening-Bi9LfbBb.css","/assets/worker-BcncYimv.js"];
 const WORDS = {"de":["/assets/files-de-BKbgO6UJ.js","/assets/words-de-aPVdzDjR.js"],"en":["/assets/files-en-CBOn5yUv.js","/assets/words-en-BCNrql-6.js"]};
-const KEPT = [...FILES, ...(WORDS[location.search.slice(1)] ?? Object.values(WORDS).flat())];
-const PATIENCE_MS = 4000;
+const PRECACHED = [...FILES, ...(WORDS[location.search.slice(1)] ?? Object.values(WORDS).flat())];
+const TIMEOUT_MS = 4000;
 const ANY = { ignoreVary: true };
 
-addEventListener('install', event => event.waitUntil(caches.open(CACHE).then(cache => cache.addAll(KEPT))));
+addEventListener('install', event => event.waitUntil(caches.open(CACHE).then(cache => cache.addAll(PRECACHED))));
 
 addEventListener('activate', event => {
 const drop = async () => {
@@ -25,21 +25,21 @@ event.respondWith(mode === 'navigate' ? page(event.request) : file(event.request
 
 async function page(request) {
 try {
-return await fetch(request, { signal: AbortSignal.timeout(PATIENCE_MS) });
+return await fetch(request, { signal: AbortSignal.timeout(TIMEOUT_MS) });
 } catch {
 return (await caches.match('/', ANY)) ?? Response.error();
 }
 }
 
 async function file(request) {
-const kept = await caches.match(request, ANY);
-if (kept) return kept;
-const answer = await fetch(request);
-if (answer.ok && new URL(request.url).pathname.startsWith('/assets/')) {
-const copy = answer.clone();
+const cached = await caches.match(request, ANY);
+if (cached) return cached;
+const response = await fetch(request);
+if (response.ok && new URL(request.url).pathname.startsWith('/assets/')) {
+const copy = response.clone();
 caches.open(CACHE).then(cache => cache.put(request, copy));
 }
-return answer;
+return response;
 }
 
 addEventListener('notificationclick', event => {

@@ -1,1 +1,0 @@
-import{xn as e}from"./common-_fn-LMGa.js";var t=t=>e(t).replace(/(^|[ -])\p{Ll}/gu,e=>e.toUpperCase());export{t};

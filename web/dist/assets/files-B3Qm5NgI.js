@@ -1,1 +1,0 @@
-import{ai as e,ti as t}from"./common-_fn-LMGa.js";export{o as Files,t as Tray,n as add,r as addSent,c as copiesOf,i as go,a as restore}from"./common-CaXHXh-L.js";await t(Object.assign({"./words/de.ftl":()=>e(()=>import(`./files-de-BKbgO6UJ.js`).then(e=>e.default),[]),"./words/en.ftl":()=>e(()=>import(`./files-en-CBOn5yUv.js`).then(e=>e.default),[])}));

@@ -1,1 +1,0 @@
-import{$r as e,Ea as t,F as n,Lt as r,Qr as i,Zr as a,n as o,ni as s,oa as c,si as l,t as u,yr as d,zn as f}from"./common-_fn-LMGa.js";var p=r.peek().language,m=i(p?[p]:navigator.languages);await s(m),d(sessionStorage.getItem(`hansard.token`)??void 0),addEventListener(`click`,l),c(),u(),n(),t(f(o,{}),document.body),navigator.serviceWorker?.register(a(e())).catch(()=>void 0);

@@ -1,1 +1,0 @@
-export{t as backlog,n as closedFiles,r as lookAround,i as otherWorries,a as readHealth,o as readStopped,s as stopped,c as workers,l as worries}from"./common-Co2F1HFn.js";
