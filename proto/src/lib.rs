@@ -17,14 +17,16 @@ pub mod lists;
 pub mod methods;
 pub mod pool;
 pub mod reason;
-mod sources;
 pub mod status;
 pub mod visible;
 pub mod weight;
 
 pub use frame_ids::FrameIds;
 pub use generated::hansard::v1;
-pub use sources::SOURCES;
+
+/// The import path and the text of each `.proto` file from which clients are generated: the package `hansard.v1` and
+/// all its imports.
+pub const SOURCES: &[(&str, &str)] = include!("gen/sources.rs");
 
 /// Messages inside the cluster; clients never see them.
 pub mod cluster {

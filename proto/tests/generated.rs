@@ -3,27 +3,40 @@
 
 use std::{fs, path::Path};
 
+use hansard_proto::{SOURCES, pool::pool};
 use prost::Message;
 
-const FILES: &[&str] = &[
-    "hansard/v1/session.proto",
-    "hansard/v1/trunk.proto",
-    "hansard/v1/event.proto",
-    "hansard/v1/room.proto",
-    "hansard/v1/message.proto",
-    "hansard/v1/person.proto",
-    "hansard/v1/account.proto",
-    "hansard/v1/search.proto",
-    "hansard/v1/policy.proto",
-    "hansard/v1/cluster.proto",
-    "hansard/v1/audit.proto",
-    "hansard/v1/operator.proto",
-    "hansard/cluster/v1/peer.proto",
-    "hansard/cluster/v1/edge.proto",
-    "hansard/cluster/v1/record.proto",
-    "hansard/cluster/v1/backup.proto",
-    "google/rpc/error_details.proto",
-];
+/// Returns the folder and the import path of every `.proto` file. The files in `previous` keep their order and new ones
+/// follow, so that adding a file does not reorder the generated code.
+fn proto_files(root: &Path, previous: &[&str]) -> Vec<(&'static str, String)> {
+    let mut files = Vec::new();
+    for folder in ["proto", "known"] {
+        let base = root.join(folder);
+        let mut pending = vec![base.clone()];
+        while let Some(path) = pending.pop() {
+            if path.is_dir() {
+                pending.extend(fs::read_dir(path).unwrap().map(|entry| entry.unwrap().path()));
+            } else if path.extension().is_some_and(|extension| extension == "proto") {
+                files.push((folder, path.strip_prefix(&base).unwrap().to_str().unwrap().to_owned()));
+            }
+        }
+    }
+    files.sort();
+    files.sort_by_key(|(_, path)| previous.iter().position(|known| known == path).unwrap_or(usize::MAX));
+    files
+}
+
+/// Generates the value of [`SOURCES`], which embeds every file that is not internal to the cluster.
+fn sources(root: &Path) -> String {
+    let previous: Vec<_> = SOURCES.iter().map(|(path, _)| *path).collect();
+    let mut code = "// This file is @generated from the .proto files.\n&[\n".to_owned();
+    for (folder, path) in proto_files(root, &previous) {
+        if !path.starts_with("hansard/cluster/") {
+            code += &format!("    (\"{path}\", include_str!(\"../../{folder}/{path}\")),\n");
+        }
+    }
+    code + "]\n"
+}
 
 /// Generates the `Unary` impls, which link each public unary request to its response type and path.
 fn unary_methods(set: &prost_types::FileDescriptorSet) -> String {
@@ -43,11 +56,12 @@ fn unary_methods(set: &prost_types::FileDescriptorSet) -> String {
 fn generated_code_is_up_to_date() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let fresh = tempfile::tempdir().unwrap();
+    let previous: Vec<_> = pool().file_descriptor_protos().map(|file| file.name()).collect();
     let set = protox::Compiler::new([root.join("proto")])
         .unwrap()
         .include_imports(true)
         .include_source_info(true)
-        .open_files(FILES)
+        .open_files(proto_files(root, &previous).iter().map(|(_, path)| path))
         .unwrap()
         .file_descriptor_set();
     let mut config = tonic_prost_build::Config::new();
@@ -59,6 +73,7 @@ fn generated_code_is_up_to_date() {
         .compile_fds_with_config(set.clone(), config)
         .unwrap();
     fs::write(fresh.path().join("unary.rs"), unary_methods(&set)).unwrap();
+    fs::write(fresh.path().join("sources.rs"), sources(root)).unwrap();
     let mut bare = set;
     for file in &mut bare.file {
         file.source_code_info = None;

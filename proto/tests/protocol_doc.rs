@@ -8,7 +8,7 @@ use std::{
 
 use hansard_domain::Refusal;
 use hansard_proto::methods::{METHODS, Scope};
-use hansard_proto::{json, pool, status, v1};
+use hansard_proto::{SOURCES, json, pool, status, v1};
 
 const MANUAL: &str = "docs/integrate/websocket.md";
 const REFERENCE: &str = "docs/integrate/protocol-reference.md";
@@ -60,8 +60,7 @@ fn with_rows(page: &str, head: &str, rows: &[String]) -> String {
 
 /// Returns the methods whose comments begin with "For operators".
 fn for_operators() -> BTreeSet<String> {
-    let files = ["room", "message", "person", "account", "policy", "cluster", "audit", "operator"];
-    let text: String = files.map(|file| read(&format!("proto/proto/hansard/v1/{file}.proto"))).concat();
+    let text: String = SOURCES.iter().map(|(_, text)| *text).collect();
     let blocks = text.split("\n  // For operators: ").skip(1);
     // Skip fields, whose comments can have the same prefix.
     let method = |block: &str| {

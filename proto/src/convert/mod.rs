@@ -18,7 +18,7 @@ mod time;
 
 pub use entry::{event, event_from_wire};
 pub use id::{WireId, bytes, id_of_bytes, id_of_text, optional_id_of_bytes, person_text, text};
-pub use outcome::{outcome_of, proposed};
+pub use outcome::proposed;
 pub use propose::{ENCODED_ACTIONS, action_of, propose, propose_encoded, to_legacy_form};
 pub use role::{role_of, role_of_number, visibility_of, visibility_of_number};
 pub use time::{SECONDS, clamped_timestamp, duration, micros, optional_timestamp, timestamp, timestamp_s};

@@ -12,11 +12,6 @@ pub fn proposed(outcome: Outcome) -> Result<Proposed, Status> {
     }
 }
 
-/// Converts a node's commit response back into an outcome.
-pub fn outcome_of(proposed: &Proposed) -> Outcome {
-    Outcome::Committed { seq: proposed.seq, time_us: proposed.time_us, repeated: proposed.repeated }
-}
-
 #[cfg(test)]
 mod tests {
     use hansard_domain::Refusal;
@@ -24,9 +19,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn commit_and_refusal_round_trip() {
+    fn commit_and_refusal_are_converted() {
         let committed = Outcome::Committed { seq: 3, time_us: 4, repeated: true };
-        assert_eq!(outcome_of(&proposed(committed).unwrap()), committed);
+        assert_eq!(proposed(committed), Ok(Proposed { seq: 3, time_us: 4, repeated: true, provisional: false }));
         let refused = proposed(Outcome::Refused(Refusal::NotMember)).unwrap_err();
         assert_eq!(status::refusal_of(&refused), Some(Refusal::NotMember));
     }
