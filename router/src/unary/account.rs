@@ -20,7 +20,7 @@ use hansard_router_base::reason;
 use hansard_router_base::refuse::{Fault, field, unexpected_response};
 use tonic::Code;
 
-use super::{Cx, policy, views};
+use super::{Cx, Serve, policy, views};
 
 /// The maximum length of an e-mail address, in bytes.
 const MAX_EMAIL: usize = 254;
@@ -53,22 +53,24 @@ impl Cx<'_> {
     }
 }
 
-pub(super) async fn get(cx: &Cx<'_>, _req: v1::GetAccountRequest) -> Result<v1::GetAccountResponse, Fault> {
-    let read = wire::ReadNotes { people: vec![bytes(cx.who.person)], kind: NotesKind::Settings as u32 };
-    let own = Call::ReadPeople(wire::ReadPeople { people: vec![bytes(cx.who.person)], only_open: false });
-    let outcomes =
-        tokio::try_join!(cx.call_node(Target::Meta, own), cx.call_node(Target::Meta, Call::ReadNotes(read)))?;
-    let (Outcome::People(page), Outcome::Notes(notes)) = outcomes else { return Err(unexpected_response()) };
-    let notes = notes.notes.into_iter().next().unwrap_or_default();
-    let person = page.people.first().map(views::person);
-    Ok(v1::GetAccountResponse {
-        person: person.as_ref().map(|person| people::own_profile(person, cx.edge.clock.now_us())),
-        digest: person.map(|person| digest(&person.account.attributes)),
-        operator: cx.who.operator,
-        settings: notes.text,
-        settings_revision: notes.revision,
-        scopes: cx.who.scopes.names(),
-    })
+impl Serve for v1::GetAccountRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let read = wire::ReadNotes { people: vec![bytes(cx.who.person)], kind: NotesKind::Settings as u32 };
+        let own = Call::ReadPeople(wire::ReadPeople { people: vec![bytes(cx.who.person)], only_open: false });
+        let outcomes =
+            tokio::try_join!(cx.call_node(Target::Meta, own), cx.call_node(Target::Meta, Call::ReadNotes(read)))?;
+        let (Outcome::People(page), Outcome::Notes(notes)) = outcomes else { return Err(unexpected_response()) };
+        let notes = notes.notes.into_iter().next().unwrap_or_default();
+        let person = page.people.first().map(views::person);
+        Ok(v1::GetAccountResponse {
+            person: person.as_ref().map(|person| people::own_profile(person, cx.edge.clock.now_us())),
+            digest: person.map(|person| digest(&person.account.attributes)),
+            operator: cx.who.operator,
+            settings: notes.text,
+            settings_revision: notes.revision,
+            scopes: cx.who.scopes.names(),
+        })
+    }
 }
 
 /// Extracts a user's settings for digest e-mails about waiting messages.
@@ -77,90 +79,102 @@ fn digest(known: &Attributes) -> v1::DigestSettings {
     v1::DigestSettings { off, after_hours: after_hours.into(), quiet_from: from.into(), quiet_until: until.into() }
 }
 
-pub(super) async fn set_settings(cx: &Cx<'_>, req: v1::SetSettingsRequest) -> Result<v1::SetSettingsResponse, Fault> {
-    let (request, person, kind) = (fields::request(&req.request_id)?, cx.who.person, NotesKind::Settings);
-    let text = fields::settings(&req.settings)?.to_owned();
-    let keep = AccountAction::SaveNotes { person, kind, revision: req.revision, text };
-    cx.change(request, &keep).await?;
-    cx.notify_changed(v1::OwnState::Settings, None);
-    Ok(v1::SetSettingsResponse { revision: req.revision + 1 })
-}
-
-pub(super) async fn set_digest(cx: &Cx<'_>, req: v1::SetDigestRequest) -> Result<v1::SetDigestResponse, Fault> {
-    let (request, wanted) = (fields::request(&req.request_id)?, req.digest.unwrap_or_default());
-    let number = |number: i32| u16::try_from(number).unwrap_or(u16::MAX);
-    let (after_hours, from, until) = (wanted.after_hours, wanted.quiet_from, wanted.quiet_until);
-    let wish =
-        DigestSettings { off: wanted.off, after_hours: number(after_hours), quiet: (number(from), number(until)) };
-    if !wish.is_valid() {
-        let text =
-            format!("in `digest`, hours must be at most {MAX_AFTER_HOURS}, and minutes of the day must be 0 to 1439");
-        return Err(field(reason::INVALID_ARGUMENT, "digest", text));
+impl Serve for v1::SetSettingsRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (request, person, kind) = (fields::request(&self.request_id)?, cx.who.person, NotesKind::Settings);
+        let text = fields::settings(&self.settings)?.to_owned();
+        let keep = AccountAction::SaveNotes { person, kind, revision: self.revision, text };
+        cx.change(request, &keep).await?;
+        cx.notify_changed(v1::OwnState::Settings, None);
+        Ok(v1::SetSettingsResponse { revision: self.revision + 1 })
     }
-    let changes = Attributes::default().with(Attribute::Digest, wish.to_text());
-    cx.change(request, &AccountAction::ChangeAccount { person: cx.who.person, revision: 0, changes }).await?;
-    cx.notify_changed(v1::OwnState::Settings, None);
-    Ok(v1::SetDigestResponse {})
 }
 
-pub(super) async fn create_token(cx: &Cx<'_>, req: v1::CreateTokenRequest) -> Result<v1::CreateTokenResponse, Fault> {
-    let (request, person) =
-        (fields::request(&req.request_id)?, fields::person_or(cx.who.person, "person", &req.person)?);
-    let label = fields::line("label", &req.label, 128)?;
-    if let Some(unknown) = req.scopes.iter().find(|scope| !Scopes::NAMES.contains(&scope.as_str())) {
-        let unknown: String = unknown.chars().take(32).collect();
-        let text = format!(
-            "unknown value {unknown:?} in `scopes`; expected \"chat\", \"provision\", \"operate\" or \"trunk\""
+impl Serve for v1::SetDigestRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (request, wanted) = (fields::request(&self.request_id)?, self.digest.unwrap_or_default());
+        let number = |number: i32| u16::try_from(number).unwrap_or(u16::MAX);
+        let (after_hours, from, until) = (wanted.after_hours, wanted.quiet_from, wanted.quiet_until);
+        let wish =
+            DigestSettings { off: wanted.off, after_hours: number(after_hours), quiet: (number(from), number(until)) };
+        if !wish.is_valid() {
+            let text = format!(
+                "in `digest`, hours must be at most {MAX_AFTER_HOURS}, and minutes of the day must be 0 to 1439"
+            );
+            return Err(field(reason::INVALID_ARGUMENT, "digest", text));
+        }
+        let changes = Attributes::default().with(Attribute::Digest, wish.to_text());
+        cx.change(request, &AccountAction::ChangeAccount { person: cx.who.person, revision: 0, changes }).await?;
+        cx.notify_changed(v1::OwnState::Settings, None);
+        Ok(v1::SetDigestResponse {})
+    }
+}
+
+impl Serve for v1::CreateTokenRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (request, person) =
+            (fields::request(&self.request_id)?, fields::person_or(cx.who.person, "person", &self.person)?);
+        let label = fields::line("label", &self.label, 128)?;
+        if let Some(unknown) = self.scopes.iter().find(|scope| !Scopes::NAMES.contains(&scope.as_str())) {
+            let unknown: String = unknown.chars().take(32).collect();
+            let text = format!(
+                "unknown value {unknown:?} in `scopes`; expected \"chat\", \"provision\", \"operate\" or \"trunk\""
+            );
+            return Err(field(reason::INVALID_ARGUMENT, "scopes", text));
+        }
+        let expires_s = fields::expiry("expires", self.expires)?;
+        let latest_s = cx.edge.clock.now_us().div_euclid(1_000_000) + CREDENTIAL_LIFE_S;
+        if expires_s.is_some_and(|expires_s| expires_s > latest_s) {
+            return Err(field(reason::INVALID_ARGUMENT, "expires", "`expires` must be within 400 days"));
+        }
+        let missing = || field(reason::INVALID_ARGUMENT, "expires", "`expires` is missing: every token must expire");
+        let attributes =
+            Attributes::default().with(Attribute::Label, label).with(Attribute::Scopes, self.scopes.join(" "));
+        let credential = create_credential(
+            cx,
+            request,
+            CredentialKind::Token,
+            person,
+            attributes,
+            &self.secret_hash,
+            expires_s.ok_or_else(missing)?,
         );
-        return Err(field(reason::INVALID_ARGUMENT, "scopes", text));
+        Ok(v1::CreateTokenResponse { credential: credential.await? })
     }
-    let expires_s = fields::expiry("expires", req.expires)?;
-    let latest_s = cx.edge.clock.now_us().div_euclid(1_000_000) + CREDENTIAL_LIFE_S;
-    if expires_s.is_some_and(|expires_s| expires_s > latest_s) {
-        return Err(field(reason::INVALID_ARGUMENT, "expires", "`expires` must be within 400 days"));
-    }
-    let missing = || field(reason::INVALID_ARGUMENT, "expires", "`expires` is missing: every token must expire");
-    let attributes = Attributes::default().with(Attribute::Label, label).with(Attribute::Scopes, req.scopes.join(" "));
-    let credential = create_credential(
-        cx,
-        request,
-        CredentialKind::Token,
-        person,
-        attributes,
-        &req.secret_hash,
-        expires_s.ok_or_else(missing)?,
-    );
-    Ok(v1::CreateTokenResponse { credential: credential.await? })
 }
 
-pub(super) async fn create_invitation(
-    cx: &Cx<'_>,
-    req: v1::CreateInvitationRequest,
-) -> Result<v1::CreateInvitationResponse, Fault> {
-    invite(cx, req, Attributes::default()).await
+impl Serve for v1::CreateInvitationRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        invite(cx, self, Attributes::default()).await
+    }
 }
 
-pub(super) async fn invite_guest(cx: &Cx<'_>, req: v1::InviteGuestRequest) -> Result<v1::InviteGuestResponse, Fault> {
-    cx.only_operators()?;
-    let invitation = req.invitation.unwrap_or_default();
-    if invitation.operator || !invitation.person.is_empty() {
-        let text = "a guest must be a new user and cannot be an operator: use CreateInvitation instead";
-        return Err(field(reason::INVALID_ARGUMENT, "invitation", text));
+impl Serve for v1::InviteGuestRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        cx.only_operators()?;
+        let invitation = self.invitation.unwrap_or_default();
+        if invitation.operator || !invitation.person.is_empty() {
+            let text = "a guest must be a new user and cannot be an operator: use CreateInvitation instead";
+            return Err(field(reason::INVALID_ARGUMENT, "invitation", text));
+        }
+        let missing = || {
+            field(reason::INVALID_ARGUMENT, "account_ends", "`account_ends` is missing: a guest account must expire")
+        };
+        let ends = account_end(cx, "account_ends", Some(self.account_ends.ok_or_else(missing)?))?;
+        Ok(v1::InviteGuestResponse { credential: invite(cx, invitation, ends).await?.credential })
     }
-    let missing =
-        || field(reason::INVALID_ARGUMENT, "account_ends", "`account_ends` is missing: a guest account must expire");
-    let ends = account_end(cx, "account_ends", Some(req.account_ends.ok_or_else(missing)?))?;
-    Ok(v1::InviteGuestResponse { credential: invite(cx, invitation, ends).await?.credential })
 }
 
-pub(super) async fn set_end(cx: &Cx<'_>, req: v1::SetAccountEndRequest) -> Result<v1::SetAccountEndResponse, Fault> {
-    let (request, person) = (fields::request(&req.request_id)?, fields::person("person", &req.person)?);
-    cx.only_operators()?;
-    if person == cx.who.person {
-        return Err(field(reason::INVALID_ARGUMENT, "person", "you cannot change the expiry of your own account"));
+impl Serve for v1::SetAccountEndRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (request, person) = (fields::request(&self.request_id)?, fields::person("person", &self.person)?);
+        cx.only_operators()?;
+        if person == cx.who.person {
+            return Err(field(reason::INVALID_ARGUMENT, "person", "you cannot change the expiry of your own account"));
+        }
+        let change = AccountAction::ChangeAccount { person, revision: 0, changes: account_end(cx, "ends", self.ends)? };
+        Ok(v1::SetAccountEndResponse { person: cx.change_person(request, &change).await? })
     }
-    let change = AccountAction::ChangeAccount { person, revision: 0, changes: account_end(cx, "ends", req.ends)? };
-    Ok(v1::SetAccountEndResponse { person: cx.change_person(request, &change).await? })
 }
 
 /// Converts an account's end time to the attributes that store it. `None` means that it never ends.
@@ -273,53 +287,55 @@ async fn create_credential(
     page.credentials.first().map(views::credential).transpose()
 }
 
-pub(super) async fn end_credential(
-    cx: &Cx<'_>,
-    req: v1::EndCredentialRequest,
-) -> Result<v1::EndCredentialResponse, Fault> {
-    let request = fields::request(&req.request_id)?;
-    let id: Result<CredentialId, _> = req.id.parse();
-    let id = id.map_err(|error| field(reason::BAD_ID, "id", format!("`id` is {error}")))?;
-    if request.is_sign_out() {
-        return Err(field(reason::BAD_ID, "request_id", "`request_id` is reserved: use a random id"));
+impl Serve for v1::EndCredentialRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let request = fields::request(&self.request_id)?;
+        let id: Result<CredentialId, _> = self.id.parse();
+        let id = id.map_err(|error| field(reason::BAD_ID, "id", format!("`id` is {error}")))?;
+        if request.is_sign_out() {
+            return Err(field(reason::BAD_ID, "request_id", "`request_id` is reserved: use a random id"));
+        }
+        cx.change(request, &AccountAction::EndCredential(id)).await?;
+        Ok(v1::EndCredentialResponse {})
     }
-    cx.change(request, &AccountAction::EndCredential(id)).await?;
-    Ok(v1::EndCredentialResponse {})
 }
 
-pub(super) async fn create_bot(cx: &Cx<'_>, req: v1::CreateBotRequest) -> Result<v1::CreateBotResponse, Fault> {
-    let request = fields::request(&req.request_id)?;
-    let (name, person) = (fields::name(&req.name)?, PersonId::derive(cx.who.person, request));
-    let mut attributes = Attributes::default().with(Attribute::Name, name);
-    attributes.set_flag(Attribute::Bot, true);
-    attributes.set(Attribute::Owner, cx.who.person.as_bytes());
-    let (issuer, subject) = (OWN_ISSUER.to_owned(), format!("bot {person}"));
-    let make = AccountAction::MakeAccount { person, issuer, subject, attributes };
-    Ok(v1::CreateBotResponse { person: cx.change_person(request, &make).await? })
-}
-
-pub(super) async fn set_bot_owner(cx: &Cx<'_>, req: v1::SetBotOwnerRequest) -> Result<v1::SetBotOwnerResponse, Fault> {
-    let (request, person) = (fields::request(&req.request_id)?, fields::person("bot", &req.bot)?);
-    cx.only_operators()?;
-    let owner = fields::person("owner", &req.owner)?;
-    let changes = Attributes::default().with(Attribute::Owner, owner.as_bytes());
-    let change = AccountAction::ChangeAccount { person, revision: 0, changes };
-    Ok(v1::SetBotOwnerResponse { bot: cx.change_person(request, &change).await? })
-}
-
-pub(super) async fn set_person_active(
-    cx: &Cx<'_>,
-    req: v1::SetPersonActiveRequest,
-) -> Result<v1::SetPersonActiveResponse, Fault> {
-    let (request, person) = (fields::request(&req.request_id)?, fields::person("person", &req.person)?);
-    if person == cx.who.person {
-        let text = "you cannot deactivate or reactivate your own account: ask another operator";
-        return Err(field(reason::INVALID_ARGUMENT, "person", text));
+impl Serve for v1::CreateBotRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let request = fields::request(&self.request_id)?;
+        let (name, person) = (fields::name(&self.name)?, PersonId::derive(cx.who.person, request));
+        let mut attributes = Attributes::default().with(Attribute::Name, name);
+        attributes.set_flag(Attribute::Bot, true);
+        attributes.set(Attribute::Owner, cx.who.person.as_bytes());
+        let (issuer, subject) = (OWN_ISSUER.to_owned(), format!("bot {person}"));
+        let make = AccountAction::MakeAccount { person, issuer, subject, attributes };
+        Ok(v1::CreateBotResponse { person: cx.change_person(request, &make).await? })
     }
-    let mut changes = Attributes::default();
-    changes.set_flag(Attribute::Inactive, !req.active);
-    let change = AccountAction::ChangeAccount { person, revision: 0, changes };
-    Ok(v1::SetPersonActiveResponse { person: cx.change_person(request, &change).await? })
+}
+
+impl Serve for v1::SetBotOwnerRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (request, person) = (fields::request(&self.request_id)?, fields::person("bot", &self.bot)?);
+        cx.only_operators()?;
+        let owner = fields::person("owner", &self.owner)?;
+        let changes = Attributes::default().with(Attribute::Owner, owner.as_bytes());
+        let change = AccountAction::ChangeAccount { person, revision: 0, changes };
+        Ok(v1::SetBotOwnerResponse { bot: cx.change_person(request, &change).await? })
+    }
+}
+
+impl Serve for v1::SetPersonActiveRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (request, person) = (fields::request(&self.request_id)?, fields::person("person", &self.person)?);
+        if person == cx.who.person {
+            let text = "you cannot deactivate or reactivate your own account: ask another operator";
+            return Err(field(reason::INVALID_ARGUMENT, "person", text));
+        }
+        let mut changes = Attributes::default();
+        changes.set_flag(Attribute::Inactive, !self.active);
+        let change = AccountAction::ChangeAccount { person, revision: 0, changes };
+        Ok(v1::SetPersonActiveResponse { person: cx.change_person(request, &change).await? })
+    }
 }
 
 /// Converts a zone to its stored form, which is `None` for inside.
@@ -332,60 +348,67 @@ fn zone(number: i32) -> Result<Option<i64>, Fault> {
     }
 }
 
-pub(super) async fn set_person_zone(
-    cx: &Cx<'_>,
-    req: v1::SetPersonZoneRequest,
-) -> Result<v1::SetPersonZoneResponse, Fault> {
-    let (request, person) = (fields::request(&req.request_id)?, fields::person("person", &req.person)?);
-    cx.only_operators()?;
-    let mut changes = Attributes::default();
-    changes.set_number(Attribute::Zone, zone(req.zone)?);
-    let change = AccountAction::ChangeAccount { person, revision: 0, changes };
-    let before = policy::rules_of(cx, person).await;
-    let shown = cx.change_person(request, &change).await?;
-    let after = policy::rules_of(cx, person).await;
-    let without = |rules: &[String], others: &[String]| -> Vec<String> {
-        rules.iter().filter(|rule| !others.contains(rule)).cloned().collect()
-    };
-    let (ended_rules, new_rules) = (without(&before, &after), without(&after, &before));
-    Ok(v1::SetPersonZoneResponse { person: shown, ended_rules, new_rules })
+impl Serve for v1::SetPersonZoneRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (request, person) = (fields::request(&self.request_id)?, fields::person("person", &self.person)?);
+        cx.only_operators()?;
+        let mut changes = Attributes::default();
+        changes.set_number(Attribute::Zone, zone(self.zone)?);
+        let change = AccountAction::ChangeAccount { person, revision: 0, changes };
+        let before = policy::rules_of(cx, person).await;
+        let shown = cx.change_person(request, &change).await?;
+        let after = policy::rules_of(cx, person).await;
+        let without = |rules: &[String], others: &[String]| -> Vec<String> {
+            rules.iter().filter(|rule| !others.contains(rule)).cloned().collect()
+        };
+        let (ended_rules, new_rules) = (without(&before, &after), without(&after, &before));
+        Ok(v1::SetPersonZoneResponse { person: shown, ended_rules, new_rules })
+    }
 }
 
-pub(super) async fn request_approval(cx: &Cx<'_>, req: v1::AskActRequest) -> Result<v1::AskActResponse, Fault> {
-    let request = fields::request(&req.request_id)?;
-    let change = match req.what.and_then(|what| what.deed) {
-        Some(v1::deed::Deed::SetOperator(wanted)) => {
-            let person = fields::person("what.set_operator.person", &wanted.person)?;
-            ApprovalAction::SetOperator { person, operator: wanted.operator }
-        }
-        Some(v1::deed::Deed::PutUpBook(wanted)) => ApprovalAction::ActivatePolicy { version: wanted.version },
-        Some(v1::deed::Deed::SetOfficer(wanted)) => {
-            let person = fields::person("what.set_officer.person", &wanted.person)?;
-            ApprovalAction::SetOfficer { person, officer: wanted.officer }
-        }
-        Some(v1::deed::Deed::BelieveTime(wanted)) => {
-            ApprovalAction::TrustClocks { time_us: time_us("what.believe_time.time", wanted.time)? }
-        }
-        // Other kinds of approval request are created by their own methods.
-        _ => {
-            return Err(field(
-                reason::INVALID_ARGUMENT,
-                "what",
-                "`what` is missing or cannot be requested with this method",
-            ));
-        }
-    };
-    Ok(v1::AskActResponse { act: commit_with_approval(cx, request, &AccountAction::RequestApproval(change)).await? })
+impl Serve for v1::AskActRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let request = fields::request(&self.request_id)?;
+        let change = match self.what.and_then(|what| what.deed) {
+            Some(v1::deed::Deed::SetOperator(wanted)) => {
+                let person = fields::person("what.set_operator.person", &wanted.person)?;
+                ApprovalAction::SetOperator { person, operator: wanted.operator }
+            }
+            Some(v1::deed::Deed::PutUpBook(wanted)) => ApprovalAction::ActivatePolicy { version: wanted.version },
+            Some(v1::deed::Deed::SetOfficer(wanted)) => {
+                let person = fields::person("what.set_officer.person", &wanted.person)?;
+                ApprovalAction::SetOfficer { person, officer: wanted.officer }
+            }
+            Some(v1::deed::Deed::BelieveTime(wanted)) => {
+                ApprovalAction::TrustClocks { time_us: time_us("what.believe_time.time", wanted.time)? }
+            }
+            // Other kinds of approval request are created by their own methods.
+            _ => {
+                return Err(field(
+                    reason::INVALID_ARGUMENT,
+                    "what",
+                    "`what` is missing or cannot be requested with this method",
+                ));
+            }
+        };
+        Ok(v1::AskActResponse {
+            act: commit_with_approval(cx, request, &AccountAction::RequestApproval(change)).await?,
+        })
+    }
 }
 
-pub(super) async fn approve(cx: &Cx<'_>, req: v1::ConfirmActRequest) -> Result<v1::ConfirmActResponse, Fault> {
-    let (request, number) = (fields::request(&req.request_id)?, fields::number("id", &req.id)?);
-    Ok(v1::ConfirmActResponse { act: commit_with_approval(cx, request, &AccountAction::Approve(number)).await? })
+impl Serve for v1::ConfirmActRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (request, number) = (fields::request(&self.request_id)?, fields::number("id", &self.id)?);
+        Ok(v1::ConfirmActResponse { act: commit_with_approval(cx, request, &AccountAction::Approve(number)).await? })
+    }
 }
 
-pub(super) async fn reject(cx: &Cx<'_>, req: v1::RefuseActRequest) -> Result<v1::RefuseActResponse, Fault> {
-    let (request, number) = (fields::request(&req.request_id)?, fields::number("id", &req.id)?);
-    Ok(v1::RefuseActResponse { act: commit_with_approval(cx, request, &AccountAction::Reject(number)).await? })
+impl Serve for v1::RefuseActRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (request, number) = (fields::request(&self.request_id)?, fields::number("id", &self.id)?);
+        Ok(v1::RefuseActResponse { act: commit_with_approval(cx, request, &AccountAction::Reject(number)).await? })
+    }
 }
 
 /// Commits an action that may need a second user's approval. Returns the approval request, if there is one.

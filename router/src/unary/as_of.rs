@@ -29,30 +29,32 @@ impl Oldest {
     }
 }
 
-pub(super) async fn read(cx: &Cx<'_>, req: v1::ReadAsOfRequest) -> Result<v1::ReadAsOfResponse, Fault> {
-    let oldest = Oldest(AtomicI64::new(i64::MAX));
-    let cx = &Cx { as_of: Some(&oldest), ..*cx };
-    let mut read = match req.read {
-        Some(ReadRequest::GetRoom(req)) => ReadResponse::GetRoom(Box::pin(req.serve(cx)).await?),
-        Some(ReadRequest::ListRooms(req)) => ReadResponse::ListRooms(Box::pin(req.serve(cx)).await?),
-        Some(ReadRequest::ListMembers(req)) => ReadResponse::ListMembers(Box::pin(req.serve(cx)).await?),
-        Some(ReadRequest::ListHistory(req)) => ReadResponse::ListHistory(Box::pin(req.serve(cx)).await?),
-        Some(ReadRequest::ListUnread(req)) => ReadResponse::ListUnread(Box::pin(req.serve(cx)).await?),
-        Some(ReadRequest::ListThread(req)) => ReadResponse::ListThread(Box::pin(req.serve(cx)).await?),
-        Some(ReadRequest::ListPins(req)) => ReadResponse::ListPins(Box::pin(req.serve(cx)).await?),
-        Some(ReadRequest::ListMentions(req)) => ReadResponse::ListMentions(Box::pin(req.serve(cx)).await?),
-        Some(ReadRequest::ListSaved(req)) => ReadResponse::ListSaved(Box::pin(req.serve(cx)).await?),
-        Some(ReadRequest::ListInbox(req)) => ReadResponse::ListInbox(Box::pin(req.serve(cx)).await?),
-        Some(ReadRequest::SyncRooms(req)) => {
-            cx.edge.sessions.start_room_sync(cx.session);
-            ReadResponse::SyncRooms(Box::pin(req.serve(cx)).await?)
+impl Serve for v1::ReadAsOfRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let oldest = Oldest(AtomicI64::new(i64::MAX));
+        let cx = &Cx { as_of: Some(&oldest), ..*cx };
+        let mut read = match self.read {
+            Some(ReadRequest::GetRoom(self)) => ReadResponse::GetRoom(Box::pin(self.serve(cx)).await?),
+            Some(ReadRequest::ListRooms(self)) => ReadResponse::ListRooms(Box::pin(self.serve(cx)).await?),
+            Some(ReadRequest::ListMembers(self)) => ReadResponse::ListMembers(Box::pin(self.serve(cx)).await?),
+            Some(ReadRequest::ListHistory(self)) => ReadResponse::ListHistory(Box::pin(self.serve(cx)).await?),
+            Some(ReadRequest::ListUnread(self)) => ReadResponse::ListUnread(Box::pin(self.serve(cx)).await?),
+            Some(ReadRequest::ListThread(self)) => ReadResponse::ListThread(Box::pin(self.serve(cx)).await?),
+            Some(ReadRequest::ListPins(self)) => ReadResponse::ListPins(Box::pin(self.serve(cx)).await?),
+            Some(ReadRequest::ListMentions(self)) => ReadResponse::ListMentions(Box::pin(self.serve(cx)).await?),
+            Some(ReadRequest::ListSaved(self)) => ReadResponse::ListSaved(Box::pin(self.serve(cx)).await?),
+            Some(ReadRequest::ListInbox(self)) => ReadResponse::ListInbox(Box::pin(self.serve(cx)).await?),
+            Some(ReadRequest::SyncRooms(self)) => {
+                cx.edge.sessions.start_room_sync(cx.session);
+                ReadResponse::SyncRooms(Box::pin(self.serve(cx)).await?)
+            }
+            None => return Err(field(reason::INVALID_ARGUMENT, "read", "specify one read, such as `list_history`")),
+        };
+        let as_of = Some(oldest.0.load(Ordering::Relaxed)).filter(|time_us| *time_us < i64::MAX).map(timestamp);
+        if let (ReadResponse::ListHistory(page), Some(_)) = (&mut read, as_of) {
+            // The page's `staleness` would wrongly claim that it is as fresh as the client requested.
+            page.staleness = None;
         }
-        None => return Err(field(reason::INVALID_ARGUMENT, "read", "specify one read, such as `list_history`")),
-    };
-    let as_of = Some(oldest.0.load(Ordering::Relaxed)).filter(|time_us| *time_us < i64::MAX).map(timestamp);
-    if let (ReadResponse::ListHistory(page), Some(_)) = (&mut read, as_of) {
-        // The page's `staleness` would wrongly claim that it is as fresh as the client requested.
-        page.staleness = None;
+        Ok(v1::ReadAsOfResponse { read: Some(read), as_of })
     }
-    Ok(v1::ReadAsOfResponse { read: Some(read), as_of })
 }

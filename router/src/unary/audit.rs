@@ -17,8 +17,8 @@ use hansard_router_base::directory::Target;
 use hansard_router_base::reason;
 use hansard_router_base::refuse::{Fault, field, unexpected_response};
 
-use super::Cx;
 use super::account::commit_with_approval;
+use super::{Cx, Serve};
 
 /// The number of shards that are notified of a hold concurrently.
 const CONCURRENT_SHARDS: usize = 16;
@@ -70,55 +70,65 @@ fn extent(requested: Option<v1::Extent>) -> Result<Extent, Fault> {
     })
 }
 
-pub(super) async fn save_case(cx: &Cx<'_>, req: v1::SaveCaseRequest) -> Result<v1::SaveCaseResponse, Fault> {
-    let request = fields::request(&req.request_id)?;
-    let number = fields::line("number", &req.number, MAX_CASE_BYTES)?.to_owned();
-    let title = fields::line("title", &req.title, MAX_TITLE_BYTES)?.to_owned();
-    if number.is_empty() || title.is_empty() {
-        return Err(field(reason::INVALID_ARGUMENT, "number", "a case needs a `number` and a `title`"));
-    }
-    cx.change(request, &audit(AuditAction::SaveCase { number: number.clone(), title, closed: req.closed })).await?;
-    let mut key = number.into_bytes();
-    key.resize(MAX_CASE_BYTES, 0);
-    Ok(v1::SaveCaseResponse { case: Some(read_row(cx, ListKind::Cases, &key, shown::case).await?) })
-}
-
-pub(super) async fn request_scope(cx: &Cx<'_>, req: v1::AskScopeRequest) -> Result<v1::AskScopeResponse, Fault> {
-    let request = fields::request(&req.request_id)?;
-    let (auditor, ends_us) = (fields::person("auditor", &req.auditor)?, time_us("ends", req.ends)?);
-    let grant = match (req.reviews_alone, req.exports_direct, req.figures_alone) {
-        (false, false, false) => Grant::Reading,
-        (false, true, false) => Grant::DirectExports,
-        (true, false, false) => Grant::Reviews,
-        (false, false, true) => Grant::Statistics,
-        _ => {
-            let text = "set at most one of `exports_direct`, `reviews_alone` and `figures_alone`: a review or statistics \
-                 scope grants nothing else";
-            return Err(field(reason::INVALID_ARGUMENT, "reviews_alone", text));
+impl Serve for v1::SaveCaseRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let request = fields::request(&self.request_id)?;
+        let number = fields::line("number", &self.number, MAX_CASE_BYTES)?.to_owned();
+        let title = fields::line("title", &self.title, MAX_TITLE_BYTES)?.to_owned();
+        if number.is_empty() || title.is_empty() {
+            return Err(field(reason::INVALID_ARGUMENT, "number", "a case needs a `number` and a `title`"));
         }
-    };
-    let scope = ScopeId::from_bytes(derive_id(cx, request));
-    let action = AuditAction::AskScope { scope, case: req.case, auditor, extent: extent(req.extent)?, ends_us, grant };
-    let act = commit_with_approval(cx, request, &audit(action)).await?;
-    let scope = read_row(cx, ListKind::Scopes, scope.as_bytes(), shown::scope).await?;
-    Ok(v1::AskScopeResponse { scope: Some(scope), act })
+        cx.change(request, &audit(AuditAction::SaveCase { number: number.clone(), title, closed: self.closed }))
+            .await?;
+        let mut key = number.into_bytes();
+        key.resize(MAX_CASE_BYTES, 0);
+        Ok(v1::SaveCaseResponse { case: Some(read_row(cx, ListKind::Cases, &key, shown::case).await?) })
+    }
 }
 
-pub(super) async fn end_scope(cx: &Cx<'_>, req: v1::EndScopeRequest) -> Result<v1::EndScopeResponse, Fault> {
-    let (request, id) = (fields::request(&req.request_id)?, fields::person("id", &req.id)?);
-    cx.change(request, &audit(AuditAction::EndScope { scope: ScopeId::from_bytes(*id.as_bytes()) })).await?;
-    Ok(v1::EndScopeResponse {})
+impl Serve for v1::AskScopeRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let request = fields::request(&self.request_id)?;
+        let (auditor, ends_us) = (fields::person("auditor", &self.auditor)?, time_us("ends", self.ends)?);
+        let grant = match (self.reviews_alone, self.exports_direct, self.figures_alone) {
+            (false, false, false) => Grant::Reading,
+            (false, true, false) => Grant::DirectExports,
+            (true, false, false) => Grant::Reviews,
+            (false, false, true) => Grant::Statistics,
+            _ => {
+                let text = "set at most one of `exports_direct`, `reviews_alone` and `figures_alone`: a review or statistics \
+                     scope grants nothing else";
+                return Err(field(reason::INVALID_ARGUMENT, "reviews_alone", text));
+            }
+        };
+        let scope = ScopeId::from_bytes(derive_id(cx, request));
+        let action =
+            AuditAction::AskScope { scope, case: self.case, auditor, extent: extent(self.extent)?, ends_us, grant };
+        let act = commit_with_approval(cx, request, &audit(action)).await?;
+        let scope = read_row(cx, ListKind::Scopes, scope.as_bytes(), shown::scope).await?;
+        Ok(v1::AskScopeResponse { scope: Some(scope), act })
+    }
 }
 
-pub(super) async fn place_hold(cx: &Cx<'_>, req: v1::PlaceHoldRequest) -> Result<v1::PlaceHoldResponse, Fault> {
-    let request = fields::request(&req.request_id)?;
-    let hold = HoldId::from_bytes(derive_id(cx, request));
-    let (reason, extent) = (fields::stated_reason(&req.reason)?.to_owned(), extent(req.extent)?);
-    check_hold(&extent)?;
-    let place = AuditAction::PlaceHold { hold, case: req.case, reason, extent };
-    let done = cx.change(request, &audit(place)).await?;
-    sync_holds(cx, done.time_us).await?;
-    Ok(v1::PlaceHoldResponse { hold: Some(read_row(cx, ListKind::Holds, hold.as_bytes(), shown::hold).await?) })
+impl Serve for v1::EndScopeRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (request, id) = (fields::request(&self.request_id)?, fields::person("id", &self.id)?);
+        cx.change(request, &audit(AuditAction::EndScope { scope: ScopeId::from_bytes(*id.as_bytes()) })).await?;
+        Ok(v1::EndScopeResponse {})
+    }
+}
+
+impl Serve for v1::PlaceHoldRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let request = fields::request(&self.request_id)?;
+        let hold = HoldId::from_bytes(derive_id(cx, request));
+        let (reason, extent) = (fields::stated_reason(&self.reason)?.to_owned(), extent(self.extent)?);
+        check_hold(&extent)?;
+        let place = AuditAction::PlaceHold { hold, case: self.case, reason, extent };
+        let done = cx.change(request, &audit(place)).await?;
+        sync_holds(cx, done.time_us).await?;
+        Ok(v1::PlaceHoldResponse { hold: Some(read_row(cx, ListKind::Holds, hold.as_bytes(), shown::hold).await?) })
+    }
 }
 
 /// Validates a hold here, because nodes would refuse it without saying what is wrong.
@@ -151,10 +161,12 @@ pub(super) async fn sync_holds(cx: &Cx<'_>, time_us: i64) -> Result<(), Fault> {
         .await
 }
 
-pub(super) async fn lift_hold(cx: &Cx<'_>, req: v1::LiftHoldRequest) -> Result<v1::LiftHoldResponse, Fault> {
-    let (request, id) = (fields::request(&req.request_id)?, fields::person("id", &req.id)?);
-    let lift = AccountAction::RequestApproval(ApprovalAction::LiftHold(HoldId::from_bytes(*id.as_bytes())));
-    Ok(v1::LiftHoldResponse { act: commit_with_approval(cx, request, &lift).await? })
+impl Serve for v1::LiftHoldRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (request, id) = (fields::request(&self.request_id)?, fields::person("id", &self.id)?);
+        let lift = AccountAction::RequestApproval(ApprovalAction::LiftHold(HoldId::from_bytes(*id.as_bytes())));
+        Ok(v1::LiftHoldResponse { act: commit_with_approval(cx, request, &lift).await? })
+    }
 }
 
 /// Derives the request id for a second entry that follows the request's own.
@@ -229,23 +241,21 @@ pub(super) async fn erase_messages(
     })
 }
 
-pub(super) async fn publish_notice(
-    cx: &Cx<'_>,
-    req: v1::PublishNoticeRequest,
-) -> Result<v1::PublishNoticeResponse, Fault> {
-    let request = fields::request(&req.request_id)?;
-    let programs_until_us = time_us("programs_until", req.programs_until)?;
-    let publish = AuditAction::PublishNotice { text: req.text, address: req.address, programs_until_us };
-    cx.change(request, &audit(publish)).await?;
-    Ok(v1::PublishNoticeResponse { notice: cx.read(Target::Meta, &v1::GetNoticeRequest {}).await?.notice })
+impl Serve for v1::PublishNoticeRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let request = fields::request(&self.request_id)?;
+        let programs_until_us = time_us("programs_until", self.programs_until)?;
+        let publish = AuditAction::PublishNotice { text: self.text, address: self.address, programs_until_us };
+        cx.change(request, &audit(publish)).await?;
+        Ok(v1::PublishNoticeResponse { notice: cx.read(Target::Meta, &v1::GetNoticeRequest {}).await?.notice })
+    }
 }
 
-pub(super) async fn accept_notice(
-    cx: &Cx<'_>,
-    req: v1::AcceptNoticeRequest,
-) -> Result<v1::AcceptNoticeResponse, Fault> {
-    let request = fields::request(&req.request_id)?;
-    cx.change(request, &audit(AuditAction::AcceptNotice { version: req.version })).await?;
-    cx.edge.directory.accepted(cx.who.person, req.version);
-    Ok(v1::AcceptNoticeResponse {})
+impl Serve for v1::AcceptNoticeRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let request = fields::request(&self.request_id)?;
+        cx.change(request, &audit(AuditAction::AcceptNotice { version: self.version })).await?;
+        cx.edge.directory.accepted(cx.who.person, self.version);
+        Ok(v1::AcceptNoticeResponse {})
+    }
 }

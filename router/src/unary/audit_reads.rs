@@ -12,9 +12,9 @@ use hansard_router_base::convert;
 use hansard_router_base::directory::Target;
 use hansard_router_base::refuse::{Fault, unexpected_response};
 
-use super::Cx;
 use super::search::{audit_search, excerpt};
 use super::walk::{RECORDED_READS, Walk};
+use super::{Cx, Serve};
 
 /// The maximum number of room ids, and likewise user ids, listed in the audit entry of a search.
 const MAX_LISTED_IDS: usize = 10;
@@ -42,39 +42,41 @@ pub(super) fn entry(room: RoomId, of: &wire::LookEntry) -> Result<v1::TalkEntry,
     Ok(conversation_entry(convert::event(room, entry), of.state))
 }
 
-pub(super) async fn list_rooms(
-    cx: &Cx<'_>,
-    req: v1::ListScopedRoomsRequest,
-) -> Result<v1::ListScopedRoomsResponse, Fault> {
-    let read = |shard, page_size, page_token| {
-        let request = v1::ListScopedRoomsRequest { page_size, page_token, ..req.clone() };
-        async move { cx.read(shard, &request).await.map(|page| (page.rooms, page.next_page_token)) }
-    };
-    let walk = Walk { shards: cx.edge.directory.shards(), reads: RECORDED_READS, first_token: "" };
-    let (rooms, next_page_token) = walk.page(req.page_size, &req.page_token, read).await?;
-    Ok(v1::ListScopedRoomsResponse { rooms, next_page_token })
+impl Serve for v1::ListScopedRoomsRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let read = |shard, page_size, page_token| {
+            let request = v1::ListScopedRoomsRequest { page_size, page_token, ..self.clone() };
+            async move { cx.read(shard, &request).await.map(|page| (page.rooms, page.next_page_token)) }
+        };
+        let walk = Walk { shards: cx.edge.directory.shards(), reads: RECORDED_READS, first_token: "" };
+        let (rooms, next_page_token) = walk.page(self.page_size, &self.page_token, read).await?;
+        Ok(v1::ListScopedRoomsResponse { rooms, next_page_token })
+    }
 }
 
-pub(super) async fn search(cx: &Cx<'_>, req: v1::SearchRecordRequest) -> Result<v1::SearchRecordResponse, Fault> {
-    let wire::LookAtShard { request_id, case, reason, .. } = access_request(cx, req.look)?;
-    let wanted = req.search.unwrap_or_default();
-    let text = wanted.text.clone();
-    // A search that is refused as invalid is not recorded as an audited access.
-    let Some(search) = audit_search(cx, wanted).await? else { return Ok(v1::SearchRecordResponse::default()) };
-    let what = describe_search(&text, &search);
-    let call = Call::SearchRecord(wire::SearchRecord { request_id, case, reason, what, search: Some(search) });
-    let Outcome::Found(found) = cx.edge.upstream.call_any(cx.who, call).await.map_err(Fault::Node)? else {
-        return Err(unexpected_response());
-    };
-    let hits = found.messages.into_iter().filter_map(|message| {
-        let entry = conversation_entry(convert::event(convert::room(&message.room)?, &message.entry?), message.state);
-        Some(v1::RecordHit { entry: Some(entry), excerpt: excerpt(message.excerpt) })
-    });
-    Ok(v1::SearchRecordResponse {
-        hits: hits.collect(),
-        next_page_token: HEXLOWER.encode(&found.next),
-        searched_until: (found.searched_us > 0).then(|| convert::timestamp(found.searched_us)),
-    })
+impl Serve for v1::SearchRecordRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let wire::LookAtShard { request_id, case, reason, .. } = access_request(cx, self.look)?;
+        let wanted = self.search.unwrap_or_default();
+        let text = wanted.text.clone();
+        // A search that is refused as invalid is not recorded as an audited access.
+        let Some(search) = audit_search(cx, wanted).await? else { return Ok(v1::SearchRecordResponse::default()) };
+        let what = describe_search(&text, &search);
+        let call = Call::SearchRecord(wire::SearchRecord { request_id, case, reason, what, search: Some(search) });
+        let Outcome::Found(found) = cx.edge.upstream.call_any(cx.who, call).await.map_err(Fault::Node)? else {
+            return Err(unexpected_response());
+        };
+        let hits = found.messages.into_iter().filter_map(|message| {
+            let entry =
+                conversation_entry(convert::event(convert::room(&message.room)?, &message.entry?), message.state);
+            Some(v1::RecordHit { entry: Some(entry), excerpt: excerpt(message.excerpt) })
+        });
+        Ok(v1::SearchRecordResponse {
+            hits: hits.collect(),
+            next_page_token: HEXLOWER.encode(&found.next),
+            searched_until: (found.searched_us > 0).then(|| convert::timestamp(found.searched_us)),
+        })
+    }
 }
 
 /// Describes a search in words, for the audit log.

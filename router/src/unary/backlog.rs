@@ -7,11 +7,13 @@ use hansard_router_base::directory::Target;
 use hansard_router_base::refuse::Fault;
 use prost_types::Timestamp;
 
-use super::{Cx, lists};
+use super::{Cx, Serve, lists};
 
-pub(super) async fn get(cx: &Cx<'_>, req: v1::GetBacklogRequest) -> Result<v1::GetBacklogResponse, Fault> {
-    let targets = (0..cx.edge.directory.shards()).map(Target::Ordinal).collect();
-    Ok(sum(lists::read_all(cx, targets, &req).await?))
+impl Serve for v1::GetBacklogRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let targets = (0..cx.edge.directory.shards()).map(Target::Ordinal).collect();
+        Ok(sum(lists::read_all(cx, targets, &self).await?))
+    }
 }
 
 fn sum(shards: Vec<v1::GetBacklogResponse>) -> v1::GetBacklogResponse {

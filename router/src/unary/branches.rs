@@ -11,24 +11,26 @@ use hansard_router_base::own_update::OwnUpdate;
 use hansard_router_base::reason;
 use hansard_router_base::refuse::{Fault, field, unexpected_response};
 
-use super::Cx;
+use super::{Cx, Serve};
 
-pub(super) async fn enter(cx: &Cx<'_>, req: v1::BranchRoomRequest) -> Result<v1::BranchRoomResponse, Fault> {
-    let (request, origin) = (fields::request(&req.request_id)?, fields::room(&req.room)?);
-    let named = (!req.branch.is_empty()).then(|| req.branch.parse::<RoomId>()).transpose().map_err(|_| {
-        field(reason::INVALID_ARGUMENT, "branch", "`branch` must be empty, or an id from a `branch_linked` entry")
-    })?;
-    let target = match named {
-        Some(branch) => Some(Target::Room(branch)),
-        // All routers of the office use its first shard, so that this shard's log orders concurrent requests.
-        None => cx.edge.directory.shards_at(&cx.edge.site).first().copied().map(Target::Ordinal),
-    };
-    let target = target.ok_or_else(|| Fault::Router(status::from_refusal(Refusal::NoHomeShard)))?;
-    let branch = named.map(bytes).unwrap_or_default();
-    let call = Call::EnterBranch(EnterBranch { request_id: bytes(request), origin: bytes(origin), branch });
-    let Outcome::Branch(branch) = cx.call_node(target, call).await? else { return Err(unexpected_response()) };
-    let room = RoomId::from_slice(&branch).map_err(|_| unexpected_response())?;
-    cx.edge.notify_own_sessions(cx.who.person, Some(cx.session), OwnUpdate::Added { room });
-    let found = cx.read(Target::Room(room), &v1::GetRoomRequest { room: room.to_string() }).await?;
-    Ok(v1::BranchRoomResponse { room: found.room })
+impl Serve for v1::BranchRoomRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (request, origin) = (fields::request(&self.request_id)?, fields::room(&self.room)?);
+        let named = (!self.branch.is_empty()).then(|| self.branch.parse::<RoomId>()).transpose().map_err(|_| {
+            field(reason::INVALID_ARGUMENT, "branch", "`branch` must be empty, or an id from a `branch_linked` entry")
+        })?;
+        let target = match named {
+            Some(branch) => Some(Target::Room(branch)),
+            // All routers of the office use its first shard, so that this shard's log orders concurrent requests.
+            None => cx.edge.directory.shards_at(&cx.edge.site).first().copied().map(Target::Ordinal),
+        };
+        let target = target.ok_or_else(|| Fault::Router(status::from_refusal(Refusal::NoHomeShard)))?;
+        let branch = named.map(bytes).unwrap_or_default();
+        let call = Call::EnterBranch(EnterBranch { request_id: bytes(request), origin: bytes(origin), branch });
+        let Outcome::Branch(branch) = cx.call_node(target, call).await? else { return Err(unexpected_response()) };
+        let room = RoomId::from_slice(&branch).map_err(|_| unexpected_response())?;
+        cx.edge.notify_own_sessions(cx.who.person, Some(cx.session), OwnUpdate::Added { room });
+        let found = cx.read(Target::Room(room), &v1::GetRoomRequest { room: room.to_string() }).await?;
+        Ok(v1::BranchRoomResponse { room: found.room })
+    }
 }

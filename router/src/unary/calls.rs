@@ -1,8 +1,6 @@
 //! Audio and video calls. A message invites a room to a meeting at the company's provider, and each join is recorded
 //! (ADR 35).
 
-use std::future::{Ready, ready};
-
 use bytes::Bytes;
 use hansard_domain::limits::MAX_CALL_LINK_BYTES;
 use hansard_domain::{Action, Content, Refusal, RequestId, RoomId};
@@ -24,35 +22,36 @@ use super::{Cx, Serve, rooms};
 /// A meeting token's lifetime in seconds. Jitsi checks it only on connecting, so the meeting may last longer.
 const TOKEN_SECONDS: i64 = 15 * 60;
 
-pub(super) fn settings(
-    cx: &Cx<'_>,
-    _: v1::GetCallSettingsRequest,
-) -> Ready<Result<v1::GetCallSettingsResponse, Fault>> {
-    let calls = &cx.edge.calls;
-    ready(Ok(v1::GetCallSettingsResponse {
-        provider: calls.provider().unwrap_or_default(),
-        link_hosts: calls.link_hosts.clone(),
-        with_outsiders: calls.with_outsiders,
-    }))
+impl Serve for v1::GetCallSettingsRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let calls = &cx.edge.calls;
+        Ok(v1::GetCallSettingsResponse {
+            provider: calls.provider().unwrap_or_default(),
+            link_hosts: calls.link_hosts.clone(),
+            with_outsiders: calls.with_outsiders,
+        })
+    }
 }
 
-pub(super) async fn start(cx: &Cx<'_>, req: v1::StartCallRequest) -> Result<v1::StartCallResponse, Fault> {
-    let (request, room) = (fields::request(&req.request_id)?, fields::room(&req.room)?);
-    // Derive the meeting from these ids, so that a retry gets the same meeting, and no request gets another room's.
-    let (ids, own_link) = ([room.as_bytes(), cx.who.person.as_bytes(), request.as_bytes()], req.link.trim());
-    if own_link.len() > MAX_CALL_LINK_BYTES {
-        return Err(too_long(reason::TEXT_TOO_LONG, "link", own_link.len(), MAX_CALL_LINK_BYTES, "bytes"));
-    }
-    let message = |text: String| invitation(request, room, text, req.confirmed);
-    let started = async { cx.commit(message(allowed_link(cx, room, own_link, &ids).await?)).await };
-    let commit = match started.await {
-        Err(fault) if matches!(fault, Fault::Router(_)) || fault.has_reason(Refusal::RequestReused.reason()) => {
-            let text = if own_link.is_empty() { CallConfig::meeting_name(&ids) } else { own_link.to_owned() };
-            Some(first_commit(cx, message(text), own_link.is_empty()).await?.ok_or(fault)?)
+impl Serve for v1::StartCallRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (request, room) = (fields::request(&self.request_id)?, fields::room(&self.room)?);
+        // Derive the meeting from these ids, so that a retry gets the same meeting, and no request gets another room's.
+        let (ids, own_link) = ([room.as_bytes(), cx.who.person.as_bytes(), request.as_bytes()], self.link.trim());
+        if own_link.len() > MAX_CALL_LINK_BYTES {
+            return Err(too_long(reason::TEXT_TOO_LONG, "link", own_link.len(), MAX_CALL_LINK_BYTES, "bytes"));
         }
-        commit => commit?,
-    };
-    Ok(v1::StartCallResponse { commit })
+        let message = |text: String| invitation(request, room, text, self.confirmed);
+        let started = async { cx.commit(message(allowed_link(cx, room, own_link, &ids).await?)).await };
+        let commit = match started.await {
+            Err(fault) if matches!(fault, Fault::Router(_)) || fault.has_reason(Refusal::RequestReused.reason()) => {
+                let text = if own_link.is_empty() { CallConfig::meeting_name(&ids) } else { own_link.to_owned() };
+                Some(first_commit(cx, message(text), own_link.is_empty()).await?.ok_or(fault)?)
+            }
+            commit => commit?,
+        };
+        Ok(v1::StartCallResponse { commit })
+    }
 }
 
 fn invitation(request: RequestId, room: RoomId, link: String, confirmed: bool) -> Proposal {
@@ -98,41 +97,45 @@ async fn first_commit(cx: &Cx<'_>, retry: Proposal, generated_link: bool) -> Res
     }
 }
 
-pub(super) async fn join(cx: &Cx<'_>, req: v1::JoinCallRequest) -> Result<v1::JoinCallResponse, Fault> {
-    let (request, room) = (fields::request(&req.request_id)?, fields::room(&req.room)?);
-    let (target, calls) = (fields::seq("seq", req.seq)?, &cx.edge.calls);
-    let read = v1::ListThreadRequest { room: req.room, root_seq: target, page_size: 1, ..Default::default() };
-    let (link, mut allowed) = match Box::pin(read.serve(cx)).await.map(|mut page| page.events.pop()) {
-        Ok(Some(message)) if message.call => (message.text, Ok(())),
-        Ok(_) => (String::new(), Err(Fault::Router(status::from_refusal(Refusal::NoCall)))),
-        Err(Fault::Node(why)) if status::refusal_of(&why).is_some() => (String::new(), Err(Fault::Node(why))),
-        Err(fault) => return Err(fault),
-    };
-    let meeting = calls.meeting_of(&link);
-    if allowed.is_ok() {
-        allowed = match meeting.is_some() || calls.allows_custom_link(&link) {
-            true => refuse_outsiders(cx, room).await,
-            false => Err(barred("your company no longer uses this call's provider: start a new call")),
+impl Serve for v1::JoinCallRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (request, room) = (fields::request(&self.request_id)?, fields::room(&self.room)?);
+        let (target, calls) = (fields::seq("seq", self.seq)?, &cx.edge.calls);
+        let read = v1::ListThreadRequest { room: self.room, root_seq: target, page_size: 1, ..Default::default() };
+        let (link, mut allowed) = match Box::pin(read.serve(cx)).await.map(|mut page| page.events.pop()) {
+            Ok(Some(message)) if message.call => (message.text, Ok(())),
+            Ok(_) => (String::new(), Err(Fault::Router(status::from_refusal(Refusal::NoCall)))),
+            Err(Fault::Node(why)) if status::refusal_of(&why).is_some() => (String::new(), Err(Fault::Node(why))),
+            Err(fault) => return Err(fault),
         };
+        let meeting = calls.meeting_of(&link);
+        if allowed.is_ok() {
+            allowed = match meeting.is_some() || calls.allows_custom_link(&link) {
+                true => refuse_outsiders(cx, room).await,
+                false => Err(barred("your company no longer uses this call's provider: start a new call")),
+            };
+        }
+        // Do everything that can fail before the commit, so that a refusal means that nothing was recorded.
+        let signed = match meeting.filter(|_| !calls.jitsi_secret.0.is_empty()) {
+            Some(meeting) => Some((meeting, own_name(cx).await?)),
+            None => None,
+        };
+        let proposal = Proposal { request, room, action: Action::JoinCall { room, target }, content: Bytes::new() };
+        let commit = match allowed {
+            Ok(()) => cx.commit(proposal).await?,
+            Err(fault) => Some(first_commit(cx, proposal, false).await?.ok_or(fault)?),
+        };
+        // The token's lifetime starts at the entry's time. Otherwise a former member could retry an old request for a new
+        // token.
+        let joined_s = commit.as_ref().and_then(|commit| commit.time).ok_or_else(unexpected_response)?.seconds;
+        let url = match signed {
+            Some((meeting, name)) => {
+                with_parameter(&link, &format!("jwt={}", jitsi_token(cx, meeting, &name, joined_s)))
+            }
+            None => link,
+        };
+        Ok(v1::JoinCallResponse { commit, url })
     }
-    // Do everything that can fail before the commit, so that a refusal means that nothing was recorded.
-    let signed = match meeting.filter(|_| !calls.jitsi_secret.0.is_empty()) {
-        Some(meeting) => Some((meeting, own_name(cx).await?)),
-        None => None,
-    };
-    let proposal = Proposal { request, room, action: Action::JoinCall { room, target }, content: Bytes::new() };
-    let commit = match allowed {
-        Ok(()) => cx.commit(proposal).await?,
-        Err(fault) => Some(first_commit(cx, proposal, false).await?.ok_or(fault)?),
-    };
-    // The token's lifetime starts at the entry's time. Otherwise a former member could retry an old request for a new
-    // token.
-    let joined_s = commit.as_ref().and_then(|commit| commit.time).ok_or_else(unexpected_response)?.seconds;
-    let url = match signed {
-        Some((meeting, name)) => with_parameter(&link, &format!("jwt={}", jitsi_token(cx, meeting, &name, joined_s))),
-        None => link,
-    };
-    Ok(v1::JoinCallResponse { commit, url })
 }
 
 /// Refuses a call in a room with external users, unless the company allows it. Content rules cannot check calls.

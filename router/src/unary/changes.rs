@@ -1,4 +1,4 @@
-//! Room changes. Each has a row in the method table, and a function here that converts its request to a proposal.
+//! Methods that commit one change to a room and have no other effect.
 
 use bytes::Bytes;
 use hansard_domain::{Action, Content, RoomId};
@@ -9,6 +9,8 @@ use hansard_router_base::refuse::Fault;
 use hansard_router_base::requests::proposal::Proposal;
 use hansard_router_base::requests::proposals::{self, reason_content};
 
+use super::{Cx, Serve};
+
 type Change = Result<Proposal, Fault>;
 
 /// Builds a change to a room. The room is the scope of its request id.
@@ -17,95 +19,141 @@ pub(super) fn change(request: &str, room: &str, action: impl FnOnce(RoomId) -> A
     Ok(Proposal { request, room, action: action(room), content })
 }
 
-pub(super) fn edit(req: v1::EditMessageRequest) -> Change {
-    let target = fields::seq("target_seq", req.target_seq)?;
-    let content = proposals::message_content(&req.text, &req.mentions, req.mention_all, &req.mention_groups)?;
-    let content = Content { confirmed: req.confirmed.then(String::new), ..content }.encode();
-    change(&req.request_id, &req.room, |room| Action::EditMessage { room, target }, content)
+impl Serve for v1::EditMessageRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let target = fields::seq("target_seq", self.target_seq)?;
+        let content = proposals::message_content(&self.text, &self.mentions, self.mention_all, &self.mention_groups)?;
+        let content = Content { confirmed: self.confirmed.then(String::new), ..content }.encode();
+        let proposal = change(&self.request_id, &self.room, |room| Action::EditMessage { room, target }, content)?;
+        Ok(v1::EditMessageResponse { commit: cx.commit(proposal).await? })
+    }
 }
 
-pub(super) fn redact(req: v1::RedactMessageRequest) -> Change {
-    let target = fields::seq("target_seq", req.target_seq)?;
-    let content = reason_content(&req.reason)?;
-    change(&req.request_id, &req.room, |room| Action::RedactMessage { room, target }, content)
+impl Serve for v1::RedactMessageRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let target = fields::seq("target_seq", self.target_seq)?;
+        let content = reason_content(&self.reason)?;
+        let proposal = change(&self.request_id, &self.room, |room| Action::RedactMessage { room, target }, content)?;
+        Ok(v1::RedactMessageResponse { commit: cx.commit(proposal).await? })
+    }
 }
 
-pub(super) fn react(req: v1::ReactRequest) -> Change {
-    let target = fields::seq("target_seq", req.target_seq)?;
-    let reaction = Some(fields::reaction(&req.reaction)?.to_owned());
-    let content = Content { reaction, ..Content::default() }.encode();
-    let action = |room| match req.take_away {
-        true => Action::Unreact { room, target },
-        false => Action::React { room, target },
-    };
-    change(&req.request_id, &req.room, action, content)
+impl Serve for v1::ReactRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let target = fields::seq("target_seq", self.target_seq)?;
+        let reaction = Some(fields::reaction(&self.reaction)?.to_owned());
+        let content = Content { reaction, ..Content::default() }.encode();
+        let action = |room| match self.take_away {
+            true => Action::Unreact { room, target },
+            false => Action::React { room, target },
+        };
+        let proposal = change(&self.request_id, &self.room, action, content)?;
+        Ok(v1::ReactResponse { commit: cx.commit(proposal).await? })
+    }
 }
 
-pub(super) fn pin(req: v1::PinMessageRequest) -> Change {
-    let target = fields::seq("target_seq", req.target_seq)?;
-    let action = |room| match req.take_away {
-        true => Action::Unpin { room, target },
-        false => Action::Pin { room, target },
-    };
-    change(&req.request_id, &req.room, action, Bytes::new())
+impl Serve for v1::PinMessageRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let target = fields::seq("target_seq", self.target_seq)?;
+        let action = |room| match self.take_away {
+            true => Action::Unpin { room, target },
+            false => Action::Pin { room, target },
+        };
+        let proposal = change(&self.request_id, &self.room, action, Bytes::new())?;
+        Ok(v1::PinMessageResponse { commit: cx.commit(proposal).await? })
+    }
 }
 
-pub(super) fn join(req: v1::JoinRoomRequest) -> Change {
-    change(&req.request_id, &req.room, |room| Action::Join { room }, Bytes::new())
+impl Serve for v1::JoinRoomRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let proposal = change(&self.request_id, &self.room, |room| Action::Join { room }, Bytes::new())?;
+        Ok(v1::JoinRoomResponse { commit: cx.commit(proposal).await? })
+    }
 }
 
-pub(super) fn remove(req: v1::RemoveMemberRequest) -> Change {
-    let person = fields::person("person", &req.person)?;
-    let content = reason_content(&req.reason)?;
-    change(&req.request_id, &req.room, |room| Action::Remove { room, person }, content)
+impl Serve for v1::RemoveMemberRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let person = fields::person("person", &self.person)?;
+        let content = reason_content(&self.reason)?;
+        let proposal = change(&self.request_id, &self.room, |room| Action::Remove { room, person }, content)?;
+        Ok(v1::RemoveMemberResponse { commit: cx.commit(proposal).await? })
+    }
 }
 
-pub(super) fn set_role(req: v1::SetMemberRoleRequest) -> Change {
-    let person = fields::person("person", &req.person)?;
-    let role = fields::role(req.role, None)?;
-    change(&req.request_id, &req.room, |room| Action::SetRole { room, person, role }, Bytes::new())
+impl Serve for v1::SetMemberRoleRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let person = fields::person("person", &self.person)?;
+        let role = fields::role(self.role, None)?;
+        let proposal =
+            change(&self.request_id, &self.room, |room| Action::SetRole { room, person, role }, Bytes::new())?;
+        Ok(v1::SetMemberRoleResponse { commit: cx.commit(proposal).await? })
+    }
 }
 
-pub(super) fn set_topic(req: v1::SetRoomTopicRequest) -> Change {
-    let (topic, confirmed) = (fields::topic(&req.topic)?.to_owned(), req.confirmed.then(String::new));
-    let content = Content { topic: Some(topic), confirmed, ..Content::default() }.encode();
-    change(&req.request_id, &req.room, |room| Action::SetTopic { room }, content)
+impl Serve for v1::SetRoomTopicRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (topic, confirmed) = (fields::topic(&self.topic)?.to_owned(), self.confirmed.then(String::new));
+        let content = Content { topic: Some(topic), confirmed, ..Content::default() }.encode();
+        let proposal = change(&self.request_id, &self.room, |room| Action::SetTopic { room }, content)?;
+        Ok(v1::SetRoomTopicResponse { commit: cx.commit(proposal).await? })
+    }
 }
 
-pub(super) fn rename(req: v1::RenameRoomRequest) -> Change {
-    let (name, confirmed) = (fields::name(&req.name)?.to_owned(), req.confirmed.then(String::new));
-    let content = Content { name: Some(name), confirmed, ..Content::default() }.encode();
-    change(&req.request_id, &req.room, |room| Action::Rename { room }, content)
+impl Serve for v1::RenameRoomRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (name, confirmed) = (fields::name(&self.name)?.to_owned(), self.confirmed.then(String::new));
+        let content = Content { name: Some(name), confirmed, ..Content::default() }.encode();
+        let proposal = change(&self.request_id, &self.room, |room| Action::Rename { room }, content)?;
+        Ok(v1::RenameRoomResponse { commit: cx.commit(proposal).await? })
+    }
 }
 
-pub(super) fn archive(req: v1::ArchiveRoomRequest) -> Change {
-    let action = |room| if req.unarchive { Action::Unarchive { room } } else { Action::Archive { room } };
-    change(&req.request_id, &req.room, action, Bytes::new())
+impl Serve for v1::ArchiveRoomRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let action = |room| if self.unarchive { Action::Unarchive { room } } else { Action::Archive { room } };
+        let proposal = change(&self.request_id, &self.room, action, Bytes::new())?;
+        Ok(v1::ArchiveRoomResponse { commit: cx.commit(proposal).await? })
+    }
 }
 
-pub(super) fn make_private(req: v1::MakeRoomPrivateRequest) -> Change {
-    change(&req.request_id, &req.room, |room| Action::MakePrivate { room }, Bytes::new())
+impl Serve for v1::MakeRoomPrivateRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let proposal = change(&self.request_id, &self.room, |room| Action::MakePrivate { room }, Bytes::new())?;
+        Ok(v1::MakeRoomPrivateResponse { commit: cx.commit(proposal).await? })
+    }
 }
 
-pub(super) fn share_history(req: v1::ShareRoomHistoryRequest) -> Change {
-    let action = |room| if req.stop { Action::UnshareHistory { room } } else { Action::ShareHistory { room } };
-    change(&req.request_id, &req.room, action, Bytes::new())
+impl Serve for v1::ShareRoomHistoryRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let action = |room| if self.stop { Action::UnshareHistory { room } } else { Action::ShareHistory { room } };
+        let proposal = change(&self.request_id, &self.room, action, Bytes::new())?;
+        Ok(v1::ShareRoomHistoryResponse { commit: cx.commit(proposal).await? })
+    }
 }
 
-pub(super) fn restrict_posting(req: v1::RestrictPostingRequest) -> Change {
-    let action = |room| if req.stop { Action::OpenPosting { room } } else { Action::RestrictPosting { room } };
-    change(&req.request_id, &req.room, action, Bytes::new())
+impl Serve for v1::RestrictPostingRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let action = |room| if self.stop { Action::OpenPosting { room } } else { Action::RestrictPosting { room } };
+        let proposal = change(&self.request_id, &self.room, action, Bytes::new())?;
+        Ok(v1::RestrictPostingResponse { commit: cx.commit(proposal).await? })
+    }
 }
 
-pub(super) fn close(req: v1::CloseRoomRequest) -> Change {
-    let content = reason_content(&req.reason)?;
-    change(&req.request_id, &req.room, |room| Action::Close { room }, content)
+impl Serve for v1::CloseRoomRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let content = reason_content(&self.reason)?;
+        let proposal = change(&self.request_id, &self.room, |room| Action::Close { room }, content)?;
+        Ok(v1::CloseRoomResponse { commit: cx.commit(proposal).await? })
+    }
 }
 
-pub(super) fn name_owner(req: v1::NameRoomOwnerRequest) -> Change {
-    let person = fields::person("person", &req.person)?;
-    let content = reason_content(&req.reason)?;
-    change(&req.request_id, &req.room, |room| Action::NameOwner { room, person }, content)
+impl Serve for v1::NameRoomOwnerRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let person = fields::person("person", &self.person)?;
+        let content = reason_content(&self.reason)?;
+        let proposal = change(&self.request_id, &self.room, |room| Action::NameOwner { room, person }, content)?;
+        Ok(v1::NameRoomOwnerResponse { commit: cx.commit(proposal).await? })
+    }
 }
 
 /// Sets the caller's notification level for a room. This creates no entry, so the response names none.

@@ -4,10 +4,13 @@ use hansard_proto::v1;
 use hansard_router_base::directory::Target;
 use hansard_router_base::refuse::Fault;
 
-use super::{Cx, lists};
+use super::{Cx, Serve, lists};
 
-pub(super) async fn get(cx: &Cx<'_>, req: v1::GetCheckpointsRequest) -> Result<v1::GetCheckpointsResponse, Fault> {
-    let targets = std::iter::once(Target::Meta).chain((0..cx.edge.directory.shards()).map(Target::Ordinal)).collect();
-    let shards = lists::read_all(cx, targets, &req).await?;
-    Ok(v1::GetCheckpointsResponse { checkpoints: shards.into_iter().flat_map(|shard| shard.checkpoints).collect() })
+impl Serve for v1::GetCheckpointsRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let targets =
+            std::iter::once(Target::Meta).chain((0..cx.edge.directory.shards()).map(Target::Ordinal)).collect();
+        let shards = lists::read_all(cx, targets, &self).await?;
+        Ok(v1::GetCheckpointsResponse { checkpoints: shards.into_iter().flat_map(|shard| shard.checkpoints).collect() })
+    }
 }

@@ -21,26 +21,25 @@ use hansard_router_base::reason;
 use hansard_router_base::refuse::{Fault, field, unavailable, unexpected_response};
 use tonic::Code;
 
-use super::Cx;
+use super::{Cx, Serve};
 use crate::files;
 
 /// The maximum length of a shard's name or id, in bytes.
 const MAX_SHARD_BYTES: usize = 64;
 
-pub(super) async fn status(
-    cx: &Cx<'_>,
-    _req: v1::GetClusterStatusRequest,
-) -> Result<v1::GetClusterStatusResponse, Fault> {
-    let confirmed =
-        cx.call_node(Target::Meta, Call::ReadStatus(ReadStatus { confirmed: true, ..ReadStatus::default() }));
-    let (view, unconfirmed) = match tokio::time::timeout(STATUS_CONFIRM, confirmed).await {
-        Ok(Ok(Outcome::StatusView(view))) => (view, false),
-        Ok(Ok(_)) => return Err(unexpected_response()),
-        Ok(Err(fault)) if !is_unavailable(&fault) => return Err(fault),
-        // Fall back to an unconfirmed status, since the status is needed most when something is broken.
-        Ok(Err(_)) | Err(_) => (best_known(cx).await?, true),
-    };
-    Ok(shown(if cx.who.operator { view } else { view.for_non_operators() }, unconfirmed))
+impl Serve for v1::GetClusterStatusRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let confirmed =
+            cx.call_node(Target::Meta, Call::ReadStatus(ReadStatus { confirmed: true, ..ReadStatus::default() }));
+        let (view, unconfirmed) = match tokio::time::timeout(STATUS_CONFIRM, confirmed).await {
+            Ok(Ok(Outcome::StatusView(view))) => (view, false),
+            Ok(Ok(_)) => return Err(unexpected_response()),
+            Ok(Err(fault)) if !is_unavailable(&fault) => return Err(fault),
+            // Fall back to an unconfirmed status, since the status is needed most when something is broken.
+            Ok(Err(_)) | Err(_) => (best_known(cx).await?, true),
+        };
+        Ok(shown(if cx.who.operator { view } else { view.for_non_operators() }, unconfirmed))
+    }
 }
 
 /// Converts the cluster's status to the form that clients receive.
@@ -83,34 +82,35 @@ async fn best_known(cx: &Cx<'_>) -> Result<Status, Fault> {
 }
 
 /// Asks each node to measure its shards. For each shard, the most advanced replica's response is used.
-pub(super) async fn measure(cx: &Cx<'_>, _req: v1::MeasureClusterRequest) -> Result<v1::MeasureClusterResponse, Fault> {
-    cx.only_operators()?;
-    let call = Call::ReadStatus(ReadStatus { measured: true, ..ReadStatus::default() });
-    let outcomes = cx.edge.upstream.call_all(Some(cx.who), call, MEASURE_TIMEOUT).await;
-    let mut shards: Vec<ShardStatus> = Vec::new();
-    for outcome in outcomes {
-        let Outcome::StatusView(view) = outcome else { continue };
-        for shard in view.shards.into_iter().filter(|shard| shard.measures.is_some()) {
-            match shards.iter_mut().find(|known| known.shard == shard.shard) {
-                Some(known) if known.record_size >= shard.record_size => {}
-                Some(known) => *known = shard,
-                None => shards.push(shard),
+impl Serve for v1::MeasureClusterRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        cx.only_operators()?;
+        let call = Call::ReadStatus(ReadStatus { measured: true, ..ReadStatus::default() });
+        let outcomes = cx.edge.upstream.call_all(Some(cx.who), call, MEASURE_TIMEOUT).await;
+        let mut shards: Vec<ShardStatus> = Vec::new();
+        for outcome in outcomes {
+            let Outcome::StatusView(view) = outcome else { continue };
+            for shard in view.shards.into_iter().filter(|shard| shard.measures.is_some()) {
+                match shards.iter_mut().find(|known| known.shard == shard.shard) {
+                    Some(known) if known.record_size >= shard.record_size => {}
+                    Some(known) => *known = shard,
+                    None => shards.push(shard),
+                }
             }
         }
+        // Use the same order as the status: `meta` first, then the other shards by ordinal.
+        shards.sort_by_key(|shard| shard.name.parse::<u32>().map_or(0, |ordinal| ordinal + 1));
+        Ok(v1::MeasureClusterResponse { shards: shards.iter().map(shown_measures).collect() })
     }
-    // Use the same order as the status: `meta` first, then the other shards by ordinal.
-    shards.sort_by_key(|shard| shard.name.parse::<u32>().map_or(0, |ordinal| ordinal + 1));
-    Ok(v1::MeasureClusterResponse { shards: shards.iter().map(shown_measures).collect() })
 }
 
-pub(super) async fn measure_files(
-    cx: &Cx<'_>,
-    req: v1::MeasureFilesRequest,
-) -> Result<v1::MeasureFilesResponse, Fault> {
-    cx.only_operators()?;
-    let since_s = (cx.edge.clock.now_us() / 1_000_000).saturating_sub_unsigned(req.recent_seconds);
-    let Size { bytes, recent_bytes } = files::measure(cx.edge.store()?, since_s).await?;
-    Ok(v1::MeasureFilesResponse { bytes, recent_bytes })
+impl Serve for v1::MeasureFilesRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        cx.only_operators()?;
+        let since_s = (cx.edge.clock.now_us() / 1_000_000).saturating_sub_unsigned(self.recent_seconds);
+        let Size { bytes, recent_bytes } = files::measure(cx.edge.store()?, since_s).await?;
+        Ok(v1::MeasureFilesResponse { bytes, recent_bytes })
+    }
 }
 
 fn shown_measures(shard: &ShardStatus) -> v1::ShardMeasures {
@@ -132,93 +132,100 @@ fn is_unavailable(fault: &Fault) -> bool {
     errors::code_of(status) == Code::Unavailable
 }
 
-pub(super) async fn join_node(cx: &Cx<'_>, req: v1::JoinNodeRequest) -> Result<v1::JoinNodeResponse, Fault> {
-    operate(cx, &req.request_id, || Ok(Command::JoinNode(node("node", req.node)?))).await?;
-    Ok(v1::JoinNodeResponse {})
-}
-
-pub(super) async fn decommission_node(
-    cx: &Cx<'_>,
-    req: v1::DecommissionNodeRequest,
-) -> Result<v1::DecommissionNodeResponse, Fault> {
-    operate(cx, &req.request_id, || Ok(Command::DecommissionNode(node("node", req.node)?))).await?;
-    Ok(v1::DecommissionNodeResponse {})
-}
-
-pub(super) async fn transfer_leader(
-    cx: &Cx<'_>,
-    req: v1::TransferLeaderRequest,
-) -> Result<v1::TransferLeaderResponse, Fault> {
-    let to = || {
-        let (shard, to_node) = (shard(&req.shard)?, node("to_node", req.to_node)?);
-        Ok(Command::TransferLeader(MoveShard { shard, from_node: 0, to_node }))
-    };
-    operate(cx, &req.request_id, to).await?;
-    Ok(v1::TransferLeaderResponse {})
-}
-
-pub(super) async fn move_replica(cx: &Cx<'_>, req: v1::MoveReplicaRequest) -> Result<v1::MoveReplicaResponse, Fault> {
-    let to = || {
-        let (from_node, to_node) = (node("from_node", req.from_node)?, node("to_node", req.to_node)?);
-        Ok(Command::MoveReplica(MoveShard { shard: shard(&req.shard)?, from_node, to_node }))
-    };
-    operate(cx, &req.request_id, to).await?;
-    Ok(v1::MoveReplicaResponse {})
-}
-
-pub(super) async fn rebalance(
-    cx: &Cx<'_>,
-    req: v1::RebalanceShardRequest,
-) -> Result<v1::RebalanceShardResponse, Fault> {
-    operate(cx, &req.request_id, || Ok(Command::RebalanceShard(shard(&req.shard)?))).await?;
-    Ok(v1::RebalanceShardResponse {})
-}
-
-pub(super) async fn set_office(cx: &Cx<'_>, req: v1::SetOfficeRequest) -> Result<v1::SetOfficeResponse, Fault> {
-    cx.only_operators()?;
-    let request = fields::request(&req.request_id)?;
-    let plan = wire::office::plan_of(&req.office.unwrap_or_default(), req.strict)
-        .map_err(|error| Fault::Router(error.into()))?;
-    let act = super::account::commit_with_approval(
-        cx,
-        request,
-        &AccountAction::RequestApproval(ApprovalAction::SetOffice(plan)),
-    )
-    .await?;
-    Ok(v1::SetOfficeResponse { act })
-}
-
-pub(super) async fn upgrade(cx: &Cx<'_>, req: v1::UpgradeClusterRequest) -> Result<v1::UpgradeClusterResponse, Fault> {
-    match operate(cx, &req.request_id, || Ok(Command::Upgrade(true))).await {
-        // An older node decodes a command that it does not know as an empty one.
-        Err(Fault::Node(status)) if errors::reason_of(&status).as_deref() == Some(reason::INVALID_ARGUMENT) => {
-            let text = "the node that leads meta runs an earlier release: upgrade it first";
-            Err(Fault::Node(errors::new(Code::FailedPrecondition, reason::UPGRADE_WAITS, text)))
-        }
-        done => done.map(|_| v1::UpgradeClusterResponse {}),
+impl Serve for v1::JoinNodeRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        operate(cx, &self.request_id, || Ok(Command::JoinNode(node("node", self.node)?))).await?;
+        Ok(v1::JoinNodeResponse {})
     }
 }
 
-pub(super) async fn revoke_token(cx: &Cx<'_>, req: v1::RevokeTokenRequest) -> Result<v1::RevokeTokenResponse, Fault> {
-    let what = || match &req.target {
-        Some(Revoke::TokenId(id)) if (1..=MAX_TOKEN_ID_BYTES).contains(&id.len()) => {
-            Ok(Command::RevokeToken(RevokeTokenId { token_id: id.clone(), expires_s: 0 }))
+impl Serve for v1::DecommissionNodeRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        operate(cx, &self.request_id, || Ok(Command::DecommissionNode(node("node", self.node)?))).await?;
+        Ok(v1::DecommissionNodeResponse {})
+    }
+}
+
+impl Serve for v1::TransferLeaderRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let to = || {
+            let (shard, to_node) = (shard(&self.shard)?, node("to_node", self.to_node)?);
+            Ok(Command::TransferLeader(MoveShard { shard, from_node: 0, to_node }))
+        };
+        operate(cx, &self.request_id, to).await?;
+        Ok(v1::TransferLeaderResponse {})
+    }
+}
+
+impl Serve for v1::MoveReplicaRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let to = || {
+            let (from_node, to_node) = (node("from_node", self.from_node)?, node("to_node", self.to_node)?);
+            Ok(Command::MoveReplica(MoveShard { shard: shard(&self.shard)?, from_node, to_node }))
+        };
+        operate(cx, &self.request_id, to).await?;
+        Ok(v1::MoveReplicaResponse {})
+    }
+}
+
+impl Serve for v1::RebalanceShardRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        operate(cx, &self.request_id, || Ok(Command::RebalanceShard(shard(&self.shard)?))).await?;
+        Ok(v1::RebalanceShardResponse {})
+    }
+}
+
+impl Serve for v1::SetOfficeRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        cx.only_operators()?;
+        let request = fields::request(&self.request_id)?;
+        let plan = wire::office::plan_of(&self.office.unwrap_or_default(), self.strict)
+            .map_err(|error| Fault::Router(error.into()))?;
+        let act = super::account::commit_with_approval(
+            cx,
+            request,
+            &AccountAction::RequestApproval(ApprovalAction::SetOffice(plan)),
+        )
+        .await?;
+        Ok(v1::SetOfficeResponse { act })
+    }
+}
+
+impl Serve for v1::UpgradeClusterRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        match operate(cx, &self.request_id, || Ok(Command::Upgrade(true))).await {
+            // An older node decodes a command that it does not know as an empty one.
+            Err(Fault::Node(status)) if errors::reason_of(&status).as_deref() == Some(reason::INVALID_ARGUMENT) => {
+                let text = "the node that leads meta runs an earlier release: upgrade it first";
+                Err(Fault::Node(errors::new(Code::FailedPrecondition, reason::UPGRADE_WAITS, text)))
+            }
+            done => done.map(|_| v1::UpgradeClusterResponse {}),
         }
-        Some(Revoke::Token(v1::RevokedToken { id, expires: Some(expires) }))
-            if (1..=MAX_TOKEN_ID_BYTES).contains(&id.len()) =>
-        {
-            // Round up to cover the token's last partial second. Avoid 0, which would mean that the expiry is unknown.
-            let expires_s = expires.seconds.saturating_add(i64::from(expires.nanos > 0)).max(1);
-            Ok(Command::RevokeToken(RevokeTokenId { token_id: id.clone(), expires_s }))
-        }
-        Some(Revoke::Person(person)) => Ok(Command::RevokePerson(bytes(fields::person("person", person)?))),
-        _ => Err(field(
-            reason::BAD_ID,
-            "target",
-            "specify what to revoke: `token_id` (the token's `jti`), `token` (with its `expires`), or `person`",
-        )),
-    };
-    revocation_result(operate(cx, &req.request_id, what).await?)
+    }
+}
+
+impl Serve for v1::RevokeTokenRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let what = || match &self.target {
+            Some(Revoke::TokenId(id)) if (1..=MAX_TOKEN_ID_BYTES).contains(&id.len()) => {
+                Ok(Command::RevokeToken(RevokeTokenId { token_id: id.clone(), expires_s: 0 }))
+            }
+            Some(Revoke::Token(v1::RevokedToken { id, expires: Some(expires) }))
+                if (1..=MAX_TOKEN_ID_BYTES).contains(&id.len()) =>
+            {
+                // Round up to cover the token's last partial second. Avoid 0, which would mean that the expiry is unknown.
+                let expires_s = expires.seconds.saturating_add(i64::from(expires.nanos > 0)).max(1);
+                Ok(Command::RevokeToken(RevokeTokenId { token_id: id.clone(), expires_s }))
+            }
+            Some(Revoke::Person(person)) => Ok(Command::RevokePerson(bytes(fields::person("person", person)?))),
+            _ => Err(field(
+                reason::BAD_ID,
+                "target",
+                "specify what to revoke: `token_id` (the token's `jti`), `token` (with its `expires`), or `person`",
+            )),
+        };
+        revocation_result(operate(cx, &self.request_id, what).await?)
+    }
 }
 
 /// A pending revocation must be an error: programs written for 0.2.0 take any response to mean that it took effect.

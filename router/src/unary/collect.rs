@@ -20,9 +20,9 @@ use hansard_router_base::directory::Target;
 use hansard_router_base::reason;
 use hansard_router_base::refuse::{Fault, field, too_long, unexpected_response};
 
-use super::Cx;
 use super::audit::{read_row, scan};
 use super::audit_reads::{access_request, audited_read, entry};
+use super::{Cx, Serve};
 
 /// The number of rooms that are read concurrently.
 const CONCURRENT_ROOMS: usize = 8;
@@ -87,44 +87,51 @@ async fn read_collection(cx: &Cx<'_>, case: &str, name: &str) -> Result<Option<v
     read_row(cx, ListKind::Collections, CollectionId::derive(case, name).as_bytes(), collection).await.map(Some)
 }
 
-pub(super) async fn save(cx: &Cx<'_>, req: v1::SaveCollectionRequest) -> Result<v1::SaveCollectionResponse, Fault> {
-    let (request, name) = (fields::request(&req.request_id)?, name("name", &req.name)?);
-    let case = fields::line("case", &req.case, MAX_CASE_BYTES)?.to_owned();
-    let note = fields::paragraph("note", &req.note, MAX_REASON_BYTES)?.to_owned();
-    let save = AuditAction::SaveCollection { case: case.clone(), name: name.clone(), note };
-    cx.change(request, &AccountAction::Audit(save)).await?;
-    Ok(v1::SaveCollectionResponse { collection: read_collection(cx, &case, &name).await? })
+impl Serve for v1::SaveCollectionRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (request, name) = (fields::request(&self.request_id)?, name("name", &self.name)?);
+        let case = fields::line("case", &self.case, MAX_CASE_BYTES)?.to_owned();
+        let note = fields::paragraph("note", &self.note, MAX_REASON_BYTES)?.to_owned();
+        let save = AuditAction::SaveCollection { case: case.clone(), name: name.clone(), note };
+        cx.change(request, &AccountAction::Audit(save)).await?;
+        Ok(v1::SaveCollectionResponse { collection: read_collection(cx, &case, &name).await? })
+    }
 }
 
-pub(super) async fn collect(
-    cx: &Cx<'_>,
-    req: v1::CollectMessagesRequest,
-) -> Result<v1::CollectMessagesResponse, Fault> {
-    let (request, name) = (fields::request(&req.request_id)?, name("collection", &req.collection)?);
-    let (access, messages) = (access_request(cx, req.look)?, places(&req.messages)?);
-    if messages.is_empty() {
-        return Err(field(reason::INVALID_ARGUMENT, "messages", "`messages` is empty: specify at least one message"));
-    }
-    let note = fields::paragraph("note", &req.note, MAX_REASON_BYTES)?.to_owned();
-    if req.tags.len() > MAX_TAGS {
-        return Err(too_long(reason::TOO_MANY_ITEMS, "tags", req.tags.len(), MAX_TAGS, "items"));
-    }
-    for tag in &req.tags {
-        if fields::line("tags", tag, MAX_TAG_BYTES)?.is_empty() {
-            return Err(field(reason::INVALID_ARGUMENT, "tags", "`tags` contains an empty tag: remove it"));
+impl Serve for v1::CollectMessagesRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (request, name) = (fields::request(&self.request_id)?, name("collection", &self.collection)?);
+        let (access, messages) = (access_request(cx, self.look)?, places(&self.messages)?);
+        if messages.is_empty() {
+            return Err(field(
+                reason::INVALID_ARGUMENT,
+                "messages",
+                "`messages` is empty: specify at least one message",
+            ));
         }
-    }
-    if !req.remove {
-        let seen = in_scope(cx, &access, &messages).await?;
-        if let Some(MessageAt { room, seq }) = messages.iter().find(|at| !seen.contains_key(&(at.room, at.seq))) {
-            let text = format!("seq {seq} of room {room} does not exist, or your scopes in this case do not cover it");
-            return Err(Fault::Router(status::new(tonic::Code::NotFound, Refusal::TargetUnknown.reason(), text)));
+        let note = fields::paragraph("note", &self.note, MAX_REASON_BYTES)?.to_owned();
+        if self.tags.len() > MAX_TAGS {
+            return Err(too_long(reason::TOO_MANY_ITEMS, "tags", self.tags.len(), MAX_TAGS, "items"));
         }
+        for tag in &self.tags {
+            if fields::line("tags", tag, MAX_TAG_BYTES)?.is_empty() {
+                return Err(field(reason::INVALID_ARGUMENT, "tags", "`tags` contains an empty tag: remove it"));
+            }
+        }
+        if !self.remove {
+            let seen = in_scope(cx, &access, &messages).await?;
+            if let Some(MessageAt { room, seq }) = messages.iter().find(|at| !seen.contains_key(&(at.room, at.seq))) {
+                let text =
+                    format!("seq {seq} of room {room} does not exist, or your scopes in this case do not cover it");
+                return Err(Fault::Router(status::new(tonic::Code::NotFound, Refusal::TargetUnknown.reason(), text)));
+            }
+        }
+        let (case, out) = (access.case, self.remove);
+        let collect =
+            AuditAction::Collect { case: case.clone(), name: name.clone(), messages, out, note, tags: self.tags };
+        cx.change(request, &AccountAction::Audit(collect)).await?;
+        Ok(v1::CollectMessagesResponse { collection: read_collection(cx, &case, &name).await? })
     }
-    let (case, out) = (access.case, req.remove);
-    let collect = AuditAction::Collect { case: case.clone(), name: name.clone(), messages, out, note, tags: req.tags };
-    cx.change(request, &AccountAction::Audit(collect)).await?;
-    Ok(v1::CollectMessagesResponse { collection: read_collection(cx, &case, &name).await? })
 }
 
 /// Returns a page of a collection's items, and the token of the next page.
@@ -145,60 +152,68 @@ async fn collection_page(
     scan(cx, ListKind::Collected, wanted, token, message).await
 }
 
-pub(super) async fn list_collected(
-    cx: &Cx<'_>,
-    req: v1::ListCollectedRequest,
-) -> Result<v1::ListCollectedResponse, Fault> {
-    let (access, name) = (access_request(cx, req.look)?, name("collection", &req.collection)?);
-    let (page, next_page_token) = collection_page(cx, (&access.case, &name), req.page_size, &req.page_token).await?;
-    let places: Vec<MessageAt> = page.iter().map(|(at, _)| at.clone()).collect();
-    let mut entries = in_scope(cx, &access, &places).await?;
-    let message = |(at, collected): (MessageAt, Collected)| v1::CollectedMessage {
-        entry: entries.remove(&(at.room, at.seq)),
-        place: Some(place(at)),
-        note: collected.note,
-        tags: collected.tags,
-        collected_by: collected.by.to_string(),
-        collected: optional_timestamp(collected.time_us),
-    };
-    Ok(v1::ListCollectedResponse { messages: page.into_iter().map(message).collect(), next_page_token })
+impl Serve for v1::ListCollectedRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (access, name) = (access_request(cx, self.look)?, name("collection", &self.collection)?);
+        let (page, next_page_token) =
+            collection_page(cx, (&access.case, &name), self.page_size, &self.page_token).await?;
+        let places: Vec<MessageAt> = page.iter().map(|(at, _)| at.clone()).collect();
+        let mut entries = in_scope(cx, &access, &places).await?;
+        let message = |(at, collected): (MessageAt, Collected)| v1::CollectedMessage {
+            entry: entries.remove(&(at.room, at.seq)),
+            place: Some(place(at)),
+            note: collected.note,
+            tags: collected.tags,
+            collected_by: collected.by.to_string(),
+            collected: optional_timestamp(collected.time_us),
+        };
+        Ok(v1::ListCollectedResponse { messages: page.into_iter().map(message).collect(), next_page_token })
+    }
 }
 
-pub(super) async fn export(cx: &Cx<'_>, req: v1::ExportMessagesRequest) -> Result<v1::ExportMessagesResponse, Fault> {
-    let (access, messages) = (access_request(cx, req.look)?, places(&req.messages)?);
-    if messages.is_empty() == req.collection.is_empty() {
-        return Err(field(
-            reason::INVALID_ARGUMENT,
-            "collection",
-            "specify either `collection` or `messages`, but not both",
-        ));
+impl Serve for v1::ExportMessagesRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (access, messages) = (access_request(cx, self.look)?, places(&self.messages)?);
+        if messages.is_empty() == self.collection.is_empty() {
+            return Err(field(
+                reason::INVALID_ARGUMENT,
+                "collection",
+                "specify either `collection` or `messages`, but not both",
+            ));
+        }
+        let (messages, what, next_page_token) = match self.collection.is_empty() {
+            true => (messages, "messages".to_owned(), String::new()),
+            false => {
+                let name = name("collection", &self.collection)?;
+                let (page, next) = collection_page(cx, (&access.case, &name), 0, &self.page_token).await?;
+                (page.into_iter().map(|(at, _)| at).collect(), format!("collection {name}: messages"), next)
+            }
+        };
+        let (access, what) = (&access, &what);
+        let exports = by_room(&messages).into_iter().map(|(room, seqs)| async move {
+            let request_id = bytes(RequestId::from_bytes(cx.edge.entropy.id()));
+            let named = seqs.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
+            let (case, reason) = (access.case.clone(), access.reason.clone());
+            let export = wire::ExportMessages {
+                request_id,
+                case,
+                reason,
+                what: format!("{what} {named}"),
+                room: bytes(room),
+                seqs,
+            };
+            match cx.call_node(Target::Room(room), Call::ExportMessages(export)).await? {
+                Outcome::RecordEntries(fetched) => Ok(fetched.entries),
+                _ => Err(unexpected_response()),
+            }
+        });
+        let fetched: Vec<Vec<_>> = stream::iter(exports).buffered(CONCURRENT_ROOMS).try_collect().await?;
+        let entries: Vec<bytes::Bytes> = fetched.into_iter().flatten().collect();
+        let exported_positions: Vec<_> = entries.iter().filter_map(entry_position).collect();
+        let missing =
+            messages.into_iter().filter(|at| !exported_positions.contains(&(at.room, at.seq))).map(place).collect();
+        Ok(v1::ExportMessagesResponse { entries, missing, next_page_token })
     }
-    let (messages, what, next_page_token) = match req.collection.is_empty() {
-        true => (messages, "messages".to_owned(), String::new()),
-        false => {
-            let name = name("collection", &req.collection)?;
-            let (page, next) = collection_page(cx, (&access.case, &name), 0, &req.page_token).await?;
-            (page.into_iter().map(|(at, _)| at).collect(), format!("collection {name}: messages"), next)
-        }
-    };
-    let (access, what) = (&access, &what);
-    let exports = by_room(&messages).into_iter().map(|(room, seqs)| async move {
-        let request_id = bytes(RequestId::from_bytes(cx.edge.entropy.id()));
-        let named = seqs.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
-        let (case, reason) = (access.case.clone(), access.reason.clone());
-        let export =
-            wire::ExportMessages { request_id, case, reason, what: format!("{what} {named}"), room: bytes(room), seqs };
-        match cx.call_node(Target::Room(room), Call::ExportMessages(export)).await? {
-            Outcome::RecordEntries(fetched) => Ok(fetched.entries),
-            _ => Err(unexpected_response()),
-        }
-    });
-    let fetched: Vec<Vec<_>> = stream::iter(exports).buffered(CONCURRENT_ROOMS).try_collect().await?;
-    let entries: Vec<bytes::Bytes> = fetched.into_iter().flatten().collect();
-    let exported_positions: Vec<_> = entries.iter().filter_map(entry_position).collect();
-    let missing =
-        messages.into_iter().filter(|at| !exported_positions.contains(&(at.room, at.seq))).map(place).collect();
-    Ok(v1::ExportMessagesResponse { entries, missing, next_page_token })
 }
 
 /// Returns the room and seq of an encoded audit log entry.

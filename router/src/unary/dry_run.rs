@@ -12,42 +12,44 @@ use hansard_router_base::{convert, reason};
 
 use super::audit_reads::access_request;
 use super::page::PageCursor;
-use super::{Cx, policy};
+use super::{Cx, Serve, policy};
 
 const DAYS: RangeInclusive<u32> = 1..=366;
 
-pub(super) async fn page(cx: &Cx<'_>, req: v1::RehearsePolicyRequest) -> Result<v1::RehearsePolicyResponse, Fault> {
-    cx.only_operators()?;
-    if !DAYS.contains(&req.days) {
-        return Err(field(reason::INVALID_ARGUMENT, "days", "`days` must be 1 to 366"));
+impl Serve for v1::RehearsePolicyRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        cx.only_operators()?;
+        if !DAYS.contains(&self.days) {
+            return Err(field(reason::INVALID_ARGUMENT, "days", "`days` must be 1 to 366"));
+        }
+        let wire::LookAtShard { case, reason, .. } = access_request(cx, self.look)?;
+        let (cursor, shards) = (PageCursor::read(&self.page_token)?, cx.edge.directory.shards());
+        let encoded_policy = policy::resolve(cx, &self.text).await?.encode().into();
+        if cursor.shard >= shards {
+            return Ok(v1::RehearsePolicyResponse::default());
+        }
+        let wanted =
+            wire::RehearseRooms { book: encoded_policy, after: cursor.after_bytes(), days: self.days, case, reason };
+        let Outcome::Rehearsal(page) = cx.call_node(Target::Ordinal(cursor.shard), Call::RehearseRooms(wanted)).await?
+        else {
+            return Err(unexpected_response());
+        };
+        let next = match convert::room(&page.next) {
+            Some(after) => PageCursor { after: Some(after), ..cursor },
+            None => PageCursor { shard: cursor.shard + 1, after: None },
+        };
+        let room = |wire::RehearsedRoom { room, stopped, unread }| v1::RehearsedRoom {
+            room: room.as_ref().map(policy::split_room),
+            stopped,
+            unread,
+        };
+        let rule = |wire::RehearsedRule { name, answer, messages }| v1::RehearsedRule { name, answer, messages };
+        Ok(v1::RehearsePolicyResponse {
+            rooms: page.rooms.into_iter().map(room).collect(),
+            rules: page.rules.into_iter().map(rule).collect(),
+            messages: page.messages,
+            is_partial: page.is_partial,
+            next_page_token: if next.shard < shards { next.write() } else { String::new() },
+        })
     }
-    let wire::LookAtShard { case, reason, .. } = access_request(cx, req.look)?;
-    let (cursor, shards) = (PageCursor::read(&req.page_token)?, cx.edge.directory.shards());
-    let encoded_policy = policy::resolve(cx, &req.text).await?.encode().into();
-    if cursor.shard >= shards {
-        return Ok(v1::RehearsePolicyResponse::default());
-    }
-    let wanted =
-        wire::RehearseRooms { book: encoded_policy, after: cursor.after_bytes(), days: req.days, case, reason };
-    let Outcome::Rehearsal(page) = cx.call_node(Target::Ordinal(cursor.shard), Call::RehearseRooms(wanted)).await?
-    else {
-        return Err(unexpected_response());
-    };
-    let next = match convert::room(&page.next) {
-        Some(after) => PageCursor { after: Some(after), ..cursor },
-        None => PageCursor { shard: cursor.shard + 1, after: None },
-    };
-    let room = |wire::RehearsedRoom { room, stopped, unread }| v1::RehearsedRoom {
-        room: room.as_ref().map(policy::split_room),
-        stopped,
-        unread,
-    };
-    let rule = |wire::RehearsedRule { name, answer, messages }| v1::RehearsedRule { name, answer, messages };
-    Ok(v1::RehearsePolicyResponse {
-        rooms: page.rooms.into_iter().map(room).collect(),
-        rules: page.rules.into_iter().map(rule).collect(),
-        messages: page.messages,
-        is_partial: page.is_partial,
-        next_page_token: if next.shard < shards { next.write() } else { String::new() },
-    })
 }

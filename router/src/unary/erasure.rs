@@ -14,68 +14,69 @@ use hansard_router_base::refuse::{Fault, field, unexpected_response};
 use hansard_router_base::{convert, reason};
 
 use super::page::PageCursor;
-use super::{Cx, audit, social};
+use super::{Cx, Serve, audit, social};
 
 /// Erases part of one room. The page token holds the previous room, and the seq after which this room continues.
-pub(super) async fn step(cx: &Cx<'_>, req: v1::ErasePersonRequest) -> Result<v1::ErasePersonResponse, Fault> {
-    let (request, person) = (fields::request(&req.request_id)?, fields::person("person", &req.person)?);
-    if fields::stated_reason(&req.ground)?.trim().is_empty() {
-        return Err(field(
-            reason::INVALID_ARGUMENT,
-            "ground",
-            "`ground` is missing: an erasure requires a legal basis",
-        ));
-    }
-    let (cursor, after_seq) = req.page_token.split_once('/').unwrap_or((&req.page_token, "0"));
-    let wrong = |_| Fault::from(fields::bad_page_token());
-    let (cursor, after_seq) = (PageCursor::read(cursor)?, after_seq.parse().map_err(wrong)?);
-    let Some((cursor, room, bot)) = next_room(cx, person, cursor).await? else {
-        let erase = SocialAction::EraseFace { person, case: req.case, ground: req.ground };
-        let request = RequestId::from_parts(&[stored_text::AVATAR_ERASURE_DOMAIN, request.as_bytes()]);
-        let avatar_held = match social::change(cx, request, erase).await {
-            Ok(_) => false,
-            Err(fault) if fault.has_reason(Refusal::Held.reason()) => true,
-            // Avatars do not exist at this feature level, so there is none to erase.
-            Err(fault) if fault.has_reason(Refusal::LevelTooLow.reason()) => false,
-            Err(fault) => return Err(fault),
+impl Serve for v1::ErasePersonRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (request, person) = (fields::request(&self.request_id)?, fields::person("person", &self.person)?);
+        if fields::stated_reason(&self.ground)?.trim().is_empty() {
+            return Err(field(
+                reason::INVALID_ARGUMENT,
+                "ground",
+                "`ground` is missing: an erasure requires a legal basis",
+            ));
+        }
+        let (cursor, after_seq) = self.page_token.split_once('/').unwrap_or((&self.page_token, "0"));
+        let wrong = |_| Fault::from(fields::bad_page_token());
+        let (cursor, after_seq) = (PageCursor::read(cursor)?, after_seq.parse().map_err(wrong)?);
+        let Some((cursor, room, bot)) = next_room(cx, person, cursor).await? else {
+            let erase = SocialAction::EraseFace { person, case: self.case, ground: self.ground };
+            let request = RequestId::from_parts(&[stored_text::AVATAR_ERASURE_DOMAIN, request.as_bytes()]);
+            let avatar_held = match social::change(cx, request, erase).await {
+                Ok(_) => false,
+                Err(fault) if fault.has_reason(Refusal::Held.reason()) => true,
+                // Avatars do not exist at this feature level, so there is none to erase.
+                Err(fault) if fault.has_reason(Refusal::LevelTooLow.reason()) => false,
+                Err(fault) => return Err(fault),
+            };
+            return Ok(v1::ErasePersonResponse { face_held: avatar_held, ..v1::ErasePersonResponse::default() });
         };
-        return Ok(v1::ErasePersonResponse { face_held: avatar_held, ..v1::ErasePersonResponse::default() });
-    };
-    let bot = bot.map(|bot| bot.to_string());
-    let in_room = v1::EraseMessagesRequest {
-        // Derive a separate request id for each room, which stays the same across retries.
-        request_id: RequestId::from_parts(&[b"erasure", request.as_bytes(), room.as_bytes()]).to_string(),
-        room: room.to_string(),
-        seqs: Vec::new(),
-        person: bot.clone().unwrap_or(req.person),
-        ground: req.ground,
-        case: req.case,
-        after_seq,
-    };
-    let done = audit::erase_messages(cx, in_room).await?;
-    let next_page_token = match done.next_seq {
-        0 => PageCursor { after: Some(room), ..cursor }.write(),
-        next_seq => format!("{}/{next_seq}", cursor.write()),
-    };
-    Ok(v1::ErasePersonResponse {
-        room: room.to_string(),
-        done: Some(done),
-        next_page_token,
-        face_held: false,
-        bot: bot.unwrap_or_default(),
-    })
+        let bot = bot.map(|bot| bot.to_string());
+        let in_room = v1::EraseMessagesRequest {
+            // Derive a separate request id for each room, which stays the same across retries.
+            request_id: RequestId::from_parts(&[b"erasure", request.as_bytes(), room.as_bytes()]).to_string(),
+            room: room.to_string(),
+            seqs: Vec::new(),
+            person: bot.clone().unwrap_or(self.person),
+            ground: self.ground,
+            case: self.case,
+            after_seq,
+        };
+        let done = audit::erase_messages(cx, in_room).await?;
+        let next_page_token = match done.next_seq {
+            0 => PageCursor { after: Some(room), ..cursor }.write(),
+            next_seq => format!("{}/{next_seq}", cursor.write()),
+        };
+        Ok(v1::ErasePersonResponse {
+            room: room.to_string(),
+            done: Some(done),
+            next_page_token,
+            face_held: false,
+            bot: bot.unwrap_or_default(),
+        })
+    }
 }
 
 /// Serves `EraseMessages`. Programs written for 0.2.0 take an empty `held_seqs` to mean that everything was erased, so
 /// it also lists the messages that remain for other reasons. `ErasePerson` is newer, and keeps the lists separate.
-pub(super) async fn erase_messages(
-    cx: &Cx<'_>,
-    req: v1::EraseMessagesRequest,
-) -> Result<v1::EraseMessagesResponse, Fault> {
-    let mut done = audit::erase_messages(cx, req).await?;
-    done.held_seqs.extend(done.early_seqs.iter().chain(&done.locked_seqs));
-    done.held_seqs.sort_unstable();
-    Ok(done)
+impl Serve for v1::EraseMessagesRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let mut done = audit::erase_messages(cx, self).await?;
+        done.held_seqs.extend(done.early_seqs.iter().chain(&done.locked_seqs));
+        done.held_seqs.sort_unstable();
+        Ok(done)
+    }
 }
 
 /// Returns the next room to erase in, and the cursor just before it. For a bot's profile history, also returns the bot.

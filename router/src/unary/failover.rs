@@ -7,25 +7,25 @@ use hansard_proto::{fields, v1};
 use hansard_router_base::reason;
 use hansard_router_base::refuse::{Fault, field};
 
-use super::{Cx, account};
+use super::{Cx, Serve, account};
 
-pub(super) async fn request_failover(
-    cx: &Cx<'_>,
-    req: v1::RescueOfficeRequest,
-) -> Result<v1::RescueOfficeResponse, Fault> {
-    let (request, v1::Rescue { office, gone }) = (fields::request(&req.request_id)?, req.rescue.unwrap_or_default());
-    cx.only_operators()?;
-    let unnamed = || {
-        field(
-            reason::INVALID_ARGUMENT,
-            "rescue.office",
-            "specify the office by its site name, as shown in the cluster status",
-        )
-    };
-    let change = ApprovalAction::Failover { site: SiteName::new(&office).ok_or_else(unnamed)?, destroyed: gone };
-    Ok(v1::RescueOfficeResponse {
-        act: account::commit_with_approval(cx, request, &AccountAction::RequestApproval(change)).await?,
-    })
+impl Serve for v1::RescueOfficeRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (request, v1::Rescue { office, gone }) =
+            (fields::request(&self.request_id)?, self.rescue.unwrap_or_default());
+        cx.only_operators()?;
+        let unnamed = || {
+            field(
+                reason::INVALID_ARGUMENT,
+                "rescue.office",
+                "specify the office by its site name, as shown in the cluster status",
+            )
+        };
+        let change = ApprovalAction::Failover { site: SiteName::new(&office).ok_or_else(unnamed)?, destroyed: gone };
+        Ok(v1::RescueOfficeResponse {
+            act: account::commit_with_approval(cx, request, &AccountAction::RequestApproval(change)).await?,
+        })
+    }
 }
 
 /// Converts the status of a failover in progress to the form that clients receive.

@@ -23,23 +23,25 @@ use super::{Cx, Serve, rooms};
 /// The maximum number of pages of the caller's rooms that are searched for a group DM with the same members.
 const MAX_SEARCHED_PAGES: usize = 10;
 
-pub(super) async fn open(cx: &Cx<'_>, req: v1::OpenGroupTalkRequest) -> Result<v1::OpenGroupTalkResponse, Fault> {
-    let request = fields::request(&req.request_id)?;
-    let mut people = BTreeSet::from_iter(fields::people("people", &req.people)?);
-    let is_for_notes = people.remove(&cx.who.person) && people.is_empty();
-    if !is_for_notes && !(2..MAX_GROUP_DM_MEMBERS).contains(&(people.len() as u64)) {
-        let wanted = format!(
-            "a group DM needs 2 to {} other users: use a direct message for one, or create a room for more",
-            MAX_GROUP_DM_MEMBERS - 1
-        );
-        return Err(field(reason::INVALID_ARGUMENT, "people", wanted));
-    }
-    match Box::pin(reuse_or_create(cx, request, &people)).await {
-        // A concurrent attempt may have chosen another room. The second pass finds its choice.
-        Err(fault) if fault.has_reason(Refusal::RequestReused.reason()) => {
-            Box::pin(reuse_or_create(cx, request, &people)).await
+impl Serve for v1::OpenGroupTalkRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let request = fields::request(&self.request_id)?;
+        let mut people = BTreeSet::from_iter(fields::people("people", &self.people)?);
+        let is_for_notes = people.remove(&cx.who.person) && people.is_empty();
+        if !is_for_notes && !(2..MAX_GROUP_DM_MEMBERS).contains(&(people.len() as u64)) {
+            let wanted = format!(
+                "a group DM needs 2 to {} other users: use a direct message for one, or create a room for more",
+                MAX_GROUP_DM_MEMBERS - 1
+            );
+            return Err(field(reason::INVALID_ARGUMENT, "people", wanted));
         }
-        opened => opened,
+        match Box::pin(reuse_or_create(cx, request, &people)).await {
+            // A concurrent attempt may have chosen another room. The second pass finds its choice.
+            Err(fault) if fault.has_reason(Refusal::RequestReused.reason()) => {
+                Box::pin(reuse_or_create(cx, request, &people)).await
+            }
+            opened => opened,
+        }
     }
 }
 

@@ -17,110 +17,125 @@ use hansard_router_base::requests::proposal::Proposal;
 use hansard_router_base::requests::proposals;
 use hansard_router_base::{convert, reason};
 
-use super::{Cx, lists};
+use super::{Cx, Serve, lists};
 use crate::files;
 
-pub(super) async fn send(cx: &Cx<'_>, req: v1::SendMessageRequest) -> Result<v1::SendMessageResponse, Fault> {
-    let v1::SendMessageRequest {
-        request_id,
-        room,
-        text,
-        thread_seq,
-        mentions,
-        mention_all,
-        mention_groups,
-        automatic,
-        files,
-        confirmed,
-    } = req;
-    let send =
-        v1::Send { request_id, room, text, thread_seq, mentions, mention_all, mention_groups, automatic, confirmed };
-    let proposal = match files.is_empty() {
-        true => proposals::send(&send)?,
-        false => files::with_files(cx.edge.store.as_ref(), &*cx.edge.clock, cx.who, send, &files).await?,
-    };
-    let (room, request) = (proposal.room, proposal.request);
-    let commit = cx.commit(proposal).await;
-    if let Err(Fault::Node(refused)) = &commit
-        && !files.is_empty()
-        && !status::is_unknown_outcome(refused)
-        // A held message keeps its files, as it may be released. So does an earlier message with this request id.
-        && ![Refusal::HeldForReview, Refusal::RequestReused].iter().any(|of| status::has_reason(refused, of.reason()))
-    {
-        files::release_files(cx.edge.store.as_ref(), room, request, &files).await;
-    }
-    Ok(v1::SendMessageResponse { commit: commit? })
-}
-
-pub(super) async fn list_history(cx: &Cx<'_>, req: v1::ListHistoryRequest) -> Result<v1::ListHistoryResponse, Fault> {
-    let room = fields::room(&req.room)?;
-    let limit = fields::page_size(req.page_size)?;
-    fields::single_direction(req.after_seq, req.before_seq)?;
-    let max_staleness_ms = fields::max_staleness(req.max_staleness)?;
-    let target = Target::Room(room);
-    let newest = ReadHistory {
-        room: bytes(room),
-        after_seq: req.after_seq,
-        before_seq: req.before_seq,
-        limit,
-        limit_bytes: MAX_PAGE_BYTES as u32,
-        from_now: false,
-        max_staleness_ms: 0,
-    };
-    let near = match max_staleness_ms {
-        0 => None,
-        _ => {
-            let call = Call::ReadHistory(ReadHistory { max_staleness_ms, ..newest.clone() });
-            cx.edge.upstream.read_near(cx.who, target, call).await
+impl Serve for v1::SendMessageRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let v1::SendMessageRequest {
+            request_id,
+            room,
+            text,
+            thread_seq,
+            mentions,
+            mention_all,
+            mention_groups,
+            automatic,
+            files,
+            confirmed,
+        } = self;
+        let send = v1::Send {
+            request_id,
+            room,
+            text,
+            thread_seq,
+            mentions,
+            mention_all,
+            mention_groups,
+            automatic,
+            confirmed,
+        };
+        let proposal = match files.is_empty() {
+            true => proposals::send(&send)?,
+            false => files::with_files(cx.edge.store.as_ref(), &*cx.edge.clock, cx.who, send, &files).await?,
+        };
+        let (room, request) = (proposal.room, proposal.request);
+        let commit = cx.commit(proposal).await;
+        if let Err(Fault::Node(refused)) = &commit
+            && !files.is_empty()
+            && !status::is_unknown_outcome(refused)
+            // A held message keeps its files, as it may be released. So does an earlier message with this request id.
+            && ![Refusal::HeldForReview, Refusal::RequestReused].iter().any(|of| status::has_reason(refused, of.reason()))
+        {
+            files::release_files(cx.edge.store.as_ref(), room, request, &files).await;
         }
-    };
-    let outcome = match near {
-        Some(outcome) => outcome,
-        None => cx.call_node(target, Call::ReadHistory(newest)).await?,
-    };
-    let Outcome::History(page) = outcome else { return Err(unexpected_response()) };
-    Ok(v1::ListHistoryResponse {
-        events: page.entries.iter().map(|entry| convert::event(room, entry)).collect(),
-        gaps: page.gaps.iter().map(|gap| convert::gap(&req.room, gap)).collect(),
-        from_seq: page.from_seq,
-        to_seq: page.to_seq,
-        head_seq: page.head_seq,
-        staleness: (max_staleness_ms > 0).then(|| convert::milliseconds(page.staleness_ms)),
-        reactions: page.reactions.into_iter().map(convert::reactions).collect(),
-        threads: page.threads.into_iter().map(convert::thread).collect(),
-    })
+        Ok(v1::SendMessageResponse { commit: commit? })
+    }
 }
 
-pub(super) async fn mark_read(cx: &Cx<'_>, req: v1::MarkReadRequest) -> Result<v1::MarkReadResponse, Fault> {
-    let proposal = proposals::mark_read(&req.request_id, &req.room, req.seq)?;
-    let room = proposal.room;
-    let committed = cx.edge.upstream.propose(cx.who, proposal).await.map_err(Fault::Node)?;
-    cx.edge.notify_own_sessions(cx.who.person, Some(cx.session), OwnUpdate::ReadMark { room, seq: committed.seq });
-    Ok(v1::MarkReadResponse { seq: committed.seq })
+impl Serve for v1::ListHistoryRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let room = fields::room(&self.room)?;
+        let limit = fields::page_size(self.page_size)?;
+        fields::single_direction(self.after_seq, self.before_seq)?;
+        let max_staleness_ms = fields::max_staleness(self.max_staleness)?;
+        let target = Target::Room(room);
+        let newest = ReadHistory {
+            room: bytes(room),
+            after_seq: self.after_seq,
+            before_seq: self.before_seq,
+            limit,
+            limit_bytes: MAX_PAGE_BYTES as u32,
+            from_now: false,
+            max_staleness_ms: 0,
+        };
+        let near = match max_staleness_ms {
+            0 => None,
+            _ => {
+                let call = Call::ReadHistory(ReadHistory { max_staleness_ms, ..newest.clone() });
+                cx.edge.upstream.read_near(cx.who, target, call).await
+            }
+        };
+        let outcome = match near {
+            Some(outcome) => outcome,
+            None => cx.call_node(target, Call::ReadHistory(newest)).await?,
+        };
+        let Outcome::History(page) = outcome else { return Err(unexpected_response()) };
+        Ok(v1::ListHistoryResponse {
+            events: page.entries.iter().map(|entry| convert::event(room, entry)).collect(),
+            gaps: page.gaps.iter().map(|gap| convert::gap(&self.room, gap)).collect(),
+            from_seq: page.from_seq,
+            to_seq: page.to_seq,
+            head_seq: page.head_seq,
+            staleness: (max_staleness_ms > 0).then(|| convert::milliseconds(page.staleness_ms)),
+            reactions: page.reactions.into_iter().map(convert::reactions).collect(),
+            threads: page.threads.into_iter().map(convert::thread).collect(),
+        })
+    }
 }
 
-pub(super) async fn mark_unread(cx: &Cx<'_>, req: v1::MarkUnreadRequest) -> Result<v1::MarkUnreadResponse, Fault> {
-    let action = |room| Action::MarkUnread { room, seq: req.seq };
-    change_unread(cx, &req.request_id, &req.room, action).await?;
-    Ok(v1::MarkUnreadResponse {})
+impl Serve for v1::MarkReadRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let proposal = proposals::mark_read(&self.request_id, &self.room, self.seq)?;
+        let room = proposal.room;
+        let committed = cx.edge.upstream.propose(cx.who, proposal).await.map_err(Fault::Node)?;
+        cx.edge.notify_own_sessions(cx.who.person, Some(cx.session), OwnUpdate::ReadMark { room, seq: committed.seq });
+        Ok(v1::MarkReadResponse { seq: committed.seq })
+    }
 }
 
-pub(super) async fn mark_replies_read(
-    cx: &Cx<'_>,
-    req: v1::MarkRepliesReadRequest,
-) -> Result<v1::MarkRepliesReadResponse, Fault> {
-    let action = |room| Action::MarkRepliesRead { room, root: req.root_seq, seq: req.seq };
-    change_unread(cx, &req.request_id, &req.room, action).await?;
-    Ok(v1::MarkRepliesReadResponse {})
+impl Serve for v1::MarkUnreadRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let action = |room| Action::MarkUnread { room, seq: self.seq };
+        change_unread(cx, &self.request_id, &self.room, action).await?;
+        Ok(v1::MarkUnreadResponse {})
+    }
 }
 
-pub(super) async fn mark_mention_read(
-    cx: &Cx<'_>,
-    req: v1::MarkMentionReadRequest,
-) -> Result<v1::MarkMentionReadResponse, Fault> {
-    let seq = fields::seq("seq", req.seq)?;
-    change_unread(cx, &req.request_id, &req.room, |room| Action::MarkMentionRead { room, seq }).await?;
-    Ok(v1::MarkMentionReadResponse {})
+impl Serve for v1::MarkRepliesReadRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let action = |room| Action::MarkRepliesRead { room, root: self.root_seq, seq: self.seq };
+        change_unread(cx, &self.request_id, &self.room, action).await?;
+        Ok(v1::MarkRepliesReadResponse {})
+    }
+}
+
+impl Serve for v1::MarkMentionReadRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let seq = fields::seq("seq", self.seq)?;
+        change_unread(cx, &self.request_id, &self.room, |room| Action::MarkMentionRead { room, seq }).await?;
+        Ok(v1::MarkMentionReadResponse {})
+    }
 }
 
 /// Changes the caller's unread state, and notifies their other devices.
@@ -136,38 +151,46 @@ async fn change_unread(
     Ok(())
 }
 
-pub(super) async fn follow_thread(
-    cx: &Cx<'_>,
-    req: v1::FollowThreadRequest,
-) -> Result<v1::FollowThreadResponse, Fault> {
-    let target = fields::seq("root_seq", req.root_seq)?;
-    let action = |room| Action::FollowThread { room, target, stop: req.stop };
-    change_unread(cx, &req.request_id, &req.room, action).await?;
-    Ok(v1::FollowThreadResponse {})
-}
-
-pub(super) async fn save(cx: &Cx<'_>, req: v1::SaveMessageRequest) -> Result<v1::SaveMessageResponse, Fault> {
-    let (request, room) = (fields::request(&req.request_id)?, fields::room(&req.room)?);
-    let seq = fields::seq("seq", req.seq)?;
-    let remind_us = match req.remind_at {
-        None => 0,
-        Some(at) if at.seconds > 0 && convert::SECONDS.contains(&at.seconds) => at.seconds * 1_000_000,
-        Some(_) => {
-            return Err(field(reason::INVALID_ARGUMENT, "remind_at", "`remind_at` must be in the years 1970 to 9999"));
-        }
-    };
-    let action = if req.remove { Action::Unsave { room, seq } } else { Action::Save { room, target: seq, remind_us } };
-    cx.commit(Proposal { request, room, action, content: Bytes::new() }).await?;
-    cx.notify_changed(v1::OwnState::Saved, Some(room));
-    Ok(v1::SaveMessageResponse {})
-}
-
-pub(super) async fn list_unread(cx: &Cx<'_>, req: v1::ListUnreadRequest) -> Result<v1::ListUnreadResponse, Fault> {
-    if req.rooms.is_empty() {
-        return lists::serve(cx, &req).await;
+impl Serve for v1::FollowThreadRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let target = fields::seq("root_seq", self.root_seq)?;
+        let action = |room| Action::FollowThread { room, target, stop: self.stop };
+        change_unread(cx, &self.request_id, &self.room, action).await?;
+        Ok(v1::FollowThreadResponse {})
     }
-    fields::page_size(req.page_size)?;
-    unread_of(cx, fields::rooms(&req.rooms)?).await
+}
+
+impl Serve for v1::SaveMessageRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (request, room) = (fields::request(&self.request_id)?, fields::room(&self.room)?);
+        let seq = fields::seq("seq", self.seq)?;
+        let remind_us = match self.remind_at {
+            None => 0,
+            Some(at) if at.seconds > 0 && convert::SECONDS.contains(&at.seconds) => at.seconds * 1_000_000,
+            Some(_) => {
+                return Err(field(
+                    reason::INVALID_ARGUMENT,
+                    "remind_at",
+                    "`remind_at` must be in the years 1970 to 9999",
+                ));
+            }
+        };
+        let action =
+            if self.remove { Action::Unsave { room, seq } } else { Action::Save { room, target: seq, remind_us } };
+        cx.commit(Proposal { request, room, action, content: Bytes::new() }).await?;
+        cx.notify_changed(v1::OwnState::Saved, Some(room));
+        Ok(v1::SaveMessageResponse {})
+    }
+}
+
+impl Serve for v1::ListUnreadRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        if self.rooms.is_empty() {
+            return lists::serve(cx, &self).await;
+        }
+        fields::page_size(self.page_size)?;
+        unread_of(cx, fields::rooms(&self.rooms)?).await
+    }
 }
 
 /// Returns the unread counts of these rooms, in the given order.

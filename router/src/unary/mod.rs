@@ -74,7 +74,8 @@ struct Cx<'a> {
     as_of: Option<&'a as_of::Oldest>,
 }
 
-/// A request that the router can serve. `dispatch` implements this for every row of the method table.
+/// A request that the router can serve. Every row of the method table needs an implementation. `dispatch` generates
+/// those that only forward a read.
 trait Serve: Unary {
     fn serve(self, cx: &Cx<'_>) -> impl Future<Output = Result<Self::Response, Fault>> + Send;
 }

@@ -18,7 +18,7 @@ use hansard_router_base::refuse::{Fault, field, unexpected_response};
 use hansard_router_base::{convert, reason};
 
 use super::page::PageCursor;
-use super::{Cx, lists};
+use super::{Cx, Serve, lists};
 
 /// The maximum number of rooms that one call scans.
 const ROOMS_PER_CALL: u32 = 200;
@@ -29,42 +29,50 @@ const DEFAULT_BUSIEST_LIMIT: usize = 10;
 /// The highest spam throttle limit that can be set, in conversations. It is about a large company's headcount.
 const MAX_THROTTLE_LIMIT: u32 = 100_000;
 
-pub(super) async fn suspend(cx: &Cx<'_>, req: v1::CutPersonRequest) -> Result<v1::CutPersonResponse, Fault> {
-    let (request, person) = (fields::request(&req.request_id)?, fields::person("person", &req.person)?);
-    cx.only_operators()?;
-    if person == cx.who.person {
-        let text = "you cannot suspend your own account: ask another operator";
-        return Err(field(reason::INVALID_ARGUMENT, "person", text));
+impl Serve for v1::CutPersonRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (request, person) = (fields::request(&self.request_id)?, fields::person("person", &self.person)?);
+        cx.only_operators()?;
+        if person == cx.who.person {
+            let text = "you cannot suspend your own account: ask another operator";
+            return Err(field(reason::INVALID_ARGUMENT, "person", text));
+        }
+        let why = fields::stated_reason(&self.reason)?;
+        if why.trim().is_empty() {
+            return Err(field(reason::INVALID_ARGUMENT, "reason", "`reason` is missing: the audit log requires one"));
+        }
+        let changes = Attributes::default().with(Attribute::Cut, why);
+        let change = AccountAction::ChangeAccount { person, revision: 0, changes };
+        Ok(v1::CutPersonResponse { person: cx.change_person(request, &change).await? })
     }
-    let why = fields::stated_reason(&req.reason)?;
-    if why.trim().is_empty() {
-        return Err(field(reason::INVALID_ARGUMENT, "reason", "`reason` is missing: the audit log requires one"));
+}
+
+impl Serve for v1::ReadmitPersonRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (request, person) = (fields::request(&self.request_id)?, fields::person("person", &self.person)?);
+        cx.only_operators()?;
+        let changes = Attributes::default().with(Attribute::Inactive, []).with(Attribute::Cut, []);
+        let change = AccountAction::ChangeAccount { person, revision: 0, changes };
+        Ok(v1::ReadmitPersonResponse { person: cx.change_person(request, &change).await? })
     }
-    let changes = Attributes::default().with(Attribute::Cut, why);
-    let change = AccountAction::ChangeAccount { person, revision: 0, changes };
-    Ok(v1::CutPersonResponse { person: cx.change_person(request, &change).await? })
 }
 
-pub(super) async fn readmit(cx: &Cx<'_>, req: v1::ReadmitPersonRequest) -> Result<v1::ReadmitPersonResponse, Fault> {
-    let (request, person) = (fields::request(&req.request_id)?, fields::person("person", &req.person)?);
-    cx.only_operators()?;
-    let changes = Attributes::default().with(Attribute::Inactive, []).with(Attribute::Cut, []);
-    let change = AccountAction::ChangeAccount { person, revision: 0, changes };
-    Ok(v1::ReadmitPersonResponse { person: cx.change_person(request, &change).await? })
+impl Serve for v1::ListSentRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let reason = fields::stated_reason(&self.reason)?.to_owned();
+        let wanted = wire::LookAtSent { reason, ..sent_query(&self.person, self.since)? };
+        let (rooms, next_page_token) = sent_page(cx, wanted, &self.page_token).await?;
+        Ok(v1::ListSentResponse { rooms, next_page_token })
+    }
 }
 
-pub(super) async fn list_sent(cx: &Cx<'_>, req: v1::ListSentRequest) -> Result<v1::ListSentResponse, Fault> {
-    let reason = fields::stated_reason(&req.reason)?.to_owned();
-    let wanted = wire::LookAtSent { reason, ..sent_query(&req.person, req.since)? };
-    let (rooms, next_page_token) = sent_page(cx, wanted, &req.page_token).await?;
-    Ok(v1::ListSentResponse { rooms, next_page_token })
-}
-
-pub(super) async fn redact_sent(cx: &Cx<'_>, req: v1::RedactSentRequest) -> Result<v1::RedactSentResponse, Fault> {
-    let reason = fields::stated_reason(&req.reason)?.to_owned();
-    let wanted = wire::LookAtSent { redact: true, reason, ..sent_query(&req.person, req.since)? };
-    let (rooms, next_page_token) = sent_page(cx, wanted, &req.page_token).await?;
-    Ok(v1::RedactSentResponse { rooms, next_page_token })
+impl Serve for v1::RedactSentRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let reason = fields::stated_reason(&self.reason)?.to_owned();
+        let wanted = wire::LookAtSent { redact: true, reason, ..sent_query(&self.person, self.since)? };
+        let (rooms, next_page_token) = sent_page(cx, wanted, &self.page_token).await?;
+        Ok(v1::RedactSentResponse { rooms, next_page_token })
+    }
 }
 
 fn sent_query(person: &str, since: Option<prost_types::Timestamp>) -> Result<wire::LookAtSent, Fault> {
@@ -104,58 +112,64 @@ async fn sent_page(
     Ok((rooms.collect(), if last { String::new() } else { next.write() }))
 }
 
-pub(super) async fn release(cx: &Cx<'_>, req: v1::ReleaseSendingRequest) -> Result<v1::ReleaseSendingResponse, Fault> {
-    let (request, person) = (fields::request(&req.request_id)?, fields::person("person", &req.person)?);
-    cx.only_operators()?;
-    let release = ThrottleAction::Release { person };
-    let changed =
-        cx.edge.identity.accounts().change_meta(Some(cx.who), request, release.kind(), release.content()).await;
-    changed.map(|_| v1::ReleaseSendingResponse {}).map_err(Fault::Node)
+impl Serve for v1::ReleaseSendingRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (request, person) = (fields::request(&self.request_id)?, fields::person("person", &self.person)?);
+        cx.only_operators()?;
+        let release = ThrottleAction::Release { person };
+        let changed =
+            cx.edge.identity.accounts().change_meta(Some(cx.who), request, release.kind(), release.content()).await;
+        changed.map(|_| v1::ReleaseSendingResponse {}).map_err(Fault::Node)
+    }
 }
 
-pub(super) async fn set_reach(cx: &Cx<'_>, req: v1::SetReachRequest) -> Result<v1::SetReachResponse, Fault> {
-    let (request, person) = (fields::request(&req.request_id)?, fields::person("person", &req.person)?);
-    cx.only_operators()?;
-    if req.talks > MAX_THROTTLE_LIMIT {
-        let text = format!("`talks` must be 0 to {MAX_THROTTLE_LIMIT}");
-        return Err(field(reason::INVALID_ARGUMENT, "talks", text));
+impl Serve for v1::SetReachRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (request, person) = (fields::request(&self.request_id)?, fields::person("person", &self.person)?);
+        cx.only_operators()?;
+        if self.talks > MAX_THROTTLE_LIMIT {
+            let text = format!("`talks` must be 0 to {MAX_THROTTLE_LIMIT}");
+            return Err(field(reason::INVALID_ARGUMENT, "talks", text));
+        }
+        let mut changes = Attributes::default();
+        changes.set_number(Attribute::Reach, (self.talks > 0).then_some(i64::from(self.talks)));
+        cx.change(request, &AccountAction::ChangeAccount { person, revision: 0, changes }).await?;
+        Ok(v1::SetReachResponse {})
     }
-    let mut changes = Attributes::default();
-    changes.set_number(Attribute::Reach, (req.talks > 0).then_some(i64::from(req.talks)));
-    cx.change(request, &AccountAction::ChangeAccount { person, revision: 0, changes }).await?;
-    Ok(v1::SetReachResponse {})
 }
 
-pub(super) async fn list_busiest(cx: &Cx<'_>, req: v1::ListBusiestRequest) -> Result<v1::ListBusiestResponse, Fault> {
-    cx.only_operators()?;
-    let limit = match req.limit as usize {
-        0 => DEFAULT_BUSIEST_LIMIT,
-        limit if limit <= MAX_PAGE => limit,
-        _ => return Err(field(reason::INVALID_ARGUMENT, "limit", format!("`limit` must be 0 to {MAX_PAGE}"))),
-    };
-    // Every shard gets the same query, so that it is recorded as a single audited access.
-    let since_us = match time_us("since", req.since)? {
-        0 => cx.edge.clock.now_us() - DEFAULT_WINDOW_US,
-        since_us => since_us,
-    };
-    // Request full pages: a user may be among the busiest overall without being so in any single shard.
-    let request = v1::ListBusiestRequest { since: Some(timestamp(since_us)), limit: MAX_PAGE as u32 };
-    let targets = (0..cx.edge.directory.shards()).map(Target::Ordinal).collect();
-    let found = lists::read_all(cx, targets, &request).await?;
-    let estimated = found.iter().any(|found| found.estimated);
-    let mut people: HashMap<&str, v1::BusyPerson> = HashMap::new();
-    for written in found.iter().flat_map(|found| &found.people) {
-        let busy = people.entry(&written.person).or_default();
-        busy.person.clone_from(&written.person);
-        busy.messages += written.messages;
-        busy.others += written.others;
-        busy.bytes += written.bytes;
+impl Serve for v1::ListBusiestRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        cx.only_operators()?;
+        let limit = match self.limit as usize {
+            0 => DEFAULT_BUSIEST_LIMIT,
+            limit if limit <= MAX_PAGE => limit,
+            _ => return Err(field(reason::INVALID_ARGUMENT, "limit", format!("`limit` must be 0 to {MAX_PAGE}"))),
+        };
+        // Every shard gets the same query, so that it is recorded as a single audited access.
+        let since_us = match time_us("since", self.since)? {
+            0 => cx.edge.clock.now_us() - DEFAULT_WINDOW_US,
+            since_us => since_us,
+        };
+        // Request full pages: a user may be among the busiest overall without being so in any single shard.
+        let request = v1::ListBusiestRequest { since: Some(timestamp(since_us)), limit: MAX_PAGE as u32 };
+        let targets = (0..cx.edge.directory.shards()).map(Target::Ordinal).collect();
+        let found = lists::read_all(cx, targets, &request).await?;
+        let estimated = found.iter().any(|found| found.estimated);
+        let mut people: HashMap<&str, v1::BusyPerson> = HashMap::new();
+        for written in found.iter().flat_map(|found| &found.people) {
+            let busy = people.entry(&written.person).or_default();
+            busy.person.clone_from(&written.person);
+            busy.messages += written.messages;
+            busy.others += written.others;
+            busy.bytes += written.bytes;
+        }
+        let mut people: Vec<v1::BusyPerson> = people.into_values().collect();
+        people.sort_unstable_by(|one, other| {
+            let entries = |busy: &v1::BusyPerson| busy.messages + busy.others;
+            entries(other).cmp(&entries(one)).then_with(|| one.person.cmp(&other.person))
+        });
+        people.truncate(limit);
+        Ok(v1::ListBusiestResponse { people, since: Some(convert::timestamp(since_us)), estimated })
     }
-    let mut people: Vec<v1::BusyPerson> = people.into_values().collect();
-    people.sort_unstable_by(|one, other| {
-        let entries = |busy: &v1::BusyPerson| busy.messages + busy.others;
-        entries(other).cmp(&entries(one)).then_with(|| one.person.cmp(&other.person))
-    });
-    people.truncate(limit);
-    Ok(v1::ListBusiestResponse { people, since: Some(convert::timestamp(since_us)), estimated })
 }

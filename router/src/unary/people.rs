@@ -13,33 +13,35 @@ use hansard_router_base::refuse::{Fault, field, unexpected_response};
 use hansard_router_base::{convert, reason};
 use tonic::Code;
 
-use super::{Cx, views};
+use super::{Cx, Serve, views};
 
-pub(super) async fn resolve(cx: &Cx<'_>, req: v1::ResolvePersonRequest) -> Result<v1::ResolvePersonResponse, Fault> {
-    // The subject makes this call idempotent: it gets one permanent id, whatever the request id.
-    fields::request(&req.request_id)?;
-    let subject = fields::subject(&req.subject)?.to_owned();
-    // An existing user is found even if their subject would not be valid for a new user.
-    let new = if req.only_known { None } else { Some(fields::new_subject(&req.subject)) };
-    let (issuer, only_known) = (cx.who.issuer.to_string(), !matches!(new, Some(Ok(_))));
-    let call = Call::ResolvePerson(ResolvePerson { issuer, subject, only_known, ..ResolvePerson::default() });
-    let mut outcome = cx.call_node(Target::Meta, call).await.map_err(localise_unknown_person);
-    // Invited users have no known subject, so try the user name. If a policy is active, no new id is assigned here.
-    if matches!(&outcome, Err(fault) if fault.has_reason(reason::PERSON_UNKNOWN)) {
-        let named = FindAccounts { user_name: req.subject.clone(), ..FindAccounts::default() };
-        let Outcome::People(named) = cx.call_node(Target::Meta, Call::FindAccounts(named)).await? else {
+impl Serve for v1::ResolvePersonRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        // The subject makes this call idempotent: it gets one permanent id, whatever the request id.
+        fields::request(&self.request_id)?;
+        let subject = fields::subject(&self.subject)?.to_owned();
+        // An existing user is found even if their subject would not be valid for a new user.
+        let new = if self.only_known { None } else { Some(fields::new_subject(&self.subject)) };
+        let (issuer, only_known) = (cx.who.issuer.to_string(), !matches!(new, Some(Ok(_))));
+        let call = Call::ResolvePerson(ResolvePerson { issuer, subject, only_known, ..ResolvePerson::default() });
+        let mut outcome = cx.call_node(Target::Meta, call).await.map_err(localise_unknown_person);
+        // Invited users have no known subject, so try the user name. If a policy is active, no new id is assigned here.
+        if matches!(&outcome, Err(fault) if fault.has_reason(reason::PERSON_UNKNOWN)) {
+            let named = FindAccounts { user_name: self.subject.clone(), ..FindAccounts::default() };
+            let Outcome::People(named) = cx.call_node(Target::Meta, Call::FindAccounts(named)).await? else {
+                return Err(unexpected_response());
+            };
+            outcome = named.people.into_iter().next().map(Outcome::Person).map_or(outcome, Ok);
+        }
+        let Outcome::Person(person) = outcome.map_err(|fault| match new {
+            Some(Err(bad)) if fault.has_reason(reason::PERSON_UNKNOWN) => bad.into(),
+            _ => fault,
+        })?
+        else {
             return Err(unexpected_response());
         };
-        outcome = named.people.into_iter().next().map(Outcome::Person).map_or(outcome, Ok);
+        Ok(v1::ResolvePersonResponse { person: Some(people::person(&views::person(&person), cx.edge.clock.now_us())) })
     }
-    let Outcome::Person(person) = outcome.map_err(|fault| match new {
-        Some(Err(bad)) if fault.has_reason(reason::PERSON_UNKNOWN) => bad.into(),
-        _ => fault,
-    })?
-    else {
-        return Err(unexpected_response());
-    };
-    Ok(v1::ResolvePersonResponse { person: Some(people::person(&views::person(&person), cx.edge.clock.now_us())) })
 }
 
 /// Finds the user with this subject or user name, among the users that the caller may look up.
@@ -70,44 +72,48 @@ fn localise_unknown_person(fault: Fault) -> Fault {
     }
 }
 
-pub(super) async fn set_absence(cx: &Cx<'_>, req: v1::SetAbsenceRequest) -> Result<v1::SetAbsenceResponse, Fault> {
-    let request = fields::request(&req.request_id)?;
-    let absence = req.absence.unwrap_or_default();
-    let absent = matches!(absence.availability(), v1::Availability::Busy | v1::Availability::Away);
-    let absence = if absent { absence } else { v1::Absence::default() };
-    let micros = |name: &'static str, at: Option<prost_types::Timestamp>| match at {
-        Some(at) if !convert::SECONDS.contains(&at.seconds) => {
-            Err(field(reason::INVALID_ARGUMENT, name, format!("`{name}` must be in the years 1 to 9999")))
+impl Serve for v1::SetAbsenceRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let request = fields::request(&self.request_id)?;
+        let absence = self.absence.unwrap_or_default();
+        let absent = matches!(absence.availability(), v1::Availability::Busy | v1::Availability::Away);
+        let absence = if absent { absence } else { v1::Absence::default() };
+        let micros = |name: &'static str, at: Option<prost_types::Timestamp>| match at {
+            Some(at) if !convert::SECONDS.contains(&at.seconds) => {
+                Err(field(reason::INVALID_ARGUMENT, name, format!("`{name}` must be in the years 1 to 9999")))
+            }
+            at => Ok(at.map(|at| at.seconds * 1_000_000)),
+        };
+        let (from_us, until_us) = (micros("from", absence.from)?, micros("until", absence.until)?);
+        if from_us.zip(until_us).is_some_and(|(from_us, until_us)| from_us >= until_us) {
+            return Err(field(reason::INVALID_ARGUMENT, "from", "`from` must be before `until`"));
         }
-        at => Ok(at.map(|at| at.seconds * 1_000_000)),
-    };
-    let (from_us, until_us) = (micros("from", absence.from)?, micros("until", absence.until)?);
-    if from_us.zip(until_us).is_some_and(|(from_us, until_us)| from_us >= until_us) {
-        return Err(field(reason::INVALID_ARGUMENT, "from", "`from` must be before `until`"));
+        let mut changes = Attributes::default()
+            .with(Attribute::AbsenceNote, fields::line("note", &absence.note, 256)?)
+            .with(Attribute::AbsenceAnswer, fields::paragraph("answer", &absence.answer, 1_024)?);
+        changes.set_number(Attribute::Availability, absent.then_some(absence.availability.into()));
+        changes.set_number(Attribute::AbsentUntil, until_us);
+        changes.set_number(Attribute::AbsentFrom, from_us);
+        let change = AccountAction::ChangeAccount { person: cx.who.person, revision: 0, changes };
+        Ok(v1::SetAbsenceResponse { person: cx.change_person(request, &change).await? })
     }
-    let mut changes = Attributes::default()
-        .with(Attribute::AbsenceNote, fields::line("note", &absence.note, 256)?)
-        .with(Attribute::AbsenceAnswer, fields::paragraph("answer", &absence.answer, 1_024)?);
-    changes.set_number(Attribute::Availability, absent.then_some(absence.availability.into()));
-    changes.set_number(Attribute::AbsentUntil, until_us);
-    changes.set_number(Attribute::AbsentFrom, from_us);
-    let change = AccountAction::ChangeAccount { person: cx.who.person, revision: 0, changes };
-    Ok(v1::SetAbsenceResponse { person: cx.change_person(request, &change).await? })
 }
 
-pub(super) async fn set_profile(cx: &Cx<'_>, req: v1::SetProfileRequest) -> Result<v1::SetProfileResponse, Fault> {
-    let request = fields::request(&req.request_id)?;
-    let mut changes = Attributes::default();
-    for (attribute, name, text, limit) in [
-        (Attribute::Office, "office", &req.office, 128),
-        (Attribute::TimeZone, "time_zone", &req.time_zone, 64),
-        (Attribute::Title, "title", &req.title, 128),
-        (Attribute::Name, "name", &req.name, 256),
-    ] {
-        if let Some(text) = text {
-            changes.set(attribute, fields::line(name, text, limit)?);
+impl Serve for v1::SetProfileRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let request = fields::request(&self.request_id)?;
+        let mut changes = Attributes::default();
+        for (attribute, name, text, limit) in [
+            (Attribute::Office, "office", &self.office, 128),
+            (Attribute::TimeZone, "time_zone", &self.time_zone, 64),
+            (Attribute::Title, "title", &self.title, 128),
+            (Attribute::Name, "name", &self.name, 256),
+        ] {
+            if let Some(text) = text {
+                changes.set(attribute, fields::line(name, text, limit)?);
+            }
         }
+        let change = AccountAction::ChangeAccount { person: cx.who.person, revision: 0, changes };
+        Ok(v1::SetProfileResponse { person: cx.change_person(request, &change).await? })
     }
-    let change = AccountAction::ChangeAccount { person: cx.who.person, revision: 0, changes };
-    Ok(v1::SetProfileResponse { person: cx.change_person(request, &change).await? })
 }

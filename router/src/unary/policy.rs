@@ -22,7 +22,7 @@ use tonic::Code;
 
 use super::account::approval_from_result;
 use super::page::PageCursor;
-use super::{Cx, views};
+use super::{Cx, Serve, views};
 
 const DAY_US: i64 = 24 * 3_600 * 1_000_000;
 
@@ -108,56 +108,61 @@ async fn find_person(cx: &Cx<'_>, name: &str) -> Result<Option<PersonId>, Fault>
     }
 }
 
-pub(super) async fn propose(cx: &Cx<'_>, req: v1::ProposePolicyRequest) -> Result<v1::ProposePolicyResponse, Fault> {
-    let request = fields::request(&req.request_id)?;
-    cx.only_operators()?;
-    let policy = resolve(cx, &req.text).await?;
-    let done = cx.change_policy(request, &PolicyAction::Propose(Box::new(policy))).await?;
-    Ok(v1::ProposePolicyResponse { act: approval_from_result(cx, &done).await? })
+impl Serve for v1::ProposePolicyRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let request = fields::request(&self.request_id)?;
+        cx.only_operators()?;
+        let policy = resolve(cx, &self.text).await?;
+        let done = cx.change_policy(request, &PolicyAction::Propose(Box::new(policy))).await?;
+        Ok(v1::ProposePolicyResponse { act: approval_from_result(cx, &done).await? })
+    }
 }
 
-pub(super) async fn check(cx: &Cx<'_>, req: v1::CheckPolicyRequest) -> Result<v1::CheckPolicyResponse, Fault> {
-    cx.only_operators()?;
-    let cursor = PageCursor::read(&req.page_token)?;
-    let policy = match req.text.is_empty() {
-        true => decode_policy(&query_policy(cx, About::Version(0)).await?.book)?,
-        false => resolve(cx, &req.text).await?,
-    };
-    if cursor.shard >= cx.edge.directory.shards() {
-        return Ok(v1::CheckPolicyResponse::default());
-    }
-    let wanted = wire::CheckRooms { book: policy.encode().into(), after: cursor.after_bytes() };
-    let Outcome::SplitRooms(page) = cx.call_node(Target::Ordinal(cursor.shard), Call::CheckRooms(wanted)).await? else {
-        return Err(unexpected_response());
-    };
-    let draft = if req.page_token.is_empty() {
-        let draft = if req.text.is_empty() { Vec::new() } else { policy.encode() };
-        match query_policy(cx, About::Draft(draft.into())).await {
-            // A node of an earlier release does not know this query. Any other failure must be returned, since an empty
-            // view would mean that no rule ends.
-            Err(fault) if fault.has_reason(hansard_proto::reason::INVALID_ARGUMENT) => wire::PolicyView::default(),
-            result => result?,
+impl Serve for v1::CheckPolicyRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        cx.only_operators()?;
+        let cursor = PageCursor::read(&self.page_token)?;
+        let policy = match self.text.is_empty() {
+            true => decode_policy(&query_policy(cx, About::Version(0)).await?.book)?,
+            false => resolve(cx, &self.text).await?,
+        };
+        if cursor.shard >= cx.edge.directory.shards() {
+            return Ok(v1::CheckPolicyResponse::default());
         }
-    } else {
-        wire::PolicyView::default()
-    };
-    let next = match page.more {
-        true => PageCursor { shard: cursor.shard, after: convert::room(&page.last) },
-        false => PageCursor { shard: cursor.shard + 1, after: None },
-    };
-    let last = next.shard >= cx.edge.directory.shards();
-    let next_page_token = if last { String::new() } else { next.write() };
-    let rule = |it: wire::EndingRule| v1::EndingRule {
-        rule: it.rule,
-        people: it.people,
-        some: it.some.iter().map(convert::person_text).collect(),
-    };
-    Ok(v1::CheckPolicyResponse {
-        rooms: page.rooms.iter().map(split_room).collect(),
-        next_page_token,
-        ending: draft.ending.into_iter().map(rule).collect(),
-        unreviewed: draft.unreviewed.into_iter().map(rule).collect(),
-    })
+        let wanted = wire::CheckRooms { book: policy.encode().into(), after: cursor.after_bytes() };
+        let Outcome::SplitRooms(page) = cx.call_node(Target::Ordinal(cursor.shard), Call::CheckRooms(wanted)).await?
+        else {
+            return Err(unexpected_response());
+        };
+        let draft = if self.page_token.is_empty() {
+            let draft = if self.text.is_empty() { Vec::new() } else { policy.encode() };
+            match query_policy(cx, About::Draft(draft.into())).await {
+                // A node of an earlier release does not know this query. Any other failure must be returned, since an empty
+                // view would mean that no rule ends.
+                Err(fault) if fault.has_reason(hansard_proto::reason::INVALID_ARGUMENT) => wire::PolicyView::default(),
+                result => result?,
+            }
+        } else {
+            wire::PolicyView::default()
+        };
+        let next = match page.more {
+            true => PageCursor { shard: cursor.shard, after: convert::room(&page.last) },
+            false => PageCursor { shard: cursor.shard + 1, after: None },
+        };
+        let last = next.shard >= cx.edge.directory.shards();
+        let next_page_token = if last { String::new() } else { next.write() };
+        let rule = |it: wire::EndingRule| v1::EndingRule {
+            rule: it.rule,
+            people: it.people,
+            some: it.some.iter().map(convert::person_text).collect(),
+        };
+        Ok(v1::CheckPolicyResponse {
+            rooms: page.rooms.iter().map(split_room).collect(),
+            next_page_token,
+            ending: draft.ending.into_iter().map(rule).collect(),
+            unreviewed: draft.unreviewed.into_iter().map(rule).collect(),
+        })
+    }
 }
 
 pub(super) fn split_room(room: &wire::SplitRoom) -> v1::SplitRoom {
@@ -169,66 +174,69 @@ pub(super) fn split_room(room: &wire::SplitRoom) -> v1::SplitRoom {
     }
 }
 
-pub(super) async fn explain(cx: &Cx<'_>, req: v1::ExplainPolicyRequest) -> Result<v1::ExplainPolicyResponse, Fault> {
-    let person = fields::person("person", &req.person)?;
-    let other = fields::person_or(cx.who.person, "other", &req.other)?;
-    let at_us = req.at.map_or(0, |at| at.seconds.saturating_mul(1_000_000) + i64::from(at.nanos / 1_000));
-    let pair = wire::PairAt { people: vec![bytes(person), bytes(other)], at_us };
-    let view = query_policy(cx, About::Pair(pair)).await?;
-    Ok(v1::ExplainPolicyResponse {
-        meeting: i32::try_from(view.meeting).unwrap_or(0),
-        rule: view.rule,
-        note: view.note,
-        version: view.version,
-        approvers: view.approvers.iter().map(convert::person_text).collect(),
-        content: view.content.into_iter().map(content_rule).collect(),
-    })
+impl Serve for v1::ExplainPolicyRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let person = fields::person("person", &self.person)?;
+        let other = fields::person_or(cx.who.person, "other", &self.other)?;
+        let at_us = self.at.map_or(0, |at| at.seconds.saturating_mul(1_000_000) + i64::from(at.nanos / 1_000));
+        let pair = wire::PairAt { people: vec![bytes(person), bytes(other)], at_us };
+        let view = query_policy(cx, About::Pair(pair)).await?;
+        Ok(v1::ExplainPolicyResponse {
+            meeting: i32::try_from(view.meeting).unwrap_or(0),
+            rule: view.rule,
+            note: view.note,
+            version: view.version,
+            approvers: view.approvers.iter().map(convert::person_text).collect(),
+            content: view.content.into_iter().map(content_rule).collect(),
+        })
+    }
 }
 
 fn content_rule(wire::ContentRuleView { name, answer, note }: wire::ContentRuleView) -> v1::ContentRuleNote {
     v1::ContentRuleNote { name, answer, note }
 }
 
-pub(super) async fn request_contact(cx: &Cx<'_>, req: v1::AskContactRequest) -> Result<v1::AskContactResponse, Fault> {
-    let request = fields::request(&req.request_id)?;
-    let name = fields::line("name", &req.name, MAX_SUBJECT_BYTES)?;
-    let reason = fields::paragraph("reason", &req.reason, MAX_REASON_BYTES)?;
-    // The response is the same whether or not the name matches a user.
-    let person = find_person(cx, name).await?.unwrap_or(PersonId::SYSTEM);
-    let ask = PolicyAction::RequestContact { person, name: name.to_owned(), reason: reason.to_owned() };
-    cx.change_policy(request, &ask).await?;
-    Ok(v1::AskContactResponse {})
+impl Serve for v1::AskContactRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let request = fields::request(&self.request_id)?;
+        let name = fields::line("name", &self.name, MAX_SUBJECT_BYTES)?;
+        let reason = fields::paragraph("reason", &self.reason, MAX_REASON_BYTES)?;
+        // The response is the same whether or not the name matches a user.
+        let person = find_person(cx, name).await?.unwrap_or(PersonId::SYSTEM);
+        let ask = PolicyAction::RequestContact { person, name: name.to_owned(), reason: reason.to_owned() };
+        cx.change_policy(request, &ask).await?;
+        Ok(v1::AskContactResponse {})
+    }
 }
 
-pub(super) async fn allow_contact(
-    cx: &Cx<'_>,
-    req: v1::AllowContactRequest,
-) -> Result<v1::AllowContactResponse, Fault> {
-    let request = fields::request(&req.request_id)?;
-    let person = fields::person("person", &req.person)?;
-    let room = if req.room.is_empty() { None } else { Some(fields::room(&req.room)?) };
-    let pair = [person, if room.is_some() { person } else { fields::person("other", &req.other)? }];
-    let ask = if req.ask.is_empty() { 0 } else { fields::number("ask", &req.ask)? };
-    let until_us = match fields::expiry("until", req.until)? {
-        Some(until_s) => until_s.saturating_mul(1_000_000),
-        None => {
-            // Round to midnight UTC, so that a retry produces the same command.
-            let pair = wire::PairAt { people: vec![bytes(pair[0]), bytes(cx.who.person)], at_us: 0 };
-            match i64::from(query_policy(cx, About::Pair(pair)).await?.contact_days) {
-                0 => 0,
-                days => (cx.edge.clock.now_us().div_euclid(DAY_US) + days + 1) * DAY_US,
+impl Serve for v1::AllowContactRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let request = fields::request(&self.request_id)?;
+        let person = fields::person("person", &self.person)?;
+        let room = if self.room.is_empty() { None } else { Some(fields::room(&self.room)?) };
+        let pair = [person, if room.is_some() { person } else { fields::person("other", &self.other)? }];
+        let ask = if self.ask.is_empty() { 0 } else { fields::number("ask", &self.ask)? };
+        let until_us = match fields::expiry("until", self.until)? {
+            Some(until_s) => until_s.saturating_mul(1_000_000),
+            None => {
+                // Round to midnight UTC, so that a retry produces the same command.
+                let pair = wire::PairAt { people: vec![bytes(pair[0]), bytes(cx.who.person)], at_us: 0 };
+                match i64::from(query_policy(cx, About::Pair(pair)).await?.contact_days) {
+                    0 => 0,
+                    days => (cx.edge.clock.now_us().div_euclid(DAY_US) + days + 1) * DAY_US,
+                }
             }
+        };
+        if let Some(room) = room {
+            check_room(cx, room).await?;
         }
-    };
-    if let Some(room) = room {
-        check_room(cx, room).await?;
+        let allow = match room {
+            Some(room) => PolicyAction::AllowInRoom { person, room, until_us },
+            None => PolicyAction::AllowContact { pair, until_us, request: ask },
+        };
+        cx.change_policy(request, &allow).await?;
+        Ok(v1::AllowContactResponse {})
     }
-    let allow = match room {
-        Some(room) => PolicyAction::AllowInRoom { person, room, until_us },
-        None => PolicyAction::AllowContact { pair, until_us, request: ask },
-    };
-    cx.change_policy(request, &allow).await?;
-    Ok(v1::AllowContactResponse {})
 }
 
 /// Refuses a room id that does not exist. An invented id could otherwise smuggle text to the approved user.
@@ -251,18 +259,19 @@ async fn check_room(cx: &Cx<'_>, room: RoomId) -> Result<(), Fault> {
     }
 }
 
-pub(super) async fn refuse_contact(
-    cx: &Cx<'_>,
-    req: v1::RefuseContactRequest,
-) -> Result<v1::RefuseContactResponse, Fault> {
-    let (request, ask) = (fields::request(&req.request_id)?, fields::number("ask", &req.ask)?);
-    cx.change_policy(request, &PolicyAction::RefuseContact(ask)).await?;
-    Ok(v1::RefuseContactResponse {})
+impl Serve for v1::RefuseContactRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (request, ask) = (fields::request(&self.request_id)?, fields::number("ask", &self.ask)?);
+        cx.change_policy(request, &PolicyAction::RefuseContact(ask)).await?;
+        Ok(v1::RefuseContactResponse {})
+    }
 }
 
-pub(super) async fn end_contact(cx: &Cx<'_>, req: v1::EndContactRequest) -> Result<v1::EndContactResponse, Fault> {
-    let (request, person) = (fields::request(&req.request_id)?, fields::person("person", &req.person)?);
-    let other = fields::person_or(cx.who.person, "other", &req.other)?;
-    cx.change_policy(request, &PolicyAction::EndContact([person, other])).await?;
-    Ok(v1::EndContactResponse {})
+impl Serve for v1::EndContactRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (request, person) = (fields::request(&self.request_id)?, fields::person("person", &self.person)?);
+        let other = fields::person_or(cx.who.person, "other", &self.other)?;
+        cx.change_policy(request, &PolicyAction::EndContact([person, other])).await?;
+        Ok(v1::EndContactResponse {})
+    }
 }

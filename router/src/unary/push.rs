@@ -8,41 +8,44 @@ use hansard_proto::{fields, status, v1};
 use hansard_router_base::reason;
 use hansard_router_base::refuse::{Fault, field};
 
-use super::{Cx, social};
+use super::{Cx, Serve, social};
 
-pub(super) async fn subscribe(cx: &Cx<'_>, req: v1::SubscribePushRequest) -> Result<v1::SubscribePushResponse, Fault> {
-    let browser = cx.who.token_id.as_deref().filter(|_| !cx.who.program).and_then(|id| id.parse().ok());
-    let credential = browser.ok_or_else(|| Fault::Node(status::from_refusal(Refusal::BrowsersOnly)))?;
-    for (name, key, length) in [("p256dh", &req.p256dh, 65), ("auth", &req.auth, 16)] {
-        if key.len() != length {
-            let text = format!("`{name}` must be {length} bytes: copy it from the browser's PushSubscription");
-            return Err(field(reason::INVALID_ARGUMENT, name, text));
+impl Serve for v1::SubscribePushRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let browser = cx.who.token_id.as_deref().filter(|_| !cx.who.program).and_then(|id| id.parse().ok());
+        let credential = browser.ok_or_else(|| Fault::Node(status::from_refusal(Refusal::BrowsersOnly)))?;
+        for (name, key, length) in [("p256dh", &self.p256dh, 65), ("auth", &self.auth, 16)] {
+            if key.len() != length {
+                let text = format!("`{name}` must be {length} bytes: copy it from the browser's PushSubscription");
+                return Err(field(reason::INVALID_ARGUMENT, name, text));
+            }
         }
+        let target = PushTarget {
+            endpoint: fields::line("endpoint", &self.endpoint, MAX_PUSH_ENDPOINT_BYTES)?.to_owned(),
+            p256dh: self.p256dh.into(),
+            auth: self.auth.into(),
+            time_zone: fields::line("time_zone", &self.time_zone, 64)?.to_owned(),
+        };
+        commit(cx, &self.request_id, PushAction::Subscribe { person: cx.who.person, credential, target }).await?;
+        Ok(v1::SubscribePushResponse { credential: credential.to_string() })
     }
-    let target = PushTarget {
-        endpoint: fields::line("endpoint", &req.endpoint, MAX_PUSH_ENDPOINT_BYTES)?.to_owned(),
-        p256dh: req.p256dh.into(),
-        auth: req.auth.into(),
-        time_zone: fields::line("time_zone", &req.time_zone, 64)?.to_owned(),
-    };
-    commit(cx, &req.request_id, PushAction::Subscribe { person: cx.who.person, credential, target }).await?;
-    Ok(v1::SubscribePushResponse { credential: credential.to_string() })
 }
 
-pub(super) async fn unsubscribe(
-    cx: &Cx<'_>,
-    req: v1::UnsubscribePushRequest,
-) -> Result<v1::UnsubscribePushResponse, Fault> {
-    let wrong =
-        |_| field(reason::INVALID_ARGUMENT, "credential", "`credential` must be an id from ListPushSubscriptions");
-    let credential = req.credential.parse().map_err(wrong)?;
-    commit(cx, &req.request_id, PushAction::Unsubscribe { person: cx.who.person, credential }).await?;
-    Ok(v1::UnsubscribePushResponse {})
+impl Serve for v1::UnsubscribePushRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let wrong =
+            |_| field(reason::INVALID_ARGUMENT, "credential", "`credential` must be an id from ListPushSubscriptions");
+        let credential = self.credential.parse().map_err(wrong)?;
+        commit(cx, &self.request_id, PushAction::Unsubscribe { person: cx.who.person, credential }).await?;
+        Ok(v1::UnsubscribePushResponse {})
+    }
 }
 
-pub(super) async fn test(cx: &Cx<'_>, req: v1::TestPushRequest) -> Result<v1::TestPushResponse, Fault> {
-    commit(cx, &req.request_id, PushAction::Test { person: cx.who.person }).await?;
-    Ok(v1::TestPushResponse {})
+impl Serve for v1::TestPushRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        commit(cx, &self.request_id, PushAction::Test { person: cx.who.person }).await?;
+        Ok(v1::TestPushResponse {})
+    }
 }
 
 async fn commit(cx: &Cx<'_>, request_id: &str, action: PushAction) -> Result<(), Fault> {

@@ -10,8 +10,8 @@ use hansard_router_base::directory::Target;
 use hansard_router_base::reason;
 use hansard_router_base::refuse::{Fault, field, unexpected_response};
 
-use super::Cx;
 use super::walk::Walk;
+use super::{Cx, Serve};
 
 /// The maximum length of the reason for releasing a file, in bytes. It is stored in place of the scanner's finding.
 const MAX_RELEASE_REASON_BYTES: usize = 500;
@@ -28,32 +28,40 @@ pub(super) async fn call_quarantine(
 }
 
 /// Lists quarantined files. All shard reads share one audit log entry, so their number needs no limit.
-pub(super) async fn list(cx: &Cx<'_>, req: v1::ListQuarantineRequest) -> Result<v1::ListQuarantineResponse, Fault> {
-    let read = |shard, page_size, page_token| {
-        let request = v1::ListQuarantineRequest { page_size, page_token };
-        async move { cx.read(shard, &request).await.map(|page| (page.files, page.next_page_token)) }
-    };
-    let walk = Walk { shards: cx.edge.directory.shards(), reads: usize::MAX, first_token: "" };
-    let (files, next_page_token) = walk.page(req.page_size, &req.page_token, read).await?;
-    Ok(v1::ListQuarantineResponse { files, next_page_token })
+impl Serve for v1::ListQuarantineRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let read = |shard, page_size, page_token| {
+            let request = v1::ListQuarantineRequest { page_size, page_token };
+            async move { cx.read(shard, &request).await.map(|page| (page.files, page.next_page_token)) }
+        };
+        let walk = Walk { shards: cx.edge.directory.shards(), reads: usize::MAX, first_token: "" };
+        let (files, next_page_token) = walk.page(self.page_size, &self.page_token, read).await?;
+        Ok(v1::ListQuarantineResponse { files, next_page_token })
+    }
 }
 
-pub(super) async fn release(cx: &Cx<'_>, req: v1::ReleaseFileRequest) -> Result<v1::ReleaseFileResponse, Fault> {
-    let (request, room) = (fields::request(&req.request_id)?, fields::room(&req.room)?);
-    let (seq, why) = (
-        fields::seq("seq", req.seq)?,
-        fields::line("reason", &req.reason, MAX_RELEASE_REASON_BYTES)?.trim().to_owned(),
-    );
-    if why.is_empty() {
-        return Err(field(
-            reason::INVALID_ARGUMENT,
-            "reason",
-            "`reason` is missing: explain why the file can be released",
-        ));
-    }
-    let release =
-        wire::ReleaseFile { request_id: bytes(request), room: bytes(room), seq, place: req.file, reason: why };
-    call_quarantine(cx, Target::Room(room), wire::Quarantine { release: Some(release), ..wire::Quarantine::default() })
+impl Serve for v1::ReleaseFileRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (request, room) = (fields::request(&self.request_id)?, fields::room(&self.room)?);
+        let (seq, why) = (
+            fields::seq("seq", self.seq)?,
+            fields::line("reason", &self.reason, MAX_RELEASE_REASON_BYTES)?.trim().to_owned(),
+        );
+        if why.is_empty() {
+            return Err(field(
+                reason::INVALID_ARGUMENT,
+                "reason",
+                "`reason` is missing: explain why the file can be released",
+            ));
+        }
+        let release =
+            wire::ReleaseFile { request_id: bytes(request), room: bytes(room), seq, place: self.file, reason: why };
+        call_quarantine(
+            cx,
+            Target::Room(room),
+            wire::Quarantine { release: Some(release), ..wire::Quarantine::default() },
+        )
         .await?;
-    Ok(v1::ReleaseFileResponse {})
+        Ok(v1::ReleaseFileResponse {})
+    }
 }

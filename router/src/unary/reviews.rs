@@ -12,8 +12,8 @@ use hansard_router_base::directory::Target;
 use hansard_router_base::refuse::{Fault, field, unexpected_response};
 use hansard_router_base::{convert, reason};
 
-use super::Cx;
 use super::walk::{RECORDED_READS, Walk};
+use super::{Cx, Serve};
 
 pub(super) async fn call_review(
     cx: &Cx<'_>,
@@ -26,45 +26,50 @@ pub(super) async fn call_review(
     }
 }
 
-pub(super) async fn list(cx: &Cx<'_>, req: v1::ListReviewsRequest) -> Result<v1::ListReviewsResponse, Fault> {
-    let read = |shard, page_size, page_token| {
-        let request = v1::ListReviewsRequest { page_size, page_token, ..req.clone() };
-        async move { cx.read(shard, &request).await.map(|page| (page.items, page.next_page_token)) }
-    };
-    let walk = Walk { shards: cx.edge.directory.shards(), reads: RECORDED_READS, first_token: "0" };
-    let (items, next_page_token) = walk.page(req.page_size, &req.page_token, read).await?;
-    Ok(v1::ListReviewsResponse { items, next_page_token })
+impl Serve for v1::ListReviewsRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let read = |shard, page_size, page_token| {
+            let request = v1::ListReviewsRequest { page_size, page_token, ..self.clone() };
+            async move { cx.read(shard, &request).await.map(|page| (page.items, page.next_page_token)) }
+        };
+        let walk = Walk { shards: cx.edge.directory.shards(), reads: RECORDED_READS, first_token: "0" };
+        let (items, next_page_token) = walk.page(self.page_size, &self.page_token, read).await?;
+        Ok(v1::ListReviewsResponse { items, next_page_token })
+    }
 }
 
-pub(super) async fn decide(cx: &Cx<'_>, req: v1::DecideReviewRequest) -> Result<v1::DecideReviewResponse, Fault> {
-    let request = fields::request(&req.request_id)?;
-    let id = req.id.split_once('.').and_then(|(room, item)| Some((room.parse().ok()?, item.parse().ok()?)));
-    let (room, item): (RoomId, u64) =
-        id.ok_or_else(|| field(reason::INVALID_ARGUMENT, "id", "`id` must be an id from ListReviews"))?;
-    if !(1..=3).contains(&req.decision) {
-        let wanted = "`decision` must be REVIEW_DECISION_RELEASED, REVIEW_DECISION_REJECTED or REVIEW_DECISION_SEEN";
-        return Err(field(reason::INVALID_ARGUMENT, "decision", wanted));
-    }
-    for (name, value) in [("case", &req.case), ("note", &req.note)] {
-        if value.trim().is_empty() {
-            let text = format!("`{name}` is missing: a review decision requires a case and a note");
-            return Err(field(reason::INVALID_ARGUMENT, name, text));
+impl Serve for v1::DecideReviewRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let request = fields::request(&self.request_id)?;
+        let id = self.id.split_once('.').and_then(|(room, item)| Some((room.parse().ok()?, item.parse().ok()?)));
+        let (room, item): (RoomId, u64) =
+            id.ok_or_else(|| field(reason::INVALID_ARGUMENT, "id", "`id` must be an id from ListReviews"))?;
+        if !(1..=3).contains(&self.decision) {
+            let wanted =
+                "`decision` must be REVIEW_DECISION_RELEASED, REVIEW_DECISION_REJECTED or REVIEW_DECISION_SEEN";
+            return Err(field(reason::INVALID_ARGUMENT, "decision", wanted));
         }
+        for (name, value) in [("case", &self.case), ("note", &self.note)] {
+            if value.trim().is_empty() {
+                let text = format!("`{name}` is missing: a review decision requires a case and a note");
+                return Err(field(reason::INVALID_ARGUMENT, name, text));
+            }
+        }
+        let wanted = wire::AskReview {
+            request_id: bytes(request),
+            case: fields::line("case", &self.case, MAX_CASE_BYTES)?.to_owned(),
+            reason: fields::stated_reason(&self.note)?.to_owned(),
+            decide: Some(wire::DecideReview { room: bytes(room), item, decision: self.decision.cast_unsigned() }),
+            ..wire::AskReview::default()
+        };
+        let page = call_review(cx, Target::Room(room), wanted).await?;
+        let released = page.released.filter(|released| released.seq > 0);
+        let commit = released.map(|at| v1::Commit {
+            room: room.to_string(),
+            seq: at.seq,
+            time: Some(convert::timestamp(at.time_us)),
+            provisional: at.provisional,
+        });
+        Ok(v1::DecideReviewResponse { commit })
     }
-    let wanted = wire::AskReview {
-        request_id: bytes(request),
-        case: fields::line("case", &req.case, MAX_CASE_BYTES)?.to_owned(),
-        reason: fields::stated_reason(&req.note)?.to_owned(),
-        decide: Some(wire::DecideReview { room: bytes(room), item, decision: req.decision.cast_unsigned() }),
-        ..wire::AskReview::default()
-    };
-    let page = call_review(cx, Target::Room(room), wanted).await?;
-    let released = page.released.filter(|released| released.seq > 0);
-    let commit = released.map(|at| v1::Commit {
-        room: room.to_string(),
-        seq: at.seq,
-        time: Some(convert::timestamp(at.time_us)),
-        provisional: at.provisional,
-    });
-    Ok(v1::DecideReviewResponse { commit })
 }

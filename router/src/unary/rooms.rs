@@ -17,30 +17,31 @@ use hansard_router_base::refuse::{Fault, field, unexpected_response};
 use hansard_router_base::requests::proposal::Proposal;
 use tonic::Code;
 
-use super::{Cx, room_ids};
+use super::{Cx, Serve, room_ids};
 
 /// The `method` number in the claim for opening a DM. Other claims use the number of their entry kind.
 const CLAIM_DIRECT: u32 = 1_001;
 
-pub(super) async fn create(cx: &Cx<'_>, req: v1::CreateRoomRequest) -> Result<v1::CreateRoomResponse, Fault> {
-    let request = fields::request(&req.request_id)?;
-    let name = fields::name(&req.name)?.to_owned();
-    let topic = fields::topic(&req.topic)?;
-    let (visibility, visibility_name) = match v1::Visibility::try_from(req.visibility) {
-        Ok(v1::Visibility::Public) => (Visibility::Public, "public"),
-        Ok(v1::Visibility::Private | v1::Visibility::Unspecified) => (Visibility::Private, "private"),
-        _ => {
-            let wanted =
-                "`visibility` must be VISIBILITY_PUBLIC or VISIBILITY_PRIVATE; use OpenDirectRoom for a direct message";
-            return Err(field(reason::BAD_VISIBILITY, "visibility", wanted));
-        }
-    };
-    let topic = (!topic.is_empty()).then(|| topic.to_owned());
-    let confirmed = req.confirmed.then(String::new);
-    let content = Content { name: Some(name), topic, confirmed, ..Content::default() };
-    let claimed = Content { text: Some(visibility_name.to_owned()), ..content.clone() };
-    let room = claim_and_create(cx, request, &req.home, visibility, claimed, &content).await?;
-    Ok(v1::CreateRoomResponse { room: view(cx, room).await? })
+impl Serve for v1::CreateRoomRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let request = fields::request(&self.request_id)?;
+        let name = fields::name(&self.name)?.to_owned();
+        let topic = fields::topic(&self.topic)?;
+        let (visibility, visibility_name) = match v1::Visibility::try_from(self.visibility) {
+            Ok(v1::Visibility::Public) => (Visibility::Public, "public"),
+            Ok(v1::Visibility::Private | v1::Visibility::Unspecified) => (Visibility::Private, "private"),
+            _ => {
+                let wanted = "`visibility` must be VISIBILITY_PUBLIC or VISIBILITY_PRIVATE; use OpenDirectRoom for a direct message";
+                return Err(field(reason::BAD_VISIBILITY, "visibility", wanted));
+            }
+        };
+        let topic = (!topic.is_empty()).then(|| topic.to_owned());
+        let confirmed = self.confirmed.then(String::new);
+        let content = Content { name: Some(name), topic, confirmed, ..Content::default() };
+        let claimed = Content { text: Some(visibility_name.to_owned()), ..content.clone() };
+        let room = claim_and_create(cx, request, &self.home, visibility, claimed, &content).await?;
+        Ok(v1::CreateRoomResponse { room: view(cx, room).await? })
+    }
 }
 
 /// Creates the room for a request, or finds it again on a retry. A retry must have the same `claimed` content.
@@ -65,59 +66,65 @@ pub(super) async fn claim_and_create(
     room_ids::create(cx, in_slot, creation).await
 }
 
-pub(super) async fn open_direct(
-    cx: &Cx<'_>,
-    req: v1::OpenDirectRoomRequest,
-) -> Result<v1::OpenDirectRoomResponse, Fault> {
-    let request = fields::request(&req.request_id)?;
-    let peer = fields::person("person", &req.person)?;
-    if peer == cx.who.person {
-        return Err(field(
-            reason::DIRECT_WITH_SELF,
-            "person",
-            "you cannot open a direct message with yourself; `person` must be another user",
-        ));
+impl Serve for v1::OpenDirectRoomRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let request = fields::request(&self.request_id)?;
+        let peer = fields::person("person", &self.person)?;
+        if peer == cx.who.person {
+            return Err(field(
+                reason::DIRECT_WITH_SELF,
+                "person",
+                "you cannot open a direct message with yourself; `person` must be another user",
+            ));
+        }
+        exists(cx, peer).await?;
+        claim(cx, request, CLAIM_DIRECT, Content::text(peer.to_string()), None).await?;
+        let creation = |room| {
+            let action = Action::CreateRoom { room, visibility: Visibility::Direct, peer: Some(peer) };
+            Proposal { request, room, action, content: Bytes::new() }
+        };
+        let room =
+            room_ids::create(cx, |cluster| RoomId::derive_direct(cluster, cx.who.person, peer), creation).await?;
+        cx.edge.notify_own_sessions(peer, None, OwnUpdate::Added { room });
+        Ok(v1::OpenDirectRoomResponse { room: view(cx, room).await? })
     }
-    exists(cx, peer).await?;
-    claim(cx, request, CLAIM_DIRECT, Content::text(peer.to_string()), None).await?;
-    let creation = |room| {
-        let action = Action::CreateRoom { room, visibility: Visibility::Direct, peer: Some(peer) };
-        Proposal { request, room, action, content: Bytes::new() }
-    };
-    let room = room_ids::create(cx, |cluster| RoomId::derive_direct(cluster, cx.who.person, peer), creation).await?;
-    cx.edge.notify_own_sessions(peer, None, OwnUpdate::Added { room });
-    Ok(v1::OpenDirectRoomResponse { room: view(cx, room).await? })
 }
 
-pub(super) async fn leave(cx: &Cx<'_>, req: v1::LeaveRoomRequest) -> Result<v1::LeaveRoomResponse, Fault> {
-    let commit = change(cx, &req.request_id, &req.room, |room| Action::Leave { room }, Bytes::new()).await?;
-    // If the user keeps access to the room, no entry ends their follows, so end them explicitly.
-    if let (Some(commit), Ok(Some(view))) = (&commit, view(cx, fields::room(&req.room)?).await)
-        && view.hidden
-    {
-        cx.edge.notify_own_sessions(
-            cx.who.person,
-            None,
-            OwnUpdate::Left { room: fields::room(&req.room)?, seq: commit.seq },
-        );
+impl Serve for v1::LeaveRoomRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let commit = change(cx, &self.request_id, &self.room, |room| Action::Leave { room }, Bytes::new()).await?;
+        // If the user keeps access to the room, no entry ends their follows, so end them explicitly.
+        if let (Some(commit), Ok(Some(view))) = (&commit, view(cx, fields::room(&self.room)?).await)
+            && view.hidden
+        {
+            cx.edge.notify_own_sessions(
+                cx.who.person,
+                None,
+                OwnUpdate::Left { room: fields::room(&self.room)?, seq: commit.seq },
+            );
+        }
+        Ok(v1::LeaveRoomResponse { commit })
     }
-    Ok(v1::LeaveRoomResponse { commit })
 }
 
-pub(super) async fn invite(cx: &Cx<'_>, req: v1::InviteMemberRequest) -> Result<v1::InviteMemberResponse, Fault> {
-    let person = fields::person("person", &req.person)?;
-    let role = fields::role(req.role, Some(Role::Member))?;
-    exists(cx, person).await?;
-    let action = |room| Action::Invite { room, person, role };
-    let commit = change(cx, &req.request_id, &req.room, action, Bytes::new()).await?;
-    cx.edge.notify_own_sessions(person, None, OwnUpdate::Added { room: fields::room(&req.room)? });
-    Ok(v1::InviteMemberResponse { commit })
+impl Serve for v1::InviteMemberRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let person = fields::person("person", &self.person)?;
+        let role = fields::role(self.role, Some(Role::Member))?;
+        exists(cx, person).await?;
+        let action = |room| Action::Invite { room, person, role };
+        let commit = change(cx, &self.request_id, &self.room, action, Bytes::new()).await?;
+        cx.edge.notify_own_sessions(person, None, OwnUpdate::Added { room: fields::room(&self.room)? });
+        Ok(v1::InviteMemberResponse { commit })
+    }
 }
 
-pub(super) async fn set_notify(cx: &Cx<'_>, req: v1::SetRoomNotifyRequest) -> Result<v1::SetRoomNotifyResponse, Fault> {
-    cx.commit(super::changes::set_notify(&req)?).await?;
-    cx.notify_changed(v1::OwnState::RoomNotify, Some(fields::room(&req.room)?));
-    Ok(v1::SetRoomNotifyResponse {})
+impl Serve for v1::SetRoomNotifyRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        cx.commit(super::changes::set_notify(&self)?).await?;
+        cx.notify_changed(v1::OwnState::RoomNotify, Some(fields::room(&self.room)?));
+        Ok(v1::SetRoomNotifyResponse {})
+    }
 }
 
 async fn change(

@@ -12,63 +12,68 @@ use hansard_proto::{fields, status, v1};
 use hansard_router_base::reason;
 use hansard_router_base::refuse::{Fault, field};
 
-use super::{Cx, views};
+use super::{Cx, Serve, views};
 
-pub(super) async fn set_avatar(cx: &Cx<'_>, req: v1::SetFaceRequest) -> Result<v1::SetFaceResponse, Fault> {
-    let action = SocialAction::SetFace { person: cx.who.person, picture: picture(req.picture, Icon::Avatar).await? };
-    Ok(v1::SetFaceResponse { person: commit(cx, &req.request_id, action).await? })
+impl Serve for v1::SetFaceRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let action =
+            SocialAction::SetFace { person: cx.who.person, picture: picture(self.picture, Icon::Avatar).await? };
+        Ok(v1::SetFaceResponse { person: commit(cx, &self.request_id, action).await? })
+    }
 }
 
-pub(super) async fn remove_avatar(cx: &Cx<'_>, req: v1::RemoveFaceRequest) -> Result<v1::RemoveFaceResponse, Fault> {
-    let action = SocialAction::RemoveFace { person: fields::person_or(cx.who.person, "person", &req.person)? };
-    Ok(v1::RemoveFaceResponse { person: commit(cx, &req.request_id, action).await? })
+impl Serve for v1::RemoveFaceRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let action = SocialAction::RemoveFace { person: fields::person_or(cx.who.person, "person", &self.person)? };
+        Ok(v1::RemoveFaceResponse { person: commit(cx, &self.request_id, action).await? })
+    }
 }
 
-pub(super) async fn create_group(
-    cx: &Cx<'_>,
-    req: v1::CreateCustomGroupRequest,
-) -> Result<v1::CreateCustomGroupResponse, Fault> {
-    let group = GroupId::derive_custom(cx.who.person, fields::request(&req.request_id)?);
-    let (name, members) = (handle(req.name)?, fields::people("members", &req.members)?);
-    commit(cx, &req.request_id, SocialAction::CreateGroup { group, name, members }).await?;
-    Ok(v1::CreateCustomGroupResponse { group: group.to_string() })
+impl Serve for v1::CreateCustomGroupRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let group = GroupId::derive_custom(cx.who.person, fields::request(&self.request_id)?);
+        let (name, members) = (handle(self.name)?, fields::people("members", &self.members)?);
+        commit(cx, &self.request_id, SocialAction::CreateGroup { group, name, members }).await?;
+        Ok(v1::CreateCustomGroupResponse { group: group.to_string() })
+    }
 }
 
-pub(super) async fn rename_group(
-    cx: &Cx<'_>,
-    req: v1::RenameCustomGroupRequest,
-) -> Result<v1::RenameCustomGroupResponse, Fault> {
-    let action = SocialAction::RenameGroup { group: group(&req.group)?, name: handle(req.name)? };
-    commit(cx, &req.request_id, action).await?;
-    Ok(v1::RenameCustomGroupResponse {})
+impl Serve for v1::RenameCustomGroupRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let action = SocialAction::RenameGroup { group: group(&self.group)?, name: handle(self.name)? };
+        commit(cx, &self.request_id, action).await?;
+        Ok(v1::RenameCustomGroupResponse {})
+    }
 }
 
-pub(super) async fn change_members(
-    cx: &Cx<'_>,
-    req: v1::ChangeCustomGroupMembersRequest,
-) -> Result<v1::ChangeCustomGroupMembersResponse, Fault> {
-    let (add, remove) = (fields::people("add", &req.add)?, fields::people("remove", &req.remove)?);
-    commit(cx, &req.request_id, SocialAction::ChangeMembers { group: group(&req.group)?, add, remove }).await?;
-    Ok(v1::ChangeCustomGroupMembersResponse {})
+impl Serve for v1::ChangeCustomGroupMembersRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (add, remove) = (fields::people("add", &self.add)?, fields::people("remove", &self.remove)?);
+        commit(cx, &self.request_id, SocialAction::ChangeMembers { group: group(&self.group)?, add, remove }).await?;
+        Ok(v1::ChangeCustomGroupMembersResponse {})
+    }
 }
 
-pub(super) async fn end_group(
-    cx: &Cx<'_>,
-    req: v1::EndCustomGroupRequest,
-) -> Result<v1::EndCustomGroupResponse, Fault> {
-    commit(cx, &req.request_id, SocialAction::EndGroup { group: group(&req.group)? }).await?;
-    Ok(v1::EndCustomGroupResponse {})
+impl Serve for v1::EndCustomGroupRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        commit(cx, &self.request_id, SocialAction::EndGroup { group: group(&self.group)? }).await?;
+        Ok(v1::EndCustomGroupResponse {})
+    }
 }
 
-pub(super) async fn add_emoji(cx: &Cx<'_>, req: v1::AddEmojiRequest) -> Result<v1::AddEmojiResponse, Fault> {
-    let (name, picture) = (handle(req.name)?, picture(req.picture, Icon::Emoji).await?);
-    commit(cx, &req.request_id, SocialAction::AddEmoji { name, picture }).await?;
-    Ok(v1::AddEmojiResponse {})
+impl Serve for v1::AddEmojiRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (name, picture) = (handle(self.name)?, picture(self.picture, Icon::Emoji).await?);
+        commit(cx, &self.request_id, SocialAction::AddEmoji { name, picture }).await?;
+        Ok(v1::AddEmojiResponse {})
+    }
 }
 
-pub(super) async fn remove_emoji(cx: &Cx<'_>, req: v1::RemoveEmojiRequest) -> Result<v1::RemoveEmojiResponse, Fault> {
-    commit(cx, &req.request_id, SocialAction::RemoveEmoji { name: handle(req.name)? }).await?;
-    Ok(v1::RemoveEmojiResponse {})
+impl Serve for v1::RemoveEmojiRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        commit(cx, &self.request_id, SocialAction::RemoveEmoji { name: handle(self.name)? }).await?;
+        Ok(v1::RemoveEmojiResponse {})
+    }
 }
 
 /// Commits an action, and returns the user that it affects, if any.

@@ -43,26 +43,28 @@ pub(super) fn excerpt(pieces: Vec<hansard_proto::cluster::v1::Piece>) -> Vec<v1:
     pieces.into_iter().map(|piece| v1::SearchPiece { text: piece.text, r#match: piece.r#match }).collect()
 }
 
-pub(super) async fn messages(cx: &Cx<'_>, req: v1::SearchMessagesRequest) -> Result<v1::SearchMessagesResponse, Fault> {
-    let (call, is_possible) = search(cx, req, true).await?;
-    if !is_possible {
-        // The rooms named in the text and those named in the fields do not overlap.
-        return Ok(v1::SearchMessagesResponse::default());
+impl Serve for v1::SearchMessagesRequest {
+    async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+        let (call, is_possible) = search(cx, self, true).await?;
+        if !is_possible {
+            // The rooms named in the text and those named in the fields do not overlap.
+            return Ok(v1::SearchMessagesResponse::default());
+        }
+        let Outcome::Found(found) = cx.edge.upstream.call_any(cx.who, Call::Search(call)).await.map_err(Fault::Node)?
+        else {
+            return Err(unexpected_response());
+        };
+        let hits = found.messages.into_iter().filter_map(|message| {
+            let (room, entry) = (convert::room(&message.room)?, message.entry?);
+            Some(v1::SearchHit { event: Some(convert::event(room, &entry)), excerpt: excerpt(message.excerpt) })
+        });
+        Ok(v1::SearchMessagesResponse {
+            hits: hits.collect(),
+            incomplete: found.incomplete,
+            next_page_token: HEXLOWER.encode(&found.next),
+            searched_until: (found.searched_us > 0).then(|| convert::timestamp(found.searched_us)),
+        })
     }
-    let Outcome::Found(found) = cx.edge.upstream.call_any(cx.who, Call::Search(call)).await.map_err(Fault::Node)?
-    else {
-        return Err(unexpected_response());
-    };
-    let hits = found.messages.into_iter().filter_map(|message| {
-        let (room, entry) = (convert::room(&message.room)?, message.entry?);
-        Some(v1::SearchHit { event: Some(convert::event(room, &entry)), excerpt: excerpt(message.excerpt) })
-    });
-    Ok(v1::SearchMessagesResponse {
-        hits: hits.collect(),
-        incomplete: found.incomplete,
-        next_page_token: HEXLOWER.encode(&found.next),
-        searched_until: (found.searched_us > 0).then(|| convert::timestamp(found.searched_us)),
-    })
 }
 
 /// Builds the search, and returns whether anything can match it. With `own`, it covers the caller's rooms, which may be
