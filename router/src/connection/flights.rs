@@ -3,7 +3,6 @@
 use hansard_router_base::requests::proposal::Proposal;
 use hansard_router_base::upstream::Ticket;
 use hansard_router_session::codec::Tag;
-use tokio::time::Instant;
 use tracing::Span;
 
 /// A proposal in flight.
@@ -12,7 +11,6 @@ pub(super) struct Flight {
     /// The ids by which the client identifies the proposal.
     pub(super) tag: Tag,
     pub(super) proposal: Proposal,
-    pub(super) started: Instant,
     pub(super) ticket: Ticket,
     /// The tracing span that lasts until the response arrives. It is disabled if tracing is off.
     pub(super) span: Span,

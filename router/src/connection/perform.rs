@@ -191,12 +191,12 @@ impl Performer {
             let Some(flight) = self.work().flights.take(number) else { continue };
             match result {
                 ProposalOutcome::Committed(committed) => {
-                    self.connection.edge.upstream.record_first_attempt_commit(now - flight.started);
+                    self.connection.edge.upstream.record_first_attempt_commit(now - flight.ticket.started);
                     self.committed(flight.tag, (is_read_mark(&flight.proposal), Ok(committed)), session, effects);
                 }
                 ProposalOutcome::Other(result) => {
-                    let Flight { tag, proposal, started, ticket, span } = flight;
-                    self.retry(tag, proposal, started, ticket.into_failed_attempt(*result), span);
+                    let Flight { tag, proposal, ticket, span } = flight;
+                    self.retry(tag, proposal, ticket.into_failed_attempt(*result), span);
                 }
             }
         }
@@ -237,7 +237,6 @@ impl Performer {
             self.paused = Some(Instant::now() + wait);
         }
         let (tag, started) = (Tag { request: proposal.request, room: proposal.room, spelling }, Instant::now());
-        let proposal = self.connection.edge.upstream.as_sent(proposal);
         let span = tracing::debug_span!("propose");
         let traceparent = telemetry::traceparent(&span);
         let work = self.work.get_or_insert_default();
@@ -248,22 +247,21 @@ impl Performer {
                 if !work.queued.iter().any(|conn| Arc::ptr_eq(conn, &ticket.conn)) {
                     work.queued.push(ticket.conn.clone());
                 }
-                work.flights.put(number, Flight { tag, proposal, started, ticket, span });
+                work.flights.put(number, Flight { tag, proposal, ticket, span });
             }
             Err(first) => {
                 work.flights.take(number);
-                self.retry(tag, proposal, started, first, span);
+                self.retry(tag, proposal, first, span);
             }
         }
     }
 
     /// Retries a proposal whose first attempt failed, or reports why it cannot be retried.
-    fn retry(&mut self, tag: Tag, proposal: Proposal, started: Instant, first: FailedAttempt, span: tracing::Span) {
+    fn retry(&mut self, tag: Tag, proposal: Proposal, first: FailedAttempt, span: tracing::Span) {
         let Some(who) = self.principal.clone() else { return };
         let (edge, mark) = (self.connection.edge.clone(), is_read_mark(&proposal));
-        let work = async move {
-            Done::Committed(tag, (mark, edge.upstream.retry_proposal(&who, proposal, started, first).await))
-        };
+        let work =
+            async move { Done::Committed(tag, (mark, edge.upstream.propose(&who, proposal, Some(first)).await)) };
         self.start(work.instrument(span));
     }
 

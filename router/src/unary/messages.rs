@@ -108,7 +108,7 @@ impl Serve for v1::MarkReadRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
         let proposal = proposals::mark_read(&self.request_id, &self.room, self.seq)?;
         let room = proposal.room;
-        let committed = cx.edge.upstream.propose(cx.who, proposal).await.map_err(Fault::Node)?;
+        let committed = cx.edge.upstream.propose(cx.who, proposal, None).await.map_err(Fault::Node)?;
         cx.edge.notify_own_sessions(cx.who.person, Some(cx.session), OwnUpdate::ReadMark { room, seq: committed.seq });
         Ok(v1::MarkReadResponse { seq: committed.seq })
     }

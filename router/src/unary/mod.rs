@@ -225,7 +225,7 @@ impl Cx<'_> {
             tokio::time::sleep(wait).await;
         }
         let room = proposal.room.to_string();
-        let committed = self.edge.upstream.propose(self.who, proposal).await.map_err(Fault::Node)?;
+        let committed = self.edge.upstream.propose(self.who, proposal, None).await.map_err(Fault::Node)?;
         Ok(Some(v1::Commit {
             room,
             seq: committed.seq,

@@ -52,6 +52,8 @@ pub struct Ticket {
     pub conn: Arc<Conn>,
     /// The call's id on that link.
     pub call: u64,
+    /// When the proposal was submitted. Its deadline and its latency count from this time.
+    pub started: Instant,
     /// The shard's leader when the proposal was queued.
     leader: Option<NodeId>,
 }
@@ -59,6 +61,7 @@ pub struct Ticket {
 /// A first attempt that failed.
 #[derive(Debug)]
 pub struct FailedAttempt {
+    started: Instant,
     leader: Option<NodeId>,
     error: AttemptError,
 }
@@ -71,24 +74,27 @@ impl Upstream {
     /// `OVERLOADED` for a paged read by a user who has too many in flight.
     pub async fn call(&self, who: Option<&Principal>, target: Target, call: Call) -> Result<Outcome, Status> {
         let _held = self.page_permit(who, target, &call).await?;
-        self.call_permitted(who, target, call).await
+        self.call_permitted(who, target, call, None).await
     }
 
-    /// Like [`Upstream::call`], for a caller that already holds the permit for a paged read.
+    /// Like [`Upstream::call`], for a caller that already holds the permit for a paged read, or needs none. If `first`
+    /// is given, the call continues from that attempt.
     pub(super) async fn call_permitted(
         &self,
         who: Option<&Principal>,
         target: Target,
         call: Call,
+        first: Option<FailedAttempt>,
     ) -> Result<Outcome, Status> {
-        let (started, traceparent) = (Instant::now(), telemetry::traceparent(&tracing::Span::current()));
+        let started = first.as_ref().map_or_else(Instant::now, |first| first.started);
+        let traceparent = telemetry::traceparent(&tracing::Span::current());
         let template = NodeCall {
             principal: who.map(Principal::to_wire),
             traceparent: traceparent.unwrap_or_default(),
             call: Some(call),
             ..NodeCall::default()
         };
-        let mut response = self.retry_until(started + CALL_TIMEOUT, target, template, None).await;
+        let mut response = self.retry_until(started + CALL_TIMEOUT, target, template, first).await;
         self.metrics.upstream(&response, started.elapsed());
         if let Ok(Outcome::Person(person)) = &mut response {
             self.directory.record_login(person);
@@ -150,31 +156,38 @@ impl Upstream {
         responses.filter(|response| !matches!(response, Outcome::Status(_))).collect()
     }
 
-    /// Proposes a change and waits until it is committed.
+    /// Proposes a change and waits until it is committed. `first` is the failed attempt of [`Upstream::submit`], if the
+    /// caller made one.
     ///
     /// # Errors
     /// See [`Upstream::call`].
-    pub async fn propose(&self, who: &Principal, proposal: Proposal) -> Result<Committed, Status> {
+    pub async fn propose(
+        &self,
+        who: &Principal,
+        mut proposal: Proposal,
+        first: Option<FailedAttempt>,
+    ) -> Result<Committed, Status> {
         let target = Target::Room(proposal.room);
-        let response = self.call(Some(who), target, Call::Propose(self.as_sent(proposal).into_wire())).await;
+        proposal.request = self.request_as_sent(proposal.request);
+        let response = self.call_permitted(Some(who), target, Call::Propose(proposal.into_wire()), first).await;
         failpoint::pass(Point::RouterAck);
         committed(response?)
     }
 
-    /// Returns the proposal as it is sent to nodes: unchanged, unless the planted bug `DedupPerRouter` is active.
-    pub fn as_sent(&self, mut proposal: Proposal) -> Proposal {
-        if bug::is(Bug::DedupPerRouter) {
-            let mut id = *proposal.request.as_bytes();
-            id.iter_mut().zip(self.hello.router.bytes()).for_each(|(byte, name)| *byte ^= name);
-            proposal.request = RequestId::from_bytes(id);
+    /// Returns a request id as it is sent to nodes: unchanged, unless the planted bug `DedupPerRouter` is active.
+    fn request_as_sent(&self, request: RequestId) -> RequestId {
+        if !bug::is(Bug::DedupPerRouter) {
+            return request;
         }
-        proposal
+        let mut id = *request.as_bytes();
+        id.iter_mut().zip(self.hello.router.bytes()).for_each(|(byte, name)| *byte ^= name);
+        RequestId::from_bytes(id)
     }
 
-    /// Queues a session's proposal, without a task or timer of its own.
+    /// Queues the first attempt of a session's proposal, without a task or timer of its own.
     ///
     /// The response goes to `caller`, at the latest soon after [`CALL_TIMEOUT`]. If it is not a commit, continue with
-    /// [`Upstream::retry_proposal`].
+    /// [`Upstream::propose`].
     ///
     /// # Errors
     /// If the proposal cannot be queued, returns the failed attempt from which to retry.
@@ -187,12 +200,14 @@ impl Upstream {
         caller: Caller,
     ) -> Result<Ticket, FailedAttempt> {
         let target = Target::Room(proposal.room);
-        let (route, conn) = self
-            .resolve_route(target, None)
-            .map_err(|error| FailedAttempt { leader: self.current_leader(target), error })?;
+        let (route, conn) = self.resolve_route(target, None).map_err(|error| FailedAttempt {
+            started,
+            leader: self.current_leader(target),
+            error,
+        })?;
         if proposal.action.level() > FIRST && !conn.knows_later_actions() {
             let error = AttemptError::Refused(status::from_refusal(Refusal::LevelTooLow));
-            return Err(FailedAttempt { leader: route.leader, error });
+            return Err(FailedAttempt { started, leader: route.leader, error });
         }
         let call = ProposeCall {
             id: 0,
@@ -204,39 +219,15 @@ impl Upstream {
             traceparent: traceparent.unwrap_or_default(),
             deadline_ms: CALL_TIMEOUT.as_millis() as u32,
             room: proposal.room,
-            request: proposal.request,
+            request: self.request_as_sent(proposal.request),
             action: proposal.action.number(),
             target_seq: proposal.target_seq(),
             content: &proposal.content,
         };
         match conn.propose(call, started + CALL_TIMEOUT, caller) {
-            Ok(call) => Ok(Ticket { conn, call, leader: route.leader }),
-            Err(lost) => Err(FailedAttempt { leader: route.leader, error: classify_lost(lost) }),
+            Ok(call) => Ok(Ticket { conn, call, started, leader: route.leader }),
+            Err(lost) => Err(FailedAttempt { started, leader: route.leader, error: classify_lost(lost) }),
         }
-    }
-
-    /// Retries a proposal whose first attempt failed.
-    ///
-    /// # Errors
-    /// See [`Upstream::call`].
-    pub async fn retry_proposal(
-        &self,
-        who: &Principal,
-        proposal: Proposal,
-        started: Instant,
-        first: FailedAttempt,
-    ) -> Result<Committed, Status> {
-        let template = NodeCall {
-            principal: Some(who.to_wire()),
-            traceparent: telemetry::traceparent(&tracing::Span::current()).unwrap_or_default(),
-            ..NodeCall::default()
-        };
-        let target = Target::Room(proposal.room);
-        let template = NodeCall { call: Some(Call::Propose(proposal.into_wire())), ..template };
-        let response = self.retry_until(started + CALL_TIMEOUT, target, template, Some(first)).await;
-        self.metrics.upstream(&response, started.elapsed());
-        failpoint::pass(Point::RouterAck);
-        committed(response?)
     }
 
     /// Records the latency of a session's proposal that was committed at the first attempt.
@@ -255,7 +246,7 @@ impl Upstream {
         let (mut pause, mut unknown, mut hint, mut hinted) = (RETRY_PAUSE.0, false, None, false);
         loop {
             let (tried, attempt) = match first.take() {
-                Some(FailedAttempt { leader, error: failure }) => (leader, Err(failure)),
+                Some(FailedAttempt { leader, error, .. }) => (leader, Err(error)),
                 None => {
                     (self.current_leader(target), self.attempt(deadline, target, hint.take(), template.clone()).await)
                 }
@@ -334,7 +325,7 @@ impl Ticket {
             Ok(_) => AttemptError::Refused(refuse::unexpected_response().into_status()),
             Err(error) => error,
         };
-        FailedAttempt { leader: self.leader, error }
+        FailedAttempt { started: self.started, leader: self.leader, error }
     }
 }
 

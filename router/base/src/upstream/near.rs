@@ -102,7 +102,7 @@ impl Upstream {
         };
         let leader = self.directory.route(target).and_then(|route| self.conn(route.leader?));
         let mut pause = if leader.is_some() { HEAD_START } else { Duration::ZERO };
-        let from_leader = self.call_permitted(Some(who), target, call.clone());
+        let from_leader = self.call_permitted(Some(who), target, call.clone(), None);
         let from_near = async {
             loop {
                 tokio::time::sleep(std::mem::replace(&mut pause, HEAD_START)).await;
