@@ -1,5 +1,5 @@
-//! Admission control for unary calls on any transport. The checks run in this order: a valid token, a free slot on the
-//! router, the caller's identity, the caller's rate limit, and a free slot for the caller.
+//! Admission control for sessions and unary calls on any transport. A call's checks run in this order: a valid token,
+//! a free slot on the router, the caller's identity, the caller's rate limit, and a free slot for the caller.
 
 use std::sync::{Arc, PoisonError};
 
@@ -19,26 +19,35 @@ use tokio::time::Instant;
 use tonic::Code;
 use tracing::Span;
 
-/// Limits the number of unary calls in flight. A call over the limit is refused immediately.
-#[derive(Debug)]
-pub(crate) struct CallSlots {
-    all: Arc<Semaphore>,
+use crate::hellos::HelloQueue;
+
+/// Authenticates callers and limits their calls in flight. A call over a limit is refused immediately.
+pub(crate) struct AdmissionControl {
+    identity: Arc<Identity>,
+    /// Sessions that wait for their tokens to be verified.
+    hellos: HelloQueue,
+    calls: Arc<Semaphore>,
     per_person: Shares<PersonId>,
     /// Limits how many collection archives are being built or sent at once.
     archives: Arc<Semaphore>,
 }
 
-impl Default for CallSlots {
-    fn default() -> Self {
-        let [all, archives] = [UNARY_CALLS, ARCHIVES].map(|limit| Arc::new(Semaphore::new(limit)));
-        Self { all, per_person: Shares::new(UNARY_CALLS_PER_PERSON), archives }
+impl AdmissionControl {
+    pub(crate) fn new(identity: Arc<Identity>) -> Self {
+        let [calls, archives] = [UNARY_CALLS, ARCHIVES].map(|limit| Arc::new(Semaphore::new(limit)));
+        Self { identity, hellos: HelloQueue::new(), calls, per_person: Shares::new(UNARY_CALLS_PER_PERSON), archives }
     }
-}
 
-impl CallSlots {
+    /// Authenticates a session's `hello`, after waiting for its turn.
+    pub(crate) async fn authenticate_hello(&self, token: &str, host: &str) -> Result<Principal, Status> {
+        let Identity { auth, upstream, entropy, .. } = &*self.identity;
+        self.hellos.wait_for_turn(host, entropy.as_ref()).await?;
+        auth.identify(auth.check(token, host).await?, upstream).await
+    }
+
     /// Whether no call is in flight.
-    pub(crate) fn are_free(&self) -> bool {
-        self.all.available_permits() == UNARY_CALLS
+    pub(crate) fn is_idle(&self) -> bool {
+        self.calls.available_permits() == UNARY_CALLS
     }
 
     /// Acquires a slot for exporting a collection archive.
@@ -49,66 +58,62 @@ impl CallSlots {
 
     fn take(&self) -> Result<Share, Status> {
         let full = |_| refuse::overloaded("unary calls on this router", UNARY_CALLS);
-        self.all.clone().try_acquire_owned().map_err(full)
+        self.calls.clone().try_acquire_owned().map_err(full)
     }
 
     fn take_for_person(&self, person: PersonId) -> Result<Share, Status> {
         let full = || refuse::overloaded("unary calls per user", UNARY_CALLS_PER_PERSON);
         self.per_person.take(person).ok_or_else(full)
     }
-}
 
-/// Authenticates a call, and returns the caller and the call's slots. No slot is held for a forged token, or while a
-/// token's key is being fetched. Operators may request the cluster status even while the directory is stale, since that
-/// is when they need it most.
-pub(crate) async fn admit(
-    identity: &Identity,
-    slots: &CallSlots,
-    headers: &HeaderMap,
-    peer: Option<&PeerInfo>,
-    wants_status: bool,
-) -> Result<(Principal, [Share; 2]), Status> {
-    let missing =
-        || refuse::unauthenticated(reason::TOKEN_MISSING, "a token is required: send `authorization: Bearer TOKEN`");
-    let (token, host) = (bearer(headers).ok_or_else(missing)?, peer.map(PeerInfo::host).unwrap_or_default());
-    let (router_slot, who) = if wants_status && identity.directory.check_fresh().is_err() {
-        let who = identity.auth.admit_stale_operator(token, &host).await?;
-        (slots.take()?, who)
-    } else {
-        let checked = identity.auth.check(token, &host).await?;
-        (slots.take()?, identity.auth.identify(checked, &identity.upstream).await?)
-    };
-    if let Some(peer) = peer {
-        peer.admittance.admit();
+    /// Authenticates a call, and returns the caller and the call's slots. No slot is held for a forged token, or while a
+    /// token's key is being fetched. Operators may request the cluster status even while the directory is stale, since that
+    /// is when they need it most.
+    pub(crate) async fn admit(
+        &self,
+        headers: &HeaderMap,
+        peer: Option<&PeerInfo>,
+        wants_status: bool,
+    ) -> Result<(Principal, [Share; 2]), Status> {
+        let identity = &self.identity;
+        let missing = || {
+            refuse::unauthenticated(reason::TOKEN_MISSING, "a token is required: send `authorization: Bearer TOKEN`")
+        };
+        let (token, host) = (bearer(headers).ok_or_else(missing)?, peer.map(PeerInfo::host).unwrap_or_default());
+        let (router_slot, who) = if wants_status && identity.directory.check_fresh().is_err() {
+            let who = identity.auth.admit_stale_operator(token, &host).await?;
+            (self.take()?, who)
+        } else {
+            let checked = identity.auth.check(token, &host).await?;
+            (self.take()?, identity.auth.identify(checked, &identity.upstream).await?)
+        };
+        if let Some(peer) = peer {
+            peer.admittance.admit();
+        }
+        let rate = identity.sessions.rate(who.person);
+        let taken = rate.lock().unwrap_or_else(PoisonError::into_inner).take(1, Instant::now());
+        let taken = taken.map_err(refuse::rate_limited).and_then(|()| self.take_for_person(who.person));
+        let person_slot = taken.inspect_err(|status| identity.refusals.add(&who, status))?;
+        Ok((who, [router_slot, person_slot]))
     }
-    let rate = identity.sessions.rate(who.person);
-    let taken = rate.lock().unwrap_or_else(PoisonError::into_inner).take(1, Instant::now());
-    let taken = taken.map_err(refuse::rate_limited).and_then(|()| slots.take_for_person(who.person));
-    let person_slot = taken.inspect_err(|status| identity.refusals.add(&who, status))?;
-    Ok((who, [router_slot, person_slot]))
-}
 
-/// Authenticates the opener of a trunk. The checks are those of a unary call, but the slots are released immediately.
-pub(crate) async fn admit_trunk(
-    identity: &Identity,
-    slots: &CallSlots,
-    headers: &HeaderMap,
-    peer: &PeerInfo,
-) -> Result<Principal, Status> {
-    let (who, _) = admit(identity, slots, headers, Some(peer), false).await?;
-    let refused = if !who.scopes.trunk {
-        let text = "a trunk requires a load-test cluster and a token with the scope \"trunk\": an operator can create the \
-             token with `hansard token create LABEL --scope trunk`";
-        status::new(Code::PermissionDenied, reason::SCOPE_MISSING, text)
-    } else if !identity.directory.is_for_load_tests() {
-        let text = "this cluster was not bootstrapped for load tests, so it does not accept trunks: create a new cluster \
-             with `hansard dev --for-load-tests`, or with `for_load_tests` set on all its nodes";
-        status::new(Code::FailedPrecondition, reason::NOT_FOR_LOAD_TESTS, text)
-    } else {
-        return Ok(who);
-    };
-    identity.refusals.add(&who, &refused);
-    Err(refused)
+    /// Authenticates the opener of a trunk. The checks are those of a unary call, but the slots are released immediately.
+    pub(crate) async fn admit_trunk(&self, headers: &HeaderMap, peer: &PeerInfo) -> Result<Principal, Status> {
+        let (who, _) = self.admit(headers, Some(peer), false).await?;
+        let refused = if !who.scopes.trunk {
+            let text = "a trunk requires a load-test cluster and a token with the scope \"trunk\": an operator can create the \
+                 token with `hansard token create LABEL --scope trunk`";
+            status::new(Code::PermissionDenied, reason::SCOPE_MISSING, text)
+        } else if !self.identity.directory.is_for_load_tests() {
+            let text = "this cluster was not bootstrapped for load tests, so it does not accept trunks: create a new cluster \
+                 with `hansard dev --for-load-tests`, or with `for_load_tests` set on all its nodes";
+            status::new(Code::FailedPrecondition, reason::NOT_FOR_LOAD_TESTS, text)
+        } else {
+            return Ok(who);
+        };
+        self.identity.refusals.add(&who, &refused);
+        Err(refused)
+    }
 }
 
 /// Links a call's span to the trace in the caller's `traceparent` header.

@@ -33,7 +33,7 @@ pub(crate) async fn drain(edge: &Edge, time: Duration) {
         }
         let jitter_ms = batch.len().min(JITTER_MS) as u64;
         for inbox in batch {
-            let after = Duration::from_millis(edge.entropy.below(jitter_ms));
+            let after = Duration::from_millis(edge.entropy().below(jitter_ms));
             let status = status::retryable(
                 Code::Unavailable,
                 reason::DRAINING,
@@ -44,7 +44,7 @@ pub(crate) async fn drain(edge: &Edge, time: Duration) {
         }
     }
     let until = Instant::now() + CLOSE_TIMEOUT.min(time);
-    while !(edge.sessions.is_empty() && edge.call_slots.are_free()) && Instant::now() < until {
+    while !(edge.sessions.is_empty() && edge.admission.is_idle()) && Instant::now() < until {
         tokio::time::sleep(BURST_INTERVAL).await;
     }
 }

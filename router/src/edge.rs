@@ -9,7 +9,7 @@ use hansard_proto::convert::{bytes, timestamp};
 use hansard_proto::v1;
 use hansard_router_base::config::CallConfig;
 use hansard_router_base::directory::{Directory, Target};
-use hansard_router_base::inbox::{CloseOrder, SoftEvent, Sweep};
+use hansard_router_base::inbox::{CloseOrder, SoftEvent};
 use hansard_router_base::metrics::Metrics;
 use hansard_router_base::own_update::OwnUpdate;
 use hansard_router_base::pace::{self, Pace};
@@ -25,22 +25,13 @@ use hansard_router_session::hub::Hubs;
 use hansard_runtime::{Clock, Entropy};
 use tokio::time::Instant;
 
-use crate::admission::CallSlots;
+use crate::admission::AdmissionControl;
 use crate::file_store::{self, Store};
-use crate::hellos::HelloQueue;
 use crate::presence::PresenceRelay;
 use crate::room_sync::RoomSync;
 
 /// The router's components, as used by connections and request handlers.
 pub(crate) struct Edge {
-    /// The site in which this router runs.
-    pub(crate) site: String,
-    /// The URL at which clients reach this router over gRPC.
-    pub(crate) advertise: String,
-    /// The URL at which clients reach this router over WebSocket.
-    pub(crate) advertise_ws: String,
-    /// The router's view of the cluster, including the shard and leader of each room.
-    pub(crate) directory: Arc<Directory>,
     /// The client for calls to the nodes.
     pub(crate) upstream: Arc<Upstream>,
     /// The hubs of the followed rooms.
@@ -56,21 +47,31 @@ pub(crate) struct Edge {
     pub(crate) store: Option<Store>,
     /// The settings for audio and video calls.
     pub(crate) calls: CallConfig,
-    /// Limits the unary calls in flight.
-    pub(crate) call_slots: CallSlots,
-    /// Sessions that wait for their tokens to be verified.
-    pub(crate) hellos: HelloQueue,
+    /// Decides which sessions and calls the router accepts.
+    pub(crate) admission: AdmissionControl,
     pub(crate) sessions: Arc<Sessions>,
-    /// Wakes silent sessions for their liveness checks.
-    pub(crate) sweep: Sweep,
-    /// Refusals that wait to be written to the audit log.
-    pub(crate) refusals: Arc<Refusals>,
     pub(crate) metrics: Arc<Metrics>,
-    pub(crate) clock: Arc<dyn Clock>,
-    pub(crate) entropy: Arc<dyn Entropy>,
 }
 
 impl Edge {
+    /// The router's view of the cluster, including the shard and leader of each room.
+    pub(crate) fn directory(&self) -> &Directory {
+        self.upstream.directory()
+    }
+
+    /// Refusals that wait to be written to the audit log.
+    pub(crate) fn refusals(&self) -> &Refusals {
+        &self.identity.refusals
+    }
+
+    pub(crate) fn clock(&self) -> &dyn Clock {
+        &*self.identity.clock
+    }
+
+    pub(crate) fn entropy(&self) -> &dyn Entropy {
+        &*self.identity.entropy
+    }
+
     /// Returns the file store, or a refusal if none is configured.
     pub(crate) fn store(&self) -> Result<&Store, Fault> {
         file_store::required(self.store.as_ref())
@@ -110,18 +111,18 @@ impl Edge {
 
     /// Returns the isolation status to report to clients, or `None` if the office is not isolated.
     pub(crate) fn office_isolation(&self) -> Option<v1::OfficeAlone> {
-        let isolation = self.directory.isolation()?;
-        let until_us = self.clock.now_us().saturating_add(i64::try_from(isolation.lease_left.as_micros()).ok()?);
+        let isolation = self.directory().isolation()?;
+        let until_us = self.clock().now_us().saturating_add(i64::try_from(isolation.lease_left.as_micros()).ok()?);
         Some(v1::OfficeAlone { since: Some(timestamp(isolation.since_us)), until: Some(timestamp(until_us)) })
     }
 
     /// Closes all sessions when the directory has been stale for too long.
     pub(crate) fn close_sessions_if_stale(&self) {
-        if self.directory.is_dead() {
+        if self.directory().is_dead() {
             let text = "this router has received no revocation updates for 30 s; connect to another router";
             let order = CloseOrder {
                 status: refuse::unavailable(reason::DIRECTORY_STALE, text),
-                after: Some(Duration::from_millis(500 + self.entropy.below(1_500))),
+                after: Some(Duration::from_millis(500 + self.entropy().below(1_500))),
             };
             self.sessions.inboxes().iter().for_each(|inbox| inbox.order(order.clone()));
         }

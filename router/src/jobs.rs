@@ -165,7 +165,7 @@ fn renew_keys(inputs: &mut JobInputs) -> JobFuture {
 
 fn report_refusals(inputs: &mut JobInputs) -> JobFuture {
     let edge = inputs.edge.clone();
-    Box::pin(async move { edge.refusals.report_periodically(&edge.upstream).await })
+    Box::pin(async move { edge.refusals().report_periodically(&edge.upstream).await })
 }
 
 fn sync_ldap(inputs: &mut JobInputs) -> JobFuture {
@@ -180,11 +180,11 @@ fn sync_ldap(inputs: &mut JobInputs) -> JobFuture {
 async fn watch(edge: Arc<Edge>, health: Health) {
     loop {
         let keys = edge.identity.auth.check_settled();
-        health.set_ready(edge.directory.check_fresh().map_err(|stale| stale.message).and(keys));
+        health.set_ready(edge.directory().check_fresh().map_err(|stale| stale.message).and(keys));
         health.set_remark(edge.office_isolation().and_then(remark).unwrap_or_default());
         edge.close_sessions_if_stale();
-        edge.sessions.expire(edge.clock.now_us().div_euclid(1_000_000));
-        edge.sweep.run(Instant::now());
+        edge.sessions.expire(edge.clock().now_us().div_euclid(1_000_000));
+        edge.sessions.sweep.run(Instant::now());
         edge.upstream.expire_calls(Instant::now());
         edge.presence.tick();
         edge.room_sync.tick(&edge.upstream, &edge.sessions, Instant::now());
@@ -193,8 +193,8 @@ async fn watch(edge: Arc<Edge>, health: Health) {
         edge.metrics.link_calls.set(calls as i64);
         edge.metrics.hubs.set(edge.hubs.count() as i64);
         edge.metrics.rings_bytes.set(edge.hubs.used_bytes() as i64);
-        edge.metrics.directory_age.set(edge.directory.age_s());
-        edge.metrics.directory_revision.set(edge.directory.revision() as i64);
+        edge.metrics.directory_age.set(edge.directory().age_s());
+        edge.metrics.directory_revision.set(edge.directory().revision() as i64);
         if let Some(store) = &edge.store {
             let counted = &edge.metrics.file_store_failures;
             counted.inc_by(store.error_count() - counted.get());

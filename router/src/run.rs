@@ -8,7 +8,6 @@ use futures_util::future::BoxFuture;
 use hansard_proto::cluster::v1::LinkHello;
 use hansard_router_base::config::{ConfigError, RouterConfig};
 use hansard_router_base::directory::Directory;
-use hansard_router_base::inbox::Sweep;
 use hansard_router_base::metrics::Metrics;
 use hansard_router_base::refusals::Refusals;
 use hansard_router_base::seams::Seams;
@@ -24,10 +23,9 @@ use hansard_runtime::health::HealthListener;
 use hansard_runtime::net::{self, Http, Incoming, Tls, TlsError};
 use hansard_runtime::{DrainTrigger, Health, Metrics as Registry, serve_health};
 
-use crate::admission::CallSlots;
+use crate::admission::AdmissionControl;
 use crate::edge::Edge;
 use crate::file_store::Store;
-use crate::hellos::HelloQueue;
 use crate::jobs::{JobInputs, RunningJobs};
 use crate::presence::PresenceRelay;
 use crate::{draining, websocket};
@@ -149,7 +147,7 @@ impl RouterHandle {
         self.health.set_draining();
         self.stop.start();
         draining::drain(&self.edge, self.drain_time).await;
-        self.edge.refusals.report(&self.edge.upstream).await;
+        self.edge.refusals().report(&self.edge.upstream).await;
         self.jobs.shutdown().await;
         self.stop_health.start();
         self.health_listener.closed().await;
@@ -178,7 +176,7 @@ pub(crate) async fn build(
     let hello = LinkHello {
         router: config.name.clone(),
         site: config.site.clone(),
-        client_address: advertise.clone(),
+        client_address: advertise,
         client_ws_address: advertise_ws.clone(),
         ..LinkHello::default()
     };
@@ -189,22 +187,21 @@ pub(crate) async fn build(
     let hubs = Arc::new(Hubs::new(config.rings_bytes, config.capacity.presence_followers, threads));
     let ldap = Ldap::new(&config.sign_in.ldap);
     let store = Store::open(config.files.as_deref(), config.files_max_bytes)?;
-    let call_slots = CallSlots::default();
     let sessions = Arc::new(Sessions::new(config.rates, config.message_rates));
     let refusals = Arc::new(Refusals::new(clock.clone(), entropy.clone(), metrics.clone()));
     let identity = Arc::new(Identity {
         auth,
-        directory: directory.clone(),
+        directory,
         upstream: upstream.clone(),
         sessions: sessions.clone(),
-        refusals: refusals.clone(),
+        refusals,
         page_starts: Default::default(),
         public_url: config.sign_in.public_url.clone(),
-        advertise_ws: advertise_ws.clone(),
+        advertise_ws,
         max_deprovisioned: config.sign_in.ldap.most_leavers,
         metrics: metrics.clone(),
         clock: clock.clone(),
-        entropy: entropy.clone(),
+        entropy,
     });
     Ok(Edge {
         presence: PresenceRelay::new(
@@ -213,27 +210,18 @@ pub(crate) async fn build(
             hubs.clone(),
             sessions.clone(),
             upstream.clone(),
-            clock.clone(),
+            clock,
         ),
         sign_in: Arc::new(SignIn::new(config, identity.clone(), ldap, transport)),
         calls: config.calls.clone(),
-        site: config.site.clone(),
-        advertise,
-        advertise_ws,
-        directory,
+        admission: AdmissionControl::new(identity.clone()),
+        room_sync: Default::default(),
         upstream,
         hubs,
         identity,
         store,
-        call_slots,
-        hellos: HelloQueue::new(),
-        room_sync: Default::default(),
         sessions,
-        sweep: Sweep::default(),
-        refusals,
         metrics,
-        clock,
-        entropy,
     })
 }
 

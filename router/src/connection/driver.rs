@@ -215,7 +215,7 @@ impl Driver {
             && let Some(at) = self.session.next_liveness_check()
         {
             self.swept_at = Some(at);
-            self.performer.connection.edge.sweep.wake_at(at, &self.performer.inbox);
+            self.performer.connection.edge.sessions.sweep.wake_at(at, &self.performer.inbox);
         }
     }
 

@@ -122,7 +122,7 @@ impl Performer {
                     if let Frame::Welcome(Welcome { alone, feature_level, .. })
                     | Frame::Pong(Pong { alone, feature_level, .. }) = &mut *frame
                     {
-                        *feature_level = u32::try_from(self.connection.edge.directory.feature_level()).unwrap_or(0);
+                        *feature_level = u32::try_from(self.connection.edge.directory().feature_level()).unwrap_or(0);
                         *alone = self.connection.edge.office_isolation();
                     }
                     out.push(self.connection.codec.encode_bounded(*frame));
@@ -151,7 +151,7 @@ impl Performer {
             Effect::Typing(_) | Effect::Presence { .. } if edge.presence.is_disabled => {}
             Effect::Typing(room) => edge.typing(room, who.person),
             Effect::Presence { availability, answer_at_s } => edge.presence.set(who.person, availability, answer_at_s),
-            Effect::Refused(status) => edge.refusals.add(who, &status),
+            Effect::Refused(status) => edge.refusals().add(who, &status),
             _ => {}
         }
     }
@@ -298,16 +298,13 @@ fn is_read_mark(proposal: &Proposal) -> bool {
 
 async fn admit(connection: &Connection, inbox: Arc<Inbox>, token: &str) -> Result<Admission, Status> {
     let Connection { edge, peer, carrier, .. } = connection;
-    let host = peer.host();
-    edge.hellos.wait_for_turn(&host, edge.entropy.as_ref()).await?;
-    let checked = edge.identity.auth.check(token, &host).await?;
-    let mut principal = edge.identity.auth.identify(checked, &edge.upstream).await?;
+    let mut principal = edge.admission.authenticate_hello(token, &peer.host()).await?;
     if !principal.scopes.chat {
         let text = "this token cannot open sessions: create one with the scope \"chat\"";
         return Err(status::new(Code::PermissionDenied, reason::SCOPE_MISSING, text));
     }
-    notice::check(&edge.directory, &edge.upstream, &principal).await?;
-    if let NoticeStanding::Until(until_s) = edge.directory.notice_standing(&principal) {
+    notice::check(edge.directory(), &edge.upstream, &principal).await?;
+    if let NoticeStanding::Until(until_s) = edge.directory().notice_standing(&principal) {
         principal.expires_s = principal.expires_s.min(until_s);
     }
     let (session, principal) = (inbox.session, Arc::new(principal));
@@ -322,18 +319,18 @@ async fn admit(connection: &Connection, inbox: Arc<Inbox>, token: &str) -> Resul
         rate: edge.sessions.rate(principal.person),
         session: session_name(edge, session),
         alternates: match carrier.is_websocket() {
-            true => edge.directory.ws_alternates(&edge.site, &edge.advertise_ws),
-            false => edge.directory.alternates(&edge.site, &edge.advertise),
+            true => edge.upstream.ws_alternates(),
+            false => edge.upstream.alternates(),
         },
-        for_load_tests: edge.directory.is_for_load_tests(),
-        has_homes: edge.directory.has_homes(),
+        for_load_tests: edge.directory().is_for_load_tests(),
+        has_homes: edge.directory().has_homes(),
         principal,
     })
 }
 
 /// Generates a session id that is unique enough to find the session in the logs of all routers.
 fn session_name(edge: &Edge, session: u64) -> String {
-    format!("{:08x}-{session}", edge.entropy.next_u64() >> 32)
+    format!("{:08x}-{session}", edge.entropy().next_u64() >> 32)
 }
 
 async fn page(edge: &Edge, who: &Principal, request: PageRequest) -> Result<Page, Status> {

@@ -171,7 +171,7 @@ async fn audited_file(
     }
     let why = fields::stated_reason(&why.unwrap_or_default())?.to_owned();
     let call = Call::LookAtShard(LookAtShard {
-        request_id: bytes(RequestId::from_bytes(edge.entropy.id())),
+        request_id: bytes(RequestId::from_bytes(edge.entropy().id())),
         case,
         reason: why,
         room: bytes(room),

@@ -39,7 +39,7 @@ pub(crate) use self::attachments::{release_files, with_files};
 pub(crate) use self::downloads::copy_in_scope;
 use crate::edge::Edge;
 use crate::file_store::Store;
-use crate::{admission, notice};
+use crate::notice;
 
 const PATH: &str = "/v1/files";
 /// The header that states the supported tus version.
@@ -63,7 +63,7 @@ async fn handle(State(edge): State<Arc<Edge>>, request: Request<Body>) -> Respon
         match admit(&edge, &head).await {
             Ok(who) => dispatch(&edge, &who, &head, body).await.unwrap_or_else(|fault| {
                 if let Fault::Router(refused) = &fault {
-                    edge.refusals.add(&who, refused);
+                    edge.refusals().add(&who, refused);
                 }
                 response::refused(&fault.into_status())
             }),
@@ -82,15 +82,13 @@ async fn admit(edge: &Edge, head: &Parts) -> Result<Principal, Status> {
     };
     let who = match visitor {
         Some(who) => who,
-        None => {
-            admission::admit(&edge.identity, &edge.call_slots, &head.headers, head.extensions.get(), false).await?.0
-        }
+        None => edge.admission.admit(&head.headers, head.extensions.get(), false).await?.0,
     };
     if !who.scopes.chat {
         let text = "this token cannot access files: create one with the scope \"chat\"";
         return Err(status::new(Code::PermissionDenied, reason::SCOPE_MISSING, text));
     }
-    notice::check(&edge.directory, &edge.upstream, &who).await?;
+    notice::check(edge.directory(), &edge.upstream, &who).await?;
     Ok(who)
 }
 

@@ -56,7 +56,7 @@ pub(super) async fn begin(edge: &Edge, store: &Store, who: &Principal, head: &Pa
         let limit = usize::try_from(store.max_bytes).unwrap_or(usize::MAX);
         return Err(too_long(reason::FILE_TOO_LARGE, "upload-length", bytes as usize, limit, "bytes"));
     }
-    let begun_s = edge.clock.now_us().div_euclid(1_000_000);
+    let begun_s = edge.clock().now_us().div_euclid(1_000_000);
     let metadata = head.headers.get(&METADATA).and_then(|value| value.to_str().ok()).unwrap_or_default();
     let about = UploadMetadata { name: name(metadata), bytes, uploader: *who.person.as_bytes(), started_s: begun_s };
     let ticket = Ticket::generate();

@@ -115,9 +115,7 @@ where
                 return inner.call(request).await;
             }
             let peer = request.extensions().get::<PeerInfo>().cloned();
-            match admission::admit(&edge.identity, &edge.call_slots, request.headers(), peer.as_ref(), shows_status)
-                .await
-            {
+            match edge.admission.admit(request.headers(), peer.as_ref(), shows_status).await {
                 Ok((who, _held)) => {
                     request.extensions_mut().insert(Arc::new(who));
                     inner.call(request).await

@@ -37,7 +37,7 @@ use tonic::Code;
 
 use super::permit_body::PermitBody;
 use crate::edge::Edge;
-use crate::{admission, files, unary};
+use crate::{files, unary};
 
 /// The path pattern in the route table.
 pub(super) const PATH: &str = "/v1/collections/archive";
@@ -91,15 +91,14 @@ pub(super) async fn handle(
 }
 
 async fn archive(edge: Arc<Edge>, peer: &PeerInfo, request: Request<Body>) -> Result<Response, Status> {
-    let (who, [router_slot, _person_slot]) =
-        admission::admit(&edge.identity, &edge.call_slots, request.headers(), Some(peer), false).await?;
+    let (who, [router_slot, _person_slot]) = edge.admission.admit(request.headers(), Some(peer), false).await?;
     let options = options(&body::read(request.into_body(), REQUEST_BYTES).await?).map_err(Fault::into_status)?;
     // Check access to the collection first, so that a caller without it cannot occupy the only archive slot.
     let (look, collection) = (Some(options.look.clone()), options.collection.clone());
     let first = hansard_proto::v1::ListCollectedRequest { look, collection, page_size: 1, ..Default::default() };
     let listed = unary::call_bytes(&edge, &who, "hansard.v1.AuditService/ListCollected", first.encode_to_vec().into());
     timeout(UNARY_TIMEOUT, listed).await.map_err(|_| refuse::timed_out())??;
-    let (archive_slot, folder) = (edge.call_slots.take_archive()?, folder_of(&options.collection));
+    let (archive_slot, folder) = (edge.admission.take_archive()?, folder_of(&options.collection));
     let (mut done, made) = oneshot::channel();
     let (runtime, inside) = (Handle::current(), folder.clone());
     // Use a blocking thread: hashing and encoding megabytes would delay the sessions on a runtime thread.

@@ -44,9 +44,7 @@ pub(super) async fn handle(
 }
 
 async fn call_method(edge: &Edge, peer: &PeerInfo, method: &str, request: Request<Body>) -> Result<PermitBody, Status> {
-    let (who, slots) =
-        admission::admit(&edge.identity, &edge.call_slots, request.headers(), Some(peer), method == unary::STATUS)
-            .await?;
+    let (who, slots) = edge.admission.admit(request.headers(), Some(peer), method == unary::STATUS).await?;
     let body = body::read(request.into_body(), unary::request_bytes(method)).await?;
     let json = unary::call_json(edge, &who, method, body).await?;
     Ok(PermitBody::new(json, slots))

@@ -59,7 +59,7 @@ fn is_navigation(path: &str, headers: &HeaderMap) -> bool {
 /// The content security policy for files whose scripts connect to routers: the page and its session worker.
 fn connect_policy(file: &File, edge: &Edge) -> Option<HeaderValue> {
     let connects = file.name == PAGE || file.name.starts_with(WORKER);
-    connects.then(|| policy::with_routers(&edge.directory.ws_alternates(&edge.site, &edge.advertise_ws).urls))
+    connects.then(|| policy::with_routers(&edge.upstream.ws_alternates().urls))
 }
 
 fn serve(file: &File, headers: &HeaderMap, policy: Option<HeaderValue>) -> Response {

@@ -17,7 +17,6 @@ use hansard_runtime::net::PeerInfo;
 use hansard_runtime::shares::Share;
 use tokio::time::timeout;
 
-use crate::admission;
 use crate::edge::Edge;
 
 /// The path pattern in the route table.
@@ -30,8 +29,7 @@ pub(super) async fn handle(
 ) -> Response {
     let (head, body) = request.into_parts();
     let admitted = async {
-        let (who, slots) =
-            admission::admit(&edge.identity, &edge.call_slots, &head.headers, Some(&peer), false).await?;
+        let (who, slots) = edge.admission.admit(&head.headers, Some(&peer), false).await?;
         Ok::<_, Status>((who, slots, body::read(body, scim::BODY_BYTES).await?))
     };
     let (who, _slots, body): (Result<Principal, Status>, Option<[Share; 2]>, _) = match admitted.await {

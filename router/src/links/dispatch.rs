@@ -12,14 +12,14 @@ use crate::notice;
 
 /// Discards the state that depends on a link that has broken.
 pub(super) fn link_down(edge: &Edge, conn: ConnId) {
-    edge.directory.remove_report(conn);
+    edge.directory().remove_report(conn);
     edge.hubs.on_disconnect(conn);
 }
 
 /// Merges a directory update, and acts on the changes.
 pub(super) fn directory(edge: &Edge, conn: ConnId, message: DirectoryMessage) {
-    edge.directory.record_report(conn, &message);
-    let changes = edge.directory.merge(message);
+    edge.directory().record_report(conn, &message);
+    let changes = edge.directory().merge(message);
     for token in &changes.tokens {
         edge.sessions.revoke_token(token);
     }
@@ -37,7 +37,7 @@ pub(super) fn directory(edge: &Edge, conn: ConnId, message: DirectoryMessage) {
         edge.upstream.leader_changed(*shard, *leader);
     }
     if changes.notice {
-        notice::on_published(&edge.directory, &edge.sessions);
+        notice::on_published(edge.directory(), &edge.sessions);
     }
     if changes.placement {
         edge.upstream.placement_changed();

@@ -18,7 +18,7 @@ pub(crate) const REVIEW_INTERVAL: Duration = Duration::from_secs(5);
 pub(crate) async fn keep(edge: Arc<Edge>, seeds: Vec<String>) {
     let links = Links::default();
     loop {
-        let wanted: HashSet<String> = seeds.iter().cloned().chain(edge.directory.addresses()).collect();
+        let wanted: HashSet<String> = seeds.iter().cloned().chain(edge.directory().addresses()).collect();
         #[expect(clippy::disallowed_methods, reason = "one task for each node, owned by the job `links`")]
         links.review(&wanted, |address| tokio::spawn(link::maintain(edge.clone(), address)).abort_handle());
         let _ = tokio::time::timeout(REVIEW_INTERVAL, edge.upstream.review_due()).await;

@@ -49,7 +49,7 @@ impl Cx<'_> {
     ) -> Result<Option<v1::Person>, Fault> {
         let done = self.change(request, action).await?;
         let person = done.person.ok_or_else(unexpected_response)?;
-        Ok(Some(people::seen_by(self.who.person, &views::person(&person), self.edge.clock.now_us())))
+        Ok(Some(people::seen_by(self.who.person, &views::person(&person), self.edge.clock().now_us())))
     }
 }
 
@@ -63,7 +63,7 @@ impl Serve for v1::GetAccountRequest {
         let notes = notes.notes.into_iter().next().unwrap_or_default();
         let person = page.people.first().map(views::person);
         Ok(v1::GetAccountResponse {
-            person: person.as_ref().map(|person| people::own_profile(person, cx.edge.clock.now_us())),
+            person: person.as_ref().map(|person| people::own_profile(person, cx.edge.clock().now_us())),
             digest: person.map(|person| digest(&person.account.attributes)),
             operator: cx.who.operator,
             settings: notes.text,
@@ -123,7 +123,7 @@ impl Serve for v1::CreateTokenRequest {
             return Err(field(reason::INVALID_ARGUMENT, "scopes", text));
         }
         let expires_s = fields::expiry("expires", self.expires)?;
-        let latest_s = cx.edge.clock.now_us().div_euclid(1_000_000) + CREDENTIAL_LIFE_S;
+        let latest_s = cx.edge.clock().now_us().div_euclid(1_000_000) + CREDENTIAL_LIFE_S;
         if expires_s.is_some_and(|expires_s| expires_s > latest_s) {
             return Err(field(reason::INVALID_ARGUMENT, "expires", "`expires` must be within 400 days"));
         }
@@ -180,7 +180,7 @@ impl Serve for v1::SetAccountEndRequest {
 /// Converts an account's end time to the attributes that store it. `None` means that it never ends.
 fn account_end(cx: &Cx<'_>, name: &str, ends: Option<prost_types::Timestamp>) -> Result<Attributes, Fault> {
     let ends_us = ends.is_some().then(|| time_us(name, ends)).transpose()?;
-    if ends_us.is_some_and(|ends_us| ends_us <= cx.edge.clock.now_us()) {
+    if ends_us.is_some_and(|ends_us| ends_us <= cx.edge.clock().now_us()) {
         let text = format!("`{name}` is in the past: choose a later time, or deactivate the user");
         return Err(field(reason::INVALID_ARGUMENT, name, text));
     }

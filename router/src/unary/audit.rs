@@ -155,7 +155,7 @@ fn check_hold(extent: &Extent) -> Result<(), Fault> {
 /// Brings all shards up to date with the holds. Once it returns, no shard erases based on an older set of holds.
 pub(super) async fn sync_holds(cx: &Cx<'_>, time_us: i64) -> Result<(), Fault> {
     let notify = |shard| cx.call_node(Target::Ordinal(shard), Call::FollowHolds(wire::FollowHolds { time_us }));
-    stream::iter((0..cx.edge.directory.shards()).map(notify))
+    stream::iter((0..cx.edge.directory().shards()).map(notify))
         .buffer_unordered(CONCURRENT_SHARDS)
         .try_for_each(|_| async { Ok(()) })
         .await
@@ -255,7 +255,7 @@ impl Serve for v1::AcceptNoticeRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
         let request = fields::request(&self.request_id)?;
         cx.change(request, &audit(AuditAction::AcceptNotice { version: self.version })).await?;
-        cx.edge.directory.accepted(cx.who.person, self.version);
+        cx.edge.directory().accepted(cx.who.person, self.version);
         Ok(v1::AcceptNoticeResponse {})
     }
 }

@@ -22,7 +22,7 @@ const MAX_LISTED_IDS: usize = 10;
 /// Builds an audited access request from its case and reason.
 pub(super) fn access_request(cx: &Cx<'_>, look: Option<v1::Look>) -> Result<wire::LookAtShard, Fault> {
     let v1::Look { case, reason } = audit_fields::audited_access(look)?;
-    let request_id = bytes(RequestId::from_bytes(cx.edge.entropy.id()));
+    let request_id = bytes(RequestId::from_bytes(cx.edge.entropy().id()));
     Ok(wire::LookAtShard { request_id, case, reason, ..wire::LookAtShard::default() })
 }
 
@@ -48,7 +48,7 @@ impl Serve for v1::ListScopedRoomsRequest {
             let request = v1::ListScopedRoomsRequest { page_size, page_token, ..self.clone() };
             async move { cx.read(shard, &request).await.map(|page| (page.rooms, page.next_page_token)) }
         };
-        let walk = Walk { shards: cx.edge.directory.shards(), reads: RECORDED_READS, first_token: "" };
+        let walk = Walk { shards: cx.edge.directory().shards(), reads: RECORDED_READS, first_token: "" };
         let (rooms, next_page_token) = walk.page(self.page_size, &self.page_token, read).await?;
         Ok(v1::ListScopedRoomsResponse { rooms, next_page_token })
     }

@@ -11,7 +11,7 @@ use super::{Cx, Serve, lists};
 
 impl Serve for v1::GetBacklogRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
-        let targets = (0..cx.edge.directory.shards()).map(Target::Ordinal).collect();
+        let targets = (0..cx.edge.directory().shards()).map(Target::Ordinal).collect();
         Ok(sum(lists::read_all(cx, targets, &self).await?))
     }
 }

@@ -22,7 +22,7 @@ impl Serve for v1::BranchRoomRequest {
         let target = match named {
             Some(branch) => Some(Target::Room(branch)),
             // All routers of the office use its first shard, so that this shard's log orders concurrent requests.
-            None => cx.edge.directory.shards_at(&cx.edge.site).first().copied().map(Target::Ordinal),
+            None => cx.edge.directory().shards_at(cx.edge.upstream.site()).first().copied().map(Target::Ordinal),
         };
         let target = target.ok_or_else(|| Fault::Router(status::from_refusal(Refusal::NoHomeShard)))?;
         let branch = named.map(bytes).unwrap_or_default();

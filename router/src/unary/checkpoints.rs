@@ -9,7 +9,7 @@ use super::{Cx, Serve, lists};
 impl Serve for v1::GetCheckpointsRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
         let targets =
-            std::iter::once(Target::Meta).chain((0..cx.edge.directory.shards()).map(Target::Ordinal)).collect();
+            std::iter::once(Target::Meta).chain((0..cx.edge.directory().shards()).map(Target::Ordinal)).collect();
         let shards = lists::read_all(cx, targets, &self).await?;
         Ok(v1::GetCheckpointsResponse { checkpoints: shards.into_iter().flat_map(|shard| shard.checkpoints).collect() })
     }

@@ -107,7 +107,7 @@ impl Serve for v1::MeasureClusterRequest {
 impl Serve for v1::MeasureFilesRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
         cx.only_operators()?;
-        let since_s = (cx.edge.clock.now_us() / 1_000_000).saturating_sub_unsigned(self.recent_seconds);
+        let since_s = (cx.edge.clock().now_us() / 1_000_000).saturating_sub_unsigned(self.recent_seconds);
         let Size { bytes, recent_bytes } = files::measure(cx.edge.store()?, since_s).await?;
         Ok(v1::MeasureFilesResponse { bytes, recent_bytes })
     }

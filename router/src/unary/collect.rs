@@ -71,7 +71,7 @@ async fn in_scope(
     places: &[MessageAt],
 ) -> Result<BTreeMap<(RoomId, u64), v1::TalkEntry>, Fault> {
     let reads = by_room(places).into_iter().map(|(room, seqs)| async move {
-        let request_id = bytes(RequestId::from_bytes(cx.edge.entropy.id()));
+        let request_id = bytes(RequestId::from_bytes(cx.edge.entropy().id()));
         let wanted = wire::LookAtShard { request_id, room: bytes(room), seqs, ..access.clone() };
         let page = audited_read(cx, Target::Room(room), wanted).await?;
         page.entries
@@ -191,7 +191,7 @@ impl Serve for v1::ExportMessagesRequest {
         };
         let (access, what) = (&access, &what);
         let exports = by_room(&messages).into_iter().map(|(room, seqs)| async move {
-            let request_id = bytes(RequestId::from_bytes(cx.edge.entropy.id()));
+            let request_id = bytes(RequestId::from_bytes(cx.edge.entropy().id()));
             let named = seqs.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
             let (case, reason) = (access.case.clone(), access.reason.clone());
             let export = wire::ExportMessages {

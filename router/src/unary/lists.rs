@@ -63,7 +63,7 @@ impl Nodes<'_> {
 
 impl Source for Nodes<'_> {
     fn leaders(&self) -> Vec<Option<NodeId>> {
-        let directory = &self.cx.edge.directory;
+        let directory = &self.cx.edge.directory();
         (0..directory.shards()).map(|shard| directory.route(Target::Ordinal(shard))?.leader).collect()
     }
 

@@ -47,7 +47,7 @@ impl Serve for v1::SendMessageRequest {
         };
         let proposal = match files.is_empty() {
             true => proposals::send(&send)?,
-            false => files::with_files(cx.edge.store.as_ref(), &*cx.edge.clock, cx.who, send, &files).await?,
+            false => files::with_files(cx.edge.store.as_ref(), cx.edge.clock(), cx.who, send, &files).await?,
         };
         let (room, request) = (proposal.room, proposal.request);
         let commit = cx.commit(proposal).await;
@@ -197,7 +197,7 @@ impl Serve for v1::ListUnreadRequest {
 async fn unread_of(cx: &Cx<'_>, rooms: Vec<RoomId>) -> Result<v1::ListUnreadResponse, Fault> {
     let mut by_shard: BTreeMap<_, Vec<RoomId>> = BTreeMap::new();
     for room in &rooms {
-        let shard = cx.edge.directory.route(Target::Room(*room)).map(|route| route.shard);
+        let shard = cx.edge.directory().route(Target::Room(*room)).map(|route| route.shard);
         by_shard.entry(shard).or_default().push(*room);
     }
     let mut requests = Vec::new();

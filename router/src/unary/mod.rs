@@ -160,7 +160,7 @@ async fn call(cx: Cx<'_>, path: &str, body: Body) -> Result<EncodedResponse, Sta
     };
     result.map_err(|fault| {
         if let Fault::Router(refused) = &fault {
-            cx.edge.refusals.add(cx.who, refused);
+            cx.edge.refusals().add(cx.who, refused);
         }
         fault.into_status()
     })
@@ -180,7 +180,7 @@ async fn authorize(cx: &Cx<'_>, path: &str) -> Result<&'static Method, Status> {
         return Err(status::new(Code::PermissionDenied, reason::SCOPE_MISSING, text));
     }
     if !method.flags.before_notice {
-        notice::check(&cx.edge.directory, &cx.edge.upstream, cx.who).await?;
+        notice::check(cx.edge.directory(), &cx.edge.upstream, cx.who).await?;
     }
     Ok(method)
 }
@@ -194,7 +194,7 @@ impl Cx<'_> {
 
     /// The part of [`Cx::read`] that does not depend on the request type, so that it is compiled only once.
     async fn read_encoded(&self, target: Target, method: &str, request: Vec<u8>) -> Result<Bytes, Fault> {
-        let request_id = Bytes::copy_from_slice(&self.edge.entropy.id());
+        let request_id = Bytes::copy_from_slice(&self.edge.entropy().id());
         let read = Read { method: method.to_owned(), request: request.into(), request_id };
         match self.call_node(target, Call::Read(read.clone())).await {
             Ok(Outcome::Response(response)) => Ok(response),

@@ -91,7 +91,7 @@ async fn sent_page(
 ) -> Result<(Vec<v1::SentInRoom>, String), Fault> {
     cx.only_operators()?;
     let cursor = PageCursor::read(page_token)?;
-    if cursor.shard >= cx.edge.directory.shards() {
+    if cursor.shard >= cx.edge.directory().shards() {
         return Ok(Default::default());
     }
     let wanted = wire::LookAtSent { after: cursor.after_bytes(), ..wanted };
@@ -108,7 +108,7 @@ async fn sent_page(
         peer: if it.peer.is_empty() { String::new() } else { convert::person_text(&it.peer) },
         seqs: it.seqs,
     });
-    let last = next.shard >= cx.edge.directory.shards();
+    let last = next.shard >= cx.edge.directory().shards();
     Ok((rooms.collect(), if last { String::new() } else { next.write() }))
 }
 
@@ -148,12 +148,12 @@ impl Serve for v1::ListBusiestRequest {
         };
         // Every shard gets the same query, so that it is recorded as a single audited access.
         let since_us = match time_us("since", self.since)? {
-            0 => cx.edge.clock.now_us() - DEFAULT_WINDOW_US,
+            0 => cx.edge.clock().now_us() - DEFAULT_WINDOW_US,
             since_us => since_us,
         };
         // Request full pages: a user may be among the busiest overall without being so in any single shard.
         let request = v1::ListBusiestRequest { since: Some(timestamp(since_us)), limit: MAX_PAGE as u32 };
-        let targets = (0..cx.edge.directory.shards()).map(Target::Ordinal).collect();
+        let targets = (0..cx.edge.directory().shards()).map(Target::Ordinal).collect();
         let found = lists::read_all(cx, targets, &request).await?;
         let estimated = found.iter().any(|found| found.estimated);
         let mut people: HashMap<&str, v1::BusyPerson> = HashMap::new();

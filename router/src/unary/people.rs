@@ -40,7 +40,9 @@ impl Serve for v1::ResolvePersonRequest {
         else {
             return Err(unexpected_response());
         };
-        Ok(v1::ResolvePersonResponse { person: Some(people::person(&views::person(&person), cx.edge.clock.now_us())) })
+        Ok(v1::ResolvePersonResponse {
+            person: Some(people::person(&views::person(&person), cx.edge.clock().now_us())),
+        })
     }
 }
 

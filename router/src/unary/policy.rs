@@ -126,7 +126,7 @@ impl Serve for v1::CheckPolicyRequest {
             true => decode_policy(&query_policy(cx, About::Version(0)).await?.book)?,
             false => resolve(cx, &self.text).await?,
         };
-        if cursor.shard >= cx.edge.directory.shards() {
+        if cursor.shard >= cx.edge.directory().shards() {
             return Ok(v1::CheckPolicyResponse::default());
         }
         let wanted = wire::CheckRooms { book: policy.encode().into(), after: cursor.after_bytes() };
@@ -149,7 +149,7 @@ impl Serve for v1::CheckPolicyRequest {
             true => PageCursor { shard: cursor.shard, after: convert::room(&page.last) },
             false => PageCursor { shard: cursor.shard + 1, after: None },
         };
-        let last = next.shard >= cx.edge.directory.shards();
+        let last = next.shard >= cx.edge.directory().shards();
         let next_page_token = if last { String::new() } else { next.write() };
         let rule = |it: wire::EndingRule| v1::EndingRule {
             rule: it.rule,
@@ -223,7 +223,7 @@ impl Serve for v1::AllowContactRequest {
                 let pair = wire::PairAt { people: vec![bytes(pair[0]), bytes(cx.who.person)], at_us: 0 };
                 match i64::from(query_policy(cx, About::Pair(pair)).await?.contact_days) {
                     0 => 0,
-                    days => (cx.edge.clock.now_us().div_euclid(DAY_US) + days + 1) * DAY_US,
+                    days => (cx.edge.clock().now_us().div_euclid(DAY_US) + days + 1) * DAY_US,
                 }
             }
         };

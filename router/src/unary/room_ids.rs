@@ -16,7 +16,7 @@ pub(super) async fn create(
     derive: impl Fn(ClusterId) -> RoomId,
     creation: impl Fn(RoomId) -> Proposal,
 ) -> Result<RoomId, Fault> {
-    let (cluster, before) = cx.edge.directory.cluster().map_err(Fault::Node)?;
+    let (cluster, before) = cx.edge.directory().cluster().map_err(Fault::Node)?;
     for first in before.into_iter().map(&derive) {
         if let Some(room) = find_restored(cx, first).await? {
             return cx.commit(creation(room)).await.map(|_| room);
@@ -25,7 +25,7 @@ pub(super) async fn create(
     // The shard accepts an id from before its latest failover only if it has the room, or has already handled the
     // request.
     let (first, mut failovers) = (derive(cluster), 0);
-    while failovers <= cx.edge.directory.failover_count(Target::Room(first)) {
+    while failovers <= cx.edge.directory().failover_count(Target::Room(first)) {
         let room = first.after_failovers(failovers);
         match cx.commit(creation(room)).await {
             Err(fault) if fault.has_reason(reason::ROOM_ID_RETIRED) => failovers += 1,
@@ -38,7 +38,7 @@ pub(super) async fn create(
 
 /// Finds a room that survived a restore, under the id `first` or under an id derived from it after a failover.
 async fn find_restored(cx: &Cx<'_>, first: RoomId) -> Result<Option<RoomId>, Fault> {
-    for failovers in 0..=cx.edge.directory.failover_count(Target::Room(first)) {
+    for failovers in 0..=cx.edge.directory().failover_count(Target::Room(first)) {
         let room = first.after_failovers(failovers);
         match cx.read(Target::Room(room), &v1::GetRoomRequest { room: room.to_string() }).await {
             Err(fault) if fault.has_reason(Refusal::RoomUnknown.reason()) => {}

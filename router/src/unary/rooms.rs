@@ -56,7 +56,7 @@ pub(super) async fn claim_and_create(
     let derive = |cluster| RoomId::derive_room(cluster, cx.who.person, request);
     let wanted = wanted_slot(cx, home, derive(ClusterId::default()))?;
     let slot = claim(cx, request, Kind::RoomCreated.number().into(), claimed, wanted).await?;
-    let drawn = || wanted_slot(cx, home, RoomId::from_bytes(cx.edge.entropy.id()));
+    let drawn = || wanted_slot(cx, home, RoomId::from_bytes(cx.edge.entropy().id()));
     let slot = if bug::is(Bug::RetryDrawsSlot) { drawn()? } else { slot };
     let in_slot = |cluster| slot.map_or_else(|| derive(cluster), |slot| derive(cluster).in_slot(slot));
     let creation = |room| {
@@ -140,7 +140,7 @@ async fn change(
 
 /// Picks the slot for a new room, based on a random id. Returns `None` if no shard has a home office.
 fn wanted_slot(cx: &Cx<'_>, home: &str, random: RoomId) -> Result<Option<u16>, Fault> {
-    let births = cx.edge.directory.home_slots();
+    let births = cx.edge.directory().home_slots();
     let site = match home {
         "" => cx.edge.upstream.site(),
         home if home == SiteName::COMPANY || births.has_office(home) => home,

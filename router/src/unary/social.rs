@@ -79,7 +79,7 @@ impl Serve for v1::RemoveEmojiRequest {
 /// Commits an action, and returns the user that it affects, if any.
 async fn commit(cx: &Cx<'_>, request_id: &str, action: SocialAction) -> Result<Option<v1::Person>, Fault> {
     let done = change(cx, fields::request(request_id)?, action).await?;
-    Ok(done.person.map(|person| people::seen_by(cx.who.person, &views::person(&person), cx.edge.clock.now_us())))
+    Ok(done.person.map(|person| people::seen_by(cx.who.person, &views::person(&person), cx.edge.clock().now_us())))
 }
 
 pub(super) async fn change(cx: &Cx<'_>, request: RequestId, action: SocialAction) -> Result<MetaChanged, Fault> {

@@ -81,7 +81,7 @@ async fn commit(cx: &Cx<'_>, proposal: Proposal, state: v1::OwnState) -> Result<
 /// Validates a due time and formats it for the entry's content. A past time is accepted, since otherwise a late retry
 /// of a committed request could be refused.
 fn due(cx: &Cx<'_>, name: &str, due_us: i64) -> Result<String, Fault> {
-    if (1..=cx.edge.clock.now_us() + MAX_DAYS_AHEAD * 86_400 * 1_000_000).contains(&due_us) {
+    if (1..=cx.edge.clock().now_us() + MAX_DAYS_AHEAD * 86_400 * 1_000_000).contains(&due_us) {
         return Ok(due_us.to_string());
     }
     Err(field(

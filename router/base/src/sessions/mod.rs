@@ -12,7 +12,7 @@ use hansard_proto::status;
 use tokio::time::Instant;
 use tonic::Code;
 
-use crate::inbox::{CloseOrder, Inbox, SoftEvent};
+use crate::inbox::{CloseOrder, Inbox, SoftEvent, Sweep};
 use crate::limits::Rates;
 use crate::pace::{MessageRates, Pace};
 use crate::principal::Principal;
@@ -45,6 +45,8 @@ struct State {
 /// All open sessions.
 #[derive(Debug)]
 pub struct Sessions {
+    /// Wakes silent sessions for their liveness checks.
+    pub sweep: Sweep,
     state: Mutex<State>,
     next: AtomicU64,
     rates: Rates,
@@ -54,7 +56,7 @@ pub struct Sessions {
 impl Sessions {
     /// Creates an empty registry.
     pub fn new(rates: Rates, messages: MessageRates) -> Self {
-        Self { state: Mutex::default(), next: AtomicU64::new(1), rates, messages }
+        Self { sweep: Sweep::default(), state: Mutex::default(), next: AtomicU64::new(1), rates, messages }
     }
 
     /// The configured limits.

@@ -34,7 +34,7 @@ pub use link::{LinkError, OpenLink};
 pub use shards::{BatchedRead, ShardReply};
 
 use crate::conn_id::ConnId;
-use crate::directory::{Directory, Target};
+use crate::directory::{Alternates, Directory, Target};
 use crate::limits::PAGES_PER_PERSON;
 use crate::metrics::Metrics;
 use crate::seams::Seams;
@@ -103,6 +103,16 @@ impl Upstream {
     /// This router's site.
     pub fn site(&self) -> &str {
         &self.hello.site
+    }
+
+    /// The other gRPC routers that this router advertises to its clients.
+    pub fn alternates(&self) -> Alternates {
+        self.directory.alternates(&self.hello.site, &self.hello.client_address)
+    }
+
+    /// Like [`Self::alternates`], for WebSocket.
+    pub fn ws_alternates(&self) -> Alternates {
+        self.directory.ws_alternates(&self.hello.site, &self.hello.client_ws_address)
     }
 
     /// See [`Directory::home_slots`].

@@ -32,7 +32,6 @@ use tokio::time::{Sleep, sleep};
 use tonic::{Code, Request, Response, Streaming};
 
 use super::queue::{QueueReceiver, queue};
-use crate::admission;
 use crate::connection::{Connection, Disconnected};
 use crate::edge::Edge;
 use batch::Batch;
@@ -78,7 +77,7 @@ struct Credential {
 }
 
 async fn admit(edge: &Arc<Edge>, headers: &http::HeaderMap, peer: &PeerInfo) -> Result<Credential, Status> {
-    let principal = Arc::new(admission::admit_trunk(&edge.identity, &edge.call_slots, headers, peer).await?);
+    let principal = Arc::new(edge.admission.admit_trunk(headers, peer).await?);
     let credential = Credential { edge: edge.clone(), inbox: Arc::new(Inbox::new(edge.sessions.next_number())) };
     edge.sessions.enter(principal.clone(), credential.inbox.clone())?;
     // Check again: a revocation that arrived before the trunk was registered would have missed it.

@@ -34,7 +34,7 @@ pub(super) async fn read_people(
 }
 
 fn listed(cx: &Cx<'_>, found: &[PersonView]) -> Vec<v1::Person> {
-    people::listed(found, cx.who.operator, cx.edge.clock.now_us())
+    people::listed(found, cx.who.operator, cx.edge.clock().now_us())
 }
 
 pub(super) async fn get(
@@ -45,7 +45,7 @@ pub(super) async fn get(
     let wanted = if req.ids.is_empty() { vec![cx.who.person] } else { fields::people("ids", &req.ids)? };
     let wanted = wire::ReadPeople { people: wanted.into_iter().map(bytes).collect(), only_open: false };
     let (found, _) = read_people(cx, target, Call::ReadPeople(wanted)).await?;
-    let shown = |person| people::seen_by(cx.who.person, person, cx.edge.clock.now_us());
+    let shown = |person| people::seen_by(cx.who.person, person, cx.edge.clock().now_us());
     Ok(v1::GetPeopleResponse { people: found.iter().map(shown).collect() })
 }
 

@@ -90,7 +90,7 @@ async fn search(cx: &Cx<'_>, req: v1::SearchMessagesRequest, own: bool) -> Resul
     let token = HEXLOWER.decode(req.page_token.as_bytes()).ok().filter(|token| token.len() <= MAX_PAGE_TOKEN_BYTES);
     let bad_token = || Fault::from(fields::bad_page_token());
     let after = token.ok_or_else(bad_token)?.into();
-    let parsed = text::read(&req.text, Now { now_us: cx.edge.clock.now_us(), offset_minutes })?;
+    let parsed = text::read(&req.text, Now { now_us: cx.edge.clock().now_us(), offset_minutes })?;
 
     let time_us = |time: &Option<prost_types::Timestamp>| {
         time.as_ref().map(|time| time.seconds.saturating_mul(1_000_000).saturating_add(i64::from(time.nanos) / 1_000))
