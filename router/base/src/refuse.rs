@@ -48,6 +48,11 @@ pub fn field(reason: &str, field: &str, message: impl Into<String>) -> Fault {
     fields::field(reason, field, message).into()
 }
 
+/// Like [`field`], with the general reason `INVALID_ARGUMENT`.
+pub fn invalid_argument(name: &str, message: impl Into<String>) -> Fault {
+    field(reason::INVALID_ARGUMENT, name, message)
+}
+
 /// Refuses a request with a field that is longer than `limit`, measured in `unit`.
 pub fn too_long(reason: &str, name: &str, found: usize, limit: usize, unit: &str) -> Fault {
     fields::too_long(reason, name, found, limit, unit).into()

@@ -14,7 +14,7 @@ use hansard_files::{Abandoned, FilesError, Ticket, Upload, UploadMetadata};
 use hansard_proto::status;
 use hansard_router_base::principal::Principal;
 use hansard_router_base::reason;
-use hansard_router_base::refuse::{self, Fault, field, too_long, unexpected_response};
+use hansard_router_base::refuse::{self, Fault, invalid_argument, too_long, unexpected_response};
 use hansard_router_identity::accounts::truncate;
 use http::header::{CACHE_CONTROL, CONTENT_TYPE, LOCATION};
 use http::request::Parts;
@@ -91,7 +91,7 @@ pub(super) async fn append(
     check_version(head)?;
     if head.headers.get(CONTENT_TYPE).is_none_or(|value| value != "application/offset+octet-stream") {
         let text = "`content-type` must be application/offset+octet-stream";
-        return Err(field(reason::INVALID_ARGUMENT, "content-type", text));
+        return Err(invalid_argument("content-type", text));
     }
     let offset = number(head, &OFFSET)?;
     let (edge, who, upload) = (edge.clone(), who.clone(), upload.to_owned());
@@ -185,13 +185,13 @@ fn check_version(head: &Parts) -> Result<(), Fault> {
     let (name, version) = TUS;
     match head.headers.get(&name) == Some(&version) {
         true => Ok(()),
-        false => Err(field(reason::INVALID_ARGUMENT, name.as_str(), "`tus-resumable` must be 1.0.0")),
+        false => Err(invalid_argument(name.as_str(), "`tus-resumable` must be 1.0.0")),
     }
 }
 
 fn number(head: &Parts, name: &HeaderName) -> Result<u64, Fault> {
     let value = head.headers.get(name).and_then(|value| value.to_str().ok()?.parse().ok());
-    value.ok_or_else(|| field(reason::INVALID_ARGUMENT, name.as_str(), format!("`{name}` must be a number of bytes")))
+    value.ok_or_else(|| invalid_argument(name.as_str(), format!("`{name}` must be a number of bytes")))
 }
 
 /// Unicode bidirectional control characters. With one of them, `fdp.exe` is displayed as `exe.pdf`.

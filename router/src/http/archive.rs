@@ -24,7 +24,7 @@ use hansard_router_base::http_util::{body, response};
 use hansard_router_base::limits::{ARCHIVE_BYTES, ARCHIVE_TIMEOUT, UNARY_TIMEOUT};
 use hansard_router_base::principal::Principal;
 use hansard_router_base::reason;
-use hansard_router_base::refuse::{self, Fault, field, unexpected_response};
+use hansard_router_base::refuse::{self, Fault, invalid_argument, unexpected_response};
 use hansard_runtime::net::PeerInfo;
 use hansard_runtime::text;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
@@ -130,9 +130,9 @@ async fn archive(edge: Arc<Edge>, peer: &PeerInfo, request: Request<Body>) -> Re
 
 fn options(body: &[u8]) -> Result<Options, Fault> {
     let request: ArchiveRequest =
-        serde_json::from_slice(body).map_err(|error| field(reason::INVALID_ARGUMENT, "body", error.to_string()))?;
+        serde_json::from_slice(body).map_err(|error| invalid_argument("body", error.to_string()))?;
     let prefix = (!request.numbers.is_empty()).then(|| production::prefix(&request.numbers)).transpose();
-    let prefix = prefix.map_err(|why| field(reason::INVALID_ARGUMENT, "numbers", format!("`numbers`: {why}")))?;
+    let prefix = prefix.map_err(|why| invalid_argument("numbers", format!("`numbers`: {why}")))?;
     Ok(Options {
         look: Look { case: request.case, reason: request.reason },
         collection: request.collection,
@@ -147,7 +147,7 @@ fn options(body: &[u8]) -> Result<Options, Fault> {
 /// Returns the text of the mask table, which a request gives either as text or as a file.
 fn mask_table(table: Option<String>, file: Option<String>) -> Result<Option<String>, Fault> {
     let Some(file) = file else { return Ok(table) };
-    let invalid = |why: &str| field(reason::INVALID_ARGUMENT, "maskFile", format!("cannot read the mask table: {why}"));
+    let invalid = |why: &str| invalid_argument("maskFile", format!("cannot read the mask table: {why}"));
     if table.is_some() {
         return Err(invalid("set only one of `blacken` and `maskFile`"));
     }

@@ -12,12 +12,11 @@ use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::{bytes, people};
-use hansard_proto::fields;
-use hansard_proto::{status, v1};
+use hansard_proto::{fields, status, v1};
 use hansard_router_base::directory::Target;
 use hansard_router_base::principal::Scopes;
 use hansard_router_base::reason;
-use hansard_router_base::refuse::{Fault, field, unexpected_response};
+use hansard_router_base::refuse::{Fault, field, invalid_argument, unexpected_response};
 use tonic::Code;
 
 use super::{Cx, Serve, policy, views};
@@ -101,7 +100,7 @@ impl Serve for v1::SetDigestRequest {
             let text = format!(
                 "in `digest`, hours must be at most {MAX_AFTER_HOURS}, and minutes of the day must be 0 to 1439"
             );
-            return Err(field(reason::INVALID_ARGUMENT, "digest", text));
+            return Err(invalid_argument("digest", text));
         }
         let changes = Attributes::default().with(Attribute::Digest, wish.to_text());
         cx.change(request, &AccountAction::ChangeAccount { person: cx.who.person, revision: 0, changes }).await?;
@@ -120,14 +119,14 @@ impl Serve for v1::CreateTokenRequest {
             let text = format!(
                 "unknown value {unknown:?} in `scopes`; expected \"chat\", \"provision\", \"operate\" or \"trunk\""
             );
-            return Err(field(reason::INVALID_ARGUMENT, "scopes", text));
+            return Err(invalid_argument("scopes", text));
         }
         let expires_s = fields::expiry("expires", self.expires)?;
         let latest_s = cx.edge.clock().now_us().div_euclid(1_000_000) + CREDENTIAL_LIFE_S;
         if expires_s.is_some_and(|expires_s| expires_s > latest_s) {
-            return Err(field(reason::INVALID_ARGUMENT, "expires", "`expires` must be within 400 days"));
+            return Err(invalid_argument("expires", "`expires` must be within 400 days"));
         }
-        let missing = || field(reason::INVALID_ARGUMENT, "expires", "`expires` is missing: every token must expire");
+        let missing = || invalid_argument("expires", "`expires` is missing: every token must expire");
         let attributes =
             Attributes::default().with(Attribute::Label, label).with(Attribute::Scopes, self.scopes.join(" "));
         let credential = create_credential(
@@ -155,11 +154,9 @@ impl Serve for v1::InviteGuestRequest {
         let invitation = self.invitation.unwrap_or_default();
         if invitation.operator || !invitation.person.is_empty() {
             let text = "a guest must be a new user and cannot be an operator: use CreateInvitation instead";
-            return Err(field(reason::INVALID_ARGUMENT, "invitation", text));
+            return Err(invalid_argument("invitation", text));
         }
-        let missing = || {
-            field(reason::INVALID_ARGUMENT, "account_ends", "`account_ends` is missing: a guest account must expire")
-        };
+        let missing = || invalid_argument("account_ends", "`account_ends` is missing: a guest account must expire");
         let ends = account_end(cx, "account_ends", Some(self.account_ends.ok_or_else(missing)?))?;
         Ok(v1::InviteGuestResponse { credential: invite(cx, invitation, ends).await?.credential })
     }
@@ -170,7 +167,7 @@ impl Serve for v1::SetAccountEndRequest {
         let (request, person) = (fields::request(&self.request_id)?, fields::person("person", &self.person)?);
         cx.only_operators()?;
         if person == cx.who.person {
-            return Err(field(reason::INVALID_ARGUMENT, "person", "you cannot change the expiry of your own account"));
+            return Err(invalid_argument("person", "you cannot change the expiry of your own account"));
         }
         let change = AccountAction::ChangeAccount { person, revision: 0, changes: account_end(cx, "ends", self.ends)? };
         Ok(v1::SetAccountEndResponse { person: cx.change_person(request, &change).await? })
@@ -182,7 +179,7 @@ fn account_end(cx: &Cx<'_>, name: &str, ends: Option<prost_types::Timestamp>) ->
     let ends_us = ends.is_some().then(|| time_us(name, ends)).transpose()?;
     if ends_us.is_some_and(|ends_us| ends_us <= cx.edge.clock().now_us()) {
         let text = format!("`{name}` is in the past: choose a later time, or deactivate the user");
-        return Err(field(reason::INVALID_ARGUMENT, name, text));
+        return Err(invalid_argument(name, text));
     }
     let mut attributes = Attributes::default();
     attributes.set_number(Attribute::Ends, ends_us);
@@ -274,7 +271,7 @@ async fn create_credential(
     expires_s: i64,
 ) -> Result<Option<v1::Credential>, Fault> {
     let wanted = "`secret_hash` must be the 32-byte SHA-256 hash of a random 32-byte secret";
-    let hash: [u8; 32] = hash.try_into().map_err(|_| field(reason::INVALID_ARGUMENT, "secret_hash", wanted))?;
+    let hash: [u8; 32] = hash.try_into().map_err(|_| invalid_argument("secret_hash", wanted))?;
     attributes.set(Attribute::SecretHash, hash);
     attributes.set_number(Attribute::ExpiresS, (expires_s != 0).then_some(expires_s));
     let id = id_of_hash(&hash);
@@ -329,7 +326,7 @@ impl Serve for v1::SetPersonActiveRequest {
         let (request, person) = (fields::request(&self.request_id)?, fields::person("person", &self.person)?);
         if person == cx.who.person {
             let text = "you cannot deactivate or reactivate your own account: ask another operator";
-            return Err(field(reason::INVALID_ARGUMENT, "person", text));
+            return Err(invalid_argument("person", text));
         }
         let mut changes = Attributes::default();
         changes.set_flag(Attribute::Inactive, !self.active);
@@ -344,7 +341,7 @@ fn zone(number: i32) -> Result<Option<i64>, Fault> {
         Some(Zone::Inside) => Ok(None),
         Some(zone) => Ok(Some(zone as i64)),
         None if number == 0 => Ok(None),
-        None => Err(field(reason::INVALID_ARGUMENT, "zone", "`zone` must be ZONE_INSIDE, ZONE_DMZ or ZONE_OUTSIDE")),
+        None => Err(invalid_argument("zone", "`zone` must be ZONE_INSIDE, ZONE_DMZ or ZONE_OUTSIDE")),
     }
 }
 
@@ -384,11 +381,7 @@ impl Serve for v1::AskActRequest {
             }
             // Other kinds of approval request are created by their own methods.
             _ => {
-                return Err(field(
-                    reason::INVALID_ARGUMENT,
-                    "what",
-                    "`what` is missing or cannot be requested with this method",
-                ));
+                return Err(invalid_argument("what", "`what` is missing or cannot be requested with this method"));
             }
         };
         Ok(v1::AskActResponse {

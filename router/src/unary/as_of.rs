@@ -8,8 +8,7 @@ use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::timestamp;
 use hansard_proto::v1::{self, read_as_of_request::Read as ReadRequest, read_as_of_response::Read as ReadResponse};
 use hansard_router_base::directory::Target;
-use hansard_router_base::reason;
-use hansard_router_base::refuse::{Fault, field};
+use hansard_router_base::refuse::{Fault, invalid_argument};
 
 use super::{Cx, Serve};
 
@@ -34,21 +33,21 @@ impl Serve for v1::ReadAsOfRequest {
         let oldest = Oldest(AtomicI64::new(i64::MAX));
         let cx = &Cx { as_of: Some(&oldest), ..*cx };
         let mut read = match self.read {
-            Some(ReadRequest::GetRoom(self)) => ReadResponse::GetRoom(Box::pin(self.serve(cx)).await?),
-            Some(ReadRequest::ListRooms(self)) => ReadResponse::ListRooms(Box::pin(self.serve(cx)).await?),
-            Some(ReadRequest::ListMembers(self)) => ReadResponse::ListMembers(Box::pin(self.serve(cx)).await?),
-            Some(ReadRequest::ListHistory(self)) => ReadResponse::ListHistory(Box::pin(self.serve(cx)).await?),
-            Some(ReadRequest::ListUnread(self)) => ReadResponse::ListUnread(Box::pin(self.serve(cx)).await?),
-            Some(ReadRequest::ListThread(self)) => ReadResponse::ListThread(Box::pin(self.serve(cx)).await?),
-            Some(ReadRequest::ListPins(self)) => ReadResponse::ListPins(Box::pin(self.serve(cx)).await?),
-            Some(ReadRequest::ListMentions(self)) => ReadResponse::ListMentions(Box::pin(self.serve(cx)).await?),
-            Some(ReadRequest::ListSaved(self)) => ReadResponse::ListSaved(Box::pin(self.serve(cx)).await?),
-            Some(ReadRequest::ListInbox(self)) => ReadResponse::ListInbox(Box::pin(self.serve(cx)).await?),
-            Some(ReadRequest::SyncRooms(self)) => {
+            Some(ReadRequest::GetRoom(req)) => ReadResponse::GetRoom(Box::pin(req.serve(cx)).await?),
+            Some(ReadRequest::ListRooms(req)) => ReadResponse::ListRooms(Box::pin(req.serve(cx)).await?),
+            Some(ReadRequest::ListMembers(req)) => ReadResponse::ListMembers(Box::pin(req.serve(cx)).await?),
+            Some(ReadRequest::ListHistory(req)) => ReadResponse::ListHistory(Box::pin(req.serve(cx)).await?),
+            Some(ReadRequest::ListUnread(req)) => ReadResponse::ListUnread(Box::pin(req.serve(cx)).await?),
+            Some(ReadRequest::ListThread(req)) => ReadResponse::ListThread(Box::pin(req.serve(cx)).await?),
+            Some(ReadRequest::ListPins(req)) => ReadResponse::ListPins(Box::pin(req.serve(cx)).await?),
+            Some(ReadRequest::ListMentions(req)) => ReadResponse::ListMentions(Box::pin(req.serve(cx)).await?),
+            Some(ReadRequest::ListSaved(req)) => ReadResponse::ListSaved(Box::pin(req.serve(cx)).await?),
+            Some(ReadRequest::ListInbox(req)) => ReadResponse::ListInbox(Box::pin(req.serve(cx)).await?),
+            Some(ReadRequest::SyncRooms(req)) => {
                 cx.edge.sessions.start_room_sync(cx.session);
-                ReadResponse::SyncRooms(Box::pin(self.serve(cx)).await?)
+                ReadResponse::SyncRooms(Box::pin(req.serve(cx)).await?)
             }
-            None => return Err(field(reason::INVALID_ARGUMENT, "read", "specify one read, such as `list_history`")),
+            None => return Err(invalid_argument("read", "specify one read, such as `list_history`")),
         };
         let as_of = Some(oldest.0.load(Ordering::Relaxed)).filter(|time_us| *time_us < i64::MAX).map(timestamp);
         if let (ReadResponse::ListHistory(page), Some(_)) = (&mut read, as_of) {

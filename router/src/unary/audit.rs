@@ -11,11 +11,9 @@ use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::audit::{self as shown, RowConverter};
 use hansard_proto::convert::bytes;
-use hansard_proto::fields;
-use hansard_proto::v1;
+use hansard_proto::{fields, v1};
 use hansard_router_base::directory::Target;
-use hansard_router_base::reason;
-use hansard_router_base::refuse::{Fault, field, unexpected_response};
+use hansard_router_base::refuse::{Fault, invalid_argument, unexpected_response};
 
 use super::account::commit_with_approval;
 use super::{Cx, Serve};
@@ -56,9 +54,8 @@ pub(super) async fn read_row<T>(cx: &Cx<'_>, listed: ListKind, id: &[u8], show: 
 }
 
 fn extent(requested: Option<v1::Extent>) -> Result<Extent, Fault> {
-    let requested = requested.ok_or_else(|| {
-        field(reason::INVALID_ARGUMENT, "extent", "`extent` is missing: specify which messages are covered")
-    })?;
+    let requested = requested
+        .ok_or_else(|| invalid_argument("extent", "`extent` is missing: specify which messages are covered"))?;
     let groups = fields::people("extent.groups", &requested.groups)?;
     Ok(Extent {
         people: fields::people("extent.people", &requested.people)?,
@@ -76,7 +73,7 @@ impl Serve for v1::SaveCaseRequest {
         let number = fields::line("number", &self.number, MAX_CASE_BYTES)?.to_owned();
         let title = fields::line("title", &self.title, MAX_TITLE_BYTES)?.to_owned();
         if number.is_empty() || title.is_empty() {
-            return Err(field(reason::INVALID_ARGUMENT, "number", "a case needs a `number` and a `title`"));
+            return Err(invalid_argument("number", "a case needs a `number` and a `title`"));
         }
         cx.change(request, &audit(AuditAction::SaveCase { number: number.clone(), title, closed: self.closed }))
             .await?;
@@ -98,7 +95,7 @@ impl Serve for v1::AskScopeRequest {
             _ => {
                 let text = "set at most one of `exports_direct`, `reviews_alone` and `figures_alone`: a review or statistics \
                      scope grants nothing else";
-                return Err(field(reason::INVALID_ARGUMENT, "reviews_alone", text));
+                return Err(invalid_argument("reviews_alone", text));
             }
         };
         let scope = ScopeId::from_bytes(derive_id(cx, request));
@@ -149,7 +146,7 @@ fn check_hold(extent: &Extent) -> Result<(), Fault> {
     } else {
         return Ok(());
     };
-    Err(field(reason::INVALID_ARGUMENT, name, text))
+    Err(invalid_argument(name, text))
 }
 
 /// Brings all shards up to date with the holds. Once it returns, no shard erases based on an older set of holds.
@@ -183,11 +180,7 @@ pub(super) async fn erase_messages(
     let (request, room) = (fields::request(&req.request_id)?, fields::room(&req.room)?);
     let ground = fields::stated_reason(&req.ground)?.to_owned();
     if ground.trim().is_empty() {
-        return Err(field(
-            reason::INVALID_ARGUMENT,
-            "ground",
-            "`ground` is missing: an erasure requires a legal basis",
-        ));
+        return Err(invalid_argument("ground", "`ground` is missing: an erasure requires a legal basis"));
     }
     let person = match req.person.is_empty() {
         true => None,
@@ -195,7 +188,7 @@ pub(super) async fn erase_messages(
     };
     if req.seqs.is_empty() != person.is_some() || req.seqs.len() > MAX_ERASED_SEQS || req.seqs.contains(&0) {
         let text = format!("specify either 1 to {MAX_ERASED_SEQS} messages in `seqs`, or a `person`");
-        return Err(field(reason::INVALID_ARGUMENT, "seqs", text));
+        return Err(invalid_argument("seqs", text));
     }
     let what = req.seqs.iter().map(u64::to_string).collect::<Vec<_>>().join(",");
     let note = |what| {

@@ -8,17 +8,17 @@ use hansard_proto::convert::bytes;
 use hansard_proto::{fields, status, v1};
 use hansard_router_base::directory::Target;
 use hansard_router_base::own_update::OwnUpdate;
-use hansard_router_base::reason;
-use hansard_router_base::refuse::{Fault, field, unexpected_response};
+use hansard_router_base::refuse::{Fault, invalid_argument, unexpected_response};
 
 use super::{Cx, Serve};
 
 impl Serve for v1::BranchRoomRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
         let (request, origin) = (fields::request(&self.request_id)?, fields::room(&self.room)?);
-        let named = (!self.branch.is_empty()).then(|| self.branch.parse::<RoomId>()).transpose().map_err(|_| {
-            field(reason::INVALID_ARGUMENT, "branch", "`branch` must be empty, or an id from a `branch_linked` entry")
-        })?;
+        let named = (!self.branch.is_empty())
+            .then(|| self.branch.parse::<RoomId>())
+            .transpose()
+            .map_err(|_| invalid_argument("branch", "`branch` must be empty, or an id from a `branch_linked` entry"))?;
         let target = match named {
             Some(branch) => Some(Target::Room(branch)),
             // All routers of the office use its first shard, so that this shard's log orders concurrent requests.

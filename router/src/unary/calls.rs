@@ -11,7 +11,7 @@ use hansard_proto::{convert, fields, status, v1};
 use hansard_router_base::config::CallConfig;
 use hansard_router_base::directory::Target;
 use hansard_router_base::reason;
-use hansard_router_base::refuse::{Fault, field, too_long, unexpected_response};
+use hansard_router_base::refuse::{Fault, invalid_argument, too_long, unexpected_response};
 use hansard_router_base::requests::proposal::Proposal;
 use jsonwebtoken::{EncodingKey, Header};
 use serde_json::json;
@@ -74,7 +74,7 @@ async fn allowed_link(cx: &Cx<'_>, room: RoomId, own_link: &str, ids: &[&[u8; 16
             hosts if hosts.is_empty() => "your company does not allow custom meeting links: omit `link`".to_owned(),
             hosts => format!("use an https meeting link on one of these hosts: {hosts}"),
         };
-        field(reason::INVALID_ARGUMENT, "link", wanted)
+        invalid_argument("link", wanted)
     })?;
     refuse_outsiders(cx, room).await?;
     Ok(link)

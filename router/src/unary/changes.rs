@@ -2,19 +2,20 @@
 
 use bytes::Bytes;
 use hansard_domain::{Action, Content, RoomId};
-use hansard_proto::fields;
-use hansard_proto::v1;
-use hansard_router_base::reason;
+use hansard_proto::{fields, v1};
 use hansard_router_base::refuse::Fault;
 use hansard_router_base::requests::proposal::Proposal;
 use hansard_router_base::requests::proposals::{self, reason_content};
 
 use super::{Cx, Serve};
 
-type Change = Result<Proposal, Fault>;
-
 /// Builds a change to a room. The room is the scope of its request id.
-pub(super) fn change(request: &str, room: &str, action: impl FnOnce(RoomId) -> Action, content: Bytes) -> Change {
+pub(super) fn change(
+    request: &str,
+    room: &str,
+    action: impl FnOnce(RoomId) -> Action,
+    content: Bytes,
+) -> Result<Proposal, Fault> {
     let (request, room) = (fields::request(request)?, fields::room(room)?);
     Ok(Proposal { request, room, action: action(room), content })
 }
@@ -154,16 +155,4 @@ impl Serve for v1::NameRoomOwnerRequest {
         let proposal = change(&self.request_id, &self.room, |room| Action::NameOwner { room, person }, content)?;
         Ok(v1::NameRoomOwnerResponse { commit: cx.commit(proposal).await? })
     }
-}
-
-/// Sets the caller's notification level for a room. This creates no entry, so the response names none.
-pub(super) fn set_notify(req: &v1::SetRoomNotifyRequest) -> Change {
-    let notify = match u8::try_from(req.notify).ok().filter(|number| *number <= 3) {
-        Some(number) => hansard_domain::Notify::from_number(number),
-        None => {
-            let wanted = "`notify` must be ROOM_NOTIFY_ALL, ROOM_NOTIFY_MENTIONS, ROOM_NOTIFY_NOTHING, or unset";
-            return Err(hansard_router_base::refuse::field(reason::INVALID_ARGUMENT, "notify", wanted));
-        }
-    };
-    change(&req.request_id, &req.room, |room| Action::SetNotify { room, notify }, Bytes::new())
 }

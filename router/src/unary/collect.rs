@@ -14,11 +14,10 @@ use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::{audit::collection, bytes, optional_timestamp};
-use hansard_proto::fields;
-use hansard_proto::{status, v1};
+use hansard_proto::{fields, status, v1};
 use hansard_router_base::directory::Target;
 use hansard_router_base::reason;
-use hansard_router_base::refuse::{Fault, field, too_long, unexpected_response};
+use hansard_router_base::refuse::{Fault, invalid_argument, too_long, unexpected_response};
 
 use super::audit::{read_row, scan};
 use super::audit_reads::{access_request, audited_read, entry};
@@ -32,11 +31,7 @@ type ByRoom = BTreeMap<RoomId, Vec<u64>>;
 
 fn name(field_name: &str, text: &str) -> Result<String, Fault> {
     if text.is_empty() {
-        return Err(field(
-            reason::INVALID_ARGUMENT,
-            field_name,
-            format!("`{field_name}` is missing: specify the collection's name"),
-        ));
+        return Err(invalid_argument(field_name, format!("`{field_name}` is missing: specify the collection's name")));
     }
     Ok(fields::line(field_name, text, MAX_NAME_BYTES)?.to_owned())
 }
@@ -103,11 +98,7 @@ impl Serve for v1::CollectMessagesRequest {
         let (request, name) = (fields::request(&self.request_id)?, name("collection", &self.collection)?);
         let (access, messages) = (access_request(cx, self.look)?, places(&self.messages)?);
         if messages.is_empty() {
-            return Err(field(
-                reason::INVALID_ARGUMENT,
-                "messages",
-                "`messages` is empty: specify at least one message",
-            ));
+            return Err(invalid_argument("messages", "`messages` is empty: specify at least one message"));
         }
         let note = fields::paragraph("note", &self.note, MAX_REASON_BYTES)?.to_owned();
         if self.tags.len() > MAX_TAGS {
@@ -115,7 +106,7 @@ impl Serve for v1::CollectMessagesRequest {
         }
         for tag in &self.tags {
             if fields::line("tags", tag, MAX_TAG_BYTES)?.is_empty() {
-                return Err(field(reason::INVALID_ARGUMENT, "tags", "`tags` contains an empty tag: remove it"));
+                return Err(invalid_argument("tags", "`tags` contains an empty tag: remove it"));
             }
         }
         if !self.remove {
@@ -175,11 +166,7 @@ impl Serve for v1::ExportMessagesRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
         let (access, messages) = (access_request(cx, self.look)?, places(&self.messages)?);
         if messages.is_empty() == self.collection.is_empty() {
-            return Err(field(
-                reason::INVALID_ARGUMENT,
-                "collection",
-                "specify either `collection` or `messages`, but not both",
-            ));
+            return Err(invalid_argument("collection", "specify either `collection` or `messages`, but not both"));
         }
         let (messages, what, next_page_token) = match self.collection.is_empty() {
             true => (messages, "messages".to_owned(), String::new()),

@@ -6,9 +6,9 @@ use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::v1;
+use hansard_router_base::convert;
 use hansard_router_base::directory::Target;
-use hansard_router_base::refuse::{Fault, field, unexpected_response};
-use hansard_router_base::{convert, reason};
+use hansard_router_base::refuse::{Fault, invalid_argument, unexpected_response};
 
 use super::audit_reads::access_request;
 use super::page::PageCursor;
@@ -20,7 +20,7 @@ impl Serve for v1::RehearsePolicyRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
         cx.only_operators()?;
         if !DAYS.contains(&self.days) {
-            return Err(field(reason::INVALID_ARGUMENT, "days", "`days` must be 1 to 366"));
+            return Err(invalid_argument("days", "`days` must be 1 to 366"));
         }
         let wire::LookAtShard { case, reason, .. } = access_request(cx, self.look)?;
         let (cursor, shards) = (PageCursor::read(&self.page_token)?, cx.edge.directory().shards());

@@ -7,11 +7,10 @@ use hansard_proto::cluster::v1::FindNextRoom;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::bytes;
-use hansard_proto::fields;
-use hansard_proto::v1;
+use hansard_proto::{fields, v1};
+use hansard_router_base::convert;
 use hansard_router_base::directory::Target;
-use hansard_router_base::refuse::{Fault, field, unexpected_response};
-use hansard_router_base::{convert, reason};
+use hansard_router_base::refuse::{Fault, invalid_argument, unexpected_response};
 
 use super::page::PageCursor;
 use super::{Cx, Serve, audit, social};
@@ -21,11 +20,7 @@ impl Serve for v1::ErasePersonRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
         let (request, person) = (fields::request(&self.request_id)?, fields::person("person", &self.person)?);
         if fields::stated_reason(&self.ground)?.trim().is_empty() {
-            return Err(field(
-                reason::INVALID_ARGUMENT,
-                "ground",
-                "`ground` is missing: an erasure requires a legal basis",
-            ));
+            return Err(invalid_argument("ground", "`ground` is missing: an erasure requires a legal basis"));
         }
         let (cursor, after_seq) = self.page_token.split_once('/').unwrap_or((&self.page_token, "0"));
         let wrong = |_| Fault::from(fields::bad_page_token());

@@ -4,8 +4,7 @@ use hansard_domain::meta::SiteName;
 use hansard_domain::meta::accounts::{AccountAction, ApprovalAction};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::{fields, v1};
-use hansard_router_base::reason;
-use hansard_router_base::refuse::{Fault, field};
+use hansard_router_base::refuse::{Fault, invalid_argument};
 
 use super::{Cx, Serve, account};
 
@@ -14,13 +13,8 @@ impl Serve for v1::RescueOfficeRequest {
         let (request, v1::Rescue { office, gone }) =
             (fields::request(&self.request_id)?, self.rescue.unwrap_or_default());
         cx.only_operators()?;
-        let unnamed = || {
-            field(
-                reason::INVALID_ARGUMENT,
-                "rescue.office",
-                "specify the office by its site name, as shown in the cluster status",
-            )
-        };
+        let unnamed =
+            || invalid_argument("rescue.office", "specify the office by its site name, as shown in the cluster status");
         let change = ApprovalAction::Failover { site: SiteName::new(&office).ok_or_else(unnamed)?, destroyed: gone };
         Ok(v1::RescueOfficeResponse {
             act: account::commit_with_approval(cx, request, &AccountAction::RequestApproval(change)).await?,

@@ -15,7 +15,7 @@ use hansard_proto::{fields, status, v1};
 use hansard_router_base::directory::Target;
 use hansard_router_base::own_update::OwnUpdate;
 use hansard_router_base::reason;
-use hansard_router_base::refuse::{Fault, field, unexpected_response};
+use hansard_router_base::refuse::{Fault, invalid_argument, unexpected_response};
 use hansard_router_base::requests::proposal::Proposal;
 
 use super::{Cx, Serve, rooms};
@@ -33,7 +33,7 @@ impl Serve for v1::OpenGroupTalkRequest {
                 "a group DM needs 2 to {} other users: use a direct message for one, or create a room for more",
                 MAX_GROUP_DM_MEMBERS - 1
             );
-            return Err(field(reason::INVALID_ARGUMENT, "people", wanted));
+            return Err(invalid_argument("people", wanted));
         }
         match Box::pin(reuse_or_create(cx, request, &people)).await {
             // A concurrent attempt may have chosen another room. The second pass finds its choice.

@@ -8,14 +8,13 @@ use hansard_proto::cluster::v1::ReadHistory;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::bytes;
-use hansard_proto::fields;
-use hansard_proto::{status, v1};
+use hansard_proto::{fields, status, v1};
+use hansard_router_base::convert;
 use hansard_router_base::directory::Target;
 use hansard_router_base::own_update::OwnUpdate;
-use hansard_router_base::refuse::{Fault, field, unexpected_response};
+use hansard_router_base::refuse::{Fault, invalid_argument, unexpected_response};
 use hansard_router_base::requests::proposal::Proposal;
 use hansard_router_base::requests::proposals;
-use hansard_router_base::{convert, reason};
 
 use super::{Cx, Serve, lists};
 use crate::files;
@@ -168,11 +167,7 @@ impl Serve for v1::SaveMessageRequest {
             None => 0,
             Some(at) if at.seconds > 0 && convert::SECONDS.contains(&at.seconds) => at.seconds * 1_000_000,
             Some(_) => {
-                return Err(field(
-                    reason::INVALID_ARGUMENT,
-                    "remind_at",
-                    "`remind_at` must be in the years 1970 to 9999",
-                ));
+                return Err(invalid_argument("remind_at", "`remind_at` must be in the years 1970 to 9999"));
             }
         };
         let action =

@@ -52,7 +52,7 @@ use hansard_router_base::directory::Target;
 use hansard_router_base::own_update::OwnUpdate;
 use hansard_router_base::principal::Principal;
 use hansard_router_base::reason;
-use hansard_router_base::refuse::{Fault, field, unexpected_response};
+use hansard_router_base::refuse::{Fault, invalid_argument, unexpected_response};
 use hansard_router_base::requests::proposal::Proposal;
 use prost::{Message, Name};
 use prost_types::Any;
@@ -237,7 +237,7 @@ impl Cx<'_> {
 
 fn read<M: Message + Name + Default>(body: Body) -> Result<M, Fault> {
     M::decode(encoded(body, M::full_name)?)
-        .map_err(|error| invalid_body(format!("the body is not a valid {}: {error}", M::full_name())))
+        .map_err(|error| invalid_argument("body", format!("the body is not a valid {}: {error}", M::full_name())))
 }
 
 /// Returns the protobuf encoding of a body. This is not generic, so that it is compiled once for all methods.
@@ -248,20 +248,16 @@ fn encoded(body: Body, full_name: fn() -> String) -> Result<Bytes, Fault> {
         Body::Any(any) if any == Any::default() => Ok(Bytes::new()),
         Body::Json(json) if json.is_empty() => Ok(Bytes::new()),
         Body::Json(json) => {
-            let text =
-                str::from_utf8(&json).map_err(|error| invalid_body(format!("the body is not UTF-8: {error}")))?;
-            json::to_binary(&full_name(), text).map_err(|error| invalid_body(error.to_string()))
+            let text = str::from_utf8(&json)
+                .map_err(|error| invalid_argument("body", format!("the body is not UTF-8: {error}")))?;
+            json::to_binary(&full_name(), text).map_err(|error| invalid_argument("body", error.to_string()))
         }
         Body::Any(any) if type_name(&any) == full_name() => Ok(any.value.into()),
         Body::Any(any) => {
             let found: String = type_name(&any).chars().take(128).collect();
-            Err(invalid_body(format!("this method expects a {}, but the body is a {found:?}", full_name())))
+            Err(invalid_argument("body", format!("this method expects a {}, but the body is a {found:?}", full_name())))
         }
     }
-}
-
-fn invalid_body(why: String) -> Fault {
-    field(reason::INVALID_ARGUMENT, "body", why)
 }
 
 fn encode_response<M: Message + Name>(message: &M) -> EncodedResponse {

@@ -11,11 +11,10 @@ use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::{bytes, timestamp};
-use hansard_proto::fields;
-use hansard_proto::v1;
+use hansard_proto::{fields, v1};
+use hansard_router_base::convert;
 use hansard_router_base::directory::Target;
-use hansard_router_base::refuse::{Fault, field, unexpected_response};
-use hansard_router_base::{convert, reason};
+use hansard_router_base::refuse::{Fault, invalid_argument, unexpected_response};
 
 use super::page::PageCursor;
 use super::{Cx, Serve, lists};
@@ -35,11 +34,11 @@ impl Serve for v1::CutPersonRequest {
         cx.only_operators()?;
         if person == cx.who.person {
             let text = "you cannot suspend your own account: ask another operator";
-            return Err(field(reason::INVALID_ARGUMENT, "person", text));
+            return Err(invalid_argument("person", text));
         }
         let why = fields::stated_reason(&self.reason)?;
         if why.trim().is_empty() {
-            return Err(field(reason::INVALID_ARGUMENT, "reason", "`reason` is missing: the audit log requires one"));
+            return Err(invalid_argument("reason", "`reason` is missing: the audit log requires one"));
         }
         let changes = Attributes::default().with(Attribute::Cut, why);
         let change = AccountAction::ChangeAccount { person, revision: 0, changes };
@@ -77,8 +76,7 @@ impl Serve for v1::RedactSentRequest {
 
 fn sent_query(person: &str, since: Option<prost_types::Timestamp>) -> Result<wire::LookAtSent, Fault> {
     let person = bytes(fields::person("person", person)?);
-    let since =
-        since.ok_or_else(|| field(reason::INVALID_ARGUMENT, "since", "`since` is missing: specify a start time"))?;
+    let since = since.ok_or_else(|| invalid_argument("since", "`since` is missing: specify a start time"))?;
     let since_us = since.seconds.saturating_mul(1_000_000).saturating_add(i64::from(since.nanos) / 1_000);
     Ok(wire::LookAtSent { person, since_us, limit: ROOMS_PER_CALL, ..wire::LookAtSent::default() })
 }
@@ -129,7 +127,7 @@ impl Serve for v1::SetReachRequest {
         cx.only_operators()?;
         if self.talks > MAX_THROTTLE_LIMIT {
             let text = format!("`talks` must be 0 to {MAX_THROTTLE_LIMIT}");
-            return Err(field(reason::INVALID_ARGUMENT, "talks", text));
+            return Err(invalid_argument("talks", text));
         }
         let mut changes = Attributes::default();
         changes.set_number(Attribute::Reach, (self.talks > 0).then_some(i64::from(self.talks)));
@@ -144,7 +142,7 @@ impl Serve for v1::ListBusiestRequest {
         let limit = match self.limit as usize {
             0 => DEFAULT_BUSIEST_LIMIT,
             limit if limit <= MAX_PAGE => limit,
-            _ => return Err(field(reason::INVALID_ARGUMENT, "limit", format!("`limit` must be 0 to {MAX_PAGE}"))),
+            _ => return Err(invalid_argument("limit", format!("`limit` must be 0 to {MAX_PAGE}"))),
         };
         // Every shard gets the same query, so that it is recorded as a single audited access.
         let since_us = match time_us("since", self.since)? {

@@ -6,10 +6,9 @@ use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::cluster::v1::{FindAccounts, ResolvePerson};
 use hansard_proto::convert::people;
-use hansard_proto::fields;
-use hansard_proto::{status, v1};
+use hansard_proto::{fields, status, v1};
 use hansard_router_base::directory::Target;
-use hansard_router_base::refuse::{Fault, field, unexpected_response};
+use hansard_router_base::refuse::{Fault, invalid_argument, unexpected_response};
 use hansard_router_base::{convert, reason};
 use tonic::Code;
 
@@ -82,13 +81,13 @@ impl Serve for v1::SetAbsenceRequest {
         let absence = if absent { absence } else { v1::Absence::default() };
         let micros = |name: &'static str, at: Option<prost_types::Timestamp>| match at {
             Some(at) if !convert::SECONDS.contains(&at.seconds) => {
-                Err(field(reason::INVALID_ARGUMENT, name, format!("`{name}` must be in the years 1 to 9999")))
+                Err(invalid_argument(name, format!("`{name}` must be in the years 1 to 9999")))
             }
             at => Ok(at.map(|at| at.seconds * 1_000_000)),
         };
         let (from_us, until_us) = (micros("from", absence.from)?, micros("until", absence.until)?);
         if from_us.zip(until_us).is_some_and(|(from_us, until_us)| from_us >= until_us) {
-            return Err(field(reason::INVALID_ARGUMENT, "from", "`from` must be before `until`"));
+            return Err(invalid_argument("from", "`from` must be before `until`"));
         }
         let mut changes = Attributes::default()
             .with(Attribute::AbsenceNote, fields::line("note", &absence.note, 256)?)

@@ -5,8 +5,7 @@ use hansard_domain::limits::MAX_PUSH_ENDPOINT_BYTES;
 use hansard_domain::meta::accounts::AccountAction;
 use hansard_domain::meta::accounts::push::{PushAction, PushTarget};
 use hansard_proto::{fields, status, v1};
-use hansard_router_base::reason;
-use hansard_router_base::refuse::{Fault, field};
+use hansard_router_base::refuse::{Fault, invalid_argument};
 
 use super::{Cx, Serve, social};
 
@@ -17,7 +16,7 @@ impl Serve for v1::SubscribePushRequest {
         for (name, key, length) in [("p256dh", &self.p256dh, 65), ("auth", &self.auth, 16)] {
             if key.len() != length {
                 let text = format!("`{name}` must be {length} bytes: copy it from the browser's PushSubscription");
-                return Err(field(reason::INVALID_ARGUMENT, name, text));
+                return Err(invalid_argument(name, text));
             }
         }
         let target = PushTarget {
@@ -33,8 +32,7 @@ impl Serve for v1::SubscribePushRequest {
 
 impl Serve for v1::UnsubscribePushRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
-        let wrong =
-            |_| field(reason::INVALID_ARGUMENT, "credential", "`credential` must be an id from ListPushSubscriptions");
+        let wrong = |_| invalid_argument("credential", "`credential` must be an id from ListPushSubscriptions");
         let credential = self.credential.parse().map_err(wrong)?;
         commit(cx, &self.request_id, PushAction::Unsubscribe { person: cx.who.person, credential }).await?;
         Ok(v1::UnsubscribePushResponse {})

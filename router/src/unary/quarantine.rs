@@ -4,11 +4,9 @@ use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::bytes;
-use hansard_proto::fields;
-use hansard_proto::v1;
+use hansard_proto::{fields, v1};
 use hansard_router_base::directory::Target;
-use hansard_router_base::reason;
-use hansard_router_base::refuse::{Fault, field, unexpected_response};
+use hansard_router_base::refuse::{Fault, invalid_argument, unexpected_response};
 
 use super::walk::Walk;
 use super::{Cx, Serve};
@@ -48,20 +46,12 @@ impl Serve for v1::ReleaseFileRequest {
             fields::line("reason", &self.reason, MAX_RELEASE_REASON_BYTES)?.trim().to_owned(),
         );
         if why.is_empty() {
-            return Err(field(
-                reason::INVALID_ARGUMENT,
-                "reason",
-                "`reason` is missing: explain why the file can be released",
-            ));
+            return Err(invalid_argument("reason", "`reason` is missing: explain why the file can be released"));
         }
         let release =
             wire::ReleaseFile { request_id: bytes(request), room: bytes(room), seq, place: self.file, reason: why };
-        call_quarantine(
-            cx,
-            Target::Room(room),
-            wire::Quarantine { release: Some(release), ..wire::Quarantine::default() },
-        )
-        .await?;
+        let wanted = wire::Quarantine { release: Some(release), ..wire::Quarantine::default() };
+        call_quarantine(cx, Target::Room(room), wanted).await?;
         Ok(v1::ReleaseFileResponse {})
     }
 }

@@ -3,8 +3,7 @@
 use hansard_domain::GroupId;
 use hansard_domain::meta::accounts::audit::{AuditAction, MinRetention, RetentionTarget};
 use hansard_proto::{fields, v1};
-use hansard_router_base::reason;
-use hansard_router_base::refuse::{Fault, field};
+use hansard_router_base::refuse::{Fault, invalid_argument};
 
 use super::account::{commit_with_approval, read_approval};
 use super::audit::{audit, sync_holds};
@@ -20,15 +19,14 @@ impl Serve for v1::SetRetentionRequest {
             Some(v1::retention::Of::Group(group)) => {
                 RetentionTarget::Group(GroupId::from_bytes(*fields::person("retention.group", group)?.as_bytes()))
             }
-            _ => return Err(field(reason::INVALID_ARGUMENT, "retention.of", "specify what `retention` applies to")),
+            _ => return Err(invalid_argument("retention.of", "specify what `retention` applies to")),
         };
         let seconds = match wanted.keep {
             None => Some(0),
             Some(keep) => u64::try_from(keep.seconds).ok().filter(|seconds| *seconds > 0 && keep.nanos == 0),
         };
         let bad = || {
-            field(
-                reason::INVALID_ARGUMENT,
+            invalid_argument(
                 "retention.keep",
                 "`keep` must be a positive whole number of seconds; omit it to keep messages indefinitely",
             )
@@ -52,7 +50,7 @@ impl Serve for v1::SetLeastTimeRequest {
             }
             None => {
                 let text = "`least` must specify the room or group that the minimum retention period applies to";
-                return Err(field(reason::INVALID_ARGUMENT, "least.of", text));
+                return Err(invalid_argument("least.of", text));
             }
         };
         let seconds = wanted.keep.filter(|keep| keep.nanos == 0).and_then(|keep| u64::try_from(keep.seconds).ok());
@@ -61,7 +59,7 @@ impl Serve for v1::SetLeastTimeRequest {
             Some(seconds) => Some(MinRetention { seconds, strict: wanted.strict }),
             None => {
                 let text = "`keep` must be a positive whole number of seconds";
-                return Err(field(reason::INVALID_ARGUMENT, "least.keep", text));
+                return Err(invalid_argument("least.keep", text));
             }
         };
         let done = cx.change(request, &audit(AuditAction::SetLeast { of, least })).await?;

@@ -6,11 +6,10 @@ use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::bytes;
-use hansard_proto::fields;
-use hansard_proto::v1;
+use hansard_proto::{fields, v1};
+use hansard_router_base::convert;
 use hansard_router_base::directory::Target;
-use hansard_router_base::refuse::{Fault, field, unexpected_response};
-use hansard_router_base::{convert, reason};
+use hansard_router_base::refuse::{Fault, invalid_argument, unexpected_response};
 
 use super::walk::{RECORDED_READS, Walk};
 use super::{Cx, Serve};
@@ -43,16 +42,16 @@ impl Serve for v1::DecideReviewRequest {
         let request = fields::request(&self.request_id)?;
         let id = self.id.split_once('.').and_then(|(room, item)| Some((room.parse().ok()?, item.parse().ok()?)));
         let (room, item): (RoomId, u64) =
-            id.ok_or_else(|| field(reason::INVALID_ARGUMENT, "id", "`id` must be an id from ListReviews"))?;
+            id.ok_or_else(|| invalid_argument("id", "`id` must be an id from ListReviews"))?;
         if !(1..=3).contains(&self.decision) {
             let wanted =
                 "`decision` must be REVIEW_DECISION_RELEASED, REVIEW_DECISION_REJECTED or REVIEW_DECISION_SEEN";
-            return Err(field(reason::INVALID_ARGUMENT, "decision", wanted));
+            return Err(invalid_argument("decision", wanted));
         }
         for (name, value) in [("case", &self.case), ("note", &self.note)] {
             if value.trim().is_empty() {
                 let text = format!("`{name}` is missing: a review decision requires a case and a note");
-                return Err(field(reason::INVALID_ARGUMENT, name, text));
+                return Err(invalid_argument(name, text));
             }
         }
         let wanted = wire::AskReview {

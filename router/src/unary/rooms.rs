@@ -8,15 +8,15 @@ use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::cluster::v1::{Claim, ReadPeople};
 use hansard_proto::convert::bytes;
-use hansard_proto::fields;
-use hansard_proto::{status, v1};
+use hansard_proto::{fields, status, v1};
 use hansard_router_base::directory::Target;
 use hansard_router_base::own_update::OwnUpdate;
 use hansard_router_base::reason;
-use hansard_router_base::refuse::{Fault, field, unexpected_response};
+use hansard_router_base::refuse::{Fault, field, invalid_argument, unexpected_response};
 use hansard_router_base::requests::proposal::Proposal;
 use tonic::Code;
 
+use super::changes::change;
 use super::{Cx, Serve, room_ids};
 
 /// The `method` number in the claim for opening a DM. Other claims use the number of their entry kind.
@@ -92,7 +92,8 @@ impl Serve for v1::OpenDirectRoomRequest {
 
 impl Serve for v1::LeaveRoomRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
-        let commit = change(cx, &self.request_id, &self.room, |room| Action::Leave { room }, Bytes::new()).await?;
+        let commit =
+            cx.commit(change(&self.request_id, &self.room, |room| Action::Leave { room }, Bytes::new())?).await?;
         // If the user keeps access to the room, no entry ends their follows, so end them explicitly.
         if let (Some(commit), Ok(Some(view))) = (&commit, view(cx, fields::room(&self.room)?).await)
             && view.hidden
@@ -113,29 +114,23 @@ impl Serve for v1::InviteMemberRequest {
         let role = fields::role(self.role, Some(Role::Member))?;
         exists(cx, person).await?;
         let action = |room| Action::Invite { room, person, role };
-        let commit = change(cx, &self.request_id, &self.room, action, Bytes::new()).await?;
+        let commit = cx.commit(change(&self.request_id, &self.room, action, Bytes::new())?).await?;
         cx.edge.notify_own_sessions(person, None, OwnUpdate::Added { room: fields::room(&self.room)? });
         Ok(v1::InviteMemberResponse { commit })
     }
 }
 
+/// Sets the caller's notification level for a room. This creates no entry, so the response names none.
 impl Serve for v1::SetRoomNotifyRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
-        cx.commit(super::changes::set_notify(&self)?).await?;
+        let wanted = "`notify` must be ROOM_NOTIFY_ALL, ROOM_NOTIFY_MENTIONS, ROOM_NOTIFY_NOTHING, or unset";
+        let number = u8::try_from(self.notify).ok().filter(|number| *number <= 3);
+        let notify = hansard_domain::Notify::from_number(number.ok_or_else(|| invalid_argument("notify", wanted))?);
+        cx.commit(change(&self.request_id, &self.room, |room| Action::SetNotify { room, notify }, Bytes::new())?)
+            .await?;
         cx.notify_changed(v1::OwnState::RoomNotify, Some(fields::room(&self.room)?));
         Ok(v1::SetRoomNotifyResponse {})
     }
-}
-
-async fn change(
-    cx: &Cx<'_>,
-    request: &str,
-    room: &str,
-    action: impl FnOnce(RoomId) -> Action,
-    content: Bytes,
-) -> Result<Option<v1::Commit>, Fault> {
-    let (request, room) = (fields::request(request)?, fields::room(room)?);
-    cx.commit(Proposal { request, room, action: action(room), content }).await
 }
 
 /// Picks the slot for a new room, based on a random id. Returns `None` if no shard has a home office.

@@ -10,7 +10,7 @@ use hansard_proto::cluster::v1::MetaChanged;
 use hansard_proto::convert::people;
 use hansard_proto::{fields, status, v1};
 use hansard_router_base::reason;
-use hansard_router_base::refuse::{Fault, field};
+use hansard_router_base::refuse::{Fault, field, invalid_argument};
 
 use super::{Cx, Serve, views};
 
@@ -99,7 +99,7 @@ pub(super) fn level_too_low(fault: Fault) -> Fault {
 async fn picture(uploaded: Bytes, kind: Icon) -> Result<Picture, Fault> {
     let text = "`picture` must be a PNG, JPEG, GIF or WebP of at most 40 million pixels";
     let small = hansard_files::icon(uploaded, kind, MAX_PICTURE_BYTES).await;
-    small.map(|small| Picture::new(small.into())).ok_or_else(|| field(reason::INVALID_ARGUMENT, "picture", text))
+    small.map(|small| Picture::new(small.into())).ok_or_else(|| invalid_argument("picture", text))
 }
 
 fn handle(name: String) -> Result<String, Fault> {

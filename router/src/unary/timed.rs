@@ -5,7 +5,7 @@ use hansard_domain::limits::MAX_DAYS_AHEAD;
 use hansard_domain::{Action, Content, TokenHash};
 use hansard_proto::{audit_fields, fields, v1};
 use hansard_router_base::reason;
-use hansard_router_base::refuse::{Fault, field};
+use hansard_router_base::refuse::{Fault, invalid_argument};
 use hansard_router_base::requests::proposal::Proposal;
 use hansard_router_base::requests::proposals;
 
@@ -84,9 +84,5 @@ fn due(cx: &Cx<'_>, name: &str, due_us: i64) -> Result<String, Fault> {
     if (1..=cx.edge.clock().now_us() + MAX_DAYS_AHEAD * 86_400 * 1_000_000).contains(&due_us) {
         return Ok(due_us.to_string());
     }
-    Err(field(
-        reason::INVALID_ARGUMENT,
-        name,
-        format!("`{name}` must be a time at most {MAX_DAYS_AHEAD} days in the future"),
-    ))
+    Err(invalid_argument(name, format!("`{name}` must be a time at most {MAX_DAYS_AHEAD} days in the future")))
 }

@@ -278,7 +278,7 @@ async fn maintain_lease(identity: &Identity, lease: &watch::Sender<bool>) {
             wire::TakeTurn { what: "ldap".to_owned(), router: router.to_vec().into(), holds_s: LEASE_DURATION_S };
         match identity.upstream.call(None, Target::Meta, Call::TakeTurn(take)).await {
             Ok(Outcome::Turn(response)) => {
-                drop(lease.send_if_modified(|own| std::mem::replace(own, response.own) != response.own))
+                lease.send_if_modified(|own| std::mem::replace(own, response.own) != response.own);
             }
             // Keep the last state: while `meta` has no leader, no router can change anything.
             other => tracing::debug!(?other, "failed to request the LDAP sync lease"),

@@ -7,9 +7,9 @@ use hansard_proto::cluster::v1::{self as wire, node_call::Call, node_reply::Outc
 use hansard_proto::convert::bytes;
 use hansard_proto::fields::{self, TimePosition};
 use hansard_proto::v1;
+use hansard_router_base::convert;
 use hansard_router_base::directory::Target;
-use hansard_router_base::refuse::{Fault, field, unexpected_response};
-use hansard_router_base::{convert, reason};
+use hansard_router_base::refuse::{Fault, invalid_argument, unexpected_response};
 
 use super::people;
 use crate::unary::Cx;
@@ -36,7 +36,7 @@ pub(super) async fn list(
     let (mut after, mut limit) = (after_room(&req.page_token)?, fields::page_size(req.page_size)?);
     let (public, invited) = match v1::RoomFilter::try_from(req.filter) {
         Ok(filter) => (filter == v1::RoomFilter::Public, filter == v1::RoomFilter::Invited),
-        Err(_) => return Err(field(reason::INVALID_ARGUMENT, "filter", "`filter` has an unknown value")),
+        Err(_) => return Err(invalid_argument("filter", "`filter` has an unknown value")),
     };
     loop {
         let call = Call::ScanRooms(wire::ScanRooms { public, invited, after, limit });

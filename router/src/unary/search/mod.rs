@@ -9,10 +9,9 @@ use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::cluster::v1::{FindAccounts, ScanMemberships, Search};
 use hansard_proto::convert::bytes;
-use hansard_proto::fields;
-use hansard_proto::{status, v1};
+use hansard_proto::{fields, status, v1};
 use hansard_router_base::directory::Target;
-use hansard_router_base::refuse::{Fault, field, too_long, unexpected_response};
+use hansard_router_base::refuse::{Fault, field, invalid_argument, too_long, unexpected_response};
 use hansard_router_base::{convert, reason};
 use tonic::Code;
 
@@ -76,7 +75,7 @@ async fn search(cx: &Cx<'_>, req: v1::SearchMessagesRequest, own: bool) -> Resul
     let offset_minutes = req.utc_offset_minutes;
     if !(-MAX_UTC_OFFSET_MINUTES..=MAX_UTC_OFFSET_MINUTES).contains(&offset_minutes) {
         let why = "`utc_offset_minutes`, the caller's offset from UTC, must be -1080 to 1080";
-        return Err(field(reason::INVALID_ARGUMENT, "utc_offset_minutes", why));
+        return Err(invalid_argument("utc_offset_minutes", why));
     }
     let limit = match usize::try_from(req.page_size) {
         Ok(0) => DEFAULT_SEARCH_PAGE,
@@ -85,7 +84,7 @@ async fn search(cx: &Cx<'_>, req: v1::SearchMessagesRequest, own: bool) -> Resul
     };
     let best_first = match v1::SearchOrder::try_from(req.order) {
         Ok(order) => order == v1::SearchOrder::Best,
-        Err(_) => return Err(field(reason::INVALID_ARGUMENT, "order", "`order` has an unknown value")),
+        Err(_) => return Err(invalid_argument("order", "`order` has an unknown value")),
     };
     let token = HEXLOWER.decode(req.page_token.as_bytes()).ok().filter(|token| token.len() <= MAX_PAGE_TOKEN_BYTES);
     let bad_token = || Fault::from(fields::bad_page_token());
@@ -110,7 +109,7 @@ async fn search(cx: &Cx<'_>, req: v1::SearchMessagesRequest, own: bool) -> Resul
     let mentions = if req.mentions_me || parsed.mentions_me { mentions(cx).await? } else { Vec::new() };
     let is_empty = parsed.phrases.is_empty() && senders.is_empty() && wanted.is_empty() && mentions.is_empty();
     if is_possible && is_empty && !parsed.has_file && from_us.is_none() && until_us.is_none() {
-        return Err(field(reason::INVALID_ARGUMENT, "text", "the search is empty: specify `text` or a filter"));
+        return Err(invalid_argument("text", "the search is empty: specify `text` or a filter"));
     }
     let search = Search {
         phrases: parsed.phrases,
@@ -201,7 +200,7 @@ async fn named_rooms(cx: &Cx<'_>, parsed: &Query) -> Result<Vec<RoomId>, Fault> 
 fn rooms_by_id(parsed: &Query) -> Result<Vec<RoomId>, Fault> {
     let id = |name: &String| {
         let why = format!("in an audit search, `in:` requires a room id from ListScopedRooms, not {name:?}");
-        name.parse().map_err(|_| field(reason::INVALID_ARGUMENT, "text", why))
+        name.parse().map_err(|_| invalid_argument("text", why))
     };
     parsed.rooms.iter().map(id).collect()
 }

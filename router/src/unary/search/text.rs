@@ -3,8 +3,7 @@
 
 use std::ops::Range;
 
-use hansard_router_base::reason;
-use hansard_router_base::refuse::{Fault, field};
+use hansard_router_base::refuse::{Fault, invalid_argument};
 use prost_types::Timestamp;
 
 const MINUTE_US: i64 = 60_000_000;
@@ -117,7 +116,7 @@ impl Query {
 const AS_WORDS: &str = "or put the text in quotes to search for it literally";
 
 fn invalid_text(text: String) -> Fault {
-    field(reason::INVALID_ARGUMENT, "text", text)
+    invalid_argument("text", text)
 }
 
 /// Parses a day, month or year into its time range in the caller's time zone, in microseconds since 1970.

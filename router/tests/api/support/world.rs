@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-use hansard_domain::{Action, Content, Kind, PersonId, Refusal, RoomId};
+use hansard_domain::{Action, Content, PersonId, Refusal, RoomId};
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::cluster::v1::*;
@@ -226,10 +226,4 @@ impl World {
 
 fn unknown() -> rpc::Status {
     status::new(Code::NotFound, "ROOM_UNKNOWN", "there is no such room")
-}
-
-/// Returns an entry's kind.
-#[allow(dead_code, reason = "each test file uses its part of the support")]
-pub(crate) fn kind(entry: &Entry) -> Option<Kind> {
-    u16::try_from(entry.kind).ok().and_then(Kind::from_number)
 }
