@@ -12,6 +12,7 @@ mod local_node;
 mod lookup;
 mod os;
 mod output;
+mod pages;
 mod parse;
 mod serve;
 mod settings;
@@ -26,7 +27,6 @@ use std::process::ExitCode;
 use anyhow::Result;
 use args::Command;
 use exit::Exit;
-use hansard_allocator as _;
 use output::print;
 
 #[cfg(not(test))]

@@ -9,10 +9,10 @@ use hansard_client::v1::{
 };
 
 use super::args::{Collection, MessagesArgs, SearchArgs};
-use super::compliance::{PAGE_SIZE, pages};
 use super::show::Printer;
 use crate::lookup::people::person_id;
 use crate::output::render;
+use crate::pages::pages;
 
 /// The maximum number of search results in one page.
 const MAX_PAGE_SIZE: usize = 100;

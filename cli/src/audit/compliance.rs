@@ -1,9 +1,11 @@
-//! Runs the `hansard audit` commands that go through a router: cases, scopes, reading, holds, erasure and the notice.
+//! Defines and runs the `hansard audit` commands that go through a router: cases, scopes, reading, holds, erasure and
+//! the notice.
 
 use std::collections::BTreeSet;
 use std::time::SystemTime;
 
 use anyhow::Result;
+use clap::{Args, Subcommand};
 use hansard_client::v1::{
     AskScopeRequest, EndScopeRequest, EraseMessagesRequest, Extent, LiftHoldRequest, ListAcceptancesRequest,
     ListCasesRequest, ListDeedsRequest, ListHoldsRequest, ListScopedRoomsRequest, ListScopesRequest, ListTalkRequest,
@@ -12,34 +14,119 @@ use hansard_client::v1::{
 use hansard_client::{Client, RequestId, accept_notice, read_notice};
 use prost_types::Timestamp;
 
-use super::args::{Case, ComplianceCommand, ExtentArgs, Hold, Notice, Officer, Scope};
+use super::args::{
+    ApprovalArgs, Case, Collection, EraseArgs, ExportArgs, ExtentArgs, Hold, LogArgs, MessageArgs, Notice, Officer,
+    ProofArgs, ReadArgs, RoomsArgs, Scope, SearchArgs,
+};
+use super::forget::ForgetArgs;
+use super::partitions::PartitionsArgs;
+use super::quarantine::{QuarantineArgs, ReleaseArgs};
+use super::queue::Queue;
+use super::retention::Retention;
 use super::show::{self, Printer};
 use super::{collect, confirmations, exports, forget, partitions, quarantine, queue, retention};
 use crate::connect::{ConnectArgs, RetryArgs};
 use crate::exit::{Exit, Failure};
 use crate::lookup::offices::warn_about_unreached_offices;
 use crate::lookup::people::{person_id, person_id_to_restrict};
+use crate::pages::{PAGE_SIZE, pages};
 
-/// The number of items to request per page.
-pub(super) const PAGE_SIZE: i32 = 1_000;
-
-/// Collects all pages of a list.
-macro_rules! pages {
-    ($client:ident . $call:ident ( $request:ident { $($field:ident: $value:expr),* $(,)? } ) . $items:ident) => {{
-        let (mut all, mut page_token) = (Vec::new(), String::new());
-        loop {
-            let request = $request { $($field: $value,)* page_token, page_size: PAGE_SIZE };
-            let page = $client.$call(&request).await?;
-            all.extend(page.$items);
-            page_token = page.next_page_token;
-            if page_token.is_empty() {
-                break all;
-            }
-        }
-    }};
+/// The compliance subcommands of `hansard audit`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum ComplianceCommand {
+    /// Add or remove records officers, who manage cases, legal holds and retention.
+    Officer(WithConnection<OfficerCommand>),
+    /// Open, close and list cases.
+    Case(WithConnection<CaseCommand>),
+    /// Manage scopes, which give an auditor temporary read access for a case.
+    Scope(WithConnection<ScopeCommand>),
+    /// Approve a request made by another records officer or operator.
+    Confirm(WithConnection<ApprovalArgs>),
+    /// List the rooms that your scopes cover (auditors).
+    Rooms(WithConnection<RoomsArgs>),
+    /// Read a conversation as its members saw it at a given time (auditors).
+    Read(WithConnection<ReadArgs>),
+    /// Show every version of a message, including edits and its deletion (auditors).
+    Versions(WithConnection<MessageArgs>),
+    /// Show which members have confirmed reading a message, and when (auditors).
+    Confirmations(WithConnection<MessageArgs>),
+    /// Search all versions of the messages that your scopes cover (auditors).
+    Search(WithConnection<SearchArgs>),
+    /// Collect messages for a case, with notes and tags (auditors).
+    Collection(WithConnection<CollectionCommand>),
+    /// Export a collection to a directory, with proofs for `hansard audit verify` (auditors).
+    Export(WithConnection<ExportArgs>),
+    /// Write a proof that one message is in the audit log (auditors).
+    ///
+    /// The proof file uses the C2SP tlog-proof format. The command also prints the message's entry.
+    Proof(WithConnection<ProofArgs>),
+    /// Review held, flagged and randomly sampled messages (reviewers).
+    Queue(WithConnection<QueueCommand>),
+    /// List audit events, such as auditor access, exports, legal holds and erasures, newest first.
+    Log(WithConnection<LogArgs>),
+    /// Manage legal holds, which protect messages from erasure and expiry.
+    Hold(WithConnection<HoldCommand>),
+    /// Manage how long messages are retained.
+    Retention(WithConnection<RetentionCommand>),
+    /// Permanently erase messages on a legal ground.
+    ///
+    /// WARNING: the content of every version of these messages is destroyed and cannot be recovered.
+    ///
+    /// Each entry's position, author and hash remain, so the audit log still verifies. Existing exports are not
+    /// changed. Messages under a legal hold are listed and not erased; the command then exits with status 3.
+    Erase(WithConnection<EraseArgs>),
+    /// Permanently erase all of a user's messages, in all rooms, on a legal ground.
+    ///
+    /// WARNING: the messages, the user's other content and their bots' profiles are destroyed and cannot be recovered.
+    ///
+    /// The command lists what it keeps by design, such as the account and the messages of the user's bots. If a legal
+    /// hold or a minimum retention period protects some messages, it lists them and exits with status 3.
+    Forget(WithConnection<ForgetArgs>),
+    /// List files that are blocked because they are infected or cannot be scanned.
+    Quarantine(WithConnection<QuarantineArgs>),
+    /// Allow users to open a file that cannot be scanned. Infected files cannot be released.
+    Release(WithConnection<ReleaseArgs>),
+    /// List the periods in which an office was isolated, and the entries written during each.
+    #[command(name = "partitions", alias = "cuts")]
+    Cuts(WithConnection<PartitionsArgs>),
+    /// Manage the notice that informs users that their conversations are recorded.
+    Notice(WithConnection<NoticeCommand>),
 }
 
-pub(super) use pages;
+/// A command's own arguments, together with the connection options and the request id.
+#[derive(Debug, Args)]
+pub(crate) struct WithConnection<T: Args> {
+    #[command(flatten)]
+    pub(crate) options: ConnectArgs,
+    #[command(flatten)]
+    pub(crate) repeat: RetryArgs,
+    #[command(flatten)]
+    pub(crate) what: T,
+}
+
+macro_rules! commands {
+    ($($name:ident has $of:ident;)*) => {
+        $(
+            /// Wraps a subcommand enum so that it can be flattened like an argument struct.
+            #[derive(Debug, Args)]
+            pub(crate) struct $name {
+                #[command(subcommand)]
+                pub(crate) command: $of,
+            }
+        )*
+    };
+}
+
+commands! {
+    OfficerCommand has Officer;
+    CaseCommand has Case;
+    ScopeCommand has Scope;
+    CollectionCommand has Collection;
+    QueueCommand has Queue;
+    HoldCommand has Hold;
+    RetentionCommand has Retention;
+    NoticeCommand has Notice;
+}
 
 pub(crate) async fn run(command: ComplianceCommand) -> Result<Exit> {
     match command {

@@ -5,11 +5,11 @@ use hansard_client::v1::{Acknowledgement, AuditAcknowledgementsRequest};
 use prost_types::Timestamp;
 
 use super::args::MessageArgs;
-use super::compliance::PAGE_SIZE;
 use super::show::{Printer, time};
 use crate::connect::ConnectArgs;
 use crate::lookup::people::NameCache;
 use crate::output::{Output, print};
+use crate::pages::PAGE_SIZE;
 
 /// Lists the members who confirmed the message, in order of confirmation, followed by those who have not.
 pub(super) async fn list(options: &ConnectArgs, MessageArgs { look, room, seq }: MessageArgs) -> Result<()> {

@@ -17,7 +17,7 @@ mod show;
 use anyhow::Result;
 use clap::Subcommand;
 
-use self::args::ComplianceCommand;
+use self::compliance::ComplianceCommand;
 pub(crate) use self::show::{describe_keep_at_least, describe_keep_less};
 use crate::exit::Exit;
 use crate::settings::worker::WorkerArgs;

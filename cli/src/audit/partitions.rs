@@ -4,11 +4,11 @@ use anyhow::Result;
 use clap::Args;
 use hansard_client::v1::{Cut, ListCutsRequest};
 
-use super::compliance::PAGE_SIZE;
 use super::show::{Printer, time};
 use crate::connect::ConnectArgs;
 use crate::lookup::people::NameCache;
 use crate::output::render;
+use crate::pages::PAGE_SIZE;
 
 #[derive(Debug, Args)]
 pub(crate) struct PartitionsArgs {

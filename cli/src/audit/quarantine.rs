@@ -4,10 +4,10 @@ use anyhow::Result;
 use clap::Args;
 use hansard_client::v1::{FileState, ListQuarantineRequest, QuarantinedFile, ReleaseFileRequest};
 
-use super::compliance::PAGE_SIZE;
 use super::show::{Printer, time};
 use crate::connect::{ConnectArgs, RetryArgs};
 use crate::lookup::people::NameCache;
+use crate::pages::PAGE_SIZE;
 
 #[derive(Debug, Args)]
 pub(crate) struct QuarantineArgs {}

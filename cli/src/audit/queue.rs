@@ -3,16 +3,13 @@
 use anyhow::Result;
 use clap::{Args, Subcommand};
 use hansard_client::Client;
-use hansard_client::v1::{DecideReviewRequest, ListReviewsRequest, ReviewDecision, ReviewItem, ReviewReason};
+use hansard_client::v1::{DecideReviewRequest, ReviewDecision, ReviewItem};
 
 use super::args::AuditedAccessArgs;
-use super::report::{self, ReportArgs};
+use super::report::{self, ReportArgs, fetch_reviews, reason_label};
 use super::show::{Printer, time};
 use crate::connect::ConnectArgs;
 use crate::lookup::people::NameCache;
-
-/// The maximum number of items to request per page.
-const PAGE_SIZE: usize = 1_000;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Queue {
@@ -48,37 +45,6 @@ pub(crate) struct DecideArgs {
     /// The reason for the decision, recorded in the audit log.
     #[arg(long, default_value = "")]
     note: String,
-}
-
-/// Fetches up to `limit` pending reviews, or completed reviews if `decided` is set.
-pub(super) async fn fetch_reviews(
-    client: &Client,
-    look: &AuditedAccessArgs,
-    decided: bool,
-    limit: usize,
-) -> Result<Vec<ReviewItem>> {
-    let (mut items, mut page_token) = (Vec::new(), String::new());
-    while items.len() < limit {
-        let page_size = i32::try_from((limit - items.len()).min(PAGE_SIZE))?;
-        let request = ListReviewsRequest { look: look.to_proto(), decided, page_size, page_token };
-        let page = client.reviews(&request).await?;
-        items.extend(page.items);
-        page_token = page.next_page_token;
-        if page_token.is_empty() {
-            break;
-        }
-    }
-    Ok(items)
-}
-
-/// Returns the label for the reason why a message is in the review queue.
-pub(super) fn reason_label(reason: ReviewReason) -> &'static str {
-    match reason {
-        ReviewReason::Held => "held",
-        ReviewReason::Found => "found",
-        ReviewReason::Drawn => "drawn",
-        ReviewReason::Unspecified => "",
-    }
 }
 
 pub(super) async fn run(client: &Client, options: &ConnectArgs, command: Queue) -> Result<()> {

@@ -6,17 +6,17 @@ use std::time::Duration;
 use anyhow::Result;
 use clap::Args;
 use hansard_client::Client;
-use hansard_client::v1::{ReviewDecision, ReviewItem, ReviewReason};
+use hansard_client::v1::{ListReviewsRequest, ReviewDecision, ReviewItem, ReviewReason};
 use hansard_export::line;
 use prost_types::Timestamp;
 use serde_json::{Value, json};
 
 use super::args::AuditedAccessArgs;
-use super::queue::{fetch_reviews, reason_label};
 use crate::connect::ConnectArgs;
 use crate::lookup::people::NameCache;
 use crate::output::csv::cell;
 use crate::output::{Output, print, render};
+use crate::pages::PAGE_SIZE;
 use crate::parse::duration;
 use crate::parse::timestamp::time;
 
@@ -159,6 +159,37 @@ fn format_duration(seconds: i64) -> String {
         (0, 0) => format!("{minutes} min"),
         (0, _) => format!("{hours} h {minutes} min"),
         _ => format!("{days} d {hours} h"),
+    }
+}
+
+/// Fetches up to `limit` pending reviews, or completed reviews if `decided` is set.
+pub(super) async fn fetch_reviews(
+    client: &Client,
+    look: &AuditedAccessArgs,
+    decided: bool,
+    limit: usize,
+) -> Result<Vec<ReviewItem>> {
+    let (mut items, mut page_token) = (Vec::new(), String::new());
+    while items.len() < limit {
+        let page_size = i32::try_from((limit - items.len()).min(PAGE_SIZE as usize))?;
+        let request = ListReviewsRequest { look: look.to_proto(), decided, page_size, page_token };
+        let page = client.reviews(&request).await?;
+        items.extend(page.items);
+        page_token = page.next_page_token;
+        if page_token.is_empty() {
+            break;
+        }
+    }
+    Ok(items)
+}
+
+/// Returns the label for the reason why a message is in the review queue.
+pub(super) fn reason_label(reason: ReviewReason) -> &'static str {
+    match reason {
+        ReviewReason::Held => "held",
+        ReviewReason::Found => "found",
+        ReviewReason::Drawn => "drawn",
+        ReviewReason::Unspecified => "",
     }
 }
 

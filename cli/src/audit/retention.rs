@@ -9,9 +9,9 @@ use hansard_client::v1::{
 };
 use prost_types::Duration;
 
-use super::compliance::PAGE_SIZE;
 use super::show::Printer;
 use crate::exit::{Exit, Failure};
+use crate::pages::PAGE_SIZE;
 use crate::parse::duration;
 
 #[derive(Debug, Subcommand)]

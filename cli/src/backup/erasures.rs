@@ -13,9 +13,8 @@ use hansard_domain::tree::Hash;
 use hansard_domain::{Content, Kind, ShardId, content};
 use hansard_node::rebuild::{self, Contents};
 use hansard_record::{Record, Run};
-use serde::{Deserialize, Serialize};
 
-use super::manifest::{Manifest, Shard, format_time};
+use super::manifest::{ErasedHeldTexts, ErasedMessages, Manifest, Shard, format_time};
 use super::repository::{Repository, start_time_s};
 
 /// The number of manifests read concurrently. There may be one for each minute of a month.
@@ -23,31 +22,6 @@ const READ_CONCURRENCY: usize = 32;
 
 /// An upper bound on the time from a backup's start, which is in its id, to its backup point.
 const MAX_BACKUP_DURATION: Duration = Duration::from_secs(7 * 86_400);
-
-/// Messages of one room that were erased or expired by a single audit log entry.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(expecting = "struct Gone")] // The name used in error messages about a damaged manifest.
-pub(super) struct ErasedMessages {
-    pub(super) room: String,
-    /// The seqs of the messages, such as `3,7-12`.
-    pub(super) seqs: String,
-    /// The legal ground, or `None` if the messages expired.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) ground: Option<String>,
-}
-
-/// Texts that were held for review, never released, and erased by a single audit log entry. Also used for other entries
-/// outside rooms.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(expecting = "struct Unsaid")] // The name used in error messages about a damaged manifest.
-pub(super) struct ErasedHeldTexts {
-    /// Maps each text's number in the shard's review queue to its leaf hash. The hash is needed because a restored
-    /// cluster reuses some numbers for other texts.
-    pub(super) items: BTreeMap<u64, String>,
-    /// The legal ground, or `None` if the texts expired.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) ground: Option<String>,
-}
 
 /// Finds the erasures and expiries among entries `from..to` of a shard's audit log.
 pub(super) async fn between(

@@ -11,7 +11,6 @@ use chrono::{DateTime, NaiveDateTime, SecondsFormat};
 use hansard_domain::ShardId;
 use serde::{Deserialize, Serialize};
 
-use super::erasures::{ErasedHeldTexts, ErasedMessages};
 use super::pack::Part;
 
 const VERSION: u32 = 1;
@@ -63,6 +62,31 @@ pub(super) struct Shard {
     /// The objects with the Raft log entries written since the rows or the previous backup.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) log: Vec<Part>,
+}
+
+/// Messages of one room that were erased or expired by a single audit log entry.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(expecting = "struct Gone")] // The name used in error messages about a damaged manifest.
+pub(super) struct ErasedMessages {
+    pub(super) room: String,
+    /// The seqs of the messages, such as `3,7-12`.
+    pub(super) seqs: String,
+    /// The legal ground, or `None` if the messages expired.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) ground: Option<String>,
+}
+
+/// Texts that were held for review, never released, and erased by a single audit log entry. Also used for other entries
+/// outside rooms.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(expecting = "struct Unsaid")] // The name used in error messages about a damaged manifest.
+pub(super) struct ErasedHeldTexts {
+    /// Maps each text's number in the shard's review queue to its leaf hash. The hash is needed because a restored
+    /// cluster reuses some numbers for other texts.
+    pub(super) items: BTreeMap<u64, String>,
+    /// The legal ground, or `None` if the texts expired.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) ground: Option<String>,
 }
 
 impl Manifest {

@@ -8,9 +8,9 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use chrono::{DateTime, NaiveDateTime, TimeDelta, Utc};
-use futures_util::{StreamExt, TryStreamExt, stream};
+use futures_util::{StreamExt, stream};
 use hansard_objects::{Credentials, ObjectInfo, Objects, ObjectsError};
-use hansard_runtime::{Entropy, OsEntropy};
+use hansard_runtime::OsEntropy;
 
 use super::manifest::{Manifest, format_time};
 use super::pack::create;
@@ -311,7 +311,8 @@ mod tests {
     use hansard_record::ConsistentPoint;
 
     use super::*;
-    use crate::backup::erasures::{self, ErasedMessages};
+    use crate::backup::erasures;
+    use crate::backup::manifest::ErasedMessages;
     use crate::backup::manifest::Shard;
     use crate::backup::pack::Part;
 

@@ -1,116 +1,15 @@
-//! The tree of client commands, and the arguments of the commands for messages, users and the cluster.
+//! The arguments of the commands for messages, users and the cluster.
 
 use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
 
-use super::files::FileArgs;
 use super::forecast::ForecastArgs;
 use super::offices::OfficeCommand;
-use super::operator::OperatorArgs;
 use super::people::PeopleCommand;
-use super::policy::{ContactArgs, PolicyArgs};
-use super::room_args::RoomArgs;
 use super::schedule::SendAtArgs;
 use crate::connect::{ConnectArgs, RetryArgs};
-
-/// The commands that connect to a router.
-#[derive(Debug, Subcommand)]
-pub(crate) enum ClientCommand {
-    /// Create and manage rooms and their members.
-    Room(RoomArgs),
-    /// Open a direct message with one user, or a group DM with two to six.
-    ///
-    /// In other commands, use the user names as the room: bob for a direct message, or bob,carol for a group DM.
-    Dm(DmArgs),
-    /// Send a message to a room.
-    ///
-    /// Prints the room, sequence number (seq) and time once the message is committed.
-    Send(SendArgs),
-    /// List, confirm or cancel your scheduled messages.
-    Scheduled(super::schedule::ScheduledArgs),
-    /// Forward a message to another room, with its author and a link to the original.
-    Forward(super::quote::ForwardArgs),
-    /// Quote a message and add a comment, in the same room.
-    Quote(super::quote::QuoteArgs),
-    /// Confirm that you have read a message. This cannot be undone.
-    Confirm(super::confirmations::ConfirmArgs),
-    /// List the messages awaiting your read confirmation, or request confirmations.
-    Confirmations(super::confirmations::ConfirmationsArgs),
-    /// List and download attached files.
-    File(FileArgs),
-    /// Print a room's messages and follow new ones.
-    Tail(TailArgs),
-    /// Show a room's message history.
-    ///
-    /// By default, shows the latest messages with edits applied, in local time. With --output json, starts at the first
-    /// entry and shows each message as originally written.
-    History(HistoryArgs),
-    /// Edit one of your messages.
-    Edit(EditArgs),
-    /// Delete a message.
-    ///
-    /// This cannot be undone. The text is hidden from the room, but remains in the audit log for auditors.
-    Redact(RedactArgs),
-    /// Add or remove a reaction.
-    React(ReactArgs),
-    /// List the reactions to a message.
-    Reactions(ReactionsArgs),
-    /// Mark a room as read up to a message.
-    Read(ReadArgs),
-    /// Mark a room as unread from a message onwards, or clear the mark.
-    MarkUnread(MarkUnreadArgs),
-    /// Show your unread message counts.
-    Unread(UnreadArgs),
-    /// Reply in a message's thread. The reply also appears in the room.
-    Reply(ReplyArgs),
-    /// Show a thread's first message and its replies.
-    Thread(ThreadArgs),
-    /// Pin or unpin a message.
-    Pin(PinArgs),
-    /// List a room's pinned messages.
-    Pins(PinsArgs),
-    /// List the messages that mention you, newest first.
-    Mentions(MentionsArgs),
-    /// List your mentions and the replies in threads you follow, newest first.
-    Inbox(MentionsArgs),
-    /// List the threads you follow, or follow or unfollow a thread.
-    Threads(super::followed::ThreadsArgs),
-    /// Start or join a call at your company's meeting provider. Hansard does not record calls.
-    Call(super::calls::CallArgs),
-    /// Add a message to your private saved list, or remove it.
-    Save(super::saved::SaveArgs),
-    /// List your saved messages, most recently saved first.
-    Saved(ConnectArgs),
-    /// Search the messages in your rooms.
-    ///
-    /// Results contain every word of the query, ignoring case and accents. Use '"two words"' for an exact phrase and
-    /// deploy* for a prefix.
-    ///
-    /// Filters: from:ann, in:ops, after:2026-03-01 (including that day), before:2026-04, on:2026-03-17, has:mentions
-    /// (messages that mention you).
-    Search(SearchArgs),
-    /// List, find, invite and deactivate users, and manage bots.
-    People(PeopleArgs),
-    /// List colleagues with their job title, office and local time.
-    Directory(super::directory::DirectoryArgs),
-    /// Set, download or remove an avatar.
-    #[command(name = "avatar", alias = "face")]
-    Face(super::pictures::AvatarArgs),
-    /// Manage user groups for mentions.
-    Group(super::groups::GroupArgs),
-    /// Manage custom emoji.
-    Emoji(super::pictures::EmojiArgs),
-    /// Show, test and change the policy that controls who can communicate with whom.
-    Policy(PolicyArgs),
-    /// Request and approve contacts between users, where the policy requires it.
-    Contact(ContactArgs),
-    /// Manage operators, approve requests and suspend abusive accounts.
-    Operator(OperatorArgs),
-    /// Show the cluster's status, and manage nodes, shards and offices.
-    Cluster(ClusterArgs),
-}
 
 /// The mentions in a message, and the flag that overrides a content rule's warning.
 #[derive(Debug, Args)]
@@ -207,17 +106,6 @@ pub(crate) struct SearchArgs {
     /// Maximum number of results.
     #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..=10_000))]
     pub(crate) limit: u32,
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct DmArgs {
-    #[command(flatten)]
-    pub(crate) options: ConnectArgs,
-    #[command(flatten)]
-    pub(crate) repeat: RetryArgs,
-    /// The other users, each by id or token subject.
-    #[arg(required = true, value_name = "PERSON")]
-    pub(crate) people: Vec<String>,
 }
 
 #[derive(Debug, Args)]

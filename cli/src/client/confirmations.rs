@@ -8,12 +8,12 @@ use hansard_client::Client;
 use hansard_client::v1::{Acknowledgement, RoomFilter};
 use prost_types::Timestamp;
 
-use super::pages;
 use super::rooms::show_commit;
 use crate::connect::{ConnectArgs, RetryArgs};
 use crate::lookup::people::NameCache;
 use crate::lookup::rooms::{room_id, rooms, titles};
 use crate::output::{Output, render};
+use crate::pages;
 use crate::parse::timestamp;
 
 #[derive(Debug, Args)]

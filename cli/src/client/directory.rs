@@ -6,9 +6,9 @@ use chrono_tz::Tz;
 use clap::Args;
 use hansard_client::v1::Person;
 
-use super::pages;
 use crate::connect::ConnectArgs;
 use crate::output::{Output, render};
+use crate::pages;
 
 #[derive(Debug, Args)]
 pub(crate) struct DirectoryArgs {

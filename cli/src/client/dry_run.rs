@@ -127,7 +127,7 @@ pub(super) async fn run(record: &Record, text: &str, days: u32, output: Output) 
     let Ok(unreviewed_rules) = unreviewed(rows, &policy, now_us);
     for rule in unreviewed_rules {
         let examples: Vec<String> = rule.examples.iter().map(|user| display_name(rows, user)).collect();
-        eprintln!("{}", policy::unreviewed(&rule.rule, rule.people, examples.iter().map(String::as_str)));
+        eprintln!("{}", unreviewed_warning(&rule.rule, rule.people, examples.iter().map(String::as_str)));
     }
     show(rows, rooms, &rule_matches, output)
 }
@@ -292,4 +292,13 @@ fn show(
     });
     render::table(&["room", "name", "excluded users", "messages blocked", "hidden from them"], lines)?;
     print::line(&total)
+}
+
+/// Formats the warning for a content rule that holds messages of users who have no reviewer.
+pub(super) fn unreviewed_warning<'a>(rule: &str, people: u64, some: impl Iterator<Item = &'a str>) -> String {
+    let some = some.collect::<Vec<_>>().join(", ");
+    render::printable(&format!(
+        "Rule {rule:?} holds messages for review, but {people} users have no reviewer: {some}. Assign one with \
+         `hansard audit scope give --reviews-alone`"
+    ))
 }

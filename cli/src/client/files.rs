@@ -7,12 +7,12 @@ use clap::{Args, Subcommand};
 use hansard_client::v1::File;
 use hansard_client::{Client, Draft, FilePlace};
 
-use super::pages;
 use crate::connect::ConnectArgs;
 use crate::exit::Failure;
 use crate::lookup::people::NameCache;
 use crate::lookup::rooms::room_id;
 use crate::output::{Output, print, render};
+use crate::pages;
 
 #[derive(Debug, Args)]
 pub(crate) struct FileArgs {

@@ -5,10 +5,10 @@ use clap::{Args, Subcommand};
 use hansard_client::Client;
 use hansard_client::v1::{FollowedThread, RoomFilter};
 
-use super::pages;
 use crate::connect::{ConnectArgs, RetryArgs};
 use crate::lookup::rooms::{room_id, rooms, titles};
 use crate::output::{Output, render};
+use crate::pages;
 
 #[derive(Debug, Args)]
 pub(crate) struct ThreadsArgs {

@@ -5,11 +5,12 @@ use clap::{Args, Subcommand};
 use hansard_client::Client;
 use hansard_client::v1::{CreateCustomGroupResponse, CustomGroup};
 
-use super::{directory, pages};
+use super::directory;
 use crate::connect::{ConnectArgs, RetryArgs};
 use crate::exit::Failure;
 use crate::lookup::people::{NameCache, is_id, person_id, person_ids};
 use crate::output::{Output, print, render};
+use crate::pages;
 
 #[derive(Debug, Args)]
 pub(crate) struct GroupArgs {

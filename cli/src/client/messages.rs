@@ -9,8 +9,8 @@ use prost_types::Timestamp;
 use tokio::io::{AsyncBufReadExt, BufReader};
 
 use super::args::{EditArgs, MarkUnreadArgs, ReactArgs, ReactionsArgs, ReadArgs, RedactArgs, SendArgs, UnreadArgs};
+use super::files;
 use super::rooms::show_commit;
-use super::{files, pages};
 use crate::connect::ConnectArgs;
 use crate::exit::Failure;
 use crate::lookup::offices::warn_about_unreached_offices;
@@ -19,6 +19,7 @@ use crate::lookup::rooms::{room_id, rooms, titles};
 use crate::output::print::{self, ReaderGone};
 use crate::output::waiting::waiting_for;
 use crate::output::{Output, render};
+use crate::pages;
 
 /// Sends a message, or each line of standard input as a message. Lines are sent one at a time to preserve their order.
 pub(crate) async fn send(args: &SendArgs) -> anyhow::Result<()> {

@@ -21,7 +21,6 @@ mod links;
 mod messages;
 mod offices;
 mod operator;
-mod pages;
 mod people;
 mod pictures;
 mod policy;
@@ -35,12 +34,109 @@ mod tail;
 mod threads;
 
 use anyhow::Result;
+use clap::Subcommand;
 
 pub(crate) use advice::advice;
-pub(crate) use args::ClientCommand;
 pub(crate) use cluster::show as show_status;
 
 use crate::exit::Exit;
+
+/// The commands that connect to a router.
+#[derive(Debug, Subcommand)]
+pub(crate) enum ClientCommand {
+    /// Create and manage rooms and their members.
+    Room(room_args::RoomArgs),
+    /// Open a direct message with one user, or a group DM with two to six.
+    ///
+    /// In other commands, use the user names as the room: bob for a direct message, or bob,carol for a group DM.
+    Dm(room_args::DmArgs),
+    /// Send a message to a room.
+    ///
+    /// Prints the room, sequence number (seq) and time once the message is committed.
+    Send(args::SendArgs),
+    /// List, confirm or cancel your scheduled messages.
+    Scheduled(schedule::ScheduledArgs),
+    /// Forward a message to another room, with its author and a link to the original.
+    Forward(quote::ForwardArgs),
+    /// Quote a message and add a comment, in the same room.
+    Quote(quote::QuoteArgs),
+    /// Confirm that you have read a message. This cannot be undone.
+    Confirm(confirmations::ConfirmArgs),
+    /// List the messages awaiting your read confirmation, or request confirmations.
+    Confirmations(confirmations::ConfirmationsArgs),
+    /// List and download attached files.
+    File(files::FileArgs),
+    /// Print a room's messages and follow new ones.
+    Tail(args::TailArgs),
+    /// Show a room's message history.
+    ///
+    /// By default, shows the latest messages with edits applied, in local time. With --output json, starts at the first
+    /// entry and shows each message as originally written.
+    History(args::HistoryArgs),
+    /// Edit one of your messages.
+    Edit(args::EditArgs),
+    /// Delete a message.
+    ///
+    /// This cannot be undone. The text is hidden from the room, but remains in the audit log for auditors.
+    Redact(args::RedactArgs),
+    /// Add or remove a reaction.
+    React(args::ReactArgs),
+    /// List the reactions to a message.
+    Reactions(args::ReactionsArgs),
+    /// Mark a room as read up to a message.
+    Read(args::ReadArgs),
+    /// Mark a room as unread from a message onwards, or clear the mark.
+    MarkUnread(args::MarkUnreadArgs),
+    /// Show your unread message counts.
+    Unread(args::UnreadArgs),
+    /// Reply in a message's thread. The reply also appears in the room.
+    Reply(args::ReplyArgs),
+    /// Show a thread's first message and its replies.
+    Thread(args::ThreadArgs),
+    /// Pin or unpin a message.
+    Pin(args::PinArgs),
+    /// List a room's pinned messages.
+    Pins(args::PinsArgs),
+    /// List the messages that mention you, newest first.
+    Mentions(args::MentionsArgs),
+    /// List your mentions and the replies in threads you follow, newest first.
+    Inbox(args::MentionsArgs),
+    /// List the threads you follow, or follow or unfollow a thread.
+    Threads(followed::ThreadsArgs),
+    /// Start or join a call at your company's meeting provider. Hansard does not record calls.
+    Call(calls::CallArgs),
+    /// Add a message to your private saved list, or remove it.
+    Save(saved::SaveArgs),
+    /// List your saved messages, most recently saved first.
+    Saved(ConnectArgs),
+    /// Search the messages in your rooms.
+    ///
+    /// Results contain every word of the query, ignoring case and accents. Use '"two words"' for an exact phrase and
+    /// deploy* for a prefix.
+    ///
+    /// Filters: from:ann, in:ops, after:2026-03-01 (including that day), before:2026-04, on:2026-03-17, has:mentions
+    /// (messages that mention you).
+    Search(args::SearchArgs),
+    /// List, find, invite and deactivate users, and manage bots.
+    People(args::PeopleArgs),
+    /// List colleagues with their job title, office and local time.
+    Directory(directory::DirectoryArgs),
+    /// Set, download or remove an avatar.
+    #[command(name = "avatar", alias = "face")]
+    Face(pictures::AvatarArgs),
+    /// Manage user groups for mentions.
+    Group(groups::GroupArgs),
+    /// Manage custom emoji.
+    Emoji(pictures::EmojiArgs),
+    /// Show, test and change the policy that controls who can communicate with whom.
+    Policy(policy::PolicyArgs),
+    /// Request and approve contacts between users, where the policy requires it.
+    Contact(policy::ContactArgs),
+    /// Manage operators, approve requests and suspend abusive accounts.
+    Operator(operator::OperatorArgs),
+    /// Show the cluster's status, and manage nodes, shards and offices.
+    Cluster(args::ClusterArgs),
+}
 
 /// Runs a client command. A refusal by the cluster is returned as a [`hansard_client::ClientError`].
 pub(crate) async fn run(command: ClientCommand) -> Result<Exit> {
@@ -91,7 +187,8 @@ pub(crate) async fn run(command: ClientCommand) -> Result<Exit> {
 mod tests {
     use clap::Parser;
 
-    use super::args::{ClientCommand, TailFrom};
+    use super::ClientCommand;
+    use super::args::TailFrom;
     use super::room_args::RoomCommand;
     use crate::output::Output;
 

@@ -10,11 +10,11 @@ use hansard_client::Client;
 use hansard_client::v1::Picture;
 use hansard_files::Icon;
 
-use super::pages;
 use crate::connect::{ConnectArgs, RetryArgs};
 use crate::exit::Failure;
 use crate::lookup::people::{NameCache, person_id};
 use crate::output::{Output, print, render};
+use crate::pages;
 
 /// The maximum size of an input image, chosen to exceed the size of a camera photo.
 const MAX_FILE_BYTES: usize = 32 << 20;

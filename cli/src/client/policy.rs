@@ -239,17 +239,8 @@ async fn warn_about_missing_reviewers(client: &Client, rules: &[EndingRule]) {
     let mut names = NameCache::default();
     names.fetch(client, rules.iter().flat_map(|rule| rule.some.iter().map(String::as_str))).await;
     for EndingRule { rule, people, some } in rules {
-        eprintln!("{}", unreviewed(rule, *people, some.iter().map(|person| names.show(person))));
+        eprintln!("{}", dry_run::unreviewed_warning(rule, *people, some.iter().map(|person| names.show(person))));
     }
-}
-
-/// Formats the warning for a content rule that holds messages of users who have no reviewer.
-pub(super) fn unreviewed<'a>(rule: &str, people: u64, some: impl Iterator<Item = &'a str>) -> String {
-    let some = some.collect::<Vec<_>>().join(", ");
-    render::printable(&format!(
-        "Rule {rule:?} holds messages for review, but {people} users have no reviewer: {some}. Assign one with \
-         `hansard audit scope give --reviews-alone`"
-    ))
 }
 
 async fn check(client: &Client, options: &ConnectArgs, text: &str) -> anyhow::Result<()> {

@@ -205,3 +205,14 @@ pub(crate) enum NotifyName {
     /// The client's default.
     Default,
 }
+
+#[derive(Debug, Args)]
+pub(crate) struct DmArgs {
+    #[command(flatten)]
+    pub(crate) options: ConnectArgs,
+    #[command(flatten)]
+    pub(crate) repeat: RetryArgs,
+    /// The other users, each by id or token subject.
+    #[arg(required = true, value_name = "PERSON")]
+    pub(crate) people: Vec<String>,
+}

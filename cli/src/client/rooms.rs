@@ -10,8 +10,7 @@ use hansard_client::{
 use hansard_domain::meta::SiteName;
 use serde_json::Value;
 
-use super::args::DmArgs;
-use super::room_args::{NotifyName, RoleName, RoomCommand};
+use super::room_args::{DmArgs, NotifyName, RoleName, RoomCommand};
 use crate::connect::{ConnectArgs, RetryArgs};
 use crate::lookup::offices::warn_about_unreached_offices;
 use crate::lookup::people::{NameCache, new_person_id, person_id, person_id_to_restrict, person_ids};

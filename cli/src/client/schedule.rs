@@ -8,13 +8,13 @@ use hansard_client::Client;
 use hansard_client::v1::RoomFilter;
 use prost_types::Timestamp;
 
-use super::pages;
 use super::rooms::show_commit;
 use crate::connect::{ConnectArgs, RetryArgs};
 use crate::exit::Failure;
 use crate::lookup::people::person_id;
 use crate::lookup::rooms::{room_id, rooms, titles};
 use crate::output::{Output, render};
+use crate::pages;
 use crate::parse::timestamp;
 
 /// The local hour at which `--morning-of` sends a message.

@@ -8,13 +8,13 @@ use hansard_client::{
 use super::args::{MentionArgs, MentionsArgs, PinArgs, PinsArgs, ReplyArgs, ThreadArgs};
 use super::groups::group_id;
 use super::messages::send_or_schedule;
-use super::pages;
 use super::rooms::show_commit;
 use super::tail::Printer;
 use crate::connect::ConnectArgs;
 use crate::lookup::people::{NameCache, person_id};
 use crate::lookup::rooms::{room_id, rooms, titles};
 use crate::output::{Output, render};
+use crate::pages;
 
 /// The maximum number of events in one page.
 const MAX_PAGE_SIZE: u32 = 1_000;

@@ -1,6 +1,7 @@
 //! `hansard dev`: a cluster of processes on this machine.
 
 mod ca;
+mod company;
 mod control;
 mod layout;
 mod offices;
@@ -14,7 +15,6 @@ mod screen;
 mod supervisor;
 mod wait;
 
-use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Result;
@@ -22,6 +22,7 @@ use clap::{Args, Subcommand};
 pub(crate) use layout::Layout;
 
 use self::control::OfficeCommand;
+use self::run::{DataDirArgs, RunArgs};
 use crate::exit::Exit;
 use crate::output::{Output, print};
 
@@ -32,73 +33,6 @@ pub(crate) struct DevArgs {
     command: Option<DevCommand>,
     #[command(flatten)]
     run: RunArgs,
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct RunArgs {
-    /// The number of nodes. They are assigned in turn to the sites boston, denver and bangalore.
-    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..=64), value_name = "N")]
-    nodes: u16,
-    /// The number of routers. They are assigned in turn to the sites boston and denver.
-    #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u16).range(1..=64), value_name = "N")]
-    routers: u16,
-    /// Place the last N routers in the DMZ, where external users can also sign in.
-    #[arg(long, default_value_t = 0, value_name = "N")]
-    dmz_routers: u16,
-    /// Simulate three offices (boston, denver, bangalore) with round-trip times of 40, 220 and 240 ms. Each has two
-    /// nodes, a router and its own rooms. Test failures with `hansard dev partition`, `join` and `burn`.
-    #[arg(long, conflicts_with_all = ["nodes", "routers", "dmz_routers"])]
-    offices: bool,
-    /// The number of shards in a new cluster (4 by default with --offices). Ignored for an existing cluster.
-    #[arg(long, default_value_t = 12, default_value_if("offices", "true", "4"))]
-    #[arg(value_parser = clap::value_parser!(u16).range(1..=256), value_name = "N")]
-    shards: u16,
-    /// Permanently mark a new cluster as a load-test cluster, and raise the router limits for a million users. The
-    /// ready file then includes a token for trunks (multiplexed sessions). Fails on a cluster created without this
-    /// flag.
-    #[arg(long)]
-    for_load_tests: bool,
-    /// Encrypt the nodes' data and their backups. The key is `dev/cluster.key` in the data directory; pass it to
-    /// `backup verify` and `backup restore` with --cluster-key. Encryption stays on at later starts.
-    #[arg(long)]
-    sealed: bool,
-    /// Disable the search index, which uses some CPU for each message.
-    #[arg(long)]
-    no_search: bool,
-    /// Disable file attachments and their workers, which read every message.
-    #[arg(long, conflicts_with = "scanner")]
-    no_files: bool,
-    /// Scan files for viruses before users can open them: a clamd socket such as /run/clamav/clamd.ctl,
-    /// clamd://HOST:3310, or icap://HOST:1344/SERVICE [default: no scanning].
-    #[arg(long, value_name = "SCANNER")]
-    scanner: Option<hansard_antivirus::Address>,
-    /// Add a line to the routers' settings, such as 'call_url = "https://meet.example.com/{meeting}"'; may be repeated.
-    #[arg(long, value_name = "TOML")]
-    router_setting: Vec<String>,
-    /// Add a line to the nodes' settings, such as 'block_cache_bytes = 8388608'; may be repeated.
-    #[arg(long, value_name = "TOML")]
-    node_setting: Vec<String>,
-    /// Disable the push worker, which contacts the push services of browsers that enable notifications.
-    #[arg(long, conflicts_with = "push_setting")]
-    no_push: bool,
-    /// Add a line to the push worker's settings, such as 'proxy = "http://proxy.example.com:3128"'; may be repeated.
-    #[arg(long, value_name = "TOML")]
-    push_setting: Vec<String>,
-    #[command(flatten)]
-    place: DataDirArgs,
-    /// Write addresses, process ids and tokens to this JSON file when the cluster is ready.
-    #[arg(long, value_name = "FILE")]
-    ready_file: Option<PathBuf>,
-    /// Stop the cluster when standard input closes. Intended for programs that start it with a pipe.
-    #[arg(long)]
-    exit_with_parent: bool,
-}
-
-#[derive(Debug, Clone, Args)]
-pub(crate) struct DataDirArgs {
-    /// The data directory. Delete it to discard all data and start with an empty cluster.
-    #[arg(long, default_value = "./data", value_name = "DIR")]
-    data: PathBuf,
 }
 
 #[derive(Debug, Subcommand)]

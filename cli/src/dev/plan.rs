@@ -9,9 +9,9 @@ use anyhow::Result;
 use hansard_runtime::net::Role;
 
 use super::ca::Ca;
+use super::company::{OFFICES, PEOPLE};
 use super::layout::Layout;
 use super::offices::WanLinks;
-use super::offices::setup::{OFFICES, PEOPLE};
 use super::{people, ports};
 use crate::os::files;
 use crate::signing::{AUDIENCE, DEV_ISSUER};

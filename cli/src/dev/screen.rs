@@ -8,8 +8,8 @@ use anyhow::Result;
 use comfy_table::Table;
 use comfy_table::presets::NOTHING;
 
+use super::company::{OPERATORS, ROUND_TRIPS_MS, people_of};
 use super::layout::Layout;
-use super::offices::setup::{OPERATORS, ROUND_TRIPS_MS, people_of};
 use super::people;
 use super::plan::Plan;
 use super::ready::ROOM;

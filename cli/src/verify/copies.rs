@@ -12,8 +12,7 @@ use hansard_domain::{Header, Kind, ShardId};
 use hansard_evidence::{Checkpoint, Note, Origin, Tile};
 use hansard_export::{Manifest, shard_file_path};
 
-use super::lines::position_of;
-use super::{entry, tiles};
+use super::entry::{self, position_of};
 use crate::output::render;
 
 /// The length of the commitment at the end of each entry that a witness stores.
@@ -123,7 +122,7 @@ impl RecordCopy {
                 for index in 0..self.size.div_ceil(256) {
                     let tile = Tile { level: 0, index, width: (self.size - index * 256).min(256) };
                     let missing = || format!("{} is missing entries from {} onwards", log.display(), index * 256);
-                    let bundle = tiles::read_tile(log, tile, Tile::entries_path)?.with_context(missing)?;
+                    let bundle = read_tile(log, tile, Tile::entries_path)?.with_context(missing)?;
                     let mut rest = &bundle[..];
                     for _ in 0..tile.width {
                         let (len, after) = rest.split_first_chunk().with_context(missing)?;
@@ -206,4 +205,15 @@ pub(super) fn has_later_entries(shard: ShardId, end: u64, missing: &str) -> Stri
         "{shard}.jsonl ends after {end} entries, and --known has a later state: {missing}. If the export should \
          include them, specify its end with --until TIME"
     )
+}
+
+/// Reads a tile or bundle. Falls back to the full tile, which includes the contents of the partial tile.
+pub(super) fn read_tile(log: &Path, tile: Tile, path: fn(&Tile) -> String) -> Result<Option<Vec<u8>>> {
+    for tile in [tile, Tile { width: 256, ..tile }] {
+        let file = log.join(path(&tile));
+        if file.is_file() {
+            return fs::read(&file).map(Some).with_context(|| format!("cannot read {}", file.display()));
+        }
+    }
+    Ok(None)
 }

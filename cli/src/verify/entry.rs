@@ -10,7 +10,7 @@ use hansard_domain::meta::accounts::social::is_profile_kind;
 use hansard_domain::record::RefusedCount;
 use hansard_domain::{Body, Commitment, Content, Envelope, Header, Kind, Refusal, Role, Salt, ShardId, Visibility};
 use hansard_export::line::{content_kind, content_text, role, visibility};
-use serde::de::{Error, MapAccess, Visitor};
+use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
 #[derive(Deserialize)]
@@ -234,4 +234,12 @@ fn parse_variant<T: Copy>(
     let Some(text) = text else { return Ok(None) };
     let found = all.iter().copied().find(|value| name(*value) == text);
     found.map(Some).ok_or_else(|| format!("{text:?} is not a valid {field}"))
+}
+
+/// Describes an entry's position for a finding.
+pub(super) fn position_of(header: &Header) -> String {
+    match header.room.zip(header.seq) {
+        Some((room, seq)) => format!("entry {}, seq {seq} of room {room}", header.index),
+        None => format!("entry {}", header.index),
+    }
 }

@@ -11,8 +11,8 @@ use hansard_evidence::{Checkpoint, Ledger, Note, Origin, Verifier};
 use hansard_export::{Manifest, proofs, shard_file_path};
 
 use super::copies::{ExportedRecord, ends_early, has_later_entries, history_rewritten};
-use super::entry::ParsedEntry;
-use super::lines::{self, Expectations, FileFindings, position_of};
+use super::entry::{ParsedEntry, position_of};
+use super::lines::{self, Expectations, FileFindings};
 use super::report::Report;
 use super::trusted::{TrustedState, check_cluster_ids};
 use super::{derived_files, restored};

@@ -10,10 +10,10 @@ use anyhow::{Context, Result};
 use hansard_domain::record::leaf_hashes;
 use hansard_domain::restored::Statement;
 use hansard_domain::tree::Hash;
-use hansard_domain::{Body, Header, Kind, RoomId, ShardId};
+use hansard_domain::{Body, Kind, RoomId, ShardId};
 use hansard_evidence::{Checkpoint, SparseTree};
 
-use super::entry::{self, ParsedEntry};
+use super::entry::{self, ParsedEntry, position_of};
 use super::restored;
 
 /// The number of lines hashed in one batch.
@@ -100,8 +100,8 @@ pub(super) fn check(mut expected: Expectations<'_>) -> Result<FileFindings> {
 }
 
 impl Pass<'_, '_> {
-    fn add_finding(&mut self, position_of: &str, what: &str) {
-        self.checked.findings.push(format!("{}, {position_of}: {what}", file_name(&self.expected.path)));
+    fn add_finding(&mut self, position: &str, what: &str) {
+        self.checked.findings.push(format!("{}, {position}: {what}", file_name(&self.expected.path)));
     }
 
     /// Checks a batch of lines, numbered from `first`. Returns false after a finding, since there is no point in
@@ -211,12 +211,4 @@ impl Pass<'_, '_> {
 
 pub(super) fn file_name(path: &Path) -> String {
     path.file_name().unwrap_or_default().to_string_lossy().into_owned()
-}
-
-/// Describes an entry's position for a finding.
-pub(super) fn position_of(header: &Header) -> String {
-    match header.room.zip(header.seq) {
-        Some((room, seq)) => format!("entry {}, seq {seq} of room {room}", header.index),
-        None => format!("entry {}", header.index),
-    }
 }

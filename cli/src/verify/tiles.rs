@@ -8,6 +8,7 @@ use hansard_domain::ClusterId;
 use hansard_domain::tree::{Frontier, Hash, leaf_hash};
 use hansard_evidence::{Checkpoint, Note, Tile, Verifier};
 
+use super::copies::read_tile;
 use super::report::Report;
 use super::trusted::{TrustedState, check_cluster_ids};
 
@@ -123,17 +124,6 @@ fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<Cl
     report.entries += size;
     report.details.push(format!("shard {}: {size} entries, signed by {signed} of {} nodes", origin.shard, keys.len()));
     Ok(origin.cluster)
-}
-
-/// Reads a tile or bundle. Falls back to the full tile, which includes the contents of the partial tile.
-pub(super) fn read_tile(log: &Path, tile: Tile, path: fn(&Tile) -> String) -> Result<Option<Vec<u8>>> {
-    for tile in [tile, Tile { width: 256, ..tile }] {
-        let file = log.join(path(&tile));
-        if file.is_file() {
-            return fs::read(&file).map(Some).with_context(|| format!("cannot read {}", file.display()));
-        }
-    }
-    Ok(None)
 }
 
 /// Returns the position of the first leaf that is not the hash of its entry.

@@ -22,7 +22,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
 
 use super::copies::is_housekeeping;
-use super::lines::position_of;
+use super::entry::position_of;
 use crate::exit::{Exit, Failure};
 use crate::export::proofs;
 use crate::output::{print, render};

@@ -10,7 +10,7 @@ use hansard_digest::{Counters, Digest};
 use hansard_record::{Record, RecordConfig};
 use hansard_runtime::{Metrics, SystemClock};
 
-use super::{RESTART_DELAY, process};
+use super::process::{self, RESTART_DELAY};
 use crate::exit::Exit;
 use crate::settings;
 use crate::settings::digest::{DigestSettings, digest_config};

@@ -17,7 +17,7 @@ use hansard_record::{ExportNote, Record, RecordError, Until};
 use hansard_runtime::{stop_signal, telemetry};
 use tokio::task::block_in_place;
 
-use super::RESTART_DELAY;
+use super::process::RESTART_DELAY;
 use crate::exit::Exit;
 use crate::export::format::{self, FormatName};
 use crate::export::proofs::{self, ShardEnd};

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
+use clap::Args;
 use hansard_domain::file::NO_SCANNER;
 use hansard_domain::read::RecordEntry;
 use hansard_domain::{Content, FileState, Kind, ShardId, Verdict, content};
@@ -13,8 +14,10 @@ use hansard_record::{Record, RecordError, Until, Worker};
 use hansard_runtime::telemetry::{self, TelemetryConfig};
 use hansard_runtime::{Clock, SystemClock, stop_signal};
 
-use super::{RESTART_DELAY, unsent};
+use super::process::RESTART_DELAY;
+use super::unsent;
 use crate::exit::Exit;
+use crate::settings::worker::WorkerArgs;
 
 /// The interval between sweeps for uploads that belong to no message.
 const SWEEP_INTERVAL: Duration = Duration::from_secs(3_600);
@@ -23,6 +26,21 @@ const FIRST_SWEEP_DELAY: Duration = Duration::from_secs(5);
 /// The delay after a failed sweep, doubled with each further failure. It starts short, because the cluster may only
 /// have been starting up.
 const SWEEP_RETRY_DELAY: Duration = Duration::from_secs(10);
+
+#[derive(Debug, Args)]
+pub(crate) struct FilesArgs {
+    /// The routers' file store: a directory, or s3://BUCKET/PREFIX.
+    #[arg(long, env = "HANSARD_FILES", value_name = "PLACE")]
+    pub(super) files: String,
+    /// Set to `none` to make files available without a virus scan. By default, files wait for `hansard worker scan`.
+    #[arg(long, value_name = "SCANNER")]
+    pub(super) scan: Option<String>,
+    /// The name under which the cluster stores this worker's progress. Concurrent workers need different names.
+    #[arg(long, default_value = "files")]
+    pub(super) name: String,
+    #[command(flatten)]
+    pub(super) common: WorkerArgs,
+}
 
 /// Applies the audit log's entries to the file store.
 pub(crate) struct FileKeeper {

@@ -13,19 +13,18 @@ pub(crate) mod search;
 mod unsent;
 mod witness;
 
-use std::path::PathBuf;
-use std::time::Duration;
-
 use anyhow::Result;
-use clap::{Args, Subcommand};
+use clap::Subcommand;
 use hansard_record::Record;
 
 use self::digest::DigestArgs;
 use self::emoji::EmojiArgs;
 use self::export::ExportArgs;
 use self::figures::FiguresArgs;
+use self::files::FilesArgs;
 use self::push::PushArgs;
 use self::scan::ScanArgs;
+use self::search::SearchArgs;
 use self::witness::WitnessArgs;
 use crate::backup::schedule::{self, ScheduleArgs};
 use crate::exit::{Exit, Failure};
@@ -92,33 +91,6 @@ pub(crate) enum WorkerCommand {
     },
 }
 
-#[derive(Debug, Args)]
-pub(crate) struct SearchArgs {
-    /// The index directory. Use a dedicated directory on a fast disk. A lost index is rebuilt automatically.
-    #[arg(long, value_name = "DIR")]
-    folder: PathBuf,
-    /// The name under which the cluster stores this worker's progress. Concurrent workers need different names.
-    #[arg(long, default_value = "search")]
-    name: String,
-    #[command(flatten)]
-    common: WorkerArgs,
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct FilesArgs {
-    /// The routers' file store: a directory, or s3://BUCKET/PREFIX.
-    #[arg(long, env = "HANSARD_FILES", value_name = "PLACE")]
-    files: String,
-    /// Set to `none` to make files available without a virus scan. By default, files wait for `hansard worker scan`.
-    #[arg(long, value_name = "SCANNER")]
-    scan: Option<String>,
-    /// The name under which the cluster stores this worker's progress. Concurrent workers need different names.
-    #[arg(long, default_value = "files")]
-    name: String,
-    #[command(flatten)]
-    common: WorkerArgs,
-}
-
 pub(crate) async fn run(command: WorkerCommand) -> Result<Exit> {
     match command {
         WorkerCommand::Export(args) => export::run(*args).await,
@@ -165,6 +137,3 @@ async fn forget(record: &Record, name: &str) -> Result<Exit> {
     }
     Ok(Exit::Ok)
 }
-
-/// How long a hosted worker waits after a failure before it starts again.
-const RESTART_DELAY: Duration = Duration::from_secs(10);

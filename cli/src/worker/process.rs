@@ -1,6 +1,7 @@
 //! Runs a worker as a standalone process, with logs, health probes and metrics.
 
 use std::convert::Infallible;
+use std::time::Duration;
 
 use anyhow::{Context, Result};
 use hansard_record::{Record, RecordConfig};
@@ -11,6 +12,9 @@ use hansard_runtime::{Health, Metrics, serve_health, stop_signal};
 
 use crate::exit::Exit;
 use crate::settings;
+
+/// How long a hosted worker waits after a failure before it starts again.
+pub(super) const RESTART_DELAY: Duration = Duration::from_secs(10);
 
 /// Creates the audit log client, after checking the worker certificate if one is configured.
 pub(super) fn connect(config: RecordConfig, reach: &[String]) -> Result<Record> {

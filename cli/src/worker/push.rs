@@ -11,7 +11,7 @@ use hansard_push::{Counters, Push};
 use hansard_record::{Record, RecordConfig};
 use hansard_runtime::{Metrics, SystemClock};
 
-use super::{RESTART_DELAY, process};
+use super::process::{self, RESTART_DELAY};
 use crate::exit::Exit;
 use crate::settings;
 use crate::settings::push::{PushSettings, push_config};

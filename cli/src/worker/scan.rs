@@ -16,7 +16,7 @@ use hansard_runtime::telemetry::{self, TelemetryConfig};
 use hansard_runtime::{Health, Metrics, SystemClock, serve_health, stop_signal};
 use hansard_scan::{Counters, Scan};
 
-use super::RESTART_DELAY;
+use super::process::RESTART_DELAY;
 use crate::exit::Exit;
 use crate::settings;
 use crate::settings::scan::ScanSettings;

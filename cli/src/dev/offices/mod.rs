@@ -5,7 +5,7 @@
 
 mod links;
 mod outages;
-pub(super) mod setup;
+mod setup;
 mod tally;
 mod traffic;
 
@@ -16,8 +16,9 @@ use anyhow::{Context, Result, bail};
 use tokio::sync::Mutex;
 
 pub(super) use self::links::WanLinks;
-use self::setup::{DemoSetup, OFFICES};
+use self::setup::DemoSetup;
 use self::traffic::DemoTraffic;
+use super::company::{self, OFFICES};
 use super::layout::Layout;
 use super::plan::Plan;
 use crate::os::files;
@@ -49,7 +50,7 @@ impl Offices {
         if self.links.outages().isolated.contains(office) {
             bail!("{office} is already isolated; reconnect it with: hansard dev join {office}{flag}");
         }
-        let sides = [office, setup::other_than(office)];
+        let sides = [office, company::other_than(office)];
         let hints = self.inject(&mut traffic, sides, quiet, || self.links.isolate(office)).await?;
         Ok(format!(
             "{office} is isolated. After about 10 s its own rooms give provisional acks, unless it is in strict mode.\n\
@@ -61,7 +62,7 @@ impl Offices {
     pub(super) async fn block_link(&self, office: &str, from: &str, one_way: bool, quiet: bool) -> Result<String> {
         let (office, from) = (self.surviving_office(office)?, self.surviving_office(from)?);
         if office == from {
-            bail!("--from must name an office other than {office}, such as {}", setup::other_than(office));
+            bail!("--from must name an office other than {office}, such as {}", company::other_than(office));
         }
         let (directions, link) = match one_way {
             true => (vec![[from, office]], format!("link from {from} to {office}")),
@@ -142,7 +143,7 @@ impl Offices {
 
     /// Resolves an office name. Fails if the office is unknown or destroyed.
     fn surviving_office(&self, name: &str) -> Result<&'static str> {
-        let office = setup::office(name)?;
+        let office = company::office(name)?;
         if destroyed_office(&self.layout)? == Some(office) {
             bail!("{office} is destroyed; delete {} to start with a new cluster", self.layout.data().display());
         }

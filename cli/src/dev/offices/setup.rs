@@ -1,4 +1,4 @@
-//! The demo company: its offices, users and rooms. They are created through the public API, as in a real deployment.
+//! Creates the demo company's offices, users and rooms through the public API, as in a real deployment.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
@@ -12,19 +12,11 @@ use hansard_proto::v1::{CreateRoomRequest, CreateRoomResponse};
 use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 
+use crate::dev::company::{OFFICES, OPERATORS, PEOPLE, office, people_of};
 use crate::dev::plan::Plan;
 use crate::dev::ready::{self, ClusterInfo, POLL_INTERVAL};
 use crate::dev::screen;
-use crate::exit::Failure;
 
-pub(in crate::dev) const OFFICES: [&str; 3] = ["boston", "denver", "bangalore"];
-pub(in crate::dev) const ROUND_TRIPS_MS: [(&str, &str, u64); 3] =
-    [("boston", "denver", 40), ("boston", "bangalore", 220), ("denver", "bangalore", 240)];
-/// The demo users of each office, in the order of `OFFICES`.
-pub(in crate::dev) const PEOPLE: [[&str; 2]; 3] = [["alice", "erin"], ["bob", "frank"], ["carol", "dave"]];
-/// The operators who configure the offices. They are separate from the demo users, because a user belongs to an office
-/// only if that office exists when they first sign in.
-pub(in crate::dev) const OPERATORS: [&str; 2] = ["operator1", "operator2"];
 /// The company-wide room, whose replicas are spread over all offices.
 pub(super) const COMPANY_ROOM: &str = "general";
 /// A room whose home office is Boston, and which also has members in Bangalore.
@@ -37,22 +29,6 @@ const CALL_TIMEOUT: Duration = Duration::from_secs(60);
 const LOSS_DETECTION_TIMEOUT: Duration = Duration::from_secs(30);
 /// The interval between polls of the cluster's status. Each poll queries all nodes.
 const STATUS_POLL_INTERVAL: Duration = Duration::from_millis(300);
-
-/// Looks up an office by name. Fails if it is not in `OFFICES`.
-pub(in crate::dev) fn office(name: &str) -> Result<&'static str> {
-    let unknown = || Failure::not_found(format!("unknown office {name:?}; the offices are {}", OFFICES.join(", ")));
-    Ok(OFFICES.into_iter().find(|office| *office == name).ok_or_else(unknown)?)
-}
-
-/// Returns the demo users of an office.
-pub(in crate::dev) fn people_of(office: &str) -> [&'static str; 2] {
-    PEOPLE[OFFICES.iter().position(|name| *name == office).unwrap_or(0)]
-}
-
-/// Returns the first office that is not `office`.
-pub(super) fn other_than(office: &str) -> &'static str {
-    OFFICES[usize::from(office == OFFICES[0])]
-}
 
 /// Connects to the demo cluster and sets up its offices, users and rooms.
 pub(in crate::dev) struct DemoSetup {

@@ -11,8 +11,9 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::setup::{COMPANY_ROOM, DemoSetup, people_of};
+use super::setup::{COMPANY_ROOM, DemoSetup};
 use super::tally::{AckedMessage, Tally};
+use crate::dev::company::people_of;
 use crate::dev::ready::POLL_INTERVAL;
 use crate::dev::screen;
 

@@ -9,7 +9,7 @@ use hansard_evidence::{History, Origin, Tile, new_tiles, push_entry};
 use hansard_objects::{Credentials, Location, Objects, ObjectsError};
 use hansard_record::{Record, Run};
 
-use super::Extension;
+use super::extension::Extension;
 use crate::exit::Failure;
 
 pub(super) struct Folder(Objects);

@@ -1,6 +1,7 @@
 //! `hansard worker witness`: stores the audit log's hashes and checkpoints where the cluster's administrators cannot
 //! change them.
 
+mod extension;
 mod folder;
 mod room;
 mod stalls;
@@ -11,12 +12,13 @@ use std::time::{Duration, Instant};
 use anyhow::Result;
 use clap::Args;
 use hansard_domain::ShardId;
-use hansard_evidence::{Accepted, Checkpoint, History, Ledger, Note, Origin, Refused, Verifier};
+use hansard_evidence::{Accepted, Checkpoint, History, Ledger, Note, Origin, Refused};
 use hansard_objects::Location;
 use hansard_record::Record;
 use hansard_runtime::stop_signal;
 use hansard_runtime::telemetry;
 
+use self::extension::Extension;
 use self::folder::Folder;
 use self::room::Room;
 use self::stalls::StallDetector;
@@ -97,18 +99,6 @@ fn refused(error: &Refused) -> anyhow::Error {
 enum Destination {
     Folder(Folder),
     Room(Room),
-}
-
-/// The growth of a shard's audit log since the last round, verified against the witness's previous checkpoint.
-struct Extension<'a> {
-    origin: Origin,
-    /// The previous number of entries.
-    old: u64,
-    /// The current number of entries.
-    size: u64,
-    keys: &'a [Verifier],
-    /// The signed checkpoint.
-    note: &'a str,
 }
 
 impl Destination {

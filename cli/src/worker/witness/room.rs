@@ -4,7 +4,7 @@ use anyhow::Result;
 use hansard_client::Client;
 use hansard_evidence::{History, Origin, Verifier};
 
-use super::Extension;
+use super::extension::Extension;
 use crate::lookup::rooms::room_id;
 use crate::verify::learn;
 
