@@ -9,7 +9,7 @@ use hansard_domain::limits::{CROWDED_NODES, MAX_NODES};
 use prost_types::Timestamp;
 
 use super::args::ClusterCommand;
-use super::{forecast, offices};
+use super::{failover, forecast, offices, operator};
 use crate::connect::{ConnectArgs, RetryArgs};
 use crate::exit::Failure;
 use crate::output::{Output, print, render};
@@ -32,7 +32,10 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RetryArgs, command: Clus
             return forecast::show(options.output, &client.measure_cluster().await?.shards, &args).await;
         }
         ClusterCommand::Offices => return offices::show(options.output, &client.cluster_status().await?),
-        ClusterCommand::Office(command) => return offices::run(&client, options, command).await,
+        ClusterCommand::Office(command) => {
+            let approval = offices::request(&client, command).await?;
+            return operator::show(&client, options, approval.as_slice()).await;
+        }
         ClusterCommand::Join { node } => {
             let node = node_id(&client, &node).await?;
             let response = client.join_node(node).await?;
@@ -78,7 +81,10 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RetryArgs, command: Clus
             };
             (text, [("shards".to_owned(), shards.into())].into_iter().collect())
         }
-        ClusterCommand::Rescue(args) => return super::failover::run(&client, options, args).await,
+        ClusterCommand::Rescue(args) => {
+            let approval = failover::request(&client, args).await?;
+            return operator::show(&client, options, &[approval]).await;
+        }
         ClusterCommand::Upgrade => {
             let response = client.upgrade_cluster().await?;
             let level = client.cluster_status().await?.level;
@@ -151,7 +157,7 @@ pub(crate) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow:
     if !status.upgrade_waits_for.is_empty() {
         print::line(&format!("next feature level pending: {}", render::printable(&status.upgrade_waits_for)))?;
     }
-    status.rescues.iter().try_for_each(|failover| print::line(&super::failover::status_line(failover)))?;
+    status.rescues.iter().try_for_each(|failover| print::line(&failover::status_line(failover)))?;
     if let Some(untrusted) = &status.doubted_time {
         let time = |at: Option<&Timestamp>| at.map_or_else(String::new, ToString::to_string);
         let hours = untrusted.left.as_ref().map_or(0, |left| left.seconds / 3_600);

@@ -4,8 +4,7 @@ use clap::Args;
 use hansard_client::Client;
 use hansard_client::v1::{Act, ActState, Rescue, RescueStatus};
 
-use super::{offices, operator};
-use crate::connect::ConnectArgs;
+use super::offices;
 use crate::output::render;
 
 /// How long after approval a request is still shown with its data loss warning, in seconds.
@@ -21,9 +20,9 @@ pub(crate) struct FailoverArgs {
     gone: bool,
 }
 
-pub(super) async fn run(client: &Client, options: &ConnectArgs, args: FailoverArgs) -> anyhow::Result<()> {
-    let approval = client.ask_to_rescue(&args.office, args.gone).await?;
-    operator::show(client, options, &[approval]).await
+/// Requests a forced failover, and returns the approval request.
+pub(super) async fn request(client: &Client, args: FailoverArgs) -> anyhow::Result<Act> {
+    Ok(client.ask_to_rescue(&args.office, args.gone).await?)
 }
 
 /// Warns about the data that a forced failover or an office's ack mode can lose. Operators see the warning when they

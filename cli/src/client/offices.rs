@@ -4,11 +4,10 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand, ValueEnum};
 use hansard_client::Client;
-use hansard_client::v1::{GetClusterStatusResponse, HomeForm, Office, Shard};
+use hansard_client::v1::{Act, GetClusterStatusResponse, HomeForm, Office, Shard};
 use hansard_proto::convert::duration;
 
-use super::{isolation, operator};
-use crate::connect::ConnectArgs;
+use super::isolation;
 use crate::exit::Failure;
 use crate::output::{Output, print, render};
 
@@ -68,7 +67,8 @@ enum FormName {
     Inside,
 }
 
-pub(super) async fn run(client: &Client, options: &ConnectArgs, command: OfficeCommand) -> anyhow::Result<()> {
+/// Requests a change to an office's settings. Returns the approval request, if there is one.
+pub(super) async fn request(client: &Client, command: OfficeCommand) -> anyhow::Result<Option<Act>> {
     let OfficeCommand::Set(args) = command;
     let status = client.cluster_status().await?;
     if let Some(warning) = isolation::warning(&status, &args.site) {
@@ -82,8 +82,7 @@ pub(super) async fn run(client: &Client, options: &ConnectArgs, command: OfficeC
             Failure::usage("strict mode needs acks that wait for an off-site copy: use --offsite-ack true").into()
         );
     }
-    let approval = client.set_office_with(office, strict).await?.act;
-    operator::show(client, options, approval.as_slice()).await
+    Ok(client.set_office_with(office, strict).await?.act)
 }
 
 /// Describes the data that each ack mode puts at risk, and marks the requested mode.

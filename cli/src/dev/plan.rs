@@ -11,7 +11,6 @@ use hansard_runtime::net::Role;
 use super::ca::Ca;
 use super::company::{OFFICES, PEOPLE};
 use super::layout::Layout;
-use super::offices::WanLinks;
 use super::{people, ports};
 use crate::os::files;
 use crate::signing::{AUDIENCE, DEV_ISSUER};
@@ -31,6 +30,9 @@ const LOAD_TEST_LIMIT_KEYS: [&str; 4] = ["rates.sessions", "cached_people", "cac
 /// The value of the raised limits. It is twice the target of a million users, because caches evict half of their
 /// entries at once, and because users reconnect before their old sessions have ended.
 const LOAD_TEST_LIMIT: usize = 2_000_000;
+
+/// The `reach` setting for the processes of each office.
+pub(super) type OfficeReach = BTreeMap<&'static str, Vec<String>>;
 
 /// The settings that depend on the flags of `hansard dev`.
 pub(crate) struct Options {
@@ -129,13 +131,13 @@ impl Plan {
     }
 
     /// Writes the certificate and settings file of every process. The first node hosts the workers. In a cluster with
-    /// offices, for which `links` is given, the first node of each office hosts them.
-    pub(super) fn write(&self, layout: &Layout, ca: &Ca, options: &Options, links: Option<&WanLinks>) -> Result<()> {
+    /// offices, for which `reach` is given, the first node of each office hosts them.
+    pub(super) fn write(&self, layout: &Layout, ca: &Ca, options: &Options, reach: Option<&OfficeReach>) -> Result<()> {
         let nodes: Vec<String> = self.nodes.iter().map(|node| node.address("rpc")).collect();
         ca.ensure(layout, WORKER, Role::Worker, None)?;
         files::write(&layout.config(WORKER), worker_settings(layout, &nodes).as_bytes())?;
         for server in self.servers() {
-            let office = links.map(|_| server.site);
+            let office = reach.map(|_| server.site);
             ca.ensure(layout, &server.name, server.role, office)?;
             let mut text = match server.role {
                 Role::Node => node_settings(layout, server, &nodes, options),
@@ -149,16 +151,16 @@ impl Plan {
                 write_push_settings(layout, extra)?;
                 put(&mut text, "push_config", &path(&layout.config(PUSH)));
             }
-            if let Some(links) = links {
-                put(&mut text, "reach", links.reach(server.site));
+            if let Some(reach) = reach {
+                put(&mut text, "reach", &reach[server.site]);
             }
             files::write(&layout.config(&server.name), text.as_bytes())?;
         }
-        let Some(links) = links else { return Ok(()) };
+        let Some(reach) = reach else { return Ok(()) };
         OFFICES.into_iter().try_for_each(|office| {
             let mut text = worker_settings(layout, &nodes);
             put(&mut text, "site", office);
-            put(&mut text, "reach", links.reach(office));
+            put(&mut text, "reach", &reach[office]);
             files::write(&layout.config(&format!("{WORKER}-{office}")), text.as_bytes())
         })
     }

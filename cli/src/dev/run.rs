@@ -133,7 +133,7 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
         scan: (!args.no_files).then_some(scan),
         push: (!args.no_push).then(|| args.push_setting.join("\n")),
     };
-    plan.write(&layout, &ca, &options, offices.as_ref().map(|offices| &offices.links))?;
+    plan.write(&layout, &ca, &options, offices.as_ref().map(|offices| &offices.links.reach))?;
     let commands = control::listen(&layout)?;
 
     let mut cluster = Cluster {

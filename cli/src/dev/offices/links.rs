@@ -16,7 +16,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 
 use super::outages::{Direction, Outages};
 use crate::dev::company::{OFFICES, ROUND_TRIPS_MS};
-use crate::dev::plan::Plan;
+use crate::dev::plan::{OfficeReach, Plan};
 
 /// The maximum size of one delayed chunk, in bytes.
 const CHUNK_BYTES: usize = 16 << 10;
@@ -32,7 +32,7 @@ type Chunk = (Instant, Bytes);
 /// The forwarders from each office to each node of the other offices.
 pub(in crate::dev) struct WanLinks {
     outages: watch::Sender<Outages>,
-    reach: BTreeMap<&'static str, Vec<String>>,
+    pub(in crate::dev) reach: OfficeReach,
 }
 
 impl WanLinks {
@@ -65,11 +65,6 @@ impl WanLinks {
             }
         });
         Ok(address)
-    }
-
-    /// Returns the `reach` setting for the processes in an office.
-    pub(in crate::dev) fn reach(&self, office: &str) -> &[String] {
-        self.reach.get(office).map_or(&[], Vec::as_slice)
     }
 
     /// Silently blocks all traffic to and from the office.

@@ -15,7 +15,7 @@ use std::sync::Arc;
 use anyhow::{Context, Result, bail};
 use tokio::sync::Mutex;
 
-pub(super) use self::links::WanLinks;
+use self::links::WanLinks;
 use self::setup::DemoSetup;
 use self::traffic::DemoTraffic;
 use super::company::{self, OFFICES};
