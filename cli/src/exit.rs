@@ -108,6 +108,14 @@ impl Failure {
     }
 }
 
+/// Runs `work` until it ends or the process receives a stop signal, which counts as success.
+pub(crate) async fn until_stopped(work: impl Future<Output = anyhow::Result<Exit>>) -> anyhow::Result<Exit> {
+    tokio::select! {
+        ended = work => ended,
+        signal = hansard_runtime::stop_signal() => signal.map(|_| Exit::Ok).map_err(Into::into),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use hansard_client::Detail;

@@ -6,14 +6,14 @@ use anyhow::Result;
 use clap::Args;
 use hansard_node::rebuild::BACKUPS;
 use hansard_record::{Record, RecordError};
-use hansard_runtime::{stop_signal, telemetry};
+use hansard_runtime::telemetry;
 
 use super::StoreArgs;
 use super::create::BackupJob;
 use super::manifest::Manifest;
 use super::pack::Throttle;
 use super::repository::Repository;
-use crate::exit::{Exit, Failure};
+use crate::exit::{Exit, Failure, until_stopped};
 use crate::parse::duration;
 use crate::settings::worker::WorkerArgs;
 
@@ -125,10 +125,7 @@ pub(crate) async fn run(args: ScheduleArgs) -> Result<Exit> {
             };
         }
     };
-    tokio::select! {
-        refused = work => refused,
-        signal = stop_signal() => signal.map(|_| Exit::Ok).map_err(Into::into),
-    }
+    until_stopped(work).await
 }
 
 fn is_restored(error: &anyhow::Error) -> bool {

@@ -6,9 +6,9 @@ use std::time::Duration;
 use hansard_digest::DigestConfig;
 use hansard_router::Hidden;
 
-use super::table::settings;
+use super::worker::monitored_worker_settings;
 
-settings! {
+monitored_worker_settings! {
     /// The settings of the e-mail digest worker.
     pub(crate) DigestSettings {
         smtp_url: String, "URL", "", "The mail server: smtps://mail.example.com for TLS, or smtp://mail.example.com for STARTTLS";
@@ -21,16 +21,9 @@ settings! {
         away_minutes: u64, "MINUTES", "1440", "How long a user must be inactive, and a message unread, before a digest is sent. Users can override it";
         look_seconds: u64, "SECONDS", "300", "The interval between checks for inactive users";
         name: String, "NAME", "digest", "The name under which the cluster stores this worker's progress. Concurrent workers need different names";
-        nodes: Vec<String>, "HOST:PORT,...", "127.0.0.1:7400", "Comma-separated addresses of one or more nodes (their `listen` port)";
-        reach: Vec<String>, "ADVERTISED=HOST:PORT,...", "", "Comma-separated address overrides for nodes that this process cannot reach at their advertised address, such as node3.example.com:7400=10.1.0.7:7400";
-        site: String, "SITE", "default", "The worker's site. It prefers replicas at this site";
-        tls_cert: Option<PathBuf>, "FILE", "", "The worker's certificate, a PEM chain with the DNS name worker.hansard.internal";
-        tls_key: Option<PathBuf>, "FILE", "", "The private key (PEM) for `tls_cert`";
-        tls_ca: Option<PathBuf>, "FILE", "", "CA certificates (PEM) for verifying nodes";
-        metrics_listen: Option<String>, "HOST:PORT", "", "The plaintext listen address for metrics and health probes [default: disabled]";
-        patience_seconds: u64, "SECONDS", "60", "How long the nodes can be unreachable before the worker reports an error";
-        log: String, "FILTER", "warn", "The log filter, such as info or info,hansard_digest=debug";
     }
+    log_target = "hansard_digest";
+    example_key = "smtp_url";
     renamed {
         poll_seconds: formerly, "look_seconds";
     }

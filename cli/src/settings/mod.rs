@@ -1,7 +1,8 @@
 //! The settings of nodes, routers and workers. Each program has a table of settings, whose values come from a file, the
 //! environment and the flags.
 //!
-//! The scripts in `deploy/` find a program's table by its source file name, and parse its lines.
+//! The scripts in `deploy/` find a program's table by its source file name, and parse its lines. They add the common
+//! settings from the macros in `worker.rs`.
 
 pub(crate) mod digest;
 mod layers;

@@ -60,7 +60,7 @@ pub(crate) trait SettingType {
 macro_rules! settings {
     (
         $(#[$doc:meta])*
-        $visible:vis $table:ident { $($name:ident: $form:ty, $value:literal, $default:literal, $help:literal;)* }
+        $visible:vis $table:ident { $($name:ident: $form:ty, $value:literal, $default:literal, $help:expr;)* }
         $(renamed { $($new:ident: formerly, $old:literal;)* })?
     ) => {
         $(#[$doc])*

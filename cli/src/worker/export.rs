@@ -17,7 +17,7 @@ use hansard_record::{ExportNote, Record, RecordError, Until};
 use hansard_runtime::{stop_signal, telemetry};
 use tokio::task::block_in_place;
 
-use super::process::RESTART_DELAY;
+use super::process;
 use crate::exit::Exit;
 use crate::export::format::{self, FormatName};
 use crate::export::proofs::{self, ShardEnd};
@@ -68,7 +68,7 @@ pub(crate) struct ExportArgs {
 
 pub(super) async fn run(args: ExportArgs) -> Result<Exit> {
     let (record, telemetry) = args.common.connect()?;
-    let _telemetry = telemetry::init(&telemetry, "hansard-worker", &args.name)?;
+    let _telemetry = process::init_telemetry(&telemetry, &args.name)?;
     let store = args.files.as_deref().map(open_file_store).transpose()?;
     let rooms: BTreeSet<RoomId> = args.rooms.into_iter().collect();
     let mut manifest = Manifest::begin(&args.folder, &record.cluster().await?, &rooms, args.person)?;
@@ -234,9 +234,9 @@ async fn export_attachments(
     Ok((present, (written.into_inner(), left_out)))
 }
 
-/// Runs a live export inside a node. After a failure, it logs the error and restarts, so that the node keeps running.
+/// Runs a live export inside a node, and restarts it after a failure.
 pub(crate) async fn host(record: Record, name: String, folder: PathBuf) {
-    loop {
+    process::restart_forever(|| async {
         let attempt = async {
             Manifest::begin(&folder, &record.cluster().await?, &BTreeSet::new(), None)?;
             let worker = Arc::new(Export::new(name.clone(), &folder, BTreeSet::new(), Vec::new()));
@@ -245,6 +245,6 @@ pub(crate) async fn host(record: Record, name: String, folder: PathBuf) {
         if let Err(error) = attempt.await {
             tracing::error!(worker = name, error = format!("{error:#}"), "export worker failed; restarting");
         }
-        tokio::time::sleep(RESTART_DELAY).await;
-    }
+    })
+    .await
 }

@@ -11,12 +11,11 @@ use hansard_domain::read::RecordEntry;
 use hansard_domain::{Content, FileState, Kind, ShardId, Verdict, content};
 use hansard_files::{Files, FilesError};
 use hansard_record::{Record, RecordError, Until, Worker};
-use hansard_runtime::telemetry::{self, TelemetryConfig};
-use hansard_runtime::{Clock, SystemClock, stop_signal};
+use hansard_runtime::telemetry;
+use hansard_runtime::{Clock, SystemClock};
 
-use super::process::RESTART_DELAY;
-use super::unsent;
-use crate::exit::Exit;
+use super::{process, unsent};
+use crate::exit::{Exit, until_stopped};
 use crate::settings::worker::WorkerArgs;
 
 /// The interval between sweeps for uploads that belong to no message.
@@ -31,15 +30,15 @@ const SWEEP_RETRY_DELAY: Duration = Duration::from_secs(10);
 pub(crate) struct FilesArgs {
     /// The routers' file store: a directory, or s3://BUCKET/PREFIX.
     #[arg(long, env = "HANSARD_FILES", value_name = "PLACE")]
-    pub(super) files: String,
+    files: String,
     /// Set to `none` to make files available without a virus scan. By default, files wait for `hansard worker scan`.
     #[arg(long, value_name = "SCANNER")]
-    pub(super) scan: Option<String>,
+    scan: Option<String>,
     /// The name under which the cluster stores this worker's progress. Concurrent workers need different names.
     #[arg(long, default_value = "files")]
-    pub(super) name: String,
+    name: String,
     #[command(flatten)]
-    pub(super) common: WorkerArgs,
+    common: WorkerArgs,
 }
 
 /// Applies the audit log's entries to the file store.
@@ -149,22 +148,24 @@ async fn follow_and_sweep(record: Record, keeper: FileKeeper) -> Result<()> {
 }
 
 /// Runs the worker as a standalone process until it receives a stop signal.
-pub(crate) async fn run(record: Record, telemetry: &TelemetryConfig, keeper: FileKeeper) -> Result<Exit> {
-    let _telemetry = telemetry::init(telemetry, "hansard-worker", &keeper.name)?;
-    tokio::select! {
-        ended = follow_and_sweep(record, keeper) => ended?,
-        signal = stop_signal() => drop(signal?),
-    }
-    Ok(Exit::Ok)
+pub(super) async fn run(args: FilesArgs) -> Result<Exit> {
+    let (record, telemetry) = args.common.connect()?;
+    let keeper = FileKeeper::new(args.name.clone(), &args.files, args.scan.as_deref())?;
+    let _telemetry = process::init_telemetry(&telemetry, &args.name)?;
+    until_stopped(async {
+        follow_and_sweep(record, keeper).await?;
+        Ok(Exit::Ok)
+    })
+    .await
 }
 
-/// Runs the worker inside a node. After a failure, it logs the error and restarts, so that the node keeps running.
+/// Runs the worker inside a node, and restarts it after a failure.
 pub(crate) async fn host(record: Record, keeper: FileKeeper) {
-    loop {
+    process::restart_forever(|| async {
         let again = FileKeeper { name: keeper.name.clone(), files: keeper.files.clone(), unscanned: keeper.unscanned };
         if let Err(error) = follow_and_sweep(record.clone(), again).await {
             tracing::error!(worker = keeper.name, error = format!("{error:#}"), "files worker failed; restarting");
         }
-        tokio::time::sleep(RESTART_DELAY).await;
-    }
+    })
+    .await
 }

@@ -17,18 +17,18 @@ use anyhow::Result;
 use clap::Subcommand;
 use hansard_record::Record;
 
-use self::digest::DigestArgs;
 use self::emoji::EmojiArgs;
 use self::export::ExportArgs;
 use self::figures::FiguresArgs;
 use self::files::FilesArgs;
-use self::push::PushArgs;
-use self::scan::ScanArgs;
 use self::search::SearchArgs;
 use self::witness::WitnessArgs;
 use crate::backup::schedule::{self, ScheduleArgs};
 use crate::exit::{Exit, Failure};
 use crate::output::render;
+use crate::settings::digest::DigestSettings;
+use crate::settings::push::PushSettings;
+use crate::settings::scan::ScanSettings;
 use crate::settings::worker::WorkerArgs;
 
 #[derive(Debug, Subcommand)]
@@ -58,11 +58,11 @@ pub(crate) enum WorkerCommand {
     ///
     /// A digest shows how many messages are unread and where, but never their text. A user receives one digest per
     /// absence. See docs/operate/digest.md.
-    Digest(Box<DigestArgs>),
+    Digest(Box<WorkerArgs<DigestSettings>>),
     /// Send Web Push notifications to devices on which the web client is closed.
     ///
     /// Push services receive no names, rooms or message text. See docs/operate/push.md.
-    Push(Box<PushArgs>),
+    Push(Box<WorkerArgs<PushSettings>>),
     /// Maintain a search index and answer search queries.
     ///
     /// To run this worker inside a node, use `hansard node --search-folder`.
@@ -74,7 +74,7 @@ pub(crate) enum WorkerCommand {
     /// Scan attached files for viruses. Users cannot open a file until it is scanned.
     ///
     /// To run this worker inside a node, use `hansard node --scan`. See docs/administer/virus-scanning.md.
-    Scan(Box<ScanArgs>),
+    Scan(Box<WorkerArgs<ScanSettings>>),
     /// Report a month's anonymous message counts by office, department, conversation type and hour.
     ///
     /// Every count covers at least ten users. Requires an approved scope from
@@ -99,15 +99,8 @@ pub(crate) async fn run(command: WorkerCommand) -> Result<Exit> {
         WorkerCommand::Backup(args) => schedule::run(*args).await,
         WorkerCommand::Digest(args) => digest::run(*args).await,
         WorkerCommand::Push(args) => Box::pin(push::run(*args)).await,
-        WorkerCommand::Search(args) => {
-            let (record, telemetry) = args.common.connect()?;
-            search::run(record, &telemetry, &args.name, &args.folder).await
-        }
-        WorkerCommand::Files(args) => {
-            let (record, telemetry) = args.common.connect()?;
-            let keeper = files::FileKeeper::new(args.name.clone(), &args.files, args.scan.as_deref())?;
-            files::run(record, &telemetry, keeper).await
-        }
+        WorkerCommand::Search(args) => search::run(*args).await,
+        WorkerCommand::Files(args) => files::run(*args).await,
         WorkerCommand::Scan(args) => scan::run(*args).await,
         WorkerCommand::Figures(args) => figures::run(*args).await,
         WorkerCommand::Cursors(common) => cursors(&common.connect()?.0).await,

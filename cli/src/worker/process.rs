@@ -1,41 +1,35 @@
-//! Runs a worker as a standalone process, with logs, health probes and metrics.
+//! Runs a worker, either as a standalone process with logs, health probes and metrics, or inside a node.
 
-use std::convert::Infallible;
 use std::time::Duration;
 
-use anyhow::{Context, Result};
-use hansard_record::{Record, RecordConfig};
+use anyhow::Result;
 use hansard_runtime::drain::drain;
-use hansard_runtime::net::{Role, TcpTransport};
-use hansard_runtime::telemetry::{self, TelemetryConfig};
-use hansard_runtime::{Health, Metrics, serve_health, stop_signal};
+use hansard_runtime::net::TcpTransport;
+use hansard_runtime::telemetry::{self, TelemetryConfig, TelemetryGuard};
+use hansard_runtime::{Health, Metrics, serve_health};
 
-use crate::exit::Exit;
-use crate::settings;
+use crate::exit::{Exit, until_stopped};
+use crate::settings::worker::Monitoring;
 
 /// How long a hosted worker waits after a failure before it starts again.
-pub(super) const RESTART_DELAY: Duration = Duration::from_secs(10);
+const RESTART_DELAY: Duration = Duration::from_secs(10);
 
-/// Creates the audit log client, after checking the worker certificate if one is configured.
-pub(super) fn connect(config: RecordConfig, reach: &[String]) -> Result<Record> {
-    if let Some(tls) = &config.tls {
-        tls.check(Role::Worker).context("bad configuration")?;
-    }
-    Ok(Record::new(config, settings::transport(reach)?)?)
+/// Starts the logging of a standalone worker. Keep the guard until the worker ends.
+pub(super) fn init_telemetry(config: &TelemetryConfig, name: &str) -> Result<TelemetryGuard> {
+    Ok(telemetry::init(config, "hansard-worker", name)?)
 }
 
-/// Runs `work` until it fails or the process receives a stop signal.
-pub(super) async fn run<E: Into<anyhow::Error>>(
-    name: &str,
-    log: &str,
-    metrics: Metrics,
-    metrics_listen: Option<&str>,
-    work: impl Future<Output = Result<Infallible, E>>,
+/// Serves health probes and the metrics that `register` adds, until `work` ends or the process receives a stop signal.
+pub(super) async fn serve(
+    Monitoring { name, site, listen }: Monitoring<'_>,
+    register: impl FnOnce(&Metrics),
+    work: impl Future<Output = Result<Exit>>,
 ) -> Result<Exit> {
-    let telemetry = TelemetryConfig { log: Some(log.to_owned()), otlp_endpoint: None };
-    let _telemetry = telemetry::init(&telemetry, "hansard-worker", name)?;
+    let metrics = Metrics::new();
+    metrics.register_build_info("worker", name, site);
+    register(&metrics);
     let ((_serving, ended), health) = (drain(), Health::new());
-    let _probes = match metrics_listen {
+    let _probes = match listen {
         Some(address) => {
             health.set_started();
             health.set_ready(Ok(()));
@@ -43,8 +37,14 @@ pub(super) async fn run<E: Into<anyhow::Error>>(
         }
         None => None,
     };
-    tokio::select! {
-        ended = work => match ended.map_err(Into::into)? {},
-        signal = stop_signal() => signal.map(|_| Exit::Ok).map_err(Into::into),
+    until_stopped(work).await
+}
+
+/// Restarts a hosted worker whenever it ends, so that the node keeps running. `run` logs its own failure, which gives
+/// the message the worker's log target.
+pub(super) async fn restart_forever<F: Future<Output = ()>>(run: impl Fn() -> F) {
+    loop {
+        run().await;
+        tokio::time::sleep(RESTART_DELAY).await;
     }
 }

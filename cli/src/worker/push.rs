@@ -1,65 +1,43 @@
 //! `hansard worker push`: sends notifications to browsers in which the web client is closed. A node can also host this
 //! worker.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
-use std::time::Duration;
 
 use anyhow::{Context, Result};
-use clap::Args;
 use hansard_push::{Counters, Push};
-use hansard_record::{Record, RecordConfig};
-use hansard_runtime::{Metrics, SystemClock};
+use hansard_record::Record;
+use hansard_runtime::SystemClock;
 
-use super::process::{self, RESTART_DELAY};
+use super::process;
 use crate::exit::Exit;
 use crate::settings;
 use crate::settings::push::{PushSettings, push_config};
-use crate::settings::table::Flags;
-
-#[derive(Debug, Args)]
-pub(crate) struct PushArgs {
-    /// A TOML settings file. Its keys are the flag names with underscores, such as vapid_key.
-    #[arg(long, env = "HANSARD_CONFIG", value_name = "FILE")]
-    config: Option<PathBuf>,
-    #[command(flatten)]
-    flags: Flags<PushSettings>,
-}
+use crate::settings::worker::WorkerArgs;
 
 /// Sends push notifications until the process receives a stop signal.
-pub(crate) async fn run(args: PushArgs) -> Result<Exit> {
-    let settings = settings::load(args.config.as_deref(), &args.flags)?;
-    let tls = settings::mutual_tls(&settings.tls_cert, &settings.tls_key, &settings.tls_ca)?;
-    let PushSettings { name, site, nodes, reach, log, metrics_listen, patience_seconds, .. } = &settings;
-    let record = RecordConfig {
-        nodes: nodes.clone(),
-        site: site.clone(),
-        tls,
-        retry_timeout: Duration::from_secs(*patience_seconds),
-    };
-    let (record, metrics, counters) = (process::connect(record, reach)?, Metrics::new(), Counters::default());
-    metrics.register_build_info("worker", name, site);
-    counters.register(&metrics);
-    let push = Push::new(push_config(&settings), record, Arc::new(SystemClock), counters);
-    process::run(name, log, metrics, metrics_listen.as_deref(), push.context("bad configuration")?.run()).await
+pub(crate) async fn run(args: WorkerArgs<PushSettings>) -> Result<Exit> {
+    let (settings, counters) = (args.load()?, Counters::default());
+    let push = Push::new(push_config(&settings), settings.connect()?, Arc::new(SystemClock), counters.clone());
+    let push = push.context("bad configuration")?;
+    let _telemetry = process::init_telemetry(&settings.telemetry(), &settings.name)?;
+    process::serve(settings.monitoring(), |metrics| counters.register(metrics), async { match push.run().await? {} })
+        .await
 }
 
 /// Builds the push worker that a node hosts, from a file with the settings of `hansard worker push`. The node
 /// supplies the connection to the cluster.
 pub(crate) fn for_node(file: &Path, record: Record, counters: Counters) -> Result<Push> {
-    // Read only the file, because the environment and the flags belong to the node.
     let settings: PushSettings = settings::load_file(file)?;
     Push::new(push_config(&settings), record, Arc::new(SystemClock), counters)
         .with_context(|| format!("bad configuration: {}", file.display()))
 }
 
-/// Runs the worker inside a node. After a failure, it logs the error and restarts, so that the node keeps running.
+/// Runs the worker inside a node, and restarts it after a failure.
 pub(crate) async fn host(push: Push) {
-    loop {
-        match push.run().await {
-            Ok(never) => match never {},
-            Err(error) => tracing::error!(%error, "push worker failed; restarting"),
-        }
-        tokio::time::sleep(RESTART_DELAY).await;
-    }
+    process::restart_forever(|| async {
+        let Err(error) = push.run().await;
+        tracing::error!(%error, "push worker failed; restarting");
+    })
+    .await
 }

@@ -19,6 +19,7 @@ use hansard_record::{ExportNote, Record};
 use hansard_runtime::telemetry;
 
 use self::parts::{DIMENSIONS, WriterCount, parts};
+use super::process;
 use crate::exit::Exit;
 use crate::export::directory;
 use crate::output::csv::cell;
@@ -130,7 +131,7 @@ impl MonthTally<'_> {
 /// Counts the month's messages, and prints the counts that are anonymous.
 pub(crate) async fn run(args: FiguresArgs) -> Result<Exit> {
     let (record, telemetry) = args.common.connect()?;
-    let _telemetry = telemetry::init(&telemetry, "hansard-worker", "figures")?;
+    let _telemetry = process::init_telemetry(&telemetry, "figures")?;
     let FiguresArgs { month, case, reason, csv, .. } = args;
     let mut request = [0; 16];
     rand::fill(&mut request)?;

@@ -15,15 +15,15 @@ use hansard_domain::ShardId;
 use hansard_evidence::{Accepted, Checkpoint, History, Ledger, Note, Origin, Refused};
 use hansard_objects::Location;
 use hansard_record::Record;
-use hansard_runtime::stop_signal;
 use hansard_runtime::telemetry;
 
 use self::extension::Extension;
 use self::folder::Folder;
 use self::room::Room;
 use self::stalls::StallDetector;
+use super::process;
 use crate::connect::ConnectArgs;
-use crate::exit::{Exit, Failure};
+use crate::exit::{Exit, Failure, until_stopped};
 use crate::output::print;
 use crate::settings::worker::WorkerArgs;
 use crate::verify::{consistency_proof, read_ledger};
@@ -56,7 +56,7 @@ pub(crate) struct WitnessArgs {
 /// Witnesses new checkpoints until the process receives a stop signal, or only once with `--once`.
 pub(super) async fn run(args: WitnessArgs) -> Result<Exit> {
     let (record, telemetry) = args.common.connect()?;
-    let _telemetry = telemetry::init(&telemetry, "hansard-worker", "witness")?;
+    let _telemetry = process::init_telemetry(&telemetry, "witness")?;
     let (destination, destination_name, every) = match (&args.folder, &args.room) {
         (Some(folder), _) => (Destination::Folder(Folder::open(folder)?), folder.to_string(), 10),
         (None, room) => {
@@ -85,10 +85,7 @@ pub(super) async fn run(args: WitnessArgs) -> Result<Exit> {
             tokio::time::sleep(every).await;
         }
     };
-    tokio::select! {
-        ended = work => ended,
-        signal = stop_signal() => signal.map(|_| Exit::Ok).map_err(Into::into),
-    }
+    until_stopped(work).await
 }
 
 fn refused(error: &Refused) -> anyhow::Error {
