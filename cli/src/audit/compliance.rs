@@ -29,7 +29,7 @@ use crate::connect::{ConnectArgs, RetryArgs};
 use crate::exit::{Exit, Failure};
 use crate::lookup::offices::warn_about_unreached_offices;
 use crate::lookup::people::{person_id, person_id_to_restrict};
-use crate::pages::{PAGE_SIZE, pages};
+use crate::pages::{self, pages};
 
 /// The compliance subcommands of `hansard audit`.
 #[derive(Debug, Subcommand)]
@@ -209,17 +209,12 @@ pub(crate) async fn run(command: ComplianceCommand) -> Result<Exit> {
         ComplianceCommand::Log(with) => {
             let (client, args) = (with.options.connect().await?, with.what);
             let person = if args.person.is_empty() { String::new() } else { person_id(&client, &args.person).await? };
-            let (mut all, mut page_token, limit) = (Vec::new(), String::new(), args.limit as usize);
-            while all.len() < limit {
-                let page_size = (limit - all.len()).min(PAGE_SIZE as usize) as i32;
+            let all = pages::first(args.limit as usize, async |page_size, token| {
                 let (case, person, kind) = (args.case.clone(), person.clone(), args.kind.clone());
-                let page = client.record_deeds(&ListDeedsRequest { case, person, kind, page_size, page_token }).await?;
-                all.extend(page.deeds);
-                page_token = page.next_page_token;
-                if page_token.is_empty() {
-                    break;
-                }
-            }
+                let request = ListDeedsRequest { case, person, kind, page_size, page_token: token.to_owned() };
+                client.record_deeds(&request).await.map(|page| (page.deeds, page.next_page_token))
+            })
+            .await?;
             Printer::new(&client, &with.options).audit_events(all).await?;
         }
         ComplianceCommand::Hold(with) => {

@@ -8,7 +8,7 @@ use super::show::{Printer, time};
 use crate::connect::ConnectArgs;
 use crate::lookup::people::NameCache;
 use crate::output::render;
-use crate::pages::PAGE_SIZE;
+use crate::pages;
 
 #[derive(Debug, Args)]
 pub(crate) struct PartitionsArgs {
@@ -20,18 +20,14 @@ pub(crate) struct PartitionsArgs {
 /// Fetches and prints all partitions.
 pub(super) async fn list(options: &ConnectArgs, args: PartitionsArgs) -> Result<()> {
     let client = options.connect().await?;
-    let mut request =
-        ListCutsRequest { page_size: PAGE_SIZE, case: args.case.unwrap_or_default(), ..Default::default() };
-    let mut partitions = Vec::new();
-    loop {
-        let page = client.cuts(&request).await?;
+    let case = args.case.unwrap_or_default();
+    let partitions = pages::all(async |page_size, token| {
+        let page =
+            client.cuts(&ListCutsRequest { page_size, page_token: token.to_owned(), case: case.clone() }).await?;
         render::note_incomplete(page.incomplete);
-        partitions.extend(page.cuts);
-        request.page_token = page.next_page_token;
-        if request.page_token.is_empty() {
-            break;
-        }
-    }
+        Ok((page.cuts, page.next_page_token))
+    })
+    .await?;
     let row = |partition: &Cut, _: &NameCache| {
         let reconnected = if partition.back.is_some() { time(partition.back.as_ref()) } else { "not yet".to_owned() };
         let reconnected = if partition.failover { format!("never (failover at {reconnected})") } else { reconnected };

@@ -7,7 +7,7 @@ use hansard_client::v1::{FileState, ListQuarantineRequest, QuarantinedFile, Rele
 use super::show::{Printer, time};
 use crate::connect::{ConnectArgs, RetryArgs};
 use crate::lookup::people::NameCache;
-use crate::pages::PAGE_SIZE;
+use crate::pages::pages;
 
 #[derive(Debug, Args)]
 pub(crate) struct QuarantineArgs {}
@@ -29,15 +29,7 @@ pub(crate) struct ReleaseArgs {
 /// Fetches and prints all quarantined files.
 pub(super) async fn list(options: &ConnectArgs) -> Result<()> {
     let client = options.connect().await?;
-    let (mut files, mut page_token) = (Vec::new(), String::new());
-    loop {
-        let page = client.quarantine(&ListQuarantineRequest { page_size: PAGE_SIZE, page_token }).await?;
-        files.extend(page.files);
-        page_token = page.next_page_token;
-        if page_token.is_empty() {
-            break;
-        }
-    }
+    let files = pages!(client.quarantine(ListQuarantineRequest {}).files);
     let row = |item: &QuarantinedFile, names: &NameCache| {
         let (attachment, verdict) = (item.what.clone().unwrap_or_default(), item.verdict.clone().unwrap_or_default());
         let state = if verdict.state() == FileState::Infected { "infected" } else { "unscannable" };

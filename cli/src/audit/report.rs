@@ -16,7 +16,7 @@ use crate::connect::ConnectArgs;
 use crate::lookup::people::NameCache;
 use crate::output::csv::cell;
 use crate::output::{Output, print, render};
-use crate::pages::PAGE_SIZE;
+use crate::pages;
 use crate::parse::duration;
 use crate::parse::timestamp::time;
 
@@ -169,18 +169,11 @@ pub(super) async fn fetch_reviews(
     decided: bool,
     limit: usize,
 ) -> Result<Vec<ReviewItem>> {
-    let (mut items, mut page_token) = (Vec::new(), String::new());
-    while items.len() < limit {
-        let page_size = i32::try_from((limit - items.len()).min(PAGE_SIZE as usize))?;
-        let request = ListReviewsRequest { look: look.to_proto(), decided, page_size, page_token };
-        let page = client.reviews(&request).await?;
-        items.extend(page.items);
-        page_token = page.next_page_token;
-        if page_token.is_empty() {
-            break;
-        }
-    }
-    Ok(items)
+    let items = pages::first(limit, async |page_size, token| {
+        let request = ListReviewsRequest { look: look.to_proto(), decided, page_size, page_token: token.to_owned() };
+        client.reviews(&request).await.map(|page| (page.items, page.next_page_token))
+    });
+    Ok(items.await?)
 }
 
 /// Returns the label for the reason why a message is in the review queue.

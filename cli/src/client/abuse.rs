@@ -11,6 +11,7 @@ use crate::connect::{ConnectArgs, RetryArgs};
 use crate::lookup::offices::warn_about_unreached_offices;
 use crate::lookup::people::{NameCache, person_id_to_restrict};
 use crate::output::{Output, print, render};
+use crate::pages;
 use crate::parse::duration;
 
 /// The default for `--since`. A stolen account is usually noticed within a day.
@@ -264,15 +265,8 @@ fn seqs(seqs: &[u64]) -> String {
 
 async fn stopped(options: &ConnectArgs) -> anyhow::Result<()> {
     let client = options.connect().await?;
-    let (mut all, mut token) = (Vec::new(), String::new());
-    loop {
-        let page = client.stopped(&token).await?;
-        all.extend(page.stopped);
-        token = page.next_page_token;
-        if token.is_empty() {
-            break;
-        }
-    }
+    let all = pages::all(async |_, token| client.stopped(token).await.map(|page| (page.stopped, page.next_page_token)))
+        .await?;
     if options.output == Output::Json {
         return all.iter().try_for_each(render::message);
     }

@@ -3,7 +3,7 @@
 use anyhow::Context;
 use hansard_client::{
     Client, Draft,
-    v1::{Commit, MarkReadResponse, RoomFilter, Unread},
+    v1::{Commit, MarkReadResponse, RoomFilter},
 };
 use prost_types::Timestamp;
 use tokio::io::{AsyncBufReadExt, BufReader};
@@ -160,16 +160,12 @@ pub(crate) async fn unread(args: &UnreadArgs) -> anyhow::Result<()> {
     for room in &args.rooms {
         wanted.push(room_id(&client, room).await?);
     }
-    let (mut all, mut token) = (Vec::<Unread>::new(), String::new());
-    loop {
-        let page = client.unread(&wanted, 1_000, &token).await?;
+    let all = pages::all(async |size, token| {
+        let page = client.unread(&wanted, size, token).await?;
         render::note_incomplete(page.incomplete);
-        all.extend(page.unread);
-        token = page.next_page_token;
-        if token.is_empty() {
-            break;
-        }
-    }
+        Ok((page.unread, page.next_page_token))
+    })
+    .await?;
     if args.options.output == Output::Json {
         return all.iter().try_for_each(render::message);
     }

@@ -15,6 +15,7 @@ use crate::local_node::requests;
 use crate::lookup::offices::warn_about_unreached_offices;
 use crate::lookup::people::{NameCache, person_id_to_restrict};
 use crate::output::{Output, print, render};
+use crate::pages;
 
 #[derive(Debug, Args)]
 pub(crate) struct OperatorArgs {
@@ -159,15 +160,10 @@ fn default_data_dir() -> PathBuf {
 
 async fn list_approvals(args: &ListApprovalsArgs) -> anyhow::Result<()> {
     let client = args.options.connect().await?;
-    let (mut all, mut token) = (Vec::new(), String::new());
-    loop {
-        let page = client.acts(args.open, 1_000, &token).await?;
-        all.extend(page.acts);
-        token = page.next_page_token;
-        if token.is_empty() {
-            return list(&client, &args.options, &all).await;
-        }
-    }
+    let all = pages::all(async |size, token| {
+        client.acts(args.open, size, token).await.map(|page| (page.acts, page.next_page_token))
+    });
+    list(&client, &args.options, &all.await?).await
 }
 
 /// Returns whether a password reset was completed by e-mailing the link. Such a request ends without an approver, and

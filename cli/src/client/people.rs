@@ -13,10 +13,9 @@ use crate::connect::{ConnectArgs, RetryArgs};
 use crate::lookup::offices::warn_about_unreached_offices;
 use crate::lookup::people::{person_id, person_id_to_restrict};
 use crate::output::{Output, print, render};
+use crate::pages::PAGE_SIZE;
 use crate::parse::timestamp::time;
 
-/// The number of users to request per page.
-const PAGE_SIZE: i32 = 1_000;
 const DAY: Duration = Duration::from_secs(24 * 3_600);
 
 /// The subcommands of `hansard people`. Without a subcommand, all users are listed.

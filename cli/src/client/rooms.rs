@@ -5,7 +5,7 @@ use std::io::{self, IsTerminal};
 use anyhow::Context;
 use hansard_client::{
     Client,
-    v1::{Commit, Member, Role, Room, RoomFilter, RoomNotify, Visibility},
+    v1::{Commit, Role, Room, RoomFilter, RoomNotify, Visibility},
 };
 use hansard_domain::meta::SiteName;
 use serde_json::Value;
@@ -16,9 +16,7 @@ use crate::lookup::offices::warn_about_unreached_offices;
 use crate::lookup::people::{NameCache, new_person_id, person_id, person_id_to_restrict, person_ids};
 use crate::lookup::rooms::{public_room_id, room_id, rooms, titles};
 use crate::output::{Output, print, render};
-
-/// The number of members to request per page.
-const PAGE_SIZE: i32 = 1_000;
+use crate::pages;
 
 impl From<RoleName> for Role {
     fn from(name: RoleName) -> Self {
@@ -182,24 +180,20 @@ async fn show_rooms(client: &Client, options: &ConnectArgs, rooms: &[Room]) -> a
 }
 
 async fn members(client: &Client, options: &ConnectArgs, room: &str) -> anyhow::Result<()> {
-    let (mut all, mut token) = (Vec::<Member>::new(), String::new());
-    loop {
+    let all = pages::all(async |size, token| {
         let page = match options.output {
-            Output::Json => client.members(room, PAGE_SIZE, &token).await?,
+            Output::Json => client.members(room, size, token).await?,
             _ => {
-                let response = client.members_as_of(room, PAGE_SIZE, &token).await?;
+                let response = client.members_as_of(room, size, token).await?;
                 if let Some(time) = response.as_of.filter(|_| token.is_empty()) {
                     eprintln!("({})", render::as_of(time.seconds));
                 }
                 response.answer
             }
         };
-        all.extend(page.members);
-        token = page.next_page_token;
-        if token.is_empty() {
-            break;
-        }
-    }
+        Ok((page.members, page.next_page_token))
+    })
+    .await?;
     let mut names = NameCache::default();
     names.fetch(client, all.iter().map(|member| member.person.as_str())).await;
     if options.output == Output::Json {

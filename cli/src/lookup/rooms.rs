@@ -13,9 +13,7 @@ use super::people::{NameCache, is_id, normalized};
 use super::suggestions::Suggestions;
 use crate::exit::Failure;
 use crate::output::{render, waiting::waiting_for};
-
-/// The number of rooms to request per page.
-const PAGE_SIZE: i32 = 1_000;
+use crate::pages::PAGE_SIZE;
 
 /// Fetches all rooms that match the filter.
 pub(crate) async fn rooms(client: &Client, filter: RoomFilter) -> Result<Vec<Room>> {
