@@ -7,7 +7,7 @@ use hansard_domain::ShardId;
 use hansard_proto::cluster::v1 as wire;
 
 use crate::error::RecordError;
-use crate::link::Record;
+use crate::link::{Record, call_leader};
 
 /// Describes an export for its audit event.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -50,13 +50,6 @@ impl Record {
         let ExportNote { request, worker, case, reason, what } = note.clone();
         let request = Bytes::copy_from_slice(&request);
         let request = wire::NoteExportRequest { request, worker, case, reason, what, counting };
-        let response = self.shared.at_leader(ShardId::META, |mut client| {
-            let request = request.clone();
-            async move {
-                let response = client.note_export(request).await?.into_inner();
-                Ok(if response.done { Ok(response.counts) } else { Err(response.leader) })
-            }
-        });
-        response.await
+        Ok(call_leader!(self, ShardId::META, note_export, request).await?.counts)
     }
 }

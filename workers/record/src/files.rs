@@ -7,7 +7,7 @@ use hansard_proto::cluster::v1 as wire;
 use hansard_proto::convert::{bytes, id_of_bytes};
 
 use crate::error::RecordError;
-use crate::link::Record;
+use crate::link::{Record, call_leader};
 
 impl Record {
     /// Records a scan verdict for a message's file, visible to all who can see the message. Idempotent. Returns `false`
@@ -29,14 +29,7 @@ impl Record {
             seq,
             verdict: verdict.to_string(),
         };
-        let response = self.shared.at_leader(shard, |mut client| {
-            let request = request.clone();
-            async move {
-                let response = client.judge_file(request).await?.into_inner();
-                Ok(if response.done { Ok(!response.gone) } else { Err(response.leader) })
-            }
-        });
-        response.await
+        Ok(!call_leader!(self, shard, judge_file, request).await?.gone)
     }
 
     /// Lists the files of a shard's held messages that were never posted. The files are kept as long as the messages
@@ -48,14 +41,7 @@ impl Record {
         let (mut found, mut after) = (Vec::new(), None);
         loop {
             let request = wire::ListUnsaidFilesRequest { shard: bytes(shard), after };
-            let response = self.shared.at_leader(shard, |mut client| {
-                let request = request.clone();
-                async move {
-                    let response = client.list_unsaid_files(request).await?.into_inner();
-                    Ok(if response.done { Ok(response) } else { Err(response.leader) })
-                }
-            });
-            let response = response.await?;
+            let response = call_leader!(self, shard, list_unsaid_files, request).await?;
             found.extend(response.files.iter().filter_map(|file| FileId::from_slice(file).ok()));
             after = response.next;
             if after.is_none() {
@@ -76,14 +62,7 @@ impl Record {
             loop {
                 let (files, person) = (files.clone(), bytes(person));
                 let request = wire::ListAttachedRequest { shard: bytes(shard), person, files, after };
-                let response = self.shared.at_leader(shard, |mut client| {
-                    let request = request.clone();
-                    async move {
-                        let response = client.list_attached(request).await?.into_inner();
-                        Ok(if response.done { Ok(response) } else { Err(response.leader) })
-                    }
-                });
-                let response = response.await?;
+                let response = call_leader!(self, shard, list_attached, request).await?;
                 found.extend(response.messages.iter().filter_map(|message| {
                     Some(Attached {
                         room: id_of_bytes("room", &message.room).ok()?,

@@ -7,7 +7,7 @@ use hansard_proto::cluster::v1 as wire;
 use hansard_proto::convert::bytes;
 
 use crate::error::RecordError;
-use crate::link::Record;
+use crate::link::{Record, call_leader};
 
 impl Record {
     /// Lists these users' messages in a shard that are waiting for review or were rejected.
@@ -23,14 +23,7 @@ impl Record {
         loop {
             let people = people.iter().map(|person| bytes(*person)).collect();
             let request = wire::ListUnsaidRequest { shard: bytes(shard), people, after };
-            let response = self.shared.at_leader(shard, |mut client| {
-                let request = request.clone();
-                async move {
-                    let response = client.list_unsaid(request).await?.into_inner();
-                    Ok(if response.done { Ok(response) } else { Err(response.leader) })
-                }
-            });
-            let response = response.await?;
+            let response = call_leader!(self, shard, list_unsaid, request).await?;
             found.extend(response.items.iter().filter_map(|item| ReviewItem::decode(item).ok()));
             after = response.next;
             if after.is_none() {

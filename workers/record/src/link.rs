@@ -28,6 +28,19 @@ pub(crate) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
 /// The maximum size of a message from a node.
 pub(crate) const MAX_MESSAGE_BYTES: usize = 4 << 20;
 
+/// Sends `$request` to a shard's leader, and returns its response. This is a macro, because the responses share the
+/// fields `done` and `leader` but no trait.
+macro_rules! call_leader {
+    ($record:ident, $shard:expr, $method:ident, $request:ident) => {{
+        let request = &$request;
+        $record.shared.at_leader($shard, move |mut client| async move {
+            let response = client.$method(request.clone()).await?.into_inner();
+            Ok(if response.done { Ok(response) } else { Err(response.leader) })
+        })
+    }};
+}
+pub(crate) use call_leader;
+
 /// The settings for connecting to a cluster's audit log.
 #[derive(Clone, Debug)]
 pub struct RecordConfig {
@@ -176,14 +189,7 @@ impl Record {
         &self,
         request: wire::ListAddresseesRequest,
     ) -> Result<wire::ListAddresseesResponse, RecordError> {
-        let response = self.shared.at_leader(ShardId::META, |mut client| {
-            let request = request.clone();
-            async move {
-                let response = client.list_addressees(request).await?.into_inner();
-                Ok(if response.done { Ok(response) } else { Err(response.leader) })
-            }
-        });
-        response.await
+        call_leader!(self, ShardId::META, list_addressees, request).await
     }
 
     /// Returns the unread counts of up to 100 users in a shard's rooms.
@@ -192,14 +198,7 @@ impl Record {
     /// See [`Record::shards`].
     pub async fn waiting(&self, shard: ShardId, people: Vec<Bytes>) -> Result<Vec<wire::WaitingOf>, RecordError> {
         let request = wire::ReadWaitingRequest { shard: hansard_proto::convert::bytes(shard), people };
-        let response = self.shared.at_leader(shard, |mut client| {
-            let request = request.clone();
-            async move {
-                let response = client.read_waiting(request).await?.into_inner();
-                Ok(if response.done { Ok(response.people) } else { Err(response.leader) })
-            }
-        });
-        response.await
+        Ok(call_leader!(self, shard, read_waiting, request).await?.people)
     }
 
     /// Records when a user's digest is sent. Returns `false` if another worker has changed it since `revision`.
@@ -209,14 +208,7 @@ impl Record {
     pub async fn note_digest(&self, person: PersonId, revision: u64, sent_us: i64) -> Result<bool, RecordError> {
         let request =
             wire::NoteDigestRequest { person: hansard_proto::convert::bytes(person), revision, told_us: sent_us };
-        let response = self.shared.at_leader(ShardId::META, |mut client| {
-            let request = request.clone();
-            async move {
-                let response = client.note_digest(request).await?.into_inner();
-                Ok(if response.done { Ok(response.noted) } else { Err(response.leader) })
-            }
-        });
-        response.await
+        Ok(call_leader!(self, ShardId::META, note_digest, request).await?.noted)
     }
 
     /// Returns the ids of the users who have a due, unclaimed reminder in a shard.
@@ -252,14 +244,7 @@ impl Record {
     ) -> Result<Vec<wire::ClaimedReminder>, RecordError> {
         let (id, person) = (hansard_proto::convert::bytes(shard), hansard_proto::convert::bytes(person));
         let request = wire::ClaimRemindersRequest { shard: id, person, end };
-        let response = self.shared.at_leader(shard, |mut client| {
-            let request = request.clone();
-            async move {
-                let response = client.claim_reminders(request).await?.into_inner();
-                Ok(if response.done { Ok(response.claimed) } else { Err(response.leader) })
-            }
-        });
-        response.await
+        Ok(call_leader!(self, shard, claim_reminders, request).await?.claimed)
     }
 
     /// Creates a password reset link whose secret has the SHA-256 `hash`, if an operator has requested one. Returns the
@@ -270,14 +255,7 @@ impl Record {
     pub async fn mail_reset(&self, person: PersonId, hash: [u8; 32]) -> Result<Option<wire::Addressee>, RecordError> {
         let person = hansard_proto::convert::bytes(person);
         let request = wire::MailResetRequest { person, secret_hash: hash.to_vec().into() };
-        let response = self.shared.at_leader(ShardId::META, |mut client| {
-            let request = request.clone();
-            async move {
-                let response = client.mail_reset(request).await?.into_inner();
-                Ok(if response.done { Ok(response.addressee) } else { Err(response.leader) })
-            }
-        });
-        response.await
+        Ok(call_leader!(self, ShardId::META, mail_reset, request).await?.addressee)
     }
 
     async fn write_cursor(&self, worker: &str, shard: ShardId, index: u64, end: bool) -> Result<u64, RecordError> {
@@ -290,26 +268,12 @@ impl Record {
         };
         let request =
             wire::MoveCursorRequest { keeper: hansard_proto::convert::bytes(cursor_shard), cursor: Some(cursor), end };
-        let response = self.shared.at_leader(cursor_shard, |mut client| {
-            let request = request.clone();
-            async move {
-                let response = client.move_cursor(request).await?.into_inner();
-                Ok(if response.done { Ok(response.index) } else { Err(response.leader) })
-            }
-        });
-        response.await
+        Ok(call_leader!(self, cursor_shard, move_cursor, request).await?.index)
     }
 
     async fn read_cursors(&self, shard: ShardId) -> Result<wire::ReadCursorsResponse, RecordError> {
         let request = wire::ReadCursorsRequest { shard: hansard_proto::convert::bytes(shard) };
-        let response = self.shared.at_leader(shard, |mut client| {
-            let request = request.clone();
-            async move {
-                let response = client.read_cursors(request).await?.into_inner();
-                Ok(if response.done { Ok(response) } else { Err(response.leader) })
-            }
-        });
-        response.await
+        call_leader!(self, shard, read_cursors, request).await
     }
 
     /// Returns the shard that stores the cursors for `shard`: the shard itself, or the first room shard for `meta`.

@@ -6,7 +6,7 @@ use hansard_proto::cluster::v1 as wire;
 use hansard_proto::convert::{bytes, id_of_bytes};
 
 use crate::error::RecordError;
-use crate::link::{Client, Record};
+use crate::link::{Client, Record, call_leader};
 
 /// The maximum staleness of the local replica from which a user's search hits are read, in a cluster with offices.
 const MAX_STALENESS_MS: u32 = 5_000;
@@ -104,13 +104,6 @@ impl Record {
                 return Ok(response.messages);
             }
         }
-        let response = self.shared.at_leader(shard, |mut client| {
-            let request = request.clone();
-            async move {
-                let response = client.read_messages(request).await?.into_inner();
-                Ok(if response.done { Ok(response.messages) } else { Err(response.leader) })
-            }
-        });
-        response.await
+        Ok(call_leader!(self, shard, read_messages, request).await?.messages)
     }
 }

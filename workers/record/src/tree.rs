@@ -6,7 +6,7 @@ use hansard_proto::cluster::v1 as wire;
 use hansard_proto::convert::bytes;
 
 use crate::error::RecordError;
-use crate::link::Record;
+use crate::link::{Record, call_leader};
 
 /// The maximum numbers of runs and of hashes in one request.
 const REQUEST_LIMITS: (usize, usize) = (1_024, 65_536);
@@ -29,14 +29,7 @@ impl Record {
     /// See [`Record::shards`].
     pub async fn checkpoint(&self, shard: ShardId) -> Result<Option<String>, RecordError> {
         let request = wire::ReadCheckpointRequest { shard: bytes(shard) };
-        let response = self.shared.at_leader(shard, |mut client| {
-            let request = request.clone();
-            async move {
-                let response = client.read_checkpoint(request).await?.into_inner();
-                Ok(if response.done { Ok(response.note) } else { Err(response.leader) })
-            }
-        });
-        Ok(Some(response.await?).filter(|note| !note.is_empty()))
+        Ok(Some(call_leader!(self, shard, read_checkpoint, request).await?.note).filter(|note| !note.is_empty()))
     }
 
     /// Returns the hashes of the subtrees in `runs`, in order. The audit log must already contain these subtrees.
