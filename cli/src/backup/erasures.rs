@@ -31,36 +31,27 @@ pub(super) async fn between(
     to: u64,
 ) -> Result<(Vec<ErasedMessages>, Vec<ErasedHeldTexts>)> {
     let (mut messages, mut held_texts) = (Vec::new(), Vec::new());
-    if from >= to {
-        return Ok((messages, held_texts));
-    }
-    let (mut follow, mut next) = (record.follow(shard, from), from);
-    while next < to {
-        for entry in follow.next().await? {
-            next = entry.header.index + 1;
-            if next > to {
-                break;
-            }
-            if entry.header.kind == Kind::ProfileErased
-                && let Some(MetaAction::Account(action)) = MetaCommand::of_entry(&entry).map(|command| command.action)
-                && let AccountAction::Social(SocialAction::EraseProfile { index, ground, .. }) = action
-                && !ground.is_empty()
-            {
-                held_texts.push(ErasedHeldTexts {
-                    items: leaves(record, shard, &index.to_string()).await?,
-                    ground: Some(ground),
-                });
-            }
-            if !matches!(entry.header.kind, Kind::Erased | Kind::Expired | Kind::UnsaidErased | Kind::EntryErased) {
-                continue;
-            }
-            let content = entry.content().and_then(|content| Content::decode(&content).ok()).unwrap_or_default();
-            let target = entry.header.target.map(|index| index.to_string());
-            let (Some(seqs), ground) = (content.gone.or(target), content.reason) else { continue };
-            match entry.header.room {
-                Some(room) => messages.push(ErasedMessages { room: room.to_string(), seqs, ground }),
-                None => held_texts.push(ErasedHeldTexts { items: leaves(record, shard, &seqs).await?, ground }),
-            }
+    let mut entries = record.entries(shard, from..to);
+    while let Some(entry) = entries.next().await? {
+        if entry.header.kind == Kind::ProfileErased
+            && let Some(MetaAction::Account(action)) = MetaCommand::of_entry(&entry).map(|command| command.action)
+            && let AccountAction::Social(SocialAction::EraseProfile { index, ground, .. }) = action
+            && !ground.is_empty()
+        {
+            held_texts.push(ErasedHeldTexts {
+                items: leaves(record, shard, &index.to_string()).await?,
+                ground: Some(ground),
+            });
+        }
+        if !matches!(entry.header.kind, Kind::Erased | Kind::Expired | Kind::UnsaidErased | Kind::EntryErased) {
+            continue;
+        }
+        let content = entry.content().and_then(|content| Content::decode(&content).ok()).unwrap_or_default();
+        let target = entry.header.target.map(|index| index.to_string());
+        let (Some(seqs), ground) = (content.gone.or(target), content.reason) else { continue };
+        match entry.header.room {
+            Some(room) => messages.push(ErasedMessages { room: room.to_string(), seqs, ground }),
+            None => held_texts.push(ErasedHeldTexts { items: leaves(record, shard, &seqs).await?, ground }),
         }
     }
     Ok((messages, held_texts))
@@ -78,17 +69,13 @@ pub(super) async fn avatars_between(
     if shard != ShardId::META {
         return Ok(avatars);
     }
-    let (mut follow, mut next) = (record.follow(shard, from), from);
-    while next < to {
-        for entry in follow.next().await? {
-            next = entry.header.index + 1;
-            if next <= to
-                && entry.header.kind == Kind::FaceErased
-                && let Some(MetaAction::Account(action)) = MetaCommand::of_entry(&entry).map(|command| command.action)
-                && let AccountAction::Social(SocialAction::EraseFace { person, ground, .. }) = action
-            {
-                avatars.insert(person.to_string(), ground);
-            }
+    let mut entries = record.entries(shard, from..to);
+    while let Some(entry) = entries.next().await? {
+        if entry.header.kind == Kind::FaceErased
+            && let Some(MetaAction::Account(action)) = MetaCommand::of_entry(&entry).map(|command| command.action)
+            && let AccountAction::Social(SocialAction::EraseFace { person, ground, .. }) = action
+        {
+            avatars.insert(person.to_string(), ground);
         }
     }
     Ok(avatars)

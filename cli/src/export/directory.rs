@@ -17,21 +17,18 @@ pub(crate) async fn read_until(record: &Record, until_us: i64) -> Result<Directo
 }
 
 async fn read_while(record: &Record, size: u64, counts: impl Fn(&Header) -> bool) -> Result<Directory> {
-    let (mut directory, mut follow, mut next) = (Directory::default(), record.follow(ShardId::META, 0), 0);
-    while next < size {
-        for entry in follow.next().await? {
-            let header = &entry.header;
-            if header.index >= size || !counts(header) {
-                return Ok(directory);
-            }
-            next = header.index + 1;
-            // Only a bot's creation can be erased, because it holds a name that the owner chose.
-            if let (Kind::AccountCreated, Body::Erased(_), Some(bot)) = (header.kind, &entry.body, header.person) {
-                directory.add_bot(header.actor, bot);
-            }
-            if let Ok(action) = MetaAction::of_entry(header.kind, &entry.content().unwrap_or_default()) {
-                directory.take(action, header.time_us);
-            }
+    let (mut directory, mut entries) = (Directory::default(), record.entries(ShardId::META, 0..size));
+    while let Some(entry) = entries.next().await? {
+        let header = &entry.header;
+        if !counts(header) {
+            break;
+        }
+        // Only a bot's creation can be erased, because it holds a name that the owner chose.
+        if let (Kind::AccountCreated, Body::Erased(_), Some(bot)) = (header.kind, &entry.body, header.person) {
+            directory.add_bot(header.actor, bot);
+        }
+        if let Ok(action) = MetaAction::of_entry(header.kind, &entry.content().unwrap_or_default()) {
+            directory.take(action, header.time_us);
         }
     }
     Ok(directory)

@@ -19,47 +19,44 @@ pub(crate) async fn read(
 ) -> Result<(BTreeMap<String, Vec<MembershipPeriod>>, BTreeMap<String, Title>)> {
     let (mut found, mut titles) = (BTreeMap::<String, Members>::new(), BTreeMap::new());
     for (shard, end) in ends.iter().filter(|(shard, _)| **shard != ShardId::META) {
-        let (mut follow, mut next) = (record.follow(*shard, 0), 0);
-        while next < *end {
-            for entry in follow.next().await? {
-                next = entry.header.index + 1;
-                let header = &entry.header;
-                let (Some(room), Some(seq), true) = (header.room, header.seq, next <= *end) else { continue };
-                let room = room.to_string();
-                let Some(last_seq) = last_seqs.get(&room) else { continue };
-                let name = || match entry.body {
-                    Body::Erased(_) => header.room.map(placeholder),
-                    Body::Kept { .. } => entry.content().and_then(|content| Content::decode(&content).ok()?.name),
-                };
-                if header.kind == Kind::RoomCreated {
-                    let [is_direct, is_group] =
-                        [Visibility::Direct, Visibility::Group].map(|of| header.visibility == Some(of));
-                    titles.insert(
-                        room.clone(),
-                        Title { name: name().unwrap_or_default(), is_direct, is_group, ..Title::default() },
-                    );
-                }
-                // Omit later names, since the exported user may have left the room by then.
-                if header.kind == Kind::Renamed
-                    && seq <= *last_seq
-                    && let Some(title) = titles.get_mut(&room)
-                {
-                    title.renamed.extend(name().map(|name| (seq, name)));
-                }
-                if !header.kind.is_message() {
-                    found.entry(room).or_default().apply(&Step {
-                        seq,
-                        kind: header.kind.name().to_owned(),
-                        time: line::time(header.time_us),
-                        actor: header.actor.to_string(),
-                        level: header.level,
-                        rule: header.rule,
-                        target_seq: header.target,
-                        person: header.person.map(|person| person.to_string()),
-                        role: header.role.map(|role| line::role(role).to_owned()),
-                        visibility: header.visibility.map(|visibility| line::visibility(visibility).to_owned()),
-                    });
-                }
+        let mut entries = record.entries(*shard, 0..*end);
+        while let Some(entry) = entries.next().await? {
+            let header = &entry.header;
+            let (Some(room), Some(seq)) = (header.room, header.seq) else { continue };
+            let room = room.to_string();
+            let Some(last_seq) = last_seqs.get(&room) else { continue };
+            let name = || match entry.body {
+                Body::Erased(_) => header.room.map(placeholder),
+                Body::Kept { .. } => entry.content().and_then(|content| Content::decode(&content).ok()?.name),
+            };
+            if header.kind == Kind::RoomCreated {
+                let [is_direct, is_group] =
+                    [Visibility::Direct, Visibility::Group].map(|of| header.visibility == Some(of));
+                titles.insert(
+                    room.clone(),
+                    Title { name: name().unwrap_or_default(), is_direct, is_group, ..Title::default() },
+                );
+            }
+            // Omit later names, since the exported user may have left the room by then.
+            if header.kind == Kind::Renamed
+                && seq <= *last_seq
+                && let Some(title) = titles.get_mut(&room)
+            {
+                title.renamed.extend(name().map(|name| (seq, name)));
+            }
+            if !header.kind.is_message() {
+                found.entry(room).or_default().apply(&Step {
+                    seq,
+                    kind: header.kind.name().to_owned(),
+                    time: line::time(header.time_us),
+                    actor: header.actor.to_string(),
+                    level: header.level,
+                    rule: header.rule,
+                    target_seq: header.target,
+                    person: header.person.map(|person| person.to_string()),
+                    role: header.role.map(|role| line::role(role).to_owned()),
+                    visibility: header.visibility.map(|visibility| line::visibility(visibility).to_owned()),
+                });
             }
         }
     }

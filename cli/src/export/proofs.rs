@@ -45,13 +45,10 @@ impl Checkpoints for Record {
     }
 
     async fn signers(&self, range: Range<u64>) -> Result<Vec<RecordEntry>> {
-        let (mut follow, mut next, mut found) = (self.follow(ShardId::META, range.start), range.start, Vec::new());
-        while next < range.end {
-            for entry in follow.next().await? {
-                next = entry.header.index + 1;
-                if next <= range.end && Ledger::is_affected_by(entry.header.kind) {
-                    found.push(entry);
-                }
+        let (mut entries, mut found) = (self.entries(ShardId::META, range), Vec::new());
+        while let Some(entry) = entries.next().await? {
+            if Ledger::is_affected_by(entry.header.kind) {
+                found.push(entry);
             }
         }
         Ok(found)

@@ -1,5 +1,6 @@
 //! Streams one shard's audit log from a given index, from any node that has a replica.
 
+use std::ops::Range;
 use std::time::Duration;
 
 use hansard_domain::ShardId;
@@ -26,7 +27,19 @@ pub struct Follow {
     failover_term: Option<u64>,
 }
 
+/// The entries in an index range of one shard's audit log.
+pub struct Entries {
+    follow: Follow,
+    remaining: Range<u64>,
+    batch: std::vec::IntoIter<RecordEntry>,
+}
+
 impl Record {
+    /// Reads the entries of a shard's audit log whose indexes are in `range`.
+    pub fn entries(&self, shard: ShardId, range: Range<u64>) -> Entries {
+        Entries { follow: self.follow(shard, range.start), remaining: range, batch: Vec::new().into_iter() }
+    }
+
     /// Follows a shard's audit log, starting at index `from`.
     pub fn follow(&self, shard: ShardId, from: u64) -> Follow {
         Follow {
@@ -37,6 +50,23 @@ impl Record {
             failures: 0,
             failover_term: self.shared.failover_term(shard),
         }
+    }
+}
+
+impl Entries {
+    /// Waits for the next entry. Returns `None` at the end of the range.
+    ///
+    /// # Errors
+    /// See [`Follow::next`].
+    pub async fn next(&mut self) -> Result<Option<RecordEntry>, RecordError> {
+        if self.remaining.is_empty() {
+            return Ok(None);
+        }
+        if self.batch.as_slice().is_empty() {
+            self.batch = self.follow.next().await?.into_iter();
+        }
+        self.remaining.start += 1;
+        Ok(self.batch.next())
     }
 }
 

@@ -20,7 +20,7 @@ mod tree;
 pub use backup::{ConsistentPoint, ShardLog, ShardPosition, ShardRows};
 pub use error::RecordError;
 pub use export::ExportNote;
-pub use follow::Follow;
+pub use follow::{Entries, Follow};
 pub use link::{Cursor, Record, RecordConfig};
 pub use person::VisibleRoom;
 pub use run::{Until, Worker, run, run_to};
