@@ -1,7 +1,6 @@
 //! Decides whether a user is due a digest now, or else when to check again.
 
-use chrono::{DateTime, Timelike, Utc};
-use chrono_tz::Tz;
+use hansard_record::quiet;
 
 use crate::addressee::{Addressee, UnreadSummary};
 
@@ -52,13 +51,7 @@ pub(crate) fn next(
 /// Returns the minutes until the user's quiet hours end, or 0 outside quiet hours.
 fn quiet_minutes_left(recipient: &Addressee, now_us: i64) -> u32 {
     let (from, until) = recipient.preferences.quiet;
-    let zone: Tz = recipient.time_zone.parse().unwrap_or(Tz::UTC);
-    let now: DateTime<Utc> = DateTime::from_timestamp_micros(now_us).unwrap_or_default();
-    let minute = now.with_timezone(&zone).num_seconds_from_midnight() / 60;
-    let day = 24 * 60;
-    // Measure both from the start of the quiet hours, which may span midnight.
-    let (passed, length) = ((minute + day - u32::from(from)) % day, (u32::from(until) + day - u32::from(from)) % day);
-    length.saturating_sub(passed)
+    quiet::minutes_left(from.into(), until.into(), quiet::local_time(&recipient.time_zone, now_us))
 }
 
 #[cfg(test)]

@@ -1,20 +1,19 @@
 //! Evaluates the quiet hours that the web client stores in the account's settings.
 
-use chrono::{DateTime, Datelike, NaiveTime, Weekday};
-use chrono_tz::Tz;
+use chrono::{Datelike, NaiveTime, Weekday};
+use hansard_record::quiet::{local_time, minute_of_day, minutes_left};
 use serde_json::Value;
 
 /// Returns whether the user's quiet hours apply at `now_us`, for a browser in `time_zone`.
 pub(crate) fn is_quiet(settings: &str, time_zone: &str, now_us: i64) -> bool {
     let settings: Value = serde_json::from_str(settings).unwrap_or_default();
-    let now = DateTime::from_timestamp_micros(now_us).unwrap_or_default();
-    let now = now.with_timezone(&time_zone.parse().unwrap_or(Tz::UTC));
+    let now = local_time(time_zone, now_us);
     if settings["web"]["quietWeekends"] == true && matches!(now.weekday(), Weekday::Sat | Weekday::Sun) {
         return true;
     }
     let time = |name| NaiveTime::parse_from_str(settings["web"][name].as_str()?, "%H:%M").ok();
     let (Some(from), Some(to)) = (time("quietFrom"), time("quietTo")) else { return false };
-    if from <= to { (from..to).contains(&now.time()) } else { !(to..from).contains(&now.time()) }
+    minutes_left(minute_of_day(from), minute_of_day(to), now) > 0
 }
 
 /// Returns whether urgent messages override quiet hours. They do unless the user has opted out.

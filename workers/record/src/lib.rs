@@ -13,6 +13,7 @@ mod link;
 mod locations;
 mod person;
 mod push;
+pub mod quiet;
 mod run;
 mod searches;
 mod tree;
