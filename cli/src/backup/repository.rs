@@ -8,9 +8,9 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use chrono::{DateTime, NaiveDateTime, TimeDelta, Utc};
-use futures_util::{StreamExt, stream};
+use futures_util::{StreamExt, TryStreamExt, stream};
 use hansard_objects::{Credentials, ObjectInfo, Objects, ObjectsError};
-use hansard_runtime::OsEntropy;
+use hansard_runtime::{Entropy, OsEntropy};
 
 use super::manifest::{Manifest, format_time};
 use super::pack::create;
@@ -312,8 +312,7 @@ mod tests {
 
     use super::*;
     use crate::backup::erasures;
-    use crate::backup::manifest::ErasedMessages;
-    use crate::backup::manifest::Shard;
+    use crate::backup::manifest::{ErasedMessages, Shard};
     use crate::backup::pack::Part;
 
     const SHARD: ShardId = ShardId::from_bytes([2; 16]);

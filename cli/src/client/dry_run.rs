@@ -12,7 +12,6 @@ use hansard_domain::{Content, GroupId, Kind, MemRows, PersonId, Role, RoomId, Sh
 use hansard_policy::rules::{Draft, RoomMember, Screen, members_to_evict};
 use hansard_record::Record;
 
-use super::policy;
 use crate::exit::Failure;
 use crate::output::{Output, print, render};
 

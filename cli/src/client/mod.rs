@@ -39,6 +39,7 @@ use clap::Subcommand;
 pub(crate) use advice::advice;
 pub(crate) use cluster::show as show_status;
 
+use crate::connect::ConnectArgs;
 use crate::exit::Exit;
 
 /// The commands that connect to a router.

@@ -1,8 +1,8 @@
 //! `hansard dev`: a cluster of processes on this machine.
 
 mod ca;
-mod company;
 mod control;
+mod demo;
 mod layout;
 mod offices;
 mod people;

@@ -9,7 +9,7 @@ use anyhow::Result;
 use hansard_client::{Client, Config};
 use hansard_runtime::text;
 
-use super::company::{self, OFFICES, OPERATORS};
+use super::demo::{self, OFFICES, OPERATORS};
 use super::layout::Layout;
 use super::ports::Ports;
 use crate::exit::Failure;
@@ -37,7 +37,7 @@ pub(super) fn issue_tokens(layout: &Layout) -> Result<BTreeMap<String, String>> 
     let mut tokens = BTreeMap::new();
     let mut people = BTreeMap::new();
     if layout.offices().exists() {
-        people.extend(company::PEOPLE.concat().into_iter().map(|person| (person, false)));
+        people.extend(demo::PEOPLE.concat().into_iter().map(|person| (person, false)));
         people.extend(OPERATORS.map(|person| (person, true)));
     }
     people.extend(PEOPLE);
@@ -100,10 +100,10 @@ fn office_of(layout: &Layout, person: &str, requested: Option<&str>) -> Result<O
         (false, Some(_)) => Err(Failure::usage("this cluster was created without --offices").into()),
         (false, None) => Ok(None),
         (true, Some(requested)) => {
-            company::office(requested).map(|requested| OFFICES.iter().position(|office| *office == requested))
+            demo::office(requested).map(|requested| OFFICES.iter().position(|office| *office == requested))
         }
         (true, None) if OPERATORS.contains(&person) => Ok(None),
-        (true, None) => Ok(Some(company::PEOPLE.iter().position(|people| people.contains(&person)).unwrap_or(0))),
+        (true, None) => Ok(Some(demo::PEOPLE.iter().position(|people| people.contains(&person)).unwrap_or(0))),
     }
 }
 

@@ -9,7 +9,7 @@ use anyhow::Result;
 use hansard_runtime::net::Role;
 
 use super::ca::Ca;
-use super::company::{OFFICES, PEOPLE};
+use super::demo::{OFFICES, PEOPLE};
 use super::layout::Layout;
 use super::{people, ports};
 use crate::os::files;

@@ -12,8 +12,8 @@ use futures_util::FutureExt;
 use hansard_runtime::stop_signal;
 
 use super::ca::Ca;
-use super::company::OFFICES;
 use super::control::{self, ControlCommand, OfficeCommand};
+use super::demo::OFFICES;
 use super::layout::Layout;
 use super::offices::{self, Offices};
 use super::plan::{Options, Plan};

@@ -8,7 +8,7 @@ use anyhow::Result;
 use comfy_table::Table;
 use comfy_table::presets::NOTHING;
 
-use super::company::{OPERATORS, ROUND_TRIPS_MS, people_of};
+use super::demo::{OPERATORS, ROUND_TRIPS_MS, people_of};
 use super::layout::Layout;
 use super::people;
 use super::plan::Plan;

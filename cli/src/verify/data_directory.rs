@@ -1,7 +1,7 @@
 //! Verifies the data directory of a stopped node by recomputing all hashes, in the order in which entries are stored.
 
 use std::collections::{BTreeMap, HashSet};
-use std::hash::RandomState;
+use std::hash::{BuildHasher, RandomState};
 use std::panic::{self, AssertUnwindSafe};
 use std::path::Path;
 
@@ -10,7 +10,7 @@ use hansard_domain::read::{self, EntryLocation, Leaf, StoredBlock, each_block};
 use hansard_domain::record::leaf_hashes;
 use hansard_domain::restored::Statement;
 use hansard_domain::tree::{Frontier, Hash};
-use hansard_domain::{Body, Kind, RoomId, ShardId};
+use hansard_domain::{Body, Kind, RoomId, Rows, ShardId};
 use hansard_evidence::{Checkpoint, Origin};
 use hansard_storage::{Keyring, OfflineRows, OfflineStore, StoreError};
 

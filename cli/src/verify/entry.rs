@@ -10,7 +10,7 @@ use hansard_domain::meta::accounts::social::is_profile_kind;
 use hansard_domain::record::RefusedCount;
 use hansard_domain::{Body, Commitment, Content, Envelope, Header, Kind, Refusal, Role, Salt, ShardId, Visibility};
 use hansard_export::line::{content_kind, content_text, role, visibility};
-use serde::de::{MapAccess, Visitor};
+use serde::de::{Error, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
 #[derive(Deserialize)]

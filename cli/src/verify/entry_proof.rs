@@ -8,8 +8,7 @@ use hansard_domain::record::leaf_hashes;
 use hansard_evidence::{TlogProof, Verifier};
 use serde_json::json;
 
-use super::entry::position_of;
-use super::entry::{self, ParsedEntry};
+use super::entry::{self, ParsedEntry, position_of};
 use super::report::{STRICT_FAILURE, UNVERIFIED_KEYS};
 use super::trusted::TrustedState;
 use crate::exit::{Exit, Failure};

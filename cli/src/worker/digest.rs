@@ -12,7 +12,7 @@ use super::process;
 use crate::exit::Exit;
 use crate::settings;
 use crate::settings::digest::{DigestSettings, digest_config};
-use crate::settings::worker::WorkerArgs;
+use crate::settings::worker::{WorkerArgs, WorkerTable};
 
 /// Sends digests until the process receives a stop signal.
 pub(crate) async fn run(args: WorkerArgs<DigestSettings>) -> Result<Exit> {

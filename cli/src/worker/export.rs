@@ -14,7 +14,7 @@ use hansard_export::people::{self, People};
 use hansard_export::{Manifest, formats, shard_file_path};
 use hansard_files::Files;
 use hansard_record::{ExportNote, Record, RecordError, Until};
-use hansard_runtime::{stop_signal, telemetry};
+use hansard_runtime::stop_signal;
 use tokio::task::block_in_place;
 
 use super::process;

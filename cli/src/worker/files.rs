@@ -11,7 +11,6 @@ use hansard_domain::read::RecordEntry;
 use hansard_domain::{Content, FileState, Kind, ShardId, Verdict, content};
 use hansard_files::{Files, FilesError};
 use hansard_record::{Record, RecordError, Until, Worker};
-use hansard_runtime::telemetry;
 use hansard_runtime::{Clock, SystemClock};
 
 use super::{process, unsent};

@@ -13,7 +13,7 @@ use super::process;
 use crate::exit::Exit;
 use crate::settings;
 use crate::settings::push::{PushSettings, push_config};
-use crate::settings::worker::WorkerArgs;
+use crate::settings::worker::{WorkerArgs, WorkerTable};
 
 /// Sends push notifications until the process receives a stop signal.
 pub(crate) async fn run(args: WorkerArgs<PushSettings>) -> Result<Exit> {

@@ -12,9 +12,8 @@ use hansard_scan::{Counters, Scan};
 
 use super::process;
 use crate::exit::Exit;
-use crate::settings;
 use crate::settings::scan::ScanSettings;
-use crate::settings::worker::WorkerArgs;
+use crate::settings::worker::{WorkerArgs, WorkerTable};
 
 /// Scans files until the process receives a stop signal. Fails if the self-test shows that the scanner would miss
 /// viruses.

@@ -7,7 +7,6 @@ use anyhow::Result;
 use clap::Args;
 use hansard_record::Record;
 use hansard_runtime::SystemClock;
-use hansard_runtime::telemetry;
 
 use super::process;
 use crate::exit::{Exit, until_stopped};

@@ -15,7 +15,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::outages::{Direction, Outages};
-use crate::dev::company::{OFFICES, ROUND_TRIPS_MS};
+use crate::dev::demo::{OFFICES, ROUND_TRIPS_MS};
 use crate::dev::plan::{OfficeReach, Plan};
 
 /// The maximum size of one delayed chunk, in bytes.

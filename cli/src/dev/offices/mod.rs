@@ -18,7 +18,7 @@ use tokio::sync::Mutex;
 use self::links::WanLinks;
 use self::setup::DemoSetup;
 use self::traffic::DemoTraffic;
-use super::company::{self, OFFICES};
+use super::demo::{self, OFFICES};
 use super::layout::Layout;
 use super::plan::Plan;
 use crate::os::files;
@@ -50,7 +50,7 @@ impl Offices {
         if self.links.outages().isolated.contains(office) {
             bail!("{office} is already isolated; reconnect it with: hansard dev join {office}{flag}");
         }
-        let sides = [office, company::other_than(office)];
+        let sides = [office, demo::other_than(office)];
         let hints = self.inject(&mut traffic, sides, quiet, || self.links.isolate(office)).await?;
         Ok(format!(
             "{office} is isolated. After about 10 s its own rooms give provisional acks, unless it is in strict mode.\n\
@@ -62,7 +62,7 @@ impl Offices {
     pub(super) async fn block_link(&self, office: &str, from: &str, one_way: bool, quiet: bool) -> Result<String> {
         let (office, from) = (self.surviving_office(office)?, self.surviving_office(from)?);
         if office == from {
-            bail!("--from must name an office other than {office}, such as {}", company::other_than(office));
+            bail!("--from must name an office other than {office}, such as {}", demo::other_than(office));
         }
         let (directions, link) = match one_way {
             true => (vec![[from, office]], format!("link from {from} to {office}")),
@@ -143,7 +143,7 @@ impl Offices {
 
     /// Resolves an office name. Fails if the office is unknown or destroyed.
     fn surviving_office(&self, name: &str) -> Result<&'static str> {
-        let office = company::office(name)?;
+        let office = demo::office(name)?;
         if destroyed_office(&self.layout)? == Some(office) {
             bail!("{office} is destroyed; delete {} to start with a new cluster", self.layout.data().display());
         }

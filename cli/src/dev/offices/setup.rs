@@ -12,7 +12,7 @@ use hansard_proto::v1::{CreateRoomRequest, CreateRoomResponse};
 use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 
-use crate::dev::company::{OFFICES, OPERATORS, PEOPLE, office, people_of};
+use crate::dev::demo::{OFFICES, OPERATORS, PEOPLE, other_than, people_of};
 use crate::dev::plan::Plan;
 use crate::dev::ready::{self, ClusterInfo, POLL_INTERVAL};
 use crate::dev::screen;

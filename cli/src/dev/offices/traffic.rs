@@ -13,7 +13,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::setup::{COMPANY_ROOM, DemoSetup};
 use super::tally::{AckedMessage, Tally};
-use crate::dev::company::people_of;
+use crate::dev::demo::people_of;
 use crate::dev::ready::POLL_INTERVAL;
 use crate::dev::screen;
 

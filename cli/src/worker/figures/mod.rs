@@ -16,7 +16,6 @@ use hansard_domain::read::RecordEntry;
 use hansard_domain::{Content, Kind, PersonId, RoomId, ShardId, Visibility};
 use hansard_export::people::Directory;
 use hansard_record::{ExportNote, Record};
-use hansard_runtime::telemetry;
 
 use self::parts::{DIMENSIONS, WriterCount, parts};
 use super::process;

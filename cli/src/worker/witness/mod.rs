@@ -15,7 +15,6 @@ use hansard_domain::ShardId;
 use hansard_evidence::{Accepted, Checkpoint, History, Ledger, Note, Origin, Refused};
 use hansard_objects::Location;
 use hansard_record::Record;
-use hansard_runtime::telemetry;
 
 use self::extension::Extension;
 use self::folder::Folder;
