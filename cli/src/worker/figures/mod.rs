@@ -205,8 +205,7 @@ mod tests {
         for (person, office, zone) in
             [(1, "Pune", "Asia/Kolkata"), (2, "Boston", "America/New_York"), (3, "Boston", "")]
         {
-            let attributes = Attributes::default().with(Attribute::Office, office).with(Attribute::TimeZone, zone);
-            let mut attributes = attributes;
+            let mut attributes = Attributes::default().with(Attribute::Office, office).with(Attribute::TimeZone, zone);
             attributes.set_flag(Attribute::Bot, person == 3);
             let (person, subject) = (PersonId::from_bytes([person; 16]), person.to_string());
             let make = AccountAction::MakeAccount { person, issuer: "i".into(), subject, attributes };
