@@ -69,6 +69,11 @@ def to_yaml(objects: typing.Iterable[Json]) -> str:
 def settings_schema(program: str) -> Json:
     """Returns the schema of a program's settings that can be set through environment variables."""
     table = (DEPLOY.parent / "cli/src/settings" / f"{program}.rs").read_text(encoding="utf-8")
+    if "monitored_worker_settings!" in table:
+        # A worker's own settings are followed by the common ones, which are in the macros of worker.rs.
+        macros = (DEPLOY.parent / "cli/src/settings/worker.rs").read_text(encoding="utf-8")
+        common = re.findall(r"^ {8}( {8}\w+: [^\"\n]+, \".*\n)", macros, re.MULTILINE)
+        table = table.replace("    log_target = ", "".join(common))
     keys = re.findall(r'^        (\w+): ([^"]+), "', table, re.MULTILINE)
     names = [name for name, kind in keys if kind != "Rates"]
     names += [f"{name}_file" for name, kind in keys if kind == "Hidden"] + ["config"]

@@ -33,6 +33,15 @@ FORBIDDEN = {METADATA: ("169.254.169.254", 80), "a public DNS server": ("8.8.8.8
 def settings(role):
     """Returns the environment variables that a node, router or worker accepts. It refuses all others."""
     table = (SETTINGS_TABLES / f"{role}.rs").read_text(encoding="utf-8")
+    if "monitored_worker_settings!" in table:
+        # A worker's own settings are followed by the common ones, which are in the macros of worker.rs.
+        macros = (SETTINGS_TABLES / "worker.rs").read_text(encoding="utf-8")
+        common = re.findall(r"^ {8}( {8}\w+: [^\"\n]+, \".*\n)", macros, re.MULTILINE)
+        table = table.replace("    log_target = ", "".join(common))
+    elif role == "worker":
+        # The plain worker table has the connection settings of the first macro, but serves no metrics.
+        first_macro, _ = table.split("macro_rules! monitored_worker_settings")
+        table += re.sub(r"^ {16}", " " * 8, first_macro, flags=re.MULTILINE)
     keys = re.findall(r'^        (\w+): [^"]+, "', table, re.MULTILINE)
     assert len(keys) > 5, f"{SETTINGS_TABLES}/{role}.rs no longer lists its settings in the expected format"
     keys += [f"{secret}_file" for secret in re.findall(r"^        (\w+): Hidden, ", table, re.MULTILINE)]
