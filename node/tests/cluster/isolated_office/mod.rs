@@ -1,8 +1,6 @@
 //! Tests for an isolated office: its acks, its lease, and its audit log entries.
 
-#[path = "isolated_office/branches.rs"]
 mod branches;
-#[path = "isolated_office/sign_in.rs"]
 mod sign_in;
 
 use std::{sync::Arc, time::Duration};
@@ -33,9 +31,9 @@ use tokio::{sync::watch, time::Instant};
 use crate::{
     accounts::change,
     harness::{Cluster, eventually, seams},
-    line::{OffsetClock, WanLink},
     people::resolve,
     router::{RETRY_TIMEOUT, Router, operator, principal, random_bytes, text},
+    wan_link::{OffsetClock, WanLink},
 };
 
 const ALICE: PersonId = PersonId::from_bytes([1; 16]);

@@ -1,0 +1,28 @@
+//! Cluster tests that run nodes in one process over loopback TCP: bootstrap, proposals, feeds, revocations, joining and
+//! leaving.
+
+#![allow(clippy::disallowed_methods, reason = "the tasks of a test end with it")]
+
+mod harness;
+mod link;
+mod router;
+mod wan_link;
+
+mod accounts;
+mod addresses;
+mod audited_access;
+mod bootstrap;
+mod clocks;
+mod drain_turns;
+mod failover;
+mod feeds;
+mod homes;
+mod incarnations;
+mod isolated_office;
+mod keys;
+mod lists;
+mod mentions_and_absence;
+mod people;
+mod placement;
+mod roles;
+mod status;
