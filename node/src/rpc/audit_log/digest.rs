@@ -1,0 +1,263 @@
+//! Handles the e-mail digest worker's calls: which users have unread messages, as counts per room, and whose reminders
+//! are due.
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use bytes::Bytes;
+use futures_util::future::join_all;
+use hansard_domain::{
+    PersonId, ShardId,
+    limits::MAX_PAGE,
+    meta::{
+        self as domain, MetaAction, MetaOutcome,
+        accounts::{self, AccountAction, Attribute, NotesKind},
+    },
+    read::{
+        self,
+        saved::{Reminder, due_reminders},
+    },
+};
+use hansard_proto::{
+    cluster::v1 as wire,
+    convert::{ConvertError, bytes, id_of_bytes, optional_id_of_bytes},
+    status,
+};
+use hansard_storage::{ShardRows, StoreError};
+use tonic::Status;
+
+use crate::rpc::reply;
+use crate::{
+    meta,
+    shard::{ProposeError, ReadError},
+    state::Node,
+};
+
+/// The maximum number of users in one request to a shard. The limit is low because each user has rows in many rooms.
+const MAX_PEOPLE: usize = 100;
+
+fn to_tonic(status: hansard_proto::rpc::Status) -> Status {
+    status::to_tonic(&status)
+}
+
+fn invalid_request(error: ConvertError) -> Status {
+    to_tonic(error.into())
+}
+
+/// Returns a page of the active users who have an e-mail address. If the request names users, returns those users
+/// instead, with an empty address for any who must not receive e-mail.
+pub(in crate::rpc) async fn addressees(
+    node: &Arc<Node>,
+    params: &wire::ListAddresseesRequest,
+) -> Result<wire::ListAddresseesResponse, Status> {
+    if params.people.len() > MAX_PAGE {
+        return Err(Status::invalid_argument(format!("a request can name at most {MAX_PAGE} users")));
+    }
+    let after: Option<PersonId> = optional_id_of_bytes("after", &params.after).map_err(invalid_request)?;
+    let ids: Result<Vec<PersonId>, _> = params.people.iter().map(|id| id_of_bytes("people", id)).collect();
+    let ids = ids.map_err(invalid_request)?;
+    let redirect =
+        |leader: Option<u64>| wire::ListAddresseesResponse { leader: leader.unwrap_or(0), ..Default::default() };
+    let Some(replica) = node.member.host.meta() else { return Ok(redirect(None)) };
+    let query = move |rows: &ShardRows| -> Result<_, StoreError> {
+        if !ids.is_empty() {
+            let found = ids.into_iter().filter_map(|id| domain::person(rows, id).transpose());
+            let named = found.map(|view| {
+                let (view, email) = (view?, String::new());
+                let full = addressee(rows, &view)?;
+                Ok(if can_receive_email(&view) { full } else { wire::Addressee { email, ..full } })
+            });
+            return Ok((named.collect::<Result<Vec<_>, StoreError>>()?, Bytes::new()));
+        }
+        let page = domain::list_people(rows, after, MAX_PAGE)?;
+        let next = page.items.last().filter(|_| page.more).map(|last| bytes(last.person)).unwrap_or_default();
+        let reachable = page.items.into_iter().filter(can_receive_email);
+        Ok((reachable.map(|view| addressee(rows, &view)).collect::<Result<Vec<_>, _>>()?, next))
+    };
+    match replica.read(query).await {
+        Ok((people, next)) => Ok(wire::ListAddresseesResponse { done: true, leader: 0, people, next }),
+        Err(ReadError::NotLeader { leader }) => Ok(redirect(leader)),
+        Err(error) => Err(to_tonic(reply::reading(error))),
+    }
+}
+
+fn can_receive_email(view: &domain::PersonView) -> bool {
+    let has = |attribute| view.account.attributes.has(attribute);
+    has(Attribute::Email) && !has(Attribute::Inactive) && !has(Attribute::Bot)
+}
+
+fn addressee(rows: &ShardRows, view: &domain::PersonView) -> Result<wire::Addressee, StoreError> {
+    let (revision, last_sent_us) = accounts::notes(rows, view.person, NotesKind::Digest)?;
+    let text = |attribute| view.account.attributes.text(attribute).to_owned();
+    let name = [text(Attribute::Name), text(Attribute::UserName), view.subject.clone()];
+    Ok(wire::Addressee {
+        person: bytes(view.person),
+        name: name.into_iter().find(|name| !name.is_empty()).unwrap_or_default(),
+        email: text(Attribute::Email),
+        locale: text(Attribute::Locale),
+        time_zone: text(Attribute::TimeZone),
+        wish: text(Attribute::Digest),
+        since_us: view.account.created_us,
+        told_us: last_sent_us.parse().unwrap_or(0),
+        revision,
+    })
+}
+
+/// Returns the given users' unread counts in the rooms of a shard.
+pub(in crate::rpc) async fn waiting(
+    node: &Arc<Node>,
+    params: &wire::ReadWaitingRequest,
+) -> Result<wire::ReadWaitingResponse, Status> {
+    if params.people.len() > MAX_PEOPLE {
+        return Err(Status::invalid_argument(format!("a request can name at most {MAX_PEOPLE} users")));
+    }
+    let shard: ShardId = id_of_bytes("shard", &params.shard).map_err(invalid_request)?;
+    let ids: Result<Vec<PersonId>, _> = params.people.iter().map(|id| id_of_bytes("people", id)).collect();
+    let ids = ids.map_err(invalid_request)?;
+    let redirect =
+        |leader: Option<u64>| wire::ReadWaitingResponse { leader: leader.unwrap_or(0), ..Default::default() };
+    let Some(replica) = node.member.host.get(shard) else { return Ok(redirect(None)) };
+    let shard = replica.clone();
+    let query = move |rows: &ShardRows| -> Result<Vec<_>, StoreError> {
+        let waiting = |person| {
+            let mut found = read::unread_summary(rows, person)?;
+            for room in &mut found.rooms {
+                let labels = [std::mem::take(&mut room.name), String::new()];
+                let [name, _] = shard.labels_for(rows, person, (room.room, u64::MAX), labels)?;
+                // Resolve the title here, because the worker would look up a peer's name without checking information
+                // barriers.
+                let others = room.peer.take().map(|peer| vec![peer]).or_else(|| room.group.take());
+                room.name = shard.title_for(person, name, others.as_deref())?;
+            }
+            Ok(waiting_to_wire(person, found))
+        };
+        ids.into_iter().map(waiting).collect()
+    };
+    match replica.read(query).await {
+        Ok(people) => Ok(wire::ReadWaitingResponse { done: true, leader: 0, people }),
+        Err(ReadError::NotLeader { leader }) => Ok(redirect(leader)),
+        Err(error) => Err(to_tonic(reply::reading(error))),
+    }
+}
+
+fn waiting_to_wire(person: PersonId, found: read::UnreadSummary) -> wire::WaitingOf {
+    let rooms = found.rooms.into_iter().map(|room| wire::WaitingRoom {
+        name: room.name,
+        peer: room.peer.map_or_else(Bytes::new, bytes),
+        messages: room.messages,
+        mentions: room.mentions,
+    });
+    wire::WaitingOf {
+        person: bytes(person),
+        read_us: found.read_us,
+        oldest_us: found.oldest_us,
+        rooms: rooms.collect(),
+    }
+}
+
+/// Records that a digest is being sent to a user. Only one of two concurrent attempts succeeds.
+pub(in crate::rpc) async fn record_digest(
+    node: &Arc<Node>,
+    params: &wire::NoteDigestRequest,
+) -> Result<wire::NoteDigestResponse, Status> {
+    let person: PersonId = id_of_bytes("person", &params.person).map_err(invalid_request)?;
+    let redirect = |leader: Option<u64>| wire::NoteDigestResponse { leader: leader.unwrap_or(0), ..Default::default() };
+    let Some(replica) = node.member.host.meta() else { return Ok(redirect(None)) };
+    let (revision, text) = (params.revision, params.told_us.to_string());
+    let action = AccountAction::SaveNotes { person, kind: NotesKind::Digest, revision, text };
+    match replica.propose(meta::by_system(&node.member, MetaAction::Account(action))).await {
+        Ok(outcome) => {
+            let noted = matches!(outcome, MetaOutcome::Committed { .. });
+            Ok(wire::NoteDigestResponse { done: true, leader: 0, noted })
+        }
+        Err(ProposeError::NotLeader { leader }) => Ok(redirect(leader)),
+        Err(error) => Err(to_tonic(reply::proposing(error))),
+    }
+}
+
+/// Lists the users who have a due reminder in a shard.
+pub(in crate::rpc) async fn list_reminded(
+    node: &Arc<Node>,
+    params: &wire::ListRemindedRequest,
+) -> Result<wire::ListRemindedResponse, Status> {
+    let redirect =
+        |leader: Option<u64>| wire::ListRemindedResponse { leader: leader.unwrap_or(0), ..Default::default() };
+    let shard = node.member.host.get(id_of_bytes("shard", &params.shard).map_err(invalid_request)?);
+    let (Some(shard), now_us) = (shard, node.member.seams.clock.now_us()) else { return Ok(redirect(None)) };
+    match shard.read(move |rows| due_reminders(rows, now_us)).await {
+        Ok(due) => {
+            let people: BTreeSet<PersonId> = due.iter().map(|reminder| reminder.person).collect();
+            Ok(wire::ListRemindedResponse { done: true, leader: 0, people: people.into_iter().map(bytes).collect() })
+        }
+        Err(ReadError::NotLeader { leader }) => Ok(redirect(leader)),
+        Err(error) => Err(to_tonic(reply::reading(error))),
+    }
+}
+
+/// Claims a user's due reminders in a shard, or ends the claimed reminders that the request lists. A reminder for which
+/// this fails is offered again later.
+pub(in crate::rpc) async fn claim_reminders(
+    node: &Arc<Node>,
+    params: &wire::ClaimRemindersRequest,
+) -> Result<wire::ClaimRemindersResponse, Status> {
+    let redirect =
+        |leader: Option<u64>| wire::ClaimRemindersResponse { leader: leader.unwrap_or(0), ..Default::default() };
+    let person: PersonId = id_of_bytes("person", &params.person).map_err(invalid_request)?;
+    let shard = node.member.host.get(id_of_bytes("shard", &params.shard).map_err(invalid_request)?);
+    let (Some(shard), now_us) = (shard, node.member.seams.clock.now_us()) else { return Ok(redirect(None)) };
+    let mut due = match shard.read(move |rows| due_reminders(rows, now_us)).await {
+        Ok(due) => due,
+        Err(ReadError::NotLeader { leader }) => return Ok(redirect(leader)),
+        Err(error) => return Err(to_tonic(reply::reading(error))),
+    };
+    let end = !params.end.is_empty();
+    if end {
+        let named = params.end.iter().take(MAX_PAGE).map(|&wire::ClaimedReminder { ref room, seq, remind_us }| {
+            Ok(Reminder { person, room: id_of_bytes("room", room)?, seq, remind_us })
+        });
+        due = named.collect::<Result<_, _>>().map_err(invalid_request)?;
+    }
+    due.retain(|reminder| reminder.person == person);
+    let claims = join_all(due.iter().map(|reminder| shard.claim_reminder(*reminder, end))).await;
+    let won = due.iter().zip(claims).filter(|(_, claim)| matches!(claim, Ok(true)));
+    let claimed =
+        won.map(|(due, _)| wire::ClaimedReminder { room: bytes(due.room), seq: due.seq, remind_us: due.remind_us });
+    Ok(wire::ClaimRemindersResponse { done: true, leader: 0, claimed: claimed.collect() })
+}
+
+/// Creates the password reset link if an operator's reset is pending, and returns the addressee for the e-mail.
+pub(in crate::rpc) async fn mail_reset(
+    node: &Arc<Node>,
+    params: &wire::MailResetRequest,
+) -> Result<wire::MailResetResponse, Status> {
+    let person: PersonId = id_of_bytes("person", &params.person).map_err(invalid_request)?;
+    let hash: [u8; 32] =
+        params.secret_hash.as_ref().try_into().map_err(|_| Status::invalid_argument("secret_hash must be 32 bytes"))?;
+    let redirect = |leader: Option<u64>| wire::MailResetResponse { leader: leader.unwrap_or(0), ..Default::default() };
+    let Some(replica) = node.member.host.meta() else { return Ok(redirect(None)) };
+    let query = move |rows: &ShardRows| -> Result<_, StoreError> {
+        let mut open = accounts::open_approval_requests(rows)?.into_iter();
+        let approval = open
+            .find(|(_, approval)| approval.action == accounts::ApprovalAction::ResetPassword(person))
+            .map(|(approval, _)| approval);
+        let link_exists = accounts::credential(rows, accounts::id_of_hash(&hash))?.is_some();
+        Ok((approval, link_exists, domain::person(rows, person)?.map(|view| addressee(rows, &view)).transpose()?))
+    };
+    let (approval, link_exists, addressee) = match replica.read(query).await {
+        Ok(found) => found,
+        Err(ReadError::NotLeader { leader }) => return Ok(redirect(leader)),
+        Err(error) => return Err(to_tonic(reply::reading(error))),
+    };
+    let no_addressee = wire::MailResetResponse { done: true, ..Default::default() };
+    if link_exists {
+        // The link already exists: the response to an earlier attempt was lost.
+        return Ok(wire::MailResetResponse { addressee, ..no_addressee });
+    }
+    let Some(approval) = approval else { return Ok(no_addressee) };
+    let reset = MetaAction::Account(AccountAction::MailReset { approval, hash });
+    match replica.propose(meta::by_system(&node.member, reset)).await {
+        Ok(MetaOutcome::Committed { .. }) => Ok(wire::MailResetResponse { addressee, ..no_addressee }),
+        Ok(_) => Ok(no_addressee),
+        Err(ProposeError::NotLeader { leader }) => Ok(redirect(leader)),
+        Err(error) => Err(to_tonic(reply::proposing(error))),
+    }
+}

@@ -1,0 +1,402 @@
+//! Implements `RecordService`, through which workers read the audit log by index.
+
+pub(crate) mod digest;
+pub(crate) mod exports;
+pub(crate) mod files;
+pub(crate) mod push;
+pub(crate) mod search;
+use std::{pin::Pin, sync::Arc, time::Duration};
+
+use bytes::Bytes;
+use futures_util::{Stream, stream};
+use hansard_domain::{
+    Action, Content, PersonId, ShardId,
+    limits::{MAX_PAGE, MAX_PAGE_BYTES},
+    read,
+};
+use hansard_proto::{
+    cluster::v1::{self as wire, record_service_server::RecordService},
+    convert::bytes,
+    status,
+};
+use hansard_runtime::net::Role;
+use tokio::time::Instant;
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::{Request, Response, Status, Streaming};
+
+use super::edge::compliance::reviews;
+use super::{handshake, reply};
+use crate::{
+    error::HandshakeError,
+    shard::{ProposeError, ReadError, Replica},
+    state::Node,
+    ticks::TICK,
+};
+
+/// The interval between heartbeats on a worker's idle feed.
+const HEARTBEAT: Duration = Duration::from_secs(1);
+/// How long a node waits for the feature level before it refuses a worker. In a new cluster the level is applied
+/// shortly after workers can connect.
+const LEVEL_LAG: Duration = Duration::from_secs(2);
+
+/// The maximum number of hash runs in one response, which is enough for the proofs of 100 entries.
+const MAX_RUNS: usize = 1_024;
+
+/// The maximum number of hashes in one response, which is 2 MiB.
+const MAX_HASHES: u64 = 65_536;
+
+/// The maximum content bytes in one feed message. This is a fraction of the stream's flow-control window.
+const MESSAGE_BYTES: usize = MAX_PAGE_BYTES / 4;
+
+pub(crate) struct Record(pub(crate) Arc<Node>);
+
+type Searches = ReceiverStream<Result<wire::AnswerSearchesResponse, Status>>;
+
+type Feed = Pin<Box<dyn Stream<Item = Result<wire::FollowRecordResponse, Status>> + Send>>;
+
+impl Record {
+    /// Admits only callers with a worker certificate, which may read everything and change nothing but cursors.
+    fn admit<T>(&self, request: &Request<T>) -> Result<(), Status> {
+        handshake::role(request.extensions(), Role::Worker)?;
+        self.0.member.binding.cluster().map(drop).ok_or_else(|| HandshakeError::NotJoined.into())
+    }
+}
+
+#[tonic::async_trait]
+impl RecordService for Record {
+    type FollowRecordStream = Feed;
+    type AnswerSearchesStream = Searches;
+
+    async fn list_replicas(
+        &self,
+        request: Request<wire::ListReplicasRequest>,
+    ) -> Result<Response<wire::ListReplicasResponse>, Status> {
+        self.admit(&request)?;
+        let node = &self.0;
+        let view = node.member.view().filter(|view| view.cluster.is_some()).ok_or(HandshakeError::NotJoined)?;
+        let leaders = node.routers.directory.leaders();
+        let present = view.nodes.keys().filter(|id| !node.member.has_retired(**id));
+        let shards = view.places().map(|place| wire::ShardReplicas {
+            shard: bytes(place.shard),
+            nodes: place.voters.clone(),
+            leader: leaders.get(&place.shard).map_or(0, |(_, leader)| *leader),
+            rescued_term: view.shard_failovers.get(&place.shard).map_or(0, |rescued| rescued.successor.term),
+            observers: place.observers.clone(),
+        });
+        Ok(Response::new(wire::ListReplicasResponse {
+            cluster: node.member.binding.to_wire(),
+            nodes: present.filter_map(|id| node.member.lookup(*id)).map(Into::into).collect(),
+            shards: shards.collect(),
+            near_reads: !view.offices.is_empty(),
+        }))
+    }
+
+    async fn follow_record(&self, request: Request<wire::FollowRecordRequest>) -> Result<Response<Feed>, Status> {
+        self.admit(&request)?;
+        let wire::FollowRecordRequest { shard, from } = request.into_inner();
+        let follower = Follower { node: self.0.clone(), shard: shard_id(&shard)?, next: from, paused_until: None };
+        live_replica(&self.0, follower.shard)?;
+        Ok(Response::new(Box::pin(stream::try_unfold(follower, |mut follower| async move {
+            let entries = follower.next().await?;
+            Ok::<_, Status>(Some((wire::FollowRecordResponse { entries }, follower)))
+        }))))
+    }
+
+    async fn read_cursors(
+        &self,
+        request: Request<wire::ReadCursorsRequest>,
+    ) -> Result<Response<wire::ReadCursorsResponse>, Status> {
+        self.admit(&request)?;
+        let shard = shard_id(&request.into_inner().shard)?;
+        let redirect =
+            |leader: Option<u64>| wire::ReadCursorsResponse { leader: leader.unwrap_or(0), ..Default::default() };
+        let Some(replica) = self.0.member.host.replica(shard) else { return Ok(Response::new(redirect(None))) };
+        let found = replica.read(|rows| Ok((read::record_size(rows)?, read::cursors(rows)?))).await;
+        let (entries, cursors) = match found {
+            Ok(found) => found,
+            Err(ReadError::NotLeader { leader }) => return Ok(Response::new(redirect(leader))),
+            Err(error) => return Err(status::to_tonic(&reply::reading(error))),
+        };
+        let cursors = cursors.into_iter().map(|cursor| wire::WorkerCursor {
+            worker: cursor.name,
+            shard: bytes(cursor.of),
+            index: cursor.index,
+            moved_us: cursor.moved_us,
+        });
+        let (cursors, surely_us) = (cursors.collect(), self.0.member.clocks.lower_bound_us().unwrap_or_default());
+        Ok(Response::new(wire::ReadCursorsResponse { done: true, leader: 0, entries, cursors, surely_us }))
+    }
+
+    async fn move_cursor(
+        &self,
+        request: Request<wire::MoveCursorRequest>,
+    ) -> Result<Response<wire::MoveCursorResponse>, Status> {
+        self.admit(&request)?;
+        let wire::MoveCursorRequest { keeper, cursor, end } = request.into_inner();
+        let cursor = cursor.ok_or_else(|| Status::invalid_argument("the cursor is missing"))?;
+        let (keeper, of) = (shard_id(&keeper)?, shard_id(&cursor.shard)?);
+        let action = if end { Action::EndCursor { of } } else { Action::MoveCursor { of, index: cursor.index } };
+        let content = Content { name: Some(cursor.worker.clone()), ..Content::default() };
+        if self.0.member.store.level() < action.level() {
+            tokio::time::sleep(LEVEL_LAG).await;
+        }
+        let level = self.0.member.store.level();
+        if level < action.level() {
+            let message = "workers need a later feature level: upgrade all nodes, then run `hansard cluster upgrade`";
+            return Err(Status::failed_precondition(message));
+        }
+        let validated = action.takes().check(&content, level);
+        validated.map_err(|refusal| status::to_tonic(&status::from_refusal(refusal)))?;
+        let redirect =
+            |leader: Option<u64>| wire::MoveCursorResponse { leader: leader.unwrap_or(0), ..Default::default() };
+        let Some(shard) = self.0.member.host.get(keeper) else { return Ok(Response::new(redirect(None))) };
+        match shard.move_cursor(PersonId::of_worker(&cursor.worker), action, content.encode()).await {
+            Ok(index) => Ok(Response::new(wire::MoveCursorResponse { done: true, leader: 0, index })),
+            Err(ProposeError::NotLeader { leader }) => Ok(Response::new(redirect(leader))),
+            Err(error) => Err(status::to_tonic(&reply::proposing(error))),
+        }
+    }
+
+    async fn judge_file(
+        &self,
+        request: Request<wire::JudgeFileRequest>,
+    ) -> Result<Response<wire::JudgeFileResponse>, Status> {
+        self.admit(&request)?;
+        files::record_verdict(&self.0, request.get_ref()).await.map(Response::new)
+    }
+
+    async fn list_unsaid_files(
+        &self,
+        request: Request<wire::ListUnsaidFilesRequest>,
+    ) -> Result<Response<wire::ListUnsaidFilesResponse>, Status> {
+        self.admit(&request)?;
+        files::list_unposted(&self.0, request.get_ref()).await.map(Response::new)
+    }
+
+    async fn list_unsaid(
+        &self,
+        request: Request<wire::ListUnsaidRequest>,
+    ) -> Result<Response<wire::ListUnsaidResponse>, Status> {
+        self.admit(&request)?;
+        reviews::list_unposted(&self.0, request.get_ref()).await.map(Response::new)
+    }
+
+    async fn list_attached(
+        &self,
+        request: Request<wire::ListAttachedRequest>,
+    ) -> Result<Response<wire::ListAttachedResponse>, Status> {
+        self.admit(&request)?;
+        files::attached(&self.0, request.into_inner()).await.map(Response::new)
+    }
+
+    async fn read_sights(
+        &self,
+        request: Request<wire::ReadSightsRequest>,
+    ) -> Result<Response<wire::ReadSightsResponse>, Status> {
+        self.admit(&request)?;
+        search::visible_rooms(&self.0, request.into_inner()).await.map(Response::new)
+    }
+
+    async fn read_messages(
+        &self,
+        request: Request<wire::ReadMessagesRequest>,
+    ) -> Result<Response<wire::ReadMessagesResponse>, Status> {
+        self.admit(&request)?;
+        search::messages(&self.0, request.into_inner()).await.map(Response::new)
+    }
+
+    async fn answer_searches(
+        &self,
+        request: Request<Streaming<wire::AnswerSearchesRequest>>,
+    ) -> Result<Response<Searches>, Status> {
+        self.admit(&request)?;
+        let peer = request.extensions().get().cloned();
+        Ok(Response::new(ReceiverStream::new(search::serve_worker(&self.0, peer, request.into_inner()))))
+    }
+
+    async fn list_addressees(
+        &self,
+        request: Request<wire::ListAddresseesRequest>,
+    ) -> Result<Response<wire::ListAddresseesResponse>, Status> {
+        self.admit(&request)?;
+        digest::addressees(&self.0, request.get_ref()).await.map(Response::new)
+    }
+
+    async fn read_waiting(
+        &self,
+        request: Request<wire::ReadWaitingRequest>,
+    ) -> Result<Response<wire::ReadWaitingResponse>, Status> {
+        self.admit(&request)?;
+        digest::waiting(&self.0, request.get_ref()).await.map(Response::new)
+    }
+
+    async fn note_digest(
+        &self,
+        request: Request<wire::NoteDigestRequest>,
+    ) -> Result<Response<wire::NoteDigestResponse>, Status> {
+        self.admit(&request)?;
+        digest::record_digest(&self.0, request.get_ref()).await.map(Response::new)
+    }
+
+    async fn change_push(
+        &self,
+        request: Request<wire::ChangePushRequest>,
+    ) -> Result<Response<wire::ChangePushResponse>, Status> {
+        self.admit(&request)?;
+        push::change(&self.0, request.get_ref()).await.map(Response::new)
+    }
+
+    async fn list_notified(
+        &self,
+        request: Request<wire::ListNotifiedRequest>,
+    ) -> Result<Response<wire::ListNotifiedResponse>, Status> {
+        self.admit(&request)?;
+        let replica = live_replica(&self.0, shard_id(&request.get_ref().shard)?)?;
+        push::notified(&self.0, &replica, request.into_inner()).await.map(Response::new)
+    }
+
+    async fn read_subscribers(
+        &self,
+        request: Request<wire::ReadSubscribersRequest>,
+    ) -> Result<Response<wire::ReadSubscribersResponse>, Status> {
+        self.admit(&request)?;
+        push::subscribers(&self.0, request.get_ref()).await.map(Response::new)
+    }
+
+    async fn list_reminded(
+        &self,
+        request: Request<wire::ListRemindedRequest>,
+    ) -> Result<Response<wire::ListRemindedResponse>, Status> {
+        self.admit(&request)?;
+        digest::list_reminded(&self.0, request.get_ref()).await.map(Response::new)
+    }
+
+    async fn claim_reminders(
+        &self,
+        request: Request<wire::ClaimRemindersRequest>,
+    ) -> Result<Response<wire::ClaimRemindersResponse>, Status> {
+        self.admit(&request)?;
+        digest::claim_reminders(&self.0, request.get_ref()).await.map(Response::new)
+    }
+
+    async fn note_export(
+        &self,
+        request: Request<wire::NoteExportRequest>,
+    ) -> Result<Response<wire::NoteExportResponse>, Status> {
+        self.admit(&request)?;
+        exports::record_export(&self.0, request.into_inner()).await.map(Response::new)
+    }
+
+    async fn mail_reset(
+        &self,
+        request: Request<wire::MailResetRequest>,
+    ) -> Result<Response<wire::MailResetResponse>, Status> {
+        self.admit(&request)?;
+        digest::mail_reset(&self.0, request.get_ref()).await.map(Response::new)
+    }
+
+    async fn read_checkpoint(
+        &self,
+        request: Request<wire::ReadCheckpointRequest>,
+    ) -> Result<Response<wire::ReadCheckpointResponse>, Status> {
+        self.admit(&request)?;
+        let shard = shard_id(&request.into_inner().shard)?;
+        let replica = self.0.member.host.replica(shard);
+        let leader = replica.as_ref().and_then(|replica| replica.leadership().borrow().leader).unwrap_or(0);
+        let done = replica.is_some_and(|replica| replica.is_leader());
+        let is_stale = self.0.member.view().is_some_and(|view| self.0.checkpoints.has_replaced_key(shard, &view));
+        let note = self
+            .0
+            .checkpoints
+            .newest(shard)
+            .filter(|_| done && !is_stale)
+            .map(|signed| signed.note)
+            .unwrap_or_default();
+        Ok(Response::new(wire::ReadCheckpointResponse { done, leader, note }))
+    }
+
+    async fn read_tree(
+        &self,
+        request: Request<wire::ReadTreeRequest>,
+    ) -> Result<Response<wire::ReadTreeResponse>, Status> {
+        self.admit(&request)?;
+        let wire::ReadTreeRequest { shard, subtrees: runs } = request.into_inner();
+        let replica = self.0.member.host.replica(shard_id(&shard)?);
+        let replica = replica.ok_or_else(|| Status::unavailable("this node has no replica of the shard"))?;
+        Ok(Response::new(wire::ReadTreeResponse { hashes: subtrees(&replica, runs).await? }))
+    }
+}
+
+/// Returns the hashes of the requested subtrees that are already complete. Refuses oversized requests.
+async fn subtrees(replica: &Replica, runs: Vec<wire::Subtrees>) -> Result<Vec<Bytes>, Status> {
+    let hashes: u64 = runs.iter().map(|run| u64::from(run.count)).sum();
+    if runs.len() > MAX_RUNS || hashes > MAX_HASHES || runs.iter().any(|run| run.height >= u64::BITS) {
+        let message =
+            format!("a request can name at most {MAX_RUNS} runs and {MAX_HASHES} hashes, with heights below 64");
+        return Err(Status::invalid_argument(message));
+    }
+    let (shard, size) = (replica.id(), replica.progress().record_size());
+    let read = replica.read_applied(move |rows| {
+        let run = |wire::Subtrees { height, first, count }| {
+            let available = (size >> height).saturating_sub(first).min(count.into()) as usize;
+            let hashes =
+                if available == 0 { Vec::new() } else { read::subtrees(rows, shard, height, first, available)? };
+            Ok(Bytes::from(hashes.concat()))
+        };
+        runs.into_iter().map(run).collect()
+    });
+    read.await.map_err(|error| Status::unavailable(error.to_string()))
+}
+
+/// A worker's position in a shard's audit log.
+struct Follower {
+    node: Arc<Node>,
+    shard: ShardId,
+    next: u64,
+    /// A worker that is up to date gets at most one page per tick, so that a busy shard is not read for each entry.
+    paused_until: Option<Instant>,
+}
+
+impl Follower {
+    /// Returns the next entries, or an empty page as a heartbeat if no new entry arrives in time.
+    async fn next(&mut self) -> Result<Vec<Bytes>, Status> {
+        let ticks = self.node.member.peers.ticks;
+        if let Some(until) = self.paused_until.take() {
+            tokio::time::sleep_until(until).await;
+        }
+        // An empty page signals that the worker is up to date, so send one only after a real idle period.
+        let until = ticks.after(Instant::now() + HEARTBEAT - TICK, HEARTBEAT);
+        loop {
+            let replica = live_replica(&self.node, self.shard)?;
+            let mut applied = replica.progress().applied();
+            let (shard, from, size) = (self.shard, self.next, replica.progress().record_size());
+            if from < size {
+                let page = replica.read_applied(move |rows| read::record(rows, shard, from, MAX_PAGE, MESSAGE_BYTES));
+                let page = page.await.map_err(|error| Status::unavailable(error.to_string()))?;
+                if !page.is_empty() {
+                    self.next += page.len() as u64;
+                    self.paused_until = (self.next >= size).then(|| ticks.after(Instant::now(), TICK));
+                    return Ok(page.iter().map(|entry| entry.encode().into()).collect());
+                }
+            }
+            match tokio::time::timeout_at(until, applied.changed()).await {
+                Ok(Ok(())) => {}
+                Ok(Err(_)) => return Err(Status::unavailable("this node's replica has stopped")),
+                Err(_) => return Ok(Vec::new()),
+            }
+        }
+    }
+}
+
+/// Returns the local replica while it is in contact with its group. A partitioned replica would wrongly appear to
+/// have no new entries.
+fn live_replica(node: &Node, shard: ShardId) -> Result<Replica, Status> {
+    let replica = node.member.host.replica(shard).filter(|_| !node.member.is_draining());
+    let replica = replica.ok_or_else(|| Status::unavailable("this node has no replica of the shard"))?;
+    let leader = replica.leadership().borrow().leader;
+    leader.map(|_| replica).ok_or_else(|| Status::unavailable("this node's replica has no known leader"))
+}
+
+fn shard_id(wire: &[u8]) -> Result<ShardId, Status> {
+    ShardId::from_slice(wire).map_err(|_| Status::invalid_argument("a shard id must be 16 bytes"))
+}

@@ -1,0 +1,204 @@
+//! The `RecordService` handlers for search workers.
+
+use std::{sync::Arc, time::Duration};
+
+use bytes::Bytes;
+use hansard_domain::{
+    ContentState, Interval, PersonId, RoomId, ShardId,
+    limits::{MAX_SEARCH_PAGE, MAX_STALENESS_MS},
+    meta::accounts::audit::Grant,
+    read,
+};
+use hansard_proto::{
+    cluster::v1 as wire,
+    convert::{WireId, bytes, id_of_bytes},
+    status,
+};
+use hansard_storage::ShardRows;
+use tokio::sync::mpsc;
+use tonic::{Status, Streaming};
+
+use crate::rpc::edge::compliance::audit_search;
+use crate::rpc::{follower_reads, reply, views};
+use crate::{
+    shard::{ReadError, Replica},
+    state::Node,
+};
+
+/// The interval between heartbeats to a search worker.
+const HEARTBEAT: Duration = Duration::from_secs(1);
+
+/// A worker that is silent for this long gets no more queries. A healthy worker reports every second.
+const WORKER_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// The maximum number of rooms in one response. Each takes about 40 bytes.
+const MAX_ROOMS: usize = 10_000;
+
+/// Lists a user's rooms and their visible seq ranges from the local replica. Stale rows are safe here because
+/// [`messages`] decides which hits are shown.
+pub(in crate::rpc) async fn visible_rooms(
+    node: &Arc<Node>,
+    params: wire::ReadSightsRequest,
+) -> Result<wire::ReadSightsResponse, Status> {
+    let (shard, person): (ShardId, PersonId) = (id("shard", &params.shard)?, id("person", &params.person)?);
+    let after: Option<RoomId> = if params.after.is_empty() { None } else { Some(id("after", &params.after)?) };
+    let requested: Vec<RoomId> = params.rooms.iter().map(|room| id("rooms", room)).collect::<Result<_, _>>()?;
+    if requested.len() > MAX_ROOMS {
+        return Err(Status::invalid_argument(format!("a request can name at most {MAX_ROOMS} rooms")));
+    }
+    let replica = node.member.host.replica(shard).filter(|_| !node.member.is_draining());
+    let replica = replica.ok_or_else(|| Status::unavailable("this node has no replica of the shard"))?;
+    if let Some(access) = &params.looking {
+        return in_scope(node, &replica, person, access, (requested, after)).await;
+    }
+    let listed = replica.read_applied(move |rows| {
+        let requested = (!requested.is_empty()).then_some(&*requested);
+        read::sights(rows, person, requested, after, MAX_ROOMS)
+    });
+    let listed = listed.await.map_err(|error| status::to_tonic(&reply::reading(error)))?;
+    let range = |interval: &Interval| views::range(interval);
+    let rooms = listed
+        .items
+        .into_iter()
+        .map(|of| wire::RoomSight { room: bytes(of.room), visible: of.sight.intervals().iter().map(range).collect() });
+    Ok(wire::ReadSightsResponse { rooms: rooms.collect(), more: listed.more, next: Bytes::new() })
+}
+
+/// Lists the rooms that an auditor's scopes cover at least in part. Each message is checked against the scopes when it
+/// is read.
+async fn in_scope(
+    node: &Arc<Node>,
+    replica: &Replica,
+    auditor: PersonId,
+    access: &wire::Looking,
+    (requested, after): (Vec<RoomId>, Option<RoomId>),
+) -> Result<wire::ReadSightsResponse, Status> {
+    let reaches = audit_search::reaches(node, auditor, &access.case, access.time_us, Grant::Reading).await;
+    let reaches = reaches.map_err(|refused| status::to_tonic(&refused))?;
+    let query = move |rows: &ShardRows| {
+        if requested.is_empty() {
+            let (found, next) = read::audit::rooms(rows, &reaches, after, MAX_ROOMS)?;
+            return Ok((found.into_iter().map(|(view, _)| view.room).collect(), next));
+        }
+        let mut found: Vec<RoomId> = Vec::new();
+        for room in requested {
+            if read::audit::covers_room(rows, room, &reaches)? {
+                found.push(room);
+            }
+        }
+        Ok((found, None))
+    };
+    let (found, next) = replica.read_applied(query).await.map_err(|error| status::to_tonic(&reply::reading(error)))?;
+    let all_seqs = || vec![wire::SeqRange { from_seq: 1, to_seq: 0 }];
+    let rooms = found.into_iter().map(|room| wire::RoomSight { room: bytes(room), visible: all_seqs() });
+    Ok(wire::ReadSightsResponse {
+        rooms: rooms.collect(),
+        more: next.is_some(),
+        next: next.map(bytes).unwrap_or_default(),
+    })
+}
+
+/// Returns those of the requested messages that the user may see, or that the auditor's scopes cover.
+pub(in crate::rpc) async fn messages(
+    node: &Arc<Node>,
+    params: wire::ReadMessagesRequest,
+) -> Result<wire::ReadMessagesResponse, Status> {
+    let (shard, person): (ShardId, PersonId) = (id("shard", &params.shard)?, id("person", &params.person)?);
+    if params.messages.len() > MAX_SEARCH_PAGE {
+        return Err(Status::invalid_argument(format!("a request can name at most {MAX_SEARCH_PAGE} messages")));
+    }
+    let requested: Vec<(RoomId, u64)> =
+        params.messages.iter().map(|place| Ok((id("room", &place.room)?, place.seq))).collect::<Result<_, Status>>()?;
+    let redirect =
+        |leader: Option<u64>| wire::ReadMessagesResponse { leader: leader.unwrap_or(0), ..Default::default() };
+    let Some(replica) = node.member.host.replica(shard) else { return Ok(redirect(None)) };
+    let reaches = match &params.looking {
+        Some(access) => {
+            let reaches = audit_search::reaches(node, person, &access.case, access.time_us, Grant::Reading).await;
+            Some(reaches.map_err(|refused| status::to_tonic(&refused))?)
+        }
+        None => None,
+    };
+    let query = move |rows: &ShardRows| {
+        let Some(reaches) = reaches else {
+            let shown = read::messages(rows, person, &requested)?;
+            return Ok(shown.into_iter().map(|(room, entry)| (room, (entry, ContentState::Shown))).collect());
+        };
+        let mut shown: Vec<(RoomId, read::audit::AuditedEntry)> = Vec::new();
+        for (room, seq) in requested {
+            let found = read::audit::written(rows, room, &reaches, &[seq])?;
+            shown.extend(found.into_iter().map(|found| (room, found)));
+        }
+        Ok(shown)
+    };
+    let max_staleness = Duration::from_millis(params.max_staleness_ms.min(MAX_STALENESS_MS).into());
+    let shown = match max_staleness.is_zero() || params.looking.is_some() {
+        true => match replica.read(query).await {
+            Ok(shown) => shown,
+            Err(ReadError::NotLeader { leader }) => return Ok(redirect(leader)),
+            Err(error) => return Err(status::to_tonic(&reply::reading(error))),
+        },
+        false => match follower_reads::read(node, &replica, max_staleness, move |rows| query(rows).map(Ok)).await {
+            Ok((shown, _)) => shown,
+            Err(_) => return Ok(redirect(None)),
+        },
+    };
+    let shown = shown.into_iter().map(|(room, (entry, state))| wire::ShownMessage {
+        room: bytes(room),
+        entry: Some(entry.into()),
+        state: state as u32,
+    });
+    Ok(wire::ReadMessagesResponse { done: true, leader: 0, messages: shown.collect() })
+}
+
+/// Registers a search worker and forwards queries to it until either side closes the stream.
+#[expect(clippy::disallowed_methods, reason = "ends with the worker's stream")]
+pub(in crate::rpc) fn serve_worker(
+    node: &Arc<Node>,
+    peer: Option<hansard_runtime::net::PeerInfo>,
+    mut incoming: Streaming<wire::AnswerSearchesRequest>,
+) -> mpsc::Receiver<Result<wire::AnswerSearchesResponse, Status>> {
+    let (sender, queries) = mpsc::channel(1);
+    let node = node.clone();
+    tokio::spawn(async move {
+        let Ok(Ok(Some(hello))) = tokio::time::timeout(WORKER_TIMEOUT, incoming.message()).await else { return };
+        if let Err(error) = crate::rpc::handshake::site(peer.as_ref(), &hello.site) {
+            tracing::warn!(worker = hello.worker, %error, "refused a search worker");
+            return;
+        }
+        let Some((searcher, mut pending)) = node.search_workers.open(&hello) else {
+            tracing::warn!(worker = hello.worker, "refused a search worker: too many are connected");
+            return;
+        };
+        tracing::info!(worker = hello.worker, site = hello.site, "search worker connected");
+        let listen = async {
+            let mut next = Some(hello);
+            while let Some(message) = next {
+                node.search_workers.handle_message(&searcher, message);
+                next =
+                    tokio::time::timeout(WORKER_TIMEOUT, incoming.message()).await.ok().and_then(Result::ok).flatten();
+            }
+        };
+        let forward = async {
+            loop {
+                // A query with id 0 is a heartbeat.
+                let query = tokio::time::timeout(HEARTBEAT, pending.recv()).await;
+                let query = query.unwrap_or_else(|_| Some(wire::AnswerSearchesResponse::default()));
+                let Some(query) = query else { return };
+                if sender.send(Ok(query)).await.is_err() {
+                    return;
+                }
+            }
+        };
+        tokio::select! {
+            () = listen => {}
+            () = forward => {}
+        }
+        node.search_workers.close(&searcher);
+    });
+    queries
+}
+
+pub(in crate::rpc) fn id<T: WireId>(name: &'static str, wire: &[u8]) -> Result<T, Status> {
+    id_of_bytes(name, wire).map_err(|error| Status::invalid_argument(error.to_string()))
+}

@@ -1,0 +1,276 @@
+//! Handles operator commands on the node that leads `meta`.
+
+use std::sync::Arc;
+
+use hansard_domain::{
+    NodeId, PersonId, Refusal, RequestId, ShardId,
+    level::PLACEMENT_ORDERS,
+    meta::{
+        self as domain, MetaAction, MetaOutcome, MetaView, NodeState, Order, Shift,
+        accounts::{ApprovalAction, ApprovalState, approval_request, approval_requested_at, open_approval_requests},
+    },
+    placement::keeps_form,
+};
+use hansard_proto::{
+    cluster::v1::{self as wire, operate::Command},
+    convert::id_of_bytes,
+    reason,
+    rpc::Status,
+    status,
+};
+use hansard_storage::ShardRows;
+use tonic::Code;
+
+use crate::rpc::edge::calls::Principal;
+use crate::rpc::edge::identity::deferrals;
+use crate::rpc::{refusals, reply};
+use crate::{
+    error::invalid,
+    meta::{self, levels},
+    office, placement,
+    shard::{MetaShard, ProposeError, name_of},
+    state::Node,
+};
+
+/// Executes an operator's command.
+pub(in crate::rpc) async fn operate(
+    node: &Arc<Node>,
+    principal: Principal,
+    params: &wire::Operate,
+) -> Result<wire::Done, Status> {
+    if !principal.operator {
+        refusals::record(node, principal.person, Refusal::NotOperator).await;
+        return Err(status::from_refusal(Refusal::NotOperator));
+    }
+    if let Some(office) = office::acting_for_meta(&node.member) {
+        let request = id_of_bytes("request_id", &params.request_id)?;
+        // If `meta` applied this request before the partition, the retry must use the same cutoff to get the original
+        // response.
+        let query = move |rows: &ShardRows| domain::not_before(rows, principal.person, request, i64::MAX);
+        let not_before_s =
+            crate::rpc::edge::identity::people::replica(node)?.read_applied(query).await.map_err(reply::reading)?;
+        let command = meta::command(&node.member, principal.person, request, revocation(node, params, not_before_s)?);
+        return deferrals::defer_command(node, office, command).await.map(|_| wire::Done::default());
+    }
+    let replica = node.member.host.meta().ok_or_else(|| reply::not_leader(None))?;
+    let leadership = *replica.leadership().borrow();
+    if !leadership.serving {
+        return Err(reply::not_leader(leadership.leader.filter(|leader| *leader != node.member.local.id)));
+    }
+    let request = id_of_bytes("request_id", &params.request_id)?;
+    let view = replica.view().borrow().clone();
+    let action = match params.command.as_ref().ok_or_else(|| invalid("the command is empty"))? {
+        // Do not use this node's clock, because a retry on another node must produce the same command. Expiry depends
+        // only on the audit log's time.
+        Command::RevokeToken(token) => {
+            MetaAction::RevokeToken { token: token.token_id.clone(), expires_s: token.expires_s }
+        }
+        Command::RevokePerson(person) => {
+            let person = id_of_bytes("revoke_person", person)?;
+            return revoke_person(node, &replica, principal.person, request, person).await;
+        }
+        Command::JoinNode(id) => MetaAction::ActivateNode(*id),
+        Command::DecommissionNode(id) => MetaAction::DecommissionNode(*id),
+        Command::TransferLeader(params) => {
+            let shard = shard_named(&view, &params.shard)?;
+            check_transfer(&view, shard, params.to_node)?;
+            let from = placement::leaders(&node.member, &node.routers.directory)
+                .get(&shard)
+                .map_or(params.to_node, |(_, leader)| *leader);
+            placement::transfer_leader(&node.member, &node.routers.directory, &view, shard, params.to_node)
+                .await
+                .map_err(outcome_unknown)?;
+            return record_placement_order(
+                node,
+                principal.person,
+                shard,
+                Order::Lead(Shift { from, to: params.to_node }),
+            )
+            .await;
+        }
+        Command::MoveReplica(params) => {
+            let shard = shard_named(&view, &params.shard)?;
+            let (from, to) = (params.from_node, params.to_node);
+            check_move(&view, shard, from, to)?;
+            // Hold the lock until the order is recorded in `meta`. Until then, the placement controller could move the
+            // replica back.
+            let _move_guard = node.placement.move_lock.lock().await;
+            placement::move_replica(&node.member, &node.routers.directory, &replica, shard, from, to)
+                .await
+                .map_err(outcome_unknown)?;
+            return record_placement_order(node, principal.person, shard, Order::Vote(Shift { from, to })).await;
+        }
+        Command::RebalanceShard(_) if view.level() < PLACEMENT_ORDERS => {
+            return Err(status::from_refusal(Refusal::LevelTooLow));
+        }
+        Command::RebalanceShard(shard) => {
+            MetaAction::OrderPlacement { shard: shard_named(&view, shard)?, order: Order::Release }
+        }
+        Command::Upgrade(_) => {
+            let upgrade_blocked = |message| status::new(Code::FailedPrecondition, reason::UPGRADE_WAITS, message);
+            let Some(level) = levels::immediate_target(&node.member, &view).map_err(upgrade_blocked)? else {
+                return Ok(wire::Done::default());
+            };
+            let command = meta::command(&node.member, principal.person, request, MetaAction::RaiseLevel(level));
+            return done(levels::raise(&replica, command).await);
+        }
+    };
+    propose_action(node, &replica, principal.person, request, action).await
+}
+
+/// Converts a revocation to its action. Revocations are the only operator commands that an isolated office accepts.
+fn revocation(node: &Node, params: &wire::Operate, not_before_s: i64) -> Result<MetaAction, Status> {
+    match &params.command {
+        Some(Command::RevokeToken(token)) => {
+            Ok(MetaAction::RevokeToken { token: token.token_id.clone(), expires_s: token.expires_s })
+        }
+        Some(Command::RevokePerson(person)) => {
+            Ok(MetaAction::RevokePerson { person: id_of_bytes("revoke_person", person)?, not_before_s })
+        }
+        _ => Err(status::office_isolated(&node.member.local.site)),
+    }
+}
+
+/// Revokes all of a user's tokens. An earlier attempt of the request may be applied with a different cutoff between the
+/// read and the proposal. The proposal is then repeated with that cutoff.
+async fn revoke_person(
+    node: &Arc<Node>,
+    replica: &MetaShard,
+    actor: PersonId,
+    request: RequestId,
+    person: PersonId,
+) -> Result<wire::Done, Status> {
+    let not_before = async || {
+        let now_us = node.member.seams.clock.now_us();
+        let result = replica.read_applied(move |rows| domain::not_before(rows, actor, request, now_us));
+        result.await.map_err(reply::reading)
+    };
+    let revoke = |not_before_s| {
+        replica.propose(meta::command(&node.member, actor, request, MetaAction::RevokePerson { person, not_before_s }))
+    };
+    let mut proposed_cutoff_s = not_before().await?;
+    let mut outcome = revoke(proposed_cutoff_s).await;
+    if matches!(outcome, Ok(MetaOutcome::Refused(Refusal::RequestReused))) {
+        let first = not_before().await?;
+        outcome = if first == proposed_cutoff_s { outcome } else { revoke(first).await };
+        proposed_cutoff_s = first;
+    }
+    let Ok(MetaOutcome::Committed { time_us, .. }) = outcome else { return done(outcome) };
+    let cutoff_s = if proposed_cutoff_s == 0 { time_us.div_euclid(1_000_000) + 1 } else { proposed_cutoff_s };
+    // Revoking another operator's tokens may wait for an approval, which may have been rejected before a retry.
+    let approval = move |rows: &ShardRows| {
+        let own =
+            approval_requested_at(rows, time_us)?.map(|number| approval_request(rows, number)).transpose()?.flatten();
+        let mut open = open_approval_requests(rows)?.into_iter();
+        let pending =
+            open.find(|(_, act)| act.action == ApprovalAction::EndTokens(person) && act.requested_by == actor);
+        // A call that joined an earlier approval request has no request of its own, so also check whether the tokens
+        // were revoked.
+        let still_valid = domain::person(rows, person)?.is_some_and(|user| user.epoch.not_before_s < cutoff_s);
+        Ok((
+            pending.map(|(number, _)| number),
+            still_valid || own.is_some_and(|act| act.state == ApprovalState::Refused),
+        ))
+    };
+    match replica.read_applied(approval).await.map_err(reply::reading)? {
+        (None, true) => Err(status::from_refusal(Refusal::ActEnded)),
+        (pending, _) => Ok(wire::Done { act: pending.unwrap_or_default() }),
+    }
+}
+
+async fn propose_action(
+    node: &Arc<Node>,
+    replica: &MetaShard,
+    actor: PersonId,
+    request: RequestId,
+    action: MetaAction,
+) -> Result<wire::Done, Status> {
+    let command = meta::command(&node.member, actor, request, action);
+    done(replica.propose(command).await)
+}
+
+fn done(outcome: Result<MetaOutcome, ProposeError>) -> Result<wire::Done, Status> {
+    match outcome.map_err(reply::proposing)? {
+        MetaOutcome::Refused(refusal) => Err(status::from_refusal(refusal)),
+        _ => Ok(wire::Done::default()),
+    }
+}
+
+/// Records an operator's placement order in `meta` so that it persists. This node led `meta` when it carried out the
+/// order, but may have lost leadership since.
+async fn record_placement_order(
+    node: &Arc<Node>,
+    actor: PersonId,
+    shard: ShardId,
+    order: Order,
+) -> Result<wire::Done, Status> {
+    if node.member.view().is_some_and(|view| view.level() >= PLACEMENT_ORDERS) {
+        // A retry may see a different previous leader, so each attempt gets a new request id.
+        let request = RequestId::from_bytes(node.member.random_bytes());
+        let command = meta::command(&node.member, actor, request, MetaAction::OrderPlacement { shard, order });
+        match meta::propose(&node.member, command).await.map_err(|error| outcome_unknown(error.to_string()))? {
+            MetaOutcome::Refused(refusal) => return Err(status::from_refusal(refusal)),
+            _ => tracing::info!(%shard, ?order, "recorded an operator's placement override"),
+        }
+    }
+    Ok(wire::Done::default())
+}
+
+/// Refuses a leadership transfer that can never succeed, so that the caller does not wait for it.
+fn check_transfer(view: &MetaView, shard: ShardId, to: NodeId) -> Result<(), Status> {
+    let name = live_node_name(view, to)?;
+    match view.place(shard).is_some_and(|place| place.voters.contains(&to)) {
+        true => Ok(()),
+        false => {
+            let shard = name_of(view, shard);
+            Err(precondition_failed(format!(
+                "{name} has no replica of shard {shard}, so it cannot lead it: move a replica there with `hansard \
+                 cluster move`"
+            )))
+        }
+    }
+}
+
+/// Refuses a replica move that can never succeed. A move that an earlier attempt completed may be requested again.
+fn check_move(view: &MetaView, shard: ShardId, from: NodeId, to: NodeId) -> Result<(), Status> {
+    let name = live_node_name(view, to)?;
+    let has = |node| view.place(shard).is_some_and(|place| place.voters.contains(&node));
+    let undone = view.place(shard).filter(|place| !keeps_form(view, place, from, to));
+    let shard = name_of(view, shard);
+    match (has(from), has(to)) {
+        (true, false) if undone.is_some() => Err(precondition_failed(format!(
+            "the home office of shard {shard} is {}, and its form does not allow a voter on {name}, so the cluster \
+             would move the voter back: choose another node, or reconfigure the office with `hansard cluster office \
+             set`",
+            undone.and_then(|place| place.home.as_ref()).map_or("", |home| &home.site),
+        ))),
+        (true, false) | (false, true) => Ok(()),
+        (true, true) => Err(precondition_failed(format!("{name} already has a replica of shard {shard}"))),
+        (false, false) => Err(precondition_failed(format!("node {from} has no replica of shard {shard} to move"))),
+    }
+}
+
+/// Returns the name of a node, or an error if it is unknown or is leaving the cluster.
+fn live_node_name(view: &MetaView, id: NodeId) -> Result<&str, Status> {
+    let row = view.nodes.get(&id).ok_or_else(|| status::from_refusal(Refusal::NodeUnknown))?;
+    match row.state {
+        NodeState::Decommissioned => Err(status::from_refusal(Refusal::NodeRetired)),
+        NodeState::Decommissioning => Err(precondition_failed(format!("{} is being decommissioned", row.info.name))),
+        NodeState::Standby | NodeState::Active => Ok(&row.info.name),
+    }
+}
+
+fn precondition_failed(message: String) -> Status {
+    status::new(Code::FailedPrecondition, Refusal::NodeState.reason(), message)
+}
+
+/// Finds a shard by its id, or by its name in the cluster status.
+fn shard_named(view: &MetaView, text: &str) -> Result<ShardId, Status> {
+    let named = view.places().map(|place| place.shard).find(|shard| name_of(view, *shard) == text);
+    let by_id = || text.parse().ok().filter(|shard| view.place(*shard).is_some());
+    named.or_else(by_id).ok_or_else(|| status::from_refusal(Refusal::ShardUnknown))
+}
+
+fn outcome_unknown(message: String) -> Status {
+    status::retryable(Code::Unavailable, reason::OUTCOME_UNKNOWN, message, status::DEFAULT_RETRY)
+}

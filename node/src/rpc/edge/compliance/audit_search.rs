@@ -1,0 +1,133 @@
+//! Handles auditors' searches, and their exports with proofs. Each access is recorded in the audit log before the
+//! response is sent, and returns no more than the auditor's scopes cover.
+
+use std::{sync::Arc, time::Duration};
+
+use hansard_domain::{
+    PersonId, Refusal, RequestId, RoomId,
+    limits::MAX_COLLECTED_AT_ONCE,
+    meta::accounts::audit::{self, AuditAction, Grant, ResolvedExtent},
+    read,
+};
+use hansard_proto::{
+    cluster::v1 as wire,
+    convert::{bytes, id_of_bytes},
+    rpc::Status,
+    status,
+};
+use hansard_storage::ShardRows;
+use tokio::time::Instant;
+use tonic::Code;
+
+use super::audit::{catch_up, commit};
+use crate::rpc::edge::calls;
+use crate::rpc::edge::calls::Principal;
+use crate::rpc::edge::identity::people::replica;
+use crate::rpc::reply;
+use crate::{error::invalid, shard::ShardHandle, state::Node};
+
+/// Returns what an auditor's scopes in a case covered when the access was committed. Only scopes that include `grant`
+/// count.
+pub(in crate::rpc) async fn reaches(
+    node: &Arc<Node>,
+    auditor: PersonId,
+    case: &str,
+    time_us: i64,
+    grant: Grant,
+) -> Result<Vec<ResolvedExtent>, Status> {
+    catch_up(&replica(node)?, time_us).await?;
+    known_reaches(node, auditor, case, time_us, grant).await
+}
+
+/// Like `reaches`, but does not wait: uses the scopes that this node has applied so far.
+pub(in crate::rpc) async fn known_reaches(
+    node: &Arc<Node>,
+    auditor: PersonId,
+    case: &str,
+    time_us: i64,
+    grant: Grant,
+) -> Result<Vec<ResolvedExtent>, Status> {
+    let (meta, case) = (replica(node)?, case.to_owned());
+    let query = move |rows: &ShardRows| {
+        let scopes = audit::scopes(rows, auditor, &case, time_us, grant)?;
+        scopes.iter().map(|scope| audit::resolve_scope(rows, scope)).collect::<Result<Option<Vec<ResolvedExtent>>, _>>()
+    };
+    let reaches = meta.read_applied(query).await.map_err(reply::reading)?;
+    reaches.ok_or_else(|| status::from_refusal(Refusal::TooMany))
+}
+
+/// Refuses more than `MAX_COLLECTED_AT_ONCE` seqs in one request.
+pub(in crate::rpc) fn check_seqs(seqs: &[u64]) -> Result<(), Status> {
+    match seqs.len() > MAX_COLLECTED_AT_ONCE {
+        true => Err(invalid(format!("a request can name at most {MAX_COLLECTED_AT_ONCE} messages"))),
+        false => Ok(()),
+    }
+}
+
+/// Forwards an auditor's search to a search worker. The worker refers to the same recorded access when it asks the
+/// shards which hits are in scope.
+pub(in crate::rpc) async fn search(
+    node: &Arc<Node>,
+    principal: Principal,
+    params: &wire::SearchRecord,
+    timeout: Duration,
+) -> Result<wire::Found, Status> {
+    let deadline = Instant::now() + timeout;
+    let wire::SearchRecord { request_id, case, reason, what, search } = params.clone();
+    let action = AuditAction::Look { case: case.clone(), reason, room: None, what };
+    let time_us = commit(node, principal, id_of_bytes("request_id", &request_id)?, action).await?;
+    let reaches = reaches(node, principal.person, &case, time_us, Grant::Reading).await?;
+    let mut search = search.unwrap_or_default();
+    // An edit is indexed with its original message, so the start of a scope cannot be used as a lower bound.
+    let latest_us = reaches.iter().map(|reach| reach.until_us).max().unwrap_or_default();
+    search.until_us = if search.until_us == 0 { latest_us } else { search.until_us.min(latest_us) };
+    let (site, person) = (&node.member.config.site, bytes(principal.person));
+    let remaining = deadline.saturating_duration_since(Instant::now());
+    node.search_workers.search(site, &person, &search, Some(wire::Looking { case, time_us }), remaining).await
+}
+
+/// Exports the audit log entries of a room's messages, including all their versions.
+pub(in crate::rpc) async fn export(
+    node: &Arc<Node>,
+    shard: &ShardHandle,
+    principal: Principal,
+    params: &wire::ExportMessages,
+) -> Result<wire::RecordEntries, Status> {
+    check_seqs(&params.seqs)?;
+    let room: RoomId = id_of_bytes("room", &params.room)?;
+    // If no scope covers a DM or group DM, the response must not reveal that it exists.
+    let now_us = node.member.seams.clock.now_us();
+    let seen = known_reaches(node, principal.person, &params.case, now_us, Grant::Reading).await?;
+    let seqs = params.seqs.clone();
+    let query = move |rows: &ShardRows| {
+        let is_direct = read::audit::any_direct(rows, room, &seqs)?;
+        Ok((is_direct, is_direct && read::audit::covers_room(rows, room, &seen)?))
+    };
+    let (is_direct, direct) = shard.read(query).await.map_err(reply::reading)?;
+    let (case, reason, what) = (params.case.clone(), params.reason.clone(), params.what.clone());
+    let export = AuditAction::Export { case: case.clone(), reason, room: Some(room), what, direct };
+    let request: RequestId = id_of_bytes("request_id", &params.request_id)?;
+    // The next leader may have applied different scopes, and would then propose a different action under the same
+    // request id.
+    let request = if direct { RequestId::from_parts(&[b"direct export", request.as_bytes()]) } else { request };
+    let committed = commit(node, principal, request, export).await;
+    let time_us = committed.map_err(|error| if direct { explain_dm_refusal(error) } else { error })?;
+    // A scope that this node has only just applied may also cover the DM without permitting its export.
+    let grant = if is_direct { Grant::DirectExports } else { Grant::Reading };
+    let reaches = reaches(node, principal.person, &case, time_us, grant).await?;
+    let (id, seqs) = (shard.id(), params.seqs.clone());
+    let query = move |rows: &ShardRows| read::audit::recorded(rows, id, room, &reaches, &seqs).map(Ok);
+    let found = calls::read(shard, query).await?;
+    Ok(wire::RecordEntries { entries: found.iter().map(|entry| entry.encode().into()).collect(), next: 0 })
+}
+
+/// Rewords an out-of-scope refusal to state which scope is needed to export a DM.
+fn explain_dm_refusal(error: Status) -> Status {
+    let reason = Refusal::OutOfScope.reason();
+    if !status::has_reason(&error, reason) {
+        return error;
+    }
+    let text = "your scopes in this case do not allow exporting direct messages or group DMs: a records officer can \
+         request one that does with `hansard audit scope give --exports-direct`";
+    status::new(Code::PermissionDenied, reason, text)
+}

@@ -1,0 +1,161 @@
+//! Serves the review queue to auditors whose scopes cover it. Each listing and each decision is first committed as an
+//! audited access.
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use hansard_domain::{
+    Decision, Outcome, PersonId, Refusal, RequestId, ReviewItem, RoomId, ShardId,
+    limits::MAX_PAGE_BYTES,
+    meta::accounts::{
+        audit::{AuditAction, Grant, ResolvedExtent},
+        principal_of,
+    },
+    read,
+    stored_text::event,
+};
+use hansard_proto::{
+    cluster::v1 as wire,
+    convert::{self, audit::QueuedReview, id_of_bytes},
+    rpc::Status,
+    status,
+};
+use hansard_storage::{ShardRows, StoreError};
+
+use super::audit;
+use super::audited_access::PendingAccess;
+use crate::rpc::audit_log::search::id;
+use crate::rpc::edge::calls;
+use crate::rpc::edge::calls::Principal;
+use crate::rpc::edge::identity::people::replica;
+use crate::rpc::reply;
+use crate::{
+    error::invalid,
+    shard::{ReadError, ShardHandle},
+    state::Node,
+};
+
+/// The maximum number of held, never posted messages in one response. Each has up to 16 KiB.
+const MAX_UNPOSTED: usize = 100;
+
+/// A user who reads the review queue.
+struct Reviewer {
+    reaches: Vec<ResolvedExtent>,
+    /// The user that the reviewer counts as: a bot counts as its owner.
+    effective_person: PersonId,
+    meta: ShardRows,
+}
+
+impl Reviewer {
+    /// Builds a reviewer from the rows of `meta`, which must include everything up to the recorded access.
+    fn new(meta: ShardRows, reaches: Vec<ResolvedExtent>, person: PersonId) -> Result<Self, StoreError> {
+        Ok(Self { reaches, effective_person: principal_of(&meta, person)?, meta })
+    }
+
+    /// Whether the reviewer's scopes cover the item's author, room and time. Reviewers never see their own messages or
+    /// those of their bots.
+    fn sees(&self, rows: &ShardRows, item: &ReviewItem) -> Result<bool, StoreError> {
+        Ok(read::is_in_extents(rows, &self.reaches, item)?
+            && principal_of(&self.meta, item.writer)? != self.effective_person)
+    }
+}
+
+/// Commits a reviewer's decision.
+pub(in crate::rpc) async fn decide(
+    node: &Arc<Node>,
+    shard: &ShardHandle,
+    principal: Principal,
+    params: &wire::AskReview,
+) -> Result<wire::ReviewPage, Status> {
+    let request: RequestId = id_of_bytes("request_id", &params.request_id)?;
+    let (case, reason) = (params.case.clone(), params.reason.clone());
+    let decide = params.decide.as_ref().ok_or_else(|| invalid("the decision is missing"))?;
+    let (room, item) = (id_of_bytes::<RoomId>("room", &decide.room)?, decide.item);
+    let (decision, prefix) = match decide.decision {
+        1 => (Decision::Released, event::RELEASED),
+        2 => (Decision::Rejected, event::REJECTED),
+        3 => (Decision::Seen, event::SEEN),
+        _ => return Err(invalid("unknown decision")),
+    };
+    let description = format!("{prefix}{item}{}", event::REVIEW_ITEM);
+    let action = AuditAction::Look { case, reason, room: Some(room), what: description };
+    let reaches = audit::commit_access(node, principal, request, action, Grant::Reviews).await?;
+    let (person, note, meta) = (principal.person, params.reason.clone(), replica(node)?.rows());
+    let find = move |rows: &ShardRows| {
+        let found = read::review(rows, item)?.filter(|found| found.action.place() == Some(room));
+        let Some(found) = found else { return Ok(Err(Refusal::ReviewUnknown)) };
+        Ok(if Reviewer::new(meta, reaches, person)?.sees(rows, &found)? { Ok(()) } else { Err(Refusal::ReviewUnknown) })
+    };
+    calls::read(shard, find).await?;
+    let outcome = match decision {
+        Decision::Released => shard.release(person, request, item, note).await,
+        _ => shard.review(person, request, (room, item), decision == Decision::Rejected, note).await,
+    };
+    match outcome.map_err(reply::proposing)? {
+        Outcome::Refused(refusal) => Err(status::from_refusal(refusal)),
+        done => {
+            let released =
+                wire::Proposed { provisional: shard.provisional_index().is_provisional(), ..convert::proposed(done)? };
+            Ok(wire::ReviewPage { released: Some(released), ..wire::ReviewPage::default() })
+        }
+    }
+}
+
+/// Lists messages that were held and never posted, for exports of the data kept about their authors.
+pub(in crate::rpc) async fn list_unposted(
+    node: &Arc<Node>,
+    params: &wire::ListUnsaidRequest,
+) -> Result<wire::ListUnsaidResponse, tonic::Status> {
+    let redirect = |leader: Option<u64>| wire::ListUnsaidResponse { leader: leader.unwrap_or(0), ..Default::default() };
+    let people = params.people.iter().map(|person| id("people", person));
+    let (shard, people): (ShardId, BTreeSet<PersonId>) =
+        (id("shard", &params.shard)?, people.collect::<Result<_, _>>()?);
+    let Some(shard) = node.member.host.get(shard) else { return Ok(redirect(None)) };
+    let after = params.after.map_or((false, 0), |after| (after.decided, after.item));
+    let query =
+        move |rows: &ShardRows| read::unsent_texts(rows, after, MAX_UNPOSTED, |item| people.contains(&item.writer));
+    let (found, next) = match shard.read(query).await {
+        Ok(found) => found,
+        Err(ReadError::NotLeader { leader }) => return Ok(redirect(leader)),
+        Err(error) => return Err(status::to_tonic(&reply::reading(error))),
+    };
+    let items = found.into_iter().map(|(_, item)| item.encode().into()).collect();
+    let next = next.map(|(decided, item)| wire::UnsaidPlace { decided, item });
+    Ok(wire::ListUnsaidResponse { done: true, leader: 0, items, next })
+}
+
+/// Lists the queue items that the reviewer may see. Also returns the item number after which the next page begins, or 0
+/// on the last page.
+pub(in crate::rpc) async fn list(
+    access: PendingAccess<'_>,
+    decided: bool,
+    after: u64,
+    limit: usize,
+) -> Result<(Vec<QueuedReview>, u64), Status> {
+    let description = if decided { event::DECIDED_REVIEWS } else { event::PENDING_REVIEWS };
+    let reaches = access.record(None, description.to_owned(), Grant::Reviews).await?;
+    let (meta, person) = (replica(access.node)?.rows(), access.caller.person);
+    let read_queue = move |rows: &ShardRows| {
+        let (reviewer, mut failed) = (Reviewer::new(meta, reaches, person)?, None);
+        let (found, next) = read::reviews(rows, decided, after, limit, |item| {
+            reviewer.sees(rows, item).unwrap_or_else(|error| {
+                failed = Some(error);
+                false
+            })
+        })?;
+        if let Some(error) = failed {
+            return Err(error);
+        }
+        let (count, mut bytes, mut page) = (found.len(), 0, Vec::new());
+        for (number, item) in found {
+            let content = read::reviewed_content(rows, &item)?.unwrap_or_default();
+            let (room_name, peer) = read::destination(rows, &item)?;
+            bytes += content.len();
+            page.push(QueuedReview { number, item, content, room_name, peer });
+            if bytes > MAX_PAGE_BYTES && page.len() < count {
+                return Ok(Ok((page, number)));
+            }
+        }
+        Ok(Ok((page, next.unwrap_or(0))))
+    };
+    calls::read(&access.shard, read_queue).await
+}

@@ -1,0 +1,364 @@
+//! Handles calls about accounts, credentials, groups and approval requests, all of which are stored in `meta`.
+
+use std::sync::Arc;
+
+use hansard_domain::{
+    CredentialId, GroupId, Kind, PersonId, Refusal, RequestId,
+    limits::MAX_PAGE,
+    meta::{
+        self as domain, MetaAction, MetaCommand, MetaOutcome,
+        accounts::{self, AccountAction, CredentialKind, NotesKind, audit::AuditAction},
+        book::PolicyAction,
+        rescue::OFFICE_REACHABLE,
+    },
+    read::Listing,
+};
+use hansard_policy::decide_meta;
+use hansard_proto::{
+    cluster::v1 as wire,
+    convert::{bytes, id_of_bytes, optional_id_of_bytes},
+    rpc::Status,
+    status,
+};
+use hansard_storage::{ShardRows, StoreError};
+
+use super::people::{read_internal, read_meta, replica, view};
+use super::visibility::Visibility;
+use super::{deferrals, profile, social};
+use crate::rpc::edge::calls::{Principal, limit, no_principal};
+use crate::rpc::{refusals, reply};
+use crate::{error::invalid, meta, office, placement::failover, state::Node};
+
+/// The maximum number of index chunks that one search scans for users visible to the caller. A chunk has thousands of
+/// words.
+const MAX_SEARCH_CHUNKS: usize = 8;
+
+/// Applies an account change if the caller is authorised. The only change allowed without a principal is accepting an
+/// invitation.
+pub(in crate::rpc) async fn change(
+    node: &Arc<Node>,
+    principal: Option<Principal>,
+    params: &wire::ChangeMeta,
+) -> Result<wire::MetaChanged, Status> {
+    let replica = replica(node)?;
+    let request: RequestId = id_of_bytes("request_id", &params.request_id)?;
+    let kind = u16::try_from(params.kind).ok().and_then(Kind::from_number).ok_or_else(|| invalid("no such kind"))?;
+    let action = MetaAction::decode_user_action(kind, &params.content).map_err(|error| invalid(error.to_string()))?;
+    // Replicas that run an earlier release could not decode this action.
+    if node.member.view().is_none_or(|view| view.level() < action.min_level()) {
+        return Err(status::from_refusal(Refusal::LevelTooLow));
+    }
+    let caller = match (principal, &action) {
+        (Some(Principal { person, operator, provision }), _) => {
+            hansard_policy::Principal { person, operator, provision }
+        }
+        (None, MetaAction::Account(AccountAction::AcceptInvitation { person, .. })) => {
+            hansard_policy::Principal { person: *person, operator: false, provision: false }
+        }
+        (None, _) => return Err(no_principal()),
+    };
+    let permit = match decide_meta(Some(&caller), action.clone()) {
+        Ok(permit) => permit,
+        Err(refusal) => {
+            refusals::record(node, caller.person, refusal).await;
+            return Err(status::from_refusal(refusal));
+        }
+    };
+    let rule = if failover::targets_reachable_office(&node.member, &replica, &action).await.map_err(reply::reading)? {
+        OFFICE_REACHABLE
+    } else {
+        permit.rule().number()
+    };
+    let command = MetaCommand { rule, ..meta::command(&node.member, permit.actor(), request, permit.into_action()) };
+    if let Some(office) = office::acting_for_meta(&node.member) {
+        return deferrals::defer_command(node, office, command).await;
+    }
+    if let (Some(caller), MetaAction::Account(AccountAction::Social(action))) = (principal, &command.action) {
+        social::check(node, caller, action).await?;
+    }
+    let is_in_history = profile::record(node, &command).await?;
+    let (time_us, repeated) = match replica.propose(command).await.map_err(reply::proposing)? {
+        MetaOutcome::Committed { time_us, repeated, .. } => (time_us, repeated),
+        MetaOutcome::Refused(refusal) => {
+            if is_in_history && refusal.is_final() {
+                profile::note_refused(node, caller.person, request, refusal).await;
+            }
+            return Err(status::from_refusal(refusal));
+        }
+        MetaOutcome::Enrolled { .. } => return Err(status::unknown_outcome("unexpected response type from meta")),
+    };
+    let read_result = move |rows: &ShardRows| {
+        let action = match &action {
+            MetaAction::Account(action) => action,
+            // Proposing a policy creates an approval request.
+            MetaAction::Policy(PolicyAction::Propose(_)) => {
+                let act = accounts::approval_requested_at(rows, time_us)?;
+                let row = act.map(|act| accounts::approval_request(rows, act)).transpose()?.flatten();
+                return Ok((None, act, row));
+            }
+            _ => return Ok((None, None, None)),
+        };
+        let person = match action {
+            AccountAction::MakeAccount { issuer, subject, .. } => domain::find_person(rows, issuer, subject)?,
+            AccountAction::AcceptInvitation { invitation, person, .. } => {
+                let created = domain::person(rows, *person)?;
+                // If no account was created, the invitation set a new password for an existing account.
+                created.or(domain::find_person(rows, accounts::OWN_ISSUER, &invitation.to_string())?)
+            }
+            action => action.person().map(|person| domain::person(rows, person)).transpose()?.flatten(),
+        };
+        let act = match action {
+            // Some of these actions create an approval request.
+            AccountAction::RequestApproval(_) | AccountAction::Audit(AuditAction::AskScope { .. }) => {
+                accounts::approval_requested_at(rows, time_us)?
+            }
+            AccountAction::Audit(
+                AuditAction::SetRetention { .. } | AuditAction::SetLeast { .. } | AuditAction::AskErasure { .. },
+            ) => accounts::approval_requested_at(rows, time_us)?,
+            AccountAction::Approve(act) | AccountAction::Reject(act) => Some(*act),
+            _ => None,
+        };
+        let row = act.map(|act| accounts::approval_request(rows, act)).transpose()?.flatten();
+        Ok((person, act, row))
+    };
+    let (person, act, row) = replica.read_applied(read_result).await.map_err(reply::reading)?;
+    let (act, act_row) = (act.unwrap_or_default(), row.map(|row| row.encode().into()).unwrap_or_default());
+    Ok(wire::MetaChanged { time_us, repeated, person: person.map(view), act, act_row })
+}
+
+/// Finds users by user name, external id or search query.
+pub(in crate::rpc) async fn find(
+    node: &Arc<Node>,
+    caller: Option<Principal>,
+    params: &wire::FindAccounts,
+) -> Result<wire::PersonPage, Status> {
+    let (criteria, limit, visibility) = (params.clone(), limit(params.limit), Visibility::of(node, caller));
+    let read_rows = move |rows: &ShardRows| {
+        if criteria.user_name.is_empty() && criteria.external_id.is_empty() {
+            return search(rows, &visibility, &criteria.query, criteria.after.to_vec(), limit);
+        }
+        let found = match criteria.user_name.is_empty() {
+            false => accounts::person_by_user_name(rows, &criteria.user_name)?,
+            true => accounts::person_by_external_id(rows, &criteria.external_id)?,
+        };
+        Ok(accounts::SearchPage { items: visibility.filter_visible(found.into_iter().collect())?, next: Vec::new() })
+    };
+    let found = read_meta(node, read_rows).await?;
+    let people = found.items.into_iter().map(view).collect();
+    Ok(wire::PersonPage { people, more: !found.next.is_empty(), next: found.next.into(), total: 0 })
+}
+
+/// Returns one page of a user search. The cursor contains a word and a user id, so it must point at a user on the page
+/// to avoid revealing a hidden one. If that is not possible, the search ends without a cursor.
+pub(in crate::rpc) fn search(
+    rows: &ShardRows,
+    visibility: &Visibility,
+    query: &str,
+    mut after: Vec<u8>,
+    limit: usize,
+) -> Result<accounts::SearchPage<domain::PersonView>, StoreError> {
+    let mut items = Vec::new();
+    for _ in 0..MAX_SEARCH_CHUNKS {
+        let remaining = limit - items.len();
+        let found = accounts::find_people(rows, query, &after, remaining, |person| visibility.sees(person))?;
+        items.extend(found.items);
+        if !visibility.is_limited() || items.len() == limit || found.next.is_empty() {
+            return Ok(accounts::SearchPage { items, next: found.next });
+        }
+        after = found.next;
+    }
+    Ok(accounts::SearchPage { items, next: Vec::new() })
+}
+
+/// Reads credentials by id, with the users they authenticate, or lists one user's credentials. Reading by id needs no
+/// principal, because a router does so to authenticate a client.
+pub(in crate::rpc) async fn credentials(
+    node: &Arc<Node>,
+    principal: Option<Principal>,
+    params: &wire::ReadCredentials,
+) -> Result<wire::CredentialPage, Status> {
+    let replica = replica(node)?;
+    if let Some(person) = optional_id_of_bytes::<PersonId>("person", &params.person)? {
+        let found = credentials_of(node, principal.ok_or_else(no_principal)?, person).await?;
+        let to_view = |(id, row): (CredentialId, accounts::Credential)| {
+            // A listing does not need password hashes, so they are left out.
+            let row = accounts::Credential { data: Default::default(), ..row };
+            wire::CredentialView { id: bytes(id), row: row.encode().into(), person: None }
+        };
+        return Ok(wire::CredentialPage { credentials: found.into_iter().map(to_view).collect() });
+    }
+    if params.ids.len() > MAX_PAGE {
+        return Err(invalid(format!("a request can name at most {MAX_PAGE} credentials")));
+    }
+    let mut ids: Vec<CredentialId> = params.ids.iter().map(|id| id_of_bytes("ids", id)).collect::<Result<_, _>>()?;
+    if !params.session.is_empty() {
+        let session = params.session.clone();
+        ids.extend(read_meta(node, move |rows| accounts::credential_by_session(rows, &session)).await?);
+    }
+    let read_rows = |ids: Vec<CredentialId>| {
+        move |rows: &ShardRows| -> Result<Vec<_>, StoreError> {
+            let mut found = Vec::with_capacity(ids.len());
+            for id in ids {
+                let Some(row) = accounts::credential(rows, id)? else { continue };
+                let person = domain::person(rows, row.person)?;
+                found.push((id, row, person));
+            }
+            Ok(found)
+        }
+    };
+    // Any replica can return a credential that it has. A miss must be confirmed by the leader, because this replica may
+    // lag.
+    let mut found = match params.confirmed {
+        true => Vec::new(),
+        false => replica.read_applied(read_rows(ids.clone())).await.map_err(reply::reading)?,
+    };
+    if found.len() < ids.len() {
+        found = read_meta(node, read_rows(ids)).await?;
+    }
+    let now_s = node.member.seams.clock.now_us().div_euclid(1_000_000);
+    let credentials = found.into_iter().map(|(id, row, person)| {
+        if should_record_use(&row, now_s) && !meta::is_isolated(&node.member) {
+            record_use(node, id);
+        }
+        wire::CredentialView { id: bytes(id), row: row.encode().into(), person: person.map(view) }
+    });
+    Ok(wire::CredentialPage { credentials: credentials.collect() })
+}
+
+/// Lists a user's credentials. The caller must be that user, the bot's owner or an operator.
+pub(in crate::rpc) async fn credentials_of(
+    node: &Arc<Node>,
+    caller: Principal,
+    person: PersonId,
+) -> Result<Vec<(CredentialId, accounts::Credential)>, Status> {
+    let read_rows = move |rows: &ShardRows| {
+        let known = domain::person(rows, person)?;
+        let owner = known.and_then(|known| known.account.attributes.id(accounts::Attribute::Owner));
+        let own = caller.person == person || owner == Some(caller.person);
+        match own || caller.operator {
+            true => Ok(Some((accounts::credentials_of(rows, person)?, own))),
+            false => Ok(None),
+        }
+    };
+    let found = read_meta(node, read_rows).await?;
+    let (found, own) = found.ok_or_else(|| status::from_refusal(Refusal::NotOperator))?;
+    if !own {
+        crate::rpc::edge::compliance::audit::record_list_access(node, caller, format!("credentials of {person}"))
+            .await?;
+    }
+    deferrals::with_deferred_changes(node, person, found).await
+}
+
+/// Returns whether this is an unexpired session or token with no recorded use in the last 24 hours.
+fn should_record_use(row: &accounts::Credential, now_s: i64) -> bool {
+    let last_used_s = row.attributes.number(accounts::Attribute::UsedS).unwrap_or(i64::MIN);
+    let is_reusable = matches!(row.kind, CredentialKind::Browser | CredentialKind::Token);
+    is_reusable && last_used_s <= now_s - 24 * 3_600 && row.expires_s() > now_s
+}
+
+/// Records in the background that a credential was used, so that its owner can spot the unused ones.
+#[expect(clippy::disallowed_methods, reason = "ends with one proposal")]
+fn record_use(node: &Arc<Node>, id: CredentialId) {
+    let node = node.clone();
+    tokio::spawn(async move {
+        let used = MetaAction::Account(AccountAction::UseCredential(id));
+        if let Err(error) = meta::propose(&node.member, meta::by_system(&node.member, used)).await {
+            tracing::debug!(%error, "failed to record credential use");
+        }
+    });
+}
+
+/// Reads groups by id, name, external id or word prefix, or lists a page of all groups.
+pub(in crate::rpc) async fn groups(
+    node: &Arc<Node>,
+    caller: Principal,
+    params: &wire::ReadGroups,
+) -> Result<wire::GroupPage, Status> {
+    let ids: Vec<GroupId> = params.groups.iter().map(|id| id_of_bytes("groups", id)).collect::<Result<_, _>>()?;
+    if ids.len() > MAX_PAGE {
+        return Err(invalid(format!("a request can name at most {MAX_PAGE} groups")));
+    }
+    let (limit, criteria) = (limit(params.limit), params.clone());
+    if !criteria.query.is_empty() {
+        let found = read_internal(node, caller, move |rows, _| {
+            accounts::find_groups(rows, &criteria.query, &criteria.after, limit)
+        });
+        let Some(found) = found.await? else { return Ok(wire::GroupPage::default()) };
+        let (more, next) = (!found.next.is_empty(), found.next.into());
+        return Ok(wire::GroupPage { groups: found.items.into_iter().map(group_view).collect(), more, next });
+    }
+    let after = optional_id_of_bytes("after", &params.after)?;
+    let read_rows = move |rows: &ShardRows, _: &Visibility| {
+        if !criteria.name.is_empty() || !criteria.external_id.is_empty() {
+            let found = accounts::find_group(rows, &criteria.name, &criteria.external_id)?;
+            return Ok(Listing { items: found.into_iter().collect(), more: false });
+        }
+        if ids.is_empty() {
+            return accounts::groups(rows, after, limit);
+        }
+        let mut items = Vec::with_capacity(ids.len());
+        for id in ids {
+            items.extend(accounts::group(rows, id)?);
+        }
+        Ok(Listing { items, more: false })
+    };
+    let Some(found) = read_internal(node, caller, read_rows).await? else { return Ok(wire::GroupPage::default()) };
+    let groups = found.items.into_iter().map(group_view).collect();
+    Ok(wire::GroupPage { groups, more: found.more, ..wire::GroupPage::default() })
+}
+
+fn group_view((id, row): accounts::Group) -> wire::GroupView {
+    wire::GroupView { group: bytes(id), row: row.encode().into() }
+}
+
+/// Lists a group's members, or a user's groups.
+pub(in crate::rpc) async fn memberships(
+    node: &Arc<Node>,
+    caller: Principal,
+    params: &wire::ScanMemberships,
+) -> Result<wire::MembershipPage, Status> {
+    let of: PersonId = id_of_bytes("of", &params.of)?;
+    let after: Option<PersonId> = optional_id_of_bytes("after", &params.after)?;
+    let (groups, limit) = (params.groups, limit(params.limit));
+    let read_rows = move |rows: &ShardRows, _: &Visibility| {
+        let after = after.as_ref().map(PersonId::as_bytes);
+        match groups {
+            true => accounts::groups_of(rows, of, after, limit),
+            false => accounts::members_of(rows, GroupId::from_bytes(*of.as_bytes()), after, limit),
+        }
+    };
+    let Some(found) = read_internal(node, caller, read_rows).await? else { return Ok(wire::MembershipPage::default()) };
+    let ids = found.items.into_iter().map(|id| bytes(PersonId::from_bytes(id))).collect();
+    Ok(wire::MembershipPage { ids, more: found.more })
+}
+
+/// Reads the notes stored with accounts. Settings are readable only by their owner, and directory notes only by the
+/// provisioner and operators.
+pub(in crate::rpc) async fn notes(
+    node: &Arc<Node>,
+    principal: Principal,
+    params: &wire::ReadNotes,
+) -> Result<wire::NotesPage, Status> {
+    let people: Vec<PersonId> = params.people.iter().map(|id| id_of_bytes("people", id)).collect::<Result<_, _>>()?;
+    if people.len() > MAX_PAGE {
+        return Err(invalid(format!("a request can name at most {MAX_PAGE} users")));
+    }
+    let kind = u8::try_from(params.kind).ok().and_then(NotesKind::from_number);
+    let kind = kind.ok_or_else(|| invalid("no such kind"))?;
+    let is_allowed = match kind {
+        NotesKind::Settings => people.iter().all(|person| *person == principal.person),
+        NotesKind::Directory => principal.provision || principal.operator,
+        // These notes belong to the digest worker.
+        NotesKind::Digest => false,
+    };
+    if !is_allowed {
+        return Err(status::from_refusal(Refusal::NotAllowed));
+    }
+    let read_rows = move |rows: &ShardRows| {
+        let found = people.iter().map(|person| accounts::notes(rows, *person, kind));
+        found.collect::<Result<Vec<_>, _>>()
+    };
+    let found = read_meta(node, read_rows).await?;
+    let notes = found.into_iter().map(|(revision, text)| wire::NotesView { revision, text }).collect();
+    Ok(wire::NotesPage { notes })
+}

@@ -1,0 +1,196 @@
+//! Records user-written content in its author's profile history before `meta` publishes it (ADR 39).
+
+use std::sync::Arc;
+
+use hansard_domain::level::GOVERNED_CONTENT;
+use hansard_domain::meta::accounts::social::{
+    ProfileItem, emoji_in, has_outcome, history_request, profile_items, replaced_picture,
+};
+use hansard_domain::meta::accounts::{AccountAction, Attribute, audit, credential};
+use hansard_domain::meta::book::{ContentAction, Segments, Zone};
+use hansard_domain::meta::{MetaAction, MetaCommand, deferred::dry_run};
+use hansard_domain::{Action, Content, Outcome, PersonId, Refusal, RequestId, RoomId, RuleId};
+use hansard_proto::{cluster::v1 as wire, convert::bytes, rpc::Status, status};
+use hansard_storage::{ShardRows, StoreError};
+
+use super::visibility::picture_rules;
+use crate::member::shard_calls::{call_peer, nearest_first, shard_unavailable};
+use crate::meta;
+use crate::rpc::{refusals, reply};
+use crate::shard::{ProposeError, Rules};
+use crate::state::Node;
+
+/// Checks the content that a command publishes, and records it in the actor's profile history. Returns whether anything
+/// was recorded.
+pub(in crate::rpc) async fn record(node: &Arc<Node>, command: &MetaCommand) -> Result<bool, Status> {
+    let items = profile_items(command.actor, &command.action);
+    if items.is_empty() && !matches!(command.action, MetaAction::Account(AccountAction::Social(_))) {
+        return Ok(false);
+    }
+    let (rules, checked) = (node.member.host.rules().clone(), command.clone());
+    let view = node.member.view().ok_or_else(|| reply::not_leader(None))?;
+    let stores_picture = command.level >= GOVERNED_CONTENT && items.iter().any(|item| item.picture.is_some());
+    let check = move |rows: &ShardRows| {
+        // Pictures are large, so the limits of `meta` must apply before the history stores one.
+        let refusal = if stores_picture { dry_run(rows, &view, &checked)? } else { None };
+        if has_outcome(rows, checked.actor, checked.request)? || ignores_names(rows, &checked.action)? {
+            return Ok(None);
+        }
+        let refusal = refusal.map(|refusal| (refusal, String::new()));
+        Ok(Some((policy_refusal(&rules, &checked)?.or(refusal), held_picture(rows, &checked)?)))
+    };
+    // A retry gets its original outcome, even if the policy has changed since.
+    let Some((objection, held)) = meta::read(&node.member, check).await.map_err(reply::reading)? else {
+        return Ok(false);
+    };
+    if let Some((refusal, note)) = objection {
+        refusals::record(node, command.actor, refusal).await;
+        return Err(status::from_refusal_with(refusal, &note));
+    }
+    if command.level < GOVERNED_CONTENT {
+        // This feature level has no profile history in which to preserve a picture under legal hold.
+        return if held.is_some() { Err(status::from_refusal(Refusal::Held)) } else { Ok(false) };
+    }
+    if !items.is_empty() {
+        // One message holds the whole change, so that a content rule accepts or refuses all of it.
+        let messages: Vec<Content> = items.iter().map(ProfileItem::message).collect();
+        let text = messages.iter().filter_map(|message| message.text.as_deref()).collect::<Vec<_>>().join("\n");
+        let picture = messages.into_iter().find_map(|message| message.picture);
+        log(node, command.actor, command.request, &Content { picture, ..Content::text(text) }, &screened(&items))
+            .await?;
+    }
+    // Preserve the replaced picture last, so that no copy is stored if the history refuses the change.
+    if let Some((author, item)) = held {
+        // The picture may be older than the history, or its message may have expired.
+        let Content { text, picture, .. } = item.message();
+        let note = automatic(format!("Shown until now. {}", text.unwrap_or_default()));
+        let note = Content { picture, ..note };
+        if !log(node, author, command.request, &note, "").await? {
+            // This request id was already used for different content, so the picture has not been preserved yet.
+            log(node, author, RequestId::from_bytes(node.member.random_bytes()), &note, "").await?;
+        }
+    }
+    Ok(!items.is_empty())
+}
+
+/// Adds a note to the author's profile history that `meta` refused the recorded change. This is best effort, because
+/// `meta` also has an entry for the refusal.
+pub(in crate::rpc) async fn note_refused(node: &Arc<Node>, author: PersonId, request: RequestId, refusal: Refusal) {
+    let note = automatic(format!("The previous change was refused: {}", refusal.reason()));
+    if let Err(error) = log(node, author, request, &note, "").await {
+        tracing::debug!(error = error.message, "cannot note a refusal in a profile history");
+    }
+}
+
+/// Returns whether an action accepts an invitation that creates no account, because the invitation is unknown or resets
+/// a password.
+fn ignores_names(rows: &ShardRows, action: &MetaAction) -> Result<bool, StoreError> {
+    let MetaAction::Account(AccountAction::AcceptInvitation { invitation, .. }) = action else { return Ok(false) };
+    Ok(credential(rows, *invitation)?.is_none_or(|found| found.attributes.has(Attribute::Guest)))
+}
+
+fn automatic(text: String) -> Content {
+    Content { automatic: Some(String::new()), ..Content::text(text) }
+}
+
+fn screened(items: &[ProfileItem]) -> String {
+    items.iter().map(ProfileItem::screened).collect::<Vec<_>>().join("\n")
+}
+
+/// Applies the policy's file rules, and returns any refusal with the rule's note. Also applies content rules where the
+/// profile history cannot: below its feature level, and for an author who has no account, and so no zone, yet.
+fn policy_refusal(rules: &Rules, command: &MetaCommand) -> Result<Option<(Refusal, String)>, StoreError> {
+    let Some(policy) = rules.policy() else { return Ok(None) };
+    let (text, writer) = if let MetaAction::Account(AccountAction::AcceptInvitation { attributes, .. }) =
+        &command.action
+    {
+        ([Attribute::Name, Attribute::UserName].map(|name| attributes.text(name)).join("\n"), Segments::ANYBODY)
+    } else {
+        let (items, writer) = (profile_items(command.actor, &command.action), rules.segments_of(&[command.actor])?[0]);
+        // A rule that applies to only some readers hides the picture from those readers instead of refusing it.
+        let pictures = items.iter().filter_map(|item| Some((item.field, item.picture.as_ref()?)));
+        let mut barring = pictures.flat_map(|(field, picture)| picture_rules(&policy, writer, field, picture));
+        if let Some(rule) = barring.find(|rule| rule.to.has(Zone::Inside)) {
+            return Ok(Some((Refusal::FileBarred, rule.note.clone())));
+        }
+        if items.is_empty() || command.level >= GOVERNED_CONTENT {
+            return Ok(None);
+        }
+        (screened(&items), writer)
+    };
+    let found = rules
+        .screen()
+        .and_then(|screen| screen.evaluate(&screen.find(&Content::text(text)), writer, Segments::ANYBODY));
+    Ok(found.filter(|found| found.action != ContentAction::Log).map(|found| (Refusal::ContentRefused, found.note)))
+}
+
+/// Returns the picture that a command replaces or removes, if it must be preserved: a legal hold covers its author, or
+/// it is an emoji that is older than the history.
+fn held_picture(rows: &ShardRows, command: &MetaCommand) -> Result<Option<(PersonId, ProfileItem)>, StoreError> {
+    let Some((author, item)) = replaced_picture(rows, &command.action)? else { return Ok(None) };
+    let may_remove = author == command.actor || command.rule == RuleId::OperatorsOperate.number();
+    let message = item.message();
+    let is_only_copy = match emoji_in(&message).filter(|_| command.level >= GOVERNED_CONTENT) {
+        Some((name, digest)) => audit::emoji_period(rows, (author, name, digest))?.is_none(),
+        None => false,
+    };
+    let is_needed = is_only_copy || audit::holds(rows)?.1.iter().any(|hold| hold.has_profile(author));
+    Ok((may_remove && is_needed).then_some((author, item)))
+}
+
+/// Asks the leader of the author's home shard to append a message to the profile history. A retry of `request` appends
+/// it only once. Returns false if the message is automatic and `request` was already used for a different message.
+async fn log(
+    node: &Node,
+    author: PersonId,
+    request: RequestId,
+    content: &Content,
+    screened: &str,
+) -> Result<bool, Status> {
+    let member = &node.member;
+    let request = &wire::LogProfileRequest {
+        cluster: member.binding.to_wire(),
+        person: bytes(author),
+        request_id: bytes(history_request(request, content)),
+        content: content.encode(),
+        screened: screened.to_owned(),
+    };
+    let voters = member.view().and_then(|view| Some(view.shard_of(RoomId::of_profile(author))?.voters.clone()));
+    for voter in nearest_first(member, voters.into_iter().flatten()) {
+        let response = match voter == member.local.id {
+            true => log_here(node, request).await,
+            false => call_peer(member, voter, |mut peer| async move { peer.log_profile(request.clone()).await }).await,
+        };
+        let Ok(wire::LogProfileResponse { refusal, note }) = response else { continue };
+        match u16::try_from(refusal).ok().and_then(Refusal::from_number) {
+            None if refusal == 0 => return Ok(true),
+            Some(Refusal::RequestReused) if content.automatic.is_some() => return Ok(false),
+            Some(refusal) if refusal.is_final() || refusal == Refusal::RequestReused => {
+                return Err(status::from_refusal_with(refusal, &note));
+            }
+            _ => break,
+        }
+    }
+    Err(status::unknown_outcome("the shard that records this user's profile changes is unavailable; try again"))
+}
+
+/// Handles a [`log`] request. Fails unless this node leads the shard.
+pub(in crate::rpc) async fn log_here(
+    node: &Node,
+    params: &wire::LogProfileRequest,
+) -> Result<wire::LogProfileResponse, tonic::Status> {
+    let invalid = || tonic::Status::invalid_argument("invalid profile change");
+    let author = PersonId::from_slice(&params.person).map_err(|_| invalid())?;
+    let request = RequestId::from_slice(&params.request_id).map_err(|_| invalid())?;
+    let (room, content) = (RoomId::of_profile(author), Content::decode(&params.content).map_err(|_| invalid())?);
+    Action::LogProfile { room }.takes().check(&content, GOVERNED_CONTENT).map_err(|_| invalid())?;
+    let shard = node.member.view().and_then(|view| node.member.host.get(view.shard_of(room)?.shard));
+    let (refusal, note) =
+        match shard.ok_or_else(shard_unavailable)?.log_profile(author, request, &content, &params.screened).await {
+            Ok(Outcome::Committed { .. }) => (0, String::new()),
+            Ok(Outcome::Refused(refusal)) => (refusal.number(), String::new()),
+            Err(ProposeError::RefusedWithNote { refusal, note }) => (refusal.number(), note),
+            Err(_) => return Err(shard_unavailable()),
+        };
+    Ok(wire::LogProfileResponse { refusal: refusal.into(), note })
+}

@@ -1,0 +1,130 @@
+//! Decides which users a caller may see. The policy hides the users that the caller may not communicate with.
+
+use std::sync::Arc;
+
+use hansard_domain::{
+    Meeting, PersonId,
+    meta::{
+        PersonView,
+        accounts::{
+            Account, Attribute, Attributes, OWN_ISSUER,
+            social::{Picture, ProfileField},
+        },
+        book::{FileRule, Policy, Segments, Zone},
+    },
+};
+use hansard_storage::StoreError;
+
+use crate::rpc::edge::calls::Principal;
+use crate::{shard::Rules, state::Node};
+
+/// The attributes that stay visible for a user whom the caller knows but may no longer contact, so that history stays
+/// readable.
+const RESTRICTED_ATTRIBUTES: &[Attribute] =
+    &[Attribute::UserName, Attribute::Inactive, Attribute::Bot, Attribute::Zone];
+
+/// Filters users for one caller.
+pub(in crate::rpc) struct Visibility {
+    /// The rules and the caller to filter by. `None` means that everyone is visible.
+    viewer: Option<(Arc<Rules>, PersonId)>,
+    now_us: i64,
+}
+
+impl Visibility {
+    /// Builds the filter for a caller. Operators, the directory's provisioner and a router without a principal see
+    /// everyone.
+    pub(in crate::rpc) fn of(node: &Node, caller: Option<Principal>) -> Visibility {
+        let rules = node.member.host.rules();
+        let caller = caller.filter(|caller| rules.version() > 0 && !caller.operator && !caller.provision);
+        Visibility {
+            viewer: caller.map(|caller| (rules.clone(), caller.person)),
+            now_us: node.member.seams.clock.now_us(),
+        }
+    }
+
+    /// Returns whether the policy restricts what the caller may see.
+    pub(in crate::rpc) fn is_limited(&self) -> bool {
+        self.viewer.is_some()
+    }
+
+    /// Returns whether the caller may see this user.
+    pub(in crate::rpc) fn sees(&self, person: PersonId) -> Result<bool, StoreError> {
+        match &self.viewer {
+            Some((rules, caller)) => Ok(!rules.may_meet([*caller, person], self.now_us)?.bars()),
+            None => Ok(true),
+        }
+    }
+
+    /// Whether an information barrier separates the caller from a user.
+    pub(in crate::rpc) fn is_across_barrier(&self, person: PersonId) -> Result<bool, StoreError> {
+        let Some((rules, caller)) = &self.viewer else { return Ok(false) };
+        Ok(rules.may_meet([*caller, person], self.now_us)? == Meeting::Never)
+    }
+
+    /// Keeps only the users that the caller may see.
+    pub(in crate::rpc) fn filter_visible(&self, people: Vec<PersonView>) -> Result<Vec<PersonView>, StoreError> {
+        let mut filter_visible = Vec::with_capacity(people.len());
+        for person in people {
+            if self.sees(person.person)? {
+                filter_visible.push(person);
+            }
+        }
+        Ok(filter_visible)
+    }
+
+    /// Filters the profile of a user whose id the caller knows from earlier contact. If the two may no longer
+    /// communicate, only `RESTRICTED_ATTRIBUTES` and an assigned name remain.
+    pub(in crate::rpc) fn restrict_profile(&self, person: PersonView) -> Result<PersonView, StoreError> {
+        if self.sees(person.person)? {
+            return Ok(person);
+        }
+        // Hide a name that a user chose, for themselves or for a bot, because it could carry a message across the
+        // barrier.
+        let all = &person.account.attributes;
+        let name = if all.has(Attribute::Owner) { "" } else { all.assigned_name() };
+        let mut changes = Attributes::default().with(Attribute::Name, name);
+        // Invited users choose their own user name, so hide that as well.
+        if person.issuer == OWN_ISSUER && !all.has(Attribute::Managed) && self.is_across_barrier(person.person)? {
+            changes.set(Attribute::UserName, "");
+        }
+        let attributes = all.only(RESTRICTED_ATTRIBUTES).changed(&changes);
+        Ok(PersonView { account: Account { attributes, ..person.account }, ..person })
+    }
+
+    /// Whether the file rules let the caller see a user's avatar or emoji.
+    pub(in crate::rpc) fn sees_picture(
+        &self,
+        author: PersonId,
+        field: ProfileField,
+        picture: &Picture,
+    ) -> Result<bool, StoreError> {
+        let Some((rules, caller)) = self.viewer.as_ref().filter(|(_, caller)| *caller != author) else {
+            return Ok(true);
+        };
+        let sides = rules.segments_of(&[author, *caller])?;
+        Ok(rules.policy().is_none_or(|policy| {
+            !picture_rules(&policy, sides[0], field, picture).any(|rule| rule.to.intersects(sides[1]))
+        }))
+    }
+
+    /// Whether the caller is external, and so must not see the company's groups.
+    pub(in crate::rpc) fn is_external(&self) -> Result<bool, StoreError> {
+        match &self.viewer {
+            Some((rules, caller)) => Ok(rules.segments_of(&[*caller])?[0].has(Zone::Outside)),
+            None => Ok(false),
+        }
+    }
+}
+
+/// Returns the file rules that apply to an avatar or emoji. Rules can target only these pictures with the pseudo media
+/// types `profile/avatar` and `profile/emoji`.
+pub(in crate::rpc) fn picture_rules<'a>(
+    policy: &'a Policy,
+    author: Segments,
+    field: ProfileField,
+    picture: &'a Picture,
+) -> impl Iterator<Item = &'a FileRule> {
+    let types = [picture.media_type(), if field == ProfileField::Avatar { "profile/avatar" } else { "profile/emoji" }];
+    let rules = policy.spec().files.iter().filter(move |rule| rule.from.intersects(author));
+    rules.filter(move |rule| types.iter().any(|media_type| rule.covers(media_type, picture.data.len() as u64)))
+}

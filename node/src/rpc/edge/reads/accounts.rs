@@ -1,0 +1,62 @@
+//! Read handlers of `AccountService`.
+
+use hansard_domain::{
+    meta::accounts::{self, ApprovalRequest, audit},
+    read::Listing,
+};
+use hansard_proto::{convert::people, fields, rpc::Status, v1};
+use hansard_storage::ShardRows;
+
+use super::{Read, ReadContext, next_token};
+use crate::rpc::edge::identity::accounts::credentials_of;
+use crate::rpc::edge::identity::people::read_internal;
+use crate::rpc::edge::identity::visibility::Visibility;
+
+impl Read for v1::ListCredentialsRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListCredentialsResponse, Status> {
+        let found =
+            credentials_of(cx.node, cx.caller, fields::person_or(cx.caller.person, "person", &self.person)?).await?;
+        let credentials = found.iter().map(|(id, row)| people::credential(*id, row)).collect();
+        Ok(v1::ListCredentialsResponse { credentials })
+    }
+}
+
+impl Read for v1::ListActsRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListActsResponse, Status> {
+        let size = fields::page_size(self.page_size)? as usize;
+        let before = if self.page_token.is_empty() { 0 } else { fields::number("page_token", &self.page_token)? };
+        let Listing { items, more } = approvals(cx, self.only_open, before, size).await?;
+        let next_page_token = next_token(&items, more, |(number, _)| number.to_string());
+        let acts = items.into_iter().map(|(number, approval)| people::approval_request(number, approval)).collect();
+        Ok(v1::ListActsResponse { acts, next_page_token })
+    }
+}
+
+/// Lists approval requests, newest first: either all open requests, or a page below the number `before`. Compliance
+/// requests are visible only to records officers and operators, so that a user under investigation does not learn of it
+/// here.
+pub(in crate::rpc) async fn approvals(
+    cx: &ReadContext<'_>,
+    only_open: bool,
+    mut before: u64,
+    size: usize,
+) -> Result<Listing<(u64, ApprovalRequest)>, Status> {
+    let caller = cx.caller;
+    let query = move |rows: &ShardRows, _: &Visibility| {
+        let is_officer = caller.operator || audit::is_officer(rows, caller.person)?;
+        loop {
+            let mut found = match only_open {
+                true => Listing { items: accounts::open_approval_requests(rows)?, more: false },
+                false => accounts::approval_requests(rows, before, size)?,
+            };
+            let last = found.items.last().map(|(number, _)| *number);
+            found.items.retain(|(_, approval)| is_officer || !approval.action.is_compliance());
+            match last {
+                // Keep reading, because the caller would mistake an empty page for the last page.
+                Some(last) if found.items.is_empty() && found.more => before = last,
+                _ => return Ok(found),
+            }
+        }
+    };
+    Ok(read_internal(cx.node, caller, query).await?.unwrap_or(Listing { items: Vec::new(), more: false }))
+}

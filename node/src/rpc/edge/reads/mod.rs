@@ -1,0 +1,223 @@
+//! Serves public read requests on the node that stores the rows. To add a read, add a row to the method table and an
+//! `impl Read` here.
+
+pub(in crate::rpc) mod accounts;
+mod acknowledgements;
+mod audit;
+mod audited;
+mod backlog;
+pub(in crate::rpc) mod batch;
+pub(in crate::rpc) mod contacts;
+mod messages;
+mod name_history;
+mod offices;
+mod operators;
+mod partitions;
+mod people;
+mod policy;
+mod proofs;
+mod push;
+mod rooms;
+mod social;
+mod sync_rooms;
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use hansard_domain::{Entry, Refusal, RoomId, limits::MAX_PAGE, meta::MetaView, read::Listing};
+use hansard_proto::{
+    cluster::v1 as wire,
+    convert,
+    fields::{self, TimePosition},
+    methods::{Method, Unary},
+    reason,
+    rpc::Status,
+    status, v1, with_methods,
+};
+use hansard_storage::{ShardRows, StoreError};
+use prost::Message;
+use tonic::Code;
+
+use super::calls;
+use super::calls::Principal;
+use crate::rpc::follower_reads;
+use crate::{error::invalid, shard::ShardHandle, state::Node};
+
+/// A public read request that nodes serve.
+pub(in crate::rpc) trait Read: Unary {
+    /// Checks permissions that are stored in `meta`, once for all shards of a call. A list that spans all shards must
+    /// check them here, because its `read` may await only [`ReadContext::rows`].
+    fn authorize(&self, _cx: &ReadContext<'_>) -> impl Future<Output = Result<(), Status>> + Send {
+        std::future::ready(Ok(()))
+    }
+
+    /// Returns one request for each of these shards. A large request gives each shard only the part that concerns it.
+    fn split(self, _view: &MetaView, shards: &[ShardHandle]) -> Result<Vec<Self>, Status> {
+        Ok(vec![self; shards.len()])
+    }
+
+    /// Validates the request, and serves it for the shard that the call addresses. A list's page tokens are specific to
+    /// that shard. The router merges the shards' pages.
+    fn read(self, cx: &ReadContext<'_>) -> impl Future<Output = Result<Self::Response, Status>> + Send;
+}
+
+/// The caller of a read, and the shard that the read addresses.
+pub(in crate::rpc) struct ReadContext<'a> {
+    pub(in crate::rpc) node: &'a Arc<Node>,
+    pub(in crate::rpc) view: &'a MetaView,
+    pub(in crate::rpc) call: &'a wire::NodeCall,
+    pub(in crate::rpc) caller: Principal,
+    /// Whether the caller is a bot whose owner is deactivated.
+    pub(in crate::rpc) is_ownerless: bool,
+    /// Set if the shard's leader is unreachable and the caller accepts this replica's stale rows. The value is the time
+    /// up to which the rows are complete, in microseconds UTC.
+    pub(in crate::rpc) as_of_us: Option<i64>,
+    /// Set if the read is part of a batch that is already confirmed and runs on a reader thread.
+    pub(in crate::rpc) inline: Option<batch::Inline<'a>>,
+}
+
+impl ReadContext<'_> {
+    /// Returns the room shard that the call addresses.
+    pub(in crate::rpc) fn shard(&self) -> Result<ShardHandle, Status> {
+        match self.inline {
+            Some(inline) => Ok(inline.shard.clone()),
+            None => calls::addressed_shard(self.node, self.view, self.call),
+        }
+    }
+
+    /// Refuses a bot without an owner if the method returns message text.
+    fn check_owner(&self, method: &str) -> Result<(), Status> {
+        if self.is_ownerless && Method::find(method).is_some_and(|method| method.flags.texts) {
+            return Err(status::from_refusal(Refusal::OwnerGone));
+        }
+        Ok(())
+    }
+
+    /// Reads the shard's rows. The read is linearizable, unless the caller accepts this replica's stale rows.
+    pub(in crate::rpc) async fn rows<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&ShardRows) -> Result<T, StoreError> + Send + 'static,
+    ) -> Result<T, Status> {
+        self.read(&self.shard()?, move |rows| read(rows).map(Ok)).await
+    }
+
+    /// Reads the rows of one room. A public room that the policy hides from the caller is reported as unknown.
+    pub(in crate::rpc) async fn room<T: Send + 'static>(
+        &self,
+        room: RoomId,
+        read: impl FnOnce(&ShardRows) -> Result<Result<T, Refusal>, StoreError> + Send + 'static,
+    ) -> Result<T, Status> {
+        let (shard, person) = (self.shard()?, self.caller.person);
+        let rules = shard.clone();
+        let read_if_visible = move |rows: &ShardRows| {
+            if rules.is_visible_to(rows, person, room, false)? { read(rows) } else { Ok(Err(Refusal::RoomUnknown)) }
+        };
+        self.read(&shard, read_if_visible).await
+    }
+
+    async fn read<T: Send + 'static>(
+        &self,
+        shard: &ShardHandle,
+        read: impl FnOnce(&ShardRows) -> Result<Result<T, Refusal>, StoreError> + Send + 'static,
+    ) -> Result<T, Status> {
+        if let Some(inline) = self.inline {
+            return inline.read(read)?.map_err(status::from_refusal);
+        }
+        match self.as_of_us {
+            Some(_) => follower_reads::read_as_of(shard, read).await,
+            None => calls::read(shard, read).await,
+        }
+    }
+}
+
+macro_rules! placed {
+    (Router, $request:ident, $cx:ident, $read:ident) => {
+        Err(unknown(&$read.method))
+    };
+    ($place:ident, $request:ident, $cx:ident, $read:ident) => {
+        Box::pin(decode_and_read::<v1::$request>($cx, $read.request.clone())).await
+    };
+}
+
+macro_rules! dispatch {
+    ($($request:ident: $scope:ident, $weight:ident, $place:ident $(($($list:tt)*))? $(, $flag:ident)*;)*) => {
+        /// Dispatches a public read to its handler, and returns the encoded response.
+        pub(in crate::rpc) async fn answer(cx: &ReadContext<'_>, read: &wire::Read) -> Result<Bytes, Status> {
+            cx.check_owner(&read.method)?;
+            match read.method.as_str() {
+                $(v1::$request::PATH => placed!($place, $request, cx, read),)*
+                later => Err(unknown(later)),
+            }
+        }
+    };
+}
+
+with_methods!(dispatch);
+
+async fn decode_and_read<M: Read>(cx: &ReadContext<'_>, request: Bytes) -> Result<Bytes, Status> {
+    let request: M = decode(request)?;
+    request.authorize(cx).await?;
+    Ok(request.read(cx).await?.encode_to_vec().into())
+}
+
+fn decode<M: Unary>(request: Bytes) -> Result<M, Status> {
+    M::decode(request).map_err(|error| invalid(format!("invalid request for {}: {error}", M::PATH)))
+}
+
+/// Reads a page of at most `size` items, and reads further if all its candidates were filtered out. An empty page has
+/// no item to take a token from, and would end the list early.
+fn nonempty_page<T>(
+    size: usize,
+    read: impl Fn(usize) -> Result<Listing<T>, StoreError>,
+) -> Result<Listing<T>, StoreError> {
+    let mut limit = size;
+    loop {
+        let mut page = read(limit)?;
+        if !page.items.is_empty() || !page.more || limit >= MAX_PAGE {
+            page.more |= page.items.len() > size;
+            page.items.truncate(size);
+            return Ok(page);
+        }
+        limit = MAX_PAGE.min(4 * limit + 1);
+    }
+}
+
+fn unknown(method: &str) -> Status {
+    status::new(Code::Unimplemented, reason::METHOD_UNKNOWN, format!("this node does not support {method}"))
+}
+
+/// Converts an entry to an event for clients. An entry that cannot be decoded becomes an empty event with the same seq.
+fn event(room: RoomId, entry: &Entry) -> v1::Event {
+    convert::event(room, entry).unwrap_or_else(|error| {
+        tracing::error!(%error, seq = entry.seq, "failed to decode entry");
+        let time = Some(convert::timestamp(entry.time_us));
+        v1::Event { room: room.to_string(), seq: entry.seq, time, ..v1::Event::default() }
+    })
+}
+
+/// Returns the token of the page after `items`, or an empty string if there are no more pages.
+fn next_token<T>(items: &[T], more: bool, token_after: impl Fn(&T) -> String) -> String {
+    items.last().filter(|_| more).map(token_after).unwrap_or_default()
+}
+
+/// Returns the token of the page that resumes at `next`, or an empty string if there is none.
+fn token_of(next: Option<impl ToString>) -> String {
+    next.map(|next| next.to_string()).unwrap_or_default()
+}
+
+/// Parses the page token of a list that is ordered by time.
+fn time_position(token: &str) -> Result<Option<(i64, RoomId)>, Status> {
+    Ok(fields::page_token(token)?.map(|TimePosition { time_us, room }| (time_us, room)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn filtered_candidates_do_not_end_a_list() {
+        let read = |limit: usize| Ok(Listing { items: (7..limit.min(10)).collect(), more: limit < 10 });
+        let page = nonempty_page(1, read).unwrap();
+        assert_eq!((page.items, page.more), (vec![7], true));
+    }
+}

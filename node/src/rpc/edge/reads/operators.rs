@@ -1,0 +1,46 @@
+//! Read handlers of `OperatorService`.
+
+use hansard_domain::{limits::MAX_PAGE, read};
+use hansard_proto::{audit_fields, convert, fields, rpc::Status, v1};
+
+use super::{Read, ReadContext, next_token};
+use crate::error::invalid;
+use crate::rpc::edge::calls::limit;
+use crate::rpc::edge::compliance::{abuse, audit};
+
+impl Read for v1::ListStoppedRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListStoppedResponse, Status> {
+        let after = (!self.page_token.is_empty()).then(|| fields::person("page_token", &self.page_token)).transpose();
+        let (found, more) = abuse::list_blocked_senders(cx.node, cx.caller, after, MAX_PAGE).await?;
+        let stopped: Vec<_> =
+            found.iter().map(|(person, stop)| convert::audit::blocked_sender(*person, stop)).collect();
+        let next_page_token = next_token(&stopped, more, |stopped| stopped.person.clone());
+        Ok(v1::ListStoppedResponse { stopped, next_page_token })
+    }
+}
+
+/// The router always sets `since`, so that the calls to all shards share one audit event.
+impl Read for v1::ListBusiestRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListBusiestResponse, Status> {
+        let id = cx.shard()?.id();
+        abuse::require_operator(cx.node, cx.caller).await?;
+        let (since_us, limit) = (audit_fields::time_us("since", self.since)?, limit(self.limit));
+        if since_us < cx.node.member.seams.clock.now_us() - abuse::UNSCOPED_LOOKBACK_US {
+            return Err(invalid("`since` must be within the last day: older activity is not counted"));
+        }
+        audit::record_list_access(
+            cx.node,
+            cx.caller,
+            format!("most active users since {}", convert::timestamp(since_us)),
+        )
+        .await?;
+        let found = cx.rows(move |rows| read::busiest(rows, id, since_us, limit)).await?;
+        let people = found.people.into_iter().map(|(person, written)| v1::BusyPerson {
+            person: person.to_string(),
+            messages: written.messages,
+            others: written.others,
+            bytes: written.bytes,
+        });
+        Ok(v1::ListBusiestResponse { people: people.collect(), since: self.since, estimated: found.is_estimate })
+    }
+}

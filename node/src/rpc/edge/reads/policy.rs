@@ -1,0 +1,47 @@
+//! Read handler that returns the policy as text.
+
+use std::collections::BTreeMap;
+
+use hansard_domain::{
+    GroupId, PersonId,
+    meta::accounts::{self, Attribute},
+};
+use hansard_proto::{
+    convert::{people::name_in_policy, timestamp},
+    rpc::Status,
+    v1,
+};
+use hansard_storage::ShardRows;
+
+use super::{Read, ReadContext};
+use crate::rpc::edge::compliance::policy;
+use crate::rpc::edge::identity::people::{by_ids, replica};
+use crate::rpc::reply;
+
+impl Read for v1::GetPolicyRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::GetPolicyResponse, Status> {
+        let Some((version, row)) = policy::version(cx.node, cx.caller, self.version).await? else {
+            return Ok(v1::GetPolicyResponse::default());
+        };
+        let (policy, since) = (row.policy.as_written(), (row.since_us != 0).then(|| timestamp(row.since_us)));
+        let query = move |rows: &ShardRows| {
+            let (mut groups, mut people) = (BTreeMap::new(), BTreeMap::new());
+            for segment in &policy.spec().segments {
+                for id in &segment.groups {
+                    groups.extend(accounts::group(rows, *id)?);
+                }
+                let named = by_ids(rows, segment.people.iter().copied())?;
+                people.extend(named.iter().map(|person| (person.person, name_in_policy(person))));
+            }
+            // A group or user that no longer has a name is shown by id, which the parser also accepts.
+            let group = |id: GroupId| match groups.get(&id) {
+                Some(group) => group.attributes.text(Attribute::Name).to_owned(),
+                None => id.to_string(),
+            };
+            let person = |id: PersonId| people.get(&id).cloned().unwrap_or_else(|| id.to_string());
+            Ok(hansard_policy::rules::write(&policy, group, person))
+        };
+        let text = replica(cx.node)?.read_applied(query).await.map_err(reply::reading)?;
+        Ok(v1::GetPolicyResponse { version, text, since })
+    }
+}

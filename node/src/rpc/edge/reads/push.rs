@@ -1,0 +1,79 @@
+//! Read handlers for Web Push.
+
+use hansard_domain::{
+    ShardId,
+    meta::accounts::{self, Attribute, NotesKind, push},
+    read::{
+        Listing,
+        notifications::{notifications, peer_in},
+    },
+};
+use hansard_proto::{
+    convert::timestamp,
+    fields::{self, TimePosition},
+    rpc::Status,
+    v1,
+};
+
+use super::{Read, ReadContext, event, next_token, nonempty_page, time_position};
+use crate::rpc::edge::identity::people::read_meta;
+
+impl Read for v1::ListPushSubscriptionsRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListPushSubscriptionsResponse, Status> {
+        let (person, now_us) = (cx.caller.person, cx.node.member.seams.clock.now_us());
+        let (sender, found) =
+            read_meta(cx.node, move |rows| Ok((push::sender(rows)?, push::subscriptions(rows, person, now_us)?)))
+                .await?;
+        let subscriptions = found.iter().map(|(subscription, browser)| v1::PushSubscription {
+            credential: subscription.credential.to_string(),
+            label: browser.attributes.text(Attribute::Label).to_owned(),
+            service: subscription.target.authority().to_owned(),
+            created: Some(timestamp(subscription.created_us)),
+        });
+        Ok(v1::ListPushSubscriptionsResponse { server_key: sender.key.into(), subscriptions: subscriptions.collect() })
+    }
+}
+
+impl Read for v1::ListNotificationsRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListNotificationsResponse, Status> {
+        let (person, size) = (cx.caller.person, fields::page_size(self.page_size)? as usize);
+        let before = time_position(&self.page_token)?;
+        let Listing { items, more } =
+            cx.rows(move |rows| nonempty_page(size, |size| notifications(rows, person, before, size))).await?;
+        let next_page_token =
+            next_token(&items, more, |(room, entry)| TimePosition { time_us: entry.time_us, room: *room }.to_string());
+        let found = items.iter().map(|(room, entry)| v1::Notification {
+            room: room.to_string(),
+            event: Some(event(*room, entry)),
+            time: Some(timestamp(entry.time_us)),
+        });
+        Ok(v1::ListNotificationsResponse { notifications: found.collect(), next_page_token, incomplete: false })
+    }
+}
+
+impl Read for v1::GetQuietTimesRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::GetQuietTimesResponse, Status> {
+        let (person, room) = (cx.caller.person, fields::room(&self.room)?);
+        // This node leads the room's shard, but may not lead `meta`. The local replica is fresh enough, because quiet
+        // times are only a hint.
+        let meta = cx.node.member.host.replica(ShardId::META).map(|replica| replica.rows());
+        let settings = cx.room(room, move |rows| match (peer_in(rows, room, person)?, &meta) {
+            (Ok(Some(peer)), Some(meta)) => Ok(Ok(Some(accounts::notes(meta, peer, NotesKind::Settings)?.1))),
+            (peer, _) => Ok(peer.map(|_| None)),
+        });
+        let Some(settings) = settings.await? else { return Ok(v1::GetQuietTimesResponse::default()) };
+        let web = &serde_json::from_str::<serde_json::Value>(&settings).unwrap_or_default()["web"];
+        // Settings are not in the audit log, so they must not carry free text to another user. Return only well-formed
+        // times.
+        let is_time =
+            |text: &&str| matches!(text.as_bytes(), [b'0'..=b'2', b'0'..=b'9', b':', b'0'..=b'5', b'0'..=b'9']);
+        let [begin, end] =
+            ["quietFrom", "quietTo"].map(|name| web[name].as_str().filter(is_time).unwrap_or_default().to_owned());
+        Ok(v1::GetQuietTimesResponse {
+            begin,
+            end,
+            weekends: web["quietWeekends"] == true,
+            takes_urgent: web["takesUrgent"] != false,
+        })
+    }
+}

@@ -1,0 +1,87 @@
+//! Claims a request id, and the slot of a new room, in the user's home shard. Also finds the outcomes of earlier
+//! attempts.
+
+use hansard_domain::{
+    Action, Outcome as Answer,
+    level::{GOVERNED_CONTENT, OFFICES},
+    read,
+};
+use hansard_proto::{
+    cluster::v1::{self as wire, node_reply::Outcome},
+    convert::{self, id_of_bytes, optional_id_of_bytes},
+    rpc::Status,
+    status,
+};
+
+use crate::rpc::edge::calls::{Principal, proposed};
+use crate::rpc::reply;
+use crate::{
+    error::invalid,
+    shard::{ProposeRequest, ShardHandle},
+    state::Node,
+};
+
+pub(in crate::rpc) async fn claim(
+    node: &Node,
+    shard: &ShardHandle,
+    principal: Principal,
+    params: &wire::Claim,
+) -> Result<Outcome, Status> {
+    let request = id_of_bytes("request_id", &params.request_id)?;
+    let has_slots = node.member.view().is_some_and(|view| view.level() >= OFFICES);
+    let action = match params.slot.filter(|_| has_slots) {
+        Some(slot) => Action::ClaimSlot { slot: u16::try_from(slot).map_err(|_| invalid("invalid slot"))? },
+        None => Action::Claim { method: u16::try_from(params.method).map_err(|_| invalid("invalid method number"))? },
+    };
+    let Principal { person: actor, operator, .. } = principal;
+    let result =
+        shard.submit(ProposeRequest { request, actor, operator, action, content: params.content.clone() }).await;
+    if !params.knows_slots && matches!(result, Ok(Answer::Committed { seq: 1.., .. })) {
+        // A router that does not support slots would derive a second room id from the same request.
+        return Err(status::unknown_outcome(
+            "this request was first sent to a router that supports offices: retry it there",
+        ));
+    }
+    proposed(node, result, shard.provisional_index().is_provisional())
+}
+
+pub(in crate::rpc) async fn reuse_room(
+    node: &Node,
+    shard: &ShardHandle,
+    principal: Principal,
+    params: &wire::ReuseRoom,
+) -> Result<Outcome, Status> {
+    let Principal { person: actor, operator, .. } = principal;
+    let (request, found) =
+        (id_of_bytes("request_id", &params.request_id)?, optional_id_of_bytes("room", &params.room)?);
+    let chosen = shard.read(move |rows| read::retries::reused_room(rows, actor, request, found)).await;
+    let chosen = chosen.map_err(reply::reading)?;
+    if let Some(existing) = chosen
+        && node.member.view().is_some_and(|view| view.level() >= GOVERNED_CONTENT)
+    {
+        let (action, content) = (Action::ReuseRoom { existing }, params.content.clone());
+        proposed(node, shard.submit(ProposeRequest { request, actor, operator, action, content }).await, false)?;
+    }
+    Ok(Outcome::ReusedRoom(chosen.map(convert::bytes).unwrap_or_default()))
+}
+
+pub(in crate::rpc) async fn find_outcome(
+    shard: &ShardHandle,
+    principal: Principal,
+    params: &wire::FindOutcome,
+) -> Result<Outcome, Status> {
+    let retry = ProposeRequest {
+        request: id_of_bytes("request_id", &params.request_id)?,
+        actor: principal.person,
+        operator: principal.operator,
+        action: Action::decode(&params.action).map_err(|_| invalid("invalid action"))?,
+        content: params.content.clone(),
+    };
+    Ok(match shard.find_outcome(&retry, params.generated_link).await.map_err(reply::proposing)? {
+        Some(first) => Outcome::Proposed(wire::Proposed {
+            provisional: shard.provisional_index().is_provisional(),
+            ..convert::proposed(first)?
+        }),
+        None => Outcome::Done(wire::Done::default()),
+    })
+}

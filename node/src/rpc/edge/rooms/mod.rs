@@ -1,0 +1,4 @@
+//! DESCRIBE THIS MODULE.
+
+pub(crate) mod branches;
+pub(crate) mod claims;
