@@ -45,7 +45,7 @@ fn invalid_request(error: ConvertError) -> Status {
 
 /// Returns a page of the active users who have an e-mail address. If the request names users, returns those users
 /// instead, with an empty address for any who must not receive e-mail.
-pub(in crate::rpc) async fn addressees(
+pub(super) async fn addressees(
     node: &Arc<Node>,
     params: &wire::ListAddresseesRequest,
 ) -> Result<wire::ListAddresseesResponse, Status> {
@@ -103,7 +103,7 @@ fn addressee(rows: &ShardRows, view: &domain::PersonView) -> Result<wire::Addres
 }
 
 /// Returns the given users' unread counts in the rooms of a shard.
-pub(in crate::rpc) async fn waiting(
+pub(super) async fn waiting(
     node: &Arc<Node>,
     params: &wire::ReadWaitingRequest,
 ) -> Result<wire::ReadWaitingResponse, Status> {
@@ -155,7 +155,7 @@ fn waiting_to_wire(person: PersonId, found: read::UnreadSummary) -> wire::Waitin
 }
 
 /// Records that a digest is being sent to a user. Only one of two concurrent attempts succeeds.
-pub(in crate::rpc) async fn record_digest(
+pub(super) async fn record_digest(
     node: &Arc<Node>,
     params: &wire::NoteDigestRequest,
 ) -> Result<wire::NoteDigestResponse, Status> {
@@ -175,7 +175,7 @@ pub(in crate::rpc) async fn record_digest(
 }
 
 /// Lists the users who have a due reminder in a shard.
-pub(in crate::rpc) async fn list_reminded(
+pub(super) async fn list_reminded(
     node: &Arc<Node>,
     params: &wire::ListRemindedRequest,
 ) -> Result<wire::ListRemindedResponse, Status> {
@@ -195,7 +195,7 @@ pub(in crate::rpc) async fn list_reminded(
 
 /// Claims a user's due reminders in a shard, or ends the claimed reminders that the request lists. A reminder for which
 /// this fails is offered again later.
-pub(in crate::rpc) async fn claim_reminders(
+pub(super) async fn claim_reminders(
     node: &Arc<Node>,
     params: &wire::ClaimRemindersRequest,
 ) -> Result<wire::ClaimRemindersResponse, Status> {
@@ -225,7 +225,7 @@ pub(in crate::rpc) async fn claim_reminders(
 }
 
 /// Creates the password reset link if an operator's reset is pending, and returns the addressee for the e-mail.
-pub(in crate::rpc) async fn mail_reset(
+pub(super) async fn mail_reset(
     node: &Arc<Node>,
     params: &wire::MailResetRequest,
 ) -> Result<wire::MailResetResponse, Status> {

@@ -27,7 +27,7 @@ use crate::{
 
 /// Records an export. A cluster at the first feature level has no access log, so the export proceeds without an audit
 /// event.
-pub(in crate::rpc) async fn record_export(
+pub(super) async fn record_export(
     node: &Arc<Node>,
     params: wire::NoteExportRequest,
 ) -> Result<wire::NoteExportResponse, Status> {

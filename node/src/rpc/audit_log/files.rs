@@ -1,40 +1,21 @@
-//! Handles calls about attached files: access checks, and the verdicts of virus scanners.
+//! Handles the `files` worker's calls: the verdicts of virus scanners, and the messages that have a file attached.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
-use hansard_domain::file::{NO_SCANNER, files_text};
-use hansard_domain::limits::MAX_PAGE;
 use hansard_domain::{
-    Action, Content, FileId, FileState, Outcome, PersonId, Refusal, ReviewItem, RoomId, ShardId, Verdict, read,
+    Action, Content, FileId, FileState, Outcome, PersonId, Refusal, RoomId, ShardId, Verdict, file::NO_SCANNER, read,
 };
-use hansard_proto::cluster::v1 as wire;
-use hansard_proto::convert::{WireId, bytes, id_of_bytes};
-use hansard_proto::rpc::Status;
-use hansard_proto::status;
+use hansard_proto::{cluster::v1 as wire, convert::bytes, status};
 use hansard_storage::ShardRows;
 
-use crate::rpc::edge::calls;
-use crate::rpc::edge::calls::Principal;
-use crate::rpc::reply;
-use crate::shard::{ProposeError, ReadError, ShardHandle};
-use crate::state::Node;
-
-/// Returns a file's metadata and key, if the user may open the file.
-pub(in crate::rpc) async fn read(
-    shard: &ShardHandle,
-    principal: Principal,
-    params: &wire::ReadFile,
-) -> Result<wire::FileView, Status> {
-    let room: RoomId = id_of_bytes("room", &params.room)?;
-    let (seq, place) = (params.seq, params.place as usize);
-    let query = move |rows: &ShardRows| read::file(rows, principal.person, room, seq, place);
-    let file = calls::read(shard, query).await?;
-    Ok(wire::FileView { file: files_text(&[file]) })
-}
+use crate::{
+    rpc::{params::id, reply},
+    shard::{ProposeError, ReadError},
+    state::Node,
+};
 
 /// Records a scanner's verdict on a file.
-pub(in crate::rpc) async fn record_verdict(
+pub(super) async fn record_verdict(
     node: &Arc<Node>,
     params: &wire::JudgeFileRequest,
 ) -> Result<wire::JudgeFileResponse, tonic::Status> {
@@ -67,30 +48,8 @@ pub(in crate::rpc) async fn record_verdict(
     }
 }
 
-/// Lists the files of messages that were held and never posted.
-pub(in crate::rpc) async fn list_unposted(
-    node: &Arc<Node>,
-    params: &wire::ListUnsaidFilesRequest,
-) -> Result<wire::ListUnsaidFilesResponse, tonic::Status> {
-    let redirect =
-        |leader: Option<u64>| wire::ListUnsaidFilesResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let Some(shard) = node.member.host.get(id("shard", &params.shard)?) else { return Ok(redirect(None)) };
-    let after = params.after.map_or((false, 0), |after| (after.decided, after.item));
-    let attached = |item: &ReviewItem| Content::decode(&item.held).unwrap_or_default().attached();
-    let query = move |rows: &ShardRows| read::unsent_texts(rows, after, MAX_PAGE, |item| !attached(item).is_empty());
-    let (found, next) = match shard.read(query).await {
-        Ok(found) => found,
-        Err(ReadError::NotLeader { leader }) => return Ok(redirect(leader)),
-        Err(error) => return Err(status::to_tonic(&reply::reading(error))),
-    };
-    let files =
-        found.iter().flat_map(|(_, item)| attached(item)).map(|file| file.id.as_bytes().to_vec().into()).collect();
-    let next = next.map(|(decided, item)| wire::UnsaidPlace { decided, item });
-    Ok(wire::ListUnsaidFilesResponse { done: true, leader: 0, files, next })
-}
-
 /// Lists a user's messages that have any of the given files attached.
-pub(in crate::rpc) async fn attached(
+pub(super) async fn attached(
     node: &Arc<Node>,
     params: wire::ListAttachedRequest,
 ) -> Result<wire::ListAttachedResponse, tonic::Status> {
@@ -115,8 +74,4 @@ pub(in crate::rpc) async fn attached(
     });
     let (messages, next) = (messages.collect(), next.unwrap_or_default());
     Ok(wire::ListAttachedResponse { done: true, leader: 0, messages, next })
-}
-
-fn id<T: WireId>(name: &'static str, wire: &[u8]) -> Result<T, tonic::Status> {
-    id_of_bytes(name, wire).map_err(|error| tonic::Status::invalid_argument(error.to_string()))
 }

@@ -1,10 +1,12 @@
 //! Implements `RecordService`, through which workers read the audit log by index.
 
-pub(crate) mod digest;
-pub(crate) mod exports;
-pub(crate) mod files;
-pub(crate) mod push;
-pub(crate) mod search;
+mod digest;
+mod exports;
+mod files;
+mod push;
+mod search;
+mod unposted;
+
 use std::{pin::Pin, sync::Arc, time::Duration};
 
 use bytes::Bytes;
@@ -24,8 +26,7 @@ use tokio::time::Instant;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::edge::compliance::reviews;
-use super::{handshake, reply};
+use super::{handshake, params::shard_id, reply};
 use crate::{
     error::HandshakeError,
     shard::{ProposeError, ReadError, Replica},
@@ -170,7 +171,7 @@ impl RecordService for Record {
         request: Request<wire::ListUnsaidFilesRequest>,
     ) -> Result<Response<wire::ListUnsaidFilesResponse>, Status> {
         self.admit(&request)?;
-        files::list_unposted(&self.0, request.get_ref()).await.map(Response::new)
+        unposted::files(&self.0, request.get_ref()).await.map(Response::new)
     }
 
     async fn list_unsaid(
@@ -178,7 +179,7 @@ impl RecordService for Record {
         request: Request<wire::ListUnsaidRequest>,
     ) -> Result<Response<wire::ListUnsaidResponse>, Status> {
         self.admit(&request)?;
-        reviews::list_unposted(&self.0, request.get_ref()).await.map(Response::new)
+        unposted::messages(&self.0, request.get_ref()).await.map(Response::new)
     }
 
     async fn list_attached(
@@ -395,8 +396,4 @@ fn live_replica(node: &Node, shard: ShardId) -> Result<Replica, Status> {
     let replica = replica.ok_or_else(|| Status::unavailable("this node has no replica of the shard"))?;
     let leader = replica.leadership().borrow().leader;
     leader.map(|_| replica).ok_or_else(|| Status::unavailable("this node's replica has no known leader"))
-}
-
-fn shard_id(wire: &[u8]) -> Result<ShardId, Status> {
-    ShardId::from_slice(wire).map_err(|_| Status::invalid_argument("a shard id must be 16 bytes"))
 }

@@ -39,10 +39,7 @@ fn local_meta(node: &Node) -> Result<Replica, Status> {
 
 /// Commits an action for the push worker. Setting the sender that is already published, as a restarted worker does,
 /// adds no entry.
-pub(in crate::rpc) async fn change(
-    node: &Node,
-    params: &wire::ChangePushRequest,
-) -> Result<wire::ChangePushResponse, Status> {
+pub(super) async fn change(node: &Node, params: &wire::ChangePushRequest) -> Result<wire::ChangePushResponse, Status> {
     let kind = u16::try_from(params.kind).ok().and_then(Kind::from_number);
     let action = match kind.map(|kind| AccountAction::from_content(kind, &params.content)) {
         Some(Ok(AccountAction::Push(action))) if action.is_from_worker() => action,
@@ -69,7 +66,7 @@ pub(in crate::rpc) async fn change(
 
 /// Returns the users that a page of a replica's audit log notifies, and the reminders that are due in the requested
 /// period.
-pub(in crate::rpc) async fn notified(
+pub(super) async fn notified(
     node: &Node,
     replica: &Replica,
     params: wire::ListNotifiedRequest,
@@ -107,7 +104,7 @@ pub(in crate::rpc) async fn notified(
 }
 
 /// Returns the given users' push subscriptions, and the busy state and settings that may suppress a notification.
-pub(in crate::rpc) async fn subscribers(
+pub(super) async fn subscribers(
     node: &Node,
     params: &wire::ReadSubscribersRequest,
 ) -> Result<wire::ReadSubscribersResponse, Status> {

@@ -9,18 +9,13 @@ use hansard_domain::{
     meta::accounts::audit::Grant,
     read,
 };
-use hansard_proto::{
-    cluster::v1 as wire,
-    convert::{WireId, bytes, id_of_bytes},
-    status,
-};
+use hansard_proto::{cluster::v1 as wire, convert::bytes, status};
 use hansard_storage::ShardRows;
 use tokio::sync::mpsc;
 use tonic::{Status, Streaming};
 
-use crate::rpc::edge::compliance::audit_search;
-use crate::rpc::{follower_reads, reply, views};
 use crate::{
+    rpc::{follower_reads, handshake, params::id, reply, scopes, views},
     shard::{ReadError, Replica},
     state::Node,
 };
@@ -36,7 +31,7 @@ const MAX_ROOMS: usize = 10_000;
 
 /// Lists a user's rooms and their visible seq ranges from the local replica. Stale rows are safe here because
 /// [`messages`] decides which hits are shown.
-pub(in crate::rpc) async fn visible_rooms(
+pub(super) async fn visible_rooms(
     node: &Arc<Node>,
     params: wire::ReadSightsRequest,
 ) -> Result<wire::ReadSightsResponse, Status> {
@@ -73,7 +68,7 @@ async fn in_scope(
     access: &wire::Looking,
     (requested, after): (Vec<RoomId>, Option<RoomId>),
 ) -> Result<wire::ReadSightsResponse, Status> {
-    let reaches = audit_search::reaches(node, auditor, &access.case, access.time_us, Grant::Reading).await;
+    let reaches = scopes::reaches(node, auditor, &access.case, access.time_us, Grant::Reading).await;
     let reaches = reaches.map_err(|refused| status::to_tonic(&refused))?;
     let query = move |rows: &ShardRows| {
         if requested.is_empty() {
@@ -99,7 +94,7 @@ async fn in_scope(
 }
 
 /// Returns those of the requested messages that the user may see, or that the auditor's scopes cover.
-pub(in crate::rpc) async fn messages(
+pub(super) async fn messages(
     node: &Arc<Node>,
     params: wire::ReadMessagesRequest,
 ) -> Result<wire::ReadMessagesResponse, Status> {
@@ -114,7 +109,7 @@ pub(in crate::rpc) async fn messages(
     let Some(replica) = node.member.host.replica(shard) else { return Ok(redirect(None)) };
     let reaches = match &params.looking {
         Some(access) => {
-            let reaches = audit_search::reaches(node, person, &access.case, access.time_us, Grant::Reading).await;
+            let reaches = scopes::reaches(node, person, &access.case, access.time_us, Grant::Reading).await;
             Some(reaches.map_err(|refused| status::to_tonic(&refused))?)
         }
         None => None,
@@ -153,7 +148,7 @@ pub(in crate::rpc) async fn messages(
 
 /// Registers a search worker and forwards queries to it until either side closes the stream.
 #[expect(clippy::disallowed_methods, reason = "ends with the worker's stream")]
-pub(in crate::rpc) fn serve_worker(
+pub(super) fn serve_worker(
     node: &Arc<Node>,
     peer: Option<hansard_runtime::net::PeerInfo>,
     mut incoming: Streaming<wire::AnswerSearchesRequest>,
@@ -162,7 +157,7 @@ pub(in crate::rpc) fn serve_worker(
     let node = node.clone();
     tokio::spawn(async move {
         let Ok(Ok(Some(hello))) = tokio::time::timeout(WORKER_TIMEOUT, incoming.message()).await else { return };
-        if let Err(error) = crate::rpc::handshake::site(peer.as_ref(), &hello.site) {
+        if let Err(error) = handshake::site(peer.as_ref(), &hello.site) {
             tracing::warn!(worker = hello.worker, %error, "refused a search worker");
             return;
         }
@@ -197,8 +192,4 @@ pub(in crate::rpc) fn serve_worker(
         node.search_workers.close(&searcher);
     });
     queries
-}
-
-pub(in crate::rpc) fn id<T: WireId>(name: &'static str, wire: &[u8]) -> Result<T, Status> {
-    id_of_bytes(name, wire).map_err(|error| Status::invalid_argument(error.to_string()))
 }

@@ -16,14 +16,16 @@ use prost::{DecodeError, Message};
 use tonic::{Code, Streaming};
 use tracing::Instrument;
 
-use super::calls::RoutedProposal;
-use super::{calls, reads};
-use crate::rpc::bounds::{Bounds, Page, kib};
+use super::{
+    calls, reads,
+    rooms::proposals::{self, BatchContext, RoutedProposal},
+};
 use crate::{
     fanout::{self, StoredRooms},
     links::Link,
     outbox::{Outbox, Permit},
     placement::failover,
+    rpc::bounds::{Bounds, Page, kib},
     shard::ProposeError,
     state::Node,
 };
@@ -58,7 +60,7 @@ async fn wait_for_cluster_id(node: &Node) -> Option<Arc<MetaView>> {
 
 /// Serves a link until either side closes it.
 #[expect(clippy::disallowed_methods, reason = "ends with the link")]
-pub(in crate::rpc) async fn serve(
+pub(super) async fn serve(
     node: &Arc<Node>,
     hello: wire::LinkHello,
     mut requests: Streaming<Bytes>,
@@ -114,7 +116,7 @@ impl Reader<'_> {
     /// Handles a `LinkRequest`. Chat messages make up nearly all traffic, so they are encoded first and take a fast
     /// path.
     async fn handle_request(&mut self, request: Bytes) -> Result<(), DecodeError> {
-        let (mut batch, mut rest) = (calls::BatchContext::new(self.node), &request[..]);
+        let (mut batch, mut rest) = (BatchContext::new(self.node), &request[..]);
         while let Some(call) = hot::take_message(&mut rest) {
             self.wait_for_capacity(&mut batch).await;
             if let Some((pending, _)) = self.admit(call.id, call.shard, call.person, 0, call.traceparent).await {
@@ -160,15 +162,15 @@ impl Reader<'_> {
 
     /// Waits until the link has capacity for a call. Reloads the batch context after waiting, because the cluster state
     /// may have changed.
-    async fn wait_for_capacity(&mut self, batch: &mut calls::BatchContext) {
+    async fn wait_for_capacity(&mut self, batch: &mut BatchContext) {
         if self.bounds.is_full() {
             self.bounds.wait_for_capacity().await;
-            *batch = calls::BatchContext::new(self.node);
+            *batch = BatchContext::new(self.node);
         }
     }
 
     /// Starts a call as soon as the link's limits allow.
-    async fn call(&mut self, call: wire::NodeCall, batch: &mut calls::BatchContext) {
+    async fn call(&mut self, call: wire::NodeCall, batch: &mut BatchContext) {
         let shard = ShardId::from_slice(&call.shard).unwrap_or(ShardId::META);
         let person = call.principal.as_ref().and_then(|principal| PersonId::from_slice(&principal.person).ok());
         let person = person.unwrap_or(PersonId::SYSTEM);
@@ -229,7 +231,7 @@ struct PendingCall {
 
 impl PendingCall {
     /// Proposes the command, or replies with the error from decoding it.
-    fn propose(self, routed: Result<RoutedProposal, Status>, deadline_ms: u32, batch: &mut calls::BatchContext) {
+    fn propose(self, routed: Result<RoutedProposal, Status>, deadline_ms: u32, batch: &mut BatchContext) {
         let span = self.span.clone();
         let entered = span.enter();
         let ((shard, held), request) = match routed.and_then(|routed| Ok((batch.shard_for(&routed)?, routed.request))) {
@@ -238,7 +240,7 @@ impl PendingCall {
         };
         let uncopied = shard.provisional_index();
         let answer = move |outcome| {
-            let answer = calls::proposed(&self.node, outcome, uncopied.is_provisional());
+            let answer = proposals::proposed(&self.node, outcome, uncopied.is_provisional());
             self.reply(answer);
         };
         // Fast path: submit from the cache. If the shard must read its rows first, continue asynchronously.

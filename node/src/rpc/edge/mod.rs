@@ -1,13 +1,16 @@
 //! Implements `EdgeService`, which has one stream per router.
 
-pub(crate) mod calls;
-pub(crate) mod cluster;
-pub(crate) mod compliance;
-pub(crate) mod identity;
-pub(crate) mod legacy;
-pub(crate) mod link;
-pub(crate) mod reads;
-pub(crate) mod rooms;
+mod calls;
+mod cluster;
+mod compliance;
+mod identity;
+mod legacy;
+mod link;
+mod reads;
+mod rooms;
+
+pub(crate) use cluster::status_view::known_status;
+
 use std::{
     convert::Infallible,
     future::ready,

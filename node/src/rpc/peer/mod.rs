@@ -1,6 +1,7 @@
 //! Implements `PeerService`, which handles calls from other nodes.
 
-pub(crate) mod replay;
+mod replay;
+
 use std::{pin::Pin, sync::Arc};
 
 use bytes::Bytes;
@@ -14,7 +15,7 @@ use hansard_proto::{
 use hansard_runtime::net::Role;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::{handshake, refusals, reply};
+use super::{handshake, params::shard_id, profile_history, refusals, reply};
 use crate::{
     branches::origins,
     checkpoints,
@@ -234,7 +235,7 @@ impl PeerService for Peer {
     ) -> Result<Response<wire::LogProfileResponse>, Status> {
         self.admit(&request)?;
         self.0.member.binding.admit(&request.get_ref().cluster)?;
-        super::edge::identity::profile::log_here(&self.0, request.get_ref()).await.map(Response::new)
+        profile_history::log_here(&self.0, request.get_ref()).await.map(Response::new)
     }
 
     async fn link_branch(
@@ -342,8 +343,4 @@ impl PeerService for Peer {
         }
         Ok(Response::new(checkpoints::sign_records(&self.0.member, &self.0.checkpoints.keys, request).await))
     }
-}
-
-fn shard_id(wire: &[u8]) -> Result<ShardId, Status> {
-    ShardId::from_slice(wire).map_err(|_| Status::invalid_argument("a shard id must be 16 bytes"))
 }

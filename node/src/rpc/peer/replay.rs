@@ -19,7 +19,7 @@ use tonic::Status;
 
 use crate::{meta, placement::leaders, shard::ShardHandle, state::Node};
 
-pub(in crate::rpc) async fn replay(
+pub(super) async fn replay(
     node: &Node,
     id: ShardId,
     request: wire::ReplayLostRequest,

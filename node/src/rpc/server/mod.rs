@@ -1,8 +1,10 @@
 //! The gRPC server for nodes, routers and workers.
 
-pub(crate) mod drain_io;
+mod drain_io;
+
 use std::{sync::Arc, time::Duration};
 
+use drain_io::break_on_drain;
 use hansard_proto::cluster::v1::{
     backup_service_server::BackupServiceServer, peer_service_server::PeerServiceServer,
     record_service_server::RecordServiceServer,
@@ -14,10 +16,8 @@ use hansard_runtime::{
 use tokio::task::JoinHandle;
 use tonic::{Request, service::InterceptorLayer, transport::Server};
 
-use super::relay::Relay;
-use super::{Backup, Edge, Peer, Record};
+use super::{audit_log::Record, backup::Backup, edge::Edge, peer::Peer, relay::Relay};
 use crate::state::Node;
-use drain_io::break_on_drain;
 
 /// The maximum message size in either direction, in bytes. It fits a 1 MiB append or snapshot chunk with its envelope,
 /// or a batch of calls.

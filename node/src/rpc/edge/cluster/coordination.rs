@@ -10,12 +10,14 @@ use hansard_domain::PersonId;
 use hansard_proto::{cluster::v1 as wire, convert::id_of_bytes, rpc::Status};
 use tokio::time::Instant;
 
-use crate::rpc::edge::calls::{Principal, no_principal};
-use crate::rpc::edge::identity::people::replica;
-use crate::rpc::reply;
 use crate::{
     error::invalid,
     office,
+    rpc::{
+        caller::{Principal, no_principal},
+        replicas::replica,
+        reply,
+    },
     state::Node,
     throttles::{Throttles, mass_lockout},
 };
@@ -30,7 +32,7 @@ const MAX_KEY_SET_BYTES: usize = 256 << 10;
 const MAX_TEXT_BYTES: usize = 1_024;
 
 /// Grants or renews a router's lease on a task that only one router should run.
-pub(in crate::rpc) async fn take_turn(node: &Node, params: &wire::TakeTurn) -> Result<wire::Turn, Status> {
+pub(crate) async fn take_turn(node: &Node, params: &wire::TakeTurn) -> Result<wire::Turn, Status> {
     if params.router.len() != 16 || params.what.len() > MAX_TEXT_BYTES {
         return Err(invalid("the router id must be 16 bytes, and the task name must be within its length limit"));
     }
@@ -39,10 +41,7 @@ pub(in crate::rpc) async fn take_turn(node: &Node, params: &wire::TakeTurn) -> R
 }
 
 /// Counts a password attempt, and returns how long the caller must wait before the password may be checked.
-pub(in crate::rpc) async fn count_password_attempt(
-    node: &Node,
-    attempt: &wire::CountGuess,
-) -> Result<wire::Guess, Status> {
+pub(crate) async fn count_password_attempt(node: &Node, attempt: &wire::CountGuess) -> Result<wire::Guess, Status> {
     let wire::CountGuess { account, address, right, most } = attempt;
     if account.len() > MAX_TEXT_BYTES || address.len() > MAX_TEXT_BYTES {
         return Err(invalid("the account name or address is too long"));
@@ -70,7 +69,7 @@ pub(in crate::rpc) async fn count_password_attempt(
 }
 
 /// Returns whether so many users are being deprovisioned at once that the change is blocked as a likely mistake.
-pub(in crate::rpc) async fn count_deprovisioned(
+pub(crate) async fn count_deprovisioned(
     node: &Arc<Node>,
     principal: Option<Principal>,
     params: &wire::CountLeavers,
@@ -98,7 +97,7 @@ async fn confirm_meta_leader(node: &Node) -> Result<(), Status> {
 }
 
 /// Stores a router's identity provider keys, and returns the newest known key set.
-pub(in crate::rpc) fn share_keys(node: &Node, key_set: &wire::ProviderKeys) -> Result<wire::ProviderKeys, Status> {
+pub(crate) fn share_keys(node: &Node, key_set: &wire::ProviderKeys) -> Result<wire::ProviderKeys, Status> {
     if key_set.origin.len() > MAX_ORIGIN_BYTES || key_set.keys.len() > MAX_KEY_SET_BYTES {
         return Err(invalid("the identity provider's key set or origin is too large"));
     }

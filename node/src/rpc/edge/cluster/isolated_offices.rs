@@ -12,7 +12,7 @@ use crate::{
 
 /// Returns this node's own office if it is isolated, or else the offices in which no node is reachable. An isolated
 /// office cannot reach any other office, so it cannot tell their state.
-pub(in crate::rpc) fn offices(node: &ClusterMember, view: &MetaView) -> Vec<wire::CutOffice> {
+pub(super) fn offices(node: &ClusterMember, view: &MetaView) -> Vec<wire::CutOffice> {
     let own = |since_us, left| {
         let site = node.local.site.clone();
         vec![wire::CutOffice { site, alone: true, since_us, lease_left_s: Some(seconds(left)) }]

@@ -1,7 +1,7 @@
-//! DESCRIBE THIS MODULE.
+//! Handles calls about the cluster itself: its status, operator commands, and coordination between routers.
 
-pub(crate) mod coordination;
-pub(crate) mod isolated_offices;
-pub(crate) mod operate;
-pub(crate) mod shard_size;
-pub(crate) mod status_view;
+pub(super) mod coordination;
+mod isolated_offices;
+pub(super) mod operate;
+mod shard_size;
+pub(super) mod status_view;

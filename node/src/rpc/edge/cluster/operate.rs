@@ -21,19 +21,17 @@ use hansard_proto::{
 use hansard_storage::ShardRows;
 use tonic::Code;
 
-use crate::rpc::edge::calls::Principal;
-use crate::rpc::edge::identity::deferrals;
-use crate::rpc::{refusals, reply};
 use crate::{
     error::invalid,
     meta::{self, levels},
     office, placement,
+    rpc::{caller::Principal, edge::identity::deferrals, refusals, replicas::replica, reply},
     shard::{MetaShard, ProposeError, name_of},
     state::Node,
 };
 
 /// Executes an operator's command.
-pub(in crate::rpc) async fn operate(
+pub(crate) async fn operate(
     node: &Arc<Node>,
     principal: Principal,
     params: &wire::Operate,
@@ -47,8 +45,7 @@ pub(in crate::rpc) async fn operate(
         // If `meta` applied this request before the partition, the retry must use the same cutoff to get the original
         // response.
         let query = move |rows: &ShardRows| domain::not_before(rows, principal.person, request, i64::MAX);
-        let not_before_s =
-            crate::rpc::edge::identity::people::replica(node)?.read_applied(query).await.map_err(reply::reading)?;
+        let not_before_s = replica(node)?.read_applied(query).await.map_err(reply::reading)?;
         let command = meta::command(&node.member, principal.person, request, revocation(node, params, not_before_s)?);
         return deferrals::defer_command(node, office, command).await.map(|_| wire::Done::default());
     }

@@ -9,14 +9,13 @@ use hansard_proto::{
 };
 use hansard_storage::{ShardRows, StoreError};
 
-use crate::rpc::reply;
-use crate::{metrics::shard_bytes, state::Node};
+use crate::{metrics::shard_bytes, rpc::reply, state::Node};
 
 /// The period over which growth is measured. A month includes both holidays and busy weeks.
 const RECENT_US: i64 = 30 * 86_400 * 1_000_000;
 
 /// Adds measurements to the status of each shard that has a replica on this node.
-pub(in crate::rpc) async fn measure_all(node: &Arc<Node>, shards: &mut [ShardStatus]) -> Result<(), Status> {
+pub(super) async fn measure_all(node: &Arc<Node>, shards: &mut [ShardStatus]) -> Result<(), Status> {
     let bytes = shard_bytes(node);
     for status in shards {
         let Some(replica) = ShardId::from_slice(&status.shard).ok().and_then(|shard| node.member.host.replica(shard))

@@ -14,17 +14,17 @@ use hansard_proto::{
 };
 
 use super::{isolated_offices, shard_size};
-use crate::rpc::reply;
 use crate::{
     member::{ReplicaReport, info_of},
     meta::levels,
     placement::{leaders, replica_reports},
+    rpc::reply,
     shard::name_of,
     state::Node,
 };
 
 /// Handles `ReadStatus`.
-pub(in crate::rpc) async fn status(node: &Arc<Node>, params: &wire::ReadStatus) -> Result<wire::Status, Status> {
+pub(crate) async fn status(node: &Arc<Node>, params: &wire::ReadStatus) -> Result<wire::Status, Status> {
     let meta = node.member.host.meta().ok_or_else(|| reply::not_leader(None))?;
     if params.confirmed {
         meta.read_index().await.map_err(reply::reading)?;

@@ -18,17 +18,23 @@ use hansard_proto::{
 use hansard_storage::ShardRows;
 
 use super::audit;
-use crate::rpc::edge::calls;
-use crate::rpc::edge::calls::{Principal, limit};
-use crate::rpc::edge::identity::people::replica;
-use crate::rpc::{refusals, reply};
-use crate::{shard::ShardHandle, state::Node};
+use crate::{
+    rpc::{
+        caller::Principal,
+        params::limit,
+        refusals,
+        replicas::{self, replica},
+        reply,
+    },
+    shard::ShardHandle,
+    state::Node,
+};
 
 /// How far back an operator without an audit scope may list the rooms in which a user has posted, in microseconds: a
 /// day, plus an hour of slack for making the request.
-pub(in crate::rpc) const UNSCOPED_LOOKBACK_US: i64 = 25 * 3_600 * 1_000_000;
+pub(crate) const UNSCOPED_LOOKBACK_US: i64 = 25 * 3_600 * 1_000_000;
 
-pub(in crate::rpc) async fn require_operator(node: &Arc<Node>, caller: Principal) -> Result<(), Status> {
+pub(crate) async fn require_operator(node: &Arc<Node>, caller: Principal) -> Result<(), Status> {
     if caller.operator {
         return Ok(());
     }
@@ -37,7 +43,7 @@ pub(in crate::rpc) async fn require_operator(node: &Arc<Node>, caller: Principal
 }
 
 /// Lists the messages that a user has sent in this shard's rooms, and deletes them if `redact` is set.
-pub(in crate::rpc) async fn list_or_redact_sent(
+pub(crate) async fn list_or_redact_sent(
     node: &Arc<Node>,
     shard: &ShardHandle,
     caller: Principal,
@@ -50,7 +56,7 @@ pub(in crate::rpc) async fn list_or_redact_sent(
     let description = format!("rooms in which {person} has posted since {}", convert::timestamp(since_us));
     audit::record_access_by_role(node, caller, &params.reason, description).await?;
     let query = move |rows: &ShardRows| read::sent(rows, person, since_us, after, limit).map(Ok);
-    let (mut found, next) = calls::read(shard, query).await?;
+    let (mut found, next) = replicas::read(shard, query).await?;
     let now_us = node.member.seams.clock.now_us();
     let requires_scope = node.member.view().is_some_and(|view| view.level() >= TWO_PERSON_RULE);
     // An empty result reveals nothing about the user, so it needs no audit scope.
@@ -79,7 +85,7 @@ pub(in crate::rpc) async fn list_or_redact_sent(
 
 /// Lists the users that the spam throttle is blocking, and returns whether there are more. An invalid `after` is
 /// reported only after the caller is known to be an operator.
-pub(in crate::rpc) async fn list_blocked_senders(
+pub(crate) async fn list_blocked_senders(
     node: &Arc<Node>,
     caller: Principal,
     after: Result<Option<PersonId>, impl Into<Status>>,

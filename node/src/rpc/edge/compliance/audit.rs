@@ -11,26 +11,28 @@ use hansard_domain::{
             audit::{self, AuditAction, Grant, ListKind, RecordFilter, ResolvedExtent, RetentionTarget},
         },
     },
-    read,
 };
 use hansard_policy::{MetaPermit, decide_meta};
 use hansard_proto::{cluster::v1 as wire, convert::optional_id_of_bytes, rpc::Status, status};
 use hansard_storage::ShardRows;
 use tokio::time::Instant;
 
-use super::audit_search;
-use crate::rpc::edge::calls::{Principal, limit};
-use crate::rpc::edge::identity::people::{read_meta, replica};
-use crate::rpc::{refusals, reply};
 use crate::{
     error::invalid,
     meta,
-    shard::{MetaShard, ReadError, ShardHandle},
+    rpc::{
+        caller::Principal,
+        params::limit,
+        refusals,
+        replicas::{read_meta, replica},
+        reply, scopes,
+    },
+    shard::ShardHandle,
     state::Node,
 };
 
 /// Reads raw rows for a router that has just written a row, or that iterates over a collection.
-pub(in crate::rpc) async fn scan(
+pub(crate) async fn scan(
     node: &Arc<Node>,
     principal: Principal,
     params: &wire::ScanKeeping,
@@ -50,7 +52,7 @@ pub(in crate::rpc) async fn scan(
 
 /// Lists audit administration rows. Records officers see all of them, auditors see their own cases and scopes, and
 /// everyone sees the retention periods and the notice.
-pub(in crate::rpc) async fn list(
+pub(crate) async fn list(
     node: &Arc<Node>,
     principal: Principal,
     listed: ListKind,
@@ -105,7 +107,7 @@ pub(in crate::rpc) async fn list(
 
 /// Authorises and commits an auditor's access, then returns what the auditor's scopes in that case cover. Only scopes
 /// that include `grant` count.
-pub(in crate::rpc) async fn commit_access(
+pub(super) async fn commit_access(
     node: &Arc<Node>,
     principal: Principal,
     request: RequestId,
@@ -114,11 +116,11 @@ pub(in crate::rpc) async fn commit_access(
 ) -> Result<Vec<ResolvedExtent>, Status> {
     let case = action.case().to_owned();
     let time_us = commit(node, principal, request, action).await?;
-    audit_search::reaches(node, principal.person, &case, time_us, grant).await
+    scopes::reaches(node, principal.person, &case, time_us, grant).await
 }
 
 /// Commits an audit action through the leader of `meta`, which may be another node, and returns the commit time.
-pub(in crate::rpc) async fn commit(
+pub(super) async fn commit(
     node: &Arc<Node>,
     principal: Principal,
     request: RequestId,
@@ -137,7 +139,7 @@ pub(in crate::rpc) async fn commit(
 
 /// Records an access that the caller's role permits. Identical calls within a minute, such as one call to each shard,
 /// share one audit event.
-pub(in crate::rpc) async fn record_access_by_role(
+pub(super) async fn record_access_by_role(
     node: &Arc<Node>,
     principal: Principal,
     reason: &str,
@@ -151,7 +153,7 @@ pub(in crate::rpc) async fn record_access_by_role(
 
 /// Like `record_access_by_role`, for a list that exists at every feature level. At levels that cannot record the access the list
 /// is still empty, so nothing is recorded.
-pub(in crate::rpc) async fn record_list_access(
+pub(crate) async fn record_list_access(
     node: &Arc<Node>,
     principal: Principal,
     description: String,
@@ -194,30 +196,18 @@ async fn propose(node: &Arc<Node>, request: RequestId, permit: MetaPermit) -> Re
     }
 }
 
-/// Waits until the local replica of `meta` has applied its audit log up to `time_us`.
-pub(in crate::rpc) async fn catch_up(meta: &MetaShard, time_us: i64) -> Result<(), Status> {
-    let mut applied = meta.progress().applied();
-    loop {
-        applied.borrow_and_update();
-        if meta.read_applied(read::last_us).await.map_err(reply::reading)? >= time_us {
-            return Ok(());
-        }
-        applied.changed().await.map_err(|_| reply::reading(ReadError::Stopped))?;
-    }
-}
-
 /// Applies to this shard the legal holds that were placed or lifted up to the requested time.
-pub(in crate::rpc) async fn follow_holds(
+pub(crate) async fn follow_holds(
     node: &Arc<Node>,
     shard: &ShardHandle,
     params: &wire::FollowHolds,
 ) -> Result<wire::Done, Status> {
-    catch_up(&replica(node)?, params.time_us).await?;
+    scopes::catch_up(&replica(node)?, params.time_us).await?;
     shard.follow_holds().await.map_err(reply::proposing)?;
     Ok(wire::Done::default())
 }
 
-pub(in crate::rpc) async fn check_officer(node: &Arc<Node>, principal: Principal) -> Result<(), Status> {
+pub(crate) async fn check_officer(node: &Arc<Node>, principal: Principal) -> Result<(), Status> {
     let who = principal.person;
     let officer = replica(node)?.read_applied(move |rows| audit::is_officer(rows, who)).await;
     if !principal.operator && !officer.map_err(reply::reading)? {

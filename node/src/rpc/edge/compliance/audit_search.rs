@@ -4,9 +4,9 @@
 use std::{sync::Arc, time::Duration};
 
 use hansard_domain::{
-    PersonId, Refusal, RequestId, RoomId,
+    Refusal, RequestId, RoomId,
     limits::MAX_COLLECTED_AT_ONCE,
-    meta::accounts::audit::{self, AuditAction, Grant, ResolvedExtent},
+    meta::accounts::audit::{AuditAction, Grant},
     read,
 };
 use hansard_proto::{
@@ -19,45 +19,16 @@ use hansard_storage::ShardRows;
 use tokio::time::Instant;
 use tonic::Code;
 
-use super::audit::{catch_up, commit};
-use crate::rpc::edge::calls;
-use crate::rpc::edge::calls::Principal;
-use crate::rpc::edge::identity::people::replica;
-use crate::rpc::reply;
-use crate::{error::invalid, shard::ShardHandle, state::Node};
-
-/// Returns what an auditor's scopes in a case covered when the access was committed. Only scopes that include `grant`
-/// count.
-pub(in crate::rpc) async fn reaches(
-    node: &Arc<Node>,
-    auditor: PersonId,
-    case: &str,
-    time_us: i64,
-    grant: Grant,
-) -> Result<Vec<ResolvedExtent>, Status> {
-    catch_up(&replica(node)?, time_us).await?;
-    known_reaches(node, auditor, case, time_us, grant).await
-}
-
-/// Like `reaches`, but does not wait: uses the scopes that this node has applied so far.
-pub(in crate::rpc) async fn known_reaches(
-    node: &Arc<Node>,
-    auditor: PersonId,
-    case: &str,
-    time_us: i64,
-    grant: Grant,
-) -> Result<Vec<ResolvedExtent>, Status> {
-    let (meta, case) = (replica(node)?, case.to_owned());
-    let query = move |rows: &ShardRows| {
-        let scopes = audit::scopes(rows, auditor, &case, time_us, grant)?;
-        scopes.iter().map(|scope| audit::resolve_scope(rows, scope)).collect::<Result<Option<Vec<ResolvedExtent>>, _>>()
-    };
-    let reaches = meta.read_applied(query).await.map_err(reply::reading)?;
-    reaches.ok_or_else(|| status::from_refusal(Refusal::TooMany))
-}
+use super::audit::commit;
+use crate::{
+    error::invalid,
+    rpc::{caller::Principal, replicas, reply, scopes},
+    shard::ShardHandle,
+    state::Node,
+};
 
 /// Refuses more than `MAX_COLLECTED_AT_ONCE` seqs in one request.
-pub(in crate::rpc) fn check_seqs(seqs: &[u64]) -> Result<(), Status> {
+pub(super) fn check_seqs(seqs: &[u64]) -> Result<(), Status> {
     match seqs.len() > MAX_COLLECTED_AT_ONCE {
         true => Err(invalid(format!("a request can name at most {MAX_COLLECTED_AT_ONCE} messages"))),
         false => Ok(()),
@@ -66,7 +37,7 @@ pub(in crate::rpc) fn check_seqs(seqs: &[u64]) -> Result<(), Status> {
 
 /// Forwards an auditor's search to a search worker. The worker refers to the same recorded access when it asks the
 /// shards which hits are in scope.
-pub(in crate::rpc) async fn search(
+pub(crate) async fn search(
     node: &Arc<Node>,
     principal: Principal,
     params: &wire::SearchRecord,
@@ -76,7 +47,7 @@ pub(in crate::rpc) async fn search(
     let wire::SearchRecord { request_id, case, reason, what, search } = params.clone();
     let action = AuditAction::Look { case: case.clone(), reason, room: None, what };
     let time_us = commit(node, principal, id_of_bytes("request_id", &request_id)?, action).await?;
-    let reaches = reaches(node, principal.person, &case, time_us, Grant::Reading).await?;
+    let reaches = scopes::reaches(node, principal.person, &case, time_us, Grant::Reading).await?;
     let mut search = search.unwrap_or_default();
     // An edit is indexed with its original message, so the start of a scope cannot be used as a lower bound.
     let latest_us = reaches.iter().map(|reach| reach.until_us).max().unwrap_or_default();
@@ -87,7 +58,7 @@ pub(in crate::rpc) async fn search(
 }
 
 /// Exports the audit log entries of a room's messages, including all their versions.
-pub(in crate::rpc) async fn export(
+pub(crate) async fn export(
     node: &Arc<Node>,
     shard: &ShardHandle,
     principal: Principal,
@@ -97,7 +68,7 @@ pub(in crate::rpc) async fn export(
     let room: RoomId = id_of_bytes("room", &params.room)?;
     // If no scope covers a DM or group DM, the response must not reveal that it exists.
     let now_us = node.member.seams.clock.now_us();
-    let seen = known_reaches(node, principal.person, &params.case, now_us, Grant::Reading).await?;
+    let seen = scopes::known_reaches(node, principal.person, &params.case, now_us, Grant::Reading).await?;
     let seqs = params.seqs.clone();
     let query = move |rows: &ShardRows| {
         let is_direct = read::audit::any_direct(rows, room, &seqs)?;
@@ -114,10 +85,10 @@ pub(in crate::rpc) async fn export(
     let time_us = committed.map_err(|error| if direct { explain_dm_refusal(error) } else { error })?;
     // A scope that this node has only just applied may also cover the DM without permitting its export.
     let grant = if is_direct { Grant::DirectExports } else { Grant::Reading };
-    let reaches = reaches(node, principal.person, &case, time_us, grant).await?;
+    let reaches = scopes::reaches(node, principal.person, &case, time_us, grant).await?;
     let (id, seqs) = (shard.id(), params.seqs.clone());
     let query = move |rows: &ShardRows| read::audit::recorded(rows, id, room, &reaches, &seqs).map(Ok);
-    let found = calls::read(shard, query).await?;
+    let found = replicas::read(shard, query).await?;
     Ok(wire::RecordEntries { entries: found.iter().map(|entry| entry.encode().into()).collect(), next: 0 })
 }
 

@@ -23,26 +23,31 @@ use hansard_storage::ShardRows;
 use tokio::time::Instant;
 
 use super::{audit, audit_search};
-use crate::rpc::edge::calls;
-use crate::rpc::edge::calls::Principal;
-use crate::rpc::edge::identity::people::replica;
-use crate::rpc::{refusals, reply};
-use crate::{shard::ShardHandle, state::Node};
+use crate::{
+    rpc::{
+        caller::Principal,
+        refusals,
+        replicas::{self, replica},
+        reply,
+    },
+    shard::ShardHandle,
+    state::Node,
+};
 
 /// An audited access that has not been recorded yet.
-pub(in crate::rpc) struct PendingAccess<'a> {
-    pub(in crate::rpc) node: &'a Arc<Node>,
-    pub(in crate::rpc) shard: ShardHandle,
-    pub(in crate::rpc) caller: Principal,
+pub(crate) struct PendingAccess<'a> {
+    pub(crate) node: &'a Arc<Node>,
+    pub(crate) shard: ShardHandle,
+    pub(crate) caller: Principal,
     /// The request id. All retries of a call use the same id, so they share one audit event.
-    pub(in crate::rpc) request: RequestId,
-    pub(in crate::rpc) case: String,
-    pub(in crate::rpc) reason: String,
+    pub(crate) request: RequestId,
+    pub(crate) case: String,
+    pub(crate) reason: String,
 }
 
 impl<'a> PendingAccess<'a> {
     /// Builds the access that a router's call requests.
-    pub(in crate::rpc) fn of_call(
+    pub(crate) fn of_call(
         node: &'a Arc<Node>,
         shard: ShardHandle,
         caller: Principal,
@@ -53,7 +58,7 @@ impl<'a> PendingAccess<'a> {
     }
 
     /// Commits the access, and returns what the auditor's scopes with `grant` cover.
-    pub(in crate::rpc) async fn record(
+    pub(crate) async fn record(
         &self,
         room: Option<RoomId>,
         description: String,
@@ -65,7 +70,7 @@ impl<'a> PendingAccess<'a> {
     }
 
     /// Like `record`, for read access. First rejects an unauthorised caller who has been refused too often.
-    pub(in crate::rpc) async fn record_reading(
+    pub(crate) async fn record_reading(
         &self,
         room: Option<RoomId>,
         description: String,
@@ -75,7 +80,7 @@ impl<'a> PendingAccess<'a> {
     }
 
     /// Returns the rooms in scope, and the room after which the next page begins.
-    pub(in crate::rpc) async fn rooms(
+    pub(crate) async fn rooms(
         self,
         after: Option<RoomId>,
         limit: usize,
@@ -89,18 +94,18 @@ impl<'a> PendingAccess<'a> {
             }
             Ok(Ok((found, next)))
         };
-        calls::read(&self.shard, query).await
+        replicas::read(&self.shard, query).await
     }
 
     /// Returns all versions of a message.
-    pub(in crate::rpc) async fn versions(self, room: RoomId, seq: u64) -> Result<Vec<AuditedEntry>, Status> {
+    pub(crate) async fn versions(self, room: RoomId, seq: u64) -> Result<Vec<AuditedEntry>, Status> {
         let reaches = self.record_reading(Some(room), format!("{}{seq}", event::VERSIONS)).await?;
-        calls::read(&self.shard, move |rows| read::audit::shown_versions(rows, room, &reaches, seq)).await
+        replicas::read(&self.shard, move |rows| read::audit::shown_versions(rows, room, &reaches, seq)).await
     }
 
     /// Returns a page of a conversation, and its members if `with_people` is set. An `at_us` of 0 in the request means
     /// the present.
-    pub(in crate::rpc) async fn conversation(
+    pub(crate) async fn conversation(
         self,
         room: RoomId,
         mut request: ConversationRequest,
@@ -112,7 +117,7 @@ impl<'a> PendingAccess<'a> {
         }
         let scopes = reaches.clone();
         let page =
-            calls::read(&self.shard, move |rows| read::audit::conversation(rows, room, &scopes, &request)).await?;
+            replicas::read(&self.shard, move |rows| read::audit::conversation(rows, room, &scopes, &request)).await?;
         let presence = if with_people { presence(&self.shard, room, page.head).await? } else { Presence::default() };
         let (seq, mut later) = (page.head, Vec::<LaterReader>::new());
         let mut next = (with_people && request.at_us != i64::MAX).then_some(seq);
@@ -129,7 +134,7 @@ impl<'a> PendingAccess<'a> {
 }
 
 /// Reads individual messages as an audited access, for a collection or a file download.
-pub(in crate::rpc) async fn messages(
+pub(crate) async fn messages(
     node: &Arc<Node>,
     shard: &ShardHandle,
     caller: Principal,
@@ -141,12 +146,12 @@ pub(in crate::rpc) async fn messages(
     let named = params.seqs.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
     let description = event::messages(&named, params.file);
     let (reaches, seqs) = (access.record_reading(Some(room), description).await?, params.seqs.clone());
-    let found = calls::read(shard, move |rows| read::audit::written(rows, room, &reaches, &seqs).map(Ok)).await?;
+    let found = replicas::read(shard, move |rows| read::audit::written(rows, room, &reaches, &seqs).map(Ok)).await?;
     Ok(page_of(found))
 }
 
 /// Converts entries to the response for a router's call.
-pub(in crate::rpc) fn page_of(entries: Vec<AuditedEntry>) -> wire::LookPage {
+pub(crate) fn page_of(entries: Vec<AuditedEntry>) -> wire::LookPage {
     let entry = |(entry, state): AuditedEntry| wire::LookEntry { entry: Some(entry.into()), state: state as u32 };
     wire::LookPage { entries: entries.into_iter().map(entry).collect(), ..wire::LookPage::default() }
 }

@@ -23,12 +23,10 @@ use hansard_proto::{
 };
 use hansard_storage::{ShardRows, StoreError};
 
-use super::{audit, audit_search};
-use crate::rpc::edge::calls::Principal;
-use crate::rpc::edge::identity::people::replica;
-use crate::rpc::reply;
+use super::audit;
 use crate::{
     error::invalid,
+    rpc::{caller::Principal, replicas::replica, reply, scopes},
     shard::{ShardHandle, excluded_members},
     state::Node,
 };
@@ -59,7 +57,7 @@ struct DryRun<'a> {
 }
 
 /// Dry-runs a policy in one shard.
-pub(in crate::rpc) async fn run(
+pub(crate) async fn run(
     node: &Arc<Node>,
     shard: &ShardHandle,
     caller: Principal,
@@ -77,7 +75,7 @@ pub(in crate::rpc) async fn run(
     let (case, reason) = (params.case.clone(), params.reason.clone());
     // Calls to all shards within a minute share one audit event. A different policy gets its own event. So does a call
     // with a new scope, which would otherwise get the previous call's refusal.
-    let scopes = audit_search::known_reaches(node, caller.person, &case, now_us, Grant::Reading).await?.len() as u64;
+    let scopes = scopes::known_reaches(node, caller.person, &case, now_us, Grant::Reading).await?.len() as u64;
     let description = format!("policy dry run on the last {days} days");
     // The id covers the description, so releases that word it differently do not reuse each other's ids.
     let fingerprint =
@@ -87,10 +85,10 @@ pub(in crate::rpc) async fn run(
         AuditAction::Look { case, reason, room: None, what: description },
     );
     let recorded_us = audit::commit(node, caller, request, look).await?;
-    audit::catch_up(&replica(node)?, recorded_us).await?;
+    scopes::catch_up(&replica(node)?, recorded_us).await?;
     // A scope may have expired since the audit event was recorded.
     let reaches =
-        audit_search::known_reaches(node, caller.person, &params.case, now_us.max(recorded_us), Grant::Reading).await?;
+        scopes::known_reaches(node, caller.person, &params.case, now_us.max(recorded_us), Grant::Reading).await?;
     let (rules, from_us) = (node.member.host.rules().clone(), now_us.saturating_sub(i64::from(days) * DAY_US));
     let look = move |rows: &ShardRows| {
         let Some(meta) = rules.meta()? else { return Ok(wire::Rehearsal::default()) };

@@ -4,10 +4,16 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures_util::future::join_all;
-use hansard_domain::meta::accounts::{audit, owned_bots, social::has_sent_command};
-use hansard_domain::meta::{MetaCommand, MetaOutcome};
-use hansard_domain::read::{self, retention::Erasable};
-use hansard_domain::{PersonId, Refusal, RequestId, RoomId, RuleId, level::TWO_PERSON_RULE, limits::ENTRY_BASE};
+use hansard_domain::{
+    PersonId, Refusal, RequestId, RoomId, RuleId,
+    level::TWO_PERSON_RULE,
+    limits::ENTRY_BASE,
+    meta::{
+        MetaCommand, MetaOutcome,
+        accounts::{audit, owned_bots, social::has_sent_command},
+    },
+    read::{self, retention::Erasable},
+};
 use hansard_proto::{
     cluster::v1 as wire,
     convert::{bytes, id_of_bytes, optional_id_of_bytes},
@@ -16,19 +22,17 @@ use hansard_proto::{
 };
 use hansard_storage::ShardRows;
 
-use super::audit::{catch_up, check_officer};
-use crate::rpc::edge::calls::Principal;
-use crate::rpc::edge::identity::people::replica;
-use crate::rpc::{refusals, reply};
+use super::audit::check_officer;
 use crate::{
     error::invalid,
     meta,
+    rpc::{caller::Principal, refusals, replicas::replica, reply, scopes},
     shard::{ErasureTarget, ShardHandle},
     state::Node,
 };
 
 /// Returns the next room in a shard that must be visited to erase a user's content.
-pub(in crate::rpc) async fn next_room(
+pub(crate) async fn next_room(
     node: &Arc<Node>,
     shard: &ShardHandle,
     principal: Principal,
@@ -62,7 +66,7 @@ pub(in crate::rpc) async fn next_room(
 }
 
 /// Erases content on a legal ground. The caller must be a records officer.
-pub(in crate::rpc) async fn erase(
+pub(crate) async fn erase(
     node: &Arc<Node>,
     shard: &ShardHandle,
     principal: Principal,
@@ -75,7 +79,7 @@ pub(in crate::rpc) async fn erase(
     let now_us = node.member.seams.clock.now_us();
     // The room's leader may not lead `meta`. Catch up first, so that this node sees the approval, the audit events that
     // show who searched for whom, and all rules in force at that time.
-    catch_up(&replica(node)?, params.time_us).await?;
+    scopes::catch_up(&replica(node)?, params.time_us).await?;
     let query = move |rows: &ShardRows| audit::open_scope_extents(rows, officer, now_us);
     let (found, seqs) = (replica(node)?.read_applied(query).await.map_err(reply::reading)?, params.seqs.clone());
     let query = move |rows: &ShardRows| read::audit::is_own_case(rows, room, officer, &found, (&seqs, subject));

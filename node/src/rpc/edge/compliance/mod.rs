@@ -1,11 +1,11 @@
-//! DESCRIBE THIS MODULE.
+//! Handles the calls of auditors, records officers and operators who enforce the policy, and records their accesses.
 
-pub(crate) mod abuse;
-pub(crate) mod audit;
-pub(crate) mod audit_search;
-pub(crate) mod audited_access;
-pub(crate) mod dry_run;
-pub(crate) mod erasure;
-pub(crate) mod policy;
-pub(crate) mod quarantine;
-pub(crate) mod reviews;
+pub(super) mod abuse;
+pub(super) mod audit;
+pub(super) mod audit_search;
+pub(super) mod audited_access;
+pub(super) mod dry_run;
+pub(super) mod erasure;
+pub(super) mod policy;
+pub(super) mod quarantine;
+pub(super) mod reviews;

@@ -22,11 +22,13 @@ use hansard_proto::{
 use hansard_storage::{ShardRows, StoreError};
 
 use super::audit;
-use crate::rpc::edge::calls::Principal;
-use crate::rpc::edge::identity::people::{read_meta, replica};
-use crate::rpc::reply;
 use crate::{
     error::invalid,
+    rpc::{
+        caller::Principal,
+        replicas::{read_meta, replica},
+        reply,
+    },
     shard::{ShardHandle, excluded_members},
     state::Node,
 };
@@ -43,7 +45,7 @@ const MAX_NAMED_PEOPLE: usize = 20;
 const ENDED_WITHIN_US: i64 = 30 * 24 * 3_600 * 1_000_000;
 
 /// Dispatches a policy query.
-pub(in crate::rpc) async fn read_policy(
+pub(crate) async fn read_policy(
     node: &Arc<Node>,
     caller: Principal,
     params: &wire::ReadPolicy,
@@ -68,11 +70,7 @@ fn require_operator(caller: Principal) -> Result<(), Status> {
 }
 
 /// Returns a version of the policy and its number. Version 0 means the active policy. The caller must be an operator.
-pub(in crate::rpc) async fn version(
-    node: &Node,
-    caller: Principal,
-    version: u64,
-) -> Result<Option<(u64, PolicyRow)>, Status> {
+pub(crate) async fn version(node: &Node, caller: Principal, version: u64) -> Result<Option<(u64, PolicyRow)>, Status> {
     require_operator(caller)?;
     let query = move |rows: &ShardRows| match version {
         0 => book::active_policy(rows),
@@ -236,7 +234,7 @@ fn as_of(rows: &ShardRows, at_us: i64) -> Result<Replay, StoreError> {
 }
 
 /// Lists the rooms of a shard from which a draft policy would remove members.
-pub(in crate::rpc) async fn check_rooms(
+pub(crate) async fn check_rooms(
     node: &Arc<Node>,
     shard: &ShardHandle,
     caller: Principal,

@@ -2,27 +2,31 @@
 
 use std::sync::Arc;
 
-use hansard_domain::meta::accounts::principal_of;
-use hansard_domain::read::Quarantined;
 use hansard_domain::{
-    Action, Content, FileState, Outcome, PersonId, Refusal, RoomId, Target, Verdict, read, stored_text::RELEASE_SCANNER,
+    Action, Content, FileState, Outcome, PersonId, Refusal, RoomId, Target, Verdict,
+    meta::accounts::principal_of,
+    read::{self, Quarantined},
+    stored_text::RELEASE_SCANNER,
 };
-use hansard_proto::cluster::v1 as wire;
-use hansard_proto::convert::id_of_bytes;
-use hansard_proto::rpc::Status;
-use hansard_proto::status;
+use hansard_proto::{cluster::v1 as wire, convert::id_of_bytes, rpc::Status, status};
 use hansard_storage::ShardRows;
 use tonic::Code;
 
 use super::audit;
-use crate::rpc::edge::calls;
-use crate::rpc::edge::calls::Principal;
-use crate::rpc::edge::identity::people::replica;
-use crate::rpc::{follower_reads, refusals, reply};
-use crate::{error::invalid, shard::ShardHandle, state::Node};
+use crate::{
+    error::invalid,
+    rpc::{
+        caller::Principal,
+        follower_reads, refusals,
+        replicas::{self, replica},
+        reply,
+    },
+    shard::ShardHandle,
+    state::Node,
+};
 
 /// Lists a shard's quarantined files, and returns the key after which the next page begins.
-pub(in crate::rpc) async fn list(
+pub(crate) async fn list(
     node: &Arc<Node>,
     shard: &ShardHandle,
     principal: Principal,
@@ -31,11 +35,11 @@ pub(in crate::rpc) async fn list(
 ) -> Result<(Vec<Quarantined>, Vec<u8>), Status> {
     audit::check_officer(node, principal).await?;
     audit::record_access_by_role(node, principal, "", "the files in quarantine".to_owned()).await?;
-    calls::read(shard, move |rows| read::quarantine(rows, &after, limit).map(Ok)).await
+    replicas::read(shard, move |rows| read::quarantine(rows, &after, limit).map(Ok)).await
 }
 
 /// Releases a quarantined file. The officer must not be the file's sender.
-pub(in crate::rpc) async fn release(
+pub(crate) async fn release(
     node: &Arc<Node>,
     shard: &ShardHandle,
     principal: Principal,
@@ -73,7 +77,7 @@ pub(in crate::rpc) async fn release(
 async fn has_sent(node: &Arc<Node>, shard: &ShardHandle, officer: PersonId, release: Action) -> Result<bool, Status> {
     let query = move |rows: &ShardRows| Ok(Ok(read::facts(rows, officer, &release)?.target));
     // If the message does not exist, the shard refuses the release itself.
-    let Some(Target { author, .. }) = calls::read(shard, query).await? else { return Ok(false) };
+    let Some(Target { author, .. }) = replicas::read(shard, query).await? else { return Ok(false) };
     let meta = replica(node)?;
     // A lagging replica may not know the owner of a new bot yet.
     follower_reads::catch_up(node, &meta).await?;

@@ -1,10 +1,10 @@
 //! Serves the review queue to auditors whose scopes cover it. Each listing and each decision is first committed as an
 //! audited access.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::sync::Arc;
 
 use hansard_domain::{
-    Decision, Outcome, PersonId, Refusal, RequestId, ReviewItem, RoomId, ShardId,
+    Decision, Outcome, PersonId, Refusal, RequestId, ReviewItem, RoomId,
     limits::MAX_PAGE_BYTES,
     meta::accounts::{
         audit::{AuditAction, Grant, ResolvedExtent},
@@ -21,21 +21,17 @@ use hansard_proto::{
 };
 use hansard_storage::{ShardRows, StoreError};
 
-use super::audit;
-use super::audited_access::PendingAccess;
-use crate::rpc::audit_log::search::id;
-use crate::rpc::edge::calls;
-use crate::rpc::edge::calls::Principal;
-use crate::rpc::edge::identity::people::replica;
-use crate::rpc::reply;
+use super::{audit, audited_access::PendingAccess};
 use crate::{
     error::invalid,
-    shard::{ReadError, ShardHandle},
+    rpc::{
+        caller::Principal,
+        replicas::{self, replica},
+        reply,
+    },
+    shard::ShardHandle,
     state::Node,
 };
-
-/// The maximum number of held, never posted messages in one response. Each has up to 16 KiB.
-const MAX_UNPOSTED: usize = 100;
 
 /// A user who reads the review queue.
 struct Reviewer {
@@ -60,7 +56,7 @@ impl Reviewer {
 }
 
 /// Commits a reviewer's decision.
-pub(in crate::rpc) async fn decide(
+pub(crate) async fn decide(
     node: &Arc<Node>,
     shard: &ShardHandle,
     principal: Principal,
@@ -85,7 +81,7 @@ pub(in crate::rpc) async fn decide(
         let Some(found) = found else { return Ok(Err(Refusal::ReviewUnknown)) };
         Ok(if Reviewer::new(meta, reaches, person)?.sees(rows, &found)? { Ok(()) } else { Err(Refusal::ReviewUnknown) })
     };
-    calls::read(shard, find).await?;
+    replicas::read(shard, find).await?;
     let outcome = match decision {
         Decision::Released => shard.release(person, request, item, note).await,
         _ => shard.review(person, request, (room, item), decision == Decision::Rejected, note).await,
@@ -100,32 +96,9 @@ pub(in crate::rpc) async fn decide(
     }
 }
 
-/// Lists messages that were held and never posted, for exports of the data kept about their authors.
-pub(in crate::rpc) async fn list_unposted(
-    node: &Arc<Node>,
-    params: &wire::ListUnsaidRequest,
-) -> Result<wire::ListUnsaidResponse, tonic::Status> {
-    let redirect = |leader: Option<u64>| wire::ListUnsaidResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let people = params.people.iter().map(|person| id("people", person));
-    let (shard, people): (ShardId, BTreeSet<PersonId>) =
-        (id("shard", &params.shard)?, people.collect::<Result<_, _>>()?);
-    let Some(shard) = node.member.host.get(shard) else { return Ok(redirect(None)) };
-    let after = params.after.map_or((false, 0), |after| (after.decided, after.item));
-    let query =
-        move |rows: &ShardRows| read::unsent_texts(rows, after, MAX_UNPOSTED, |item| people.contains(&item.writer));
-    let (found, next) = match shard.read(query).await {
-        Ok(found) => found,
-        Err(ReadError::NotLeader { leader }) => return Ok(redirect(leader)),
-        Err(error) => return Err(status::to_tonic(&reply::reading(error))),
-    };
-    let items = found.into_iter().map(|(_, item)| item.encode().into()).collect();
-    let next = next.map(|(decided, item)| wire::UnsaidPlace { decided, item });
-    Ok(wire::ListUnsaidResponse { done: true, leader: 0, items, next })
-}
-
 /// Lists the queue items that the reviewer may see. Also returns the item number after which the next page begins, or 0
 /// on the last page.
-pub(in crate::rpc) async fn list(
+pub(crate) async fn list(
     access: PendingAccess<'_>,
     decided: bool,
     after: u64,
@@ -157,5 +130,5 @@ pub(in crate::rpc) async fn list(
         }
         Ok(Ok((page, next.unwrap_or(0))))
     };
-    calls::read(&access.shard, read_queue).await
+    replicas::read(&access.shard, read_queue).await
 }

@@ -22,12 +22,26 @@ use hansard_proto::{
 };
 use hansard_storage::{ShardRows, StoreError};
 
-use super::people::{read_internal, read_meta, replica, view};
-use super::visibility::Visibility;
-use super::{deferrals, profile, social};
-use crate::rpc::edge::calls::{Principal, limit, no_principal};
-use crate::rpc::{refusals, reply};
-use crate::{error::invalid, meta, office, placement::failover, state::Node};
+use super::{
+    deferrals,
+    people::{read_internal, view},
+    profile, social,
+    visibility::Visibility,
+};
+use crate::{
+    error::invalid,
+    meta, office,
+    placement::failover,
+    rpc::{
+        caller::{Principal, no_principal},
+        edge::compliance::audit,
+        params::limit,
+        refusals,
+        replicas::{read_meta, replica},
+        reply,
+    },
+    state::Node,
+};
 
 /// The maximum number of index chunks that one search scans for users visible to the caller. A chunk has thousands of
 /// words.
@@ -35,7 +49,7 @@ const MAX_SEARCH_CHUNKS: usize = 8;
 
 /// Applies an account change if the caller is authorised. The only change allowed without a principal is accepting an
 /// invitation.
-pub(in crate::rpc) async fn change(
+pub(crate) async fn change(
     node: &Arc<Node>,
     principal: Option<Principal>,
     params: &wire::ChangeMeta,
@@ -127,7 +141,7 @@ pub(in crate::rpc) async fn change(
 }
 
 /// Finds users by user name, external id or search query.
-pub(in crate::rpc) async fn find(
+pub(crate) async fn find(
     node: &Arc<Node>,
     caller: Option<Principal>,
     params: &wire::FindAccounts,
@@ -150,7 +164,7 @@ pub(in crate::rpc) async fn find(
 
 /// Returns one page of a user search. The cursor contains a word and a user id, so it must point at a user on the page
 /// to avoid revealing a hidden one. If that is not possible, the search ends without a cursor.
-pub(in crate::rpc) fn search(
+pub(crate) fn search(
     rows: &ShardRows,
     visibility: &Visibility,
     query: &str,
@@ -172,7 +186,7 @@ pub(in crate::rpc) fn search(
 
 /// Reads credentials by id, with the users they authenticate, or lists one user's credentials. Reading by id needs no
 /// principal, because a router does so to authenticate a client.
-pub(in crate::rpc) async fn credentials(
+pub(crate) async fn credentials(
     node: &Arc<Node>,
     principal: Option<Principal>,
     params: &wire::ReadCredentials,
@@ -226,7 +240,7 @@ pub(in crate::rpc) async fn credentials(
 }
 
 /// Lists a user's credentials. The caller must be that user, the bot's owner or an operator.
-pub(in crate::rpc) async fn credentials_of(
+pub(crate) async fn credentials_of(
     node: &Arc<Node>,
     caller: Principal,
     person: PersonId,
@@ -243,8 +257,7 @@ pub(in crate::rpc) async fn credentials_of(
     let found = read_meta(node, read_rows).await?;
     let (found, own) = found.ok_or_else(|| status::from_refusal(Refusal::NotOperator))?;
     if !own {
-        crate::rpc::edge::compliance::audit::record_list_access(node, caller, format!("credentials of {person}"))
-            .await?;
+        audit::record_list_access(node, caller, format!("credentials of {person}")).await?;
     }
     deferrals::with_deferred_changes(node, person, found).await
 }
@@ -269,7 +282,7 @@ fn record_use(node: &Arc<Node>, id: CredentialId) {
 }
 
 /// Reads groups by id, name, external id or word prefix, or lists a page of all groups.
-pub(in crate::rpc) async fn groups(
+pub(crate) async fn groups(
     node: &Arc<Node>,
     caller: Principal,
     params: &wire::ReadGroups,
@@ -312,7 +325,7 @@ fn group_view((id, row): accounts::Group) -> wire::GroupView {
 }
 
 /// Lists a group's members, or a user's groups.
-pub(in crate::rpc) async fn memberships(
+pub(crate) async fn memberships(
     node: &Arc<Node>,
     caller: Principal,
     params: &wire::ScanMemberships,
@@ -334,7 +347,7 @@ pub(in crate::rpc) async fn memberships(
 
 /// Reads the notes stored with accounts. Settings are readable only by their owner, and directory notes only by the
 /// provisioner and operators.
-pub(in crate::rpc) async fn notes(
+pub(crate) async fn notes(
     node: &Arc<Node>,
     principal: Principal,
     params: &wire::ReadNotes,

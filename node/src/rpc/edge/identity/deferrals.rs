@@ -11,17 +11,17 @@ use hansard_domain::{
 use hansard_proto::{cluster::v1 as wire, convert::bytes, rpc::Status, status};
 use hansard_storage::{ShardRows, StoreError};
 
-use super::people::{replica, view};
-use crate::rpc::reply;
+use super::people::view;
 use crate::{
     office::{self, LeaseLeft},
+    rpc::{replicas::replica, reply},
     shard::ShardHandle,
     state::Node,
 };
 
 /// Defers a permitted command until `meta` is reachable. Only commands that revoke access or sign a browser in can be
 /// deferred.
-pub(in crate::rpc) async fn defer_command(
+pub(crate) async fn defer_command(
     node: &Node,
     (first, lease): (ShardHandle, LeaseLeft),
     command: MetaCommand,
@@ -71,7 +71,7 @@ fn as_suspended(mut person: domain::PersonView, changes: &Attributes) -> wire::P
 
 /// Finds a browser session among the deferred commands in the office's first shard, by its own id or by the identity
 /// provider's session id.
-pub(in crate::rpc) async fn session(
+pub(crate) async fn session(
     node: &Node,
     first: &ShardHandle,
     params: &wire::ReadCredentials,
@@ -101,7 +101,7 @@ pub(in crate::rpc) async fn session(
 
 /// Adjusts a user's credentials from `meta` for an isolated office: adds the sessions that the office has started, and
 /// removes the credentials that it has revoked. The user and the identity provider use this list to end sessions.
-pub(in crate::rpc) async fn with_deferred_changes(
+pub(super) async fn with_deferred_changes(
     node: &Node,
     person: PersonId,
     mut credentials: Vec<(CredentialId, Credential)>,

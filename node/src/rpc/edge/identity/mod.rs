@@ -1,9 +1,9 @@
-//! DESCRIBE THIS MODULE.
+//! Handles calls about users: accounts, credentials, groups and profiles, and which users a caller may see.
 
-pub(crate) mod accounts;
-pub(crate) mod deferrals;
-pub(crate) mod ownerless_bots;
-pub(crate) mod people;
-pub(crate) mod profile;
-pub(crate) mod social;
-pub(crate) mod visibility;
+pub(super) mod accounts;
+pub(super) mod deferrals;
+pub(super) mod ownerless_bots;
+pub(super) mod people;
+mod profile;
+mod social;
+pub(super) mod visibility;

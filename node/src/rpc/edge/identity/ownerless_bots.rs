@@ -15,13 +15,14 @@ use hansard_proto::{
 };
 use hansard_storage::ShardRows;
 
-use super::people::replica;
-use crate::rpc::reply;
-use crate::state::Node;
+use crate::{
+    rpc::{replicas::replica, reply},
+    state::Node,
+};
 
 /// Returns the restricted response for an ownerless bot, or `None` if the call is handled normally. For public reads,
 /// the method table defines the restriction instead.
-pub(in crate::rpc) fn restricted_response(call: &Call) -> Option<Result<Outcome, Status>> {
+pub(crate) fn restricted_response(call: &Call) -> Option<Result<Outcome, Status>> {
     match call {
         // Respond as if the bot had left the room, which also ends any subscription on its behalf.
         Call::ReadHistory(params) => {
@@ -43,7 +44,7 @@ pub(in crate::rpc) fn restricted_response(call: &Call) -> Option<Result<Outcome,
 }
 
 /// Returns whether the caller is a bot whose owner is deactivated.
-pub(in crate::rpc) async fn is_ownerless(node: &Arc<Node>, caller: Option<&wire::Principal>) -> Result<bool, Status> {
+pub(crate) async fn is_ownerless(node: &Arc<Node>, caller: Option<&wire::Principal>) -> Result<bool, Status> {
     let owner = caller.map(|caller| optional_id_of_bytes::<PersonId>("owner", &caller.owner)).transpose()?;
     let Some(owner) = owner.flatten() else { return Ok(false) };
     // This isolated office has suspended the owner, but `meta` does not know yet.

@@ -12,7 +12,7 @@ use hansard_domain::{
         accounts::{self, AccountAction, Attribute},
     },
     placement::HomeSlots,
-    read::{Listing, room_ids, sights},
+    read::Listing,
 };
 use hansard_proto::{
     cluster::v1 as wire,
@@ -20,23 +20,25 @@ use hansard_proto::{
     rpc::Status,
     status,
 };
-
 use hansard_storage::{ShardRows, StoreError};
 
-use super::profile;
-use super::visibility::Visibility;
-use crate::rpc::edge::calls::{Principal, limit};
-use crate::rpc::reply;
+use super::{profile, visibility::Visibility};
 use crate::{
     error::invalid,
     meta,
-    shard::{MetaShard, ShardHandle},
+    rpc::{
+        caller::Principal,
+        params::limit,
+        replicas::{read_meta, replica},
+        reply,
+    },
+    shard::MetaShard,
     state::Node,
 };
 
 /// Resolves an issuer and subject to a user, and creates the user unless `only_known` is set. Any replica can resolve
 /// an existing user. `caller` is `None` for a user who is signing in.
-pub(in crate::rpc) async fn resolve(
+pub(crate) async fn resolve(
     node: &Arc<Node>,
     caller: Option<Principal>,
     params: &wire::ResolvePerson,
@@ -132,7 +134,7 @@ async fn known(node: &Node, params: &wire::ResolvePerson) -> Result<wire::Person
 }
 
 /// Reads users by id, omitting unknown ids.
-pub(in crate::rpc) async fn read(
+pub(crate) async fn read(
     node: &Arc<Node>,
     caller: Principal,
     params: &wire::ReadPeople,
@@ -151,7 +153,7 @@ pub(in crate::rpc) async fn read(
 }
 
 /// Returns the users with these ids in the same order, omitting unknown ids. Does not check visibility.
-pub(in crate::rpc) fn by_ids(
+pub(crate) fn by_ids(
     rows: &ShardRows,
     ids: impl IntoIterator<Item = PersonId>,
 ) -> Result<Vec<domain::PersonView>, StoreError> {
@@ -159,7 +161,7 @@ pub(in crate::rpc) fn by_ids(
 }
 
 /// Lists a page of users.
-pub(in crate::rpc) async fn scan(
+pub(crate) async fn scan(
     node: &Arc<Node>,
     caller: Principal,
     params: &wire::ScanPeople,
@@ -182,7 +184,7 @@ pub(in crate::rpc) async fn scan(
 
 /// Returns the users on a page that the caller may see. If there are more pages, also returns the last user scanned,
 /// who may be hidden from the caller.
-pub(in crate::rpc) fn page(
+pub(crate) fn page(
     rows: &ShardRows,
     visibility: &Visibility,
     after: Option<PersonId>,
@@ -194,7 +196,7 @@ pub(in crate::rpc) fn page(
 }
 
 /// Like [`read_meta`], but also passes the caller's visibility filter to `query`.
-pub(in crate::rpc) async fn read_as<T: Send + 'static>(
+pub(crate) async fn read_as<T: Send + 'static>(
     node: &Node,
     caller: Principal,
     query: impl FnOnce(&ShardRows, &Visibility) -> Result<T, StoreError> + Send + 'static,
@@ -203,16 +205,8 @@ pub(in crate::rpc) async fn read_as<T: Send + 'static>(
     read_meta(node, move |rows| query(rows, &visibility)).await
 }
 
-/// See [`meta::read`].
-pub(in crate::rpc) async fn read_meta<T: Send + 'static>(
-    node: &Node,
-    query: impl FnOnce(&ShardRows) -> Result<T, StoreError> + Send + 'static,
-) -> Result<T, Status> {
-    meta::read(&node.member, query).await.map_err(reply::reading)
-}
-
 /// Like [`read_as`], but returns `None` for external users. Use it for internal data, such as the company's groups.
-pub(in crate::rpc) async fn read_internal<T: Send + 'static>(
+pub(crate) async fn read_internal<T: Send + 'static>(
     node: &Node,
     caller: Principal,
     query: impl FnOnce(&ShardRows, &Visibility) -> Result<T, StoreError> + Send + 'static,
@@ -221,11 +215,7 @@ pub(in crate::rpc) async fn read_internal<T: Send + 'static>(
         .await
 }
 
-pub(in crate::rpc) fn replica(node: &Node) -> Result<MetaShard, Status> {
-    node.member.host.meta().ok_or_else(|| reply::not_leader(None))
-}
-
-pub(in crate::rpc) fn view(person: domain::PersonView) -> wire::PersonView {
+pub(super) fn view(person: domain::PersonView) -> wire::PersonView {
     wire::PersonView {
         person: bytes(person.person),
         epoch: person.epoch.epoch,
@@ -234,22 +224,5 @@ pub(in crate::rpc) fn view(person: domain::PersonView) -> wire::PersonView {
         not_before_s: person.epoch.not_before_s,
         account: if person.account.revision == 0 { Bytes::new() } else { person.account.encode().into() },
         notice: person.notice,
-    }
-}
-
-/// Finds a room of which a user is or was a member. Former memberships have no index, so this checks every room.
-pub(in crate::rpc) async fn find_membership(shard: &ShardHandle, person: PersonId) -> Result<wire::NextRoom, Status> {
-    let mut after = None;
-    loop {
-        let find = move |rows: &ShardRows| {
-            let page = room_ids(rows, None, after, MAX_PAGE)?;
-            let found = sights(rows, person, Some(page.items.as_slice()), None, MAX_PAGE)?;
-            Ok((found.items.first().map(|found| found.room), page.items.last().copied().filter(|_| page.more)))
-        };
-        let (room, next) = shard.read(find).await.map_err(reply::reading)?;
-        if room.is_some() || next.is_none() {
-            return Ok(wire::NextRoom { room: room.map_or_else(Bytes::new, bytes), bot: Bytes::new() });
-        }
-        after = next;
     }
 }

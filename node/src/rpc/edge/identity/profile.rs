@@ -2,27 +2,33 @@
 
 use std::sync::Arc;
 
-use hansard_domain::level::GOVERNED_CONTENT;
-use hansard_domain::meta::accounts::social::{
-    ProfileItem, emoji_in, has_outcome, history_request, profile_items, replaced_picture,
+use hansard_domain::{
+    Content, PersonId, Refusal, RequestId, RuleId,
+    level::GOVERNED_CONTENT,
+    meta::{
+        MetaAction, MetaCommand,
+        accounts::{
+            AccountAction, Attribute, audit, credential,
+            social::{ProfileItem, emoji_in, has_outcome, profile_items, replaced_picture},
+        },
+        book::{ContentAction, Segments, Zone},
+        deferred::dry_run,
+    },
 };
-use hansard_domain::meta::accounts::{AccountAction, Attribute, audit, credential};
-use hansard_domain::meta::book::{ContentAction, Segments, Zone};
-use hansard_domain::meta::{MetaAction, MetaCommand, deferred::dry_run};
-use hansard_domain::{Action, Content, Outcome, PersonId, Refusal, RequestId, RoomId, RuleId};
-use hansard_proto::{cluster::v1 as wire, convert::bytes, rpc::Status, status};
+use hansard_proto::{rpc::Status, status};
 use hansard_storage::{ShardRows, StoreError};
 
 use super::visibility::picture_rules;
-use crate::member::shard_calls::{call_peer, nearest_first, shard_unavailable};
-use crate::meta;
-use crate::rpc::{refusals, reply};
-use crate::shard::{ProposeError, Rules};
-use crate::state::Node;
+use crate::{
+    meta,
+    rpc::{profile_history, refusals, reply},
+    shard::Rules,
+    state::Node,
+};
 
 /// Checks the content that a command publishes, and records it in the actor's profile history. Returns whether anything
 /// was recorded.
-pub(in crate::rpc) async fn record(node: &Arc<Node>, command: &MetaCommand) -> Result<bool, Status> {
+pub(super) async fn record(node: &Arc<Node>, command: &MetaCommand) -> Result<bool, Status> {
     let items = profile_items(command.actor, &command.action);
     if items.is_empty() && !matches!(command.action, MetaAction::Account(AccountAction::Social(_))) {
         return Ok(false);
@@ -56,8 +62,14 @@ pub(in crate::rpc) async fn record(node: &Arc<Node>, command: &MetaCommand) -> R
         let messages: Vec<Content> = items.iter().map(ProfileItem::message).collect();
         let text = messages.iter().filter_map(|message| message.text.as_deref()).collect::<Vec<_>>().join("\n");
         let picture = messages.into_iter().find_map(|message| message.picture);
-        log(node, command.actor, command.request, &Content { picture, ..Content::text(text) }, &screened(&items))
-            .await?;
+        profile_history::log(
+            node,
+            command.actor,
+            command.request,
+            &Content { picture, ..Content::text(text) },
+            &screened(&items),
+        )
+        .await?;
     }
     // Preserve the replaced picture last, so that no copy is stored if the history refuses the change.
     if let Some((author, item)) = held {
@@ -65,9 +77,9 @@ pub(in crate::rpc) async fn record(node: &Arc<Node>, command: &MetaCommand) -> R
         let Content { text, picture, .. } = item.message();
         let note = automatic(format!("Shown until now. {}", text.unwrap_or_default()));
         let note = Content { picture, ..note };
-        if !log(node, author, command.request, &note, "").await? {
+        if !profile_history::log(node, author, command.request, &note, "").await? {
             // This request id was already used for different content, so the picture has not been preserved yet.
-            log(node, author, RequestId::from_bytes(node.member.random_bytes()), &note, "").await?;
+            profile_history::log(node, author, RequestId::from_bytes(node.member.random_bytes()), &note, "").await?;
         }
     }
     Ok(!items.is_empty())
@@ -75,9 +87,9 @@ pub(in crate::rpc) async fn record(node: &Arc<Node>, command: &MetaCommand) -> R
 
 /// Adds a note to the author's profile history that `meta` refused the recorded change. This is best effort, because
 /// `meta` also has an entry for the refusal.
-pub(in crate::rpc) async fn note_refused(node: &Arc<Node>, author: PersonId, request: RequestId, refusal: Refusal) {
+pub(super) async fn note_refused(node: &Arc<Node>, author: PersonId, request: RequestId, refusal: Refusal) {
     let note = automatic(format!("The previous change was refused: {}", refusal.reason()));
-    if let Err(error) = log(node, author, request, &note, "").await {
+    if let Err(error) = profile_history::log(node, author, request, &note, "").await {
         tracing::debug!(error = error.message, "cannot note a refusal in a profile history");
     }
 }
@@ -136,61 +148,4 @@ fn held_picture(rows: &ShardRows, command: &MetaCommand) -> Result<Option<(Perso
     };
     let is_needed = is_only_copy || audit::holds(rows)?.1.iter().any(|hold| hold.has_profile(author));
     Ok((may_remove && is_needed).then_some((author, item)))
-}
-
-/// Asks the leader of the author's home shard to append a message to the profile history. A retry of `request` appends
-/// it only once. Returns false if the message is automatic and `request` was already used for a different message.
-async fn log(
-    node: &Node,
-    author: PersonId,
-    request: RequestId,
-    content: &Content,
-    screened: &str,
-) -> Result<bool, Status> {
-    let member = &node.member;
-    let request = &wire::LogProfileRequest {
-        cluster: member.binding.to_wire(),
-        person: bytes(author),
-        request_id: bytes(history_request(request, content)),
-        content: content.encode(),
-        screened: screened.to_owned(),
-    };
-    let voters = member.view().and_then(|view| Some(view.shard_of(RoomId::of_profile(author))?.voters.clone()));
-    for voter in nearest_first(member, voters.into_iter().flatten()) {
-        let response = match voter == member.local.id {
-            true => log_here(node, request).await,
-            false => call_peer(member, voter, |mut peer| async move { peer.log_profile(request.clone()).await }).await,
-        };
-        let Ok(wire::LogProfileResponse { refusal, note }) = response else { continue };
-        match u16::try_from(refusal).ok().and_then(Refusal::from_number) {
-            None if refusal == 0 => return Ok(true),
-            Some(Refusal::RequestReused) if content.automatic.is_some() => return Ok(false),
-            Some(refusal) if refusal.is_final() || refusal == Refusal::RequestReused => {
-                return Err(status::from_refusal_with(refusal, &note));
-            }
-            _ => break,
-        }
-    }
-    Err(status::unknown_outcome("the shard that records this user's profile changes is unavailable; try again"))
-}
-
-/// Handles a [`log`] request. Fails unless this node leads the shard.
-pub(in crate::rpc) async fn log_here(
-    node: &Node,
-    params: &wire::LogProfileRequest,
-) -> Result<wire::LogProfileResponse, tonic::Status> {
-    let invalid = || tonic::Status::invalid_argument("invalid profile change");
-    let author = PersonId::from_slice(&params.person).map_err(|_| invalid())?;
-    let request = RequestId::from_slice(&params.request_id).map_err(|_| invalid())?;
-    let (room, content) = (RoomId::of_profile(author), Content::decode(&params.content).map_err(|_| invalid())?);
-    Action::LogProfile { room }.takes().check(&content, GOVERNED_CONTENT).map_err(|_| invalid())?;
-    let shard = node.member.view().and_then(|view| node.member.host.get(view.shard_of(room)?.shard));
-    let (refusal, note) =
-        match shard.ok_or_else(shard_unavailable)?.log_profile(author, request, &content, &params.screened).await {
-            Ok(Outcome::Committed { .. }) => (0, String::new()),
-            Ok(Outcome::Refused(refusal)) => (refusal.number(), String::new()),
-            Err(ProposeError::RefusedWithNote { refusal, note }) => (refusal.number(), note),
-            Err(_) => return Err(shard_unavailable()),
-        };
-    Ok(wire::LogProfileResponse { refusal: refusal.into(), note })
 }

@@ -12,14 +12,15 @@ use hansard_domain::{
 use hansard_proto::{rpc::Status, status};
 use hansard_storage::{ShardRows, StoreError};
 
-use super::people::read_as;
-use super::visibility::Visibility;
-use crate::rpc::edge::calls::Principal;
-use crate::rpc::refusals;
-use crate::{shard::Rules, state::Node};
+use super::{people::read_as, visibility::Visibility};
+use crate::{
+    rpc::{caller::Principal, refusals},
+    shard::Rules,
+    state::Node,
+};
 
 /// Refuses an action that the policy forbids for the caller, and records the refusal.
-pub(in crate::rpc) async fn check(node: &Arc<Node>, caller: Principal, action: &SocialAction) -> Result<(), Status> {
+pub(super) async fn check(node: &Arc<Node>, caller: Principal, action: &SocialAction) -> Result<(), Status> {
     let (action, rules) = (action.clone(), node.member.host.rules().clone());
     let now_us = node.member.seams.clock.now_us();
     let find_refusal = move |rows: &ShardRows, visibility: &Visibility| {

@@ -15,8 +15,7 @@ use hansard_domain::{
 };
 use hansard_storage::StoreError;
 
-use crate::rpc::edge::calls::Principal;
-use crate::{shard::Rules, state::Node};
+use crate::{rpc::caller::Principal, shard::Rules, state::Node};
 
 /// The attributes that stay visible for a user whom the caller knows but may no longer contact, so that history stays
 /// readable.
@@ -24,7 +23,7 @@ const RESTRICTED_ATTRIBUTES: &[Attribute] =
     &[Attribute::UserName, Attribute::Inactive, Attribute::Bot, Attribute::Zone];
 
 /// Filters users for one caller.
-pub(in crate::rpc) struct Visibility {
+pub(crate) struct Visibility {
     /// The rules and the caller to filter by. `None` means that everyone is visible.
     viewer: Option<(Arc<Rules>, PersonId)>,
     now_us: i64,
@@ -33,7 +32,7 @@ pub(in crate::rpc) struct Visibility {
 impl Visibility {
     /// Builds the filter for a caller. Operators, the directory's provisioner and a router without a principal see
     /// everyone.
-    pub(in crate::rpc) fn of(node: &Node, caller: Option<Principal>) -> Visibility {
+    pub(crate) fn of(node: &Node, caller: Option<Principal>) -> Visibility {
         let rules = node.member.host.rules();
         let caller = caller.filter(|caller| rules.version() > 0 && !caller.operator && !caller.provision);
         Visibility {
@@ -43,12 +42,12 @@ impl Visibility {
     }
 
     /// Returns whether the policy restricts what the caller may see.
-    pub(in crate::rpc) fn is_limited(&self) -> bool {
+    pub(crate) fn is_limited(&self) -> bool {
         self.viewer.is_some()
     }
 
     /// Returns whether the caller may see this user.
-    pub(in crate::rpc) fn sees(&self, person: PersonId) -> Result<bool, StoreError> {
+    pub(crate) fn sees(&self, person: PersonId) -> Result<bool, StoreError> {
         match &self.viewer {
             Some((rules, caller)) => Ok(!rules.may_meet([*caller, person], self.now_us)?.bars()),
             None => Ok(true),
@@ -56,13 +55,13 @@ impl Visibility {
     }
 
     /// Whether an information barrier separates the caller from a user.
-    pub(in crate::rpc) fn is_across_barrier(&self, person: PersonId) -> Result<bool, StoreError> {
+    pub(crate) fn is_across_barrier(&self, person: PersonId) -> Result<bool, StoreError> {
         let Some((rules, caller)) = &self.viewer else { return Ok(false) };
         Ok(rules.may_meet([*caller, person], self.now_us)? == Meeting::Never)
     }
 
     /// Keeps only the users that the caller may see.
-    pub(in crate::rpc) fn filter_visible(&self, people: Vec<PersonView>) -> Result<Vec<PersonView>, StoreError> {
+    pub(crate) fn filter_visible(&self, people: Vec<PersonView>) -> Result<Vec<PersonView>, StoreError> {
         let mut filter_visible = Vec::with_capacity(people.len());
         for person in people {
             if self.sees(person.person)? {
@@ -74,7 +73,7 @@ impl Visibility {
 
     /// Filters the profile of a user whose id the caller knows from earlier contact. If the two may no longer
     /// communicate, only `RESTRICTED_ATTRIBUTES` and an assigned name remain.
-    pub(in crate::rpc) fn restrict_profile(&self, person: PersonView) -> Result<PersonView, StoreError> {
+    pub(crate) fn restrict_profile(&self, person: PersonView) -> Result<PersonView, StoreError> {
         if self.sees(person.person)? {
             return Ok(person);
         }
@@ -92,7 +91,7 @@ impl Visibility {
     }
 
     /// Whether the file rules let the caller see a user's avatar or emoji.
-    pub(in crate::rpc) fn sees_picture(
+    pub(crate) fn sees_picture(
         &self,
         author: PersonId,
         field: ProfileField,
@@ -108,7 +107,7 @@ impl Visibility {
     }
 
     /// Whether the caller is external, and so must not see the company's groups.
-    pub(in crate::rpc) fn is_external(&self) -> Result<bool, StoreError> {
+    pub(crate) fn is_external(&self) -> Result<bool, StoreError> {
         match &self.viewer {
             Some((rules, caller)) => Ok(rules.segments_of(&[*caller])?[0].has(Zone::Outside)),
             None => Ok(false),
@@ -118,7 +117,7 @@ impl Visibility {
 
 /// Returns the file rules that apply to an avatar or emoji. Rules can target only these pictures with the pseudo media
 /// types `profile/avatar` and `profile/emoji`.
-pub(in crate::rpc) fn picture_rules<'a>(
+pub(super) fn picture_rules<'a>(
     policy: &'a Policy,
     author: Segments,
     field: ProfileField,

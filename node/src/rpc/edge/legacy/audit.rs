@@ -18,12 +18,21 @@ use hansard_proto::{
     v1,
 };
 
-use crate::error::invalid;
-use crate::rpc::edge::calls::limit;
-use crate::rpc::edge::compliance::audited_access::{PendingAccess, page_of};
-use crate::rpc::edge::compliance::{abuse, quarantine, reviews};
-use crate::rpc::edge::reads::{Read, ReadContext};
-use crate::rpc::views;
+use crate::{
+    error::invalid,
+    rpc::{
+        edge::{
+            compliance::{
+                abuse,
+                audited_access::{PendingAccess, page_of},
+                quarantine, reviews,
+            },
+            reads::{Read, ReadContext},
+        },
+        params::limit,
+        views,
+    },
+};
 
 fn shard_text(id: &[u8]) -> Result<String, Status> {
     Ok(id_of_bytes::<ShardId>("shard", id)?.to_string())

@@ -13,7 +13,7 @@ use hansard_proto::{
 use super::reads::ReadContext;
 
 /// Handles a legacy read. Returns `None` for any other call.
-pub(in crate::rpc) async fn handle(cx: &ReadContext<'_>, call: &Call) -> Result<Option<Outcome>, Status> {
+pub(super) async fn handle(cx: &ReadContext<'_>, call: &Call) -> Result<Option<Outcome>, Status> {
     Ok(Some(match call {
         Call::ReadRoom(params) => Outcome::Room(rooms::get(cx, params).await?),
         Call::ScanRooms(params) => Outcome::Rooms(rooms::list(cx, params).await?),

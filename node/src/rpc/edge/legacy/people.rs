@@ -14,8 +14,10 @@ use hansard_proto::{
     rpc::Status,
 };
 
-use crate::rpc::edge::calls::limit;
-use crate::rpc::edge::reads::{ReadContext, accounts, contacts};
+use crate::rpc::{
+    edge::reads::{ReadContext, accounts, contacts},
+    params::limit,
+};
 
 pub(super) async fn approvals(cx: &ReadContext<'_>, params: &wire::ScanActs) -> Result<wire::ActPage, Status> {
     let found = match params.act {

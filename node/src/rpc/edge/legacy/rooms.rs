@@ -14,9 +14,11 @@ use hansard_proto::{
     v1,
 };
 
-use crate::rpc::edge::calls::limit;
-use crate::rpc::edge::reads::{Read, ReadContext};
-use crate::rpc::views;
+use crate::rpc::{
+    edge::reads::{Read, ReadContext},
+    params::limit,
+    views,
+};
 
 /// Converts a room or user id to the text form that public requests use.
 fn id_text(field: &'static str, id: &[u8]) -> Result<String, Status> {

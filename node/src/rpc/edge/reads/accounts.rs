@@ -8,9 +8,7 @@ use hansard_proto::{convert::people, fields, rpc::Status, v1};
 use hansard_storage::ShardRows;
 
 use super::{Read, ReadContext, next_token};
-use crate::rpc::edge::identity::accounts::credentials_of;
-use crate::rpc::edge::identity::people::read_internal;
-use crate::rpc::edge::identity::visibility::Visibility;
+use crate::rpc::edge::identity::{accounts::credentials_of, people::read_internal, visibility::Visibility};
 
 impl Read for v1::ListCredentialsRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListCredentialsResponse, Status> {
@@ -35,7 +33,7 @@ impl Read for v1::ListActsRequest {
 /// Lists approval requests, newest first: either all open requests, or a page below the number `before`. Compliance
 /// requests are visible only to records officers and operators, so that a user under investigation does not learn of it
 /// here.
-pub(in crate::rpc) async fn approvals(
+pub(crate) async fn approvals(
     cx: &ReadContext<'_>,
     only_open: bool,
     mut before: u64,

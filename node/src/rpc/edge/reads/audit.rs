@@ -17,8 +17,7 @@ use hansard_proto::{
 use tonic::Code;
 
 use super::{Read, ReadContext};
-use crate::rpc::edge::compliance::audit;
-use crate::rpc::edge::identity::people::read_meta;
+use crate::rpc::{edge::compliance::audit, replicas::read_meta};
 
 /// Returns a page of the rows that the caller may see, converted by `convert`, and the next page's token.
 async fn page<T>(

@@ -19,9 +19,10 @@ use hansard_proto::{
 };
 
 use super::{Read, ReadContext, audit::unreadable, event};
-use crate::error::invalid;
-use crate::rpc::edge::compliance::audited_access::PendingAccess;
-use crate::rpc::edge::compliance::{quarantine, reviews};
+use crate::{
+    error::invalid,
+    rpc::edge::compliance::{audited_access::PendingAccess, quarantine, reviews},
+};
 
 pub(super) fn pending_access<'a>(
     cx: &ReadContext<'a>,

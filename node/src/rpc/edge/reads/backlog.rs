@@ -6,10 +6,11 @@ use hansard_proto::{convert::timestamp, rpc::Status, v1};
 use hansard_storage::{ShardRows, StoreError};
 
 use super::{Read, ReadContext};
-use crate::metrics::workers;
-use crate::raft::blocking::blocking;
-use crate::rpc::edge::compliance::audit;
-use crate::rpc::reply;
+use crate::{
+    metrics::workers,
+    raft::blocking::blocking,
+    rpc::{edge::compliance::audit, reply},
+};
 
 /// The maximum number of review queue scans for one response. Each scan covers 5,000 rows.
 const MAX_QUEUE_SCANS: usize = 4;

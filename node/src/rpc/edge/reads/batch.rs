@@ -12,22 +12,26 @@ use hansard_proto::{
     cluster::v1::{self as wire, node_call::Call},
     lists::{self, List},
     methods::Unary,
-    reason,
     rpc::Status,
     status, v1,
     weight::response_kib,
     with_methods,
 };
-use hansard_storage::{ShardRows, StoreError};
+use hansard_storage::ShardRows;
 use prost::Message;
 use tonic::Code;
 
-use super::{Read, ReadContext, decode, unknown};
-use crate::error::invalid;
-use crate::rpc::edge::calls;
-use crate::rpc::reply;
-use crate::shard::{ReadError, ShardHandle};
-use crate::state::Node;
+use super::{
+    Read, ReadContext,
+    context::{Inline, not_batchable},
+    decode, unknown,
+};
+use crate::{
+    error::invalid,
+    rpc::{replicas, reply},
+    shard::ShardHandle,
+    state::Node,
+};
 
 /// The number of row reads that a batch may make in addition to one per handler call. The limit stops a long scan past
 /// hidden rooms from occupying a reader thread.
@@ -37,26 +41,7 @@ const EXTRA_READS: usize = 8;
 const CONCURRENT_SHARDS: usize = 16;
 
 /// For each shard of a paged list, its handle if a quorum has confirmed this node's leadership since the call arrived.
-pub(in crate::rpc) struct Confirmed(Vec<Option<ShardHandle>>);
-
-/// Direct access to the rows of a confirmed shard, on a reader thread.
-#[derive(Clone, Copy)]
-pub(in crate::rpc) struct Inline<'a> {
-    pub(super) shard: &'a ShardHandle,
-    reads_left: &'a AtomicUsize,
-}
-
-impl Inline<'_> {
-    pub(super) fn read<T>(self, read: impl FnOnce(&ShardRows) -> Result<T, StoreError>) -> Result<T, Status> {
-        let remaining = self.reads_left.load(Ordering::Relaxed).checked_sub(1).ok_or_else(not_batchable)?;
-        self.reads_left.store(remaining, Ordering::Relaxed);
-        read(&self.shard.rows()).map_err(|error| reply::reading(ReadError::from(error)))
-    }
-}
-
-fn not_batchable() -> Status {
-    status::new(Code::Aborted, reason::NOT_BATCHABLE, "this read is too long for a batch: ask each shard separately")
-}
+pub(crate) struct Confirmed(Vec<Option<ShardHandle>>);
 
 /// Builds a call that addresses one shard of a batch.
 fn call_for(target: &wire::ShardRequest) -> wire::NodeCall {
@@ -64,14 +49,14 @@ fn call_for(target: &wire::ShardRequest) -> wire::NodeCall {
 }
 
 /// Confirms this node's leadership of a paged list's shards concurrently. Does nothing for other calls.
-pub(in crate::rpc) async fn confirm(node: &Node, call: &wire::NodeCall) -> Confirmed {
+pub(crate) async fn confirm(node: &Node, call: &wire::NodeCall) -> Confirmed {
     let mut confirmations = Vec::new();
     if let Some(Call::ReadShards(batch)) = &call.call
         && batch.limit > 0
     {
         let view = node.member.view();
         for target in batch.shards.iter().take(MAX_SHARDS) {
-            let shard = view.as_ref().and_then(|view| calls::addressed_shard(node, view, &call_for(target)).ok());
+            let shard = view.as_ref().and_then(|view| replicas::addressed_shard(node, view, &call_for(target)).ok());
             confirmations.push(confirm_shard(shard));
         }
     }
@@ -85,7 +70,7 @@ async fn confirm_shard(shard: Option<ShardHandle>) -> Option<ShardHandle> {
 }
 
 /// Handles a batched read, and returns each shard's public response.
-pub(in crate::rpc) async fn handle(
+pub(crate) async fn handle(
     cx: &ReadContext<'_>,
     batch: &wire::ReadShards,
     confirmed: Confirmed,

@@ -15,10 +15,11 @@ use hansard_proto::{
 use hansard_storage::{ShardRows, StoreError};
 
 use super::{Read, ReadContext, next_token};
-use crate::rpc::edge::calls::Principal;
-use crate::rpc::edge::compliance::audit;
-use crate::rpc::edge::identity::people::read_meta;
-use crate::rpc::edge::identity::visibility::Visibility;
+use crate::rpc::{
+    caller::Principal,
+    edge::{compliance::audit, identity::visibility::Visibility},
+    replicas::read_meta,
+};
 
 impl Read for v1::ListContactsRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListContactsResponse, Status> {
@@ -38,7 +39,7 @@ impl Read for v1::ListContactsRequest {
 }
 
 /// Lists unexpired contacts: the caller's, or those of all users if `all` is set.
-pub(in crate::rpc) async fn contacts(
+pub(crate) async fn contacts(
     cx: &ReadContext<'_>,
     all: bool,
     after: Option<[PersonId; 2]>,
@@ -49,7 +50,7 @@ pub(in crate::rpc) async fn contacts(
 }
 
 /// Lists contact requests, newest first: the caller's, or all open requests if `all` is set.
-pub(in crate::rpc) async fn contact_requests(
+pub(crate) async fn contact_requests(
     cx: &ReadContext<'_>,
     all: bool,
     before: u64,

@@ -1,13 +1,14 @@
 //! Serves public read requests on the node that stores the rows. To add a read, add a row to the method table and an
 //! `impl Read` here.
 
-pub(in crate::rpc) mod accounts;
+pub(super) mod accounts;
 mod acknowledgements;
 mod audit;
 mod audited;
 mod backlog;
-pub(in crate::rpc) mod batch;
-pub(in crate::rpc) mod contacts;
+pub(super) mod batch;
+pub(super) mod contacts;
+mod context;
 mod messages;
 mod name_history;
 mod offices;
@@ -21,30 +22,27 @@ mod rooms;
 mod social;
 mod sync_rooms;
 
-use std::sync::Arc;
+pub(super) use context::ReadContext;
 
 use bytes::Bytes;
-use hansard_domain::{Entry, Refusal, RoomId, limits::MAX_PAGE, meta::MetaView, read::Listing};
+use hansard_domain::{Entry, RoomId, limits::MAX_PAGE, meta::MetaView, read::Listing};
 use hansard_proto::{
     cluster::v1 as wire,
     convert,
     fields::{self, TimePosition},
-    methods::{Method, Unary},
+    methods::Unary,
     reason,
     rpc::Status,
     status, v1, with_methods,
 };
-use hansard_storage::{ShardRows, StoreError};
+use hansard_storage::StoreError;
 use prost::Message;
 use tonic::Code;
 
-use super::calls;
-use super::calls::Principal;
-use crate::rpc::follower_reads;
-use crate::{error::invalid, shard::ShardHandle, state::Node};
+use crate::{error::invalid, shard::ShardHandle};
 
 /// A public read request that nodes serve.
-pub(in crate::rpc) trait Read: Unary {
+pub(super) trait Read: Unary {
     /// Checks permissions that are stored in `meta`, once for all shards of a call. A list that spans all shards must
     /// check them here, because its `read` may await only [`ReadContext::rows`].
     fn authorize(&self, _cx: &ReadContext<'_>) -> impl Future<Output = Result<(), Status>> + Send {
@@ -61,75 +59,6 @@ pub(in crate::rpc) trait Read: Unary {
     fn read(self, cx: &ReadContext<'_>) -> impl Future<Output = Result<Self::Response, Status>> + Send;
 }
 
-/// The caller of a read, and the shard that the read addresses.
-pub(in crate::rpc) struct ReadContext<'a> {
-    pub(in crate::rpc) node: &'a Arc<Node>,
-    pub(in crate::rpc) view: &'a MetaView,
-    pub(in crate::rpc) call: &'a wire::NodeCall,
-    pub(in crate::rpc) caller: Principal,
-    /// Whether the caller is a bot whose owner is deactivated.
-    pub(in crate::rpc) is_ownerless: bool,
-    /// Set if the shard's leader is unreachable and the caller accepts this replica's stale rows. The value is the time
-    /// up to which the rows are complete, in microseconds UTC.
-    pub(in crate::rpc) as_of_us: Option<i64>,
-    /// Set if the read is part of a batch that is already confirmed and runs on a reader thread.
-    pub(in crate::rpc) inline: Option<batch::Inline<'a>>,
-}
-
-impl ReadContext<'_> {
-    /// Returns the room shard that the call addresses.
-    pub(in crate::rpc) fn shard(&self) -> Result<ShardHandle, Status> {
-        match self.inline {
-            Some(inline) => Ok(inline.shard.clone()),
-            None => calls::addressed_shard(self.node, self.view, self.call),
-        }
-    }
-
-    /// Refuses a bot without an owner if the method returns message text.
-    fn check_owner(&self, method: &str) -> Result<(), Status> {
-        if self.is_ownerless && Method::find(method).is_some_and(|method| method.flags.texts) {
-            return Err(status::from_refusal(Refusal::OwnerGone));
-        }
-        Ok(())
-    }
-
-    /// Reads the shard's rows. The read is linearizable, unless the caller accepts this replica's stale rows.
-    pub(in crate::rpc) async fn rows<T: Send + 'static>(
-        &self,
-        read: impl FnOnce(&ShardRows) -> Result<T, StoreError> + Send + 'static,
-    ) -> Result<T, Status> {
-        self.read(&self.shard()?, move |rows| read(rows).map(Ok)).await
-    }
-
-    /// Reads the rows of one room. A public room that the policy hides from the caller is reported as unknown.
-    pub(in crate::rpc) async fn room<T: Send + 'static>(
-        &self,
-        room: RoomId,
-        read: impl FnOnce(&ShardRows) -> Result<Result<T, Refusal>, StoreError> + Send + 'static,
-    ) -> Result<T, Status> {
-        let (shard, person) = (self.shard()?, self.caller.person);
-        let rules = shard.clone();
-        let read_if_visible = move |rows: &ShardRows| {
-            if rules.is_visible_to(rows, person, room, false)? { read(rows) } else { Ok(Err(Refusal::RoomUnknown)) }
-        };
-        self.read(&shard, read_if_visible).await
-    }
-
-    async fn read<T: Send + 'static>(
-        &self,
-        shard: &ShardHandle,
-        read: impl FnOnce(&ShardRows) -> Result<Result<T, Refusal>, StoreError> + Send + 'static,
-    ) -> Result<T, Status> {
-        if let Some(inline) = self.inline {
-            return inline.read(read)?.map_err(status::from_refusal);
-        }
-        match self.as_of_us {
-            Some(_) => follower_reads::read_as_of(shard, read).await,
-            None => calls::read(shard, read).await,
-        }
-    }
-}
-
 macro_rules! placed {
     (Router, $request:ident, $cx:ident, $read:ident) => {
         Err(unknown(&$read.method))
@@ -142,7 +71,7 @@ macro_rules! placed {
 macro_rules! dispatch {
     ($($request:ident: $scope:ident, $weight:ident, $place:ident $(($($list:tt)*))? $(, $flag:ident)*;)*) => {
         /// Dispatches a public read to its handler, and returns the encoded response.
-        pub(in crate::rpc) async fn answer(cx: &ReadContext<'_>, read: &wire::Read) -> Result<Bytes, Status> {
+        pub(super) async fn answer(cx: &ReadContext<'_>, read: &wire::Read) -> Result<Bytes, Status> {
             cx.check_owner(&read.method)?;
             match read.method.as_str() {
                 $(v1::$request::PATH => placed!($place, $request, cx, read),)*

@@ -25,8 +25,7 @@ use super::{
     Read, ReadContext,
     proofs::{MAX_SCANNED_PAGES, has_compliance_role},
 };
-use crate::rpc::edge::identity::people::replica;
-use crate::rpc::reply;
+use crate::rpc::{replicas::replica, reply};
 
 impl Read for v1::ListNamesRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListNamesResponse, Status> {

@@ -4,9 +4,13 @@ use hansard_domain::{limits::MAX_PAGE, read};
 use hansard_proto::{audit_fields, convert, fields, rpc::Status, v1};
 
 use super::{Read, ReadContext, next_token};
-use crate::error::invalid;
-use crate::rpc::edge::calls::limit;
-use crate::rpc::edge::compliance::{abuse, audit};
+use crate::{
+    error::invalid,
+    rpc::{
+        edge::compliance::{abuse, audit},
+        params::limit,
+    },
+};
 
 impl Read for v1::ListStoppedRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListStoppedResponse, Status> {

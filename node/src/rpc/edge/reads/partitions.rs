@@ -10,10 +10,10 @@ use hansard_proto::{convert::timestamp, fields, rpc::Status, v1};
 use hansard_storage::ShardRows;
 
 use super::{Read, ReadContext, next_token};
-use crate::rpc::edge::compliance::audit;
-use crate::rpc::edge::identity::people::replica;
-use crate::rpc::reply;
-use crate::shard::name_of;
+use crate::{
+    rpc::{edge::compliance::audit, replicas::replica, reply},
+    shard::name_of,
+};
 
 impl Read for v1::ListCutsRequest {
     async fn authorize(&self, cx: &ReadContext<'_>) -> Result<(), Status> {

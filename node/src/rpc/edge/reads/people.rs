@@ -18,9 +18,11 @@ use hansard_proto::{
 use hansard_storage::ShardRows;
 
 use super::{Read, ReadContext, next_token};
-use crate::rpc::edge::identity::accounts::search;
-use crate::rpc::edge::identity::people::{by_ids, page, read_as, read_internal};
-use crate::rpc::edge::identity::visibility::Visibility;
+use crate::rpc::edge::identity::{
+    accounts::search,
+    people::{by_ids, page, read_as, read_internal},
+    visibility::Visibility,
+};
 
 fn listed(cx: &ReadContext<'_>, found: &[PersonView]) -> Vec<v1::Person> {
     people::listed(found, cx.caller.operator, cx.node.member.seams.clock.now_us())

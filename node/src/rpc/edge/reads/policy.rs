@@ -14,9 +14,11 @@ use hansard_proto::{
 use hansard_storage::ShardRows;
 
 use super::{Read, ReadContext};
-use crate::rpc::edge::compliance::policy;
-use crate::rpc::edge::identity::people::{by_ids, replica};
-use crate::rpc::reply;
+use crate::rpc::{
+    edge::{compliance::policy, identity::people::by_ids},
+    replicas::replica,
+    reply,
+};
 
 impl Read for v1::GetPolicyRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::GetPolicyResponse, Status> {

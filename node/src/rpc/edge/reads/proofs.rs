@@ -20,11 +20,11 @@ use hansard_proto::{
 use hansard_storage::{ShardRows, StoreError};
 
 use super::{Read, ReadContext};
-use crate::checkpoints::{Signed, voters};
-use crate::error::invalid;
-use crate::rpc::edge::calls::Principal;
-use crate::rpc::edge::identity::people::replica;
-use crate::rpc::reply;
+use crate::{
+    checkpoints::{Signed, voters},
+    error::invalid,
+    rpc::{caller::Principal, replicas::replica, reply},
+};
 
 /// The maximum number of pages of the audit log of `meta` that one call scans, so that the call is fast however long
 /// the log is.

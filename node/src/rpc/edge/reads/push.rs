@@ -16,7 +16,7 @@ use hansard_proto::{
 };
 
 use super::{Read, ReadContext, event, next_token, nonempty_page, time_position};
-use crate::rpc::edge::identity::people::read_meta;
+use crate::rpc::replicas::read_meta;
 
 impl Read for v1::ListPushSubscriptionsRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListPushSubscriptionsResponse, Status> {

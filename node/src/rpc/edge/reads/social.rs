@@ -9,8 +9,10 @@ use hansard_proto::{fields, reason, rpc::Status, v1};
 use hansard_storage::ShardRows;
 
 use super::{Read, ReadContext, next_token};
-use crate::rpc::edge::identity::people::{read_as, read_internal};
-use crate::rpc::edge::identity::visibility::Visibility;
+use crate::rpc::edge::identity::{
+    people::{read_as, read_internal},
+    visibility::Visibility,
+};
 
 impl Read for v1::GetPicturesRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::GetPicturesResponse, Status> {

@@ -15,16 +15,15 @@ use hansard_proto::{
 };
 use hansard_storage::{ShardRows, StoreError};
 
-use crate::rpc::edge::calls;
-use crate::rpc::reply;
 use crate::{
     branches::origins::{self, OriginError, OriginResponse},
+    rpc::{replicas, reply},
     shard::{ProposeRequest, ShardHandle},
     state::Node,
 };
 
 /// Adds the user to the branch and returns the branch's id.
-pub(in crate::rpc) async fn enter(
+pub(crate) async fn enter(
     node: &Node,
     view: &MetaView,
     shard: &ShardHandle,
@@ -38,7 +37,7 @@ pub(in crate::rpc) async fn enter(
         Ok(()) => Err(status::from_refusal(refusal)),
         Err(error) => Err(reply::proposing(error)),
     };
-    let known = calls::read(shard, move |rows| find(rows, origin, named, (person, request)).map(Ok)).await?;
+    let known = replicas::read(shard, move |rows| find(rows, origin, named, (person, request)).map(Ok)).await?;
     if let Some(known) = known.as_ref().filter(|known| known.is_repeated) {
         // This is a retry. The origin may be reachable again by now, so treating the request as new could refuse it.
         shard.wait_for_offsite().await.map_err(reply::proposing)?;

@@ -13,15 +13,15 @@ use hansard_proto::{
     status,
 };
 
-use crate::rpc::edge::calls::{Principal, proposed};
-use crate::rpc::reply;
+use super::proposals::proposed;
 use crate::{
     error::invalid,
+    rpc::{caller::Principal, reply},
     shard::{ProposeRequest, ShardHandle},
     state::Node,
 };
 
-pub(in crate::rpc) async fn claim(
+pub(crate) async fn claim(
     node: &Node,
     shard: &ShardHandle,
     principal: Principal,
@@ -45,7 +45,7 @@ pub(in crate::rpc) async fn claim(
     proposed(node, result, shard.provisional_index().is_provisional())
 }
 
-pub(in crate::rpc) async fn reuse_room(
+pub(crate) async fn reuse_room(
     node: &Node,
     shard: &ShardHandle,
     principal: Principal,
@@ -65,7 +65,7 @@ pub(in crate::rpc) async fn reuse_room(
     Ok(Outcome::ReusedRoom(chosen.map(convert::bytes).unwrap_or_default()))
 }
 
-pub(in crate::rpc) async fn find_outcome(
+pub(crate) async fn find_outcome(
     shard: &ShardHandle,
     principal: Principal,
     params: &wire::FindOutcome,

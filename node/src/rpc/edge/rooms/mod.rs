@@ -1,4 +1,7 @@
-//! DESCRIBE THIS MODULE.
+//! Handles calls about the rooms of one shard: proposals, history, claims and branches.
 
-pub(crate) mod branches;
-pub(crate) mod claims;
+pub(super) mod branches;
+pub(super) mod claims;
+pub(super) mod history;
+pub(super) mod lookups;
+pub(super) mod proposals;

@@ -1,0 +1,45 @@
+//! The user on whose behalf a router calls.
+
+use hansard_domain::{
+    PersonId,
+    meta::{MetaView, deferred::LOCKED_OUT},
+};
+use hansard_proto::{cluster::v1 as wire, convert::id_of_bytes, reason, rpc::Status, status};
+use tonic::Code;
+
+use crate::{office::DeferredCommands, state::Node};
+
+/// The caller, checked against the revocation epochs in `meta`.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Principal {
+    pub(super) person: PersonId,
+    pub(super) operator: bool,
+    pub(super) provision: bool,
+}
+
+pub(super) fn no_principal() -> Status {
+    crate::error::invalid("the call has no principal")
+}
+
+pub(super) fn check(node: &Node, principal: &wire::Principal, view: &MetaView) -> Result<Principal, Status> {
+    let person: PersonId = id_of_bytes("person", &principal.person)?;
+    check_person(person, principal.epoch, view, &node.deferrals.waiting())?;
+    Ok(Principal { person, operator: principal.operator, provision: principal.provision })
+}
+
+pub(super) fn check_person(
+    person: PersonId,
+    epoch: u64,
+    view: &MetaView,
+    deferred: &DeferredCommands,
+) -> Result<(), Status> {
+    if person == PersonId::SYSTEM {
+        return Err(crate::error::invalid("the system user cannot be a principal"));
+    }
+    // A router may have adopted the `LOCKED_OUT` epoch of a user who was suspended in this office.
+    if epoch < view.epoch_of(person).epoch.max(deferred.epoch_of(person)) || epoch == LOCKED_OUT {
+        let message = "the user's sessions were revoked after this session started";
+        return Err(status::new(Code::Unauthenticated, reason::PERSON_EPOCH_STALE, message));
+    }
+    Ok(())
+}
