@@ -14,6 +14,7 @@ mod handshake;
 mod params;
 mod peer;
 mod profile_history;
+mod redirect;
 mod refusals;
 mod relay;
 mod replicas;

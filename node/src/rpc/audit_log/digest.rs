@@ -19,45 +19,28 @@ use hansard_domain::{
 };
 use hansard_proto::{
     cluster::v1 as wire,
-    convert::{ConvertError, bytes, id_of_bytes, optional_id_of_bytes},
-    status,
+    convert::{bytes, id_of_bytes, optional_id_of_bytes},
 };
 use hansard_storage::{ShardRows, StoreError};
 use tonic::Status;
 
-use crate::rpc::reply;
-use crate::{
-    meta,
-    shard::{ProposeError, ReadError},
-    state::Node,
-};
+use crate::{meta, rpc::redirect::CallError, state::Node};
 
 /// The maximum number of users in one request to a shard. The limit is low because each user has rows in many rooms.
 const MAX_PEOPLE: usize = 100;
-
-fn to_tonic(status: hansard_proto::rpc::Status) -> Status {
-    status::to_tonic(&status)
-}
-
-fn invalid_request(error: ConvertError) -> Status {
-    to_tonic(error.into())
-}
 
 /// Returns a page of the active users who have an e-mail address. If the request names users, returns those users
 /// instead, with an empty address for any who must not receive e-mail.
 pub(super) async fn addressees(
     node: &Arc<Node>,
     params: &wire::ListAddresseesRequest,
-) -> Result<wire::ListAddresseesResponse, Status> {
+) -> Result<wire::ListAddresseesResponse, CallError> {
     if params.people.len() > MAX_PAGE {
-        return Err(Status::invalid_argument(format!("a request can name at most {MAX_PAGE} users")));
+        return Err(Status::invalid_argument(format!("a request can name at most {MAX_PAGE} users")).into());
     }
-    let after: Option<PersonId> = optional_id_of_bytes("after", &params.after).map_err(invalid_request)?;
-    let ids: Result<Vec<PersonId>, _> = params.people.iter().map(|id| id_of_bytes("people", id)).collect();
-    let ids = ids.map_err(invalid_request)?;
-    let redirect =
-        |leader: Option<u64>| wire::ListAddresseesResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let Some(replica) = node.member.host.meta() else { return Ok(redirect(None)) };
+    let after: Option<PersonId> = optional_id_of_bytes("after", &params.after)?;
+    let ids: Vec<PersonId> = params.people.iter().map(|id| id_of_bytes("people", id)).collect::<Result<_, _>>()?;
+    let replica = node.member.host.meta().ok_or(CallError::NoReplica)?;
     let query = move |rows: &ShardRows| -> Result<_, StoreError> {
         if !ids.is_empty() {
             let found = ids.into_iter().filter_map(|id| domain::person(rows, id).transpose());
@@ -73,11 +56,8 @@ pub(super) async fn addressees(
         let reachable = page.items.into_iter().filter(can_receive_email);
         Ok((reachable.map(|view| addressee(rows, &view)).collect::<Result<Vec<_>, _>>()?, next))
     };
-    match replica.read(query).await {
-        Ok((people, next)) => Ok(wire::ListAddresseesResponse { done: true, leader: 0, people, next }),
-        Err(ReadError::NotLeader { leader }) => Ok(redirect(leader)),
-        Err(error) => Err(to_tonic(reply::reading(error))),
-    }
+    let (people, next) = replica.read(query).await?;
+    Ok(wire::ListAddresseesResponse { done: true, leader: 0, people, next })
 }
 
 fn can_receive_email(view: &domain::PersonView) -> bool {
@@ -106,16 +86,13 @@ fn addressee(rows: &ShardRows, view: &domain::PersonView) -> Result<wire::Addres
 pub(super) async fn waiting(
     node: &Arc<Node>,
     params: &wire::ReadWaitingRequest,
-) -> Result<wire::ReadWaitingResponse, Status> {
+) -> Result<wire::ReadWaitingResponse, CallError> {
     if params.people.len() > MAX_PEOPLE {
-        return Err(Status::invalid_argument(format!("a request can name at most {MAX_PEOPLE} users")));
+        return Err(Status::invalid_argument(format!("a request can name at most {MAX_PEOPLE} users")).into());
     }
-    let shard: ShardId = id_of_bytes("shard", &params.shard).map_err(invalid_request)?;
-    let ids: Result<Vec<PersonId>, _> = params.people.iter().map(|id| id_of_bytes("people", id)).collect();
-    let ids = ids.map_err(invalid_request)?;
-    let redirect =
-        |leader: Option<u64>| wire::ReadWaitingResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let Some(replica) = node.member.host.get(shard) else { return Ok(redirect(None)) };
+    let shard: ShardId = id_of_bytes("shard", &params.shard)?;
+    let ids: Vec<PersonId> = params.people.iter().map(|id| id_of_bytes("people", id)).collect::<Result<_, _>>()?;
+    let replica = node.member.host.get(shard).ok_or(CallError::NoReplica)?;
     let shard = replica.clone();
     let query = move |rows: &ShardRows| -> Result<Vec<_>, StoreError> {
         let waiting = |person| {
@@ -132,11 +109,8 @@ pub(super) async fn waiting(
         };
         ids.into_iter().map(waiting).collect()
     };
-    match replica.read(query).await {
-        Ok(people) => Ok(wire::ReadWaitingResponse { done: true, leader: 0, people }),
-        Err(ReadError::NotLeader { leader }) => Ok(redirect(leader)),
-        Err(error) => Err(to_tonic(reply::reading(error))),
-    }
+    let people = replica.read(query).await?;
+    Ok(wire::ReadWaitingResponse { done: true, leader: 0, people })
 }
 
 fn waiting_to_wire(person: PersonId, found: read::UnreadSummary) -> wire::WaitingOf {
@@ -158,39 +132,27 @@ fn waiting_to_wire(person: PersonId, found: read::UnreadSummary) -> wire::Waitin
 pub(super) async fn record_digest(
     node: &Arc<Node>,
     params: &wire::NoteDigestRequest,
-) -> Result<wire::NoteDigestResponse, Status> {
-    let person: PersonId = id_of_bytes("person", &params.person).map_err(invalid_request)?;
-    let redirect = |leader: Option<u64>| wire::NoteDigestResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let Some(replica) = node.member.host.meta() else { return Ok(redirect(None)) };
+) -> Result<wire::NoteDigestResponse, CallError> {
+    let person: PersonId = id_of_bytes("person", &params.person)?;
+    let replica = node.member.host.meta().ok_or(CallError::NoReplica)?;
     let (revision, text) = (params.revision, params.told_us.to_string());
     let action = AccountAction::SaveNotes { person, kind: NotesKind::Digest, revision, text };
-    match replica.propose(meta::by_system(&node.member, MetaAction::Account(action))).await {
-        Ok(outcome) => {
-            let noted = matches!(outcome, MetaOutcome::Committed { .. });
-            Ok(wire::NoteDigestResponse { done: true, leader: 0, noted })
-        }
-        Err(ProposeError::NotLeader { leader }) => Ok(redirect(leader)),
-        Err(error) => Err(to_tonic(reply::proposing(error))),
-    }
+    let outcome = replica.propose(meta::by_system(&node.member, MetaAction::Account(action))).await?;
+    let noted = matches!(outcome, MetaOutcome::Committed { .. });
+    Ok(wire::NoteDigestResponse { done: true, leader: 0, noted })
 }
 
 /// Lists the users who have a due reminder in a shard.
 pub(super) async fn list_reminded(
     node: &Arc<Node>,
     params: &wire::ListRemindedRequest,
-) -> Result<wire::ListRemindedResponse, Status> {
-    let redirect =
-        |leader: Option<u64>| wire::ListRemindedResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let shard = node.member.host.get(id_of_bytes("shard", &params.shard).map_err(invalid_request)?);
-    let (Some(shard), now_us) = (shard, node.member.seams.clock.now_us()) else { return Ok(redirect(None)) };
-    match shard.read(move |rows| due_reminders(rows, now_us)).await {
-        Ok(due) => {
-            let people: BTreeSet<PersonId> = due.iter().map(|reminder| reminder.person).collect();
-            Ok(wire::ListRemindedResponse { done: true, leader: 0, people: people.into_iter().map(bytes).collect() })
-        }
-        Err(ReadError::NotLeader { leader }) => Ok(redirect(leader)),
-        Err(error) => Err(to_tonic(reply::reading(error))),
-    }
+) -> Result<wire::ListRemindedResponse, CallError> {
+    let shard = node.member.host.get(id_of_bytes("shard", &params.shard)?);
+    let now_us = node.member.seams.clock.now_us();
+    let shard = shard.ok_or(CallError::NoReplica)?;
+    let due = shard.read(move |rows| due_reminders(rows, now_us)).await?;
+    let people: BTreeSet<PersonId> = due.iter().map(|reminder| reminder.person).collect();
+    Ok(wire::ListRemindedResponse { done: true, leader: 0, people: people.into_iter().map(bytes).collect() })
 }
 
 /// Claims a user's due reminders in a shard, or ends the claimed reminders that the request lists. A reminder for which
@@ -198,23 +160,18 @@ pub(super) async fn list_reminded(
 pub(super) async fn claim_reminders(
     node: &Arc<Node>,
     params: &wire::ClaimRemindersRequest,
-) -> Result<wire::ClaimRemindersResponse, Status> {
-    let redirect =
-        |leader: Option<u64>| wire::ClaimRemindersResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let person: PersonId = id_of_bytes("person", &params.person).map_err(invalid_request)?;
-    let shard = node.member.host.get(id_of_bytes("shard", &params.shard).map_err(invalid_request)?);
-    let (Some(shard), now_us) = (shard, node.member.seams.clock.now_us()) else { return Ok(redirect(None)) };
-    let mut due = match shard.read(move |rows| due_reminders(rows, now_us)).await {
-        Ok(due) => due,
-        Err(ReadError::NotLeader { leader }) => return Ok(redirect(leader)),
-        Err(error) => return Err(to_tonic(reply::reading(error))),
-    };
+) -> Result<wire::ClaimRemindersResponse, CallError> {
+    let person: PersonId = id_of_bytes("person", &params.person)?;
+    let shard = node.member.host.get(id_of_bytes("shard", &params.shard)?);
+    let now_us = node.member.seams.clock.now_us();
+    let shard = shard.ok_or(CallError::NoReplica)?;
+    let mut due = shard.read(move |rows| due_reminders(rows, now_us)).await?;
     let end = !params.end.is_empty();
     if end {
         let named = params.end.iter().take(MAX_PAGE).map(|&wire::ClaimedReminder { ref room, seq, remind_us }| {
             Ok(Reminder { person, room: id_of_bytes("room", room)?, seq, remind_us })
         });
-        due = named.collect::<Result<_, _>>().map_err(invalid_request)?;
+        due = named.collect::<Result<_, CallError>>()?;
     }
     due.retain(|reminder| reminder.person == person);
     let claims = join_all(due.iter().map(|reminder| shard.claim_reminder(*reminder, end))).await;
@@ -228,12 +185,11 @@ pub(super) async fn claim_reminders(
 pub(super) async fn mail_reset(
     node: &Arc<Node>,
     params: &wire::MailResetRequest,
-) -> Result<wire::MailResetResponse, Status> {
-    let person: PersonId = id_of_bytes("person", &params.person).map_err(invalid_request)?;
+) -> Result<wire::MailResetResponse, CallError> {
+    let person: PersonId = id_of_bytes("person", &params.person)?;
     let hash: [u8; 32] =
         params.secret_hash.as_ref().try_into().map_err(|_| Status::invalid_argument("secret_hash must be 32 bytes"))?;
-    let redirect = |leader: Option<u64>| wire::MailResetResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let Some(replica) = node.member.host.meta() else { return Ok(redirect(None)) };
+    let replica = node.member.host.meta().ok_or(CallError::NoReplica)?;
     let query = move |rows: &ShardRows| -> Result<_, StoreError> {
         let mut open = accounts::open_approval_requests(rows)?.into_iter();
         let approval = open
@@ -242,11 +198,7 @@ pub(super) async fn mail_reset(
         let link_exists = accounts::credential(rows, accounts::id_of_hash(&hash))?.is_some();
         Ok((approval, link_exists, domain::person(rows, person)?.map(|view| addressee(rows, &view)).transpose()?))
     };
-    let (approval, link_exists, addressee) = match replica.read(query).await {
-        Ok(found) => found,
-        Err(ReadError::NotLeader { leader }) => return Ok(redirect(leader)),
-        Err(error) => return Err(to_tonic(reply::reading(error))),
-    };
+    let (approval, link_exists, addressee) = replica.read(query).await?;
     let no_addressee = wire::MailResetResponse { done: true, ..Default::default() };
     if link_exists {
         // The link already exists: the response to an earlier attempt was lost.
@@ -254,10 +206,8 @@ pub(super) async fn mail_reset(
     }
     let Some(approval) = approval else { return Ok(no_addressee) };
     let reset = MetaAction::Account(AccountAction::MailReset { approval, hash });
-    match replica.propose(meta::by_system(&node.member, reset)).await {
-        Ok(MetaOutcome::Committed { .. }) => Ok(wire::MailResetResponse { addressee, ..no_addressee }),
-        Ok(_) => Ok(no_addressee),
-        Err(ProposeError::NotLeader { leader }) => Ok(redirect(leader)),
-        Err(error) => Err(to_tonic(reply::proposing(error))),
+    match replica.propose(meta::by_system(&node.member, reset)).await? {
+        MetaOutcome::Committed { .. } => Ok(wire::MailResetResponse { addressee, ..no_addressee }),
+        _ => Ok(no_addressee),
     }
 }

@@ -14,59 +14,47 @@ use hansard_domain::{
         },
     },
 };
-use hansard_proto::{cluster::v1 as wire, convert::id_of_bytes, status};
+use hansard_proto::{cluster::v1 as wire, convert::id_of_bytes};
 use hansard_storage::ShardRows;
 use tonic::Status;
 
-use crate::rpc::reply;
-use crate::{
-    meta,
-    shard::{ProposeError, ReadError},
-    state::Node,
-};
+use crate::{meta, rpc::redirect::CallError, state::Node};
 
 /// Records an export. A cluster at the first feature level has no access log, so the export proceeds without an audit
 /// event.
 pub(super) async fn record_export(
     node: &Arc<Node>,
     params: wire::NoteExportRequest,
-) -> Result<wire::NoteExportResponse, Status> {
+) -> Result<wire::NoteExportResponse, CallError> {
     let wire::NoteExportRequest { request, worker, case, reason, what, counting } = params;
     let request: RequestId =
         id_of_bytes("request", &request).map_err(|error| Status::invalid_argument(error.to_string()))?;
     if [&worker, &case, &reason, &what].iter().any(|text| text.len() > MAX_REASON_BYTES) {
         return Err(Status::invalid_argument(format!(
             "a text field is longer than {MAX_REASON_BYTES} bytes: shorten it"
-        )));
+        ))
+        .into());
     }
-    let redirect = |leader: Option<u64>| wire::NoteExportResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let Some(replica) = node.member.host.meta() else { return Ok(redirect(None)) };
+    let replica = node.member.host.meta().ok_or(CallError::NoReplica)?;
     let counts = counting.is_some();
     if let Some(wire::Counting { from_us, until_us }) = counting {
         let (case, now_us) = (case.clone(), node.member.seams.clock.now_us());
         if until_us > now_us {
             return Err(Status::failed_precondition(
                 "statistics are only available for completed months: try again after the month ends",
-            ));
+            )
+            .into());
         }
-        match replica.read(move |rows: &ShardRows| audit::may_count(rows, &case, from_us..until_us, now_us)).await {
-            Ok(true) => {}
-            Ok(false) => {
-                let text = "message statistics require an approved scope for a case and a period: request one with `hansard \
+        if !replica.read(move |rows: &ShardRows| audit::may_count(rows, &case, from_us..until_us, now_us)).await? {
+            let text = "message statistics require an approved scope for a case and a period: request one with `hansard \
                      audit scope give --figures-alone`";
-                return Err(Status::permission_denied(text));
-            }
-            Err(ReadError::NotLeader { leader }) => return Ok(redirect(leader)),
-            Err(error) => return Err(status::to_tonic(&reply::reading(error))),
+            return Err(Status::permission_denied(text).into());
         }
     }
     let access = AuditAction::Look { case, reason, room: None, what };
     let action = MetaAction::Account(AccountAction::Audit(access));
     let command = meta::command(&node.member, PersonId::of_worker(&worker), request, action);
     let command = MetaCommand { rule: RuleId::ClusterKeepsItself.number(), ..command };
-    match replica.propose(command).await {
-        Ok(_) => Ok(wire::NoteExportResponse { done: true, leader: 0, counts }),
-        Err(ProposeError::NotLeader { leader }) => Ok(redirect(leader)),
-        Err(error) => Err(status::to_tonic(&reply::proposing(error))),
-    }
+    replica.propose(command).await?;
+    Ok(wire::NoteExportResponse { done: true, leader: 0, counts })
 }

@@ -9,8 +9,7 @@ use hansard_proto::{cluster::v1 as wire, convert::bytes, status};
 use hansard_storage::ShardRows;
 
 use crate::{
-    rpc::{params::id, reply},
-    shard::{ProposeError, ReadError},
+    rpc::{params::id, redirect::CallError},
     state::Node,
 };
 
@@ -18,33 +17,27 @@ use crate::{
 pub(super) async fn record_verdict(
     node: &Arc<Node>,
     params: &wire::JudgeFileRequest,
-) -> Result<wire::JudgeFileResponse, tonic::Status> {
+) -> Result<wire::JudgeFileResponse, CallError> {
     let (shard, room): (ShardId, RoomId) = (id("shard", &params.shard)?, id("room", &params.room)?);
     let action = Action::JudgeFile { room, target: params.seq };
     let content = Content { verdict: Some(params.verdict.clone()), ..Content::default() };
     let validated = action.takes().check(&content, node.member.store.level());
-    validated.map_err(|refusal| status::to_tonic(&status::from_refusal(refusal)))?;
-    let redirect = |leader: Option<u64>| wire::JudgeFileResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let Some(shard) = node.member.host.get(shard) else { return Ok(redirect(None)) };
+    validated.map_err(status::from_refusal)?;
+    let shard = node.member.host.get(shard).ok_or(CallError::NoReplica)?;
     // After a restore, the `files` worker resubmits a "no scanner" verdict for every file, including scanned files.
     // That verdict applies only to files that are still waiting for a scan.
     if let Some(unscanned) = Verdict::read(&params.verdict).filter(|verdict| verdict.scanner == NO_SCANNER) {
         let (seq, place) = (params.seq, unscanned.file);
-        match shard.read(move |rows| read::file_state(rows, room, seq, place)).await {
-            Ok(FileState::Waiting) => {}
-            Ok(_) => return Ok(wire::JudgeFileResponse { done: true, ..Default::default() }),
-            Err(ReadError::NotLeader { leader }) => return Ok(redirect(leader)),
-            Err(error) => return Err(status::to_tonic(&reply::reading(error))),
+        if shard.read(move |rows| read::file_state(rows, room, seq, place)).await? != FileState::Waiting {
+            return Ok(wire::JudgeFileResponse { done: true, ..Default::default() });
         }
     }
-    match shard.record_file_verdict(PersonId::of_worker(&params.worker), None, action, &content).await {
-        Ok(Outcome::Committed { .. }) => Ok(wire::JudgeFileResponse { done: true, ..Default::default() }),
-        Ok(Outcome::Refused(Refusal::RoomUnknown | Refusal::TargetUnknown | Refusal::FileUnknown)) => {
+    match shard.record_file_verdict(PersonId::of_worker(&params.worker), None, action, &content).await? {
+        Outcome::Committed { .. } => Ok(wire::JudgeFileResponse { done: true, ..Default::default() }),
+        Outcome::Refused(Refusal::RoomUnknown | Refusal::TargetUnknown | Refusal::FileUnknown) => {
             Ok(wire::JudgeFileResponse { done: true, gone: true, ..Default::default() })
         }
-        Ok(Outcome::Refused(refusal)) => Err(status::to_tonic(&status::from_refusal(refusal))),
-        Err(ProposeError::NotLeader { leader }) => Ok(redirect(leader)),
-        Err(error) => Err(status::to_tonic(&reply::proposing(error))),
+        Outcome::Refused(refusal) => Err(status::from_refusal(refusal).into()),
     }
 }
 
@@ -52,20 +45,14 @@ pub(super) async fn record_verdict(
 pub(super) async fn attached(
     node: &Arc<Node>,
     params: wire::ListAttachedRequest,
-) -> Result<wire::ListAttachedResponse, tonic::Status> {
-    let redirect =
-        |leader: Option<u64>| wire::ListAttachedResponse { leader: leader.unwrap_or(0), ..Default::default() };
+) -> Result<wire::ListAttachedResponse, CallError> {
     let (shard, person): (_, PersonId) = (id("shard", &params.shard)?, id("person", &params.person)?);
     let files: BTreeSet<FileId> = params.files.iter().filter_map(|file| FileId::from_slice(file).ok()).collect();
-    let Some(shard) = node.member.host.get(shard) else { return Ok(redirect(None)) };
+    let shard = node.member.host.get(shard).ok_or(CallError::NoReplica)?;
     let query = move |rows: &ShardRows| {
         read::attached(rows, person, &files, Some(&*params.after).filter(|after| !after.is_empty()))
     };
-    let (found, next) = match shard.read(query).await {
-        Ok(found) => found,
-        Err(ReadError::NotLeader { leader }) => return Ok(redirect(leader)),
-        Err(error) => return Err(status::to_tonic(&reply::reading(error))),
-    };
+    let (found, next) = shard.read(query).await?;
     let messages = found.into_iter().map(|message| wire::MessageWithFiles {
         room: bytes(message.room),
         seq: message.seq,

@@ -1,5 +1,6 @@
 //! Implements `RecordService`, through which workers read the audit log by index.
 
+mod cursors;
 mod digest;
 mod exports;
 mod files;
@@ -12,34 +13,24 @@ use std::{pin::Pin, sync::Arc, time::Duration};
 use bytes::Bytes;
 use futures_util::{Stream, stream};
 use hansard_domain::{
-    Action, Content, PersonId, ShardId,
+    ShardId,
     limits::{MAX_PAGE, MAX_PAGE_BYTES},
     read,
 };
 use hansard_proto::{
     cluster::v1::{self as wire, record_service_server::RecordService},
     convert::bytes,
-    status,
 };
 use hansard_runtime::net::Role;
 use tokio::time::Instant;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::{handshake, params::shard_id, reply};
-use crate::{
-    error::HandshakeError,
-    shard::{ProposeError, ReadError, Replica},
-    state::Node,
-    ticks::TICK,
-};
+use super::{handshake, params::shard_id, redirect};
+use crate::{error::HandshakeError, shard::Replica, state::Node, ticks::TICK};
 
 /// The interval between heartbeats on a worker's idle feed.
 const HEARTBEAT: Duration = Duration::from_secs(1);
-/// How long a node waits for the feature level before it refuses a worker. In a new cluster the level is applied
-/// shortly after workers can connect.
-const LEVEL_LAG: Duration = Duration::from_secs(2);
-
 /// The maximum number of hash runs in one response, which is enough for the proofs of 100 entries.
 const MAX_RUNS: usize = 1_024;
 
@@ -108,24 +99,7 @@ impl RecordService for Record {
         request: Request<wire::ReadCursorsRequest>,
     ) -> Result<Response<wire::ReadCursorsResponse>, Status> {
         self.admit(&request)?;
-        let shard = shard_id(&request.into_inner().shard)?;
-        let redirect =
-            |leader: Option<u64>| wire::ReadCursorsResponse { leader: leader.unwrap_or(0), ..Default::default() };
-        let Some(replica) = self.0.member.host.replica(shard) else { return Ok(Response::new(redirect(None))) };
-        let found = replica.read(|rows| Ok((read::record_size(rows)?, read::cursors(rows)?))).await;
-        let (entries, cursors) = match found {
-            Ok(found) => found,
-            Err(ReadError::NotLeader { leader }) => return Ok(Response::new(redirect(leader))),
-            Err(error) => return Err(status::to_tonic(&reply::reading(error))),
-        };
-        let cursors = cursors.into_iter().map(|cursor| wire::WorkerCursor {
-            worker: cursor.name,
-            shard: bytes(cursor.of),
-            index: cursor.index,
-            moved_us: cursor.moved_us,
-        });
-        let (cursors, surely_us) = (cursors.collect(), self.0.member.clocks.lower_bound_us().unwrap_or_default());
-        Ok(Response::new(wire::ReadCursorsResponse { done: true, leader: 0, entries, cursors, surely_us }))
+        redirect::respond(cursors::read(&self.0, request.into_inner()).await)
     }
 
     async fn move_cursor(
@@ -133,29 +107,7 @@ impl RecordService for Record {
         request: Request<wire::MoveCursorRequest>,
     ) -> Result<Response<wire::MoveCursorResponse>, Status> {
         self.admit(&request)?;
-        let wire::MoveCursorRequest { keeper, cursor, end } = request.into_inner();
-        let cursor = cursor.ok_or_else(|| Status::invalid_argument("the cursor is missing"))?;
-        let (keeper, of) = (shard_id(&keeper)?, shard_id(&cursor.shard)?);
-        let action = if end { Action::EndCursor { of } } else { Action::MoveCursor { of, index: cursor.index } };
-        let content = Content { name: Some(cursor.worker.clone()), ..Content::default() };
-        if self.0.member.store.level() < action.level() {
-            tokio::time::sleep(LEVEL_LAG).await;
-        }
-        let level = self.0.member.store.level();
-        if level < action.level() {
-            let message = "workers need a later feature level: upgrade all nodes, then run `hansard cluster upgrade`";
-            return Err(Status::failed_precondition(message));
-        }
-        let validated = action.takes().check(&content, level);
-        validated.map_err(|refusal| status::to_tonic(&status::from_refusal(refusal)))?;
-        let redirect =
-            |leader: Option<u64>| wire::MoveCursorResponse { leader: leader.unwrap_or(0), ..Default::default() };
-        let Some(shard) = self.0.member.host.get(keeper) else { return Ok(Response::new(redirect(None))) };
-        match shard.move_cursor(PersonId::of_worker(&cursor.worker), action, content.encode()).await {
-            Ok(index) => Ok(Response::new(wire::MoveCursorResponse { done: true, leader: 0, index })),
-            Err(ProposeError::NotLeader { leader }) => Ok(Response::new(redirect(leader))),
-            Err(error) => Err(status::to_tonic(&reply::proposing(error))),
-        }
+        redirect::respond(cursors::move_cursor(&self.0, request.into_inner()).await)
     }
 
     async fn judge_file(
@@ -163,7 +115,7 @@ impl RecordService for Record {
         request: Request<wire::JudgeFileRequest>,
     ) -> Result<Response<wire::JudgeFileResponse>, Status> {
         self.admit(&request)?;
-        files::record_verdict(&self.0, request.get_ref()).await.map(Response::new)
+        redirect::respond(files::record_verdict(&self.0, request.get_ref()).await)
     }
 
     async fn list_unsaid_files(
@@ -171,7 +123,7 @@ impl RecordService for Record {
         request: Request<wire::ListUnsaidFilesRequest>,
     ) -> Result<Response<wire::ListUnsaidFilesResponse>, Status> {
         self.admit(&request)?;
-        unposted::files(&self.0, request.get_ref()).await.map(Response::new)
+        redirect::respond(unposted::files(&self.0, request.get_ref()).await)
     }
 
     async fn list_unsaid(
@@ -179,7 +131,7 @@ impl RecordService for Record {
         request: Request<wire::ListUnsaidRequest>,
     ) -> Result<Response<wire::ListUnsaidResponse>, Status> {
         self.admit(&request)?;
-        unposted::messages(&self.0, request.get_ref()).await.map(Response::new)
+        redirect::respond(unposted::messages(&self.0, request.get_ref()).await)
     }
 
     async fn list_attached(
@@ -187,7 +139,7 @@ impl RecordService for Record {
         request: Request<wire::ListAttachedRequest>,
     ) -> Result<Response<wire::ListAttachedResponse>, Status> {
         self.admit(&request)?;
-        files::attached(&self.0, request.into_inner()).await.map(Response::new)
+        redirect::respond(files::attached(&self.0, request.into_inner()).await)
     }
 
     async fn read_sights(
@@ -203,7 +155,7 @@ impl RecordService for Record {
         request: Request<wire::ReadMessagesRequest>,
     ) -> Result<Response<wire::ReadMessagesResponse>, Status> {
         self.admit(&request)?;
-        search::messages(&self.0, request.into_inner()).await.map(Response::new)
+        redirect::respond(search::messages(&self.0, request.into_inner()).await)
     }
 
     async fn answer_searches(
@@ -220,7 +172,7 @@ impl RecordService for Record {
         request: Request<wire::ListAddresseesRequest>,
     ) -> Result<Response<wire::ListAddresseesResponse>, Status> {
         self.admit(&request)?;
-        digest::addressees(&self.0, request.get_ref()).await.map(Response::new)
+        redirect::respond(digest::addressees(&self.0, request.get_ref()).await)
     }
 
     async fn read_waiting(
@@ -228,7 +180,7 @@ impl RecordService for Record {
         request: Request<wire::ReadWaitingRequest>,
     ) -> Result<Response<wire::ReadWaitingResponse>, Status> {
         self.admit(&request)?;
-        digest::waiting(&self.0, request.get_ref()).await.map(Response::new)
+        redirect::respond(digest::waiting(&self.0, request.get_ref()).await)
     }
 
     async fn note_digest(
@@ -236,7 +188,7 @@ impl RecordService for Record {
         request: Request<wire::NoteDigestRequest>,
     ) -> Result<Response<wire::NoteDigestResponse>, Status> {
         self.admit(&request)?;
-        digest::record_digest(&self.0, request.get_ref()).await.map(Response::new)
+        redirect::respond(digest::record_digest(&self.0, request.get_ref()).await)
     }
 
     async fn change_push(
@@ -244,7 +196,7 @@ impl RecordService for Record {
         request: Request<wire::ChangePushRequest>,
     ) -> Result<Response<wire::ChangePushResponse>, Status> {
         self.admit(&request)?;
-        push::change(&self.0, request.get_ref()).await.map(Response::new)
+        redirect::respond(push::change(&self.0, request.get_ref()).await)
     }
 
     async fn list_notified(
@@ -269,7 +221,7 @@ impl RecordService for Record {
         request: Request<wire::ListRemindedRequest>,
     ) -> Result<Response<wire::ListRemindedResponse>, Status> {
         self.admit(&request)?;
-        digest::list_reminded(&self.0, request.get_ref()).await.map(Response::new)
+        redirect::respond(digest::list_reminded(&self.0, request.get_ref()).await)
     }
 
     async fn claim_reminders(
@@ -277,7 +229,7 @@ impl RecordService for Record {
         request: Request<wire::ClaimRemindersRequest>,
     ) -> Result<Response<wire::ClaimRemindersResponse>, Status> {
         self.admit(&request)?;
-        digest::claim_reminders(&self.0, request.get_ref()).await.map(Response::new)
+        redirect::respond(digest::claim_reminders(&self.0, request.get_ref()).await)
     }
 
     async fn note_export(
@@ -285,7 +237,7 @@ impl RecordService for Record {
         request: Request<wire::NoteExportRequest>,
     ) -> Result<Response<wire::NoteExportResponse>, Status> {
         self.admit(&request)?;
-        exports::record_export(&self.0, request.into_inner()).await.map(Response::new)
+        redirect::respond(exports::record_export(&self.0, request.into_inner()).await)
     }
 
     async fn mail_reset(
@@ -293,7 +245,7 @@ impl RecordService for Record {
         request: Request<wire::MailResetRequest>,
     ) -> Result<Response<wire::MailResetResponse>, Status> {
         self.admit(&request)?;
-        digest::mail_reset(&self.0, request.get_ref()).await.map(Response::new)
+        redirect::respond(digest::mail_reset(&self.0, request.get_ref()).await)
     }
 
     async fn read_checkpoint(

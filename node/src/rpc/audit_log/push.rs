@@ -20,10 +20,10 @@ use hansard_proto::{cluster::v1 as wire, convert::bytes, status, v1};
 use hansard_storage::ShardRows;
 use tonic::Status;
 
-use crate::rpc::reply;
 use crate::{
     meta,
-    shard::{ProposeError, ReadError, Replica},
+    rpc::redirect::CallError,
+    shard::{ReadError, Replica},
     state::Node,
 };
 
@@ -39,15 +39,17 @@ fn local_meta(node: &Node) -> Result<Replica, Status> {
 
 /// Commits an action for the push worker. Setting the sender that is already published, as a restarted worker does,
 /// adds no entry.
-pub(super) async fn change(node: &Node, params: &wire::ChangePushRequest) -> Result<wire::ChangePushResponse, Status> {
+pub(super) async fn change(
+    node: &Node,
+    params: &wire::ChangePushRequest,
+) -> Result<wire::ChangePushResponse, CallError> {
     let kind = u16::try_from(params.kind).ok().and_then(Kind::from_number);
     let action = match kind.map(|kind| AccountAction::from_content(kind, &params.content)) {
         Some(Ok(AccountAction::Push(action))) if action.is_from_worker() => action,
-        _ => return Err(Status::invalid_argument("the push worker cannot perform this action")),
+        _ => return Err(Status::invalid_argument("the push worker cannot perform this action").into()),
     };
     let done = wire::ChangePushResponse { done: true, ..Default::default() };
-    let redirect = |leader: Option<u64>| wire::ChangePushResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let Some(replica) = node.member.host.meta() else { return Ok(redirect(None)) };
+    let replica = node.member.host.meta().ok_or(CallError::NoReplica)?;
     if node.member.view().is_none_or(|view| view.level() < PUSH) {
         return Ok(wire::ChangePushResponse { too_early: true, ..done });
     }
@@ -56,11 +58,9 @@ pub(super) async fn change(node: &Node, params: &wire::ChangePushRequest) -> Res
     {
         return Ok(done);
     }
-    match replica.propose(meta::by_system(&node.member, MetaAction::Account(AccountAction::Push(action)))).await {
-        Ok(MetaOutcome::Refused(refusal)) => Err(status::to_tonic(&status::from_refusal(refusal))),
-        Ok(_) => Ok(done),
-        Err(ProposeError::NotLeader { leader }) => Ok(redirect(leader)),
-        Err(error) => Err(status::to_tonic(&reply::proposing(error))),
+    match replica.propose(meta::by_system(&node.member, MetaAction::Account(AccountAction::Push(action)))).await? {
+        MetaOutcome::Refused(refusal) => Err(status::from_refusal(refusal).into()),
+        _ => Ok(done),
     }
 }
 

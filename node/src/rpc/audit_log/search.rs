@@ -4,19 +4,19 @@ use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use hansard_domain::{
-    ContentState, Interval, PersonId, RoomId, ShardId,
+    ContentState, PersonId, RoomId, ShardId,
     limits::{MAX_SEARCH_PAGE, MAX_STALENESS_MS},
     meta::accounts::audit::Grant,
     read,
 };
-use hansard_proto::{cluster::v1 as wire, convert::bytes, status};
+use hansard_proto::{cluster::v1 as wire, convert::bytes};
 use hansard_storage::ShardRows;
 use tokio::sync::mpsc;
 use tonic::{Status, Streaming};
 
 use crate::{
-    rpc::{follower_reads, handshake, params::id, reply, scopes, views},
-    shard::{ReadError, Replica},
+    rpc::{follower_reads, handshake, params::id, redirect::CallError, reply, scopes, views},
+    shard::Replica,
     state::Node,
 };
 
@@ -50,12 +50,11 @@ pub(super) async fn visible_rooms(
         let requested = (!requested.is_empty()).then_some(&*requested);
         read::sights(rows, person, requested, after, MAX_ROOMS)
     });
-    let listed = listed.await.map_err(|error| status::to_tonic(&reply::reading(error)))?;
-    let range = |interval: &Interval| views::range(interval);
-    let rooms = listed
-        .items
-        .into_iter()
-        .map(|of| wire::RoomSight { room: bytes(of.room), visible: of.sight.intervals().iter().map(range).collect() });
+    let listed = listed.await.map_err(reply::reading)?;
+    let rooms = listed.items.into_iter().map(|of| wire::RoomSight {
+        room: bytes(of.room),
+        visible: of.sight.intervals().iter().map(views::range).collect(),
+    });
     Ok(wire::ReadSightsResponse { rooms: rooms.collect(), more: listed.more, next: Bytes::new() })
 }
 
@@ -68,8 +67,7 @@ async fn in_scope(
     access: &wire::Looking,
     (requested, after): (Vec<RoomId>, Option<RoomId>),
 ) -> Result<wire::ReadSightsResponse, Status> {
-    let reaches = scopes::reaches(node, auditor, &access.case, access.time_us, Grant::Reading).await;
-    let reaches = reaches.map_err(|refused| status::to_tonic(&refused))?;
+    let reaches = scopes::reaches(node, auditor, &access.case, access.time_us, Grant::Reading).await?;
     let query = move |rows: &ShardRows| {
         if requested.is_empty() {
             let (found, next) = read::audit::rooms(rows, &reaches, after, MAX_ROOMS)?;
@@ -83,7 +81,7 @@ async fn in_scope(
         }
         Ok((found, None))
     };
-    let (found, next) = replica.read_applied(query).await.map_err(|error| status::to_tonic(&reply::reading(error)))?;
+    let (found, next) = replica.read_applied(query).await.map_err(reply::reading)?;
     let all_seqs = || vec![wire::SeqRange { from_seq: 1, to_seq: 0 }];
     let rooms = found.into_iter().map(|room| wire::RoomSight { room: bytes(room), visible: all_seqs() });
     Ok(wire::ReadSightsResponse {
@@ -97,21 +95,16 @@ async fn in_scope(
 pub(super) async fn messages(
     node: &Arc<Node>,
     params: wire::ReadMessagesRequest,
-) -> Result<wire::ReadMessagesResponse, Status> {
+) -> Result<wire::ReadMessagesResponse, CallError> {
     let (shard, person): (ShardId, PersonId) = (id("shard", &params.shard)?, id("person", &params.person)?);
     if params.messages.len() > MAX_SEARCH_PAGE {
-        return Err(Status::invalid_argument(format!("a request can name at most {MAX_SEARCH_PAGE} messages")));
+        return Err(Status::invalid_argument(format!("a request can name at most {MAX_SEARCH_PAGE} messages")).into());
     }
     let requested: Vec<(RoomId, u64)> =
         params.messages.iter().map(|place| Ok((id("room", &place.room)?, place.seq))).collect::<Result<_, Status>>()?;
-    let redirect =
-        |leader: Option<u64>| wire::ReadMessagesResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let Some(replica) = node.member.host.replica(shard) else { return Ok(redirect(None)) };
+    let replica = node.member.host.replica(shard).ok_or(CallError::NoReplica)?;
     let reaches = match &params.looking {
-        Some(access) => {
-            let reaches = scopes::reaches(node, person, &access.case, access.time_us, Grant::Reading).await;
-            Some(reaches.map_err(|refused| status::to_tonic(&refused))?)
-        }
+        Some(access) => Some(scopes::reaches(node, person, &access.case, access.time_us, Grant::Reading).await?),
         None => None,
     };
     let query = move |rows: &ShardRows| {
@@ -128,14 +121,10 @@ pub(super) async fn messages(
     };
     let max_staleness = Duration::from_millis(params.max_staleness_ms.min(MAX_STALENESS_MS).into());
     let shown = match max_staleness.is_zero() || params.looking.is_some() {
-        true => match replica.read(query).await {
-            Ok(shown) => shown,
-            Err(ReadError::NotLeader { leader }) => return Ok(redirect(leader)),
-            Err(error) => return Err(status::to_tonic(&reply::reading(error))),
-        },
+        true => replica.read(query).await?,
         false => match follower_reads::read(node, &replica, max_staleness, move |rows| query(rows).map(Ok)).await {
             Ok((shown, _)) => shown,
-            Err(_) => return Ok(redirect(None)),
+            Err(_) => return Err(CallError::NotLeader(None)),
         },
     };
     let shown = shown.into_iter().map(|(room, (entry, state))| wire::ShownMessage {

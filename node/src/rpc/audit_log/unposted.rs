@@ -3,12 +3,11 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use hansard_domain::{Content, PersonId, ReviewItem, ShardId, limits::MAX_PAGE, read};
-use hansard_proto::{cluster::v1 as wire, status};
+use hansard_proto::cluster::v1 as wire;
 use hansard_storage::ShardRows;
 
 use crate::{
-    rpc::{params::id, reply},
-    shard::ReadError,
+    rpc::{params::id, redirect::CallError},
     state::Node,
 };
 
@@ -19,20 +18,15 @@ const MAX_UNPOSTED: usize = 100;
 pub(super) async fn messages(
     node: &Arc<Node>,
     params: &wire::ListUnsaidRequest,
-) -> Result<wire::ListUnsaidResponse, tonic::Status> {
-    let redirect = |leader: Option<u64>| wire::ListUnsaidResponse { leader: leader.unwrap_or(0), ..Default::default() };
+) -> Result<wire::ListUnsaidResponse, CallError> {
     let people = params.people.iter().map(|person| id("people", person));
     let (shard, people): (ShardId, BTreeSet<PersonId>) =
         (id("shard", &params.shard)?, people.collect::<Result<_, _>>()?);
-    let Some(shard) = node.member.host.get(shard) else { return Ok(redirect(None)) };
+    let shard = node.member.host.get(shard).ok_or(CallError::NoReplica)?;
     let after = params.after.map_or((false, 0), |after| (after.decided, after.item));
     let query =
         move |rows: &ShardRows| read::unsent_texts(rows, after, MAX_UNPOSTED, |item| people.contains(&item.writer));
-    let (found, next) = match shard.read(query).await {
-        Ok(found) => found,
-        Err(ReadError::NotLeader { leader }) => return Ok(redirect(leader)),
-        Err(error) => return Err(status::to_tonic(&reply::reading(error))),
-    };
+    let (found, next) = shard.read(query).await?;
     let items = found.into_iter().map(|(_, item)| item.encode().into()).collect();
     let next = next.map(|(decided, item)| wire::UnsaidPlace { decided, item });
     Ok(wire::ListUnsaidResponse { done: true, leader: 0, items, next })
@@ -42,18 +36,12 @@ pub(super) async fn messages(
 pub(super) async fn files(
     node: &Arc<Node>,
     params: &wire::ListUnsaidFilesRequest,
-) -> Result<wire::ListUnsaidFilesResponse, tonic::Status> {
-    let redirect =
-        |leader: Option<u64>| wire::ListUnsaidFilesResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let Some(shard) = node.member.host.get(id("shard", &params.shard)?) else { return Ok(redirect(None)) };
+) -> Result<wire::ListUnsaidFilesResponse, CallError> {
+    let shard = node.member.host.get(id("shard", &params.shard)?).ok_or(CallError::NoReplica)?;
     let after = params.after.map_or((false, 0), |after| (after.decided, after.item));
     let attached = |item: &ReviewItem| Content::decode(&item.held).unwrap_or_default().attached();
     let query = move |rows: &ShardRows| read::unsent_texts(rows, after, MAX_PAGE, |item| !attached(item).is_empty());
-    let (found, next) = match shard.read(query).await {
-        Ok(found) => found,
-        Err(ReadError::NotLeader { leader }) => return Ok(redirect(leader)),
-        Err(error) => return Err(status::to_tonic(&reply::reading(error))),
-    };
+    let (found, next) = shard.read(query).await?;
     let files =
         found.iter().flat_map(|(_, item)| attached(item)).map(|file| file.id.as_bytes().to_vec().into()).collect();
     let next = next.map(|(decided, item)| wire::UnsaidPlace { decided, item });

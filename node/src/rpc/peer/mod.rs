@@ -15,7 +15,7 @@ use hansard_proto::{
 use hansard_runtime::net::Role;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::{handshake, params::shard_id, profile_history, refusals, reply};
+use super::{handshake, params::shard_id, profile_history, redirect, refusals, reply};
 use crate::{
     branches::origins,
     checkpoints,
@@ -159,17 +159,15 @@ impl PeerService for Peer {
         levels::admit(&self.0.member, request.newest_level).map_err(Status::failed_precondition)?;
         let mut command =
             MetaCommand::decode(&request.command).map_err(|error| Status::invalid_argument(error.to_string()))?;
-        let redirect =
-            |leader: Option<u64>| wire::ProposeMetaResponse { leader: leader.unwrap_or(0), outcome: Bytes::new() };
-        let Some(meta) = self.0.member.host.meta() else { return Ok(Response::new(redirect(None))) };
+        let Some(meta) = self.0.member.host.meta() else { return Ok(redirect::to(None)) };
         command.stamp_us = self.0.member.seams.clock.now_us();
         match meta.propose(command).await {
             Ok(outcome) => Ok(Response::new(wire::ProposeMetaResponse {
                 leader: self.0.member.local.id,
                 outcome: Bytes::from(outcome.encode()),
             })),
-            Err(ProposeError::NotLeader { leader }) => Ok(Response::new(redirect(leader))),
-            Err(ProposeError::WrongClock(_)) => Ok(Response::new(redirect(None))),
+            Err(ProposeError::NotLeader { leader }) => Ok(redirect::to(leader)),
+            Err(ProposeError::WrongClock(_)) => Ok(redirect::to(None)),
             Err(error) => Err(status::to_tonic(&status::unknown_outcome(error.to_string()))),
         }
     }
@@ -208,16 +206,14 @@ impl PeerService for Peer {
         self.admit(&request)?;
         let request = request.into_inner();
         self.0.member.binding.admit(&request.cluster)?;
-        let redirect =
-            |leader: Option<u64>| wire::ReadIndexResponse { leader: leader.unwrap_or(0), ..Default::default() };
         let Some(replica) = self.0.member.host.replica(shard_id(&request.shard)?) else {
-            return Ok(Response::new(redirect(None)));
+            return Ok(redirect::to(None));
         };
-        Ok(Response::new(match leader_contact::own_index(&replica).await {
-            Ok(index) => wire::ReadIndexResponse { done: true, leader: 0, index },
-            Err(ReadError::NotLeader { leader }) => redirect(leader),
-            Err(_) => redirect(None),
-        }))
+        Ok(match leader_contact::own_index(&replica).await {
+            Ok(index) => Response::new(wire::ReadIndexResponse { done: true, leader: 0, index }),
+            Err(ReadError::NotLeader { leader }) => redirect::to(leader),
+            Err(_) => redirect::to(None),
+        })
     }
 
     async fn read_origin(
@@ -288,12 +284,10 @@ impl PeerService for Peer {
         self.admit(&request)?;
         let request = request.into_inner();
         self.0.member.binding.admit(&request.cluster)?;
-        let redirect =
-            |leader: Option<u64>| wire::CountSendingResponse { leader: leader.unwrap_or(0), ..Default::default() };
-        let Some(meta) = self.0.member.host.meta() else { return Ok(Response::new(redirect(None))) };
+        let Some(meta) = self.0.member.host.meta() else { return Ok(redirect::to(None)) };
         let leadership = *meta.leadership().borrow();
         if !spam::counts_here(&self.0.member, &meta) {
-            return Ok(Response::new(redirect(leadership.leader.filter(|leader| *leader != self.0.member.local.id))));
+            return Ok(redirect::to(leadership.leader.filter(|leader| *leader != self.0.member.local.id)));
         }
         let refusal = spam::count(&self.0.member, &self.0.throttles.spam, &meta, &request).await;
         let refusal = refusal.map_err(|()| Status::invalid_argument("the spam throttle cannot count this request"))?;
