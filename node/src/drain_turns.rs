@@ -104,16 +104,12 @@ pub(crate) fn handle_request(node: &ClusterMember, tickets: &Tickets, peer_ticke
     wire::AskTurnResponse {
         node: node.local.id,
         ticket: tickets.exchange(peer_ticket),
-        caught_up: replicas(node).filter(follows).map(|replica| bytes(replica.id())).collect(),
+        caught_up: node.replicas().filter(follows).map(|replica| bytes(replica.id())).collect(),
     }
 }
 
-fn replicas(node: &ClusterMember) -> impl Iterator<Item = Replica> {
-    node.host.shards().into_iter().filter_map(|shard| node.host.replica(shard))
-}
-
 fn groups(node: &ClusterMember) -> Groups {
-    let groups = replicas(node).map(|replica| (replica.id(), replica.status().voters));
+    let groups = node.replicas().map(|replica| (replica.id(), replica.status().voters));
     groups.filter(|(_, voters)| voters.iter().any(|voter| voter.id == node.local.id)).collect()
 }
 

@@ -153,12 +153,7 @@ pub(crate) fn voters(view: &MetaView, shard: ShardId) -> BTreeMap<NodeId, Option
 /// Returns the shards that need a new checkpoint because their audit log has grown or their voters have changed.
 fn due(node: &ClusterMember, checkpoints: &Checkpoints) -> BTreeMap<ShardId, PendingCheckpoint> {
     let Some(view) = node.view().filter(|view| view.level() >= PROOFS) else { return BTreeMap::new() };
-    let led = node
-        .host
-        .shards()
-        .into_iter()
-        .filter_map(|shard| node.host.replica(shard))
-        .filter(|replica| replica.is_leader());
+    let led = node.replicas().filter(|replica| replica.is_leader());
     led.filter_map(|replica| {
         let (shard, size) = (replica.id(), replica.progress().record_size());
         let voters = voters(&view, shard);

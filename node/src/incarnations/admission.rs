@@ -13,7 +13,7 @@ use crate::member::ClusterMember;
 /// Returns this node's replicas that are not admitted yet.
 pub(super) async fn waiting(node: &ClusterMember) -> Vec<wire::WaitingReplica> {
     let mut waiting = Vec::new();
-    for replica in node.host.shards().into_iter().filter_map(|shard| node.host.replica(shard)) {
+    for replica in node.replicas() {
         if !replica.admission().is_admitted() {
             let shard = Bytes::copy_from_slice(replica.id().as_bytes());
             waiting.push(wire::WaitingReplica { shard, membership_index: replica.membership_index().await });

@@ -86,7 +86,7 @@ fn others(node: &ClusterMember, ledger: &Ledger) -> Vec<NodeInfo> {
     for (id, address) in ledger.addresses() {
         others.insert(id, NodeInfo { id, address, ..NodeInfo::default() });
     }
-    for replica in node.host.shards().into_iter().filter_map(|shard| node.host.replica(shard)) {
+    for replica in node.replicas() {
         let status = replica.status();
         others.extend(status.voters.into_iter().chain(status.learners).map(|member| (member.id, member)));
     }

@@ -31,7 +31,7 @@ use crate::{
     config::{NodeConfig, Seams},
     error::RunError,
     raft::{NodeInfo, Peers},
-    shard::{MetaShard, ShardHost},
+    shard::{MetaShard, Replica, ShardHost},
 };
 
 /// This node's identity, its replicas, and its view of the other nodes. It knows nothing of routers and workers.
@@ -93,6 +93,21 @@ impl ClusterMember {
     /// Returns the state of `meta` as applied on this node.
     pub(crate) fn view(&self) -> Option<Arc<MetaView>> {
         self.host.meta().map(|meta| meta.view().borrow().clone())
+    }
+
+    /// Returns whether the cluster has reached this feature level, as far as this node knows.
+    pub(crate) fn has_level(&self, level: u64) -> bool {
+        self.view().is_some_and(|view| view.level() >= level)
+    }
+
+    /// Returns the local replica of `meta` if it is the serving leader.
+    pub(crate) fn serving_meta(&self) -> Option<MetaShard> {
+        self.host.meta().filter(|meta| meta.leadership().borrow().serving)
+    }
+
+    /// Returns this node's replicas, including the replica of `meta`.
+    pub(crate) fn replicas(&self) -> impl Iterator<Item = Replica> {
+        self.host.shards().into_iter().filter_map(|shard| self.host.replica(shard))
     }
 
     /// Looks up a node's address, preferring the node's own report, then `meta`, then the reports of other nodes.

@@ -22,7 +22,7 @@ pub(crate) const PERIOD: Duration = Duration::from_secs(30);
 pub(crate) async fn run(node: &ClusterMember) {
     loop {
         tokio::time::sleep(PERIOD).await;
-        let Some(meta) = node.host.meta().filter(|meta| meta.leadership().borrow().serving) else { continue };
+        let Some(meta) = node.serving_meta() else { continue };
         let Ok(open) = meta.read_applied(open_approval_requests).await else { continue };
         // Use the lower bound of the time, so that a clock jump cannot shorten the day allowed for objections.
         let Some(now_us) = node.clocks.lower_bound_us() else { continue };

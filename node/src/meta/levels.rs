@@ -65,7 +65,7 @@ pub(crate) async fn raise_when_ready(node: &ClusterMember) {
     let mut last_logged = None;
     loop {
         node.host.tick(PERIOD).await;
-        let Some(meta) = node.host.meta().filter(|meta| meta.leadership().borrow().serving) else { continue };
+        let Some(meta) = node.serving_meta() else { continue };
         let view = meta.view().borrow().clone();
         if view.cluster.is_none() || node.is_draining() {
             continue;

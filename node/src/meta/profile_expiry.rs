@@ -18,7 +18,7 @@ pub(crate) async fn run(node: &ClusterMember) {
     let (mut known, mut next, mut next_us) = (Vec::new(), 0, 0);
     loop {
         node.host.tick(PERIOD).await;
-        let Some(meta) = node.host.meta().filter(|meta| meta.leadership().borrow().serving) else { continue };
+        let Some(meta) = node.serving_meta() else { continue };
         let Ok(rules) = meta.read_applied(retention).await else { continue };
         if rules != known {
             (known, next, next_us) = (rules, 0, 0);

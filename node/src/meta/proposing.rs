@@ -49,7 +49,7 @@ pub(crate) async fn propose(node: &ClusterMember, command: MetaCommand) -> Resul
 
 /// Proposes on the local replica. Returns `None` if this node does not lead meta.
 async fn propose_here(node: &ClusterMember, command: &MetaCommand) -> Option<Result<MetaOutcome, MetaError>> {
-    let meta = node.host.meta().filter(|meta| meta.leadership().borrow().serving)?;
+    let meta = node.serving_meta()?;
     match meta.propose(command.clone()).await {
         Ok(outcome) => Some(Ok(outcome)),
         Err(_) => None,

@@ -44,7 +44,7 @@ async fn stored_time(node: &ClusterMember, meta: &MetaShard) -> Result<Option<Tr
     if let Some(stored_time) = trusted_time(&meta.rows())?.or_else(|| node.clocks.stored()) {
         return Ok(Some(stored_time));
     }
-    let replicas = node.host.shards().into_iter().filter_map(|shard| node.host.replica(shard));
+    let replicas = node.replicas();
     let newest_us = replicas
         .map(|replica| read::last_us(&replica.rows()))
         .try_fold(0, |newest_us, last_us| Ok::<_, StoreError>(last_us?.max(newest_us)))?;

@@ -16,13 +16,7 @@ use crate::{
 
 /// Returns the number of shards that this node leads.
 pub(super) fn led_count(node: &Node) -> usize {
-    node.member
-        .host
-        .shards()
-        .into_iter()
-        .filter_map(|shard| node.member.host.replica(shard))
-        .filter(Replica::is_leader)
-        .count()
+    node.member.replicas().filter(Replica::is_leader).count()
 }
 
 /// Reads one metric from a replica. Returns `None` if the metric does not apply to the replica.
@@ -72,8 +66,7 @@ const READINGS: [(&str, &str, Reading); 10] = [
 ];
 
 pub(super) fn encode(node: &Node, state_bytes: u64, encoder: &mut DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
-    let mut hosted: Vec<Replica> =
-        node.member.host.shards().into_iter().filter_map(|shard| node.member.host.replica(shard)).collect();
+    let mut hosted: Vec<Replica> = node.member.replicas().collect();
     hosted.sort_unstable_by_key(Replica::id);
     for (name, help, read) in READINGS {
         encode_per_shard(encoder, name, help, hosted.iter().map(|replica| (replica.id(), read(node, replica))))?;
@@ -122,8 +115,7 @@ fn encode_per_shard(
 
 /// Returns the estimated disk usage of each hosted shard, in bytes.
 pub(crate) fn bytes(node: &Node) -> BTreeMap<ShardId, u64> {
-    let hosted: Vec<Replica> =
-        node.member.host.shards().into_iter().filter_map(|shard| node.member.host.replica(shard)).collect();
+    let hosted: Vec<Replica> = node.member.replicas().collect();
     let bytes = shares(node.member.store.state_bytes().unwrap_or(0), &hosted);
     hosted.iter().map(Replica::id).zip(bytes.into_iter().map(|bytes| bytes.unsigned_abs())).collect()
 }

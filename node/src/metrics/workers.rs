@@ -16,7 +16,7 @@ pub(super) fn encode(node: &Node, encoder: &mut DescriptorEncoder<'_>) -> Result
     let (name, help) =
         ("node_worker_still_seconds", "How long a worker has had pending entries without making progress");
     let mut descriptor = encoder.encode_descriptor(name, help, None, ConstGauge::new(0i64).metric_type())?;
-    let replicas = node.member.host.shards().into_iter().filter_map(|shard| node.member.host.replica(shard));
+    let replicas = node.member.replicas();
     for replica in replicas.filter(|replica| replica.id() != ShardId::META && replica.is_leader()) {
         // Blocking is acceptable, because there are only a few cursor rows.
         for (stalled_us, cursor) in blocking(|| stalled_cursors(node, &replica)) {

@@ -40,7 +40,7 @@ pub(crate) async fn run(node: &ClusterMember) {
 }
 
 fn applied(node: &ClusterMember) -> BTreeMap<ShardId, u64> {
-    let replicas = node.host.shards().into_iter().filter_map(|shard| node.host.replica(shard));
+    let replicas = node.replicas();
     replicas.map(|replica| (replica.id(), replica.progress().applied().borrow().1)).collect()
 }
 
@@ -79,7 +79,7 @@ pub(crate) fn disk_free(node: &ClusterMember, id: NodeId) -> Option<u64> {
 
 /// Handles another node's poll by reporting this node's replicas, free disk space and failed links.
 pub(crate) fn handle_poll(node: &ClusterMember) -> wire::ReplicasResponse {
-    let replicas = node.host.shards().into_iter().filter_map(|shard| node.host.replica(shard));
+    let replicas = node.replicas();
     let state = |replica: Replica| {
         let ReplicaReport { applied, size, root, .. } = local_report(&replica);
         wire::ReplicaState { shard: bytes(replica.id()), applied_index: applied, record_size: size, record_root: root }

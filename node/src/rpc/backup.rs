@@ -3,20 +3,21 @@
 use std::{pin::Pin, sync::Arc, time::Duration};
 
 use futures_util::{Stream, stream};
-use hansard_domain::{ShardId, level::ENCRYPTED_BACKUPS};
+use hansard_domain::level::ENCRYPTED_BACKUPS;
 use hansard_proto::{
     cluster::v1::{self as wire, backup_service_server::BackupService},
     convert::bytes,
 };
-use hansard_runtime::net::Role;
 use hansard_storage::{BackupKey, KEY_BYTES};
-use tokio::sync::{Semaphore, mpsc};
-use tokio::time::{Instant, timeout_at};
+use tokio::{
+    sync::{Semaphore, mpsc},
+    time::{Instant, timeout_at},
+};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status};
 
-use super::handshake;
-use crate::{backup_barrier, error::HandshakeError, raft::blocking::blocking, shard::Replica, state::Node};
+use super::{handshake, params::shard_id, replicas};
+use crate::{backup_barrier, raft::blocking::blocking, state::Node};
 
 /// The maximum number of chunks that are read ahead of sending.
 const READ_AHEAD_CHUNKS: usize = 4;
@@ -51,14 +52,7 @@ impl Backup {
 
     /// Admits only callers with a worker certificate, which may read everything.
     fn admit<T>(&self, request: &Request<T>) -> Result<(), Status> {
-        handshake::role(request.extensions(), Role::Worker)?;
-        self.node.member.binding.cluster().map(drop).ok_or_else(|| HandshakeError::NotJoined.into())
-    }
-
-    fn replica(&self, shard: &[u8]) -> Result<Replica, Status> {
-        let shard = ShardId::from_slice(shard).map_err(|_| Status::invalid_argument("a shard id must be 16 bytes"))?;
-        let replica = self.node.member.host.replica(shard).filter(|_| !self.node.member.is_draining());
-        replica.ok_or_else(|| Status::unavailable("this node has no replica of the shard"))
+        Ok(handshake::worker(request.extensions(), &self.node)?)
     }
 }
 
@@ -123,7 +117,7 @@ impl BackupService for Backup {
         request: Request<wire::ReadRowsRequest>,
     ) -> Result<Response<Self::ReadRowsStream>, Status> {
         self.admit(&request)?;
-        let replica = self.replica(&request.into_inner().shard)?;
+        let replica = replicas::serving(&self.node, shard_id(&request.into_inner().shard)?)?;
         let full = |_| {
             Status::resource_exhausted(format!(
                 "this node is already serving {MAX_READERS} shard backups: try again later"
@@ -165,7 +159,7 @@ impl BackupService for Backup {
     async fn read_log(&self, request: Request<wire::ReadLogRequest>) -> Result<Response<Self::ReadLogStream>, Status> {
         self.admit(&request)?;
         let wire::ReadLogRequest { shard, after, to } = request.into_inner();
-        let replica = self.replica(&shard)?;
+        let replica = replicas::serving(&self.node, shard_id(&shard)?)?;
         let mut applied = replica.progress().applied();
         let reached = tokio::time::timeout(CATCH_UP_TIMEOUT, applied.wait_for(|(_, index)| *index >= to)).await;
         let Ok(Ok(newest)) = reached.map(|reached| reached.map(|applied| applied.1)) else {

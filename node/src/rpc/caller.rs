@@ -1,12 +1,15 @@
 //! The user on whose behalf a router calls.
 
+use std::sync::Arc;
+
 use hansard_domain::{
-    PersonId,
+    PersonId, Refusal,
     meta::{MetaView, deferred::LOCKED_OUT},
 };
 use hansard_proto::{cluster::v1 as wire, convert::id_of_bytes, reason, rpc::Status, status};
 use tonic::Code;
 
+use super::refusals;
 use crate::{office::DeferredCommands, state::Node};
 
 /// The caller, checked against the revocation epochs in `meta`.
@@ -15,6 +18,24 @@ pub(crate) struct Principal {
     pub(super) person: PersonId,
     pub(super) operator: bool,
     pub(super) provision: bool,
+}
+
+impl Principal {
+    /// Refuses a caller who is not an operator, and records the refusal.
+    pub(super) async fn require_operator(self, node: &Arc<Node>) -> Result<(), Status> {
+        if self.operator { Ok(()) } else { Err(refusals::refuse(node, self.person, Refusal::NotOperator).await) }
+    }
+
+    /// Refuses a caller who is not an operator, without recording the refusal.
+    pub(super) fn require_operator_unrecorded(self) -> Result<(), Status> {
+        if self.operator { Ok(()) } else { Err(status::from_refusal(Refusal::NotOperator)) }
+    }
+}
+
+impl From<Principal> for hansard_policy::Principal {
+    fn from(Principal { person, operator, provision }: Principal) -> Self {
+        Self { person, operator, provision }
+    }
 }
 
 pub(super) fn no_principal() -> Status {

@@ -16,6 +16,12 @@ pub(super) fn role(extensions: &Extensions, required: Role) -> Result<(), Handsh
     }
 }
 
+/// Admits only callers with a worker certificate, and only once this node has joined a cluster.
+pub(super) fn worker(extensions: &Extensions, node: &Node) -> Result<(), HandshakeError> {
+    role(extensions, Role::Worker)?;
+    node.member.binding.cluster().map(drop).ok_or(HandshakeError::NotJoined)
+}
+
 /// Refuses a peer that claims a different site from the office in its certificate.
 pub(super) fn site(peer: Option<&PeerInfo>, site: &str) -> Result<(), HandshakeError> {
     peer.map_or(Ok(()), |peer| peer.check_site(site)).map_err(HandshakeError::WrongSite)

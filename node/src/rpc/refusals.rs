@@ -31,6 +31,12 @@ pub(super) async fn record(node: &Arc<Node>, person: PersonId, reason: Refusal) 
     tracing::warn!(shard = %home.shard, why, "failed to record a refusal");
 }
 
+/// Records the refusal, and returns its status.
+pub(super) async fn refuse(node: &Arc<Node>, person: PersonId, reason: Refusal) -> hansard_proto::rpc::Status {
+    record(node, person, reason).await;
+    status::from_refusal(reason)
+}
+
 /// Tries the known leader, then the node that it redirects to, then all voters, until a node records the refusal. An
 /// attempt with an unknown outcome is not retried, because missing a refusal is better than counting it twice.
 async fn record_at_leader(

@@ -7,7 +7,7 @@ use hansard_storage::{ShardRows, StoreError};
 use super::reply;
 use crate::{
     meta,
-    shard::{MetaShard, ShardHandle},
+    shard::{MetaShard, Replica, ShardHandle},
     state::Node,
 };
 
@@ -28,6 +28,12 @@ pub(super) fn addressed_shard(node: &Node, view: &MetaView, call: &wire::NodeCal
     let shard: ShardId = id_of_bytes("shard", &call.shard)?;
     check_epoch(view, shard, call.epoch)?;
     node.member.host.get(shard).ok_or_else(|| reply::not_leader(None))
+}
+
+/// Returns the local replica for a worker, unless this node is draining.
+pub(super) fn serving(node: &Node, shard: ShardId) -> Result<Replica, tonic::Status> {
+    let replica = node.member.host.replica(shard).filter(|_| !node.member.is_draining());
+    replica.ok_or_else(|| tonic::Status::unavailable("this node has no replica of the shard"))
 }
 
 /// Refuses a call if the router's placement epoch for the shard is older than this node's.

@@ -4,8 +4,8 @@ use bytes::Bytes;
 use hansard_domain::{Interval, read};
 use hansard_proto::{cluster::v1 as wire, convert::bytes};
 
-/// Converts a room to its wire form. `outside` is whether the room has an external member.
-pub(super) fn room(view: read::RoomView, outside: bool) -> wire::RoomView {
+/// Converts a room to its wire form.
+pub(super) fn room(view: read::RoomView) -> wire::RoomView {
     wire::RoomView {
         room: bytes(view.room),
         name: view.name,
@@ -20,7 +20,7 @@ pub(super) fn room(view: read::RoomView, outside: bool) -> wire::RoomView {
         invited: view.invited.map_or(0, |role| role.number().into()),
         closed: view.closed,
         notify: view.notify.map_or(0, |notify| notify.number().into()),
-        outside,
+        outside: false,
     }
 }
 

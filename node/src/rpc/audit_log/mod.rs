@@ -21,12 +21,11 @@ use hansard_proto::{
     cluster::v1::{self as wire, record_service_server::RecordService},
     convert::bytes,
 };
-use hansard_runtime::net::Role;
 use tokio::time::Instant;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::{handshake, params::shard_id, redirect};
+use super::{handshake, params::shard_id, redirect, replicas};
 use crate::{error::HandshakeError, shard::Replica, state::Node, ticks::TICK};
 
 /// The interval between heartbeats on a worker's idle feed.
@@ -49,8 +48,7 @@ type Feed = Pin<Box<dyn Stream<Item = Result<wire::FollowRecordResponse, Status>
 impl Record {
     /// Admits only callers with a worker certificate, which may read everything and change nothing but cursors.
     fn admit<T>(&self, request: &Request<T>) -> Result<(), Status> {
-        handshake::role(request.extensions(), Role::Worker)?;
-        self.0.member.binding.cluster().map(drop).ok_or_else(|| HandshakeError::NotJoined.into())
+        Ok(handshake::worker(request.extensions(), &self.0)?)
     }
 }
 
@@ -344,8 +342,7 @@ impl Follower {
 /// Returns the local replica while it is in contact with its group. A partitioned replica would wrongly appear to
 /// have no new entries.
 fn live_replica(node: &Node, shard: ShardId) -> Result<Replica, Status> {
-    let replica = node.member.host.replica(shard).filter(|_| !node.member.is_draining());
-    let replica = replica.ok_or_else(|| Status::unavailable("this node has no replica of the shard"))?;
+    let replica = replicas::serving(node, shard)?;
     let leader = replica.leadership().borrow().leader;
     leader.map(|_| replica).ok_or_else(|| Status::unavailable("this node's replica has no known leader"))
 }

@@ -50,7 +50,7 @@ pub(super) async fn change(
     };
     let done = wire::ChangePushResponse { done: true, ..Default::default() };
     let replica = node.member.host.meta().ok_or(CallError::NoReplica)?;
-    if node.member.view().is_none_or(|view| view.level() < PUSH) {
+    if !node.member.has_level(PUSH) {
         return Ok(wire::ChangePushResponse { too_early: true, ..done });
     }
     if let PushAction::SetSender { sender } = &action

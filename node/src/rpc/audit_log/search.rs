@@ -15,7 +15,7 @@ use tokio::sync::mpsc;
 use tonic::{Status, Streaming};
 
 use crate::{
-    rpc::{follower_reads, handshake, params::id, redirect::CallError, reply, scopes, views},
+    rpc::{follower_reads, handshake, params::id, redirect::CallError, replicas, reply, scopes, views},
     shard::Replica,
     state::Node,
 };
@@ -41,8 +41,7 @@ pub(super) async fn visible_rooms(
     if requested.len() > MAX_ROOMS {
         return Err(Status::invalid_argument(format!("a request can name at most {MAX_ROOMS} rooms")));
     }
-    let replica = node.member.host.replica(shard).filter(|_| !node.member.is_draining());
-    let replica = replica.ok_or_else(|| Status::unavailable("this node has no replica of the shard"))?;
+    let replica = replicas::serving(node, shard)?;
     if let Some(access) = &params.looking {
         return in_scope(node, &replica, person, access, (requested, after)).await;
     }

@@ -97,7 +97,7 @@ async fn dispatch(node: &Arc<Node>, call: wire::NodeCall, confirmed: Confirmed) 
         return Box::pin(as_of(cx, body)).await.map(Outcome::AsOf);
     }
     if let Call::Read(read) = body {
-        return reads::answer(&cx, read).await.map(Outcome::Response);
+        return reads::handle(&cx, read).await.map(Outcome::Response);
     }
     if let Call::ReadShards(read) = body {
         return Box::pin(reads::batch::handle(&cx, read, confirmed)).await.map(Outcome::ShardResponses);
@@ -149,7 +149,7 @@ async fn as_of(cx: ReadContext<'_>, body: &Call) -> Result<wire::AsOf, Status> {
     let time_us = follower_reads::as_of_us(cx.node, cx.view, &shard)?;
     let (cx, response) = (ReadContext { as_of_us: Some(time_us), ..cx }, wire::AsOf { time_us, ..Default::default() });
     match body {
-        Call::Read(read) => Ok(wire::AsOf { response: reads::answer(&cx, read).await?, ..response }),
+        Call::Read(read) => Ok(wire::AsOf { response: reads::handle(&cx, read).await?, ..response }),
         Call::ReadHistory(_) if cx.is_ownerless => Err(status::from_refusal(Refusal::OwnerGone)),
         Call::ReadHistory(params) => {
             let page = follower_reads::read_as_of(&shard, history::query(&shard, cx.caller, params)?).await?;

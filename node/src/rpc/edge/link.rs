@@ -238,9 +238,9 @@ impl PendingCall {
             Ok(proposal) => proposal,
             Err(status) => return self.reply(Err(status)),
         };
-        let uncopied = shard.provisional_index();
+        let provisional_index = shard.provisional_index();
         let answer = move |outcome| {
-            let answer = proposals::proposed(&self.node, outcome, uncopied.is_provisional());
+            let answer = proposals::proposed(&self.node, outcome, provisional_index.is_provisional());
             self.reply(answer);
         };
         // Fast path: submit from the cache. If the shard must read its rows first, continue asynchronously.

@@ -39,6 +39,12 @@ impl Peer {
         Ok(handshake::role(request.extensions(), Role::Node)?)
     }
 
+    /// Admits a node that belongs to this node's cluster.
+    fn admit_member<T>(&self, request: &Request<T>, cluster: &[u8]) -> Result<(), Status> {
+        self.admit(request)?;
+        Ok(self.0.member.binding.admit(cluster)?)
+    }
+
     /// Refuses snapshots while the disk is nearly full. Until an incoming snapshot is complete, it is stored in
     /// addition to the rows that it replaces.
     fn check_disk_space(&self) -> Result<(), Status> {
@@ -153,9 +159,8 @@ impl PeerService for Peer {
         &self,
         request: Request<wire::ProposeMetaRequest>,
     ) -> Result<Response<wire::ProposeMetaResponse>, Status> {
-        self.admit(&request)?;
+        self.admit_member(&request, &request.get_ref().cluster)?;
         let request = request.into_inner();
-        self.0.member.binding.admit(&request.cluster)?;
         levels::admit(&self.0.member, request.newest_level).map_err(Status::failed_precondition)?;
         let mut command =
             MetaCommand::decode(&request.command).map_err(|error| Status::invalid_argument(error.to_string()))?;
@@ -176,9 +181,8 @@ impl PeerService for Peer {
         &self,
         request: Request<wire::AdjustShardRequest>,
     ) -> Result<Response<wire::AdjustShardResponse>, Status> {
-        self.admit(&request)?;
+        self.admit_member(&request, &request.get_ref().cluster)?;
         let request = request.into_inner();
-        self.0.member.binding.admit(&request.cluster)?;
         let shard = shard_id(&request.shard)?;
         let change = request.change.ok_or_else(|| Status::invalid_argument("the request specifies no change"))?;
         let redirect = membership::adjust(&self.0.member, shard, change).await?;
@@ -189,9 +193,8 @@ impl PeerService for Peer {
         &self,
         request: Request<wire::ShardMembersRequest>,
     ) -> Result<Response<wire::ShardMembersResponse>, Status> {
-        self.admit(&request)?;
+        self.admit_member(&request, &request.get_ref().cluster)?;
         let request = request.into_inner();
-        self.0.member.binding.admit(&request.cluster)?;
         let found = membership::members(&self.0.member, shard_id(&request.shard)?).await?;
         Ok(Response::new(match found {
             Ok(nodes) => wire::ShardMembersResponse { done: true, leader: 0, nodes: nodes.into_iter().collect() },
@@ -203,9 +206,8 @@ impl PeerService for Peer {
         &self,
         request: Request<wire::ReadIndexRequest>,
     ) -> Result<Response<wire::ReadIndexResponse>, Status> {
-        self.admit(&request)?;
+        self.admit_member(&request, &request.get_ref().cluster)?;
         let request = request.into_inner();
-        self.0.member.binding.admit(&request.cluster)?;
         let Some(replica) = self.0.member.host.replica(shard_id(&request.shard)?) else {
             return Ok(redirect::to(None));
         };
@@ -220,8 +222,7 @@ impl PeerService for Peer {
         &self,
         request: Request<wire::ReadOriginRequest>,
     ) -> Result<Response<wire::ReadOriginResponse>, Status> {
-        self.admit(&request)?;
-        self.0.member.binding.admit(&request.get_ref().cluster)?;
+        self.admit_member(&request, &request.get_ref().cluster)?;
         origins::read_here(&self.0.member, request.get_ref()).await.map(Response::new)
     }
 
@@ -229,8 +230,7 @@ impl PeerService for Peer {
         &self,
         request: Request<wire::LogProfileRequest>,
     ) -> Result<Response<wire::LogProfileResponse>, Status> {
-        self.admit(&request)?;
-        self.0.member.binding.admit(&request.get_ref().cluster)?;
+        self.admit_member(&request, &request.get_ref().cluster)?;
         profile_history::log_here(&self.0, request.get_ref()).await.map(Response::new)
     }
 
@@ -238,8 +238,7 @@ impl PeerService for Peer {
         &self,
         request: Request<wire::LinkBranchRequest>,
     ) -> Result<Response<wire::LinkBranchResponse>, Status> {
-        self.admit(&request)?;
-        self.0.member.binding.admit(&request.get_ref().cluster)?;
+        self.admit_member(&request, &request.get_ref().cluster)?;
         origins::link_here(&self.0.member, request.get_ref()).await.map(Response::new)
     }
 
@@ -247,8 +246,7 @@ impl PeerService for Peer {
         &self,
         request: Request<wire::ReplicasRequest>,
     ) -> Result<Response<wire::ReplicasResponse>, Status> {
-        self.admit(&request)?;
-        self.0.member.binding.admit(&request.into_inner().cluster)?;
+        self.admit_member(&request, &request.get_ref().cluster)?;
         Ok(Response::new(replica_reports::handle_poll(&self.0.member)))
     }
 
@@ -256,9 +254,8 @@ impl PeerService for Peer {
         &self,
         request: Request<wire::ReplayLostRequest>,
     ) -> Result<Response<wire::ReplayLostResponse>, Status> {
-        self.admit(&request)?;
+        self.admit_member(&request, &request.get_ref().cluster)?;
         let request = request.into_inner();
-        self.0.member.binding.admit(&request.cluster)?;
         replay::replay(&self.0, shard_id(&request.shard)?, request).await.map(Response::new)
     }
 
@@ -266,9 +263,8 @@ impl PeerService for Peer {
         &self,
         request: Request<wire::NoteRefusalRequest>,
     ) -> Result<Response<wire::NoteRefusalResponse>, Status> {
-        self.admit(&request)?;
+        self.admit_member(&request, &request.get_ref().cluster)?;
         let request = request.into_inner();
-        self.0.member.binding.admit(&request.cluster)?;
         let shard = shard_id(&request.shard)?;
         let person = PersonId::from_slice(&request.person);
         let person = person.map_err(|_| Status::invalid_argument("a user id must be 16 bytes"))?;
@@ -281,9 +277,8 @@ impl PeerService for Peer {
         &self,
         request: Request<wire::CountSendingRequest>,
     ) -> Result<Response<wire::CountSendingResponse>, Status> {
-        self.admit(&request)?;
+        self.admit_member(&request, &request.get_ref().cluster)?;
         let request = request.into_inner();
-        self.0.member.binding.admit(&request.cluster)?;
         let Some(meta) = self.0.member.host.meta() else { return Ok(redirect::to(None)) };
         let leadership = *meta.leadership().borrow();
         if !spam::counts_here(&self.0.member, &meta) {
@@ -299,9 +294,8 @@ impl PeerService for Peer {
         &self,
         request: Request<wire::AskTurnRequest>,
     ) -> Result<Response<wire::AskTurnResponse>, Status> {
-        self.admit(&request)?;
+        self.admit_member(&request, &request.get_ref().cluster)?;
         let request = request.into_inner();
-        self.0.member.binding.admit(&request.cluster)?;
         Ok(Response::new(drain_turns::handle_request(&self.0.member, &self.0.drain_tickets, request.ticket)))
     }
 
@@ -309,9 +303,8 @@ impl PeerService for Peer {
         &self,
         request: Request<wire::NoteLifeRequest>,
     ) -> Result<Response<wire::NoteLifeResponse>, Status> {
-        self.admit(&request)?;
+        self.admit_member(&request, &request.get_ref().cluster)?;
         let request = request.into_inner();
-        self.0.member.binding.admit(&request.cluster)?;
         Ok(Response::new(incarnations::handle_announcement(&self.0.member, &self.0.incarnations, request).await?))
     }
 
@@ -319,9 +312,8 @@ impl PeerService for Peer {
         &self,
         request: Request<wire::FenceShardsRequest>,
     ) -> Result<Response<wire::FenceShardsResponse>, Status> {
-        self.admit(&request)?;
+        self.admit_member(&request, &request.get_ref().cluster)?;
         let request = request.into_inner();
-        self.0.member.binding.admit(&request.cluster)?;
         failover::fence(&self.0.member, request).await.map(Response::new)
     }
 
@@ -329,9 +321,8 @@ impl PeerService for Peer {
         &self,
         request: Request<wire::SignRecordsRequest>,
     ) -> Result<Response<wire::SignRecordsResponse>, Status> {
-        self.admit(&request)?;
+        self.admit_member(&request, &request.get_ref().cluster)?;
         let request = request.into_inner();
-        self.0.member.binding.admit(&request.cluster)?;
         if request.records.len() > MAX_SHARDS + 1 {
             return Err(Status::invalid_argument("too many audit logs in the request"));
         }

@@ -50,17 +50,16 @@ pub(crate) async fn count_password_attempt(node: &Node, attempt: &wire::CountGue
         Some((first, _)) => first.read_index().await.map_err(reply::reading)?,
         None => confirm_meta_leader(node).await?,
     }
-    let (Throttles { password_attempts: guesses, directory_lockouts: lockouts, .. }, now) =
-        (&node.throttles, Instant::now());
+    let (Throttles { password_attempts, directory_lockouts, .. }, now) = (&node.throttles, Instant::now());
     let result = match (*most > 0, *right) {
-        (false, false) => guesses.begin(account, address, now),
+        (false, false) => password_attempts.begin(account, address, now),
         (false, true) => {
-            guesses.record_success(account, address, now);
+            password_attempts.record_success(account, address, now);
             Ok(())
         }
-        (true, false) => lockouts.begin(account, address, *most, now),
+        (true, false) => directory_lockouts.begin(account, address, *most, now),
         (true, true) => {
-            lockouts.record_success(account, address);
+            directory_lockouts.record_success(account, address);
             Ok(())
         }
     };

@@ -25,7 +25,7 @@ use crate::{
     error::invalid,
     meta::{self, levels},
     office, placement,
-    rpc::{caller::Principal, edge::identity::deferrals, refusals, replicas::replica, reply},
+    rpc::{caller::Principal, edge::identity::deferrals, replicas::replica, reply},
     shard::{MetaShard, ProposeError, name_of},
     state::Node,
 };
@@ -36,10 +36,7 @@ pub(crate) async fn operate(
     principal: Principal,
     params: &wire::Operate,
 ) -> Result<wire::Done, Status> {
-    if !principal.operator {
-        refusals::record(node, principal.person, Refusal::NotOperator).await;
-        return Err(status::from_refusal(Refusal::NotOperator));
-    }
+    principal.require_operator(node).await?;
     if let Some(office) = office::acting_for_meta(&node.member) {
         let request = id_of_bytes("request_id", &params.request_id)?;
         // If `meta` applied this request before the partition, the retry must use the same cutoff to get the original
@@ -49,7 +46,7 @@ pub(crate) async fn operate(
         let command = meta::command(&node.member, principal.person, request, revocation(node, params, not_before_s)?);
         return deferrals::defer_command(node, office, command).await.map(|_| wire::Done::default());
     }
-    let replica = node.member.host.meta().ok_or_else(|| reply::not_leader(None))?;
+    let replica = replica(node)?;
     let leadership = *replica.leadership().borrow();
     if !leadership.serving {
         return Err(reply::not_leader(leadership.leader.filter(|leader| *leader != node.member.local.id)));
@@ -201,7 +198,7 @@ async fn record_placement_order(
     shard: ShardId,
     order: Order,
 ) -> Result<wire::Done, Status> {
-    if node.member.view().is_some_and(|view| view.level() >= PLACEMENT_ORDERS) {
+    if node.member.has_level(PLACEMENT_ORDERS) {
         // A retry may see a different previous leader, so each attempt gets a new request id.
         let request = RequestId::from_bytes(node.member.random_bytes());
         let command = meta::command(&node.member, actor, request, MetaAction::OrderPlacement { shard, order });

@@ -13,7 +13,6 @@ use hansard_proto::{
     cluster::v1 as wire,
     convert::{self, bytes, id_of_bytes, optional_id_of_bytes},
     rpc::Status,
-    status,
 };
 use hansard_storage::ShardRows;
 
@@ -34,14 +33,6 @@ use crate::{
 /// day, plus an hour of slack for making the request.
 pub(crate) const UNSCOPED_LOOKBACK_US: i64 = 25 * 3_600 * 1_000_000;
 
-pub(crate) async fn require_operator(node: &Arc<Node>, caller: Principal) -> Result<(), Status> {
-    if caller.operator {
-        return Ok(());
-    }
-    refusals::record(node, caller.person, Refusal::NotOperator).await;
-    Err(status::from_refusal(Refusal::NotOperator))
-}
-
 /// Lists the messages that a user has sent in this shard's rooms, and deletes them if `redact` is set.
 pub(crate) async fn list_or_redact_sent(
     node: &Arc<Node>,
@@ -49,7 +40,7 @@ pub(crate) async fn list_or_redact_sent(
     caller: Principal,
     params: &wire::LookAtSent,
 ) -> Result<wire::SentPage, Status> {
-    require_operator(node, caller).await?;
+    caller.require_operator(node).await?;
     let person: PersonId = id_of_bytes("person", &params.person)?;
     let after: Option<RoomId> = optional_id_of_bytes("after", &params.after)?;
     let (since_us, limit) = (params.since_us, limit(params.limit));
@@ -58,13 +49,12 @@ pub(crate) async fn list_or_redact_sent(
     let query = move |rows: &ShardRows| read::sent(rows, person, since_us, after, limit).map(Ok);
     let (mut found, next) = replicas::read(shard, query).await?;
     let now_us = node.member.seams.clock.now_us();
-    let requires_scope = node.member.view().is_some_and(|view| view.level() >= TWO_PERSON_RULE);
+    let requires_scope = node.member.has_level(TWO_PERSON_RULE);
     // An empty result reveals nothing about the user, so it needs no audit scope.
     if requires_scope && since_us < now_us - UNSCOPED_LOOKBACK_US && !found.is_empty() {
         let query = move |rows: &ShardRows| has_scope_covering(rows, caller.person, person, now_us);
         if !replica(node)?.read_applied(query).await.map_err(reply::reading)? {
-            refusals::record(node, caller.person, Refusal::LongAgo).await;
-            return Err(status::from_refusal(Refusal::LongAgo));
+            return Err(refusals::refuse(node, caller.person, Refusal::LongAgo).await);
         }
     }
     if params.redact {
@@ -91,7 +81,7 @@ pub(crate) async fn list_blocked_senders(
     after: Result<Option<PersonId>, impl Into<Status>>,
     limit: usize,
 ) -> Result<(Vec<(PersonId, brake::SendBlock)>, bool), Status> {
-    require_operator(node, caller).await?;
+    caller.require_operator(node).await?;
     let (after, now_us) = (after.map_err(Into::into)?, node.member.seams.clock.now_us());
     let query = move |rows: &ShardRows| brake::stops(rows, after, limit, now_us);
     let found = replica(node)?.read(query).await.map_err(reply::reading)?;

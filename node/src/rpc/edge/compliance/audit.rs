@@ -128,12 +128,9 @@ pub(super) async fn commit(
 ) -> Result<i64, Status> {
     let action = MetaAction::Account(AccountAction::Audit(action));
     check_decodable(node, &action)?;
-    match decide_meta(Some(&policy_principal(principal)), action) {
+    match decide_meta(Some(&principal.into()), action) {
         Ok(permit) => propose(node, request, permit).await,
-        Err(refusal) => {
-            refusals::record(node, principal.person, refusal).await;
-            Err(status::from_refusal(refusal))
-        }
+        Err(refusal) => Err(refusals::refuse(node, principal.person, refusal).await),
     }
 }
 
@@ -145,33 +142,29 @@ pub(super) async fn record_access_by_role(
     reason: &str,
     description: String,
 ) -> Result<(), Status> {
-    let permit = hansard_policy::permit_access_by_role(&policy_principal(principal), reason.to_owned(), description);
+    let permit = hansard_policy::permit_access_by_role(&principal.into(), reason.to_owned(), description);
     check_decodable(node, permit.action())?;
     let request = RequestId::derive_minute(node.member.seams.clock.now_us(), &permit.action().content());
     propose(node, request, permit).await.map(drop)
 }
 
-/// Like `record_access_by_role`, for a list that exists at every feature level. At levels that cannot record the access the list
-/// is still empty, so nothing is recorded.
+/// Like `record_access_by_role`, for a list that exists at every feature level. At levels that cannot record the
+/// access the list is still empty, so nothing is recorded.
 pub(crate) async fn record_list_access(
     node: &Arc<Node>,
     principal: Principal,
     description: String,
 ) -> Result<(), Status> {
-    match node.member.view().is_none_or(|view| view.level() < hansard_domain::level::ACCOUNTS) {
-        true => Ok(()),
-        false => record_access_by_role(node, principal, "", description).await,
+    match node.member.has_level(hansard_domain::level::ACCOUNTS) {
+        true => record_access_by_role(node, principal, "", description).await,
+        false => Ok(()),
     }
-}
-
-fn policy_principal(Principal { person, operator, provision }: Principal) -> hansard_policy::Principal {
-    hansard_policy::Principal { person, operator, provision }
 }
 
 /// Refuses an action above the cluster's feature level: replicas of earlier releases could not decode it, so it must
 /// never reach the log.
 fn check_decodable(node: &Node, action: &MetaAction) -> Result<(), Status> {
-    if node.member.view().is_none_or(|view| view.level() < action.min_level()) {
+    if !node.member.has_level(action.min_level()) {
         return Err(status::from_refusal(Refusal::LevelTooLow));
     }
     MetaAction::decode_user_action(action.kind(), &action.content())
@@ -211,8 +204,7 @@ pub(crate) async fn check_officer(node: &Arc<Node>, principal: Principal) -> Res
     let who = principal.person;
     let officer = replica(node)?.read_applied(move |rows| audit::is_officer(rows, who)).await;
     if !principal.operator && !officer.map_err(reply::reading)? {
-        refusals::record(node, who, Refusal::NotOfficer).await;
-        return Err(status::from_refusal(Refusal::NotOfficer));
+        return Err(refusals::refuse(node, who, Refusal::NotOfficer).await);
     }
     Ok(())
 }

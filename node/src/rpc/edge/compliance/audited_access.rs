@@ -17,7 +17,6 @@ use hansard_proto::{
     cluster::v1 as wire,
     convert::{id_of_bytes, timestamp},
     rpc::Status,
-    status,
 };
 use hansard_storage::ShardRows;
 use tokio::time::Instant;
@@ -182,10 +181,7 @@ async fn reject_repeated_refusals(node: &Arc<Node>, person: PersonId, case: &str
     let allowed = replica(node)?.read_applied(move |rows| may_access(rows, person, &case, &reason, now_us)).await;
     match allowed.map_err(reply::reading)? {
         Ok(()) => Ok(()),
-        Err(refusal) => {
-            refusals::record(node, person, refusal).await;
-            Err(status::from_refusal(refusal))
-        }
+        Err(refusal) => Err(refusals::refuse(node, person, refusal).await),
     }
 }
 

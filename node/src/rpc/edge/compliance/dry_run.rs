@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use bytes::Bytes;
 use hansard_domain::{
-    Content, Entry, Kind, PersonId, Refusal, RequestId, RoomId,
+    Content, Entry, Kind, PersonId, RequestId, RoomId,
     level::TWO_PERSON_RULE,
     limits::MAX_PAGE,
     meta::{
@@ -19,7 +19,6 @@ use hansard_proto::{
     cluster::v1 as wire,
     convert::{bytes, optional_id_of_bytes},
     rpc::Status,
-    status,
 };
 use hansard_storage::{ShardRows, StoreError};
 
@@ -63,9 +62,7 @@ pub(crate) async fn run(
     caller: Principal,
     params: &wire::RehearseRooms,
 ) -> Result<wire::Rehearsal, Status> {
-    if !caller.operator {
-        return Err(status::from_refusal(Refusal::NotOperator));
-    }
+    caller.require_operator_unrecorded()?;
     let policy = Policy::decode(&params.book).map_err(|error| invalid(error.to_string()))?;
     let level = node.member.view().map_or(0, |view| view.level());
     let policy = if level >= TWO_PERSON_RULE { policy.with_contacts_in_rooms() } else { policy };
@@ -80,23 +77,23 @@ pub(crate) async fn run(
     // The id covers the description, so releases that word it differently do not reuse each other's ids.
     let fingerprint =
         [case.as_bytes(), reason.as_bytes(), description.as_bytes(), &scopes.to_be_bytes(), &params.book].join(&0);
-    let (request, look) = (
+    let (request, access) = (
         RequestId::derive_minute(now_us, &fingerprint),
         AuditAction::Look { case, reason, room: None, what: description },
     );
-    let recorded_us = audit::commit(node, caller, request, look).await?;
+    let recorded_us = audit::commit(node, caller, request, access).await?;
     scopes::catch_up(&replica(node)?, recorded_us).await?;
     // A scope may have expired since the audit event was recorded.
     let reaches =
         scopes::known_reaches(node, caller.person, &params.case, now_us.max(recorded_us), Grant::Reading).await?;
     let (rules, from_us) = (node.member.host.rules().clone(), now_us.saturating_sub(i64::from(days) * DAY_US));
-    let look = move |rows: &ShardRows| {
+    let query = move |rows: &ShardRows| {
         let Some(meta) = rules.meta()? else { return Ok(wire::Rehearsal::default()) };
         let (policy, screen, reaches) = (&policy, screen.as_ref(), &reaches[..]);
         let (entries, matches, found) = Default::default();
         DryRun { rows, meta: &meta, policy, screen, reaches, from_us, now_us, entries, matches, found }.rooms(after)
     };
-    shard.read(look).await.map_err(reply::reading)
+    shard.read(query).await.map_err(reply::reading)
 }
 
 impl DryRun<'_> {

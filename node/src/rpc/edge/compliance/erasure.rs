@@ -83,10 +83,9 @@ pub(crate) async fn erase(
     let query = move |rows: &ShardRows| audit::open_scope_extents(rows, officer, now_us);
     let (found, seqs) = (replica(node)?.read_applied(query).await.map_err(reply::reading)?, params.seqs.clone());
     let query = move |rows: &ShardRows| read::audit::is_own_case(rows, room, officer, &found, (&seqs, subject));
-    let requires_other_officer = node.member.view().is_some_and(|view| view.level() >= TWO_PERSON_RULE);
+    let requires_other_officer = node.member.has_level(TWO_PERSON_RULE);
     if requires_other_officer && shard.read(query).await.map_err(reply::reading)? {
-        refusals::record(node, officer, Refusal::AboutYou).await;
-        return Err(status::from_refusal(Refusal::AboutYou));
+        return Err(refusals::refuse(node, officer, Refusal::AboutYou).await);
     }
     let (owner, ground) = (subject.filter(|person| room == RoomId::of_profile(*person)), params.ground.clone());
     let found = if let Some(profile) = owner.zip(params.after_seq.checked_sub(ENTRY_BASE)) {

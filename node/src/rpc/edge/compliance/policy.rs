@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use hansard_domain::{
-    PersonId, Refusal, RoomId, ShardId,
+    PersonId, RoomId, ShardId,
     level::TWO_PERSON_RULE,
     limits::{MAX_PAGE, MAX_PAGE_BYTES},
     meta::{
@@ -17,7 +17,6 @@ use hansard_proto::{
     cluster::v1::{self as wire, read_policy::About},
     convert::{self, bytes, id_of_bytes, optional_id_of_bytes},
     rpc::Status,
-    status,
 };
 use hansard_storage::{ShardRows, StoreError};
 
@@ -55,23 +54,19 @@ pub(crate) async fn read_policy(
         About::Pair(pair) => explain(node, caller, pair).await,
         About::Contacts(_) | About::Asks(_) => Err(invalid("use `ListContacts` to read contacts")),
         About::RulesOf(person) => {
-            require_operator(caller)?;
+            caller.require_operator_unrecorded()?;
             rules_of(node, id_of_bytes("rules_of", person)?).await
         }
         About::Draft(draft) => {
-            require_operator(caller)?;
+            caller.require_operator_unrecorded()?;
             if draft.is_empty() { ended(node).await } else { ending(node, draft).await }
         }
     }
 }
 
-fn require_operator(caller: Principal) -> Result<(), Status> {
-    if caller.operator { Ok(()) } else { Err(status::from_refusal(Refusal::NotOperator)) }
-}
-
 /// Returns a version of the policy and its number. Version 0 means the active policy. The caller must be an operator.
 pub(crate) async fn version(node: &Node, caller: Principal, version: u64) -> Result<Option<(u64, PolicyRow)>, Status> {
-    require_operator(caller)?;
+    caller.require_operator_unrecorded()?;
     let query = move |rows: &ShardRows| match version {
         0 => book::active_policy(rows),
         version => Ok(book::policy(rows, version)?.map(|row| (version, row))),
@@ -97,7 +92,7 @@ async fn explain(node: &Arc<Node>, caller: Principal, params: &wire::PairAt) -> 
     let (at_us, now_us, about_others) =
         (params.at_us, node.member.seams.clock.now_us(), !pair.contains(&caller.person));
     if about_others || at_us != 0 {
-        require_operator(caller)?;
+        caller.require_operator_unrecorded()?;
     }
     if about_others {
         let at = if at_us == 0 { String::new() } else { format!(" at {}", convert::timestamp(at_us)) };
@@ -240,7 +235,7 @@ pub(crate) async fn check_rooms(
     caller: Principal,
     params: &wire::CheckRooms,
 ) -> Result<wire::SplitRooms, Status> {
-    require_operator(caller)?;
+    caller.require_operator_unrecorded()?;
     let draft = Policy::decode(&params.book).map_err(|error| invalid(error.to_string()))?;
     let level = node.member.view().map_or(0, |view| view.level());
     let draft = if level >= TWO_PERSON_RULE { draft.with_contacts_in_rooms() } else { draft };

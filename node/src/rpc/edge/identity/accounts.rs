@@ -59,13 +59,11 @@ pub(crate) async fn change(
     let kind = u16::try_from(params.kind).ok().and_then(Kind::from_number).ok_or_else(|| invalid("no such kind"))?;
     let action = MetaAction::decode_user_action(kind, &params.content).map_err(|error| invalid(error.to_string()))?;
     // Replicas that run an earlier release could not decode this action.
-    if node.member.view().is_none_or(|view| view.level() < action.min_level()) {
+    if !node.member.has_level(action.min_level()) {
         return Err(status::from_refusal(Refusal::LevelTooLow));
     }
     let caller = match (principal, &action) {
-        (Some(Principal { person, operator, provision }), _) => {
-            hansard_policy::Principal { person, operator, provision }
-        }
+        (Some(principal), _) => principal.into(),
         (None, MetaAction::Account(AccountAction::AcceptInvitation { person, .. })) => {
             hansard_policy::Principal { person: *person, operator: false, provision: false }
         }
@@ -73,10 +71,7 @@ pub(crate) async fn change(
     };
     let permit = match decide_meta(Some(&caller), action.clone()) {
         Ok(permit) => permit,
-        Err(refusal) => {
-            refusals::record(node, caller.person, refusal).await;
-            return Err(status::from_refusal(refusal));
-        }
+        Err(refusal) => return Err(refusals::refuse(node, caller.person, refusal).await),
     };
     let rule = if failover::targets_reachable_office(&node.member, &replica, &action).await.map_err(reply::reading)? {
         OFFICE_REACHABLE

@@ -89,7 +89,7 @@ pub(crate) async fn resolve(
     let births = node.member.view().map(|view| HomeSlots::of(&view)).unwrap_or_default();
     let person = births.person(&params.site, PersonId::from_bytes(node.member.random_bytes()));
     let action = MetaAction::EnrollPerson { person, issuer: issuer.clone(), subject: subject.clone() };
-    let bounded = node.member.view().is_some_and(|view| view.level() >= DAILY_QUOTAS);
+    let bounded = node.member.has_level(DAILY_QUOTAS);
     let actor = caller.filter(|_| bounded).map_or(PersonId::SYSTEM, |caller| caller.person);
     let command = meta::command(&node.member, actor, RequestId::from_bytes(node.member.random_bytes()), action);
     if caller.is_some_and(|caller| !caller.operator && !caller.provision) {

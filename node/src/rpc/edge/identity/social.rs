@@ -9,7 +9,7 @@ use hansard_domain::{
         book::Zone,
     },
 };
-use hansard_proto::{rpc::Status, status};
+use hansard_proto::rpc::Status;
 use hansard_storage::{ShardRows, StoreError};
 
 use super::{people::read_as, visibility::Visibility};
@@ -28,8 +28,7 @@ pub(super) async fn check(node: &Arc<Node>, caller: Principal, action: &SocialAc
         guard.refusal(&action)
     };
     let Some(refusal) = read_as(node, caller, find_refusal).await? else { return Ok(()) };
-    refusals::record(node, caller.person, refusal).await;
-    Err(status::from_refusal(refusal))
+    Err(refusals::refuse(node, caller.person, refusal).await)
 }
 
 struct Guard<'a> {

@@ -62,13 +62,13 @@ impl Visibility {
 
     /// Keeps only the users that the caller may see.
     pub(crate) fn filter_visible(&self, people: Vec<PersonView>) -> Result<Vec<PersonView>, StoreError> {
-        let mut filter_visible = Vec::with_capacity(people.len());
+        let mut visible = Vec::with_capacity(people.len());
         for person in people {
             if self.sees(person.person)? {
-                filter_visible.push(person);
+                visible.push(person);
             }
         }
-        Ok(filter_visible)
+        Ok(visible)
     }
 
     /// Filters the profile of a user whose id the caller knows from earlier contact. If the two may no longer

@@ -102,7 +102,7 @@ async fn rooms(access: PendingAccess<'_>, params: &wire::LookAtShard) -> Result<
     let (found, next) =
         access.rooms(optional_id_of_bytes("after_room", &params.after_room)?, limit(params.limit)).await?;
     let room = |(room, pair): RoomInScope| wire::LookRoom {
-        room: Some(views::room(room, false)),
+        room: Some(views::room(room)),
         pair: pair.into_iter().flatten().map(bytes).collect(),
     };
     let (rooms, next_room) = (found.into_iter().map(room).collect(), next.map(bytes).unwrap_or_default());

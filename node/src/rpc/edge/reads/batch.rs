@@ -117,7 +117,7 @@ async fn read_each(cx: &ReadContext<'_>, batch: &wire::ReadShards) -> Result<Vec
 
 async fn read_one(cx: &ReadContext<'_>, call: wire::NodeCall, read: wire::Read) -> Result<Bytes, Status> {
     let cx = ReadContext { call: &call, ..*cx };
-    super::answer(&cx, &read).await
+    super::handle(&cx, &read).await
 }
 
 macro_rules! listed {

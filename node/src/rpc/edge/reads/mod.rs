@@ -71,7 +71,7 @@ macro_rules! placed {
 macro_rules! dispatch {
     ($($request:ident: $scope:ident, $weight:ident, $place:ident $(($($list:tt)*))? $(, $flag:ident)*;)*) => {
         /// Dispatches a public read to its handler, and returns the encoded response.
-        pub(super) async fn answer(cx: &ReadContext<'_>, read: &wire::Read) -> Result<Bytes, Status> {
+        pub(super) async fn handle(cx: &ReadContext<'_>, read: &wire::Read) -> Result<Bytes, Status> {
             cx.check_owner(&read.method)?;
             match read.method.as_str() {
                 $(v1::$request::PATH => placed!($place, $request, cx, read),)*

@@ -27,7 +27,7 @@ impl Read for v1::ListStoppedRequest {
 impl Read for v1::ListBusiestRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListBusiestResponse, Status> {
         let id = cx.shard()?.id();
-        abuse::require_operator(cx.node, cx.caller).await?;
+        cx.caller.require_operator(cx.node).await?;
         let (since_us, limit) = (audit_fields::time_us("since", self.since)?, limit(self.limit));
         if since_us < cx.node.member.seams.clock.now_us() - abuse::UNSCOPED_LOOKBACK_US {
             return Err(invalid("`since` must be within the last day: older activity is not counted"));

@@ -28,7 +28,7 @@ pub(crate) async fn claim(
     params: &wire::Claim,
 ) -> Result<Outcome, Status> {
     let request = id_of_bytes("request_id", &params.request_id)?;
-    let has_slots = node.member.view().is_some_and(|view| view.level() >= OFFICES);
+    let has_slots = node.member.has_level(OFFICES);
     let action = match params.slot.filter(|_| has_slots) {
         Some(slot) => Action::ClaimSlot { slot: u16::try_from(slot).map_err(|_| invalid("invalid slot"))? },
         None => Action::Claim { method: u16::try_from(params.method).map_err(|_| invalid("invalid method number"))? },
@@ -57,7 +57,7 @@ pub(crate) async fn reuse_room(
     let chosen = shard.read(move |rows| read::retries::reused_room(rows, actor, request, found)).await;
     let chosen = chosen.map_err(reply::reading)?;
     if let Some(existing) = chosen
-        && node.member.view().is_some_and(|view| view.level() >= GOVERNED_CONTENT)
+        && node.member.has_level(GOVERNED_CONTENT)
     {
         let (action, content) = (Action::ReuseRoom { existing }, params.content.clone());
         proposed(node, shard.submit(ProposeRequest { request, actor, operator, action, content }).await, false)?;
