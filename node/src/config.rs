@@ -8,7 +8,7 @@ use hansard_runtime::{
     net::{TlsPaths, Transport},
 };
 
-use hansard_storage::{Keyring, OpenError, Options, Store};
+use hansard_storage::{FreshIdentity, Keyring, OpenError, Options, Store};
 
 use crate::{error::RunError, raft::Tuning};
 
@@ -251,6 +251,18 @@ fn is_loopback(address: &str) -> bool {
     let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
     let host = host.trim_start_matches('[').trim_end_matches(']');
     host == "localhost" || host.parse::<std::net::IpAddr>().is_ok_and(|ip| ip.is_loopback())
+}
+
+/// Draws the ids for a new store and its node. A node id is never 0.
+pub(crate) fn fresh_identity(entropy: &dyn Entropy) -> FreshIdentity {
+    let mut fresh = FreshIdentity { store: [0; 16], node: 0 };
+    entropy.fill(&mut fresh.store);
+    while fresh.node == 0 {
+        let mut id = [0; 8];
+        entropy.fill(&mut id);
+        fresh.node = u64::from_be_bytes(id);
+    }
+    fresh
 }
 
 #[cfg(test)]

@@ -25,13 +25,13 @@ use hansard_runtime::{
     net::{Listener, Relayed, Tls},
     serve_health,
 };
-use hansard_storage::{EncryptionStatus, FreshIdentity, Options, RocksOptions, Store, set_aside};
+use hansard_storage::{EncryptionStatus, Options, RocksOptions, Store, set_aside};
 use tokio::{task::JoinHandle, time::Instant};
 
 use crate::{
     checkpoints::{Checkpoints, Keys},
     clocks::Clocks,
-    config::{NodeConfig, Seams},
+    config::{NodeConfig, Seams, fresh_identity},
     drain_turns,
     error::RunError,
     fanout::Fanout,
@@ -281,13 +281,7 @@ fn put_aside(config: &NodeConfig) -> Result<(), RunError> {
 }
 
 fn open(config: &NodeConfig, seams: &Seams) -> Result<Store, RunError> {
-    let mut fresh = FreshIdentity { store: [0; 16], node: 0 };
-    seams.entropy.fill(&mut fresh.store);
-    while fresh.node == 0 {
-        let mut id = [0; 8];
-        seams.entropy.fill(&mut id);
-        fresh.node = u64::from_be_bytes(id);
-    }
+    let mut fresh = fresh_identity(&*seams.entropy);
     if bug::is(Bug::NodeIdReused) {
         fresh.node = config.advertise.iter().flat_map(|address| address.bytes()).map(u64::from).sum();
     }

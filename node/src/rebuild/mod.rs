@@ -32,16 +32,14 @@ use hansard_domain::ShardId;
 use hansard_domain::level::NEWEST;
 use hansard_domain::meta::NodeInfo;
 use hansard_runtime::Entropy;
-use hansard_storage::{
-    Disk, FreshIdentity, OpenError, Options, RealDisk, RocksOptions, Seams, SnapshotError, Store, StoreError,
-};
+use hansard_storage::{Disk, OpenError, Options, RealDisk, RocksOptions, Seams, SnapshotError, Store, StoreError};
 
 pub use finalize::{BACKUPS, Contents, Erasure, RestoreOptions, takes_backups};
 pub use lost_office::{LostChange, OfficeRecovery};
 pub use remains::{SurvivingCopy, SurvivingData};
 pub use replay::{Replay, Rows};
 
-use crate::config::NodeConfig;
+use crate::config::{NodeConfig, fresh_identity};
 use crate::error::RunError;
 use crate::raft::MachineError;
 
@@ -164,13 +162,7 @@ impl Rebuild {
             let _lock = lock.ok_or_else(|| OpenError::Locked(work.clone()))?;
             fs::remove_dir_all(&work).map_err(io("emptying"))?;
         }
-        let mut fresh = FreshIdentity { store: [0; 16], node: 0 };
-        entropy.fill(&mut fresh.store);
-        while fresh.node == 0 {
-            let mut id = [0; 8];
-            entropy.fill(&mut id);
-            fresh.node = u64::from_be_bytes(id);
-        }
+        let fresh = fresh_identity(entropy);
         let rocks = RocksOptions::bounded(config.memory.write_buffers, config.memory.block_cache);
         let options = Options { keys: config.keys.clone(), ..Options::new(&work, fresh) };
         let seams = Seams { fatal: Arc::new(abort), ..Seams::real(&options, rocks) };
