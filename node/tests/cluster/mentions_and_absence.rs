@@ -1,34 +1,29 @@
 //! Tests for the side effects of a message: group mentions, and the automatic reply of an absent user.
 
 use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes};
-use hansard_domain::{Action, Content, GroupId, PersonId, RequestId, Role, RoomId, ShardId, Visibility};
+use hansard_domain::{Action, Content, GroupId, PersonId, RequestId, Role, RoomId, Visibility};
 use hansard_proto::{
     cluster::v1::{self as wire, node_call::Call, node_reply::Outcome},
     convert,
 };
 
 use crate::{
+    accounts,
     harness::Cluster,
+    people::resolve,
     router::{Router, principal, random_bytes, text},
 };
 
 const DIRECTORY: PersonId = PersonId::from_bytes([9; 16]);
 
 async fn enroll(router: &Router, subject: &str) -> PersonId {
-    let (issuer, subject) = ("https://issuer.example".into(), subject.into());
-    let lookup = wire::ResolvePerson { issuer, subject, ..wire::ResolvePerson::default() };
-    match router.call(ShardId::META, None, Call::ResolvePerson(lookup)).await.unwrap() {
-        Outcome::Person(person) => PersonId::from_slice(&person.person).unwrap(),
-        other => panic!("not a person: {other:?}"),
-    }
+    PersonId::from_slice(&resolve(router, subject).await.person).unwrap()
 }
 
 /// Changes an account or group as `actor`, with provisioning rights.
 async fn change(router: &Router, actor: PersonId, action: AccountAction) {
     let principal = principal(actor).map(|actor| wire::Principal { provision: true, ..actor });
-    let (request_id, kind, content) = (random_bytes().to_vec().into(), action.kind().number().into(), action.content());
-    let change = Call::ChangeMeta(wire::ChangeMeta { request_id, kind, content });
-    let changed = router.call(ShardId::META, principal, change).await;
+    let changed = accounts::change(router, principal, &action).await;
     assert!(changed.is_ok(), "{action:?}: {changed:?}");
 }
 
