@@ -14,6 +14,7 @@ use crate::dedup::DedupRow;
 use crate::dedup::request_block::{RequestBlock, items};
 use crate::lookup::mark::Mark;
 use crate::meta;
+use crate::meta::compliance::throttle;
 use crate::model::acknowledgement::{AckQuota, AckRequest, Acknowledgement};
 use crate::model::member::Member;
 use crate::model::reactions::{decode_kinds, decode_own, encode_kinds, encode_own};
@@ -126,9 +127,9 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
         | Table::ScheduleToken
         | Table::EverRevoked
         | Table::ContentKey => bytes.to_vec(),
-        Table::Rescue | Table::RescuedShard | Table::RescueCount => meta::rescue::row(table, bytes)?,
-        Table::Stopped => meta::brake::SendBlock::decode(bytes)?.encode(),
-        Table::Book | Table::Contact | Table::ContactAsk => meta::book::row(table, key, bytes)?,
+        Table::Rescue | Table::RescuedShard | Table::RescueCount => meta::failover_row(table, bytes)?,
+        Table::Stopped => throttle::SendBlock::decode(bytes)?.encode(),
+        Table::Book | Table::Contact | Table::ContactAsk => meta::policy_row(table, key, bytes)?,
         _ => meta::row(table, bytes)?,
     })
 }

@@ -9,7 +9,7 @@ use crate::dedup::{DedupRow, requests};
 use crate::level::FIRST;
 use crate::limits::{CACHED_MEMBERS, CACHED_ROOMS};
 use crate::lookup::head::load_head;
-use crate::meta::book;
+use crate::meta::compliance::policy;
 use crate::model::time_index;
 use crate::proposal::batch::Batch;
 use crate::proposal::command::{Action, Command};
@@ -55,7 +55,7 @@ impl Shard {
     pub fn load_with_caches<R: Rows>(id: ShardId, rows: &R, rooms: usize, members: usize) -> Result<Self, R::Error> {
         let (head, tail) = load_head(id, rows)?;
         let mut warm = WarmState::new(head, tail, rooms, members);
-        warm.policy = book::version_of_shard(rows)?;
+        warm.policy = policy::version_of_shard(rows)?;
         warm.has_time_index = rows.get(Table::TimeIndex, time_index::PROGRESS)?.is_some();
         Ok(Self { id, warm, poisoned: false })
     }

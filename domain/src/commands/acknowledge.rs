@@ -178,7 +178,7 @@ fn draft_for(seq: u64) -> Draft {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::meta::accounts::audit::ResolvedExtent;
+    use crate::meta::compliance::audit::ResolvedExtent;
     use crate::read::acknowledgements::{audited, recipients, to_remind, unacknowledged};
     use crate::read::{saved::saved, scheduled::due_timers};
     use crate::testkit::{ANN, BOB, CID, ROOM, World, command};

@@ -20,7 +20,7 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, version: u64) 
 mod tests {
     use crate::base::ids::PersonId;
     use crate::base::refusal::Refusal;
-    use crate::meta::book::version_of_shard;
+    use crate::meta::compliance::policy::version_of_shard;
     use crate::model::content::Content;
     use crate::model::entry::GapReason;
     use crate::model::room::{Role, Visibility};

@@ -10,7 +10,7 @@ use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::dedup::Fingerprint;
 use crate::level::GOVERNED_CONTENT;
-use crate::meta::accounts::audit::{count_erasure, holds_row, put_expired, put_holds_row};
+use crate::meta::compliance::audit::{count_erasure, holds_row, put_expired, put_holds_row};
 use crate::model::content::{Content, seqs};
 use crate::proposal::outcome::Outcome;
 use crate::read::{first_level, labels};

@@ -7,7 +7,7 @@ use super::{Allowed, Done};
 use crate::base::ids::RequestId;
 use crate::dedup::DedupRow;
 use crate::dedup::request_block::{RequestBlock, items};
-use crate::meta::accounts::audit::marks_key;
+use crate::meta::compliance::audit::marks_key;
 use crate::proposal::command::MARK_READ;
 use crate::proposal::outcome::Outcome;
 use crate::stage::Stage;

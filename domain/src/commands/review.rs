@@ -172,7 +172,7 @@ mod tests {
     use crate::base::refusal::Refusal;
     use crate::limits::MAX_HELD_A_DAY;
     use crate::lookup::record::{RecordEntry, record};
-    use crate::meta::accounts::audit::ResolvedExtent;
+    use crate::meta::compliance::audit::ResolvedExtent;
     use crate::model::content::{Content, seqs_text};
     use crate::model::room::Role;
     use crate::proposal::batch::Batch;

@@ -151,7 +151,7 @@ impl ScheduleList {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::meta::accounts::audit::ResolvedExtent;
+    use crate::meta::compliance::audit::ResolvedExtent;
     use crate::read::scheduled::{due_timers, scheduled, send_request};
     use crate::read::{audit, feed, retention, reviews};
     use crate::testkit::{ANN, BOB, ROOM, World, command};

@@ -2,39 +2,34 @@
 //!
 //! It runs in one Raft group, `meta`, on every initial node. All other nodes hold a copy of its [`MetaView`].
 
-pub mod accounts;
 mod apply;
-pub mod book;
-pub mod brake;
+pub mod cluster;
 mod command;
+pub mod compliance;
+mod context;
 pub mod deferred;
-mod homes;
-mod nodes;
-mod office;
-mod orders;
+pub mod identity;
+mod model;
 mod outcome;
-mod people;
-mod places;
-mod read;
 mod replay;
-pub mod rescue;
-mod restore;
-mod revocation;
+mod round_trip;
 mod rows;
 mod state;
-mod view;
-
-pub(crate) use rows::row;
-
-pub use command::{MetaAction, MetaBatch, MetaCommand};
-pub use office::{Form, FormerLease, Home, Office, OfficePlan, SiteName};
-pub use orders::{Order, Orders, Shift};
-pub use outcome::MetaOutcome;
-pub use read::{PersonView, find_person, list_people, person};
-pub use replay::Replay;
-pub use revocation::{not_before, revoked_token, was_revoked};
-pub use state::{Meta, MetaApplied};
-pub use view::{MetaView, MovedRoom, Node, NodeInfo, NodeKey, NodeState, NoticeHead, PersonEpoch, ShardPlace};
-
+#[cfg(test)]
+mod testkit;
 #[cfg(test)]
 mod tests;
+mod view;
+
+pub use command::{MetaAction, MetaBatch, MetaCommand};
+pub use identity::read::{PersonView, find_person, list_people, person};
+pub use identity::revocation::{not_before, revoked_token, was_revoked};
+pub use model::office::{Form, FormerLease, Home, Office, OfficePlan, SiteName};
+pub use model::orders::{Order, Orders, Shift};
+pub use model::placement::{MovedRoom, Node, NodeInfo, NodeKey, NodeState, ShardPlace};
+pub use outcome::MetaOutcome;
+pub use replay::Replay;
+pub use state::{Meta, MetaApplied};
+pub use view::{MetaView, NoticeHead, PersonEpoch};
+
+pub(crate) use round_trip::{failover_row, policy_row, row};

@@ -1,7 +1,7 @@
 //! Rebuilds `meta` as it was at an earlier time, by replaying its audit log up to then.
 
-use super::accounts::AccountAction;
-use super::book::PolicyAction;
+use super::command::account::AccountAction;
+use super::command::policy::PolicyAction;
 use super::command::{MetaAction, MetaBatch, MetaCommand};
 use super::state::Meta;
 use crate::lookup::record::RecordEntry;

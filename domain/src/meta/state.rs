@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use super::accounts::audit::newest_notice;
 use super::apply;
-use super::book;
-use super::brake;
+use super::cluster::failover;
 use super::command::MetaBatch;
-use super::office::Office;
+use super::compliance::audit::read::newest_notice;
+use super::compliance::{policy, throttle};
+use super::model::office::Office;
 use super::outcome::MetaOutcome;
-use super::rows::{
+use super::rows::encoding::{
     ClusterRow, META_ORDINAL, decode_cluster, decode_epoch, decode_moved, decode_node_row, decode_shard, decode_slots,
     decode_token,
 };
@@ -110,7 +110,7 @@ fn load_view<R: Rows>(rows: &R) -> Result<MetaView, R::Error> {
         (view.cluster, view.previous_ids, view.for_load_tests) = (Some(cluster), before, for_load_tests);
         (view.raised_to, view.raised_us, view.revision) = (raised_to, raised_us, revision);
     }
-    if let Some((version, row)) = book::active_policy(rows)? {
+    if let Some((version, row)) = policy::read::active_policy(rows)? {
         (view.policy_version, view.policy) = (version, Arc::new(row.policy));
     }
     if let Some(row) = rows.get(Table::Slot, keys::SINGLE)? {
@@ -141,9 +141,9 @@ fn load_view<R: Rows>(rows: &R) -> Result<MetaView, R::Error> {
     each(rows, Table::Epoch, |key, value| {
         view.people.insert(PersonId::from_bytes(id(key)), expect_intact(decode_epoch(value), Table::Epoch));
     })?;
-    super::rescue::load(rows, &mut view)?;
+    failover::load(rows, &mut view)?;
     view.notice = newest_notice(rows)?.map(|(version, notice)| NoticeHead::of(version, &notice));
-    view.throttled = Arc::new(brake::load(rows)?);
+    view.throttled = Arc::new(throttle::load(rows)?);
     Ok(view)
 }
 

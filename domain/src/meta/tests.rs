@@ -1,4 +1,12 @@
-use super::*;
+use super::command::account::AccountAction;
+use super::command::{MetaAction, MetaBatch, MetaCommand};
+use super::identity::read::{find_person, list_people, person};
+use super::identity::revocation::{not_before, revoked_token, was_revoked};
+use super::model::placement::{NodeInfo, NodeState};
+use super::outcome::MetaOutcome;
+use super::round_trip;
+use super::state::Meta;
+use super::view::PersonEpoch;
 use crate::base::ids::{ClusterId, PersonId, RequestId, RoomId, ShardId};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
@@ -250,10 +258,10 @@ fn encrypted_revocation_row_fails_to_decode() {
     row.extend_from_slice(&1_800_000_000_i64.to_be_bytes());
     let clear = row.len();
     Envelope::clear(bytes::Bytes::from_static(b"jti")).encode(&mut row);
-    assert_eq!(rows::row(crate::store::rows::Table::Revoked, &row), Ok(row.clone()));
+    assert_eq!(round_trip::row(crate::store::rows::Table::Revoked, &row), Ok(row.clone()));
     row.truncate(clear);
     Envelope { scheme: 1, ..Envelope::clear(bytes::Bytes::from_static(b"cipher")) }.encode(&mut row);
-    assert!(rows::row(crate::store::rows::Table::Revoked, &row).is_err());
+    assert!(round_trip::row(crate::store::rows::Table::Revoked, &row).is_err());
 }
 
 // Promise resources-are-bounded.
@@ -319,7 +327,7 @@ fn a_revocation_outlasts_its_token_from_level_4() {
 #[test]
 fn ending_a_credential_stops_scheduled_messages_except_at_sign_out() {
     let id = crate::CredentialId::from_bytes([3; 16]);
-    let end = MetaAction::Account(accounts::AccountAction::EndCredential(id));
+    let end = MetaAction::Account(AccountAction::EndCredential(id));
     assert_eq!(revoked_token(RequestId::from_bytes([1; 16]), &end), Some(crate::TokenHash::of(&id.to_string())));
     assert_eq!(revoked_token(RequestId::of_sign_out([1; 16]), &end), None);
 }

@@ -3,105 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::accounts::audit::Notice;
-use super::book::Policy;
-use super::office::{Home, Office};
-use super::orders::Orders;
-use super::rescue::{FailoverCount, OfficeFailover, ShardFailover};
+use super::model::audit::Notice;
+use super::model::failover::{FailoverCount, OfficeFailover, ShardFailover};
+use super::model::office::Office;
+use super::model::placement::{MovedRoom, Node, NodeState, ShardPlace};
+use super::model::policy::Policy;
+use crate::base::bug::{self, Bug};
 use crate::base::ids::{ClusterId, NodeId, PersonId, RoomId, ShardId};
 use crate::level::FIRST;
-
-/// The identity and address with which a node registers.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct NodeInfo {
-    /// A random id that is never reused.
-    pub id: NodeId,
-    /// The name, which is unique among nodes that are not decommissioned.
-    pub name: String,
-    pub site: String,
-    /// The `host:port` at which nodes and routers reach the node.
-    pub address: String,
-}
-
-/// A node's life cycle state. The numbers match `hansard.v1.NodeState`.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[repr(u8)]
-pub enum NodeState {
-    /// The node is registered, but holds no shards yet.
-    Standby = 1,
-    /// The node holds its share of the shards.
-    Active = 2,
-    /// The node's replicas are being moved to other nodes.
-    Decommissioning = 3,
-    /// The node is permanently removed.
-    Decommissioned = 4,
-}
-
-/// The Ed25519 public key of a node's signing key.
-pub type NodeKey = [u8; 32];
-
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Node {
-    pub info: NodeInfo,
-    pub state: NodeState,
-    /// The key with which the node signs checkpoints, once it has registered one.
-    pub key: Option<NodeKey>,
-}
-
-impl Node {
-    /// Whether the node was decommissioned without ever having been active. This is only tracked, and only needed,
-    /// since feature level 3.
-    pub fn held_nothing(&self) -> bool {
-        self.state == NodeState::Decommissioned && self.key.is_none()
-    }
-}
-
-/// A shard's placement: the nodes that hold its replicas.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct ShardPlace {
-    pub shard: ShardId,
-    /// The first voter is the preferred leader.
-    pub voters: Vec<NodeId>,
-    /// Incremented by every change of this placement.
-    pub epoch: u64,
-    /// Operators' placement orders for the shard.
-    pub orders: Orders,
-    /// The home office. Without one, the voters are spread over the sites.
-    pub home: Option<Home>,
-    /// The nodes that have a non-voting replica.
-    pub observers: Vec<NodeId>,
-}
-
-impl ShardPlace {
-    /// Returns a shard's initial placement.
-    pub fn new(shard: ShardId, voters: &[NodeId]) -> Self {
-        Self { shard, voters: voters.to_vec(), epoch: 1, orders: Orders::default(), home: None, observers: Vec::new() }
-    }
-
-    /// Returns the nodes with a replica: first the voters, then the observers.
-    pub fn replicas(&self) -> impl Iterator<Item = NodeId> + Clone {
-        self.voters.iter().chain(&self.observers).copied()
-    }
-
-    /// Whether the node is a voter or an observer of the shard.
-    pub fn has_replica(&self, node: NodeId) -> bool {
-        self.voters.contains(&node) || self.observers.contains(&node)
-    }
-
-    /// Whether this site is the shard's home office.
-    pub fn is_home(&self, site: &str) -> bool {
-        self.home.as_ref().is_some_and(|home| home.site == site)
-    }
-}
-
-/// The location of a room that was moved out of its slot's shard.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct MovedRoom {
-    /// The shard's ordinal.
-    pub shard: u16,
-    /// The epoch of the move.
-    pub epoch: u64,
-}
 
 /// Determines which of a user's tokens and sessions are valid.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -243,5 +152,46 @@ impl MetaView {
     /// Returns the number of shards, including `meta`, in which this node is a voter.
     pub fn voters_on(&self, node: NodeId) -> usize {
         self.places().filter(|place| place.voters.contains(&node)).count()
+    }
+}
+
+impl MetaView {
+    /// Whether a forced failover has permanently excluded this node.
+    pub fn is_fenced(&self, node: NodeId) -> bool {
+        self.failovers.values().any(|failover| failover.nodes.contains(&node))
+    }
+
+    /// Whether a site's routers are refused: the site was failed over, and no new node has joined there since.
+    pub fn is_site_fenced(&self, site: &str) -> bool {
+        self.failovers.contains_key(site)
+            && !self.nodes.values().any(|node| node.state == NodeState::Active && node.info.site == site)
+    }
+
+    /// Whether a shard is part of a failover and has no successor yet.
+    pub fn awaits_failover(&self, shard: ShardId) -> bool {
+        self.failovers.values().any(|failover| failover.shards.contains(&shard))
+    }
+
+    /// Whether all replicas of a shard must stay stopped, because its successor is being chosen.
+    pub fn awaits_successor(&self, shard: ShardId) -> bool {
+        self.failovers.values().any(|failover| failover.begun && failover.shards.contains(&shard))
+    }
+
+    /// Whether a shard has a successor but accepts no commands yet, because losing one more node would lose the shard.
+    /// The placement lists a voter only after the shard has committed that membership.
+    pub fn awaits_voters(&self, shard: ShardId) -> bool {
+        self.failover_counts.get(&shard).is_some_and(|count| count.lacks_voters)
+    }
+
+    /// Returns the failover count from which the ids of a shard's new rooms are derived: see
+    /// [`crate::RoomId::after_failovers`]. It is 0 again after a restore, which changes the ids of all new rooms anyway.
+    pub fn failovers_in_ids(&self, shard: ShardId) -> u64 {
+        let counts = self.shard_failovers.contains_key(&shard) && !bug::is(Bug::RescueKeepsIds);
+        self.failover_counts.get(&shard).filter(|_| counts).map_or(0, |count| count.failovers)
+    }
+
+    /// Returns the shard's voters that are fenced.
+    pub fn fenced_voters(&self, place: &ShardPlace) -> Vec<NodeId> {
+        place.voters.iter().copied().filter(|id| self.is_fenced(*id)).collect()
     }
 }

@@ -4,7 +4,7 @@ use super::golden::{golden, rows_of};
 use crate::base::ids::{ClusterId, PersonId, RoomId};
 use crate::base::refusal::Refusal;
 use crate::limits::MAX_NAME_BYTES;
-use crate::meta::accounts::audit::{Extent, ResolvedExtent};
+use crate::meta::compliance::audit::{Extent, ResolvedExtent};
 use crate::model::content::Content;
 use crate::model::room::{Role, Visibility};
 use crate::proposal::batch::Batch;

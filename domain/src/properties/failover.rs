@@ -4,8 +4,9 @@ use super::golden::{golden, rows_of};
 use crate::base::ids::{ClusterId, PersonId, RequestId, ShardId};
 use crate::base::refusal::Refusal;
 use crate::crypto::envelope::Salt;
-use crate::meta::accounts::{AccountAction, ApprovalAction, open_approval_requests};
-use crate::meta::rescue::{FailoverAction, OFFICE_REACHABLE, Successor};
+use crate::meta::cluster::failover::{FailoverAction, OFFICE_REACHABLE, Successor};
+use crate::meta::compliance::approvals::{ApprovalAction, open_approval_requests};
+use crate::meta::identity::AccountAction;
 use crate::meta::{
     Form, Meta, MetaAction, MetaBatch, MetaCommand, MetaOutcome, MetaView, NodeInfo, NodeState, OfficePlan, SiteName,
 };

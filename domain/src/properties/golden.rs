@@ -11,10 +11,9 @@ use crate::base::ids::{ClusterId, GroupId, PersonId, RequestId, RoomId, ShardId}
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::crypto::envelope::{Envelope, Salt};
-use crate::meta::accounts::{
-    AccountAction, ApprovalAction, Attribute, Attributes, CredentialKind, NotesKind, id_of_hash, password_id,
-};
-use crate::meta::book::{Policy, PolicyAction, PolicySpec};
+use crate::meta::compliance::approvals::ApprovalAction;
+use crate::meta::compliance::policy::{Policy, PolicyAction, PolicySpec};
+use crate::meta::identity::{AccountAction, Attribute, Attributes, CredentialKind, NotesKind, id_of_hash, password_id};
 use crate::meta::{Meta, MetaAction, MetaBatch, MetaCommand, MetaOutcome, NodeInfo};
 use crate::model::content::Content;
 use crate::model::room::{Notify, Role, Visibility};

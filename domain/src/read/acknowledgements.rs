@@ -6,7 +6,7 @@ use crate::base::ids::{PersonId, RoomId};
 use crate::base::refusal::Refusal;
 use crate::limits::MAX_PAGE;
 use crate::lookup::listing::Listing;
-use crate::meta::accounts::audit::{ResolvedExtent, in_scope};
+use crate::meta::compliance::audit::{ResolvedExtent, in_scope};
 use crate::model::entry::Entry;
 use crate::model::member::Member;
 use crate::model::room::{Role, Room};

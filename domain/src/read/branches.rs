@@ -7,7 +7,7 @@ use crate::base::refusal::Refusal;
 use crate::dedup::requests;
 use crate::limits::MAX_NAME_BYTES;
 use crate::lookup::listing::{Listing, ids_after};
-use crate::meta::accounts::audit::ResolvedExtent;
+use crate::meta::compliance::audit::ResolvedExtent;
 use crate::model::content::Content;
 use crate::model::room::{Origin, Role, Visibility};
 use crate::proposal::command::Action;

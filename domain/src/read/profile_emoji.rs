@@ -7,8 +7,8 @@ use std::ops::RangeInclusive;
 use super::labels;
 use crate::base::ids::RoomId;
 use crate::lookup::events;
-use crate::meta::accounts::audit::{ResolvedExtent, emoji_period};
-use crate::meta::accounts::social::emoji_in;
+use crate::meta::compliance::audit::{ResolvedExtent, emoji_period};
+use crate::meta::identity::social::emoji_in;
 use crate::store::rows::Rows;
 
 /// The messages of a profile history that hold emoji pictures.

@@ -15,7 +15,7 @@ use crate::level::GOVERNED_CONTENT;
 use crate::limits::MAX_ERASED;
 use crate::lookup::events;
 use crate::lookup::listing::{Listing, ids_after};
-use crate::meta::accounts::audit::{self, ResolvedExtent};
+use crate::meta::compliance::audit::{self, ResolvedExtent};
 use crate::model::content::Content;
 use crate::store::rows::{Rows, Table};
 

@@ -9,7 +9,7 @@ use crate::crypto::envelope::Body;
 use crate::limits::{ENTRY_BASE, MAX_PAGE};
 use crate::lookup::events;
 use crate::lookup::listing::Listing;
-use crate::meta::accounts::audit::ResolvedExtent;
+use crate::meta::compliance::audit::ResolvedExtent;
 use crate::model::content::Content;
 use crate::proposal::review::ReviewItem;
 use crate::store::keys;

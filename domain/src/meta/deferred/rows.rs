@@ -13,6 +13,9 @@ use crate::model::field::Field;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
+/// The maximum number of deferred commands in one shard. Routers receive all deferred revocations in a single message.
+pub const MAX_DEFERRED: u64 = 8_192;
+
 const VERSION: u8 = 1;
 
 /// A command that is deferred until `meta` is reachable.

@@ -1,15 +1,18 @@
 //! Decides whether an isolated office defers a `meta` command, by a dry run on the office's replica. An office
 //! therefore never allows a command that `meta` would have refused at their last contact.
 
-use super::rows::{Deferred, content_of};
-use super::{MAX_DEFERRED, credentials_fingerprint};
+use super::revocations::credentials_fingerprint;
+use super::rows::{Deferred, MAX_DEFERRED, content_of};
 use crate::audit_log::head::Head;
 use crate::base::ids::{CredentialId, PersonId, ShardId};
 use crate::base::refusal::Refusal;
 use crate::dedup::{DedupRow, Fingerprint};
-use crate::meta::accounts::{AccountAction, Attribute, CredentialKind, credential};
 use crate::meta::apply::effect;
+use crate::meta::command::account::AccountAction;
 use crate::meta::command::{MetaAction, MetaCommand};
+use crate::meta::identity::read::credential;
+use crate::meta::model::attributes::Attribute;
+use crate::meta::model::credential::CredentialKind;
 use crate::meta::view::MetaView;
 use crate::model::content::Content;
 use crate::proposal::command::Action;

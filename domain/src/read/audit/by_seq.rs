@@ -6,7 +6,7 @@ use crate::audit_log::event::{ContentState, EventRow};
 use crate::base::ids::{PersonId, RoomId, ShardId};
 use crate::lookup::events;
 use crate::lookup::record::RecordEntry;
-use crate::meta::accounts::audit::{OpenScopes, ResolvedExtent};
+use crate::meta::compliance::audit::{OpenScopes, ResolvedExtent};
 use crate::model::room::Visibility;
 use crate::store::rows::Rows;
 

@@ -4,7 +4,7 @@ use super::{MAX_VISITED_ROWS, in_scope, views};
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::kind::Kind;
 use crate::lookup::events;
-use crate::meta::accounts::audit::ResolvedExtent;
+use crate::meta::compliance::audit::ResolvedExtent;
 use crate::model::room::Role;
 use crate::store::rows::Rows;
 

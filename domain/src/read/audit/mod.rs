@@ -20,7 +20,7 @@ use crate::crypto::envelope::Body;
 use crate::level::REJOIN_CONSENT;
 use crate::limits::{MAX_PAGE, MAX_PAGE_BYTES};
 use crate::lookup::events;
-use crate::meta::accounts::audit::{ResolvedExtent, in_scope};
+use crate::meta::compliance::audit::{ResolvedExtent, in_scope};
 use crate::model::content::Content;
 use crate::model::entry::{Entry, Gap, GapReason};
 use crate::model::room::{Role, Room};

@@ -1,0 +1,7 @@
+//! The cluster itself: nodes, the placement of shards, offices, forced failovers and restores.
+
+pub mod failover;
+pub(super) mod nodes;
+pub(super) mod offices;
+pub(super) mod placement;
+pub(super) mod restore;

@@ -1,0 +1,98 @@
+//! Configures an office, and chooses its home shards. The controller then moves their replicas.
+
+use super::placement;
+use crate::base::refusal::Refusal;
+use crate::level::OFFICES;
+use crate::limits::MAX_OFFICES;
+use crate::meta::model::office::{FormerLease, Home, Office, OfficePlan};
+use crate::meta::model::orders::Orders;
+use crate::meta::model::placement::{NodeState, ShardPlace};
+use crate::meta::view::MetaView;
+use crate::stage::Stage;
+use crate::store::rows::Table;
+
+/// The largest clock jump that is trusted immediately. A former lease is remembered for this much longer.
+const MAX_CLOCK_JUMP_US: i64 = 86_400 * 1_000_000;
+
+/// Checks that the plan is feasible with the cluster's current nodes and shards.
+pub(in crate::meta) fn check(view: &MetaView, plan: &OfficePlan) -> Result<(), Refusal> {
+    let (site, wanted) = (plan.site.as_str(), usize::from(plan.shards));
+    let is_new = !view.offices.contains_key(site);
+    let active = view.nodes.values().filter(|node| node.state == NodeState::Active);
+    let (on_site, offsite): (Vec<_>, Vec<_>) = active.partition(|node| node.info.site == site);
+    // Only adding shards needs enough nodes, so an office that has lost nodes can still change its lease or give up
+    // shards.
+    let kept = view.shards_at(site).filter(|place| place.home.as_ref().is_some_and(|home| home.form == plan.form));
+    let adds_shards = wanted > kept.count();
+    let available = view.shards.iter().filter(|place| place.home.is_none() || place.is_home(site)).count();
+    if view.level() < OFFICES {
+        Err(Refusal::LevelTooLow)
+    } else if !plan.is_within_limits() {
+        Err(Refusal::InvalidContent)
+    } else if is_new && view.offices.len() >= MAX_OFFICES {
+        Err(Refusal::TooMany)
+    } else if (is_new && on_site.is_empty())
+        || (adds_shards && (on_site.len() < plan.form.voters() || offsite.is_empty()))
+    {
+        Err(Refusal::TooFewNodes)
+    } else if wanted >= available {
+        Err(Refusal::TooFewShards)
+    } else {
+        Ok(())
+    }
+}
+
+/// Applies an approved plan. `time_us` must not be earlier than the trusted cluster time.
+pub(in crate::meta) fn set(
+    stage: &mut Stage<'_>,
+    view: &mut MetaView,
+    plan: &OfficePlan,
+    time_us: i64,
+) -> Result<(), Refusal> {
+    check(view, plan)?;
+    let site = plan.site.as_str();
+    let OfficePlan { lease_s, sign_in_s, offsite_ack, copies, .. } = *plan;
+    let longer = view.offices.get(site).and_then(|before| former_lease(before, lease_s, time_us));
+    let strict = offsite_ack && plan.strict.unwrap_or(view.offices.get(site).is_some_and(|before| before.strict));
+    let office = Office { lease_s, sign_in_s, offsite_ack, strict, copies, former_lease: longer };
+    stage.put(Table::Office, site.as_bytes(), Some(office.encode()));
+    view.offices.insert(site.to_owned(), office);
+    let chosen = choose(view, site, plan.shards.into());
+    for ordinal in 0..view.shards.len() {
+        let place = &view.shards[ordinal];
+        let home = chosen.contains(&ordinal).then(|| Home { site: site.to_owned(), form: plan.form });
+        if (home.is_some() || place.is_home(site)) && home != place.home {
+            // Clear the operators' placement orders, which could keep the shard out of its new home.
+            let place = ShardPlace { home, orders: Orders::default(), ..place.clone() };
+            placement::replace(stage, view, place);
+        }
+    }
+    Ok(())
+}
+
+/// Removes all offices, because their nodes are gone.
+pub(super) fn remove_all(stage: &mut Stage<'_>, view: &mut MetaView) {
+    for site in std::mem::take(&mut view.offices).into_keys() {
+        stage.put(Table::Office, site.as_bytes(), None);
+    }
+}
+
+/// Returns the longer, previous lease that an office may still use if it does not learn of the new one. The office last
+/// reached `meta` before now, so it will have stopped after twice that lease, however its clock drifts.
+fn former_lease(before: &Office, lease_s: u64, time_us: i64) -> Option<FormerLease> {
+    let ends_us = time_us.saturating_add_unsigned(before.lease_s * 2_000_000).saturating_add(MAX_CLOCK_JUMP_US);
+    let last = FormerLease { lease_s: before.lease_s, expires_us: ends_us };
+    let earlier = before.former_lease.filter(|longer| time_us < longer.expires_us);
+    let longer = [Some(last), earlier].into_iter().flatten().filter(|lease| lease.lease_s > lease_s);
+    longer.reduce(|a, b| FormerLease { lease_s: a.lease_s.max(b.lease_s), expires_us: a.expires_us.max(b.expires_us) })
+}
+
+/// Chooses the ordinals of an office's shards: first its current shards, then spread shards. It prefers ordinals after
+/// the office's first shard, because that shard represents the office and should not change.
+fn choose(view: &MetaView, site: &str, wanted: usize) -> Vec<usize> {
+    let ordinals = || 0..view.shards.len();
+    let own = ordinals().filter(|at| view.shards[*at].is_home(site));
+    let first = own.clone().next().unwrap_or(0);
+    let spread = ordinals().cycle().skip(first).take(view.shards.len()).filter(|at| view.shards[*at].home.is_none());
+    own.chain(spread).take(wanted).collect()
+}

@@ -1,0 +1,141 @@
+//! The actions on the policy and on contacts.
+
+use bytes::Bytes;
+
+use crate::base::ids::{PersonId, RoomId};
+use crate::base::kind::Kind;
+use crate::base::wire::{CodecError, Reader, Write};
+use crate::limits::{MAX_POLICY_BYTES, MAX_REASON_BYTES, MAX_SUBJECT_BYTES};
+use crate::meta::model::policy::Policy;
+
+/// An action on the policy or on contacts.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum PolicyAction {
+    /// Proposes a policy. It becomes active when its approval request is approved.
+    Propose(Box<Policy>),
+    /// Requests a contact with another user.
+    RequestContact {
+        /// The other user, or `PersonId::SYSTEM` if no user has this name.
+        person: PersonId,
+        /// The other user's name, as the requester typed it.
+        name: String,
+        reason: String,
+    },
+    /// Approves a contact.
+    AllowContact {
+        pair: [PersonId; 2],
+        /// When the contact expires, in microseconds UTC, or 0 for never.
+        until_us: i64,
+        /// The number of the contact request that is approved, or 0 if there is none.
+        request: u64,
+    },
+    /// Allows a user in a room without a contact with each of its members. Requires feature level 3.
+    AllowInRoom {
+        person: PersonId,
+        room: RoomId,
+        /// When the permission expires, in microseconds UTC, or 0 for never.
+        until_us: i64,
+    },
+    /// Rejects the contact request with this number.
+    RefuseContact(u64),
+    /// Ends a contact.
+    EndContact([PersonId; 2]),
+    /// Adds the next batch of older contacts to the contact index.
+    IndexContacts,
+}
+
+impl PolicyAction {
+    /// Returns the kind of audit log entry that the action writes.
+    pub const fn kind(&self) -> Kind {
+        match self {
+            Self::Propose(_) => Kind::BookProposed,
+            Self::RequestContact { .. } => Kind::ContactAsked,
+            Self::AllowContact { .. } => Kind::ContactAllowed,
+            Self::AllowInRoom { .. } => Kind::RoomAllowed,
+            Self::RefuseContact(_) => Kind::ContactRefused,
+            Self::EndContact(_) => Kind::ContactEnded,
+            Self::IndexContacts => Kind::ContactsIndexed,
+        }
+    }
+
+    /// Whether entries of this kind are written by a policy action.
+    pub const fn has_kind(kind: Kind) -> bool {
+        matches!(
+            kind,
+            Kind::BookProposed
+                | Kind::ContactAsked
+                | Kind::ContactAllowed
+                | Kind::RoomAllowed
+                | Kind::ContactRefused
+                | Kind::ContactEnded
+                | Kind::ContactsIndexed
+        )
+    }
+
+    /// Returns the user whom the action affects.
+    pub const fn person(&self) -> Option<PersonId> {
+        match self {
+            Self::AllowContact { pair, .. } | Self::EndContact(pair) => Some(pair[0]),
+            Self::AllowInRoom { person, .. } => Some(*person),
+            _ => None,
+        }
+    }
+
+    /// Returns the canonical encoding of all fields.
+    pub fn content(&self) -> Bytes {
+        let mut out = Vec::new();
+        match self {
+            Self::Propose(policy) => return policy.encode().into(),
+            Self::RequestContact { person, name, reason } => {
+                out.put_array(person.as_bytes());
+                out.put_blob(name.as_bytes());
+                out.put_blob(reason.as_bytes());
+            }
+            Self::AllowContact { pair, until_us, request } => {
+                pair.iter().for_each(|person| out.put_array(person.as_bytes()));
+                out.put_i64(*until_us);
+                out.put_varint(*request);
+            }
+            Self::AllowInRoom { person, room, until_us } => {
+                out.put_array(person.as_bytes());
+                out.put_array(room.as_bytes());
+                out.put_i64(*until_us);
+            }
+            Self::RefuseContact(request) => out.put_varint(*request),
+            Self::EndContact(pair) => pair.iter().for_each(|person| out.put_array(person.as_bytes())),
+            Self::IndexContacts => {}
+        }
+        out.into()
+    }
+
+    /// Decodes the output of `content`.
+    ///
+    /// # Errors
+    /// Fails if the bytes are malformed.
+    pub fn from_content(kind: Kind, content: &[u8]) -> Result<Self, CodecError> {
+        let r = &mut Reader::new(content, "policy command");
+        let person = |r: &mut Reader<'_>| r.array().map(PersonId::from_bytes);
+        let action = match kind {
+            Kind::BookProposed if content.len() <= MAX_POLICY_BYTES => {
+                return Policy::decode(content).map(|policy| Self::Propose(Box::new(policy)));
+            }
+            Kind::ContactAsked => Self::RequestContact {
+                person: person(r)?,
+                name: r.text(MAX_SUBJECT_BYTES)?.to_owned(),
+                reason: r.text(MAX_REASON_BYTES)?.to_owned(),
+            },
+            Kind::ContactAllowed => {
+                Self::AllowContact { pair: [person(r)?, person(r)?], until_us: r.i64()?, request: r.varint()? }
+            }
+            Kind::RoomAllowed => {
+                Self::AllowInRoom { person: person(r)?, room: RoomId::from_bytes(r.array()?), until_us: r.i64()? }
+            }
+            Kind::ContactRefused => Self::RefuseContact(r.varint()?),
+            Kind::ContactEnded => Self::EndContact([person(r)?, person(r)?]),
+            Kind::ContactsIndexed => Self::IndexContacts,
+            _ => return Err(r.malformed()),
+        };
+        r.end()?;
+        Ok(action)
+    }
+}

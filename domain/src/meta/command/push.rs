@@ -1,0 +1,64 @@
+//! The actions on Web Push subscriptions.
+
+use super::action_enum::action_enum;
+use crate::base::ids::{CredentialId, PersonId};
+use crate::base::kind::Kind;
+use crate::base::wire::{CodecError, Reader};
+use crate::meta::model::push::{PushSender, PushTarget};
+use crate::model::field::Field;
+
+action_enum! {
+    /// An action of a subscriber or of the push worker.
+    enum PushAction;
+
+    /// The worker publishes its key and the push services that it posts to.
+    SetSender {
+        sender: PushSender,
+    } makes PushSenderSet;
+
+    /// Subscribes a browser to push notifications.
+    Subscribe {
+        person: PersonId,
+        /// The browser's session.
+        credential: CredentialId,
+        /// The endpoint and keys. They are left out of the audit log.
+        target: PushTarget,
+    } makes PushSubscribed;
+
+    /// Unsubscribes a browser.
+    Unsubscribe {
+        person: PersonId,
+        /// The browser's session.
+        credential: CredentialId,
+    } makes PushUnsubscribed;
+
+    /// Removes a subscription that its push service reports as expired.
+    Expire {
+        person: PersonId,
+        /// The subscription's creation time, so that a newer subscription of the same browser is not removed.
+        created_us: i64,
+    } makes PushExpired;
+
+    /// Requests a test notification. The worker finds the request in the audit log.
+    Test {
+        person: PersonId,
+    } makes PushTested;
+}
+
+impl PushAction {
+    /// Returns the user whom the action affects.
+    pub const fn person(&self) -> Option<PersonId> {
+        match self {
+            Self::SetSender { .. } => None,
+            Self::Subscribe { person, .. }
+            | Self::Unsubscribe { person, .. }
+            | Self::Expire { person, .. }
+            | Self::Test { person } => Some(*person),
+        }
+    }
+
+    /// Whether the action comes from the push worker instead of a user.
+    pub const fn is_from_worker(&self) -> bool {
+        matches!(self, Self::SetSender { .. } | Self::Expire { .. })
+    }
+}

@@ -1,0 +1,183 @@
+//! Approval requests. One operator's request waits for another operator's approval. If there is no other operator, it
+//! takes effect after a day, during which everyone can see it.
+
+pub use crate::meta::model::approval::{ApprovalAction, ApprovalRequest, ApprovalState};
+pub use crate::meta::rows::approvals::{
+    approval_request, approval_requested_at, approval_requests, open_approval_requests,
+};
+
+use super::audit::cases;
+use super::{audit, policy};
+use crate::base::ids::PersonId;
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
+use crate::level::TWO_PERSON_RULE;
+use crate::meta::cluster::{failover, offices};
+use crate::meta::context::{Checked, Cx};
+use crate::meta::identity::roles::apply_role;
+use crate::meta::identity::{directory_token, revocation, roles};
+use crate::meta::model::attributes::Attribute;
+use crate::meta::rows;
+use crate::meta::rows::approvals::{close, submit};
+use crate::meta::rows::clock;
+use crate::meta::rows::users::{account, has_operator_claim, is_actor, is_known, principal};
+use crate::rules::rule_id::RuleId;
+use crate::store::rows::{Table, expect_intact};
+
+/// Validates and creates an approval request.
+pub(in crate::meta) fn request(cx: &mut Cx<'_, '_>, requested_by: PersonId, action: ApprovalAction) -> Checked {
+    if let Some((person, role, holds)) = action.role() {
+        if !is_known(cx.stage, person)? {
+            return Ok(Err(Refusal::PersonUnknown));
+        }
+        let attributes = account(cx.stage, person)?.attributes;
+        // A user can also be an operator through a claim from the company's identity provider.
+        let is_held =
+            attributes.has(role) || role == Attribute::Operator && has_operator_claim(&attributes, cx.time_us);
+        if is_held == holds && attributes.has(role) == holds {
+            return Ok(Err(Refusal::InvalidAction));
+        }
+        if holds && attributes.has(Attribute::Inactive) {
+            return Ok(Err(Refusal::PersonInactive));
+        }
+    } else if let ApprovalAction::ResetPassword(person) = action {
+        if let Err(refusal) = roles::check_can_reset(cx, person)? {
+            return Ok(Err(refusal));
+        }
+    } else if let ApprovalAction::EndTokens(_) = action {
+        // This request is only created implicitly, by an attempt to revoke the tokens.
+        return Ok(Err(Refusal::InvalidAction));
+    } else if action.is_from_directory() {
+        if let Err(refusal) = directory_token::check_request(cx, action)? {
+            return Ok(Err(refusal));
+        }
+    } else if let ApprovalAction::ActivatePolicy { version } = action {
+        if !policy::can_activate(cx.stage, version)? {
+            return Ok(Err(Refusal::InvalidAction));
+        }
+    } else if let ApprovalAction::Failover { site, destroyed: gone } = action {
+        if let Err(refusal) = failover::check(cx, site, gone) {
+            return Ok(Err(refusal));
+        }
+    } else if let ApprovalAction::SetOffice(plan) = &action {
+        if let Err(refusal) = offices::check(cx.view, plan) {
+            return Ok(Err(refusal));
+        }
+    } else if let ApprovalAction::TrustClocks { time_us } = action {
+        // The trusted cluster time must not run ahead of the clocks.
+        if !(1..=cx.time_us).contains(&time_us) {
+            return Ok(Err(Refusal::InvalidAction));
+        }
+    } else if let Err(refusal) = audit::check(cx, &action)? {
+        return Ok(Err(refusal));
+    }
+    let actor = std::mem::replace(&mut cx.actor, requested_by);
+    let submitted = submit(cx, action);
+    cx.actor = actor;
+    if let Err(refusal) = submitted? {
+        return Ok(Err(refusal));
+    }
+    if action.is_audit_event() {
+        rows::audit::index_event(cx, Kind::ActAsked);
+    }
+    match action {
+        ApprovalAction::LockOut(person) => directory_token::sign_out(cx, person),
+        _ => Ok(Ok(())),
+    }
+}
+
+/// Approves or rejects a request. The system approves a request when its waiting day is over, and rejects it after a
+/// restore.
+pub(in crate::meta) fn decide(cx: &mut Cx<'_, '_>, number: u64, approve: bool) -> Checked {
+    // Check the role first, so that other users cannot learn which requests exist.
+    if cx.rule == RuleId::OfficersKeepRecords.number()
+        && !account(cx.stage, cx.actor)?.attributes.has(Attribute::Officer)
+    {
+        return Ok(Err(Refusal::NotOperator));
+    }
+    let row = cx.stage.get(Table::Act, &number.to_be_bytes())?;
+    let Some(request) = row.map(|row| expect_intact(ApprovalRequest::decode(&row), Table::Act)) else {
+        return Ok(Err(Refusal::ActUnknown));
+    };
+    if request.state != ApprovalState::Open {
+        return Ok(Err(Refusal::ActEnded));
+    }
+    let is_automatic = cx.actor == PersonId::SYSTEM;
+    // A restore may reject a request before its waiting day is over. Nodes do not apply the restore's commands; they
+    // only receive the resulting rows.
+    let restores = !approve && cx.rule == RuleId::OperatorsRestore.number();
+    if is_automatic && !restores && (request.auto_approve_us == 0 || request.auto_approve_us > cx.time_us) {
+        return Ok(Err(Refusal::OwnAct));
+    }
+    if approve && !is_automatic && principal(cx.stage, cx.actor)? == principal(cx.stage, request.requested_by)? {
+        return Ok(Err(Refusal::OwnAct));
+    }
+    if !request.action.is_compliance() && cx.rule == RuleId::OfficersKeepRecords.number() {
+        return Ok(Err(Refusal::NotOperator));
+    }
+    if let Err(refusal) = check_can_decide(cx, &request, approve)? {
+        return Ok(Err(refusal));
+    }
+    let is_valid = !approve || roles::requester_is_entitled(cx, &request)?;
+    if !is_valid && !is_automatic {
+        return Ok(Err(Refusal::AskerGone));
+    }
+    // If the requester has lost their role, the automatic approval becomes a rejection.
+    let approve = approve && is_valid;
+    let settled = match (request.action.role(), request.action) {
+        (Some((person, role, holds)), _) if approve => apply_role(cx, person, role, holds)?,
+        (_, ApprovalAction::ActivatePolicy { version }) if approve => policy::activate(cx, version)?,
+        (_, ApprovalAction::Failover { site, destroyed: gone }) if approve => {
+            failover::fence(cx, site, gone, request.requested_by)?
+        }
+        (_, ApprovalAction::SetOffice(plan)) if approve => {
+            let time_us = clock::at_least_trusted(cx.stage, cx.time_us)?;
+            offices::set(cx.stage, cx.view, &plan, time_us)
+        }
+        (_, ApprovalAction::TrustClocks { time_us }) if approve => {
+            clock::trust_time(cx.stage, time_us)?;
+            Ok(())
+        }
+        (_, ApprovalAction::EndTokens(person)) if approve => {
+            revocation::revoke(cx.stage, cx.view, person, 0, cx.time_us)?
+        }
+        (_, ApprovalAction::LockOut(person)) if approve => directory_token::lock_out(cx, person)?,
+        (_, ApprovalAction::ChangeSignIns(of)) if approve => {
+            directory_token::open_sign_ins(cx, of)?;
+            Ok(())
+        }
+        (_, action) if action.is_compliance() => audit::settle(cx, &action, approve)?,
+        _ => Ok(()),
+    };
+    if settled.is_err() {
+        return Ok(settled);
+    }
+    let state = if approve { ApprovalState::Done } else { ApprovalState::Refused };
+    close(cx, number, ApprovalRequest { state, decided_by: cx.actor, decided_us: cx.time_us, ..request })?;
+    if request.action.is_audit_event() {
+        rows::audit::index_event(cx, if approve { Kind::ActConfirmed } else { Kind::ActRefused });
+    }
+    Ok(Ok(()))
+}
+
+/// Checks that the actor may approve or reject a request. The requester may always withdraw it.
+fn check_can_decide(cx: &Cx<'_, '_>, request: &ApprovalRequest, approve: bool) -> Checked {
+    let applies = cx.level >= TWO_PERSON_RULE && cx.actor != PersonId::SYSTEM;
+    if !applies || principal(cx.stage, cx.actor)? == principal(cx.stage, request.requested_by)? {
+        return Ok(Ok(()));
+    }
+    let concerns_actor = match request.action {
+        // A user may approve the loss of their own role, but may not reject it.
+        ApprovalAction::SetOperator { person, operator: false }
+        | ApprovalAction::SetOfficer { person, officer: false }
+            if !approve =>
+        {
+            is_actor(cx, person)?
+        }
+        ApprovalAction::EndTokens(person) | ApprovalAction::LockOut(person) if !approve => is_actor(cx, person)?,
+        ApprovalAction::GrantScope(scope) => cases::scope_covers_actor(cx, scope, approve)?,
+        ApprovalAction::LiftHold(hold) if approve => cases::hold_covers_actor(cx, hold)?,
+        _ => false,
+    };
+    Ok(if concerns_actor { Err(Refusal::AboutYou) } else { Ok(()) })
+}

@@ -1,0 +1,75 @@
+//! Holds and scopes cover a user's bots, and the periods of emoji are recorded.
+
+use super::*;
+use crate::level::{GOVERNED_CONTENT, SOCIAL};
+use crate::meta::command::MetaAction;
+use crate::meta::command::social::SocialAction;
+use crate::meta::compliance::audit::read::resolve_scope;
+use crate::meta::identity::read::owned_bots;
+use crate::meta::model::social::Picture;
+use crate::meta::outcome::MetaOutcome;
+use crate::meta::rows::audit::scope;
+use crate::meta::rows::bots::with_owners;
+use crate::meta::rows::emoji_periods::emoji_period;
+use crate::store::rows::{Change, Key, Table};
+
+const OWN: RuleId = RuleId::PeopleKeepAccounts;
+
+fn upgrade(world: &mut World) {
+    let outcome = world.run(PersonId::SYSTEM, 0, MetaAction::RaiseLevel(GOVERNED_CONTENT));
+    assert!(matches!(outcome, MetaOutcome::Committed { .. }));
+}
+
+// Promise holds-keep.
+#[test]
+fn holds_and_scopes_cover_old_new_and_transferred_bots() {
+    for is_old in [true, false] {
+        let (mut world, (bot, create)) = (world_with_case(), bot_of(CID));
+        let extent = Extent { people: vec![CID], ..Extent::default() };
+        let request = request_scope(&world, BEN, extent.clone());
+        world.ok(ANN, OFFICER, request);
+        let (case, reason) = ("2026-17".into(), "court order".into());
+        world.ok(ANN, OFFICER, audit(AuditAction::PlaceHold { hold: HOLD, case, reason, extent }));
+        if !is_old {
+            upgrade(&mut world);
+        }
+        let Ok((before, _)) = holds(&world.rows);
+        world.ok(CID, OWN, create);
+        assert_eq!(owned_bots(&world.rows, CID), Ok(vec![bot]));
+        if is_old {
+            upgrade(&mut world);
+        }
+        world.level = GOVERNED_CONTENT;
+        let change = |person, changes| AccountAction::ChangeAccount { person, revision: 0, changes };
+        world.ok(OLGA, OPERATOR, change(CID, Attributes::default().with(Attribute::Inactive, [1])));
+        world.ok(OLGA, OPERATOR, change(bot, Attributes::default().with(Attribute::Owner, ANN.as_bytes())));
+
+        let Ok((revision, held)) = holds(&world.rows);
+        assert_eq!((revision, &held[0].people), (before + 1, &Some(vec![CID, bot])));
+        let pending = scope(&world.rows, SCOPE).unwrap().unwrap();
+        assert_eq!(resolve_scope(&world.rows, &pending).unwrap().unwrap().people, Some(vec![CID, bot]));
+        assert_eq!(with_owners(&world.rows, bot), Ok(vec![bot, ANN, CID]));
+
+        // Reading this unrelated account would panic.
+        let corrupt = Change { table: Table::Account, key: Key::new(BEN.as_bytes()), value: Some(vec![0xff].into()) };
+        world.rows.commit(&[corrupt]);
+        assert_eq!(owned_bots(&world.rows, ANN), Ok(vec![bot]));
+        assert_eq!(owned_bots(&world.rows, CID), Ok(vec![]));
+    }
+}
+
+#[test]
+fn emoji_availability_period_ends_on_removal() {
+    for level in [SOCIAL, GOVERNED_CONTENT] {
+        let (mut world, picture) = (World::with_operator(), Picture::new(vec![1]));
+        let digest = picture.digest.to_string();
+        let period = |world: &World| emoji_period(&world.rows, (ANN, "deal", digest.as_str())).unwrap();
+        world.level = level;
+        world.ok(ANN, OWN, AccountAction::Social(SocialAction::AddEmoji { name: "deal".into(), picture }));
+        let added_us = (level == GOVERNED_CONTENT).then_some(world.now_us);
+        assert_eq!(period(&world), added_us.map(|added_us| added_us..=i64::MAX));
+        world.level = GOVERNED_CONTENT;
+        world.ok(OLGA, OPERATOR, AccountAction::Social(SocialAction::RemoveEmoji { name: "deal".into() }));
+        assert_eq!(period(&world), Some(added_us.unwrap_or(0)..=world.now_us));
+    }
+}

@@ -1,0 +1,97 @@
+//! The effect of deferred commands on the tokens and credentials of an isolated office.
+
+use std::collections::BTreeMap;
+
+use sha2::{Digest, Sha256};
+
+use super::rows::Deferred;
+use crate::base::ids::{CredentialId, PersonId, RequestId};
+use crate::meta::command::MetaAction;
+use crate::meta::command::account::AccountAction;
+use crate::meta::identity::read::{credentials_of, person};
+use crate::meta::model::attributes::Attribute;
+use crate::meta::model::credential::{Credential, CredentialKind};
+use crate::meta::view::PersonEpoch;
+use crate::store::rows::Rows;
+
+/// The tokens and users that deferred commands have revoked.
+#[derive(Clone, Default, PartialEq, Eq, Debug)]
+pub struct Revocations {
+    /// The ids of the revoked tokens.
+    pub tokens: Vec<String>,
+    /// The new epoch of each revoked user. A suspended user's epoch is [`LOCKED_OUT`].
+    pub people: BTreeMap<PersonId, PersonEpoch>,
+}
+
+/// An epoch that no session has.
+pub const LOCKED_OUT: u64 = u64::MAX;
+
+impl Revocations {
+    /// Collects the revocations from commands that are in the order of their acceptance.
+    pub fn of(waiting: &[Deferred]) -> Self {
+        let mut revoked = Self::default();
+        for deferred in waiting {
+            let (person, is_suspension) = match &deferred.action {
+                MetaAction::RevokeToken { token, .. } => {
+                    revoked.tokens.push(token.clone());
+                    continue;
+                }
+                MetaAction::Account(AccountAction::EndCredential(id)) => {
+                    revoked.tokens.push(id.to_string());
+                    continue;
+                }
+                MetaAction::RevokePerson { person, .. } => (*person, false),
+                MetaAction::Account(AccountAction::ChangeAccount { person, .. }) => (*person, true),
+                _ => continue,
+            };
+            let entry = revoked.people.entry(person).or_default();
+            entry.epoch = if is_suspension { LOCKED_OUT } else { entry.epoch.max(deferred.epoch).saturating_add(1) };
+            entry.not_before_s = deferred.time_us.div_euclid(1_000_000) + 1;
+        }
+        revoked
+    }
+}
+
+impl Deferred {
+    /// Returns the browser session that the command creates, if any.
+    pub fn session(&self) -> Option<(CredentialId, Credential)> {
+        let MetaAction::Account(AccountAction::MakeCredential { id, kind, person, attributes, data }) = &self.action
+        else {
+            return None;
+        };
+        let (kind, person, attributes, data) = (*kind, *person, attributes.clone(), data.clone());
+        Some((*id, Credential { kind, person, created_us: self.time_us, attributes, data }))
+    }
+
+    /// Whether the sign-in behind a deferred session is still valid according to `meta`'s rows. During the partition,
+    /// another office may have revoked the user's tokens, password or passkey.
+    pub fn is_sign_in_valid<R: Rows>(&self, meta: &R) -> Result<bool, R::Error> {
+        Ok(self.fingerprint == credentials_fingerprint(meta, self.holder.unwrap_or(self.actor))?)
+    }
+}
+
+/// Returns a fingerprint of a user's last revocation, and of their passwords and passkeys.
+pub(super) fn credentials_fingerprint<R: Rows>(meta: &R, holder: PersonId) -> Result<u64, R::Error> {
+    let mut hash = Sha256::new();
+    if let Some(known) = person(meta, holder)? {
+        hash.update(known.epoch.not_before_s.to_be_bytes());
+        hash.update([u8::from(known.account.attributes.has(Attribute::Inactive))]);
+    }
+    let mut credentials = credentials_of(meta, holder)?;
+    // Sort by id, because using a passkey moves it to the end of the list.
+    credentials.sort_by_key(|(id, _)| *id);
+    for (id, credential) in credentials {
+        if matches!(credential.kind, CredentialKind::Password | CredentialKind::Passkey) {
+            hash.update(id.as_bytes());
+            hash.update(credential.created_us.to_be_bytes());
+        }
+    }
+    Ok(u64::from_be_bytes(*hash.finalize().first_chunk().expect("a hash has 32 bytes")))
+}
+
+/// Derives the request id with which a shard records, once per partition, that a revoked user wrote during it.
+pub fn revoked_activity_request(since_us: i64, person: PersonId) -> RequestId {
+    let hash = Sha256::new().chain_update(b"hansard revoked person spoke").chain_update(since_us.to_be_bytes());
+    let hash = hash.chain_update(person.as_bytes()).finalize();
+    RequestId::from_bytes(*hash.first_chunk().expect("a hash has 32 bytes"))
+}

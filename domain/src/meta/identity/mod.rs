@@ -1,0 +1,41 @@
+//! Users and their accounts, credentials, groups, profiles and push subscriptions.
+//!
+//! Rows are looked up, never held in memory as lists. Changes that every router must learn immediately, such as a
+//! revoked credential or a locked account, are published as revocations.
+
+pub(super) mod accounts;
+pub(super) mod credentials;
+mod digest_settings;
+#[cfg(test)]
+mod directory_tests;
+pub(super) mod directory_token;
+pub(super) mod enrolment;
+mod expiry;
+pub(super) mod groups;
+#[cfg(test)]
+mod merge_and_role_tests;
+pub mod push;
+pub(super) mod read;
+pub(super) mod reset_email;
+pub(super) mod revocation;
+pub(super) mod roles;
+pub mod social;
+#[cfg(test)]
+mod tests;
+mod user_list;
+
+pub use super::command::account::AccountAction;
+pub use super::model::account::{Account, NotesKind};
+pub use super::model::attributes::{Attribute, Attributes};
+pub use super::model::credential::{
+    Credential, CredentialKind, DIRECTORY_SUBJECT, OWN_ISSUER, id_of_hash, passkey_id, password_id,
+};
+pub use super::rows::users::principal_of;
+pub use digest_settings::{DigestSettings, MAX_AFTER_HOURS};
+pub use directory_token::first_sign_in_change;
+pub use expiry::overdue_accounts;
+pub use read::{
+    Group, SearchPage, count_users, credential, credential_by_session, credentials_of, find_group, find_groups,
+    find_people, group, groups, groups_of, members_of, notes, owned_bots, person_by_external_id, person_by_user_name,
+};
+pub use user_list::{Roster, RosterQuery, roster};

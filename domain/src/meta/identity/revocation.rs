@@ -1,0 +1,178 @@
+//! Revokes tokens, and finds out when a user's tokens are valid again and which single tokens were revoked.
+
+use super::push;
+use crate::audit_log::head::Head;
+use crate::base::ids::{PersonId, RequestId, ShardId, TokenHash};
+use crate::base::refusal::Refusal;
+use crate::crypto::envelope::Body;
+use crate::dedup::DedupRow;
+use crate::limits::{MAX_REVOKED_TOKENS, REVOKE_COOLDOWN_S, REVOKED_TOKEN_GRACE_S, REVOKED_TOKEN_LIFE_S};
+use crate::lookup::leaf::{Leaf, at_time};
+use crate::meta::command::MetaAction;
+use crate::meta::command::account::AccountAction;
+use crate::meta::context::{Checked, Cx};
+use crate::meta::model::approval::ApprovalAction;
+use crate::meta::rows::clock::at_most_trusted;
+use crate::meta::rows::encoding::{encode_epoch, encode_token, token_key};
+use crate::meta::rows::users::is_protected;
+use crate::meta::rows::{approvals, users};
+use crate::meta::view::MetaView;
+use crate::proposal::outcome::Outcome;
+use crate::stage::Stage;
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table, expect_intact};
+
+/// The maximum number of expired revocations that one new revocation purges. It keeps each command short, while still
+/// purging faster than revocations are added.
+const PURGE_BATCH: usize = 16;
+
+/// Records a token as revoked until it expires, and purges some expired revocations.
+pub(in crate::meta) fn revoke_token(
+    stage: &mut Stage<'_>,
+    view: &mut MetaView,
+    token: &str,
+    expires_s: i64,
+    time_us: i64,
+) -> Checked {
+    if token.is_empty() {
+        return Ok(Err(Refusal::InvalidContent));
+    }
+    let now_s = time_us.div_euclid(1_000_000);
+    let expires_s = match expires_s {
+        0 => now_s + REVOKED_TOKEN_LIFE_S,
+        given => given,
+    };
+    let trusted_now_s = at_most_trusted(stage, time_us)?.div_euclid(1_000_000);
+    let is_expired = |expires_s: &i64| expires_s.saturating_add(REVOKED_TOKEN_GRACE_S) < trusted_now_s;
+    let expired: Vec<_> =
+        view.tokens.iter().filter(|(_, e)| is_expired(e)).map(|(t, _)| t.clone()).take(PURGE_BATCH).collect();
+    if expired.is_empty() && view.tokens.len() >= MAX_REVOKED_TOKENS && !view.tokens.contains_key(token) {
+        return Ok(Err(Refusal::TooMany));
+    }
+    for token in expired {
+        stage.put(Table::Revoked, &token_key(&token), None);
+        view.tokens.remove(&token);
+    }
+    let expires_s = view.tokens.get(token).map_or(expires_s, |known| expires_s.max(*known));
+    stage.put(Table::Revoked, &token_key(token), Some(encode_token(token, expires_s)));
+    view.tokens.insert(token.to_owned(), expires_s);
+    if let Ok(credential) = token.parse() {
+        push::remove_for_browser(stage, credential)?;
+    }
+    Ok(Ok(()))
+}
+
+/// Revokes all of a user's tokens.
+pub(in crate::meta) fn revoke(
+    stage: &mut Stage<'_>,
+    view: &mut MetaView,
+    person: PersonId,
+    not_before_s: i64,
+    time_us: i64,
+) -> Result<Result<(), Refusal>, ReadFailed> {
+    if stage.get(Table::Person, person.as_bytes())?.is_none() {
+        return Ok(Err(Refusal::PersonUnknown));
+    }
+    let not_before_s = match not_before_s {
+        0 => time_us.div_euclid(1_000_000) + 1,
+        given => given,
+    };
+    let mut epoch = view.epoch_of(person);
+    epoch.epoch += 1;
+    epoch.not_before_s = epoch.not_before_s.max(not_before_s);
+    stage.put(Table::Epoch, person.as_bytes(), Some(encode_epoch(epoch)));
+    view.people.insert(person, epoch);
+    push::remove_all(stage, person)?;
+    Ok(Ok(()))
+}
+
+/// Raises a user's epoch after a role change. Their sessions restart, but their tokens stay valid.
+pub(super) fn restart_sessions(stage: &mut Stage<'_>, view: &mut MetaView, person: PersonId) {
+    let mut epoch = view.epoch_of(person);
+    epoch.epoch += 1;
+    stage.put(Table::Epoch, person.as_bytes(), Some(encode_epoch(epoch)));
+    view.people.insert(person, epoch);
+}
+
+/// Whether all of a user's tokens were revoked within the last day.
+pub(super) fn was_revoked_recently(cx: &Cx<'_, '_>, person: PersonId) -> bool {
+    cx.view.epoch_of(person).not_before_s > cx.time_us.div_euclid(1_000_000) - REVOKE_COOLDOWN_S
+}
+
+/// Revokes all of a user's tokens. For another approver, this works once a day, and a repeat creates an approval
+/// request. Otherwise a single operator could keep the approver locked out.
+pub(in crate::meta) fn revoke_all_tokens(cx: &mut Cx<'_, '_>, person: PersonId, not_before_s: i64) -> Checked {
+    if was_revoked_recently(cx, person) && is_protected(cx, person)? {
+        return match approvals::submit(cx, ApprovalAction::EndTokens(person))? {
+            // The same request is already pending.
+            Err(Refusal::SecondPerson) => Ok(Ok(())),
+            result => Ok(result),
+        };
+    }
+    revoke(cx.stage, cx.view, person, not_before_s, cx.time_us)
+}
+
+/// Checks that the actor may revoke a single token or session by its id. Another approver's tokens can only be revoked
+/// all at once.
+pub(in crate::meta) fn check_can_revoke(cx: &Cx<'_, '_>, token: &str) -> Checked {
+    let holder = match token.parse() {
+        Ok(id) => users::credential(cx.stage, id)?.map(|found| found.person),
+        Err(_) => None,
+    };
+    let protected = holder.map(|holder| is_protected(cx, holder)).transpose()?.unwrap_or(false);
+    Ok(if protected { Err(Refusal::IsOperator) } else { Ok(()) })
+}
+
+/// Returns the `not_before_s` for a [`MetaAction::RevokePerson`] request.
+///
+/// It is normally 0, which revokes tokens up to the second of the entry's timestamp. But timestamps only serve for
+/// ordering: if a clock was once ahead, the audit log's time is still ahead, and would revoke tokens that are yet to be
+/// issued. In that case the wall clock time is used. A retry gets the value of its first attempt, so that it is
+/// recognised as the same request.
+pub fn not_before<R: Rows>(rows: &R, actor: PersonId, request: RequestId, now_us: i64) -> Result<i64, R::Error> {
+    let Some(head) = rows.get(Table::Head, keys::SINGLE)? else { return Ok(0) };
+    let head = expect_intact(Head::decode(&head), Table::Head);
+    Ok(match committed_not_before(rows, head.size, actor, request)? {
+        Some(first) => first,
+        None if head.last_us > now_us => now_us.div_euclid(1_000_000) + 1,
+        None => 0,
+    })
+}
+
+/// Returns the `not_before_s` of this request if it was already committed as a `RevokePerson`.
+fn committed_not_before<R: Rows>(
+    rows: &R,
+    size: u64,
+    actor: PersonId,
+    request: RequestId,
+) -> Result<Option<i64>, R::Error> {
+    let key = keys::dedup(&keys::pair(actor.as_bytes(), actor.as_bytes()), request);
+    let Some(row) = rows.get(Table::Dedup, &key)? else { return Ok(None) };
+    let Outcome::Committed { time_us, .. } = expect_intact(DedupRow::decode(&row), Table::Dedup).outcome else {
+        return Ok(None);
+    };
+    let Some(Leaf { header, body: Body::Kept { content, .. } }) = at_time(rows, ShardId::META, size, time_us)? else {
+        return Ok(None);
+    };
+    Ok(match MetaAction::from_content(header.kind, &content.open()) {
+        Ok(MetaAction::RevokePerson { not_before_s, .. }) => Some(not_before_s),
+        _ => None,
+    })
+}
+
+/// Returns the token whose scheduled messages an action stops. Signing out of a browser stops none.
+pub fn revoked_token(request: RequestId, action: &MetaAction) -> Option<TokenHash> {
+    match action {
+        MetaAction::RevokeToken { token, .. } => Some(TokenHash::of(token)),
+        MetaAction::Account(AccountAction::EndCredential(id)) if !request.is_sign_out() => {
+            Some(TokenHash::of(&id.to_string()))
+        }
+        _ => None,
+    }
+}
+
+/// Whether a token was revoked at feature level 4 or later. The mark outlasts the token, as its scheduled messages do.
+pub fn was_revoked<R: Rows>(rows: &R, token: TokenHash) -> Result<bool, R::Error> {
+    Ok(rows.get(Table::EverRevoked, token.as_bytes())?.is_some())
+}

@@ -1,0 +1,147 @@
+//! Grants the operator and records officer roles, and safeguards the two-person rule since feature level 3: a request
+//! lapses when its requester loses their role, and a single operator cannot sign in as another user.
+
+use super::revocation;
+use crate::base::ids::PersonId;
+use crate::base::refusal::Refusal;
+use crate::level::TWO_PERSON_RULE;
+use crate::limits::{MAX_PAGE, RESET_LIFE_US};
+use crate::meta::compliance::approvals::request;
+use crate::meta::context::{Checked, Cx};
+use crate::meta::model::approval::{ApprovalAction, ApprovalRequest, ApprovalState};
+use crate::meta::model::attributes::{Attribute, Attributes};
+use crate::meta::rows::account_index::put;
+use crate::meta::rows::approvals::{board, list_operator, put_board};
+use crate::meta::rows::users::{account, is_actor, is_operator, principal};
+use crate::meta::rows::{approvals, audit, users};
+use crate::rules::rule_id::RuleId;
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::rows::{Table, expect_intact};
+
+/// Records a sign-in with an operator claim from the identity provider, at most once a day.
+pub(super) fn record_operator_claim(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), ReadFailed> {
+    let (before, now_s) = (account(cx.stage, person)?, cx.time_us.div_euclid(1_000_000));
+    let today_s = now_s - now_s.rem_euclid(24 * 3_600);
+    if before.attributes.number(Attribute::Claimed).is_some_and(|at_s| at_s < 0 || at_s >= today_s) {
+        return Ok(());
+    }
+    let mut changes = Attributes::default();
+    changes.set_number(Attribute::Claimed, Some(today_s));
+    put(cx, person, &before, &before.attributes.changed(&changes))?;
+    approvals::list_claimed(cx, person)
+}
+
+/// Grants or revokes a role, which commands cannot set as an attribute. Tokens and sessions are updated immediately.
+fn set_role(cx: &mut Cx<'_, '_>, person: PersonId, role: Attribute, holds: bool) -> Result<(), ReadFailed> {
+    let before = account(cx.stage, person)?;
+    let mut changes = Attributes::default();
+    changes.set_flag(role, holds);
+    if role == Attribute::Operator {
+        changes.set_number(Attribute::Claimed, (!holds).then_some(-1));
+    }
+    put(cx, person, &before, &before.attributes.changed(&changes))?;
+    revocation::restart_sessions(cx.stage, cx.view, person);
+    Ok(())
+}
+
+/// Grants or revokes a role.
+pub(in crate::meta) fn apply_role(cx: &mut Cx<'_, '_>, person: PersonId, role: Attribute, holds: bool) -> Checked {
+    if role == Attribute::Operator {
+        let mut board = board(cx.stage)?;
+        if let Err(refusal) = list_operator(&mut board, person, holds) {
+            return Ok(Err(refusal));
+        }
+        put_board(cx.stage, &board);
+    }
+    set_role(cx, person, role, holds)?;
+    Ok(Ok(()))
+}
+
+/// Handles the acceptance of an operator invitation. An invitation created on a node's machine grants the role
+/// directly. Any other invitation creates an approval request on behalf of the inviter.
+pub(super) fn invited_operator(cx: &mut Cx<'_, '_>, by: PersonId, person: PersonId) -> Checked {
+    if by != PersonId::SYSTEM {
+        return request(cx, by, ApprovalAction::SetOperator { person, operator: true });
+    }
+    apply_role(cx, person, Attribute::Operator, true)
+}
+
+/// Whether the user has privileges that need a second approval. A single operator who could reset the user's password
+/// would gain those privileges.
+pub(super) fn is_privileged(cx: &Cx<'_, '_>, person: PersonId, attributes: &Attributes) -> Result<bool, ReadFailed> {
+    Ok(users::is_approver(attributes) || audit::is_auditor(cx, person)?)
+}
+
+/// Checks that `guest` has an account, and that the actor may reset its password.
+pub(in crate::meta) fn check_can_reset(cx: &Cx<'_, '_>, guest: PersonId) -> Checked {
+    let attributes = account(cx.stage, guest)?.attributes;
+    if attributes.is_empty() {
+        return Ok(Err(Refusal::PersonUnknown));
+    }
+    let privileged = cx.actor != PersonId::SYSTEM && is_privileged(cx, guest, &attributes)?;
+    Ok(if privileged { Err(Refusal::IsOperator) } else { Ok(()) })
+}
+
+/// Whether the requester is still entitled to make this request.
+pub(in crate::meta) fn requester_is_entitled(cx: &Cx<'_, '_>, request: &ApprovalRequest) -> Result<bool, ReadFailed> {
+    if cx.level < TWO_PERSON_RULE || request.requested_by == PersonId::SYSTEM {
+        return Ok(true);
+    }
+    if request.action.is_from_directory() {
+        // A directory's bot keeps working after its owner has left.
+        return Ok(!account(cx.stage, request.requested_by)?.attributes.has(Attribute::Inactive));
+    }
+    let attributes = account(cx.stage, principal(cx.stage, request.requested_by)?)?.attributes;
+    let officer = request.action.is_compliance() && attributes.has(Attribute::Officer);
+    Ok(!attributes.has(Attribute::Inactive) && (officer || is_operator(&attributes, cx.time_us)))
+}
+
+/// Checks that the actor has approval to create a password reset link, since the link signs its holder in as `guest`.
+/// Consumes the approval, which is valid for one link.
+pub(super) fn check_reset(cx: &mut Cx<'_, '_>, guest: PersonId) -> Checked {
+    if cx.level < TWO_PERSON_RULE || cx.actor == PersonId::SYSTEM {
+        return Ok(Ok(()));
+    }
+    let mut last = approvals::board(cx.stage)?.last_request;
+    for _ in 0..MAX_PAGE {
+        let key = last.to_be_bytes();
+        let Some(row) = cx.stage.get(Table::Act, &key)? else { break };
+        let request = expect_intact(ApprovalRequest::decode(&row), Table::Act);
+        let is_match = request.action == ApprovalAction::ResetPassword(guest) && request.requested_by == cx.actor;
+        if is_match && request.state == ApprovalState::Done && cx.time_us - request.decided_us < RESET_LIFE_US {
+            cx.stage.put(Table::Act, &key, Some(ApprovalRequest { state: ApprovalState::Used, ..request }.encode()));
+            return Ok(Ok(()));
+        }
+        last -= 1;
+    }
+    Ok(Err(Refusal::SecondPerson))
+}
+
+/// Checks a change of a bot's owner. Only an operator may transfer a bot, and only after its owner is deactivated. An
+/// owner can read everything that the bot reads, so the operator cannot be the new owner.
+pub(super) fn check_owner(cx: &Cx<'_, '_>, bot: &Attributes, changes: &Attributes) -> Checked {
+    if !changes.mentions(Attribute::Owner) {
+        return Ok(Ok(()));
+    }
+    let (Some(before), Some(next)) = (bot.id(Attribute::Owner), changes.id(Attribute::Owner)) else {
+        return Ok(Err(Refusal::InvalidContent));
+    };
+    let new_owner = account(cx.stage, next)?.attributes;
+    if new_owner.is_empty() && !users::is_known(cx.stage, next)? {
+        return Ok(Err(Refusal::PersonUnknown));
+    }
+    let refusal = if cx.rule != RuleId::OperatorsOperate.number() {
+        Refusal::NotOperator
+    } else if !account(cx.stage, before)?.attributes.has(Attribute::Inactive) {
+        Refusal::NotAllowed
+    } else if is_actor(cx, next)? {
+        Refusal::AboutYou
+    } else if new_owner.has(Attribute::Inactive) {
+        Refusal::PersonInactive
+    } else if new_owner.has(Attribute::Bot) {
+        Refusal::InvalidContent
+    } else {
+        return Ok(Ok(()));
+    };
+    Ok(Err(refusal))
+}

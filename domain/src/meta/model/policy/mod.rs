@@ -1,0 +1,462 @@
+//! The policy and its rules on which users may communicate. It is fully typed, so that evaluating it cannot fail.
+
+pub(in crate::meta) mod content;
+pub(in crate::meta) mod files;
+pub(in crate::meta) mod rules;
+pub(in crate::meta) mod segments;
+
+use crate::base::ids::{GroupId, PersonId, RoomId};
+use crate::base::wire::{CodecError, Reader, Write};
+use crate::limits::{
+    MAX_COMMON_ROOMS, MAX_CONTENT_RULES, MAX_POLICY_BYTES, MAX_POLICY_GROUPS, MAX_POLICY_PEOPLE, MAX_POLICY_RULES,
+    MAX_RULE_NAME_BYTES, MAX_RULE_NOTE_BYTES, MAX_SAMPLING_RULES, MAX_SEGMENTS,
+};
+use crate::rules::meeting::Meeting;
+use content::{ContentAction, ContentRule, ReviewShare};
+use files::FileRule;
+use rules::{Effect, Rule, RuleIndex, place};
+use segments::{Segments, Zone};
+
+const VERSION: u8 = 1;
+
+/// A named set of groups and users.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Segment {
+    pub name: String,
+    /// The groups whose members are in the segment.
+    pub groups: Vec<GroupId>,
+    /// Additional individual users.
+    pub people: Vec<PersonId>,
+}
+
+/// The unvalidated contents of a policy.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct PolicySpec {
+    /// At most 128.
+    pub segments: Vec<Segment>,
+    /// At most 1,000.
+    pub rules: Vec<Rule>,
+    /// The users who may approve contacts, in addition to operators.
+    pub approvers: Segments,
+    /// The default lifetime of a contact, in days. 0 means that it lasts until it is ended.
+    pub contact_days: u32,
+    /// Rooms that are exempt from information barriers.
+    pub common_rooms: Vec<RoomId>,
+    /// At most 1,000.
+    pub files: Vec<FileRule>,
+    /// At most 200.
+    pub content: Vec<ContentRule>,
+    /// The sampling rates for review. At most 100.
+    pub shares: Vec<ReviewShare>,
+    /// Whether users who need a contact to communicate also need one to share a room. It is set on every policy
+    /// activated since feature level 3.
+    pub contacts_in_rooms: bool,
+}
+
+/// A validated policy, with indexes for evaluating it.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Policy {
+    spec: PolicySpec,
+    /// The segments of each group, sorted by id.
+    of_group: Vec<(GroupId, Segments)>,
+    /// The segments of each individually listed user, sorted by id.
+    of_person: Vec<(PersonId, Segments)>,
+    sides: RuleIndex,
+}
+
+/// The policy's decision on two users, and the rule that caused it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Verdict<'a> {
+    pub meeting: Meeting,
+    /// The deciding rule, or `None` if no rule applies.
+    pub rule: Option<&'a Rule>,
+}
+
+/// The reason why a policy is invalid.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
+pub enum PolicyError {
+    /// A list exceeds its limit. The fields are the list's name and the limit.
+    #[error("the policy has more than {1} {0}")]
+    TooMany(&'static str, usize),
+    /// The encoded policy is too large for a command.
+    #[error("the policy is larger than {MAX_POLICY_BYTES} bytes: list fewer groups and users, or shorten the notes")]
+    TooLong,
+    /// A name is empty or too long, or a note is too long.
+    #[error(
+        "each segment and rule needs a name of 1 to {MAX_RULE_NAME_BYTES} bytes, and a note can have at most \
+         {MAX_RULE_NOTE_BYTES} bytes"
+    )]
+    Name,
+    /// A file rule is invalid.
+    #[error("a file rule has a missing or overlong name, lists too many types, or refers to an undefined segment")]
+    Files,
+    /// A content rule or review share is invalid.
+    #[error(
+        "a content rule has nothing to match or has an empty or overlong pattern, or a review share is outside 1 to \
+         100 percent"
+    )]
+    Content,
+    /// A rule has an empty side, or refers to an undefined segment.
+    #[error("a rule has an empty side or refers to an undefined segment")]
+    Side,
+}
+
+impl Policy {
+    /// Validates and indexes a policy.
+    ///
+    /// # Errors
+    /// Fails if the policy is invalid or exceeds a limit.
+    pub fn new(spec: PolicySpec) -> Result<Self, PolicyError> {
+        let PolicySpec { segments, rules, approvers, common_rooms, content, shares, .. } = &spec;
+        let groups: usize = segments.iter().map(|segment| segment.groups.len()).sum();
+        let people: usize = segments.iter().map(|segment| segment.people.len()).sum();
+        for (what, found, limit) in [
+            ("segments", segments.len(), MAX_SEGMENTS),
+            ("rules", rules.len(), MAX_POLICY_RULES),
+            ("file rules", spec.files.len(), MAX_POLICY_RULES),
+            ("groups", groups, MAX_POLICY_GROUPS),
+            ("users", people, MAX_POLICY_PEOPLE),
+            ("common rooms", common_rooms.len(), MAX_COMMON_ROOMS),
+            ("content rules", content.len(), MAX_CONTENT_RULES),
+            ("review shares", shares.len(), MAX_SAMPLING_RULES),
+        ] {
+            if found > limit {
+                return Err(PolicyError::TooMany(what, limit));
+            }
+        }
+        let names = segments.iter().map(|segment| &segment.name).chain(rules.iter().map(|rule| &rule.name));
+        let names = names.chain(content.iter().map(|rule| &rule.name));
+        let fits = |name: &String| (1..=MAX_RULE_NAME_BYTES).contains(&name.len());
+        let mut notes = rules.iter().map(|rule| &rule.note).chain(content.iter().map(|rule| &rule.note));
+        if !names.into_iter().all(fits) || notes.any(|note| note.len() > MAX_RULE_NOTE_BYTES) {
+            return Err(PolicyError::Name);
+        }
+        if !content.iter().all(ContentRule::is_valid) || !shares.iter().all(ReviewShare::is_valid) {
+            return Err(PolicyError::Content);
+        }
+        let is_defined = |side: &Segments| side.named().all(|segment| segment < segments.len());
+        let sides = rules.iter().flat_map(|rule| &rule.between).chain(content.iter().flat_map(|rule| &rule.between));
+        let sides = sides.chain(shares.iter().map(|share| &share.senders));
+        if !sides.into_iter().all(|side| is_defined(side) && !side.is_empty()) || !is_defined(approvers) {
+            return Err(PolicyError::Side);
+        }
+        if !spec.files.iter().all(|rule| rule.is_valid(segments.len())) {
+            return Err(PolicyError::Files);
+        }
+        let (of_group, of_person) = (index(segments, |it| &it.groups), index(segments, |it| &it.people));
+        let policy = Self { of_group, of_person, sides: RuleIndex::new(rules), spec };
+        if policy.encode().len() > MAX_POLICY_BYTES { Err(PolicyError::TooLong) } else { Ok(policy) }
+    }
+
+    pub fn spec(&self) -> &PolicySpec {
+        &self.spec
+    }
+
+    /// Returns the segments that contain this group.
+    pub fn of_group(&self, group: GroupId) -> Segments {
+        find(&self.of_group, group)
+    }
+
+    /// Returns the segments that list this user individually.
+    pub fn of_person(&self, person: PersonId) -> Segments {
+        find(&self.of_person, person)
+    }
+
+    /// Decides whether users in these segments may communicate. `contact` is true if they have an approved contact.
+    pub fn may_meet(&self, one: Segments, other: Segments, contact: bool) -> Verdict<'_> {
+        let found = self.sides.between(one, other);
+        let rule = |effect| found[place(effect)].and_then(|at| self.spec.rules.get(at));
+        if let Some(barrier) = rule(Effect::Barrier) {
+            return Verdict { meeting: Meeting::Never, rule: Some(barrier) };
+        }
+        if let Some(open) = rule(Effect::Open) {
+            return Verdict { meeting: Meeting::Free, rule: Some(open) };
+        }
+        let contacts = rule(Effect::Contacts);
+        // External users always need an approved contact, even if no rule requires one.
+        let needs_contact = contacts.is_some() || one.has(Zone::Outside) || other.has(Zone::Outside);
+        let meeting = match (needs_contact, contact) {
+            (false, _) => Meeting::Free,
+            (true, true) => Meeting::Contact,
+            (true, false) => Meeting::Ask,
+        };
+        Verdict { meeting, rule: contacts }
+    }
+
+    /// Returns the segments that an information barrier separates from any of `segments`.
+    pub fn separated_from(&self, segments: Segments) -> Segments {
+        let barriers = self.spec.rules.iter().filter(|rule| rule.effect == Effect::Barrier);
+        barriers.fold(Segments::NONE, |all, Rule { between: [a, b], .. }| {
+            let all = if a.intersects(segments) { all.union(*b) } else { all };
+            if b.intersects(segments) { all.union(*a) } else { all }
+        })
+    }
+
+    /// Returns the segments with which a user in `segments` needs an approved contact, ignoring `Open` rules.
+    pub fn needs_contact_with(&self, segments: Segments) -> Segments {
+        let outside = Segments::zone(Zone::Outside);
+        let first = if segments.intersects(outside) { Segments::EVERYBODY } else { outside };
+        let rules = self.spec.rules.iter().filter(|rule| rule.effect == Effect::Contacts);
+        rules.fold(first, |all, Rule { between: [a, b], .. }| {
+            let all = if a.intersects(segments) { all.union(*b) } else { all };
+            if b.intersects(segments) { all.union(*a) } else { all }
+        })
+    }
+
+    /// Whether a content rule applies to `writer`'s messages only when `reader` can read them. Messages written before
+    /// such a reader joined were not checked by that rule.
+    pub fn screens_for(&self, writer: Segments, reader: Segments) -> bool {
+        let only_then = |rule: &ContentRule| rule.is_between(writer, reader) && !rule.is_between(writer, writer);
+        self.spec.content.iter().any(|rule| rule.action != ContentAction::Log && only_then(rule))
+    }
+
+    /// Returns the policy in its activated form: see [`PolicySpec::contacts_in_rooms`].
+    #[must_use]
+    pub fn with_contacts_in_rooms(mut self) -> Self {
+        self.spec.contacts_in_rooms = true;
+        self
+    }
+
+    /// Returns the policy in the form in which it was proposed.
+    #[must_use]
+    pub fn as_written(&self) -> Self {
+        let mut policy = self.clone();
+        policy.spec.contacts_in_rooms = false;
+        policy
+    }
+
+    /// Whether this room is exempt from information barriers.
+    pub fn is_common(&self, room: RoomId) -> bool {
+        self.spec.common_rooms.contains(&room)
+    }
+
+    /// Returns the versioned encoding.
+    pub fn encode(&self) -> Vec<u8> {
+        let PolicySpec {
+            segments,
+            rules,
+            approvers,
+            contact_days,
+            common_rooms,
+            files,
+            content,
+            shares,
+            contacts_in_rooms,
+        } = &self.spec;
+        let mut out = vec![VERSION];
+        out.put_varint(segments.len() as u64);
+        for Segment { name, groups, people } in segments {
+            out.put_blob(name.as_bytes());
+            out.put_varint(groups.len() as u64);
+            groups.iter().for_each(|group| out.put_array(group.as_bytes()));
+            out.put_varint(people.len() as u64);
+            people.iter().for_each(|person| out.put_array(person.as_bytes()));
+        }
+        out.put_varint(rules.len() as u64);
+        for Rule { name, effect, between, note } in rules {
+            out.put_u8(*effect as u8);
+            between.iter().for_each(|side| side.encode_to(&mut out));
+            out.put_blob(name.as_bytes());
+            out.put_blob(note.as_bytes());
+        }
+        approvers.encode_to(&mut out);
+        out.put_varint(u64::from(*contact_days));
+        out.put_varint(common_rooms.len() as u64);
+        common_rooms.iter().for_each(|room| out.put_array(room.as_bytes()));
+        files::encode_to(files, &mut out);
+        // The encoding ends here if all the following fields are empty or unset.
+        if !content.is_empty() || !shares.is_empty() || *contacts_in_rooms {
+            out.put_varint(content.len() as u64);
+            content.iter().for_each(|rule| rule.encode_to(&mut out));
+            out.put_varint(shares.len() as u64);
+            shares.iter().for_each(|share| share.encode_to(&mut out));
+        }
+        // The encoding of feature level 2 ends here.
+        if *contacts_in_rooms {
+            out.put_u8(1);
+        }
+        out
+    }
+
+    /// Decodes the output of `encode`.
+    ///
+    /// # Errors
+    /// Fails if the bytes are malformed or the policy is invalid.
+    pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
+        let r = &mut Reader::new(bytes, "policy");
+        r.version(VERSION)?;
+        let mut spec = PolicySpec::default();
+        for _ in 0..r.count(MAX_SEGMENTS)? {
+            let name = r.text(MAX_RULE_NAME_BYTES)?.to_owned();
+            let count = r.count(MAX_POLICY_GROUPS)?;
+            let groups = (0..count).map(|_| r.array().map(GroupId::from_bytes)).collect::<Result<_, _>>()?;
+            let count = r.count(MAX_POLICY_PEOPLE)?;
+            let people = (0..count).map(|_| r.array().map(PersonId::from_bytes)).collect::<Result<_, _>>()?;
+            spec.segments.push(Segment { name, groups, people });
+        }
+        for _ in 0..r.count(MAX_POLICY_RULES)? {
+            let effect = match r.u8()? {
+                1 => Effect::Barrier,
+                2 => Effect::Contacts,
+                3 => Effect::Open,
+                _ => return Err(r.malformed()),
+            };
+            let between = [Segments::decode_from(r)?, Segments::decode_from(r)?];
+            let (name, note) = (r.text(MAX_RULE_NAME_BYTES)?.to_owned(), r.text(MAX_RULE_NOTE_BYTES)?.to_owned());
+            spec.rules.push(Rule { name, effect, between, note });
+        }
+        spec.approvers = Segments::decode_from(r)?;
+        spec.contact_days = u32::try_from(r.varint()?).map_err(|_| r.malformed())?;
+        let count = r.count(MAX_COMMON_ROOMS)?;
+        spec.common_rooms = (0..count).map(|_| r.array().map(RoomId::from_bytes)).collect::<Result<_, _>>()?;
+        spec.files = files::decode_from(r)?;
+        if !r.rest().is_empty() {
+            let count = r.count(MAX_CONTENT_RULES)?;
+            spec.content = (0..count).map(|_| ContentRule::decode_from(r)).collect::<Result<_, _>>()?;
+            let count = r.count(MAX_SAMPLING_RULES)?;
+            spec.shares = (0..count).map(|_| ReviewShare::decode_from(r)).collect::<Result<_, _>>()?;
+            spec.contacts_in_rooms = !r.rest().is_empty();
+            if spec.contacts_in_rooms && r.u8()? != 1 {
+                return Err(r.malformed());
+            }
+            if spec.content.is_empty() && spec.shares.is_empty() && !spec.contacts_in_rooms {
+                return Err(r.malformed());
+            }
+        }
+        r.end()?;
+        Self::new(spec).map_err(|_| r.malformed())
+    }
+}
+
+/// Builds a sorted map from each group or user id to the segments that contain it.
+fn index<T: Ord + Copy>(segments: &[Segment], of: impl Fn(&Segment) -> &Vec<T>) -> Vec<(T, Segments)> {
+    let each =
+        segments.iter().enumerate().flat_map(|(at, segment)| of(segment).iter().map(move |id| (*id, Segments::of(at))));
+    let mut all: Vec<(T, Segments)> = each.collect();
+    all.sort_by_key(|(id, _)| *id);
+    all.dedup_by(|next, kept| {
+        let same = next.0 == kept.0;
+        if same {
+            kept.1 = kept.1.union(next.1);
+        }
+        same
+    });
+    all
+}
+
+fn find<T: Ord + Copy>(index: &[(T, Segments)], id: T) -> Segments {
+    index.binary_search_by_key(&id, |(id, _)| *id).map_or(Segments::NONE, |at| index[at].1)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const INSIDE: Segments = Segments::zone(Zone::Inside);
+    const OUTSIDE: Segments = Segments::zone(Zone::Outside);
+
+    /// Returns a policy with a barrier between research and sales. Support may message external users freely, and
+    /// traders need approved contacts.
+    fn policy() -> Policy {
+        let segment = |name: &str, group| Segment {
+            name: name.into(),
+            groups: vec![GroupId::from_bytes([group; 16]), GroupId::from_bytes([9; 16])],
+            people: vec![PersonId::from_bytes([group; 16])],
+        };
+        let rule = |name: &str, effect, between| Rule { name: name.into(), effect, between, note: "ask".into() };
+        let segments = ["research", "sales", "support", "traders"].into_iter().zip(1..);
+        let all = Zone::ALL.into_iter().fold(Segments::NONE, |all, zone| all.union(Segments::zone(zone)));
+        let spec = PolicySpec {
+            segments: segments.map(|(name, group)| segment(name, group)).collect(),
+            rules: vec![
+                rule("open", Effect::Open, [Segments::of(2), OUTSIDE]),
+                rule("wall", Effect::Barrier, [Segments::of(0), Segments::of(1)]),
+                rule("traders", Effect::Contacts, [Segments::of(3), all]),
+            ],
+            approvers: Segments::of(2),
+            contact_days: 90,
+            common_rooms: vec![RoomId::from_bytes([7; 16])],
+            files: vec![FileRule {
+                name: "none to outside".into(),
+                from: all,
+                to: OUTSIDE,
+                types: vec!["video/*".into()],
+                over_bytes: 5,
+                note: "ask".into(),
+            }],
+            ..PolicySpec::default()
+        };
+        Policy::new(spec).expect("a policy")
+    }
+
+    #[test]
+    fn barrier_overrides_contacts_and_contacts_satisfy_approval_rules() {
+        let policy = policy();
+        let of = |segment| Segments::of(segment).union(INSIDE);
+        let decide = |one, other, contact| {
+            let verdict = policy.may_meet(one, other, contact);
+            assert_eq!(verdict, policy.may_meet(other, one, contact), "both ways");
+            (verdict.meeting, verdict.rule.map_or("", |rule| &rule.name))
+        };
+        assert_eq!(decide(of(0), of(1), true), (Meeting::Never, "wall"));
+        assert_eq!(decide(of(0), of(2), false), (Meeting::Free, ""));
+        assert_eq!(decide(of(3), of(0), false), (Meeting::Ask, "traders"));
+        assert_eq!(decide(of(3), of(0), true), (Meeting::Contact, "traders"));
+        assert_eq!(decide(of(2), OUTSIDE, false), (Meeting::Free, "open"));
+        assert_eq!(decide(INSIDE, OUTSIDE, false), (Meeting::Ask, ""), "also without a rule");
+        assert_eq!(decide(OUTSIDE, OUTSIDE, true), (Meeting::Contact, ""));
+        assert_eq!(policy.separated_from(of(0).union(of(2))), Segments::of(1));
+        assert!(policy.separated_from(of(2)).is_empty());
+    }
+
+    #[test]
+    fn groups_and_users_map_to_all_their_segments() {
+        let policy = policy();
+        let all = (0..4).fold(Segments::NONE, |all, segment| all.union(Segments::of(segment)));
+        assert_eq!(policy.of_group(GroupId::from_bytes([9; 16])), all);
+        assert_eq!(policy.of_group(GroupId::from_bytes([2; 16])), Segments::of(1));
+        assert_eq!(policy.of_person(PersonId::from_bytes([4; 16])), Segments::of(3));
+        assert_eq!(policy.of_person(PersonId::from_bytes([5; 16])), Segments::NONE);
+    }
+
+    #[test]
+    fn policies_round_trip_and_invalid_ones_are_rejected() {
+        let policy = policy();
+        let bytes = policy.encode();
+        assert_eq!(Policy::decode(&bytes), Ok(policy.clone()));
+        assert_eq!(Policy::decode(&Policy::default().encode()), Ok(Policy::default()));
+        for len in 0..bytes.len() {
+            assert!(Policy::decode(&bytes[..len]).is_err());
+        }
+        assert!(Policy::decode(&[&bytes[..], &[0, 0]].concat()).is_err(), "empty content rules have a single encoding");
+        let rule = ContentRule { name: "cards".into(), numbers: vec!["card".into()], ..ContentRule::default() };
+        let with = |content, percent| {
+            let shares = vec![ReviewShare { senders: Segments::of(1), percent }];
+            Policy::new(PolicySpec { content, shares, ..policy.spec().clone() })
+        };
+        let texts = with(vec![rule.clone()], 5).expect("a policy");
+        assert_eq!(Policy::decode(&texts.encode()), Ok(texts));
+        assert_eq!(with(vec![rule], 101), Err(PolicyError::Content));
+        assert_eq!(
+            with(vec![ContentRule { name: "nothing".into(), ..ContentRule::default() }], 5),
+            Err(PolicyError::Content)
+        );
+        let changed = |change: &dyn Fn(&mut PolicySpec)| {
+            let mut spec = policy.spec().clone();
+            change(&mut spec);
+            Policy::new(spec).unwrap_err()
+        };
+        assert_eq!(changed(&|it| it.rules[0].between[0] = Segments::of(4)), PolicyError::Side);
+        assert_eq!(changed(&|it| it.rules[0].between[1] = Segments::NONE), PolicyError::Side);
+        assert_eq!(changed(&|it| it.rules[0].name.clear()), PolicyError::Name);
+        assert_eq!(changed(&|it| it.files[0].to = Segments::of(4)), PolicyError::Files);
+        let many = vec![GroupId::default(); MAX_POLICY_GROUPS + 1];
+        assert_eq!(
+            changed(&|it| it.segments[0].groups = many.clone()),
+            PolicyError::TooMany("groups", MAX_POLICY_GROUPS)
+        );
+        let rule = policy.spec().rules[0].clone();
+        let long = Rule { note: "x".repeat(MAX_RULE_NOTE_BYTES), ..rule };
+        assert_eq!(changed(&|it| it.rules = vec![long.clone(); MAX_POLICY_RULES]), PolicyError::TooLong);
+    }
+}

@@ -1,0 +1,54 @@
+//! The rows of Web Push senders and subscriptions.
+
+use super::encoding::{decode, encode};
+use crate::base::ids::CredentialId;
+use crate::base::wire::{CodecError, Reader};
+use crate::model::field::{Field, coded};
+
+coded! {
+    /// The configuration that the push worker has published.
+    struct PushSender {
+        /// The worker's public VAPID key (RFC 8292).
+        key: Vec<u8>,
+        /// The allow-list of push services: see [`crate::meta::identity::push::service_of`].
+        hosts: Vec<String>,
+    }
+
+    /// The endpoint and keys that a browser provides when it subscribes.
+    struct PushTarget {
+        /// The URL to which notifications are posted.
+        endpoint: String,
+        /// The browser's public key (RFC 8291).
+        p256dh: Vec<u8>,
+        /// The browser's authentication secret.
+        auth: Vec<u8>,
+        /// The IANA name of the browser's time zone, for quiet hours.
+        time_zone: String,
+    }
+
+    /// A browser's push subscription.
+    struct Subscription {
+        /// The browser's session.
+        credential: CredentialId,
+        /// The creation time, in microseconds UTC.
+        created_us: i64,
+        /// The worker's key when the subscription was created. Push services accept no other key for this subscription.
+        server_key: Vec<u8>,
+        target: PushTarget,
+    }
+}
+
+impl Subscription {
+    /// Encodes the subscription for the push worker.
+    pub fn encode(&self) -> Vec<u8> {
+        encode(self)
+    }
+
+    /// Decodes the output of `encode`.
+    ///
+    /// # Errors
+    /// Fails if the bytes are malformed.
+    pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
+        decode(bytes)
+    }
+}

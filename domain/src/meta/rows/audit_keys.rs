@@ -1,0 +1,81 @@
+//! The keys of the table that holds retention rules, notices, collections and the trusted cluster time.
+
+use crate::base::ids::{PersonId, RoomId};
+use crate::meta::model::audit::RetentionTarget;
+
+/// The row kinds, each of which is the first byte of a key.
+pub(crate) mod row_kind {
+    /// A single row. In `meta`: the revision of the holds and the number of active holds. In a room shard: the revision
+    /// that the shard enforces.
+    pub(crate) const HOLDS: u8 = 0;
+    pub(crate) const EVERYTHING: u8 = 1;
+    pub(crate) const ROOM: u8 = 2;
+    pub(crate) const GROUP: u8 = 3;
+    /// Recording notices, keyed by version.
+    pub(crate) const NOTICE: u8 = 4;
+    /// Acceptances of the notice, keyed by user.
+    pub(crate) const ACCEPTANCE: u8 = 5;
+    /// A single row: the number of collections.
+    pub(crate) const COLLECTIONS: u8 = 6;
+    /// Keyed by collection id.
+    pub(crate) const COLLECTION: u8 = 7;
+    /// Collected messages, keyed by collection, room and seq.
+    pub(crate) const COLLECTED: u8 = 8;
+    /// A single row in each room shard: the number of erasures in that shard.
+    pub(crate) const ERASURES: u8 = 9;
+    /// Keyed by user: their scopes that were still open when their latest scope was requested.
+    pub(crate) const AUDITOR: u8 = 10;
+    /// A single row in each room shard: how far the request ids of read marks have been purged.
+    pub(crate) const MARKS: u8 = 17;
+    /// A single row: the trusted cluster time.
+    pub(crate) const TIME: u8 = 11;
+    /// In room shards, keyed by room: the seq up to which no content is left for retention to erase.
+    pub(crate) const EXPIRED: u8 = 12;
+    /// Replaces `EXPIRED` at feature level 4, because earlier scans skipped room names and topics.
+    pub(crate) const EXPIRED_WITH_LABELS: u8 = 18;
+    /// Minimum retention periods, keyed by room and by group.
+    pub(crate) const ROOM_MIN_RETENTION: u8 = 13;
+    pub(crate) const GROUP_MIN_RETENTION: u8 = 14;
+    /// Keyed by user: the minimum retention of messages written in groups that the user has left.
+    pub(crate) const LEFT_GROUP: u8 = 15;
+    /// Early erasure requests, keyed by an id derived from the content to erase.
+    pub(crate) const EARLY_ERASURE: u8 = 16;
+    /// The bot index in both directions: from a current or former owner to the bot, and from the bot to the owner.
+    pub(crate) const OWNED_BOT: u8 = 24;
+    pub(crate) const BOT_OWNER: u8 = 25;
+    /// Keyed by a hash of an emoji's creator, name and picture: the period in which the emoji was available.
+    pub(crate) const EMOJI_PERIOD: u8 = 26;
+}
+
+pub(crate) fn key(row_kind: u8, id: &[u8; 16]) -> [u8; 17] {
+    let mut key = [row_kind; 17];
+    key[1..].copy_from_slice(id);
+    key
+}
+
+/// Returns the key of the row that records how far the request ids of read marks have been purged.
+pub(crate) fn marks_key() -> [u8; 17] {
+    key(row_kind::MARKS, &[0; 16])
+}
+
+pub(in crate::meta) fn expired_key(room: RoomId, with_labels: bool) -> [u8; 17] {
+    key(if with_labels { row_kind::EXPIRED_WITH_LABELS } else { row_kind::EXPIRED }, room.as_bytes())
+}
+
+pub(in crate::meta) fn retention_key(target: RetentionTarget) -> [u8; 17] {
+    match target {
+        RetentionTarget::Everything => key(row_kind::EVERYTHING, &[0; 16]),
+        RetentionTarget::Room(room) => key(row_kind::ROOM, room.as_bytes()),
+        RetentionTarget::Group(group) => key(row_kind::GROUP, group.as_bytes()),
+    }
+}
+
+pub(in crate::meta) fn notice_key(version: u64) -> [u8; 17] {
+    let mut id = [0; 16];
+    id[8..].copy_from_slice(&version.to_be_bytes());
+    key(row_kind::NOTICE, &id)
+}
+
+pub(in crate::meta) fn acceptance_key(person: PersonId) -> [u8; 17] {
+    key(row_kind::ACCEPTANCE, person.as_bytes())
+}
