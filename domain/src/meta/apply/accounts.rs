@@ -33,7 +33,7 @@ pub(super) fn apply(
     if command.level < ACCOUNTS {
         return Ok(Err(Refusal::LevelTooLow));
     }
-    let (actor, cx) = (command.actor, &mut Cx::new(stage, view, command, time_us));
+    let cx = &mut Cx::new(stage, view, command, time_us);
     match action {
         AccountAction::MakeAccount { person, issuer, subject, attributes } => {
             accounts::make(cx, *person, issuer, subject, attributes)
@@ -64,7 +64,7 @@ pub(super) fn apply(
         AccountAction::ChangeGroup { group, revision, changes } => groups::change(cx, *group, *revision, changes),
         AccountAction::ChangeMembers { group, add, remove } => groups::change_members(cx, *group, add, remove),
         AccountAction::EndGroup(group) => groups::end(cx, *group),
-        AccountAction::RequestApproval(change) => approvals::request(cx, actor, *change),
+        AccountAction::RequestApproval(change) => approvals::request(cx, *change),
         AccountAction::Approve(number) => approvals::decide(cx, *number, true),
         AccountAction::Reject(number) => approvals::decide(cx, *number, false),
         AccountAction::MailReset { approval: number, hash } => reset_email::reset(cx, *number, hash),

@@ -20,25 +20,15 @@ use crate::meta::model::attributes::Attribute;
 use crate::meta::rows;
 use crate::meta::rows::approvals::{close, submit};
 use crate::meta::rows::clock;
-use crate::meta::rows::users::{account, has_operator_claim, is_actor, is_known, principal};
+use crate::meta::rows::users::{account, is_actor, principal};
 use crate::rules::rule_id::RuleId;
 use crate::store::rows::{Table, expect_intact};
 
 /// Validates and creates an approval request.
-pub(in crate::meta) fn request(cx: &mut Cx<'_, '_>, requested_by: PersonId, action: ApprovalAction) -> Checked {
+pub(in crate::meta) fn request(cx: &mut Cx<'_, '_>, action: ApprovalAction) -> Checked {
     if let Some((person, role, holds)) = action.role() {
-        if !is_known(cx.stage, person)? {
-            return Ok(Err(Refusal::PersonUnknown));
-        }
-        let attributes = account(cx.stage, person)?.attributes;
-        // A user can also be an operator through a claim from the company's identity provider.
-        let is_held =
-            attributes.has(role) || role == Attribute::Operator && has_operator_claim(&attributes, cx.time_us);
-        if is_held == holds && attributes.has(role) == holds {
-            return Ok(Err(Refusal::InvalidAction));
-        }
-        if holds && attributes.has(Attribute::Inactive) {
-            return Ok(Err(Refusal::PersonInactive));
+        if let Err(refusal) = roles::check_change(cx, person, role, holds)? {
+            return Ok(Err(refusal));
         }
     } else if let ApprovalAction::ResetPassword(person) = action {
         if let Err(refusal) = roles::check_can_reset(cx, person)? {
@@ -71,10 +61,7 @@ pub(in crate::meta) fn request(cx: &mut Cx<'_, '_>, requested_by: PersonId, acti
     } else if let Err(refusal) = audit::check(cx, &action)? {
         return Ok(Err(refusal));
     }
-    let actor = std::mem::replace(&mut cx.actor, requested_by);
-    let submitted = submit(cx, action);
-    cx.actor = actor;
-    if let Err(refusal) = submitted? {
+    if let Err(refusal) = submit(cx, action)? {
         return Ok(Err(refusal));
     }
     if action.is_audit_event() {

@@ -6,7 +6,6 @@ use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
 use crate::level::TWO_PERSON_RULE;
 use crate::limits::{MAX_PAGE, RESET_LIFE_US};
-use crate::meta::compliance::approvals::request;
 use crate::meta::context::{Checked, Cx};
 use crate::meta::model::approval::{ApprovalAction, ApprovalRequest, ApprovalState};
 use crate::meta::model::attributes::{Attribute, Attributes};
@@ -44,6 +43,24 @@ fn set_role(cx: &mut Cx<'_, '_>, person: PersonId, role: Attribute, holds: bool)
     Ok(())
 }
 
+/// Checks that a role can be granted to this user, or revoked.
+pub(in crate::meta) fn check_change(cx: &Cx<'_, '_>, person: PersonId, role: Attribute, holds: bool) -> Checked {
+    if !users::is_known(cx.stage, person)? {
+        return Ok(Err(Refusal::PersonUnknown));
+    }
+    let attributes = account(cx.stage, person)?.attributes;
+    // A user can also be an operator through a claim from the company's identity provider.
+    let is_held =
+        attributes.has(role) || role == Attribute::Operator && users::has_operator_claim(&attributes, cx.time_us);
+    if is_held == holds && attributes.has(role) == holds {
+        return Ok(Err(Refusal::InvalidAction));
+    }
+    if holds && attributes.has(Attribute::Inactive) {
+        return Ok(Err(Refusal::PersonInactive));
+    }
+    Ok(Ok(()))
+}
+
 /// Grants or revokes a role.
 pub(in crate::meta) fn apply_role(cx: &mut Cx<'_, '_>, person: PersonId, role: Attribute, holds: bool) -> Checked {
     if role == Attribute::Operator {
@@ -60,10 +77,16 @@ pub(in crate::meta) fn apply_role(cx: &mut Cx<'_, '_>, person: PersonId, role: A
 /// Handles the acceptance of an operator invitation. An invitation created on a node's machine grants the role
 /// directly. Any other invitation creates an approval request on behalf of the inviter.
 pub(super) fn invited_operator(cx: &mut Cx<'_, '_>, by: PersonId, person: PersonId) -> Checked {
-    if by != PersonId::SYSTEM {
-        return request(cx, by, ApprovalAction::SetOperator { person, operator: true });
+    if by == PersonId::SYSTEM {
+        return apply_role(cx, person, Attribute::Operator, true);
     }
-    apply_role(cx, person, Attribute::Operator, true)
+    if let Err(refusal) = check_change(cx, person, Attribute::Operator, true)? {
+        return Ok(Err(refusal));
+    }
+    let actor = std::mem::replace(&mut cx.actor, by);
+    let submitted = approvals::submit(cx, ApprovalAction::SetOperator { person, operator: true });
+    cx.actor = actor;
+    submitted
 }
 
 /// Whether the user has privileges that need a second approval. A single operator who could reset the user's password
