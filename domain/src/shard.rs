@@ -204,7 +204,7 @@ fn apply_one(stage: &mut Stage<'_>, command: &Command) -> Result<Outcome, ReadFa
             (Outcome::Refused(refusal), fingerprint)
         }
     };
-    commands::review::note(stage, command, &outcome)?;
+    commands::review::record_result(stage, command, &outcome)?;
     stage.store_outcome(&owner, command.request, |out| {
         let action = crate::dedup::canonical_action(&command.action);
         DedupRow::encode_to(out, action.number(), &outcome, &fingerprint, |out| action.encode_fields(out));

@@ -38,9 +38,9 @@ bugs! {
     /// A failed fsync is retried, and the result of the retry is trusted.
     RetryFailedFsync = "retry-failed-fsync";
     /// A node whose log has failed keeps running instead of exiting.
-    GoOnAfterDiskError = "go-on-after-disk-error";
+    ContinueAfterDiskError = "go-on-after-disk-error";
     /// A damaged log is truncated at the point of damage.
-    DamageCutsLog = "damage-cuts-log";
+    DamageTruncatesLog = "damage-cuts-log";
     /// The log is purged before the rows that replace it are durable.
     PurgeBeforeFlush = "purge-before-flush";
     /// A snapshot omits the deduplication rows.
@@ -50,7 +50,7 @@ bugs! {
     /// A replica's existing rows are accepted as a snapshot's rows without being compared.
     OwnRowsUnchecked = "own-rows-unchecked";
     /// The log after a snapshot is retained for a fixed time, even if the snapshot transfer takes longer.
-    LogLeavesCopy = "log-leaves-copy";
+    LogPurgedDuringTransfer = "log-leaves-copy";
     /// A scan that stopped at a damaged block is treated as complete.
     IteratorStatusIgnored = "iterator-status-ignored";
     /// A node with an empty data directory reuses an earlier node id.
@@ -78,9 +78,9 @@ bugs! {
     /// A replica that is re-created on a node forgets the vote of the node's former replica.
     FormerVoteForgotten = "former-vote-forgotten";
     /// A node that restarts from an older copy of its data is admitted.
-    OlderCopyLetIn = "older-copy-let-in";
+    OlderCopyAdmitted = "older-copy-let-in";
     /// A decommissioned node takes part in consensus.
-    RetiredStillHeard = "retired-still-heard";
+    RetiredNodeVotes = "retired-still-heard";
     /// A node stamps entries with its clock, even if other nodes show that the clock is wrong.
     WrongClockStamps = "wrong-clock-stamps";
     /// Content expires by the leader's clock instead of the trusted cluster time.
@@ -94,29 +94,29 @@ bugs! {
     /// Recovery uses the voters as of the last flush, and ignores later membership changes.
     RecoveryByOldVoters = "recovery-by-old-voters";
     /// A shard with a home office acks a change that no off-site replica has.
-    AckNotBeyond = "ack-not-beyond";
+    AckSkipsOffsite = "ack-not-beyond";
     /// A retry is acked before an off-site replica has the original request.
-    RepeatNotBeyond = "repeat-not-beyond";
+    RetrySkipsOffsite = "repeat-not-beyond";
     /// Each attempt to create a room picks a new slot.
     RetryDrawsSlot = "retry-draws-slot";
     /// After a failover, a room continues with the next seq, which the destroyed office may already have assigned.
-    RescueSkipsNoSeqs = "rescue-skips-no-seqs";
+    FailoverReusesSeqs = "rescue-skips-no-seqs";
     /// Any user can join a branch, without being a member of its origin.
     StrangerJoinsBranch = "stranger-joins-branch";
     /// Content expires in an isolated office, which cannot learn of new legal holds.
-    RetentionGoesOnAlone = "retention-goes-on-alone";
+    ExpiryWhileIsolated = "retention-goes-on-alone";
     /// An isolated router returns a final refusal, although an earlier attempt may have reached the shard.
-    AloneRefusesTaken = "alone-refuses-taken";
+    IsolatedRouterRefuses = "alone-refuses-taken";
     /// An office measures its lease only by the wall clock.
     LeaseByWallClock = "lease-by-wall-clock";
     /// A restarted node measures the lease from its own start.
     RestartRenewsLease = "restart-renews-lease";
     /// A failover begins while the office's lease may still be valid.
-    RescueDoesNotWait = "rescue-does-not-wait";
+    FailoverDoesNotWait = "rescue-does-not-wait";
     /// A room that was lost in a failover is re-created with the same id.
-    RescueKeepsIds = "rescue-keeps-ids";
+    FailoverKeepsIds = "rescue-keeps-ids";
     /// A failed-over shard acks while the surviving replica is its only voter.
-    HeirAcksAlone = "heir-acks-alone";
+    SoleVoterAcks = "heir-acks-alone";
     /// Acks skip the off-site copy until the audit log says `office_back`, although the link is up.
     FlappingSkipsCopy = "flapping-skips-copy";
     /// An ack without an off-site copy is not marked as provisional.

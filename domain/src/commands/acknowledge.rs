@@ -207,7 +207,9 @@ mod tests {
             to_remind(&world.rows, (ROOM, 4), None, 9).unwrap().items.iter().map(|it| it.person).collect();
         let remind = command(90, PersonId::SYSTEM, Action::Remind { room: ROOM, target: 4 }, &Content::default());
         world.apply(vec![Command { stamp_us, mentioned: people.clone(), ..remind }]);
-        world.act_at_level_3(PersonId::SYSTEM, Action::EndReminding { room: ROOM, target: 4, anybody: true }).unwrap();
+        world
+            .act_at_level_3(PersonId::SYSTEM, Action::EndReminding { room: ROOM, target: 4, any_reminded: true })
+            .unwrap();
         people
     }
 

@@ -69,7 +69,7 @@ mod tests {
             Ok(4),
             "a retry with the same request id succeeds"
         );
-        assert_eq!(run_with_policy(&mut world, 92, 5, None, PersonId::SYSTEM, Action::TakeBook { version: 5 }), Ok(0));
+        assert_eq!(run_with_policy(&mut world, 92, 5, None, PersonId::SYSTEM, Action::SetPolicy { version: 5 }), Ok(0));
         assert_eq!(run_with_policy(&mut world, 93, 3, None, ANN, SEND), Err(Refusal::PolicyChanged));
         assert_eq!(version_of_shard(&world.rows), Ok(5));
         let gone = Content { gone: Some("3".into()), reason: Some("GDPR 17".into()), ..Content::default() };

@@ -89,9 +89,9 @@ mod tests {
     use crate::read::office::{partitions, state};
     use crate::testkit::{ANN, SHARD, World};
 
-    const ISOLATED: Action = Action::OfficeAlone { since_us: 5, revision: 7 };
+    const ISOLATED: Action = Action::OfficeIsolated { since_us: 5, revision: 7 };
     const RECONNECTED: Action = Action::OfficeBack { revision: 9 };
-    const NOTE_LEASE: Action = Action::NoteLease { heard_us: 4, alone_s: 8, revision: 7 };
+    const NOTE_LEASE: Action = Action::NoteLease { contact_us: 4, lease_s: 8, revision: 7 };
 
     fn run_as(world: &mut World, level: u64, actor: PersonId, action: Action) -> Result<u64, Refusal> {
         let reason = (action == ISOLATED).then(|| "meta does not answer".to_owned());

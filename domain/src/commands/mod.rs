@@ -162,8 +162,8 @@ pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option
         }
         (Action::Acknowledge { target, .. }, _) => acknowledge::confirm(stage, allowed, room, target),
         (Action::Remind { target, .. }, _) => acknowledge::remind(stage, allowed, room, target),
-        (Action::EndReminding { target, anybody, .. }, _) => {
-            acknowledge::end_reminding(stage, allowed, room, target, anybody)
+        (Action::EndReminding { target, any_reminded, .. }, _) => {
+            acknowledge::end_reminding(stage, allowed, room, target, any_reminded)
         }
         (Action::Schedule { target, .. } | Action::ScheduleWithToken { target, .. }, _) => {
             schedule::add(stage, allowed, room, target)
@@ -199,23 +199,23 @@ fn apply_outside(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Result<Done, R
         Action::ReuseRoom { .. } => Ok(claim::reuse_room(allowed)),
         Action::Defer { .. } => defer::enqueue(stage, allowed),
         Action::PassOn { index } => defer::mark_forwarded(stage, allowed, index),
-        Action::NoteRevokedSpoke { person } => Ok(defer::record_revoked_sender(stage, allowed, person)),
+        Action::NoteRevokedPosted { person } => Ok(defer::record_revoked_sender(stage, allowed, person)),
         Action::Refused { .. } => Ok(refused::apply(stage, allowed)),
         Action::RaiseLevel { level } => Ok(level::apply(stage, allowed, level)),
-        Action::TakeBook { version } => Ok(adopt_policy::apply(stage, allowed, version)),
+        Action::SetPolicy { version } => Ok(adopt_policy::apply(stage, allowed, version)),
         Action::MoveCursor { of, index } => cursor::advance(stage, allowed, of, index),
         Action::EndCursor { of } => cursor::end(stage, allowed, of),
         Action::Restore {} => Ok(restore::apply(stage, allowed)),
         Action::ForgetMarks {} => forget_marks::apply(stage, allowed),
         Action::BuildTimeIndex {} => time_index::build(stage, allowed),
         Action::FollowHolds { revision } => erase::adopt_holds(stage, allowed, revision),
-        Action::OfficeAlone { since_us, revision } => lease::mark_isolated(stage, allowed, since_us, revision),
+        Action::OfficeIsolated { since_us, revision } => lease::mark_isolated(stage, allowed, since_us, revision),
         Action::OfficeBack { revision } => lease::mark_reconnected(stage, allowed, revision),
-        Action::NoteLease { heard_us, alone_s, revision } => {
-            lease::record_contact(stage, allowed, heard_us, alone_s, revision)
+        Action::NoteLease { contact_us, lease_s, revision } => {
+            lease::record_contact(stage, allowed, contact_us, lease_s, revision)
         }
         Action::EraseEntry { index, holds } => erase::entry(stage, allowed, index, holds),
-        Action::EraseUnsaid { holds } => erase::unsent(stage, allowed, holds),
+        Action::EraseUnposted { holds } => erase::unsent(stage, allowed, holds),
         action => unreachable!("{action:?} is a room action"),
     }
 }

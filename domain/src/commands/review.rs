@@ -55,7 +55,7 @@ fn pending_item(stage: &Stage<'_>, item: u64, reason: ReviewReason) -> Result<Re
 }
 
 /// Records a command's review result in the audit log and in the review queue.
-pub(crate) fn note(stage: &mut Stage<'_>, command: &Command, outcome: &Outcome) -> Result<(), ReadFailed> {
+pub(crate) fn record_result(stage: &mut Stage<'_>, command: &Command, outcome: &Outcome) -> Result<(), ReadFailed> {
     let Some(review) = command.review.as_deref() else { return Ok(()) };
     let (seq, time_us) = match *outcome {
         Outcome::Committed { seq, time_us, .. } => (seq, time_us),
@@ -344,7 +344,7 @@ mod tests {
 
         let gone = |items: &[u64]| Content { gone: Some(seqs_text(items)), ..Content::default() };
         let erase =
-            |world: &mut World, holds, who| world.run_at(2, who, Action::EraseUnsaid { holds }, &gone(&items[..2]));
+            |world: &mut World, holds, who| world.run_at(2, who, Action::EraseUnposted { holds }, &gone(&items[..2]));
         assert_eq!(erase(&mut world, 1, PersonId::SYSTEM), Err(Refusal::PolicyChanged), "there may be a hold");
         assert_eq!((erase(&mut world, 0, PersonId::SYSTEM), erase(&mut world, 0, CID)), (Ok(0), Ok(0)));
         assert!(!is_stored(&world, "my card") && is_stored(&world, "falcon"));

@@ -1,6 +1,11 @@
-//! The cluster's own state machine: users, nodes, shards and their placement, and revocations.
+//! The cluster's own state machine: nodes and placement ([`cluster`]), users ([`identity`]) and their oversight
+//! ([`compliance`]).
 //!
 //! It runs in one Raft group, `meta`, on every initial node. All other nodes hold a copy of its [`MetaView`].
+//!
+//! These three modules contain the commands and queries, and re-export the types that belong to them. They share the
+//! layers below: `model` (stored types), `command` (actions), `context` and `rows` (row access). `apply` dispatches
+//! each command to them.
 
 mod apply;
 pub mod cluster;

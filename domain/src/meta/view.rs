@@ -184,9 +184,10 @@ impl MetaView {
     }
 
     /// Returns the failover count from which the ids of a shard's new rooms are derived: see
-    /// [`crate::RoomId::after_failovers`]. It is 0 again after a restore, which changes the ids of all new rooms anyway.
+    /// [`crate::RoomId::after_failovers`]. It is 0 again after a restore, which changes the ids of all new rooms
+    /// anyway.
     pub fn failovers_in_ids(&self, shard: ShardId) -> u64 {
-        let counts = self.shard_failovers.contains_key(&shard) && !bug::is(Bug::RescueKeepsIds);
+        let counts = self.shard_failovers.contains_key(&shard) && !bug::is(Bug::FailoverKeepsIds);
         self.failover_counts.get(&shard).filter(|_| counts).map_or(0, |count| count.failovers)
     }
 

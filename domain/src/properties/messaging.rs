@@ -36,7 +36,7 @@ fn scenario() -> Vec<Command> {
         (BOB, Action::Acknowledge { room, target: 3 }, none()),
         (ANN, Action::RemindNow { room, target: 3 }, none()),
         (system, Action::Remind { room, target: 3 }, none()),
-        (system, Action::EndReminding { room, target: 3, anybody: true }, none()),
+        (system, Action::EndReminding { room, target: 3, any_reminded: true }, none()),
         (CID, Action::FollowThread { room, target: 3, stop: false }, none()),
         (BOB, Action::FollowThread { room, target: 3, stop: true }, none()),
         (ANN, Action::SendMessage { room }, Content { call: Some(String::new()), ..Content::text("https://a/b") }),

@@ -15,12 +15,12 @@ use crate::testkit::{World, command};
 fn lease_and_partition_formats_match_golden_file() {
     let (mut world, mut lines) = (World::empty(), Vec::new());
     let content_with_reason = Content { reason: Some("meta does not answer".into()), ..Content::default() };
-    let (heard_us, revision) = (1_699_999_999_000_000, 7);
+    let (contact_us, revision) = (1_699_999_999_000_000, 7);
     let actions = [
-        (Action::NoteLease { heard_us, alone_s: 28_800, revision }, Content::default()),
-        (Action::OfficeAlone { since_us: heard_us, revision }, content_with_reason.clone()),
+        (Action::NoteLease { contact_us, lease_s: 28_800, revision }, Content::default()),
+        (Action::OfficeIsolated { since_us: contact_us, revision }, content_with_reason.clone()),
         (Action::OfficeBack { revision: 9 }, Content::default()),
-        (Action::OfficeAlone { since_us: heard_us, revision: 9 }, content_with_reason),
+        (Action::OfficeIsolated { since_us: contact_us, revision: 9 }, content_with_reason),
     ];
     for (n, (action, content)) in (70..).zip(actions) {
         let commands = vec![Command { level: OFFICES, ..command(n, PersonId::SYSTEM, action, &content) }];

@@ -52,12 +52,12 @@ fn trusted_time_and_minimum_retention_formats_match_golden_files() {
     let node = |id: u64| NodeInfo { id, name: format!("node{id}"), site: "boston".into(), address: format!("h{id}:1") };
     let (min_retention, group) = (MinRetention { seconds: 100, strict: false }, GroupId::from_bytes([6; 16]));
     let (trusted_us, revision) = (1_700_000_000_000_000, 1);
-    let erasure_request = AuditAction::AskErasure {
+    let erasure_request = AuditAction::RequestErasure {
         case: String::new(),
         ground: "GDPR 17".into(),
         room: ROOM,
         person: None,
-        what: "3,4".into(),
+        details: "3,4".into(),
     };
     let make_account = |person| AccountAction::MakeAccount {
         person,
@@ -70,10 +70,16 @@ fn trusted_time_and_minimum_retention_formats_match_golden_files() {
         make_account(BOB),
         AccountAction::MakeGroup { group, attributes: Attributes::default().with(Attribute::Name, "Traders") },
         AccountAction::ChangeMembers { group, add: vec![ANN], remove: vec![] },
-        AccountAction::Audit(AuditAction::SetLeast { of: RetentionTarget::Group(group), least: Some(min_retention) }),
-        AccountAction::Audit(AuditAction::SetLeast { of: RetentionTarget::Room(ROOM), least: Some(min_retention) }),
+        AccountAction::Audit(AuditAction::SetMinRetention {
+            target: RetentionTarget::Group(group),
+            minimum: Some(min_retention),
+        }),
+        AccountAction::Audit(AuditAction::SetMinRetention {
+            target: RetentionTarget::Room(ROOM),
+            minimum: Some(min_retention),
+        }),
         AccountAction::ChangeMembers { group, add: vec![], remove: vec![ANN] },
-        AccountAction::Audit(AuditAction::SetLeast { of: RetentionTarget::Room(ROOM), least: None }),
+        AccountAction::Audit(AuditAction::SetMinRetention { target: RetentionTarget::Room(ROOM), minimum: None }),
         AccountAction::Audit(erasure_request),
         AccountAction::RequestApproval(ApprovalAction::TrustClocks { time_us: trusted_us }),
     ];

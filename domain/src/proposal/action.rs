@@ -154,7 +154,7 @@ actions! {
         /// The message's seq.
         target: u64,
         /// Whether any user was reminded. If not, no entry is added.
-        anybody: bool,
+        any_reminded: bool,
     } makes AcknowledgementReminded, takes NOTHING, since 3;
 
     /// Schedules a message for the shard's leader to send later.
@@ -332,7 +332,7 @@ actions! {
     } makes PassedOn, takes NOTHING, since 3;
 
     /// Records that a user was revoked while the office was isolated, and posted in this shard during that time.
-    NoteRevokedSpoke {
+    NoteRevokedPosted {
         person: PersonId,
     } makes RevokedSpoke, takes NOTHING, since 3;
 
@@ -356,7 +356,7 @@ actions! {
 
     /// Switches the shard to another policy version. Commands that were checked against an earlier version are refused
     /// afterwards.
-    TakeBook {
+    SetPolicy {
         version: u64,
     } makes BookTaken, takes NOTHING, since 2;
 
@@ -391,7 +391,7 @@ actions! {
     } makes Expired, takes EXPIRED, since 2;
 
     /// Permanently erases held texts that were rejected or never reviewed, for a legal reason or for retention.
-    EraseUnsaid {
+    EraseUnposted {
         /// See [`Action::Erase`].
         holds: u64,
     } makes UnsaidErased, takes UNPOSTED, since 2;
@@ -422,7 +422,7 @@ actions! {
     } makes HoldsFollowed, takes NOTHING, since 2;
 
     /// Records that the shard's home office is isolated. The content's reason names the office and the cause.
-    OfficeAlone {
+    OfficeIsolated {
         /// The start of the isolation, in microseconds UTC.
         since_us: i64,
         /// The revision of `meta` that the office uses.
@@ -438,9 +438,9 @@ actions! {
     /// Stores the state of the shard's lease for later leaders. Replicated, but adds no audit log entry.
     NoteLease {
         /// When the leader sent its last successful request to `meta`, in microseconds UTC.
-        heard_us: i64,
+        contact_us: i64,
         /// The lease's length from that time, in seconds; 0 if the shard no longer has a lease.
-        alone_s: u64,
+        lease_s: u64,
         /// The revision of `meta` that these terms come from.
         revision: u64,
     } makes nothing as NOTE_LEASE, takes NOTHING, since 3;

@@ -80,16 +80,16 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
     }
     match *action {
         Action::Claim { .. } | Action::ClaimSlot { .. } | Action::ReuseRoom { .. } => Ok(RuleId::PeopleClaim),
-        Action::Defer { .. } | Action::PassOn { .. } | Action::NoteRevokedSpoke { .. } => {
+        Action::Defer { .. } | Action::PassOn { .. } | Action::NoteRevokedPosted { .. } => {
             Ok(RuleId::ClusterKeepsItself)
         }
         Action::Refused { .. } => Ok(RuleId::RefusalsAreRecorded),
         Action::RaiseLevel { .. }
-        | Action::TakeBook { .. }
+        | Action::SetPolicy { .. }
         | Action::FollowHolds { .. }
         | Action::ForgetMarks {}
         | Action::BuildTimeIndex {} => Ok(RuleId::ClusterKeepsItself),
-        Action::OfficeAlone { .. }
+        Action::OfficeIsolated { .. }
         | Action::OfficeBack { .. }
         | Action::NoteLease { .. }
         | Action::ClaimReminder { .. }
@@ -107,8 +107,8 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
         Action::Expire { .. } | Action::Restate { .. } => {
             facts.room.map(|_| RuleId::RetentionEnds).ok_or(Refusal::RoomUnknown)
         }
-        Action::EraseUnsaid { .. } if actor == PersonId::SYSTEM => Ok(RuleId::RetentionEnds),
-        Action::EraseEntry { .. } | Action::EraseUnsaid { .. } => Ok(RuleId::OfficersErase),
+        Action::EraseUnposted { .. } if actor == PersonId::SYSTEM => Ok(RuleId::RetentionEnds),
+        Action::EraseEntry { .. } | Action::EraseUnposted { .. } => Ok(RuleId::OfficersErase),
         Action::MoveCursor { .. } | Action::EndCursor { .. } => Ok(RuleId::WorkersMark),
         Action::JudgeFile { .. } | Action::ReleaseFile { .. } => match (facts.room, facts.target) {
             (None, _) => Err(Refusal::RoomUnknown),

@@ -90,9 +90,9 @@ fn apply_social(cx: &mut Cx<'_, '_>, action: &SocialAction) -> Checked {
         return Ok(Err(Refusal::TooManyChanges));
     }
     let done = match action {
-        SocialAction::SetFace { person, picture } => avatars::set(cx, *person, picture),
-        SocialAction::RemoveFace { person } => avatars::remove(cx, *person).map(Ok),
-        SocialAction::EraseFace { person, case, ground } => profile_erasure::erase_avatar(cx, *person, case, ground),
+        SocialAction::SetAvatar { person, picture } => avatars::set(cx, *person, picture),
+        SocialAction::RemoveAvatar { person } => avatars::remove(cx, *person).map(Ok),
+        SocialAction::EraseAvatar { person, case, ground } => profile_erasure::erase_avatar(cx, *person, case, ground),
         SocialAction::CreateGroup { group, name, members } => social::groups::create(cx, *group, name, members),
         SocialAction::RenameGroup { group, name } => social::groups::rename(cx, *group, name),
         SocialAction::ChangeMembers { group, add, remove } => social::groups::change_members(cx, *group, add, remove),

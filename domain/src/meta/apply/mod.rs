@@ -203,8 +203,8 @@ fn record(
         MetaAction::SetPlacement { shard, epoch, .. } | MetaAction::SetReplicas { shard, epoch, .. } => {
             (header.subject_shard, header.epoch) = (Some(*shard), Some(*epoch));
         }
-        MetaAction::Failover(FailoverAction::HandOver { shard, successor: heir, .. }) => {
-            (header.subject_shard, header.node) = (Some(*shard), Some(heir.node));
+        MetaAction::Failover(FailoverAction::HandOver { shard, successor, .. }) => {
+            (header.subject_shard, header.node) = (Some(*shard), Some(successor.node));
         }
         MetaAction::Failover(FailoverAction::Begin { .. }) => {}
         MetaAction::OrderPlacement { shard, .. } => header.subject_shard = Some(*shard),

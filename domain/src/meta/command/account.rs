@@ -182,8 +182,8 @@ impl AccountAction {
             Self::RequestApproval(ApprovalAction::SetOffice(_) | ApprovalAction::Failover { .. }) => OFFICES,
             Self::RequestApproval(ApprovalAction::TrustClocks { .. }) => TRUSTED_TIME,
             Self::RequestApproval(ApprovalAction::LockOut(_) | ApprovalAction::ChangeSignIns(_)) => TWO_PERSON_RULE,
-            Self::Audit(AuditAction::SetLeast { .. } | AuditAction::AskErasure { .. }) => MIN_RETENTION,
-            Self::Audit(AuditAction::AskScope { grant: Grant::Reviews | Grant::Statistics, .. }) => LIMITED_SCOPES,
+            Self::Audit(AuditAction::SetMinRetention { .. } | AuditAction::RequestErasure { .. }) => MIN_RETENTION,
+            Self::Audit(AuditAction::RequestScope { grant: Grant::Reviews | Grant::Statistics, .. }) => LIMITED_SCOPES,
             Self::Social(SocialAction::EraseProfile { .. }) => GOVERNED_CONTENT,
             Self::Social(_) => SOCIAL,
             Self::Push(_) => PUSH,
@@ -244,7 +244,7 @@ impl AccountAction {
         if let Self::Push(PushAction::Subscribe { target, .. }) = &mut action {
             *target = PushTarget::default();
         }
-        if let Self::Social(SocialAction::SetFace { picture, .. } | SocialAction::AddEmoji { picture, .. }) =
+        if let Self::Social(SocialAction::SetAvatar { picture, .. } | SocialAction::AddEmoji { picture, .. }) =
             &mut action
         {
             picture.data.clear();
@@ -303,7 +303,7 @@ impl AccountAction {
                 }
             }
             Self::EndGroup(group) => out.put_array(group.as_bytes()),
-            Self::RequestApproval(deed) => deed.encode_to(&mut out),
+            Self::RequestApproval(action) => action.encode_to(&mut out),
             Self::Approve(approval) | Self::Reject(approval) => out.put_varint(*approval),
             Self::MailReset { approval, hash } => {
                 out.put_varint(*approval);

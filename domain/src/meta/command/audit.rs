@@ -21,7 +21,7 @@ action_enum! {
     } makes CaseSaved;
 
     /// Requests a scope for an auditor. The scope needs a second user's approval.
-    AskScope {
+    RequestScope {
         /// The id to assign.
         scope: ScopeId,
         /// The case number.
@@ -40,14 +40,14 @@ action_enum! {
 
     /// Records an audited access: by an auditor for a case, or without a case by a user whose role shows the data. No
     /// data is returned before this action is committed.
-    Look {
+    Access {
         /// The case number.
         case: String,
         reason: String,
         /// The room, if the access concerns a single room.
         room: Option<RoomId>,
         /// A description of any other data that is accessed or searched for.
-        what: String,
+        details: String,
     } makes AuditorRead;
 
     /// Records an auditor's export of messages within their scopes.
@@ -58,7 +58,7 @@ action_enum! {
         /// The room, if the export concerns a single room.
         room: Option<RoomId>,
         /// A description of any other data that is exported.
-        what: String,
+        details: String,
         /// Whether direct messages are included, which only some scopes allow.
         direct: bool,
     } makes Export;
@@ -76,22 +76,22 @@ action_enum! {
 
     /// Sets a retention period. Shortening the period needs a second user's approval.
     SetRetention {
-        of: RetentionTarget,
+        target: RetentionTarget,
         /// The period in seconds, where 0 means forever. `None` removes the rule.
         rule: Option<u64>,
     } makes RetentionSet;
 
     /// Sets a minimum retention period. Shortening it, or setting a strict (irrevocable) one, needs a second user's
     /// approval.
-    SetLeast {
+    SetMinRetention {
         /// A room or a group. `RetentionTarget::Everything` is not allowed.
-        of: RetentionTarget,
+        target: RetentionTarget,
         /// `None` removes the rule.
-        least: Option<MinRetention>,
+        minimum: Option<MinRetention>,
     } makes LeastSet;
 
     /// Requests the erasure of content before its minimum retention ends. It needs a second user's approval.
-    AskErasure {
+    RequestErasure {
         /// The case number, or empty if there is no case.
         case: String,
         /// The legal basis for the erasure.
@@ -100,11 +100,11 @@ action_enum! {
         /// The author, if the erasure is limited to one user.
         person: Option<PersonId>,
         /// The selected seqs, as text.
-        what: String,
+        details: String,
     } makes ErasureAsked;
 
     /// Records that content is about to be erased on a legal basis. Each erasure also gets an entry in its room.
-    NoteErasure {
+    RecordErasure {
         /// The case number, or empty if there is no case.
         case: String,
         /// The legal basis for the erasure.
@@ -113,7 +113,7 @@ action_enum! {
         /// The author, if the erasure is limited to one user.
         person: Option<PersonId>,
         /// The selected seqs, as text.
-        what: String,
+        details: String,
     } makes Erased;
 
     /// Publishes the notice that conversations are recorded.
@@ -149,7 +149,7 @@ action_enum! {
         name: String,
         messages: Vec<MessageAt>,
         /// If true, the messages are removed. Otherwise `note` and `tags` are set on each message.
-        out: bool,
+        remove: bool,
         /// The reason for collecting the messages.
         note: String,
         tags: Vec<String>,
@@ -160,8 +160,8 @@ impl AuditAction {
     /// Returns the user whom the action affects.
     pub const fn person(&self) -> Option<PersonId> {
         match self {
-            Self::AskScope { auditor, .. } => Some(*auditor),
-            Self::NoteErasure { person, .. } | Self::AskErasure { person, .. } => *person,
+            Self::RequestScope { auditor, .. } => Some(*auditor),
+            Self::RecordErasure { person, .. } | Self::RequestErasure { person, .. } => *person,
             _ => None,
         }
     }
@@ -170,14 +170,14 @@ impl AuditAction {
     pub fn case(&self) -> &str {
         match self {
             Self::SaveCase { number: case, .. }
-            | Self::AskScope { case, .. }
-            | Self::Look { case, .. }
+            | Self::RequestScope { case, .. }
+            | Self::Access { case, .. }
             | Self::Export { case, .. }
             | Self::PlaceHold { case, .. }
             | Self::SaveCollection { case, .. }
             | Self::Collect { case, .. }
-            | Self::AskErasure { case, .. }
-            | Self::NoteErasure { case, .. } => case,
+            | Self::RequestErasure { case, .. }
+            | Self::RecordErasure { case, .. } => case,
             _ => "",
         }
     }

@@ -1,4 +1,4 @@
-//! Commands of the `meta` group. All their strings count as content: the Raft log wraps them in a `Envelope` envelope,
+//! Commands of the `meta` group. All their strings count as content: the Raft log wraps them in an `Envelope`,
 //! and the audit log holds a commitment to them.
 
 pub(super) mod account;

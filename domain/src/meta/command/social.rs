@@ -13,18 +13,18 @@ action_enum! {
     enum SocialAction;
 
     /// Sets a user's avatar.
-    SetFace {
+    SetAvatar {
         person: PersonId,
         picture: Picture,
     } makes FaceSet;
 
     /// Removes an avatar, at the request of its user or an operator.
-    RemoveFace {
+    RemoveAvatar {
         person: PersonId,
     } makes FaceRemoved;
 
     /// Erases a user's avatar, if there is one, at the request of a records officer.
-    EraseFace {
+    EraseAvatar {
         person: PersonId,
         /// The case number, or empty if there is no case.
         case: String,
@@ -86,9 +86,9 @@ impl SocialAction {
     /// Returns the user whom the action affects.
     pub const fn person(&self) -> Option<PersonId> {
         match self {
-            Self::SetFace { person, .. }
-            | Self::RemoveFace { person }
-            | Self::EraseFace { person, .. }
+            Self::SetAvatar { person, .. }
+            | Self::RemoveAvatar { person }
+            | Self::EraseAvatar { person, .. }
             | Self::EraseProfile { person, .. } => Some(*person),
             _ => None,
         }
@@ -105,7 +105,7 @@ impl SocialAction {
     /// Whether the action counts towards the daily limit. Removals never count.
     pub(in crate::meta) fn is_rate_limited(&self) -> bool {
         match self {
-            Self::SetFace { .. } => true,
+            Self::SetAvatar { .. } => true,
             Self::ChangeMembers { add, .. } => !add.is_empty(),
             _ => self.new_name().is_some(),
         }

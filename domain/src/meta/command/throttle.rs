@@ -7,7 +7,7 @@ use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::limits::MAX_HOST_BYTES;
 
-/// A special [`crate::meta::compliance::throttle::SendBlock::fingerprint`] that marks a blocked mass deactivation by the company's directory.
+/// A special `SendBlock::fingerprint` that marks a blocked mass deactivation by the company's directory.
 /// `conversations` is then the number of users that it would deactivate.
 pub const MASS_DEACTIVATION: u64 = u64::MAX;
 

@@ -72,8 +72,14 @@ fn users_cannot_end_scopes_or_holds_about_themselves() {
     let of_ben = Extent { people: vec![BEN], ..Extent::default() };
     for (number, extent) in [(2, of_ben.clone()), (3, Extent { groups: vec![GROUP], ..Extent::default() })] {
         let (scope, ends_us) = (ScopeId::from_bytes([number as u8; 16]), world.now_us + 3_600_000_000);
-        let request =
-            AuditAction::AskScope { scope, case: case.clone(), auditor: CID, extent, ends_us, grant: Grant::Reading };
+        let request = AuditAction::RequestScope {
+            scope,
+            case: case.clone(),
+            auditor: CID,
+            extent,
+            ends_us,
+            grant: Grant::Reading,
+        };
         world.ok(OLGA, OPERATE, AccountAction::Audit(request));
         assert_eq!(world.refused(BEN, OPERATE, AccountAction::Reject(number)), Refusal::AboutYou);
         let end = || AccountAction::Audit(AuditAction::EndScope { scope });

@@ -45,8 +45,8 @@ pub(in crate::meta) fn request(cx: &mut Cx<'_, '_>, action: ApprovalAction) -> C
         if !policy::can_activate(cx.stage, version)? {
             return Ok(Err(Refusal::InvalidAction));
         }
-    } else if let ApprovalAction::Failover { site, destroyed: gone } = action {
-        if let Err(refusal) = failover::check(cx, site, gone) {
+    } else if let ApprovalAction::Failover { site, destroyed } = action {
+        if let Err(refusal) = failover::check(cx, site, destroyed) {
             return Ok(Err(refusal));
         }
     } else if let ApprovalAction::SetOffice(plan) = &action {
@@ -114,8 +114,8 @@ pub(in crate::meta) fn decide(cx: &mut Cx<'_, '_>, number: u64, approve: bool) -
     let settled = match (request.action.role(), request.action) {
         (Some((person, role, holds)), _) if approve => apply_role(cx, person, role, holds)?,
         (_, ApprovalAction::ActivatePolicy { version }) if approve => policy::activate(cx, version)?,
-        (_, ApprovalAction::Failover { site, destroyed: gone }) if approve => {
-            failover::fence(cx, site, gone, request.requested_by)?
+        (_, ApprovalAction::Failover { site, destroyed }) if approve => {
+            failover::fence(cx, site, destroyed, request.requested_by)?
         }
         (_, ApprovalAction::SetOffice(plan)) if approve => {
             let time_us = clock::at_least_trusted(cx.stage, cx.time_us)?;

@@ -1,5 +1,5 @@
-//! Erases the entries of `meta` that hold user-written content, at whichever feature level they were written. The header
-//! and the commitment remain, so the Merkle tree does not change.
+//! Erases the entries of `meta` that hold user-written content, at whichever feature level they were written. The
+//! header and the commitment remain, so the Merkle tree does not change.
 
 use bytes::Bytes;
 
@@ -183,7 +183,7 @@ impl ProfileEntry {
                 let changes = removal(&account.attributes, written, has_origin);
                 (!changes.is_empty()).then_some(Published::Account(person, account, changes))
             }
-            AccountAction::Social(SocialAction::SetFace { person, picture }) => {
+            AccountAction::Social(SocialAction::SetAvatar { person, picture }) => {
                 (account(*person)?.attributes.get(Attribute::Face) == picture.digest.0)
                     .then_some(Published::Avatar(*person))
             }
@@ -224,7 +224,7 @@ impl ProfileEntry {
                     cx.stage.erased(Table::PersonWord, &keys::pair(&word_key(&word), person.as_bytes()));
                 }
             }
-            AccountAction::Social(SocialAction::SetFace { person, .. }) => {
+            AccountAction::Social(SocialAction::SetAvatar { person, .. }) => {
                 cx.stage.erased(Table::Face, person.as_bytes())
             }
             AccountAction::Social(SocialAction::AddEmoji { name, .. }) => {

@@ -50,7 +50,7 @@ fn has_secret(world: &World) -> bool {
 fn erased_profile_value_remains_in_no_row() {
     let picture = || Picture::new(SECRET.into());
     let social = [
-        SocialAction::SetFace { person: ANN, picture: picture() },
+        SocialAction::SetAvatar { person: ANN, picture: picture() },
         SocialAction::AddEmoji { name: SECRET.into(), picture: picture() },
         SocialAction::CreateGroup { group: GroupId::from_bytes([1; 16]), name: SECRET.into(), members: vec![ANN] },
     ];

@@ -119,8 +119,8 @@ pub(in crate::meta) fn apply(
         ThrottleAction::Release { .. } if principal(stage, person)? == principal(stage, command.actor)? => {
             return Ok(Err(Refusal::OwnAct));
         }
-        ThrottleAction::Release { .. } => match before.filter(|stop| stop.is_active(time_us)) {
-            Some(stop) => SendBlock { released_by: command.actor, released_us: time_us, ..stop },
+        ThrottleAction::Release { .. } => match before.filter(|block| block.is_active(time_us)) {
+            Some(block) => SendBlock { released_by: command.actor, released_us: time_us, ..block },
             None => return Ok(Err(Refusal::NotStopped)),
         },
     };
@@ -151,9 +151,9 @@ fn purge_expired(stage: &mut Stage<'_>, view: &mut MetaView, time_us: i64) {
 pub(in crate::meta) fn load<R: Rows>(rows: &R) -> Result<BTreeMap<PersonId, i64>, R::Error> {
     let mut found = BTreeMap::new();
     rows.scan(Table::Stopped, &[], &keys::end_of(&[]), false, &mut |key, value| {
-        let stop = expect_intact(SendBlock::decode(value), Table::Stopped);
-        if stop.released_us == 0 {
-            found.insert(person_of(key), stop.ends_us());
+        let block = expect_intact(SendBlock::decode(value), Table::Stopped);
+        if block.released_us == 0 {
+            found.insert(person_of(key), block.ends_us());
         }
         true
     })?;
@@ -165,12 +165,12 @@ fn person_of(key: &[u8]) -> PersonId {
 }
 
 /// Returns a sender's most recent block, if any.
-pub fn stop<R: Rows>(rows: &R, person: PersonId) -> Result<Option<SendBlock>, R::Error> {
+pub fn send_block<R: Rows>(rows: &R, person: PersonId) -> Result<Option<SendBlock>, R::Error> {
     Ok(rows.get(Table::Stopped, person.as_bytes())?.map(|row| expect_intact(SendBlock::decode(&row), Table::Stopped)))
 }
 
 /// Returns up to `limit` senders with an active block and an id greater than `after`.
-pub fn stops<R: Rows>(
+pub fn send_blocks<R: Rows>(
     rows: &R,
     after: Option<PersonId>,
     limit: usize,
@@ -180,9 +180,9 @@ pub fn stops<R: Rows>(
     let mut listing = Listing { items: Vec::new(), more: false };
     rows.scan(Table::Stopped, &from, &keys::end_of(&[]), false, &mut |key, value| {
         listing.more = listing.items.len() == limit;
-        let stop = expect_intact(SendBlock::decode(value), Table::Stopped);
-        if !listing.more && stop.is_active(now_us) {
-            listing.items.push((person_of(key), stop));
+        let block = expect_intact(SendBlock::decode(value), Table::Stopped);
+        if !listing.more && block.is_active(now_us) {
+            listing.items.push((person_of(key), block));
         }
         !listing.more
     })?;
@@ -238,7 +238,7 @@ mod tests {
         let enroll = MetaAction::EnrollPerson { person: ANN, issuer: "i".into(), subject: "ann".into() };
         let mut run = |at_us, actor, action| run(&mut meta, &mut rows, at_us, actor, action);
         assert_eq!(run(1, PersonId::SYSTEM, bootstrap), Ok(()));
-        let stop = || {
+        let block = || {
             MetaAction::Throttle(ThrottleAction::Stop {
                 person: ANN,
                 fingerprint: 7,
@@ -247,24 +247,24 @@ mod tests {
             })
         };
         let release = || MetaAction::Throttle(ThrottleAction::Release { person: ANN });
-        assert_eq!(run(2, PersonId::SYSTEM, stop()), Err(Refusal::PersonUnknown));
+        assert_eq!(run(2, PersonId::SYSTEM, block()), Err(Refusal::PersonUnknown));
         assert_eq!(run(3, PersonId::SYSTEM, enroll), Ok(()));
         assert_eq!(
-            (run(4, OLGA, stop()), run(5, OLGA, release())),
+            (run(4, OLGA, block()), run(5, OLGA, release())),
             (Err(Refusal::NotAllowed), Err(Refusal::NotStopped))
         );
-        assert_eq!(run(10, PersonId::SYSTEM, stop()), Ok(()));
+        assert_eq!(run(10, PersonId::SYSTEM, block()), Ok(()));
         assert_eq!(run(20 + STOP_LIFE_US, OLGA, release()), Err(Refusal::NotStopped), "already expired");
-        assert_eq!(run(30 + STOP_LIFE_US, PersonId::SYSTEM, stop()), Ok(()));
+        assert_eq!(run(30 + STOP_LIFE_US, PersonId::SYSTEM, block()), Ok(()));
         let now_us = START_US + 40 + STOP_LIFE_US;
         assert!(meta.view().is_throttled(ANN, now_us) && !meta.view().is_throttled(OLGA, now_us));
-        let Ok(listed) = stops(&rows, None, 10, now_us);
+        let Ok(listed) = send_blocks(&rows, None, 10, now_us);
         assert_eq!((listed.items.len(), &listed.items[0].1.host[..]), (1, "evil.example"));
         let mut run = |at_us, actor, action| super::tests::run(&mut meta, &mut rows, at_us, actor, action);
         assert_eq!(run(45 + STOP_LIFE_US, ANN, release()), Err(Refusal::OwnAct));
         assert_eq!(run(50 + STOP_LIFE_US, OLGA, release()), Ok(()));
         assert!(!meta.view().is_throttled(ANN, now_us));
-        let Ok(Some(released)) = throttle::stop(&rows, ANN) else { panic!("the row is missing") };
+        let Ok(Some(released)) = send_block(&rows, ANN) else { panic!("the row is missing") };
         assert!(released.is_released(now_us + 100) && released.released_by == OLGA && !released.is_active(now_us));
         assert_eq!(SendBlock::decode(&released.encode()), Ok(released));
     }

@@ -176,7 +176,7 @@ fn deferred_formats_match_golden_file() {
     let mut site = Site::new();
     assert_eq!(site.submit(10, BOB, OWN, secret(CredentialKind::Browser, 1)), None);
     assert_eq!(site.submit(11, ANN, OPERATES, suspend(BOB)), None);
-    for (number, action) in [(12, Action::PassOn { index: 0 }), (13, Action::NoteRevokedSpoke { person: BOB })] {
+    for (number, action) in [(12, Action::PassOn { index: 0 }), (13, Action::NoteRevokedPosted { person: BOB })] {
         site.apply(command(number, PersonId::SYSTEM, action, &Content::default()));
     }
     golden("level3_deferred.hex", &[site.batches, rows_of(&site.first.rows)].concat());

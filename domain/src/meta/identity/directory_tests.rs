@@ -88,7 +88,7 @@ fn linking_second_subject_needs_approval_and_excludes_auditors() {
     world.ok(OLGA, OPERATE, AccountAction::Audit(save));
     let (scope, ends_us) = (ScopeId::from_bytes([3; 16]), world.now_us + 3_600_000_000);
     let extent = Extent { people: vec![ANN], ..Extent::default() };
-    let request = AuditAction::AskScope { scope, case, auditor: CID, extent, ends_us, grant: Grant::Reading };
+    let request = AuditAction::RequestScope { scope, case, auditor: CID, extent, ends_us, grant: Grant::Reading };
     world.ok(OLGA, OPERATE, AccountAction::Audit(request));
     world.ok(BEN, OPERATE, AccountAction::Approve(3));
     assert_eq!(world.refused(BOT, DIRECTORY, link(CID, "another")), Refusal::IsOperator);

@@ -32,7 +32,7 @@ impl AuditEvent {
         let entry = RecordEntry { header: leaf.header, state: ContentState::Shown, changed_by: 0, body: leaf.body };
         let decoded = entry.content().and_then(|decoded| AccountAction::from_content(entry.header.kind, &decoded).ok());
         let approval = match &decoded {
-            Some(AccountAction::RequestApproval(deed)) => Some(*deed),
+            Some(AccountAction::RequestApproval(action)) => Some(*action),
             Some(
                 AccountAction::Approve(approval)
                 | AccountAction::Reject(approval)

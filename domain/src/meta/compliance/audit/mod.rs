@@ -1,4 +1,4 @@
-//! Compliance: cases, auditors' scopes, legal holds, retention, and the notice that messages are recorded.
+//! Cases, auditors' scopes, legal holds, retention, and the notice that messages are recorded.
 //!
 //! Every audited access is authorised here, by a command that writes an entry. So no data is shown without a trace.
 
@@ -51,11 +51,11 @@ use retention::check_erasure;
 /// Applies a compliance action. A refused action changes nothing.
 pub(in crate::meta) fn apply(cx: &mut Cx<'_, '_>, action: &AuditAction) -> Checked {
     // A user needs no scope to access data that their role shows.
-    let by_role = matches!(action, AuditAction::Look { .. }) && cx.rule != RuleId::AuditorsAccess.number();
+    let by_role = matches!(action, AuditAction::Access { .. }) && cx.rule != RuleId::AuditorsAccess.number();
     let needs_no_role = !by_role
         && matches!(
             action,
-            AuditAction::Look { .. }
+            AuditAction::Access { .. }
                 | AuditAction::Export { .. }
                 | AuditAction::SaveCollection { .. }
                 | AuditAction::Collect { .. }
@@ -66,32 +66,32 @@ pub(in crate::meta) fn apply(cx: &mut Cx<'_, '_>, action: &AuditAction) -> Check
     }
     let done = match action {
         AuditAction::SaveCase { number, title, closed } => cases::save(cx, number, title, *closed),
-        AuditAction::AskScope { scope, case, auditor, extent, ends_us, grant } => {
+        AuditAction::RequestScope { scope, case, auditor, extent, ends_us, grant } => {
             cases::request_scope(cx, *scope, case, *auditor, extent, *ends_us, *grant)
         }
         AuditAction::EndScope { scope } => cases::end(cx, *scope),
-        AuditAction::Look { reason, .. } if by_role => {
+        AuditAction::Access { reason, .. } if by_role => {
             Ok(if reason.len() > MAX_REASON_BYTES { Err(Refusal::TextTooLong) } else { Ok(()) })
         }
-        AuditAction::Look { case, reason, .. } => cases::authorize_access(cx, case, reason, Grant::Reviews),
+        AuditAction::Access { case, reason, .. } => cases::authorize_access(cx, case, reason, Grant::Reviews),
         AuditAction::Export { case, reason, direct, .. } => {
             cases::authorize_access(cx, case, reason, if *direct { Grant::DirectExports } else { Grant::Reading })
         }
         AuditAction::PlaceHold { hold, case, reason, extent } => retention::place_hold(cx, *hold, case, reason, extent),
-        AuditAction::SetRetention { of, rule } => retention::request_retention(cx, *of, *rule),
-        AuditAction::SetLeast { of, least } => min_retention::set(cx, *of, *least),
-        AuditAction::AskErasure { case, ground, room, person, what } => {
-            min_retention::request_early_erasure(cx, (case, ground), *room, *person, what)
+        AuditAction::SetRetention { target, rule } => retention::request_retention(cx, *target, *rule),
+        AuditAction::SetMinRetention { target, minimum } => min_retention::set(cx, *target, *minimum),
+        AuditAction::RequestErasure { case, ground, room, person, details } => {
+            min_retention::request_early_erasure(cx, (case, ground), *room, *person, details)
         }
-        AuditAction::NoteErasure { case, ground, .. } => check_erasure(cx, case, ground),
+        AuditAction::RecordErasure { case, ground, .. } => check_erasure(cx, case, ground),
         AuditAction::PublishNotice { text, address, programs_until_us } => {
             retention::publish(cx, text, address, *programs_until_us)
         }
         AuditAction::AcceptNotice { version } => retention::accept(cx, *version),
         AuditAction::SaveCollection { case, name, note } => collections::save(cx, case, name, note),
-        AuditAction::Collect { case, name, messages, out, note, tags } => {
+        AuditAction::Collect { case, name, messages, remove, note, tags } => {
             let annotation = (note.as_str(), tags.as_slice());
-            collections::collect(cx, (case, name), messages, (!out).then_some(annotation))
+            collections::collect(cx, (case, name), messages, (!remove).then_some(annotation))
         }
     }?;
     if done.is_ok() {
@@ -131,12 +131,12 @@ pub(super) fn settle(cx: &mut Cx<'_, '_>, action: &ApprovalAction, approve: bool
     match *action {
         ApprovalAction::GrantScope(scope) => cases::settle(cx, scope, approve),
         ApprovalAction::LiftHold(hold) if approve => retention::lift(cx, hold),
-        ApprovalAction::ShortenRetention { target: of, rule } if approve => {
-            retention::set(cx.stage, of, rule);
+        ApprovalAction::ShortenRetention { target, rule } if approve => {
+            retention::set(cx.stage, target, rule);
             Ok(Ok(()))
         }
-        ApprovalAction::SetMinRetention { target: of, minimum: least } if approve => {
-            min_retention::settle_rule(cx, of, least)
+        ApprovalAction::SetMinRetention { target, minimum } if approve => {
+            min_retention::settle_rule(cx, target, minimum)
         }
         ApprovalAction::EraseEarly(erasure) => min_retention::settle_erasure(cx, erasure, approve),
         _ => Ok(Ok(())),

@@ -45,7 +45,7 @@ pub enum ListKind {
     Retention = 4,
     /// [`Notice`]s, the newest first.
     Notices = 5,
-    /// [`crate::meta::compliance::audit::Acceptance`]s, by user.
+    /// [`super::Acceptance`]s, by user.
     Acceptances = 6,
     /// [`AuditEvent`]s, the newest first.
     AuditEvents = 7,

@@ -55,12 +55,12 @@ fn case(closed: bool) -> AccountAction {
 
 fn access(case: &str, reason: &str) -> AccountAction {
     let (case, reason) = (case.into(), reason.into());
-    audit(AuditAction::Look { case, reason, room: Some(ROOM), what: String::new() })
+    audit(AuditAction::Access { case, reason, room: Some(ROOM), details: String::new() })
 }
 
 fn request_scope(world: &World, auditor: PersonId, extent: Extent) -> AccountAction {
     let (case, ends_us) = ("2026-17".into(), world.now_us + HOUR_US);
-    audit(AuditAction::AskScope { scope: SCOPE, case, auditor, extent, ends_us, grant: Grant::Reading })
+    audit(AuditAction::RequestScope { scope: SCOPE, case, auditor, extent, ends_us, grant: Grant::Reading })
 }
 
 /// Returns a world in which Ann is a records officer and has opened a case.
@@ -117,7 +117,7 @@ fn audited_access_needs_approved_scope_case_and_reason() {
         "the operator role does not grant reading"
     );
     let (case, reason, what) = ("2026-17".into(), "court".into(), String::new());
-    let direct = audit(AuditAction::Export { case, reason, room: None, what, direct: true });
+    let direct = audit(AuditAction::Export { case, reason, room: None, details: what, direct: true });
     assert_eq!(world.refused(BEN, AUDITOR, direct), Refusal::OutOfScope);
 
     let filter = RecordFilter { person: Some(BEN), ..RecordFilter::default() };
@@ -168,7 +168,7 @@ fn audit_events_list_approvals_and_rejections_by_case() {
         world.ok(ANN, OFFICER, AccountAction::RequestApproval(ApprovalAction::LiftHold(HOLD)));
         world.ok(OLGA, OPERATOR, settle);
     }
-    world.ok(ANN, OFFICER, audit(AuditAction::SetRetention { of: RetentionTarget::Everything, rule: Some(100) }));
+    world.ok(ANN, OFFICER, audit(AuditAction::SetRetention { target: RetentionTarget::Everything, rule: Some(100) }));
     world.ok(OLGA, OPERATOR, AccountAction::Approve(5));
 
     let events = |case: &str| {
@@ -208,7 +208,7 @@ fn collections_are_visible_only_to_auditors_of_the_case() {
         let messages = seqs.iter().map(|seq| MessageAt { room: ROOM, seq: *seq }).collect();
         let (case, name, note) = ("2026-17".into(), name.into(), "says when".into());
         let tags = tags.iter().map(|tag| (*tag).to_owned()).collect();
-        audit(AuditAction::Collect { case, name, messages, out, note, tags })
+        audit(AuditAction::Collect { case, name, messages, remove: out, note, tags })
     };
     assert_eq!(world.refused(ANN, AUDITOR, save("")), Refusal::CaseUnknown, "the officer role grants no scope");
     let request = request_scope(&world, BEN, of_room());
@@ -344,7 +344,7 @@ fn hold_applies_immediately_but_lifting_needs_approval() {
 #[test]
 fn shortening_retention_needs_approval_but_extending_does_not() {
     let mut world = world_with_case();
-    let set = |rule| audit(AuditAction::SetRetention { of: RetentionTarget::Everything, rule });
+    let set = |rule| audit(AuditAction::SetRetention { target: RetentionTarget::Everything, rule });
     let rules = |world: &World| retention(&world.rows).unwrap_or_default();
     world.ok(ANN, OFFICER, set(Some(100)));
     assert_eq!(rules(&world), [], "shortening the default needs approval");
@@ -357,7 +357,7 @@ fn shortening_retention_needs_approval_but_extending_does_not() {
     world.ok(OLGA, OPERATOR, AccountAction::Reject(3));
     world.ok(ANN, OFFICER, set(Some(0)));
     assert_eq!(rules(&world), [(RetentionTarget::Everything, 0)]);
-    let room = audit(AuditAction::SetRetention { of: RetentionTarget::Room(ROOM), rule: Some(0) });
+    let room = audit(AuditAction::SetRetention { target: RetentionTarget::Room(ROOM), rule: Some(0) });
     world.ok(ANN, OFFICER, room);
     let rows = listed(&world, ListKind::Retention, &RecordFilter::default());
     assert_eq!(rows.len(), 2);
@@ -405,11 +405,12 @@ fn erasure_before_minimum_retention_needs_approval() {
     let mut world = world_with_case();
     let minimum = |seconds: Option<u64>, strict| {
         let minimum = seconds.map(|seconds| MinRetention { seconds, strict });
-        audit(AuditAction::SetLeast { of: RetentionTarget::Room(ROOM), least: minimum })
+        audit(AuditAction::SetMinRetention { target: RetentionTarget::Room(ROOM), minimum })
     };
     let rules = |world: &World| min_retention_rules(&world.rows).unwrap_or_default();
     let rule = |seconds, strict| vec![(RetentionTarget::Room(ROOM), MinRetention { seconds, strict })];
-    let everything = AuditAction::SetLeast { of: RetentionTarget::Everything, least: Some(MinRetention::default()) };
+    let everything =
+        AuditAction::SetMinRetention { target: RetentionTarget::Everything, minimum: Some(MinRetention::default()) };
     assert_eq!(world.refused(ANN, OFFICER, audit(everything)), Refusal::InvalidAction);
     let revision = holds_revision(&world.rows);
     world.ok(ANN, OFFICER, minimum(Some(100), false));
@@ -429,7 +430,7 @@ fn erasure_before_minimum_retention_needs_approval() {
 
     let request = || {
         let (case, ground, what) = (String::new(), "GDPR 17".to_owned(), "3,4".to_owned());
-        audit(AuditAction::AskErasure { case, ground, room: ROOM, person: None, what })
+        audit(AuditAction::RequestErasure { case, ground, room: ROOM, person: None, details: what })
     };
     let cutoff_us = |world: &World, what| early_erasure_cutoff_us(&world.rows, ROOM, None, what);
     world.ok(ANN, OFFICER, request());
@@ -453,7 +454,11 @@ fn group_minimum_retention_still_applies_after_member_leaves() {
     world.ok(OLGA, OPERATOR, change(vec![BEN, CID], vec![]));
     world.ok(OLGA, OPERATOR, change(vec![], vec![CID]));
     let minimum = MinRetention { seconds: 100, strict: false };
-    world.ok(ANN, OFFICER, audit(AuditAction::SetLeast { of: RetentionTarget::Group(group), least: Some(minimum) }));
+    world.ok(
+        ANN,
+        OFFICER,
+        audit(AuditAction::SetMinRetention { target: RetentionTarget::Group(group), minimum: Some(minimum) }),
+    );
     world.ok(OLGA, OPERATOR, change(vec![], vec![BEN]));
     assert_eq!(left_group(&world.rows, BEN), Ok(Some(LeftGroup { until_us: world.now_us, minimum })));
     assert_eq!(left_group(&world.rows, CID), Ok(None), "there was no rule then");

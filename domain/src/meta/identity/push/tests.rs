@@ -54,7 +54,7 @@ fn rows_with_secrets(world: &World) -> usize {
 #[test]
 fn sign_out_revocation_lock_out_and_erasure_leave_no_secret_in_any_row() {
     let (browser, changes) = (id_of_hash(&[100; 32]), Attributes::default().with(Attribute::Inactive, [1]));
-    let erase = SocialAction::EraseFace { person: ANN, case: String::new(), ground: "Art. 17".into() };
+    let erase = SocialAction::EraseAvatar { person: ANN, case: String::new(), ground: "Art. 17".into() };
     for action in [
         MetaAction::Account(AccountAction::EndCredential(browser)),
         MetaAction::RevokeToken { token: browser.to_string(), expires_s: 0 },

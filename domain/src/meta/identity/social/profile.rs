@@ -137,7 +137,7 @@ pub fn profile_items(actor: PersonId, action: &MetaAction) -> Vec<ProfileItem> {
                 .collect()
         }
         MetaAction::Account(AccountAction::Social(action)) => match action {
-            SocialAction::SetFace { picture, .. } => one(ProfileField::Avatar, "", Some(picture)),
+            SocialAction::SetAvatar { picture, .. } => one(ProfileField::Avatar, "", Some(picture)),
             SocialAction::AddEmoji { name, picture } => one(ProfileField::Emoji, name, Some(picture)),
             SocialAction::CreateGroup { name, .. } | SocialAction::RenameGroup { name, .. } => {
                 one(ProfileField::Group, name, None)
@@ -156,10 +156,10 @@ pub fn replaced_picture<R: Rows>(rows: &R, action: &MetaAction) -> Result<Option
     let MetaAction::Account(AccountAction::Social(action)) = action else { return Ok(None) };
     let avatar_item = |person, old: Picture| (person, ProfileItem::new(ProfileField::Avatar, "", Some(&old)));
     Ok(match action {
-        SocialAction::SetFace { person, picture } => {
+        SocialAction::SetAvatar { person, picture } => {
             avatar(rows, *person)?.filter(|old| old != picture).map(|old| avatar_item(*person, old))
         }
-        SocialAction::RemoveFace { person } => avatar(rows, *person)?.map(|old| avatar_item(*person, old)),
+        SocialAction::RemoveAvatar { person } => avatar(rows, *person)?.map(|old| avatar_item(*person, old)),
         SocialAction::RemoveEmoji { name } => {
             let found = emoji(rows, name)?.zip(emoji_picture(rows, name)?);
             found.map(|(emoji, old)| (emoji.creator, ProfileItem::new(ProfileField::Emoji, name, Some(&old))))

@@ -44,11 +44,11 @@ impl World {
 }
 
 fn set_avatar(person: PersonId) -> SocialAction {
-    SocialAction::SetFace { person, picture: Picture::new(PIXELS.into()) }
+    SocialAction::SetAvatar { person, picture: Picture::new(PIXELS.into()) }
 }
 
 fn erase_avatar(person: PersonId) -> SocialAction {
-    SocialAction::EraseFace { person, case: String::new(), ground: "Art. 17".into() }
+    SocialAction::EraseAvatar { person, case: String::new(), ground: "Art. 17".into() }
 }
 
 fn create(group: GroupId, name: &str) -> SocialAction {
@@ -184,7 +184,7 @@ fn social_formats_match_golden_file_and_need_feature_level() {
     let other = GroupId::from_bytes([1; 16]);
     for action in [
         set_avatar(OLGA),
-        SocialAction::RemoveFace { person: ANN },
+        SocialAction::RemoveAvatar { person: ANN },
         erase_avatar(BEN),
         create(GROUP, "lunch"),
         SocialAction::RenameGroup { group: GROUP, name: "dinner".into() },

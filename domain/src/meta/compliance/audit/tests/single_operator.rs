@@ -13,7 +13,7 @@ fn statistics_scope_needs_approval_and_grants_no_reading() {
     let (day_us, grant) = (24 * HOUR_US, Grant::Statistics);
     let request = |scope, extent, ends_us| {
         let case = "2026-17".to_owned();
-        audit(AuditAction::AskScope { scope, case, auditor: BEN, extent, ends_us, grant })
+        audit(AuditAction::RequestScope { scope, case, auditor: BEN, extent, ends_us, grant })
     };
     let ends_us = world.now_us + HOUR_US;
     assert_eq!(world.refused(ANN, OFFICER, request(SCOPE, of_room(), ends_us)), Refusal::InvalidContent, "too narrow");
@@ -49,7 +49,7 @@ fn deactivation_by_an_operator_is_an_audit_event() {
 fn review_scope_grants_no_other_reading() {
     let mut world = world_with_case();
     let (case, ends_us, grant) = ("2026-17".to_owned(), world.now_us + HOUR_US, Grant::Reviews);
-    let request = AuditAction::AskScope { scope: SCOPE, case, auditor: BEN, extent: of_room(), ends_us, grant };
+    let request = AuditAction::RequestScope { scope: SCOPE, case, auditor: BEN, extent: of_room(), ends_us, grant };
     assert_eq!(audit(request.clone()).min_level(), LIMITED_SCOPES, "no earlier release can read it");
     let words = vec!["falcon".to_owned()];
     let rule = ContentRule { name: "falcon".into(), words, action: ContentAction::Hold, ..ContentRule::default() };
@@ -68,6 +68,6 @@ fn review_scope_grants_no_other_reading() {
         Refusal::OutOfScope
     );
     let (case, reason, what) = ("2026-17".into(), "court".into(), String::new());
-    let export = audit(AuditAction::Export { case, reason, room: None, what, direct: false });
+    let export = audit(AuditAction::Export { case, reason, room: None, details: what, direct: false });
     assert_eq!(world.refused(BEN, AUDITOR, export), Refusal::OutOfScope);
 }
