@@ -48,7 +48,7 @@ pub(crate) fn row(table: Table, bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
 }
 
 /// Decodes and re-encodes a row for [`crate::fuzzing`]. Returns `None` if the table is not an account table.
-pub(crate) fn account_row(table: Table, bytes: &[u8]) -> Option<Result<Vec<u8>, CodecError>> {
+fn account_row(table: Table, bytes: &[u8]) -> Option<Result<Vec<u8>, CodecError>> {
     Some(match table {
         Table::Account | Table::Group => Account::decode(bytes).map(|row| row.encode()),
         Table::Unique => decode_owner(bytes).map(|row| encode_owner(&row)),

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::apply;
 use super::cluster::failover;
 use super::command::MetaBatch;
-use super::compliance::audit::read::newest_notice;
+use super::compliance::audit::newest_notice;
 use super::compliance::{policy, throttle};
 use super::model::office::Office;
 use super::outcome::MetaOutcome;
@@ -110,7 +110,7 @@ fn load_view<R: Rows>(rows: &R) -> Result<MetaView, R::Error> {
         (view.cluster, view.previous_ids, view.for_load_tests) = (Some(cluster), before, for_load_tests);
         (view.raised_to, view.raised_us, view.revision) = (raised_to, raised_us, revision);
     }
-    if let Some((version, row)) = policy::read::active_policy(rows)? {
+    if let Some((version, row)) = policy::active_policy(rows)? {
         (view.policy_version, view.policy) = (version, Arc::new(row.policy));
     }
     if let Some(row) = rows.get(Table::Slot, keys::SINGLE)? {

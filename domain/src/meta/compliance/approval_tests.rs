@@ -181,7 +181,7 @@ fn scope_excludes_group_members_added_by_its_auditor() {
     };
     world.ok(BEN, OPERATE, add(CID));
     world.ok(OLGA, OPERATE, add(OLGA));
-    let Ok(extent) = audit::read::resolve_scope(&world.rows, &scope);
+    let Ok(extent) = audit::resolve_scope(&world.rows, &scope);
     let mut people = extent.and_then(|extent| extent.people).expect("people");
     people.sort_unstable();
     assert_eq!(people, [OLGA, ANN]);

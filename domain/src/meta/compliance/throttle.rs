@@ -195,7 +195,6 @@ mod tests {
     use crate::base::ids::{ClusterId, RequestId, ShardId};
     use crate::crypto::envelope::Salt;
     use crate::meta::command::{MetaAction, MetaBatch};
-    use crate::meta::compliance::throttle;
     use crate::meta::model::placement::NodeInfo;
     use crate::meta::outcome::MetaOutcome;
     use crate::meta::state::Meta;

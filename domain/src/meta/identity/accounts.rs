@@ -182,7 +182,7 @@ pub(in crate::meta) fn change(cx: &mut Cx<'_, '_>, person: PersonId, revision: u
     let locked_out = after.has(Attribute::Inactive) && (suspends || !before.attributes.has(Attribute::Inactive));
     // Otherwise a single operator could remove the second approver.
     let officer = cx.level >= TWO_PERSON_RULE && after.has(Attribute::Officer);
-    let is_operator = officer || after.has(Attribute::Operator) || has_operator_claim(&after, cx.time_us);
+    let is_operator = officer || users::is_operator(&after, cx.time_us);
     if locked_out && cx.rule == RuleId::OperatorsOperate.number() && is_operator {
         return Ok(Err(Refusal::IsOperator));
     }

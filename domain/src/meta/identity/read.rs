@@ -13,7 +13,7 @@ use crate::meta::model::names::{Unique, WORD_BYTES, word_key, words, words_of};
 use crate::meta::rows::audit::accepted;
 use crate::meta::rows::bots::ever_owned;
 use crate::meta::rows::encoding::{decode_epoch, decode_person, decode_subject, subject_key};
-use crate::meta::rows::users::notes_key;
+use crate::meta::rows::users::{account_of, notes_key};
 use crate::meta::view::PersonEpoch;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
@@ -41,20 +41,15 @@ pub fn person<R: Rows>(rows: &R, person: PersonId) -> Result<Option<PersonView>,
     let (issuer, subject) = expect_intact(decode_person(&row), Table::Person);
     let epoch = rows.get(Table::Epoch, person.as_bytes())?;
     let epoch = epoch.map_or(PersonEpoch::default(), |row| expect_intact(decode_epoch(&row), Table::Epoch));
-    let mut account = account(rows, person)?;
+    let mut account = account_of(rows, person)?;
     let owner = account.attributes.id(Attribute::Owner);
     if let Some(owner) = owner
-        && let zone @ Some(_) = self::account(rows, owner)?.attributes.number(Attribute::Zone)
+        && let zone @ Some(_) = account_of(rows, owner)?.attributes.number(Attribute::Zone)
     {
         account.attributes.set_number(Attribute::Zone, zone);
     }
     let notice = accepted(rows, owner.unwrap_or(person))?;
     Ok(Some(PersonView { person, issuer, subject, epoch, account, notice }))
-}
-
-fn account<R: Rows>(rows: &R, person: PersonId) -> Result<Account, R::Error> {
-    let row = rows.get(Table::Account, person.as_bytes())?;
-    Ok(row.map_or_else(Account::default, |row| expect_intact(Account::decode(&row), Table::Account)))
 }
 
 /// Returns the user to whom this issuer's subject is linked.

@@ -3,23 +3,12 @@
 use bytes::Bytes;
 
 use super::attributes::Attributes;
+use super::encoding::read_row;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::crypto::envelope::Envelope;
 use crate::limits::{MAX_ENVELOPE_BYTES, MAX_NOTES_BYTES};
 
 pub(super) const VERSION: u8 = 1;
-
-pub(super) fn read<T>(
-    bytes: &[u8],
-    what: &'static str,
-    body: impl FnOnce(&mut Reader<'_>) -> Result<T, CodecError>,
-) -> Result<T, CodecError> {
-    let mut r = Reader::new(bytes, what);
-    r.version(VERSION)?;
-    let value = body(&mut r)?;
-    r.end()?;
-    Ok(value)
-}
 
 pub(super) fn put_attributes(attributes: &Attributes, out: &mut Vec<u8>) {
     let mut content = Vec::new();
@@ -76,7 +65,7 @@ impl Account {
     /// # Errors
     /// Fails if the bytes are malformed.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        read(bytes, "account row", |r| {
+        read_row(bytes, "account row", VERSION, |r| {
             let (revision, created_us, changed_us) = (r.varint()?, r.i64()?, r.i64()?);
             Ok(Self { revision, created_us, changed_us, members: r.varint()?, attributes: take_attributes(r)? })
         })
@@ -92,7 +81,7 @@ pub(in crate::meta) fn encode_notes(revision: u64, text: &str) -> Vec<u8> {
 }
 
 pub(in crate::meta) fn decode_notes(bytes: &[u8]) -> Result<(u64, String), CodecError> {
-    read(bytes, "notes row", |r| {
+    read_row(bytes, "notes row", VERSION, |r| {
         let revision = r.varint()?;
         let text = plaintext(Envelope::decode_bounded(r, MAX_NOTES_BYTES)?).ok_or(r.malformed())?;
         Ok((revision, String::from_utf8(text.into()).map_err(|_| r.malformed())?))
@@ -107,7 +96,7 @@ pub(in crate::meta) fn encode_owner(owner: &[u8; 16]) -> Vec<u8> {
 }
 
 pub(in crate::meta) fn decode_owner(bytes: &[u8]) -> Result<[u8; 16], CodecError> {
-    read(bytes, "owner row", |r| r.array())
+    read_row(bytes, "owner row", VERSION, |r| r.array())
 }
 
 /// The kind of text that is stored with an account.

@@ -1,8 +1,9 @@
 //! Approval requests, the changes that they can make, and their encodings.
 
-use super::account::{VERSION, read};
+use super::account::VERSION;
 use super::attributes::Attribute;
 use super::audit::{MinRetention, RetentionTarget};
+use super::encoding::read_row;
 use super::office::{OfficePlan, SiteName};
 use crate::base::ids::{ErasureId, HoldId, PersonId, ScopeId};
 use crate::base::wire::{CodecError, Reader, Write};
@@ -240,7 +241,7 @@ impl ApprovalRequest {
     /// # Errors
     /// Fails if the bytes are malformed.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        read(bytes, "approval request row", |r| {
+        read_row(bytes, "approval request row", VERSION, |r| {
             let state = match r.u8()? {
                 1 => ApprovalState::Open,
                 2 => ApprovalState::Done,
@@ -282,7 +283,7 @@ impl Board {
     }
 
     pub(in crate::meta) fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        read(bytes, "board row", |r| {
+        read_row(bytes, "board row", VERSION, |r| {
             let last_request = r.varint()?;
             let count = r.count(MAX_OPEN_APPROVALS)?;
             let open = (0..count).map(|_| r.varint()).collect::<Result<_, _>>()?;

@@ -3,8 +3,9 @@
 use bytes::Bytes;
 use sha2::{Digest, Sha256};
 
-use super::account::{VERSION, plaintext, put_attributes, read, take_attributes};
+use super::account::{VERSION, plaintext, put_attributes, take_attributes};
 use super::attributes::{Attribute, Attributes};
+use super::encoding::read_row;
 use crate::base::ids::{CredentialId, PersonId};
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::crypto::envelope::Envelope;
@@ -106,7 +107,7 @@ impl Credential {
     /// # Errors
     /// Fails if the bytes are malformed.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        read(bytes, "credential row", |r| {
+        read_row(bytes, "credential row", VERSION, |r| {
             let kind = CredentialKind::from_number(r.u8()?).ok_or(r.malformed())?;
             let (person, created_us) = (PersonId::from_bytes(r.array()?), r.i64()?);
             let attributes = take_attributes(r)?;
@@ -131,7 +132,7 @@ pub(in crate::meta) fn encode_keyring(keyring: &Keyring) -> Vec<u8> {
 }
 
 pub(in crate::meta) fn decode_keyring(bytes: &[u8]) -> Result<Keyring, CodecError> {
-    read(bytes, "keyring row", |r| {
+    read_row(bytes, "keyring row", VERSION, |r| {
         let count = r.count(MAX_CREDENTIALS)?;
         let read_entry = |r: &mut Reader<'_>| {
             let id = CredentialId::from_bytes(r.array()?);

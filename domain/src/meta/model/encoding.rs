@@ -10,6 +10,20 @@ use crate::model::field::Field;
 
 const VERSION: u8 = 1;
 
+/// Decodes a row that consists of its format version and `body`. `what` names the row in errors.
+pub(in crate::meta) fn read_row<T>(
+    bytes: &[u8],
+    what: &'static str,
+    version: u8,
+    body: impl FnOnce(&mut Reader<'_>) -> Result<T, CodecError>,
+) -> Result<T, CodecError> {
+    let mut r = Reader::new(bytes, what);
+    r.version(version)?;
+    let value = body(&mut r)?;
+    r.end()?;
+    Ok(value)
+}
+
 pub(in crate::meta) fn encode<T: Field>(value: &T) -> Vec<u8> {
     let mut content = Vec::new();
     value.put(&mut content);

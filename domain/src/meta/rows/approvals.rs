@@ -1,7 +1,7 @@
 //! Stores and looks up approval requests, and lists the operators who can decide them.
 
 use super::clock;
-use super::users::{account, has_operator_claim, principal};
+use super::users::{account, is_operator, principal};
 use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
 use crate::limits::{MAX_OPEN_APPROVALS, MAX_OPERATORS, MAX_PAGE, SOLO_APPROVAL_US};
@@ -57,9 +57,9 @@ pub(in crate::meta) fn submit(cx: &mut Cx<'_, '_>, action: ApprovalAction) -> Ch
     let trusted_us = clock::at_most_trusted(cx.stage, cx.time_us)?;
     for other in board.operators.iter().filter(|other| Some(**other) != excluded) {
         let attributes = account(cx.stage, *other)?.attributes;
-        let is_operator = attributes.has(Attribute::Operator) || has_operator_claim(&attributes, trusted_us);
-        needs_approver |=
-            is_operator && !attributes.has(Attribute::Inactive) && principal(cx.stage, *other)? != requester;
+        needs_approver |= is_operator(&attributes, trusted_us)
+            && !attributes.has(Attribute::Inactive)
+            && principal(cx.stage, *other)? != requester;
     }
     board.last_request += 1;
     board.open.push(board.last_request);
@@ -114,7 +114,7 @@ pub(in crate::meta) fn list_claimed(cx: &mut Cx<'_, '_>, person: PersonId) -> Re
         let (now_us, mut remaining) = (clock::at_most_trusted(cx.stage, cx.time_us)?, Vec::new());
         for listed in board.operators {
             let attributes = account(cx.stage, listed)?.attributes;
-            if attributes.has(Attribute::Operator) || has_operator_claim(&attributes, now_us) {
+            if is_operator(&attributes, now_us) {
                 remaining.push(listed);
             }
         }

@@ -7,7 +7,7 @@ use crate::base::ids::{ClusterId, PersonId, ShardId};
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::crypto::envelope::Envelope;
 use crate::limits::{MAX_ISSUER_BYTES, MAX_SUBJECT_BYTES, MAX_TOKEN_ID_BYTES, SLOTS};
-use crate::meta::model::encoding::decode;
+use crate::meta::model::encoding::{decode, read_row};
 use crate::meta::model::orders::Orders;
 use crate::meta::model::placement::{
     MovedRoom, Node, NodeState, ShardPlace, decode_node, decode_observers, decode_voters, encode_node, encode_voters,
@@ -35,18 +35,6 @@ pub(in crate::meta) fn token_key(token: &str) -> [u8; 32] {
     Sha256::digest(token).into()
 }
 
-fn read<T>(
-    bytes: &[u8],
-    what: &'static str,
-    body: impl FnOnce(&mut Reader<'_>) -> Result<T, CodecError>,
-) -> Result<T, CodecError> {
-    let mut r = Reader::new(bytes, what);
-    r.version(VERSION)?;
-    let value = body(&mut r)?;
-    r.end()?;
-    Ok(value)
-}
-
 pub(in crate::meta) fn encode_person(issuer: &str, subject: &str) -> Vec<u8> {
     let mut content = Vec::new();
     content.put_blob(issuer.as_bytes());
@@ -58,7 +46,7 @@ pub(in crate::meta) fn encode_person(issuer: &str, subject: &str) -> Vec<u8> {
 
 /// Returns the issuer and the subject.
 pub(in crate::meta) fn decode_person(bytes: &[u8]) -> Result<(String, String), CodecError> {
-    let content = read(bytes, "person row", Envelope::decode)?.open();
+    let content = read_row(bytes, "person row", VERSION, Envelope::decode)?.open();
     let mut r = Reader::new(&content, "person row");
     let issuer = r.text(MAX_ISSUER_BYTES)?.to_owned();
     let subject = r.text(MAX_SUBJECT_BYTES)?.to_owned();
@@ -73,7 +61,7 @@ pub(in crate::meta) fn encode_subject(person: PersonId) -> Vec<u8> {
 }
 
 pub(in crate::meta) fn decode_subject(bytes: &[u8]) -> Result<PersonId, CodecError> {
-    read(bytes, "subject row", |r| r.array().map(PersonId::from_bytes))
+    read_row(bytes, "subject row", VERSION, |r| r.array().map(PersonId::from_bytes))
 }
 
 /// The row version for a node that has a signing key.
@@ -157,7 +145,7 @@ pub(in crate::meta) fn encode_slots(slots: &[u16]) -> Vec<u8> {
 }
 
 pub(in crate::meta) fn decode_slots(bytes: &[u8]) -> Result<Vec<u16>, CodecError> {
-    read(bytes, "slots row", |r| (0..SLOTS).map(|_| r.u16()).collect())
+    read_row(bytes, "slots row", VERSION, |r| (0..SLOTS).map(|_| r.u16()).collect())
 }
 
 pub(in crate::meta) fn encode_moved(moved: MovedRoom) -> Vec<u8> {
@@ -168,7 +156,7 @@ pub(in crate::meta) fn encode_moved(moved: MovedRoom) -> Vec<u8> {
 }
 
 pub(in crate::meta) fn decode_moved(bytes: &[u8]) -> Result<MovedRoom, CodecError> {
-    read(bytes, "moved row", |r| Ok(MovedRoom { shard: r.u16()?, epoch: r.varint()? }))
+    read_row(bytes, "moved row", VERSION, |r| Ok(MovedRoom { shard: r.u16()?, epoch: r.varint()? }))
 }
 
 pub(in crate::meta) fn encode_token(token: &str, expires_s: i64) -> Vec<u8> {
@@ -179,7 +167,7 @@ pub(in crate::meta) fn encode_token(token: &str, expires_s: i64) -> Vec<u8> {
 }
 
 pub(in crate::meta) fn decode_token(bytes: &[u8]) -> Result<(String, i64), CodecError> {
-    read(bytes, "revoked row", |r| {
+    read_row(bytes, "revoked row", VERSION, |r| {
         let expires_s = r.i64()?;
         let envelope = Envelope::decode_bounded(r, MAX_TOKEN_ID_BYTES)?;
         // An encrypted row must fail to decode. Reading it as an empty id would revoke nothing.
@@ -197,7 +185,7 @@ pub(in crate::meta) fn encode_epoch(epoch: PersonEpoch) -> Vec<u8> {
 }
 
 pub(in crate::meta) fn decode_epoch(bytes: &[u8]) -> Result<PersonEpoch, CodecError> {
-    read(bytes, "epoch row", |r| Ok(PersonEpoch { epoch: r.varint()?, not_before_s: r.i64()? }))
+    read_row(bytes, "epoch row", VERSION, |r| Ok(PersonEpoch { epoch: r.varint()?, not_before_s: r.i64()? }))
 }
 
 /// The single row with the cluster-wide fields of the view.

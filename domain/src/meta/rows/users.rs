@@ -1,4 +1,4 @@
-//! Reads accounts and credentials while a command is applied, and resolves merged accounts and bots to their users.
+//! Reads accounts and credentials, and resolves merged accounts and bots to their users.
 
 use crate::base::ids::{CredentialId, PersonId};
 use crate::level::TWO_PERSON_RULE;
@@ -17,6 +17,12 @@ const CLAIM_LIFE_S: i64 = 60 * 24 * 3_600;
 /// Returns a user's account, or an empty account with revision 0 if the user has none.
 pub(in crate::meta) fn account(stage: &Stage<'_>, person: PersonId) -> Result<Account, ReadFailed> {
     let row = stage.get(Table::Account, person.as_bytes())?;
+    Ok(row.map_or_else(Account::default, |row| expect_intact(Account::decode(&row), Table::Account)))
+}
+
+/// Like `account`, but reads from committed rows.
+pub(in crate::meta) fn account_of<R: Rows>(rows: &R, person: PersonId) -> Result<Account, R::Error> {
+    let row = rows.get(Table::Account, person.as_bytes())?;
     Ok(row.map_or_else(Account::default, |row| expect_intact(Account::decode(&row), Table::Account)))
 }
 
@@ -73,11 +79,7 @@ pub(in crate::meta) fn principal(stage: &Stage<'_>, person: PersonId) -> Result<
 
 /// Like `principal`, but reads from committed rows.
 pub fn principal_of<R: Rows>(rows: &R, person: PersonId) -> Result<PersonId, R::Error> {
-    let account = |person: PersonId| {
-        let row = rows.get(Table::Account, person.as_bytes())?;
-        Ok(row.map_or_else(Account::default, |row| expect_intact(Account::decode(&row), Table::Account)))
-    };
-    resolve_principal(&account, person)
+    resolve_principal(&|person| account_of(rows, person), person)
 }
 
 fn resolve_principal<E>(account: &impl Fn(PersonId) -> Result<Account, E>, person: PersonId) -> Result<PersonId, E> {

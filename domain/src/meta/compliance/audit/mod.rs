@@ -7,7 +7,7 @@ mod collections;
 mod events;
 mod min_retention;
 mod own_scopes;
-pub(in crate::meta) mod read;
+mod read;
 pub(super) mod retention;
 #[cfg(test)]
 mod tests;

@@ -13,7 +13,6 @@ use crate::limits::{MAX_EXTENT_PEOPLE, MAX_PAGE};
 use crate::meta::command::audit::AuditAction;
 use crate::meta::identity::groups::Added;
 use crate::meta::identity::read::members_of;
-use crate::meta::model::account::Account;
 use crate::meta::model::attributes::Attribute;
 use crate::meta::model::audit::{Case, Collection, Grant, Hold, Notice, RetentionTarget, Scope};
 use crate::meta::model::encoding::decode;
@@ -22,7 +21,7 @@ use crate::meta::rows::audit::scope;
 use crate::meta::rows::audit_keys;
 use crate::meta::rows::audit_keys::{notice_key, row_kind};
 use crate::meta::rows::bots::{with_bots, with_owners};
-use crate::meta::rows::users::principal_of;
+use crate::meta::rows::users::{account_of, principal_of};
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
@@ -208,8 +207,7 @@ fn filter_row<R: Rows>(
 }
 
 pub fn is_officer<R: Rows>(rows: &R, person: PersonId) -> Result<bool, R::Error> {
-    let row = rows.get(Table::Account, person.as_bytes())?;
-    Ok(row.is_some_and(|row| expect_intact(Account::decode(&row), Table::Account).attributes.has(Attribute::Officer)))
+    Ok(account_of(rows, person)?.attributes.has(Attribute::Officer))
 }
 
 pub fn case_of<R: Rows>(rows: &R, number: &str) -> Result<Option<Case>, R::Error> {

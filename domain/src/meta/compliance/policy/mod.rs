@@ -9,7 +9,7 @@
 mod contact_index;
 mod contacts;
 mod coverage;
-pub(in crate::meta) mod read;
+mod read;
 pub(super) mod reviewers;
 pub(in crate::meta) mod rows;
 #[cfg(test)]

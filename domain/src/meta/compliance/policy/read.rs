@@ -10,10 +10,10 @@ use crate::meta::command::MetaAction;
 use crate::meta::command::account::AccountAction;
 use crate::meta::command::policy::PolicyAction;
 use crate::meta::identity::read::{find_person, groups_of};
-use crate::meta::model::account::Account;
 use crate::meta::model::attributes::{Attribute, Attributes};
 use crate::meta::model::policy::segments::{Segments, Zone};
 use crate::meta::model::policy::{Policy, Verdict};
+use crate::meta::rows::users::account_of;
 use crate::model::policy_head::{HEAD, IndexedContacts, PolicyHead};
 use crate::rules::meeting::Meeting;
 use crate::store::keys;
@@ -63,9 +63,7 @@ pub fn segments_and_owner<R: Rows>(
 type OwnSegments = (Segments, Option<Zone>, Option<PersonId>);
 
 fn own_segments<R: Rows>(rows: &R, policy: &Policy, person: PersonId) -> Result<OwnSegments, R::Error> {
-    let account = rows.get(Table::Account, person.as_bytes())?;
-    let attributes =
-        account.map(|row| expect_intact(Account::decode(&row), Table::Account).attributes).unwrap_or_default();
+    let attributes = account_of(rows, person)?.attributes;
     let zone = attributes.number(Attribute::Zone).and_then(Zone::from_number);
     let (mut all, mut after) = (policy.of_person(person), None);
     loop {

@@ -7,7 +7,7 @@ use super::coverage::CoverageGap;
 use super::read::segments_of;
 use crate::base::ids::PersonId;
 use crate::limits::MAX_PAGE;
-use crate::meta::compliance::audit::read::{ListKind, RecordFilter, list, resolve_scope};
+use crate::meta::compliance::audit::{ListKind, RecordFilter, list, resolve_scope};
 use crate::meta::identity::read::list_people;
 use crate::meta::model::audit::Scope;
 use crate::meta::model::policy::Policy;

@@ -4,6 +4,7 @@ use crate::base::ids::{PersonId, RoomId};
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::crypto::envelope::Envelope;
 use crate::limits::{MAX_ENVELOPE_BYTES, MAX_POLICY_BYTES, MAX_REASON_BYTES, MAX_SUBJECT_BYTES};
+use crate::meta::model::encoding::read_row;
 use crate::meta::model::policy::Policy;
 use crate::model::policy_head::{HEAD, PolicyHead};
 use crate::stage::Stage;
@@ -68,18 +69,6 @@ pub struct ContactRequest {
 
 const VERSION: u8 = 1;
 
-fn read<T>(
-    bytes: &[u8],
-    what: &'static str,
-    body: impl FnOnce(&mut Reader<'_>) -> Result<T, CodecError>,
-) -> Result<T, CodecError> {
-    let mut r = Reader::new(bytes, what);
-    r.version(VERSION)?;
-    let value = body(&mut r)?;
-    r.end()?;
-    Ok(value)
-}
-
 /// The row version of a contact between a user and a room.
 const ROOM_VERSION: u8 = 2;
 
@@ -109,7 +98,7 @@ impl PolicyRow {
     }
 
     pub(in crate::meta) fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        read(bytes, "policy row", |r| {
+        read_row(bytes, "policy row", VERSION, |r| {
             Ok(Self {
                 since_us: r.i64()?,
                 policy: Policy::decode(&Envelope::decode_bounded(r, MAX_POLICY_BYTES)?.open())?,
@@ -167,7 +156,7 @@ impl ContactRequest {
     /// # Errors
     /// Fails if the bytes are malformed.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        read(bytes, "contact request row", |r| {
+        read_row(bytes, "contact request row", VERSION, |r| {
             let state = match r.u8()? {
                 1 => ContactRequestState::Open,
                 2 => ContactRequestState::Allowed,
