@@ -9,15 +9,11 @@ use std::{
 };
 
 use futures_util::future::BoxFuture;
-use hansard_domain::{
-    PersonId, Refusal, ShardId,
-    bug::{self, Bug},
-    level::ACCOUNTS,
-    meta::{
-        MetaAction, MetaOutcome,
-        accounts::{AccountAction, Attribute, Attributes, CredentialKind, id_of_hash},
-    },
-};
+use hansard_domain::bug::{self, Bug};
+use hansard_domain::level::ACCOUNTS;
+use hansard_domain::meta::identity::{AccountAction, Attribute, Attributes, CredentialKind, id_of_hash};
+use hansard_domain::meta::{MetaAction, MetaOutcome};
+use hansard_domain::{PersonId, Refusal, ShardId};
 use hansard_runtime::{
     DrainTrigger, Health, Metrics,
     drain::drain,

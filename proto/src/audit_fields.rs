@@ -2,7 +2,7 @@
 
 use data_encoding::HEXLOWER;
 use hansard_domain::limits::{MAX_CASE_BYTES, MAX_SHARDS};
-use hansard_domain::meta::accounts::audit::{AuditAction, RecordFilter};
+use hansard_domain::meta::compliance::audit::{AuditAction, RecordFilter};
 use hansard_domain::{Kind, ShardId};
 
 use crate::fields::{self, Checked, field};

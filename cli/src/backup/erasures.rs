@@ -7,7 +7,8 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use data_encoding::HEXLOWER;
 use futures_util::{StreamExt, stream};
-use hansard_domain::meta::accounts::{AccountAction, social::SocialAction};
+use hansard_domain::meta::identity::AccountAction;
+use hansard_domain::meta::identity::social::SocialAction;
 use hansard_domain::meta::{MetaAction, MetaCommand};
 use hansard_domain::tree::Hash;
 use hansard_domain::{Content, Kind, ShardId, content};
@@ -73,7 +74,7 @@ pub(super) async fn avatars_between(
     while let Some(entry) = entries.next().await? {
         if entry.header.kind == Kind::FaceErased
             && let Some(MetaAction::Account(action)) = MetaCommand::of_entry(&entry).map(|command| command.action)
-            && let AccountAction::Social(SocialAction::EraseFace { person, ground, .. }) = action
+            && let AccountAction::Social(SocialAction::EraseAvatar { person, ground, .. }) = action
         {
             avatars.insert(person.to_string(), ground);
         }

@@ -4,8 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use chrono::Utc;
-use hansard_domain::meta::accounts::{Attribute, find_group, person_by_user_name};
-use hansard_domain::meta::book::{ContentAction, Policy, Segments, may_meet, may_share, segments_of, unreviewed};
+use hansard_domain::meta::compliance::policy::{
+    ContentAction, Policy, Segments, may_meet, may_share, segments_of, unreviewed,
+};
+use hansard_domain::meta::identity::{Attribute, find_group, person_by_user_name};
 use hansard_domain::meta::{Replay, list_people, person};
 use hansard_domain::read::RecordEntry;
 use hansard_domain::{Content, GroupId, Kind, MemRows, PersonId, Role, RoomId, ShardId, Visibility};

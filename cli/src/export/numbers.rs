@@ -4,7 +4,7 @@
 use std::fs;
 use std::path::Path;
 
-use hansard_domain::meta::accounts::Attribute;
+use hansard_domain::meta::identity::Attribute;
 use hansard_domain::{Action, Kind, Refusal};
 
 fn snake_case(name: &str) -> String {

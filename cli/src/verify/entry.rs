@@ -6,7 +6,7 @@ use std::fmt;
 use chrono::DateTime;
 use data_encoding::HEXLOWER;
 use hansard_domain::level::COMMITMENTS_ONLY;
-use hansard_domain::meta::accounts::social::is_profile_kind;
+use hansard_domain::meta::compliance::profile_erasure::is_profile_kind;
 use hansard_domain::record::RefusedCount;
 use hansard_domain::{Body, Commitment, Content, Envelope, Header, Kind, Refusal, Role, Salt, ShardId, Visibility};
 use hansard_export::line::{content_kind, content_text, role, visibility};

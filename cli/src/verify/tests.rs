@@ -10,7 +10,7 @@ use std::fs;
 use std::path::Path;
 
 use bytes::Bytes;
-use hansard_domain::meta::rescue::{FailoverAction, Successor};
+use hansard_domain::meta::cluster::failover::{FailoverAction, Successor};
 use hansard_domain::meta::{MetaAction, NodeInfo, SiteName};
 use hansard_domain::read::RecordEntry;
 use hansard_domain::record::leaf_hashes;

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use anyhow::{Context, Result};
 use clap::Args;
 use data_encoding::HEXLOWER;
-use hansard_domain::meta::accounts::social::{Picture, emoji_in};
+use hansard_domain::meta::identity::social::{Picture, emoji_in};
 use hansard_domain::read::RecordEntry;
 use hansard_domain::{Content, Kind, RoomId, ShardId};
 use hansard_export::line;

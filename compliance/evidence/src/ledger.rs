@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use hansard_domain::meta::rescue::FailoverAction;
+use hansard_domain::meta::cluster::failover::FailoverAction;
 use hansard_domain::meta::{MetaAction, NodeKey};
 use hansard_domain::{ClusterId, CodecError, Kind, NodeId, ShardId};
 

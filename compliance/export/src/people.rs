@@ -7,7 +7,7 @@ use std::io::ErrorKind;
 use std::path::Path;
 
 use hansard_domain::meta::MetaAction;
-use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes, CredentialKind};
+use hansard_domain::meta::identity::{AccountAction, Attribute, Attributes, CredentialKind};
 use hansard_domain::{CredentialId, PersonId, ShardId};
 use hansard_proto::v1;
 use serde::{Deserialize, Serialize};

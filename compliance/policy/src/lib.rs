@@ -74,10 +74,10 @@ pub fn check(level: u64, actor: PersonId, action: &Action, content: &Content) ->
     let is_internal = matches!(
         action,
         Action::RaiseLevel { .. }
-            | Action::TakeBook { .. }
+            | Action::SetPolicy { .. }
             | Action::Defer { .. }
             | Action::PassOn { .. }
-            | Action::NoteRevokedSpoke { .. }
+            | Action::NoteRevokedPosted { .. }
             | Action::MoveCursor { .. }
             | Action::EndCursor { .. }
             | Action::Restore {}
@@ -88,12 +88,12 @@ pub fn check(level: u64, actor: PersonId, action: &Action, content: &Content) ->
             | Action::OpenProfile { .. }
             | Action::LogProfile { .. }
             | Action::FollowHolds { .. }
-            | Action::OfficeAlone { .. }
+            | Action::OfficeIsolated { .. }
             | Action::OfficeBack { .. }
             | Action::NoteLease { .. }
             | Action::ForgetMarks {}
             | Action::BuildTimeIndex {}
-            | Action::EraseUnsaid { .. }
+            | Action::EraseUnposted { .. }
             | Action::EraseEntry { .. }
             | Action::JudgeFile { .. }
             | Action::Review { .. }

@@ -1,11 +1,11 @@
 //! Authorises the commands that change the cluster itself.
 
 use hansard_domain::meta::MetaAction;
-use hansard_domain::meta::accounts::audit::AuditAction;
-use hansard_domain::meta::accounts::social::SocialAction;
-use hansard_domain::meta::accounts::{AccountAction, Attribute, CredentialKind, NotesKind};
-use hansard_domain::meta::book::PolicyAction;
-use hansard_domain::meta::brake::ThrottleAction;
+use hansard_domain::meta::compliance::audit::AuditAction;
+use hansard_domain::meta::compliance::policy::PolicyAction;
+use hansard_domain::meta::compliance::throttle::ThrottleAction;
+use hansard_domain::meta::identity::social::SocialAction;
+use hansard_domain::meta::identity::{AccountAction, Attribute, CredentialKind, NotesKind};
 use hansard_domain::{PersonId, Refusal, RuleId};
 
 use crate::Principal;
@@ -50,7 +50,7 @@ pub fn decide_meta(principal: Option<&Principal>, action: MetaAction) -> Result<
 /// Authorises an audited access that rests on the user's role, and needs no scope or case. Whether the user is a
 /// records officer is checked during apply.
 pub fn permit_access_by_role(principal: &Principal, reason: String, what: String) -> MetaPermit {
-    let access = AuditAction::Look { case: String::new(), reason, room: None, what };
+    let access = AuditAction::Access { case: String::new(), reason, room: None, details: what };
     let rule = if principal.operator { RuleId::OperatorsOperate } else { RuleId::OfficersKeepRecords };
     MetaPermit { actor: principal.person, action: MetaAction::Account(AccountAction::Audit(access)), rule }
 }
@@ -151,20 +151,20 @@ fn authorize_account_action(principal: &Principal, action: &AccountAction) -> Re
         AccountAction::RequestApproval(_) => operate,
         AccountAction::Approve(_) | AccountAction::Reject(_) => operate.or(Ok(RuleId::OfficersKeepRecords)),
         AccountAction::Audit(
-            AuditAction::Look { .. }
+            AuditAction::Access { .. }
             | AuditAction::Export { .. }
             | AuditAction::SaveCollection { .. }
             | AuditAction::Collect { .. },
         ) => Ok(RuleId::AuditorsAccess),
         AccountAction::Audit(AuditAction::AcceptNotice { .. }) => Ok(RuleId::PeopleAccept),
-        AccountAction::Audit(_) | AccountAction::Social(SocialAction::EraseFace { .. }) => {
+        AccountAction::Audit(_) | AccountAction::Social(SocialAction::EraseAvatar { .. }) => {
             operate.or(Ok(RuleId::OfficersKeepRecords))
         }
         // Only nodes propose this, after they have checked holds and retention.
         AccountAction::Social(SocialAction::EraseProfile { .. }) => Err(Refusal::NotAllowed),
         AccountAction::Social(action) if action.person().is_some_and(own) => Ok(RuleId::PeopleKeepAccounts),
-        AccountAction::Social(SocialAction::SetFace { .. }) => Err(Refusal::NotAllowed),
-        AccountAction::Social(SocialAction::RemoveFace { .. }) => operate,
+        AccountAction::Social(SocialAction::SetAvatar { .. }) => Err(Refusal::NotAllowed),
+        AccountAction::Social(SocialAction::RemoveAvatar { .. }) => operate,
         AccountAction::Social(_) => operate.or(Ok(RuleId::PeopleKeepAccounts)),
         AccountAction::Push(action) if !action.is_from_worker() && action.person().is_some_and(own) => {
             Ok(RuleId::PeopleKeepAccounts)
@@ -179,9 +179,10 @@ fn authorize_account_action(principal: &Principal, action: &AccountAction) -> Re
 
 #[cfg(test)]
 mod tests {
-    use hansard_domain::meta::accounts::push::PushAction;
-    use hansard_domain::meta::accounts::social::Picture;
-    use hansard_domain::meta::accounts::{ApprovalAction, Attributes};
+    use hansard_domain::meta::compliance::approvals::ApprovalAction;
+    use hansard_domain::meta::identity::Attributes;
+    use hansard_domain::meta::identity::push::PushAction;
+    use hansard_domain::meta::identity::social::Picture;
     use hansard_domain::{CredentialId, GroupId, HoldId};
 
     use super::*;
@@ -217,7 +218,7 @@ mod tests {
         let give = AccountAction::RequestApproval(ApprovalAction::SetOperator { person: BEN, operator: true });
         let group = AccountAction::EndGroup(GroupId::default());
         let (case, reason, room, what) = ("1".into(), "why".into(), None, String::new());
-        let access = AccountAction::Audit(AuditAction::Look { case, reason, room, what });
+        let access = AccountAction::Audit(AuditAction::Access { case, reason, room, details: what });
         let hold = AccountAction::RequestApproval(ApprovalAction::LiftHold(HoldId::default()));
         let officer = AccountAction::RequestApproval(ApprovalAction::SetOfficer { person: BEN, officer: true });
         let (officer_rule, auditor) = (Ok(RuleId::OfficersKeepRecords), Ok(RuleId::AuditorsAccess));
@@ -231,13 +232,13 @@ mod tests {
             (officer, [no, operate, no]),
             (hold, [officer_rule, operate, officer_rule]),
             (access, [auditor; 3]),
-            (AccountAction::Social(SocialAction::RemoveFace { person: ANN }), [own; 3]),
-            (AccountAction::Social(SocialAction::RemoveFace { person: BEN }), [no, operate, no]),
+            (AccountAction::Social(SocialAction::RemoveAvatar { person: ANN }), [own; 3]),
+            (AccountAction::Social(SocialAction::RemoveAvatar { person: BEN }), [no, operate, no]),
             (AccountAction::Push(PushAction::Test { person: ANN }), [own; 3]),
             (AccountAction::Push(PushAction::Test { person: BEN }), [Err(Refusal::NotAllowed); 3]),
             (AccountAction::Push(PushAction::Expire { person: ANN, created_us: 1 }), [Err(Refusal::NotAllowed); 3]),
             (
-                AccountAction::Social(SocialAction::SetFace { person: BEN, picture: Picture::default() }),
+                AccountAction::Social(SocialAction::SetAvatar { person: BEN, picture: Picture::default() }),
                 [Err(Refusal::NotAllowed); 3],
             ),
             (token("chat"), [own, own, own]),

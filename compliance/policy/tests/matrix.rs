@@ -143,7 +143,7 @@ fn actions() -> Vec<(&'static str, Action, Content, Facts<'static>)> {
         ("ask to confirm other's", Action::AskAcknowledgement { room: ROOM, target: 5 }, due(none()), target(OTHER)),
         ("confirm", Action::Acknowledge { room: ROOM, target: 5 }, none(), target(OTHER)),
         ("remind", Action::Remind { room: ROOM, target: 5 }, none(), target(ACTOR)),
-        ("end reminding", Action::EndReminding { room: ROOM, target: 5, anybody: true }, none(), target(ACTOR)),
+        ("end reminding", Action::EndReminding { room: ROOM, target: 5, any_reminded: true }, none(), target(ACTOR)),
         ("schedule", Action::Schedule { room: ROOM, target: 0 }, due(Content::text("x")), nothing),
         (
             "schedule with token",

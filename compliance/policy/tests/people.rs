@@ -6,7 +6,7 @@ use std::fmt::Write;
 use std::path::Path;
 
 use hansard_domain::level::NEWEST;
-use hansard_domain::meta::book::{Policy, Segments, Zone};
+use hansard_domain::meta::compliance::policy::{Policy, Segments, Zone};
 use hansard_domain::{
     Action, Content, Facts, GroupId, Interval, Meeting, Member, PersonId, Role, Room, RoomId, Visibility,
 };

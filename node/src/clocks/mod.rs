@@ -20,7 +20,7 @@ use std::{
 
 use hansard_domain::NodeId;
 use hansard_domain::bug::{self, Bug};
-use hansard_domain::meta::accounts::audit::TrustedTime;
+use hansard_domain::meta::compliance::audit::TrustedTime;
 use hansard_runtime::{Clock, SystemClock};
 
 use crate::sync::Mutex;

@@ -8,7 +8,7 @@
 //! time advances with the machines' uptime, which cannot be set.
 
 use hansard_domain::limits::TRUSTED_AFTER_US;
-use hansard_domain::meta::accounts::audit::TrustedTime;
+use hansard_domain::meta::compliance::audit::TrustedTime;
 use hansard_proto::convert::timestamp;
 
 /// The largest forward jump that is trusted immediately, since a cluster may have been switched off overnight.

@@ -31,7 +31,7 @@ pub(crate) enum Objection {
 impl Claim {
     /// Compares the claim with the state that was recorded for the node, and returns an objection if they conflict.
     pub(crate) fn objection(&self, recorded: &PeerIncarnation) -> Option<Objection> {
-        if bug::is(Bug::OlderCopyLetIn) {
+        if bug::is(Bug::OlderCopyAdmitted) {
             return None;
         }
         let had_synced = |here: u64| (recorded.synced > here).then_some(Objection::HadSynced(recorded.synced));

@@ -3,14 +3,11 @@
 
 use std::time::Duration;
 
-use hansard_domain::{
-    limits::MAX_PAGE,
-    meta::{
-        MetaAction, MetaOutcome,
-        accounts::{AccountAction, Attribute, Attributes, open_approval_requests, overdue_accounts},
-        book::{self, PolicyAction},
-    },
-};
+use hansard_domain::limits::MAX_PAGE;
+use hansard_domain::meta::compliance::approvals::open_approval_requests;
+use hansard_domain::meta::compliance::policy::{self, PolicyAction};
+use hansard_domain::meta::identity::{AccountAction, Attribute, Attributes, overdue_accounts};
+use hansard_domain::meta::{MetaAction, MetaOutcome};
 
 use super::commands::by_system;
 use crate::{member::ClusterMember, shard::MetaShard};
@@ -66,13 +63,13 @@ async fn end_accounts(node: &ClusterMember, meta: &MetaShard, now_us: i64) {
 /// expiry index are added to the index first.
 async fn end_contacts(node: &ClusterMember, meta: &MetaShard, now_us: i64) {
     let has_policy = meta.view().borrow().policy_version > 0;
-    while has_policy && matches!(meta.read_applied(book::are_indexed).await, Ok(false)) {
+    while has_policy && matches!(meta.read_applied(policy::are_indexed).await, Ok(false)) {
         let index = by_system(node, MetaAction::Policy(PolicyAction::IndexContacts));
         if !matches!(meta.propose(index).await, Ok(MetaOutcome::Committed { .. })) {
             return;
         }
     }
-    let Ok(expired) = meta.read_applied(move |rows| book::overdue(rows, MAX_PAGE, now_us)).await else { return };
+    let Ok(expired) = meta.read_applied(move |rows| policy::overdue(rows, MAX_PAGE, now_us)).await else { return };
     for pair in expired {
         match meta.propose(by_system(node, MetaAction::Policy(PolicyAction::EndContact(pair)))).await {
             Ok(MetaOutcome::Refused(refusal)) => tracing::warn!(%refusal, "contact expiry was refused"),

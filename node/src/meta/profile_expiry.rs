@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use hansard_domain::level::GOVERNED_CONTENT;
-use hansard_domain::meta::accounts::audit::retention;
+use hansard_domain::meta::compliance::audit::retention;
 
 use super::commands::by_system;
 use crate::member::ClusterMember;

@@ -2,15 +2,10 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use hansard_domain::{
-    NodeId,
-    level::TRUSTED_TIME,
-    meta::{
-        MetaAction, MetaOutcome,
-        accounts::audit::{TrustedTime, trusted_time},
-    },
-    read,
-};
+use hansard_domain::level::TRUSTED_TIME;
+use hansard_domain::meta::compliance::audit::{TrustedTime, trusted_time};
+use hansard_domain::meta::{MetaAction, MetaOutcome};
+use hansard_domain::{NodeId, read};
 use hansard_storage::StoreError;
 
 use super::commands::by_system;

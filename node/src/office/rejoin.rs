@@ -128,7 +128,7 @@ async fn record_revoked_senders(
         let has_posted = shard.read_applied(move |rows| read::sent::has_sent_between(rows, person, from_us, until_us));
         if has_posted.await.ok()? {
             let (request, note) =
-                (deferred::revoked_activity_request(from_us, person), Action::NoteRevokedSpoke { person });
+                (deferred::revoked_activity_request(from_us, person), Action::NoteRevokedPosted { person });
             shard.record_for_meta(PersonId::SYSTEM, request, note, &Content::default()).await.ok()?;
         }
     }

@@ -8,16 +8,13 @@ use std::{
 };
 
 use futures_util::future::join_all;
-use hansard_domain::{
-    NodeId, ShardId,
-    bug::{self, Bug},
-    limits::{MAX_SHARDS, REPLICAS},
-    meta::{
-        MetaAction, MetaView, Node as NodeRow, NodeState, SiteName,
-        accounts::{self, AccountAction, ApprovalAction},
-        rescue::{FailoverAction, OfficeFailover, Successor},
-    },
-};
+use hansard_domain::bug::{self, Bug};
+use hansard_domain::limits::{MAX_SHARDS, REPLICAS};
+use hansard_domain::meta::cluster::failover::{FailoverAction, OfficeFailover, Successor};
+use hansard_domain::meta::compliance::approvals::{self, ApprovalAction};
+use hansard_domain::meta::identity::AccountAction;
+use hansard_domain::meta::{MetaAction, MetaView, Node as NodeRow, NodeState, SiteName};
+use hansard_domain::{NodeId, ShardId};
 use hansard_proto::{cluster::v1 as wire, convert::bytes};
 use hansard_runtime::Moment;
 use tonic::Status;
@@ -60,7 +57,7 @@ impl Failovers {
             let first = Countdown { fenced_us: failover.fenced_us, since: Moment::now(clock), blocker: String::new() };
             seen.insert(site.to_owned(), first);
         }
-        let wait_ms = if bug::is(Bug::RescueDoesNotWait) { 0 } else { failover.wait_ms };
+        let wait_ms = if bug::is(Bug::FailoverDoesNotWait) { 0 } else { failover.wait_ms };
         Duration::from_millis(wait_ms).saturating_sub(seen[site].since.uptime_elapsed(clock))
     }
 
@@ -140,7 +137,7 @@ pub(crate) async fn targets_reachable_office(
     let change = match *action {
         MetaAction::Account(AccountAction::RequestApproval(change)) => Some(change),
         MetaAction::Account(AccountAction::Approve(number)) => {
-            meta.read(move |rows| accounts::approval_request(rows, number)).await?.map(|approval| approval.action)
+            meta.read(move |rows| approvals::approval_request(rows, number)).await?.map(|approval| approval.action)
         }
         _ => None,
     };

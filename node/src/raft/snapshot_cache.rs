@@ -164,7 +164,7 @@ pub(super) async fn wait_until_released(cache: &Weak<SnapshotCache>, store: &Sha
         else {
             return;
         };
-        let waited = if bug::is(Bug::LogLeavesCopy) { started.elapsed() } else { idle };
+        let waited = if bug::is(Bug::LogPurgedDuringTransfer) { started.elapsed() } else { idle };
         if *held.borrow() == 0 || waited >= keep {
             return;
         }

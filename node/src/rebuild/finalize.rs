@@ -7,10 +7,9 @@ use std::sync::Arc;
 use hansard_domain::content::seqs_text;
 use hansard_domain::level::NEWEST;
 use hansard_domain::limits::{MAX_BATCH_COMMANDS, MAX_META_COMMANDS};
-use hansard_domain::meta::accounts::{
-    AccountAction, push,
-    social::{self, SocialAction},
-};
+use hansard_domain::meta::compliance::profile_erasure;
+use hansard_domain::meta::identity::social::{self, SocialAction};
+use hansard_domain::meta::identity::{AccountAction, push};
 use hansard_domain::meta::{MetaAction, MetaBatch, MetaCommand, MetaOutcome};
 use hansard_domain::restored::Statement;
 use hansard_domain::tree::Hash;
@@ -280,7 +279,7 @@ impl Finalizer<'_> {
                 continue;
             }
             let action = match room {
-                None => Action::EraseUnsaid { holds },
+                None => Action::EraseUnposted { holds },
                 Some(room) => Action::Erase { room, holds, changed: u64::MAX },
             };
             let (gone, reason) = (Some(seqs_text(&present)), Some(ground.clone()));
@@ -297,7 +296,7 @@ impl Finalizer<'_> {
             let Contents::Unposted(ShardId::META, entries) = contents else { continue };
             for (index, hash) in entries {
                 let leaf = read::leaf(rows, ShardId::META, *index)?.filter(|leaf| leaf.hash() == *hash);
-                let entry = leaf.and_then(|leaf| social::ProfileEntry::of(&leaf.header, &leaf.body));
+                let entry = leaf.and_then(|leaf| profile_erasure::ProfileEntry::of(&leaf.header, &leaf.body));
                 found.extend(entry.map(|entry| (*index, entry.erasure(holds, ground))));
             }
         }
@@ -319,7 +318,7 @@ impl Finalizer<'_> {
                 && (social::avatar(&store.rows(), person)?.is_some()
                     || !push::stored(&store.rows(), person)?.is_empty())
             {
-                let erase = SocialAction::EraseFace { person, case: String::new(), ground: ground.clone() };
+                let erase = SocialAction::EraseAvatar { person, case: String::new(), ground: ground.clone() };
                 actions.push(MetaAction::Account(AccountAction::Social(erase)));
             }
         }

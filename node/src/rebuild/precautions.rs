@@ -4,8 +4,9 @@
 
 use hansard_domain::limits::MAX_HOLDS;
 use hansard_domain::meta::MetaAction;
-use hansard_domain::meta::accounts::audit::{AuditAction, Extent, RetentionTarget, holds, retention};
-use hansard_domain::meta::accounts::{AccountAction, open_approval_requests};
+use hansard_domain::meta::compliance::approvals::open_approval_requests;
+use hansard_domain::meta::compliance::audit::{AuditAction, Extent, RetentionTarget, holds, retention};
+use hansard_domain::meta::identity::AccountAction;
 use hansard_domain::{ClusterId, HoldId, Rows, RuleId};
 
 /// The details of a restore that the precautions need.
@@ -34,7 +35,7 @@ pub(super) fn precautions<R: Rows>(
         hold_everything(restored, hold)
     } else {
         // The limit of holds is reached, which must not fail the restore, so disable the retention rules instead.
-        rules.into_iter().map(|of| AuditAction::SetRetention { of, rule: Some(0) }).collect()
+        rules.into_iter().map(|of| AuditAction::SetRetention { target: of, rule: Some(0) }).collect()
     };
     Ok(refused.chain(kept.into_iter().map(AccountAction::Audit)).map(MetaAction::Account).collect())
 }
@@ -67,7 +68,8 @@ pub(super) fn rule(action: &MetaAction) -> RuleId {
 #[cfg(test)]
 mod tests {
     use hansard_domain::level::NEWEST;
-    use hansard_domain::meta::accounts::{ApprovalAction, Attribute, Attributes};
+    use hansard_domain::meta::compliance::approvals::ApprovalAction;
+    use hansard_domain::meta::identity::{Attribute, Attributes};
     use hansard_domain::meta::{Meta, MetaBatch, MetaCommand, MetaOutcome, NodeInfo};
     use hansard_domain::{MemRows, PersonId, RequestId, Salt, ShardId};
 
@@ -139,7 +141,7 @@ mod tests {
         /// Sets a retention period of one hour for all messages, with a second operator's approval.
         fn retain_for_an_hour(&mut self) {
             self.name_operator(ANN);
-            let hour = AuditAction::SetRetention { of: RetentionTarget::Everything, rule: Some(3_600) };
+            let hour = AuditAction::SetRetention { target: RetentionTarget::Everything, rule: Some(3_600) };
             let (request, confirm) = (AccountAction::Audit(hour), AccountAction::Approve(1));
             for (actor, action) in [(ANN, request), (BEN, confirm)] {
                 self.run(actor, RuleId::OperatorsOperate, vec![MetaAction::Account(action)]);

@@ -41,7 +41,7 @@ pub(super) fn stream(headers: &MetadataMap, node: &Node) -> Result<u64, Handshak
     }
     let from = handshake::node(headers, handshake::FROM).ok_or(HandshakeError::NoSender)?;
     // A decommissioned node still has its old membership and would campaign forever.
-    if node.member.has_retired(from) && !bug::is(Bug::RetiredStillHeard) {
+    if node.member.has_retired(from) && !bug::is(Bug::RetiredNodeVotes) {
         Err(HandshakeError::Retired { node: from })
     } else {
         Ok(from)

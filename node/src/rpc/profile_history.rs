@@ -1,9 +1,8 @@
 //! Appends messages to a user's profile history, through the leader of the user's home shard (ADR 39).
 
-use hansard_domain::{
-    Action, Content, Outcome, PersonId, Refusal, RequestId, RoomId, level::GOVERNED_CONTENT,
-    meta::accounts::social::history_request,
-};
+use hansard_domain::level::GOVERNED_CONTENT;
+use hansard_domain::meta::identity::social::history_request;
+use hansard_domain::{Action, Content, Outcome, PersonId, Refusal, RequestId, RoomId};
 use hansard_proto::{cluster::v1 as wire, convert::bytes, rpc::Status, status};
 
 use crate::{

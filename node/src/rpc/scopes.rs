@@ -2,11 +2,8 @@
 
 use std::sync::Arc;
 
-use hansard_domain::{
-    PersonId, Refusal,
-    meta::accounts::audit::{self, Grant, ResolvedExtent},
-    read,
-};
+use hansard_domain::meta::compliance::audit::{self, Grant, ResolvedExtent};
+use hansard_domain::{PersonId, Refusal, read};
 use hansard_proto::{rpc::Status, status};
 use hansard_storage::ShardRows;
 

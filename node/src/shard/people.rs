@@ -2,8 +2,9 @@
 
 use hansard_domain::content::ids;
 use hansard_domain::limits::{MAX_MENTIONED, MAX_NAME_BYTES, MAX_PAGE};
-use hansard_domain::meta::accounts::{self, Attribute, members_of, social};
-use hansard_domain::meta::{PersonView, brake, person};
+use hansard_domain::meta::compliance::throttle;
+use hansard_domain::meta::identity::{self, Attribute, members_of, social};
+use hansard_domain::meta::{PersonView, person};
 use hansard_domain::read::acknowledgements::RecipientPage;
 use hansard_domain::{Content, GroupId, PersonId, RequestId, RoomId, ShardId, read};
 use hansard_storage::{ShardRows, Store, StoreError};
@@ -88,7 +89,7 @@ impl People {
         let Some(meta) = self.meta()? else { return Ok(false) };
         Ok(person(&meta, user)?.is_some()
             || social::group(&meta, group)?.is_some()
-            || accounts::group(&meta, group)?.is_some())
+            || identity::group(&meta, group)?.is_some())
     }
 
     /// Whether a user is deactivated or locked out.
@@ -153,7 +154,7 @@ impl People {
         let Some(view) = person(&meta, absent)? else { return Ok(None) };
         let attributes = &view.account.attributes;
         // No auto-reply is sent for an account that is inactive or blocked by the spam throttle.
-        let stopped = brake::stop(&meta, absent)?.is_some_and(|stop| stop.is_active(now_us));
+        let stopped = throttle::send_block(&meta, absent)?.is_some_and(|stop| stop.is_active(now_us));
         if attributes.has(Attribute::Inactive) || stopped {
             return Ok(None);
         }

@@ -7,8 +7,8 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use hansard_domain::PersonId;
-use hansard_domain::meta::accounts::{Attribute, count_users};
-use hansard_domain::meta::brake::{self, MASS_DEACTIVATION, ThrottleAction};
+use hansard_domain::meta::compliance::throttle::{self, MASS_DEACTIVATION, ThrottleAction};
+use hansard_domain::meta::identity::{Attribute, count_users};
 use hansard_domain::meta::{MetaAction, MetaOutcome, person};
 use hansard_storage::{ShardRows, StoreError};
 use tokio::time::Instant;
@@ -68,7 +68,7 @@ pub(crate) async fn is_suspect(
 ) -> Result<bool, ReadError> {
     let query = move |rows: &ShardRows| {
         let reach = person(rows, directory)?.and_then(|known| known.account.attributes.number(Attribute::Reach));
-        Ok::<_, StoreError>((brake::stop(rows, directory)?, reach, count_users(rows)?))
+        Ok::<_, StoreError>((throttle::send_block(rows, directory)?, reach, count_users(rows)?))
     };
     let (stop, reach, users) = replica.read(query).await?;
     let now_us = node.seams.clock.now_us();

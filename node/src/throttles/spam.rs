@@ -11,8 +11,8 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 use hansard_domain::level::ACCOUNTS;
-use hansard_domain::meta::accounts::Attribute;
-use hansard_domain::meta::brake::{self, ThrottleAction};
+use hansard_domain::meta::compliance::throttle::{self, ThrottleAction};
+use hansard_domain::meta::identity::Attribute;
 use hansard_domain::meta::{MetaAction, MetaOutcome, MetaView, NodeState, person};
 use hansard_domain::{Action, Outcome, PersonId, Refusal, RoomId, read};
 use hansard_policy::throttle::{
@@ -259,7 +259,7 @@ pub(crate) async fn count(
     let (Ok(sender), Ok(room), false) = (sender, room, request.carried.len() > MAX_ITEMS) else { return Err(()) };
     let (view, now_us) = (meta.view().borrow().clone(), node.seams.clock.now_us());
     let rows = meta.rows();
-    let known = brake::stop(&rows, sender).and_then(|stop| Ok((stop, person(&rows, sender)?)));
+    let known = throttle::send_block(&rows, sender).and_then(|stop| Ok((stop, person(&rows, sender)?)));
     let (stop, known) = known.map_err(|error| tracing::error!(%error, "failed to read meta"))?;
     let reach = known.and_then(|known| known.account.attributes.number(Attribute::Reach));
     let reach = reach.and_then(|reach| u64::try_from(reach).ok());

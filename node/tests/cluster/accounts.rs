@@ -1,9 +1,9 @@
 //! Tests for accounts, starting with the first operator.
 
-use hansard_domain::{
-    PersonId, RequestId, ShardId,
-    meta::accounts::{Account, AccountAction, Attribute, Attributes, Credential, id_of_hash, password_id},
+use hansard_domain::meta::identity::{
+    Account, AccountAction, Attribute, Attributes, Credential, id_of_hash, password_id,
 };
+use hansard_domain::{PersonId, RequestId, ShardId};
 use hansard_proto::{
     cluster::v1::{self as wire, node_call::Call, node_reply::Outcome},
     convert::bytes,

@@ -2,13 +2,9 @@
 
 use std::sync::{Arc, atomic::AtomicI64};
 
-use hansard_domain::{
-    Action, PersonId, RequestId, RoomId, ScopeId, ShardId, Visibility,
-    meta::accounts::{
-        AccountAction, Attribute, Attributes,
-        audit::{AuditAction, Extent, Grant},
-    },
-};
+use hansard_domain::meta::compliance::audit::{AuditAction, Extent, Grant};
+use hansard_domain::meta::identity::{AccountAction, Attribute, Attributes};
+use hansard_domain::{Action, PersonId, RequestId, RoomId, ScopeId, ShardId, Visibility};
 use hansard_node::{Seams, run};
 use hansard_proto::{
     cluster::v1::{self as wire, node_call::Call, node_reply::Outcome},
@@ -79,7 +75,7 @@ async fn dm_is_not_exported_under_scope_unknown_to_the_node() {
     let mut found = None;
     for _ in 0..20 {
         // By the fast node's clock this scope has already expired, but by the clock of the leader of `meta` it has not.
-        let request_scope = AuditAction::AskScope {
+        let request_scope = AuditAction::RequestScope {
             scope: ScopeId::from_bytes(random_bytes()),
             case: case.clone(),
             auditor: dana,

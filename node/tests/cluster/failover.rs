@@ -5,15 +5,11 @@ use std::{
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
-use hansard_domain::{
-    Action, Content, Kind, PersonId, RequestId, RoomId, ShardId, Visibility,
-    meta::{
-        Form, OfficePlan, SiteName,
-        accounts::{AccountAction, ApprovalAction, Attribute, Attributes},
-    },
-    read,
-    restored::Statement,
-};
+use hansard_domain::meta::compliance::approvals::ApprovalAction;
+use hansard_domain::meta::identity::{AccountAction, Attribute, Attributes};
+use hansard_domain::meta::{Form, OfficePlan, SiteName};
+use hansard_domain::restored::Statement;
+use hansard_domain::{Action, Content, Kind, PersonId, RequestId, RoomId, ShardId, Visibility, read};
 use hansard_node::RunError;
 use hansard_proto::{
     cluster::v1::{

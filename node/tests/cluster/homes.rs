@@ -6,13 +6,10 @@ use std::{
     time::Duration,
 };
 
-use hansard_domain::{
-    Action, Content, PersonId, RequestId, RoomId, ShardId, Visibility,
-    meta::{
-        Form, OfficePlan, SiteName,
-        accounts::{AccountAction, ApprovalAction, Attribute, Attributes, id_of_hash},
-    },
-};
+use hansard_domain::meta::compliance::approvals::ApprovalAction;
+use hansard_domain::meta::identity::{AccountAction, Attribute, Attributes, id_of_hash};
+use hansard_domain::meta::{Form, OfficePlan, SiteName};
+use hansard_domain::{Action, Content, PersonId, RequestId, RoomId, ShardId, Visibility};
 use hansard_proto::{
     cluster::v1::{self as wire, node_call::Call, node_reply::Outcome, operate::Command},
     convert::bytes,

@@ -1,6 +1,6 @@
 //! Tests for the side effects of a message: group mentions, and the automatic reply of an absent user.
 
-use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes};
+use hansard_domain::meta::identity::{AccountAction, Attribute, Attributes};
 use hansard_domain::{Action, Content, GroupId, PersonId, RequestId, Role, RoomId, Visibility};
 use hansard_proto::{
     cluster::v1::{self as wire, node_call::Call, node_reply::Outcome},

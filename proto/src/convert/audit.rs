@@ -4,10 +4,10 @@
 
 use bytes::Bytes;
 use data_encoding::HEXLOWER;
-use hansard_domain::meta::accounts::audit::{
+use hansard_domain::meta::compliance::audit::{
     Acceptance, Case, Collection, Extent, Grant, Hold, Notice, RetentionTarget, Scope, decode_min_retention,
 };
-use hansard_domain::meta::brake::{MASS_DEACTIVATION, SendBlock};
+use hansard_domain::meta::compliance::throttle::{MASS_DEACTIVATION, SendBlock};
 use hansard_domain::{Content, ContentState, File, HoldId, PersonId, ReviewItem, ScopeId};
 
 pub use super::audit_event::audit_event;

@@ -1,9 +1,10 @@
 //! Converts audit events, and describes each in a line of text.
 
 use bytes::Bytes;
-use hansard_domain::meta::accounts::audit::{AuditAction, AuditEvent, MinRetention, RetentionTarget};
-use hansard_domain::meta::accounts::{AccountAction, ApprovalAction, Attribute};
-use hansard_domain::meta::book::Zone;
+use hansard_domain::meta::compliance::approvals::ApprovalAction;
+use hansard_domain::meta::compliance::audit::{AuditAction, AuditEvent, MinRetention, RetentionTarget};
+use hansard_domain::meta::compliance::policy::Zone;
+use hansard_domain::meta::identity::{AccountAction, Attribute};
 use hansard_domain::{ErasureId, read::RecordEntry, stored_text::display_event};
 
 use super::{clamped_timestamp, optional_timestamp, person_text};
@@ -14,22 +15,24 @@ pub fn audit_event(_key: &[u8], row: &[u8]) -> Option<v1::RecordDeed> {
     let AuditEvent { case, approval: change, entry } = AuditEvent::decode(&Bytes::copy_from_slice(row)).ok()?;
     let action = entry.content().and_then(|content| AuditAction::from_content(entry.header.kind, &content).ok());
     let (reason, room, what) = match &action {
-        Some(AuditAction::Look { reason, room, what, .. }) => (reason.clone(), *room, display_event(what)),
-        Some(AuditAction::Export { reason, room, what, .. }) => (reason.clone(), *room, what.clone()),
-        Some(AuditAction::NoteErasure { ground, room, what, .. }) => (ground.clone(), *room, display_event(what)),
+        Some(AuditAction::Access { reason, room, details: what, .. }) => (reason.clone(), *room, display_event(what)),
+        Some(AuditAction::Export { reason, room, details: what, .. }) => (reason.clone(), *room, what.clone()),
+        Some(AuditAction::RecordErasure { ground, room, details: what, .. }) => {
+            (ground.clone(), *room, display_event(what))
+        }
         Some(AuditAction::PlaceHold { reason, hold, .. }) => (reason.clone(), None, format!("hold {hold}")),
         Some(AuditAction::SaveCase { title, closed, .. }) => {
             (String::new(), None, if *closed { format!("closed: {title}") } else { title.clone() })
         }
-        Some(AuditAction::AskScope { scope, auditor, .. }) => {
+        Some(AuditAction::RequestScope { scope, auditor, .. }) => {
             (String::new(), None, format!("scope {scope} for {auditor}"))
         }
         Some(AuditAction::EndScope { scope }) => (String::new(), None, format!("scope {scope}")),
-        Some(AuditAction::SetRetention { of, rule }) => (String::new(), None, describe_retention(*of, *rule)),
-        Some(AuditAction::SetLeast { of, least: minimum }) => {
+        Some(AuditAction::SetRetention { target: of, rule }) => (String::new(), None, describe_retention(*of, *rule)),
+        Some(AuditAction::SetMinRetention { target: of, minimum }) => {
             (String::new(), None, describe_min_retention(*of, *minimum))
         }
-        Some(AuditAction::AskErasure { ground, room, person, what, .. }) => {
+        Some(AuditAction::RequestErasure { ground, room, person, details: what, .. }) => {
             let id = ErasureId::derive(*room, *person, what);
             let what = person.map_or_else(|| format!("messages {what}"), |person| format!("all messages of {person}"));
             (ground.clone(), Some(*room), format!("early erasure {id}: {what}"))
@@ -37,7 +40,7 @@ pub fn audit_event(_key: &[u8], row: &[u8]) -> Option<v1::RecordDeed> {
         Some(AuditAction::PublishNotice { address, .. }) => (String::new(), None, address.clone()),
         Some(AuditAction::AcceptNotice { version }) => (String::new(), None, format!("version {version}")),
         Some(AuditAction::SaveCollection { name, note, .. }) => (note.clone(), None, format!("collection {name}")),
-        Some(AuditAction::Collect { name, messages, out, note, .. }) => {
+        Some(AuditAction::Collect { name, messages, remove: out, note, .. }) => {
             let how = if *out { "removed from" } else { "added to" };
             (note.clone(), None, format!("{} messages {how} collection {name}", messages.len()))
         }

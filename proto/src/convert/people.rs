@@ -1,13 +1,11 @@
 //! Converts rows of `meta` for clients: users, credentials, groups, approval requests and contacts.
 
 use hansard_domain::meta::PersonView;
-use hansard_domain::meta::accounts::audit::RetentionTarget;
-use hansard_domain::meta::accounts::social::Digest;
-use hansard_domain::meta::accounts::{
-    ApprovalAction, ApprovalRequest, ApprovalState, Attribute, Credential, CredentialKind, DIRECTORY_SUBJECT, Group,
-    OWN_ISSUER,
-};
-use hansard_domain::meta::book::{ContactRequest, Pair};
+use hansard_domain::meta::compliance::approvals::{ApprovalAction, ApprovalRequest, ApprovalState};
+use hansard_domain::meta::compliance::audit::RetentionTarget;
+use hansard_domain::meta::compliance::policy::{ContactRequest, Pair};
+use hansard_domain::meta::identity::social::Digest;
+use hansard_domain::meta::identity::{Attribute, Credential, CredentialKind, DIRECTORY_SUBJECT, Group, OWN_ISSUER};
 use hansard_domain::{CredentialId, PersonId};
 
 use super::audit::retention_period;

@@ -2,7 +2,7 @@
 //! is treated as a mistake, and they stay active until an operator confirms the lockout. The leader of `meta` keeps the
 //! count for all routers.
 
-use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes, DIRECTORY_SUBJECT, OWN_ISSUER};
+use hansard_domain::meta::identity::{AccountAction, Attribute, Attributes, DIRECTORY_SUBJECT, OWN_ISSUER};
 use hansard_domain::{PersonId, RequestId};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;

@@ -1,11 +1,12 @@
 //! `AccountService`.
 
 use hansard_domain::limits::CREDENTIAL_LIFE_S;
-use hansard_domain::meta::accounts::{
-    AccountAction, ApprovalAction, Attribute, Attributes, CredentialKind, DigestSettings, MAX_AFTER_HOURS, NotesKind,
-    OWN_ISSUER, id_of_hash,
+use hansard_domain::meta::compliance::approvals::ApprovalAction;
+use hansard_domain::meta::compliance::policy::{PolicyAction, Zone};
+use hansard_domain::meta::identity::{
+    AccountAction, Attribute, Attributes, CredentialKind, DigestSettings, MAX_AFTER_HOURS, NotesKind, OWN_ISSUER,
+    id_of_hash,
 };
-use hansard_domain::meta::book::{PolicyAction, Zone};
 use hansard_domain::{CredentialId, PersonId, Refusal, RequestId};
 use hansard_proto::audit_fields::time_us;
 use hansard_proto::cluster::v1 as wire;

@@ -2,8 +2,9 @@
 
 use futures_util::{StreamExt, TryStreamExt, stream};
 use hansard_domain::limits::{MAX_CASE_BYTES, MAX_HOLD_WORDS, MAX_TITLE_BYTES};
-use hansard_domain::meta::accounts::audit::{AuditAction, Extent, Grant, ListKind};
-use hansard_domain::meta::accounts::{AccountAction, ApprovalAction};
+use hansard_domain::meta::compliance::approvals::ApprovalAction;
+use hansard_domain::meta::compliance::audit::{AuditAction, Extent, Grant, ListKind};
+use hansard_domain::meta::identity::AccountAction;
 use hansard_domain::{GroupId, HoldId, PersonId, RequestId, ScopeId, stored_text};
 use hansard_proto::audit_fields::{key_of_token, time_us, token_of_key};
 use hansard_proto::cluster::v1 as wire;
@@ -100,7 +101,7 @@ impl Serve for v1::AskScopeRequest {
         };
         let scope = ScopeId::from_bytes(derive_id(cx, request));
         let action =
-            AuditAction::AskScope { scope, case: self.case, auditor, extent: extent(self.extent)?, ends_us, grant };
+            AuditAction::RequestScope { scope, case: self.case, auditor, extent: extent(self.extent)?, ends_us, grant };
         let act = commit_with_approval(cx, request, &audit(action)).await?;
         let scope = read_row(cx, ListKind::Scopes, scope.as_bytes(), shown::scope).await?;
         Ok(v1::AskScopeResponse { scope: Some(scope), act })
@@ -193,7 +194,7 @@ pub(super) async fn erase_messages(
     let what = req.seqs.iter().map(u64::to_string).collect::<Vec<_>>().join(",");
     let note = |what| {
         let (case, ground) = (req.case.clone(), ground.clone());
-        audit(AuditAction::NoteErasure { case, ground, room: Some(room), person, what })
+        audit(AuditAction::RecordErasure { case, ground, room: Some(room), person, details: what })
     };
     let noted = cx.change(request, &note(what.clone())).await?;
     let erase = wire::EraseContents {
@@ -220,7 +221,7 @@ pub(super) async fn erase_messages(
     let act = match done.early_seqs.is_empty() {
         true => None,
         false => {
-            let action = AuditAction::AskErasure { case: req.case.clone(), ground, room, person, what };
+            let action = AuditAction::RequestErasure { case: req.case.clone(), ground, room, person, details: what };
             commit_with_approval(cx, RequestId::from_bytes(derive_id(cx, request)), &audit(action)).await?
         }
     };

@@ -1,7 +1,8 @@
 //! `ClusterService`.
 
 use bytes::Bytes;
-use hansard_domain::meta::accounts::{AccountAction, ApprovalAction};
+use hansard_domain::meta::compliance::approvals::ApprovalAction;
+use hansard_domain::meta::identity::AccountAction;
 use hansard_domain::{ClusterId, Refusal, ShardId, limits::MAX_TOKEN_ID_BYTES};
 use hansard_files::Size;
 use hansard_proto::cluster::v1::node_call::Call;

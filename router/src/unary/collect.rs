@@ -7,8 +7,8 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use hansard_domain::limits::{
     MAX_CASE_BYTES, MAX_COLLECTED_AT_ONCE, MAX_NAME_BYTES, MAX_REASON_BYTES, MAX_TAG_BYTES, MAX_TAGS,
 };
-use hansard_domain::meta::accounts::AccountAction;
-use hansard_domain::meta::accounts::audit::{AuditAction, Collected, ListKind, MessageAt};
+use hansard_domain::meta::compliance::audit::{AuditAction, Collected, ListKind, MessageAt};
+use hansard_domain::meta::identity::AccountAction;
 use hansard_domain::{CollectionId, Refusal, RequestId, RoomId};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
@@ -118,8 +118,14 @@ impl Serve for v1::CollectMessagesRequest {
             }
         }
         let (case, out) = (access.case, self.remove);
-        let collect =
-            AuditAction::Collect { case: case.clone(), name: name.clone(), messages, out, note, tags: self.tags };
+        let collect = AuditAction::Collect {
+            case: case.clone(),
+            name: name.clone(),
+            messages,
+            remove: out,
+            note,
+            tags: self.tags,
+        };
         cx.change(request, &AccountAction::Audit(collect)).await?;
         Ok(v1::CollectMessagesResponse { collection: read_collection(cx, &case, &name).await? })
     }

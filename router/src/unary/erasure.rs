@@ -1,7 +1,7 @@
 //! `AuditService.ErasePerson`: erases all of a user's messages, room by room and shard by shard, and finally their
 //! avatar.
 
-use hansard_domain::meta::accounts::social::SocialAction;
+use hansard_domain::meta::identity::social::SocialAction;
 use hansard_domain::{PersonId, Refusal, RequestId, RoomId, stored_text};
 use hansard_proto::cluster::v1::FindNextRoom;
 use hansard_proto::cluster::v1::node_call::Call;
@@ -26,7 +26,7 @@ impl Serve for v1::ErasePersonRequest {
         let wrong = |_| Fault::from(fields::bad_page_token());
         let (cursor, after_seq) = (PageCursor::read(cursor)?, after_seq.parse().map_err(wrong)?);
         let Some((cursor, room, bot)) = next_room(cx, person, cursor).await? else {
-            let erase = SocialAction::EraseFace { person, case: self.case, ground: self.ground };
+            let erase = SocialAction::EraseAvatar { person, case: self.case, ground: self.ground };
             let request = RequestId::from_parts(&[stored_text::AVATAR_ERASURE_DOMAIN, request.as_bytes()]);
             let avatar_held = match social::change(cx, request, erase).await {
                 Ok(_) => false,

@@ -1,7 +1,8 @@
 //! The forced failover of a destroyed office.
 
 use hansard_domain::meta::SiteName;
-use hansard_domain::meta::accounts::{AccountAction, ApprovalAction};
+use hansard_domain::meta::compliance::approvals::ApprovalAction;
+use hansard_domain::meta::identity::AccountAction;
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::{fields, v1};
 use hansard_router_base::refuse::{Fault, invalid_argument};

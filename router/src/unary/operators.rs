@@ -4,8 +4,8 @@ use std::collections::HashMap;
 
 use hansard_domain::RoomId;
 use hansard_domain::limits::MAX_PAGE;
-use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes};
-use hansard_domain::meta::brake::ThrottleAction;
+use hansard_domain::meta::compliance::throttle::ThrottleAction;
+use hansard_domain::meta::identity::{AccountAction, Attribute, Attributes};
 use hansard_proto::audit_fields::time_us;
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;

@@ -1,7 +1,7 @@
 //! `PersonService`.
 
 use hansard_domain::PersonId;
-use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes};
+use hansard_domain::meta::identity::{AccountAction, Attribute, Attributes};
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::cluster::v1::{FindAccounts, ResolvePerson};

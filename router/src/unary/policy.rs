@@ -4,8 +4,8 @@ use std::collections::HashMap;
 
 use bytes::Bytes;
 use hansard_domain::limits::{MAX_PAGE, MAX_REASON_BYTES, MAX_SUBJECT_BYTES};
-use hansard_domain::meta::accounts::Attribute;
-use hansard_domain::meta::book::{Policy, PolicyAction};
+use hansard_domain::meta::compliance::policy::{Policy, PolicyAction};
+use hansard_domain::meta::identity::Attribute;
 use hansard_domain::{GroupId, PersonId, Refusal, RoomId};
 use hansard_policy::rules::{Draft, TextError};
 use hansard_proto::cluster::v1 as wire;

@@ -2,8 +2,8 @@
 
 use hansard_domain::Refusal;
 use hansard_domain::limits::MAX_PUSH_ENDPOINT_BYTES;
-use hansard_domain::meta::accounts::AccountAction;
-use hansard_domain::meta::accounts::push::{PushAction, PushTarget};
+use hansard_domain::meta::identity::AccountAction;
+use hansard_domain::meta::identity::push::{PushAction, PushTarget};
 use hansard_proto::{fields, status, v1};
 use hansard_router_base::refuse::{Fault, invalid_argument};
 

@@ -1,7 +1,7 @@
 //! `AuditService`: the methods that set maximum and minimum retention periods.
 
 use hansard_domain::GroupId;
-use hansard_domain::meta::accounts::audit::{AuditAction, MinRetention, RetentionTarget};
+use hansard_domain::meta::compliance::audit::{AuditAction, MinRetention, RetentionTarget};
 use hansard_proto::{fields, v1};
 use hansard_router_base::refuse::{Fault, invalid_argument};
 
@@ -34,7 +34,7 @@ impl Serve for v1::SetRetentionRequest {
         let seconds = seconds.ok_or_else(bad)?;
         let rule = (!self.clear).then_some(seconds);
         Ok(v1::SetRetentionResponse {
-            act: commit_with_approval(cx, request, &audit(AuditAction::SetRetention { of, rule })).await?,
+            act: commit_with_approval(cx, request, &audit(AuditAction::SetRetention { target: of, rule })).await?,
         })
     }
 }
@@ -62,7 +62,7 @@ impl Serve for v1::SetLeastTimeRequest {
                 return Err(invalid_argument("least.keep", text));
             }
         };
-        let done = cx.change(request, &audit(AuditAction::SetLeast { of, least })).await?;
+        let done = cx.change(request, &audit(AuditAction::SetMinRetention { target: of, minimum: least })).await?;
         if done.act != 0 {
             return Ok(v1::SetLeastTimeResponse { act: read_approval(cx, done.act).await? });
         }

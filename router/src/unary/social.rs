@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 use hansard_domain::limits::MAX_PICTURE_BYTES;
-use hansard_domain::meta::accounts::AccountAction;
-use hansard_domain::meta::accounts::social::{Picture, SocialAction, is_handle};
+use hansard_domain::meta::identity::AccountAction;
+use hansard_domain::meta::identity::social::{Picture, SocialAction, is_handle};
 use hansard_domain::{GroupId, Refusal, RequestId};
 use hansard_files::Icon;
 use hansard_proto::cluster::v1::MetaChanged;
@@ -17,14 +17,14 @@ use super::{Cx, Serve, views};
 impl Serve for v1::SetFaceRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
         let action =
-            SocialAction::SetFace { person: cx.who.person, picture: picture(self.picture, Icon::Avatar).await? };
+            SocialAction::SetAvatar { person: cx.who.person, picture: picture(self.picture, Icon::Avatar).await? };
         Ok(v1::SetFaceResponse { person: commit(cx, &self.request_id, action).await? })
     }
 }
 
 impl Serve for v1::RemoveFaceRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
-        let action = SocialAction::RemoveFace { person: fields::person_or(cx.who.person, "person", &self.person)? };
+        let action = SocialAction::RemoveAvatar { person: fields::person_or(cx.who.person, "person", &self.person)? };
         Ok(v1::RemoveFaceResponse { person: commit(cx, &self.request_id, action).await? })
     }
 }

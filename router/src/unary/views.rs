@@ -1,6 +1,7 @@
 //! Decodes the `meta` rows that internal cluster calls return.
 
-use hansard_domain::meta::accounts::{Account, ApprovalRequest, Credential, Group};
+use hansard_domain::meta::compliance::approvals::ApprovalRequest;
+use hansard_domain::meta::identity::{Account, Credential, Group};
 use hansard_domain::meta::{PersonEpoch, PersonView};
 use hansard_domain::{CredentialId, GroupId, PersonId};
 use hansard_proto::cluster::v1 as wire;

@@ -118,7 +118,7 @@ impl Shared {
                 done(Err(io::Error::new(error.kind(), message.clone())));
             }
         }
-        if first && !bug::is(Bug::GoOnAfterDiskError) {
+        if first && !bug::is(Bug::ContinueAfterDiskError) {
             (self.fatal)(&message);
         }
     }

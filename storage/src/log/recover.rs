@@ -207,7 +207,7 @@ fn replay(survey: &Survey, key: RecordKey) -> Result<(Chain, u64, u64), OpenErro
         }
         let reached = chain.expected.map_or(0, |lsn| lsn - 1);
         let short = header.next && reached < header.synced || number == survey.last() && reached < synced;
-        if short && !bug::is(Bug::DamageCutsLog) {
+        if short && !bug::is(Bug::DamageTruncatesLog) {
             let what =
                 format!("the log ends at record {reached}, but was synced up to record {}", synced.max(header.synced));
             return Err(OpenError::damaged(what, format!("{path} at offset {offset}")));
@@ -297,7 +297,7 @@ impl Chain {
         let epoch = self.last.map_or(0, |last| last.epoch);
         for record in find_records(self.key, rest) {
             self.highest_epoch = self.highest_epoch.max(record.epoch);
-            if record.epoch >= epoch && record.batch() > expected && !bug::is(Bug::DamageCutsLog) {
+            if record.epoch >= epoch && record.batch() > expected && !bug::is(Bug::DamageTruncatesLog) {
                 let what = format!(
                     "record {expected} is missing or damaged, but record {} of a later batch exists",
                     record.lsn

@@ -20,35 +20,35 @@ pub(crate) const SEEDS: u64 = 100;
 
 /// The bugs that the simulation may miss because another safeguard masks them, with the test that detects each.
 const ELSEWHERE: [(Bug, &str); 6] = [
-    (Bug::DamageCutsLog, "storage/tests/damage.rs: the state knows what the log held"),
+    (Bug::DamageTruncatesLog, "storage/tests/damage.rs: the state knows what the log held"),
     (Bug::OwnRowsUnchecked, "storage/tests/snapshot.rs: chunks that are here are those that were sent"),
-    (Bug::LogLeavesCopy, "node/src/shard/tests/transfers.rs: one copy is enough, however long it takes"),
+    (Bug::LogPurgedDuringTransfer, "node/src/shard/tests/transfers.rs: one copy is enough, however long it takes"),
     (Bug::NoteDeletesFile, "cli/src/worker/unsent.rs: no file of a message goes by a note"),
     (Bug::RecoveryByOldVoters, "node/src/rebuild/remains.rs: the log says whose disks it takes"),
-    (Bug::RetiredStillHeard, "node/tests/cluster/incarnations.rs: a decommissioned node is not heard"),
+    (Bug::RetiredNodeVotes, "node/tests/cluster/incarnations.rs: a decommissioned node is not heard"),
 ];
 
 /// The bugs that no seed can trigger: a run has no files, and ends before the log has waited for a copy.
-const OUT_OF_REACH: [Bug; 2] = [Bug::LogLeavesCopy, Bug::NoteDeletesFile];
+const OUT_OF_REACH: [Bug; 2] = [Bug::LogPurgedDuringTransfer, Bug::NoteDeletesFile];
 
 /// The bugs that show only under faults that the product detects within documented limits. A seed may exceed those
 /// limits without any bug, so it counts only if it passes when the bug is off.
-const WITHIN_LIMITS: [Bug; 2] = [Bug::OlderCopyLetIn, Bug::WrongClockStamps];
+const WITHIN_LIMITS: [Bug; 2] = [Bug::OlderCopyAdmitted, Bug::WrongClockStamps];
 
 /// The bugs that only the office simulation can trigger.
 const OFFICE_BUGS: [Bug; 15] = [
-    Bug::AckNotBeyond,
-    Bug::RepeatNotBeyond,
+    Bug::AckSkipsOffsite,
+    Bug::RetrySkipsOffsite,
     Bug::RetryDrawsSlot,
-    Bug::RescueSkipsNoSeqs,
+    Bug::FailoverReusesSeqs,
     Bug::StrangerJoinsBranch,
-    Bug::RetentionGoesOnAlone,
-    Bug::AloneRefusesTaken,
+    Bug::ExpiryWhileIsolated,
+    Bug::IsolatedRouterRefuses,
     Bug::LeaseByWallClock,
     Bug::RestartRenewsLease,
-    Bug::RescueDoesNotWait,
-    Bug::RescueKeepsIds,
-    Bug::HeirAcksAlone,
+    Bug::FailoverDoesNotWait,
+    Bug::FailoverKeepsIds,
+    Bug::SoleVoterAcks,
     Bug::FlappingSkipsCopy,
     Bug::ProvisionalUnmarked,
     Bug::StrictIgnored,

@@ -1,7 +1,7 @@
 //! A possible recipient of a digest, and a summary of their unread messages.
 
 use hansard_domain::PersonId;
-use hansard_domain::meta::accounts::DigestSettings;
+use hansard_domain::meta::identity::DigestSettings;
 use hansard_proto::cluster::v1 as wire;
 
 /// A user with an e-mail address.

@@ -57,7 +57,7 @@ fn quiet_minutes_left(recipient: &Addressee, now_us: i64) -> u32 {
 #[cfg(test)]
 mod tests {
     use hansard_domain::PersonId;
-    use hansard_domain::meta::accounts::DigestSettings;
+    use hansard_domain::meta::identity::DigestSettings;
 
     use super::*;
     use crate::addressee::UnreadRoom;

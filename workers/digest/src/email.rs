@@ -170,7 +170,7 @@ fn escaped(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use hansard_domain::PersonId;
-    use hansard_domain::meta::accounts::DigestSettings;
+    use hansard_domain::meta::identity::DigestSettings;
 
     use super::*;
 

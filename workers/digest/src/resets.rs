@@ -5,7 +5,8 @@ use std::convert::Infallible;
 use std::time::Duration;
 
 use data_encoding::BASE64URL_NOPAD;
-use hansard_domain::meta::accounts::{AccountAction, ApprovalAction};
+use hansard_domain::meta::compliance::approvals::ApprovalAction;
+use hansard_domain::meta::identity::AccountAction;
 use hansard_domain::read::RecordEntry;
 use hansard_domain::{Kind, PersonId};
 use hansard_runtime::{Entropy, OsEntropy};

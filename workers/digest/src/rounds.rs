@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::convert::Infallible;
 use std::sync::Arc;
 
-use hansard_domain::meta::accounts::DigestSettings;
+use hansard_domain::meta::identity::DigestSettings;
 use hansard_domain::{PersonId, ShardId};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::convert::bytes;

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use hansard_domain::meta::accounts::push::is_host_pattern;
+use hansard_domain::meta::identity::push::is_host_pattern;
 
 /// The maximum number of allowed push services. Each has its own queue and connections.
 const MAX_HOSTS: usize = 32;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use futures_util::stream::{self, StreamExt, TryStreamExt};
 use hansard_domain::PersonId;
 use hansard_domain::limits::MAX_SUBSCRIBERS_AT_ONCE;
-use hansard_domain::meta::accounts::push::Subscription;
+use hansard_domain::meta::identity::push::Subscription;
 use hansard_record::RecordError;
 use tokio::time::{Instant, sleep};
 

@@ -4,7 +4,7 @@ use aws_lc_rs::aead::{AES_128_GCM, Aad, LessSafeKey, Nonce, UnboundKey};
 use aws_lc_rs::agreement::{self, ECDH_P256, PrivateKey, UnparsedPublicKey};
 use aws_lc_rs::error::Unspecified;
 use aws_lc_rs::{hmac, rand};
-use hansard_domain::meta::accounts::push::PushTarget;
+use hansard_domain::meta::identity::push::PushTarget;
 
 /// The size to which every text is padded, so that a push service cannot distinguish the kinds of push.
 const PADDED_BYTES: usize = 64;

@@ -24,7 +24,7 @@ mod watch;
 use std::convert::Infallible;
 use std::sync::Arc;
 
-use hansard_domain::meta::accounts::push::PushSender;
+use hansard_domain::meta::identity::push::PushSender;
 use hansard_record::{Record, RecordError};
 use hansard_runtime::Clock;
 

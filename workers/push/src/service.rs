@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use chrono::DateTime;
 use hansard_domain::PersonId;
-use hansard_domain::meta::accounts::push::{PushAction, Subscription, service_of};
+use hansard_domain::meta::identity::push::{PushAction, Subscription, service_of};
 use hansard_record::RecordError;
 use hansard_runtime::Metrics;
 use hansard_runtime::bucket::Bucket;

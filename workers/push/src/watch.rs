@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::stream::{self, StreamExt, TryStreamExt};
-use hansard_domain::meta::accounts::push::PushAction;
+use hansard_domain::meta::identity::push::PushAction;
 use hansard_domain::{PersonId, ShardId};
 use hansard_proto::cluster::v1::{ListNotifiedRequest, ListNotifiedResponse};
 use hansard_record::RecordError;

@@ -1,7 +1,7 @@
 //! The calls of the push worker.
 
-use hansard_domain::meta::accounts::AccountAction;
-use hansard_domain::meta::accounts::push::PushAction;
+use hansard_domain::meta::identity::AccountAction;
+use hansard_domain::meta::identity::push::PushAction;
 use hansard_domain::{PersonId, ShardId};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::convert::bytes;

@@ -7,7 +7,7 @@ use std::path::Path;
 use anyhow::Result;
 use data_encoding::BASE64;
 use hansard_domain::meta::MetaAction;
-use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes};
+use hansard_domain::meta::identity::{AccountAction, Attribute, Attributes};
 use hansard_export::Manifest;
 use hansard_export::people::People;
 use serde_json::{Value, json};

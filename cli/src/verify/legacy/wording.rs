@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use data_encoding::HEXLOWER;
 use hansard_domain::meta::MetaAction;
-use hansard_domain::meta::accounts::social::SocialAction;
-use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes};
+use hansard_domain::meta::identity::social::SocialAction;
+use hansard_domain::meta::identity::{AccountAction, Attribute, Attributes};
 use hansard_domain::{File, FileKey, RequestId, Verdict};
 use hansard_export::people::People;
 use hansard_export::production::Remark;
@@ -230,8 +230,8 @@ pub(super) fn account_details(action: &MetaAction) -> String {
 
 fn social_details(action: &SocialAction) -> String {
     match action {
-        SocialAction::SetFace { picture, .. } => format!("SHA-256 {}", picture.digest),
-        SocialAction::EraseFace { ground, .. } => ground.clone(),
+        SocialAction::SetAvatar { picture, .. } => format!("SHA-256 {}", picture.digest),
+        SocialAction::EraseAvatar { ground, .. } => ground.clone(),
         SocialAction::CreateGroup { group, name, .. } | SocialAction::RenameGroup { group, name } => {
             format!("{name} ({group})")
         }

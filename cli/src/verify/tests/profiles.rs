@@ -1,7 +1,7 @@
 //! Tests of exported profile entries of `meta`.
 
 use hansard_domain::meta::MetaAction;
-use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes};
+use hansard_domain::meta::identity::{AccountAction, Attribute, Attributes};
 use hansard_domain::read::RecordEntry;
 use hansard_domain::record::RefusedCount;
 use hansard_domain::{Body, Kind, ShardId};

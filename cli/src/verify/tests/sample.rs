@@ -7,8 +7,8 @@ use std::path::Path;
 use aws_lc_rs::digest;
 use hansard_domain::file::files_text;
 use hansard_domain::meta::MetaAction;
-use hansard_domain::meta::accounts::AccountAction;
-use hansard_domain::meta::accounts::audit::AuditAction;
+use hansard_domain::meta::compliance::audit::AuditAction;
+use hansard_domain::meta::identity::AccountAction;
 use hansard_domain::read::RecordEntry;
 use hansard_domain::record::{RefusedCount, leaf_hashes};
 use hansard_domain::tree::{Frontier, Hash};
@@ -136,7 +136,8 @@ pub(super) fn meta_log() -> Vec<RecordEntry> {
     assert_eq!(meta[1].header.kind, key(CLUSTER, 1).kind());
     for after in [EARLIER, ALL] {
         let (case, reason, what) = (String::new(), "weekly".to_owned(), "export of everything".to_owned());
-        let action = MetaAction::Account(AccountAction::Audit(AuditAction::Look { case, reason, room: None, what }));
+        let action =
+            MetaAction::Account(AccountAction::Audit(AuditAction::Access { case, reason, room: None, details: what }));
         let mut noted = entry(ShardId::META, meta.len() as u64, action.kind(), action.content());
         (noted.header.request, noted.header.time_us) = (noted_after(after), START_US + after as i64 * 1_000_000 - 1);
         meta.push(noted);

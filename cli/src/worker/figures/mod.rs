@@ -10,8 +10,8 @@ use aws_lc_rs::rand;
 use chrono::{DateTime, Months, NaiveDate, Timelike, Utc};
 use chrono_tz::Tz;
 use clap::Args;
-use hansard_domain::meta::accounts::{Attribute, Attributes};
-use hansard_domain::meta::book::Zone;
+use hansard_domain::meta::compliance::policy::Zone;
+use hansard_domain::meta::identity::{Attribute, Attributes};
 use hansard_domain::read::RecordEntry;
 use hansard_domain::{Content, Kind, PersonId, RoomId, ShardId, Visibility};
 use hansard_export::people::Directory;
@@ -182,7 +182,7 @@ async fn count(record: &Record, month: Month, read: &std::cell::Cell<u64>) -> Re
 mod tests {
     use bytes::Bytes;
     use hansard_domain::meta::MetaAction;
-    use hansard_domain::meta::accounts::AccountAction;
+    use hansard_domain::meta::identity::AccountAction;
     use hansard_domain::{Body, ContentState, Envelope, Header, RequestId, Salt};
 
     use super::*;

@@ -3,8 +3,8 @@
 
 use data_encoding::HEXLOWER;
 use hansard_domain::meta::MetaAction;
-use hansard_domain::meta::accounts::social::SocialAction;
-use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes};
+use hansard_domain::meta::identity::social::SocialAction;
+use hansard_domain::meta::identity::{AccountAction, Attribute, Attributes};
 use hansard_domain::{Kind, ShardId};
 use serde::Deserialize;
 
@@ -73,9 +73,9 @@ fn details(action: &MetaAction) -> String {
 /// For pictures, the audit log of `meta` has only the hash.
 fn social_details(action: &SocialAction) -> String {
     match action {
-        SocialAction::SetFace { picture, .. } => format!("SHA-256 {}", picture.digest),
-        SocialAction::RemoveFace { .. } => String::new(),
-        SocialAction::EraseFace { ground, .. } => ground.clone(),
+        SocialAction::SetAvatar { picture, .. } => format!("SHA-256 {}", picture.digest),
+        SocialAction::RemoveAvatar { .. } => String::new(),
+        SocialAction::EraseAvatar { ground, .. } => ground.clone(),
         SocialAction::CreateGroup { group, name, .. } | SocialAction::RenameGroup { group, name } => {
             format!("{name} ({group})")
         }

@@ -19,7 +19,7 @@ use std::pin::pin;
 use std::task;
 
 use data_encoding::HEXLOWER;
-use hansard_domain::meta::accounts::social::Picture;
+use hansard_domain::meta::identity::social::Picture;
 use hansard_domain::{Content, File as Attached, FileStates, ShardId};
 use serde::Deserialize;
 use tokio::task::yield_now;

@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use hansard_dlp::{Number, check_pattern};
-use hansard_domain::meta::book::{ContentAction, ContentRule, ReviewShare, Segments};
+use hansard_domain::meta::compliance::policy::{ContentAction, ContentRule, ReviewShare, Segments};
 use serde::Deserialize;
 use toml::Spanned;
 

@@ -1,6 +1,6 @@
 //! Decides which members must leave a room when the policy forbids some of them to communicate.
 
-use hansard_domain::meta::book::{Policy, Segments, Zone};
+use hansard_domain::meta::compliance::policy::{Policy, Segments, Zone};
 use hansard_domain::{Meeting, PersonId, Role};
 
 /// A member of a room.
@@ -73,7 +73,7 @@ pub fn can_discover_public_room(policy: &Policy, user: Segments, room: Segments)
 
 #[cfg(test)]
 mod tests {
-    use hansard_domain::meta::book::{Effect, PolicySpec, Rule, Segment};
+    use hansard_domain::meta::compliance::policy::{Effect, PolicySpec, Rule, Segment};
 
     use super::*;
 

@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use hansard_domain::meta::book::{FileRule, Segments, is_type_pattern};
+use hansard_domain::meta::compliance::policy::{FileRule, Segments, is_type_pattern};
 use serde::Deserialize;
 
 use super::text::{Draft, Name, TextError, list, quoted};

@@ -4,7 +4,7 @@
 use hansard_dlp::{Criteria, CriteriaError, Finder, Number};
 use hansard_domain::limits::MAX_FOUND_RULES_BYTES;
 use hansard_domain::matching::forms;
-use hansard_domain::meta::book::{ContentAction, ContentRule, Policy, ReviewShare, Segments};
+use hansard_domain::meta::compliance::policy::{ContentAction, ContentRule, Policy, ReviewShare, Segments};
 use hansard_domain::{Action, Content};
 
 /// A policy's content rules and review shares, compiled for matching.
@@ -154,7 +154,7 @@ impl Screen {
 
 #[cfg(test)]
 mod tests {
-    use hansard_domain::meta::book::{PolicySpec, Segment, Zone};
+    use hansard_domain::meta::compliance::policy::{PolicySpec, Segment, Zone};
 
     use super::*;
 

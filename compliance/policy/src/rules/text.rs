@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use hansard_domain::limits::MAX_SEGMENTS;
-use hansard_domain::meta::book::{Effect, Policy, PolicySpec, Rule, Segment, Segments, Zone};
+use hansard_domain::meta::compliance::policy::{Effect, Policy, PolicySpec, Rule, Segment, Segments, Zone};
 use hansard_domain::{GroupId, PersonId, RoomId, stored_text};
 use serde::Deserialize;
 use toml::Spanned;
@@ -291,7 +291,7 @@ pub(super) fn quoted(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use hansard_domain::Meeting;
-    use hansard_domain::meta::book::{ContentAction, ReviewShare};
+    use hansard_domain::meta::compliance::policy::{ContentAction, ReviewShare};
 
     use super::*;
 

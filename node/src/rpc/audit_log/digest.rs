@@ -5,18 +5,12 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use bytes::Bytes;
 use futures_util::future::join_all;
-use hansard_domain::{
-    PersonId, ShardId,
-    limits::MAX_PAGE,
-    meta::{
-        self as domain, MetaAction, MetaOutcome,
-        accounts::{self, AccountAction, Attribute, NotesKind},
-    },
-    read::{
-        self,
-        saved::{Reminder, due_reminders},
-    },
-};
+use hansard_domain::limits::MAX_PAGE;
+use hansard_domain::meta::compliance::approvals;
+use hansard_domain::meta::identity::{self, AccountAction, Attribute, NotesKind};
+use hansard_domain::meta::{self as domain, MetaAction, MetaOutcome};
+use hansard_domain::read::saved::{Reminder, due_reminders};
+use hansard_domain::{PersonId, ShardId, read};
 use hansard_proto::{
     cluster::v1 as wire,
     convert::{bytes, id_of_bytes, optional_id_of_bytes},
@@ -66,7 +60,7 @@ fn can_receive_email(view: &domain::PersonView) -> bool {
 }
 
 fn addressee(rows: &ShardRows, view: &domain::PersonView) -> Result<wire::Addressee, StoreError> {
-    let (revision, last_sent_us) = accounts::notes(rows, view.person, NotesKind::Digest)?;
+    let (revision, last_sent_us) = identity::notes(rows, view.person, NotesKind::Digest)?;
     let text = |attribute| view.account.attributes.text(attribute).to_owned();
     let name = [text(Attribute::Name), text(Attribute::UserName), view.subject.clone()];
     Ok(wire::Addressee {
@@ -191,11 +185,11 @@ pub(super) async fn mail_reset(
         params.secret_hash.as_ref().try_into().map_err(|_| Status::invalid_argument("secret_hash must be 32 bytes"))?;
     let replica = node.member.host.meta().ok_or(CallError::NoReplica)?;
     let query = move |rows: &ShardRows| -> Result<_, StoreError> {
-        let mut open = accounts::open_approval_requests(rows)?.into_iter();
+        let mut open = approvals::open_approval_requests(rows)?.into_iter();
         let approval = open
-            .find(|(_, approval)| approval.action == accounts::ApprovalAction::ResetPassword(person))
+            .find(|(_, approval)| approval.action == approvals::ApprovalAction::ResetPassword(person))
             .map(|(approval, _)| approval);
-        let link_exists = accounts::credential(rows, accounts::id_of_hash(&hash))?.is_some();
+        let link_exists = identity::credential(rows, identity::id_of_hash(&hash))?.is_some();
         Ok((approval, link_exists, domain::person(rows, person)?.map(|view| addressee(rows, &view)).transpose()?))
     };
     let (approval, link_exists, addressee) = replica.read(query).await?;

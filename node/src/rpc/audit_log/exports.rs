@@ -3,17 +3,11 @@
 
 use std::sync::Arc;
 
-use hansard_domain::{
-    PersonId, RequestId, RuleId,
-    limits::MAX_REASON_BYTES,
-    meta::{
-        MetaAction, MetaCommand,
-        accounts::{
-            AccountAction,
-            audit::{self, AuditAction},
-        },
-    },
-};
+use hansard_domain::limits::MAX_REASON_BYTES;
+use hansard_domain::meta::compliance::audit::{self, AuditAction};
+use hansard_domain::meta::identity::AccountAction;
+use hansard_domain::meta::{MetaAction, MetaCommand};
+use hansard_domain::{PersonId, RequestId, RuleId};
 use hansard_proto::{cluster::v1 as wire, convert::id_of_bytes};
 use hansard_storage::ShardRows;
 use tonic::Status;
@@ -51,7 +45,7 @@ pub(super) async fn record_export(
             return Err(Status::permission_denied(text).into());
         }
     }
-    let access = AuditAction::Look { case, reason, room: None, what };
+    let access = AuditAction::Access { case, reason, room: None, details: what };
     let action = MetaAction::Account(AccountAction::Audit(access));
     let command = meta::command(&node.member, PersonId::of_worker(&worker), request, action);
     let command = MetaCommand { rule: RuleId::ClusterKeepsItself.number(), ..command };

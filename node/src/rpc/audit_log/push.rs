@@ -3,19 +3,13 @@
 
 use std::collections::BTreeSet;
 
-use hansard_domain::{
-    Kind, PersonId, ShardId,
-    level::PUSH,
-    limits::{MAX_PAGE, MAX_PAGE_BYTES, MAX_SUBSCRIBERS_AT_ONCE},
-    meta::{
-        self as domain, MetaAction, MetaOutcome,
-        accounts::{
-            self, AccountAction, Attribute, Attributes, NotesKind,
-            push::{self, PushAction},
-        },
-    },
-    read::{self, notifications},
-};
+use hansard_domain::level::PUSH;
+use hansard_domain::limits::{MAX_PAGE, MAX_PAGE_BYTES, MAX_SUBSCRIBERS_AT_ONCE};
+use hansard_domain::meta::identity::push::{self, PushAction};
+use hansard_domain::meta::identity::{self, AccountAction, Attribute, Attributes, NotesKind};
+use hansard_domain::meta::{self as domain, MetaAction, MetaOutcome};
+use hansard_domain::read::{self, notifications};
+use hansard_domain::{Kind, PersonId, ShardId};
 use hansard_proto::{cluster::v1 as wire, convert::bytes, status, v1};
 use hansard_storage::ShardRows;
 use tonic::Status;
@@ -123,7 +117,7 @@ pub(super) async fn subscribers(
                 subscribers.push(wire::Subscriber {
                     person: bytes(person),
                     busy: domain::person(rows, person)?.is_some_and(|it| is_busy(&it.account.attributes, now_us)),
-                    settings: accounts::notes(rows, person, NotesKind::Settings)?.1,
+                    settings: identity::notes(rows, person, NotesKind::Settings)?.1,
                     subscriptions: found.iter().map(|(subscription, _)| subscription.encode().into()).collect(),
                 });
             }

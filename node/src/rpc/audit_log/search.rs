@@ -3,12 +3,9 @@
 use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
-use hansard_domain::{
-    ContentState, PersonId, RoomId, ShardId,
-    limits::{MAX_SEARCH_PAGE, MAX_STALENESS_MS},
-    meta::accounts::audit::Grant,
-    read,
-};
+use hansard_domain::limits::{MAX_SEARCH_PAGE, MAX_STALENESS_MS};
+use hansard_domain::meta::compliance::audit::Grant;
+use hansard_domain::{ContentState, PersonId, RoomId, ShardId, read};
 use hansard_proto::{cluster::v1 as wire, convert::bytes};
 use hansard_storage::ShardRows;
 use tokio::sync::mpsc;

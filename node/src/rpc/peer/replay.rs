@@ -60,7 +60,7 @@ pub(super) async fn replay(
     }
     for person in revoked_authors {
         let (request, note) =
-            (deferred::revoked_activity_request(since_us, person), Action::NoteRevokedSpoke { person });
+            (deferred::revoked_activity_request(since_us, person), Action::NoteRevokedPosted { person });
         shard.record_for_meta(PersonId::SYSTEM, request, note, &Content::default()).await.map_err(unavailable)?;
     }
     let replayed = try_join_all(rooms.into_values().map(|entries| replay_room(&shard, entries, kept))).await?;

@@ -43,7 +43,10 @@ impl ShardHandle {
             }
             after = page.next;
             if after.is_none() {
-                return self.put(own(Action::EndReminding { room, target: seq, anybody })).await.map(drop);
+                return self
+                    .put(own(Action::EndReminding { room, target: seq, any_reminded: anybody }))
+                    .await
+                    .map(drop);
             }
         }
     }

@@ -205,10 +205,13 @@ impl ShardHandle {
 
     /// Commits the entry that activates the policy version in this shard, if it is missing, then checks every room.
     async fn enforce_in_all_rooms(&self, epoch: PolicyEpoch) -> Result<(), ProposeError> {
-        if self.read_applied(hansard_domain::meta::book::version_of_shard).await.map_err(|_| UNREADABLE)?
+        if self
+            .read_applied(hansard_domain::meta::compliance::policy::version_of_shard)
+            .await
+            .map_err(|_| UNREADABLE)?
             < epoch.policy_version
         {
-            let action = Action::TakeBook { version: epoch.policy_version };
+            let action = Action::SetPolicy { version: epoch.policy_version };
             let activation = self.system_command(action, &Content::default(), RuleId::ClusterKeepsItself);
             self.propose_and_learn(epoch, Permitted { policy_version: epoch.policy_version, ..activation }).await?;
         }

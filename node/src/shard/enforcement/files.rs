@@ -1,6 +1,6 @@
 //! The policy's restrictions on files, and virus scanners' verdicts.
 
-use hansard_domain::meta::book::Segments;
+use hansard_domain::meta::compliance::policy::Segments;
 use hansard_domain::{Action, Content, Outcome, PersonId, RequestId, RoomId, RuleId};
 use hansard_storage::{ShardRows, StoreError};
 

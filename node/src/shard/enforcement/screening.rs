@@ -6,7 +6,7 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use hansard_domain::meta::book::{ContentAction, Segments};
+use hansard_domain::meta::compliance::policy::{ContentAction, Segments};
 use hansard_domain::{
     Action, Content, Decided, Facts, Outcome, PersonId, Refusal, RequestId, Review, RoomId, RuleId, read,
 };

@@ -36,7 +36,7 @@ pub(crate) fn resume_actions(
 /// Returns the seq at which a room resumes, given its newest restored seq `kept` and the lost period `lost_us`.
 /// `random` gives an offset that separates two restores made at the same moment.
 fn next_seq(kept: u64, now_us: i64, lost_us: i64, random: u64) -> u64 {
-    if bug::is(Bug::RescueSkipsNoSeqs) {
+    if bug::is(Bug::FailoverReusesSeqs) {
         return kept + 1;
     }
     let seconds = |us: i64| u64::try_from(us).unwrap_or(0) / 1_000_000;

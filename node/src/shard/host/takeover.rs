@@ -12,7 +12,7 @@ use bytes::Bytes;
 use hansard_domain::level::FAILOVER_REPORTS;
 use hansard_domain::limits::MAX_BATCH_COMMANDS;
 use hansard_domain::meta::MetaView;
-use hansard_domain::meta::rescue::ShardFailover;
+use hansard_domain::meta::cluster::failover::ShardFailover;
 use hansard_domain::read::scheduled::{due_timers, send_request};
 use hansard_domain::restored::{Statement, failover_source};
 use hansard_domain::{Action, Content, PersonId, Refusal, RequestId, RuleId, Shard, ShardId, Task, Timer};

@@ -82,7 +82,7 @@ fn due(terms: &OfficeTerms, observations: Observations) -> Vec<(Action, Option<S
     if let Some(last_contact_us) =
         last_contact_us.filter(|last_contact_us| state.lease_s != lease_s || needs_note(last_contact_us))
     {
-        due.push((Action::NoteLease { heard_us: last_contact_us, alone_s: lease_s, revision }, None));
+        due.push((Action::NoteLease { contact_us: last_contact_us, lease_s, revision }, None));
     }
     let lacks_copy = offsite_ack && lag >= silence;
     if state.is_isolated() {
@@ -98,7 +98,7 @@ fn due(terms: &OfficeTerms, observations: Observations) -> Vec<(Action, Option<S
         let since_us = if offsite_ack { meta_us.min(now_us.saturating_sub(micros(lag))) } else { meta_us };
         let why = if meta_is_silent { "the meta shard is unreachable" } else { "no off-site replica is up to date" };
         let reason = format!("{} has been isolated since {}: {why}", terms.site, timestamp_s(since_us / 1_000_000));
-        due.push((Action::OfficeAlone { since_us, revision }, Some(reason)));
+        due.push((Action::OfficeIsolated { since_us, revision }, Some(reason)));
     }
     due
 }
@@ -106,7 +106,7 @@ fn due(terms: &OfficeTerms, observations: Observations) -> Vec<(Action, Option<S
 /// Returns the actions that clear the isolation and the lease of a shard that no longer has a home office.
 fn due_without_home(state: OfficeState, revision: u64) -> Vec<(Action, Option<String>)> {
     let back = state.is_isolated().then_some(Action::OfficeBack { revision });
-    let note = (state.lease_s > 0).then_some(Action::NoteLease { heard_us: 0, alone_s: 0, revision });
+    let note = (state.lease_s > 0).then_some(Action::NoteLease { contact_us: 0, lease_s: 0, revision });
     back.into_iter().chain(note).map(|action| (action, None)).collect()
 }
 
@@ -215,13 +215,13 @@ mod tests {
     }
 
     fn note(last_contact_us: i64) -> Action {
-        Action::NoteLease { heard_us: last_contact_us, alone_s: 3_600, revision: 7 }
+        Action::NoteLease { contact_us: last_contact_us, lease_s: 3_600, revision: 7 }
     }
 
     #[test]
     fn office_is_isolated_without_meta_or_required_offsite_replica() {
         let (ten, since_us) = (Duration::from_secs(10), NOW - 10 * SECOND);
-        let isolated = Action::OfficeAlone { since_us, revision: 7 };
+        let isolated = Action::OfficeIsolated { since_us, revision: 7 };
         assert_eq!(actions(true, NOTED, HEALTHY), []);
         assert_eq!(actions(true, OfficeState::default(), HEALTHY), [note(NOW)]);
         let no_copy = Observations { offsite_lag: (ten, true), ..HEALTHY };
@@ -229,7 +229,7 @@ mod tests {
         let no_meta = Observations { meta_age: Some(ten), meta_is_silent: true, ..HEALTHY };
         assert_eq!(actions(true, NOTED, no_meta), [note(since_us), isolated]);
         let restarted = Observations { meta_age: None, ..no_meta };
-        let from_stored_note = Action::OfficeAlone { since_us: NOTED.last_contact_us, revision: 7 };
+        let from_stored_note = Action::OfficeIsolated { since_us: NOTED.last_contact_us, revision: 7 };
         assert_eq!(
             actions(true, NOTED, restarted),
             [from_stored_note],
@@ -252,7 +252,7 @@ mod tests {
         let cleared: Vec<Action> = due_without_home(isolated, 9).into_iter().map(|(action, _)| action).collect();
         assert_eq!(
             cleared,
-            [Action::OfficeBack { revision: 9 }, Action::NoteLease { heard_us: 0, alone_s: 0, revision: 9 }]
+            [Action::OfficeBack { revision: 9 }, Action::NoteLease { contact_us: 0, lease_s: 0, revision: 9 }]
         );
     }
 

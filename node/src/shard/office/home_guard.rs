@@ -146,7 +146,7 @@ impl HomeGuard {
     }
 
     fn awaits_voters(&self) -> bool {
-        self.lease.view().awaits_voters(self.replica.id()) && !bug::is(Bug::HeirAcksAlone)
+        self.lease.view().awaits_voters(self.replica.id()) && !bug::is(Bug::SoleVoterAcks)
     }
 
     /// Checks that an entry may be proposed now.
@@ -221,7 +221,7 @@ impl HomeGuard {
     /// Fails with an unknown outcome: the entry is committed, but would be lost if the office were destroyed.
     pub(in crate::shard) async fn wait_for_offsite(&self, index: u64, responses: usize) -> Result<(), ProposeError> {
         let mut progress = self.offsite_progress().ok_or(OFFSITE_TIMEOUT)?;
-        if bug::is(Bug::AckNotBeyond) {
+        if bug::is(Bug::AckSkipsOffsite) {
             return Ok(());
         }
         if progress.index < index && !progress.allows_provisional {

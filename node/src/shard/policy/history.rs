@@ -1,6 +1,6 @@
 //! Decides whether the policy lets a user who joins a room read its earlier messages.
 
-use hansard_domain::meta::book::{Policy, Zone};
+use hansard_domain::meta::compliance::policy::{Policy, Zone};
 use hansard_domain::read::branches::governed_as;
 use hansard_domain::{PersonId, RoomId, read};
 use hansard_storage::{ShardRows, StoreError};

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use hansard_domain::level::TWO_PERSON_RULE;
-use hansard_domain::meta::book::{Policy, Segments, Zone};
+use hansard_domain::meta::compliance::policy::{Policy, Segments, Zone};
 use hansard_domain::read::branches::governed_as;
 use hansard_domain::{Action, LoadedFacts, Meeting, Member, PersonId, RoomId, Visibility, read};
 use hansard_policy::rules::{RoomMember, can_discover_public_room, members_to_evict};
@@ -428,7 +428,7 @@ pub(crate) fn excluded_members(
 #[cfg(test)]
 mod tests {
     use hansard_domain::ShardId;
-    use hansard_domain::meta::book::{Effect, PolicySpec, Rule, Segment};
+    use hansard_domain::meta::compliance::policy::{Effect, PolicySpec, Rule, Segment};
 
     use super::*;
     use crate::raft::test_store::{Kind, TestStore};

@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 
 use hansard_domain::limits::{MAX_PAGE, MAX_PAGE_BYTES};
 use hansard_domain::meta::MetaView;
-use hansard_domain::meta::book::{self, Policy, Segments};
+use hansard_domain::meta::compliance::policy::{self, Policy, Segments};
 use hansard_domain::read::{record, record_size};
 use hansard_domain::{Meeting, PersonId, RoomId, ShardId};
 use hansard_policy::rules::Screen;
@@ -188,7 +188,7 @@ impl Rules {
             next += entries.len() as u64;
             let mut affected: Vec<PersonId> = Vec::new();
             for entry in &entries {
-                affected.extend(book::affected_users(&rows, entry)?);
+                affected.extend(policy::affected_users(&rows, entry)?);
             }
             if !affected.is_empty() {
                 let mut state = self.state();
@@ -230,7 +230,7 @@ impl Rules {
             all.push(match known {
                 Some(known) => known,
                 None => {
-                    let (found, owner) = book::segments_and_owner(&rows, &policy, *person)?;
+                    let (found, owner) = policy::segments_and_owner(&rows, &policy, *person)?;
                     // An invited user's names are screened before the account exists, and so before it has a zone.
                     if hansard_domain::meta::person(&rows, *person)?.is_some() {
                         new.push((*person, found, owner));
@@ -286,7 +286,7 @@ impl Rules {
     pub(super) fn approved_until(&self, room: RoomId, user: PersonId, now_us: i64) -> Result<Option<i64>, StoreError> {
         let Some(rows) = self.meta()? else { return Ok(None) };
         let approval =
-            book::contact(&rows, [user, book::as_contact(room)])?.filter(|contact| contact.is_active(now_us));
+            policy::contact(&rows, [user, policy::as_contact(room)])?.filter(|contact| contact.is_active(now_us));
         Ok(approval.map(|contact| if contact.until_us == 0 { i64::MAX } else { contact.until_us }))
     }
 
@@ -300,7 +300,7 @@ impl Rules {
             meeting => return Ok(meeting),
         }
         let Some(rows) = self.meta()? else { return Ok(Meeting::Ask) };
-        let contact = book::contact(&rows, pair)?.is_some_and(|contact| contact.is_active(now_us));
+        let contact = policy::contact(&rows, pair)?.is_some_and(|contact| contact.is_active(now_us));
         Ok(policy.may_meet(sides[0], sides[1], contact).meeting)
     }
 
@@ -311,7 +311,7 @@ impl Rules {
             meeting => return Ok(!meeting.bars()),
         }
         match self.meta()? {
-            Some(rows) => book::is_approved_for(&rows, room, pair, now_us),
+            Some(rows) => policy::is_approved_for(&rows, room, pair, now_us),
             None => Ok(false),
         }
     }

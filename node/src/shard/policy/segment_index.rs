@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use hansard_domain::meta::book::Segments;
+use hansard_domain::meta::compliance::policy::Segments;
 use hansard_domain::{PersonId, RoomId};
 
 /// A set of users, grouped by their segments.

@@ -1,7 +1,7 @@
 //! Evaluates the policy for the users of a [`SegmentIndex`], once per group. Every query first looks up the users who
 //! are new, or whom [`Rules`] reports as changed.
 
-use hansard_domain::meta::book::{Policy, Segments};
+use hansard_domain::meta::compliance::policy::{Policy, Segments};
 use hansard_domain::{Meeting, PersonId, RoomId};
 use hansard_storage::StoreError;
 

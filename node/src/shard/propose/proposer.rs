@@ -220,7 +220,7 @@ impl<T: Item> AppliedEntry<T> {
             matches!(<dyn Any>::downcast_ref::<Outcome>(of), Some(Outcome::Committed { repeated: true, .. }))
         };
         if let Some(guard) = guard
-            && !(bug::is(Bug::RepeatNotBeyond) && outcomes.iter().all(is_repeat))
+            && !(bug::is(Bug::RetrySkipsOffsite) && outcomes.iter().all(is_repeat))
             && let Err(error) = guard.wait_for_offsite(index, responders.len()).await
         {
             return fail_all::<T>(responders, &error);

@@ -7,7 +7,7 @@ use hansard_domain::bug::{self, Bug};
 use hansard_domain::content::seqs_text;
 use hansard_domain::level::{ACCOUNTS, EXPIRED_THROUGH, GOVERNED_CONTENT};
 use hansard_domain::limits::MAX_ERASED;
-use hansard_domain::meta::accounts::audit::{ResolvedExtent, RetentionTarget, retention};
+use hansard_domain::meta::compliance::audit::{ResolvedExtent, RetentionTarget, retention};
 use hansard_domain::read::QueueCursor;
 use hansard_domain::read::profile::ProfileChanges;
 use hansard_domain::read::profile_emoji::ProfileEmoji;

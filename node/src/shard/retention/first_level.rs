@@ -2,7 +2,7 @@
 
 use hansard_domain::level::GOVERNED_CONTENT;
 use hansard_domain::limits::ENTRY_BASE;
-use hansard_domain::meta::accounts::audit::ResolvedExtent;
+use hansard_domain::meta::compliance::audit::ResolvedExtent;
 use hansard_domain::read::first_level;
 use hansard_domain::read::retention::{Erasable, MinRetentionState};
 use hansard_domain::{Action, Content, Outcome, PersonId, RoomId, RuleId};

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use hansard_domain::bug::{self, Bug};
-use hansard_domain::meta::accounts::audit::{ResolvedExtent, holds};
+use hansard_domain::meta::compliance::audit::{ResolvedExtent, holds};
 use hansard_domain::read::retention;
 use hansard_domain::{Action, Content, RuleId};
 
@@ -28,7 +28,7 @@ impl ShardHandle {
     }
 
     pub(super) fn holds_are_current(&self) -> bool {
-        self.guard.lease.can_reach_meta() || bug::is(Bug::RetentionGoesOnAlone)
+        self.guard.lease.can_reach_meta() || bug::is(Bug::ExpiryWhileIsolated)
     }
 
     async fn known_holds(&self) -> Result<Option<(u64, Vec<ResolvedExtent>)>, ProposeError> {

@@ -5,10 +5,10 @@
 use std::collections::HashMap;
 
 use hansard_domain::limits::MAX_PAGE;
-use hansard_domain::meta::accounts::audit::{
+use hansard_domain::meta::compliance::audit::{
     LeftGroup, MinRetention, RetentionTarget, early_erasure_cutoff_us, left_group, min_retention_rules, with_owners,
 };
-use hansard_domain::meta::accounts::groups_of;
+use hansard_domain::meta::identity::groups_of;
 use hansard_domain::read::branches;
 use hansard_domain::read::retention::MinRetentionState;
 use hansard_domain::{GroupId, PersonId, RoomId};

@@ -8,8 +8,8 @@
 use std::collections::HashMap;
 
 use hansard_domain::limits::MAX_PAGE;
-use hansard_domain::meta::accounts::audit::{RetentionTarget, with_owners};
-use hansard_domain::meta::accounts::{Attribute, groups_of};
+use hansard_domain::meta::compliance::audit::{RetentionTarget, with_owners};
+use hansard_domain::meta::identity::{Attribute, groups_of};
 use hansard_domain::{GroupId, PersonId, RoomId};
 use hansard_storage::{ShardRows, StoreError};
 

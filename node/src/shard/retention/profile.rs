@@ -3,8 +3,8 @@
 use hansard_domain::level::GOVERNED_CONTENT;
 use hansard_domain::limits::{ENTRY_BASE, MAX_PAGE, MAX_PAGE_BYTES};
 use hansard_domain::meta::MetaAction;
-use hansard_domain::meta::accounts::audit::{RetentionTarget, holds};
-use hansard_domain::meta::accounts::social::ProfileEntry;
+use hansard_domain::meta::compliance::audit::{RetentionTarget, holds};
+use hansard_domain::meta::compliance::profile_erasure::ProfileEntry;
 use hansard_domain::read::retention::{Erasable, MinRetentionState};
 use hansard_domain::{PersonId, RoomId, ShardId, read};
 use hansard_storage::{ShardRows, StoreError};

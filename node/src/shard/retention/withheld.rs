@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use hansard_domain::content::seqs_text;
 use hansard_domain::limits::MAX_ERASED;
-use hansard_domain::meta::accounts::audit::RetentionTarget;
+use hansard_domain::meta::compliance::audit::RetentionTarget;
 use hansard_domain::read::retention::MinRetentionState;
 use hansard_domain::read::{self, QueueCursor};
 use hansard_domain::{Action, Content, Outcome, PersonId, Refusal, ReviewItem, RoomId, RuleId};
@@ -55,7 +55,7 @@ impl ShardHandle {
             };
             let reason = by.map(|(_, legal_reason)| legal_reason.to_owned());
             let content = Content { gone: Some(seqs_text(&items)), reason, ..Content::default() }.encode();
-            let action = Action::EraseUnsaid { holds };
+            let action = Action::EraseUnposted { holds };
             let request = ProposeRequest { actor, operator: false, request: self.random_id(), action, content };
             match self.put_system(Permitted::new(request, self.level(), rule.number())).await? {
                 Outcome::Committed { .. } => return Ok((items.len() as u64, next)),

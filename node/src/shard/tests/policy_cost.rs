@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use hansard_domain::meta::book::{Contact, Effect, Policy, PolicySpec, Rule, Segment, Segments, Zone, as_contact};
+use hansard_domain::meta::compliance::policy::{
+    Contact, Effect, Policy, PolicySpec, Rule, Segment, Segments, Zone, as_contact,
+};
 use hansard_domain::read::members::all_memberships;
 use hansard_domain::{
     Action, Batch, Change, Command, Content, Key, Meeting, Outcome, PersonId, RequestId, Role, RoomId, Shard, ShardId,

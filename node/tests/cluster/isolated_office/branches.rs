@@ -2,13 +2,9 @@
 //! branch.
 
 use bytes::Bytes;
-use hansard_domain::{
-    Action, Kind, PersonId, Refusal, RequestId, Role, RoomId,
-    meta::accounts::{
-        AccountAction,
-        audit::{AuditAction, MinRetention, RetentionTarget},
-    },
-};
+use hansard_domain::meta::compliance::audit::{AuditAction, MinRetention, RetentionTarget};
+use hansard_domain::meta::identity::AccountAction;
+use hansard_domain::{Action, Kind, PersonId, Refusal, RequestId, Role, RoomId};
 use hansard_proto::{
     cluster::v1::{self as wire, node_call::Call, node_reply::Outcome},
     convert::bytes,
@@ -86,7 +82,10 @@ async fn branch_of_unreachable_room_rejoins_origin_after_partition() {
     .await;
     let min_retention = Some(MinRetention { seconds: 100 * LEASE_S as u64, strict: false });
     company
-        .change(AccountAction::Audit(AuditAction::SetLeast { of: RetentionTarget::Room(origin), least: min_retention }))
+        .change(AccountAction::Audit(AuditAction::SetMinRetention {
+            target: RetentionTarget::Room(origin),
+            minimum: min_retention,
+        }))
         .await;
     for person in [BOB, CID] {
         company

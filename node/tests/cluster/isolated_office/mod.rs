@@ -5,16 +5,11 @@ mod sign_in;
 
 use std::{sync::Arc, time::Duration};
 
-use hansard_domain::{
-    Action, Content, HoldId, PersonId, RequestId, RoomId, ShardId, Visibility,
-    meta::{
-        Form, OfficePlan, SiteName,
-        accounts::{
-            AccountAction, ApprovalAction, Attribute, Attributes,
-            audit::{AuditAction, Extent},
-        },
-    },
-};
+use hansard_domain::meta::compliance::approvals::ApprovalAction;
+use hansard_domain::meta::compliance::audit::{AuditAction, Extent};
+use hansard_domain::meta::identity::{AccountAction, Attribute, Attributes};
+use hansard_domain::meta::{Form, OfficePlan, SiteName};
+use hansard_domain::{Action, Content, HoldId, PersonId, RequestId, RoomId, ShardId, Visibility};
 use hansard_node::{Seams, run};
 use hansard_proto::{
     cluster::v1::{self as wire, node_call::Call, node_reply::Outcome},

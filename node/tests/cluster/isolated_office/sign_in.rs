@@ -1,9 +1,7 @@
 //! Helpers that sign a browser in and out at an isolated office.
 
-use hansard_domain::{
-    CredentialId, ShardId,
-    meta::accounts::{AccountAction, Attribute, Attributes, CredentialKind, id_of_hash},
-};
+use hansard_domain::meta::identity::{AccountAction, Attribute, Attributes, CredentialKind, id_of_hash};
+use hansard_domain::{CredentialId, ShardId};
 use hansard_proto::{
     cluster::v1::{self as wire, node_call::Call},
     rpc::Status,

@@ -7,7 +7,7 @@ mod sign_in;
 use std::net::IpAddr;
 use std::path::PathBuf;
 
-use hansard_domain::meta::book::Zone;
+use hansard_domain::meta::compliance::policy::Zone;
 use hansard_runtime::net::TlsPaths;
 use serde::{Deserialize, Serialize};
 

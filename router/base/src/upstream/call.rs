@@ -292,7 +292,7 @@ impl Upstream {
 
     /// Returns the route of a call, and the link to the shard's leader (or to `hint`).
     fn resolve_route(&self, target: Target, hint: Option<NodeId>) -> Result<(Route, Arc<Conn>), AttemptError> {
-        let out_of_reach = |_| match bug::is(Bug::AloneRefusesTaken) {
+        let out_of_reach = |_| match bug::is(Bug::IsolatedRouterRefuses) {
             true => AttemptError::Refused(status::from_refusal(Refusal::NotAllowed)),
             false => AttemptError::Refused(self.with_office_name(target, status::office_isolated(self.site()))),
         };

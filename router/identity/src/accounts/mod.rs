@@ -13,11 +13,11 @@ use data_encoding::BASE64URL_NOPAD;
 use std::time::Duration;
 
 use hansard_domain::limits::DERIVED_TOKEN_LIFE_S;
-use hansard_domain::meta::accounts::{
+use hansard_domain::meta::compliance::policy::Zone;
+use hansard_domain::meta::deferred::LOCKED_OUT;
+use hansard_domain::meta::identity::{
     Account, AccountAction, Attribute, Attributes, Credential, CredentialKind, OWN_ISSUER, passkey_id, password_id,
 };
-use hansard_domain::meta::book::Zone;
-use hansard_domain::meta::deferred::LOCKED_OUT;
 use hansard_domain::{CredentialId, Kind, PersonId, Refusal, RequestId};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;

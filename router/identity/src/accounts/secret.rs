@@ -4,7 +4,7 @@ use aws_lc_rs::digest::{Context, SHA256};
 use aws_lc_rs::signature::{ED25519, Ed25519KeyPair, KeyPair, UnparsedPublicKey};
 use data_encoding::BASE64URL_NOPAD;
 use hansard_domain::CredentialId;
-use hansard_domain::meta::accounts::id_of_hash;
+use hansard_domain::meta::identity::id_of_hash;
 use hansard_runtime::Entropy;
 
 /// The prefix of every secret, which makes a leaked secret recognisable.

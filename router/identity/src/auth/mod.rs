@@ -18,9 +18,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes, CredentialKind, OWN_ISSUER};
-use hansard_domain::meta::book::Zone;
+use hansard_domain::meta::compliance::policy::Zone;
 use hansard_domain::meta::deferred::LOCKED_OUT;
+use hansard_domain::meta::identity::{AccountAction, Attribute, Attributes, CredentialKind, OWN_ISSUER};
 use hansard_domain::{PersonId, Refusal};
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;

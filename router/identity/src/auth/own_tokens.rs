@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use hansard_domain::meta::accounts::{Attribute, CredentialKind};
+use hansard_domain::meta::identity::{Attribute, CredentialKind};
 use hansard_domain::{CredentialId, PersonId};
 use hansard_proto::rpc::Status;
 use hansard_router_base::limits::{CALL_TIMEOUT, CREDENTIAL_TRUST_S, UNKNOWN_KEYS_PER_ADDRESS};
@@ -124,7 +124,7 @@ impl Token {
 
 #[cfg(test)]
 mod tests {
-    use hansard_domain::meta::accounts::{Attributes, Credential};
+    use hansard_domain::meta::identity::{Attributes, Credential};
     use hansard_runtime::OsEntropy;
 
     use super::*;

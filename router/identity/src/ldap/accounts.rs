@@ -1,6 +1,6 @@
 //! Creates or updates a user's account from their LDAP entry.
 
-use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes};
+use hansard_domain::meta::identity::{AccountAction, Attribute, Attributes};
 use hansard_domain::{PersonId, Refusal, RequestId};
 use hansard_ldap::Person;
 use hansard_proto::cluster::v1 as wire;

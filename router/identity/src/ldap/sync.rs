@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use hansard_domain::PersonId;
-use hansard_domain::meta::accounts::{Account, Attribute};
+use hansard_domain::meta::identity::{Account, Attribute};
 use hansard_ldap::{DirectoryError, DirectorySnapshot, KnownGroups, Marks, Person, PersonEntry};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;

@@ -1,7 +1,8 @@
 //! Changes that a directory's token may not make without approval. An approval request is created for a second
 //! operator, and the directory is asked to retry.
 
-use hansard_domain::meta::accounts::{AccountAction, ApprovalAction, Attribute, Attributes};
+use hansard_domain::meta::compliance::approvals::ApprovalAction;
+use hansard_domain::meta::identity::{AccountAction, Attribute, Attributes};
 use hansard_domain::{PersonId, Refusal};
 use hansard_proto::cluster::v1::{self as wire, node_call::Call, node_reply::Outcome};
 use hansard_proto::convert::bytes;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hansard_domain::meta::accounts::{Account, AccountAction, Attribute, Attributes};
+use hansard_domain::meta::identity::{Account, AccountAction, Attribute, Attributes};
 use hansard_domain::{GroupId, PersonId, Refusal};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;

@@ -1,6 +1,6 @@
 //! Links a SCIM user to their subject at the identity provider, and decides whether they may be locked out.
 
-use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes};
+use hansard_domain::meta::identity::{AccountAction, Attribute, Attributes};
 use hansard_domain::{PersonId, Refusal};
 use hansard_proto::status;
 

@@ -17,7 +17,7 @@ mod users;
 
 use bytes::Bytes;
 use hansard_domain::RequestId;
-use hansard_domain::meta::accounts::{Account, AccountAction};
+use hansard_domain::meta::identity::{Account, AccountAction};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;

@@ -1,7 +1,7 @@
 //! The `Users` resource. The resource that the directory sends is stored in full and returned unchanged. The user's
 //! visible profile is derived from it.
 
-use hansard_domain::meta::accounts::{Account, AccountAction, Attribute, Attributes, NotesKind, OWN_ISSUER};
+use hansard_domain::meta::identity::{Account, AccountAction, Attribute, Attributes, NotesKind, OWN_ISSUER};
 use hansard_domain::{PersonId, Refusal};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::response::Response;
 use hansard_domain::RequestId;
-use hansard_domain::meta::accounts::{Attribute, CredentialKind, password_id};
+use hansard_domain::meta::identity::{Attribute, CredentialKind, password_id};
 use hansard_proto::rpc::Status;
 use hansard_proto::visible;
 use hansard_router_base::http_util::bearer;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use data_encoding::BASE64URL_NOPAD;
-use hansard_domain::meta::accounts::{Attribute, CredentialKind};
+use hansard_domain::meta::identity::{Attribute, CredentialKind};
 use hansard_domain::{Refusal, RequestId};
 use hansard_proto::rpc::Status;
 use hansard_proto::status;

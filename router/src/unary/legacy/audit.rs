@@ -2,8 +2,8 @@
 
 use hansard_domain::ShardId;
 use hansard_domain::limits::MAX_PAGE;
-use hansard_domain::meta::accounts::audit::{ListKind, RecordFilter};
-use hansard_domain::meta::brake::SendBlock;
+use hansard_domain::meta::compliance::audit::{ListKind, RecordFilter};
+use hansard_domain::meta::compliance::throttle::SendBlock;
 use hansard_proto::audit_fields::{self, index_of_token, token_of_index};
 use hansard_proto::cluster::v1::{self as wire, node_call::Call, node_reply::Outcome};
 use hansard_proto::convert::{audit as shown, bytes, optional_timestamp, text};

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use bytes::Bytes;
 use hansard_domain::limits::MAX_PAGE;
-use hansard_domain::meta::book::{Contact, ContactRequest, Pair};
+use hansard_domain::meta::compliance::policy::{Contact, ContactRequest, Pair};
 use hansard_domain::{GroupId, PersonId};
 use hansard_policy::rules::write;
 use hansard_proto::cluster::v1::{self as wire, node_call::Call, read_policy::About};

@@ -1,8 +1,8 @@
 //! Targets for the `domain` formats that are stored in the log and sent between nodes.
 
 use bytes::Bytes;
-use hansard_domain::meta::accounts::ApprovalAction;
-use hansard_domain::meta::accounts::audit::{AuditEvent, RetentionTarget};
+use hansard_domain::meta::compliance::approvals::ApprovalAction;
+use hansard_domain::meta::compliance::audit::{AuditEvent, RetentionTarget};
 use hansard_domain::meta::{MetaBatch, MetaCommand, MetaOutcome};
 use hansard_domain::read::RecordEntry;
 use hansard_domain::{Batch, CodecError, Content, Header, HoldId, Outcome, file};

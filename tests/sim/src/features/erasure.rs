@@ -8,12 +8,10 @@ use hansard_client::{
     Client, ClientError,
     v1::{ErasePersonRequest, SetProfileRequest, Visibility},
 };
-use hansard_domain::{
-    ShardId, Table,
-    level::GOVERNED_CONTENT,
-    meta::{MetaCommand, accounts::social::profile_items},
-    read,
-};
+use hansard_domain::level::GOVERNED_CONTENT;
+use hansard_domain::meta::MetaCommand;
+use hansard_domain::meta::identity::social::profile_items;
+use hansard_domain::{ShardId, Table, read};
 use hansard_storage::{ShardRows, Store};
 use rand::{Rng, rngs::StdRng};
 use tokio::time::{sleep, timeout};

@@ -3,12 +3,10 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use hansard_domain::{
-    ShardId,
-    meta::{MetaView, ShardPlace, accounts::audit::holds},
-    office,
-    placement::REPLICAS,
-};
+use hansard_domain::meta::compliance::audit::holds;
+use hansard_domain::meta::{MetaView, ShardPlace};
+use hansard_domain::placement::REPLICAS;
+use hansard_domain::{ShardId, office};
 use hansard_node::raft::voters_of;
 use hansard_storage::Store;
 use rand::{Rng, rngs::StdRng, seq::IndexedRandom};

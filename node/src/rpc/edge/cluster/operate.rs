@@ -2,15 +2,13 @@
 
 use std::sync::Arc;
 
-use hansard_domain::{
-    NodeId, PersonId, Refusal, RequestId, ShardId,
-    level::PLACEMENT_ORDERS,
-    meta::{
-        self as domain, MetaAction, MetaOutcome, MetaView, NodeState, Order, Shift,
-        accounts::{ApprovalAction, ApprovalState, approval_request, approval_requested_at, open_approval_requests},
-    },
-    placement::keeps_form,
+use hansard_domain::level::PLACEMENT_ORDERS;
+use hansard_domain::meta::compliance::approvals::{
+    ApprovalAction, ApprovalState, approval_request, approval_requested_at, open_approval_requests,
 };
+use hansard_domain::meta::{self as domain, MetaAction, MetaOutcome, MetaView, NodeState, Order, Shift};
+use hansard_domain::placement::keeps_form;
+use hansard_domain::{NodeId, PersonId, Refusal, RequestId, ShardId};
 use hansard_proto::{
     cluster::v1::{self as wire, operate::Command},
     convert::id_of_bytes,

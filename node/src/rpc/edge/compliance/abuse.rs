@@ -3,12 +3,10 @@
 
 use std::sync::Arc;
 
-use hansard_domain::{
-    PersonId, Refusal, RoomId,
-    level::TWO_PERSON_RULE,
-    meta::{accounts::audit::has_scope_covering, brake},
-    read,
-};
+use hansard_domain::level::TWO_PERSON_RULE;
+use hansard_domain::meta::compliance::audit::has_scope_covering;
+use hansard_domain::meta::compliance::throttle;
+use hansard_domain::{PersonId, Refusal, RoomId, read};
 use hansard_proto::{
     cluster::v1 as wire,
     convert::{self, bytes, id_of_bytes, optional_id_of_bytes},
@@ -80,10 +78,10 @@ pub(crate) async fn list_blocked_senders(
     caller: Principal,
     after: Result<Option<PersonId>, impl Into<Status>>,
     limit: usize,
-) -> Result<(Vec<(PersonId, brake::SendBlock)>, bool), Status> {
+) -> Result<(Vec<(PersonId, throttle::SendBlock)>, bool), Status> {
     caller.require_operator(node).await?;
     let (after, now_us) = (after.map_err(Into::into)?, node.member.seams.clock.now_us());
-    let query = move |rows: &ShardRows| brake::stops(rows, after, limit, now_us);
+    let query = move |rows: &ShardRows| throttle::send_blocks(rows, after, limit, now_us);
     let found = replica(node)?.read(query).await.map_err(reply::reading)?;
     audit::record_list_access(node, caller, "users blocked by the spam throttle".to_owned()).await?;
     Ok((found.items, found.more))

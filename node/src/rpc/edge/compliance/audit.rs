@@ -2,16 +2,12 @@
 
 use std::sync::Arc;
 
-use hansard_domain::{
-    CollectionId, Kind, Refusal, RequestId,
-    meta::{
-        MetaAction, MetaCommand, MetaOutcome,
-        accounts::{
-            AccountAction,
-            audit::{self, AuditAction, Grant, ListKind, RecordFilter, ResolvedExtent, RetentionTarget},
-        },
-    },
+use hansard_domain::meta::compliance::audit::{
+    self, AuditAction, Grant, ListKind, RecordFilter, ResolvedExtent, RetentionTarget,
 };
+use hansard_domain::meta::identity::AccountAction;
+use hansard_domain::meta::{MetaAction, MetaCommand, MetaOutcome};
+use hansard_domain::{CollectionId, Kind, Refusal, RequestId};
 use hansard_policy::{MetaPermit, decide_meta};
 use hansard_proto::{cluster::v1 as wire, convert::optional_id_of_bytes, rpc::Status, status};
 use hansard_storage::ShardRows;

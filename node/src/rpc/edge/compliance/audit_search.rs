@@ -3,12 +3,9 @@
 
 use std::{sync::Arc, time::Duration};
 
-use hansard_domain::{
-    Refusal, RequestId, RoomId,
-    limits::MAX_COLLECTED_AT_ONCE,
-    meta::accounts::audit::{AuditAction, Grant},
-    read,
-};
+use hansard_domain::limits::MAX_COLLECTED_AT_ONCE;
+use hansard_domain::meta::compliance::audit::{AuditAction, Grant};
+use hansard_domain::{Refusal, RequestId, RoomId, read};
 use hansard_proto::{
     cluster::v1 as wire,
     convert::{bytes, id_of_bytes},
@@ -45,7 +42,7 @@ pub(crate) async fn search(
 ) -> Result<wire::Found, Status> {
     let deadline = Instant::now() + timeout;
     let wire::SearchRecord { request_id, case, reason, what, search } = params.clone();
-    let action = AuditAction::Look { case: case.clone(), reason, room: None, what };
+    let action = AuditAction::Access { case: case.clone(), reason, room: None, details: what };
     let time_us = commit(node, principal, id_of_bytes("request_id", &request_id)?, action).await?;
     let reaches = scopes::reaches(node, principal.person, &case, time_us, Grant::Reading).await?;
     let mut search = search.unwrap_or_default();
@@ -76,7 +73,7 @@ pub(crate) async fn export(
     };
     let (is_direct, direct) = shard.read(query).await.map_err(reply::reading)?;
     let (case, reason, what) = (params.case.clone(), params.reason.clone(), params.what.clone());
-    let export = AuditAction::Export { case: case.clone(), reason, room: Some(room), what, direct };
+    let export = AuditAction::Export { case: case.clone(), reason, room: Some(room), details: what, direct };
     let request: RequestId = id_of_bytes("request_id", &params.request_id)?;
     // The next leader may have applied different scopes, and would then propose a different action under the same
     // request id.

@@ -3,16 +3,13 @@
 
 use std::sync::Arc;
 
-use hansard_domain::{
-    PersonId, RequestId, RoomId,
-    limits::MAX_PAGE,
-    meta::accounts::audit::{AuditAction, Grant, ResolvedExtent, may_access},
-    read::{
-        self,
-        audit::{AuditedEntry, ConversationPage, ConversationRequest, LaterReader, Presence, RoomInScope},
-    },
-    stored_text::event,
+use hansard_domain::limits::MAX_PAGE;
+use hansard_domain::meta::compliance::audit::{AuditAction, Grant, ResolvedExtent, may_access};
+use hansard_domain::read::audit::{
+    AuditedEntry, ConversationPage, ConversationRequest, LaterReader, Presence, RoomInScope,
 };
+use hansard_domain::stored_text::event;
+use hansard_domain::{PersonId, RequestId, RoomId, read};
 use hansard_proto::{
     cluster::v1 as wire,
     convert::{id_of_bytes, timestamp},
@@ -64,7 +61,7 @@ impl<'a> PendingAccess<'a> {
         grant: Grant,
     ) -> Result<Vec<ResolvedExtent>, Status> {
         let action =
-            AuditAction::Look { case: self.case.clone(), reason: self.reason.clone(), room, what: description };
+            AuditAction::Access { case: self.case.clone(), reason: self.reason.clone(), room, details: description };
         audit::commit_access(self.node, self.caller, self.request, action, grant).await
     }
 

@@ -4,16 +4,13 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use bytes::Bytes;
-use hansard_domain::{
-    Content, Entry, Kind, PersonId, RequestId, RoomId,
-    level::TWO_PERSON_RULE,
-    limits::MAX_PAGE,
-    meta::{
-        accounts::audit::{AuditAction, Grant, ResolvedExtent},
-        book::{self, ContentAction, Policy, Segments},
-    },
-    read::{self, RoomView, audit::ConversationRequest},
-};
+use hansard_domain::level::TWO_PERSON_RULE;
+use hansard_domain::limits::MAX_PAGE;
+use hansard_domain::meta::compliance::audit::{AuditAction, Grant, ResolvedExtent};
+use hansard_domain::meta::compliance::policy::{self, ContentAction, Policy, Segments};
+use hansard_domain::read::audit::ConversationRequest;
+use hansard_domain::read::{self, RoomView};
+use hansard_domain::{Content, Entry, Kind, PersonId, RequestId, RoomId};
 use hansard_policy::rules::Screen;
 use hansard_proto::{
     cluster::v1 as wire,
@@ -79,7 +76,7 @@ pub(crate) async fn run(
         [case.as_bytes(), reason.as_bytes(), description.as_bytes(), &scopes.to_be_bytes(), &params.book].join(&0);
     let (request, access) = (
         RequestId::derive_minute(now_us, &fingerprint),
-        AuditAction::Look { case, reason, room: None, what: description },
+        AuditAction::Access { case, reason, room: None, details: description },
     );
     let recorded_us = audit::commit(node, caller, request, access).await?;
     scopes::catch_up(&replica(node)?, recorded_us).await?;
@@ -134,7 +131,7 @@ impl DryRun<'_> {
             let readers = self.standings(&present)?.into_iter().fold(Segments::NONE, Segments::union);
             for (writer, rule) in matches {
                 if let Some(found) =
-                    screen.evaluate(&[rule], book::segments_of(self.meta, self.policy, writer)?, readers)
+                    screen.evaluate(&[rule], policy::segments_of(self.meta, self.policy, writer)?, readers)
                 {
                     self.matches.entry(found.rules).or_insert((found.action, 0)).1 += 1;
                 }
@@ -145,7 +142,7 @@ impl DryRun<'_> {
         if all == 0 {
             return Ok(());
         }
-        let may_share_room = |pair| book::may_share(self.meta, self.policy, room, pair, self.now_us);
+        let may_share_room = |pair| policy::may_share(self.meta, self.policy, room, pair, self.now_us);
         let leaving = excluded_members(self.rows, self.policy, room, |people| self.standings(people), may_share_room)?;
         if !leaving.is_empty() {
             let stopped = leaving.iter().filter_map(|person| writers.get(person)).sum();
@@ -182,6 +179,6 @@ impl DryRun<'_> {
     }
 
     fn standings(&self, people: &[PersonId]) -> Result<Vec<Segments>, StoreError> {
-        people.iter().map(|person| book::segments_of(self.meta, self.policy, *person)).collect()
+        people.iter().map(|person| policy::segments_of(self.meta, self.policy, *person)).collect()
     }
 }

@@ -4,16 +4,14 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures_util::future::join_all;
-use hansard_domain::{
-    PersonId, Refusal, RequestId, RoomId, RuleId,
-    level::TWO_PERSON_RULE,
-    limits::ENTRY_BASE,
-    meta::{
-        MetaCommand, MetaOutcome,
-        accounts::{audit, owned_bots, social::has_sent_command},
-    },
-    read::{self, retention::Erasable},
-};
+use hansard_domain::level::TWO_PERSON_RULE;
+use hansard_domain::limits::ENTRY_BASE;
+use hansard_domain::meta::compliance::audit;
+use hansard_domain::meta::compliance::profile_erasure::has_sent_command;
+use hansard_domain::meta::identity::owned_bots;
+use hansard_domain::meta::{MetaCommand, MetaOutcome};
+use hansard_domain::read::retention::Erasable;
+use hansard_domain::{PersonId, Refusal, RequestId, RoomId, RuleId, read};
 use hansard_proto::{
     cluster::v1 as wire,
     convert::{bytes, id_of_bytes, optional_id_of_bytes},

@@ -2,17 +2,12 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
-use hansard_domain::{
-    PersonId, RoomId, ShardId,
-    level::TWO_PERSON_RULE,
-    limits::{MAX_PAGE, MAX_PAGE_BYTES},
-    meta::{
-        Replay,
-        accounts::members_of,
-        book::{self, ContentRule, Policy, PolicyRow, Segments},
-    },
-    read,
-};
+use hansard_domain::level::TWO_PERSON_RULE;
+use hansard_domain::limits::{MAX_PAGE, MAX_PAGE_BYTES};
+use hansard_domain::meta::Replay;
+use hansard_domain::meta::compliance::policy::{self, ContentRule, Policy, PolicyRow, Segments};
+use hansard_domain::meta::identity::members_of;
+use hansard_domain::{PersonId, RoomId, ShardId, read};
 use hansard_proto::{
     cluster::v1::{self as wire, read_policy::About},
     convert::{self, bytes, id_of_bytes, optional_id_of_bytes},
@@ -68,8 +63,8 @@ pub(crate) async fn read_policy(
 pub(crate) async fn version(node: &Node, caller: Principal, version: u64) -> Result<Option<(u64, PolicyRow)>, Status> {
     caller.require_operator_unrecorded()?;
     let query = move |rows: &ShardRows| match version {
-        0 => book::active_policy(rows),
-        version => Ok(book::policy(rows, version)?.map(|row| (version, row))),
+        0 => policy::active_policy(rows),
+        version => Ok(policy::policy(rows, version)?.map(|row| (version, row))),
     };
     read_meta(node, query).await
 }
@@ -115,15 +110,15 @@ fn verdict<R: hansard_domain::Rows>(
     now_us: i64,
     operator: bool,
 ) -> Result<wire::PolicyView, R::Error> {
-    let Some((version, row)) = book::active_policy(rows)? else {
+    let Some((version, row)) = policy::active_policy(rows)? else {
         let meeting = hansard_domain::Meeting::Free as u32;
         return Ok(wire::PolicyView { meeting, ..wire::PolicyView::default() });
     };
-    let decision = book::may_meet(rows, &row.policy, pair, now_us)?;
+    let decision = policy::may_meet(rows, &row.policy, pair, now_us)?;
     let content = match operator {
         true => {
             let [one, other] =
-                [book::segments_of(rows, &row.policy, pair[0])?, book::segments_of(rows, &row.policy, pair[1])?];
+                [policy::segments_of(rows, &row.policy, pair[0])?, policy::segments_of(rows, &row.policy, pair[1])?];
             let rules = row.policy.spec().content.iter().filter(|rule| rule.is_between(one, other));
             rules.map(content_rule).collect()
         }
@@ -167,8 +162,8 @@ fn approvers<R: hansard_domain::Rows>(rows: &R, book: &Policy) -> Result<Vec<Per
 /// Lists the active rules that apply to a user.
 async fn rules_of(node: &Arc<Node>, person: PersonId) -> Result<wire::PolicyView, Status> {
     let query = move |rows: &ShardRows| {
-        let Some((_, row)) = book::active_policy(rows)? else { return Ok(Vec::new()) };
-        let standing = book::segments_of(rows, &row.policy, person)?;
+        let Some((_, row)) = policy::active_policy(rows)? else { return Ok(Vec::new()) };
+        let standing = policy::segments_of(rows, &row.policy, person)?;
         Ok(row.policy.rules_for(standing).into_iter().map(str::to_owned).collect())
     };
     let rules = replica(node)?.read(query).await.map_err(reply::reading)?;
@@ -181,11 +176,11 @@ async fn ending(node: &Arc<Node>, draft: &[u8]) -> Result<wire::PolicyView, Stat
     let draft = Policy::decode(draft).map_err(|error| invalid(error.to_string()))?;
     let now_us = node.member.seams.clock.now_us();
     let query = move |rows: &ShardRows| {
-        let ending = match book::active_policy(rows)? {
-            Some((_, row)) => book::rules_lost_by_policy_change(rows, &row.policy, &draft)?,
+        let ending = match policy::active_policy(rows)? {
+            Some((_, row)) => policy::rules_lost_by_policy_change(rows, &row.policy, &draft)?,
             None => Vec::new(),
         };
-        Ok((ending, book::unreviewed(rows, &draft, now_us)?))
+        Ok((ending, policy::unreviewed(rows, &draft, now_us)?))
     };
     let (ending, unreviewed) = replica(node)?.read(query).await.map_err(reply::reading)?;
     Ok(wire::PolicyView {
@@ -198,16 +193,16 @@ async fn ending(node: &Arc<Node>, draft: &[u8]) -> Result<wire::PolicyView, Stat
 /// Lists the active rules that recently stopped applying to users because their groups or zones changed.
 async fn ended(node: &Arc<Node>) -> Result<wire::PolicyView, Status> {
     let from_us = node.member.seams.clock.now_us() - ENDED_WITHIN_US;
-    let query = move |rows: &ShardRows| match book::active_policy(rows)? {
-        Some((_, row)) => book::rules_lost_since(rows, as_of(rows, from_us.max(row.since_us))?.rows(), &row.policy),
+    let query = move |rows: &ShardRows| match policy::active_policy(rows)? {
+        Some((_, row)) => policy::rules_lost_since(rows, as_of(rows, from_us.max(row.since_us))?.rows(), &row.policy),
         None => Ok(Vec::new()),
     };
     let ended = replica(node)?.read(query).await.map_err(reply::reading)?;
     Ok(wire::PolicyView { ending: rules_to_wire(ended), ..wire::PolicyView::default() })
 }
 
-fn rules_to_wire(rules: Vec<book::CoverageGap>) -> Vec<wire::EndingRule> {
-    let rule = |book::CoverageGap { rule, people, examples: some }| wire::EndingRule {
+fn rules_to_wire(rules: Vec<policy::CoverageGap>) -> Vec<wire::EndingRule> {
+    let rule = |policy::CoverageGap { rule, people, examples: some }| wire::EndingRule {
         rule,
         people,
         some: some.into_iter().map(bytes).collect(),
@@ -245,11 +240,11 @@ pub(crate) async fn check_rooms(
         let rooms = read::room_ids(rows, None, after, MAX_ROOMS_PER_CALL)?;
         let Some(meta) = rules.meta()? else { return Ok((Vec::new(), rooms)) };
         let standings = |people: &[PersonId]| -> Result<Vec<Segments>, StoreError> {
-            people.iter().map(|person| book::segments_of(&meta, &draft, *person)).collect()
+            people.iter().map(|person| policy::segments_of(&meta, &draft, *person)).collect()
         };
         let mut split = Vec::new();
         for room in &rooms.items {
-            let may_share_room = |pair| book::may_share(&meta, &draft, *room, pair, now_us);
+            let may_share_room = |pair| policy::may_share(&meta, &draft, *room, pair, now_us);
             let leaving = excluded_members(rows, &draft, *room, standings, may_share_room)?;
             if let Some(first) = leaving.first() {
                 let view = read::room_view(rows, *first, *room)?.ok();

@@ -2,12 +2,10 @@
 
 use std::sync::Arc;
 
-use hansard_domain::{
-    Action, Content, FileState, Outcome, PersonId, Refusal, RoomId, Target, Verdict,
-    meta::accounts::principal_of,
-    read::{self, Quarantined},
-    stored_text::RELEASE_SCANNER,
-};
+use hansard_domain::meta::identity::principal_of;
+use hansard_domain::read::{self, Quarantined};
+use hansard_domain::stored_text::RELEASE_SCANNER;
+use hansard_domain::{Action, Content, FileState, Outcome, PersonId, Refusal, RoomId, Target, Verdict};
 use hansard_proto::{cluster::v1 as wire, convert::id_of_bytes, rpc::Status, status};
 use hansard_storage::ShardRows;
 use tonic::Code;

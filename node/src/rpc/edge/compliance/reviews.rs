@@ -3,16 +3,11 @@
 
 use std::sync::Arc;
 
-use hansard_domain::{
-    Decision, Outcome, PersonId, Refusal, RequestId, ReviewItem, RoomId,
-    limits::MAX_PAGE_BYTES,
-    meta::accounts::{
-        audit::{AuditAction, Grant, ResolvedExtent},
-        principal_of,
-    },
-    read,
-    stored_text::event,
-};
+use hansard_domain::limits::MAX_PAGE_BYTES;
+use hansard_domain::meta::compliance::audit::{AuditAction, Grant, ResolvedExtent};
+use hansard_domain::meta::identity::principal_of;
+use hansard_domain::stored_text::event;
+use hansard_domain::{Decision, Outcome, PersonId, Refusal, RequestId, ReviewItem, RoomId, read};
 use hansard_proto::{
     cluster::v1 as wire,
     convert::{self, audit::QueuedReview, id_of_bytes},
@@ -73,7 +68,7 @@ pub(crate) async fn decide(
         _ => return Err(invalid("unknown decision")),
     };
     let description = format!("{prefix}{item}{}", event::REVIEW_ITEM);
-    let action = AuditAction::Look { case, reason, room: Some(room), what: description };
+    let action = AuditAction::Access { case, reason, room: Some(room), details: description };
     let reaches = audit::commit_access(node, principal, request, action, Grant::Reviews).await?;
     let (person, note, meta) = (principal.person, params.reason.clone(), replica(node)?.rows());
     let find = move |rows: &ShardRows| {

@@ -2,17 +2,15 @@
 
 use std::sync::Arc;
 
-use hansard_domain::{
-    CredentialId, GroupId, Kind, PersonId, Refusal, RequestId,
-    limits::MAX_PAGE,
-    meta::{
-        self as domain, MetaAction, MetaCommand, MetaOutcome,
-        accounts::{self, AccountAction, CredentialKind, NotesKind, audit::AuditAction},
-        book::PolicyAction,
-        rescue::OFFICE_REACHABLE,
-    },
-    read::Listing,
-};
+use hansard_domain::limits::MAX_PAGE;
+use hansard_domain::meta::cluster::failover::OFFICE_REACHABLE;
+use hansard_domain::meta::compliance::approvals;
+use hansard_domain::meta::compliance::audit::AuditAction;
+use hansard_domain::meta::compliance::policy::PolicyAction;
+use hansard_domain::meta::identity::{self, AccountAction, CredentialKind, NotesKind};
+use hansard_domain::meta::{self as domain, MetaAction, MetaCommand, MetaOutcome};
+use hansard_domain::read::Listing;
+use hansard_domain::{CredentialId, GroupId, Kind, PersonId, Refusal, RequestId};
 use hansard_policy::decide_meta;
 use hansard_proto::{
     cluster::v1 as wire,
@@ -101,8 +99,8 @@ pub(crate) async fn change(
             MetaAction::Account(action) => action,
             // Proposing a policy creates an approval request.
             MetaAction::Policy(PolicyAction::Propose(_)) => {
-                let act = accounts::approval_requested_at(rows, time_us)?;
-                let row = act.map(|act| accounts::approval_request(rows, act)).transpose()?.flatten();
+                let act = approvals::approval_requested_at(rows, time_us)?;
+                let row = act.map(|act| approvals::approval_request(rows, act)).transpose()?.flatten();
                 return Ok((None, act, row));
             }
             _ => return Ok((None, None, None)),
@@ -112,22 +110,24 @@ pub(crate) async fn change(
             AccountAction::AcceptInvitation { invitation, person, .. } => {
                 let created = domain::person(rows, *person)?;
                 // If no account was created, the invitation set a new password for an existing account.
-                created.or(domain::find_person(rows, accounts::OWN_ISSUER, &invitation.to_string())?)
+                created.or(domain::find_person(rows, identity::OWN_ISSUER, &invitation.to_string())?)
             }
             action => action.person().map(|person| domain::person(rows, person)).transpose()?.flatten(),
         };
         let act = match action {
             // Some of these actions create an approval request.
-            AccountAction::RequestApproval(_) | AccountAction::Audit(AuditAction::AskScope { .. }) => {
-                accounts::approval_requested_at(rows, time_us)?
+            AccountAction::RequestApproval(_) | AccountAction::Audit(AuditAction::RequestScope { .. }) => {
+                approvals::approval_requested_at(rows, time_us)?
             }
             AccountAction::Audit(
-                AuditAction::SetRetention { .. } | AuditAction::SetLeast { .. } | AuditAction::AskErasure { .. },
-            ) => accounts::approval_requested_at(rows, time_us)?,
+                AuditAction::SetRetention { .. }
+                | AuditAction::SetMinRetention { .. }
+                | AuditAction::RequestErasure { .. },
+            ) => approvals::approval_requested_at(rows, time_us)?,
             AccountAction::Approve(act) | AccountAction::Reject(act) => Some(*act),
             _ => None,
         };
-        let row = act.map(|act| accounts::approval_request(rows, act)).transpose()?.flatten();
+        let row = act.map(|act| approvals::approval_request(rows, act)).transpose()?.flatten();
         Ok((person, act, row))
     };
     let (person, act, row) = replica.read_applied(read_result).await.map_err(reply::reading)?;
@@ -147,10 +147,10 @@ pub(crate) async fn find(
             return search(rows, &visibility, &criteria.query, criteria.after.to_vec(), limit);
         }
         let found = match criteria.user_name.is_empty() {
-            false => accounts::person_by_user_name(rows, &criteria.user_name)?,
-            true => accounts::person_by_external_id(rows, &criteria.external_id)?,
+            false => identity::person_by_user_name(rows, &criteria.user_name)?,
+            true => identity::person_by_external_id(rows, &criteria.external_id)?,
         };
-        Ok(accounts::SearchPage { items: visibility.filter_visible(found.into_iter().collect())?, next: Vec::new() })
+        Ok(identity::SearchPage { items: visibility.filter_visible(found.into_iter().collect())?, next: Vec::new() })
     };
     let found = read_meta(node, read_rows).await?;
     let people = found.items.into_iter().map(view).collect();
@@ -165,18 +165,18 @@ pub(crate) fn search(
     query: &str,
     mut after: Vec<u8>,
     limit: usize,
-) -> Result<accounts::SearchPage<domain::PersonView>, StoreError> {
+) -> Result<identity::SearchPage<domain::PersonView>, StoreError> {
     let mut items = Vec::new();
     for _ in 0..MAX_SEARCH_CHUNKS {
         let remaining = limit - items.len();
-        let found = accounts::find_people(rows, query, &after, remaining, |person| visibility.sees(person))?;
+        let found = identity::find_people(rows, query, &after, remaining, |person| visibility.sees(person))?;
         items.extend(found.items);
         if !visibility.is_limited() || items.len() == limit || found.next.is_empty() {
-            return Ok(accounts::SearchPage { items, next: found.next });
+            return Ok(identity::SearchPage { items, next: found.next });
         }
         after = found.next;
     }
-    Ok(accounts::SearchPage { items, next: Vec::new() })
+    Ok(identity::SearchPage { items, next: Vec::new() })
 }
 
 /// Reads credentials by id, with the users they authenticate, or lists one user's credentials. Reading by id needs no
@@ -189,9 +189,9 @@ pub(crate) async fn credentials(
     let replica = replica(node)?;
     if let Some(person) = optional_id_of_bytes::<PersonId>("person", &params.person)? {
         let found = credentials_of(node, principal.ok_or_else(no_principal)?, person).await?;
-        let to_view = |(id, row): (CredentialId, accounts::Credential)| {
+        let to_view = |(id, row): (CredentialId, identity::Credential)| {
             // A listing does not need password hashes, so they are left out.
-            let row = accounts::Credential { data: Default::default(), ..row };
+            let row = identity::Credential { data: Default::default(), ..row };
             wire::CredentialView { id: bytes(id), row: row.encode().into(), person: None }
         };
         return Ok(wire::CredentialPage { credentials: found.into_iter().map(to_view).collect() });
@@ -202,13 +202,13 @@ pub(crate) async fn credentials(
     let mut ids: Vec<CredentialId> = params.ids.iter().map(|id| id_of_bytes("ids", id)).collect::<Result<_, _>>()?;
     if !params.session.is_empty() {
         let session = params.session.clone();
-        ids.extend(read_meta(node, move |rows| accounts::credential_by_session(rows, &session)).await?);
+        ids.extend(read_meta(node, move |rows| identity::credential_by_session(rows, &session)).await?);
     }
     let read_rows = |ids: Vec<CredentialId>| {
         move |rows: &ShardRows| -> Result<Vec<_>, StoreError> {
             let mut found = Vec::with_capacity(ids.len());
             for id in ids {
-                let Some(row) = accounts::credential(rows, id)? else { continue };
+                let Some(row) = identity::credential(rows, id)? else { continue };
                 let person = domain::person(rows, row.person)?;
                 found.push((id, row, person));
             }
@@ -239,13 +239,13 @@ pub(crate) async fn credentials_of(
     node: &Arc<Node>,
     caller: Principal,
     person: PersonId,
-) -> Result<Vec<(CredentialId, accounts::Credential)>, Status> {
+) -> Result<Vec<(CredentialId, identity::Credential)>, Status> {
     let read_rows = move |rows: &ShardRows| {
         let known = domain::person(rows, person)?;
-        let owner = known.and_then(|known| known.account.attributes.id(accounts::Attribute::Owner));
+        let owner = known.and_then(|known| known.account.attributes.id(identity::Attribute::Owner));
         let own = caller.person == person || owner == Some(caller.person);
         match own || caller.operator {
-            true => Ok(Some((accounts::credentials_of(rows, person)?, own))),
+            true => Ok(Some((identity::credentials_of(rows, person)?, own))),
             false => Ok(None),
         }
     };
@@ -258,8 +258,8 @@ pub(crate) async fn credentials_of(
 }
 
 /// Returns whether this is an unexpired session or token with no recorded use in the last 24 hours.
-fn should_record_use(row: &accounts::Credential, now_s: i64) -> bool {
-    let last_used_s = row.attributes.number(accounts::Attribute::UsedS).unwrap_or(i64::MIN);
+fn should_record_use(row: &identity::Credential, now_s: i64) -> bool {
+    let last_used_s = row.attributes.number(identity::Attribute::UsedS).unwrap_or(i64::MIN);
     let is_reusable = matches!(row.kind, CredentialKind::Browser | CredentialKind::Token);
     is_reusable && last_used_s <= now_s - 24 * 3_600 && row.expires_s() > now_s
 }
@@ -289,7 +289,7 @@ pub(crate) async fn groups(
     let (limit, criteria) = (limit(params.limit), params.clone());
     if !criteria.query.is_empty() {
         let found = read_internal(node, caller, move |rows, _| {
-            accounts::find_groups(rows, &criteria.query, &criteria.after, limit)
+            identity::find_groups(rows, &criteria.query, &criteria.after, limit)
         });
         let Some(found) = found.await? else { return Ok(wire::GroupPage::default()) };
         let (more, next) = (!found.next.is_empty(), found.next.into());
@@ -298,15 +298,15 @@ pub(crate) async fn groups(
     let after = optional_id_of_bytes("after", &params.after)?;
     let read_rows = move |rows: &ShardRows, _: &Visibility| {
         if !criteria.name.is_empty() || !criteria.external_id.is_empty() {
-            let found = accounts::find_group(rows, &criteria.name, &criteria.external_id)?;
+            let found = identity::find_group(rows, &criteria.name, &criteria.external_id)?;
             return Ok(Listing { items: found.into_iter().collect(), more: false });
         }
         if ids.is_empty() {
-            return accounts::groups(rows, after, limit);
+            return identity::groups(rows, after, limit);
         }
         let mut items = Vec::with_capacity(ids.len());
         for id in ids {
-            items.extend(accounts::group(rows, id)?);
+            items.extend(identity::group(rows, id)?);
         }
         Ok(Listing { items, more: false })
     };
@@ -315,7 +315,7 @@ pub(crate) async fn groups(
     Ok(wire::GroupPage { groups, more: found.more, ..wire::GroupPage::default() })
 }
 
-fn group_view((id, row): accounts::Group) -> wire::GroupView {
+fn group_view((id, row): identity::Group) -> wire::GroupView {
     wire::GroupView { group: bytes(id), row: row.encode().into() }
 }
 
@@ -331,8 +331,8 @@ pub(crate) async fn memberships(
     let read_rows = move |rows: &ShardRows, _: &Visibility| {
         let after = after.as_ref().map(PersonId::as_bytes);
         match groups {
-            true => accounts::groups_of(rows, of, after, limit),
-            false => accounts::members_of(rows, GroupId::from_bytes(*of.as_bytes()), after, limit),
+            true => identity::groups_of(rows, of, after, limit),
+            false => identity::members_of(rows, GroupId::from_bytes(*of.as_bytes()), after, limit),
         }
     };
     let Some(found) = read_internal(node, caller, read_rows).await? else { return Ok(wire::MembershipPage::default()) };
@@ -363,7 +363,7 @@ pub(crate) async fn notes(
         return Err(status::from_refusal(Refusal::NotAllowed));
     }
     let read_rows = move |rows: &ShardRows| {
-        let found = people.iter().map(|person| accounts::notes(rows, *person, kind));
+        let found = people.iter().map(|person| identity::notes(rows, *person, kind));
         found.collect::<Result<Vec<_>, _>>()
     };
     let found = read_meta(node, read_rows).await?;

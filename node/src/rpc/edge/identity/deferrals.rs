@@ -1,13 +1,9 @@
 //! Handles calls for `meta` while the office is isolated. The leader of the office's first shard serves them.
 
-use hansard_domain::{
-    CredentialId, Outcome, PersonId,
-    meta::{
-        self as domain, MetaAction, MetaCommand,
-        accounts::{AccountAction, Attribute, Attributes, Credential},
-        deferred::{self, Trial},
-    },
-};
+use hansard_domain::meta::deferred::{self, Trial};
+use hansard_domain::meta::identity::{AccountAction, Attribute, Attributes, Credential};
+use hansard_domain::meta::{self as domain, MetaAction, MetaCommand};
+use hansard_domain::{CredentialId, Outcome, PersonId};
 use hansard_proto::{cluster::v1 as wire, convert::bytes, rpc::Status, status};
 use hansard_storage::{ShardRows, StoreError};
 

@@ -3,10 +3,10 @@
 
 use std::sync::Arc;
 
-use hansard_domain::{
-    PersonId, Refusal,
-    meta::{accounts::Attribute, deferred::LOCKED_OUT, person},
-};
+use hansard_domain::meta::deferred::LOCKED_OUT;
+use hansard_domain::meta::identity::Attribute;
+use hansard_domain::meta::person;
+use hansard_domain::{PersonId, Refusal};
 use hansard_proto::{
     cluster::v1::{self as wire, node_call::Call, node_reply::Outcome},
     convert::optional_id_of_bytes,

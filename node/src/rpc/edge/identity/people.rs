@@ -3,17 +3,13 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use hansard_domain::{
-    PersonId, Refusal, RequestId,
-    level::DAILY_QUOTAS,
-    limits::MAX_PAGE,
-    meta::{
-        self as domain, MetaAction, MetaOutcome,
-        accounts::{self, AccountAction, Attribute},
-    },
-    placement::HomeSlots,
-    read::Listing,
-};
+use hansard_domain::level::DAILY_QUOTAS;
+use hansard_domain::limits::MAX_PAGE;
+use hansard_domain::meta::identity::{self, AccountAction, Attribute};
+use hansard_domain::meta::{self as domain, MetaAction, MetaOutcome};
+use hansard_domain::placement::HomeSlots;
+use hansard_domain::read::Listing;
+use hansard_domain::{PersonId, Refusal, RequestId};
 use hansard_proto::{
     cluster::v1 as wire,
     convert::{bytes, id_of_bytes, optional_id_of_bytes},
@@ -70,7 +66,7 @@ pub(crate) async fn resolve(
             if signs_in && known.account.attributes.has(Attribute::Awaited) {
                 // Record the first sign-in before admitting the user. After that, a change in the directory is not
                 // enough to give the account to someone else.
-                let (person, changes) = (known.person, accounts::first_sign_in_change());
+                let (person, changes) = (known.person, identity::first_sign_in_change());
                 let first_sign_in = AccountAction::ChangeAccount { person, revision: 0, changes };
                 return change_and_resolve(node, &replica, params, first_sign_in).await;
             }
@@ -175,7 +171,7 @@ pub(crate) async fn scan(
                 known.has(Attribute::UserName) && !known.has(Attribute::Bot)
             });
         }
-        Ok((people, last, if users { accounts::count_users(rows)? } else { 0 }))
+        Ok((people, last, if users { identity::count_users(rows)? } else { 0 }))
     };
     let (people, last, total) = read_as(node, caller, query).await?;
     let (more, next) = (last.is_some(), last.map(bytes).unwrap_or_default());

@@ -2,19 +2,15 @@
 
 use std::sync::Arc;
 
-use hansard_domain::{
-    Content, PersonId, Refusal, RequestId, RuleId,
-    level::GOVERNED_CONTENT,
-    meta::{
-        MetaAction, MetaCommand,
-        accounts::{
-            AccountAction, Attribute, audit, credential,
-            social::{ProfileItem, emoji_in, has_outcome, profile_items, replaced_picture},
-        },
-        book::{ContentAction, Segments, Zone},
-        deferred::dry_run,
-    },
-};
+use hansard_domain::level::GOVERNED_CONTENT;
+use hansard_domain::meta::compliance::audit;
+use hansard_domain::meta::compliance::policy::{ContentAction, Segments, Zone};
+use hansard_domain::meta::compliance::profile_erasure::has_outcome;
+use hansard_domain::meta::deferred::dry_run;
+use hansard_domain::meta::identity::social::{ProfileItem, emoji_in, profile_items, replaced_picture};
+use hansard_domain::meta::identity::{AccountAction, Attribute, credential};
+use hansard_domain::meta::{MetaAction, MetaCommand};
+use hansard_domain::{Content, PersonId, Refusal, RequestId, RuleId};
 use hansard_proto::{rpc::Status, status};
 use hansard_storage::{ShardRows, StoreError};
 

@@ -2,13 +2,9 @@
 
 use std::sync::Arc;
 
-use hansard_domain::{
-    PersonId, Refusal,
-    meta::{
-        accounts::social::{self, SocialAction},
-        book::Zone,
-    },
-};
+use hansard_domain::meta::compliance::policy::Zone;
+use hansard_domain::meta::identity::social::{self, SocialAction};
+use hansard_domain::{PersonId, Refusal};
 use hansard_proto::rpc::Status;
 use hansard_storage::{ShardRows, StoreError};
 
@@ -42,9 +38,9 @@ struct Guard<'a> {
 impl Guard<'_> {
     fn refusal(&self, action: &SocialAction) -> Result<Option<Refusal>, StoreError> {
         Ok(match action {
-            SocialAction::SetFace { .. }
-            | SocialAction::RemoveFace { .. }
-            | SocialAction::EraseFace { .. }
+            SocialAction::SetAvatar { .. }
+            | SocialAction::RemoveAvatar { .. }
+            | SocialAction::EraseAvatar { .. }
             | SocialAction::EraseProfile { .. } => None,
             // A user may always leave a group, whatever zone or segment the policy now puts them in.
             SocialAction::ChangeMembers { add, remove, .. } if add.is_empty() && *remove == [self.actor] => None,

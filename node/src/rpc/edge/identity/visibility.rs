@@ -2,17 +2,11 @@
 
 use std::sync::Arc;
 
-use hansard_domain::{
-    Meeting, PersonId,
-    meta::{
-        PersonView,
-        accounts::{
-            Account, Attribute, Attributes, OWN_ISSUER,
-            social::{Picture, ProfileField},
-        },
-        book::{FileRule, Policy, Segments, Zone},
-    },
-};
+use hansard_domain::meta::PersonView;
+use hansard_domain::meta::compliance::policy::{FileRule, Policy, Segments, Zone};
+use hansard_domain::meta::identity::social::{Picture, ProfileField};
+use hansard_domain::meta::identity::{Account, Attribute, Attributes, OWN_ISSUER};
+use hansard_domain::{Meeting, PersonId};
 use hansard_storage::StoreError;
 
 use crate::{rpc::caller::Principal, shard::Rules, state::Node};

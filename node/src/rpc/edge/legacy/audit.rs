@@ -1,15 +1,11 @@
 //! Legacy reads for auditors, records officers and operators. Access checks and audit events come from the same
 //! functions that serve the public requests.
 
-use hansard_domain::{
-    PersonId, ReviewItem, ShardId,
-    limits::MAX_PAGE,
-    meta::brake::SendBlock,
-    read::{
-        Quarantined,
-        audit::{ConversationRequest, RoomInScope},
-    },
-};
+use hansard_domain::limits::MAX_PAGE;
+use hansard_domain::meta::compliance::throttle::SendBlock;
+use hansard_domain::read::Quarantined;
+use hansard_domain::read::audit::{ConversationRequest, RoomInScope};
+use hansard_domain::{PersonId, ReviewItem, ShardId};
 use hansard_proto::{
     audit_fields::{index_of_token, token_of_index},
     cluster::v1 as wire,

@@ -1,13 +1,9 @@
 //! Legacy reads of approval requests and contacts. Their responses contain encoded rows, so they call the same typed
 //! functions as the public reads.
 
-use hansard_domain::{
-    PersonId,
-    meta::{
-        accounts::ApprovalRequest,
-        book::{ContactRequest, Pair},
-    },
-};
+use hansard_domain::PersonId;
+use hansard_domain::meta::compliance::approvals::ApprovalRequest;
+use hansard_domain::meta::compliance::policy::{ContactRequest, Pair};
 use hansard_proto::{
     cluster::v1 as wire,
     convert::{bytes, id_of_bytes},

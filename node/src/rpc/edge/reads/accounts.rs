@@ -1,9 +1,8 @@
 //! Read handlers of `AccountService`.
 
-use hansard_domain::{
-    meta::accounts::{self, ApprovalRequest, audit},
-    read::Listing,
-};
+use hansard_domain::meta::compliance::approvals::{self, ApprovalRequest};
+use hansard_domain::meta::compliance::audit;
+use hansard_domain::read::Listing;
 use hansard_proto::{convert::people, fields, rpc::Status, v1};
 use hansard_storage::ShardRows;
 
@@ -44,8 +43,8 @@ pub(crate) async fn approvals(
         let is_officer = caller.operator || audit::is_officer(rows, caller.person)?;
         loop {
             let mut found = match only_open {
-                true => Listing { items: accounts::open_approval_requests(rows)?, more: false },
-                false => accounts::approval_requests(rows, before, size)?,
+                true => Listing { items: approvals::open_approval_requests(rows)?, more: false },
+                false => approvals::approval_requests(rows, before, size)?,
             };
             let last = found.items.last().map(|(number, _)| *number);
             found.items.retain(|(_, approval)| is_officer || !approval.action.is_compliance());

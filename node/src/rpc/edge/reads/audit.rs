@@ -1,12 +1,8 @@
 //! Read handlers for the compliance lists, such as cases, scopes and legal holds, and for the notice.
 
-use hansard_domain::{
-    limits::MAX_PAGE,
-    meta::{
-        self,
-        accounts::audit::{ListKind, RecordFilter},
-    },
-};
+use hansard_domain::limits::MAX_PAGE;
+use hansard_domain::meta;
+use hansard_domain::meta::compliance::audit::{ListKind, RecordFilter};
 use hansard_proto::{
     audit_fields::{self, key_of_token, token_of_key},
     convert::audit::{self as shown, RowConverter},

@@ -1,11 +1,9 @@
 //! Read handlers for contacts and contact requests.
 
-use hansard_domain::{
-    PersonId, Refusal,
-    limits::MAX_PAGE,
-    meta::book::{self, ContactRequest, Pair},
-    read::Listing,
-};
+use hansard_domain::limits::MAX_PAGE;
+use hansard_domain::meta::compliance::policy::{self, ContactRequest, Pair};
+use hansard_domain::read::Listing;
+use hansard_domain::{PersonId, Refusal};
 use hansard_proto::{
     convert::people,
     fields::{self, PairPosition},
@@ -46,7 +44,7 @@ pub(crate) async fn contacts(
     size: usize,
 ) -> Result<Listing<Pair>, Status> {
     let (of, now_us) = ((!all).then_some(cx.caller.person), cx.node.member.seams.clock.now_us());
-    read(cx, all, "approved contacts of all users", move |rows| book::contacts(rows, of, after, size, now_us)).await
+    read(cx, all, "approved contacts of all users", move |rows| policy::contacts(rows, of, after, size, now_us)).await
 }
 
 /// Lists contact requests, newest first: the caller's, or all open requests if `all` is set.
@@ -58,11 +56,11 @@ pub(crate) async fn contact_requests(
 ) -> Result<Listing<(u64, ContactRequest)>, Status> {
     let caller = cx.caller.person;
     let is_listed =
-        move |request: &ContactRequest| if all { book::is_open(request) } else { request.requester == caller };
+        move |request: &ContactRequest| if all { policy::is_open(request) } else { request.requester == caller };
     // Information barriers apply to the requester's texts even if the approver is an operator.
     let visibility = Visibility::of(cx.node, Some(Principal { operator: false, ..cx.caller }));
     let query = move |rows: &ShardRows| {
-        let mut found = book::contact_requests(rows, before, size, is_listed)?;
+        let mut found = policy::contact_requests(rows, before, size, is_listed)?;
         for (_, request) in &mut found.items {
             if visibility.is_across_barrier(request.requester)? {
                 request.name.clear();
@@ -102,6 +100,6 @@ fn may_see_all(rows: &ShardRows, caller: Principal) -> Result<bool, StoreError> 
     if caller.operator {
         return Ok(true);
     }
-    let Some((_, row)) = book::active_policy(rows)? else { return Ok(false) };
-    Ok(book::segments_of(rows, &row.policy, caller.person)?.intersects(row.policy.spec().approvers))
+    let Some((_, row)) = policy::active_policy(rows)? else { return Ok(false) };
+    Ok(policy::segments_of(rows, &row.policy, caller.person)?.intersects(row.policy.spec().approvers))
 }

@@ -3,15 +3,11 @@
 
 use std::collections::HashSet;
 
-use hansard_domain::{
-    Kind, PersonId, Refusal, ShardId,
-    limits::{MAX_PAGE, MAX_PAGE_BYTES},
-    meta::{
-        accounts::{AccountAction, Attribute},
-        find_person,
-    },
-    read::{self, RecordEntry},
-};
+use hansard_domain::limits::{MAX_PAGE, MAX_PAGE_BYTES};
+use hansard_domain::meta::find_person;
+use hansard_domain::meta::identity::{AccountAction, Attribute};
+use hansard_domain::read::{self, RecordEntry};
+use hansard_domain::{Kind, PersonId, Refusal, ShardId};
 use hansard_proto::{
     audit_fields::{index_of_token, token_of_index},
     convert::{person_text, timestamp},

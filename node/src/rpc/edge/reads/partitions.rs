@@ -1,11 +1,8 @@
 //! Lists the periods in which a shard kept running in an isolated office. The list identifies no user or room, so the
 //! read is not recorded as an audited access.
 
-use hansard_domain::{
-    Content,
-    meta::accounts::audit::{self as keeping, Grant},
-    office, read, stored_text,
-};
+use hansard_domain::meta::compliance::audit::{self as keeping, Grant};
+use hansard_domain::{Content, office, read, stored_text};
 use hansard_proto::{convert::timestamp, fields, rpc::Status, v1};
 use hansard_storage::ShardRows;
 

@@ -1,14 +1,10 @@
 //! Read handlers of `PersonService`.
 
-use hansard_domain::{
-    GroupId, PersonId,
-    limits::MAX_DIRECTORY_SCAN,
-    meta::{
-        PersonView,
-        accounts::{self, RosterQuery, social},
-    },
-    read::Listing,
-};
+use hansard_domain::limits::MAX_DIRECTORY_SCAN;
+use hansard_domain::meta::PersonView;
+use hansard_domain::meta::identity::{self, RosterQuery, social};
+use hansard_domain::read::Listing;
+use hansard_domain::{GroupId, PersonId};
 use hansard_proto::{
     convert::people,
     fields::{self, WordPosition},
@@ -67,7 +63,7 @@ impl Read for v1::ListDirectoryRequest {
         let after = fields::page_token(&self.page_token)?;
         let read_rows = move |rows: &ShardRows, visibility: &Visibility| {
             let query = RosterQuery { words: &words, after, limit, scan_limit: MAX_DIRECTORY_SCAN };
-            accounts::roster(rows, query, |person| visibility.sees(person))
+            identity::roster(rows, query, |person| visibility.sees(person))
         };
         let page = read_as(cx.node, cx.caller, read_rows).await?;
         let next_page_token = next_token(&page.people, page.more, |last| last.person.to_string());
@@ -80,12 +76,12 @@ impl Read for v1::ListGroupsRequest {
         let (query, size) = (fields::query(&self.query)?.to_owned(), fields::page_size(self.page_size)? as usize);
         let found = if query.is_empty() {
             let after = fields::page_token(&self.page_token)?;
-            let found = read_internal(cx.node, cx.caller, move |rows, _| accounts::groups(rows, after, size)).await?;
+            let found = read_internal(cx.node, cx.caller, move |rows, _| identity::groups(rows, after, size)).await?;
             found.map(|Listing { items, more }| (next_token(&items, more, |(id, _)| id.to_string()), items))
         } else {
             let WordPosition(after) = self.page_token.parse()?;
             let found =
-                read_internal(cx.node, cx.caller, move |rows, _| accounts::find_groups(rows, &query, &after, size));
+                read_internal(cx.node, cx.caller, move |rows, _| identity::find_groups(rows, &query, &after, size));
             found.await?.map(|found| (WordPosition(found.next).to_string(), found.items))
         };
         let (next_page_token, groups) = found.unwrap_or_default();
@@ -101,7 +97,7 @@ impl Read for v1::ListGroupMembersRequest {
             let after = after.as_ref().map(PersonId::as_bytes);
             let ids = match social::group(rows, group)? {
                 Some(custom) if visibility.sees(custom.creator)? => custom.members_after(after, size),
-                _ => accounts::members_of(rows, group, after, size)?,
+                _ => identity::members_of(rows, group, after, size)?,
             };
             let last = ids.items.last().filter(|_| ids.more).copied().map(PersonId::from_bytes);
             Ok((visibility.filter_visible(by_ids(rows, ids.items.into_iter().map(PersonId::from_bytes))?)?, last))

@@ -2,10 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use hansard_domain::{
-    GroupId, PersonId,
-    meta::accounts::{self, Attribute},
-};
+use hansard_domain::meta::identity::{self, Attribute};
+use hansard_domain::{GroupId, PersonId};
 use hansard_proto::{
     convert::{people::name_in_policy, timestamp},
     rpc::Status,
@@ -30,7 +28,7 @@ impl Read for v1::GetPolicyRequest {
             let (mut groups, mut people) = (BTreeMap::new(), BTreeMap::new());
             for segment in &policy.spec().segments {
                 for id in &segment.groups {
-                    groups.extend(accounts::group(rows, *id)?);
+                    groups.extend(identity::group(rows, *id)?);
                 }
                 let named = by_ids(rows, segment.people.iter().copied())?;
                 people.extend(named.iter().map(|person| (person.person, name_in_policy(person))));

@@ -2,13 +2,10 @@
 //! signers.
 
 use bytes::Bytes;
-use hansard_domain::{
-    Refusal, ShardId,
-    limits::{MAX_PAGE, MAX_PAGE_BYTES},
-    meta::accounts::audit::{self, ListKind, RecordFilter},
-    read,
-    tree::Hash,
-};
+use hansard_domain::limits::{MAX_PAGE, MAX_PAGE_BYTES};
+use hansard_domain::meta::compliance::audit::{self, ListKind, RecordFilter};
+use hansard_domain::tree::Hash;
+use hansard_domain::{Refusal, ShardId, read};
 use hansard_evidence::{Ledger, consistency, range_hash};
 use hansard_proto::{
     audit_fields::{self, index_of_token, token_of_index},

@@ -1,13 +1,9 @@
 //! Read handlers for Web Push.
 
-use hansard_domain::{
-    ShardId,
-    meta::accounts::{self, Attribute, NotesKind, push},
-    read::{
-        Listing,
-        notifications::{notifications, peer_in},
-    },
-};
+use hansard_domain::ShardId;
+use hansard_domain::meta::identity::{self, Attribute, NotesKind, push};
+use hansard_domain::read::Listing;
+use hansard_domain::read::notifications::{notifications, peer_in};
 use hansard_proto::{
     convert::timestamp,
     fields::{self, TimePosition},
@@ -58,7 +54,7 @@ impl Read for v1::GetQuietTimesRequest {
         // times are only a hint.
         let meta = cx.node.member.host.replica(ShardId::META).map(|replica| replica.rows());
         let settings = cx.room(room, move |rows| match (peer_in(rows, room, person)?, &meta) {
-            (Ok(Some(peer)), Some(meta)) => Ok(Ok(Some(accounts::notes(meta, peer, NotesKind::Settings)?.1))),
+            (Ok(Some(peer)), Some(meta)) => Ok(Ok(Some(identity::notes(meta, peer, NotesKind::Settings)?.1))),
             (peer, _) => Ok(peer.map(|_| None)),
         });
         let Some(settings) = settings.await? else { return Ok(v1::GetQuietTimesResponse::default()) };

@@ -1,10 +1,8 @@
 //! Read handlers for pictures, custom groups and custom emoji. An item is visible only to callers who may see the user
 //! who added it.
 
-use hansard_domain::{
-    limits::MAX_PICTURES_AT_ONCE,
-    meta::accounts::social::{self, CustomEmoji, CustomGroup, Picture, ProfileField},
-};
+use hansard_domain::limits::MAX_PICTURES_AT_ONCE;
+use hansard_domain::meta::identity::social::{self, CustomEmoji, CustomGroup, Picture, ProfileField};
 use hansard_proto::{fields, reason, rpc::Status, v1};
 use hansard_storage::ShardRows;
 

@@ -1,6 +1,6 @@
 //! Ends sessions when the provider reports a sign-out (OpenID Connect Back-Channel Logout 1.0).
 
-use hansard_domain::meta::accounts::{Attribute, Credential, CredentialKind};
+use hansard_domain::meta::identity::{Attribute, Credential, CredentialKind};
 use hansard_domain::{CredentialId, RequestId};
 use hansard_proto::rpc::Status;
 
@@ -79,7 +79,7 @@ impl SignedOut {
 #[cfg(test)]
 mod tests {
     use hansard_domain::PersonId;
-    use hansard_domain::meta::accounts::Attributes;
+    use hansard_domain::meta::identity::Attributes;
     use serde_json::{Value, json};
 
     use super::*;

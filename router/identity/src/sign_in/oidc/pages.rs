@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::response::{IntoResponse, Response};
 use hansard_domain::RequestId;
-use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes};
+use hansard_domain::meta::identity::{AccountAction, Attribute, Attributes};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
