@@ -2,7 +2,7 @@
 # Runs two SCIM 2.0 conformance suites against a cluster, with a token created by an operator.
 # Usage: scripts/scim.sh HANSARD
 #
-# Promise directory-is-followed: SCIM 2.0 works with the conformance suites, and as Entra ID and Okta use it.
+# Promise directory-is-synced: SCIM 2.0 works with the conformance suites, and as Entra ID and Okta use it.
 set -euo pipefail
 
 hansard=$(realpath "$1")

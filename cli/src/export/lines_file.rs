@@ -61,7 +61,7 @@ impl LinesFile {
 mod tests {
     use super::*;
 
-    // Promise exports-are-whole.
+    // Promise exports-are-complete.
     #[test]
     fn file_resumes_after_last_complete_line() {
         let folder = tempfile::tempdir().unwrap();

@@ -139,7 +139,7 @@ mod tests {
         ticket
     }
 
-    // Promise files-stay-whole.
+    // Promise files-stay-intact.
     /// The seeded bug `note-deletes-file` makes this test fail; see docs/contribute/simulation.md.
     #[tokio::test]
     async fn sweep_keeps_sent_files_despite_stale_store_markers() {
@@ -171,7 +171,7 @@ mod tests {
         assert_eq!(files.erase(&ROOM, 3).await.unwrap(), 2, "both files are erased with their message");
     }
 
-    // Promise files-stay-whole.
+    // Promise files-stay-intact.
     #[tokio::test]
     async fn sweep_keeps_files_when_local_clock_is_ahead() {
         let folder = tempfile::tempdir().unwrap();

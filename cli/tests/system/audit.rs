@@ -345,7 +345,7 @@ async fn personal_data_export_includes_the_users_files() {
     assert_eq!(gus.history(&direct, 0, 0, 10).await.expect("a page").events.last().unwrap().text, "the other half");
 }
 
-// Promise holds-keep: A legal hold overrides retention and erasure.
+// Promise holds-preserve: A legal hold overrides retention and erasure.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn legal_hold_blocks_erasure_until_it_is_lifted() {
     let cluster = shared();
@@ -390,7 +390,7 @@ async fn legal_hold_blocks_erasure_until_it_is_lifted() {
 }
 
 // Promise erased-is-gone.
-// Promise holds-keep.
+// Promise holds-preserve.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn retention_erases_old_messages_unless_they_are_held() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1"]);
@@ -450,7 +450,7 @@ async fn retention_erases_old_messages_unless_they_are_held() {
     assert!(String::from_utf8_lossy(&locked.stdout).contains("strict minimum retention"), "{locked:?}");
 }
 
-// Promise people-are-told: A user who has not accepted the notice is refused, with the address at which to accept it.
+// Promise users-are-informed: A user who has not accepted the notice is refused, with the address at which to accept it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn user_is_refused_until_the_notice_is_accepted() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "2", "--shards", "1"]);

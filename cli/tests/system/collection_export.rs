@@ -36,7 +36,7 @@ fn all_text(folder: &Path) -> String {
     text
 }
 
-// Promise exports-are-whole: Masked content appears in no format of a collection's export, and each verifier reports
+// Promise exports-are-complete: Masked content appears in no format of a collection's export, and each verifier reports
 // what is still proved.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn masked_content_appears_in_no_export_format() {
@@ -125,7 +125,7 @@ async fn masked_content_appears_in_no_export_format() {
     assert_eq!(verify().status.code(), Some(3), "an existing certificate is not overwritten");
     let read = read_with_python(&folder);
     assert!(
-        read.status.success() && output_text(&read).contains("4 of them have blackened passages"),
+        read.status.success() && output_text(&read).contains("4 of them have masked passages"),
         "{}",
         output_text(&read)
     );
@@ -133,7 +133,7 @@ async fn masked_content_appears_in_no_export_format() {
     assert!(original.contains(&secret), "the audit log keeps the original: {original}");
 }
 
-// Promise exports-are-whole: The archive that the web client downloads matches the CLI's export in every format, with
+// Promise exports-are-complete: The archive that the web client downloads matches the CLI's export in every format, with
 // the names that users had at the time.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn router_archive_matches_the_cli_export() {

@@ -72,7 +72,7 @@ async fn posted_messages(who: &Client, room: &str) -> Vec<Event> {
     page.events.into_iter().filter(|event| !event.text.is_empty() && !event.text.contains("ORD-1")).collect()
 }
 
-// Promise content-is-judged-first: Content rules apply before any user sees a text, over every protocol. The sender's
+// Promise content-is-screened-first: Content rules apply before any user sees a text, over every protocol. The sender's
 // error has the rule's note, but not the text.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn content_rules_apply_to_every_way_of_sending_text() {
@@ -138,7 +138,7 @@ async fn content_rules_apply_to_every_way_of_sending_text() {
     );
 }
 
-// Promise content-is-judged-first: Only reviewers see held messages, and none reviews their own or their bots'
+// Promise content-is-screened-first: Only reviewers see held messages, and none reviews their own or their bots'
 // messages. A released message is posted once.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn held_message_is_posted_once_when_a_reviewer_releases_it() {

@@ -71,7 +71,7 @@ impl Drop for DigestWorker {
     }
 }
 
-// Promise people-are-told: A user who is away for long receives one e-mail, without message texts, even if the worker
+// Promise users-are-informed: A user who is away for long receives one e-mail, without message texts, even if the worker
 // is killed.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn absent_user_gets_one_digest_without_message_texts() {
@@ -152,7 +152,7 @@ async fn absent_user_gets_one_digest_without_message_texts() {
     assert!(email.contains("- Subways: 1") && email.contains("cid <b>"), "{email}");
 }
 
-// Promise people-are-told: A reminder is e-mailed once, even if the user's devices are all off, the cluster has
+// Promise users-are-informed: A reminder is e-mailed once, even if the user's devices are all off, the cluster has
 // restarted, and two workers run.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn saved_message_reminder_is_emailed_once_while_offline() {

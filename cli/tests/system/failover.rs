@@ -68,7 +68,7 @@ async fn one_failed_link_is_relayed_and_a_strict_office_never_acks_in_isolation(
     assert!(!carol.is_provisional(&send(TEST_TIMEOUT).await.unwrap()));
 }
 
-// Promise acks-outlive-a-fire.
+// Promise acks-survive-office-loss.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn provisional_messages_survive_on_a_device_or_on_the_offices_disks() {
     let cluster = &Cluster::start(&["--offices", "--no-files", "--no-push"]);

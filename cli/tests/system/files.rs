@@ -54,7 +54,7 @@ fn peak_memory(pid: u32) -> u64 {
     line.split_whitespace().nth(1).unwrap().parse::<u64>().unwrap() / 1_024
 }
 
-// Promise files-stay-whole: Large files need no more memory than small ones, and are deleted from the store when their
+// Promise files-stay-intact: Large files need no more memory than small ones, and are deleted from the store when their
 // message is erased.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn large_file_is_streamed_in_constant_memory_and_erasable() {
@@ -178,7 +178,7 @@ async fn interrupted_upload_resumes_at_another_router() {
     assert_eq!(open(&who, &[]).code, 404);
 }
 
-// Promise walls-hold: A file that the policy forbids is refused permanently, whatever changes concurrently, and its
+// Promise barriers-hold: A file that the policy forbids is refused permanently, whatever changes concurrently, and its
 // sender receives the rule's note.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn file_forbidden_by_policy_stays_refused_on_retry() {
@@ -206,7 +206,7 @@ async fn file_forbidden_by_policy_stays_refused_on_retry() {
     assert!(texts.iter().all(|event| event.files.is_empty()), "{texts:?}");
 }
 
-// Promise files-stay-whole: A message's file is never deleted because of a wrong clock, or because a copied store marks
+// Promise files-stay-intact: A message's file is never deleted because of a wrong clock, or because a copied store marks
 // it as unsent.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn stale_upload_marker_does_not_delete_a_sent_file() {

@@ -38,7 +38,7 @@ answer = "refuse"
 note = "Customers hear nothing of it."
 "#;
 
-// Promise walls-hold: Public rooms, held messages and automatic replies reveal nothing that an information barrier, a
+// Promise barriers-hold: Public rooms, held messages and automatic replies reveal nothing that an information barrier, a
 // rule or a lockout withholds.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn late_joiner_reads_nothing_that_the_policy_withholds() {

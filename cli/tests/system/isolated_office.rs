@@ -153,9 +153,9 @@ impl SignInRouter {
     }
 }
 
-// Promise offices-talk-on.
-// Promise alone-gives-nothing.
-// Promise walls-hold.
+// Promise offices-stay-available.
+// Promise isolation-grants-nothing.
+// Promise barriers-hold.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn isolated_office_signs_in_known_users_and_keeps_barriers() {
     let cluster = Cluster::start(&["--nodes", "4", "--routers", "1", "--shards", "2", "--no-search"]);

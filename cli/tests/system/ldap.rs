@@ -36,7 +36,7 @@ fn groups(site: &str, token: &str, name: &str) -> serde_json::Value {
     Browser::new().request(&["-H", &bearer, "-d", &json!({"query": name}).to_string(), &url]).json()
 }
 
-// Promise directory-is-followed: The directory checks passwords over LDAP, and one router syncs its users and groups
+// Promise directory-is-synced: The directory checks passwords over LDAP, and one router syncs its users and groups
 // for the cluster. A user who is removed from it is locked out at the next sync.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn ldap_users_sign_in_and_directory_changes_are_synced() {
@@ -113,7 +113,7 @@ async fn ldap_users_sign_in_and_directory_changes_are_synced() {
 }
 
 // Promise sign-in-is-safe.
-// Promise directory-is-followed: With Active Directory, users can sign in with every name format that Windows accepts,
+// Promise directory-is-synced: With Active Directory, users can sign in with every name format that Windows accepts,
 // and groups have all their members.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn active_directory_names_and_groups_work_as_in_windows() {

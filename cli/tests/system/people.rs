@@ -107,7 +107,7 @@ async fn deprovisioned_user_is_disconnected_but_still_listed() {
     assert!(found.contains(&id) && found.contains("Lea Ver"), "{found}");
 }
 
-// Promise directory-is-followed.
+// Promise directory-is-synced.
 #[test]
 fn scim_groups_accept_entra_id_and_okta_requests() {
     let cluster = shared();

@@ -83,7 +83,7 @@ and = ["sales"]
 note = "Ask compliance."
 "#;
 
-// Promise walls-hold: Groups that an information barrier separates cannot meet in DMs, rooms or searches, over any
+// Promise barriers-hold: Groups that an information barrier separates cannot meet in DMs, rooms or searches, over any
 // protocol. Rooms that contain both groups are split.
 // Promise audits-are-scoped.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -181,7 +181,7 @@ fn policy_check_reports_rules_ended_by_group_changes() {
     assert!(printed.contains(r#""Research and sales" no longer applies to 1 users: sam"#), "{printed}");
 }
 
-// Promise walls-hold: External users sign in at the DMZ, and communicate only with approved contacts.
+// Promise barriers-hold: External users sign in at the DMZ, and communicate only with approved contacts.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn external_users_use_the_dmz_and_reach_only_approved_contacts() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1"]);

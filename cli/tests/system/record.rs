@@ -55,7 +55,7 @@ fn manifest(folder: &Path) -> Value {
     serde_json::from_slice(&std::fs::read(folder.join("manifest.json")).unwrap()).unwrap()
 }
 
-// Promise exports-are-whole: A worker receives every entry once, in order, from any replica, while leaders die and
+// Promise exports-are-complete: A worker receives every entry once, in order, from any replica, while leaders die and
 // replicas move.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn export_has_every_entry_once_despite_leader_kill_and_move() {
@@ -114,7 +114,7 @@ async fn export_has_every_entry_once_despite_leader_kill_and_move() {
     assert_eq!(manifest(&live)["complete"], true);
 }
 
-// Promise exports-are-whole.
+// Promise exports-are-complete.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn room_export_is_complete_or_reports_the_missing_room() {
     let cluster = shared();
@@ -157,7 +157,7 @@ fn record_for(cluster: &Cluster, certificate: &str) -> Record {
     Record::new(config, Arc::new(TcpTransport)).unwrap()
 }
 
-// Promise exports-are-whole.
+// Promise exports-are-complete.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn second_worker_with_the_same_name_exits_with_an_error() {
     let (cluster, name) = (shared(), request_id());

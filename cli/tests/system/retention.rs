@@ -13,7 +13,7 @@ use crate::{
     traffic::client,
 };
 
-// Promise holds-keep: A deprovisioned user's messages are kept for the longest retention period that applied to the
+// Promise holds-preserve: A deprovisioned user's messages are kept for the longest retention period that applied to the
 // user.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn group_retention_still_applies_to_deprovisioned_users() {
@@ -52,7 +52,7 @@ async fn group_retention_still_applies_to_deprovisioned_users() {
     assert!(page.events.iter().any(|event| event.text == "sold"), "{page:?}");
 }
 
-// Promise holds-keep: Nothing expires because of one node's clock, or because of a clock jump that the cluster does not
+// Promise holds-preserve: Nothing expires because of one node's clock, or because of a clock jump that the cluster does not
 // trust yet.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn clock_jump_expires_nothing_until_operators_trust_it() {

@@ -61,7 +61,7 @@ fn lines(json: &str) -> Vec<Value> {
     json.lines().map(|line| serde_json::from_str(line).expect("an object a line")).collect()
 }
 
-// Promise brake-stops-spread: Content that one account suddenly sends to many reaches at most 20 conversations, across
+// Promise throttle-stops-spam: Content that one account suddenly sends to many reaches at most 20 conversations, across
 // all routers and connections. Operators see the block, and can lift it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn link_sent_to_2000_contacts_reaches_at_most_20() {
@@ -98,7 +98,7 @@ async fn link_sent_to_2000_contacts_reaches_at_most_20() {
     assert_eq!((all.0.len(), all.1), (200, Vec::new()));
 }
 
-// Promise brake-stops-spread: A suspended user is disconnected within a second, regardless of the directory, and their
+// Promise throttle-stops-spam: A suspended user is disconnected within a second, regardless of the directory, and their
 // messages can be deleted in the same step.
 // Promise audits-are-scoped.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -146,7 +146,7 @@ async fn suspension_ends_sessions_and_deletes_the_users_messages() {
     eventually("a new token is accepted", || cluster.try_run("mallory", 0, &["room", "list"]).status.success()).await;
 }
 
-// Promise brake-stops-spread.
+// Promise throttle-stops-spam.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn same_file_under_different_names_reaches_at_most_20_dms() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search"]);
@@ -163,7 +163,7 @@ async fn same_file_under_different_names_reaches_at_most_20_dms() {
     assert!((1..=20).contains(&got) && refused.iter().all(|why| why == "SENDING_STOPPED"), "{got} {refused:?}");
 }
 
-// Promise brake-stops-spread: A browser user who sends faster than a person can type is slowed down but not refused,
+// Promise throttle-stops-spam: A browser user who sends faster than a person can type is slowed down but not refused,
 // and operators can identify the user.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn browser_flood_is_slowed_and_reported_to_operators() {

@@ -287,7 +287,7 @@ mod tests {
         assert!(Finder::new(&[]).expect("no rules").find("4111 1111 1111 1111").is_empty());
     }
 
-    // Promise content-is-judged-first: Matching a rule's pattern takes bounded time, and a pattern that could take
+    // Promise content-is-screened-first: Matching a rule's pattern takes bounded time, and a pattern that could take
     // longer is refused.
     #[test]
     fn expensive_or_invalid_patterns_are_refused_with_advice() {

@@ -298,7 +298,7 @@ mod tests {
 
     const CLUSTER: &str = "00000000000000000000000000000009";
 
-    // Promise exports-are-whole.
+    // Promise exports-are-complete.
     #[test]
     fn counting_reports_missing_entries() {
         let folder = tempfile::tempdir().unwrap();

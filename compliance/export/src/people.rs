@@ -270,7 +270,7 @@ pub fn named_in<'a>(folder: impl Into<Folder<'a>>, shards: impl Iterator<Item = 
 mod tests {
     use super::*;
 
-    // Promise exports-are-whole.
+    // Promise exports-are-complete.
     #[test]
     fn names_are_resolved_as_of_given_time() {
         let [erika, generated] = [1, 2].map(|byte| PersonId::from_bytes([byte; 16]));

@@ -148,7 +148,7 @@ fn matrix(policy: &Policy) -> String {
     text
 }
 
-// Promise walls-hold.
+// Promise barriers-hold.
 #[test]
 fn user_pair_matrix_matches_reviewed_file() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/matrix_people.txt");

@@ -424,7 +424,7 @@ mod tests {
         );
     }
 
-    // Promise rescue-gives-up-little.
+    // Promise failover-loses-little.
     #[test]
     fn each_failover_changes_room_id_but_not_slot() {
         let first = RoomId::from_bytes([0xab; 16]);

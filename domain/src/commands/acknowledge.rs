@@ -271,7 +271,7 @@ mod tests {
         }
     }
 
-    // Promise confirmed-is-proved.
+    // Promise confirmations-are-provable.
     #[test]
     fn a_member_who_leaves_after_the_request_stays_listed_without_reminders() {
         let mut world = world();

@@ -57,7 +57,7 @@ mod tests {
 
     const SEND: Action = Action::SendMessage { room: ROOM };
 
-    // Promise walls-hold.
+    // Promise barriers-hold.
     #[test]
     fn command_evaluated_against_older_policy_is_refused() {
         let mut world = World::with_bob(Role::Member);
@@ -108,7 +108,7 @@ mod tests {
         assert_eq!(world.page(BOB, 3).map(|page| page.gaps[0].reason), Ok(GapReason::BeforeMembership));
     }
 
-    // Promise walls-hold: A DM that the policy closes stays readable, and resumes when the policy allows it again.
+    // Promise barriers-hold: A DM that the policy closes stays readable, and resumes when the policy allows it again.
     #[test]
     fn dm_closed_by_policy_stays_readable_and_can_reopen() {
         let mut world = World::empty();

@@ -75,7 +75,7 @@ mod tests {
         (seq, world.shard.record_size() - size)
     }
 
-    // Promise exports-are-whole: The cluster stores each worker's position, and advancing it adds no entries.
+    // Promise exports-are-complete: The cluster stores each worker's position, and advancing it adds no entries.
     #[test]
     fn cursor_only_advances_and_logs_only_creation_and_removal() {
         let mut world = World::with_room(crate::model::room::Visibility::Private);

@@ -232,7 +232,7 @@ mod tests {
         }
     }
 
-    // Promise holds-keep.
+    // Promise holds-preserve.
     #[test]
     fn erasure_is_refused_if_message_was_edited_after_the_check() {
         let mut world = World::with_bob(Role::Member);
@@ -257,7 +257,7 @@ mod tests {
         assert_eq!(world.run_at(2, CID, Action::Erase { room: ROOM, holds: 0, changed }, &erase), Ok(6));
     }
 
-    // Promise holds-keep.
+    // Promise holds-preserve.
     #[test]
     fn erasure_checked_against_stale_holds_is_refused() {
         let mut world = World::with_bob(Role::Member);

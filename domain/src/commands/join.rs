@@ -98,7 +98,7 @@ mod tests {
         }
     }
 
-    // Promise walls-hold.
+    // Promise barriers-hold.
     #[test]
     fn policy_can_hide_history_from_new_members() {
         let mut world = World::with_room(Visibility::Public);

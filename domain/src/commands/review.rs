@@ -225,7 +225,7 @@ mod tests {
         world.rows.iter().any(|(_, _, row)| row.windows(text.len()).any(|at| at == text.as_bytes()))
     }
 
-    // Promise content-is-judged-first.
+    // Promise content-is-screened-first.
     #[test]
     fn content_rule_match_is_recorded_whether_refused_or_sent() {
         let mut world = World::with_bob(Role::Member);
@@ -257,7 +257,7 @@ mod tests {
         world.reload();
     }
 
-    // Promise content-is-judged-first.
+    // Promise content-is-screened-first.
     #[test]
     fn held_message_is_invisible_until_released_exactly_once() {
         let mut world = World::with_bob(Role::Member);
@@ -287,7 +287,7 @@ mod tests {
         world.reload();
     }
 
-    // Promise content-is-judged-first.
+    // Promise content-is-screened-first.
     #[test]
     fn held_edit_takes_effect_only_if_released() {
         let mut world = World::with_bob(Role::Member);

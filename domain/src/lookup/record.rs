@@ -209,7 +209,7 @@ mod tests {
         entries.iter().map(|entry| (entry.header.index, text(entry), entry.is_visible())).collect()
     }
 
-    // Promise exports-are-whole.
+    // Promise exports-are-complete.
     #[test]
     fn audit_log_pages_are_contiguous_and_report_visibility() {
         let mut world = World::with_room(Visibility::Private);

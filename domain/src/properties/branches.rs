@@ -119,7 +119,7 @@ fn branch_membership_follows_its_origin() {
     assert_eq!(World::with_bob(Role::Member).act(SYSTEM, remove), Err(Refusal::NotAllowed), "only in branches");
 }
 
-// Promise walls-hold.
+// Promise barriers-hold.
 #[test]
 fn policy_applies_to_joining_a_branch() {
     let mut offices = Offices::with_branch();

@@ -116,7 +116,7 @@ impl Fixture {
     }
 }
 
-// Promise rescue-gives-up-little.
+// Promise failover-loses-little.
 #[test]
 fn failover_is_refused_if_it_could_fork_or_lose_history() {
     let mut company = Fixture::new();
@@ -134,7 +134,7 @@ fn failover_is_refused_if_it_could_fork_or_lose_history() {
     assert!(company.view().failovers.is_empty() && !company.view().is_fenced(1));
 }
 
-// Promise rescue-gives-up-little.
+// Promise failover-loses-little.
 #[test]
 fn failover_waits_for_longest_lease_unless_office_is_declared_gone() {
     let mut company = Fixture::with_leases(&[3_600, 8]);

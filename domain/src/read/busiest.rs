@@ -134,7 +134,7 @@ mod tests {
         assert_eq!(found(&world, 0, 1).people[0].0, ANN);
     }
 
-    // Promise brake-stops-spread.
+    // Promise throttle-stops-spam.
     #[test]
     fn counts_of_a_flood_are_estimated_from_samples() {
         let mut world = World::with_bob(Role::Member);

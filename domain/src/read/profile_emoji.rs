@@ -67,7 +67,7 @@ mod tests {
     use super::*;
     use crate::base::ids::PersonId;
 
-    // Promise holds-keep.
+    // Promise holds-preserve.
     #[test]
     fn an_emoji_is_kept_as_long_as_any_message_of_its_period() {
         let emoji = ProfileEmoji { periods: BTreeMap::from([(9, 10..=20), (29, 30..=i64::MAX)]) };

@@ -133,7 +133,7 @@ mod tests {
     use crate::rules::rule_id::RuleId;
     use crate::testkit::{ANN, BOB, CID, ROOM, World, command};
 
-    // Promise brake-stops-spread.
+    // Promise throttle-stops-spam.
     #[test]
     fn operator_can_find_and_redact_messages_of_a_former_member() {
         let mut world = World::with_bob(Role::Member);
@@ -195,8 +195,8 @@ mod tests {
         assert_eq!(is_responding(&world, 0), Ok(false));
     }
 
-    // Promise brake-stops-spread.
-    // Promise walls-hold.
+    // Promise throttle-stops-spam.
+    // Promise barriers-hold.
     #[test]
     fn throttle_refusal_is_final_and_applies_only_to_members() {
         // The same applies to files that the policy forbids.

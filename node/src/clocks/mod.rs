@@ -364,7 +364,7 @@ mod tests {
         assert_eq!(clocks.wrong(), None, "no node has joined, and two clocks have no majority");
     }
 
-    // Promise holds-keep.
+    // Promise holds-preserve.
     #[test]
     fn trusted_time_is_the_time_a_majority_has_reached() {
         let (clock, clocks) = clocks();

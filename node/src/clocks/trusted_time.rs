@@ -204,7 +204,7 @@ mod tests {
         }
     }
 
-    // Promise holds-keep.
+    // Promise holds-preserve.
     #[test]
     fn clock_jump_is_trusted_only_after_a_day() {
         let mut node = Node::new();
@@ -218,7 +218,7 @@ mod tests {
         assert_eq!((node.now_us() - YEARS, node.untrusted_time()), (NOW + 3 * DAY + HOUR / 60, None));
     }
 
-    // Promise holds-keep.
+    // Promise holds-preserve.
     #[test]
     fn restarts_neither_skip_nor_reset_wait_after_clock_jump() {
         let mut node = Node::new();

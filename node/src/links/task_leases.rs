@@ -41,7 +41,7 @@ impl TaskLeases {
 mod tests {
     use super::*;
 
-    // Promise directory-is-followed.
+    // Promise directory-is-synced.
     #[test]
     fn router_holds_task_lease_until_it_stops_renewing() {
         let (leases, start) = (TaskLeases::default(), Instant::now());

@@ -151,7 +151,7 @@ mod tests {
         }
     }
 
-    // Promise holds-keep: After a restore, nothing expires and no pending approval request takes effect automatically,
+    // Promise holds-preserve: After a restore, nothing expires and no pending approval request takes effect automatically,
     // until operators have checked what was lost.
     #[test]
     fn restore_places_hold_on_everything_if_retention_is_set() {
@@ -165,7 +165,7 @@ mod tests {
         assert!(held[0].has_time(0) && held[0].has_time(NOW_US), "the hold covers all times");
     }
 
-    // Promise holds-keep.
+    // Promise holds-preserve.
     #[test]
     fn restore_rejects_requests_that_would_apply_automatically() {
         let mut world = World::new();

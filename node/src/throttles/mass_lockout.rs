@@ -117,7 +117,7 @@ mod tests {
         numbers.map(|number| PersonId::from_bytes([number; 16])).collect()
     }
 
-    // Promise directory-is-followed: A mass deactivation by SCIM or LDAP is held until an operator releases it.
+    // Promise directory-is-synced: A mass deactivation by SCIM or LDAP is held until an operator releases it.
     #[test]
     fn lockouts_above_the_limit_are_held() {
         let (guard, start) = (MassLockoutGuard::default(), Instant::now());
@@ -134,7 +134,7 @@ mod tests {
         );
     }
 
-    // Promise directory-is-followed.
+    // Promise directory-is-synced.
     #[test]
     fn repeated_mass_lockout_stays_held_after_block_expires() {
         let (guard, start) = (MassLockoutGuard::default(), Instant::now());

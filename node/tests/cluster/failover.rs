@@ -185,8 +185,8 @@ impl Fixture {
     }
 }
 
-// Promise acks-outlive-a-fire.
-// Promise rescue-gives-up-little.
+// Promise acks-survive-office-loss.
+// Promise failover-loses-little.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn acked_messages_survive_failover_interrupted_by_crashes() {
     let mut company = Fixture::start(3_600, true).await;
@@ -253,7 +253,7 @@ async fn acked_messages_survive_failover_interrupted_by_crashes() {
     company.cluster.shutdown().await;
 }
 
-// Promise rescue-gives-up-little.
+// Promise failover-loses-little.
 // Promise acked-is-durable.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn failover_drops_unreplicated_messages_and_never_reuses_seqs() {

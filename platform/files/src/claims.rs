@@ -258,7 +258,7 @@ mod tests {
         ticket
     }
 
-    // Promise files-stay-whole.
+    // Promise files-stay-intact.
     #[tokio::test]
     async fn file_belongs_to_one_message_and_is_erased_with_it() {
         let (_folder, files) = store();

@@ -154,7 +154,7 @@ mod tests {
         );
     }
 
-    // Promise files-stay-whole: Data that was modified, truncated or reordered in the store is detected.
+    // Promise files-stay-intact: Data that was modified, truncated or reordered in the store is detected.
     #[test]
     fn modified_truncated_and_swapped_segments_are_rejected() {
         let ticket = Ticket::generate();

@@ -102,7 +102,7 @@ mod tests {
     use super::*;
     use crate::testkit::{metadata, store, text};
 
-    // Promise files-stay-whole.
+    // Promise files-stay-intact.
     #[tokio::test]
     async fn ranges_are_read_across_part_and_segment_boundaries() {
         let (folder, files) = store();

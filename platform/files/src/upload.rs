@@ -209,7 +209,7 @@ mod tests {
     use super::*;
     use crate::testkit::{metadata, store, text};
 
-    // Promise files-stay-whole: An interrupted upload resumes at any router, and belongs to one message.
+    // Promise files-stay-intact: An interrupted upload resumes at any router, and belongs to one message.
     #[tokio::test]
     async fn interrupted_upload_resumes_from_stored_offset() {
         let (_folder, files) = store();

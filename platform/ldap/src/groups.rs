@@ -263,7 +263,7 @@ mod tests {
         group.members.iter().map(String::as_str).collect()
     }
 
-    // Promise directory-is-followed: Direct and indirect members of a directory group are members in Hansard too. A
+    // Promise directory-is-synced: Direct and indirect members of a directory group are members in Hansard too. A
     // user whom one domain controller does not have yet stays a member.
     #[test]
     fn nested_group_members_belong_to_outer_group() {
@@ -293,7 +293,7 @@ mod tests {
         assert_eq!(members(&resolve_members("id", &found, &nested, &people)[2]), ["ann", "cleo"]);
     }
 
-    // Promise directory-is-followed.
+    // Promise directory-is-synced.
     #[test]
     fn primary_group_counts_as_membership() {
         // A SID ends with the group's number in its domain, in little-endian. 513 is Domain Users.

@@ -97,7 +97,7 @@ mod tests {
 
     const FAST: u32 = 5_000;
 
-    // Promise brake-stops-spread.
+    // Promise throttle-stops-spam.
     #[test]
     fn floods_delay_browsers_by_default_and_programs_if_configured() {
         let now = Instant::now();

@@ -193,7 +193,7 @@ async fn stale_directory_refuses_new_sessions() {
     }
 }
 
-// Promise alone-gives-nothing.
+// Promise isolation-grants-nothing.
 #[tokio::test(flavor = "multi_thread")]
 async fn isolated_office_refuses_tokens_issued_after_sign_in_deadline() {
     let stage = Stage::new().await;

@@ -26,12 +26,12 @@ fn sixty_seeds_pass_and_three_replay_to_the_same_trace() {
     pass(10, 60);
 }
 
-// Promise offices-talk-on: In simulation, offices are isolated for less and for more than their lease, and one is
+// Promise offices-stay-available: In simulation, offices are isolated for less and for more than their lease, and one is
 // destroyed.
-// Promise lease-ends.
-// Promise alone-gives-nothing.
-// Promise acks-outlive-a-fire.
-// Promise rescue-gives-up-little.
+// Promise leases-expire.
+// Promise isolation-grants-nothing.
+// Promise acks-survive-office-loss.
+// Promise failover-loses-little.
 #[test]
 fn four_seeds_of_offices_pass_and_three_replay_to_the_same_trace() {
     pass(1_000_000_000, 4);

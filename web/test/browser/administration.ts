@@ -1,6 +1,6 @@
 // Administration tasks that operators perform in the web client.
 //
-// Promise walls-hold: The web client shows operators their pending tasks on every page, which users may communicate,
+// Promise barriers-hold: The web client shows operators their pending tasks on every page, which users may communicate,
 // and when customer contacts expire.
 
 import assert from 'node:assert/strict';

@@ -5,7 +5,7 @@
 // Promise members-only: The next user who signs in to a tab sees none of the previous user's data, and sends nothing in
 // that user's name.
 // Promise erased-is-gone: Erased content is removed from the web client's open pages and from browser storage.
-// Promise people-are-told: A user who has not accepted the notice sees nothing else in the web client, and loses no
+// Promise users-are-informed: A user who has not accepted the notice sees nothing else in the web client, and loses no
 // work.
 
 import assert from 'node:assert/strict';

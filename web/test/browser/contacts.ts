@@ -1,4 +1,4 @@
-// Promise walls-hold: The web client shows users who need an approval whom to ask, and they can message each other once
+// Promise barriers-hold: The web client shows users who need an approval whom to ask, and they can message each other once
 // it is granted.
 
 import { test } from 'node:test';

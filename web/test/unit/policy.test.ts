@@ -1,4 +1,4 @@
-// Promise walls-hold.
+// Promise barriers-hold.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

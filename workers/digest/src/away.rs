@@ -84,7 +84,7 @@ mod tests {
         UnreadSummary { read_us: 0, oldest_us: since_us, rooms: vec![room] }
     }
 
-    // Promise people-are-told.
+    // Promise users-are-informed.
     #[test]
     fn absent_user_gets_one_digest_until_they_return() {
         let (day, now) = (24 * HOUR_US, NOON_US);

@@ -197,7 +197,7 @@ mod tests {
         (String::from_utf8(compose(&from, &recipient, &unread, "https://x").unwrap().formatted()).unwrap(), text, html)
     }
 
-    // Promise people-are-told.
+    // Promise users-are-informed.
     #[test]
     fn names_cannot_inject_headers_or_html() {
         let (raw, text, html) = render("Ann\r\nBcc: all@example.com", "<img src=x>\n\nfoo", "en");

@@ -371,7 +371,7 @@ fn trusted_sources_expose_rewritten_and_truncated_histories() {
 
 // Promise tampering-is-found: Only a full export is reported as complete. For a partial export, the report states the
 // limits of the proof.
-// Promise exports-are-whole.
+// Promise exports-are-complete.
 #[test]
 fn trusted_copy_exposes_omissions_in_partial_export() {
     let folders = tempfile::tempdir().unwrap();

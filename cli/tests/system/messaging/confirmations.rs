@@ -3,7 +3,7 @@
 use super::new_users;
 use crate::harness::{eventually, request_id};
 
-// Promise confirmed-is-proved.
+// Promise confirmations-are-provable.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn only_readers_who_have_not_confirmed_are_reminded() {
     let [ann, ben, cid, dan] = new_users(["ann", "ben", "cid", "dan"]);

@@ -44,7 +44,7 @@ fn mail(folder: &Path, room: &str, seq: &str) -> String {
     format!("{head}\n{}", String::from_utf8(BASE64.decode(body.replace("\r\n", "").as_bytes()).unwrap()).unwrap())
 }
 
-// Promise exports-are-whole.
+// Promise exports-are-complete.
 #[test]
 fn exports_show_past_room_names_and_readers() {
     let cluster = Cluster::start(SMALL);
@@ -98,9 +98,9 @@ fn exports_show_past_room_names_and_readers() {
     assert_has(&page(&own, "index"), &["face set", "pilots", "rocket-fuel"], &["orbit"]);
 }
 
-// Promise confirmed-is-proved.
+// Promise confirmations-are-provable.
 // Promise audits-are-scoped.
-// Promise holds-keep.
+// Promise holds-preserve.
 // Promise erased-is-gone.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn confirmations_and_scheduled_messages_are_audited_held_and_erased() {

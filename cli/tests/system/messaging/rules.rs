@@ -31,8 +31,8 @@ async fn enforce(cluster: &Cluster) {
     eventually("the policy is enforced", || !probe.try_run("send probe falcon").status.success()).await;
 }
 
-// Promise walls-hold.
-// Promise content-is-judged-first.
+// Promise barriers-hold.
+// Promise content-is-screened-first.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn group_dms_names_and_shared_history_cannot_bypass_the_policy() {
     let cluster = Cluster::start(SMALL);

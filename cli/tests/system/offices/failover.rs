@@ -43,7 +43,7 @@ pub async fn follow_bangalore(cluster: &Cluster) -> Followers {
     Followers { alice, acked, folder }
 }
 
-// Promise acks-outlive-a-fire.
+// Promise acks-survive-office-loss.
 pub async fn two_operators_fail_over_the_office(cluster: &Cluster, Followers { mut alice, acked, folder }: Followers) {
     let room = cluster.room("bangalore");
     let mut requested = Vec::new();

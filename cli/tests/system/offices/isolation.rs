@@ -59,7 +59,7 @@ pub async fn connect_visitors(cluster: &Cluster) -> Visitors {
     Visitors { mallory, trent, browser: Browser::new(), suspension_id: RequestId::fresh() }
 }
 
-// Promise offices-talk-on.
+// Promise offices-stay-available.
 pub async fn users_sign_in_and_work(cluster: &Cluster, visitors: &Visitors) {
     let router = &cluster.ready.routers[BANGALORE];
     let reports_isolation =
@@ -105,7 +105,7 @@ pub fn backup_reports_unreachable_shards(cluster: &Cluster) {
     assert!(!failed.status.success() && stderr.contains("cannot reach the shards in bangalore"), "{stderr}");
 }
 
-// Promise brake-stops-spread.
+// Promise throttle-stops-spam.
 pub async fn throttle_works_in_isolation(visitors: &Visitors) {
     let mut reached = 0;
     for number in 0..ROOMS {
@@ -118,7 +118,7 @@ pub async fn throttle_works_in_isolation(visitors: &Visitors) {
     assert!((5..ROOMS).contains(&reached), "{reached} rooms received the link");
 }
 
-// Promise alone-gives-nothing.
+// Promise isolation-grants-nothing.
 pub async fn access_can_be_revoked_but_not_granted(cluster: &Cluster, visitors: &Visitors) {
     let (mallory, trent) = (visitors.mallory.person(), visitors.trent.person());
     let operator = session(cluster, BANGALORE, cluster.token("operator1")).await;
@@ -145,7 +145,7 @@ pub async fn access_can_be_revoked_but_not_granted(cluster: &Cluster, visitors: 
     visitors.trent.send(cluster.room("bangalore"), "the revocation has not arrived").await.expect("sent");
 }
 
-// Promise alone-gives-nothing.
+// Promise isolation-grants-nothing.
 pub async fn rejoin_reconciles_both_sides(cluster: &Cluster, visitors: &Visitors) {
     eventually("the user revoked in Boston is disconnected", || visitors.trent.ended().is_some()).await;
     let (suspension_id, trent) = (visitors.suspension_id.to_string(), visitors.trent.person());

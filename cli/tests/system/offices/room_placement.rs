@@ -46,7 +46,7 @@ pub fn direct_room(cluster: &Cluster, person: &str, peer: &str) -> String {
     create_room(cluster, person, BOSTON, &["dm", peer]).0
 }
 
-// Promise rescue-gives-up-little.
+// Promise failover-loses-little.
 pub fn failover_keeps_old_room_ids_and_marks_new_ones(cluster: &Cluster, kept: &str) {
     assert_eq!(direct_room(cluster, "dave", "carol"), kept);
     let new = direct_room(cluster, "carol", "trent");

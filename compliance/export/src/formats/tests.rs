@@ -128,7 +128,7 @@ fn parsed_attachments(mail: &Path) -> Vec<Value> {
     String::from_utf8(read.stdout).unwrap().lines().map(|file| serde_json::from_str(file).unwrap()).collect()
 }
 
-// Promise exports-are-whole: User input stays plain text in e-mails, pages and RSMF.
+// Promise exports-are-complete: User input stays plain text in e-mails, pages and RSMF.
 #[tokio::test]
 async fn user_input_is_escaped_in_every_format() {
     let folder = written().await;
@@ -147,7 +147,7 @@ async fn user_input_is_escaped_in_every_format() {
     assert!(page.starts_with("<!doctype html>") && page.contains("default-src 'none'"));
 }
 
-// Promise exports-are-whole.
+// Promise exports-are-complete.
 #[tokio::test]
 async fn rsmf_has_one_valid_archive_per_room_and_day() {
     let folder = written().await;
@@ -304,7 +304,7 @@ fn oversized_files_are_referenced_instead_of_attached() {
     }
 }
 
-// Promise exports-are-whole: Every format lists the users who could read each message, under the names they had at the
+// Promise exports-are-complete: Every format lists the users who could read each message, under the names they had at the
 // time.
 #[tokio::test]
 async fn every_format_shows_readers_and_later_changes() {

@@ -77,7 +77,7 @@ mod tests {
 
     use super::*;
 
-    // Promise walls-hold.
+    // Promise barriers-hold.
     #[test]
     fn barrier_keeps_owners_and_earlier_members() {
         let segment = |name: &str| Segment { name: name.into(), ..Segment::default() };
@@ -109,7 +109,7 @@ mod tests {
         assert_eq!(leaves(&Policy::default(), people), []);
     }
 
-    // Promise walls-hold: A user who needs contact approval also needs it in rooms, and cannot read messages from
+    // Promise barriers-hold: A user who needs contact approval also needs it in rooms, and cannot read messages from
     // before they joined.
     #[test]
     fn member_without_required_contact_approval_is_evicted() {

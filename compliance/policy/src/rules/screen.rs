@@ -182,7 +182,7 @@ mod tests {
         Screen::new(&policy).expect("rules").expect("the policy has content rules")
     }
 
-    // Promise content-is-judged-first.
+    // Promise content-is-screened-first.
     #[test]
     fn strictest_applicable_rule_decides_action() {
         let screen = screen();
@@ -200,7 +200,7 @@ mod tests {
         assert_eq!(screen.find(&topic), [0, 1, 2]);
     }
 
-    // Promise content-is-judged-first: If a release cannot compile the rules, no text that they apply to passes
+    // Promise content-is-screened-first: If a release cannot compile the rules, no text that they apply to passes
     // unscreened.
     #[test]
     fn uncompilable_rules_match_every_text() {

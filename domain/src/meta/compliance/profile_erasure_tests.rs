@@ -127,7 +127,7 @@ fn the_assigned_name_survives_erasure_even_if_the_user_typed_it() {
     }
 }
 
-// Promise holds-keep.
+// Promise holds-preserve.
 #[test]
 fn hold_protects_current_picture_uploaded_before_its_period() {
     let mut world = World::with_operator();

@@ -225,7 +225,7 @@ mod tests {
         }
     }
 
-    // Promise brake-stops-spread.
+    // Promise throttle-stops-spam.
     #[test]
     fn block_lasts_a_day_unless_an_operator_lifts_it() {
         let mut rows = MemRows::default();

@@ -52,7 +52,7 @@ fn merged_account_cannot_approve_its_predecessors_request() {
     world.ok(OLGA, OPERATE, AccountAction::Approve(1));
 }
 
-// Promise brake-stops-spread.
+// Promise throttle-stops-spam.
 #[test]
 fn only_an_operator_can_lift_a_suspension() {
     let mut world = World::with_operator();

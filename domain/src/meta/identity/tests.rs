@@ -62,7 +62,7 @@ fn users_are_found_by_unique_attribute_or_word_prefix() {
     world.ok(BEN, RuleId::DirectoryKeepsPeople, changed(BEN, Attribute::UserName, "ann@example.com"));
 }
 
-// Promise directory-is-followed.
+// Promise directory-is-synced.
 #[test]
 fn account_change_with_stale_revision_is_refused() {
     let mut world = World::new();

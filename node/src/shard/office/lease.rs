@@ -248,7 +248,7 @@ mod tests {
         Duration::from_secs(count)
     }
 
-    // Promise lease-ends.
+    // Promise leases-expire.
     #[tokio::test]
     async fn lease_runs_from_renewal_start_despite_clock_changes() {
         let (clock, lease) = lease();
@@ -307,7 +307,7 @@ mod tests {
         );
     }
 
-    // Promise lease-ends.
+    // Promise leases-expire.
     #[test]
     fn clock_behind_the_audit_log_inherits_no_lease() {
         let (clock, mut known) = (ManualClock::new(NOW), None);

@@ -171,8 +171,8 @@ fn assert_retryable(refused: &Status, expected: &str) {
     assert!(status::has_reason(refused, expected) && status::retry_after(refused).is_some(), "{refused:?}");
 }
 
-// Promise lease-ends.
-// Promise acks-outlive-a-fire.
+// Promise leases-expire.
+// Promise acks-survive-office-loss.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn isolated_office_accepts_messages_until_lease_expires_despite_restart() {
     let mut company = Fixture::start().await;

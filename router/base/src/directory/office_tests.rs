@@ -29,7 +29,7 @@ fn isolated(left_s: u64) -> edge::Directory {
     edge::Directory { office, ..Default::default() }
 }
 
-// Promise lease-ends.
+// Promise leases-expire.
 #[test]
 fn sessions_survive_isolation_until_the_lease_expires() {
     let (mut state, clock) = started();
@@ -71,7 +71,7 @@ fn calls_stay_in_the_office_until_meta_is_reachable() {
     assert_eq!(targets.map(|target| leader(&state, target)), [Some(None), Some(Some(3)), Some(None)]);
 }
 
-// Promise alone-gives-nothing.
+// Promise isolation-grants-nothing.
 #[test]
 fn newest_office_revocation_list_wins() {
     let (mut state, clock) = started();

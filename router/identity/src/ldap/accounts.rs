@@ -199,7 +199,7 @@ mod tests {
         assert_eq!(diff, Attributes::default().with(Attribute::Title, "Boss"));
     }
 
-    // Promise directory-is-followed.
+    // Promise directory-is-synced.
     #[test]
     fn directory_reactivates_only_users_that_it_deactivated() {
         let known = Attributes::default().changed(&changes(&ann(), "ann", &Attributes::default(), true, 0));

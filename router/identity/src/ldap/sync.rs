@@ -347,7 +347,7 @@ mod tests {
         known
     }
 
-    // Promise directory-is-followed.
+    // Promise directory-is-synced.
     #[test]
     fn user_missing_on_lagging_server_is_not_deprovisioned() {
         assert_eq!(ldap_time(NOW_S), "20270115080000");

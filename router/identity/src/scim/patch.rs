@@ -246,7 +246,7 @@ mod tests {
         resource.into()
     }
 
-    // Promise directory-is-followed.
+    // Promise directory-is-synced.
     #[test]
     fn entra_id_and_okta_patches_deactivate_a_user() {
         for operation in [

@@ -46,7 +46,7 @@ fn violations(run: &Run) -> (Vec<Violation>, u64) {
     (summary.report.examples().iter().map(|(violation, _)| *violation).collect(), summary.resent)
 }
 
-// Promise lease-ends: The checker reports messages that an office committed after its lease, or without marking its
+// Promise leases-expire: The checker reports messages that an office committed after its lease, or without marking its
 // isolation.
 #[test]
 fn isolated_office_commits_only_within_lease_and_marked() {
@@ -86,7 +86,7 @@ fn resent(second: u64, old_seq: u64, new_seq: u64) -> Outcome {
     Outcome::Resent { first: (old_seq, second * SECOND + 1), was_provisional: true, second: (new_seq, 58 * SECOND) }
 }
 
-// Promise rescue-gives-up-little: The checker reports every acked message that is missing after a failover.
+// Promise failover-loses-little: The checker reports every acked message that is missing after a failover.
 #[test]
 fn an_ack_given_in_isolation_must_not_be_lost() {
     for outcome in [Outcome::Acked(3, 16 * SECOND), Outcome::Provisional(3, 16 * SECOND), resent(15, 3, 1_002)] {

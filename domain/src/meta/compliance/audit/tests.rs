@@ -399,7 +399,7 @@ fn audit_actions_and_rows_round_trip() {
     assert!(Hold::decode(&scope.encode()).is_err());
 }
 
-// Promise holds-keep: Erasing content before its minimum retention ends needs approval, or is impossible.
+// Promise holds-preserve: Erasing content before its minimum retention ends needs approval, or is impossible.
 #[test]
 fn erasure_before_minimum_retention_needs_approval() {
     let mut world = world_with_case();
@@ -443,7 +443,7 @@ fn erasure_before_minimum_retention_needs_approval() {
     assert_eq!(world.refused(OLGA, OPERATOR, AccountAction::Approve(5)), Refusal::ActUnknown, "no duplicate request");
 }
 
-// Promise holds-keep.
+// Promise holds-preserve.
 #[test]
 fn group_minimum_retention_still_applies_after_member_leaves() {
     let mut world = world_with_case();

@@ -144,7 +144,7 @@ fn barrier_policy() -> Policy {
     Policy::new(PolicySpec { segments, rules, approvers: Segments::of(0), ..PolicySpec::default() }).expect("a policy")
 }
 
-// Promise walls-hold: A policy change needs a second approval, and no decision uses an older policy than the shard's.
+// Promise barriers-hold: A policy change needs a second approval, and no decision uses an older policy than the shard's.
 #[test]
 fn approved_barrier_follows_current_group_membership() {
     let mut world = World::with_barrier();
@@ -209,7 +209,7 @@ fn bot_inherits_owners_segments_and_zone() {
     assert_eq!(segments.zones().collect::<Vec<_>>(), [Zone::Outside]);
 }
 
-// Promise walls-hold.
+// Promise barriers-hold.
 #[test]
 fn external_users_need_an_approved_unexpired_contact() {
     let mut world = World::new();

@@ -20,7 +20,7 @@ fn upgrade(world: &mut World) {
     assert!(matches!(outcome, MetaOutcome::Committed { .. }));
 }
 
-// Promise holds-keep.
+// Promise holds-preserve.
 #[test]
 fn holds_and_scopes_cover_old_new_and_transferred_bots() {
     for is_old in [true, false] {

@@ -6,7 +6,7 @@ use crate::meta::model::audit::TrustedTime;
 use crate::meta::outcome::MetaOutcome;
 use crate::meta::rows::approvals;
 
-// Promise holds-keep.
+// Promise holds-preserve.
 #[test]
 fn expired_credentials_are_purged_only_by_trusted_time() {
     let mut world = world_with_case();
