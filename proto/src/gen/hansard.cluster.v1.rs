@@ -7509,7 +7509,7 @@ impl ::prost::Name for LookRoom {
 /// Lists compliance rows by domain table and key.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ScanKeeping {
-    /// The kind of row, as numbered by `hansard_domain::meta::accounts::audit::Listed`.
+    /// The kind of row, as numbered by `hansard_domain::meta::compliance::audit::ListKind`.
     #[prost(uint32, tag = "1")]
     pub what: u32,
     /// The cursor from the previous page. Empty for the first page.

@@ -22182,7 +22182,7 @@ pub struct ProposePolicyRequest {
     /// The idempotency key, unique per caller. Reuse it for every retry.
     #[prost(string, tag = "1")]
     pub request_id: ::prost::alloc::string::String,
-    /// The policy, as TOML. An invalid policy is refused with BOOK_INVALID, which gives the line and key.
+    /// The policy, as TOML. An invalid policy is refused with `BOOK_INVALID`, which gives the line and key.
     #[prost(string, tag = "2")]
     pub text: ::prost::alloc::string::String,
 }
