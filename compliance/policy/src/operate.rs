@@ -49,8 +49,8 @@ pub fn decide_meta(principal: Option<&Principal>, action: MetaAction) -> Result<
 
 /// Authorises an audited access that rests on the user's role, and needs no scope or case. Whether the user is a
 /// records officer is checked during apply.
-pub fn permit_access_by_role(principal: &Principal, reason: String, what: String) -> MetaPermit {
-    let access = AuditAction::Access { case: String::new(), reason, room: None, details: what };
+pub fn permit_access_by_role(principal: &Principal, reason: String, details: String) -> MetaPermit {
+    let access = AuditAction::Access { case: String::new(), reason, room: None, details };
     let rule = if principal.operator { RuleId::OperatorsOperate } else { RuleId::OfficersKeepRecords };
     MetaPermit { actor: principal.person, action: MetaAction::Account(AccountAction::Audit(access)), rule }
 }
@@ -217,8 +217,8 @@ mod tests {
         };
         let give = AccountAction::RequestApproval(ApprovalAction::SetOperator { person: BEN, operator: true });
         let group = AccountAction::EndGroup(GroupId::default());
-        let (case, reason, room, what) = ("1".into(), "why".into(), None, String::new());
-        let access = AccountAction::Audit(AuditAction::Access { case, reason, room, details: what });
+        let (case, reason, room, details) = ("1".into(), "why".into(), None, String::new());
+        let access = AccountAction::Audit(AuditAction::Access { case, reason, room, details });
         let hold = AccountAction::RequestApproval(ApprovalAction::LiftHold(HoldId::default()));
         let officer = AccountAction::RequestApproval(ApprovalAction::SetOfficer { person: BEN, officer: true });
         let (officer_rule, auditor) = (Ok(RuleId::OfficersKeepRecords), Ok(RuleId::AuditorsAccess));

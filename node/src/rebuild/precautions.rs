@@ -28,14 +28,14 @@ pub(super) fn precautions<R: Rows>(
     let automatic = open_approval_requests(rows)?.into_iter().filter(|(_, approval)| approval.auto_approve_us != 0);
     let refused = automatic.map(|(approval, _)| AccountAction::Reject(approval));
     let rules = retention(rows)?.into_iter().filter(|(_, seconds)| *seconds > 0);
-    let rules: Vec<RetentionTarget> = rules.map(|(of, _)| of).collect();
+    let rules: Vec<RetentionTarget> = rules.map(|(target, _)| target).collect();
     let kept = if rules.is_empty() {
         Vec::new()
     } else if holds(rows)?.1.len() < MAX_HOLDS {
         hold_everything(restored, hold)
     } else {
         // The limit of holds is reached, which must not fail the restore, so disable the retention rules instead.
-        rules.into_iter().map(|of| AuditAction::SetRetention { target: of, rule: Some(0) }).collect()
+        rules.into_iter().map(|target| AuditAction::SetRetention { target, rule: Some(0) }).collect()
     };
     Ok(refused.chain(kept.into_iter().map(AccountAction::Audit)).map(MetaAction::Account).collect())
 }

@@ -14,11 +14,11 @@ use crate::v1;
 pub fn audit_event(_key: &[u8], row: &[u8]) -> Option<v1::RecordDeed> {
     let AuditEvent { case, approval: change, entry } = AuditEvent::decode(&Bytes::copy_from_slice(row)).ok()?;
     let action = entry.content().and_then(|content| AuditAction::from_content(entry.header.kind, &content).ok());
-    let (reason, room, what) = match &action {
-        Some(AuditAction::Access { reason, room, details: what, .. }) => (reason.clone(), *room, display_event(what)),
-        Some(AuditAction::Export { reason, room, details: what, .. }) => (reason.clone(), *room, what.clone()),
-        Some(AuditAction::RecordErasure { ground, room, details: what, .. }) => {
-            (ground.clone(), *room, display_event(what))
+    let (reason, room, details) = match &action {
+        Some(AuditAction::Access { reason, room, details, .. }) => (reason.clone(), *room, display_event(details)),
+        Some(AuditAction::Export { reason, room, details, .. }) => (reason.clone(), *room, details.clone()),
+        Some(AuditAction::RecordErasure { ground, room, details, .. }) => {
+            (ground.clone(), *room, display_event(details))
         }
         Some(AuditAction::PlaceHold { reason, hold, .. }) => (reason.clone(), None, format!("hold {hold}")),
         Some(AuditAction::SaveCase { title, closed, .. }) => {
@@ -28,20 +28,21 @@ pub fn audit_event(_key: &[u8], row: &[u8]) -> Option<v1::RecordDeed> {
             (String::new(), None, format!("scope {scope} for {auditor}"))
         }
         Some(AuditAction::EndScope { scope }) => (String::new(), None, format!("scope {scope}")),
-        Some(AuditAction::SetRetention { target: of, rule }) => (String::new(), None, describe_retention(*of, *rule)),
-        Some(AuditAction::SetMinRetention { target: of, minimum }) => {
-            (String::new(), None, describe_min_retention(*of, *minimum))
+        Some(AuditAction::SetRetention { target, rule }) => (String::new(), None, describe_retention(*target, *rule)),
+        Some(AuditAction::SetMinRetention { target, minimum }) => {
+            (String::new(), None, describe_min_retention(*target, *minimum))
         }
-        Some(AuditAction::RequestErasure { ground, room, person, details: what, .. }) => {
-            let id = ErasureId::derive(*room, *person, what);
-            let what = person.map_or_else(|| format!("messages {what}"), |person| format!("all messages of {person}"));
-            (ground.clone(), Some(*room), format!("early erasure {id}: {what}"))
+        Some(AuditAction::RequestErasure { ground, room, person, details, .. }) => {
+            let id = ErasureId::derive(*room, *person, details);
+            let details =
+                person.map_or_else(|| format!("messages {details}"), |person| format!("all messages of {person}"));
+            (ground.clone(), Some(*room), format!("early erasure {id}: {details}"))
         }
         Some(AuditAction::PublishNotice { address, .. }) => (String::new(), None, address.clone()),
         Some(AuditAction::AcceptNotice { version }) => (String::new(), None, format!("version {version}")),
         Some(AuditAction::SaveCollection { name, note, .. }) => (note.clone(), None, format!("collection {name}")),
-        Some(AuditAction::Collect { name, messages, remove: out, note, .. }) => {
-            let how = if *out { "removed from" } else { "added to" };
+        Some(AuditAction::Collect { name, messages, remove, note, .. }) => {
+            let how = if *remove { "removed from" } else { "added to" };
             (note.clone(), None, format!("{} messages {how} collection {name}", messages.len()))
         }
         None => (
@@ -58,7 +59,7 @@ pub fn audit_event(_key: &[u8], row: &[u8]) -> Option<v1::RecordDeed> {
         case,
         reason,
         room: room.map(|room| room.to_string()).unwrap_or_default(),
-        what,
+        what: details,
     })
 }
 
@@ -92,8 +93,8 @@ fn describe_change(change: ApprovalAction) -> String {
     match change {
         ApprovalAction::GrantScope(scope) => format!("scope {scope}"),
         ApprovalAction::LiftHold(hold) => format!("lift hold {hold}"),
-        ApprovalAction::ShortenRetention { target: of, rule } => describe_retention(of, rule),
-        ApprovalAction::SetMinRetention { target: of, minimum } => describe_min_retention(of, minimum),
+        ApprovalAction::ShortenRetention { target, rule } => describe_retention(target, rule),
+        ApprovalAction::SetMinRetention { target, minimum } => describe_min_retention(target, minimum),
         ApprovalAction::EraseEarly(erasure) => format!("early erasure {erasure}"),
         ApprovalAction::ResetPassword(person) => format!("password reset link for {person}"),
         ApprovalAction::LockOut(person) => format!("deactivate {person} (requested by the directory)"),

@@ -19,12 +19,12 @@ pub fn all(view: &MetaView) -> Vec<v1::Office> {
 
 /// Converts the settings that an approval request would apply.
 pub fn planned(plan: &OfficePlan) -> v1::Office {
-    let OfficePlan { site, shards, form, lease_s: alone_s, sign_in_s, offsite_ack: beyond, copies, .. } = *plan;
+    let OfficePlan { site, shards, form, lease_s, sign_in_s, offsite_ack: beyond, copies, .. } = *plan;
     to_wire(
         site.as_str(),
         shards.into(),
         Some(form),
-        &Office { sign_in_s, offsite_ack: beyond, copies, ..Office::new(alone_s) },
+        &Office { sign_in_s, offsite_ack: beyond, copies, ..Office::new(lease_s) },
     )
 }
 

@@ -195,28 +195,28 @@ fn requested_change(change: ApprovalAction) -> Option<v1::deed::Deed> {
         }
         ApprovalAction::GrantScope(scope) => v1::deed::Deed::GiveScope(scope.to_string()),
         ApprovalAction::LiftHold(hold) => v1::deed::Deed::LiftHold(hold.to_string()),
-        ApprovalAction::ShortenRetention { target: of, rule } => {
-            let (of, group) = match of {
+        ApprovalAction::ShortenRetention { target, rule } => {
+            let (target, group) = match target {
                 RetentionTarget::Everything => (String::new(), false),
                 RetentionTarget::Room(room) => (room.to_string(), false),
                 RetentionTarget::Group(group) => (group.to_string(), true),
             };
-            v1::deed::Deed::KeepLess(v1::KeepLess { of, group, keep: rule.and_then(retention_period) })
+            v1::deed::Deed::KeepLess(v1::KeepLess { of: target, group, keep: rule.and_then(retention_period) })
         }
         ApprovalAction::ResetPassword(person) => v1::deed::Deed::ResetPassword(person.to_string()),
         ApprovalAction::EndTokens(person) => v1::deed::Deed::EndTokens(person.to_string()),
         ApprovalAction::LockOut(person) => v1::deed::Deed::LockOut(person.to_string()),
         ApprovalAction::ChangeSignIns(directory) => v1::deed::Deed::ChangeSignIns(directory.to_string()),
         ApprovalAction::ActivatePolicy { version } => v1::deed::Deed::PutUpBook(v1::PutUpBook { version }),
-        ApprovalAction::SetMinRetention { target: of, minimum } => {
-            let (of, group) = match of {
+        ApprovalAction::SetMinRetention { target, minimum } => {
+            let (target, group) = match target {
                 RetentionTarget::Everything => (String::new(), false),
                 RetentionTarget::Room(room) => (room.to_string(), false),
                 RetentionTarget::Group(group) => (group.to_string(), true),
             };
             let strict = minimum.is_some_and(|minimum| minimum.strict);
             let keep = minimum.and_then(|minimum| retention_period(minimum.seconds));
-            v1::deed::Deed::KeepAtLeast(v1::KeepAtLeast { of, group, keep, strict })
+            v1::deed::Deed::KeepAtLeast(v1::KeepAtLeast { of: target, group, keep, strict })
         }
         ApprovalAction::EraseEarly(erasure) => v1::deed::Deed::EraseEarly(erasure.to_string()),
         ApprovalAction::TrustClocks { time_us } => {

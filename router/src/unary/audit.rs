@@ -191,12 +191,12 @@ pub(super) async fn erase_messages(
         let text = format!("specify either 1 to {MAX_ERASED_SEQS} messages in `seqs`, or a `person`");
         return Err(invalid_argument("seqs", text));
     }
-    let what = req.seqs.iter().map(u64::to_string).collect::<Vec<_>>().join(",");
-    let note = |what| {
+    let details = req.seqs.iter().map(u64::to_string).collect::<Vec<_>>().join(",");
+    let note = |details| {
         let (case, ground) = (req.case.clone(), ground.clone());
-        audit(AuditAction::RecordErasure { case, ground, room: Some(room), person, details: what })
+        audit(AuditAction::RecordErasure { case, ground, room: Some(room), person, details })
     };
-    let noted = cx.change(request, &note(what.clone())).await?;
+    let noted = cx.change(request, &note(details.clone())).await?;
     let erase = wire::EraseContents {
         room: bytes(room),
         seqs: req.seqs,
@@ -221,7 +221,7 @@ pub(super) async fn erase_messages(
     let act = match done.early_seqs.is_empty() {
         true => None,
         false => {
-            let action = AuditAction::RequestErasure { case: req.case.clone(), ground, room, person, details: what };
+            let action = AuditAction::RequestErasure { case: req.case.clone(), ground, room, person, details };
             commit_with_approval(cx, RequestId::from_bytes(derive_id(cx, request)), &audit(action)).await?
         }
     };

@@ -117,15 +117,9 @@ impl Serve for v1::CollectMessagesRequest {
                 return Err(Fault::Router(status::new(tonic::Code::NotFound, Refusal::TargetUnknown.reason(), text)));
             }
         }
-        let (case, out) = (access.case, self.remove);
-        let collect = AuditAction::Collect {
-            case: case.clone(),
-            name: name.clone(),
-            messages,
-            remove: out,
-            note,
-            tags: self.tags,
-        };
+        let (case, remove) = (access.case, self.remove);
+        let collect =
+            AuditAction::Collect { case: case.clone(), name: name.clone(), messages, remove, note, tags: self.tags };
         cx.change(request, &AccountAction::Audit(collect)).await?;
         Ok(v1::CollectMessagesResponse { collection: read_collection(cx, &case, &name).await? })
     }

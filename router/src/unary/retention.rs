@@ -13,7 +13,7 @@ impl Serve for v1::SetRetentionRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
         let request = fields::request(&self.request_id)?;
         let wanted = self.retention.unwrap_or_default();
-        let of = match &wanted.of {
+        let target = match &wanted.of {
             Some(v1::retention::Of::Everything(true)) => RetentionTarget::Everything,
             Some(v1::retention::Of::Room(room)) => RetentionTarget::Room(fields::room(room)?),
             Some(v1::retention::Of::Group(group)) => {
@@ -34,7 +34,7 @@ impl Serve for v1::SetRetentionRequest {
         let seconds = seconds.ok_or_else(bad)?;
         let rule = (!self.clear).then_some(seconds);
         Ok(v1::SetRetentionResponse {
-            act: commit_with_approval(cx, request, &audit(AuditAction::SetRetention { target: of, rule })).await?,
+            act: commit_with_approval(cx, request, &audit(AuditAction::SetRetention { target, rule })).await?,
         })
     }
 }
@@ -43,7 +43,7 @@ impl Serve for v1::SetLeastTimeRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
         let request = fields::request(&self.request_id)?;
         let wanted = self.least.unwrap_or_default();
-        let of = match &wanted.of {
+        let target = match &wanted.of {
             Some(v1::least_time::Of::Room(room)) => RetentionTarget::Room(fields::room(room)?),
             Some(v1::least_time::Of::Group(group)) => {
                 RetentionTarget::Group(GroupId::from_bytes(*fields::person("least.group", group)?.as_bytes()))
@@ -54,7 +54,7 @@ impl Serve for v1::SetLeastTimeRequest {
             }
         };
         let seconds = wanted.keep.filter(|keep| keep.nanos == 0).and_then(|keep| u64::try_from(keep.seconds).ok());
-        let least = match seconds.filter(|seconds| *seconds > 0) {
+        let minimum = match seconds.filter(|seconds| *seconds > 0) {
             _ if self.clear => None,
             Some(seconds) => Some(MinRetention { seconds, strict: wanted.strict }),
             None => {
@@ -62,7 +62,7 @@ impl Serve for v1::SetLeastTimeRequest {
                 return Err(invalid_argument("least.keep", text));
             }
         };
-        let done = cx.change(request, &audit(AuditAction::SetMinRetention { target: of, minimum: least })).await?;
+        let done = cx.change(request, &audit(AuditAction::SetMinRetention { target, minimum })).await?;
         if done.act != 0 {
             return Ok(v1::SetLeastTimeResponse { act: read_approval(cx, done.act).await? });
         }

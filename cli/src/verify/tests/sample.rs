@@ -135,9 +135,9 @@ pub(super) fn meta_log() -> Vec<RecordEntry> {
     }
     assert_eq!(meta[1].header.kind, key(CLUSTER, 1).kind());
     for after in [EARLIER, ALL] {
-        let (case, reason, what) = (String::new(), "weekly".to_owned(), "export of everything".to_owned());
+        let (case, reason, details) = (String::new(), "weekly".to_owned(), "export of everything".to_owned());
         let action =
-            MetaAction::Account(AccountAction::Audit(AuditAction::Access { case, reason, room: None, details: what }));
+            MetaAction::Account(AccountAction::Audit(AuditAction::Access { case, reason, room: None, details }));
         let mut noted = entry(ShardId::META, meta.len() as u64, action.kind(), action.content());
         (noted.header.request, noted.header.time_us) = (noted_after(after), START_US + after as i64 * 1_000_000 - 1);
         meta.push(noted);

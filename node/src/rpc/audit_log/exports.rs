@@ -20,10 +20,10 @@ pub(super) async fn record_export(
     node: &Arc<Node>,
     params: wire::NoteExportRequest,
 ) -> Result<wire::NoteExportResponse, CallError> {
-    let wire::NoteExportRequest { request, worker, case, reason, what, counting } = params;
+    let wire::NoteExportRequest { request, worker, case, reason, what: details, counting } = params;
     let request: RequestId =
         id_of_bytes("request", &request).map_err(|error| Status::invalid_argument(error.to_string()))?;
-    if [&worker, &case, &reason, &what].iter().any(|text| text.len() > MAX_REASON_BYTES) {
+    if [&worker, &case, &reason, &details].iter().any(|text| text.len() > MAX_REASON_BYTES) {
         return Err(Status::invalid_argument(format!(
             "a text field is longer than {MAX_REASON_BYTES} bytes: shorten it"
         ))
@@ -45,7 +45,7 @@ pub(super) async fn record_export(
             return Err(Status::permission_denied(text).into());
         }
     }
-    let access = AuditAction::Access { case, reason, room: None, details: what };
+    let access = AuditAction::Access { case, reason, room: None, details };
     let action = MetaAction::Account(AccountAction::Audit(access));
     let command = meta::command(&node.member, PersonId::of_worker(&worker), request, action);
     let command = MetaCommand { rule: RuleId::ClusterKeepsItself.number(), ..command };

@@ -28,7 +28,7 @@ impl ShardHandle {
         reminded: impl Fn(PersonId),
     ) -> Result<(), ProposeError> {
         let own = |action| self.system_command(action, &Content::default(), RuleId::ClusterKeepsItself);
-        let (mut after, mut anybody) = (None, false);
+        let (mut after, mut any_reminded) = (None, false);
         loop {
             let page = self.read_applied(move |rows| to_remind(rows, (room, seq), after, MAX_MENTIONED)).await;
             let mut page = page.map_err(|_| UNREADABLE)?;
@@ -39,14 +39,11 @@ impl ShardHandle {
                 let mentioned = people.clone().collect();
                 self.put(Permitted { mentioned, ..own(Action::Remind { room, target: seq }) }).await?;
                 people.for_each(&reminded);
-                anybody = true;
+                any_reminded = true;
             }
             after = page.next;
             if after.is_none() {
-                return self
-                    .put(own(Action::EndReminding { room, target: seq, any_reminded: anybody }))
-                    .await
-                    .map(drop);
+                return self.put(own(Action::EndReminding { room, target: seq, any_reminded })).await.map(drop);
             }
         }
     }

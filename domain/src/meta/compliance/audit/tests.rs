@@ -116,8 +116,8 @@ fn audited_access_needs_approved_scope_case_and_reason() {
         Refusal::CaseUnknown,
         "the operator role does not grant reading"
     );
-    let (case, reason, what) = ("2026-17".into(), "court".into(), String::new());
-    let direct = audit(AuditAction::Export { case, reason, room: None, details: what, direct: true });
+    let (case, reason, details) = ("2026-17".into(), "court".into(), String::new());
+    let direct = audit(AuditAction::Export { case, reason, room: None, details, direct: true });
     assert_eq!(world.refused(BEN, AUDITOR, direct), Refusal::OutOfScope);
 
     let filter = RecordFilter { person: Some(BEN), ..RecordFilter::default() };
@@ -204,11 +204,11 @@ fn collections_are_visible_only_to_auditors_of_the_case() {
         let (case, name, note) = ("2026-17".into(), "The offer".into(), note.into());
         audit(AuditAction::SaveCollection { case, name, note })
     };
-    let collect = |name: &str, seqs: &[u64], out: bool, tags: &[&str]| {
+    let collect = |name: &str, seqs: &[u64], remove: bool, tags: &[&str]| {
         let messages = seqs.iter().map(|seq| MessageAt { room: ROOM, seq: *seq }).collect();
         let (case, name, note) = ("2026-17".into(), name.into(), "says when".into());
         let tags = tags.iter().map(|tag| (*tag).to_owned()).collect();
-        audit(AuditAction::Collect { case, name, messages, remove: out, note, tags })
+        audit(AuditAction::Collect { case, name, messages, remove, note, tags })
     };
     assert_eq!(world.refused(ANN, AUDITOR, save("")), Refusal::CaseUnknown, "the officer role grants no scope");
     let request = request_scope(&world, BEN, of_room());
@@ -429,10 +429,10 @@ fn erasure_before_minimum_retention_needs_approval() {
     assert_eq!(rules(&world), rule(100, true));
 
     let request = || {
-        let (case, ground, what) = (String::new(), "GDPR 17".to_owned(), "3,4".to_owned());
-        audit(AuditAction::RequestErasure { case, ground, room: ROOM, person: None, details: what })
+        let (case, ground, details) = (String::new(), "GDPR 17".to_owned(), "3,4".to_owned());
+        audit(AuditAction::RequestErasure { case, ground, room: ROOM, person: None, details })
     };
-    let cutoff_us = |world: &World, what| early_erasure_cutoff_us(&world.rows, ROOM, None, what);
+    let cutoff_us = |world: &World, details| early_erasure_cutoff_us(&world.rows, ROOM, None, details);
     world.ok(ANN, OFFICER, request());
     let requested_us = world.now_us;
     world.ok(ANN, OFFICER, request());

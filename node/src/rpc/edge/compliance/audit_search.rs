@@ -41,8 +41,8 @@ pub(crate) async fn search(
     timeout: Duration,
 ) -> Result<wire::Found, Status> {
     let deadline = Instant::now() + timeout;
-    let wire::SearchRecord { request_id, case, reason, what, search } = params.clone();
-    let action = AuditAction::Access { case: case.clone(), reason, room: None, details: what };
+    let wire::SearchRecord { request_id, case, reason, what: details, search } = params.clone();
+    let action = AuditAction::Access { case: case.clone(), reason, room: None, details };
     let time_us = commit(node, principal, id_of_bytes("request_id", &request_id)?, action).await?;
     let reaches = scopes::reaches(node, principal.person, &case, time_us, Grant::Reading).await?;
     let mut search = search.unwrap_or_default();
@@ -72,8 +72,8 @@ pub(crate) async fn export(
         Ok((is_direct, is_direct && read::audit::covers_room(rows, room, &seen)?))
     };
     let (is_direct, direct) = shard.read(query).await.map_err(reply::reading)?;
-    let (case, reason, what) = (params.case.clone(), params.reason.clone(), params.what.clone());
-    let export = AuditAction::Export { case: case.clone(), reason, room: Some(room), details: what, direct };
+    let (case, reason, details) = (params.case.clone(), params.reason.clone(), params.what.clone());
+    let export = AuditAction::Export { case: case.clone(), reason, room: Some(room), details, direct };
     let request: RequestId = id_of_bytes("request_id", &params.request_id)?;
     // The next leader may have applied different scopes, and would then propose a different action under the same
     // request id.

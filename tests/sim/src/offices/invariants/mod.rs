@@ -2,16 +2,16 @@
 
 mod acks_outlive_fire;
 mod acks_wait;
-mod heir_waits;
-mod holds_unheard;
+mod failover_waits;
+mod isolated_holds;
 mod lease_ends;
 mod one_link;
 mod one_room;
 mod refused_unsaid;
-mod rescue_waits;
 mod sees_no_more;
 mod seqs_once;
-mod talks_on;
+mod stays_available;
+mod successor_waits;
 
 use std::{collections::BTreeSet, ops::Range, time::Duration};
 
@@ -48,12 +48,12 @@ const ALL: [(&str, Check); 12] = [
     ("one_room", one_room::check),
     ("seqs_once", seqs_once::check),
     ("sees_no_more", sees_no_more::check),
-    ("holds_unheard", holds_unheard::check),
+    ("isolated_holds", isolated_holds::check),
     ("refused_unsaid", refused_unsaid::check),
     ("lease_ends", lease_ends::check),
-    ("rescue_waits", rescue_waits::check),
-    ("heir_waits", heir_waits::check),
-    ("talks_on", talks_on::check),
+    ("failover_waits", failover_waits::check),
+    ("successor_waits", successor_waits::check),
+    ("stays_available", stays_available::check),
 ];
 
 /// The invariants of the main simulation that apply here unchanged.

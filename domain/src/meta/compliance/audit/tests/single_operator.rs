@@ -67,7 +67,7 @@ fn review_scope_grants_no_other_reading() {
         world.refused(BEN, AUDITOR, audit(AuditAction::SaveCollection { case, name, note })),
         Refusal::OutOfScope
     );
-    let (case, reason, what) = ("2026-17".into(), "court".into(), String::new());
-    let export = audit(AuditAction::Export { case, reason, room: None, details: what, direct: false });
+    let (case, reason, details) = ("2026-17".into(), "court".into(), String::new());
+    let export = audit(AuditAction::Export { case, reason, room: None, details, direct: false });
     assert_eq!(world.refused(BEN, AUDITOR, export), Refusal::OutOfScope);
 }
