@@ -23,7 +23,8 @@ impl AppliedPositions {
         Self(highest)
     }
 
-    /// Whether the process with this metrics page has reached these positions. Shards that it does not host are ignored.
+    /// Whether the process with this metrics page has reached these positions. Shards that it does not host are
+    /// ignored.
     pub fn reached_by(&self, page: &str) -> bool {
         let mut reported = positions(page).peekable();
         reported.peek().is_some() && reported.all(|(name, position)| self.0.get(name) <= Some(&position))

@@ -66,9 +66,9 @@ impl AdmissionControl {
         self.per_person.take(person).ok_or_else(full)
     }
 
-    /// Authenticates a call, and returns the caller and the call's slots. No slot is held for a forged token, or while a
-    /// token's key is being fetched. Operators may request the cluster status even while the directory is stale, since that
-    /// is when they need it most.
+    /// Authenticates a call, and returns the caller and the call's slots. No slot is held for a forged token, or while
+    /// a token's key is being fetched. Operators may request the cluster status even while the directory is stale,
+    /// since that is when they need it most.
     pub(crate) async fn admit(
         &self,
         headers: &HeaderMap,
@@ -97,7 +97,8 @@ impl AdmissionControl {
         Ok((who, [router_slot, person_slot]))
     }
 
-    /// Authenticates the opener of a trunk. The checks are those of a unary call, but the slots are released immediately.
+    /// Authenticates the opener of a trunk. The checks are those of a unary call, but the slots are released
+    /// immediately.
     pub(crate) async fn admit_trunk(&self, headers: &HeaderMap, peer: &PeerInfo) -> Result<Principal, Status> {
         let (who, _) = self.admit(headers, Some(peer), false).await?;
         let refused = if !who.scopes.trunk {

@@ -450,7 +450,8 @@ async fn retention_erases_old_messages_unless_they_are_held() {
     assert!(String::from_utf8_lossy(&locked.stdout).contains("strict minimum retention"), "{locked:?}");
 }
 
-// Promise users-are-informed: A user who has not accepted the notice is refused, with the address at which to accept it.
+// Promise users-are-informed: A user who has not accepted the notice is refused, with the address at which to accept
+// it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn user_is_refused_until_the_notice_is_accepted() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "2", "--shards", "1"]);

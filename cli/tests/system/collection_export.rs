@@ -133,8 +133,8 @@ async fn masked_content_appears_in_no_export_format() {
     assert!(original.contains(&secret), "the audit log keeps the original: {original}");
 }
 
-// Promise exports-are-complete: The archive that the web client downloads matches the CLI's export in every format, with
-// the names that users had at the time.
+// Promise exports-are-complete: The archive that the web client downloads matches the CLI's export in every format,
+// with the names that users had at the time.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn router_archive_matches_the_cli_export() {
     let cluster = shared();

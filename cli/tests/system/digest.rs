@@ -71,8 +71,8 @@ impl Drop for DigestWorker {
     }
 }
 
-// Promise users-are-informed: A user who is away for long receives one e-mail, without message texts, even if the worker
-// is killed.
+// Promise users-are-informed: A user who is away for long receives one e-mail, without message texts, even if the
+// worker is killed.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn absent_user_gets_one_digest_without_message_texts() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "2"]);

@@ -206,8 +206,8 @@ async fn file_forbidden_by_policy_stays_refused_on_retry() {
     assert!(texts.iter().all(|event| event.files.is_empty()), "{texts:?}");
 }
 
-// Promise files-stay-intact: A message's file is never deleted because of a wrong clock, or because a copied store marks
-// it as unsent.
+// Promise files-stay-intact: A message's file is never deleted because of a wrong clock, or because a copied store
+// marks it as unsent.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn stale_upload_marker_does_not_delete_a_sent_file() {
     let mut cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search"]);

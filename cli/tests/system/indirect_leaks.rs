@@ -38,8 +38,8 @@ answer = "refuse"
 note = "Customers hear nothing of it."
 "#;
 
-// Promise barriers-hold: Public rooms, held messages and automatic replies reveal nothing that an information barrier, a
-// rule or a lockout withholds.
+// Promise barriers-hold: Public rooms, held messages and automatic replies reveal nothing that an information barrier,
+// a rule or a lockout withholds.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn late_joiner_reads_nothing_that_the_policy_withholds() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1"]);

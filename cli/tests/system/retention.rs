@@ -52,8 +52,8 @@ async fn group_retention_still_applies_to_deprovisioned_users() {
     assert!(page.events.iter().any(|event| event.text == "sold"), "{page:?}");
 }
 
-// Promise holds-preserve: Nothing expires because of one node's clock, or because of a clock jump that the cluster does not
-// trust yet.
+// Promise holds-preserve: Nothing expires because of one node's clock, or because of a clock jump that the cluster does
+// not trust yet.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn clock_jump_expires_nothing_until_operators_trust_it() {
     let args = ["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search"];

@@ -45,7 +45,8 @@ pub fn started_call<R: Rows>(rows: &R, command: &Command) -> Result<Option<Outco
     Ok((is_same && row.action == command.action.number()).then_some(row.outcome))
 }
 
-/// The first outcome of a request, whose first attempt may have been stored without the mentions that were unknown then.
+/// The first outcome of a request, whose first attempt may have been stored without the mentions that were unknown
+/// then.
 pub fn outcome<R: Rows>(rows: &R, command: &Command) -> Result<Option<Outcome>, R::Error> {
     let Some(row) = requests::find(rows, &requests::owner(command), command.request)? else { return Ok(None) };
     let event = |seq| command.action.room().map_or(Ok(None), |room| super::event(rows, room, seq));

@@ -151,8 +151,8 @@ mod tests {
         }
     }
 
-    // Promise holds-preserve: After a restore, nothing expires and no pending approval request takes effect automatically,
-    // until operators have checked what was lost.
+    // Promise holds-preserve: After a restore, nothing expires and no pending approval request takes effect
+    // automatically, until operators have checked what was lost.
     #[test]
     fn restore_places_hold_on_everything_if_retention_is_set() {
         let mut world = World::new();

@@ -125,8 +125,8 @@ impl Serve for v1::JoinCallRequest {
             Ok(()) => cx.commit(proposal).await?,
             Err(fault) => Some(first_commit(cx, proposal, false).await?.ok_or(fault)?),
         };
-        // The token's lifetime starts at the entry's time. Otherwise a former member could retry an old request for a new
-        // token.
+        // The token's lifetime starts at the entry's time. Otherwise a former member could retry an old request for a
+        // new token.
         let joined_s = commit.as_ref().and_then(|commit| commit.time).ok_or_else(unexpected_response)?.seconds;
         let url = match signed {
             Some((meeting, name)) => {

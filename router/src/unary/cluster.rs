@@ -214,7 +214,8 @@ impl Serve for v1::RevokeTokenRequest {
             Some(Revoke::Token(v1::RevokedToken { id, expires: Some(expires) }))
                 if (1..=MAX_TOKEN_ID_BYTES).contains(&id.len()) =>
             {
-                // Round up to cover the token's last partial second. Avoid 0, which would mean that the expiry is unknown.
+                // Round up to cover the token's last partial second. Avoid 0, which would mean that the expiry is
+                // unknown.
                 let expires_s = expires.seconds.saturating_add(i64::from(expires.nanos > 0)).max(1);
                 Ok(Command::RevokeToken(RevokeTokenId { token_id: id.clone(), expires_s }))
             }

@@ -137,8 +137,8 @@ impl Serve for v1::CheckPolicyRequest {
         let draft = if self.page_token.is_empty() {
             let draft = if self.text.is_empty() { Vec::new() } else { policy.encode() };
             match query_policy(cx, About::Draft(draft.into())).await {
-                // A node of an earlier release does not know this query. Any other failure must be returned, since an empty
-                // view would mean that no rule ends.
+                // A node of an earlier release does not know this query. Any other failure must be returned, since an
+                // empty view would mean that no rule ends.
                 Err(fault) if fault.has_reason(hansard_proto::reason::INVALID_ARGUMENT) => wire::PolicyView::default(),
                 result => result?,
             }

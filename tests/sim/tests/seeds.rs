@@ -1,4 +1,5 @@
-//! Fixed seeds that every commit must pass. `tests/suites.toml` says which run in `make test` and which in `make faults`.
+//! Fixed seeds that every commit must pass. `tests/suites.toml` says which run in `make test` and which in `make
+//! faults`.
 
 use std::process::Command;
 
@@ -26,8 +27,8 @@ fn sixty_seeds_pass_and_three_replay_to_the_same_trace() {
     pass(10, 60);
 }
 
-// Promise offices-stay-available: In simulation, offices are isolated for less and for more than their lease, and one is
-// destroyed.
+// Promise offices-stay-available: In simulation, offices are isolated for less and for more than their lease, and one
+// is destroyed.
 // Promise leases-expire.
 // Promise isolation-grants-nothing.
 // Promise acks-survive-office-loss.

@@ -1,5 +1,5 @@
-// Promise barriers-hold: The web client shows users who need an approval whom to ask, and they can message each other once
-// it is granted.
+// Promise barriers-hold: The web client shows users who need an approval whom to ask, and they can message each other
+// once it is granted.
 
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';

@@ -104,7 +104,8 @@ impl Offices {
         Ok(format!("Demo users send messages on both sides: see `hansard dev`, or a browser.\n{repair}"))
     }
 
-    /// Repairs an office's links, and verifies the demo traffic once its sides are connected. Returns the text to print.
+    /// Repairs an office's links, and verifies the demo traffic once its sides are connected. Returns the text to
+    /// print.
     pub(super) async fn repair(&self, office: &str) -> Result<String> {
         let office = self.surviving_office(office)?;
         let mut traffic = self.traffic.lock().await;

@@ -304,8 +304,8 @@ fn oversized_files_are_referenced_instead_of_attached() {
     }
 }
 
-// Promise exports-are-complete: Every format lists the users who could read each message, under the names they had at the
-// time.
+// Promise exports-are-complete: Every format lists the users who could read each message, under the names they had at
+// the time.
 #[tokio::test]
 async fn every_format_shows_readers_and_later_changes() {
     let folder = tempfile::tempdir().unwrap();

@@ -1,9 +1,10 @@
 //! The spam throttle: detects an account that suddenly sends the same content to many rooms.
 //!
-//! Each node tracks who writes in which room ([`SenderTracker`]). Most users write in one room at a time, and need no further
-//! checks. If a user writes in other rooms too, their messages are fingerprinted and compared ([`fingerprints`]). Once the
-//! same content has appeared in a few rooms, the node consults the single cluster-wide counter ([`Counts`]), which
-//! decides when the limit is reached. All times are in seconds, by the clock of the counting node.
+//! Each node tracks who writes in which room ([`SenderTracker`]). Most users write in one room at a time, and need no
+//! further checks. If a user writes in other rooms too, their messages are fingerprinted and compared
+//! ([`fingerprints`]). Once the same content has appeared in a few rooms, the node consults the single cluster-wide
+//! counter ([`Counts`]), which decides when the limit is reached. All times are in seconds, by the clock of the
+//! counting node.
 
 mod counts;
 mod fingerprint;

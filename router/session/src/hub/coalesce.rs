@@ -1,7 +1,7 @@
 //! Delays the wake-ups of followers while the router is busy, so that one write carries several entries.
 //!
-//! A write costs much more than an additional entry in it. Load is counted in writes instead of CPU time, which keeps the
-//! simulation deterministic. Acks and replies wake their sessions directly, and are never delayed.
+//! A write costs much more than an additional entry in it. Load is counted in writes instead of CPU time, which keeps
+//! the simulation deterministic. Acks and replies wake their sessions directly, and are never delayed.
 
 use std::collections::VecDeque;
 use std::sync::Arc;

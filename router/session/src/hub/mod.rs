@@ -66,7 +66,8 @@ pub struct Hubs {
     demand: Mutex<WriteDemand>,
     /// The earliest deadline of each room that has delayed wake-ups. Locked after a room.
     deadlines: Mutex<BTreeSet<(Instant, RoomId)>>,
-    /// Signals that `deadlines` is no longer empty. Delays are equally long, so a new deadline never precedes the first.
+    /// Signals that `deadlines` is no longer empty. Delays are equally long, so a new deadline never precedes the
+    /// first.
     has_deadlines: Notify,
 }
 

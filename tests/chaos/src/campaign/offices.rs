@@ -192,8 +192,8 @@ impl<'a> Offices<'a> {
         self.history.finish()
     }
 
-    /// Isolates a site for `seconds`, and then destroys it if `destroy_after` is set. Each room stays reachable from some
-    /// router, so each must accept messages meanwhile.
+    /// Isolates a site for `seconds`, and then destroys it if `destroy_after` is set. Each room stays reachable from
+    /// some router, so each must accept messages meanwhile.
     fn isolate(&mut self, load: &Load, site: usize, seconds: u64, destroy_after: bool) -> Result<Outcome> {
         let rig = self.rig;
         let outage = Outage::isolate(rig, site, seconds)?;

@@ -144,7 +144,8 @@ fn barrier_policy() -> Policy {
     Policy::new(PolicySpec { segments, rules, approvers: Segments::of(0), ..PolicySpec::default() }).expect("a policy")
 }
 
-// Promise barriers-hold: A policy change needs a second approval, and no decision uses an older policy than the shard's.
+// Promise barriers-hold: A policy change needs a second approval, and no decision uses an older policy than the
+// shard's.
 #[test]
 fn approved_barrier_follows_current_group_membership() {
     let mut world = World::with_barrier();

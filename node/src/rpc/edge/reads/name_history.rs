@@ -67,8 +67,8 @@ fn name_change(rows: &ShardRows, entry: &RecordEntry) -> Result<Option<(PersonId
     let (person, attributes_set) =
         match entry.content().and_then(|content| AccountAction::from_content(kind, &content).ok()) {
             Some(AccountAction::MakeAccount { person, issuer, subject, attributes }) => {
-                // Entries from the first two feature levels contain a newly generated id even if the user already existed,
-                // so look the user up by subject.
+                // Entries from the first two feature levels contain a newly generated id even if the user already
+                // existed, so look the user up by subject.
                 (find_person(rows, &issuer, &subject)?.map_or(person, |holder| holder.person), attributes)
             }
             Some(AccountAction::ChangeAccount { person, changes, .. }) => (person, changes),

@@ -74,8 +74,8 @@ impl Read for v1::SyncRoomsRequest {
     }
 }
 
-/// Hashes the first page of the user's saved, scheduled and unacknowledged messages, by room. No message text is hashed.
-/// Another release may compute other hashes, which only makes clients read the lists once more.
+/// Hashes the first page of the user's saved, scheduled and unacknowledged messages, by room. No message text is
+/// hashed. Another release may compute other hashes, which only makes clients read the lists once more.
 fn list_versions(rows: &ShardRows, user: PersonId) -> Result<BTreeMap<RoomId, [u64; 3]>, StoreError> {
     let mut versions: BTreeMap<RoomId, [u64; 3]> = BTreeMap::new();
     let mut add = |list: usize, room: RoomId, item: &dyn Debug, entry: Option<&Entry>| {
