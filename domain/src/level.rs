@@ -134,7 +134,7 @@ pub const ENCRYPTED_BACKUPS: u64 = 4;
 /// The first level at which revoking a token stops the messages that were scheduled with it.
 pub const SCHEDULE_TOKENS: u64 = 4;
 
-/// The first level with an index of users' lists by time.
+/// The first level with the time index, which finds the rooms with a user's newest list items, such as mentions.
 pub const TIME_INDEX: u64 = 4;
 
 /// The newest level that this program supports.

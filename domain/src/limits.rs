@@ -226,7 +226,8 @@ pub const SLOTS: usize = 4_096;
 pub const MAX_SHARDS: usize = 1_024;
 /// Nodes per cluster. Up to feature level 2, this includes decommissioned nodes.
 pub const MAX_NODES: usize = 1_024;
-/// A node count that no real cluster needs. It can be reached because each start with an empty disk adds a node.
+/// From this many nodes, operators are warned, and a new node evicts one that never held data. No real cluster needs so
+/// many, but each start with an empty disk adds a node.
 pub const CROWDED_NODES: usize = MAX_NODES / 4;
 /// Nodes that a cluster remembers, so that decommissioned nodes cannot rejoin.
 pub const MAX_KNOWN_NODES: usize = 8 * MAX_NODES;
@@ -240,7 +241,8 @@ pub const MAX_OFFICES: usize = 32;
 pub const MAX_OBSERVERS: usize = MAX_OFFICES + 2;
 /// Bytes in an office's site name, which is a DNS label in its certificates.
 pub const MAX_OFFICE_BYTES: usize = 63;
-/// The shortest office lease in seconds. A quarter of it still exceeds a global round trip.
+/// The shortest office lease in seconds. An office counts as isolated after a quarter of its lease without contact,
+/// which must exceed a global round trip.
 pub const MIN_LEASE_S: u64 = 4;
 /// The longest office lease in seconds. An isolated office can miss revocations, and delay a failover, for this long.
 pub const MAX_LEASE_S: u64 = 30 * 86_400;

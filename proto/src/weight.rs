@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn history_page_estimate_is_within_maximum() {
+    fn estimated_size_of_history_response_is_within_maximum() {
         assert!(response_kib(&Call::ReadHistory(ReadHistory::default())) <= MAX_RESPONSE_KIB);
     }
 }

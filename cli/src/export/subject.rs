@@ -83,7 +83,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn group_dm_export_contains_only_entries_the_user_received() {
+    fn group_dm_export_has_entries_the_user_received_and_their_later_edits() {
         let [ann, bob] = [1, 2].map(|byte| PersonId::from_bytes([byte; 16]));
         let mut subject = Subject::new(BTreeSet::from([bob]));
         let entries = [

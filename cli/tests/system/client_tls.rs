@@ -112,7 +112,7 @@ async fn tls_router_refuses_plaintext_clients() {
 
 // Promise links-are-encrypted.
 #[test]
-fn plaintext_outside_loopback_requires_allow_plaintext() {
+fn router_without_tls_outside_loopback_starts_only_with_allow_plaintext() {
     let cluster = shared();
     for (args, setting) in [
         (["--grpc-listen", "0.0.0.0:0"], "grpc_listen"),

@@ -21,8 +21,8 @@ use crate::{error::RunError, member::ClusterMember, raft::NodeInfo};
 /// The interval between rounds while a replica is waiting to be admitted.
 const ADMISSION_PERIOD: Duration = Duration::from_millis(100);
 
-/// The interval between rounds once all replicas are admitted. If a running node is replaced by a copy of itself, the
-/// loss of writes that were synced within the last interval goes undetected.
+/// How often this node reports its synced log position to its peers, once all its replicas are admitted. A rollback to
+/// a copy that is newer than the last report goes undetected.
 pub(crate) const PERIOD: Duration = Duration::from_secs(3);
 
 /// Announces this node's incarnation until the task is aborted or a peer objects.

@@ -26,7 +26,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_violation_is_expected_only_after_the_fault_that_can_cause_it() {
+    fn a_violation_is_expected_only_if_the_run_had_a_fault_that_can_cause_it() {
         let violations = ["time_true: an hour late".to_owned(), "acked_once: lost".to_owned()];
         let clock = "faults: clock far ahead 1, kill 2\n";
         assert!(explain(clock, &violations[..1]));

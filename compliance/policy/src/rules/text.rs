@@ -379,7 +379,7 @@ over_mb = 5
     }
 
     #[test]
-    fn names_are_case_insensitive() {
+    fn segment_names_keywords_and_media_types_ignore_case() {
         let read = |text: &str| Draft::read(text).and_then(|draft| draft.resolve(group, person)).expect("a policy");
         let mut shouted = TEXT.to_owned();
         for name in ["research", "outside", "everybody", "card", "ask", "video/*"] {

@@ -23,7 +23,7 @@ const DISTINCT_LINK_FACTOR: usize = 5;
 /// The maximum number of rooms in which a user may write without pausing, once the throttle has blocked some of their
 /// content.
 pub const MAX_ROOMS_THROTTLED: usize = 5;
-/// The idle time, in seconds, after which a sender's counts are reset.
+/// The idle time, in seconds, after which the count for a sender, or for one content of theirs, is reset.
 pub const IDLE_RESET_S: u32 = 600;
 /// The number of rooms in which a node lets content pass before it consults the counter: the sender's first room, and
 /// the next.

@@ -169,7 +169,7 @@ impl Reader<'_> {
         }
     }
 
-    /// Starts a call as soon as the link's limits allow.
+    /// Starts a call as soon as the link's limits allow, or refuses it if its shard has too many calls in flight.
     async fn call(&mut self, call: wire::NodeCall, batch: &mut BatchContext) {
         let shard = ShardId::from_slice(&call.shard).unwrap_or(ShardId::META);
         let person = call.principal.as_ref().and_then(|principal| PersonId::from_slice(&principal.person).ok());

@@ -292,8 +292,8 @@ impl Stream {
         }
     }
 
-    /// Starts a decoder if `line` announces encoded text. A decoder runs until the next one starts, since its output
-    /// past the real end of the text is harmless.
+    /// Starts a decoder if `line` announces encoded text. A decoder runs until the next one of its kind (MIME or
+    /// uuencode) starts, since its output past the real end of the text is harmless.
     fn inspect_line(&mut self, line: &[u8], state: &mut FileState) {
         let ended = if let Some(body) = mail::body_decoder(line) {
             let part = self.part(Box::new(body), Vec::new(), state);

@@ -11,7 +11,7 @@ use crate::hub::{Read, SharedEvent};
 
 // Promise clients-are-isolated.
 #[test]
-fn repeated_follows_keep_one_page_request_in_flight() {
+fn refollowing_a_room_keeps_one_history_request_in_flight() {
     let (mut session, now, _) = opened(vec![]);
     let follow = |after_seq| RequestFrame::Follow(Follow { room: ROOM.to_string(), after_seq, from_now: false });
     let unfollow = || RequestFrame::Unfollow(Unfollow { room: ROOM.to_string() });

@@ -88,7 +88,7 @@ fn resent(second: u64, old_seq: u64, new_seq: u64) -> Outcome {
 
 // Promise failover-loses-little: The checker reports every acked message that is missing after a failover.
 #[test]
-fn an_ack_given_in_isolation_must_not_be_lost() {
+fn checker_reports_any_ack_given_in_isolation_and_then_lost() {
     for outcome in [Outcome::Acked(3, 16 * SECOND), Outcome::Provisional(3, 16 * SECOND), resent(15, 3, 1_002)] {
         assert_eq!(violations(&with_send(failed_over(1_000), 15, outcome, &[])).0, [Violation::Lost], "{outcome:?}");
     }
