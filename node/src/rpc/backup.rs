@@ -19,7 +19,6 @@ use tonic::{Request, Response, Status};
 use super::{handshake, params::shard_id, replicas};
 use crate::{backup_barrier, raft::blocking::blocking, state::Node};
 
-/// The maximum number of chunks that are read ahead of sending.
 const READ_AHEAD_CHUNKS: usize = 4;
 
 /// The size limit for the log entries in one message, in bytes. The entry that crosses the limit is still included.

@@ -21,7 +21,6 @@ use crate::{
 /// they use at most 128 MiB.
 const MAX_CALLS: usize = 8_192;
 
-/// The maximum number of calls in flight for one shard on one link.
 const MAX_CALLS_PER_SHARD: usize = 4_096;
 
 /// The extra calls allowed per user once a shard's limit is reached, so that heavy users cannot starve a light user.
@@ -79,7 +78,6 @@ impl Bounds {
         }
     }
 
-    /// Returns whether the link has reached its call limit.
     pub(super) fn is_full(&self) -> bool {
         self.calls.available_permits() == 0
     }

@@ -76,7 +76,6 @@ fn addressee(rows: &ShardRows, view: &domain::PersonView) -> Result<wire::Addres
     })
 }
 
-/// Returns the given users' unread counts in the rooms of a shard.
 pub(super) async fn waiting(
     node: &Arc<Node>,
     params: &wire::ReadWaitingRequest,
@@ -136,7 +135,6 @@ pub(super) async fn record_digest(
     Ok(wire::NoteDigestResponse { done: true, leader: 0, noted })
 }
 
-/// Lists the users who have a due reminder in a shard.
 pub(super) async fn list_reminded(
     node: &Arc<Node>,
     params: &wire::ListRemindedRequest,

@@ -14,8 +14,8 @@ use tonic::Status;
 
 use crate::{meta, rpc::redirect::CallError, state::Node};
 
-/// Records an export. A cluster at the first feature level has no access log, so the export proceeds without an audit
-/// event.
+/// Records an export. Refuses a statistics export unless its period has ended and an approved scope covers it. A
+/// cluster at the first feature level has no access log, so the export proceeds without an audit event.
 pub(super) async fn record_export(
     node: &Arc<Node>,
     params: wire::NoteExportRequest,

@@ -13,7 +13,6 @@ use crate::{
     state::Node,
 };
 
-/// Records a scanner's verdict on a file.
 pub(super) async fn record_verdict(
     node: &Arc<Node>,
     params: &wire::JudgeFileRequest,

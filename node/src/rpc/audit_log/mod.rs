@@ -46,7 +46,7 @@ type Searches = ReceiverStream<Result<wire::AnswerSearchesResponse, Status>>;
 type Feed = Pin<Box<dyn Stream<Item = Result<wire::FollowRecordResponse, Status>> + Send>>;
 
 impl Record {
-    /// Admits only callers with a worker certificate, which may read everything and change nothing but cursors.
+    /// Admits only callers with a worker certificate, which may read everything.
     fn admit<T>(&self, request: &Request<T>) -> Result<(), Status> {
         Ok(handshake::worker(request.extensions(), &self.0)?)
     }

@@ -31,7 +31,7 @@ fn local_meta(node: &Node) -> Result<Replica, Status> {
     node.member.host.replica(ShardId::META).ok_or_else(|| Status::unavailable("this node has no replica of meta"))
 }
 
-/// Commits an action for the push worker. Setting the sender that is already published, as a restarted worker does,
+/// Commits an action for the push worker. Setting the push sender to its current value, as a restarted worker does,
 /// adds no entry.
 pub(super) async fn change(
     node: &Node,

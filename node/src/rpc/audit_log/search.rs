@@ -17,7 +17,6 @@ use crate::{
     state::Node,
 };
 
-/// The interval between heartbeats to a search worker.
 const HEARTBEAT: Duration = Duration::from_secs(1);
 
 /// A worker that is silent for this long gets no more queries. A healthy worker reports every second.

@@ -24,11 +24,9 @@ use crate::{
 
 /// The maximum number of users that one call may report for deprovisioning.
 const MAX_DEPROVISIONED: usize = 10_000;
-/// The maximum length of a key set's origin, in bytes.
 const MAX_ORIGIN_BYTES: usize = 2_048;
 /// The maximum size of a key set, in bytes. Routers apply the same limit.
 const MAX_KEY_SET_BYTES: usize = 256 << 10;
-/// The maximum length of a text field in these calls, in bytes.
 const MAX_TEXT_BYTES: usize = 1_024;
 
 /// Grants or renews a router's lease on a task that only one router should run.

@@ -28,7 +28,6 @@ use crate::{
     state::Node,
 };
 
-/// Executes an operator's command.
 pub(crate) async fn operate(
     node: &Arc<Node>,
     principal: Principal,
