@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 const SHARD_INDEX: &str = "hansard_node_shard_applied_index";
 const REVISIONS: [&str; 2] = ["hansard_node_directory_revision", "hansard_router_directory_revision"];
 
-/// The applied index of each shard, and the revision of the directory that nodes send to routers.
+/// The applied index of each shard, and the revision of the user directory that nodes send to routers.
 ///
 /// A write is applied on its leader before it is acknowledged. The highest positions among all nodes therefore include
 /// every write that was acknowledged before their metrics were read.

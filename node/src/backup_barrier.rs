@@ -31,7 +31,7 @@ pub(crate) struct BackupBarrier(Mutex<State>);
 #[derive(Default)]
 struct State {
     holding: Option<Pause>,
-    /// The earliest time at which the next pause may start.
+    /// The end of the cooldown, before which no pause may start.
     not_before: Option<Instant>,
 }
 
@@ -48,7 +48,6 @@ struct PausedShard {
     _gate: OwnedRwLockWriteGuard<()>,
 }
 
-/// The position at which a shard is paused.
 pub(crate) struct ShardPosition {
     pub(crate) shard: ShardId,
     pub(crate) term: u64,
@@ -110,7 +109,6 @@ impl BackupBarrier {
 }
 
 impl State {
-    /// Starts the cooldown after a pause that began at `since`.
     fn start_cooldown(&mut self, since: Instant) {
         let now = Instant::now();
         self.not_before = Some(now + (now - since) * COOLDOWN_FACTOR);

@@ -27,16 +27,13 @@ const FORGET_WITHIN: Duration = Duration::from_secs(3_600);
 /// The minimum for `forget_within`, since followers and the disk need some time.
 const MIN_FORGET_WITHIN: Duration = Duration::from_secs(2);
 
-/// The default for `keep_moved`.
 const KEEP_MOVED: Duration = Duration::from_secs(60);
-/// The minimum snapshot rate: 1 MiB per second.
 const MIN_SNAPSHOT_RATE: u64 = 1 << 20;
 
 /// The maximum for `drain_wait`. Together with the drain itself, it fits the 120 s that the Kubernetes manifests and
 /// systemd units allow.
 const MAX_DRAIN_WAIT: Duration = Duration::from_secs(90);
 
-/// A node's configuration.
 #[derive(Clone, Debug)]
 pub struct NodeConfig {
     /// The node's display name, unique in the cluster. If it is taken, digits of the node's id are appended.
@@ -135,7 +132,6 @@ pub struct Seams {
 pub type OpenStore = Arc<dyn Fn(Options) -> Result<Store, OpenError> + Send + Sync>;
 
 impl NodeConfig {
-    /// Creates a configuration with the documented defaults.
     pub fn new(name: impl Into<String>, site: impl Into<String>, data: impl Into<PathBuf>) -> Self {
         Self {
             name: name.into(),

@@ -5,13 +5,11 @@ use prometheus_client::{
     metrics::{counter::Counter, family::Family},
 };
 
-/// The metric label for the reason of a refusal.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
 pub(crate) struct Reason {
     reason: String,
 }
 
-/// Counters that the handlers increment.
 #[derive(Clone, Default)]
 pub(crate) struct Counters {
     pub(crate) proposals: Counter,

@@ -23,7 +23,6 @@ use crate::{
 /// How long an unreachable node delays the other nodes. After that it is considered broken rather than restarting, and
 /// waiting does not help.
 const MAX_TURN: Duration = Duration::from_secs(300);
-/// The timeout for an `AskTurn` call.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 /// The interval between rounds of `AskTurn` calls.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -56,9 +55,7 @@ impl Tickets {
     }
 }
 
-/// The state of another voter.
 enum VoterState {
-    /// The voter responds.
     Running { ticket: Option<u64>, caught_up: BTreeSet<ShardId> },
     /// The voter is unreachable, but may still be restarting.
     Unreachable,
@@ -66,7 +63,7 @@ enum VoterState {
     Broken,
 }
 
-/// The voters of each group in which this node votes, itself included.
+/// The voters of each Raft group in which this node votes, itself included.
 type Groups = BTreeMap<ShardId, Vec<NodeInfo>>;
 
 /// Waits until it is this node's turn to stop, for at most the configured `drain_wait`. The node keeps serving and
@@ -189,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn node_waits_for_earlier_tickets_and_unavailable_voters() {
+    fn stopping_node_waits_for_earlier_tickets_and_unavailable_voters() {
         let held = |first, third| held_by(["a", "b", "c"], first, third);
         assert_eq!(held(running(None), running(None)), None);
         assert_eq!(held(running(Some(6)), running(Some(5))), None);
@@ -201,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn node_does_not_wait_when_waiting_cannot_help() {
+    fn stopping_node_does_not_wait_when_waiting_cannot_preserve_a_quorum() {
         assert_eq!(held_by(["a", "b", "c"], Broken, running(None)), None, "the voter is broken");
         assert_eq!(held_by(["a", "b", "c"], Unreachable, Unreachable), None, "there is no quorum");
         assert_eq!(held_by(["a", "a", "c"], Unreachable, running(Some(1))), None, "all nodes are stopping");

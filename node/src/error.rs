@@ -11,33 +11,25 @@ use tonic::Code;
 /// The reason why a node failed to start or had to stop.
 #[derive(Debug, thiserror::Error)]
 pub enum RunError {
-    /// The configuration is invalid.
     #[error("bad configuration: {0}")]
     Config(String),
-    /// The data directory could not be opened.
     #[error(transparent)]
     Store(#[from] OpenError),
-    /// The TLS certificates are unusable.
     #[error(transparent)]
     Tls(#[from] TlsError),
-    /// The node cannot listen on an address.
     #[error("cannot listen on {address}: {source}; is another process using the port?")]
     Listen { address: String, source: io::Error },
-    /// A restore or recovery into this data directory did not finish.
     #[error(
         "a restore or recovery into {} did not finish, and starting a node there would bootstrap an empty cluster. \
          Run the same restore or recover command again. To join a running cluster instead, empty the directory first", .0.display()
     )]
     UnfinishedRestore(PathBuf),
-    /// The data directory and the seeds belong to different clusters.
     #[error(
         "this data directory belongs to cluster {ours}, but seed {seed} belongs to another cluster, {theirs}. \
          Nothing was changed. Use this node's own data directory, or an empty one to join as a new node"
     )]
     ForeignCluster {
-        /// The data directory's cluster.
         ours: ClusterId,
-        /// The seed's cluster.
         theirs: ClusterId,
         seed: String,
     },
@@ -49,26 +41,22 @@ pub enum RunError {
          (HANSARD_REJOIN={node}), which moves these files aside and joins as a new standby"
     )]
     OlderCopy {
-        /// This node's id.
         node: u64,
         /// The peer that objected.
         witness: String,
         /// A description of the state that the peer has recorded.
         found: String,
     },
-    /// The node was decommissioned.
     #[error(
         "node {node} was decommissioned according to {witness}, and its id cannot be reused: shut it down. To \
          replace it, start with an empty data directory or with --rejoin {node} (HANSARD_REJOIN={node}), which moves \
          its files aside"
     )]
     Retired {
-        /// This node's id.
         node: u64,
         /// The peer that reported the decommissioning.
         witness: String,
     },
-    /// The cluster is at a feature level that this release does not support.
     #[error(
         "the cluster is at feature level {level}, but this release supports levels up to {NEWEST}: start Hansard \
          {release} or later"
@@ -78,7 +66,6 @@ pub enum RunError {
         /// The first release that supports the level.
         release: String,
     },
-    /// The other nodes encrypt with a key that this node lacks.
     #[error(
         "{witness} encrypts with cluster key {key}, which this node lacks: set cluster_key (--cluster-key, \
          HANSARD_CLUSTER_KEY) to a copy of the other nodes' key file, then restart this node"
@@ -86,10 +73,8 @@ pub enum RunError {
     OtherKey {
         /// The key's id.
         key: String,
-        /// The peer that encrypts with the key.
         witness: String,
     },
-    /// A stored shard can't be served.
     #[error(
         "the stored shards cannot be served: {0}; restart the node. If the error persists, keep the data directory \
          and run `hansard cluster status`. If every shard has a leader, start the node with --rejoin and its id"
@@ -97,13 +82,10 @@ pub enum RunError {
     Host(String),
 }
 
-/// The reason why a peer's handshake was refused.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum HandshakeError {
-    /// The peer belongs to another cluster.
     #[error("this node belongs to cluster {ours}, not to {theirs}: check the seeds and data directories")]
     ForeignCluster { ours: ClusterId, theirs: ClusterId },
-    /// This node belongs to no cluster yet.
     #[error("this node has not joined a cluster yet, and has not been invited to cluster {theirs}")]
     Unbound { theirs: ClusterId },
     /// This node belongs to no cluster yet, so it cannot serve a router.
@@ -113,19 +95,16 @@ pub(crate) enum HandshakeError {
     NoCluster,
     #[error("the peer sent no node id")]
     NoSender,
-    /// The peer was decommissioned.
     #[error("node {node} was decommissioned, and its id cannot be reused: start it with an empty data directory")]
     Retired { node: u64 },
     /// The peer meant to reach another node.
     #[error("this is node {ours}, not {wanted}: the address has been reassigned")]
     WrongNode { ours: u64, wanted: u64 },
-    /// The peer's certificate does not have the required role.
     #[error("a {wanted} certificate is required")]
     WrongRole { wanted: hansard_runtime::net::Role },
     /// The peer's certificate was issued for another office than the site that the peer reports.
     #[error("{0}")]
     WrongSite(String),
-    /// The cluster id could not be written to the data directory.
     #[error("cannot write the cluster id: {0}")]
     Storage(String),
 }
@@ -156,18 +135,15 @@ pub(crate) enum SourceError {
     Read(String),
 }
 
-/// The reason why a proposal to `meta` did not succeed.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum MetaError {
     /// No leader was elected in time, or the leader was unreachable. The command may or may not have been applied.
     #[error("request to meta timed out: {0}")]
     Unknown(String),
-    /// `meta` refused the command.
     #[error("meta refused: {0}")]
     Refused(Refusal),
 }
 
-/// Returns an `INVALID_ARGUMENT` status with this message.
 pub(crate) fn invalid(message: impl Into<String>) -> rpc::Status {
     status::new(Code::InvalidArgument, reason::INVALID_ARGUMENT, message)
 }

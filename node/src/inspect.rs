@@ -15,7 +15,6 @@ pub struct Inspector {
     metrics: Metrics,
 }
 
-/// A snapshot of a node's status.
 #[derive(Clone, Debug)]
 pub struct NodeReport {
     pub id: u64,
@@ -23,9 +22,7 @@ pub struct NodeReport {
     pub site: String,
     /// The reason why the node is not ready, or `None` if it is ready.
     pub not_ready_reason: Option<String>,
-    /// The free space on the node's disk.
     pub free_bytes: u64,
-    /// The total size of the node's disk.
     pub disk_bytes: u64,
     /// This node's view of the cluster, or `None` until the node has joined one.
     pub cluster: Option<Status>,

@@ -26,16 +26,14 @@ const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long a replica waits for a leader that it already considers unreachable: two intercontinental round trips.
 const LOST_LEADER_TIMEOUT: Duration = Duration::from_millis(750);
 
-/// The state of an origin room, as reported by one of its replicas.
 pub(crate) struct OriginResponse {
     pub(crate) origin: OriginView,
     /// The replica cannot reach its leader, so `origin` may be stale.
     pub(crate) is_out_of_reach: bool,
-    /// Whether the name that the branch copied has been erased.
+    /// Whether the origin room's name, which the branch copied, has been erased.
     pub(crate) is_name_erased: bool,
 }
 
-/// The reason why no replica returned the origin room.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum OriginError {
     /// No replica is reachable, or their state is older than the lease.

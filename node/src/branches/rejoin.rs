@@ -16,17 +16,14 @@ use hansard_storage::ShardRows;
 use super::origins;
 use crate::{member::ClusterMember, shard::ShardHandle};
 
-/// The interval between reconciliation rounds.
 pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 /// The maximum number of branches that have not rejoined their origin yet to check per shard and round.
 const MAX_PENDING_PER_ROUND: usize = 64;
 /// The maximum number of rejoined branches to check per shard and round. They are checked in rotation indefinitely,
 /// because users keep leaving the origin rooms.
 const MAX_REJOINED_PER_ROUND: usize = 2;
-/// The maximum number of branches to reconcile concurrently.
 const CONCURRENCY: usize = 8;
 
-/// Reconciles branches periodically until the node stops.
 pub(crate) async fn run(member: &ClusterMember) {
     let mut resume_after: HashMap<(ShardId, bool), Option<RoomId>> = HashMap::new();
     loop {

@@ -26,7 +26,6 @@ const MAX_ROUNDS_IN_FLIGHT: usize = 4;
 
 /// The newest checkpoints of the shards that this node leads or has led.
 pub(crate) struct Checkpoints {
-    /// This node's signing keys.
     pub(crate) keys: Keys,
     newest: Mutex<BTreeMap<ShardId, PendingCheckpoint>>,
     /// For each shard, the time since which its audit log has had entries that no checkpoint covers, in microseconds
@@ -206,7 +205,6 @@ async fn round(node: &ClusterMember, checkpoints: &Checkpoints, mut due: BTreeMa
     }
 }
 
-/// Adds a signature, and publishes the checkpoint as soon as a majority has signed it.
 fn add_signature(checkpoints: &Checkpoints, gathered: &mut PendingCheckpoint, by: NodeId, signature: &[u8]) {
     if gathered.add(by, signature) && gathered.has_majority() {
         checkpoints.publish(gathered);

@@ -17,7 +17,6 @@ use crate::{member::ClusterMember, meta, raft::blocking::blocking, sync::Mutex};
 /// The interval between checks that the newest key is registered in `meta`.
 pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 
-/// The seeds of the newest signing key and of the previous key.
 pub(crate) struct Keys {
     store: Store,
     seeds: Mutex<Seeds>,

@@ -42,7 +42,6 @@ const READING_TTL: Duration = Duration::from_secs(10);
 /// start.
 const STARTUP_CAUTION_PERIOD: Duration = Duration::from_secs(10);
 
-/// This node's clock, the latest readings of the other nodes' clocks, and the trusted cluster time.
 pub struct Clocks {
     clock: Arc<dyn Clock>,
     /// This machine's uptime when the process started, in microseconds.
@@ -55,7 +54,6 @@ pub struct Clocks {
     trusted: Mutex<Option<TrustedTimeTracker>>,
 }
 
-/// A reading of another node's clock.
 #[derive(Clone, Copy)]
 struct ClockReading {
     /// The other node's wall-clock time minus this machine's uptime, in microseconds.
@@ -64,7 +62,6 @@ struct ClockReading {
     at_us: i64,
 }
 
-/// The error returned when this node's clock is far from the clocks of a majority of the nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "this node's clock is {} s {} the clocks of most nodes",
@@ -88,7 +85,6 @@ impl Clocks {
         Self { clock, started_us, others: Mutex::default(), last_agreed: Mutex::default(), trusted: Mutex::default() }
     }
 
-    /// Returns this machine's clock.
     pub fn clock(&self) -> &Arc<dyn Clock> {
         &self.clock
     }
@@ -127,7 +123,6 @@ impl Clocks {
         wrong
     }
 
-    /// Returns the skew of this machine's clock if the clock is wrong.
     pub fn wrong(&self) -> Option<WrongClock> {
         self.stamp().err()
     }
@@ -167,7 +162,8 @@ impl Clocks {
         self.trusted.lock().map(|trusted| trusted.now_us(self.clock.uptime_us()))
     }
 
-    /// Returns a lower bound of the current time, for objection periods of about a day.
+    /// Returns a lower bound of the current time in microseconds UTC, so that a clock jump cannot shorten an approval
+    /// request's waiting period.
     pub fn lower_bound_us(&self) -> Option<i64> {
         self.trusted.lock().map(|trusted| trusted.lower_bound_us(self.clock.uptime_us()))
     }
@@ -240,7 +236,6 @@ fn median(others: &mut Vec<i64>) -> i64 {
     low / 2 + high / 2
 }
 
-/// Whether two times differ by no more than `MAX_SKEW`.
 fn agree(one_us: i64, other_us: i64) -> bool {
     one_us.abs_diff(other_us) <= MAX_SKEW.as_micros() as u64
 }

@@ -58,12 +58,10 @@ impl TrustedTimeTracker {
         TrustedTime { revision: 0, trusted_us: time_us, clock_us: time_us, clock_agreed_for_us: TRUSTED_AFTER_US }
     }
 
-    /// Returns the value that the cluster last stored.
     pub(crate) fn stored(&self) -> TrustedTime {
         self.stored
     }
 
-    /// Creates the state from only the value that the cluster stored.
     fn new(stored: TrustedTime, uptime_us: i64) -> Self {
         let stable_for_us = stored.clock_agreed_for_us.clamp(0, TRUSTED_AFTER_US);
         let since =
@@ -115,7 +113,6 @@ impl TrustedTimeTracker {
         uptime_us + self.reported.map_or(self.trusted, |reported| reported.min(self.trusted))
     }
 
-    /// Returns the time that most clocks report, if that time is not trusted yet.
     pub(crate) fn untrusted_time(&self, uptime_us: i64) -> Option<UntrustedTime> {
         let reported = self.reported.filter(|reported| reported - self.trusted > MAX_TRUSTED_JUMP_US)?;
         let remaining_us = (self.since.uptime_us + TRUSTED_AFTER_US - uptime_us).max(0);

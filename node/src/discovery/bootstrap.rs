@@ -83,8 +83,8 @@ async fn bootstrap(node: &ClusterMember, nodes: Vec<NodeInfo>) -> Result<(), Str
         node.peer_clients.host_shard(other, request).await?;
     }
     failpoint::pass(Point::FoundingAsked);
-    // From here on this node is bound to this cluster, also across restarts. The other nodes bind on its first message
-    // in meta.
+    // From here on this node is bound to this cluster, also across restarts. The other nodes bind when they receive its
+    // first Raft message for `meta`.
     node.binding.bind(cluster).map_err(|error| error.to_string())?;
     failpoint::pass(Point::FoundingBound);
     let meta = node.start_meta().await?;

@@ -9,7 +9,6 @@ use crate::raft::NodeInfo;
 /// A seed's response to a `Greet` call.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Greeting {
-    /// The node that responded.
     pub(crate) node: NodeInfo,
     /// The node's cluster, if it has been bootstrapped.
     pub(crate) cluster: Option<ClusterId>,
@@ -24,7 +23,6 @@ pub(crate) struct Greeting {
 /// The inputs to the decision of a node that has no state yet.
 #[derive(Clone, Debug)]
 pub(crate) struct Situation {
-    /// This node's id.
     pub(crate) id: u64,
     /// The cluster to which this node's data directory already belongs.
     pub(crate) bound: Option<ClusterId>,
@@ -43,7 +41,6 @@ pub(crate) enum Decision {
     Bootstrap(Vec<NodeInfo>),
     /// Join this cluster through these seeds, which are its members.
     Join(ClusterId, Vec<NodeInfo>),
-    /// Wait, for the given reason.
     Wait(String),
 }
 

@@ -14,7 +14,6 @@ use crate::{
     shard::{LeaseState, name_of},
 };
 
-/// The interval between readiness checks.
 pub(crate) const PERIOD: Duration = Duration::from_millis(250);
 /// A replica counts as caught up when it is within this many entries of the end of its log.
 pub(crate) const MAX_LAG_ENTRIES: u64 = 64;

@@ -1,4 +1,5 @@
-//! Recent changes to users' room lists, by Raft log position (ADR 40).
+//! Recent changes to the list of rooms that each user belongs to (membership, read marks, unread counts), by Raft log
+//! position (ADR 40).
 //!
 //! Every replica keeps them, so a router can resume at a new leader. A watch gets one response, so none is ever dropped
 //! for lack of space.
@@ -170,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn eviction_and_snapshots_are_reported_as_a_loss() {
+    fn watch_reports_lost_changes_after_eviction_or_snapshot() {
         let (logs, link) = (ChangeLogs::default(), LinkFeed::new(1, Arc::default()));
         for index in 1..=CAPACITY as u64 + 2 {
             logs.append(SHARD, (1, index), &[CHANGE]);

@@ -44,7 +44,7 @@ pub(crate) struct LinkFeed {
     dequeued: Notify,
 }
 
-/// A subscription that the pump must feed.
+/// A subscription that has fallen behind, which the pump must feed from storage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct LaggingSubscription {
     shard: ShardId,
@@ -79,7 +79,7 @@ impl LinkFeed {
     }
 
     /// Queues a lagging subscription for the pump. A subscription is queued at most once, and stays queued even if it
-    /// ends before its turn. [`listens`](Self::listens) bounds the queue's length.
+    /// ends before its turn. [`wait_for_capacity`](Self::wait_for_capacity) bounds the queue's length.
     fn lag(&self, lag: LaggingSubscription) {
         self.lagging.lock().push_back(lag);
         self.wake.notify_one();
@@ -101,7 +101,6 @@ pub(crate) struct Fanout {
     gauges: Arc<Gauges>,
 }
 
-/// The gauges that the fan-out exposes as metrics.
 #[derive(Default)]
 pub(crate) struct Gauges {
     /// The number of subscriptions, one for each link and room.

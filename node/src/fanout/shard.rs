@@ -9,7 +9,6 @@ use tonic::Code;
 use super::{Gauges, LaggingSubscription, LinkFeed, Page};
 use crate::sync::Mutex;
 
-/// The subscriptions to one shard's rooms.
 pub(crate) struct ShardFeed {
     id: ShardId,
     state: Mutex<State>,
@@ -52,7 +51,6 @@ pub(crate) struct NextRead {
 pub(crate) enum Progress {
     /// The subscription is live or has ended, so it needs no more pages.
     Settled,
-    /// There is more to read.
     More,
     /// The link's queue is full.
     Full,

@@ -14,7 +14,6 @@ const PAGE_ENTRIES: usize = 512;
 /// The maximum size of a page's content, in bytes.
 const PAGE_BYTES: usize = 256 << 10;
 
-/// A room's next entries.
 #[derive(Debug)]
 pub(crate) struct Page {
     /// The room's newest seq at the time of the read.

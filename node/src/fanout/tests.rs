@@ -60,7 +60,6 @@ fn apply(fanout: &Fanout, rows: &Rows, messages: u64) {
 struct Router {
     /// The last seq received in each room.
     seen: BTreeMap<RoomId, u64>,
-    /// The rooms whose subscriptions have ended.
     ended: BTreeSet<RoomId>,
 }
 

@@ -6,7 +6,6 @@ use hansard_storage::{Incarnation, PeerIncarnation};
 
 use crate::error::RunError;
 
-/// A node's report of its own incarnations and Raft log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Claim {
     /// The node's incarnations, from the last one that enough peers are known to have recorded, up to the current one.
@@ -24,7 +23,6 @@ pub(crate) enum Objection {
     OtherIncarnation(Incarnation),
     /// The node had synced its log up to this record, which it no longer has.
     HadSynced(u64),
-    /// The node was decommissioned.
     Retired,
 }
 

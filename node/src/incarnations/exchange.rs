@@ -18,7 +18,6 @@ use super::{
 };
 use crate::{error::RunError, member::ClusterMember, raft::NodeInfo};
 
-/// The interval between rounds while a replica is waiting to be admitted.
 const ADMISSION_PERIOD: Duration = Duration::from_millis(100);
 
 /// How often this node reports its synced log position to its peers, once all its replicas are admitted. A rollback to
@@ -145,7 +144,6 @@ async fn announce(
     Ok(())
 }
 
-/// Handles another node's announcement of its incarnation.
 pub(crate) async fn handle_announcement(
     node: &ClusterMember,
     ledger: &Ledger,

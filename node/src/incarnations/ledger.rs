@@ -16,7 +16,6 @@ const MAX_INCARNATIONS: usize = 1_000;
 /// The maximum number of nodes to track, which exceeds the size of any cluster.
 const MAX_NODES: usize = 1_024;
 
-/// The maximum length of a stored address, in bytes.
 const MAX_ADDRESS_BYTES: usize = 256;
 
 /// Holds the incarnations in memory, and writes each change to the store before acknowledging it.
@@ -33,7 +32,6 @@ struct State {
     changes: u64,
 }
 
-/// The reason why an incarnation could not be recorded.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum RecordError {
     /// The ledger is full, because of unknown callers or a cluster that is too large.
@@ -45,13 +43,11 @@ pub(crate) enum RecordError {
 }
 
 impl Ledger {
-    /// Loads the ledger from the data directory.
     pub(crate) fn new(store: Store) -> Self {
         let state = State { incarnations: store.incarnations().clone(), changes: 0 };
         Self { store, state: Mutex::new(state), written: tokio::sync::Mutex::new(0) }
     }
 
-    /// Returns this node's current claim.
     pub(crate) fn claim(&self) -> Claim {
         let incarnations = self.state.lock().incarnations.own.clone();
         Claim { incarnations, log_end_at_start: self.store.last_lsn_at_open(), synced: self.store.synced() }
