@@ -79,7 +79,6 @@ const EXAMPLES: &[(&str, &str)] = &[
     ("Install completions for Bash", "hansard completions bash > ~/.local/share/bash-completion/completions/hansard"),
 ];
 
-/// Appends the examples to the help of their commands.
 pub(super) fn apply(mut root: Command) -> Command {
     for (description, line) in EXAMPLES {
         let path: Vec<&str> = line.split(' ').skip(1).collect();

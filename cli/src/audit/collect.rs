@@ -14,7 +14,6 @@ use crate::lookup::people::person_id;
 use crate::output::render;
 use crate::pages::pages;
 
-/// The maximum number of search results in one page.
 const MAX_PAGE_SIZE: usize = 100;
 
 /// The command prints a note if the search index lags by more than this many seconds.

@@ -251,7 +251,8 @@ pub(crate) async fn run(command: ComplianceCommand) -> Result<Exit> {
                 result.act = result.act.or(next.act);
                 result.next_seq = next.next_seq;
             }
-            // For compatibility with older clients, the server also includes the other two lists in `held_seqs`.
+            // For compatibility with older clients, the server also lists `early_seqs` and `locked_seqs` in
+            // `held_seqs`.
             let retained: BTreeSet<u64> = result.early_seqs.iter().chain(&result.locked_seqs).copied().collect();
             result.held_seqs.retain(|seq| !retained.contains(seq));
             Printer::new(&client, &with.options).erased(&result)?;

@@ -24,7 +24,6 @@ use crate::export::format::formats;
 use crate::output::print;
 use crate::verify::proof_extra;
 
-/// Implements [`Cluster`] with an SDK client that is connected to a router.
 struct RouterCluster<'a>(&'a Client);
 
 impl Cluster for RouterCluster<'_> {

@@ -105,7 +105,7 @@ fn print_kept(output: Output, bots: &BTreeSet<String>) -> Result<()> {
         format!("\n  anything that the user's bot {bot} wrote in rooms; to erase it, run this command with that id")
     }));
     if output == Output::Json {
-        // Scripts expect one line per room.
+        // Scripts expect one JSON line per room on stdout.
         eprintln!("{text}");
     } else {
         print::line(&text)?;
@@ -113,7 +113,6 @@ fn print_kept(output: Output, bots: &BTreeSet<String>) -> Result<()> {
     Ok(())
 }
 
-/// Adds the result of one step to the totals for its room.
 fn accumulate(result: &mut EraseMessagesResponse, step: EraseMessagesResponse) {
     result.erased += step.erased;
     result.held_seqs.extend(step.held_seqs);

@@ -17,7 +17,6 @@ pub(crate) struct PartitionsArgs {
     pub(crate) case: Option<String>,
 }
 
-/// Fetches and prints all partitions.
 pub(super) async fn list(options: &ConnectArgs, args: PartitionsArgs) -> Result<()> {
     let client = options.connect().await?;
     let case = args.case.unwrap_or_default();

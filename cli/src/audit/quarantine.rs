@@ -26,7 +26,6 @@ pub(crate) struct ReleaseArgs {
     pub(crate) reason: String,
 }
 
-/// Fetches and prints all quarantined files.
 pub(super) async fn list(options: &ConnectArgs) -> Result<()> {
     let client = options.connect().await?;
     let files = pages!(client.quarantine(ListQuarantineRequest {}).files);

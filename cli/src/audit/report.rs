@@ -176,7 +176,6 @@ pub(super) async fn fetch_reviews(
     Ok(items.await?)
 }
 
-/// Returns the label for the reason why a message is in the review queue.
 pub(super) fn reason_label(reason: ReviewReason) -> &'static str {
     match reason {
         ReviewReason::Held => "held",

@@ -18,7 +18,6 @@ use crate::output::{Output, print, render};
 /// Identical audit events within this many seconds count as one audited access, which each shard recorded separately.
 const SAME_ACCESS_WINDOW_S: u64 = 10;
 
-/// Prints results as human-readable text or as JSON.
 pub(super) struct Printer<'a> {
     client: &'a Client,
     json: bool,
@@ -433,7 +432,6 @@ fn describe_details(details: &str, names: &NameCache) -> String {
     }
 }
 
-/// Formats an extent for a table cell.
 fn describe_extent(extent: &Extent, names: &NameCache) -> String {
     let mut parts = Vec::new();
     let mut add_part = |label: &str, values: Vec<String>| {

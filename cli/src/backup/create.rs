@@ -27,7 +27,6 @@ use crate::exit::Failure;
 /// The number of shards whose rows are copied concurrently, so that a slow shard does not delay the others.
 const ROW_CONCURRENCY: usize = 4;
 
-/// The number of shards whose logs are copied concurrently.
 const LOG_CONCURRENCY: usize = 4;
 
 /// The interval at which new log entries are fetched while rows are being copied.
@@ -36,7 +35,6 @@ const LOG_POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// The maximum number of attempts to copy a shard's rows, from different replicas.
 const MAX_ATTEMPTS: usize = 5;
 
-/// Takes backups of one cluster into one repository.
 pub(super) struct BackupJob<'a> {
     pub(super) record: &'a Record,
     pub(super) repository: &'a Repository,
@@ -202,7 +200,7 @@ impl BackupRun<'_> {
         Ok(manifest)
     }
 
-    /// Copies the rows of all shards, and their logs up to now.
+    /// Copies the rows of all shards, and their Raft logs up to now.
     async fn copy_all_rows(&self, id: &str) -> Result<Vec<ShardCopy>> {
         let shards = self.record.shards().await?;
         let (all, (ended, mut is_ended)) = (Mutex::new(Vec::<ShardCopy>::new()), watch::channel(false));
@@ -352,7 +350,7 @@ impl BackupRun<'_> {
         }
     }
 
-    /// Copies a shard's log up to index `to`, or up to the newest entry if `to` is 0.
+    /// Copies a shard's Raft log up to index `to`, or up to the newest entry if `to` is 0.
     async fn follow(&self, copy: &mut ShardCopy, to: u64) -> Result<()> {
         if to != 0 && to <= copy.index {
             return Ok(());

@@ -150,7 +150,6 @@ impl Manifest {
             .with_context(|| format!("backup {} does not contain shard {shard}", self.id))
     }
 
-    /// Returns the objects of all shards.
     pub(super) fn parts(&self) -> impl Iterator<Item = &Part> {
         self.shards.values().flat_map(|shard| shard.rows.iter().chain(&shard.log))
     }
@@ -160,7 +159,7 @@ impl Manifest {
         self.parts().map(|part| part.bytes).fold(0, u64::saturating_add)
     }
 
-    /// Returns the sum of the shards' log indexes. This orders a cluster's backups without relying on any clock.
+    /// Returns the sum of the shards' Raft log indexes. This orders a cluster's backups without relying on any clock.
     pub(super) fn progress(&self) -> u128 {
         self.shards.values().map(|shard| u128::from(shard.index)).sum()
     }

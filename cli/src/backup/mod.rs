@@ -210,7 +210,7 @@ async fn list(repository: &Repository, output: Output) -> Result<Exit> {
             let kind = if id == chain { "full" } else { "increment" };
             let mut json = serde_json::json!({"id": id, "kind": kind, "chain": chain, "bytes": listed.bytes});
             let mut key = String::new();
-            // A store can have tens of thousands of incremental backups, so their manifests are not read.
+            // Only full backups show their key: a store can have tens of thousands of incremental manifests to read.
             if id == chain {
                 key = match repository.read(chain, id).await {
                     Ok(full) => full.cluster_key.unwrap_or_else(|| "none".to_owned()),
@@ -285,7 +285,7 @@ async fn restore(args: RestoreArgs) -> Result<Exit> {
     }
     let source = format!("backup {}", target.id);
     let end_tokens = args.by.revokes_tokens();
-    // Decisions made since the backup are lost, and even the newest backup may be a day old.
+    // Administrative decisions made since the backup are lost, and even the newest backup may be a day old.
     let lacks_decisions = true;
     let options = RestoreOptions {
         source,

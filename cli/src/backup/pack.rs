@@ -28,7 +28,7 @@ const TARGET_OBJECT_BYTES: usize = 8 << 20;
 /// The maximum number of concurrent uploads, not counting the object being filled.
 const MAX_UPLOADS: usize = 2;
 
-/// An object of a backup.
+/// A manifest's entry for one stored object.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Part {
     pub(super) name: String,
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn golden_encrypted_object_needs_its_key() {
+    fn golden_encrypted_object_opens_only_with_its_key() {
         let hex = include_str!("golden/encrypted.hex").trim_end();
         let bytes = Bytes::from(data_encoding::HEXLOWER.decode(hex.as_bytes()).unwrap());
         let part = Part { name: "x".to_owned(), bytes: bytes.len() as u64, crc32c: crc32c::crc32c(&bytes) };
