@@ -98,7 +98,8 @@ pub(in crate::meta) fn fence(cx: &mut Cx<'_, '_>, site: SiteName, destroyed: boo
     Ok(Ok(()))
 }
 
-/// Applies a failover step that the cluster takes automatically.
+/// Applies a failover step that the cluster proposes itself after the fence. Refuses a step that is stale or out of
+/// order.
 pub(in crate::meta) fn apply(
     stage: &mut Stage<'_>,
     view: &mut MetaView,
@@ -180,7 +181,6 @@ fn put(stage: &mut Stage<'_>, view: &mut MetaView, site: &str, failover: OfficeF
     view.failovers.insert(site.to_owned(), failover);
 }
 
-/// Loads the failover rows into the view.
 pub(in crate::meta) fn load<R: Rows>(rows: &R, view: &mut MetaView) -> Result<(), R::Error> {
     rows.scan(Table::Rescue, &[], &keys::end_of(&[]), false, &mut |site, row| {
         let failover = expect_intact(OfficeFailover::decode(row), Table::Rescue);

@@ -26,8 +26,8 @@ pub(in crate::meta) fn register(stage: &mut Stage<'_>, view: &mut MetaView, info
     Ok(())
 }
 
-/// Returns whether another node can be registered. If the node list is crowded, first evicts a node that never held
-/// data. An evicted node that returns joins like any new node.
+/// Returns whether another node can be registered. If the node list is crowded, first tries to evict a node that never
+/// held data. An evicted node that returns joins like any new node.
 fn make_room(stage: &mut Stage<'_>, view: &mut MetaView, new: &NodeInfo) -> bool {
     if view.level() < NODE_SLOT_REUSE || view.nodes.len() < CROWDED_NODES {
         return view.nodes.len() < MAX_NODES;

@@ -70,7 +70,7 @@ pub(in crate::meta) fn set(
     Ok(())
 }
 
-/// Removes all offices, because their nodes are gone.
+/// Removes all offices on a restore, because their nodes are gone.
 pub(super) fn remove_all(stage: &mut Stage<'_>, view: &mut MetaView) {
     for site in std::mem::take(&mut view.offices).into_keys() {
         stage.put(Table::Office, site.as_bytes(), None);

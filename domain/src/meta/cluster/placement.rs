@@ -50,7 +50,7 @@ pub(in crate::meta) fn bootstrap(
     Ok(())
 }
 
-/// Sets a shard's voters and observers.
+/// Sets a shard's voters and observers. Refused unless `epoch` is the current placement epoch plus one.
 pub(in crate::meta) fn set(
     stage: &mut Stage<'_>,
     view: &mut MetaView,
@@ -87,7 +87,8 @@ pub(super) fn replace(stage: &mut Stage<'_>, view: &mut MetaView, place: ShardPl
     put(stage, view, at.map_or(META_ORDINAL, |at| at as u16), place);
 }
 
-/// Assigns a room to another shard.
+/// Assigns a room to the shard with the ordinal `shard`. Refused unless `epoch` exceeds that of the room's previous
+/// move.
 pub(in crate::meta) fn move_room(
     stage: &mut Stage<'_>,
     view: &mut MetaView,
@@ -139,7 +140,6 @@ fn put(stage: &mut Stage<'_>, view: &mut MetaView, ordinal: u16, place: ShardPla
     }
 }
 
-/// Applies an operator's placement order to a shard.
 pub(in crate::meta) fn apply_order(
     stage: &mut Stage<'_>,
     view: &mut MetaView,

@@ -22,12 +22,10 @@ use crate::meta::model::audit::Grant;
 use crate::meta::model::credential::{CredentialKind, OWN_ISSUER};
 use crate::meta::model::push::PushTarget;
 
-/// An action on an account, a credential, a group or an approval request.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum AccountAction {
     /// Creates an account. If the subject already has a user id, the account keeps that id.
     MakeAccount {
-        /// The id to assign.
         person: PersonId,
         /// The identity provider that authenticates the user.
         issuer: String,
@@ -48,7 +46,7 @@ pub enum AccountAction {
         issuer: String,
         subject: String,
     },
-    /// Stores a text with an account.
+    /// Stores a text of the given kind with a user's account.
     SaveNotes {
         person: PersonId,
         kind: NotesKind,
@@ -56,7 +54,6 @@ pub enum AccountAction {
         revision: u64,
         text: String,
     },
-    /// Creates a credential with which a user can sign in.
     MakeCredential {
         id: CredentialId,
         kind: CredentialKind,
@@ -91,7 +88,6 @@ pub enum AccountAction {
         revision: u64,
         changes: Attributes,
     },
-    /// Adds and removes members of a group.
     ChangeMembers {
         group: GroupId,
         add: Vec<PersonId>,
@@ -99,7 +95,6 @@ pub enum AccountAction {
     },
     /// Deletes a group that has no members.
     EndGroup(GroupId),
-    /// Creates an approval request.
     RequestApproval(ApprovalAction),
     /// Approves the approval request with this number.
     Approve(u64),
@@ -316,10 +311,6 @@ impl AccountAction {
         out.into()
     }
 
-    /// Decodes the output of `content`.
-    ///
-    /// # Errors
-    /// Fails if the bytes are malformed.
     pub fn from_content(kind: Kind, content: &[u8]) -> Result<Self, CodecError> {
         let r = &mut Reader::new(content, "account command");
         let action = Self::read(kind, r)?;

@@ -22,12 +22,10 @@ action_enum! {
 
     /// Requests a scope for an auditor. The scope needs a second user's approval.
     RequestScope {
-        /// The id to assign.
         scope: ScopeId,
         /// The case number.
         case: String,
         auditor: PersonId,
-        /// The messages that the scope covers.
         extent: Extent,
         /// When the scope expires, in microseconds UTC.
         ends_us: i64,
@@ -65,12 +63,10 @@ action_enum! {
 
     /// Places a legal hold, which protects content from erasure.
     PlaceHold {
-        /// The id to assign.
         hold: HoldId,
         /// The case number.
         case: String,
         reason: String,
-        /// The content that the hold protects.
         extent: Extent,
     } makes HoldPlaced;
 
@@ -126,7 +122,7 @@ action_enum! {
         programs_until_us: i64,
     } makes NoticePublished;
 
-    /// Accepts the recording notice.
+    /// Records that the actor accepts the notice that conversations are recorded.
     AcceptNotice {
         /// The version that the user has read.
         version: u64,

@@ -7,7 +7,6 @@ use crate::meta::model::failover::Successor;
 use crate::meta::model::office::SiteName;
 use crate::model::field::Field;
 
-/// A step of a forced failover.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum FailoverAction {
     /// Starts the failover once the office can no longer commit: its lease has expired, or two operators have confirmed

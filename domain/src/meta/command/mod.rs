@@ -58,10 +58,8 @@ pub struct MetaCommand {
     pub action: MetaAction,
 }
 
-/// The actions of `meta`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum MetaAction {
-    /// Bootstraps the cluster.
     Bootstrap {
         cluster: ClusterId,
         /// The initial nodes, which are all active.
@@ -75,11 +73,8 @@ pub enum MetaAction {
     },
     /// Assigns a user id to a subject, unless the subject already has one.
     EnrollPerson {
-        /// The id to assign.
         person: PersonId,
-        /// The tokens' issuer.
         issuer: String,
-        /// The tokens' subject.
         subject: String,
     },
     /// Revokes a token.
@@ -105,7 +100,6 @@ pub enum MetaAction {
     DecommissionNode(NodeId),
     /// Permanently removes a node that has no replicas.
     RetireNode(NodeId),
-    /// Sets a shard's voters.
     SetPlacement {
         /// A room shard or `meta`.
         shard: ShardId,
@@ -122,7 +116,6 @@ pub enum MetaAction {
         /// The placement epoch that the proposer has seen, plus one.
         epoch: u64,
     },
-    /// Assigns a room to another shard.
     MoveRoom {
         room: RoomId,
         /// The target shard's ordinal.
@@ -130,7 +123,6 @@ pub enum MetaAction {
         /// Must be greater than the epoch of the room's previous move.
         epoch: u64,
     },
-    /// Raises the cluster's feature level.
     RaiseLevel(u64),
     /// Sets or rotates a node's signing key. Requires feature level 2.
     SetNodeKey {
@@ -149,7 +141,6 @@ pub enum MetaAction {
     /// Continues a restored cluster under a new id and on a single node, dropping all previous nodes. The restore tool
     /// applies it while the cluster is down.
     Restore {
-        /// The new cluster id.
         cluster: ClusterId,
         /// The only node of the restored cluster.
         node: NodeInfo,
@@ -210,9 +201,6 @@ impl MetaAction {
     }
 
     /// Decodes the action of a `meta` audit log entry from the entry's kind and content.
-    ///
-    /// # Errors
-    /// Fails if the content is malformed.
     pub fn of_entry(kind: Kind, content: &[u8]) -> Result<Self, CodecError> {
         Self::from_content(kind, content)
     }
@@ -353,10 +341,8 @@ impl MetaAction {
 }
 
 impl MetaAction {
-    /// Decodes an action that users can request: on accounts, the policy, contacts or the spam throttle.
-    ///
-    /// # Errors
-    /// Fails if the kind is not such an action or the content is malformed.
+    /// Decodes an action that users can request: on accounts, the policy, contacts or the spam throttle. Fails for any
+    /// other kind.
     pub fn decode_user_action(kind: Kind, content: &[u8]) -> Result<Self, CodecError> {
         match kind {
             kind if PolicyAction::has_kind(kind) => PolicyAction::from_content(kind, content).map(Self::Policy),
@@ -421,12 +407,11 @@ impl MetaCommand {
 /// A batch of meta commands: the payload of one Raft entry of the meta group.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct MetaBatch {
-    /// At most 256.
+    /// At most 256 commands.
     pub commands: Vec<MetaCommand>,
 }
 
 impl MetaBatch {
-    /// Returns the versioned encoding.
     pub fn encode(&self) -> Bytes {
         let mut out = Vec::new();
         out.put_level(FIRST_VERSION, self.level());

@@ -8,12 +8,10 @@ use crate::base::wire::{CodecError, Reader, Write};
 use crate::limits::{MAX_POLICY_BYTES, MAX_REASON_BYTES, MAX_SUBJECT_BYTES};
 use crate::meta::model::policy::Policy;
 
-/// An action on the policy or on contacts.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum PolicyAction {
     /// Proposes a policy. It becomes active when its approval request is approved.
     Propose(Box<Policy>),
-    /// Requests a contact with another user.
     RequestContact {
         /// The other user, or `PersonId::SYSTEM` if no user has this name.
         person: PersonId,
@@ -21,7 +19,7 @@ pub enum PolicyAction {
         name: String,
         reason: String,
     },
-    /// Approves a contact.
+    /// Approves a contact, which lets the two users message each other.
     AllowContact {
         pair: [PersonId; 2],
         /// When the contact expires, in microseconds UTC, or 0 for never.
@@ -38,7 +36,6 @@ pub enum PolicyAction {
     },
     /// Rejects the contact request with this number.
     RefuseContact(u64),
-    /// Ends a contact.
     EndContact([PersonId; 2]),
     /// Adds the next batch of older contacts to the contact index.
     IndexContacts,
@@ -108,10 +105,6 @@ impl PolicyAction {
         out.into()
     }
 
-    /// Decodes the output of `content`.
-    ///
-    /// # Errors
-    /// Fails if the bytes are malformed.
     pub fn from_content(kind: Kind, content: &[u8]) -> Result<Self, CodecError> {
         let r = &mut Reader::new(content, "policy command");
         let person = |r: &mut Reader<'_>| r.array().map(PersonId::from_bytes);

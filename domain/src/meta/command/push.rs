@@ -11,7 +11,7 @@ action_enum! {
     /// An action of a subscriber or of the push worker.
     enum PushAction;
 
-    /// The worker publishes its key and the push services that it posts to.
+    /// Publishes the push worker's key and the push services that it posts to.
     SetSender {
         sender: PushSender,
     } makes PushSenderSet;
@@ -19,16 +19,15 @@ action_enum! {
     /// Subscribes a browser to push notifications.
     Subscribe {
         person: PersonId,
-        /// The browser's session.
+        /// The credential of the browser's sign-in session.
         credential: CredentialId,
         /// The endpoint and keys. They are left out of the audit log.
         target: PushTarget,
     } makes PushSubscribed;
 
-    /// Unsubscribes a browser.
     Unsubscribe {
         person: PersonId,
-        /// The browser's session.
+        /// The credential of the browser's sign-in session.
         credential: CredentialId,
     } makes PushUnsubscribed;
 
@@ -57,7 +56,6 @@ impl PushAction {
         }
     }
 
-    /// Whether the action comes from the push worker instead of a user.
     pub const fn is_from_worker(&self) -> bool {
         matches!(self, Self::SetSender { .. } | Self::Expire { .. })
     }

@@ -12,7 +12,6 @@ action_enum! {
     /// An action on an avatar, a custom group or a custom emoji.
     enum SocialAction;
 
-    /// Sets a user's avatar.
     SetAvatar {
         person: PersonId,
         picture: Picture,
@@ -32,21 +31,17 @@ action_enum! {
         ground: String,
     } makes FaceErased;
 
-    /// Creates a custom group.
     CreateGroup {
-        /// The id to assign.
         group: GroupId,
         name: String,
         members: Vec<PersonId>,
     } makes CustomGroupCreated;
 
-    /// Renames a custom group.
     RenameGroup {
         group: GroupId,
         name: String,
     } makes CustomGroupRenamed;
 
-    /// Adds and removes members of a custom group.
     ChangeMembers {
         group: GroupId,
         add: Vec<PersonId>,
@@ -58,13 +53,11 @@ action_enum! {
         group: GroupId,
     } makes CustomGroupEnded;
 
-    /// Adds a custom emoji.
     AddEmoji {
         name: String,
         picture: Picture,
     } makes EmojiAdded;
 
-    /// Removes a custom emoji.
     RemoveEmoji {
         name: String,
     } makes EmojiRemoved;
@@ -102,7 +95,7 @@ impl SocialAction {
         }
     }
 
-    /// Whether the action counts towards the daily limit. Removals never count.
+    /// Whether the action counts towards the actor's daily limit of social changes. Removals never count.
     pub(in crate::meta) fn is_rate_limited(&self) -> bool {
         match self {
             Self::SetAvatar { .. } => true,

@@ -11,12 +11,10 @@ use crate::limits::MAX_HOST_BYTES;
 /// `conversations` is then the number of users that it would deactivate.
 pub const MASS_DEACTIVATION: u64 = u64::MAX;
 
-/// An action of the spam throttle.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum ThrottleAction {
     /// Blocks a sender's content.
     Stop {
-        /// The sender.
         person: PersonId,
         /// The fingerprint by which nodes recognise the content.
         fingerprint: u64,
@@ -25,9 +23,8 @@ pub enum ThrottleAction {
         /// The number of conversations that have received the content.
         conversations: u64,
     },
-    /// Lifts a block.
+    /// Lifts a sender's block.
     Release {
-        /// The sender.
         person: PersonId,
     },
 }
@@ -46,7 +43,6 @@ impl ThrottleAction {
         matches!(kind, Kind::SendingStopped | Kind::SendingReleased)
     }
 
-    /// Returns the sender whom the action affects.
     pub const fn person(&self) -> PersonId {
         match self {
             Self::Stop { person, .. } | Self::Release { person } => *person,
@@ -65,10 +61,6 @@ impl ThrottleAction {
         out.into()
     }
 
-    /// Decodes the output of `content`.
-    ///
-    /// # Errors
-    /// Fails if the bytes are malformed.
     pub fn from_content(kind: Kind, content: &[u8]) -> Result<Self, CodecError> {
         let r = &mut Reader::new(content, "spam throttle command");
         let person = PersonId::from_bytes(r.array()?);

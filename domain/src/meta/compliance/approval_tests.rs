@@ -148,7 +148,7 @@ fn request_lapses_when_requester_loses_role() {
 
 // Promise two-person-rule.
 #[test]
-fn operator_revokes_another_operators_tokens_once_a_day() {
+fn revoking_another_operators_tokens_twice_in_a_day_needs_approval() {
     let mut world = two_operators();
     let epoch = |world: &World| world.meta.view().epoch_of(BEN).epoch;
     let end = |world: &mut World, by| {
@@ -189,7 +189,7 @@ fn scope_excludes_group_members_added_by_its_auditor() {
 
 // Promise two-person-rule.
 #[test]
-fn reset_link_is_mailed_to_old_address_without_approval() {
+fn reset_link_to_long_established_email_address_needs_no_approval() {
     let mut world = two_operators();
     let email = |address: &str| {
         let changes = Attributes::default().with(Attribute::Email, address);

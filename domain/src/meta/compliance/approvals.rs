@@ -24,7 +24,7 @@ use crate::meta::rows::users::{account, is_actor, principal};
 use crate::rules::rule_id::RuleId;
 use crate::store::rows::{Table, expect_intact};
 
-/// Validates and creates an approval request.
+/// Validates and creates an approval request. A request to lock a user out also signs them out immediately.
 pub(in crate::meta) fn request(cx: &mut Cx<'_, '_>, action: ApprovalAction) -> Checked {
     if let Some((person, role, holds)) = action.role() {
         if let Err(refusal) = roles::check_change(cx, person, role, holds)? {
@@ -147,7 +147,8 @@ pub(in crate::meta) fn decide(cx: &mut Cx<'_, '_>, number: u64, approve: bool) -
     Ok(Ok(()))
 }
 
-/// Checks that the actor may approve or reject a request. The requester may always withdraw it.
+/// Refuses a decision on a request that concerns the actor, such as the loss of their own role. The requester may
+/// always withdraw it.
 fn check_can_decide(cx: &Cx<'_, '_>, request: &ApprovalRequest, approve: bool) -> Checked {
     let applies = cx.level >= TWO_PERSON_RULE && cx.actor != PersonId::SYSTEM;
     if !applies || principal(cx.stage, cx.actor)? == principal(cx.stage, request.requested_by)? {

@@ -36,7 +36,6 @@ fn case(stage: &Stage<'_>, number: &str) -> Result<Option<Case>, ReadFailed> {
     }
 }
 
-/// Checks that the case exists and is open.
 pub(super) fn check_open(stage: &Stage<'_>, number: &str) -> Checked {
     let open = case(stage, number)?.is_some_and(|case| case.closed_us == 0);
     Ok(if open { Ok(()) } else { Err(Refusal::CaseUnknown) })
@@ -146,7 +145,7 @@ pub(in crate::meta::compliance) fn scope_covers_actor(
     Ok(!users::is_actor(cx, scope.requested_by)? && names_actor(cx, &scope.extent, !is_approving)?)
 }
 
-/// Whether a hold covers the actor, by name or through a group.
+/// Whether a legal hold covers the actor, by name or through a group.
 pub(in crate::meta::compliance) fn hold_covers_actor(cx: &Cx<'_, '_>, id: HoldId) -> Result<bool, ReadFailed> {
     match get::<Hold>(cx.stage, Table::Hold, id.as_bytes())? {
         Some(hold) => names_actor(cx, &hold.extent, true),
@@ -212,8 +211,8 @@ pub(super) fn authorize_access(cx: &mut Cx<'_, '_>, number: &str, reason: &str, 
     check_access(|table, key| cx.stage.get(table, key), cx.actor, (number, reason), required, cx.time_us)
 }
 
-/// Checks against committed rows whether an auditor has access. Callers use this to avoid logging the same refusal
-/// again.
+/// Checks against committed rows whether an auditor has access. Callers use this to avoid writing the same refusal to
+/// the audit log again.
 pub fn may_access<R: Rows>(
     rows: &R,
     auditor: PersonId,

@@ -107,7 +107,6 @@ pub(super) fn collect(
     let mut changes: Vec<Vec<u8>> = Vec::with_capacity(messages.len());
     for message in messages {
         let key = message.key(id);
-        // Ignore duplicates.
         if changes.contains(&key) {
             continue;
         }

@@ -62,10 +62,6 @@ impl AuditEvent {
         out
     }
 
-    /// Decodes the output of `encode`.
-    ///
-    /// # Errors
-    /// Fails if the bytes are malformed.
     pub fn decode(bytes: &Bytes) -> Result<Self, CodecError> {
         let mut r = Reader::sharing(bytes, "audit event");
         let case = String::read(&mut r)?;

@@ -131,7 +131,6 @@ pub fn min_retention_rules<R: Rows>(rows: &R) -> Result<Vec<(RetentionTarget, Mi
     Ok(found)
 }
 
-/// Decodes a minimum retention rule from its key and row.
 pub fn decode_min_retention(key: &[u8], row: &[u8]) -> Option<(RetentionTarget, MinRetention)> {
     let id = *key.get(1..)?.first_chunk()?;
     let target = match key[0] {

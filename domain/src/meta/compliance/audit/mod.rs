@@ -50,7 +50,7 @@ use retention::check_erasure;
 
 /// Applies a compliance action. A refused action changes nothing.
 pub(in crate::meta) fn apply(cx: &mut Cx<'_, '_>, action: &AuditAction) -> Checked {
-    // A user needs no scope to access data that their role shows.
+    // Operators and records officers need no scope to access data that their role lets them see.
     let by_role = matches!(action, AuditAction::Access { .. }) && cx.rule != RuleId::AuditorsAccess.number();
     let needs_no_role = !by_role
         && matches!(

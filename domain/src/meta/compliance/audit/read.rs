@@ -30,7 +30,6 @@ const MAX_SCANNED_ROWS: usize = 4 * MAX_PAGE;
 
 const DAY_US: i64 = 24 * 3_600 * 1_000_000;
 
-/// The compliance lists that [`list`] can return.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u8)]
 pub enum ListKind {
@@ -304,7 +303,7 @@ pub fn resolve_scope<R: Rows>(rows: &R, scope: &Scope) -> Result<Option<Resolved
     with_bots(rows, ResolvedExtent::new(extent, members)).map(Some)
 }
 
-/// Returns the revision of the holds that a room shard enforces. In `meta`, returns the current revision.
+/// Returns the revision of the legal holds that a room shard enforces. In `meta`, returns the current revision.
 pub(crate) fn holds_revision<R: Rows>(rows: &R) -> Result<u64, R::Error> {
     let row = rows.get(Table::Keeping, &audit_keys::key(row_kind::HOLDS, &[0; 16]))?;
     Ok(row.map_or(0, |row| expect_intact(decode::<(u64, u64)>(&row), Table::Keeping).0))
@@ -321,7 +320,7 @@ pub(crate) fn expired<R: Rows>(rows: &R, room: RoomId, with_labels: bool) -> Res
     Ok(row.map_or(0, |row| expect_intact(decode(&row), Table::Keeping)))
 }
 
-/// Returns the revision of the holds, and all active holds.
+/// Returns the revision of the legal holds, and the extents of all active holds.
 pub fn holds<R: Rows>(rows: &R) -> Result<(u64, Vec<ResolvedExtent>), R::Error> {
     // Read the revision first, because `rows` may advance meanwhile. A decision made without a hold must not carry a
     // revision that includes that hold.
@@ -363,7 +362,7 @@ impl RetentionTarget {
     }
 }
 
-/// Returns the current notice and its version.
+/// Returns the version and content of the current notice that conversations are recorded.
 pub fn newest_notice<R: Rows>(rows: &R) -> Result<Option<(u64, Notice)>, R::Error> {
     let mut found = None;
     rows.scan(Table::Keeping, &notice_key(0), &[row_kind::ACCEPTANCE], true, &mut |key, value| {
@@ -376,9 +375,6 @@ pub fn newest_notice<R: Rows>(rows: &R) -> Result<Option<(u64, Notice)>, R::Erro
 
 impl AuditAction {
     /// Decodes an action from the content of its audit log entry.
-    ///
-    /// # Errors
-    /// Fails if the content is not a valid compliance action.
     pub fn from_content(kind: Kind, content: &[u8]) -> Result<Self, crate::base::wire::CodecError> {
         let mut r = crate::base::wire::Reader::new(content, "compliance entry");
         let action = Self::read(kind, &mut r)?;
