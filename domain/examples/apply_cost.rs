@@ -49,7 +49,6 @@ impl Rng {
     }
 }
 
-/// Generates the commands of users who post in rooms.
 struct Workload {
     rng: Rng,
     rooms: Vec<RoomId>,

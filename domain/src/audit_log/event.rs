@@ -32,7 +32,6 @@ pub(crate) struct Common {
 }
 
 impl Common {
-    /// The encoded size.
     pub(crate) const BYTES: usize = 8 + 16;
 
     pub(crate) fn of(row: &EventRow) -> Self {
@@ -49,7 +48,6 @@ impl Common {
     }
 }
 
-/// Whether an entry's content has been edited, deleted or erased.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ContentState {
     /// The content is shown as written.
@@ -65,7 +63,6 @@ pub enum ContentState {
 }
 
 impl ContentState {
-    /// Returns the state with this stored number.
     pub(crate) const fn from_number(number: u8) -> Option<Self> {
         match number {
             0 => Some(Self::Shown),
@@ -104,7 +101,7 @@ pub struct EventRow {
     pub request: RequestId,
     /// The feature level at which the command was proposed.
     pub level: u64,
-    /// The id of the rule that allowed the command.
+    /// The id of the authorisation rule that allowed the command.
     pub rule: u16,
     /// The user that the entry refers to.
     pub person: Option<PersonId>,
@@ -120,7 +117,6 @@ pub struct EventRow {
     /// The seq of the entry's latest edit or deletion, or 0 if there is none.
     pub changed_by: u64,
     pub state: ContentState,
-    /// The scan states of the attached files.
     pub files: FileStates,
     pub body: Body,
 }
@@ -170,7 +166,8 @@ impl EventRow {
         self.unconcealed(seq, hidden).for_members()
     }
 
-    /// Like [`Self::entry`], but conceals no kind of entry. For auditors and the author.
+    /// Like [`Self::entry`], but also shows the kinds that are concealed from members, such as scheduled messages. For
+    /// auditors and the author.
     pub(crate) fn unconcealed(&self, seq: u64, hidden: bool) -> Entry {
         let content = match &self.body {
             Body::Kept { content, .. } if !hidden && !self.is_redacted() => content.open(),

@@ -29,7 +29,6 @@ pub(crate) struct EventBlock {
 }
 
 impl EventBlock {
-    /// Creates an empty block whose first entry will have the seq `first`.
     pub(crate) fn new(first: u64) -> Self {
         Self::new_in(Vec::new(), first)
     }
@@ -48,12 +47,10 @@ impl EventBlock {
         Ok(Self { first: first(last, usize::from(count))?, count, bytes: bytes.to_vec() })
     }
 
-    /// The seq of the last entry.
     pub(crate) fn last(&self) -> u64 {
         self.first + u64::from(self.count) - 1
     }
 
-    /// Whether the block contains the entry with this seq.
     pub(crate) fn contains(&self, seq: u64) -> bool {
         seq >= self.first && seq - self.first < u64::from(self.count)
     }
@@ -99,7 +96,6 @@ impl EventBlock {
         Ok(())
     }
 
-    /// Returns the value to store.
     pub(crate) fn into_bytes(self) -> Vec<u8> {
         self.bytes
     }

@@ -35,7 +35,6 @@ pub struct RefusedCount {
 /// An entry's metadata. It contains only opaque ids, because it can never be erased.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Header {
-    /// The shard whose audit log contains the entry.
     pub shard: ShardId,
     /// The entry's position in the audit log, counted from 0 without holes.
     pub index: u64,
@@ -46,10 +45,9 @@ pub struct Header {
     pub request: RequestId,
     /// The feature level at which the command was proposed.
     pub level: u64,
-    /// The id of the rule that allowed the command, or 0 if it was refused.
+    /// The id of the authorisation rule that allowed the command, or 0 if the command was refused.
     pub rule: u16,
     pub room: Option<RoomId>,
-    /// The entry's seq in its room.
     pub seq: Option<u64>,
     /// The user that the entry refers to.
     pub person: Option<PersonId>,
@@ -69,7 +67,6 @@ pub struct Header {
 }
 
 impl Header {
-    /// A header without any of the optional fields.
     pub fn new(shard: ShardId, index: u64, time_us: i64, kind: Kind, actor: PersonId, request: RequestId) -> Self {
         Self {
             shard,
@@ -172,7 +169,6 @@ impl Header {
         bits.iter().enumerate().map(|(bit, set)| u16::from(*set) << bit).sum()
     }
 
-    /// Decodes the canonical encoding.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let mut r = Reader::new(bytes, "record header");
         r.version(VERSION)?;

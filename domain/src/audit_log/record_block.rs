@@ -59,7 +59,6 @@ impl RecordBlock {
         self.entries.put_varint(seq);
     }
 
-    /// Appends an entry that belongs to no room.
     pub(crate) fn push_inline(&mut self, header: &Header, salt: &Salt, content: &Envelope) {
         self.push_header(header);
         self.entries.put_array(&salt.0);

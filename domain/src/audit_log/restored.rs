@@ -51,7 +51,6 @@ pub struct Statement {
     pub by: [String; 2],
 }
 
-/// The text is not a valid [`Statement`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("invalid restore statement")]
 pub struct StatementError;

@@ -3,7 +3,6 @@
 /// Subtree hashes are stored at heights that are multiples of this, like the levels of C2SP tiles.
 pub(crate) const STORED_EVERY: u32 = 8;
 
-/// Returns the key of a stored subtree hash.
 pub(crate) fn key(height: u32, index: u64) -> [u8; 9] {
     let mut key = [0; 9];
     key[0] = height as u8;

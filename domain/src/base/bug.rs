@@ -18,7 +18,6 @@ macro_rules! bugs {
         impl Bug {
             pub const ALL: &'static [Self] = &[$(Self::$bug,)*];
 
-            /// The name by which the bug is selected.
             pub const fn name(self) -> &'static str {
                 match self {
                     $(Self::$bug => $name,)*
@@ -117,7 +116,7 @@ bugs! {
     FailoverKeepsIds = "rescue-keeps-ids";
     /// A failed-over shard acks while the surviving replica is its only voter.
     SoleVoterAcks = "heir-acks-alone";
-    /// Acks skip the off-site copy until the audit log says `office_back`, although the link is up.
+    /// Acks do not wait for an off-site replica until the audit log has `office_back`, although the WAN link is up.
     FlappingSkipsCopy = "flapping-skips-copy";
     /// An ack without an off-site copy is not marked as provisional.
     ProvisionalUnmarked = "provisional-unmarked";
@@ -125,7 +124,6 @@ bugs! {
     StrictIgnored = "strict-ignored";
 }
 
-/// Whether this bug is active.
 #[cfg(not(feature = "seeded-bugs"))]
 pub const fn is(_: Bug) -> bool {
     false
@@ -153,7 +151,6 @@ mod planted {
         assert!(CHOSEN.set(Some(bug)).is_ok(), "one bug at a time");
     }
 
-    /// Whether this bug is active.
     pub fn is(bug: Bug) -> bool {
         let built = || BUILT.map(|name| *Bug::ALL.iter().find(|bug| bug.name() == name).expect("a bug of this name"));
         *CHOSEN.get_or_init(built) == Some(bug)

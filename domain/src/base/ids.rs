@@ -11,7 +11,6 @@ use crate::limits::SLOTS;
 /// A node's id. It is chosen at random when the node starts with an empty disk, and is never reused.
 pub type NodeId = u64;
 
-/// The input is not a valid id.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("not a valid id: expected 32 hexadecimal digits or a UUID")]
 pub struct IdError;
@@ -31,7 +30,6 @@ macro_rules! id {
                 &self.0
             }
 
-            /// Converts a slice to an id. Fails unless it has exactly 16 bytes.
             pub fn from_slice(bytes: &[u8]) -> Result<Self, IdError> {
                 bytes.try_into().map(Self).map_err(|_| IdError)
             }
@@ -83,7 +81,6 @@ id!(
     CredentialId
 );
 id!(
-    /// A group of users.
     GroupId
 );
 
@@ -96,7 +93,6 @@ id!(
     ScopeId
 );
 id!(
-    /// A legal hold.
     HoldId
 );
 id!(
@@ -248,7 +244,8 @@ impl RoomId {
         Self(digest(b"hansard profile history", &[&person.0])).in_slot(person.slot())
     }
 
-    /// The id by which an erasure addresses a user's texts of feature level 1 in the shard of `slot`. No room has it.
+    /// Returns a pseudo room id by which an erasure addresses the texts that a user left in the shard of `slot` at
+    /// feature level 1. No room has this id.
     pub fn of_first_level(person: PersonId, slot: u16) -> Self {
         Self(digest(b"hansard first level", &[&person.0])).in_slot(slot)
     }
@@ -363,7 +360,6 @@ const SCHEDULED_PREFIX: &[u8; 8] = b"\0\0\0later";
 const SIGN_OUT_PREFIX: &[u8; 8] = b"\0signout";
 
 impl TokenHash {
-    /// Hashes a token's id.
     pub fn of(token_id: &str) -> Self {
         let hash: [u8; 32] = Sha256::digest(token_id).into();
         Self(*hash.first_chunk().expect("a hash has 32 bytes"))

@@ -3,7 +3,6 @@
 
 macro_rules! kinds {
     ($($(#[$doc:meta])* $name:ident = $number:literal, $text:literal;)*) => {
-        /// The kind of an audit log entry.
         #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
         #[repr(u16)]
         pub enum Kind {
@@ -34,19 +33,14 @@ macro_rules! kinds {
 kinds! {
     /// A room was created. This entry always has seq 1.
     RoomCreated = 1, "room_created";
-    /// A message was sent.
     Message = 2, "message";
-    /// A message was edited.
     Edit = 3, "edit";
     /// A message was deleted, which hides it from members.
     Redaction = 4, "redaction";
-    /// A user joined the room.
     Joined = 5, "joined";
-    /// A user left the room.
     Left = 6, "left";
     /// A user was added to the room.
     Invited = 7, "invited";
-    /// A user was removed from the room.
     Removed = 8, "removed";
     /// A member's role changed.
     Role = 9, "role";
@@ -56,7 +50,6 @@ kinds! {
     RoomClosed = 11, "room_closed";
     /// Reserved: a moved room continues in this shard.
     RoomOpened = 12, "room_opened";
-    /// A legal hold was placed.
     HoldPlaced = 13, "hold_placed";
     /// Reserved: a legal hold was lifted. Lifting a hold is recorded as an approval request instead.
     HoldLifted = 14, "hold_lifted";
@@ -70,7 +63,6 @@ kinds! {
     ThreadParent = 18, "thread_parent";
     /// Content was erased for the stated legal reason.
     Erased = 19, "erased";
-    /// A retention period was set.
     RetentionSet = 20, "retention_set";
     /// A user removed a reaction.
     ReactionEnded = 21, "reaction_ended";
@@ -80,9 +72,7 @@ kinds! {
     OwnerNamed = 23, "owner_named";
     /// A reply to a message was sent. Clients see it as an ordinary message.
     Reply = 24, "message";
-    /// A message was pinned to the room.
     Pinned = 25, "pinned";
-    /// A message was unpinned.
     Unpinned = 26, "unpinned";
     /// A room was renamed. A group DM thereby becomes a private room that the actor owns.
     Renamed = 170, "renamed";
@@ -114,9 +104,9 @@ kinds! {
     PostingOpened = 183, "posting_opened";
     /// A user was given the link to the call that the target message started.
     CallJoined = 184, "call_joined";
-    /// An action only: a user creates a branch of an unreachable room. Its entry is `room_created`.
+    /// Only an action's kind: a user creates a branch of an unreachable room. It is logged as `room_created`.
     BranchCreated = 160, "branch_created";
-    /// An action only: a member of the origin joins a branch. Its entry is `joined`.
+    /// Only an action's kind: a member of the origin room joins its branch. It is logged as `joined`.
     BranchJoined = 161, "branch_joined";
     /// Links a room to a branch that an office used while it could not reach the room.
     BranchLinked = 162, "branch_linked";
@@ -132,7 +122,6 @@ kinds! {
     SessionClosed = 35, "session_closed";
     /// An auditor accessed data.
     AuditorRead = 36, "auditor_read";
-    /// An auditor exported data.
     Export = 37, "export";
     /// A content rule matched a user's text.
     ContentFound = 40, "content_found";
@@ -190,17 +179,14 @@ kinds! {
     ActConfirmed = 88, "act_confirmed";
     /// An approval request was rejected.
     ActRefused = 89, "act_refused";
-    /// A policy was proposed.
     BookProposed = 90, "book_proposed";
     /// The shard switched to another version of the policy.
     BookTaken = 91, "book_taken";
     /// A user requested a contact.
     ContactAsked = 92, "contact_asked";
-    /// A contact was approved.
     ContactAllowed = 93, "contact_allowed";
     /// A contact request was rejected.
     ContactRefused = 94, "contact_refused";
-    /// A contact ended.
     ContactEnded = 95, "contact_ended";
     /// A worker started to follow an audit log.
     CursorBegun = 96, "cursor_begun";
@@ -208,9 +194,9 @@ kinds! {
     CursorEnded = 97, "cursor_ended";
     /// A case was opened, renamed or closed.
     CaseSaved = 100, "case_saved";
-    /// A scope was requested for an auditor.
+    /// An audit scope was requested for an auditor.
     ScopeAsked = 101, "scope_asked";
-    /// A scope was ended.
+    /// An audit scope was ended.
     ScopeEnded = 102, "scope_ended";
     /// A notice that conversations are recorded came into force.
     NoticePublished = 103, "notice_published";
@@ -234,7 +220,6 @@ kinds! {
     ContactsIndexed = 118, "contacts_indexed";
     /// A password reset link was sent to the user's own e-mail address.
     ResetMailed = 131, "reset_mailed";
-    /// A user set an avatar.
     FaceSet = 190, "face_set";
     /// The user or an operator removed an avatar.
     FaceRemoved = 191, "face_removed";
@@ -245,13 +230,11 @@ kinds! {
     CustomGroupMembersChanged = 195, "custom_group_members_changed";
     /// A custom group was deleted.
     CustomGroupEnded = 196, "custom_group_ended";
-    /// A custom emoji was added.
     EmojiAdded = 197, "emoji_added";
-    /// A custom emoji was removed.
     EmojiRemoved = 198, "emoji_removed";
-    /// A user's profile history begins. Its entry is `room_created`.
+    /// Only an action's kind: a user's profile history begins. It is logged as `room_created`.
     ProfileOpened = 210, "profile_opened";
-    /// A change is added to a profile history. Its entry is `message`.
+    /// Only an action's kind: a change is added to a profile history. It is logged as `message`.
     ProfileLogged = 211, "profile_logged";
     /// The content of the target, an entry of `meta` that changed a profile, was erased or has expired.
     ProfileErased = 212, "profile_erased";
@@ -264,7 +247,6 @@ kinds! {
     ScheduledWithToken = 230, "scheduled_with_token";
     /// The push worker's key or its list of push services changed.
     PushSenderSet = 200, "push_sender_set";
-    /// A browser subscribed to push notifications.
     PushSubscribed = 201, "push_subscribed";
     /// A user unsubscribed a browser from push notifications.
     PushUnsubscribed = 202, "push_unsubscribed";
@@ -276,7 +258,7 @@ kinds! {
     RoomAllowed = 130, "room_allowed";
     /// An isolated office accepted a revocation or a browser session, and queued it for `meta`.
     Deferred = 150, "deferred";
-    /// `meta` has responded to a deferred command.
+    /// `meta` has responded to a command that an isolated office had queued for it.
     PassedOn = 151, "passed_on";
     /// A user who was revoked while the office was isolated posted in this shard during that time.
     RevokedSpoke = 152, "revoked_spoke";

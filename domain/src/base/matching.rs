@@ -70,7 +70,8 @@ const fn is_markdown(c: char) -> bool {
     matches!(c, '*' | '_' | '~' | '`' | '[' | ']' | '\\')
 }
 
-/// The fast path, which runs for every message that content rules check.
+/// Whether a text has no Markdown, invisible characters or unusual whitespace, and so no variants. It must be fast,
+/// since content rules run it on every message.
 fn is_plain(text: &str) -> bool {
     const SPECIAL: [bool; 256] = {
         let (mut table, mut byte) = ([false; 256], 0_u8);

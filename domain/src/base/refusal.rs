@@ -11,7 +11,6 @@ pub enum RefusalKind {
     /// The request is invalid in any state.
     InvalidArgument,
     AlreadyExists,
-    /// A limit has been reached.
     ResourceExhausted,
     /// The request had no effect, and should be retried.
     Aborted,
@@ -78,7 +77,6 @@ refusals! {
     NotOperator = 19, "NOT_OPERATOR", PermissionDenied, "this requires a token with the operator role";
     /// A user exceeded the rate limit on refusals or requests.
     RateLimited = 20, "RATE_LIMITED", ResourceExhausted, "too many requests: slow down";
-    /// The current feature level does not include the feature.
     LevelTooLow = 30, "LEVEL_TOO_LOW", FailedPrecondition, "this feature is unavailable until all nodes are upgraded: see `hansard cluster status`";
     HasReacted = 31, "HAS_REACTED", AlreadyExists, "you have already added this reaction";
     HasNotReacted = 32, "HAS_NOT_REACTED", FailedPrecondition, "you have not added this reaction";
@@ -155,7 +153,7 @@ refusals! {
     PushServiceRefused = 202, "PUSH_SERVICE_REFUSED", FailedPrecondition, "the endpoint is not an https URL of an allowed push service: ask an operator to add its host to `push_hosts`";
     NotSubscribed = 203, "NOT_SUBSCRIBED", FailedPrecondition, "none of your browsers is subscribed to push notifications: turn on notifications in one";
     CollectionUnknown = 122, "COLLECTION_UNKNOWN", NotFound, "no such collection in this case: see `hansard audit collection list`";
-    /// The room's shard is unreachable, and no local replica may respond instead.
+    /// The room's shard is unreachable, and no local replica may serve the request instead.
     OutOfReach = 160, "OUT_OF_REACH", FailedPrecondition, "the room's home office is unreachable, and this office has no usable replica: try again when the connection is restored";
     HomeReachable = 161, "HOME_REACHABLE", FailedPrecondition, "the room is reachable, so it does not need a branch: post in the room itself";
     /// A branch must be stored in a shard whose home is the branch's office.
@@ -203,7 +201,7 @@ refusals! {
     TooFewNodes = 140, "TOO_FEW_NODES", FailedPrecondition, "too few active nodes: an office needs one (two for shards of the form `near`, three for `inside`), and its shards need one more at another site; see `hansard cluster status`";
     TooFewShards = 141, "TOO_FEW_SHARDS", FailedPrecondition, "at least one shard must remain company-wide, without a home office: request fewer shards, or take some from another office (`hansard cluster offices`)";
     OfficeUnknown = 142, "OFFICE_UNKNOWN", NotFound, "the office does not exist or has no shards: see `hansard cluster offices`";
-    /// A router of an earlier release derived the DM's id.
+    /// The DM's id was derived by a router of an earlier release, which does not know about offices.
     RouterTooOld = 143, "ROUTER_TOO_OLD", FailedPrecondition, "this router's release does not support offices: use another router, and ask an operator to upgrade this one";
     FileBarred = 114, "FILE_BARRED", PermissionDenied, "company policy does not allow you to send this file to this room";
 }

@@ -5,7 +5,7 @@
 
 /// The hash domain of room ids after a failover.
 pub const FAILOVER_ROOM_DOMAIN: &[u8] = b"hansard rescued room";
-/// The hash domain of the suffix that marks those ids.
+/// The hash domain of the suffix that marks room ids created after a failover.
 pub const FAILOVER_MARK_DOMAIN: &[u8] = b"hansard rescue mark";
 /// The hash domain of the request that erases a user's avatar.
 pub const AVATAR_ERASURE_DOMAIN: &[u8] = b"erasure of a face";
@@ -16,41 +16,33 @@ pub const KEY_LIST_HEADER: &str = "hansard sealed 1";
 
 /// The start of the source in a failover's statement.
 pub const FAILOVER_SOURCE: &str = "rescue without nodes [";
-/// The end of that source if the operators declared the office destroyed.
+/// The end of a failover statement's source if the operators declared the office destroyed.
 pub const FAILOVER_IMMEDIATE: &str = "said to be gone";
-/// The end of that source if the failover waited for the lease to expire.
+/// The end of a failover statement's source if the failover waited for the lease to expire.
 pub const FAILOVER_AFTER_LEASE: &str = "after its lease";
 
 /// The name of the contact rule that `outside_talks_to` generates. Policies are compared by rule name.
 pub const EXTERNAL_CONTACT_RULE: &str = "Others need an approval to talk to people from outside";
-/// The name of the exception to that rule.
+/// The name of the generated policy rule that exempts the `outside_talks_to` segments from [`EXTERNAL_CONTACT_RULE`].
 pub const EXTERNAL_OPEN_RULE: &str = "Who talks to people from outside";
 /// The scanner named in the verdict that releases a quarantined file.
 pub const RELEASE_SCANNER: &str = "records officer";
 
 /// The parts of audit event descriptions. Callers add the numbers and times.
 pub mod event {
-    /// A read of the room list.
     pub const ROOMS: &str = "rooms in scope";
-    /// A read of a message's versions.
     pub const VERSIONS: &str = "versions of message ";
-    /// A read of a message's confirmations.
     pub const CONFIRMATIONS: &str = "who has confirmed message ";
-    /// A read of the pending review items.
     pub const PENDING_REVIEWS: &str = "the review queue";
-    /// A read of the decided review items.
     pub const DECIDED_REVIEWS: &str = "the review queue, what was decided";
-    /// The decision to release a review item.
     pub const RELEASED: &str = "releases ";
-    /// The decision to reject a review item.
     pub const REJECTED: &str = "rejects ";
-    /// The decision to mark a review item as seen.
     pub const SEEN: &str = "has seen ";
-    /// The end of each decision. Released CLIs match on it, so it is also displayed unchanged.
+    /// The suffix of a review decision's description. Released CLIs match on it, so it is also displayed unchanged.
     pub const REVIEW_ITEM: &str = " of the review queue";
-    /// The messages that a legal hold protected from an erasure.
+    /// Precedes the list of messages that a legal hold protected from an erasure.
     pub const HELD: &str = "holds keep ";
-    /// The time at which a conversation is shown.
+    /// Precedes the past time as of which an auditor viewed a conversation.
     pub const AS_OF: &str = ", as of ";
     /// A read that includes original and deleted text.
     pub const AS_WRITTEN: &str = ", as written, redacted texts too";
@@ -61,7 +53,7 @@ pub mod event {
     /// Seqs from this value up mean the end of a conversation. It is JavaScript's largest safe integer.
     const END: u64 = (1 << 53) - 1;
 
-    /// A read of one page of a conversation.
+    /// Describes an auditor's read of one page of a conversation.
     pub fn conversation(after: u64, before: u64, limit: usize) -> String {
         let part = match before {
             0 => format!("from seq {} on", after.saturating_add(1)),
@@ -71,7 +63,7 @@ pub mod event {
         format!("{CONVERSATION}{part}, {limit} at most")
     }
 
-    /// A read of single messages, or of one attachment if `file` is not 0.
+    /// Describes an auditor's read of single messages, or of one attachment if `file` is not 0.
     pub fn messages(seqs: &str, file: u32) -> String {
         match file {
             0 => format!("messages {seqs}"),
@@ -97,7 +89,7 @@ const REWORDINGS: &[(&str, &str, Phrases)] = &[
     ("who has approved contacts, with whom", "approved contacts of all users", &[]),
     ("who has written most", "most active users", &[]),
     ("whose messages are stopped", "users blocked by the spam throttle", &[]),
-    // Still written.
+    // Written by the current release.
     (
         event::CONVERSATION,
         "conversation ",

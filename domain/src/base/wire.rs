@@ -14,7 +14,6 @@ pub enum CodecError {
     Version {
         /// The name of the value being decoded.
         what: &'static str,
-        /// The version in the input.
         found: u8,
     },
     /// The input requires a feature level that this program does not support.
@@ -23,12 +22,9 @@ pub enum CodecError {
          release"
     )]
     Level {
-        /// The name of the value being decoded.
         what: &'static str,
-        /// The feature level in the input.
         found: u64,
     },
-    /// A field has an invalid value.
     #[error("the {0} is malformed")]
     Malformed(&'static str),
     #[error("the {0} has unexpected trailing bytes")]
@@ -54,7 +50,6 @@ impl<'a> Reader<'a> {
         Self { rest: bytes, owner: Some(bytes), what }
     }
 
-    /// Reads and checks the leading version byte.
     #[inline]
     pub(crate) fn version(&mut self, expected: u8) -> Result<(), CodecError> {
         let found = self.u8()?;

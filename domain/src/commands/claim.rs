@@ -25,7 +25,8 @@ pub(super) fn with_slot(stage: &mut Stage<'_>, allowed: &Allowed<'_>, slot: u16)
     claim(stage, allowed, Kind::RoomCreated.number(), Some(slot))
 }
 
-/// Stores only the request's deduplication row, which contains the room's id.
+/// Records that a request resolved to an existing room. Only the deduplication row is stored, and it contains the
+/// room's id.
 pub(super) fn reuse_room(allowed: &Allowed<'_>) -> Done {
     let Command { salt, content, .. } = allowed.command;
     Done::New(allowed.committed(0, false), Fingerprint::Salted(*salt, salt.commit(&content.bytes)))

@@ -149,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn invalid_peer_is_refused() {
+    fn room_creation_with_invalid_peer_is_refused() {
         let mut world = World::empty();
         assert_eq!(world.act(ANN, direct(ANN)), Err(Refusal::InvalidAction));
         assert_eq!(world.act(ANN, direct(PersonId::SYSTEM)), Err(Refusal::InvalidAction));
