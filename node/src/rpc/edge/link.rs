@@ -36,7 +36,6 @@ const PROTOCOL: u32 = hansard_proto::methods::BATCHED_READS;
 /// The deadline of a call if the router does not set one.
 const DEFAULT_DEADLINE: Duration = Duration::from_secs(10);
 
-/// The maximum deadline of a call.
 const MAX_DEADLINE: Duration = Duration::from_secs(60);
 
 struct Reader<'a> {

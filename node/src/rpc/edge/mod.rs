@@ -36,7 +36,6 @@ use tower::service_fn;
 use super::handshake;
 use crate::{error::HandshakeError, outbox::Outbox, state::Node};
 
-/// How long to wait for a router's hello.
 const HELLO_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The path of the service's only method.
@@ -46,9 +45,7 @@ const LINK_PATH: &str = "/hansard.cluster.v1.EdgeService/Link";
 #[derive(Clone)]
 pub(crate) struct Edge {
     pub(crate) node: Arc<Node>,
-    /// The maximum size of a message from a router, in bytes.
     pub(crate) max_request_bytes: usize,
-    /// The maximum size of a message to a router, in bytes.
     pub(crate) max_response_bytes: usize,
 }
 

@@ -23,7 +23,6 @@ use crate::{
     state::Node,
 };
 
-/// Handles `ReadStatus`.
 pub(crate) async fn status(node: &Arc<Node>, params: &wire::ReadStatus) -> Result<wire::Status, Status> {
     let meta = node.member.host.meta().ok_or_else(|| reply::not_leader(None))?;
     if params.confirmed {

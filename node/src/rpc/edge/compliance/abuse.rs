@@ -31,7 +31,8 @@ use crate::{
 /// day, plus an hour of slack for making the request.
 pub(crate) const UNSCOPED_LOOKBACK_US: i64 = 25 * 3_600 * 1_000_000;
 
-/// Lists the messages that a user has sent in this shard's rooms, and deletes them if `redact` is set.
+/// Lists the messages that a user has sent in this shard's rooms, and deletes them if `redact` is set. The caller must
+/// be an operator, and needs an audit scope to look back further than `UNSCOPED_LOOKBACK_US`.
 pub(crate) async fn list_or_redact_sent(
     node: &Arc<Node>,
     shard: &ShardHandle,

@@ -27,7 +27,8 @@ use crate::{
     state::Node,
 };
 
-/// Reads raw rows for a router that has just written a row, or that iterates over a collection.
+/// Returns the encoded rows of a compliance list, for a router that has just written a row or that iterates over a
+/// collection.
 pub(crate) async fn scan(
     node: &Arc<Node>,
     principal: Principal,
@@ -46,8 +47,8 @@ pub(crate) async fn scan(
     Ok(wire::KeepingPage { rows: rows.into_iter().map(row).collect(), next: next.into() })
 }
 
-/// Lists audit administration rows. Records officers see all of them, auditors see their own cases and scopes, and
-/// everyone sees the retention periods and the notice.
+/// Lists compliance rows, such as cases and legal holds. Records officers see all of them. Auditors see their own
+/// cases, scopes and collections. Everyone sees the notice, and the retention periods that name no room.
 pub(crate) async fn list(
     node: &Arc<Node>,
     principal: Principal,

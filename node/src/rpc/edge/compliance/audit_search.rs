@@ -24,7 +24,6 @@ use crate::{
     state::Node,
 };
 
-/// Refuses more than `MAX_COLLECTED_AT_ONCE` seqs in one request.
 pub(super) fn check_seqs(seqs: &[u64]) -> Result<(), Status> {
     match seqs.len() > MAX_COLLECTED_AT_ONCE {
         true => Err(invalid(format!("a request can name at most {MAX_COLLECTED_AT_ONCE} messages"))),

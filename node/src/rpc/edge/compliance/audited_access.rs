@@ -42,7 +42,6 @@ pub(crate) struct PendingAccess<'a> {
 }
 
 impl<'a> PendingAccess<'a> {
-    /// Builds the access that a router's call requests.
     pub(crate) fn of_call(
         node: &'a Arc<Node>,
         shard: ShardHandle,
@@ -93,7 +92,6 @@ impl<'a> PendingAccess<'a> {
         replicas::read(&self.shard, query).await
     }
 
-    /// Returns all versions of a message.
     pub(crate) async fn versions(self, room: RoomId, seq: u64) -> Result<Vec<AuditedEntry>, Status> {
         let reaches = self.record_reading(Some(room), format!("{}{seq}", event::VERSIONS)).await?;
         replicas::read(&self.shard, move |rows| read::audit::shown_versions(rows, room, &reaches, seq)).await
@@ -146,7 +144,6 @@ pub(crate) async fn messages(
     Ok(page_of(found))
 }
 
-/// Converts entries to the response for a router's call.
 pub(crate) fn page_of(entries: Vec<AuditedEntry>) -> wire::LookPage {
     let entry = |(entry, state): AuditedEntry| wire::LookEntry { entry: Some(entry.into()), state: state as u32 };
     wire::LookPage { entries: entries.into_iter().map(entry).collect(), ..wire::LookPage::default() }

@@ -28,7 +28,6 @@ use crate::{
 };
 
 const DAY_US: i64 = 86_400 * 1_000_000;
-/// The maximum number of rooms that one call checks.
 const MAX_ROOMS: usize = 200;
 /// The maximum number of entries checked per room, newest first. A call also stops after the room in which its total
 /// reaches this number.
@@ -52,7 +51,6 @@ struct DryRun<'a> {
     found: wire::Rehearsal,
 }
 
-/// Dry-runs a policy in one shard.
 pub(crate) async fn run(
     node: &Arc<Node>,
     shard: &ShardHandle,

@@ -63,7 +63,8 @@ pub(crate) async fn next_room(
     Ok(wire::NextRoom { room: room.map_or_else(Bytes::new, bytes), bot: bot.map_or_else(Bytes::new, bytes) })
 }
 
-/// Erases content on a legal ground. The caller must be a records officer.
+/// Erases content on a legal ground. The caller must be a records officer, and is refused if the erasure concerns their
+/// own case.
 pub(crate) async fn erase(
     node: &Arc<Node>,
     shard: &ShardHandle,

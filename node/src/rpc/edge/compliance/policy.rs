@@ -30,7 +30,6 @@ use crate::{
 /// The maximum number of approvers shown to a user. This is enough to find an approver without revealing the staff
 /// list.
 const MAX_APPROVERS: usize = 10;
-/// The maximum number of rooms that one call checks.
 const MAX_ROOMS_PER_CALL: usize = 500;
 /// The maximum number of users named in the audit event of an access.
 const MAX_NAMED_PEOPLE: usize = 20;
@@ -38,7 +37,6 @@ const MAX_NAMED_PEOPLE: usize = 20;
 /// sees every such rule.
 const ENDED_WITHIN_US: i64 = 30 * 24 * 3_600 * 1_000_000;
 
-/// Dispatches a policy query.
 pub(crate) async fn read_policy(
     node: &Arc<Node>,
     caller: Principal,
@@ -142,7 +140,6 @@ fn content_rule(rule: &ContentRule) -> wire::ContentRuleView {
     wire::ContentRuleView { name, answer, note }
 }
 
-/// Returns up to `MAX_APPROVERS` of the users who can approve contacts.
 fn approvers<R: hansard_domain::Rows>(rows: &R, book: &Policy) -> Result<Vec<PersonId>, R::Error> {
     let mut people = Vec::new();
     for segment in book.spec().approvers.named().map(|segment| &book.spec().segments[segment]) {

@@ -28,7 +28,6 @@ use crate::{
     state::Node,
 };
 
-/// A user who reads the review queue.
 struct Reviewer {
     reaches: Vec<ResolvedExtent>,
     /// The user that the reviewer counts as: a bot counts as its owner.

@@ -156,7 +156,7 @@ pub(crate) fn by_ids(
     ids.into_iter().filter_map(|id| domain::person(rows, id).transpose()).collect()
 }
 
-/// Lists a page of users.
+/// Lists a page of the users that the caller may see. `params.users` leaves out bots and accounts without a user name.
 pub(crate) async fn scan(
     node: &Arc<Node>,
     caller: Principal,

@@ -90,8 +90,8 @@ pub(super) async fn note_refused(node: &Arc<Node>, author: PersonId, request: Re
     }
 }
 
-/// Returns whether an action accepts an invitation that creates no account, because the invitation is unknown or resets
-/// a password.
+/// Returns whether an action accepts an invitation without publishing the names it carries: the invitation is unknown
+/// or resets a password, so no account is created.
 fn ignores_names(rows: &ShardRows, action: &MetaAction) -> Result<bool, StoreError> {
     let MetaAction::Account(AccountAction::AcceptInvitation { invitation, .. }) = action else { return Ok(false) };
     Ok(credential(rows, *invitation)?.is_none_or(|found| found.attributes.has(Attribute::Guest)))

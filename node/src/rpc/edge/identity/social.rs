@@ -63,7 +63,6 @@ impl Guard<'_> {
         })
     }
 
-    /// Returns the refusal, if any, for adding `people` to a group that `creator` created.
     fn refusal_for_adding(&self, creator: PersonId, people: &[PersonId]) -> Result<Option<Refusal>, StoreError> {
         // Without an active policy, the cache of users' segments and zones is not kept up to date, so it must not be
         // used.

@@ -16,7 +16,6 @@ use crate::{rpc::caller::Principal, shard::Rules, state::Node};
 const RESTRICTED_ATTRIBUTES: &[Attribute] =
     &[Attribute::UserName, Attribute::Inactive, Attribute::Bot, Attribute::Zone];
 
-/// Filters users for one caller.
 pub(crate) struct Visibility {
     /// The rules and the caller to filter by. `None` means that everyone is visible.
     viewer: Option<(Arc<Rules>, PersonId)>,
@@ -40,7 +39,6 @@ impl Visibility {
         self.viewer.is_some()
     }
 
-    /// Returns whether the caller may see this user.
     pub(crate) fn sees(&self, person: PersonId) -> Result<bool, StoreError> {
         match &self.viewer {
             Some((rules, caller)) => Ok(!rules.may_meet([*caller, person], self.now_us)?.bars()),
@@ -54,7 +52,6 @@ impl Visibility {
         Ok(rules.may_meet([*caller, person], self.now_us)? == Meeting::Never)
     }
 
-    /// Keeps only the users that the caller may see.
     pub(crate) fn filter_visible(&self, people: Vec<PersonView>) -> Result<Vec<PersonView>, StoreError> {
         let mut visible = Vec::with_capacity(people.len());
         for person in people {

@@ -30,7 +30,6 @@ async fn page<T>(
     Ok((items.ok_or_else(unreadable)?, token_of_key(&next)))
 }
 
-/// Returns the error for a row that cannot be converted.
 pub(super) fn unreadable() -> Status {
     status::new(Code::Internal, reason::INTERNAL, "cannot decode a stored row")
 }

@@ -43,7 +43,6 @@ const CONCURRENT_SHARDS: usize = 16;
 /// For each shard of a paged list, its handle if a quorum has confirmed this node's leadership since the call arrived.
 pub(crate) struct Confirmed(Vec<Option<ShardHandle>>);
 
-/// Builds a call that addresses one shard of a batch.
 fn call_for(target: &wire::ShardRequest) -> wire::NodeCall {
     wire::NodeCall { shard: target.shard.clone(), epoch: target.epoch, ..wire::NodeCall::default() }
 }

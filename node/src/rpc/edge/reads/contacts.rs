@@ -95,7 +95,6 @@ async fn read<T: Send + 'static>(
     Ok(found)
 }
 
-/// Returns whether the caller may see the contacts of all users.
 fn may_see_all(rows: &ShardRows, caller: Principal) -> Result<bool, StoreError> {
     if caller.operator {
         return Ok(true);

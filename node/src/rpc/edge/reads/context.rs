@@ -16,7 +16,6 @@ use crate::{
     state::Node,
 };
 
-/// The caller of a read, and the shard that the read addresses.
 pub(crate) struct ReadContext<'a> {
     pub(crate) node: &'a Arc<Node>,
     pub(crate) view: &'a MetaView,
