@@ -55,7 +55,7 @@ export function AbsenceDialog(): VNode | null {
   );
 }
 
-/** Returns the common choices: half an hour, an hour, and the rest of the day. */
+/** Returns the preset end times for an absence: in half an hour, in an hour, and at the end of today. */
 function presets(): [label: string, time: Date][] {
   const after = (minutes: number): Date => new Date(clusterNow() + minutes * 60_000);
   const midnight = new Date(clusterNow());

@@ -85,7 +85,7 @@ export function App(): VNode {
 function Content(): VNode {
   const [page, id = '', at = '0'] = route();
   useEffect(() => {
-    // Deferred, because localStorage blocks on the disk and this write is not urgent.
+    // Remember the open room. The write is deferred, because localStorage blocks on the disk.
     setTimeout(() => {
       try {
         if (page === 'rooms') localStorage.setItem(LAST_ROOM_KEY, id);

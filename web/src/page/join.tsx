@@ -101,7 +101,7 @@ export function Join(): VNode {
   );
 }
 
-/** If this fails, the user is still signed in, and can choose a password. */
+/** Returns false if no passkey was created. The user is then still signed in, and can choose a password. */
 async function makePasskey(label = ''): Promise<boolean> {
   try {
     await addPasskey(label);

@@ -12,7 +12,7 @@ import { Loading } from './ui/states.tsx';
 import { Text } from './ui/text.tsx';
 import { t } from './words.ts';
 
-/** Routers learn of an acceptance within a second. */
+/** The delay before reconnecting. Routers learn that the notice was accepted within a second. */
 const RETRY_MS = 500;
 
 export function Notice(): VNode {

@@ -45,13 +45,12 @@ import { Icon } from './ui/icon.tsx';
 import { detailsOf, nameOf } from './ui/name.ts';
 import { t } from './words.ts';
 
-/** Whether the palette is open. */
 export const palette = signal(false);
 
 const MAX_ROOMS = 12;
 const MAX_PEOPLE = 8;
 
-/** Notes to self are a group DM, which needs feature level 3. */
+/** Users can write to themselves only from feature level 3, because notes to self are a group DM. */
 export const canWriteTo = (person = ''): boolean => person !== me.value || hasLevel3.value;
 
 /** Opens the DM with a user, or the current user's notes. */

@@ -34,7 +34,7 @@ export function PersonSummary({ id }: { id: string }): VNode {
   const { word, until, note } = availabilityOf(person, presenceOf(id).value?.availability);
   const time = useLocalTime(person?.timeZone ?? '');
   const parts = [
-    // A phone shows little more than the first part. An absence is also shown above the composer.
+    // Local time comes first, because a phone shows little more. An absence is also shown above the composer.
     time && t('local-time', { time }),
     word && (until ? t('until', { word: t(word), time: dayAndTimeOf(until) }) : t(word)),
     note,

@@ -15,7 +15,7 @@ import { StartDialog } from './start-dialog.tsx';
 
 await loadTranslations(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
 
-/** The maximum number of participants that are listed by name. */
+/** The maximum number of participants that a call card lists by name. */
 const MAX_NAMES = 5;
 
 export function CallButton({ room }: { room: string }): VNode {

@@ -8,7 +8,7 @@ import { Dialog } from '../ui/dialog.tsx';
 import { t } from '../words.ts';
 
 /**
- * Browsers allow a new tab only shortly after a click. After a slow response, the user must click this link instead.
+ * The call's URL if the browser blocked the new tab, as it does after a slow response. A dialog then offers the link.
  */
 const blockedUrl = signal('');
 let isJoining = false;

@@ -26,7 +26,7 @@ export function Ringing(): VNode | null {
   const event = incomingCall.value;
   const room = roomOf(event?.room ?? '').value;
   const leftMs = Date.parse(event?.time ?? '') + RING_SECONDS * 1000 - clusterNow();
-  // The open room is marked as read immediately. Any other room was read on a device where the user saw the call.
+  // Do not ring for a call that was read on another device. The open room is exempt, as it is marked read immediately.
   const isSeen = room && room.read >= Number(event?.seq) && (route()[1] !== room.id || document.hidden);
   const rings = room && isDm(room) && room.notify !== 'ROOM_NOTIFY_NOTHING' && leftMs > 0 && !isSeen && !wantsQuiet();
   useEffect(() => (rings ? ring(leftMs) : undefined), [event, rings]);

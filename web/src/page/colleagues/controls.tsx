@@ -64,7 +64,6 @@ export function ShowMore({ onClick }: { onClick: () => void }): VNode {
   );
 }
 
-/** The `name` field in the form for a custom group or emoji. */
 export function NameField({ name = '' }: { name?: string }): VNode {
   const field = useRef<HTMLInputElement>(null);
   useEffect(() => field.current?.focus(), []);

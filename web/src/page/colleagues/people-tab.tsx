@@ -18,7 +18,6 @@ import { Empty, Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
 import { PAGE, SearchBar, ShowMore } from './controls.tsx';
 
-/** The debounce delay for searches. */
 const DEBOUNCE_MS = 200;
 
 async function read(query: string, pageToken: string): Promise<Found> {

@@ -95,7 +95,6 @@ export function Contacts(): VNode {
   );
 }
 
-/** Edits the date on which a contact expires. */
 function ExpiryDialog({
   contact: { person, other, room, until },
   onDone,

@@ -62,7 +62,10 @@ export function AttachButton({ place }: { place: string }): VNode | null {
   );
 }
 
-/** Attaches pasted files, or text that is too long for a message as a file. Returns whether it attached anything. */
+/**
+ * Attaches pasted files. Pasted text that is too long for a message becomes a file. Returns whether anything was
+ * attached.
+ */
 export function paste(place: string, { clipboardData }: ClipboardEvent): boolean {
   const files = [...(clipboardData?.files ?? [])];
   const text = clipboardData?.getData('text/plain') ?? '';
@@ -77,7 +80,6 @@ export function paste(place: string, { clipboardData }: ClipboardEvent): boolean
   return true;
 }
 
-/** A part of the page on which files can be dropped. */
 export function DropZone(props: {
   place: string;
   as: 'main' | 'div';

@@ -104,7 +104,7 @@ function FullSize({ address, name }: { address: string; name: string }): VNode {
   const [source, setSource] = useState('');
   const [hasFailed, setFailed] = useState(false);
   useEffect(() => {
-    // A picture without a preview is broken or too large, and is not fetched.
+    // Show the preview first. If there is none, the picture is broken or too large, so the original is not fetched.
     preview(address).then(
       small => {
         setSource(small);

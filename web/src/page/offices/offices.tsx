@@ -68,7 +68,7 @@ function Origin({ id }: { id: string }): VNode {
 
 interface BranchButtonProps {
   origin: string;
-  /** If absent, the branch of the user's office. */
+  /** The branch to open. If absent, the button opens the branch in the user's office. */
   branch?: string;
   className: string;
   label: string;

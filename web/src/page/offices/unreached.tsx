@@ -13,10 +13,12 @@ import { officeName } from './place.ts';
 const TIMEOUT_MS = 6000;
 const EARLIER_RELEASE = ['METHOD_UNKNOWN', 'LEVEL_TOO_LOW'];
 
-/** Outside the app, so that the warning stays after a sign-out. */
+/** The dialog is rendered outside the app's root, so that the warning stays after a sign-out. */
 const container = document.createElement('div');
 
-/** Returns one sentence for each unreached office. Never fails. */
+/**
+ * Returns a warning for each unreachable office, or a general warning if the check fails or times out. Never rejects.
+ */
 export function unreachedWarnings(): Promise<string[]> {
   const unknown = [t('unreached-unknown')];
   const checked = callOnce<ListUnreachedOfficesResponseJson>('ClusterService/ListUnreachedOffices', {}).then(

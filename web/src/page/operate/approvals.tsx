@@ -18,7 +18,6 @@ import { t } from '../words.ts';
 const HOUR_S = 3_600;
 const DAY_S = 86_400;
 
-/** If `only` is set, shows only requests of that kind. */
 export function ApprovalRequests({ only }: { only?: keyof DeedJson }): VNode | null {
   const shown = approvalRequests.value.filter(({ what }) => !only || what?.[only]);
   if (!shown.length) return null;
@@ -87,7 +86,9 @@ function detailsPath(what: DeedJson = {}): string {
   return what.liftHold ? '/record/holds' : '';
 }
 
-/** States what a failover may lose. The warning does not wait for the time of the last contact. */
+/**
+ * Warns of what a forced failover may lose. The warning appears even before the office's last contact time has loaded.
+ */
 function FailoverLoss({ site }: { site: string }): VNode {
   const [since, setSince] = useState(0);
   useEffect(() => {

@@ -70,7 +70,6 @@ export function Cluster(): VNode {
   );
 }
 
-/** Shows that the cluster is healthy, or lists its problems. */
 export function Health({ problems, children }: { problems: readonly Problem[]; children?: ComponentChildren }): VNode {
   return (
     <section class={problems.length ? 'health bad' : 'health'}>

@@ -15,7 +15,7 @@ import { call, callOnce } from '../session.ts';
 import { t } from '../words.ts';
 
 const DAY_S = 86_400;
-/** Fewer days of measurement are too few to extrapolate to a year. */
+/** With fewer days of measurements, the forecast warns that it is unreliable. */
 const MIN_DAYS = 7;
 
 const FIELDS = [

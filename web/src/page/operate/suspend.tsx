@@ -15,7 +15,9 @@ import { nameOf } from '../ui/name.ts';
 import { Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
 
-/** The abuse started before the spam throttle blocked it, so look back this far. */
+/**
+ * Messages from this long before the spam throttle blocked the sender are included, because the abuse began earlier.
+ */
 const LOOKBACK_MS = 3_600_000;
 
 interface Props {

@@ -37,7 +37,7 @@ export function PendingPage(): VNode {
   const unreviewed = useUnreviewed();
   const { held, passed } = backlog.value ?? {};
   const forReviewers = Number(held?.messages ?? 0) + Number(passed?.messages ?? 0) + unreviewed.length;
-  // A company may deliberately not run these workers, so they are reported here, but not counted in the sidebar.
+  // A company may choose not to run some workers, so missing ones are reported here, but not counted in the sidebar.
   const missing = backlog.value
     ? missingWorkers(workers.value).map((kind): Problem => ['worry-missing', { kind }])
     : [];

@@ -5,7 +5,6 @@ import type { WorkerKind, WorkerState } from '../../model/workers.ts';
 import { canSearch, maxFileBytes } from '../server.ts';
 import { t } from '../words.ts';
 
-/** Returns the kinds of workers that this cluster should have, but of which none has reported. */
 export function missingWorkers(workers: readonly WorkerState[]): WorkerKind[] {
   const expected: WorkerKind[] = ['backup'];
   if (maxFileBytes.value) expected.push('scan');

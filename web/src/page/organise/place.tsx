@@ -19,7 +19,6 @@ import { t } from '../words.ts';
 import { closeDialog, moveRoom, organise, type Point } from './open.ts';
 import { mayAddSection } from './sections.tsx';
 
-/** The minimum distance between the menu and the window's edges. */
 const MARGIN_PX = 8;
 
 const sectionsFor = (room: Room): { id: string; name: string }[] => [

@@ -76,7 +76,7 @@ export function Details({ id }: { id: string }): VNode | null {
   );
 }
 
-/** Returns the message id that describes how much history a new member can read. */
+/** Returns the translation key of the text that describes how much history a new member can read. */
 function accessOf({ visibility, historyShared }: Room): string {
   return visibility === 'VISIBILITY_PUBLIC'
     ? 'public-text'

@@ -19,7 +19,7 @@ import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 
 const MAX_OFFERED = 3;
-/** Each member costs one request and one event in the room. */
+/** Larger groups are not offered for invitation, because each member costs one request and one event in the room. */
 const MAX_GROUP_SIZE = 200;
 
 interface Invited {

@@ -37,7 +37,7 @@ export function Panel({ open, panel: what }: { open: OpenRoom; panel: Open }): V
   const aside = useRef<HTMLElement>(null);
   useLayoutEffect(() => {
     const before = document.activeElement as HTMLElement;
-    // Return to the message, because its buttons are gone by the time the panel closes.
+    // The focus returns to the message itself, because its buttons are gone by the time the panel closes.
     const from = before.closest<HTMLElement>('.room-main [data-seq]') ?? before;
     const shown = aside.current;
     shown?.focus({ preventScroll: true });

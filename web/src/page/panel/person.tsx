@@ -12,7 +12,6 @@ import { Icon } from '../ui/icon.tsx';
 import { nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
 
-/** A user's profile. */
 export function PersonCard({ id }: { id: string }): VNode {
   useEffect(() => rereadPerson(id), [id]);
   const person = personOf(id).value;

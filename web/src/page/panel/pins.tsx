@@ -16,7 +16,6 @@ import { Empty, Loading } from '../ui/states.tsx';
 import { Text } from '../ui/text.tsx';
 import { t } from '../words.ts';
 
-/** Lists a room's pinned messages. */
 export function Pins({ open }: { open: OpenRoom }): VNode {
   const [pins, setPins] = useState<EventJson[]>();
   const rows = open.rows.value;

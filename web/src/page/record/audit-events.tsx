@@ -15,7 +15,7 @@ import { prefetchPeople } from './pages.ts';
 import { zonedMoment } from './zoned.ts';
 
 const PAGE = 100;
-/** A page may be empty without being the last. */
+/** The maximum number of pages that one load reads to find an event. A page may be empty without being the last. */
 const MAX_PAGES = 10;
 
 function nameOfPerson(id: string): string | undefined {

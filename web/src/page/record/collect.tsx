@@ -21,7 +21,6 @@ interface Props {
 export const readCollections = (look: LookJson): Promise<CollectionJson[]> =>
   readAll<CollectionJson>('ListCollections', 'collections', { case: look.case });
 
-/** Parses comma-separated tags. */
 export const tagsOf = (text: string): string[] => text.split(',').flatMap(tag => tag.trim() || []);
 
 export function Collect({ look, places, title, isLink, onDone }: Props): VNode {

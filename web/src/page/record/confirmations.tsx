@@ -1,4 +1,4 @@
-// Shows an auditor which users have confirmed a message and when, and which have not.
+// Shows an auditor which users have confirmed reading a message and when, and which have not.
 import './confirmations.css';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
@@ -15,7 +15,6 @@ const PAGE = 1000;
 interface Props {
   look: LookJson;
   room: string;
-  /** The seq of the message. */
   seq: string;
 }
 
