@@ -12,7 +12,6 @@ use crate::{
     raw,
 };
 
-/// The router's limit on open file descriptors.
 const LIMIT: usize = 400;
 /// The storm's connection count: enough to exhaust the router, with some left waiting in the kernel's backlog.
 const STORM: usize = LIMIT + 100;
@@ -58,7 +57,6 @@ fn limit(pid: u32) {
     prlimit(Pid::from_raw(pid as i32), Resource::Nofile, limit).expect("a process of ours");
 }
 
-/// Returns the number of file descriptors that a process has open.
 fn open_descriptors(pid: u32) -> usize {
     std::fs::read_dir(format!("/proc/{pid}/fd")).expect("the process is running").count()
 }

@@ -12,7 +12,6 @@ use tokio::{
     net::TcpStream,
 };
 
-/// How many times an attacker reconnects after the server has closed its connection.
 const MAX_RECONNECTS: usize = 3;
 /// The interval between a slow client's writes.
 const DRIP_INTERVAL: Duration = Duration::from_millis(20);

@@ -13,7 +13,6 @@ use tokio::{sync::Notify, task::JoinHandle};
 
 use crate::harness::{Cluster, Over, Person, TEST_TIMEOUT};
 
-/// The pause between two messages.
 const PAUSE: Duration = Duration::from_millis(10);
 /// The interval between the listener's pings. A router closes a session that is silent for a minute.
 const PING_INTERVAL: Duration = Duration::from_secs(10);
@@ -21,7 +20,7 @@ const PING_INTERVAL: Duration = Duration::from_secs(10);
 pub(crate) struct Honest {
     shared: Arc<Shared>,
     room: String,
-    /// Returns the seq of the last message.
+    /// The task that runs the conversation. Its result is the seq of the last message.
     speaker: JoinHandle<u64>,
 }
 
@@ -68,7 +67,6 @@ impl Honest {
         }
     }
 
-    /// Waits for `acks` more acks.
     pub(crate) async fn wait_for_more_acks(&self, acks: usize) {
         self.wait_for_acks(self.acks() + acks).await;
     }

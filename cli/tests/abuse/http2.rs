@@ -20,7 +20,7 @@ pub(crate) fn frame(kind: u8, flags: u8, stream: u32, payload: &[u8]) -> Vec<u8>
     frame
 }
 
-/// The preface and empty settings.
+/// The bytes that open an HTTP/2 connection: the preface and an empty SETTINGS frame.
 pub(crate) fn opening() -> Vec<u8> {
     let mut opening = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".to_vec();
     opening.extend(frame(SETTINGS, 0, 0, &[]));

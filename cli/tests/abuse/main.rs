@@ -34,8 +34,8 @@ const MIN_ACKS: usize = 25;
 /// The maximum growth of a process's memory over the whole run, in bytes. It allows for full caches, full queues, and
 /// memory that the allocator retains.
 const MAX_GROWTH: u64 = 64 << 20;
-/// Committed messages fill a node's caches, which hold over 512 MiB by default. These sizes fit within [`MAX_GROWTH`],
-/// so that the bound holds for a run of any length.
+/// Node settings for small caches. Committed messages fill the caches, which hold over 512 MiB by default. These sizes
+/// fit within [`MAX_GROWTH`], so that the bound holds for a run of any length.
 const SMALL_CACHES: &str = "block_cache_bytes = 8388608\nwrite_buffer_bytes = 12582912\nlog_cache_bytes = 1048576";
 /// The maximum temporary growth of a process's memory, in bytes. The largest buffers that a pattern can fill are the
 /// bodies of a router's unary calls: 4,096 of 64 KiB (docs/load-test/performance.md, Memory).
@@ -43,7 +43,6 @@ const MAX_PEAK_GROWTH: u64 = 256 << 20;
 /// An honest user's ack that takes longer than this fails the test, however slow the machine is.
 const MAX_ACK_LATENCY: Duration = Duration::from_secs(5);
 
-/// The cluster and addresses that the patterns attack.
 struct Target<'a> {
     cluster: &'a Cluster,
     /// The users who must still be served during an attack.

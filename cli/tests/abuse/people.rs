@@ -16,7 +16,6 @@ use crate::{
     http2, raw,
 };
 
-/// Returns forged tokens derived from a valid token.
 fn forgeries(good: &str) -> Vec<String> {
     let parts: Vec<&str> = good.split('.').collect();
     let [head, body, signature] = parts[..] else { panic!("a token has three parts") };
@@ -93,7 +92,7 @@ pub(crate) async fn never_reading_subscriber(target: &Target<'_>) -> u64 {
 /// users must be able to connect and make calls without waiting for those bodies to time out.
 pub(crate) async fn bodies_without_end(target: &Target<'_>) -> u64 {
     const CONNECTIONS: usize = 16;
-    /// The maximum number of streams per connection.
+    /// The maximum number of streams that a router allows per connection.
     const STREAMS: u32 = 256;
     let token = target.cluster.token("mallory");
     let mut bytes = http2::opening();

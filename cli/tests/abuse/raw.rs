@@ -32,7 +32,6 @@ pub(crate) async fn dial_from_elsewhere(address: &str) -> TcpStream {
         .expect("the server is listening")
 }
 
-/// Opens a connection and writes `bytes`.
 async fn dial_and_write(address: &str, bytes: &[u8]) -> TcpStream {
     let mut stream = dial(address).await;
     let _ = stream.write_all(bytes).await;
@@ -43,7 +42,6 @@ async fn dial_and_write(address: &str, bytes: &[u8]) -> TcpStream {
 pub(crate) struct Flood {
     /// How many times the chunk was written.
     pub(crate) written: u64,
-    /// Whether the server closed the connection.
     pub(crate) closed: bool,
 }
 

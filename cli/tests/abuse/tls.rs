@@ -41,14 +41,14 @@ pub(crate) async fn slow_handshakes(target: &Target<'_>) -> u64 {
     hold_open(STALLED_HANDSHAKES, || stalled_handshake(&target.node), &[], meanwhile).await
 }
 
-/// HTTP/2 without TLS.
+/// Checks that a node closes a connection that sends HTTP/2 without TLS.
 pub(crate) async fn plaintext(target: &Target<'_>) -> u64 {
     let flood = flood(&target.node, &http2::opening(), &http2::opening(), 16, true).await;
     assert!(flood.closed, "a node accepts only TLS");
     1
 }
 
-/// Tries a self-signed certificate with the right name, and no certificate.
+/// Checks that a node refuses a client with no certificate, or with a self-signed one that has the right name.
 pub(crate) async fn wrong_certificates(target: &Target<'_>) -> u64 {
     let own = rcgen::KeyPair::generate().unwrap();
     let names = [Role::Router.dns_name().to_owned()];
@@ -62,7 +62,7 @@ pub(crate) async fn wrong_certificates(target: &Target<'_>) -> u64 {
     2
 }
 
-/// Tries TLS 1.2.
+/// Checks that a node refuses TLS 1.2.
 pub(crate) async fn downgrade(target: &Target<'_>) -> u64 {
     let config = builder(&target.cluster.ready.ca, &[&rustls::version::TLS12]).with_no_client_auth();
     assert!(!is_served(target, config).await, "TLS 1.2 is not served");
@@ -94,7 +94,6 @@ pub(crate) async fn tls_connect(
     tokio::time::timeout(TEST_TIMEOUT, handshake).await.expect("an answer")
 }
 
-/// Returns whether the server responds to `bytes`.
 pub(crate) async fn responds(stream: &mut TlsStream<TcpStream>, bytes: &[u8]) -> bool {
     let written = stream.write_all(bytes).await.is_ok();
     let mut response = [0; 9];

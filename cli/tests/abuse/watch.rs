@@ -12,7 +12,6 @@ struct Process {
 }
 
 impl Watch {
-    /// Starts to watch all nodes and routers.
     pub(crate) fn new(cluster: &Cluster, tls: &TlsRouter) -> Watch {
         let nodes = cluster.ready.nodes.iter().map(|node| (format!("the node in {}", node.site), node.pid));
         let routers = cluster.ready.routers.iter().map(|router| (format!("the router in {}", router.site), router.pid));
@@ -25,14 +24,12 @@ impl Watch {
         Watch(all.collect())
     }
 
-    /// Asserts that no process has exited.
     pub(crate) fn assert_alive(&self, pattern: &str) {
         for Process { name, pid, .. } in &self.0 {
             assert!(resident(*pid).is_some(), "{pattern} brought down {name}");
         }
     }
 
-    /// Resets the peak memory counter of each process.
     pub(crate) fn reset_peaks(&self) {
         for Process { pid, .. } in &self.0 {
             // A kernel without this feature reports the peak of the whole run, which only makes the check stricter.

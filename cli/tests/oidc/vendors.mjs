@@ -71,7 +71,6 @@ function signed(claims) {
   return `${body}.${sign('sha256', Buffer.from(body), privateKey).toString('base64url')}`;
 }
 
-/** Returns the client id and secret that a request presents. */
 function credentials({ authorization }, form) {
   if (!authorization) {
     return vendor.methods.includes('client_secret_post') ? [form.get('client_id'), form.get('client_secret')] : [];

@@ -267,7 +267,6 @@ fn call_method(caller: &Caller, (method, request): (&str, &str), placeholders: &
     format!("{status} {response}")
 }
 
-/// Returns whether a method is read-only.
 fn is_read_only(method: &str) -> bool {
     let name = method.split('/').nth(1).unwrap();
     ["Get", "List", "Find", "Search", "Check", "Explain", "Measure", "Read", "Sync"]
@@ -275,7 +274,6 @@ fn is_read_only(method: &str) -> bool {
         .any(|verb| name.starts_with(verb))
 }
 
-/// A user's relationship to the room.
 #[derive(Clone, Copy, PartialEq)]
 enum Relationship {
     /// The user could change the room, so the test calls only read-only methods.

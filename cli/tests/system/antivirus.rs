@@ -96,7 +96,7 @@ impl Files {
         path
     }
 
-    /// Tries to download a message's file.
+    /// Downloads a message's file as Alice. Returns its content, or the command's stderr.
     fn open(&self, cluster: &Cluster, room: &str, seq: u64) -> Result<Vec<u8>, String> {
         let mut number = self.1.lock().unwrap();
         *number += 1;
@@ -109,7 +109,6 @@ impl Files {
     }
 }
 
-/// Creates a ZIP archive of `file` with Python.
 fn zip(archive: &Path, file: &Path) {
     let made = Command::new("python3").args(["-m", "zipfile", "-c"]).args([archive, file]).status().unwrap();
     assert!(made.success());

@@ -97,7 +97,7 @@ async fn history(person: &Client, room: &str) -> Vec<Event> {
     }
 }
 
-/// Returns the texts that are held for review.
+/// Returns the texts that are held for review, as the reviewer Rita sees them in case 7.
 async fn held(cluster: &Cluster) -> Vec<String> {
     let (rita, mut texts) = (client(cluster, "rita").await, Vec::new());
     let access = Some(Look { case: "7".into(), reason: "every morning".into() });

@@ -203,7 +203,7 @@ fn a_data_directory_serves_one_node_at_a_time() {
 
 // Promise stale-nodes-stay-out.
 #[test]
-fn a_directory_of_another_cluster_is_refused() {
+fn node_refuses_the_data_directory_of_another_cluster() {
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "1"]);
     let mut other = Cluster::start(&["--nodes", "1", "--routers", "1"]);
     other.stop();

@@ -50,12 +50,10 @@ impl Caller {
         Caller::with_token(cluster, cluster.token(subject))
     }
 
-    /// Signs in a user whose token has the operator role.
     pub fn operator(cluster: &Cluster, subject: &str) -> Caller {
         Caller::with_token(cluster, cluster.issue(&["--subject", subject, "--role", "operator"]))
     }
 
-    /// Creates a bot that belongs to `owner`.
     pub fn bot(cluster: &Cluster, owner: &str) -> Caller {
         let made = Caller::new(cluster, owner).ok("AccountService/CreateBot", json!({"name": "Notes"}));
         let token = cluster.run(owner, 0, &["token", "create", "notes", "--for", &text(&made["person"]["id"])]);
@@ -83,7 +81,6 @@ impl Caller {
         }
     }
 
-    /// Calls a method that must succeed, and returns the response.
     #[track_caller]
     pub fn ok(&self, method: &str, request: Value) -> Value {
         let (status, response) = self.call(method, request);
@@ -115,14 +112,12 @@ impl Caller {
         text(&self.ok("MessageService/SendMessage", json!({"room": room, "text": message}))["commit"]["seq"])
     }
 
-    /// Returns whether the room's history contains `words`.
     #[track_caller]
     pub fn history_contains(&self, room: &str, words: &str) -> bool {
         self.ok("MessageService/ListHistory", json!({"room": room})).to_string().contains(words)
     }
 }
 
-/// Returns a JSON string's value. Panics on any other type.
 #[track_caller]
 pub fn text(value: &Value) -> String {
     value.as_str().unwrap_or_else(|| panic!("{value} is not a string")).to_owned()

@@ -24,7 +24,7 @@ fn cluster_stops_on_interrupt_and_restarts_with_its_data() {
 }
 
 #[test]
-fn a_dead_child_stays_down_until_it_is_restarted() {
+fn dev_leaves_a_killed_node_down_until_it_is_restarted() {
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "2"]);
     let victim = &cluster.ready.nodes[1];
     cluster.kill(victim.pid);
@@ -39,7 +39,7 @@ fn a_dead_child_stays_down_until_it_is_restarted() {
 }
 
 #[test]
-fn wait_returns_only_after_every_running_process_has_caught_up() {
+fn dev_wait_returns_only_after_every_running_process_has_caught_up() {
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "2", "--shards", "2"]);
     let router = &cluster.ready.routers[1];
     let revision = || metric(&router.metrics, "hansard_router_directory_revision");
@@ -76,7 +76,7 @@ fn ready_file_lists_correct_sites_and_addresses() {
     }
 }
 
-/// Returns the process id of a child, or 0 if the child is down.
+/// Returns the pid of the node or router called `name`, or 0 if it is down.
 fn pid(cluster: &Cluster, name: &str) -> u64 {
     let status = hansard().args(["dev", "status", "--output", "json", "--data"]).arg(cluster.data()).output().unwrap();
     let lines = String::from_utf8(status.stdout).unwrap();

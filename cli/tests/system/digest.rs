@@ -54,7 +54,6 @@ impl MailServer {
         Some(())
     }
 
-    /// Returns the e-mails sent to `address`.
     fn to(&self, address: &str) -> Vec<String> {
         let to = |email: &&String| email.lines().any(|line| line.starts_with("To:") && line.contains(address));
         self.0.lock().unwrap().iter().filter(to).cloned().collect()

@@ -11,7 +11,6 @@ use crate::{
     traffic::client,
 };
 
-/// Returns the files under a folder that contain `text`.
 fn files_with(folder: &Path, text: &str) -> Vec<PathBuf> {
     let mut found = Vec::new();
     for entry in std::fs::read_dir(folder).unwrap() {

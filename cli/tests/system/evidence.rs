@@ -67,7 +67,8 @@ fn create_sample_room(cluster: &Cluster, name: &str) -> String {
     id
 }
 
-/// Waits until `nodes` nodes have announced their signing keys, which they do within a second of the bootstrap.
+/// Waits until `nodes` nodes have announced their checkpoint signing keys, which they do within a second of the
+/// bootstrap.
 async fn wait_for_signing_keys(cluster: &Cluster, nodes: usize) {
     let keys = || output_text(&audit(cluster, &["keys"]).output().unwrap()).matches("/node/").count();
     eventually("all nodes sign", || keys() == nodes).await;
