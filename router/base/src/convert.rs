@@ -7,17 +7,14 @@ pub use hansard_proto::convert::{SECONDS, clamped_timestamp as timestamp, durati
 use hansard_proto::v1;
 use prost_types::Duration;
 
-/// Converts milliseconds to a protobuf duration.
 pub fn milliseconds(milliseconds: u32) -> Duration {
     Duration { seconds: i64::from(milliseconds / 1_000), nanos: (milliseconds % 1_000 * 1_000_000) as i32 }
 }
 
-/// Parses a room id from its wire bytes.
 pub fn room(bytes: &Bytes) -> Option<RoomId> {
     RoomId::from_slice(bytes).ok()
 }
 
-/// Parses a user id from its wire bytes.
 pub fn person(bytes: &Bytes) -> Option<PersonId> {
     PersonId::from_slice(bytes).ok()
 }
@@ -30,7 +27,7 @@ pub fn person_text(bytes: &Bytes) -> String {
     }
 }
 
-/// Formats a room id for clients.
+/// Formats a room id for clients. An invalid id gives an empty string.
 pub fn room_text(bytes: &Bytes) -> String {
     room(bytes).map(|room| room.to_string()).unwrap_or_default()
 }

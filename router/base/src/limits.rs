@@ -20,7 +20,6 @@ pub const BACKLOG_TIMEOUT: Duration = Duration::from_secs(90);
 /// It exceeds what follows can queue (a full queue, [`MAX_PAGES`] pages and one batch of live entries), unless JSON
 /// escapes much of it.
 pub const BACKLOG_BYTES: usize = 3 << 20;
-/// The maximum length of the agent string in a hello, in bytes.
 pub const MAX_AGENT_BYTES: usize = 128;
 /// The maximum size of a token, in bytes. Hansard's tokens are below 1 KiB, and those of large identity providers below
 /// 8 KiB.
@@ -46,7 +45,7 @@ pub const FIRST_PAGE_BYTES: u32 = 8 << 10;
 pub const PAGES_PER_PERSON: usize = 64;
 /// How long a follow waits before it retries a failed page read.
 pub const PAGE_RETRY: Duration = Duration::from_millis(250);
-/// Malformed frames tolerated per session.
+/// Malformed frames tolerated before a session is closed.
 pub const MAX_MALFORMED: u32 = 32;
 
 /// Frames queued for a client before its follows pause. They later catch up from storage.
@@ -170,7 +169,6 @@ pub const JWKS_UNKNOWN_INTERVAL: Duration = Duration::from_secs(10);
 /// How long keys are trusted after they were last loaded, in microseconds: a day. A router that cannot reach the
 /// provider must not trust a leaked and withdrawn key for ever.
 pub const JWKS_TRUST_US: i64 = 86_400 * 1_000_000;
-/// The maximum size of a key set, in bytes.
 pub const JWKS_BYTES: usize = 256 << 10;
 
 /// The maximum number of (user, reason) pairs with unreported refusals. Further refusals are counted only in metrics.
@@ -184,7 +182,6 @@ pub const REFUSALS_INTERVAL: Duration = Duration::from_secs(5);
 pub const GRPC_FRAMES: usize = 128;
 /// [`GRPC_FRAMES`] as a limit in bytes, which the last frame may exceed.
 pub const GRPC_BYTES: usize = 64 << 10;
-/// The maximum size of a message that a client sends on a trunk, in bytes.
 pub const TRUNK_MESSAGE_BYTES: usize = 1 << 20;
 /// Bytes of frames that may wait on one trunk for their sessions to read them.
 pub const TRUNK_INBOUND_BYTES: usize = 64 << 20;
@@ -194,7 +191,6 @@ pub const CHANNEL_INBOUND_BYTES: usize = 1 << 20;
 pub const CHANNEL_INBOUND_FRAMES: usize = 512;
 /// The initial credit of a session on a trunk, in frames.
 pub const CHANNEL_CREDIT: u32 = 256;
-/// The maximum size of an HTTP header list, in bytes.
 pub const HEADER_BYTES: u32 = 32 << 10;
 /// The age at which a gRPC connection stops accepting streams; it closes once it has none.
 ///
@@ -218,7 +214,6 @@ pub const ARCHIVE_BYTES: u32 = 48_000_000;
 pub const ARCHIVES: usize = 1;
 /// How long building an archive may take; it needs one read for each message.
 pub const ARCHIVE_TIMEOUT: Duration = Duration::from_secs(300);
-/// The timeout of a unary call.
 pub const UNARY_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long an HTTP/1 client may take to send its request headers.
 pub const HEAD_TIMEOUT: Duration = Duration::from_secs(10);
@@ -227,8 +222,8 @@ pub const HEAD_TIMEOUT: Duration = Duration::from_secs(10);
 /// It outlasts load balancers' idle timeouts (AWS and nginx 60 s, Google 600 s), since closing first would lose a
 /// request that they send on the connection at that moment.
 pub const KEEP_ALIVE: Duration = Duration::from_secs(620);
-/// How long an HTTP/1 client may read nothing of a pending response. It outlasts a session's own timeouts, which report
-/// a reason.
+/// How long an HTTP/1 client may read nothing of a pending response before it is disconnected. It outlasts a session's
+/// own timeouts, which report a reason.
 pub const RESPONSE_STALL_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The rate limit cost of a follow, in frames. It also applies to each cursor in a hello. One burst covers the maximum

@@ -18,7 +18,6 @@ pub struct ReasonLabel {
     pub reason: String,
 }
 
-/// A label for a session's transport.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 pub struct Carrier {
     /// `grpc`, `websocket_json`, `websocket_proto` or `trunk`.
@@ -38,14 +37,10 @@ impl Carrier {
     }
 }
 
-/// The router's metrics.
 #[derive(Debug)]
 pub struct Metrics {
-    /// Open sessions.
     pub sessions: Family<Carrier, Gauge>,
-    /// Frames from clients.
     pub frames_in: Family<Carrier, Counter>,
-    /// Frames to clients.
     pub frames_out: Family<Carrier, Counter>,
     /// Requests of authenticated users that this router refused.
     pub refusals: Family<ReasonLabel, Counter>,
@@ -55,7 +50,6 @@ pub struct Metrics {
     pub rejected: Family<ReasonLabel, Counter>,
     /// Accepted tokens.
     pub admitted: Counter,
-    /// Browser sign-ins that failed.
     pub(crate) sign_ins_refused: Family<ReasonLabel, Counter>,
     /// 1 if the identity provider reports a different issuer from the configured one.
     pub issuer_wrong: Gauge,
@@ -67,11 +61,9 @@ pub struct Metrics {
     pub ended: Family<ReasonLabel, Counter>,
     /// Calls to nodes that failed.
     pub(crate) upstream_failures: Family<ReasonLabel, Counter>,
-    /// Retries of calls to nodes.
     pub(crate) upstream_retries: Counter,
     /// The latency of calls to nodes, in seconds.
     pub(crate) upstream_seconds: Histogram,
-    /// Open links to nodes.
     pub links: Gauge,
     /// Links that broke or could not be opened.
     pub link_breaks: Counter,
@@ -87,7 +79,6 @@ pub struct Metrics {
     pub directory_age: Gauge<f64, std::sync::atomic::AtomicU64>,
     /// The revision of placement and revocations that this router has received.
     pub directory_revision: Gauge,
-    /// Failed JWKS fetches.
     pub jwks_failures: Counter,
     /// Refusals that were not reported, because too many were pending or no node accepted the report.
     pub(crate) refusals_dropped: Counter,
@@ -99,14 +90,11 @@ pub struct Metrics {
     pub ldap_people: Gauge,
     /// Users who are missing from the LDAP directory, but were not deactivated because there are too many.
     pub ldap_blocked_deactivations: Gauge,
-    /// File bytes uploaded by users.
     pub file_bytes_in: Counter,
-    /// File bytes downloaded by users.
     pub file_bytes_out: Counter,
 }
 
 impl Metrics {
-    /// Creates all metrics and registers them.
     pub fn new(registry: &Registry) -> Self {
         let metrics = Self {
             sessions: Family::default(),
@@ -192,7 +180,6 @@ impl Metrics {
         family.get_or_create(&ReasonLabel { reason }).inc();
     }
 
-    /// Counts a failed browser sign-in.
     pub fn sign_in_refused(&self, reason: &str) {
         self.sign_ins_refused.get_or_create(&ReasonLabel { reason: reason.to_owned() }).inc();
     }

@@ -10,10 +10,8 @@ use crate::convert;
 /// The seq of a room's first entry. Clients learn of a new room through a read mark at this seq.
 pub const ROOM_CREATED_SEQ: u64 = 1;
 
-/// A change of a user's own state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum OwnUpdate {
-    /// The user's read mark has moved.
     ReadMark {
         room: RoomId,
         /// Everything up to this seq is read.
@@ -29,7 +27,6 @@ pub enum OwnUpdate {
     },
     /// Clients should reload some state. A new kind of state only needs a value in `OwnState`, and no code here.
     Changed {
-        /// The state to reload.
         state: OwnState,
         /// The room, if the state belongs to a room.
         room: Option<RoomId>,

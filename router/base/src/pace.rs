@@ -46,12 +46,10 @@ impl MessageLimiter {
     }
 }
 
-/// The rate limiter's decision on a message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Paced {
     /// Whether the account sends faster than a human types.
     pub is_flood: bool,
-    /// How long the sender is delayed.
     pub wait: Duration,
 }
 
@@ -64,7 +62,6 @@ pub struct Pace {
 }
 
 impl Pace {
-    /// Creates the buckets of a user with no activity yet.
     pub fn new(rates: &Rates, messages: &MessageRates, now: Instant) -> Self {
         Self {
             frames: Bucket::new(rates.person_per_second, rates.person_burst, now),
@@ -86,7 +83,6 @@ impl Pace {
     }
 }
 
-/// Whether the action sends or edits a message.
 pub fn is_message_write(action: &Action) -> bool {
     matches!(action, Action::SendMessage { .. } | Action::Reply { .. } | Action::EditMessage { .. })
 }

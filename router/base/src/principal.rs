@@ -15,9 +15,7 @@ pub struct Principal {
     pub epoch: u64,
     /// The token has the role `operator`.
     pub operator: bool,
-    /// The token's issuer.
     pub issuer: Arc<str>,
-    /// The token's id, if it has one.
     pub token_id: Option<Arc<str>>,
     /// When the token was issued, in Unix seconds.
     pub issued_s: i64,
@@ -26,9 +24,8 @@ pub struct Principal {
     pub scopes: Scopes,
     /// The newest notice version that the user had accepted when the token was looked up.
     pub notice: u64,
-    /// The token is not a browser's, so a program may be using it.
+    /// Whether the token does not come from a browser session, so a program may be using it.
     pub program: bool,
-    /// The bot's owner, if the account is a bot.
     pub owner: Option<PersonId>,
 }
 
@@ -70,7 +67,6 @@ impl Scopes {
         }
     }
 
-    /// Whether a token with these scopes may call a method that needs `scope`.
     pub fn allow(self, scope: Scope) -> bool {
         match scope {
             Scope::Any => true,
@@ -90,7 +86,6 @@ impl Scopes {
 }
 
 impl Principal {
-    /// Converts to the wire form sent to nodes.
     pub(crate) fn to_wire(&self) -> edge::Principal {
         edge::Principal {
             person: bytes(self.person),

@@ -6,25 +6,20 @@ pub use hansard_proto::reason::*;
 pub const HELLO_EXPECTED: &str = "HELLO_EXPECTED";
 /// A frame that is neither ProtoJSON nor protobuf of a `ConnectRequest`, or holds nothing.
 pub const FRAME_MALFORMED: &str = "FRAME_MALFORMED";
-/// A client sent too many malformed frames.
 pub const TOO_MANY_MALFORMED: &str = "TOO_MANY_MALFORMED";
 /// A client was silent for too long.
 pub const IDLE: &str = "IDLE";
 /// A client read nothing for too long, or read its backlog too slowly.
 pub const CLIENT_STALLED: &str = "CLIENT_STALLED";
-/// A unary call's body did not arrive in time.
 pub(crate) const BODY_TOO_SLOW: &str = "BODY_TOO_SLOW";
 /// The response to a call exceeds the maximum frame size.
 pub const REPLY_TOO_LARGE: &str = "REPLY_TOO_LARGE";
 /// The router or the user has too many sessions.
 pub(crate) const TOO_MANY_SESSIONS: &str = "TOO_MANY_SESSIONS";
-/// A hello has too many cursors.
 pub const TOO_MANY_CURSORS: &str = "TOO_MANY_CURSORS";
-/// A hello's agent is too long.
 pub const AGENT_TOO_LONG: &str = "AGENT_TOO_LONG";
 /// The requested visibility is not a valid choice.
 pub const BAD_VISIBILITY: &str = "BAD_VISIBILITY";
-/// A user cannot open a DM with themselves.
 pub const DIRECT_WITH_SELF: &str = "DIRECT_WITH_SELF";
 /// A cursor is above the room's newest seq: it belongs to another room or another cluster.
 pub const CURSOR_AHEAD: &str = "CURSOR_AHEAD";
@@ -56,7 +51,6 @@ pub const SIGNED_OUT: &str = "SIGNED_OUT";
 pub const PROVIDER_AWAY: &str = "PROVIDER_AWAY";
 /// This router has no file store.
 pub const FILES_OFF: &str = "FILES_OFF";
-/// A file exceeds the size limit.
 pub const FILE_TOO_LARGE: &str = "FILE_TOO_LARGE";
 /// The upload is already attached to another message.
 pub const FILE_SENT: &str = "FILE_SENT";
@@ -66,7 +60,5 @@ pub const UPLOAD_INCOMPLETE: &str = "UPLOAD_INCOMPLETE";
 pub const UPLOAD_OFFSET: &str = "UPLOAD_OFFSET";
 /// The user has too many uploads that are not attached to a message.
 pub const TOO_MANY_UPLOADS: &str = "TOO_MANY_UPLOADS";
-/// There is no preview of a file.
 pub const NO_PREVIEW: &str = "NO_PREVIEW";
-/// A call to the file store failed.
 pub const STORE_FAILED: &str = "STORE_FAILED";

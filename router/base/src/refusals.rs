@@ -63,7 +63,6 @@ enum FailureKind {
     Refused,
 }
 
-/// Refusals that wait to be reported.
 pub struct Refusals {
     waiting: Mutex<Waiting>,
     clock: Arc<dyn Clock>,
@@ -72,12 +71,11 @@ pub struct Refusals {
 }
 
 impl Refusals {
-    /// Starts with no pending refusals.
     pub fn new(clock: Arc<dyn Clock>, entropy: Arc<dyn Entropy>, metrics: Arc<Metrics>) -> Self {
         Self { waiting: Mutex::default(), clock, entropy, metrics }
     }
 
-    /// Counts a refusal.
+    /// Counts a refusal in the metrics, and queues it for the audit log unless too many are pending.
     pub fn add(&self, who: &Principal, refused: &Status) {
         Metrics::count(&self.metrics.refusals, refused);
         let Some(reason) = status::reason_of(refused) else { return };
@@ -177,7 +175,6 @@ impl Refusals {
     }
 }
 
-/// Classifies the error of a failed report.
 fn failure_kind(error: &Status) -> FailureKind {
     match status::code_of(error) {
         _ if status::has_reason(error, reason::NO_LEADER) || refuse::is_office_isolated(error) => FailureKind::NotDone,

@@ -24,7 +24,6 @@ pub enum Fault {
 }
 
 impl Fault {
-    /// Returns the status to send to the client.
     pub fn into_status(self) -> Status {
         match self {
             Self::Router(status) | Self::Node(status) => status,
@@ -43,7 +42,6 @@ impl From<InvalidField> for Fault {
     }
 }
 
-/// Refuses a request with an invalid field.
 pub fn field(reason: &str, field: &str, message: impl Into<String>) -> Fault {
     fields::field(reason, field, message).into()
 }
@@ -92,13 +90,11 @@ pub fn timed_out() -> Status {
     status::retryable(Code::DeadlineExceeded, reason::DEADLINE_EXCEEDED, text, status::DEFAULT_RETRY)
 }
 
-/// Refuses a request whose body did not arrive in time.
 pub fn body_too_slow(within: Duration) -> Status {
     let text = format!("the request body did not arrive within {} ms; nothing was done", within.as_millis());
     status::retryable(Code::ResourceExhausted, reason::BODY_TOO_SLOW, text, status::DEFAULT_RETRY)
 }
 
-/// Reports that a node's response has an unexpected type.
 pub fn unexpected_response() -> Fault {
     Fault::Node(status::new(Code::Internal, reason::INTERNAL, "unexpected response type from a node"))
 }

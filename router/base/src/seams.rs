@@ -5,7 +5,6 @@ use std::sync::Arc;
 use hansard_runtime::net::Transport;
 use hansard_runtime::{Clock, Entropy};
 
-/// The network, clock and randomness, which a simulation replaces with fakes.
 #[derive(Clone)]
 pub struct Seams {
     pub transport: Arc<dyn Transport>,

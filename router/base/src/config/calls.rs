@@ -32,19 +32,15 @@ pub struct CallConfig {
     pub jitsi_secret: Hidden,
 }
 
-/// Why the call settings are invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CallConfigError {
-    /// The URL template cannot produce a valid link.
     #[error(
         "invalid call_url {0}: expected an https URL with {{meeting}} once after the host, such as \
          https://meet.example.com/{{meeting}}"
     )]
     Url(String),
-    /// An entry of `link_hosts` is not a plain host name.
     #[error("invalid call_link_hosts entry {0:?}: expected a host name, such as teams.microsoft.com or *.zoom.us")]
     Host(String),
-    /// The Jitsi token settings are incomplete, or the secret is too short.
     #[error(
         "Jitsi tokens require call_url, call_jitsi_app_id, and a call_jitsi_secret of at least {SECRET_BYTES} bytes"
     )]

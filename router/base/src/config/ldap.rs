@@ -19,7 +19,6 @@ pub struct LdapConfig {
     pub ca: Option<PathBuf>,
     /// The account that the router binds as to read the directory.
     pub user: String,
-    /// The password of the bind account.
     pub password: Hidden,
     /// The base DN for user and group searches.
     pub base: String,
@@ -33,7 +32,6 @@ pub struct LdapConfig {
     pub user_name: Option<String>,
     /// A filter that matches operators.
     pub operators: Option<String>,
-    /// The interval between LDAP syncs, in seconds.
     pub look_seconds: u64,
     /// The maximum number of users that LDAP or SCIM may deactivate within an hour. More are treated as a mistake.
     pub most_leavers: usize,
@@ -63,7 +61,6 @@ impl Default for LdapConfig {
 }
 
 impl LdapConfig {
-    /// Returns whether LDAP is configured.
     pub fn is_set(&self) -> bool {
         !self.urls.is_empty()
     }

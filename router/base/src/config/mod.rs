@@ -18,7 +18,6 @@ pub use sign_in::{Hidden, SignInConfig, SignInError, issuer_display_name};
 use crate::limits::{Capacity, FILE_BYTES, RINGS_BYTES, Rates};
 use crate::pace::MessageRates;
 
-/// A router's configuration.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RouterConfig {
@@ -82,7 +81,6 @@ pub struct RouterConfig {
     /// `inside`, or `dmz` for a router at which external users also sign in.
     #[serde(default = "default_zone")]
     pub zone: String,
-    /// Settings for signing in with a browser.
     #[serde(default)]
     pub sign_in: SignInConfig,
     /// The file store: a directory, or `s3://BUCKET/PREFIX`. It must be the same on all routers and nodes. Without it,
@@ -98,7 +96,6 @@ pub struct RouterConfig {
     /// Rate and session limits.
     #[serde(default)]
     pub rates: Rates,
-    /// The message rate limits per account.
     #[serde(default)]
     pub message_rates: MessageRates,
     /// The byte budget for the ring buffers of recent entries, shared by all followed rooms.
@@ -112,7 +109,6 @@ pub struct RouterConfig {
     pub drain_seconds: u64,
 }
 
-/// Why a configuration is invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ConfigError {
     /// A non-loopback address would use plaintext.
@@ -121,11 +117,8 @@ pub enum ConfigError {
          allow_plaintext = true if a proxy in front of this router provides encryption"
     )]
     Plaintext {
-        /// The name of the setting.
         key: &'static str,
-        /// The setting's value.
         address: String,
-        /// The missing TLS setting.
         missing: &'static str,
     },
     /// The key set would be fetched in plaintext, so an attacker on the path could replace it.
@@ -134,31 +127,22 @@ pub enum ConfigError {
          https URL or a file, or set allow_plaintext = true if the network is trusted"
     )]
     PlaintextKeys(String),
-    /// A required setting is empty.
     #[error("{0} is empty")]
     Empty(&'static str),
-    /// The zone is neither `inside` nor `dmz`.
     #[error("invalid zone {0:?}: expected inside, or dmz for a router that also serves external users")]
     Zone(String),
-    /// `advertise_ws` is not a WebSocket URL that clients can dial.
     #[error(
         "invalid advertise_ws \"{0}\": expected ws://HOST:PORT/v1/connect, or wss://HOST:PORT/v1/connect if clients \
          connect over TLS"
     )]
     WebSocketUrl(String),
-    /// The sign-in settings are unusable or unsafe.
     #[error(transparent)]
     SignIn(#[from] SignInError),
-    /// The call settings are unusable or unsafe.
     #[error(transparent)]
     Calls(#[from] CallConfigError),
 }
 
 impl RouterConfig {
-    /// Validates the configuration.
-    ///
-    /// # Errors
-    /// [`ConfigError`] says what to change.
     pub fn check(&self) -> Result<(), ConfigError> {
         let texts = [
             ("name", &self.name),
@@ -197,7 +181,6 @@ impl RouterConfig {
         self.nodes.iter().try_for_each(|node| self.check_plaintext("nodes", node, "tls", self.tls.is_some()))
     }
 
-    /// Returns the network zone that the router is in.
     pub fn zone(&self) -> Zone {
         Zone::named(&self.zone).unwrap_or_default()
     }
@@ -257,17 +240,17 @@ fn default_audience() -> String {
     "hansard".to_owned()
 }
 
-/// The default claim that identifies a user.
+/// The default of the `person_claim` setting.
 pub fn person_claim() -> String {
     "sub".to_owned()
 }
 
-/// The default claim that identifies operators.
+/// The default of the `operator_claim` setting.
 pub fn operator_claim() -> String {
     "roles".to_owned()
 }
 
-/// The default values of the operator claim that mark an operator.
+/// The default of the `operator_values` setting.
 pub fn operator_values() -> Vec<String> {
     vec!["operator".to_owned()]
 }
@@ -300,7 +283,7 @@ mod tests {
 
     // Promise links-are-encrypted.
     #[test]
-    fn plaintext_outside_loopback_requires_opt_in() {
+    fn config_check_refuses_non_loopback_plaintext_unless_allowed() {
         let mut config: RouterConfig = serde_json::from_str(
             r#"{"name":"r","site":"s","grpc_listen":"0.0.0.0:1","ws_listen":"127.0.0.1:2","metrics_listen":"127.0.0.1:3",
                 "nodes":["127.0.0.1:4"],"jwks":"keys.json","issuer":"i"}"#,

@@ -23,27 +23,21 @@ impl fmt::Debug for Hidden {
     }
 }
 
-/// The settings for browser sign-in.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct SignInConfig {
-    /// The company's name.
     pub company: String,
     /// The router's URL for browsers, such as `https://chat.example.com`. If absent, it is taken from each request.
     pub public_url: Option<String>,
     /// This application's OIDC client id. Setting it enables sign-in at the issuer.
     pub oidc_client_id: Option<String>,
-    /// This application's OIDC client secret.
     pub oidc_client_secret: Hidden,
-    /// The issuer's display name.
     pub oidc_name: Option<String>,
-    /// The scopes requested from the issuer.
     pub oidc_scopes: Vec<String>,
     /// Claims that a user must have to sign in, as `claim=value`.
     pub oidc_require: Vec<String>,
     /// Whether local passwords and passkeys are enabled. If absent, they are unless OIDC or LDAP is configured.
     pub passwords: Option<bool>,
-    /// How long a browser stays signed in.
     pub browser_session_hours: u64,
     /// Demo accounts, which anyone may sign in to.
     pub demo_people: Vec<String>,
@@ -69,22 +63,18 @@ impl Default for SignInConfig {
     }
 }
 
-/// Why the sign-in settings are unusable or unsafe.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SignInError {
-    /// Demo accounts are enabled on a non-loopback address.
     #[error(
         "demo_people lets anyone sign in, so it requires a loopback address, but ws_listen is {0}: remove \
          demo_people in production"
     )]
     OpenDemo(String),
-    /// `public_url` is not a plain origin.
     #[error("invalid public_url \"{0}\": expected https://HOST or https://HOST:PORT, without a path")]
     PublicUrl(String),
     /// The issuer is not an https URL, so an attacker on the path could forge sign-ins.
     #[error("invalid issuer \"{0}\": browser sign-in requires an https URL")]
     Issuer(String),
-    /// The issuer is a multi-tenant endpoint, which accepts users of every organisation.
     #[error(
         "issuer {0} accepts users of every organisation: name your tenant, as in \
          https://login.microsoftonline.com/TENANT/v2.0"
@@ -96,22 +86,17 @@ pub enum SignInError {
          [\"hd=example.com\"]"
     )]
     PublicIssuer,
-    /// An entry of `oidc_require` is not of the form `claim=value`.
     #[error("invalid oidc_require entry {0:?}: expected claim=value, such as hd=example.com")]
     Require(String),
-    /// A client secret is set without a client id.
     #[error("oidc_client_secret is set, but oidc_client_id is not: set both")]
     SecretWithoutClientId,
-    /// The LDAP settings are invalid.
     #[error("{0}")]
     Ldap(String),
-    /// The session lifetime is zero or too long.
     #[error("invalid browser_session_hours {0}: expected 1 to {MAX_SESSION_HOURS}")]
     Hours(u64),
 }
 
 impl SignInConfig {
-    /// Validates the sign-in settings.
     pub fn check(&self, router: &RouterConfig) -> Result<(), SignInError> {
         if !self.demo_people.is_empty() && !is_loopback(&router.ws_listen) {
             return Err(SignInError::OpenDemo(router.ws_listen.clone()));
@@ -165,7 +150,6 @@ fn is_origin(url: &str) -> bool {
     uri.is_some_and(|uri| matches!(uri.scheme_str(), Some("http" | "https")) && !url.contains('@'))
 }
 
-/// Derives an issuer's display name from its URL.
 pub fn issuer_display_name(issuer: &str) -> String {
     let host = issuer.parse::<Uri>().ok().and_then(|uri| uri.host().map(str::to_owned)).unwrap_or_default();
     match host.as_str() {

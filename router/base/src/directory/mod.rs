@@ -34,7 +34,6 @@ pub struct Directory {
 }
 
 impl Directory {
-    /// Creates an empty directory.
     pub fn new(clock: Arc<dyn Clock>) -> Self {
         Self { state: RwLock::default(), clock }
     }
@@ -84,7 +83,6 @@ impl Directory {
         self.read().replicas(target)
     }
 
-    /// Returns how many forced failovers the target's shard has had.
     pub fn failover_count(&self, target: Target) -> u64 {
         self.read().failover_count(target)
     }
@@ -139,12 +137,10 @@ impl Directory {
         self.read().shards()
     }
 
-    /// Returns the nodes listed in the placement.
     pub(crate) fn nodes(&self) -> Vec<edge::NodeInfo> {
         self.read().nodes().to_vec()
     }
 
-    /// Returns the addresses of all nodes.
     pub fn addresses(&self) -> Vec<String> {
         self.read().nodes().iter().map(|node| node.address.clone()).collect()
     }
@@ -217,7 +213,6 @@ impl Directory {
         self.read().revision
     }
 
-    /// See [`State::token_revoked`].
     pub fn token_revoked(&self, token_id: &str) -> bool {
         self.read().token_revoked(token_id)
     }

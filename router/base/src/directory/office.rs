@@ -19,13 +19,11 @@ pub struct IsolatedOffice {
     pub shard: ShardId,
     /// When the isolation began, in microseconds UTC.
     pub since_us: i64,
-    /// The remaining time of the lease.
     pub lease_left: Duration,
     /// The time until which users may sign in, in microseconds UTC.
     pub sign_in_until_us: i64,
 }
 
-/// The office's part of the directory.
 #[derive(Debug, Default)]
 pub(super) struct OfficeState {
     /// The latest report that the office is isolated, and when it arrived. It is kept until this router reaches `meta`

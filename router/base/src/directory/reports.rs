@@ -12,11 +12,9 @@ use hansard_proto::cluster::v1 as edge;
 
 use crate::conn_id::ConnId;
 
-/// The latest report from each link.
 #[derive(Debug, Default)]
 pub(super) struct NodeReports(HashMap<ConnId, NodeReport>);
 
-/// One node's latest report.
 #[derive(Debug, Default)]
 struct NodeReport {
     revision: u64,
@@ -26,7 +24,6 @@ struct NodeReport {
 }
 
 impl NodeReports {
-    /// Records a node's directory update.
     pub(super) fn record(&mut self, link: ConnId, message: &edge::Directory) {
         let report = self.0.entry(link).or_default();
         report.revision = report.revision.max(message.revision);
@@ -40,7 +37,6 @@ impl NodeReports {
         }
     }
 
-    /// Drops the report of a link that has closed.
     pub(super) fn forget(&mut self, link: ConnId) {
         self.0.remove(&link);
     }

@@ -13,7 +13,6 @@ pub(super) struct Revoked {
 }
 
 impl Revoked {
-    /// Records a revocation as received now.
     pub(super) fn new(not_before_s: i64, epoch: u64, clock: &dyn Clock) -> Self {
         Self { not_before_s, epoch, received_at: Moment::now(clock) }
     }

@@ -46,7 +46,8 @@ impl RouterList {
     }
 
     /// Replaces the list. An isolated office sees only its own routers, but its clients need those of other sites to
-    /// resend after a failover. So in a cluster with homes, a list of one site keeps the other sites' last addresses.
+    /// resend after a failover. So if shards have home offices, a list of one site keeps the other sites' last
+    /// addresses.
     pub(super) fn update(&mut self, mut newer: Self, has_homes: bool) {
         if has_homes && newer.by_site.is_empty() {
             if !self.by_site.is_empty() {

@@ -41,16 +41,13 @@ pub enum Target {
     Room(RoomId),
     /// A user's home shard.
     Home(PersonId),
-    /// A shard by its ordinal.
     Ordinal(usize),
-    /// The meta group.
     Meta,
 }
 
 /// The changes that merging a directory update caused.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Changes {
-    /// The shards whose leader changed, with the new leader.
     pub leaders: Vec<(ShardId, NodeId)>,
     /// The ids of newly revoked tokens.
     pub tokens: Vec<String>,
@@ -58,13 +55,12 @@ pub struct Changes {
     pub people: Vec<(PersonId, u64)>,
     /// Users whose roles changed but whose tokens remain valid, each with their new epoch.
     pub renewed: Vec<(PersonId, u64)>,
-    /// Whether the placement changed.
     pub placement: bool,
     /// Whether a newer notice was published.
     pub notice: bool,
 }
 
-/// Whether the current notice admits a user.
+/// Whether a user may use the service, which requires accepting the company's current notice.
 #[derive(Debug, PartialEq)]
 pub enum NoticeStanding {
     /// The user has accepted the notice, or there is no notice.
@@ -78,7 +74,6 @@ pub enum NoticeStanding {
 /// The maximum number of cached notice acceptances. When the cache is full it is cleared, and they are fetched again.
 const MAX_CACHED_ACCEPTANCES: usize = 100_000;
 
-/// A shard's leader.
 #[derive(Debug, Clone, Copy, Default)]
 struct KnownLeader {
     term: u64,
@@ -88,7 +83,6 @@ struct KnownLeader {
     unconfirmed_since: Option<Moment>,
 }
 
-/// The merged state.
 #[derive(Debug, Default)]
 pub struct State {
     /// The cluster's id, and its previous ids from before restores.
@@ -139,7 +133,6 @@ impl State {
         self.reports.record(link, message);
     }
 
-    /// Drops the report of a link that has closed.
     pub fn remove_report(&mut self, link: ConnId) {
         self.reports.forget(link);
     }
@@ -190,7 +183,6 @@ impl State {
         changes
     }
 
-    /// Decides whether the current notice admits a user. Reads only memory.
     pub fn notice_standing(&self, principal: &Principal, clock: &dyn Clock) -> NoticeStanding {
         let Some(notice) = &self.notice else { return NoticeStanding::Free };
         let accepted = principal.notice.max(self.accepted.get(&principal.person).copied().unwrap_or(0));
@@ -204,7 +196,6 @@ impl State {
         }
     }
 
-    /// Records that a user has accepted this version of the notice.
     pub fn accepted(&mut self, person: PersonId, version: u64) {
         if self.accepted.len() >= MAX_CACHED_ACCEPTANCES {
             self.accepted.clear();
@@ -238,13 +229,11 @@ impl State {
         place.map_or_else(Vec::new, |place| [&place.voters[..], &place.observers].concat())
     }
 
-    /// Returns how many forced failovers the target's shard has had.
     pub(crate) fn failover_count(&self, target: Target) -> u64 {
         let (Some(route), Some(placement)) = (self.route(target), &self.placement) else { return 0 };
         placement.shards.iter().find(|place| *place.shard == *route.shard.as_bytes()).map_or(0, |place| place.rescues)
     }
 
-    /// Returns whether any shard has a home office.
     pub(crate) fn has_homes(&self) -> bool {
         self.placement.iter().flat_map(|placement| &placement.shards).any(|place| !place.home.is_empty())
     }
@@ -269,7 +258,6 @@ impl State {
         HomeSlots::new(homes, placement.slots.iter().map(|ordinal| *ordinal as usize))
     }
 
-    /// Returns the ids of the nodes at `site`.
     pub(crate) fn nodes_at(&self, site: &str) -> Vec<NodeId> {
         self.nodes().iter().filter(|node| node.site == site).map(|node| node.id).collect()
     }
@@ -279,7 +267,6 @@ impl State {
         self.placement.as_ref().map_or(0, |placement| placement.shards.len())
     }
 
-    /// Returns the nodes listed in the placement.
     pub fn nodes(&self) -> &[edge::NodeInfo] {
         self.placement.as_ref().map_or(&[], |placement| &placement.nodes)
     }
@@ -335,7 +322,6 @@ impl State {
         home_in(self.placement.as_ref()?, shard)
     }
 
-    /// Whether a token is revoked by its id.
     pub fn token_revoked(&self, token_id: &str) -> bool {
         self.tokens.contains_key(token_id) || self.office.has_revoked(token_id)
     }
@@ -461,7 +447,6 @@ impl State {
     }
 }
 
-/// Returns a shard's home office.
 fn home_in(placement: &edge::Placement, shard: ShardId) -> Option<&str> {
     let place = placement.shards.iter().find(|place| *place.shard == *shard.as_bytes())?;
     Some(place.home.as_str()).filter(|home| !home.is_empty())

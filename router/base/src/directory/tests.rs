@@ -172,7 +172,6 @@ fn link(node: u64) -> ConnId {
     ConnId { node, generation: 1 }
 }
 
-/// Delivers a directory update from a linked node.
 fn deliver(state: &mut State, clock: &ManualClock, node: u64, update: edge::Directory) -> Changes {
     state.record_report(link(node), &update);
     state.merge(update, clock)

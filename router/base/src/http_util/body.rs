@@ -14,7 +14,7 @@ use crate::{reason, refuse};
 /// connection.
 const MAX_DISCARDED_BYTES: usize = 1 << 20;
 
-/// Reads a body of at most `limit` bytes.
+/// Reads a body. Refuses it if it exceeds `limit` bytes, or does not arrive within [`UNARY_BODY_TIMEOUT`].
 pub async fn read(body: Body, limit: usize) -> Result<Vec<u8>, Status> {
     let read = timeout(UNARY_BODY_TIMEOUT, read_all(body, limit)).await;
     read.unwrap_or_else(|_| Err(refuse::body_too_slow(UNARY_BODY_TIMEOUT)))

@@ -5,7 +5,6 @@ pub mod response;
 
 use http::{HeaderMap, header};
 
-/// The bearer token in the `Authorization` header.
 pub fn bearer(headers: &HeaderMap) -> Option<&str> {
     let value = headers.get(header::AUTHORIZATION)?.to_str().ok()?;
     value.strip_prefix("Bearer ").or_else(|| value.strip_prefix("bearer "))

@@ -60,7 +60,6 @@ fn code(refused: &Status) -> StatusCode {
     }
 }
 
-/// Responds with 405 on paths that accept only POST.
 pub async fn only_post() -> Response {
     (StatusCode::METHOD_NOT_ALLOWED, "This path accepts only POST requests with a JSON body.\n").into_response()
 }

@@ -20,9 +20,7 @@ use crate::own_update::OwnUpdate;
 /// An event that is not stored, and may be dropped when the client is slow.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum SoftEvent {
-    /// A user is typing.
     Typing { room: RoomId, person: PersonId },
-    /// A user's availability has changed.
     Presence {
         person: PersonId,
         /// As `hansard.v1.Availability`.
@@ -68,7 +66,6 @@ impl SoftEvent {
 /// The router's order to close a session.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CloseOrder {
-    /// The reason for closing.
     pub status: Status,
     /// How long the client should wait before reconnecting, or `None` if it should not reconnect with this token.
     pub after: Option<std::time::Duration>,
@@ -83,7 +80,6 @@ pub struct InboxContents {
     pub updated_rooms: Vec<RoomId>,
     /// Soft state, oldest first.
     pub soft: VecDeque<SoftEvent>,
-    /// The order to close the session, if any.
     pub order: Option<Box<CloseOrder>>,
 }
 
@@ -117,7 +113,6 @@ impl Inbox {
         contents.outcomes.len() == 1
     }
 
-    /// Wakes the session.
     pub fn wake(&self) {
         wake(self.lock());
     }
@@ -134,7 +129,6 @@ impl Inbox {
         self.lock().syncs_rooms = true;
     }
 
-    /// Whether the session is subscribed to changes of the user's room list.
     pub fn syncs_rooms(&self) -> bool {
         self.lock().syncs_rooms
     }
@@ -169,7 +163,6 @@ impl Inbox {
         wake(state);
     }
 
-    /// Takes everything in the inbox.
     pub fn take(&self) -> InboxContents {
         std::mem::take(&mut self.lock().contents)
     }

@@ -20,7 +20,6 @@ pub enum Lost {
 /// The result of one attempt of a call.
 pub type CallResult = Result<Outcome, Lost>;
 
-/// The outcome of a session's proposal.
 #[derive(Debug)]
 pub enum ProposalOutcome {
     Committed(Committed),

@@ -5,7 +5,6 @@ use hansard_domain::{Action, RequestId, RoomId};
 use hansard_proto::cluster::v1::Propose;
 use hansard_proto::convert;
 
-/// A validated proposal.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Proposal {
     /// The request id, which stays the same across retries.
@@ -16,7 +15,6 @@ pub struct Proposal {
     pub content: Bytes,
 }
 
-/// The result of a committed proposal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Committed {
     /// The entry's seq in the room, or the read mark.
@@ -36,7 +34,6 @@ impl Proposal {
         }
     }
 
-    /// Converts to the wire form sent to nodes.
     pub(crate) fn into_wire(self) -> Propose {
         convert::propose_encoded(self.request, &self.action, self.content)
     }

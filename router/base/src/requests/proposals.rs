@@ -30,7 +30,6 @@ pub fn send(send: &Send) -> Result<Proposal, Fault> {
     Ok(Proposal { request, room, action, content })
 }
 
-/// Builds a message's content from its text and mentions.
 pub fn message_content(text: &str, people: &[String], all: bool, groups: &[String]) -> Result<Content, Fault> {
     Ok(Content {
         mentions: fields::ids("mentions", people, MAX_MENTIONS)?,
@@ -40,7 +39,6 @@ pub fn message_content(text: &str, people: &[String], all: bool, groups: &[Strin
     })
 }
 
-/// Builds the proposal that moves a read mark.
 pub fn mark_read(request: &str, room: &str, seq: u64) -> Result<Proposal, Fault> {
     let (request, room) = (fields::request(request)?, fields::room(room)?);
     let seq = fields::seq("seq", seq)?;

@@ -42,7 +42,6 @@ struct State {
     active: usize,
 }
 
-/// All open sessions.
 #[derive(Debug)]
 pub struct Sessions {
     /// Wakes silent sessions for their liveness checks.
@@ -54,12 +53,10 @@ pub struct Sessions {
 }
 
 impl Sessions {
-    /// Creates an empty registry.
     pub fn new(rates: Rates, messages: MessageRates) -> Self {
         Self { sweep: Sweep::default(), state: Mutex::default(), next: AtomicU64::new(1), rates, messages }
     }
 
-    /// The configured limits.
     pub fn rates(&self) -> &Rates {
         &self.rates
     }
@@ -69,7 +66,6 @@ impl Sessions {
         self.next.fetch_add(1, Ordering::Relaxed)
     }
 
-    /// Returns the number of open sessions.
     pub fn len(&self) -> usize {
         self.lock().open.len()
     }
@@ -124,7 +120,6 @@ impl Sessions {
         state.by_person.remove(&person, session).then_some(person)
     }
 
-    /// Returns whether the user has a session on this router.
     pub fn has(&self, person: PersonId) -> bool {
         self.lock().by_person.count(&person) > 0
     }

@@ -11,7 +11,6 @@ use prost::Message;
 
 use crate::limits::{BATCH_BYTES, BATCH_ITEMS, LINK_QUEUE};
 
-/// One item to send to a node.
 #[derive(Debug)]
 pub(super) enum Item<'a> {
     Propose(ProposeCall<'a>),

@@ -30,7 +30,6 @@ use crate::principal::Principal;
 use crate::requests::proposal::{Committed, Proposal};
 use crate::{reason, refuse};
 
-/// The error message for an unknown outcome.
 pub(super) const UNKNOWN_OUTCOME_TEXT: &str =
     "timed out waiting for the shard's leader; the outcome is unknown: retry with the same request id";
 
@@ -58,7 +57,6 @@ pub struct Ticket {
     leader: Option<NodeId>,
 }
 
-/// A first attempt that failed.
 #[derive(Debug)]
 pub struct FailedAttempt {
     started: Instant,
@@ -230,7 +228,6 @@ impl Upstream {
         }
     }
 
-    /// Records the latency of a session's proposal that was committed at the first attempt.
     pub fn record_first_attempt_commit(&self, took: Duration) {
         self.metrics.upstream_seconds.observe(took.as_secs_f64());
         failpoint::pass(Point::RouterAck);

@@ -25,7 +25,6 @@ pub(super) struct ResponseBatch {
 }
 
 impl ResponseBatch {
-    /// Delivers a commit to its caller.
     pub(super) fn committed(&mut self, caller: Caller, committed: Committed) {
         match caller {
             Caller::Call(caller) => {
@@ -38,7 +37,6 @@ impl ResponseBatch {
         }
     }
 
-    /// Delivers any other response to its caller.
     pub(super) fn deliver(&mut self, caller: Caller, result: CallResult) {
         match caller {
             Caller::Call(caller) => drop(caller.send(result)),
@@ -60,7 +58,6 @@ impl ResponseBatch {
         }
     }
 
-    /// Wakes the sessions that received responses.
     pub(super) fn wake_sessions(self) {
         self.wake.iter().for_each(|inbox| inbox.wake());
     }

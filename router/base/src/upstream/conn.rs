@@ -34,7 +34,6 @@ const BUSY_CALLS: usize = 4;
 /// A link is also busy for this long after a write. This covers signals and subscriptions, which are not calls.
 const BUSY_AFTER_WRITE: Duration = Duration::from_micros(500);
 
-/// An open link to one node.
 #[derive(Debug)]
 pub struct Conn {
     pub id: ConnId,
@@ -53,7 +52,6 @@ struct State {
     waiting: WaitingCalls,
     window: Window,
     batches: Batches,
-    /// Whether the link has closed.
     closed: bool,
 }
 
@@ -213,7 +211,6 @@ impl Conn {
         self.fail_calls(Lost::Unknown, |_| true);
     }
 
-    /// Returns the number of calls that await responses.
     pub(super) fn in_flight(&self) -> usize {
         self.outgoing.lock().waiting.len()
     }

@@ -14,23 +14,18 @@ pub trait Feeds: Send + Sync {
     /// Subscribes at the leader of the room's shard. Returns the connection that was used, or `None` if none is
     /// available.
     fn subscribe(&self, room: RoomId, start: Start) -> Option<ConnId>;
-    /// Ends a subscription.
     fn unsubscribe(&self, conn: ConnId, room: RoomId);
-    /// Returns the leader of the room's shard, if known.
     fn leader(&self, room: RoomId) -> Option<u64>;
 }
 
-/// The position at which a subscription starts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Start {
     /// From the room's head.
     Now,
-    /// After this seq.
     After(u64),
 }
 
 impl Upstream {
-    /// The id of the open link to a node.
     pub fn link_to(&self, node: NodeId) -> Option<ConnId> {
         self.conn(node).map(|conn| conn.id)
     }

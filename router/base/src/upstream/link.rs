@@ -19,7 +19,6 @@ use super::Upstream;
 use super::conn::{Conn, Outgoing, Writer};
 use crate::conn_id::ConnId;
 
-/// The gRPC path of the `Link` method.
 const LINK: PathAndQuery = PathAndQuery::from_static("/hansard.cluster.v1.EdgeService/Link");
 /// The newest link protocol version that this router supports.
 const PROTOCOL: u32 = hansard_proto::methods::BATCHED_READS;
@@ -53,9 +52,7 @@ pub struct OpenLink {
     pub conn: Arc<Conn>,
     /// The receiving half: encoded `LinkResponse` batches.
     pub stream: Streaming<Bytes>,
-    /// The node's name.
     pub name: String,
-    /// The node's site.
     pub site: String,
 }
 

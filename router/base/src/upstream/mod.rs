@@ -100,7 +100,6 @@ impl Upstream {
         self.relays.maintain(&nodes).await;
     }
 
-    /// This router's site.
     pub fn site(&self) -> &str {
         &self.hello.site
     }
@@ -120,7 +119,6 @@ impl Upstream {
         self.directory.home_slots()
     }
 
-    /// The directory by which calls are routed.
     pub fn directory(&self) -> &Directory {
         &self.directory
     }
@@ -148,7 +146,6 @@ impl Upstream {
         self.leader_changes.notify_waiters();
     }
 
-    /// Fails the calls on all links whose deadline has passed.
     pub fn expire_calls(&self, now: Instant) {
         self.conns().iter().for_each(|conn| conn.expire(now));
     }
@@ -165,7 +162,6 @@ impl Upstream {
         home.is_some_and(|home| self.directory.nodes_at(&home).into_iter().all(|node| self.conn(node).is_none()))
     }
 
-    /// The ids of the open links.
     pub fn links(&self) -> HashSet<ConnId> {
         self.conns().iter().map(|conn| conn.id).collect()
     }
@@ -180,7 +176,6 @@ impl Upstream {
         }
     }
 
-    /// Sends a signal to every node.
     pub fn signal_all(&self, signal: &Signal) {
         for conn in self.conns() {
             let _ = conn.send(Item::Signal(signal.clone()));

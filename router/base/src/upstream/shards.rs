@@ -59,7 +59,8 @@ impl Upstream {
     /// Calls each leader once, without retries, and returns one reply per request.
     ///
     /// # Errors
-    /// A node denied permission, is overloaded or did not reply in time. Separate calls would only add to its load.
+    /// Fails if a node denies permission, is overloaded or does not reply in time. Separate calls would only add to its
+    /// load.
     pub async fn read_shards(&self, who: &Principal, read: BatchedRead) -> Result<Vec<ShardReply>, Status> {
         let mut groups: BTreeMap<NodeId, Group> = BTreeMap::new();
         for (index, (target, _)) in read.requests.iter().enumerate() {

@@ -10,7 +10,6 @@ use crate::limits::LINK_CALLS;
 const SLOT_BITS: u32 = LINK_CALLS.trailing_zeros();
 const _: () = assert!(LINK_CALLS.is_power_of_two(), "a slot's index is the low bits of an id");
 
-/// A call that awaits its response.
 #[derive(Debug)]
 pub(super) struct Waiting {
     pub(super) shard: ShardId,
@@ -53,14 +52,12 @@ impl WaitingCalls {
         Some(u64::from(slot.generation) << SLOT_BITS | u64::from(at))
     }
 
-    /// Removes a call, if it is still pending.
     pub(super) fn remove(&mut self, id: u64) -> Option<Waiting> {
         let (_, call) = self.slot(id)?.call.take()?;
         self.free.push(at(id) as u32);
         Some(call)
     }
 
-    /// Returns a call, if it is still pending.
     pub(super) fn get_mut(&mut self, id: u64) -> Option<&mut Waiting> {
         self.slot(id)?.call.as_mut().map(|(_, call)| call)
     }
