@@ -49,7 +49,6 @@ pub struct Accounts<'a> {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Holder {
     pub person: PersonId,
-    /// The user's epoch.
     pub epoch: u64,
     /// The user's account, which is empty if they have none.
     pub account: Account,
@@ -67,7 +66,6 @@ pub struct HeldCredential {
 }
 
 impl Holder {
-    /// Decodes a node's view of a user.
     pub fn read(view: &wire::PersonView) -> Result<Self, Status> {
         let damaged = || unexpected_response().into_status();
         let account = match view.account.is_empty() {
@@ -86,10 +84,7 @@ impl Holder {
         }
     }
 
-    /// Checks that the account is active.
-    ///
-    /// # Errors
-    /// Fails with `PERSON_INACTIVE` if it is deactivated.
+    /// Refuses a deactivated account with `PERSON_INACTIVE`.
     pub(crate) fn check_active(&self) -> Result<(), Status> {
         match self.account.attributes.has(Attribute::Inactive) {
             true => Err(status::from_refusal(Refusal::PersonInactive)),
@@ -97,7 +92,6 @@ impl Holder {
         }
     }
 
-    /// Returns the user's zone.
     pub fn zone(&self) -> Zone {
         self.account.attributes.number(Attribute::Zone).and_then(Zone::from_number).unwrap_or_default()
     }
@@ -253,7 +247,7 @@ impl<'a> Accounts<'a> {
         (secret.page_token(expires_s), expires_s)
     }
 
-    /// Ends one of the user's credentials.
+    /// Revokes one of the user's credentials.
     pub async fn end(&self, holder: &Holder, request: RequestId, id: CredentialId) -> Result<(), Status> {
         self.change(Some(&self.principal(holder)?), request, &AccountAction::EndCredential(id)).await.map(drop)
     }
@@ -295,7 +289,6 @@ impl<'a> Accounts<'a> {
         }
     }
 
-    /// Sets or replaces the user's password hash.
     pub(crate) async fn set_password(&self, holder: &Holder, request: RequestId, hash: &str) -> Result<(), Status> {
         let (id, kind) = (password_id(holder.person), CredentialKind::Password);
         self.store_credential(holder, request, (id, kind), Attributes::default(), hash.as_bytes()).await
@@ -400,7 +393,7 @@ impl<'a> Accounts<'a> {
     }
 
     /// Returns the holder as a principal. It applies the revocations that the office made while isolated, which
-    /// `meta`'s rows lack.
+    /// `meta`'s rows lack, and fails if the office has locked the user out.
     fn principal(&self, holder: &Holder) -> Result<Principal, Status> {
         match self.upstream.directory().office_epoch(holder.person) {
             LOCKED_OUT => Err(status::from_refusal(Refusal::PersonInactive)),

@@ -25,7 +25,6 @@ impl std::fmt::Debug for Secret {
 }
 
 impl Secret {
-    /// Generates a random secret.
     pub fn generate(entropy: &dyn Entropy) -> Self {
         let mut bytes = [0; 32];
         entropy.fill(&mut bytes);
@@ -47,7 +46,6 @@ impl Secret {
         sha256(&[&self.0])
     }
 
-    /// Returns the id of this secret's credential.
     pub fn id(&self) -> CredentialId {
         id_of_hash(&self.hash())
     }
@@ -74,7 +72,7 @@ impl Secret {
     }
 }
 
-/// A page token that has not been verified yet.
+/// A short-lived token that the web client uses instead of its session's secret. It has not been verified yet.
 #[derive(Clone, PartialEq, Eq)]
 pub struct PageToken {
     bytes: [u8; SIGNED_BYTES + SIGNATURE_BYTES],
@@ -96,7 +94,6 @@ impl PageToken {
         i64::from_be_bytes(self.bytes[16..SIGNED_BYTES].try_into().expect("8 bytes"))
     }
 
-    /// Returns whether the token's signature matches the credential's page key.
     pub(crate) fn is_signed_by(&self, page_key: &[u8]) -> bool {
         let (signed, signature) = self.bytes.split_at(SIGNED_BYTES);
         UnparsedPublicKey::new(&ED25519, page_key).verify(signed, signature).is_ok()
