@@ -27,7 +27,6 @@ use crate::{
     timers,
 };
 
-/// Returns a node's background jobs. Some of their periods depend on the configuration.
 pub(crate) fn jobs(config: &NodeConfig) -> Vec<Job> {
     TABLE.iter().map(|row| Job { name: row.name, purpose: row.purpose, period: (row.period)(config) }).collect()
 }
@@ -297,11 +296,9 @@ fn snapshot_keep() -> Duration {
     Tuning::default().snapshot_keep
 }
 
-/// The tasks that were spawned from the table.
 pub(crate) struct RunningJobs(Vec<JoinHandle<()>>);
 
 impl RunningJobs {
-    /// Spawns the jobs, in the order of the table.
     #[expect(clippy::disallowed_methods, reason = "these are the rows of the table")]
     pub(crate) fn start(node: &Arc<Node>) -> Self {
         let tasks = TABLE.iter().filter_map(|row| match row.start {

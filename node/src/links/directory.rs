@@ -33,7 +33,7 @@ pub(crate) const HEARTBEAT: Duration = Duration::from_millis(500);
 /// guarantees.
 const CONFIRM_TIMEOUT: Duration = Duration::from_millis(450);
 
-/// The directory as it was last sent, and the links that receive it.
+/// The directory (placement, leaders, revocations) as it was last sent, and the router links that receive it.
 pub(crate) struct DirectoryHub {
     links: Arc<Links>,
     state: Mutex<State>,
@@ -52,6 +52,7 @@ impl DirectoryHub {
     }
 
     /// Registers a link and sends it the whole directory. This takes the same lock as updates, so the link misses none.
+    /// Returns `None` if there are too many links.
     pub(crate) fn open(&self, hello: &LinkHello, outbox: Arc<Outbox>) -> Option<Arc<Link>> {
         let state = self.state.lock();
         let link = self.links.open(hello, outbox)?;

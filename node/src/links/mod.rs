@@ -14,7 +14,6 @@ use std::sync::Arc;
 
 use crate::fanout::Fanout;
 
-/// The state that a node keeps for its linked routers.
 pub(crate) struct Routers {
     pub(crate) fanout: Arc<Fanout>,
     pub(crate) links: Arc<Links>,

@@ -14,10 +14,8 @@ const MAX_PRESENCES: usize = 131_072;
 /// The minimum interval between scans of a full table for expired presences.
 const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The `hansard.v1.Availability` value for an offline user.
 const OFFLINE: u32 = hansard_proto::v1::Availability::Offline as u32;
 
-/// The latest presence reported for a user.
 struct Presence {
     /// The link that reported the presence.
     link: u64,
@@ -32,7 +30,6 @@ impl Presence {
     }
 }
 
-/// The latest presence of each user.
 #[derive(Default)]
 pub(super) struct Presences {
     people: HashMap<Bytes, Presence>,
@@ -88,7 +85,6 @@ impl Presences {
         self.people.len() < MAX_PRESENCES
     }
 
-    /// Returns every presence that has not expired.
     pub(super) fn all(&self, now: Instant) -> impl Iterator<Item = Signal> + '_ {
         self.people.values().filter(move |stored| stored.is_valid(now)).map(|stored| stored.signal.clone())
     }
@@ -138,7 +134,7 @@ mod tests {
 
     // Promise resources-are-bounded.
     #[test]
-    fn full_table_relays_only_expiring_presence_until_next_sweep() {
+    fn full_presence_table_relays_only_expiring_presence_until_next_sweep() {
         let (mut presences, now) = (Presences::default(), Instant::now());
         let of = |number: usize, holds_s| Signal {
             person: (number as u128).to_be_bytes().to_vec().into(),

@@ -17,13 +17,10 @@ use crate::{fanout::LinkFeed, outbox::Outbox, sync::Mutex};
 /// The maximum number of linked routers. Each link has its own bounded queues, and a cluster has tens of routers.
 pub(crate) const MAX_LINKS: usize = 256;
 
-/// One router's link.
 pub(crate) struct Link {
     /// The link's id, unique in this process.
     pub(crate) id: u64,
-    /// The router's name.
     pub(crate) router: String,
-    /// The router's site.
     pub(crate) site: String,
     /// The router's gRPC address for clients. Empty if the router reported none.
     pub(crate) client_address: String,
@@ -31,7 +28,6 @@ pub(crate) struct Link {
     pub(crate) client_ws_address: String,
     /// The queue of messages to the router.
     pub(crate) outbox: Arc<Outbox>,
-    /// The link's room subscriptions.
     pub(crate) feed: Arc<LinkFeed>,
     /// The change time of the office revocations that were last sent on this link, in microseconds UTC.
     pub(super) office_revoked_us: AtomicI64,
@@ -104,7 +100,6 @@ impl Links {
         }
     }
 
-    /// Returns all open links.
     pub(crate) fn all(&self) -> Vec<Arc<Link>> {
         self.state.lock().links.values().cloned().collect()
     }

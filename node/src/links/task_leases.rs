@@ -11,7 +11,6 @@ use bytes::Bytes;
 use hansard_proto::cluster::v1 as wire;
 use tokio::time::Instant;
 
-/// The maximum number of leased tasks, which exceeds the number of tasks that exist.
 const MAX_TASKS: usize = 64;
 /// The maximum duration of a lease without renewal.
 const MAX_LEASE: Duration = Duration::from_secs(600);

@@ -20,7 +20,6 @@ struct State {
 }
 
 impl Binding {
-    /// Loads the binding from the data directory.
     pub(crate) fn new(store: Store, handshake: Handshake) -> Self {
         let bound = store.identity().cluster;
         if let Some(cluster) = bound {
@@ -29,7 +28,6 @@ impl Binding {
         Self { store, handshake, state: Mutex::new(State { bound, offered: None }) }
     }
 
-    /// Returns the cluster's id, or `None` if this node is not bound yet.
     pub(crate) fn cluster(&self) -> Option<ClusterId> {
         self.state.lock().bound
     }
@@ -53,7 +51,7 @@ impl Binding {
         }
     }
 
-    /// Binds this node to the cluster, durably.
+    /// Durably binds this node to the cluster. Fails if the node is already bound to another.
     pub(crate) fn bind(&self, cluster: ClusterId) -> Result<(), HandshakeError> {
         let mut state = self.state.lock();
         match state.bound {

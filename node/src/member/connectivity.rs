@@ -7,7 +7,7 @@ use super::ClusterMember;
 use crate::raft::NodeInfo;
 
 impl ClusterMember {
-    /// Returns the cluster's other nodes at their current addresses, except for retired nodes.
+    /// Returns the cluster's other nodes at their current addresses, except for retired and fenced nodes.
     pub(crate) fn other_nodes(&self) -> Vec<NodeInfo> {
         let Some(view) = self.view() else { return Vec::new() };
         let ids = view.live_nodes().map(|row| row.info.id).filter(|id| *id != self.local.id && !view.is_fenced(*id));

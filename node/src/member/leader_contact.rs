@@ -66,9 +66,6 @@ pub(crate) async fn confirmed_index(member: &ClusterMember, replica: &Replica, t
 }
 
 /// Returns this replica's applied index, after a quorum has confirmed that it is the leader.
-///
-/// # Errors
-/// Fails if [`Replica::read_index`] fails.
 pub(crate) async fn own_index(replica: &Replica) -> Result<u64, ReadError> {
     replica.read_index().await?;
     let (_, index) = *replica.progress().applied().borrow();

@@ -54,7 +54,6 @@ pub(crate) struct ClusterMember {
     pub(crate) lifecycle: Lifecycle,
 }
 
-/// The process's health and shutdown state.
 pub(crate) struct Lifecycle {
     pub(crate) health: Health,
     pub(crate) draining: AtomicBool,
@@ -68,7 +67,6 @@ pub(crate) struct Lifecycle {
 }
 
 impl ClusterMember {
-    /// Returns random bytes from the configured entropy source.
     pub(crate) fn random_bytes<const N: usize>(&self) -> [u8; N] {
         let mut bytes = [0; N];
         self.seams.entropy.fill(&mut bytes);
@@ -100,7 +98,6 @@ impl ClusterMember {
         self.view().is_some_and(|view| view.level() >= level)
     }
 
-    /// Returns the local replica of `meta` if it is the serving leader.
     pub(crate) fn serving_meta(&self) -> Option<MetaShard> {
         self.host.meta().filter(|meta| meta.leadership().borrow().serving)
     }
@@ -171,13 +168,11 @@ impl ClusterMember {
         }
     }
 
-    /// Whether this node is shutting down.
     pub(crate) fn is_draining(&self) -> bool {
         self.lifecycle.draining.load(Ordering::SeqCst)
     }
 }
 
-/// Converts a node's row to the form used in Raft memberships and on the wire.
 pub(crate) fn info_of(row: &NodeRow) -> NodeInfo {
     let Listed { id, name, site, address } = row.info.clone();
     NodeInfo { id, name, site, address }

@@ -8,10 +8,8 @@ use tonic::transport::Channel;
 
 use crate::{raft::NodeInfo, sync::Mutex};
 
-/// The maximum number of cached channels.
 const MAX_CHANNELS: usize = 1_024;
 
-/// The timeout for a `HostShard` call.
 const HOST_SHARD_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A bounded cache of channels, by address.
@@ -22,7 +20,6 @@ pub(crate) struct PeerClients {
 }
 
 impl PeerClients {
-    /// Creates an empty cache whose channels use this transport.
     pub(crate) fn new(transport: Arc<dyn Transport>, tls: Option<Arc<Tls>>) -> Self {
         Self { transport, tls, channels: Mutex::default() }
     }
@@ -33,7 +30,6 @@ impl PeerClients {
         end_s.is_some_and(|end_s| i64::try_from(end_s).is_ok_and(|end_s| end_s <= now_s))
     }
 
-    /// Returns a client for the node at this address.
     pub(crate) fn client(&self, address: &str) -> io::Result<PeerServiceClient<Channel>> {
         let mut channels = self.channels.lock();
         if let Some(cached) = channels.get(address) {

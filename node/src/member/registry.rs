@@ -21,14 +21,12 @@ const MAX_NODES: usize = 1_024;
 /// a move, plus a few.
 const MAX_OTHER_ADDRESSES: usize = 4;
 
-/// All nodes that this node knows of, by id.
 pub(crate) struct NodeRegistry {
     nodes: Mutex<BTreeMap<u64, NodeEntry>>,
     /// A node that has been silent for this long counts as unreachable, and may have moved to another address.
     silence: Duration,
 }
 
-/// Everything that is known about one node.
 struct NodeEntry {
     info: NodeInfo,
     /// Whether the node itself has reported `info` since this process started.
@@ -46,7 +44,6 @@ struct NodeEntry {
 }
 
 impl NodeRegistry {
-    /// Creates an empty registry. A node counts as unreachable once it has been silent for `silence`.
     pub(crate) fn new(silence: Duration) -> Self {
         Self { nodes: Mutex::default(), silence }
     }
@@ -89,26 +86,22 @@ impl NodeRegistry {
         }
     }
 
-    /// Records which shards a node leads, and whether it may lead.
     pub(crate) fn record_leadership(&self, id: u64, leadership: LeadershipReport) {
         if let Some(peer) = self.nodes.lock().get_mut(&id) {
             peer.leadership = leadership;
         }
     }
 
-    /// Records which feature levels a node supports.
     pub(crate) fn record_levels(&self, id: u64, level_support: LevelSupport) {
         if let Some(peer) = self.nodes.lock().get_mut(&id) {
             peer.level_support = Some(level_support);
         }
     }
 
-    /// Returns the feature levels that a node last reported to support.
     pub(crate) fn level_support(&self, id: u64) -> Option<LevelSupport> {
         self.nodes.lock().get(&id).and_then(|peer| peer.level_support.clone())
     }
 
-    /// Records the round-trip time of a `Greet` call.
     pub(crate) fn record_round_trip(&self, id: u64, time: Duration) {
         if let Some(peer) = self.nodes.lock().get_mut(&id) {
             peer.round_trip = Some(time);
@@ -127,7 +120,6 @@ impl NodeRegistry {
         }
     }
 
-    /// Records the links that a node reports as failed.
     pub(crate) fn record_failed_links(&self, id: u64, links: Vec<FailedLink>) {
         if let Some(peer) = self.nodes.lock().get_mut(&id) {
             peer.failed_links = links;
@@ -173,7 +165,6 @@ impl NodeRegistry {
         self.seen_within(id, self.silence)
     }
 
-    /// Whether a node has been in contact within the last `time`.
     pub(crate) fn seen_within(&self, id: u64, time: Duration) -> bool {
         let last_contact = self.nodes.lock().get(&id).and_then(|peer| peer.last_contact);
         last_contact.is_some_and(|last_contact| last_contact.elapsed() <= time)
@@ -200,7 +191,6 @@ impl NodeRegistry {
         self.nodes.lock().get(&id).map(|peer| peer.other_addresses.clone()).unwrap_or_default()
     }
 
-    /// Returns the identities of all known nodes.
     pub(crate) fn all(&self) -> Vec<NodeInfo> {
         self.nodes.lock().values().map(|peer| peer.info.clone()).collect()
     }

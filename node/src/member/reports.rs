@@ -15,26 +15,22 @@ pub(crate) struct LeadershipReport {
     pub(crate) leads: Vec<(ShardId, u64)>,
 }
 
-/// A node's release, and the feature levels that it supports.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct LevelSupport {
     /// The node's release. Empty for nodes of the first feature level, which do not report it.
     pub(crate) release: String,
-    /// The newest level that the node supports.
     pub(crate) newest: u64,
     /// The node's uptime at the time of the report.
     pub(crate) uptime: Duration,
 }
 
 impl LevelSupport {
-    /// Parses the release and levels from a `Greet` message.
     pub(crate) fn read(release: String, levels: Option<wire::Levels>) -> LevelSupport {
         let wire::Levels { newest, up_s, .. } = levels.unwrap_or_default();
         LevelSupport { release, newest: u64::from(newest).max(FIRST), uptime: Duration::from_secs(up_s) }
     }
 }
 
-/// The progress of a replica on some node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ReplicaReport {
     /// The index of the last applied entry.

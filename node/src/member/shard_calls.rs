@@ -8,7 +8,6 @@ use tonic::{Status, transport::Channel};
 
 use super::ClusterMember;
 
-/// The timeout for a call to another node.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// Returns the reachable nodes among `nodes`, nearest first: this node, then the nodes at its site, then by round-trip

@@ -18,7 +18,6 @@ pub(crate) fn by_system(node: &ClusterMember, action: MetaAction) -> MetaCommand
     command(node, PersonId::SYSTEM, RequestId::from_bytes(node.random_bytes()), action)
 }
 
-/// Builds a command for `actor`, with a timestamp and salt from this node.
 pub(crate) fn command(node: &ClusterMember, actor: PersonId, request: RequestId, action: MetaAction) -> MetaCommand {
     MetaCommand {
         request,

@@ -59,8 +59,8 @@ async fn end_accounts(node: &ClusterMember, meta: &MetaShard, now_us: i64) {
     }
 }
 
-/// Ends expired contacts, one page per round, so that the expiry appears in the audit log. Contacts that predate the
-/// expiry index are added to the index first.
+/// Ends expired contacts (approvals for two users to message each other), one page per round, so that the expiry
+/// appears in the audit log. Contacts that predate the expiry index are added to the index first.
 async fn end_contacts(node: &ClusterMember, meta: &MetaShard, now_us: i64) {
     let has_policy = meta.view().borrow().policy_version > 0;
     while has_policy && matches!(meta.read_applied(policy::are_indexed).await, Ok(false)) {

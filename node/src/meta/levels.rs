@@ -15,14 +15,12 @@ use crate::{
     shard::{MetaShard, ProposeError},
 };
 
-/// The release that this node runs.
 pub(crate) const RELEASE: &str = env!("CARGO_PKG_VERSION");
 
 /// How long all nodes must have been running before the level rises automatically. Until then a rollback to the
 /// previous release is possible.
 const MIN_UPTIME: Duration = Duration::from_secs(24 * 3_600);
 
-/// The interval between checks.
 pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 
 /// Returns the levels that this node reports in `Greet`.
@@ -36,7 +34,6 @@ pub(crate) fn to_wire(node: &ClusterMember) -> wire::Levels {
     }
 }
 
-/// Converts a level to its wire type.
 pub(crate) fn number(level: u64) -> u32 {
     u32::try_from(level).expect("levels are small")
 }
@@ -125,7 +122,6 @@ pub(crate) async fn raise(meta: &MetaShard, command: MetaCommand) -> Result<Meta
 enum Next {
     /// The level is the newest that this node knows.
     Newest,
-    /// The level cannot be raised yet, for this reason.
     Wait(String),
     /// All nodes support this level.
     Raise(u64),
@@ -198,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn level_is_raised_after_a_day_of_full_support() {
+    fn feature_level_is_raised_once_all_nodes_support_it_for_a_day() {
         let nodes = |b, up| vec![("a", support(2, DAY)), ("b", support(b, up))];
         assert_eq!(decide(1, 2, nodes(2, DAY), DAY), Next::Raise(2));
         assert_eq!(decide(2, 2, nodes(1, DAY), DAY), Next::Newest);
@@ -210,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn the_reason_to_wait_does_not_depend_on_which_node_is_younger() {
+    fn reason_to_delay_level_raise_is_independent_of_which_node_started_last() {
         let reason =
             |a, b| expect_wait(decide(1, 2, vec![("a", support(2, DAY / a)), ("b", support(2, DAY / b))], DAY));
         assert_eq!(reason(2, 3), reason(3, 2));
@@ -223,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn node_reporting_no_levels_supports_only_the_first() {
+    fn node_reporting_no_feature_levels_supports_only_the_first() {
         assert_eq!(LevelSupport::read(String::new(), None).newest, FIRST);
     }
 }

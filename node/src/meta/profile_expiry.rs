@@ -9,7 +9,6 @@ use hansard_domain::meta::compliance::audit::retention;
 use super::commands::by_system;
 use crate::member::ClusterMember;
 
-/// The interval between steps.
 pub(crate) const PERIOD: Duration = Duration::from_secs(2);
 
 /// Erases expired profile content while this node leads `meta`, until the task is aborted. The next pass retries a

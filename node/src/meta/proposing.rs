@@ -18,7 +18,6 @@ const PROPOSE_TIMEOUT: Duration = Duration::from_secs(8);
 /// The timeout for one attempt on one node.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The delay between rounds of attempts.
 const RETRY_DELAY: Duration = Duration::from_millis(150);
 
 /// Proposes a command, with retries. The command must be idempotent.
@@ -47,7 +46,7 @@ pub(crate) async fn propose(node: &ClusterMember, command: MetaCommand) -> Resul
     }
 }
 
-/// Proposes on the local replica. Returns `None` if this node does not lead meta.
+/// Proposes on the local replica. Returns `None` if this node does not lead `meta`, or if the proposal fails.
 async fn propose_here(node: &ClusterMember, command: &MetaCommand) -> Option<Result<MetaOutcome, MetaError>> {
     let meta = node.serving_meta()?;
     match meta.propose(command.clone()).await {

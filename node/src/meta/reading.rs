@@ -14,9 +14,6 @@ pub(crate) fn is_isolated(node: &ClusterMember) -> bool {
 
 /// Reads the rows of `meta` with a quorum check or, while the office is isolated, from the possibly stale local state.
 /// Code that erases data or shows the audit log must not use stale rows, and reads the replica directly.
-///
-/// # Errors
-/// Fails if [`Replica::read`](crate::shard::Replica::read) fails.
 pub(crate) async fn read<T: Send + 'static>(
     node: &ClusterMember,
     read: impl FnOnce(&ShardRows) -> Result<T, StoreError> + Send + 'static,

@@ -11,10 +11,8 @@ use hansard_storage::StoreError;
 use super::commands::by_system;
 use crate::{clocks::TrustedTimeTracker, member::ClusterMember, shard::MetaShard};
 
-/// The interval between checks of the clocks.
 pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 
-/// Updates the trusted cluster time periodically, until the task is aborted.
 pub(crate) async fn run(node: &ClusterMember) {
     let mut was_trusted = true;
     loop {

@@ -23,7 +23,6 @@ pub(crate) mod workers;
 
 pub(crate) use shards::bytes as shard_bytes;
 
-/// Registers the counters.
 pub(crate) fn register_counters(metrics: &Metrics) -> Counters {
     let counters = Counters::default();
     metrics.register(|registry| {

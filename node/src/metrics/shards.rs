@@ -14,7 +14,6 @@ use crate::{
     state::Node,
 };
 
-/// Returns the number of shards that this node leads.
 pub(super) fn led_count(node: &Node) -> usize {
     node.member.replicas().filter(Replica::is_leader).count()
 }
@@ -145,7 +144,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bytes_are_divided_by_entry_count_and_size() {
+    fn disk_usage_is_divided_among_shards_by_entry_count_and_size() {
         assert_eq!(spread(1_000, &[(10, None), (30, None), (0, None)]), [250, 750, 0]);
         assert_eq!(spread(900, &[(10, Some(200.0)), (10, Some(100.0))]), [600, 300]);
         assert_eq!(spread(900, &[(10, Some(200.0)), (10, Some(100.0)), (20, None)]), [300, 150, 450]);

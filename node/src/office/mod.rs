@@ -32,7 +32,6 @@ pub(crate) struct Deferrals {
     pub(crate) changed: Notify,
 }
 
-/// A snapshot of the deferred commands.
 #[derive(Default)]
 pub(crate) struct DeferredCommands {
     changed_us: i64,
@@ -49,7 +48,6 @@ impl DeferredCommands {
         self.revoked.people.get(&person).map_or(0, |revoked| revoked.epoch)
     }
 
-    /// Whether the office has revoked this credential.
     pub(crate) fn is_revoked(&self, id: CredentialId) -> bool {
         self.revoked.tokens.contains(&id.to_string())
     }
@@ -87,11 +85,11 @@ impl Deferrals {
 pub(crate) struct LeaseLeft {
     since_us: i64,
     left: Duration,
-    /// The time until which users may sign in, in microseconds UTC.
+    /// The time until which users may sign in at the isolated office, in microseconds UTC.
     pub(crate) sign_in_until_us: i64,
 }
 
-/// Returns the first shard of this node's office.
+/// Returns the first shard of this node's office, which stores the commands deferred for `meta`.
 pub(crate) fn first_shard(node: &ClusterMember) -> Option<ShardId> {
     node.view()?.shards_at(&node.local.site).next().map(|place| place.shard)
 }

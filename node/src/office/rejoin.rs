@@ -21,7 +21,6 @@ use crate::{
     shard::{LeaseState, ShardHandle},
 };
 
-/// The interval between checks of the shards that this node leads.
 pub(crate) const PERIOD: Duration = Duration::from_millis(500);
 
 /// The maximum number of users whose commands are forwarded concurrently. Each command takes two trips to another
@@ -95,7 +94,8 @@ async fn forward(node: &ClusterMember, shard: &ShardHandle, waiting: Deferred) -
 }
 
 /// Returns whether `meta` committed the command or refused it, or `None` if the outcome is unknown. Waits until a
-/// committed command is in this node's view, so that routers learn of it before it leaves the office's own list.
+/// committed command is in this node's view, so that routers learn of it from `meta` before it is removed from the
+/// office's deferred commands.
 async fn commit(node: &ClusterMember, command: MetaCommand) -> Option<bool> {
     let kind = command.action.kind().name();
     match meta::propose(node, command).await.ok()? {

@@ -95,7 +95,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn updates_carry_the_feature_level() {
+    fn directory_updates_carry_the_feature_level() {
         let before = MetaView::default();
         let now = MetaView { revision: 1, raised_to: 4, ..MetaView::default() };
         assert_eq!(all(&before).feature_level, 1);
@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn incremental_update_contains_only_changes() {
+    fn incremental_directory_update_contains_only_changes() {
         let mut before = MetaView { cluster: Some(ClusterId::from_bytes([1; 16])), revision: 3, ..MetaView::default() };
         before.tokens.insert("old".into(), 9);
         let mut now = MetaView { revision: 4, ..before.clone() };

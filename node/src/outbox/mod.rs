@@ -74,7 +74,6 @@ pub(crate) struct Permit {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Full;
 
-/// The replies, feeds, directory updates and signals that are queued for one link.
 #[derive(Default)]
 pub(crate) struct Outbox {
     state: Mutex<State>,
@@ -138,7 +137,6 @@ impl Outbox {
         self.change(|state| state.replies.push_back((reply, permit)));
     }
 
-    /// Queues a room's next entries, unless the queue is full.
     pub(crate) fn entries(&self, room: RoomId, mut entries: Vec<Entry>) -> Result<(), Full> {
         // Copy the content, so that queued entries do not keep their network frames or storage blocks alive.
         entries.iter_mut().for_each(|entry| entry.content = Bytes::copy_from_slice(&entry.content));
@@ -210,7 +208,6 @@ impl Outbox {
         drop(std::mem::replace(&mut *self.state.lock(), waiting));
     }
 
-    /// Waits until the link is closed.
     pub(crate) async fn closed(&self) {
         loop {
             let gone = self.gone.notified();
@@ -380,7 +377,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn batches_preserve_order_within_a_room() {
+    async fn outbox_batches_preserve_order_within_a_room() {
         let outbox = Outbox::default();
         outbox.subscribed(room(1), 4);
         outbox.entries(room(1), vec![entry(5, 1)]).unwrap();
@@ -398,7 +395,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn full_queue_refuses_entries_until_drained() {
+    async fn full_outbox_refuses_entries_until_drained() {
         let outbox = Outbox::default();
         let mut taken = 0;
         while outbox.entries(room(1), vec![entry(taken + 1, 16 << 10)]).is_ok() {

@@ -37,7 +37,6 @@ impl PendingDirectory {
         self.backlog = Some(RevocationCursor { view, token: None, person: None });
     }
 
-    /// Merges an update into the pending updates.
     pub(super) fn add(&mut self, mut update: Directory) {
         self.revoked.extend(std::mem::take(&mut update.revoked));
         let Some(waiting) = &mut self.update else {
@@ -129,7 +128,7 @@ mod tests {
     use crate::rpc::server::MAX_LINK_MESSAGE_BYTES;
 
     #[test]
-    fn pending_updates_are_merged() {
+    fn pending_directory_updates_are_merged() {
         let mut pending = PendingDirectory::default();
         let revoked = |token: &str| vec![directory_updates::revoked_token(token, 9)];
         pending.add(Directory { revision: 3, revoked: revoked("a"), ..Directory::default() });

@@ -13,7 +13,6 @@ use hansard_domain::{
 use super::leaders;
 use crate::{links::DirectoryHub, member::ClusterMember};
 
-/// The interval between checks.
 pub(crate) const PERIOD: Duration = Duration::from_millis(1_000);
 
 /// The number of rounds without a leader change after which the cluster counts as stable.
@@ -26,7 +25,6 @@ const EVACUATION_PAUSE: Duration = Duration::from_millis(20);
 /// at once, each node sees the others change at a different moment.
 const WRONG_CLOCK_ROUNDS: u32 = 2;
 
-/// Balances leadership periodically, until the task is aborted.
 pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub) {
     let me = node.local.id;
     let mut before = BTreeMap::new();

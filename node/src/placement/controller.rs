@@ -31,13 +31,11 @@ use crate::{
     shard::MetaShard,
 };
 
-/// The interval between checks for placement work.
 pub(crate) const PERIOD: Duration = Duration::from_millis(500);
 
 /// The pause between two steps. It is short because filling or emptying a node takes one step per shard.
 const STEP_PAUSE: Duration = Duration::from_millis(20);
 
-/// The number of rounds in an hour.
 const ROUNDS_PER_HOUR: usize = 7_200;
 
 /// How long to search for a shard's leader when taking a step.

@@ -27,7 +27,6 @@ use crate::{
     sync::Mutex,
 };
 
-/// The interval between checks for forced failovers.
 pub(crate) const PERIOD: Duration = Duration::from_millis(250);
 
 /// The timeout for a node to stop its replicas. After a timeout the request is repeated.
@@ -299,7 +298,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn successor_has_newest_term_then_longest_log() {
+    fn failover_chooses_replica_with_newest_term_then_longest_log() {
         let (shard, other) = (ShardId::from_bytes([1; 16]), ShardId::from_bytes([2; 16]));
         let view = MetaView { shards: vec![ShardPlace::new(shard, &[1])], ..MetaView::default() };
         let end = |node, shard: ShardId, last_term, last_index, term| {

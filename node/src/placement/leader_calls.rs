@@ -26,13 +26,11 @@ const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
 /// The delay between two passes over the voters.
 const RETRY_DELAY: Duration = Duration::from_millis(300);
 
-/// Looks up these nodes in `meta`.
 pub(super) fn infos(view: &MetaView, ids: &[NodeId]) -> Result<Vec<wire::NodeInfo>, String> {
     let find = |id: &NodeId| view.nodes.get(id).map(|row| info_of(row).into()).ok_or(format!("unknown node {id}"));
     ids.iter().map(find).collect()
 }
 
-/// A request to a shard's leader.
 enum LeaderRequest {
     Change(Change),
     Members,

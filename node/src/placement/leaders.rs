@@ -10,7 +10,6 @@ use crate::{links::DirectoryHub, member::ClusterMember};
 /// The term and leader of each shard.
 pub(crate) type Leaders = BTreeMap<ShardId, (u64, NodeId)>;
 
-/// Returns all known leaders.
 pub(crate) fn leaders(node: &ClusterMember, directory: &DirectoryHub) -> Leaders {
     let Some(view) = node.view() else { return Leaders::new() };
     let others = view.nodes.keys().filter(|id| **id != node.local.id && node.reachable(**id));
@@ -63,7 +62,7 @@ mod tests {
     }
 
     #[test]
-    fn newest_term_wins_unless_shard_has_local_voter() {
+    fn leader_with_newest_term_is_trusted_unless_shard_has_local_voter() {
         let reported = [(shard(1), 4, 1), (shard(1), 6, 3), (shard(1), 5, 2), (shard(2), 4, 1)];
         let here = |hosted: ShardId| hosted == shard(2);
         assert_eq!(

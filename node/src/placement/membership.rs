@@ -91,7 +91,6 @@ fn is_wanted(node: &ClusterMember, shard: ShardId, members: [&BTreeSet<NodeId>; 
     place.epoch < epoch || (place.epoch == epoch && placed.each_ref() == members)
 }
 
-/// Whether any of these nodes is decommissioned or being decommissioned.
 fn is_leaving(node: &ClusterMember, fresh: &[NodeId]) -> bool {
     let Some(view) = node.view() else { return false };
     let leaves = |row: &NodeRow| matches!(row.state, NodeState::Decommissioning | NodeState::Decommissioned);

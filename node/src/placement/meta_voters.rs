@@ -19,7 +19,6 @@ use crate::{
     shard::{MembershipError, MetaShard},
 };
 
-/// A node that is eligible to be a voter.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Candidate {
     pub(super) id: u64,
@@ -78,7 +77,6 @@ pub(super) fn next_voters(
     best.filter(|best| max_per_site > at(&best.site) + 1).map(|best| with(best.id))
 }
 
-/// Whether a majority of these voters is ready.
 fn has_quorum(voters: &BTreeSet<u64>, is_ready: impl Fn(u64) -> bool) -> bool {
     voters.iter().filter(|id| is_ready(**id)).count() > voters.len() / 2
 }
@@ -205,14 +203,14 @@ mod tests {
     }
 
     #[test]
-    fn voter_count_is_three_or_five_by_cluster_size() {
+    fn meta_has_three_or_five_voters_by_cluster_size() {
         assert_eq!(settle(&nodes(&["a", "b", "c", "a"]), &[1, 2, 3], 1), [1, 2, 3]);
         assert_eq!(settle(&nodes(&["a", "b", "c", "a", "b", "c"]), &[1, 2, 3], 1), [1, 2, 3, 4, 5]);
         assert_eq!(settle(&nodes(&["a", "b", "c"]), &[1], 1), [1, 2, 3]);
     }
 
     #[test]
-    fn voters_are_spread_over_sites() {
+    fn meta_voters_are_spread_over_sites() {
         assert_eq!(settle(&nodes(&["a", "a", "a", "b", "c"])[..4], &[1, 2, 3], 1), [1, 2, 4]);
     }
 

@@ -15,7 +15,6 @@ pub(crate) use controller::{move_replica, transfer_leader};
 pub(crate) use hosting::Hosting;
 pub(crate) use leaders::leaders;
 
-/// The state of a node's placement jobs.
 pub(crate) struct Placement {
     pub(crate) hosting: Hosting,
     pub(crate) failovers: failover::Failovers,

@@ -18,10 +18,8 @@ use crate::{
     shard::Replica,
 };
 
-/// The interval between polls of the other nodes.
 pub(crate) const PERIOD: Duration = Duration::from_secs(3);
 
-/// The timeout for one poll.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// How long a report stays valid: until three further polls have gone unanswered.
@@ -61,7 +59,6 @@ async fn poll_node(node: &ClusterMember, other: NodeId, due: &BTreeMap<ShardId, 
     node.registry.record_failed_links(other, response.failed_links);
 }
 
-/// Builds the report for a local replica.
 pub(crate) fn local_report(replica: &Replica) -> ReplicaReport {
     let now = replica.status();
     let root = Bytes::copy_from_slice(&now.record.root);

@@ -36,7 +36,6 @@ pub(super) fn next_step(view: &MetaView, reachable: impl Fn(NodeId) -> bool) -> 
     }
 }
 
-/// The next placement step.
 pub(super) enum Next {
     /// Give a shard these voters and observers.
     Place(ShardPlace),
@@ -44,7 +43,6 @@ pub(super) enum Next {
     Retire(NodeId),
 }
 
-/// Builds the action that bootstraps a cluster with these nodes.
 pub(super) fn bootstrap_action(
     cluster: ClusterId,
     shards: Vec<ShardId>,

@@ -16,7 +16,6 @@ use tokio::time::Instant;
 
 use crate::ticks::Ticks;
 
-/// The number of missed heartbeats after which a node is lost.
 pub(super) const MISSED_HEARTBEATS: u32 = 3;
 /// The number of checks per heartbeat while a node is about to be lost.
 const FINE_CHECKS_PER_HEARTBEAT: u32 = 5;
@@ -26,7 +25,6 @@ pub(crate) fn period(silence: Duration) -> Duration {
     silence / MISSED_HEARTBEATS
 }
 
-/// The liveness of all other nodes.
 pub struct Detector {
     nodes: Mutex<HashMap<u64, Arc<Liveness>>>,
     changed: watch::Sender<()>,
@@ -46,12 +44,10 @@ impl Detector {
         Detector { nodes: Mutex::default(), changed: watch::Sender::new(()), silence }
     }
 
-    /// Whether the node is lost.
     pub fn lost(&self, node: u64) -> bool {
         self.liveness(node).seen(|seen| (seen.refused && seen.streams == 0) || seen.silent >= self.silence)
     }
 
-    /// Waits until the node is lost.
     pub async fn until_lost(&self, node: u64) {
         let mut changed = self.changed();
         while !self.lost(node) {
@@ -73,7 +69,7 @@ impl Detector {
         InboundStream { detector: self.clone(), liveness }
     }
 
-    /// Records a failed attempt to connect to the node.
+    /// Records a failed attempt to connect to the node. Only a refused connection counts towards the node being lost.
     pub(super) fn not_connected(&self, node: u64, error: &(dyn Error + 'static)) {
         if is_refused(error) {
             self.liveness(node).seen(|seen| seen.refused = true);
@@ -131,7 +127,6 @@ async fn run(detector: Weak<Detector>, ticks: Ticks, heartbeat: Duration) {
     }
 }
 
-/// The liveness of one other node.
 #[derive(Default)]
 pub(super) struct Liveness {
     seen: Mutex<LivenessState>,
@@ -152,7 +147,6 @@ struct LivenessState {
 }
 
 impl Liveness {
-    /// Records that a message arrived from the node.
     pub(super) fn record_message(&self) {
         self.seen(|seen| (seen.last_message_at, seen.silent) = (Some(Instant::now()), Duration::ZERO));
     }
@@ -169,7 +163,6 @@ pub struct InboundStream {
 }
 
 impl InboundStream {
-    /// Records that a message arrived on this stream.
     pub(super) fn record_message(&self) {
         self.liveness.record_message();
     }

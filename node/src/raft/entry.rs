@@ -20,16 +20,12 @@ const BLANK: u8 = 0;
 const BATCH: u8 = 1;
 const MEMBERSHIP: u8 = 2;
 
-/// Why a payload cannot be read.
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
 pub enum PayloadError {
-    /// The payload was written by a newer release.
     #[error("log payload version {0} is newer than this release supports ({PAYLOAD_VERSION}): start the newer release")]
     Version(u8),
-    /// The payload kind is unknown to this release.
     #[error("log payload kind {0} is unknown")]
     Kind(u8),
-    /// The payload is truncated or contains invalid data.
     #[error("log payload is malformed: {0}")]
     Malformed(&'static str),
 }
@@ -43,7 +39,6 @@ pub struct Entry {
 }
 
 impl Entry {
-    /// Decodes an entry from its stored form.
     pub fn from_stored(stored: LogEntry) -> Result<Entry, PayloadError> {
         let payload = decode_payload(stored.payload.clone())?;
         Ok(Entry { log_id: log_id(stored.term, stored.index), payload, stored: Some(stored) })
@@ -110,7 +105,6 @@ pub fn batch_of(payload: &Bytes) -> Bytes {
     payload.slice(2..)
 }
 
-/// Encodes a payload in the log's format.
 pub fn encode_payload(payload: &Payload) -> Bytes {
     match payload {
         Payload::Blank => Bytes::from_static(&[PAYLOAD_VERSION, BLANK]),
@@ -123,7 +117,6 @@ pub fn encode_payload(payload: &Payload) -> Bytes {
     }
 }
 
-/// Decodes a payload from the log's format.
 pub fn decode_payload(bytes: Bytes) -> Result<Payload, PayloadError> {
     let (Some(&version), Some(&kind)) = (bytes.first(), bytes.get(1)) else {
         return Err(PayloadError::Malformed("shorter than its header"));

@@ -28,7 +28,6 @@ const MAX_QUEUED_URGENT: usize = 1_024;
 /// Bytes per second of the slowest link on which followers are expected to keep up: 4 Mbit/s. It is used to estimate
 /// how long unanswered requests may still be in transit.
 const MIN_BYTES_PER_SECOND: u64 = 512 << 10;
-/// The upper limit of a request's estimated transit time.
 const MAX_TRANSIT_TIME: Duration = Duration::from_secs(8);
 /// After this long, an abandoned request is assumed to have been dropped by the peer.
 const ABANDONED_TIMEOUT: Duration = Duration::from_secs(30);
@@ -42,7 +41,6 @@ pub(super) struct Link {
     open: Mutex<Option<Open>>,
 }
 
-/// A request that has not been sent yet.
 struct Queued {
     request: wire::ConsensusRequest,
     response: oneshot::Sender<wire::ConsensusResponse>,
@@ -53,7 +51,6 @@ struct Queued {
     _permit: OwnedSemaphorePermit,
 }
 
-/// A request that has been sent and awaits its response.
 struct Sent {
     response: oneshot::Sender<wire::ConsensusResponse>,
     sent_at: Instant,
@@ -62,7 +59,6 @@ struct Sent {
 
 #[derive(Default)]
 struct Open {
-    /// Whether a heartbeat is due.
     heartbeat_due: bool,
     urgent: VecDeque<Queued>,
     /// Appends with entries, and requests that must not overtake them.
@@ -162,7 +158,6 @@ impl Link {
         wake(reader);
     }
 
-    /// Delivers a response to the caller that awaits it.
     pub(super) fn on_response(&self, response: wire::ConsensusResponse) {
         let mut open = self.open();
         let Some(open) = open.as_mut() else { return };
