@@ -52,7 +52,6 @@ impl From<ConvertError> for CallError {
     }
 }
 
-/// A response that can redirect its caller.
 pub(super) trait Redirect {
     fn new(leader: NodeId) -> Self;
 }

@@ -22,10 +22,8 @@ use crate::state::Node;
 /// The maximum number of connections that a node relays at once. A pair of nodes needs about four, and a router needs
 /// one per node.
 const MAX_TUNNELS: usize = 512;
-/// The timeout for connecting to the target.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The service that accepts tunnel requests and connects them to the target node.
 #[derive(Clone)]
 pub(super) struct Relay {
     node: Arc<Node>,

@@ -39,7 +39,6 @@ pub(super) fn stale_epoch(epoch: u64) -> Status {
     )
 }
 
-/// Converts the error of a proposal that produced no outcome into a status.
 pub(super) fn proposing(error: ProposeError) -> Status {
     match error {
         ProposeError::NotLeader { leader } => not_leader(leader),

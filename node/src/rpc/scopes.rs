@@ -25,8 +25,8 @@ pub(super) async fn catch_up(meta: &MetaShard, time_us: i64) -> Result<(), Statu
     }
 }
 
-/// Returns what an auditor's scopes in a case covered when the access was committed. Only scopes that include `grant`
-/// count.
+/// Returns what an auditor's scopes in a case covered at `time_us`, when the audited access was committed. First waits
+/// for the local replica of `meta` to reach that time. Only scopes that include `grant` count.
 pub(super) async fn reaches(
     node: &Arc<Node>,
     auditor: PersonId,

@@ -4,7 +4,6 @@ use bytes::Bytes;
 use hansard_domain::{Interval, read};
 use hansard_proto::{cluster::v1 as wire, convert::bytes};
 
-/// Converts a room to its wire form.
 pub(super) fn room(view: read::RoomView) -> wire::RoomView {
     wire::RoomView {
         room: bytes(view.room),
@@ -24,7 +23,7 @@ pub(super) fn room(view: read::RoomView) -> wire::RoomView {
     }
 }
 
-/// Converts a range of seqs that a user may see.
+/// Converts a range of seqs that a user may see. An open end is sent as 0.
 pub(super) fn range(interval: &Interval) -> wire::SeqRange {
     wire::SeqRange { from_seq: interval.from, to_seq: interval.to.unwrap_or(0) }
 }

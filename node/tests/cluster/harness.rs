@@ -65,7 +65,6 @@ impl Cluster {
         Self::start_with(count, |_| {}).await
     }
 
-    /// Like `start`, but first applies `change` to each node's configuration.
     pub(crate) async fn start_with(count: usize, change: impl Fn(&mut NodeConfig)) -> Self {
         let mut cluster = Self::planned(count, change);
         for at in 0..count {
@@ -95,7 +94,6 @@ impl Cluster {
         self.add_at(SITES[self.configs.len() % SITES.len()]).await
     }
 
-    /// Like `add`, at the given site.
     pub(crate) async fn add_at(&mut self, site: &str) -> usize {
         let at = self.configs.len();
         let dir = tempfile::tempdir().unwrap();
@@ -128,7 +126,6 @@ impl Cluster {
         self.nodes[at].take().unwrap().kill().await;
     }
 
-    /// Waits until all running nodes are ready.
     pub(crate) async fn ready(&self) {
         eventually("all nodes are ready", || self.nodes.iter().flatten().all(NodeHandle::ready)).await;
     }

@@ -22,7 +22,6 @@ use crate::{harness::Cluster, router::Router};
 
 const ALICE: PersonId = PersonId::from_bytes([1; 16]);
 
-/// Lists all files below a directory, recursively.
 fn files(dir: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path());
     entries.flat_map(|path| if path.is_dir() { files(&path) } else { vec![path] }).collect()

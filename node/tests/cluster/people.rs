@@ -88,7 +88,7 @@ async fn revocation_reaches_every_link_and_blocks_the_user() {
 
 // Promise roles-are-enforced.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn calls_without_operator_role_or_current_epoch_are_refused() {
+async fn calls_without_operator_role_or_current_placement_epoch_are_refused() {
     let cluster = Cluster::start(1).await;
     let router = Router::new(&cluster);
     let command = wire::Operate { request_id: random_bytes().to_vec().into(), command: Some(Command::JoinNode(1)) };
@@ -142,7 +142,7 @@ async fn record_size(router: &Router, shard: ShardId) -> u64 {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn signals_reach_interested_routers_and_end_with_their_link() {
+async fn typing_and_presence_reach_other_routers_and_end_with_their_link() {
     let cluster = Cluster::start(1).await;
     let router = Router::new(&cluster);
     let room = router.create_room(ALICE).await;

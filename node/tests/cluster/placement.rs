@@ -174,7 +174,7 @@ async fn restarted_node_leads_only_after_leadership_delay() {
 // Promise full-disk-loses-nothing: A node whose disk is nearly full refuses writes with a specific reason, and leads no
 // shard that another node can lead.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn full_node_refuses_writes_with_storage_full() {
+async fn node_with_full_disk_refuses_writes_with_storage_full() {
     let mut cluster = Cluster::start(1).await;
     let router = Router::new(&cluster);
     let room = router.create_room(ALICE).await;

@@ -166,7 +166,6 @@ impl Router {
         }
     }
 
-    /// Creates a public room owned by `person`.
     pub(crate) async fn create_room(&self, person: PersonId) -> RoomId {
         let room = RoomId::from_bytes(random_bytes());
         let content = Content { name: Some("a room".to_owned()), ..Content::default() }.encode();

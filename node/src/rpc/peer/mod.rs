@@ -39,7 +39,6 @@ impl Peer {
         Ok(handshake::role(request.extensions(), Role::Node)?)
     }
 
-    /// Admits a node that belongs to this node's cluster.
     fn admit_member<T>(&self, request: &Request<T>, cluster: &[u8]) -> Result<(), Status> {
         self.admit(request)?;
         Ok(self.0.member.binding.admit(cluster)?)

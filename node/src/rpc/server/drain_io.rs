@@ -21,7 +21,6 @@ pub(crate) struct DrainIo {
     broken: bool,
 }
 
-/// Wraps every accepted connection in a `DrainIo`.
 pub(crate) fn break_on_drain(incoming: Incoming, drain: Drain) -> impl Stream<Item = io::Result<DrainIo>> {
     incoming.map(move |accepted| {
         let drain: BoxFuture<'static, ()> = Box::pin(drain.clone().started_owned());

@@ -27,17 +27,14 @@ const MAX_MESSAGE_BYTES: usize = 4 << 20;
 /// one message, and can list up to a million moved rooms.
 pub(crate) const MAX_LINK_MESSAGE_BYTES: usize = 64 << 20;
 
-/// The interval of keepalive pings on an idle connection.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(2);
 
-/// How long to wait for the reply to a keepalive ping.
 const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// The maximum number of streams per connection. A peer uses one for Raft, one for snapshots and a few for calls. A
 /// router uses one.
 const MAX_STREAMS: u32 = 64;
 
-/// The maximum size of a request's headers, in bytes.
 const MAX_HEADER_BYTES: u32 = 16 << 10;
 
 /// The maximum number of streams that a peer may reset before the server has accepted them.

@@ -17,7 +17,6 @@ use hansard_storage::ShardRows;
 
 use super::{Read, ReadContext, event, next_token, nonempty_page, time_position, token_of};
 
-/// Converts a room's unread counts to their public form.
 pub(super) fn unread_counts(unread: read::Unread) -> v1::Unread {
     v1::Unread {
         room: unread.room.to_string(),

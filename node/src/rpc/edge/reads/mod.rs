@@ -93,8 +93,8 @@ fn decode<M: Unary>(request: Bytes) -> Result<M, Status> {
     M::decode(request).map_err(|error| invalid(format!("invalid request for {}: {error}", M::PATH)))
 }
 
-/// Reads a page of at most `size` items, and reads further if all its candidates were filtered out. An empty page has
-/// no item to take a token from, and would end the list early.
+/// Reads a page of at most `size` items, and reads further if all its candidates were filtered out. The next page's
+/// token is taken from the last item, so an empty page would end the list early.
 fn nonempty_page<T>(
     size: usize,
     read: impl Fn(usize) -> Result<Listing<T>, StoreError>,

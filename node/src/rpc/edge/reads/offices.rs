@@ -66,7 +66,7 @@ async fn unreached(node: &ClusterMember, site: &str, office: &Office, index: u64
     if polls.is_empty() || tokio::time::timeout(CONFIRM_TIMEOUT, select_all(polls)).await.is_ok() {
         return None;
     }
-    // The office may have renewed its lease a moment after its last greeting.
+    // The office may have renewed its lease shortly after this node last heard from it.
     let silent_for = ids().filter_map(|id| node.registry.silent_for(id)).min().unwrap_or_default();
     let now_us = node.seams.clock.now_us();
     let remaining = (Duration::from_secs(office.longest_lease_s(now_us)) + CONFIRM_TIMEOUT).checked_sub(silent_for)?;

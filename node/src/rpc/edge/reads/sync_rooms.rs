@@ -102,7 +102,8 @@ struct Comparison {
     as_of_us: Option<i64>,
     person: PersonId,
     is_ownerless: bool,
-    /// The client's rooms in this shard, after the page token.
+    /// The rooms in this shard that the client already has, with the client's state of each. Rooms of earlier pages are
+    /// left out.
     known: BTreeMap<RoomId, RoomState>,
 }
 

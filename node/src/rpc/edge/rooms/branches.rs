@@ -22,7 +22,8 @@ use crate::{
     state::Node,
 };
 
-/// Adds the user to the branch and returns the branch's id.
+/// Adds the user to the branch, creating it if necessary, and returns the branch's id. Refuses a user who is not a
+/// member of the origin room.
 pub(crate) async fn enter(
     node: &Node,
     view: &MetaView,

@@ -23,7 +23,6 @@ use crate::{
     throttles::spam::{self, HeldMessage},
 };
 
-/// A proposal from a router, with its routing information.
 pub(crate) struct RoutedProposal {
     shard: ShardId,
     /// The shard's placement epoch, as known to the router.
@@ -106,7 +105,6 @@ impl BatchContext {
     }
 }
 
-/// Converts a proposal's outcome to its response.
 pub(crate) fn proposed(
     node: &Node,
     outcome: Result<hansard_domain::Outcome, ProposeError>,
