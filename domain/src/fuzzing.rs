@@ -30,14 +30,10 @@ use crate::read::saved;
 use crate::store::keys;
 use crate::store::rows::Table;
 
-/// The size of an event row's key.
 pub const EVENT_KEY_BYTES: usize = 24;
 
 /// Decodes a row's value in its table's format, and encodes it again. `key` is used for [`Table::Book`], and for
 /// [`Table::Event`], where it must have [`EVENT_KEY_BYTES`] bytes. Values without a format are returned unchanged.
-///
-/// # Errors
-/// Returns the decoder's error.
 pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecError> {
     Ok(match table {
         Table::Head => {
@@ -141,9 +137,6 @@ fn to_vec(write: impl FnOnce(&mut Vec<u8>)) -> Vec<u8> {
 }
 
 /// Decodes a request's deduplication row, as stored in request blocks and in `meta`, and encodes it again.
-///
-/// # Errors
-/// Returns the decoder's error.
 pub fn dedup_row(bytes: &Bytes) -> Result<Vec<u8>, CodecError> {
     let row = DedupRow::decode(bytes)?;
     Ok(DedupRow::encode(row.action, &row.outcome, &row.fingerprint, |out| out.extend_from_slice(&row.fields)))

@@ -5,7 +5,6 @@
 //! carries the level at which it was proposed, so that replicas of different releases apply it identically. See
 //! `docs/integrate/extending.md`.
 
-/// The description of a feature level.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Level {
     /// The first release that supports the level.
@@ -116,7 +115,7 @@ pub const LOAD_TESTS: u64 = 3;
 /// The first level at which shards have home offices, and isolated offices keep working.
 pub const OFFICES: u64 = 3;
 
-/// The first level at which a reply reaches all users who have posted in its thread.
+/// The first level at which a reply is delivered to the inboxes of its thread's followers.
 pub const INBOX: u64 = 3;
 
 /// The first level with strict mode for offices.

@@ -84,7 +84,7 @@ pub(super) fn unsent(stage: &mut Stage<'_>, allowed: &Allowed<'_>, holds: u64) -
     Ok(Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, fingerprint))
 }
 
-/// Erases a text that feature level 1 stored outside rooms.
+/// Erases the text of the refusal or claim at `index`. Only feature level 1 stored such texts.
 pub(super) fn entry(stage: &mut Stage<'_>, allowed: &Allowed<'_>, index: u64, holds: u64) -> Result<Done, ReadFailed> {
     if holds_row(stage)?.0 != holds {
         return Ok(Done::Refused(Refusal::PolicyChanged));

@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn erasing_a_reply_twice_is_idempotent() {
+    fn erasing_a_reply_again_changes_nothing() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.say(ANN, "lunch?"), Ok(3));
         assert_eq!(world.run_at(2, BOB, Action::Reply { room: ROOM, target: 3 }, &Content::text("yes")), Ok(4));

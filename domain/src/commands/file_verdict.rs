@@ -16,7 +16,6 @@ use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
 use crate::store::rows::Table;
 
-/// Records a scanner's verdict.
 pub(super) fn apply(
     stage: &mut Stage<'_>,
     allowed: &Allowed<'_>,
@@ -108,7 +107,6 @@ mod tests {
     use crate::read;
     use crate::testkit::{ANN, BOB, CID, ROOM, World};
 
-    /// Returns the content of a message with two files.
     fn with_files(text: &str) -> Content {
         let file = |id| File {
             id: FileId::from_bytes([id; 16]),

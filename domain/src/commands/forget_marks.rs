@@ -20,10 +20,8 @@ const MAX_SCANNED_BLOCKS: usize = 1_000;
 /// The length of the user id and request scope with which a block's key starts.
 const OWNER_PREFIX_LEN: usize = 32;
 
-/// A scanned block of deduplication rows.
 struct ScannedBlock {
     key: Key,
-    /// Whether the block contains only read marks.
     only_marks: bool,
     /// The block without its read marks, or `None` if there are none to drop. The last request always stays, since the
     /// block is keyed by it.
@@ -179,7 +177,7 @@ mod tests {
 
     /// Late request ids fall into blocks that are being deleted at the same time.
     #[test]
-    fn result_is_independent_of_how_batches_are_grouped() {
+    fn forgetting_marks_is_independent_of_how_batches_are_grouped() {
         let mut world = World::with_bob(Role::Member);
         let mark =
             |request_number| command(request_number, BOB, Action::MarkRead { room: ROOM, seq: 1 }, &Content::default());

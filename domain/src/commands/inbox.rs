@@ -106,7 +106,6 @@ fn list(
     Ok(())
 }
 
-/// Removes a redacted reply from the inboxes of the thread's followers.
 pub(super) fn redact(stage: &mut Stage<'_>, room: RoomAt, root: u64, seq: u64) -> Result<(), ReadFailed> {
     for person in followers(stage, room, root)? {
         change(stage, room, person, |all| all.retain(|reply| reply.seq != seq))?;

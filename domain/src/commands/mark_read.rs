@@ -23,7 +23,7 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, 
         stage.put(Table::ReadMark, &key, Some(mark.encode()));
     }
     let outcome = Outcome::Committed { seq: wanted.max(before), time_us, repeated: false };
-    // A mark never moves back, so a retry needs no deduplication row.
+    // A mark never moves back, so from `LIGHT_MARKS` on a retry needs no deduplication row.
     let needs_dedup_row = allowed.command.level < LIGHT_MARKS;
     Ok(if needs_dedup_row { Done::New(outcome, Fingerprint::Nothing) } else { Done::Already(outcome) })
 }

@@ -31,7 +31,6 @@ pub(super) fn edit(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, m
     }
 }
 
-/// Removes all mentions of a redacted message.
 pub(crate) fn redact(stage: &mut Stage<'_>, room: RoomAt, message: u64) -> Result<(), ReadFailed> {
     let before = mentioned_people(stage, room, message)?;
     if before.is_empty() { Ok(()) } else { change(stage, room, message, &before, &[], PersonId::SYSTEM) }
@@ -196,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_mentions_are_kept() {
+    fn only_the_newest_mentions_are_kept_beyond_the_limit() {
         let mut world = World::with_bob(Role::Member);
         for number in 0..MAX_MENTIONS_KEPT as u64 + 5 {
             run_mentioning(&mut world, 501 + number, SEND, &[BOB]);

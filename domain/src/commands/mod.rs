@@ -61,7 +61,7 @@ mod send;
 pub(crate) mod time_index;
 mod topic;
 
-/// A command that the rules allow.
+/// A command that passed authorisation, with the id of the rule that allowed it.
 pub(crate) struct Allowed<'a> {
     pub(crate) command: &'a Command,
     pub(crate) rule: u16,
@@ -85,7 +85,6 @@ impl Allowed<'_> {
     }
 }
 
-/// The result of applying a command.
 pub(crate) enum Done {
     /// The command took effect. The fingerprint is stored with the outcome to recognise retries.
     New(Outcome, Fingerprint),
@@ -265,8 +264,8 @@ fn add_shard_entry(
     (header.time_us, commitment)
 }
 
-/// Adds an entry that is in no room, and stores only the commitment of its content. Content that is not shown anywhere
-/// could not be erased later.
+/// Adds an entry that is in no room. From feature level 2, only the commitment of its content is stored, because
+/// content that is not shown anywhere could not be erased later.
 fn add_withheld(
     stage: &mut Stage<'_>,
     command: &Command,
@@ -313,7 +312,6 @@ fn list(stage: &mut Stage<'_>, member: MemberAt, room: RoomAt, listed: bool) {
     }
 }
 
-/// Sets or clears a timer.
 fn set_timer(stage: &mut Stage<'_>, timer: Timer, is_set: bool) {
     stage.put(Table::Timer, &timer.key(), is_set.then(|| vec![1]));
 }

@@ -29,7 +29,6 @@ impl Reactions {
         })
     }
 
-    /// Returns the index in `kinds` of the command's reaction.
     fn find(&self, allowed: &Allowed<'_>) -> Option<usize> {
         self.kinds.iter().position(|kind| kind.content == allowed.command.content)
     }

@@ -10,7 +10,7 @@ use crate::proposal::command::{Action, Command};
 use crate::proposal::outcome::Outcome;
 use crate::stage::Stage;
 
-/// Records a count of refusals that the proposer made.
+/// Records, as one entry, several refusals that the proposer has counted.
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Done {
     let Action::Refused { room, reason, count, first_us, last_us } = allowed.command.action else {
         unreachable!("dispatched by the action");

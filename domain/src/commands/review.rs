@@ -18,7 +18,7 @@ use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
 use crate::store::rows::{Table, expect_intact};
 
-/// Returns the refusal that corresponds to a content rule's id, if any.
+/// Returns the refusal for a rule id that means a content rule has warned about, held or refused a message.
 fn refusal_of(rule: u16) -> Option<Refusal> {
     let refusals = [
         (RuleId::ContentWarns, Refusal::Confirm),
@@ -43,7 +43,8 @@ pub(crate) fn check(stage: &mut Stage<'_>, command: &Command) -> Result<Option<R
     Ok(refusal)
 }
 
-/// Returns an undecided review item. Fails unless the item and `reason` are either both `Held` or both something else.
+/// Returns an undecided review item. Refuses if it is unknown or already decided, or if only one of its reason and
+/// `reason` is `Held`.
 fn pending_item(stage: &Stage<'_>, item: u64, reason: ReviewReason) -> Result<Result<ReviewItem, Refusal>, ReadFailed> {
     if let Some(row) = stage.get(Table::Review, &keys::review(false, item))? {
         let found = expect_intact(ReviewItem::decode(&row), Table::Review);

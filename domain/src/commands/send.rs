@@ -51,7 +51,7 @@ mod tests {
     }
 
     #[test]
-    fn the_same_request_with_other_content_is_refused() {
+    fn request_id_reused_with_other_content_or_action_is_refused() {
         let mut world = World::with_room(Visibility::Private);
         let send = command(77, ANN, Action::SendMessage { room: ROOM }, &Content::text("this"));
         let other = command(77, ANN, Action::SendMessage { room: ROOM }, &Content::text("that"));

@@ -39,14 +39,15 @@ pub(crate) fn start_if_empty(stage: &mut Stage<'_>) {
     }
 }
 
-/// Adds or removes one index row.
+/// Adds or removes one index row. Does nothing until the shard has started to build the index.
 pub(super) fn set(stage: &mut Stage<'_>, source: Table, user: PersonId, position: Position, present: bool) {
     if stage.warm.has_time_index {
         stage.put(Table::TimeIndex, &time_index::key(source, user, position), present.then(|| vec![1]));
     }
 }
 
-/// Updates the index after a user's list in a room has changed from the times `before` to the times `after`.
+/// Updates the index after a user's items in a room, such as mentions, have changed. `before` and `after` are the
+/// items' times.
 pub(super) fn update(
     stage: &mut Stage<'_>,
     (source, user, room): (Table, PersonId, RoomId),
@@ -105,7 +106,7 @@ fn build_from(stage: &mut Stage<'_>, table: u8, from: &[u8]) -> Result<Vec<u8>, 
     Ok(Vec::new())
 }
 
-/// Returns the next keys of `source`, more than one step can use. They include keys with uncommitted changes, which
+/// Returns more of the next keys of `source` than one step can use. They include keys with uncommitted changes, which
 /// other replicas may have committed already.
 fn next_keys(stage: &Stage<'_>, source: Table, from: &[u8]) -> Result<BTreeSet<Vec<u8>>, ReadFailed> {
     let mut found: BTreeSet<_> = stage.changed(source).filter(|key| *key >= from).map(<[u8]>::to_vec).collect();

@@ -23,7 +23,6 @@ pub struct Envelope {
 }
 
 impl Envelope {
-    /// Wraps unencrypted content.
     pub fn clear(bytes: Bytes) -> Self {
         Self { scheme: 0, key_id: None, nonce: Bytes::new(), bytes }
     }
@@ -125,7 +124,6 @@ pub struct Commitment(pub [u8; 32]);
 /// An entry's stored content, or the commitment that remains after erasure.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Body {
-    /// The content, and the salt of its commitment.
     Kept { salt: Salt, content: Envelope },
     /// The content and the salt were erased. Only the commitment remains.
     Erased(Commitment),

@@ -5,7 +5,6 @@ use sha2::{Digest, Sha256};
 
 use crate::crypto::lanes::{BLOCK, Run, absorb_all};
 
-/// A SHA-256 hash.
 pub type Hash = [u8; 32];
 
 /// The initial hash state: FIPS 180-4, 5.3.3.

@@ -13,7 +13,6 @@ pub fn leaf_hash(parts: &[&[u8]]) -> Hash {
     sha256(&message)
 }
 
-/// Hashes an inner node from the hashes of its children.
 pub fn node_hash(left: &Hash, right: &Hash) -> Hash {
     sha256(&node(left, right))
 }
@@ -72,7 +71,6 @@ impl Frontier {
         &self.nodes
     }
 
-    /// Appends a leaf hash.
     pub fn push(&mut self, leaf: Hash) {
         let mut node = leaf;
         for _ in 0..self.size.trailing_ones() {

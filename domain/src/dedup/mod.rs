@@ -31,13 +31,10 @@ pub(crate) enum Fingerprint {
 /// A row of [`crate::Table::Dedup`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct DedupRow {
-    /// The action's number.
     pub(crate) action: u16,
-    /// The action's other fields, encoded.
+    /// The action's encoded fields, without its number.
     pub(crate) fields: Bytes,
-    /// The outcome of the original request.
     pub(crate) outcome: Outcome,
-    /// The fingerprint of the original request's content.
     pub(crate) fingerprint: Fingerprint,
 }
 
@@ -102,7 +99,8 @@ impl DedupRow {
         let same_content = match (&self.fingerprint, self.outcome) {
             (Fingerprint::Nothing, _) => is_same(true),
             (Fingerprint::Salted(salt, commitment), _) => is_same(salt.commit(&command.content.bytes) == *commitment),
-            // A recovered text differs from the original in its marker and in the seq that it refers to.
+            // A text that was recovered after a failover differs from the original in its marker and in the seq that it
+            // refers to.
             (Fingerprint::Event, Outcome::Committed { seq, .. }) => {
                 event(seq)?.is_some_and(|row| is_same(row.has_content(command)) || row.is_recovered())
             }

@@ -30,7 +30,6 @@ pub(crate) struct RequestBlock {
 }
 
 impl RequestBlock {
-    /// Creates a block with one request.
     pub(crate) fn new(id: RequestId, row: &[u8]) -> Self {
         let mut bytes = SmallBytes::default();
         bytes.extend(&[VERSION, 0, 0]);
@@ -48,7 +47,6 @@ impl RequestBlock {
         Ok(Self { first, last, count: items.len() as u16, bytes: stored })
     }
 
-    /// The highest id.
     pub(crate) fn last(&self) -> RequestId {
         self.last
     }
@@ -83,14 +81,12 @@ impl RequestBlock {
         Ok(Self::from_items(&all))
     }
 
-    /// Returns the stored row of a request.
     pub(crate) fn get(&self, id: RequestId) -> Result<Option<DedupRow>, CodecError> {
         let items = items(&self.bytes)?;
         let found = items.binary_search_by_key(&id, |(known, _)| *known).ok();
         found.map(|at| DedupRow::decode(&Bytes::copy_from_slice(items[at].1))).transpose()
     }
 
-    /// Returns the value to store.
     pub(crate) fn bytes(&self) -> &[u8] {
         &self.bytes
     }

@@ -16,17 +16,14 @@ const HIGHEST: RequestId = RequestId::from_bytes([0xff; 16]);
 /// A user and a request scope, within which a request id is unique.
 pub(crate) type Owner = [u8; 32];
 
-/// The owners that have made requests recently.
 pub(crate) type OwnerCache = Cache<Owner, OwnerState>;
 
-/// The cached state of an owner's requests.
 pub(crate) struct OwnerState {
     highest: Option<RequestId>,
     /// The owner's position in [`Requests`], while uncommitted batches add or change its blocks.
     pending: Option<u32>,
 }
 
-/// Returns the owner of a command's request id.
 pub(crate) fn owner(command: &Command) -> Owner {
     keys::pair(command.actor.as_bytes(), &command.action.scope(command.actor))
 }
@@ -130,7 +127,6 @@ impl Requests {
         Ok(())
     }
 
-    /// Ends the current batch and closes its blocks.
     pub(crate) fn end_batch(&mut self) {
         for at in self.in_batch.drain(..) {
             self.owners[at as usize].end_batch();

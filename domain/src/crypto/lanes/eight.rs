@@ -7,7 +7,6 @@ use std::arch::x86_64::*;
 
 use super::{BLOCK, Blocks, K, State};
 
-/// Whether this processor has AVX2.
 pub(super) fn is_supported() -> bool {
     is_x86_feature_detected!("avx2")
 }

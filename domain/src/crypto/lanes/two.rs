@@ -5,7 +5,6 @@ use std::arch::x86_64::*;
 
 use super::{BLOCK, Blocks, K, State};
 
-/// Whether this processor has the required instructions.
 pub(super) fn is_supported() -> bool {
     is_x86_feature_detected!("sha") && is_x86_feature_detected!("ssse3") && is_x86_feature_detected!("sse4.1")
 }
