@@ -10,7 +10,6 @@ use crate::store::dyn_rows::ReadFailed;
 /// The result of a change: done, refused (the inner error), or a failed read (the outer one).
 pub(super) type Checked = Result<Result<(), Refusal>, ReadFailed>;
 
-/// The context of the command that is being applied.
 pub(super) struct Cx<'a, 'b> {
     pub(super) stage: &'a mut Stage<'b>,
     pub(super) view: &'a mut MetaView,

@@ -36,7 +36,7 @@ use crate::store::rows::{Rows, Table, expect_intact};
 /// A function that reads a row, from either the committed or the staged state.
 type Get<'a, E> = &'a dyn Fn(Table, &[u8]) -> Result<Option<Bytes>, E>;
 
-/// Whether entries of `meta` of this kind can hold user-written content.
+/// Whether `meta` entries of this kind can hold user-written content.
 pub const fn is_profile_kind(kind: Kind) -> bool {
     matches!(
         kind,
@@ -112,7 +112,7 @@ impl ProfileEntry {
         let action = MetaAction::of_entry(kind.filter(|kind| is_profile_kind(*kind))?, &content.open()).ok()?;
         let texts = match &action {
             MetaAction::Account(AccountAction::Social(SocialAction::RemoveEmoji { name })) => vec![name.clone()],
-            // This excludes invitations, because accounts are created from them.
+            // `private_text` excludes invitations, because accounts are created from them.
             MetaAction::Account(AccountAction::SaveNotes { .. } | AccountAction::MakeCredential { .. }) => {
                 vec![private_text(&action)?.to_owned()]
             }
@@ -121,12 +121,12 @@ impl ProfileEntry {
         (!texts.is_empty()).then_some(Self { header: *header, action, texts })
     }
 
-    /// Whether one of these legal holds covers the entry.
     pub fn is_held(&self, holds: &[ResolvedExtent]) -> bool {
         holds.iter().any(|hold| hold.has_time(self.header.time_us) && self.matches(hold))
     }
 
-    /// Whether the entry published a picture that is still shown and under a hold, regardless of the upload time.
+    /// Whether the entry published a picture that is still shown and under a legal hold, even if it was uploaded before
+    /// the hold's period.
     pub fn shows_held_picture<R: Rows>(&self, rows: &R, holds: &[ResolvedExtent]) -> Result<bool, R::Error> {
         let published = self.published(&|table, key| rows.get(table, key))?;
         let is_picture = matches!(published, Some(Published::Avatar(_) | Published::Emoji(_)));
@@ -155,7 +155,8 @@ impl ProfileEntry {
         Ok(self.published(&|table, key| rows.get(table, key))?.is_some_and(|row| row.is_in_use(now_us)))
     }
 
-    /// Returns the action that erases the entry. `ground` is empty if the entry has expired.
+    /// Returns the action that erases the entry. `holds` is the revision of the legal holds that the caller checked.
+    /// `ground` is the legal basis, or empty if the entry has expired.
     pub fn erasure(&self, holds: u64, ground: &str) -> MetaAction {
         let (person, index, ground) = (self.header.actor, self.header.index, ground.to_owned());
         MetaAction::Account(AccountAction::Social(SocialAction::EraseProfile { person, index, holds, ground }))
@@ -334,7 +335,8 @@ fn contact_request<E>(get: Get<'_, E>, time_us: i64) -> Result<Option<Published>
     Ok(None)
 }
 
-/// Applies [`SocialAction::EraseProfile`]. It is refused if the proposer's checks are out of date.
+/// Applies [`SocialAction::EraseProfile`]. It is refused if the legal holds have changed since the proposer checked
+/// them, or if content that is to expire is still in use.
 pub(in crate::meta) fn erase(cx: &mut Cx<'_, '_>, index: u64, holds: u64, ground: &str) -> Checked {
     if cx.level < GOVERNED_CONTENT {
         return Ok(Err(Refusal::LevelTooLow));

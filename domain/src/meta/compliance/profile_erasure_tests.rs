@@ -105,7 +105,7 @@ fn settings_and_labels_are_erased_but_do_not_expire() {
 }
 
 #[test]
-fn invitations_and_sign_ins_cannot_be_erased() {
+fn profile_erasure_skips_invitations_and_browser_sessions() {
     for (kind, attribute) in
         [(CredentialKind::Invitation, Attribute::Name), (CredentialKind::Browser, Attribute::Label)]
     {
@@ -142,7 +142,7 @@ fn hold_protects_current_picture_uploaded_before_its_period() {
 }
 
 #[test]
-fn expiry_needs_replaced_value_and_current_holds_revision() {
+fn profile_entry_expires_only_if_replaced_and_holds_are_unchanged() {
     let mut world = World::with_operator();
     let entry = write(&mut world, GOVERNED_CONTENT, set(Attribute::Office, SECRET));
     assert_eq!(erase(&mut world, &entry, 0, ""), Err(Refusal::PolicyChanged));

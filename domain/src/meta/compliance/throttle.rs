@@ -45,7 +45,6 @@ pub struct SendBlock {
 }
 
 impl SendBlock {
-    /// Whether the block has not been lifted and has not expired.
     pub fn is_active(&self, now_us: i64) -> bool {
         self.released_us == 0 && now_us < self.ends_us()
     }
@@ -71,10 +70,6 @@ impl SendBlock {
         out
     }
 
-    /// Decodes the output of `encode`.
-    ///
-    /// # Errors
-    /// Fails if the bytes are malformed.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let r = &mut Reader::new(bytes, "spam throttle row");
         r.version(VERSION)?;
@@ -164,7 +159,6 @@ fn person_of(key: &[u8]) -> PersonId {
     PersonId::from_slice(key).expect("keys of this table are people")
 }
 
-/// Returns a sender's most recent block, if any.
 pub fn send_block<R: Rows>(rows: &R, person: PersonId) -> Result<Option<SendBlock>, R::Error> {
     Ok(rows.get(Table::Stopped, person.as_bytes())?.map(|row| expect_intact(SendBlock::decode(&row), Table::Stopped)))
 }

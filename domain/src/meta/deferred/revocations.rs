@@ -17,13 +17,12 @@ use crate::store::rows::Rows;
 /// The tokens and users that deferred commands have revoked.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub struct Revocations {
-    /// The ids of the revoked tokens.
     pub tokens: Vec<String>,
     /// The new epoch of each revoked user. A suspended user's epoch is [`LOCKED_OUT`].
     pub people: BTreeMap<PersonId, PersonEpoch>,
 }
 
-/// An epoch that no session has.
+/// The epoch of a user whom an isolated office has suspended. No session has it, so all their sessions are rejected.
 pub const LOCKED_OUT: u64 = u64::MAX;
 
 impl Revocations {

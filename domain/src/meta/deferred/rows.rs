@@ -50,7 +50,6 @@ pub(crate) fn key(index: u64) -> [u8; 8] {
     index.to_be_bytes()
 }
 
-/// Returns the shard's count of deferred commands.
 pub fn head<R: Rows>(rows: &R) -> Result<DeferredHead, R::Error> {
     let row = rows.get(Table::DeferredHead, keys::SINGLE)?;
     Ok(row.map(|row| expect_intact(DeferredHead::decode(&row), Table::DeferredHead)).unwrap_or_default())

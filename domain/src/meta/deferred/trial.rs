@@ -33,7 +33,7 @@ const RESERVED_FOR_OPERATORS: u64 = 2_048;
 pub enum Trial {
     /// The office defers the command, by proposing this action and content to its first shard.
     Defer(Action, Box<Content>),
-    /// `meta` or the office already accepted this request, at this time.
+    /// `meta` or the office already accepted this request, at this time in microseconds UTC.
     Repeated(i64),
     /// `meta` would have refused the command.
     Refused(Refusal),

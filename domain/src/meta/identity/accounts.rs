@@ -67,7 +67,7 @@ const SELF_SERVICE: &[Attribute] = &[
     Attribute::AbsenceAnswer,
     Attribute::AbsentFrom,
     Attribute::Digest,
-    // The policy check allows only operators to set this.
+    // The permit check allows only operators to set this.
     Attribute::Claimed,
 ];
 
@@ -86,7 +86,7 @@ pub(in crate::meta) fn make(
     if own && !(attributes.has(Attribute::Bot) && attributes.id(Attribute::Owner) == Some(cx.actor)) {
         return Ok(Err(Refusal::NotAllowed));
     }
-    // A bot inherits its owner's place in the policy. Bots that own bots would hide that owner.
+    // A bot inherits its owner's segments and zone. A bot that owned another bot would hide that owner.
     if own && account(cx.stage, cx.actor)?.attributes.has(Attribute::Bot) {
         return Ok(Err(Refusal::NotAllowed));
     }
@@ -125,7 +125,7 @@ pub(in crate::meta) fn make(
         return revocation::revoke(cx.stage, cx.view, id, 0, cx.time_us);
     }
     if enrolled_id.is_some() && attributes.has(Attribute::Zone) {
-        // The zone determines at which routers the user may sign in.
+        // Restart the user's sessions, because the zone determines at which routers they may sign in.
         revocation::restart_sessions(cx.stage, cx.view, id);
     }
     Ok(Ok(()))
@@ -180,7 +180,7 @@ pub(in crate::meta) fn change(cx: &mut Cx<'_, '_>, person: PersonId, revision: u
     }
     // A suspension revokes tokens even if the account was inactive, since the user may have found a way in.
     let locked_out = after.has(Attribute::Inactive) && (suspends || !before.attributes.has(Attribute::Inactive));
-    // Otherwise a single operator could remove the second approver.
+    // Operators and records officers cannot be locked out here, or a single operator could remove the second approver.
     let officer = cx.level >= TWO_PERSON_RULE && after.has(Attribute::Officer);
     let is_operator = officer || users::is_operator(&after, cx.time_us);
     if locked_out && cx.rule == RuleId::OperatorsOperate.number() && is_operator {
@@ -212,7 +212,7 @@ pub(in crate::meta) fn change(cx: &mut Cx<'_, '_>, person: PersonId, revision: u
     }
     let other_owner = cx.level >= TWO_PERSON_RULE && changes.mentions(Attribute::Owner);
     if after.get(Attribute::Zone) != before.attributes.get(Attribute::Zone) || other_owner {
-        // The change affects at which routers the user may sign in.
+        // Restart the user's sessions, because the change affects at which routers they may sign in.
         revocation::restart_sessions(cx.stage, cx.view, person);
     }
     Ok(Ok(()))
@@ -225,7 +225,6 @@ fn email_by(cx: &Cx<'_, '_>, person: PersonId, before: &Attributes) -> Result<At
     Ok(Attributes::default().with(Attribute::EmailBy, if by_other { &by.as_bytes()[..] } else { &[] }))
 }
 
-/// Whether a non-operator tries to set an attribute that is reserved for operators.
 fn violates_operator_only(cx: &Cx<'_, '_>, changes: &Attributes) -> bool {
     cx.rule != RuleId::OperatorsOperate.number() && OPERATOR_ONLY.iter().any(|attribute| changes.mentions(*attribute))
 }

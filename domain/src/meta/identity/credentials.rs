@@ -187,7 +187,8 @@ fn revoke_row(cx: &mut Cx<'_, '_>, id: CredentialId, expires_s: i64) -> Checked 
     Ok(Ok(()))
 }
 
-/// Deletes a credential's row and its session index entry, unless that entry now points to another credential.
+/// Deletes a credential's row, its push subscription, and its session index entry unless that now points to another
+/// credential.
 fn delete_row(stage: &mut Stage<'_>, id: CredentialId) -> Result<(), ReadFailed> {
     push::remove_for_browser(stage, id)?;
     let found = credential(stage, id)?.filter(|found| found.attributes.has(Attribute::ExternalId));
@@ -256,7 +257,7 @@ pub(in crate::meta) fn accept(
                 return Ok(Err(refusal));
             }
             if cx.level >= GOVERNED_CONTENT && account.get(Attribute::Name) != from_invitation(Attribute::Name) {
-                // The invitation has the name that the company assigned.
+                // The invitee chose another name. Keep the invitation's name as the one that the company assigned.
                 let made = users::account(cx.stage, person)?;
                 directory_token::amend(cx, person, made, &profile::name_origin(&found.attributes, true));
             }

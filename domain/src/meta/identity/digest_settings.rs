@@ -7,7 +7,6 @@ const MINUTES_PER_DAY: u16 = 24 * 60;
 /// A user's digest settings. The default uses the company's delay and has no quiet hours.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct DigestSettings {
-    /// Disables digests.
     pub off: bool,
     /// The hours of inactivity after which a digest is sent, or 0 for the company's default.
     pub after_hours: u16,
@@ -40,7 +39,6 @@ impl DigestSettings {
         read().unwrap_or_default()
     }
 
-    /// Whether the delay and the quiet hours are in range.
     pub fn is_valid(self) -> bool {
         self.after_hours <= MAX_AFTER_HOURS && self.quiet.0 < MINUTES_PER_DAY && self.quiet.1 < MINUTES_PER_DAY
     }

@@ -38,7 +38,8 @@ pub fn first_sign_in_change() -> Attributes {
     Attributes::default().with(Attribute::Awaited, [])
 }
 
-/// Records a user's first sign-in. From then on, the account may have messages that an impersonator could read.
+/// Records a user's first sign-in. From then on, linking another subject needs approval, because the account may have
+/// messages that an impersonator could read.
 pub(super) fn record_first_sign_in(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), ReadFailed> {
     let current = account(cx.stage, person)?;
     if current.attributes.has(Attribute::Awaited) {

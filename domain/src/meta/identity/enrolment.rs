@@ -24,7 +24,7 @@ pub(in crate::meta) fn enrolled_outcome(view: &MetaView, person: PersonId, repea
     MetaOutcome::Enrolled { person, epoch: epoch.epoch, not_before_s: epoch.not_before_s, repeated }
 }
 
-/// Assigns an id to a subject that has none.
+/// Assigns a user id to an issuer's subject that has none.
 pub(in crate::meta) fn enroll(
     stage: &mut Stage<'_>,
     person: PersonId,

@@ -103,7 +103,7 @@ fn claimed(world: &World, person: PersonId) -> AccountAction {
 }
 
 #[test]
-fn operator_by_role_claim_counts_as_approver() {
+fn operator_named_by_identity_provider_counts_as_approver() {
     let mut world = World::with_operator();
     world.ok(ANN, RuleId::PeopleKeepAccounts, claimed(&world, ANN));
     world.ok(
@@ -135,7 +135,7 @@ fn operator_cannot_revoke_another_operators_password() {
 }
 
 #[test]
-fn non_approvers_cannot_learn_which_requests_exist() {
+fn non_approvers_cannot_learn_which_approval_requests_exist() {
     let mut world = World::with_operator();
     world.ok(
         OLGA,

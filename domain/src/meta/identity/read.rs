@@ -22,15 +22,13 @@ use crate::store::rows::{Rows, Table, expect_intact};
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct PersonView {
     pub person: PersonId,
-    /// The issuer of the user's tokens.
     pub issuer: String,
-    /// The subject of the user's tokens.
     pub subject: String,
     /// Determines which of the user's tokens are valid.
     pub epoch: PersonEpoch,
     /// The account, which has revision 0 if the user has none. A bot's zone is that of its owner.
     pub account: Account,
-    /// The version of the newest notice that the user, or a bot's owner, has accepted. 0 if there is none.
+    /// The version of the newest recording notice that the user, or a bot's owner, has accepted. 0 if there is none.
     pub notice: u64,
 }
 
@@ -60,7 +58,6 @@ pub fn find_person<R: Rows>(rows: &R, issuer: &str, subject: &str) -> Result<Opt
     }
 }
 
-/// Returns up to `limit` users with ids greater than `after`.
 pub fn list_people<R: Rows>(rows: &R, after: Option<PersonId>, limit: usize) -> Result<Listing<PersonView>, R::Error> {
     let after = after.as_ref().map(PersonId::as_bytes);
     let ids = ids_after(rows, Table::Person, &[], after, limit.clamp(1, MAX_PAGE))?;
@@ -116,7 +113,6 @@ fn owner<R: Rows>(rows: &R, unique: Unique, text: &str) -> Result<Option<[u8; 16
     Ok(row.map(|row| expect_intact(decode_owner(&row), Table::Unique)))
 }
 
-/// A page of search results.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct SearchPage<T> {
     /// The results, ordered by the matching word.
@@ -241,7 +237,6 @@ pub fn find_group<R: Rows>(rows: &R, name: &str, external_id: &str) -> Result<Op
     }
 }
 
-/// Returns up to `limit` groups with ids greater than `after`.
 pub fn groups<R: Rows>(rows: &R, after: Option<GroupId>, limit: usize) -> Result<Listing<Group>, R::Error> {
     let after = after.as_ref().map(GroupId::as_bytes);
     let ids = ids_after(rows, Table::Group, &[], after, limit.clamp(1, MAX_PAGE))?;
@@ -252,7 +247,6 @@ pub fn groups<R: Rows>(rows: &R, after: Option<GroupId>, limit: usize) -> Result
     Ok(Listing { items, more: ids.more })
 }
 
-/// Returns up to `limit` of a group's members with ids greater than `after`.
 pub fn members_of<R: Rows>(
     rows: &R,
     group: GroupId,
@@ -262,7 +256,6 @@ pub fn members_of<R: Rows>(
     ids_after(rows, Table::GroupMember, group.as_bytes(), after, limit.clamp(1, MAX_PAGE))
 }
 
-/// Returns up to `limit` of a user's groups with ids greater than `after`.
 pub fn groups_of<R: Rows>(
     rows: &R,
     person: PersonId,

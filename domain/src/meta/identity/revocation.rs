@@ -63,7 +63,8 @@ pub(in crate::meta) fn revoke_token(
     Ok(Ok(()))
 }
 
-/// Revokes all of a user's tokens.
+/// Revokes a user's tokens that were issued before `not_before_s`, where 0 means all so far. Also removes their push
+/// subscriptions.
 pub(in crate::meta) fn revoke(
     stage: &mut Stage<'_>,
     view: &mut MetaView,
@@ -87,7 +88,7 @@ pub(in crate::meta) fn revoke(
     Ok(Ok(()))
 }
 
-/// Raises a user's epoch after a role change. Their sessions restart, but their tokens stay valid.
+/// Raises a user's epoch after a change of role, zone or owner. Their sessions restart, but their tokens stay valid.
 pub(super) fn restart_sessions(stage: &mut Stage<'_>, view: &mut MetaView, person: PersonId) {
     let mut epoch = view.epoch_of(person);
     epoch.epoch += 1;

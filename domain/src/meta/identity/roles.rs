@@ -61,7 +61,6 @@ pub(in crate::meta) fn check_change(cx: &Cx<'_, '_>, person: PersonId, role: Att
     Ok(Ok(()))
 }
 
-/// Grants or revokes a role.
 pub(in crate::meta) fn apply_role(cx: &mut Cx<'_, '_>, person: PersonId, role: Attribute, holds: bool) -> Checked {
     if role == Attribute::Operator {
         let mut board = board(cx.stage)?;
@@ -105,7 +104,7 @@ pub(in crate::meta) fn check_can_reset(cx: &Cx<'_, '_>, guest: PersonId) -> Chec
     Ok(if privileged { Err(Refusal::IsOperator) } else { Ok(()) })
 }
 
-/// Whether the requester is still entitled to make this request.
+/// Whether the requester of an approval request is still active and has the role that the request needs.
 pub(in crate::meta) fn requester_is_entitled(cx: &Cx<'_, '_>, request: &ApprovalRequest) -> Result<bool, ReadFailed> {
     if cx.level < TWO_PERSON_RULE || request.requested_by == PersonId::SYSTEM {
         return Ok(true);

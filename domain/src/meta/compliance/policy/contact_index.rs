@@ -20,7 +20,6 @@ pub(super) fn end_key(until_us: i64, pair: [PersonId; 2]) -> [u8; 40] {
     key
 }
 
-/// Replaces a contact's row and updates the indexes.
 pub(super) fn put(stage: &mut Stage<'_>, pair: [PersonId; 2], before: Option<&Contact>, contact: &Contact) {
     if let Some(before) = before.filter(|before| before.ended_us == 0 && before.until_us != 0) {
         stage.put(Table::ContactEnd, &end_key(before.until_us, pair), None);

@@ -73,7 +73,7 @@ pub(super) fn allow(cx: &mut Cx<'_, '_>, pair: [PersonId; 2], until_us: i64, num
     Ok(Ok(()))
 }
 
-/// Approves a user for all members of a room.
+/// Allows a user to share a room with all its members, without a contact with each of them.
 pub(super) fn allow_in_room(cx: &mut Cx<'_, '_>, person: PersonId, room: RoomId, until_us: i64) -> Checked {
     if cx.level < TWO_PERSON_RULE {
         return Ok(Err(Refusal::LevelTooLow));
@@ -112,7 +112,6 @@ fn check_can_approve(cx: &Cx<'_, '_>, people: &[PersonId]) -> Checked {
     Ok(Ok(()))
 }
 
-/// Rejects a contact request.
 pub(super) fn refuse(cx: &mut Cx<'_, '_>, number: u64) -> Checked {
     if !may_decide(cx)? {
         return Ok(Err(Refusal::NotApprover));

@@ -18,7 +18,6 @@ const MAX_EXAMPLES: usize = 10;
 /// A rule that no longer applies to some users, or that holds messages that no reviewer could release.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct CoverageGap {
-    /// The rule's name.
     pub rule: String,
     /// The number of affected users.
     pub people: u64,

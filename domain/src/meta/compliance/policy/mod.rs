@@ -96,7 +96,6 @@ pub(super) fn can_activate(stage: &Stage<'_>, version: u64) -> Result<bool, Read
     Ok(newer && stage.get(Table::Book, &version.to_be_bytes())?.is_some())
 }
 
-/// Makes this version the active policy.
 pub(super) fn activate(cx: &mut Cx<'_, '_>, version: u64) -> Checked {
     if !can_activate(cx.stage, version)? {
         return Ok(Err(Refusal::InvalidAction));

@@ -26,7 +26,6 @@ pub fn active_policy<R: Rows>(rows: &R) -> Result<Option<(u64, PolicyRow)>, R::E
     Ok(policy(rows, version)?.map(|row| (version, row)))
 }
 
-/// Returns the proposed policy with this version.
 pub fn policy<R: Rows>(rows: &R, version: u64) -> Result<Option<PolicyRow>, R::Error> {
     if version == 0 {
         return Ok(None);
@@ -120,7 +119,6 @@ pub fn is_approved_for<R: Rows>(rows: &R, room: RoomId, pair: [PersonId; 2], now
     Ok(false)
 }
 
-/// Two users and their contact.
 pub type Pair = ([PersonId; 2], Contact);
 
 /// Whether the contact index is complete. Until it is, every lookup scans all contacts.
@@ -248,8 +246,8 @@ pub fn is_open(request: &ContactRequest) -> bool {
     request.state == ContactRequestState::Open
 }
 
-/// Returns the users whose standing under the policy a `meta` entry may have changed. Their rooms must be checked
-/// again.
+/// Returns the users whose segments, zone or contacts a `meta` entry may have changed. Their rooms must be checked
+/// against the policy again.
 pub fn affected_users<R: Rows>(rows: &R, entry: &RecordEntry) -> Result<Vec<PersonId>, R::Error> {
     if entry.header.refused.is_some() {
         return Ok(Vec::new());

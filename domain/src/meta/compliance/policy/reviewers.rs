@@ -18,7 +18,8 @@ use crate::store::rows::{Rows, Table, expect_intact};
 /// A reviewer, and the users whose messages they can review. `None` means all users.
 type Reviewer = (PersonId, Option<BTreeSet<PersonId>>);
 
-/// Returns the rules that hold messages, each with the users whose new messages no reviewer could release.
+/// Returns the content rules that hold messages for review, each with the users whose new messages no reviewer could
+/// release.
 pub fn unreviewed<R: Rows>(rows: &R, policy: &Policy, now_us: i64) -> Result<Vec<CoverageGap>, R::Error> {
     let holding = policy.spec().content.iter().filter(|rule| rule.action == ContentAction::Hold);
     let (holding, mut found, mut after) = (holding.collect::<Vec<_>>(), Vec::new(), None);

@@ -34,7 +34,6 @@ pub fn as_contact(room: RoomId) -> PersonId {
 }
 
 impl Contact {
-    /// Whether the contact has neither ended nor expired.
     pub fn is_active(&self, now_us: i64) -> bool {
         self.ended_us == 0 && (self.until_us == 0 || now_us < self.until_us)
     }
@@ -49,7 +48,6 @@ pub enum ContactRequestState {
     Refused = 3,
 }
 
-/// A user's request for a contact.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ContactRequest {
     pub state: ContactRequestState,
@@ -121,10 +119,6 @@ impl Contact {
         out
     }
 
-    /// Decodes the output of `encode`.
-    ///
-    /// # Errors
-    /// Fails if the bytes are malformed.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let r = &mut Reader::new(bytes, "contact row");
         let is_room = bytes.first() == Some(&ROOM_VERSION);
@@ -151,10 +145,6 @@ impl ContactRequest {
         out
     }
 
-    /// Decodes the output of `encode`.
-    ///
-    /// # Errors
-    /// Fails if the bytes are malformed.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         read_row(bytes, "contact request row", VERSION, |r| {
             let state = match r.u8()? {

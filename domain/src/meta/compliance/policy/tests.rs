@@ -173,7 +173,7 @@ fn rules_lost_through_group_change_list_affected_users() {
 }
 
 #[test]
-fn external_account_for_enrolled_user_rechecks_their_existing_id() {
+fn new_external_account_reports_already_enrolled_id_as_affected() {
     let mut world = World::with_barrier();
     let dan = PersonId::from_bytes([0xd1; 16]);
     let (issuer, subject) = ("https://id".to_owned(), "dan".to_owned());

@@ -14,7 +14,6 @@ pub fn service_of(endpoint: &str, hosts: &[String]) -> Option<usize> {
     })
 }
 
-/// Whether `pattern` is a valid allow-list entry.
 pub fn is_host_pattern(pattern: &str) -> bool {
     is_authority(pattern.strip_prefix("*.").unwrap_or(pattern))
 }

@@ -86,12 +86,10 @@ fn remove_matching(
     Ok(())
 }
 
-/// Removes all of a user's subscriptions.
 pub(in crate::meta) fn remove_all(stage: &mut Stage<'_>, person: PersonId) -> Result<(), ReadFailed> {
     remove_matching(stage, person, |_| true)
 }
 
-/// Removes the subscription of the browser with this credential, if it has one.
 pub(super) fn remove_for_browser(stage: &mut Stage<'_>, id: CredentialId) -> Result<(), ReadFailed> {
     credential(stage, id)?.map_or(Ok(()), |found| remove_matching(stage, found.person, |it| it.credential == id))
 }

@@ -71,7 +71,7 @@ fn sign_out_revocation_lock_out_and_erasure_leave_no_secret_in_any_row() {
 }
 
 #[test]
-fn subscriptions_are_limited_and_end_with_session_or_key() {
+fn subscriptions_are_limited_and_end_on_session_expiry_or_worker_key_change() {
     let mut world = world(11);
     assert_eq!(live(&world, world.now_us), (101..111).collect::<Vec<_>>());
     assert!(live(&world, i64::MAX).is_empty());

@@ -17,7 +17,6 @@ pub(in crate::meta) fn set(cx: &mut Cx<'_, '_>, person: PersonId, picture: &Pict
     put(cx, person, Some(picture)).map(Ok)
 }
 
-/// Removes a user's avatar, if there is one.
 pub(in crate::meta) fn remove(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), ReadFailed> {
     if has_avatar(cx, person)? { put(cx, person, None) } else { Ok(()) }
 }

@@ -71,7 +71,6 @@ pub(in crate::meta) fn delete(cx: &mut Cx<'_, '_>, id: GroupId, group: &CustomGr
     update_usage(cx, group.creator, |usage| usage.groups -= 1)
 }
 
-/// Adds members to a group and writes its row.
 fn put_with_members(cx: &mut Cx<'_, '_>, id: GroupId, mut group: CustomGroup, add: &[PersonId]) -> Checked {
     group.members.extend(add);
     group.members.sort_unstable();

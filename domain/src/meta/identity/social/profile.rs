@@ -30,7 +30,6 @@ pub(in crate::meta) const ATTRIBUTES: [(Attribute, &str); 6] = [
 pub enum ProfileField {
     /// An attribute of the user's account, identified by its label.
     Account(&'static str),
-    /// The user's avatar.
     Avatar,
     /// The name and picture of a custom emoji.
     Emoji,
@@ -108,7 +107,8 @@ pub(in crate::meta) fn name_origin(before: &Attributes, is_chosen: bool) -> Attr
     origin
 }
 
-/// The values that `actor` publishes with an action.
+/// Returns the profile values that `actor` publishes with an action. Each must first be recorded in their profile
+/// history.
 pub fn profile_items(actor: PersonId, action: &MetaAction) -> Vec<ProfileItem> {
     let one = |field, text: &str, picture| vec![ProfileItem::new(field, text, picture)];
     match action {

@@ -39,7 +39,6 @@ impl CustomGroup {
     }
 }
 
-/// Returns up to `limit` custom groups that match `filter` and have ids greater than `after`.
 pub fn list_groups<R: Rows>(
     rows: &R,
     after: Option<GroupId>,
@@ -51,7 +50,6 @@ pub fn list_groups<R: Rows>(
     list(rows, Table::CustomGroup, &from, limit, filter, item)
 }
 
-/// Returns up to `limit` custom emoji that match `filter` and follow the emoji named `after`.
 pub fn list_emoji<R: Rows>(
     rows: &R,
     after: Option<&str>,

@@ -23,7 +23,6 @@ pub(super) fn update_usage(cx: &mut Cx<'_, '_>, creator: PersonId, change: fn(&m
     Ok(())
 }
 
-/// Whether the actor is this creator, or an operator.
 pub(super) fn may_manage(cx: &Cx<'_, '_>, creator: PersonId) -> bool {
     cx.actor == creator || cx.rule == RuleId::OperatorsOperate.number()
 }

@@ -1,4 +1,4 @@
-//! Holds and scopes cover a user's bots, and the periods of emoji are recorded.
+//! Tests that holds and scopes cover a user's bots, and that `meta` records when each custom emoji was available.
 
 use super::*;
 use crate::level::{GOVERNED_CONTENT, SOCIAL};
@@ -50,7 +50,7 @@ fn holds_and_scopes_cover_old_new_and_transferred_bots() {
         assert_eq!(resolve_scope(&world.rows, &pending).unwrap().unwrap().people, Some(vec![CID, bot]));
         assert_eq!(with_owners(&world.rows, bot), Ok(vec![bot, ANN, CID]));
 
-        // Reading this unrelated account would panic.
+        // Corrupt an unrelated account, so that a lookup panics if it scans all accounts instead of using the index.
         let corrupt = Change { table: Table::Account, key: Key::new(BEN.as_bytes()), value: Some(vec![0xff].into()) };
         world.rows.commit(&[corrupt]);
         assert_eq!(owned_bots(&world.rows, ANN), Ok(vec![bot]));
