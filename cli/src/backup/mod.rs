@@ -285,7 +285,7 @@ async fn restore(args: RestoreArgs) -> Result<Exit> {
     }
     let source = format!("backup {}", target.id);
     let end_tokens = args.by.revokes_tokens();
-    // Administrative decisions made since the backup are lost, and even the newest backup may be a day old.
+    // The decisions that `meta` recorded since the backup are lost, and even the newest backup may be a day old.
     let lacks_decisions = true;
     let options = RestoreOptions {
         source,

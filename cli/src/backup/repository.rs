@@ -16,7 +16,6 @@ use super::manifest::{Manifest, format_time};
 use super::pack::create;
 use crate::exit::Failure;
 
-/// The format of the timestamp in a backup's id.
 const ID_TIME_FORMAT: &str = "%Y%m%dT%H%M%S%.3fZ";
 
 /// A backup that still has no manifest after this time is considered abandoned.
@@ -26,7 +25,6 @@ const ABANDONED_AFTER: Duration = Duration::from_secs(86_400);
 /// pruning.
 const DELETE_CONCURRENCY: usize = 32;
 
-/// Lists, finds, reads and prunes the backups in one store.
 pub(crate) struct Repository {
     pub(super) objects: Objects,
 }
@@ -43,7 +41,6 @@ pub(super) struct ListedBackup {
 /// Backups by chain id and then by backup id, both in chronological order.
 pub(super) type Chains = BTreeMap<String, BTreeMap<String, ListedBackup>>;
 
-/// The number of manifests read concurrently.
 const READ_CONCURRENCY: usize = 32;
 
 /// Returns a new id that sorts after `newest`. Its timestamp is `now`, unless that is too early.
@@ -149,7 +146,7 @@ impl Repository {
         Ok(chains.into_iter().rev().map(|(_, chain)| chain).collect())
     }
 
-    /// Reads the manifests of a chain's complete backups, ordered by log progress.
+    /// Reads the manifests of a chain's complete backups, ordered by Raft log progress.
     async fn in_order(&self, chain: &str) -> Result<Vec<Manifest>> {
         let ids = self.complete_backups(chain).await?;
         let read = stream::iter(ids.iter().map(|id| self.read(chain, id)));
@@ -169,7 +166,7 @@ impl Repository {
         Ok(None)
     }
 
-    /// Returns the name of an object that is missing from `newest` or from a backup it depends on, if any.
+    /// Returns the name of an object of `newest`, or of a backup it depends on, that is missing or has the wrong size.
     pub(super) async fn first_missing_object(&self, newest: &Manifest) -> Result<Option<String>> {
         let sizes: HashMap<String, u64> =
             self.objects.list(&newest.chain).await?.into_iter().map(|found| (found.name, found.bytes)).collect();
@@ -253,8 +250,8 @@ impl Repository {
     /// current time.
     pub(super) async fn prune(&self, keep: Duration, trusted_now_us: i64) -> Result<usize> {
         let found = self.objects.list("").await?;
-        // A fast local clock must not cause deletions. It also dates the files of a directory store, so the trusted
-        // cluster time is needed as well.
+        // A fast local clock must not cause deletions. That clock also dates the files of a directory store, so the
+        // trusted cluster time is needed as well.
         let newest_s = found.iter().map(|object| object.written_s).max().unwrap_or_default();
         let now_s = Utc::now().timestamp().min(newest_s).min(trusted_now_us / 1_000_000);
         let expired = expired_prefixes(&chains(found.clone()), now_s, keep);

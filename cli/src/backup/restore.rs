@@ -27,7 +27,6 @@ const SHARD_CONCURRENCY: usize = 2;
 /// The number of objects read ahead for each shard.
 const READ_AHEAD: usize = 3;
 
-/// The result of a restore.
 pub(super) struct Restored {
     /// The total number of audit log entries.
     pub(super) entries: u64,

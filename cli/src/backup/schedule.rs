@@ -42,7 +42,6 @@ pub(crate) struct ScheduleArgs {
     common: WorkerArgs,
 }
 
-/// Validates a schedule's name.
 fn schedule_name(text: &str) -> Result<String, String> {
     let fits = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
     match (1..=64).contains(&text.len()) && text.bytes().all(fits) {
@@ -57,8 +56,8 @@ fn worker_name(name: Option<&str>, store: &str) -> String {
     name.or_else(bucket).map_or_else(|| BACKUPS.to_owned(), |name| format!("{BACKUPS}-{name}"))
 }
 
-/// Creates a new schedule's cursors, so that an alert fires if it never takes a backup. Takes over the position of the
-/// cursor that all schedules shared before they had names.
+/// Creates a new schedule's cursors, so that an alert fires if it never takes a backup. They replace the cursors that
+/// all schedules shared before schedules had names, and start at the same positions.
 async fn register_cursors(record: &Record, worker: &str) -> Result<(), RecordError> {
     for shard in record.shards().await? {
         if record.cursor(worker, shard).await?.is_some() {
@@ -83,7 +82,7 @@ const MAX_UNCHECKED_BACKUPS: u32 = 10;
 /// The maximum time between checks for missing objects, for schedules that take few backups.
 const MAX_CHECK_INTERVAL: Duration = Duration::from_secs(600);
 
-/// Takes backups until a stop signal arrives. A failed backup is logged and retried.
+/// Takes backups until a stop signal arrives. A failed backup is logged and retried, unless the error is permanent.
 pub(crate) async fn run(args: ScheduleArgs) -> Result<Exit> {
     let (record, telemetry) = args.common.connect()?;
     let worker = worker_name(args.name.as_deref(), &args.place.store);

@@ -205,7 +205,6 @@ enum SentAction<'a> {
     Redact(&'a str),
 }
 
-/// Lists or deletes the messages that a user has sent since the given time.
 async fn list_or_delete_sent(
     client: &Client,
     options: &ConnectArgs,

@@ -4,12 +4,11 @@ use hansard_client::ClientError;
 use hansard_domain::Refusal;
 use hansard_proto::reason;
 
-/// The context of an error from `people lock`.
+/// Marks an error as coming from `people lock`, so that [`advice`] can give a specific hint.
 #[derive(Debug, thiserror::Error)]
 #[error("deactivating the account")]
 pub(super) struct Deactivation;
 
-/// Returns a hint for the user, if there is one for this error.
 pub(crate) fn advice(error: &anyhow::Error) -> Option<&'static str> {
     let is_deactivation = error.is::<Deactivation>();
     let error = error.downcast_ref::<ClientError>()?;

@@ -142,12 +142,9 @@ pub(crate) struct TailArgs {
     pub(crate) count: Option<u64>,
 }
 
-/// The position at which `hansard tail` starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum TailFrom {
-    /// Start with the next new event.
     Now,
-    /// Start at this seq.
     Seq(u64),
 }
 

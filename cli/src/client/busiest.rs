@@ -22,7 +22,6 @@ pub(crate) struct BusiestArgs {
     most: u32,
 }
 
-/// Prints the users who sent the most messages.
 pub(super) async fn run(args: &BusiestArgs) -> anyhow::Result<()> {
     let client = args.options.connect().await?;
     let since = SystemTime::now().checked_sub(args.since).unwrap_or(SystemTime::UNIX_EPOCH);

@@ -130,7 +130,6 @@ fn pinned_shards(status: &GetClusterStatusResponse) -> Vec<String> {
     status.shards.iter().filter(is_pinned).map(|shard| shard.name.clone()).collect()
 }
 
-/// Prints the cluster's status.
 pub(crate) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow::Result<()> {
     if output == Output::Json {
         return render::message(status);

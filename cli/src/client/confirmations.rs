@@ -76,7 +76,6 @@ enum ConfirmationsCommand {
     },
 }
 
-/// Confirms that the caller has read a message.
 pub(crate) async fn confirm(args: &ConfirmArgs) -> Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     show_commit(&args.options, &client.acknowledge(&room_id(&client, &args.room).await?, args.seq).await?)

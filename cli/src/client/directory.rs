@@ -18,7 +18,6 @@ pub(crate) struct DirectoryArgs {
     words: Vec<String>,
 }
 
-/// Prints the users who match the query.
 pub(crate) async fn run(args: &DirectoryArgs) -> Result<()> {
     let (client, query) = (args.options.connect().await?, args.words.join(" "));
     let people = pages::all(async |size, token| {
@@ -32,7 +31,6 @@ pub(crate) async fn run(args: &DirectoryArgs) -> Result<()> {
     show(args.options.output, people)
 }
 
-/// Prints the users' directory profiles.
 pub(super) fn show(output: Output, people: Vec<Person>) -> Result<()> {
     if output == Output::Json {
         return people.iter().try_for_each(render::message);

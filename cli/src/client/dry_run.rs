@@ -73,7 +73,6 @@ impl Evaluator<'_> {
         self.screen = Some(screen);
     }
 
-    /// Returns the members whom the policy would exclude from the room.
     fn excluded_members(&mut self, id: RoomId, room: &ReplayedRoom) -> BTreeSet<PersonId> {
         let people: Vec<PersonId> = room.people.keys().copied().collect();
         if let (true, [first, second]) = (room.direct, &people[..]) {

@@ -20,7 +20,6 @@ pub(crate) struct FailoverArgs {
     gone: bool,
 }
 
-/// Requests a forced failover, and returns the approval request.
 pub(super) async fn request(client: &Client, args: FailoverArgs) -> anyhow::Result<Act> {
     Ok(client.ask_to_rescue(&args.office, args.gone).await?)
 }
@@ -57,7 +56,6 @@ pub(super) async fn warn_of_loss(client: &Client, approvals: &[Act]) {
     }
 }
 
-/// Describes an approval request for a forced failover.
 pub(super) fn describe_request(Rescue { office, gone }: &Rescue) -> String {
     let when = if *gone { "IMMEDIATELY (--gone)" } else { "after its lease expires" };
     format!("permanently remove office {office}, and fail over its shards {when}")

@@ -60,7 +60,6 @@ fn year_bytes(shard: &ShardMeasures) -> f64 {
     year_entries(shard) * entry_bytes(shard)
 }
 
-/// The totals over all shards of the cluster.
 #[derive(Debug)]
 struct ClusterTotals {
     people: u64,
@@ -140,7 +139,6 @@ fn sum(shards: &[ShardMeasures]) -> ClusterTotals {
     }
 }
 
-/// Prints the forecast.
 pub(super) async fn show(output: Output, shards: &[ShardMeasures], args: &ForecastArgs) -> anyhow::Result<()> {
     let sum = sum(shards);
     let files = match &args.files {

@@ -16,7 +16,6 @@ use crate::output::print::{self, shell_word};
 use crate::output::waiting::waiting_for;
 use crate::output::{Output, render};
 
-/// The maximum number of events in one page.
 const MAX_PAGE_SIZE: usize = 1_000;
 
 /// Prints a part of a room's history, oldest first, and the data's age if a stale read was allowed.
@@ -84,7 +83,6 @@ struct HistorySlice {
     newer: Option<u64>,
 }
 
-/// Reads a room's history page by page.
 struct Reader<'a> {
     client: &'a Client,
     /// The room's id.
@@ -101,7 +99,6 @@ struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    /// Fetches a page of at most `max_events` events.
     async fn page(&mut self, max_events: usize, after: u64, before: u64) -> anyhow::Result<ListHistoryResponse> {
         let size = max_events.min(MAX_PAGE_SIZE) as i32;
         let reading = async {

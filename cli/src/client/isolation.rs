@@ -20,7 +20,6 @@ pub(super) fn warning(status: &GetClusterStatusResponse, site: &str) -> Option<S
     })
 }
 
-/// Describes the state and lease of one isolated or unreachable office.
 fn line(office: &CutOffice, strict: bool) -> String {
     let site = render::printable(&office.site);
     let since = office.since.map(|at| format!(" since {}", render::zoned_time(at.seconds))).unwrap_or_default();

@@ -78,7 +78,6 @@ pub(super) async fn send_or_schedule(
     Ok(())
 }
 
-/// Replaces the text of a message.
 pub(crate) async fn edit(args: &EditArgs) -> anyhow::Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     let draft = args.mentions.draft(&client, &args.text).await?;
@@ -94,14 +93,12 @@ pub(crate) async fn redact(args: &RedactArgs) -> anyhow::Result<()> {
     show_commit(&args.options, &commit)
 }
 
-/// Adds or removes a reaction.
 pub(crate) async fn react(args: &ReactArgs) -> anyhow::Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     let commit = client.react(&room_id(&client, &args.room).await?, args.seq, &args.reaction, args.remove).await?;
     show_commit(&args.options, &commit)
 }
 
-/// Lists the users who reacted to a message.
 pub(crate) async fn reactions(args: &ReactionsArgs) -> anyhow::Result<()> {
     let client = args.options.connect().await?;
     let room = room_id(&client, &args.room).await?;
@@ -120,7 +117,6 @@ pub(crate) async fn reactions(args: &ReactionsArgs) -> anyhow::Result<()> {
     render::table(&["person", "reactions"], rows)
 }
 
-/// Marks a room as unread from a message onwards, or clears the mark.
 pub(crate) async fn mark_unread(args: &MarkUnreadArgs) -> anyhow::Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     client.mark_unread(&room_id(&client, &args.room).await?, args.seq.unwrap_or(0)).await?;
@@ -131,7 +127,6 @@ pub(crate) async fn mark_unread(args: &MarkUnreadArgs) -> anyhow::Result<()> {
     }
 }
 
-/// Marks a room as read up to a message.
 pub(crate) async fn read(args: &ReadArgs) -> anyhow::Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     let room = room_id(&client, &args.room).await?;
@@ -153,7 +148,6 @@ pub(crate) async fn read(args: &ReadArgs) -> anyhow::Result<()> {
     }
 }
 
-/// Prints the unread counts of the caller's rooms.
 pub(crate) async fn unread(args: &UnreadArgs) -> anyhow::Result<()> {
     let client = args.options.connect().await?;
     let mut wanted = Vec::with_capacity(args.rooms.len());

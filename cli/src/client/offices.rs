@@ -119,7 +119,6 @@ fn apply_changes(before: Office, args: SetArgs) -> Office {
     }
 }
 
-/// Prints the offices.
 pub(super) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow::Result<()> {
     for line in isolation::lines(status) {
         eprintln!("{line}");
@@ -165,12 +164,10 @@ fn is_at_home(status: &GetClusterStatusResponse, shard: &Shard) -> bool {
         && has_offsite_replica
 }
 
-/// Formats a shard's home office for a table cell.
 pub(super) fn home(shard: &Shard) -> String {
     if shard.home.is_empty() { "-".to_owned() } else { format!("{} ({})", shard.home, form(shard.form())) }
 }
 
-/// Describes an approval request to change an office's settings.
 pub(super) fn describe_request(office: &Office, strict: Option<bool>) -> String {
     let Office { site, shards, .. } = office;
     let (form, lease, sign_in) = (form(office.form()), format_duration(office.alone), format_duration(office.sign_in));

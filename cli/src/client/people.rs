@@ -255,7 +255,7 @@ async fn list_ownerless_bots(client: &Client, options: &ConnectArgs) -> anyhow::
     show(options, bots)
 }
 
-/// Creates an invitation and prints its link.
+/// Creates an invitation or a password reset, and prints its link.
 async fn invite(
     client: &Client,
     options: &ConnectArgs,

@@ -87,7 +87,6 @@ enum EmojiCommand {
     },
 }
 
-/// Runs a subcommand of `hansard avatar`.
 pub(crate) async fn avatar(args: &AvatarArgs) -> Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     let person = match &args.command {
@@ -103,7 +102,6 @@ pub(crate) async fn avatar(args: &AvatarArgs) -> Result<()> {
     if args.options.output == Output::Json { render::message(&person) } else { Ok(()) }
 }
 
-/// Runs a subcommand of `hansard emoji`.
 pub(crate) async fn emoji(args: &EmojiArgs) -> Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     match &args.command {
@@ -132,7 +130,6 @@ async fn list_emoji(client: &Client, output: Output) -> Result<()> {
     )
 }
 
-/// Reads an image file and shrinks it to at most `MAX_SENT_BYTES`.
 async fn read_and_shrink(path: &Path, icon: Icon) -> Result<Vec<u8>> {
     let (shown, mut bytes) = (path.display(), Vec::new());
     let read = File::open(path).and_then(|file| file.take(MAX_FILE_BYTES as u64 + 1).read_to_end(&mut bytes));

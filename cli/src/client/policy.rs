@@ -234,7 +234,6 @@ pub(crate) async fn run(args: PolicyArgs) -> anyhow::Result<()> {
     }
 }
 
-/// Warns about content rules that hold messages for which no reviewer exists.
 async fn warn_about_missing_reviewers(client: &Client, rules: &[EndingRule]) {
     let mut names = NameCache::default();
     names.fetch(client, rules.iter().flat_map(|rule| rule.some.iter().map(String::as_str))).await;
@@ -281,7 +280,6 @@ async fn check(client: &Client, options: &ConnectArgs, text: &str) -> anyhow::Re
     render::table(&["room", "name", "members", "would be removed"], rows)
 }
 
-/// Runs a subcommand of `hansard contact`.
 pub(crate) async fn contact(args: ContactArgs) -> anyhow::Result<()> {
     let ContactArgs { options, repeat, command } = args;
     let client = repeat.with(options.connect().await?);

@@ -51,12 +51,10 @@ pub(crate) struct QuoteArgs {
     text: String,
 }
 
-/// Quotes a message in another room.
 pub(crate) async fn forward(args: &ForwardArgs) -> Result<()> {
     send(&args.original, &args.to, args.comment.as_deref().unwrap_or_default()).await
 }
 
-/// Quotes a message in its own room.
 pub(crate) async fn quote(args: &QuoteArgs) -> Result<()> {
     send(&args.original, &args.original.room, &args.text).await
 }

@@ -101,8 +101,8 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RetryArgs, command: Room
             let (room, person) = (room_id(&client, &room).await?, person_id_to_restrict(&client, &person).await?);
             client.set_role(&room, &person, role.into()).await
         }
-        // These commands take only a room id. Names are looked up among the caller's rooms, and an operator may not be
-        // a member.
+        // These commands take only a room id. Room names are looked up among the caller's rooms, and an operator need
+        // not be a member.
         RoomCommand::Close { room, reason } => client.close_room(&room, &reason).await,
         RoomCommand::Owner { room, person, reason } => {
             let person = person_id(&client, &person).await?;

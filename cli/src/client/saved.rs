@@ -12,7 +12,6 @@ use crate::lookup::rooms::{room_id, rooms, titles};
 use crate::output::{Output, print, render};
 use crate::parse::timestamp;
 
-/// The maximum number of items in one page.
 const MAX_PAGE_SIZE: i32 = 1_000;
 
 #[derive(Debug, Args)]
@@ -34,7 +33,6 @@ pub(crate) struct SaveArgs {
     remove: bool,
 }
 
-/// Adds a message to the caller's saved list, or removes it.
 pub(crate) async fn save(args: &SaveArgs) -> anyhow::Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     let room = room_id(&client, &args.room).await?;
@@ -49,7 +47,6 @@ pub(crate) async fn save(args: &SaveArgs) -> anyhow::Result<()> {
     }
 }
 
-/// Prints the caller's saved messages.
 pub(crate) async fn list(options: &ConnectArgs) -> anyhow::Result<()> {
     let client = options.connect().await?;
     let mut page = client.saved(MAX_PAGE_SIZE, "").await?;

@@ -8,13 +8,11 @@ use crate::lookup::people::NameCache;
 use crate::lookup::rooms::{rooms, titles};
 use crate::output::{Output, render};
 
-/// The maximum number of search results in one page.
 const MAX_PAGE_SIZE: usize = 100;
 
 /// The command prints a note if the search index lags by more than this many seconds.
 const MAX_INDEX_LAG_S: i64 = 10;
 
-/// Runs the search and prints the results.
 pub(crate) async fn run(args: &SearchArgs) -> anyhow::Result<()> {
     let client = args.options.connect().await?;
     let (mut hits, limit) = (Vec::<SearchHit>::new(), args.limit as usize);

@@ -38,7 +38,6 @@ pub(crate) async fn run(args: &TailArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Prints events and gaps.
 pub(crate) struct Printer {
     pub(crate) output: Output,
     pub(crate) names: NameCache,
@@ -66,7 +65,6 @@ impl Printer {
         }
     }
 
-    /// Prints an event and its reactions.
     pub(crate) fn event(&self, event: &Event, reactions: &[ReactionCount]) -> anyhow::Result<()> {
         if self.output == Output::Table {
             let (sender, person) = (self.names.show(&event.sender), self.names.show(&event.person));

@@ -16,7 +16,6 @@ use crate::lookup::rooms::{room_id, rooms, titles};
 use crate::output::{Output, render};
 use crate::pages;
 
-/// The maximum number of events in one page.
 const MAX_PAGE_SIZE: u32 = 1_000;
 
 impl MentionArgs {
@@ -40,7 +39,6 @@ impl MentionArgs {
     }
 }
 
-/// Sends a reply to a message.
 pub(crate) async fn reply(args: &ReplyArgs) -> anyhow::Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     let room = room_id(&client, &args.room).await?;
@@ -73,14 +71,12 @@ pub(crate) async fn thread(args: &ThreadArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Pins or unpins a message.
 pub(crate) async fn pin(args: &PinArgs) -> anyhow::Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     let commit = client.pin(&room_id(&client, &args.room).await?, args.seq, args.remove).await?;
     show_commit(&args.options, &commit)
 }
 
-/// Prints a room's pinned messages.
 pub(crate) async fn pins(args: &PinsArgs) -> anyhow::Result<()> {
     let client = args.options.connect().await?;
     let events = client.pins(&room_id(&client, &args.room).await?).await?;

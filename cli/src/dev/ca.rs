@@ -10,7 +10,6 @@ use rcgen::{
 use super::layout::Layout;
 use crate::os::files;
 
-/// A self-signed CA that issues the cluster's certificates.
 pub(crate) struct Ca {
     issuer: Issuer<'static, KeyPair>,
 }

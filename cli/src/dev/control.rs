@@ -16,12 +16,10 @@ use tokio::sync::{mpsc, oneshot};
 use super::layout::Layout;
 use super::supervisor::{ChildStatus, ReplySender};
 
-/// The maximum size of a request or response, in bytes.
 const MAX_LINE_BYTES: u64 = 1 << 20;
 /// How long to wait for a response. A restart has to drain the process, replay its log and wait until it is ready.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(150);
 
-/// A request on the control socket.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Request {
@@ -43,7 +41,6 @@ pub(super) enum OfficeCommand {
     Burn,
 }
 
-/// A response on the control socket.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Response {
@@ -148,7 +145,6 @@ async fn perform(layout: &Layout, request: &Request) -> Result<String> {
     }
 }
 
-/// Returns the status of each process of the cluster that runs in `layout`.
 pub(super) async fn status(layout: &Layout) -> Result<Vec<ChildStatus>> {
     match send_request(layout, &Request::Status).await? {
         Response::Status(children) => Ok(children),

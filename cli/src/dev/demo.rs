@@ -13,13 +13,11 @@ pub(super) const PEOPLE: [[&str; 2]; 3] = [["alice", "erin"], ["bob", "frank"], 
 /// only if that office exists when they first sign in.
 pub(super) const OPERATORS: [&str; 2] = ["operator1", "operator2"];
 
-/// Looks up an office by name. Fails if it is not in `OFFICES`.
 pub(super) fn office(name: &str) -> Result<&'static str> {
     let unknown = || Failure::not_found(format!("unknown office {name:?}; the offices are {}", OFFICES.join(", ")));
     Ok(OFFICES.into_iter().find(|office| *office == name).ok_or_else(unknown)?)
 }
 
-/// Returns the demo users of an office.
 pub(super) fn people_of(office: &str) -> [&'static str; 2] {
     PEOPLE[OFFICES.iter().position(|name| *name == office).unwrap_or(0)]
 }
