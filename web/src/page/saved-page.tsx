@@ -114,7 +114,6 @@ function Item({ message, isDue }: { message: Saved; isDue: boolean }): VNode {
   );
 }
 
-/** Returns the common reminder times, in the user's time zone. */
 function presetTimes(): [word: string, time: Date][] {
   const now = new Date(clusterNow());
   const at = (days: number, hour: number): Date =>

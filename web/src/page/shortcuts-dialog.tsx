@@ -4,7 +4,6 @@ import { Dialog } from './ui/dialog.tsx';
 import { commandKey, isMac } from './ui/keys.ts';
 import { t } from './words.ts';
 
-/** Lists the keyboard shortcuts. */
 export function ShortcutsDialog(): VNode {
   const alt = isMac ? '⌥' : 'Alt';
   const keys: [key: string, does: string][] = [

@@ -126,7 +126,10 @@ interface EntriesProps {
   view: View;
 }
 
-/** These are separate entries in the audit log, but members saw only their effect. */
+/**
+ * Event kinds that are hidden by default. They are separate entries in the audit log, but members saw only their
+ * effect.
+ */
 const CHANGES = new Set(['edit', 'redaction', 'reaction', 'reaction_ended']);
 
 type Row = { seq: number; entry?: TalkEntryJson; gap?: GapJson };
@@ -144,7 +147,7 @@ function Entries({ reading, older, newer, look, room, view: { asWritten, near } 
       .map(entry => ({ seq: Number(entry.event?.seq), entry })),
     ...reading.gaps.map(gap => ({ seq: Number(gap.fromSeq), gap })),
   ].sort((a, b) => a.seq - b.seq);
-  // Gaps have no time.
+  // The day of the latest heading. It is tracked here, because the previous row may be a gap, which has no time.
   let day = 0;
   return (
     <div class="page-content entries">

@@ -19,11 +19,11 @@ export function Conversations(): VNode {
 }
 
 /**
- * The list is cached per audited access, for names and for going back. A new access loads it again, which is logged.
+ * The conversation list, cached per audited access for name look-ups and navigation. A new access reloads it, which is
+ * logged.
  */
 let cache: { look: LookJson; rooms: Promise<ScopedRoomJson[]> } | undefined;
 
-/** Returns a conversation's item in the list, loading the list if necessary. */
 export async function findConversation(look: LookJson, room: string): Promise<ScopedRoomJson | undefined> {
   return (await readConversations(look)).find(item => item.room === room);
 }

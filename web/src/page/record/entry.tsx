@@ -26,7 +26,6 @@ interface Props {
   isTarget: boolean;
 }
 
-/** Event kinds that refer to another entry. */
 const REFERRING_KINDS = new Set([
   'redaction',
   'reaction',
@@ -64,7 +63,7 @@ function Line({ entry: { event = {}, state }, look, room, isTarget }: Props): VN
   if (kind === 'file_judged' || kind === 'file_released') return <FileVerdict event={event} />;
   if (kind !== 'message' && kind !== 'edit' && kind !== 'scheduled') {
     const entry = { seq: Number(seq), time: Date.parse(time), event, text, edited: 0, redacted: false, reactions: [] };
-    // The line that members see omits these texts.
+    // `SystemLine` omits a new room's topic and a removal's reason, but auditors must see them.
     const topic = kind === 'room_created' && event.topic;
     const reason = kind === 'removed' && sender && event.reason;
     return (

@@ -11,7 +11,6 @@ import { t } from '../words.ts';
 
 const FORMATS = ['html', 'eml', 'rsmf'];
 
-/** The export options, as sent to the router. */
 interface Options {
   formats: string[];
   files: boolean;
@@ -20,7 +19,6 @@ interface Options {
   firstNumber: number;
 }
 
-/** The router's summary of the archive. */
 interface ArchiveSummary {
   folder: string;
   filesLeftOut: number;
@@ -64,7 +62,10 @@ function commandOf(look: LookJson, collection: string, options: Options, table: 
   return `hansard audit export ${flags.join(' ')}`;
 }
 
-/** The router decodes the file, because `File.text` reads only UTF-8 and silently replaces other bytes. */
+/**
+ * Encodes the file's raw bytes for the router to decode. `File.text` reads only UTF-8, and silently replaces other
+ * bytes.
+ */
 async function base64Of(file: File): Promise<string> {
   const bytes = new Uint8Array(await file.arrayBuffer());
   return btoa(Array.from(bytes, byte => String.fromCharCode(byte)).join(''));

@@ -76,7 +76,7 @@ export function roomName(id: string): string {
   return (room ? titleOf(room) : names.get(id)) || id.slice(0, 8);
 }
 
-/** Whether no field is set. Such an extent is rejected, because it would cover the entire audit log. */
+/** Whether no field is set. The forms reject such an extent, because it would cover the entire audit log. */
 export const isEmptyExtent = (extent: ExtentJson): boolean =>
   !Object.values(extent).some(part => (Array.isArray(part) ? part.length : part));
 

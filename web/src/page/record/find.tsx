@@ -155,7 +155,7 @@ interface HitProps {
 function Hit({ hit: { entry, excerpt = [] }, conversation, isPicked, pick }: HitProps): VNode {
   const event = entry?.event ?? {};
   const { room = '', seq = '', time = '', kind, text = '' } = event;
-  // A name or topic that the cluster repeated has its author in `person`.
+  // If the cluster repeated a room's name or topic, the entry has no sender, and `person` is the original author.
   const sender = event.sender || event.person || '';
   const senderName = nameOf(personOf(sender).value);
   return (

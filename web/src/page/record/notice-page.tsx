@@ -18,7 +18,7 @@ import { readAll } from './pages.ts';
 interface Found {
   notice: GetNoticeResponseJson['notice'];
   accepted: AcceptanceJson[];
-  /** The ids of the users who have not accepted it yet. */
+  /** The ids of the active users who have not accepted the current notice. */
   missing: string[];
 }
 

@@ -13,9 +13,13 @@ import { t } from '../words.ts';
 import { Head } from './head.tsx';
 import { zonedMoment, zonedTime } from './zoned.ts';
 
-/** Kept across sign-outs: it holds no message content, and an older checkpoint proves more. */
+/**
+ * The stored checkpoints are kept across sign-outs: they hold no message content, and an older checkpoint proves more.
+ */
 const STORAGE_KEY = 'hansard.checkpoints';
-/** Retry, because a router may lag briefly, and a shard's new leader must first collect signatures. */
+/**
+ * Verification is retried, because a router may lag briefly, and a shard's new leader must first collect signatures.
+ */
 const TRIES = 10;
 const RETRY_MS = 1000;
 const TRANSIENT_FAULTS = new Set(['unsigned', 'older', 'silent']);

@@ -70,7 +70,9 @@ export function Readers({ look, room, event }: { look: LookJson; room: string; e
   );
 }
 
-/** Shows when a held message was written. Its own time is the time of its release, which may be days later. */
+/**
+ * Shows when a held or recovered message was written. Its entry has the time of its release, which may be days later.
+ */
 export function Released({ event: { written, recovered, releasedBy = '' } }: { event: EventJson }): VNode | null {
   if (!written) return null;
   if (recovered) return <p class="released">{t('audit-recovered', { time: zonedMoment(Date.parse(written)) })}</p>;

@@ -21,7 +21,7 @@ import { prefetchPeople } from './pages.ts';
 import { zonedMoment } from './zoned.ts';
 
 const PAGE = 50;
-/** A page may be empty without being the last. */
+/** The maximum number of pages that one load reads. A page may be empty without being the last. */
 const MAX_PAGES = 20;
 const HELD = 'REVIEW_REASON_HELD';
 
@@ -163,7 +163,7 @@ function Decide({
     event.preventDefault();
     const decision = (event.submitter as HTMLButtonElement).value as ReviewDecisionJson;
     const typed = String(new FormData(event.currentTarget as HTMLFormElement).get('note')).trim();
-    // A delivered message needs no note, so default to the name of the decision.
+    // The note is optional unless the message is held, so default to the name of the decision.
     const note = typed || t('review-decide', { decision });
     setBusy(true);
     setFault('');

@@ -171,7 +171,6 @@ async function people(room: string, word: string): Promise<Suggestion[]> {
   return nonMembers(room, word);
 }
 
-/** Suggests users who are not known to be members of the room. */
 async function nonMembers(room: string, word: string): Promise<Suggestion[]> {
   const here = new Set(membersOf(room).map(({ id }) => id)).add(me.peek());
   return (await findPeople(word.trim()))

@@ -47,7 +47,7 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
   const fill = (): void => {
     const writing = draftOf(draftKey);
     chosen.current = writing.chosen ?? [];
-    // A closed room has no field.
+    // The textarea is absent if the user cannot post here.
     if (!field.current || field.current.value === writing.text) return;
     field.current.value = writing.text;
     grow(field.current);
@@ -194,7 +194,6 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
   );
 }
 
-/** Returns a message's latest text, if the message is loaded. */
 function textOf(open: OpenRoom, seq: number): string | undefined {
   const entry = open.find(seq);
   return entry && captionOf(entry.text, entry.event.files);

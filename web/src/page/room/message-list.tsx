@@ -136,7 +136,6 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
     else void open.open(roomOf(open.id).peek()?.head);
   };
 
-  // Scroll to the end when the user sends a message.
   const pendingCount = useRef(pending.length);
   useEffect(() => {
     if (pending.length > pendingCount.current) toEnd();
@@ -226,7 +225,7 @@ function focusOn(scroller: HTMLElement | null, seq: number): void {
 /** Marks the visible rows as read, if the page has the focus. */
 function markVisibleRead(open: OpenRoom, list: AnchoredList): void {
   if (document.hidden || !document.hasFocus()) return;
-  // A user who scrolls to the end has finished with the messages that a link skipped.
+  // Once the user scrolls to the end, the messages that they skipped by following a link also count as read.
   if (list.wasMoved && list.anchor === 'end' && open.hasNewest.peek()) open.toNewest();
   const seen = list.visibleRange();
   if (seen) open.markSeen(...seen);

@@ -32,10 +32,8 @@ interface RowProps {
   before: Entry | undefined;
   /** The time of the row above, or 0 at the top. */
   timeAbove: number;
-  /** Whether this is the first unread message. */
   isFirstNew: boolean;
   isActive: boolean;
-  /** Whether the row is in the thread panel. */
   isInThread: boolean;
   /** Whether this message is the target of the link that the user followed. */
   isTarget: boolean;
@@ -153,7 +151,7 @@ function Message({ entry, isContinuation, isActive, isInThread, isTarget }: Mess
 function Body({ entry, mentioned, isTarget }: { entry: Entry; mentioned: MentionTarget[]; isTarget: boolean }): VNode {
   if (entry.redacted) return <p class="deleted">{t('deleted')}</p>;
   if (entry.event.call) {
-    // A thread's pages do not list the call's participants, but the room's pages do.
+    // Take the call's participants from the room's history, because a thread's history does not list them.
     const { joined } = openedRoom(entry.event.room)?.find(entry.seq) ?? entry;
     return (
       <div class="text">

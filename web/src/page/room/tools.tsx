@@ -54,7 +54,6 @@ addEventListener('click', event => {
   if (!(event.target as Element).closest('.messages, [popover], dialog')) activeSeq.value = 0;
 });
 
-/** Handles keys in the toolbar: the arrows move between buttons, and Escape returns to the message. */
 function onToolbarKey(event: KeyboardEvent): void {
   const toolbar = event.currentTarget as HTMLElement;
   // An open menu handles its own keys.
@@ -66,7 +65,8 @@ function onToolbarKey(event: KeyboardEvent): void {
 }
 
 /**
- * A message in a thread is edited in the thread's composer, because a phone does not show the room's composer there.
+ * Returns the place of the thread's composer. Thread messages are edited there, because a phone hides the room's
+ * composer.
  */
 function threadPlaceOf({ event, seq }: Entry): string {
   return `${event.room}/${Number(event.threadSeq ?? 0) || seq}`;

@@ -3,7 +3,6 @@ import { useMemo } from 'preact/hooks';
 import { diffLines } from '../../model/diff.ts';
 import { t } from '../words.ts';
 
-/** The number of context lines shown around a change. */
 const CONTEXT_LINES = 3;
 
 /** Shows a policy with line numbers, which error messages refer to. Differences from the active policy are marked. */

@@ -33,7 +33,7 @@ const EXAMPLE = `# [segments.support]
 # and = ["outside"]
 `;
 
-/** Keyed by the version that each draft is based on. */
+/** Unsaved policy texts, keyed by the version that each is based on. */
 const drafts = new Map<number, string>();
 
 type PolicyVersion = Required<Pick<GetPolicyResponseJson, 'version' | 'text'>> & { since?: string | undefined };
@@ -46,7 +46,7 @@ async function loadPolicy(version: number): Promise<PolicyVersion> {
 export function Rules(): VNode {
   const [active, setActive] = useState<PolicyVersion>();
   const [fault, setFault] = useState('');
-  // The active policy changes when a request is approved.
+  // Reload when the approval requests change, because an approval may activate another policy.
   useEffect(() => {
     loadPolicy(0).then(setActive, error => setFault(messageOf(error)));
   }, [approvalRequests.value]);

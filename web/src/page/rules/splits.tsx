@@ -8,7 +8,6 @@ import { call } from '../session.ts';
 import { Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
 
-/** The maximum number of affected rooms that are loaded and listed. */
 const MAX_ROOMS = 200;
 
 /**

@@ -116,7 +116,6 @@ function Labelled({ icon, text }: { icon: typeof Hash; text: string }): VNode {
   );
 }
 
-/** An active filter, which a click removes. */
 function ActiveFilter({ onClick, children }: { onClick: () => void; children: ComponentChildren }): VNode {
   return (
     <button type="button" class="chip chosen" title={t('take-filter')} onClick={onClick}>

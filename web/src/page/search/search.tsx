@@ -15,7 +15,6 @@ import { Hits } from './hits.tsx';
 import { loadMoreResults, runSearch, type SearchResults, searchResults } from './results.ts';
 import { useSuggestions } from './suggest.tsx';
 
-/** The debounce delay while typing. */
 const DEBOUNCE_MS = 200;
 /** The index normally lags by seconds. A larger lag is shown to the user. */
 const MAX_LAG_MS = 30_000;

@@ -84,7 +84,6 @@ export function useSuggestions(text: string, pick: (filter: Filter, id: string, 
 
 async function people(prefix: string): Promise<Suggestion[]> {
   const found = (await findPeople(prefix, MAX_SUGGESTIONS)).map(({ id = '' }) => id).filter(id => id !== me.peek());
-  // Support `from:me`.
   const own = 'me'.startsWith(prefix.toLowerCase()) ? [me.peek()] : [];
   return [...own, ...found].slice(0, MAX_SUGGESTIONS).map(id => ({
     id,

@@ -79,7 +79,7 @@ export function CredentialList({ person, reloads }: { person: string; reloads: n
 
 async function signOutEverywhere(): Promise<void> {
   const offices = await loadOffices();
-  // The check needs a session, so it comes first.
+  // Check for unreachable offices before signing out, because the check needs a session.
   const warnings = (await offices?.unreachedWarnings()) ?? [];
   await post('/v1/session/end', { everywhere: true });
   signOut();

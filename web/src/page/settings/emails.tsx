@@ -12,7 +12,7 @@ export function Emails(): VNode {
   const change = async (isOn: boolean): Promise<void> => {
     setPending(isOn);
     try {
-      // All fields are set at once, and another client may have changed the others since this page read them.
+      // Read the digest settings again: `SetDigest` replaces all fields, and another client may have changed some.
       const found = await call<GetAccountResponseJson>('AccountService/GetAccount', {});
       const digest = { ...found.digest, off: !isOn };
       await request('AccountService/SetDigest', { digest });

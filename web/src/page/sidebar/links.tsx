@@ -18,7 +18,6 @@ import { t } from '../words.ts';
 import { refusedCount, unacknowledgedCount } from '../writing/lazy.ts';
 
 const MAX_SHOWN = 99;
-/** The data type under which a dragged room's id is transferred. */
 export const DRAGGED_ROOM = 'application/x-hansard-room';
 
 export function IconButton({
@@ -40,7 +39,7 @@ export function IconButton({
 /** The links to pages. They do not scroll with the rooms. */
 export function PageLinks(): VNode {
   const newReplies = sumOverRooms(({ replies = [] }) => replies.length);
-  // A lost room has no row in the sidebar that could show its failed messages.
+  // Count changes that were lost in a failover here, because their room may no longer have a row in the sidebar.
   const lost = unsent.value.filter(({ wasLost }) => wasLost).length;
   const link = (page: string, title: string, icon: typeof AtSign, count = 0, word = 'unread'): VNode => (
     <a

@@ -5,7 +5,7 @@ import type { ListedSection } from '../../model/sidebar.ts';
 import { Icon } from '../ui/icon.tsx';
 import { t } from '../words.ts';
 
-/** A room counts as out of view if no more than this is visible. */
+/** A room's row counts as out of view if no more than this much of it is visible. */
 const EDGE_PX = 8;
 
 /**

@@ -11,7 +11,6 @@ export function PersonName({ id }: { id: string }): VNode {
   return <>{nameOf(personOf(id).value)}</>;
 }
 
-/** Tags an external user. */
 export function Outsider({ id }: { id: string }): VNode | null {
   return personOf(id).value?.zone === 'ZONE_OUTSIDE' ? <span class="tag outsider">{t('outsider')}</span> : null;
 }

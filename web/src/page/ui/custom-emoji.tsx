@@ -5,7 +5,6 @@ import { pictureOf } from '../colleagues/pictures.ts';
 /** A name must contain an alphabetic character, so that a time of day does not match. */
 const CODE = /(:(?=[\d_-]{0,31}[a-z])[a-z\d_-]{2,32}:)/;
 
-/** Renders a standard or custom emoji. */
 export function EmojiOf({ text, digest }: { text: string; digest?: string | undefined }): VNode {
   const address = CODE.exec(text)?.[0] === text && pictureOf('emoji', text.slice(1, -1), digest);
   return <>{address ? <img class="custom-emoji" src={address} alt={text} title={text} /> : text}</>;

@@ -18,7 +18,6 @@ interface Props {
   children: ComponentChildren;
 }
 
-/** A button that opens a form in a dialog. */
 export function FormDialog({ title, action, isPrimary, isLink, submit, onDone, children }: Props): VNode {
   const [isOpen, setOpen] = useState(false);
   const close = (): void => setOpen(false);

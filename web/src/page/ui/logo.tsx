@@ -1,6 +1,5 @@
 import type { VNode } from 'preact';
 
-/** The Hansard logo. */
 export function Logo(): VNode {
   return (
     <svg class="logo" width="40" height="40" viewBox="0 0 32 32" aria-hidden="true">

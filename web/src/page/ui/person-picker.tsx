@@ -13,9 +13,7 @@ const MAX_REQUESTED = 50;
 
 interface Props {
   onPick: (person: string) => void;
-  /** Whether the current user can be picked. */
   withSelf?: boolean;
-  /** The hint shown beside the current user's name. */
   selfHint?: string;
   /** The ids of users to exclude. */
   without?: readonly string[];
@@ -25,7 +23,6 @@ interface Props {
   others?: (query: string) => ChoiceItem[];
 }
 
-/** A search field for picking a user by name. */
 export function PersonPicker({ onPick, withSelf = false, selfHint, without = [], first, others }: Props): VNode {
   const [query, setQuery] = useState('');
   const found = useFoundPeople(query, MAX_REQUESTED)

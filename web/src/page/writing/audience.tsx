@@ -11,7 +11,7 @@ import { personOf, request, roomOf } from '../session.ts';
 import { t } from '../words.ts';
 import { DialogForm, showDialog } from './dialogs.tsx';
 
-/** The number of notified users from which confirmation is needed. */
+/** A message that would notify at least this many users needs the sender's confirmation. */
 const CROWD = 20;
 
 /** Returns a warning if the text would notify many users, or an empty string. */

@@ -34,7 +34,7 @@ interface Invocation {
 interface Command {
   name: string;
   isAvailable?: (room: Room) => boolean;
-  /** Returns the message to show to the user. */
+  /** Runs the command, and returns the text of the toast to show. */
   run?: (invocation: Invocation) => Promise<string>;
 }
 
@@ -47,7 +47,7 @@ const COMMANDS: Command[] = [
   { name: 'back', run: comeBack },
   { name: 'mute', run: toggleMute },
   { name: 'leave', isAvailable: room => !room.peer && !isNotes(room), run: leave },
-  // This command is sent as a message.
+  // It has no `run`: `review` replaces it with the emoticon, and sends the text as a message.
   { name: 'shrug' },
 ];
 

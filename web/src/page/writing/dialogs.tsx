@@ -108,7 +108,6 @@ export function useDraft(place: string, label: string, initial = ''): [text: str
   ];
 }
 
-/** Shows a list's error, loading or incomplete state. */
 export function ListState({ of: { items, incomplete, fault } }: { of: Listed<unknown> }): VNode | null {
   if (fault)
     return (
@@ -122,7 +121,6 @@ export function ListState({ of: { items, incomplete, fault } }: { of: Listed<unk
 
 const PEOPLE_PAGE = 100;
 
-/** Lists users sorted by name, each with an optional note. */
 export function PeopleList({ people }: { people: { id: string; note?: string | undefined }[] }): VNode {
   const [limit, setLimit] = useState(PEOPLE_PAGE);
   const named = people.map(person => ({ ...person, name: nameOf(personOf(person.id).value) }));

@@ -8,12 +8,14 @@ import { Icon } from '../ui/icon.tsx';
 import { t } from '../words.ts';
 import { requestAt } from './requests.ts';
 
-/** Well above the collapsed height, so that the button never hides just a line or two. */
+/**
+ * Only taller texts are collapsed. It is well above the collapsed height, so the button never hides just a line or two.
+ */
 const TALL_PX = 440;
-/** Shorter texts are not even measured. */
+/** Texts within both limits are never collapsed, so their height is not measured. */
 const LONG = { characters: 500, lines: 10 };
 
-/** Remembers the state, because a row is unmounted when it is scrolled out of view. */
+/** Whether each message is expanded. It is kept here, because a row is unmounted when it is scrolled out of view. */
 const unfolded = new WeakMap<Entry['event'], boolean>();
 
 /** A message that requests a read confirmation is never collapsed. */

@@ -13,7 +13,10 @@ import { MenuItem } from '../ui/popup.tsx';
 import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 
-/** Undefined until loaded. Replying follows a thread automatically, so this reloads when `ownLast` changes. */
+/**
+ * Whether the user follows the thread, or undefined until loaded. Replying follows it, so a new `ownLast` seq reloads
+ * this.
+ */
 function useFollowing(room: string, rootSeq: string, ownLast = 0): boolean | undefined {
   const [isFollowing, setFollowing] = useState<boolean>();
   useEffect(() => {

@@ -36,7 +36,7 @@ export interface FieldProps {
   field: { current: HTMLTextAreaElement | null };
 }
 
-/** The marks by their shortcut key. */
+/** The Markdown delimiters, by their shortcut key. */
 const MARKS: Record<string, string> = { b: '**', i: '_', e: '`' };
 /** The languages in the menu. Other languages are highlighted too if their name is typed after the backticks. */
 const LANGUAGES = ['Bash', 'C#', 'Go', 'Java', 'JavaScript', 'JSON', 'Python', 'Rust', 'SQL', 'XML', 'YAML'];
@@ -53,7 +53,9 @@ export function replaceIn(field: HTMLTextAreaElement, { from, to, text, select }
   if (select) field.setSelectionRange(from + select[0], from + select[1]);
 }
 
-/** Toggles the mark for a shortcut key. Returns whether the key has a mark. */
+/**
+ * Toggles the Markdown delimiter for a shortcut key around the selection. Returns whether the key is such a shortcut.
+ */
 export function formatByKey(field: HTMLTextAreaElement, letter: string): boolean {
   const mark = MARKS[letter];
   if (mark) replaceIn(field, toggleMark(field, mark));

@@ -105,7 +105,10 @@ function TargetName({ room = '', person }: Target): VNode {
   );
 }
 
-/** Whether the message that was just sent is committed, as opposed to refused or waiting for a connection. */
+/**
+ * Resolves to true once the message that was just sent is committed, or to false if it is refused or cannot be
+ * delivered now.
+ */
 function isCommitted(room: string, text: string): Promise<boolean> {
   let stop: () => void;
   return new Promise<boolean>(resolve => {

@@ -2,7 +2,9 @@
 import { common, createLowlight } from 'lowlight';
 import type { ComponentChildren } from 'preact';
 
-/** Grammars take quadratic time on long lines, which any user could send. */
+/**
+ * Code with a longer line is not highlighted. Grammars take quadratic time on long lines, which any user could send.
+ */
 const MAX_LINE_LENGTH = 500;
 const MAX_CODE_LENGTH = 8000;
 

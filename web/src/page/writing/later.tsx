@@ -123,7 +123,7 @@ function Options({ place, onSchedule, close }: OptionsProps & { close: () => voi
 interface TimeProps {
   initial: string | number;
   recipients: Recipient[];
-  /** Returns an error message for any problem other than the time. */
+  /** Called with the time once it is valid. Returns an error message, or undefined on success. */
   onTime: (sendAt: string) => undefined | Promise<string | undefined>;
   onCancel?: () => void;
   children?: ComponentChildren;

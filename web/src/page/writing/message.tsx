@@ -106,7 +106,6 @@ function LinkPreview({ room, seq }: { room: string; seq: string }): VNode | null
   );
 }
 
-/** Additional details about a pending or refused change. */
 export function UnsentNote({
   unsent: {
     body: { sendAt, due, person },

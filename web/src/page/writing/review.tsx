@@ -15,7 +15,7 @@ import { AmbiguousNamesForm, type Guess, guessNames, lookUpNames, mentionOf } fr
 
 const SHRUG = '¯\\_(ツ)_/¯';
 
-/** Drafts whose names are being looked up. A second Enter must not send them twice. */
+/** Drafts whose @mentions are being looked up. A second Enter must not send them twice. */
 const lookingUp = new Set<string>();
 
 /** Calls `send` once the draft is ready. It is not called for a command, or if the user cancels. */

@@ -1,4 +1,4 @@
-// Lists which users have confirmed a message, and which have not.
+// Lists which users have confirmed reading a message, and which have not.
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';

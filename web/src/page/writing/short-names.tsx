@@ -13,10 +13,10 @@ import { byName, detailsOf, nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
 import { DialogForm } from './dialogs.tsx';
 
-/** Each name costs a call, and a pasted text may contain hundreds. */
+/** Each short name costs a directory search, and a pasted text may contain hundreds. */
 const MAX_LOOKUPS = 10;
 const MAX_OFFERED = 8;
-/** After this time without a response, the writer is asked instead. */
+/** If the directory search takes longer than this, only the room's known members are candidates. */
 const LOOKUP_TIMEOUT_MS = 2000;
 
 export interface Guess extends ShortName {
