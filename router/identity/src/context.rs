@@ -15,17 +15,13 @@ use crate::page_starts::PageStarts;
 
 /// The services needed to authenticate users and to change their accounts. It has no access to rooms or files.
 pub struct Identity {
-    /// Verifies tokens.
     pub auth: Auth,
     /// The cluster directory, which provides revocations and their freshness.
     pub directory: Arc<Directory>,
-    /// Calls to the nodes, which store the accounts.
     pub upstream: Arc<Upstream>,
     /// Provides each user's rate limiter, which HTTP requests (by cookie or token) share with sessions.
     pub sessions: Arc<Sessions>,
-    /// Refusals that wait to be reported to the audit log.
     pub refusals: Arc<Refusals>,
-    /// The cached page boundaries of SCIM's user list.
     pub page_starts: PageStarts,
     /// The routers' public URL for browsers and SCIM clients, if configured.
     pub public_url: Option<String>,
@@ -34,13 +30,11 @@ pub struct Identity {
     /// The maximum number of users that the company's directory may deactivate within an hour.
     pub max_deprovisioned: usize,
     pub metrics: Arc<Metrics>,
-    /// The wall clock.
     pub clock: Arc<dyn Clock>,
     pub entropy: Arc<dyn Entropy>,
 }
 
 impl Identity {
-    /// Reads and changes accounts and credentials.
     pub fn accounts(&self) -> Accounts<'_> {
         Accounts::new(&self.upstream, &*self.clock, &*self.entropy)
     }

@@ -21,7 +21,8 @@ use crate::context::Identity;
 /// The maximum number of users in one call to a node.
 const BATCH_SIZE: usize = 1_000;
 
-/// Returns the principal under which the directory changes users, and its account.
+/// Returns the principal under which the company's directory changes users, and its bot account. The account is created
+/// on first use.
 pub async fn directory_principal(identity: &Identity) -> Result<(Principal, Holder), Status> {
     let holder = identity.accounts().person(OWN_ISSUER, DIRECTORY_SUBJECT, "").await?;
     let directory_principal = Principal { scopes: Scopes { provision: true, ..Scopes::ALL }, ..holder.principal() };

@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn page_resumes_from_cached_boundary_until_it_expires() {
+    async fn scim_list_resumes_from_cached_page_boundary_until_it_expires() {
         let starts = PageStarts::default();
         assert_eq!(starts.before(1), (1, Bytes::new()));
         starts.insert(101, Bytes::from_static(b"x"));

@@ -16,60 +16,45 @@ use super::roles::OperatorRule;
 /// Why a token is rejected. The messages say what is expected, and reveal nothing of the token's content.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TokenError {
-    /// The token cannot be parsed.
     #[error(
         "the token is neither a signed JWT nor a token issued by this cluster; other opaque or encrypted tokens are \
          not supported"
     )]
     Malformed,
-    /// The token's signature algorithm is not supported.
     #[error("the token's `alg` must be RS256, PS256, ES256, ES384, EdDSA or Ed25519")]
     Algorithm,
-    /// The header has `crit`, and no critical extension is supported.
     #[error("the token's header has `crit`, but no critical extensions are supported")]
     Critical,
-    /// The token's key is not a trusted key.
     #[error("the token is signed with an unknown key; check its issuer")]
     UnknownKey,
     /// The token is not cached, and too many other lookups from the same address are waiting.
     #[error("too many unknown tokens from this address")]
     TooManyUnknown,
-    /// No keys are available from the identity provider.
     #[error("cannot verify the token because the identity provider is unreachable: try again later")]
     NoKeys,
     /// The token has the cluster's own format, but matches no credential.
     #[error("unknown token: it has expired, was revoked, or was never issued")]
     Unknown,
-    /// The token's signature is invalid.
     #[error("the token's signature is invalid")]
     Forged,
     /// A required claim is missing or has the wrong type.
     #[error("the token needs the claim `{claim}`, {wanted}")]
     Claim {
-        /// The claim's name.
         claim: &'static str,
-        /// A description of the expected value.
         wanted: &'static str,
     },
-    /// The claim that identifies the user is missing.
     #[error("the token needs the claim `{0}`, a string of 1 to 256 bytes that identifies the user")]
     NoPerson(String),
-    /// The token is from another issuer.
     #[error("the token is from another issuer: its `iss` must be exactly {0:?}")]
     WrongIssuer(String),
-    /// The token is for another audience.
     #[error("the token is for another audience: {0:?} must be in its `aud`")]
     WrongAudience(String),
-    /// The token has expired.
     #[error("{}", refuse::EXPIRED_TEXT)]
     Expired,
-    /// The token is not valid yet.
     #[error("the token is not valid yet; check the clocks of the issuer and the router")]
     TooEarly,
-    /// The token is an ID token or a logout token, not an access token.
     #[error("this is an ID token or a logout token; API calls require an access token")]
     OtherPurpose,
-    /// The token was revoked.
     #[error("{}", refuse::REVOKED_TEXT)]
     Revoked,
     /// The user's tokens were revoked moments ago, and new tokens are not accepted yet.
@@ -86,7 +71,6 @@ pub enum TokenError {
 }
 
 impl TokenError {
-    /// Returns the error reason that is sent to clients.
     pub const fn reason(&self) -> &'static str {
         match self {
             Self::Malformed
@@ -126,7 +110,6 @@ impl TokenError {
         }
     }
 
-    /// Converts the error to the status that is sent to clients.
     pub fn into_status(self) -> Status {
         match &self {
             Self::RevokedUntil { valid_from_s, now_s } => {
@@ -162,7 +145,6 @@ pub struct Checked {
 pub struct TokenRules {
     pub issuer: String,
     pub audience: String,
-    /// The claim that identifies a user.
     pub person_claim: String,
     pub operators: OperatorRule,
     pub leeway: Leeway,
@@ -247,7 +229,6 @@ impl Claims {
         rule.is_present(&self.0)
     }
 
-    /// Returns whether the claims mark their holder as an operator.
     pub(crate) fn grants_operator(&self, rule: &OperatorRule) -> bool {
         rule.matches(&self.0)
     }
@@ -266,12 +247,10 @@ impl Claims {
         if self.get("nonce").is_some() && !is_access { Err(TokenError::OtherPurpose) } else { Ok(()) }
     }
 
-    /// The value of a claim, of any type.
     pub fn get(&self, claim: &str) -> Option<&Value> {
         self.0.get(claim)
     }
 
-    /// Returns the value of a claim, if it is a string.
     pub fn text(&self, claim: &str) -> Option<&str> {
         self.get(claim)?.as_str()
     }
@@ -289,7 +268,6 @@ impl Claims {
         }
     }
 
-    /// Returns whether the `aud` claim contains this audience.
     fn is_for(&self, audience: &str) -> Result<bool, TokenError> {
         match self.0.get("aud") {
             Some(Value::String(one)) => Ok(one == audience),

@@ -8,7 +8,6 @@ use serde::Deserialize;
 
 use super::fetch::{Fetch, FetchError};
 
-/// The path of the metadata document, below the issuer's URL.
 const DISCOVERY_PATH: &str = "/.well-known/openid-configuration";
 
 /// A client for an issuer's metadata and endpoints.
@@ -27,7 +26,6 @@ pub struct Discovered {
     pub(crate) authorization_endpoint: String,
     /// The endpoint at which authorisation codes are exchanged for tokens.
     pub(crate) token_endpoint: String,
-    /// The URL of the provider's key set.
     pub(crate) jwks_uri: String,
     /// The `UserInfo` endpoint, which has further claims about a user.
     #[serde(default)]

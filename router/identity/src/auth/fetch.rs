@@ -20,31 +20,25 @@ use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName};
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
-/// The longest that a fetch may take.
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// The path of the system's CA bundle on Debian.
 const SYSTEM_ROOTS: &str = "/etc/ssl/certs/ca-certificates.crt";
 /// Some firewalls block requests without a `User-Agent`.
 const USER_AGENT: &str = concat!("hansard/", env!("CARGO_PKG_VERSION"));
 
-/// Why a key set cannot be fetched.
+/// Why a request to the identity provider failed.
 #[derive(Debug, thiserror::Error)]
 pub enum FetchError {
-    /// The URL is invalid.
     #[error("{url:?} is not a valid http or https URL: {why}")]
     Url { url: String, why: String },
-    /// The CA certificates cannot be read.
     #[error("cannot read the CA certificates in {path}: {why}; set `jwks_ca` to a PEM file")]
     Roots { path: PathBuf, why: String },
-    /// The provider reports a different issuer from the configured one.
     #[error("{url} reports the issuer {issuer:?}; if this is the right provider, set `issuer` to exactly that value")]
     OtherIssuer {
         /// The URL of the provider's metadata.
         url: String,
-        /// The issuer that the provider reports.
         issuer: String,
     },
-    /// The HTTP request failed.
     #[error("cannot fetch {url}: {why}")]
     Exchange { url: String, why: String },
 }
@@ -96,12 +90,11 @@ impl Fetch {
         server(url).is_some_and(|there| server(&self.url) == Some(there))
     }
 
-    /// Fetches the URL's body.
     pub(crate) async fn get(&self) -> Result<Vec<u8>, FetchError> {
         self.get_with_token(None).await
     }
 
-    /// Fetches the URL's body, with a bearer token if one is given.
+    /// Fetches the URL's body, with a bearer token if one is given. Any status other than 200 is an error.
     pub(crate) async fn get_with_token(&self, token: Option<&str>) -> Result<Vec<u8>, FetchError> {
         let mut request = Request::get(&self.path);
         if let Some(token) = token {

@@ -12,7 +12,6 @@ pub(super) struct Generations<K, V> {
 }
 
 impl<K: Eq + Hash, V: Clone> Generations<K, V> {
-    /// Creates a cache of at most `capacity` entries.
     pub(super) fn new(capacity: usize) -> Self {
         Self { capacity, young: HashMap::new(), old: HashMap::new() }
     }

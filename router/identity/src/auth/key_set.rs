@@ -49,7 +49,6 @@ impl KeySet {
         self.0.is_empty()
     }
 
-    /// Returns the ids of the keys that have an id.
     pub fn ids(&self) -> impl Iterator<Item = &str> {
         self.0.iter().filter_map(|key| key.id.as_deref())
     }

@@ -22,37 +22,30 @@ use super::key_set::KeySet;
 use super::signatures::Signatures;
 use super::token::Unverified;
 
-/// Why keys cannot be loaded.
 #[derive(Debug, thiserror::Error)]
 pub enum KeysError {
-    /// The file cannot be read.
     #[error("cannot read the key set {path}: {source}")]
     Read { path: PathBuf, source: std::io::Error },
-    /// The document is not a JWKS.
     #[error("{origin} is not a valid JSON Web Key Set: {source}")]
     Format {
         /// The document's path or URL.
         origin: String,
         source: serde_json::Error,
     },
-    /// The key set has no usable key.
     #[error(
         "{0} has no usable key: expected a signing key of type RSA (at least 2,048 bits), P-256 or P-384 (EC), or \
          Ed25519 (OKP)"
     )]
     Empty(String),
-    /// The key set cannot be fetched.
     #[error(transparent)]
     Fetch(#[from] FetchError),
 }
 
-/// Reads a key set from a file.
 pub(super) fn read_file(path: &Path) -> Result<KeySet, KeysError> {
     let bytes = std::fs::read(path).map_err(|source| KeysError::Read { path: path.to_owned(), source })?;
     KeySet::read(&path.display().to_string(), &bytes)
 }
 
-/// The source of the keys.
 pub(super) enum Source {
     File(PathBuf),
     Url(Fetch),

@@ -311,11 +311,8 @@ impl Auth {
         Ok(principal)
     }
 
-    /// Checks that a principal's token has not been revoked. `not_before_s` is the cutoff that `meta` reported at
-    /// login.
-    ///
-    /// # Errors
-    /// Returns [`TokenError::Revoked`] or [`TokenError::RevokedUntil`].
+    /// Refuses a principal whose token has been revoked, by its id or through its user. `not_before_s` is the
+    /// revocation cutoff that `meta` reported at login.
     pub fn check_revoked(&self, principal: &Principal, not_before_s: i64) -> Result<(), TokenError> {
         let (of_person_s, epoch) = self.directory.person_revoked(principal.person);
         // The issuer's clock may be ahead, so a token from before the revocation may be dated slightly after it.
@@ -407,8 +404,8 @@ impl Auth {
         Ok(CachedPerson { person, epoch, not_before_s: view.not_before_s, operator, denied, notice, fetched_s })
     }
 
-    /// Records, at most once a month, that the identity provider makes this user an operator, so that a single other
-    /// operator cannot lock the user out.
+    /// Records, at most once a month, that the identity provider makes this user an operator. Locking the user out then
+    /// needs the approval of a second operator.
     async fn record_operator_claim(&self, holder: &Holder, noted_s: i64, upstream: &Upstream) {
         let now_s = self.clock.now_us().div_euclid(1_000_000);
         if noted_s > now_s - CLAIM_REFRESH_S {

@@ -39,7 +39,6 @@ pub(super) struct OwnTokens {
 }
 
 impl OwnTokens {
-    /// Creates a cache of at most `capacity` credentials.
     pub(super) fn new(capacity: usize) -> Self {
         let known = Mutex::new(Generations::new(capacity));
         Self { known, waiters: Shares::new(UNKNOWN_KEYS_PER_ADDRESS) }
@@ -147,7 +146,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn token_is_valid_only_for_its_credential_until_expiry() {
+    async fn cluster_token_is_valid_only_for_its_credential_until_expiry() {
         let (secret, other) = (Secret::generate(&OsEntropy), Secret::generate(&OsEntropy));
         let (browser, script) = (held(&secret, CredentialKind::Browser), held(&secret, CredentialKind::Token));
         let token = presented(&secret.text()).await;

@@ -27,7 +27,6 @@ pub(super) struct CachedPerson {
 pub(super) struct PersonCache(Mutex<Generations<Box<str>, CachedPerson>>);
 
 impl PersonCache {
-    /// Creates a cache of at most `capacity` users.
     pub(super) fn new(capacity: usize) -> Self {
         Self(Mutex::new(Generations::new(capacity)))
     }

@@ -11,12 +11,10 @@ const SPACE_SEPARATED: [&str; 2] = ["scope", "scp"];
 pub struct OperatorRule {
     /// The claim's name; a dotted path selects a nested claim.
     pub claim: String,
-    /// The values that mean operator.
     pub values: Vec<String>,
 }
 
 impl OperatorRule {
-    /// Whether the claim is present.
     pub(super) fn is_present(&self, claims: &Map<String, Value>) -> bool {
         find(claims, &self.claim).is_some()
     }

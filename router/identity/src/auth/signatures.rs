@@ -12,7 +12,6 @@ use super::generations::Generations;
 /// A SHA-256 hash.
 pub(super) type Fingerprint = [u8; 32];
 
-/// Returns the hash of the concatenated parts.
 pub(super) fn fingerprint(parts: &[&[u8]]) -> Fingerprint {
     let mut context = Context::new(&SHA256);
     parts.iter().for_each(|part| context.update(part));
@@ -24,7 +23,6 @@ pub(super) fn fingerprint(parts: &[&[u8]]) -> Fingerprint {
 pub(super) struct Signatures(Mutex<Generations<Fingerprint, ()>>);
 
 impl Signatures {
-    /// Creates a cache of at most `capacity` signatures.
     pub(super) fn new(capacity: usize) -> Self {
         Self(Mutex::new(Generations::new(capacity)))
     }

@@ -17,7 +17,6 @@ use super::*;
 
 const NOW_S: i64 = 1_800_000_000;
 
-/// A function that signs bytes with one algorithm.
 type Sign = Box<dyn Fn(&[u8]) -> Vec<u8>>;
 
 struct Signer {

@@ -14,7 +14,6 @@ pub struct Unverified<'a> {
     signed: &'a str,
     claims: &'a str,
     signature: &'a str,
-    /// The algorithm that the header names.
     pub(super) algorithm: Algorithm,
     /// The header's `kid`, which identifies the signing key.
     pub(super) key_id: Option<String>,
@@ -43,15 +42,11 @@ impl<'a> Unverified<'a> {
         Ok(Self { text, signed, claims, signature, algorithm, key_id, kind })
     }
 
-    /// Returns whether this key signed the token.
     pub(super) fn is_signed_by(&self, key: &DecodingKey) -> bool {
         crypto::verify(self.signature, self.signed.as_bytes(), key, self.algorithm).unwrap_or(false)
     }
 
-    /// The claims, which must be trusted only after the signature has been verified.
-    ///
-    /// # Errors
-    /// [`TokenError::Malformed`].
+    /// Decodes the claims, which must be trusted only after the signature has been verified.
     pub(super) fn claims(&self) -> Result<Claims, TokenError> {
         object(self.claims).map(Claims)
     }

@@ -25,7 +25,6 @@ use crate::accounts::Holder;
 use crate::context::Identity;
 use crate::deprovision;
 
-/// The maximum number of concurrent password checks at the directory, per router.
 const MAX_CONCURRENT_CHECKS: usize = 32;
 /// How long a password check may wait for a slot.
 const CHECK_QUEUE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -41,7 +40,6 @@ pub struct Ldap {
 }
 
 impl Ldap {
-    /// Builds the client, if a directory is configured.
     pub fn new(config: &LdapConfig) -> Option<Self> {
         // Invalid settings were already reported when the configuration was checked.
         let directory = config.is_set().then(|| config.directory().ok()).flatten()?;

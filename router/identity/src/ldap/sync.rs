@@ -27,9 +27,7 @@ use crate::scim::Scim;
 pub const LEASE_RENEWAL: Duration = Duration::from_secs(5);
 /// How long the lease lasts without renewal, in seconds.
 const LEASE_DURATION_S: u32 = 20;
-/// The longest delay before retrying a failed poll.
 const MAX_RETRY_DELAY: Duration = Duration::from_secs(10);
-/// The number of accounts that are changed concurrently.
 const IMPORT_CONCURRENCY: usize = 16;
 /// The page size for scanning stored users.
 const PAGE: u32 = 1_000;
@@ -39,7 +37,6 @@ const LAG_S: i64 = 4 * 3_600;
 /// The maximum number of servers whose change marks are kept.
 const MAX_SERVERS: usize = 16;
 
-/// Why a round of the sync failed.
 #[derive(Debug, thiserror::Error)]
 enum SyncError {
     #[error(transparent)]

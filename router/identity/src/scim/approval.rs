@@ -16,7 +16,8 @@ use super::Scim;
 use crate::accounts::Holder;
 
 impl Scim<'_> {
-    /// Changes an account. `revision` is the revision that was read, or 0 to skip the check.
+    /// Changes an account. If the change needs approval, creates the approval request and fails. `revision` is the
+    /// revision that was read, or 0 to skip the check.
     pub(super) async fn change_account(
         &self,
         person: PersonId,

@@ -6,35 +6,29 @@ use hansard_proto::status;
 use serde_json::{Value, json};
 use tonic::Code;
 
-/// A SCIM error.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Refused {
     /// The HTTP status.
     pub status: u16,
     /// The `scimType`, if there is one.
     pub kind: Option<&'static str>,
-    /// A human-readable explanation.
     pub detail: String,
 }
 
 impl Refused {
-    /// Builds a 400 error for an invalid request.
     pub(super) fn bad(kind: &'static str, detail: impl Into<String>) -> Self {
         Self { status: 400, kind: Some(kind), detail: detail.into() }
     }
 
-    /// Builds a 404 error.
     pub(super) fn not_found(what: &str) -> Self {
         Self { status: 404, kind: None, detail: format!("no {what}") }
     }
 
-    /// Builds a 409 error for a uniqueness conflict.
     pub(super) fn taken(what: &str) -> Self {
         let detail = format!("{what} is already in use");
         Self { status: 409, kind: Some("uniqueness"), detail }
     }
 
-    /// Returns the JSON body of the error response.
     pub(super) fn body(&self) -> Value {
         let schema = "urn:ietf:params:scim:api:messages:2.0:Error";
         let mut body = json!({"schemas": [schema], "status": self.status.to_string(), "detail": self.detail});

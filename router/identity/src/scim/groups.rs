@@ -65,7 +65,6 @@ impl Group {
     }
 }
 
-/// The changes that a request makes to a group.
 #[derive(Debug, Default, PartialEq)]
 struct Changes {
     attributes: Attributes,
@@ -110,7 +109,6 @@ impl Changes {
 }
 
 impl Scim<'_> {
-    /// Reads the group with this id.
     pub(super) async fn group(&self, id: &str) -> Result<Group, Refused> {
         let unknown = || Refused::not_found("group with this id");
         let id: GroupId = id.parse().map_err(|_| unknown())?;
@@ -223,7 +221,6 @@ impl Scim<'_> {
         Ok(list(total, query.start, shown))
     }
 
-    /// Creates a group (`POST`).
     pub(super) async fn create_group(&self, body: &Map<String, Value>) -> Result<Group, Refused> {
         let (changes, request) = (parse_group(body)?, self.new_request_id());
         let id = GroupId::derive(self.who.person, request);
@@ -362,7 +359,6 @@ impl Scim<'_> {
     }
 }
 
-/// Parses a complete group resource.
 fn parse_group(body: &Map<String, Value>) -> Result<Changes, Refused> {
     let mut changes = Changes::default();
     for name in ["displayName", "externalId"] {

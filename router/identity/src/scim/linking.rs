@@ -39,7 +39,6 @@ impl Scim<'_> {
         }
     }
 
-    /// Finds the user who has this subject at the identity provider.
     pub(super) async fn find_by_subject(&self, id: &str) -> Result<Option<Holder>, Refused> {
         match id.is_empty() {
             true => Ok(None),

@@ -51,7 +51,6 @@ pub struct Scim<'a> {
     base: String,
 }
 
-/// A response before it is encoded.
 #[derive(Default)]
 struct ScimResponse {
     status: u16,
@@ -231,7 +230,6 @@ impl ScimResponse {
         Self { status: 204, ..Self::default() }
     }
 
-    /// Turns the response into `201 Created`, with a location.
     fn created(self) -> Self {
         let location = self.body.as_ref().and_then(|body| body["meta"]["location"].as_str()).map(str::to_owned);
         Self { status: 201, location, ..self }
@@ -283,7 +281,6 @@ fn check_version(if_match: &str, version: &str) -> Result<(), Refused> {
     })
 }
 
-/// Parses a URL's query string.
 fn parameters(query: &str) -> Map<String, Value> {
     let pairs = query.split('&').filter_map(|pair| pair.split_once('='));
     pairs.map(|(name, value)| (decoded(name), decoded(value).into())).collect()

@@ -6,7 +6,6 @@ use super::error::Refused;
 use super::path::{Path, get, key, same};
 use super::schema::ENTERPRISE;
 
-/// The maximum number of operations in one request.
 const MAX_OPERATIONS: usize = 1_000;
 /// The boolean attributes, whose values may also be sent as strings.
 const BOOLEAN_ATTRIBUTES: [&str; 2] = ["active", "primary"];
@@ -27,7 +26,6 @@ pub(super) struct Operation {
     pub(super) value: Value,
 }
 
-/// Parses the operations in a request's body.
 pub(super) fn operations(body: &Map<String, Value>) -> Result<Vec<Operation>, Refused> {
     let wanted = || Refused::bad("invalidSyntax", "the body must contain `Operations`, a list of at most 1,000 items");
     let listed =
@@ -87,7 +85,6 @@ fn expand(op: Op, path: Path, value: Value, found: &mut Vec<Operation>) -> Resul
 }
 
 impl Operation {
-    /// Applies the operation to a resource.
     pub(super) fn apply(&self, resource: &mut Map<String, Value>) -> Result<(), Refused> {
         let Some(schema) = &self.path.schema else { return self.change(resource) };
         // Okta's schema names have an extra last segment, which is parsed as if it were an attribute.

@@ -19,7 +19,6 @@ pub(super) struct Path {
 }
 
 impl Path {
-    /// Parses an attribute path.
     pub(super) fn parse(text: &str) -> Result<Self, Refused> {
         let bad = || Refused::bad("invalidPath", format!("`{}` is not a valid attribute path", shortened(text)));
         let (schema, rest) = without_schema(text.trim());
@@ -62,7 +61,6 @@ impl Path {
         self.schema.is_none() && self.attribute.eq_ignore_ascii_case(attribute)
     }
 
-    /// The same path without its schema.
     pub(super) fn inner(&self) -> Self {
         Self { schema: None, ..self.clone() }
     }

@@ -7,7 +7,6 @@ use super::error::Refused;
 use super::path::{Path, comparisons, get, key, same};
 use super::schema::LIST;
 
-/// The parameters of a request for resources.
 #[derive(Debug, Default)]
 pub(super) struct Query {
     /// Comparisons that must all match; if empty, every resource matches.
@@ -62,7 +61,6 @@ impl Query {
         requested && !self.excluded.iter().any(|path| path.is(attribute) && path.part.is_none())
     }
 
-    /// Returns whether a resource matches the filter.
     pub(super) fn matches(&self, resource: &Map<String, Value>) -> bool {
         self.filter.iter().all(|(path, wanted)| values_at(resource, path).iter().any(|value| same(value, wanted)))
     }
@@ -104,7 +102,6 @@ pub(super) fn parts(list: &Value) -> (usize, Vec<Value>) {
     (total.unwrap_or_default(), list["Resources"].as_array().cloned().unwrap_or_default())
 }
 
-/// Returns the values at a path.
 fn values_at<'a>(resource: &'a Map<String, Value>, path: &Path) -> Vec<&'a Value> {
     let object = match &path.schema {
         Some(schema) => get(resource, schema).and_then(Value::as_object),

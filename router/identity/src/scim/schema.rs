@@ -5,9 +5,7 @@ use serde_json::{Value, json};
 /// The core schemas of users and of groups.
 pub(super) const CORE: [&str; 2] =
     ["urn:ietf:params:scim:schemas:core:2.0:User", "urn:ietf:params:scim:schemas:core:2.0:Group"];
-/// The schema of the enterprise user extension.
 pub(super) const ENTERPRISE: &str = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User";
-/// The schema of a list response.
 pub(super) const LIST: &str = "urn:ietf:params:scim:api:messages:2.0:ListResponse";
 
 const CONFIG: &str = "urn:ietf:params:scim:schemas:core:2.0:ServiceProviderConfig";
@@ -35,7 +33,6 @@ pub(super) fn config(base: &str) -> Value {
     })
 }
 
-/// Returns the resource types.
 pub(super) fn types(base: &str) -> Vec<Value> {
     let of = |id: &str, endpoint: &str, schema: &str, extensions: Value| {
         json!({

@@ -22,11 +22,13 @@ use crate::accounts::{Holder, truncate};
 
 /// Attributes that are not stored: the server generates them, or they must never be kept.
 const NOT_STORED: [&str; 5] = ["id", "meta", "schemas", "groups", "password"];
-/// The number of users whose notes are read in one call. At 8 KiB each, they fill a maximum-size page.
+/// The number of stored SCIM resources (`Notes`) that are read in one call. At 8 KiB each, they fill a maximum-size
+/// page.
 const NOTES_BATCH_SIZE: usize = 128;
 /// The maximum number of attempts for a change that conflicts with concurrent changes.
 const MAX_ATTEMPTS: usize = 4;
-/// How long an account counts as newly created, in microseconds.
+/// How long after its creation an account can be deleted without counting towards the deprovisioning limit, in
+/// microseconds.
 const NEW_ACCOUNT_US: i64 = 3_600 * 1_000_000;
 
 /// A SCIM user: an account, and its stored resource.
@@ -90,7 +92,6 @@ impl User {
 }
 
 impl Scim<'_> {
-    /// Reads the user with this id.
     pub(super) async fn user(&self, id: &str) -> Result<User, Refused> {
         let person: PersonId = id.parse().map_err(|_| Refused::not_found("user with this id"))?;
         let call = Call::ReadPeople(wire::ReadPeople { people: vec![bytes(person)], only_open: false });
@@ -125,7 +126,6 @@ impl Scim<'_> {
         Ok(users)
     }
 
-    /// Renders a user with the attributes that the query requests.
     pub(super) fn show_user(&self, user: &User, query: &Query) -> Value {
         query.project(user.resource(&self.base))
     }

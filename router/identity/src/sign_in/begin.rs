@@ -100,7 +100,6 @@ pub(super) async fn end_session(sign_in: &SignIn, secret: &Secret) -> Result<(),
     sign_in.identity.accounts().end(&holder, RequestId::of_sign_out(sign_in.identity.entropy.id()), held.id).await
 }
 
-/// An empty response that sets a cookie.
 pub(super) fn cookie_response(cookie: HeaderValue) -> Response {
     (StatusCode::NO_CONTENT, [(SET_COOKIE, cookie)]).into_response()
 }

@@ -27,7 +27,8 @@ pub async fn authenticate_cookie(sign_in: &SignIn, head: &Parts) -> Result<Optio
         true => site.check_visit(headers)?,
         false => site.check_own(headers)?,
     }
-    // Checking the cookie takes a call to the cluster, so it needs one of the address's slots.
+    // Checking the cookie takes a call to the cluster, so it counts towards the limit on unauthenticated requests per
+    // address.
     let permit = sign_in.acquire_slot(&peer).await?;
     let held = sign_in.identity.accounts().by_secret(&secret).await?;
     drop(permit);

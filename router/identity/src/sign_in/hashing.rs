@@ -15,9 +15,7 @@ use tonic::Code;
 
 use super::common_passwords::is_common;
 
-/// The minimum length of a password, in characters.
 const MIN_CHARACTERS: usize = 10;
-/// The maximum length of a password, in bytes.
 const MAX_BYTES: usize = 1_024;
 /// The memory per hash in KiB, and the number of passes. These are OWASP's recommendations, and take 20 to 40 ms on one
 /// core.

@@ -40,7 +40,6 @@ use oidc::Provider;
 /// The maximum number of concurrent unauthenticated requests from one address. Further requests wait.
 const MAX_UNAUTHENTICATED: usize = 64;
 
-/// The state of the sign-in handlers.
 pub struct SignIn {
     identity: Arc<Identity>,
     ldap: Option<Ldap>,
@@ -51,7 +50,6 @@ pub struct SignIn {
 }
 
 impl SignIn {
-    /// Returns the LDAP client, if LDAP is configured.
     pub fn ldap(&self) -> Option<&Ldap> {
         self.ldap.as_ref()
     }

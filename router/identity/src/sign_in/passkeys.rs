@@ -25,7 +25,6 @@ use crate::accounts::sha256;
 
 /// The cookie that holds a challenge.
 const COOKIE: &str = "hansard-passkey";
-/// How long a challenge stays valid.
 const CHALLENGE_LIFE_S: i64 = 300;
 
 impl From<PasskeyError> for Refused {

@@ -95,7 +95,7 @@ pub(super) fn check_offered(sign_in: &SignIn) -> Result<(), Status> {
     Err(status::new(Code::Unimplemented, reason::SIGN_IN_UNAVAILABLE, text))
 }
 
-/// Counts an attempt against `account` before the password is verified.
+/// Counts a password attempt against `account` before it is verified, and refuses it if there were too many.
 async fn count(sign_in: &SignIn, own: &OwnPageRequest, account: &str) -> Result<(), Status> {
     let Some(wait) = sign_in.identity.accounts().count_guess(account, &own.peer.host(), false, 0).await? else {
         return Ok(());

@@ -35,7 +35,8 @@ impl IntoResponse for Refused {
     }
 }
 
-/// A request from the web client's own page. It may be unauthenticated, so it holds one of its address's slots.
+/// A request from the web client's own page. It counts towards the limit on concurrent unauthenticated requests per
+/// client address.
 pub(crate) struct OwnPageRequest {
     pub(super) site: Site,
     pub(super) headers: HeaderMap,
@@ -59,19 +60,16 @@ impl FromRequest<Arc<SignIn>> for OwnPageRequest {
 }
 
 impl OwnPageRequest {
-    /// Parses the JSON body.
     pub(super) fn read<T: DeserializeOwned>(&self) -> Result<T, Status> {
         let invalid = |error| refuse::frame(reason::INVALID_ARGUMENT, format!("invalid request body: {error}"));
         serde_json::from_slice(&self.body).map_err(invalid)
     }
 
-    /// Returns whether the body is empty.
     pub(super) fn is_empty(&self) -> bool {
         self.body.is_empty()
     }
 }
 
-/// Returns the connection's peer.
 pub(super) fn peer(extensions: &http::Extensions) -> Result<PeerInfo, Status> {
     let unknown = || refuse::unexpected_response().into_status();
     extensions.get::<PeerInfo>().cloned().ok_or_else(unknown)
@@ -82,7 +80,8 @@ impl SignIn {
         Site::of(self.config.public_url.as_deref(), headers, peer)
     }
 
-    /// Waits for one of the address's slots for unauthenticated requests.
+    /// Waits until the client's address has fewer than [`MAX_UNAUTHENTICATED`] unauthenticated requests in flight.
+    /// Refuses the request on timeout.
     pub(super) async fn acquire_slot(&self, peer: &PeerInfo) -> Result<Share, Status> {
         let permit = self.unauthenticated.wait(peer.host(), Instant::now() + UNARY_TIMEOUT).await;
         permit.ok_or_else(|| refuse::overloaded("unauthenticated requests from this address", MAX_UNAUTHENTICATED))

@@ -18,7 +18,6 @@ use super::begin::{COOKIE, cookie_response, end_session};
 use super::request::{OwnPageRequest, Refused};
 use crate::accounts::{HeldCredential, Holder, Secret};
 
-/// An authenticated browser session.
 pub(super) struct SignedIn {
     pub(super) holder: Holder,
     held: HeldCredential,
@@ -33,7 +32,8 @@ impl OwnPageRequest {
         let secret = self.site.cookie(&self.headers, COOKIE).and_then(Secret::parse).ok_or_else(signed_out)?;
         let held = sign_in.identity.accounts().by_secret(&secret).await?.ok_or_else(signed_out)?;
         let holder = held.holder.clone().ok_or_else(signed_out)?;
-        // Apply the same checks as for page tokens: the user may have left, or have signed out everywhere.
+        // Apply the same checks as for the web client's access tokens: the user may have left, or have signed out
+        // everywhere.
         let (token, _) = sign_in.identity.accounts().page_token(&secret, &held.credential);
         sign_in
             .identity
@@ -47,7 +47,7 @@ impl OwnPageRequest {
     }
 }
 
-/// `POST /v1/session/token`: issues a page token for `hello` and for calls.
+/// `POST /v1/session/token`: issues the web client's short-lived access token, for `hello` and for calls.
 pub(super) async fn token(State(sign_in): State<Arc<SignIn>>, own: OwnPageRequest) -> Result<Response, Refused> {
     let who = own.signed_in(&sign_in).await?;
     let (token, expires_s) = sign_in.identity.accounts().page_token(&who.secret, &who.held.credential);

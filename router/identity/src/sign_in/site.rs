@@ -91,7 +91,6 @@ impl Site {
         if self.secure { "__Host-" } else { "" }
     }
 
-    /// Returns a cookie's value.
     pub(crate) fn cookie<'a>(&self, headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
         let wanted = self.cookie_name(name);
         let all = headers.get_all(COOKIE).into_iter().filter_map(|value| value.to_str().ok());

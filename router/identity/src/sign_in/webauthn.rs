@@ -24,25 +24,19 @@ const FLAGS: usize = 32;
 const COUNTER: usize = 33;
 const ID_LENGTH: usize = 53;
 
-/// Why a passkey is rejected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum PasskeyError {
-    /// The input is not a valid authenticator response.
     #[error("the browser's passkey response is malformed")]
     Malformed,
     /// The response is for another operation, challenge or origin.
     #[error("the passkey response belongs to another request: try again")]
     OtherPurpose,
-    /// The authenticator did not verify the user.
     #[error("the passkey must verify you with a PIN or biometrics")]
     Unverified,
-    /// The key's algorithm is not supported.
     #[error("unsupported passkey algorithm: use ES256 or RS256")]
     Algorithm,
-    /// The signature is invalid.
     #[error("the passkey's signature is invalid")]
     Forged,
-    /// The signature counter did not increase, which suggests a cloned authenticator.
     #[error("this passkey's signature counter did not increase, so it may have been copied: remove it")]
     Copied,
 }
@@ -141,7 +135,6 @@ impl MadePasskey {
 }
 
 impl Used {
-    /// Returns the passkey's credential id.
     pub(crate) fn id(&self) -> Result<Vec<u8>, PasskeyError> {
         decode(&self.id)
     }
@@ -170,7 +163,6 @@ impl Passkey {
         [&self.counter.to_be_bytes()[..], &self.algorithm.to_be_bytes(), &self.key].concat()
     }
 
-    /// Parses the output of [`Passkey::to_bytes`].
     pub(crate) fn read(bytes: &[u8]) -> Option<Self> {
         let (counter, rest) = bytes.split_first_chunk()?;
         let (algorithm, key) = rest.split_first_chunk()?;

@@ -19,12 +19,10 @@ impl Attempt {
         Self { secret, return_path: return_path.to_owned() }
     }
 
-    /// Encodes the attempt as a cookie value.
     pub(super) fn to_cookie(&self) -> String {
         BASE64URL_NOPAD.encode(&[&self.secret, self.return_path.as_bytes()].concat())
     }
 
-    /// Parses the output of [`Attempt::to_cookie`].
     pub(super) fn from_cookie(cookie: &str) -> Option<Self> {
         let bytes = BASE64URL_NOPAD.decode(cookie.as_bytes()).ok()?;
         let (secret, return_path) = bytes.split_first_chunk()?;

@@ -10,7 +10,6 @@ use crate::sign_in::SignIn;
 
 /// The event that a logout token must contain.
 const EVENT: &str = "http://schemas.openid.net/event/backchannel-logout";
-/// The maximum age of a logout token, in seconds.
 const MAX_AGE_S: i64 = 300;
 
 /// The user and session that a logout token names.

@@ -146,7 +146,6 @@ pub(crate) async fn logout(State(sign_in): State<Arc<SignIn>>, request: Request)
     Ok((StatusCode::OK, [(CACHE_CONTROL, "no-store")]).into_response())
 }
 
-/// Returns the name of the cookie for the attempt with this `state`.
 fn attempt_cookie_name(state: &str) -> String {
     let name: String = state.chars().filter(|letter| letter.is_ascii_alphanumeric()).take(8).collect();
     format!("{COOKIE_PREFIX}{name}")
@@ -186,7 +185,6 @@ async fn update_profile(sign_in: &SignIn, holder: &Holder, profile: &ProviderSig
     sign_in.identity.accounts().change(Some(&holder.principal()), request, &action).await.map(drop)
 }
 
-/// Redirects the browser, and sets cookies.
 fn see_other(location: &str, cookies: Vec<HeaderValue>) -> Response {
     let mut response = (StatusCode::SEE_OTHER, [(CACHE_CONTROL, "no-store")]).into_response();
     let target = HeaderValue::try_from(location).unwrap_or(HeaderValue::from_static("/"));
@@ -197,7 +195,6 @@ fn see_other(location: &str, cookies: Vec<HeaderValue>) -> Response {
     response
 }
 
-/// The error page for a failed sign-in.
 fn error_page(code: StatusCode, text: &str) -> Response {
     let text = text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
     let page = format!(

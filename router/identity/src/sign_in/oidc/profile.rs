@@ -13,7 +13,6 @@ use crate::auth::{Checked, Claims, OperatorRule};
 pub(super) struct ProfileClaims(Vec<Claims>);
 
 impl ProfileClaims {
-    /// Starts with the claims of a verified ID token.
     pub(super) fn from_id_token(id_token: Claims) -> Self {
         Self(vec![id_token])
     }
@@ -54,7 +53,6 @@ impl ProfileClaims {
         Ok(ProviderSignIn { who, name: self.name(), email: self.text("email"), session: self.text("sid") })
     }
 
-    /// Returns the user's display name.
     fn name(&self) -> String {
         let whole = format!("{} {}", self.text("given_name"), self.text("family_name")).trim().to_owned();
         let names = [self.text("name"), whole, self.text("preferred_username"), self.text("nickname")];

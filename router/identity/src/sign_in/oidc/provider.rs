@@ -18,7 +18,6 @@ use crate::auth::{
     Auth, Checked, Claims, Discovered, FetchError, Issuer, Leeway, OperatorRule, TokenError, TokenRules,
 };
 
-/// How long the provider's metadata is cached.
 const METADATA_TTL: Duration = Duration::from_secs(3_600);
 /// The timeout for `UserInfo`. It is short because a user is waiting, and the sign-in works without `UserInfo`.
 const USERINFO_TIMEOUT: Duration = Duration::from_secs(5);
@@ -27,33 +26,25 @@ const USERINFO_TIMEOUT: Duration = Duration::from_secs(5);
 /// Some providers do not decode at all, among them Google, whose ids and secrets contain `-`, `.` and `_`.
 const IN_CREDENTIALS: &AsciiSet = &CONTROLS.add(b' ').add(b'%').add(b'+').add(b':');
 
-/// Why a sign-in or a logout failed.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum OidcError {
-    /// A request to the provider failed.
     #[error(transparent)]
     Fetch(#[from] FetchError),
-    /// The provider rejected the authorisation code.
     #[error(
         "the identity provider rejected the authorisation code ({code}, {error}): check that the client id, secret \
          and redirect URL match its configuration"
     )]
     Exchange {
-        /// The HTTP status of the provider's response.
         code: StatusCode,
         /// The provider's error code.
         error: String,
     },
-    /// The provider's token is invalid.
     #[error("invalid token from the identity provider: {0}")]
     Token(#[from] TokenError),
-    /// The ID token belongs to another sign-in attempt.
     #[error("the identity provider's token belongs to another sign-in attempt")]
     Nonce,
-    /// The user lacks a claim value that `oidc_require` demands.
     #[error("the claim {0:?} does not match `oidc_require`")]
     Required(String),
-    /// The token is not a valid logout token.
     #[error("invalid logout token: {0}")]
     Logout(&'static str),
 }
