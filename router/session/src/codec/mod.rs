@@ -35,7 +35,6 @@ pub struct Tag {
     pub spelling: Spelling,
 }
 
-/// A decoded frame from a client.
 #[derive(Debug, Clone, PartialEq)]
 pub enum ClientFrame {
     /// A keepalive of the transport itself, which carries no request.
@@ -55,14 +54,12 @@ impl From<ConnectRequest> for ClientFrame {
 /// The wire encoding of a session's frames.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Codec {
-    /// Binary protobuf.
     Proto,
     /// ProtoJSON.
     Json,
 }
 
 impl Codec {
-    /// Encodes a frame.
     pub fn encode(self, frame: Frame) -> Bytes {
         let call = if let Frame::Reply(reply) = &frame { Some(reply.id) } else { None };
         let message = ConnectResponse { frame: Some(frame) };
@@ -82,7 +79,6 @@ impl Codec {
         }
     }
 
-    /// Encodes an ack.
     pub fn ack(self, tag: Tag, committed: Committed) -> Bytes {
         let (Tag { request, room, spelling }, Committed { seq, time_us, provisional }) = (tag, committed);
         if self == Self::Proto && spelling.is_canonical() && !provisional {
@@ -98,10 +94,6 @@ impl Codec {
         }))
     }
 
-    /// Decodes a client frame.
-    ///
-    /// # Errors
-    /// Returns [`FrameFault::Malformed`] if the bytes are not a valid frame.
     pub fn decode(self, bytes: &[u8]) -> Result<ClientFrame, FrameFault> {
         let frame = match self {
             Self::Proto => {

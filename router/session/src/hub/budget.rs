@@ -39,7 +39,6 @@ struct Order {
 }
 
 impl Budget {
-    /// Creates a budget that limits all rings together to `max_bytes`.
     pub(super) fn new(max_bytes: usize) -> Self {
         Self { max_bytes, used: Arc::default(), order: Mutex::default() }
     }
@@ -49,12 +48,10 @@ impl Budget {
         Ring::counted_by(self.used.clone())
     }
 
-    /// Returns the bytes currently used by all rings.
     pub(super) fn bytes(&self) -> usize {
         self.used.0.load(Ordering::Relaxed)
     }
 
-    /// The number of bytes by which the rings exceed the budget.
     pub(super) fn excess(&self) -> usize {
         self.bytes().saturating_sub(self.max_bytes)
     }
