@@ -9,12 +9,11 @@ use tokio::time::timeout;
 use crate::harness::{BANGALORE, BOSTON, Cluster, DENVER, TEST_TIMEOUT, eventually, hansard};
 use crate::record::{export, lines};
 
-/// Both output streams of a command.
 fn printed(output: &Output) -> String {
     format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
 }
 
-/// Runs a command that must succeed. Its words are separated by spaces.
+/// Runs a command line, split at spaces, that must succeed. Returns its stdout and stderr.
 fn run(cluster: &Cluster, who: &str, router: usize, line: &str) -> String {
     let output = cluster.try_run(who, router, &line.split(' ').collect::<Vec<_>>());
     assert!(output.status.success(), "{line}: {output:?}");

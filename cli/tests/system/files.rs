@@ -20,7 +20,6 @@ use crate::{
     traffic::client,
 };
 
-/// Returns a router's HTTP base URL.
 fn site(router: &Router) -> String {
     router.ws.replace("ws://", "http://").trim_end_matches("/v1/connect").to_owned()
 }
@@ -41,7 +40,6 @@ fn room(cluster: &Cluster, who: &str) -> String {
     cluster.run(who, 0, &["room", "create", "files"]).trim().to_owned()
 }
 
-/// Lists all files in a folder, recursively.
 fn files_under(folder: &Path) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
     entries.flat_map(|path| if path.is_dir() { files_under(&path) } else { vec![path] }).collect()

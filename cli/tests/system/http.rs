@@ -8,7 +8,7 @@ use std::{
 
 use crate::harness::shared;
 
-/// Returns whether a line matches the output shown on the page, where `…` is a wildcard.
+/// Returns whether a line of output matches the output that the manual shows, where `…` is a wildcard.
 fn is_shown(line: &str, shown: &str) -> bool {
     let mut parts = shown.split('…');
     let Some(mut rest) = parts.next().and_then(|start| line.strip_prefix(start)) else { return false };
@@ -20,7 +20,7 @@ fn is_shown(line: &str, shown: &str) -> bool {
 }
 
 #[test]
-fn http_page_commands_print_the_documented_output() {
+fn commands_in_the_http_guide_print_the_documented_output() {
     run_page("docs/integrate/http.md", 4);
 }
 

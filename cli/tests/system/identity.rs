@@ -83,7 +83,7 @@ async fn expired_forged_and_foreign_tokens_are_refused(over: Over) {
     assert!(why.contains("TOKEN_EXPIRED"), "{why}");
 }
 
-/// Revokes a token or user, and returns the time of the ack.
+/// Revokes one token, or all of a user's tokens, and returns the time of the ack.
 async fn revoke(target: Target) -> Instant {
     let mut alice = Person::connect(shared(), Over::Grpc, 1, "alice").await;
     let request = RevokeTokenRequest { request_id: request_id(), target: Some(target) };
@@ -263,7 +263,6 @@ fn long_running_command_rereads_its_token_file() {
     assert!(seq > 2);
 }
 
-/// A child process that is killed on drop.
 struct KillOnDrop(std::process::Child);
 
 impl Drop for KillOnDrop {

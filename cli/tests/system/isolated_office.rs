@@ -172,7 +172,7 @@ async fn isolated_office_signs_in_known_users_and_keeps_barriers() {
     sam.ok("RoomService/JoinRoom", json!({"room": announcements}));
     activate_policy(&cluster, &format!("common_rooms = [\"{announcements}\"]\n{BARRIER_POLICY}"));
     check_backup_verifies_with_observers(&cluster);
-    // The office's replica catches up in order to give this response.
+    // To give this refusal, Boston's replica first catches up with the leader, so it has the room before the isolation.
     eventually("the room is reachable", || {
         rita.refusal("RoomService/BranchRoom", json!({"room": announcements})) == "HOME_REACHABLE"
     })

@@ -61,13 +61,13 @@ async fn rotation(authority: Option<Authority>) {
 // Promise tokens-are-checked: Keys are fetched over HTTP on loopback and over HTTPS elsewhere, and new keys need no
 // restart.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn keys_fetched_over_http_rotate_without_a_restart() {
+async fn token_keys_fetched_over_http_rotate_without_a_router_restart() {
     rotation(None).await;
 }
 
 // Promise tokens-are-checked.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn keys_fetched_over_https_rotate_without_a_restart() {
+async fn token_keys_fetched_over_https_rotate_without_a_router_restart() {
     rotation(Some(Authority::new())).await;
 }
 
@@ -134,7 +134,7 @@ async fn list_rooms(channel: Channel, token: &str) -> Result<(), tonic::Status> 
 
 // Promise clients-are-isolated.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn calls_waiting_for_keys_do_not_block_other_calls() {
+async fn calls_waiting_for_token_keys_do_not_block_other_calls() {
     /// `CONNECTIONS * STREAMS` exceeds a router's limit on concurrent calls.
     const CONNECTIONS: usize = 17;
     const STREAMS: usize = 256;
@@ -223,7 +223,7 @@ async fn new_router_uses_cached_keys_while_provider_is_down() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn mismatched_issuer_is_reported_at_startup() {
+async fn router_reports_an_issuer_setting_that_differs_from_the_providers() {
     let dir = tempfile::tempdir().unwrap();
     let signer = Signer::new(dir.path(), "key");
     // The same document serves as both the key set and the provider's discovery metadata.

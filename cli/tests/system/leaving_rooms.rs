@@ -16,7 +16,6 @@ async fn new_user(cluster: &Cluster, name: &str) -> (String, Client) {
     (subject, client)
 }
 
-/// Returns the ids of a user's rooms.
 async fn listed(client: &Client, filter: RoomFilter) -> Vec<String> {
     let page = client.list_rooms(filter, 100, "").await.expect("rooms");
     page.rooms.into_iter().map(|room| room.id).collect()

@@ -46,7 +46,7 @@ fn adapt_command(typed: &str, places: &[(&str, String)]) -> String {
     places.iter().fold(command.to_owned(), |command, (place, own)| command.replace(place, own))
 }
 
-/// Ensures that a shard has a replica on `node1`, from which the page moves it to `node4` in the same site.
+/// Ensures that a shard has a replica on `node1`, because the guide moves it from there to `node4` in the same site.
 async fn move_replica_to_node1(cluster: &Cluster, shard: &str) {
     let voters = || {
         let status = cluster.run("alice", 0, &["cluster", "status", "--output", "json"]);

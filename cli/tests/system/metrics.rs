@@ -48,7 +48,8 @@ fn exported_metrics_match_the_documented_metrics() {
         assert!(rows.iter().any(|row| row[0] == name), "{name} is not in docs/operate/metrics.md");
     }
     for row in rows {
-        // A metric by reason appears only after its first sample, and a scan metric only if there is a scanner.
+        // A metric with a `reason` label appears only after its first sample, and a scan metric only if there is a
+        // virus scanner.
         assert!(
             row[2] == "reason" || row[0].starts_with("hansard_scan_") || shown.contains(row[0]),
             "{} is in docs/operate/metrics.md but is not exported",
@@ -59,7 +60,7 @@ fn exported_metrics_match_the_documented_metrics() {
 
 // Promise faults-are-visible.
 #[test]
-fn labels_identify_no_room_user_or_token() {
+fn metric_labels_identify_no_room_user_or_token() {
     let cluster = shared();
     for url in [&cluster.ready.nodes[0].metrics, &cluster.ready.routers[0].metrics] {
         for line in get(url, "/metrics").expect("metrics").lines().filter(|line| line.starts_with("hansard_")) {

@@ -49,7 +49,7 @@ async fn twelve_shards_are_spread_over_three_sites_and_their_leaders_balanced() 
 
 // Promise moves-are-online.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn ordered_leader_is_shown_and_rebalance_clears_it() {
+async fn status_shows_a_manually_chosen_leader_until_rebalance() {
     let cluster = shared();
     let operator = client(cluster, "alice").await;
     let status = status_when(&operator, "led", |s| s.shards.iter().all(|shard| shard.leader != 0)).await;

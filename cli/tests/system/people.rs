@@ -37,7 +37,6 @@ pub(crate) fn http_at(router: &Router, method: &str, path: &str, token: &str, bo
     (status, serde_json::from_str(body).unwrap_or_default())
 }
 
-/// Creates a SCIM provisioning token.
 pub(crate) fn scim_token(cluster: &Cluster) -> String {
     cluster.run("alice", 0, &["token", "create", "directory", "--scope", "provision"]).trim().to_owned()
 }
@@ -197,7 +196,7 @@ async fn renamed_or_returning_scim_user_keeps_their_identity() {
 }
 
 #[test]
-fn retrying_a_rejected_revocation_fails() {
+fn retrying_a_revocation_fails_after_its_approval_request_is_rejected() {
     let (cluster, mark) = (shared(), request_id());
     let [requester, target] = ["asker", "target"].map(|name| Caller::operator(cluster, &format!("{name}-{mark}")));
     let revoke = |request: &str| {
@@ -207,7 +206,7 @@ fn retrying_a_rejected_revocation_fails() {
     };
     let [effective, pending, joined] = [request_id(), request_id(), request_id()];
     assert_eq!(revoke(&effective).0, 200);
-    // A revocation covers the rest of its second.
+    // Revoking a user covers all tokens issued in the same second, so wait until a second revocation has an effect.
     std::thread::sleep(Duration::from_secs(1));
     let (_, refusal) = revoke(&pending);
     assert_eq!(refusal["reason"], "SECOND_PERSON");
@@ -221,7 +220,7 @@ fn retrying_a_rejected_revocation_fails() {
 
 // Promise two-person-rule.
 #[test]
-fn redirecting_an_account_with_rooms_needs_approval_before_its_first_sign_in() {
+fn changing_external_id_of_never_used_account_with_rooms_needs_approval() {
     let (cluster, mark) = (shared(), request_id());
     // The directory has its own bot, so that the approval does not affect other tests.
     let bot = Caller::bot(cluster, "alice");

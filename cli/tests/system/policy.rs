@@ -160,7 +160,7 @@ async fn barrier_separates_users_in_rooms_and_dms_over_all_protocols() {
 }
 
 #[test]
-fn policy_check_reports_rules_ended_by_group_changes() {
+fn policy_check_reports_a_barrier_that_no_longer_applies_after_a_group_change() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1"]);
     provision_groups(&cluster, &[("Research", &["rita"]), ("Sales", &["sam"])]);
     activate_policy(&cluster, BARRIER_POLICY);

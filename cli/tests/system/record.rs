@@ -28,7 +28,6 @@ pub fn export(cluster: &Cluster, folder: &Path, more: &[&str]) -> Output {
     worker(cluster, &["export"]).arg("--folder").arg(folder).args(more).output().unwrap()
 }
 
-/// A running worker, which is killed on drop.
 struct LiveExport(Child);
 
 impl Drop for LiveExport {

@@ -24,7 +24,6 @@ async fn sync(user: &mut Person, known: &[String]) -> Vec<SyncedRoom> {
     }
 }
 
-/// Waits for an `own_change` frame.
 async fn pushed(user: &mut Person, state: OwnState, room: &str) {
     user.frame(|frame| matches!(frame, Frame::OwnChange(it) if it.state() == state && it.room == room).then_some(()))
         .await;

@@ -111,7 +111,6 @@ async fn search_finds_current_text_of_readable_messages_only() {
     assert_eq!(json["event"]["seq"], "5");
 }
 
-/// A child process that is killed on drop.
 struct KillOnDrop(Child);
 
 impl Drop for KillOnDrop {
@@ -125,7 +124,7 @@ impl Drop for KillOnDrop {
 // Promise search-is-safe: A lost or damaged index is rebuilt. Without an index, a search returns an error and
 // everything else keeps working.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn lost_index_is_rebuilt_and_standalone_worker_serves_search() {
+async fn lost_search_index_is_rebuilt_and_standalone_worker_serves_search() {
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "1", "--shards", "2"]);
     let mut alice = Person::connect(&cluster, Over::Grpc, 0, "alice").await;
     let room = alice.create_room("ops", Visibility::Private).await.id;

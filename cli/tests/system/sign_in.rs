@@ -9,14 +9,12 @@ use crate::{
     people::http_at,
 };
 
-/// Signs in as a demo user.
 fn sign_in(browser: &Browser, site: &str, name: &str) -> Page {
     let page = browser.post(site, "/v1/sign-in/demo", &json!({ "name": name }).to_string());
     assert_eq!(page.code, 204, "{page:?}");
     page
 }
 
-/// Builds a client command that uses a browser's access token.
 fn command(token: &str, router: &str, args: &[&str]) -> Command {
     let mut command = hansard();
     command.args(args).env("HANSARD_ROUTER", router).env("HANSARD_TOKEN", token);
@@ -132,7 +130,6 @@ fn cookie_over_tls_is_secure_and_host_only() {
     browser.token(&site).unwrap();
 }
 
-/// Starts a router that signs users in through `provider`.
 fn oidc_router(provider: &Provider) -> ExtraRouter {
     let secret = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(secret.path(), Provider::SECRET).unwrap();

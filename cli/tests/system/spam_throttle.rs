@@ -92,7 +92,7 @@ async fn link_sent_to_2000_contacts_reaches_at_most_20() {
     let can_send =
         || cluster.try_run("mallory", 1, &["send", &dms[1_999], "https://pictures.example/view"]).status.success();
     eventually("the account can send again", can_send).await;
-    // Raise the limit, as for an announcement bot.
+    // Raise the account's spam throttle limit, as for an announcement bot.
     cluster.run("alice", 0, &["operator", "reach", "mallory", "5000"]);
     let all = spread(&mallory, &dms[..200], "The canteen is closed today: https://intranet.example/canteen?").await;
     assert_eq!((all.0.len(), all.1), (200, Vec::new()));

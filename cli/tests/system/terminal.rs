@@ -44,7 +44,7 @@ fn unknown_user_can_be_invited_and_typos_get_a_hint() {
 
 // Promise bad-input-is-refused.
 #[test]
-fn composed_and_decomposed_names_are_equal() {
+fn room_and_user_names_match_in_composed_and_decomposed_unicode() {
     let cluster = shared();
     let room = create(cluster, "Caf\u{e9}");
     cluster.run("Zo\u{eb}", 0, &["room", "list"]);
@@ -123,7 +123,7 @@ fn history_table_shows_newest_messages_with_edits_applied() {
 }
 
 #[test]
-fn closed_stdout_is_not_an_error() {
+fn commands_succeed_silently_when_stdout_is_closed() {
     let cluster = shared();
     let room = create(cluster, "long");
     let lines: String = (0..20).map(|n| format!("line {n}\n")).collect();
@@ -161,7 +161,7 @@ fn utf16(text: &str) -> Vec<u8> {
 // Promise bad-input-is-refused: Settings, tokens, keys and certificates are also read in the encodings that Windows
 // uses.
 #[test]
-fn utf16_and_bom_files_are_accepted() {
+fn token_policy_and_settings_files_are_accepted_in_utf16_or_with_a_bom() {
     let cluster = shared();
     let dir = tempfile::tempdir().unwrap();
     let path = |name: &str| dir.path().join(name);

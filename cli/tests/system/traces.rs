@@ -20,7 +20,6 @@ use tonic::{Request, Response, Status, transport::Server};
 
 use crate::harness::{Cluster, Over, Person, eventually, request_id};
 
-/// A span as it was exported.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Span {
     /// `hansard-router` or `hansard-node`.
@@ -34,7 +33,7 @@ struct Span {
     links: Vec<Vec<u8>>,
 }
 
-/// Collects spans, by trace.
+/// The received spans, by trace id.
 #[derive(Clone, Default)]
 struct Collector(Arc<Mutex<BTreeMap<Vec<u8>, Vec<Span>>>>);
 

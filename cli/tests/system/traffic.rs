@@ -33,7 +33,6 @@ pub struct Traffic {
     reader: Client,
 }
 
-/// One sender's results.
 struct Sent {
     room: String,
     /// The acked seq of each text.
@@ -80,7 +79,6 @@ impl Traffic {
         Traffic { senders, followers, stop, acked, reader }
     }
 
-    /// Returns the number of messages acked so far.
     pub fn acked(&self) -> u64 {
         self.acked.load(Ordering::Relaxed)
     }

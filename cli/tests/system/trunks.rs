@@ -131,7 +131,6 @@ fn router() -> &'static Router {
     &cluster().ready.routers[0]
 }
 
-/// Issues a token for a new, unique user.
 fn new_user_token() -> String {
     let ready = load_tests();
     let issuer = Issuer::load(&ready.issuer_key, &ready.issuer, &ready.audience).unwrap();
@@ -161,7 +160,7 @@ fn has_event(frames: &[Down]) -> bool {
 }
 
 #[tokio::test]
-async fn sessions_have_their_own_identity_and_rights() {
+async fn load_sessions_have_their_own_identity_and_rights() {
     let tls = TlsRouter::start(cluster());
     for (router, ca) in [(router(), None), (&tls.extra.router, Some(tls.authority.pem().into_bytes()))] {
         for mut crowd in [Crowd::on_trunk(router, ca.clone()).await, Crowd::on_sockets(router, ca).await] {
@@ -207,7 +206,7 @@ async fn sessions_have_their_own_identity_and_rights() {
 #[tokio::test]
 async fn a_paused_session_stops_no_other_and_misses_nothing() {
     const PAUSED: u32 = 1;
-    // More events than a session's initial credit.
+    // The last seq, chosen so that there are more events than a session's initial flow-control credit.
     const LAST: u64 = 301;
     let (token, owner, room) = owner_and_room().await;
     let mut crowds = [Crowd::on_trunk(router(), None).await, Crowd::on_sockets(router(), None).await];
@@ -296,7 +295,7 @@ async fn a_trunk_needs_its_scope_and_a_cluster_for_load_tests() {
     assert_eq!(refusal(shared(), token).await, "NOT_FOR_LOAD_TESTS");
 }
 
-/// The SDK prevents this mistake, so the test uses the generated client.
+/// The SDK never opens the same session number twice, so the test uses the generated client.
 #[tokio::test]
 async fn duplicate_session_number_ends_the_trunk() {
     let hello = ConnectRequest { frame: Some(Up::Hello(Hello { token: new_user_token(), ..Hello::default() })) };

@@ -19,7 +19,6 @@ fn read(path: &str) -> String {
     fs::read_to_string(Path::new(ROOT).join(path)).expect(path)
 }
 
-/// Returns the text between the first `start` and the next `end`.
 fn between<'a>(page: &'a str, start: &str, end: &str) -> &'a str {
     page.split_once(start).expect(start).1.split_once(end).expect(end).0
 }
@@ -32,7 +31,6 @@ fn try_run(folder: &Path, script: &str) -> Output {
     shell.output().unwrap()
 }
 
-/// Runs a script that must succeed, and returns its output.
 fn run(folder: &Path, script: &str) -> String {
     let output = try_run(folder, script);
     assert!(output.status.success(), "{script}: {output:?}");

@@ -17,7 +17,6 @@ pub struct Browser {
     route: Mutex<Option<String>>,
 }
 
-/// An HTTP response.
 #[derive(Debug)]
 pub struct Page {
     pub code: u16,
@@ -39,7 +38,6 @@ impl Page {
         self.json()["details"][0]["reason"].as_str().unwrap_or_default().to_owned()
     }
 
-    /// Returns all values of a header.
     pub fn header(&self, name: &str) -> Vec<&str> {
         let of_name = |line: &'_ str| line.split_once(": ").is_some_and(|(found, _)| found.eq_ignore_ascii_case(name));
         self.head.lines().filter(|line| of_name(line)).map(|line| line.split_once(": ").unwrap().1).collect()
@@ -47,12 +45,10 @@ impl Page {
 }
 
 impl Browser {
-    /// Creates a browser without cookies.
     pub fn new() -> Browser {
         Browser { jar: tempfile::NamedTempFile::new().unwrap(), insecure: false, route: Mutex::default() }
     }
 
-    /// Creates a browser that accepts any certificate.
     pub fn insecure() -> Browser {
         Browser { insecure: true, ..Browser::new() }
     }

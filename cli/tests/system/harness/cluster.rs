@@ -142,7 +142,7 @@ impl Cluster {
         self.dir.path().join("data")
     }
 
-    /// Runs a client command as the user `who` against a router, asserts success, and returns stdout.
+    /// Runs a client command as the user `who` against the router with this index, asserts success, and returns stdout.
     pub fn run(&self, who: &str, router: usize, args: &[&str]) -> String {
         let output = self.try_run(who, router, args);
         assert!(
@@ -154,12 +154,10 @@ impl Cluster {
         String::from_utf8(output.stdout).unwrap()
     }
 
-    /// Runs a client command as the user `who` against a router.
     pub fn try_run(&self, who: &str, router: usize, args: &[&str]) -> Output {
         self.command(who, router, args).output().unwrap()
     }
 
-    /// Builds a client command for the user `who` against a router.
     pub fn command(&self, who: &str, router: usize, args: &[&str]) -> Command {
         let mut command = hansard();
         command
@@ -209,7 +207,6 @@ impl Cluster {
         signal(pid, "KILL");
     }
 
-    /// Sends a signal to one process.
     pub fn signal(&self, pid: u32, name: &str) {
         signal(pid, name);
     }
@@ -305,7 +302,6 @@ fn launch(mut command: Command, dir: &Path, args: &[String]) -> (Child, Ready) {
     }
 }
 
-/// Returns the last lines of every log in a directory.
 fn log_tails(dir: &Path) -> String {
     let mut all = String::new();
     for entry in std::fs::read_dir(dir).into_iter().flatten().flatten() {

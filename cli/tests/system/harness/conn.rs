@@ -10,7 +10,6 @@ use tokio_tungstenite::tungstenite::{Message, client::IntoClientRequest};
 
 use super::{TEST_TIMEOUT, cluster::Router};
 
-/// The transport of a session.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Over {
     Grpc,
@@ -76,7 +75,6 @@ impl Conn {
     }
 }
 
-/// Formats the code, reason and message of a status.
 fn describe(status: &tonic::Status) -> String {
     let reason = hansard_proto::status::reason_of(&hansard_proto::status::from_tonic(status)).unwrap_or_default();
     format!("{:?} {reason}: {}", status.code(), status.message())

@@ -21,7 +21,6 @@ pub struct Domain {
 }
 
 impl Domain {
-    /// The base DN.
     pub const BASE: &str = "DC=example,DC=com";
 
     /// Provisions the domain and starts its controller. Returns `None` if only root may create a network namespace on

@@ -42,7 +42,6 @@ impl Signer {
         Signer { file, public: pair.der_bytes().to_vec() }
     }
 
-    /// Issues a token for `subject`.
     pub fn token(&self, subject: &str) -> String {
         let output =
             hansard().args(["token", "issue", "--subject", subject, "--key"]).arg(&self.file).output().unwrap();
@@ -69,7 +68,6 @@ impl Authority {
         Authority(CertifiedIssuer::self_signed(params, KeyPair::generate().unwrap()).unwrap())
     }
 
-    /// Returns the authority's certificate as PEM.
     pub fn pem(&self) -> String {
         self.0.pem()
     }
@@ -95,7 +93,6 @@ impl Authority {
     }
 }
 
-/// The response of a [`KeyServer`].
 #[derive(Clone)]
 pub enum KeyResponse {
     Ok(String),
@@ -104,7 +101,6 @@ pub enum KeyResponse {
 }
 
 impl KeyResponse {
-    /// A key set with the public keys of `signers`.
     pub fn keys(signers: &[&Signer]) -> KeyResponse {
         KeyResponse::Ok(json!({ "keys": signers.iter().map(|signer| signer.jwk()).collect::<Vec<_>>() }).to_string())
     }
@@ -135,12 +131,10 @@ impl KeyServer {
         KeyServer { url, response, request_count, serving }
     }
 
-    /// Sets the response to all later requests.
     pub fn set_response(&self, response: KeyResponse) {
         *self.response.lock().unwrap() = response;
     }
 
-    /// Returns the number of requests received.
     pub fn request_count(&self) -> usize {
         self.request_count.load(Ordering::SeqCst)
     }

@@ -22,7 +22,6 @@ impl Cluster {
         String::from_utf8(output.stdout).unwrap()
     }
 
-    /// Runs a subcommand of `hansard dev`.
     pub fn try_dev(&self, args: &[&str]) -> Output {
         hansard().arg("dev").args(args).arg("--data").arg(self.data()).output().unwrap()
     }

@@ -14,7 +14,6 @@ use hansard_proto::{
 
 use super::{Cluster, Conn, Over, request_id};
 
-/// An item that a follow delivers.
 #[derive(Debug, Clone, PartialEq)]
 #[expect(clippy::large_enum_variant, reason = "a test holds few of them")]
 pub enum Item {
@@ -22,10 +21,8 @@ pub enum Item {
     Gap(Gap),
 }
 
-/// One user's session.
 pub struct Person {
     pub conn: Conn,
-    /// The user's id.
     pub id: String,
     /// Frames that arrived while the test was waiting for a different frame.
     buffered: VecDeque<Down>,
@@ -138,7 +135,6 @@ impl Person {
         response.person.expect("a person").id
     }
 
-    /// Sends a message with the given request id, and returns the ack or the refusal.
     pub async fn send_with(&mut self, request_id: &str, room: &str, text: &str) -> Result<Ack, Refusal> {
         let (id, room, text) = (request_id.to_owned(), room.to_owned(), text.to_owned());
         let send = Send { request_id: id, room, text, ..Default::default() };
@@ -172,7 +168,6 @@ impl Person {
         self.conn.send(Up::Follow(Follow { room: room.to_owned(), after_seq, from_now: false })).await;
     }
 
-    /// Waits for the next event or gap of a room.
     pub async fn next_item(&mut self, room: &str) -> Item {
         self.wait_for(|frame| match frame {
             Down::Event(event) if event.room == room => Ok(Item::Event(event)),

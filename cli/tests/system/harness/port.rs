@@ -9,7 +9,6 @@ use tokio::net::TcpSocket;
 pub struct Port(TcpSocket);
 
 impl Port {
-    /// Reserves a free port.
     pub fn reserve() -> Port {
         let socket = TcpSocket::new_v4().unwrap();
         socket.set_reuseaddr(true).unwrap();

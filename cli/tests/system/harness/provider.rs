@@ -17,9 +17,7 @@ pub struct Provider {
 }
 
 impl Provider {
-    /// The OIDC client id.
     pub const CLIENT: &str = "hansard";
-    /// The OIDC client secret.
     pub const SECRET: &str = "a secret+of/tests";
 
     pub fn start() -> Provider {

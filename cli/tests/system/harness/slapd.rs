@@ -23,7 +23,6 @@ pub struct Slapd {
 }
 
 impl Slapd {
-    /// The base DN.
     pub const BASE: &str = "dc=example,dc=com";
     /// The DN of a read-only service account.
     pub const READER: &str = "cn=reader,dc=example,dc=com";
@@ -77,17 +76,14 @@ impl Slapd {
         vec!["--ldap-urls", url, "--ldap-ca", ca, "--ldap-base", Slapd::BASE, "--ldap-user", Slapd::READER]
     }
 
-    /// Returns the path of the CA certificate.
     pub fn ca(&self) -> String {
         self.path("ca.pem").to_str().unwrap().to_owned()
     }
 
-    /// Applies an LDIF modification.
     pub fn change(&self, ldif: &str) {
         assert!(self.run_as_admin("ldapmodify", &[], ldif), "{ldif}");
     }
 
-    /// Deletes users.
     pub fn delete(&self, people: &[String]) {
         let entries: Vec<String> = people.iter().map(|name| dn(name)).collect();
         assert!(self.run_as_admin("ldapdelete", &entries.iter().map(String::as_str).collect::<Vec<_>>(), ""));
@@ -113,7 +109,6 @@ impl Drop for Slapd {
     }
 }
 
-/// Returns the DN of a user.
 pub fn dn(name: &str) -> String {
     format!("uid={name},ou=people,{}", Slapd::BASE)
 }

@@ -4,7 +4,6 @@ use std::path::PathBuf;
 
 use super::{Authority, Cluster, ExtraRouter};
 
-/// A running TLS router, and the authority that issued its certificate.
 pub struct TlsRouter {
     pub extra: ExtraRouter,
     pub authority: Authority,

@@ -81,7 +81,7 @@ async fn only_members_can_join_a_call_and_joins_are_logged() {
 }
 
 #[test]
-fn calls_are_refused_until_configured() {
+fn starting_a_call_is_refused_without_the_call_url_setting() {
     let [ann] = new_users(["ann"]);
     ann.room("ops", &[]);
     ann.refused("call start ops", "call_url");

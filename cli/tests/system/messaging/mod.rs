@@ -78,7 +78,6 @@ impl User {
         assert_has(&self.run(line), present, absent);
     }
 
-    /// Creates a private room and invites `members`.
     fn room(&self, name: &str, members: &[&User]) -> String {
         self.api.room(name, "PRIVATE", &members.iter().map(|member| &member.api).collect::<Vec<_>>())
     }

@@ -29,7 +29,7 @@ fn group_dm_is_named_after_its_members_until_renamed() {
     dan.run(&format!("room rename {group_dm} party"));
     dan.sees("room list", &["party", "private", "owner"], &["group"]);
     ann.refused("room rename party mine", "NOT_ALLOWED");
-    // Messages of the former group DM are not shared.
+    // Sharing the history does not reveal the messages from when the room was a group DM.
     dan.run("room share-history party");
     dan.run(&format!("room invite party {eighth}"));
     eighth.sees("history party", &["renamed the room to party"], &["gift", "welcome"]);

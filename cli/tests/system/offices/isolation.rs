@@ -12,7 +12,7 @@ use crate::{
     record::{export, lines},
 };
 
-/// The number of rooms that one link is sent to, which is more than the spam throttle allows.
+/// The number of rooms to which Mallory sends the same URL, which is more than the spam throttle allows.
 const ROOMS: usize = 14;
 
 /// Clients that were in Bangalore before the partition.
