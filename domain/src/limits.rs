@@ -46,9 +46,7 @@ pub const MAX_LATEST_REPLIES: usize = 20;
 pub const MAX_THREAD_PEOPLE: usize = 5;
 /// Bytes in an id that is stored in content as hexadecimal digits.
 pub const ID_TEXT_BYTES: usize = 32;
-/// Bytes in the encoded list of mentioned users.
 pub const MAX_MENTIONS_BYTES: usize = MAX_MENTIONS * ID_TEXT_BYTES;
-/// Bytes in the encoded list of mentioned groups.
 pub const MAX_MENTION_GROUPS_BYTES: usize = MAX_MENTION_GROUPS * ID_TEXT_BYTES;
 /// Distinct reactions per message. More would not fit on screen, and a page carries the reactions of 1,000 messages.
 pub const MAX_REACTION_KINDS: usize = 20;
@@ -65,9 +63,7 @@ pub const MAX_FILES_BYTES: usize =
 pub const MAX_VERDICT_BYTES: usize = 1_024;
 /// Bytes in a token's subject. Identity providers stay below 255.
 pub const MAX_SUBJECT_BYTES: usize = 256;
-/// Bytes in a token's issuer URL.
 pub const MAX_ISSUER_BYTES: usize = 256;
-/// Bytes of a token's id (`jti`).
 pub const MAX_TOKEN_ID_BYTES: usize = 256;
 /// Bytes of a node's name, site or address: a DNS name and a port.
 pub const MAX_NODE_TEXT_BYTES: usize = 262;
@@ -98,19 +94,15 @@ pub const MAX_BATCH_BYTES: usize = 256 * 1_024;
 pub const MAX_META_COMMANDS: usize = 256;
 /// Bytes in a `meta` command. Sized for a bootstrap command with all nodes and shards.
 pub const MAX_META_BYTES: usize = 256 * 1_024;
-/// Entries in a page.
 pub const MAX_PAGE: usize = 1_000;
-/// The default number of entries in a page.
 pub const DEFAULT_PAGE: usize = 100;
 /// Bytes of content in a page, which the last entry may exceed.
 pub const MAX_PAGE_BYTES: usize = 1_024 * 1_024;
 /// Search results per page: more than a user reads at once.
 pub const MAX_SEARCH_PAGE: usize = 100;
-/// The default number of search results per page.
 pub const DEFAULT_SEARCH_PAGE: usize = 20;
 /// Bytes of content in a page of search results, which the last message may exceed.
 pub const MAX_SEARCH_PAGE_BYTES: usize = 64 * 1_024;
-/// Bytes in a search query.
 pub const MAX_QUERY_BYTES: usize = 1_024;
 /// Milliseconds of staleness that a reader may allow. Older data is no longer a useful view of a live room.
 pub const MAX_STALENESS_MS: u32 = 60_000;
@@ -156,7 +148,7 @@ pub const MAX_EMOJI_A_PERSON: u64 = 100;
 pub const MAX_HANDLE_BYTES: usize = 32;
 /// Bytes in a stored avatar or emoji image. Every node stores all of them.
 pub const MAX_PICTURE_BYTES: usize = 16 * 1_024;
-/// Bytes of such a picture in hex. Only one line of text accompanies it, so it fits in [`MAX_CONTENT_BYTES`].
+/// Bytes of an avatar or emoji image in hex. Only one line of text accompanies it, so it fits in [`MAX_CONTENT_BYTES`].
 pub(crate) const MAX_PICTURE_HEX_BYTES: usize = 2 * MAX_PICTURE_BYTES;
 const _: () = assert!(MAX_PICTURE_HEX_BYTES + 256 <= MAX_CONTENT_BYTES);
 /// Images per response, so that it stays smaller than a page.
@@ -193,11 +185,9 @@ pub const MAX_TITLE_BYTES: usize = 256;
 pub const MAX_CASE_SCOPES: usize = 1_000;
 /// Users, or rooms, named by a scope or legal hold.
 pub const MAX_EXTENT_IDS: usize = 1_000;
-/// Groups that a scope names.
 pub const MAX_EXTENT_GROUPS: usize = 100;
 /// Users covered by a scope, including group members. A room's membership is checked for each.
 pub const MAX_EXTENT_PEOPLE: usize = 10_000;
-/// Keywords per legal hold.
 pub const MAX_HOLD_WORDS: usize = 50;
 /// Active legal holds. Each is checked before any erasure.
 pub const MAX_HOLDS: usize = 1_000;
@@ -207,7 +197,6 @@ pub const MAX_COLLECTIONS: u64 = 10_000;
 pub const MAX_COLLECTED: u64 = 10_000;
 /// Messages added to a collection, or read by reference, in one request.
 pub const MAX_COLLECTED_AT_ONCE: usize = 100;
-/// Tags of a message in a collection.
 pub const MAX_TAGS: usize = 10;
 /// Bytes of a tag: a word or two.
 pub const MAX_TAG_BYTES: usize = 64;
@@ -215,7 +204,6 @@ pub const MAX_TAG_BYTES: usize = 64;
 pub const SCOPE_LIFE_US: i64 = 400 * 24 * 3_600 * 1_000_000;
 /// Entries erased by one command, so that their seqs fit in its content.
 pub const MAX_ERASED: usize = 500;
-/// Bytes in the encoded list of erased seqs.
 pub const MAX_ERASED_BYTES: usize = 10 * MAX_ERASED;
 /// In an erasure's response, an entry that belongs to no room is identified by its audit log index plus this offset.
 /// The offset is above every seq, and exactly representable in JavaScript.
@@ -276,17 +264,16 @@ pub const MAX_POLICY_RULES: usize = 1_000;
 pub const MAX_POLICY_GROUPS: usize = 10_000;
 /// Users named individually in a policy. Larger sets should be groups.
 pub const MAX_POLICY_PEOPLE: usize = 1_000;
-/// Rooms that a policy opens to all users.
+/// Rooms that a policy opens to all users, regardless of its rules.
 pub const MAX_COMMON_ROOMS: usize = 100;
 /// Bytes in a policy, so that it fits in a `meta` command.
 pub const MAX_POLICY_BYTES: usize = 240 * 1_024;
 /// Content rules per policy. Every text is checked against all of them.
 pub const MAX_CONTENT_RULES: usize = 200;
-/// Review sampling rules per policy.
 pub const MAX_SAMPLING_RULES: usize = 100;
 /// Words, patterns and number types per content rule.
 pub const MAX_RULE_TERMS: usize = 10_000;
-/// Bytes of a word or a pattern.
+/// Bytes of one word or pattern in a content rule.
 pub const MAX_RULE_TERM_BYTES: usize = 1_000;
 /// Bytes in the names of the content rules that matched one text. Names that do not fit are omitted.
 pub const MAX_FOUND_RULES_BYTES: usize = 2_048;
@@ -304,7 +291,7 @@ pub const MAX_HOST_BYTES: usize = 255;
 pub const MAX_STOPPED: usize = 10_000;
 /// Microseconds until a spam throttle block expires without operator action: a day.
 pub const STOP_LIFE_US: i64 = 24 * 3_600 * 1_000_000;
-/// Old contacts that one command indexes.
+/// Contacts that predate the contact index, and that one command adds to it.
 pub const CONTACTS_AT_ONCE: usize = 5_000;
 /// Pending contact requests: more than approvers would work through.
 pub const MAX_CONTACT_REQUESTS: u64 = 10_000;

@@ -48,7 +48,6 @@ pub(crate) fn block_entries<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result
     Ok(found)
 }
 
-/// Returns the stored block that contains `seq`.
 pub(crate) fn block<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Option<EventBlock>, R::Error> {
     let mut found = None;
     let (from, to) = (keys::event(room, seq), keys::after(&keys::event(room, u64::MAX)));

@@ -18,18 +18,15 @@ pub struct Leaf {
 }
 
 impl Leaf {
-    /// Returns the content's commitment, recomputing it if the salt and content are stored.
     pub fn commitment(&self) -> Commitment {
         self.body.commitment()
     }
 
-    /// Computes the leaf hash.
     pub fn hash(&self) -> Hash {
         entry_hash(&self.header.encode(), &self.commitment())
     }
 }
 
-/// Returns the entry at `index` in the audit log of `shard`.
 pub fn leaf<R: Rows>(rows: &R, shard: ShardId, index: u64) -> Result<Option<Leaf>, R::Error> {
     Ok(match recorded(rows, index)? {
         None => None,
@@ -54,7 +51,6 @@ pub(crate) fn at_time<R: Rows>(rows: &R, shard: ShardId, size: u64, time_us: i64
     Ok(None)
 }
 
-/// Returns the location of the entry at `index`, if it exists.
 fn recorded<R: Rows>(rows: &R, index: u64) -> Result<Option<Recorded>, R::Error> {
     let mut found = None;
     rows.scan(Table::Record, &index.to_be_bytes(), &keys::end_of(&[]), false, &mut |key, value| {

@@ -6,7 +6,6 @@ use crate::level::FIRST;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// The row version without a time.
 const UNTIMED: u8 = 1;
 const TIMED: u8 = 2;
 
@@ -24,7 +23,6 @@ pub(crate) fn of<R: Rows>(rows: &R, person: PersonId, room: RoomId) -> Result<u6
     Ok(read(rows, person, room)?.seq)
 }
 
-/// Returns a user's read mark in a room.
 pub(crate) fn read<R: Rows>(rows: &R, person: PersonId, room: RoomId) -> Result<Mark, R::Error> {
     let row = rows.get(Table::ReadMark, &keys::person_room(person, room))?;
     Ok(row.map_or(Mark::default(), |row| expect_intact(Mark::decode(&row), Table::ReadMark)))

@@ -70,9 +70,6 @@ impl RecordEntry {
     }
 
     /// Decodes the output of `encode`. The content shares the `bytes` buffer.
-    ///
-    /// # Errors
-    /// Fails if the input is not a valid entry, or comes from a newer release.
     pub fn decode(bytes: &Bytes) -> Result<Self, CodecError> {
         let mut r = Reader::sharing(bytes, "audit log entry");
         r.version(VERSION)?;
@@ -174,19 +171,16 @@ impl<R: Rows> Blocks<'_, R> {
     }
 }
 
-/// Returns the number of entries in the audit log.
 pub fn record_size<R: Rows>(rows: &R) -> Result<u64, R::Error> {
     let head = rows.get(Table::Head, keys::SINGLE)?.map(|row| expect_intact(Head::decode(&row), Table::Head));
     Ok(head.map_or(0, |head| head.size))
 }
 
-/// Returns the root of the audit log's Merkle tree, from the shard's stored head.
 pub fn record_root<R: Rows>(rows: &R) -> Result<Hash, R::Error> {
     let head = rows.get(Table::Head, keys::SINGLE)?.map(|row| expect_intact(Head::decode(&row), Table::Head));
     Ok(head.unwrap_or_default().frontier.root())
 }
 
-/// Returns the worker cursors that are stored in this shard.
 pub fn cursors<R: Rows>(rows: &R) -> Result<Vec<Cursor>, R::Error> {
     let mut found = Vec::new();
     rows.scan(Table::Cursor, &[], &keys::end_of(&[]), false, &mut |key, value| {

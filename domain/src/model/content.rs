@@ -18,7 +18,6 @@ use crate::model::file::{self, Verdict as FileVerdict};
 /// The format that a value must have when an action requires valid values.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Form {
-    /// Any text.
     Free,
     /// Not empty.
     Filled,
@@ -38,7 +37,6 @@ enum Form {
     Time,
 }
 
-/// The size limit of a flag.
 const NO_BYTES: usize = 0;
 
 impl Form {
@@ -285,7 +283,6 @@ const fn bits(values: &[Value]) -> u32 {
 }
 
 impl Content {
-    /// Creates content that has only a text.
     pub fn text(text: impl Into<String>) -> Self {
         Self { text: Some(text.into()), ..Self::default() }
     }
@@ -295,12 +292,10 @@ impl Content {
         self.mentions.is_some() || self.groups.is_some() || self.all.is_some()
     }
 
-    /// Returns the `due` value in microseconds UTC.
     pub fn due_us(&self) -> Option<i64> {
         self.due.as_ref()?.parse().ok()
     }
 
-    /// Returns the attached files.
     pub fn attached(&self) -> Vec<file::File> {
         self.files.as_deref().and_then(file::files).unwrap_or_default()
     }
@@ -315,7 +310,7 @@ impl Content {
         self.written.is_some() || self.reviewer.is_some()
     }
 
-    /// Whether it has a value that only the cluster may set.
+    /// Whether the content has a value that only the cluster may set: a release mark, a recovery mark or a picture.
     pub fn is_privileged(&self) -> bool {
         self.is_released() || self.recovered.is_some() || self.picture.is_some()
     }
@@ -325,7 +320,6 @@ impl Content {
         ids(self.mentions.as_deref()).filter_map(|id| id.parse().ok())
     }
 
-    /// The ids of the users and groups that it mentions.
     pub fn mentioned_ids(&self) -> impl Iterator<Item = &str> {
         ids(self.mentions.as_deref()).chain(ids(self.groups.as_deref()))
     }
@@ -361,7 +355,6 @@ impl Content {
         out.into()
     }
 
-    /// Returns the canonical encoding.
     pub fn encode(&self) -> Bytes {
         let len = self.values().map(|(_, text)| text.len() + 4).sum();
         let mut out = Vec::with_capacity(len);

@@ -10,10 +10,8 @@ use crate::store::keys;
 
 const VERSION: u8 = 1;
 
-/// A worker's position in an audit log.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Cursor {
-    /// The worker's name.
     pub name: String,
     /// The shard whose audit log is read. Cursors for `meta` are stored in a room shard.
     pub of: ShardId,

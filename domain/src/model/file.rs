@@ -20,14 +20,10 @@ impl fmt::Debug for FileKey {
     }
 }
 
-/// A file attached to a message.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct File {
-    /// The file's id in the file store.
     pub id: FileId,
-    /// The key that decrypts the stored file.
     pub key: FileKey,
-    /// The SHA-256 of the file's contents.
     pub sha256: [u8; 32],
     pub bytes: u64,
     /// The media type detected from the contents, such as `image/png`.
@@ -96,7 +92,6 @@ pub enum FileState {
 }
 
 impl FileState {
-    /// All states, ordered by number.
     pub const ALL: [Self; 4] = [Self::Waiting, Self::Clean, Self::Infected, Self::Unscannable];
 
     /// The state's public name.
@@ -135,7 +130,6 @@ impl FileStates {
         self.0
     }
 
-    /// Decodes a stored number. Returns `None` if it is invalid.
     pub fn from_number(number: u64) -> Option<Self> {
         let states = Self(u32::try_from(number).ok()?);
         let again = (1..=MAX_FILES).fold(Self::default(), |all, position| all.with(position, states.of(position)));
@@ -187,7 +181,6 @@ impl fmt::Display for Verdict {
     }
 }
 
-/// Displays bytes as hexadecimal digits.
 struct Hex<'a>(&'a [u8]);
 
 impl fmt::Display for Hex<'_> {

@@ -47,7 +47,6 @@ pub struct Member {
     pub hidden: bool,
     /// The role with which a user who left voluntarily is invited to rejoin.
     pub invited: Option<Role>,
-    /// The user's notification setting for the room, if set.
     pub notify: Option<Notify>,
     /// The latest requests that changed `notify`, oldest first, with their values. They stop a retry from undoing a
     /// later change.
@@ -72,7 +71,6 @@ impl Member {
         }
     }
 
-    /// Whether the user is currently a member.
     pub fn is_current(&self) -> bool {
         self.intervals.last().is_some_and(|i| i.to.is_none())
     }
@@ -82,7 +80,6 @@ impl Member {
         !self.is_current() && !self.removed
     }
 
-    /// Whether the user may see this seq.
     pub fn sees(&self, seq: u64) -> bool {
         within(&self.intervals, seq, seq)
     }
@@ -198,7 +195,7 @@ impl Member {
     }
 }
 
-/// The only visibility rule: entries are visible if they lie within one interval of the membership.
+/// Whether the seqs `from..=to` lie within one interval of a membership. This is the only visibility rule.
 pub(crate) fn within(intervals: &[Interval], from: u64, to: u64) -> bool {
     intervals.iter().any(|i| i.from <= from && i.to.is_none_or(|last| to <= last))
 }

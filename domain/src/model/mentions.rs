@@ -14,7 +14,6 @@ use crate::model::row::Row;
 
 const VERSION: u8 = 1;
 
-/// A message that mentions a user.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Mention {
     /// The message's seq.

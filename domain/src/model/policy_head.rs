@@ -9,7 +9,7 @@ const VERSION: u8 = 1;
 /// The row version that includes the progress of the contact index.
 const INDEXED_VERSION: u8 = 2;
 
-/// The contacts that are indexed by user and by expiry time.
+/// How much of the contacts table the indexes by user and by expiry time cover.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum IndexedContacts {
     /// Contacts older than the index are covered up to this key. All newer contacts are covered.

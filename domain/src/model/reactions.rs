@@ -15,7 +15,7 @@ const VERSION: u8 = 1;
 /// One distinct reaction to a message.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct ReactionKind {
-    /// The seq of the entry that first used the reaction. It identifies the reaction in users' rows.
+    /// The seq of the entry that first used the reaction. It identifies the reaction in [`crate::Table::Reacted`].
     pub(crate) first: u64,
     /// The number of users with this reaction. Never 0.
     pub(crate) count: u64,

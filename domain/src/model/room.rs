@@ -49,7 +49,6 @@ macro_rules! numbered {
 }
 
 numbered! {
-    /// A member's permissions in a room.
     Role {
         /// May read, post and manage the room.
         Owner = 1,
@@ -136,7 +135,6 @@ pub struct Room {
     pub topic_seq: u64,
     /// The two users of a DM.
     pub pair: Option<[PersonId; 2]>,
-    /// Set if the room is a branch.
     pub origin: Option<Origin>,
     pub settings: RoomSettings,
 }

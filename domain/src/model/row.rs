@@ -8,7 +8,6 @@ use crate::store::rows::{Table, expect_intact};
 
 const VERSION: u8 = 1;
 
-/// The value of a row.
 pub(crate) trait Row: Field {
     fn encode(&self) -> Vec<u8> {
         let mut out = vec![VERSION];

@@ -12,7 +12,6 @@ pub enum Task {
     Remind = 2,
 }
 
-/// A task and its due time.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Timer {
     /// In microseconds UTC.

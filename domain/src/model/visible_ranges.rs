@@ -15,7 +15,6 @@ impl VisibleRanges {
         Self { intervals }
     }
 
-    /// Covers the entire room.
     pub fn all() -> Self {
         Self::new(vec![Interval { from: 1, to: None }])
     }

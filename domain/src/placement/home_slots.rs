@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use crate::base::ids::PersonId;
 use crate::meta::MetaView;
 
-/// Maps slots to home offices.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct HomeSlots {
     /// The home office of each shard, by ordinal. Empty for a spread shard.
@@ -24,7 +23,6 @@ impl HomeSlots {
         Self { homes: homes.map(str::to_owned).collect(), slots: slots.collect() }
     }
 
-    /// Builds the map from a view of `meta`.
     pub fn of(view: &MetaView) -> Self {
         let homes = view.shards.iter().map(|place| place.home.as_ref().map_or("", |home| home.site.as_str()));
         Self::new(homes, view.slots.iter().map(|ordinal| usize::from(*ordinal)))

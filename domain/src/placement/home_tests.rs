@@ -94,7 +94,7 @@ fn last_offsite_replica_blocks_decommissioning() {
 }
 
 #[test]
-fn isolated_office_does_not_block_other_shards() {
+fn isolated_office_does_not_block_rebalancing_of_other_shards() {
     let mut view = company();
     set_home(&mut view, Some(Form::Near));
     settle(&mut view, &|_| true);

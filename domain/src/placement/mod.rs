@@ -21,9 +21,7 @@ pub enum Step {
     AddReplica { shard: ShardId, to: NodeId },
     /// Remove the voter on `from`, for which there is no replacement node.
     RemoveReplica { shard: ShardId, from: NodeId },
-    /// Add a non-voting replica on `to`.
     AddObserver { shard: ShardId, to: NodeId },
-    /// Remove the observer on `from`, which is no longer needed.
     RemoveObserver { shard: ShardId, from: NodeId },
     /// Retire a node that has no replicas left.
     Retire(NodeId),
@@ -166,8 +164,8 @@ fn spread(view: &MetaView, up: Up) -> Option<Step> {
     })
 }
 
-/// Moves a replica from the fullest node to a node with at least two fewer, unless that worsens the shard's spread over
-/// sites.
+/// Moves a voter from the fullest node to a node with at least two fewer, unless that worsens the shard's spread over
+/// sites or its home form.
 fn balance(view: &MetaView, up: Up) -> Option<Step> {
     let mut pairs: Vec<(usize, NodeId, NodeId)> = Vec::new();
     let available = || active(view).filter(|id| up(*id));
@@ -216,7 +214,6 @@ fn origin(view: &MetaView, moved: Option<&Shift>, now: NodeId) -> NodeId {
     moved.map(|shift| shift.from).filter(|from| is_active(view, *from)).unwrap_or(now)
 }
 
-/// Returns the misfit of an existing voter.
 fn own_misfit(view: &MetaView, place: &ShardPlace, voter: NodeId) -> usize {
     misfit(view, place, voter, voter)
 }
@@ -235,7 +232,8 @@ fn misfit(view: &MetaView, place: &ShardPlace, node: NodeId, without: NodeId) ->
     if outside < REPLICAS - home.form.voters() { 0 } else { 1 + crowd }
 }
 
-/// Whether moving a voter preserves the shard's home form. The controller would undo a move that does not.
+/// Whether moving a voter keeps the shard's required numbers of voters inside and outside its home office. The
+/// controller would undo a move that does not.
 pub fn keeps_form(view: &MetaView, place: &ShardPlace, from: NodeId, to: NodeId) -> bool {
     place.home.is_none() || misfit(view, place, to, from) <= own_misfit(view, place, from)
 }

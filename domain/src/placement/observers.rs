@@ -44,7 +44,7 @@ pub(super) fn is_needed(view: &MetaView, up: Up, place: &ShardPlace, node: NodeI
     is_last_outside || is_offices_copy
 }
 
-/// Whether a node is in an office that has a replica of every shard.
+/// Whether a node is in an office that is configured to hold a replica of every shard.
 fn wants_copies(view: &MetaView, node: NodeId) -> bool {
     view.site_of(node).and_then(|site| view.offices.get(site)).is_some_and(|office| office.copies)
 }

@@ -72,7 +72,7 @@ fn voters_are_spread_over_sites_before_nodes() {
 }
 
 #[test]
-fn initial_placement_needs_no_steps() {
+fn initial_placement_needs_no_rebalancing() {
     let mut view = view(&[(1, "a", Active), (2, "b", Active), (3, "c", Active)], 12);
     assert_eq!(settle(&mut view), 0);
 }

@@ -221,7 +221,7 @@ fn branch_formats_match_golden_file() {
 }
 
 #[test]
-fn a_branch_follows_the_erasure_of_the_name_that_it_copied() {
+fn branch_can_detect_that_the_name_it_copied_was_erased() {
     let mut home = Offices::new().home;
     for (seq, name) in [(3, "secret"), (4, "other")] {
         assert_eq!(home.run_at(4, ANN, Action::Rename { room: ROOM }, &named(name)), Ok(seq));
@@ -234,7 +234,7 @@ fn a_branch_follows_the_erasure_of_the_name_that_it_copied() {
 }
 
 #[test]
-fn a_join_records_whether_it_opens_the_history() {
+fn branch_join_records_whether_history_is_visible() {
     use crate::rules::rule_id::RuleId::{MembersBranch, SeenFromNow};
     for (level, from_start, rule) in [(3, false, MembersBranch), (4, true, MembersBranch), (4, false, SeenFromNow)] {
         let mut office = Offices::with_branch().office;

@@ -45,7 +45,7 @@ proptest! {
     }
 
     #[test]
-    fn arbitrary_bytes_never_panic(mut bytes: Vec<u8>, versioned: bool) {
+    fn decoders_never_panic_on_arbitrary_bytes(mut bytes: Vec<u8>, versioned: bool) {
         if versioned && let Some(first) = bytes.first_mut() {
             *first = 1 + *first % 3;
         }

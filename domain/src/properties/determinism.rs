@@ -58,7 +58,7 @@ fn run(batches: &[Batch], batches_per_commit: usize, cache_size: usize, reload: 
 proptest! {
     // Promise replicas-agree: The rows depend only on the log's batches, however many are committed at once.
     #[test]
-    fn commits_caches_and_restarts_change_nothing(
+    fn shard_state_is_independent_of_commits_caches_and_restarts(
         mut commands in any_commands(),
         forgets in prop::collection::vec(any::<prop::sample::Index>(), 0..4),
         sizes in prop::collection::vec(1usize..20, 1..8),

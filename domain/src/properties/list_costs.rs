@@ -185,7 +185,7 @@ impl Fixture {
 }
 
 #[test]
-fn a_page_reads_no_more_rows_with_ten_times_the_rooms() {
+fn list_page_reads_no_more_rows_with_ten_times_the_rooms() {
     for (level, active, mentioned) in [(3, 20, EVERYONE), (4, 20, BOB), (3, u64::MAX, BOB), (4, u64::MAX, EVERYONE)] {
         let [small, large] = [100, 1_000].map(|rooms| {
             let mut it = Fixture::new(level, rooms, active, mentioned);
@@ -292,7 +292,7 @@ fn index_built_during_writes_is_correct_and_deterministic() {
 }
 
 #[test]
-fn the_index_format_is_stable() {
+fn time_index_format_is_stable() {
     let mut it = Fixture::new(3, 1, 1, BOB);
     it.run(BOB, Action::SetNotify { room: room_id(0), notify: Some(Notify::All) }, &[]).unwrap();
     it.build();

@@ -121,7 +121,7 @@ fn a_replay_does_not_undo_later_decisions() {
 }
 
 #[test]
-fn a_lost_room_is_created_under_a_new_id() {
+fn replay_creates_a_lost_room_under_a_new_id() {
     let (mut it, room) = (Failover::new(), RoomId::from_bytes([0x22; 16]));
     it.in_office(BOB, Action::CreateRoom { room, visibility: Visibility::Private, peer: None }, &named("new"));
     it.in_office(BOB, Action::SendMessage { room }, &Content::text("hello"));
@@ -131,7 +131,7 @@ fn a_lost_room_is_created_under_a_new_id() {
 }
 
 #[test]
-fn an_unused_room_is_listed_instead_of_created_twice() {
+fn replay_skips_and_reports_a_lost_room_that_was_never_used() {
     let (mut it, room) = (Failover::new(), RoomId::from_bytes([0x22; 16]));
     it.in_office(BOB, Action::CreateRoom { room, visibility: Visibility::Private, peer: None }, &named("new"));
     let reason = "the room was never used, and its creator may have created it again";
