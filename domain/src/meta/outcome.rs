@@ -6,7 +6,6 @@ use crate::base::wire::{CodecError, Reader, Write};
 
 const VERSION: u8 = 1;
 
-/// The result of one `meta` command.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum MetaOutcome {
     /// The command took effect.
@@ -33,7 +32,6 @@ pub enum MetaOutcome {
 }
 
 impl MetaOutcome {
-    /// Returns the versioned encoding.
     pub fn encode(&self) -> Vec<u8> {
         let mut out = vec![VERSION];
         match self {

@@ -30,7 +30,6 @@ pub struct Meta {
     poisoned: bool,
 }
 
-/// The result of applying batches.
 #[derive(Debug, Default)]
 pub struct MetaApplied {
     /// One outcome per command, in order.
@@ -42,7 +41,6 @@ pub struct MetaApplied {
 }
 
 impl Meta {
-    /// Loads the state from the rows.
     pub fn load<R: Rows>(rows: &R) -> Result<Self, R::Error> {
         let (head, tail) = load_head(ShardId::META, rows)?;
         Ok(Self { view: load_view(rows)?, warm: WarmState::new(head, tail, 0, 0), poisoned: false })

@@ -114,7 +114,7 @@ fn enrolling_a_subject_again_returns_its_existing_id() {
 }
 
 #[test]
-fn revoking_a_person_raises_the_epoch() {
+fn revoking_all_tokens_of_a_user_raises_their_epoch() {
     let mut world = World::bootstrapped();
     assert_eq!(world.refusal(MetaAction::RevokePerson { person: ANN, not_before_s: 5 }), Some(Refusal::PersonUnknown));
     world.run(enroll(ANN, "ann"));

@@ -72,7 +72,6 @@ pub struct MetaView {
     pub raised_us: i64,
     /// The version of the active policy, or 0 if there is none.
     pub policy_version: u64,
-    /// The active policy.
     pub policy: Arc<Policy>,
     /// The current recording notice, if one was published.
     pub notice: Option<NoticeHead>,
@@ -91,7 +90,6 @@ pub struct MetaView {
 }
 
 impl MetaView {
-    /// Returns the cluster's current feature level.
     pub fn level(&self) -> u64 {
         self.raised_to.max(FIRST)
     }
@@ -191,7 +189,6 @@ impl MetaView {
         self.failover_counts.get(&shard).filter(|_| counts).map_or(0, |count| count.failovers)
     }
 
-    /// Returns the shard's voters that are fenced.
     pub fn fenced_voters(&self, place: &ShardPlace) -> Vec<NodeId> {
         place.voters.iter().copied().filter(|id| self.is_fenced(*id)).collect()
     }

@@ -141,7 +141,7 @@ fn holder_can_revoke_credential_but_other_users_cannot() {
 }
 
 #[test]
-fn credential_limit_evicts_oldest_browser_but_refuses_tokens() {
+fn at_credential_limit_new_browser_evicts_oldest_and_new_token_is_refused() {
     let mut world = World::new();
     let secret = |number: usize| {
         let mut secret = [0; 32];
@@ -214,7 +214,7 @@ fn operator_role_needs_approval_or_a_days_wait() {
 }
 
 #[test]
-fn restore_can_reject_but_not_approve_pending_request() {
+fn restore_can_reject_but_not_approve_pending_approval_request() {
     let mut world = World::with_operator();
     world.ok(
         OLGA,

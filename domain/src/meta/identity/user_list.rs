@@ -17,14 +17,12 @@ use crate::store::rows::{Rows, Table, expect_intact};
 /// The attributes that are searched in addition to the display name.
 const SEARCHED: [Attribute; 4] = [Attribute::UserName, Attribute::Title, Attribute::Office, Attribute::Department];
 
-/// A request for a page of users.
 #[derive(Clone, Copy, Debug)]
 pub struct RosterQuery<'a> {
     /// Word prefixes, all of which must match.
     pub words: &'a str,
     /// The last user of the previous page.
     pub after: Option<PersonId>,
-    /// The maximum number of users on the page.
     pub limit: usize,
     /// The maximum number of users to scan. Further users can only be found through the name index.
     pub scan_limit: usize,
@@ -34,7 +32,6 @@ pub struct RosterQuery<'a> {
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Roster {
     pub people: Vec<PersonView>,
-    /// Whether there is another page.
     pub more: bool,
     /// Whether the scan limit was reached, so that matches may be missing.
     pub incomplete: bool,

@@ -44,7 +44,6 @@ pub struct Account {
 }
 
 impl Account {
-    /// Returns the next revision of the row, with these attributes.
     pub(in crate::meta) fn next(&self, time_us: i64, attributes: Attributes) -> Self {
         let created_us = if self.revision == 0 { time_us } else { self.created_us };
         Self { revision: self.revision + 1, created_us, changed_us: time_us, members: self.members, attributes }
@@ -60,10 +59,6 @@ impl Account {
         out
     }
 
-    /// Decodes the output of `encode`.
-    ///
-    /// # Errors
-    /// Fails if the bytes are malformed.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         read_row(bytes, "account row", VERSION, |r| {
             let (revision, created_us, changed_us) = (r.varint()?, r.i64()?, r.i64()?);
@@ -72,7 +67,6 @@ impl Account {
     }
 }
 
-/// Encodes an account's notes row: the revision and the text.
 pub(in crate::meta) fn encode_notes(revision: u64, text: &str) -> Vec<u8> {
     let mut out = vec![VERSION];
     out.put_varint(revision);

@@ -13,15 +13,11 @@ use crate::model::field::Field;
 /// The change that an approval request makes once it is approved.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ApprovalAction {
-    /// Grants or revokes the operator role.
     SetOperator { person: PersonId, operator: bool },
     /// Grants or revokes the records officer role.
     SetOfficer { person: PersonId, officer: bool },
-    /// Gives an auditor a scope.
     GrantScope(ScopeId),
-    /// Lifts a legal hold.
     LiftHold(HoldId),
-    /// Shortens a retention period.
     ShortenRetention {
         target: RetentionTarget,
         /// The period in seconds. `None` removes the rule, so that another rule applies.
@@ -82,7 +78,6 @@ impl ApprovalAction {
         )
     }
 
-    /// Whether only the company's directory can request this change.
     pub const fn is_from_directory(&self) -> bool {
         matches!(self, Self::LockOut(_) | Self::ChangeSignIns(_))
     }
@@ -197,11 +192,9 @@ impl ApprovalAction {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u8)]
 pub enum ApprovalState {
-    /// The request awaits a decision.
     Open = 1,
     /// The request has taken effect.
     Done = 2,
-    /// The request was rejected.
     Refused = 3,
     /// The request was approved, and the one-time permission that it granted has been used. Clients see this as `Done`.
     Used = 4,
@@ -211,7 +204,6 @@ pub enum ApprovalState {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ApprovalRequest {
     pub state: ApprovalState,
-    /// The change that is made on approval.
     pub action: ApprovalAction,
     pub requested_by: PersonId,
     /// When the request was made, in microseconds UTC.
@@ -236,10 +228,6 @@ impl ApprovalRequest {
         out
     }
 
-    /// Decodes the output of `encode`.
-    ///
-    /// # Errors
-    /// Fails if the bytes are malformed.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         read_row(bytes, "approval request row", VERSION, |r| {
             let state = match r.u8()? {

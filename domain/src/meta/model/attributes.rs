@@ -21,7 +21,6 @@ enum Form {
     Flag,
     /// 64 bits, big-endian.
     Number,
-    /// A 16-byte id.
     Id,
     /// Exactly this many bytes.
     Bytes(usize),
@@ -222,7 +221,7 @@ impl Attributes {
         self
     }
 
-    /// Whether a command sets or removes the attribute.
+    /// Whether the attribute is present, even with the empty value by which a command removes it.
     pub fn mentions(&self, attribute: Attribute) -> bool {
         self.0.contains_key(&(attribute as u16))
     }
@@ -240,7 +239,6 @@ impl Attributes {
         Self(values)
     }
 
-    /// Returns a copy with only the attributes in `kept`.
     #[must_use]
     pub fn only(&self, kept: &[Attribute]) -> Self {
         let is_kept = |number: u16| kept.iter().any(|attribute| *attribute as u16 == number);

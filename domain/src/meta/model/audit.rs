@@ -63,9 +63,7 @@ coded! {
         programs_until_us: i64,
     }
 
-    /// A user's acceptance of a notice.
     struct Acceptance {
-        /// The version of the notice.
         version: u64,
         /// When the user accepted, in microseconds UTC.
         time_us: i64,
@@ -154,10 +152,6 @@ macro_rules! public {
                 encode(self)
             }
 
-            /// Decodes the output of `encode`.
-            ///
-            /// # Errors
-            /// Fails if the bytes are malformed.
             pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
                 decode(bytes)
             }
@@ -168,14 +162,13 @@ macro_rules! public {
 public! { Case Scope Hold Notice Acceptance Collection Collected }
 
 impl Scope {
-    /// Whether the scope is approved and has not expired at `now_us`.
     pub fn is_in_force(&self, now_us: i64) -> bool {
         self.state == ScopeState::Granted && now_us < self.ends_us
     }
 }
 
 coded! {
-    /// A named set of messages.
+    /// A named set of messages that an auditor has gathered for a case.
     struct Collection {
         /// The case number.
         case: String,
@@ -201,7 +194,6 @@ coded! {
         time_us: i64,
     }
 
-    /// A reference to a message.
     struct MessageAt {
         room: RoomId,
         seq: u64,
@@ -246,7 +238,6 @@ impl Field for RetentionTarget {
 }
 
 coded! {
-    /// A minimum retention period.
     struct MinRetention {
         seconds: u64,
         /// If set, the content cannot be erased early, and the rule cannot be relaxed or removed.

@@ -69,7 +69,6 @@ impl Credential {
     }
 }
 
-/// The id of the credential whose secret has this hash.
 pub fn id_of_hash(hash: &[u8; 32]) -> CredentialId {
     CredentialId::from_bytes(*hash.first_chunk().expect("a hash has 32 bytes"))
 }
@@ -102,10 +101,6 @@ impl Credential {
         out
     }
 
-    /// Decodes the output of `encode`.
-    ///
-    /// # Errors
-    /// Fails if the bytes are malformed.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         read_row(bytes, "credential row", VERSION, |r| {
             let kind = CredentialKind::from_number(r.u8()?).ok_or(r.malformed())?;

@@ -102,8 +102,8 @@ impl ResolvedExtent {
     }
 }
 
-/// Whether an entry is within one of the extents. Each extent is paired with the parts of the room that its users could
-/// see.
+/// Whether an entry is within one of the extents. Each extent is paired with the seq ranges of the room that its users
+/// could see.
 pub fn in_scope(views: &[(Vec<VisibleRanges>, ResolvedExtent)], seq: u64, row: &EventRow) -> bool {
     let target = row.target.filter(|_| row.kind.reveals_target());
     let seen = |sights: &[VisibleRanges]| sights.iter().any(|sight| sight.withholds(seq, target).is_none());

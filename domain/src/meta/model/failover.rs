@@ -23,7 +23,7 @@ pub struct OfficeFailover {
     pub begun: bool,
     /// The fenced nodes.
     pub nodes: Vec<NodeId>,
-    /// The shards that have no successor yet.
+    /// The shards for which no surviving replica has been chosen as successor yet.
     pub shards: Vec<ShardId>,
 }
 

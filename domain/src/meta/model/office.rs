@@ -35,7 +35,6 @@ pub struct FormerLease {
 }
 
 impl Office {
-    /// Returns the default settings with this lease.
     pub const fn new(lease_s: u64) -> Self {
         Self { lease_s, sign_in_s: lease_s, offsite_ack: true, strict: false, copies: true, former_lease: None }
     }
@@ -230,7 +229,6 @@ pub struct OfficePlan {
 }
 
 impl OfficePlan {
-    /// Whether the lease and the sign-in period are within their limits.
     pub fn is_within_limits(&self) -> bool {
         (MIN_LEASE_S..=MAX_LEASE_S).contains(&self.lease_s) && self.sign_in_s <= self.lease_s
     }

@@ -12,7 +12,6 @@ pub struct Shift {
     pub to: NodeId,
 }
 
-/// An operator's placement order.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Order {
     /// Clears all orders, so that the cluster places the shard automatically again.
@@ -26,9 +25,9 @@ pub enum Order {
 /// All orders that currently apply to a shard.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Orders {
-    /// The ordered leadership transfer.
+    /// The leadership transfer that an operator ordered, if any.
     pub lead: Option<Shift>,
-    /// Replicas that were moved.
+    /// The replica moves that operators ordered, which balancing must not undo.
     pub votes: Vec<Shift>,
 }
 

@@ -59,7 +59,6 @@ pub struct ShardPlace {
     pub voters: Vec<NodeId>,
     /// Incremented by every change of this placement.
     pub epoch: u64,
-    /// Operators' placement orders for the shard.
     pub orders: Orders,
     /// The home office. Without one, the voters are spread over the sites.
     pub home: Option<Home>,
@@ -68,7 +67,6 @@ pub struct ShardPlace {
 }
 
 impl ShardPlace {
-    /// Returns a shard's initial placement.
     pub fn new(shard: ShardId, voters: &[NodeId]) -> Self {
         Self { shard, voters: voters.to_vec(), epoch: 1, orders: Orders::default(), home: None, observers: Vec::new() }
     }
@@ -78,12 +76,10 @@ impl ShardPlace {
         self.voters.iter().chain(&self.observers).copied()
     }
 
-    /// Whether the node is a voter or an observer of the shard.
     pub fn has_replica(&self, node: NodeId) -> bool {
         self.voters.contains(&node) || self.observers.contains(&node)
     }
 
-    /// Whether this site is the shard's home office.
     pub fn is_home(&self, site: &str) -> bool {
         self.home.as_ref().is_some_and(|home| home.site == site)
     }
@@ -94,7 +90,7 @@ impl ShardPlace {
 pub struct MovedRoom {
     /// The shard's ordinal.
     pub shard: u16,
-    /// The epoch of the move.
+    /// The epoch of the move. The room's next move must have a greater one.
     pub epoch: u64,
 }
 

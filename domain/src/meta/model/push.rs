@@ -26,9 +26,8 @@ coded! {
         time_zone: String,
     }
 
-    /// A browser's push subscription.
     struct Subscription {
-        /// The browser's session.
+        /// The credential of the browser's sign-in session.
         credential: CredentialId,
         /// The creation time, in microseconds UTC.
         created_us: i64,
@@ -44,10 +43,6 @@ impl Subscription {
         encode(self)
     }
 
-    /// Decodes the output of `encode`.
-    ///
-    /// # Errors
-    /// Fails if the bytes are malformed.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         decode(bytes)
     }

@@ -31,11 +31,11 @@ coded! {
         /// The name, without colons.
         name: String,
         creator: PersonId,
-        /// The digest of the emoji's picture.
         digest: Digest,
     }
 
-    /// A user's usage, counted against the limits. The row of `PersonId::SYSTEM` counts for the whole cluster.
+    /// A user's custom groups, custom emoji and daily changes, counted against the limits. The row of
+    /// `PersonId::SYSTEM` counts for the whole cluster.
     struct Usage {
         /// The number of existing custom groups.
         groups: u64,
@@ -63,7 +63,6 @@ impl Picture {
 pub struct Digest(pub [u8; 32]);
 
 impl Digest {
-    /// Returns the digest of an account's avatar, if it has one.
     pub fn of_avatar(account: &Attributes) -> Option<Self> {
         account.get(Attribute::Face).try_into().ok().map(Self)
     }

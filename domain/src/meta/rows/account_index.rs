@@ -52,7 +52,7 @@ pub(in crate::meta) fn replace_words(
 ) {
     let (old, new) = (words_of(before), words_of(after));
     let key = |word: &String| keys::pair(&word_key(word), id);
-    // Two long words may share a key.
+    // Compare keys instead of words, because two long words may share a key.
     for stale in old.iter().map(key).filter(|stale| !new.iter().any(|word| key(word) == *stale)) {
         stage.put(table, &stale, None);
     }

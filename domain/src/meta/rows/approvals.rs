@@ -110,7 +110,7 @@ pub(in crate::meta) fn list_claimed(cx: &mut Cx<'_, '_>, person: PersonId) -> Re
         return Ok(());
     }
     if board.operators.len() >= MAX_OPERATORS {
-        // Role claims expire, so make room by dropping users who are no longer operators.
+        // Operator claims expire, so make room by dropping users who are no longer operators.
         let (now_us, mut remaining) = (clock::at_most_trusted(cx.stage, cx.time_us)?, Vec::new());
         for listed in board.operators {
             let attributes = account(cx.stage, listed)?.attributes;

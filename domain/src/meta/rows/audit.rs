@@ -26,7 +26,7 @@ pub(crate) fn put_holds_row(stage: &mut Stage<'_>, revision: u64, count: u64) {
     stage.put(Table::Keeping, &key(row_kind::HOLDS, &[0; 16]), Some(encode(&(revision, count))));
 }
 
-/// Increments a room shard's count of erasures.
+/// Increments the shard's count of erasures.
 pub(crate) fn count_erasure(stage: &mut Stage<'_>) -> Result<(), ReadFailed> {
     let key = key(row_kind::ERASURES, &[0; 16]);
     let count: u64 = get(stage, Table::Keeping, &key)?.unwrap_or_default();
@@ -43,7 +43,7 @@ pub(in crate::meta) fn active_hold(stage: &Stage<'_>, id: HoldId) -> Result<Opti
     Ok(get::<Hold>(stage, Table::Hold, id.as_bytes())?.filter(|hold| hold.lifted_us == 0))
 }
 
-/// Whether an active hold names this user, or is not limited by user, room or word.
+/// Whether an active legal hold names this user, or is not limited by user, room or word.
 pub(in crate::meta) fn holds_person(stage: &Stage<'_>, person: PersonId) -> Result<bool, ReadFailed> {
     let mut ids: Vec<HoldId> = stage.changed(Table::Hold).filter_map(|key| HoldId::from_slice(key).ok()).collect();
     stage.rows.scan(Table::Hold, &[], &keys::end_of(&[]), false, &mut |key, _| {

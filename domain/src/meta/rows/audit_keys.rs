@@ -23,7 +23,7 @@ pub(crate) mod row_kind {
     pub(crate) const COLLECTED: u8 = 8;
     /// A single row in each room shard: the number of erasures in that shard.
     pub(crate) const ERASURES: u8 = 9;
-    /// Keyed by user: their scopes that were still open when their latest scope was requested.
+    /// Keyed by auditor: their scopes that were still open when their latest scope was requested.
     pub(crate) const AUDITOR: u8 = 10;
     /// A single row in each room shard: how far the request ids of read marks have been purged.
     pub(crate) const MARKS: u8 = 17;
@@ -53,7 +53,6 @@ pub(crate) fn key(row_kind: u8, id: &[u8; 16]) -> [u8; 17] {
     key
 }
 
-/// Returns the key of the row that records how far the request ids of read marks have been purged.
 pub(crate) fn marks_key() -> [u8; 17] {
     key(row_kind::MARKS, &[0; 16])
 }

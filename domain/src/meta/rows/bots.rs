@@ -95,7 +95,8 @@ pub(in crate::meta) fn index_all(stage: &mut Stage<'_>) -> Result<(), ReadFailed
     revise_holds(stage)
 }
 
-/// Invalidates erasures that were decided while the holds covered fewer bots.
+/// Raises the revision of the legal holds, which invalidates erasures that were decided while the holds covered fewer
+/// bots.
 fn revise_holds(stage: &mut Stage<'_>) -> Result<(), ReadFailed> {
     let (revision, count) = holds_row(stage)?;
     if count > 0 {

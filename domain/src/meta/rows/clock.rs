@@ -32,7 +32,8 @@ fn put(stage: &mut Stage<'_>, time: &TrustedTime) {
     stage.put(Table::Keeping, &KEY, Some(encode(time)));
 }
 
-/// Applies a leader's update of the trusted time. Refuses the update if another one was recorded in the meantime.
+/// Applies a leader's update of the trusted time. Refuses it if a user sent it, the feature level is too low, or
+/// another update was recorded in the meantime.
 pub(in crate::meta) fn note(
     stage: &mut Stage<'_>,
     view: &MetaView,

@@ -23,7 +23,6 @@ fn key((creator, name, digest): Emoji<'_>) -> [u8; 17] {
     audit_keys::key(row_kind::EMOJI_PERIOD, &std::array::from_fn(|at| hash[at]))
 }
 
-/// Records that an emoji was added or removed.
 pub(in crate::meta) fn record_emoji(cx: &mut Cx<'_, '_>, emoji: Emoji<'_>, is_added: bool) -> Result<(), ReadFailed> {
     if cx.level >= GOVERNED_CONTENT {
         let (key, now_us) = (key(emoji), cx.time_us as u64);

@@ -26,7 +26,6 @@ pub(in crate::meta) fn account_of<R: Rows>(rows: &R, person: PersonId) -> Result
     Ok(row.map_or_else(Account::default, |row| expect_intact(Account::decode(&row), Table::Account)))
 }
 
-/// Whether a user with this id is enrolled.
 pub(in crate::meta) fn is_known(stage: &Stage<'_>, person: PersonId) -> Result<bool, ReadFailed> {
     Ok(stage.get(Table::Person, person.as_bytes())?.is_some())
 }

@@ -19,7 +19,6 @@ pub enum ContentAction {
     Ask = 2,
     /// Holds the message until a reviewer has seen it.
     Hold = 3,
-    /// Refuses the message.
     Refuse = 4,
 }
 
@@ -44,9 +43,9 @@ pub struct ContentRule {
     pub name: String,
     /// The names of the number detectors to apply, such as `card`.
     pub numbers: Vec<String>,
-    /// Words and phrases.
+    /// Words and phrases to match.
     pub words: Vec<String>,
-    /// Regular expressions.
+    /// Regular expressions to match.
     pub patterns: Vec<String>,
     /// If not empty, the rule matches only texts that also contain one of these words.
     pub near: Vec<String>,

@@ -5,10 +5,8 @@ use crate::base::wire::{CodecError, Reader, Write};
 use crate::limits::{MAX_MEDIA_TYPE_BYTES, MAX_POLICY_RULES, MAX_RULE_NAME_BYTES, MAX_RULE_NOTE_BYTES};
 use crate::model::file::{File, is_media_type};
 
-/// The maximum number of media types in one rule.
 const MAX_TYPES: usize = 100;
 
-/// A rule that blocks files.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct FileRule {
     /// The name shown to explain a refusal.
@@ -26,12 +24,10 @@ pub struct FileRule {
 }
 
 impl FileRule {
-    /// Whether the rule applies to this file's type and size.
     pub fn applies_to(&self, file: &File) -> bool {
         self.covers(&file.media_type, file.bytes)
     }
 
-    /// Whether the rule applies to a file of this type and size.
     pub fn covers(&self, media_type: &str, bytes: u64) -> bool {
         let fits = |pattern: &String| match pattern.strip_suffix('*') {
             Some(start) => media_type.starts_with(start),

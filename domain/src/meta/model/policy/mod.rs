@@ -72,40 +72,31 @@ pub struct Verdict<'a> {
     pub rule: Option<&'a Rule>,
 }
 
-/// The reason why a policy is invalid.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum PolicyError {
     /// A list exceeds its limit. The fields are the list's name and the limit.
     #[error("the policy has more than {1} {0}")]
     TooMany(&'static str, usize),
-    /// The encoded policy is too large for a command.
     #[error("the policy is larger than {MAX_POLICY_BYTES} bytes: list fewer groups and users, or shorten the notes")]
     TooLong,
-    /// A name is empty or too long, or a note is too long.
     #[error(
         "each segment and rule needs a name of 1 to {MAX_RULE_NAME_BYTES} bytes, and a note can have at most \
          {MAX_RULE_NOTE_BYTES} bytes"
     )]
     Name,
-    /// A file rule is invalid.
     #[error("a file rule has a missing or overlong name, lists too many types, or refers to an undefined segment")]
     Files,
-    /// A content rule or review share is invalid.
     #[error(
         "a content rule has nothing to match or has an empty or overlong pattern, or a review share is outside 1 to \
          100 percent"
     )]
     Content,
-    /// A rule has an empty side, or refers to an undefined segment.
     #[error("a rule has an empty side or refers to an undefined segment")]
     Side,
 }
 
 impl Policy {
     /// Validates and indexes a policy.
-    ///
-    /// # Errors
-    /// Fails if the policy is invalid or exceeds a limit.
     pub fn new(spec: PolicySpec) -> Result<Self, PolicyError> {
         let PolicySpec { segments, rules, approvers, common_rooms, content, shares, .. } = &spec;
         let groups: usize = segments.iter().map(|segment| segment.groups.len()).sum();
@@ -230,7 +221,6 @@ impl Policy {
         self.spec.common_rooms.contains(&room)
     }
 
-    /// Returns the versioned encoding.
     pub fn encode(&self) -> Vec<u8> {
         let PolicySpec {
             segments,
@@ -278,10 +268,7 @@ impl Policy {
         out
     }
 
-    /// Decodes the output of `encode`.
-    ///
-    /// # Errors
-    /// Fails if the bytes are malformed or the policy is invalid.
+    /// Decodes a policy and validates it like [`Policy::new`].
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let r = &mut Reader::new(bytes, "policy");
         r.version(VERSION)?;

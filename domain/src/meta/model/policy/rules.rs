@@ -28,7 +28,6 @@ pub struct Rule {
     pub note: String,
 }
 
-/// The number of 64-bit words in a rule set.
 const WORDS: usize = MAX_POLICY_RULES.div_ceil(64);
 
 /// A bit set of rules, by their position in the policy.

@@ -46,7 +46,6 @@ pub struct Segments {
 }
 
 impl Segments {
-    /// The empty set.
     pub const NONE: Self = Self { named: 0, zones: 0 };
 
     /// All zones. A rule with this side applies to every user.
@@ -60,7 +59,6 @@ impl Segments {
         Self { named: 1 << segment, zones: 0 }
     }
 
-    /// Returns the set with only this zone.
     pub const fn zone(zone: Zone) -> Self {
         Self { named: 0, zones: 1 << zone as u8 }
     }
@@ -70,7 +68,6 @@ impl Segments {
         Self { named: self.named | other.named, zones: self.zones | other.zones }
     }
 
-    /// Whether the two sets share a segment or zone.
     pub const fn intersects(self, other: Self) -> bool {
         self.named & other.named != 0 || self.zones & other.zones != 0
     }
@@ -79,7 +76,6 @@ impl Segments {
         self.named == 0 && self.zones == 0
     }
 
-    /// Whether the set contains this zone.
     pub const fn has(self, zone: Zone) -> bool {
         self.intersects(Self::zone(zone))
     }
