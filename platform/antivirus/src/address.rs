@@ -20,7 +20,6 @@ pub enum Address {
     },
 }
 
-/// The string is not a valid scanner address.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "invalid scanner address {0:?}: expected a clamd socket such as /run/clamav/clamd.ctl, clamd://HOST:3310, or \

@@ -6,7 +6,6 @@ use crate::date;
 use crate::scanner::{Signatures, Verdict, threat_verdict};
 use crate::wire::{self, Failure, Writer, invalid_response};
 
-/// Queries clamd's version and the version of its signature database.
 pub(crate) async fn signatures(address: &Address) -> Result<Signatures, Failure> {
     let (mut reader, mut writer) = wire::connect(address).await?;
     wire::send(&mut writer, &b"zVERSION\0"[..]).await?;
@@ -24,7 +23,6 @@ fn version(reply: &str) -> Option<Signatures> {
     Some(Signatures { scanner, version, date_s: date })
 }
 
-/// Streams a file to clamd and returns the verdict.
 pub(crate) async fn scan(address: &Address, mut content: impl Content) -> Result<Verdict, Failure> {
     let (mut reader, mut writer) = wire::connect(address).await?;
     let receiving = async { verdict(&wire::read_to(&mut reader, 0).await?) };

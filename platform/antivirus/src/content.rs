@@ -16,7 +16,6 @@ impl<C: Content> Content for &mut C {
     }
 }
 
-/// Content that is already in memory.
 impl Content for std::vec::IntoIter<Bytes> {
     async fn next_chunk(&mut self) -> io::Result<Option<Bytes>> {
         Ok(self.next())

@@ -12,12 +12,10 @@ pub enum ScanError {
         scanner: String,
         why: String,
     },
-    /// The file itself could not be read.
     #[error("cannot read the file: {0}")]
     Content(#[source] io::Error),
 }
 
-/// A scanner did not pass the self-test.
 #[derive(Debug, thiserror::Error)]
 pub enum SelfTestError {
     /// The scanner reported a test file as clean that it should have flagged. It must not be used.

@@ -7,7 +7,6 @@ use crate::content::Content;
 use crate::scanner::{Verdict, threat_verdict};
 use crate::wire::{self, Failure, Reader, Writer, invalid_response};
 
-/// The maximum number of header lines in a response.
 const MAX_HEADER_LINES: usize = 200;
 
 /// An ICAP service's response to `OPTIONS`.
@@ -21,7 +20,6 @@ pub(crate) struct ServiceOptions {
     pub(crate) preview: Option<usize>,
 }
 
-/// The host and name of an ICAP service.
 #[derive(Clone, Copy)]
 pub(crate) struct ServiceAddress<'a> {
     pub(crate) host: &'a str,
@@ -172,7 +170,6 @@ async fn body_has_size(reader: &mut Reader, head: &ResponseHead, size: u64) -> R
     }
 }
 
-/// The status line and header fields of a response.
 #[derive(Debug, Default)]
 struct ResponseHead {
     status_line: String,

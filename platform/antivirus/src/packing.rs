@@ -129,7 +129,6 @@ impl Packings {
         self.0 & (1 << packing as u8) != 0
     }
 
-    /// Returns the first packing of this set that is not in `others`.
     pub(crate) fn first_not_in(self, others: Self) -> Option<Packing> {
         Packing::ALL.into_iter().find(|packing| self.contains(*packing) && !others.contains(*packing))
     }

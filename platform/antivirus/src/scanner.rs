@@ -21,14 +21,14 @@ const MAX_TEXT_CHARS: usize = 200;
 /// The start of the verdict's text when a scanner blocks a file without naming a threat.
 const BLOCKED_PREFIX: &str = "blocked by the scanner with";
 
-/// The result of scanning a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verdict {
     /// The scanner examined the whole file and found nothing.
     Clean,
     /// The scanner found the named threat.
     Infected(String),
-    /// The file cannot be fully scanned, for the given reason: it is encrypted, too deeply nested or too large.
+    /// The file cannot be fully scanned, for the given reason. For example, it is encrypted, too deeply nested, too
+    /// large, or in a format that the scanner cannot unpack.
     Unscannable(String),
 }
 
@@ -80,7 +80,6 @@ pub struct Signatures {
     pub date_s: Option<i64>,
 }
 
-/// A client for one virus scanner, over clamd's protocol or ICAP.
 #[derive(Debug)]
 pub struct Scanner {
     address: Address,
@@ -115,9 +114,6 @@ impl Scanner {
     }
 
     /// Queries the scanner's current signature version.
-    ///
-    /// # Errors
-    /// Fails if the scanner is unavailable.
     pub async fn signatures(&self) -> Result<Signatures, ScanError> {
         let result = match &self.address {
             Address::Icap { host, service } => {

@@ -47,7 +47,6 @@ impl PackingDetector {
         Self { stream: Stream::new(StreamPath::new()), state: FileState::default(), pass: 1 }
     }
 
-    /// Inspects the next bytes of the file.
     pub(crate) fn feed(&mut self, bytes: &[u8]) {
         self.stream.feed(bytes, &mut self.state);
     }

@@ -18,7 +18,6 @@ const IO_TIMEOUT: Duration = Duration::from_secs(60);
 /// files may be queued ahead of it.
 const SCAN_TIMEOUT: Duration = Duration::from_secs(600);
 
-/// The maximum length of one line of a response.
 const MAX_LINE_BYTES: u64 = 16 << 10;
 
 pub(crate) type Reader = Box<dyn AsyncBufRead + Send + Unpin>;
@@ -29,7 +28,6 @@ pub(crate) type Writer = Box<dyn AsyncWrite + Send + Unpin>;
 pub(crate) enum Failure {
     /// The scanner or the connection to it failed.
     Scanner(String),
-    /// The file could not be read.
     Content(io::Error),
 }
 
@@ -39,7 +37,6 @@ impl From<io::Error> for Failure {
     }
 }
 
-/// Returns the error for a response that does not follow the scanner's protocol.
 pub(crate) fn invalid_response(response: &[u8]) -> Failure {
     let shown: String = String::from_utf8_lossy(response).chars().take(100).collect();
     Failure::Scanner(format!("unexpected response {shown:?}; check the scanner's address and protocol"))
@@ -63,7 +60,6 @@ pub(crate) async fn connect(address: &Address) -> Result<(Reader, Writer), Failu
     Ok(with_timeout(IO_TIMEOUT, opening).await??)
 }
 
-/// Writes all of `bytes`.
 pub(crate) async fn send(writer: &mut Writer, mut bytes: impl Buf) -> Result<(), Failure> {
     Ok(with_timeout(IO_TIMEOUT, writer.write_all_buf(&mut bytes)).await??)
 }

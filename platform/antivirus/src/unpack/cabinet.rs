@@ -94,7 +94,6 @@ impl Table {
     }
 }
 
-/// Describes the blocks of a folder.
 #[derive(Clone, Copy)]
 pub(super) struct Blocks {
     count: usize,
@@ -103,7 +102,6 @@ pub(super) struct Blocks {
     is_deflated: bool,
 }
 
-/// Unpacks a folder.
 pub(super) struct Cabinet {
     /// The blocks that have not been started.
     blocks: Blocks,

@@ -57,7 +57,6 @@ impl PackedStream {
     }
 }
 
-/// Unpacks a folder that consists of one packed stream.
 pub(super) struct SingleStreamFolder {
     decoder: Decoder,
     window: u32,

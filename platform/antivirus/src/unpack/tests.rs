@@ -125,7 +125,7 @@ fn packings_are_detected_directly_and_inside_archives() {
 }
 
 #[test]
-fn ordinary_files_have_no_packing() {
+fn ordinary_files_are_not_reported_as_packed() {
     let text = "A RAR archive begins with Rar!, says the manual of mustard makers. ".repeat(50).into_bytes();
     let short = [&b""[..], b"x", b"PK\x03\x04", b"\x1f\x8b\x08\0 no archive at all", &[0; 5_000], ENCRYPTED_PACKAGE];
     let program = [seven_zip::SIGNATURE, &[1; 100]].concat();

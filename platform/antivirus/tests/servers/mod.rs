@@ -86,7 +86,6 @@ impl Clamd {
         self.server = None;
     }
 
-    /// Returns the path of the Unix socket.
     pub fn socket(&self) -> String {
         self.path("clamd.sock").to_str().unwrap().to_owned()
     }

@@ -25,7 +25,7 @@ fn packings_are_detected_inside_every_container() {
 }
 
 #[test]
-fn containers_with_ordinary_members_have_no_packing() {
+fn containers_with_ordinary_members_are_not_reported() {
     let files = load_samples("ordinary");
     for (name, file) in &files {
         assert_eq!(detect(file), [], "{name}");
