@@ -52,7 +52,7 @@ points! {
         MarkWrite = "mark-write";
         /// The tail mark is written, but not synced.
         MarkSync = "mark-sync";
-        /// A batch is durable, but the witness file does not record it yet.
+        /// A batch is durable, but the witness file, which holds a copy of the tail mark, does not record it yet.
         WitnessWrite = "witness-write";
         /// The witness file has unsynced changes, and is about to be synced.
         WitnessSync = "witness-sync";
