@@ -14,7 +14,6 @@ const POSTED: &str = "said";
 /// The folders of markers for files that are in no posted message: unsent uploads, and files of held messages.
 const UPLOADS: &str = "uploads";
 const HELD: &str = "unsaid";
-/// The number of claims that are read concurrently.
 const CLAIM_READ_CONCURRENCY: usize = 16;
 /// The claim on a file that is being deleted, in place of a message.
 const DELETION_CLAIM: &[u8] = b"nobody";
@@ -34,7 +33,6 @@ pub enum ClaimOutcome {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Abandoned {
     pub uploader: [u8; 16],
-    /// The file's id.
     pub file: [u8; 16],
 }
 
@@ -133,17 +131,11 @@ impl Files {
     }
 
     /// Lists the uploads that began before `before_s` (Unix seconds) and are not in any message.
-    ///
-    /// # Errors
-    /// Fails if the store fails.
     pub async fn abandoned(&self, before_s: i64) -> Result<Vec<Abandoned>, FilesError> {
         self.list_markers(UPLOADS, before_s).await
     }
 
-    /// Lists the files that were marked by [`Files::set_aside`].
-    ///
-    /// # Errors
-    /// Fails if the store fails.
+    /// Lists the files of held messages, as marked by [`Files::set_aside`].
     pub async fn held(&self) -> Result<Vec<Abandoned>, FilesError> {
         self.list_markers(HELD, i64::MAX).await
     }
@@ -225,7 +217,6 @@ impl Files {
 }
 
 impl Abandoned {
-    /// Returns the name of the file's marker object in `folder`.
     fn marker_name(&self, folder: &str) -> String {
         format!("{folder}/{}/{}", hex(&self.uploader), hex(&self.file))
     }

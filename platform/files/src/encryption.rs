@@ -72,7 +72,6 @@ impl Encryptor {
         Self { key, out: salt.to_vec(), segment_start: SALT_BYTES, number: 0, plain_len: 0 }
     }
 
-    /// Returns the number of plaintext bytes pushed so far.
     pub(crate) fn plain_len(&self) -> usize {
         self.plain_len
     }
@@ -117,7 +116,6 @@ pub(crate) fn encrypt(ticket: &Ticket, object_name: &str, bytes: &[u8]) -> Bytes
     encryptor.finish()
 }
 
-/// Decrypts a complete object.
 pub(crate) fn decrypt(ticket: &Ticket, object_name: &str, object: &[u8]) -> Result<Vec<u8>, FilesError> {
     let (salt, body) = object.split_at_checked(SALT_BYTES).ok_or(FilesError::Damaged)?;
     let decryptor = Decryptor::new(ticket, object_name, salt);

@@ -4,7 +4,6 @@ use hansard_objects::ObjectsError;
 
 use crate::upload::MAX_PENDING_UPLOADS;
 
-/// Why an operation on a file failed.
 #[derive(Debug, thiserror::Error)]
 pub enum FilesError {
     /// The file does not exist, or the ticket's key is wrong.
@@ -28,7 +27,6 @@ pub enum FilesError {
     /// The file is not an image, or is too large to decode.
     #[error("no preview is available for this file")]
     NoPreview,
-    /// The object store failed or refused the request.
     #[error(transparent)]
     Store(ObjectsError),
 }

@@ -78,18 +78,12 @@ impl Files {
     }
 
     /// Validates the location and the credentials, without creating anything or contacting the store.
-    ///
-    /// # Errors
-    /// Fails if the store could not be opened with them.
     pub fn check(location: &str) -> Result<(), ObjectsError> {
         Objects::check(&location.parse()?, Credentials::from_environment)
     }
 
     /// Returns the total size of the store, and how much of it was written since `since_s` (Unix seconds). This takes
     /// minutes if there are many files.
-    ///
-    /// # Errors
-    /// Fails if the store fails.
     pub async fn size(&self, since_s: i64) -> Result<Size, ObjectsError> {
         self.objects.size("", since_s).await
     }
@@ -110,7 +104,6 @@ fn folder(file: &[u8; 16]) -> String {
     format!("files/{}", ticket::hex(file))
 }
 
-/// Returns the full name of one of a file's objects.
 fn name(file: &[u8; 16], object: &str) -> String {
     format!("{}/{object}", folder(file))
 }

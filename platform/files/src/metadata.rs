@@ -7,9 +7,7 @@ use crate::ticket::{hex, unhex};
 pub struct UploadMetadata {
     /// The file name. It must not contain a line break.
     pub name: String,
-    /// The size of the file.
     pub bytes: u64,
-    /// The id of the uploading user.
     pub uploader: [u8; 16],
     /// The start of the upload, in Unix seconds.
     pub started_s: i64,

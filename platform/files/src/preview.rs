@@ -19,7 +19,6 @@ use crate::{Files, name};
 
 /// The maximum width and height of a preview.
 const PREVIEW_SIDE: u32 = 640;
-/// The maximum size of an image file for which a preview is created.
 const MAX_SOURCE_BYTES: u64 = 32 << 20;
 /// The maximum number of pixels in a source image, about that of a high-resolution camera.
 const MAX_SOURCE_PIXELS: u64 = 40_000_000;
@@ -34,12 +33,10 @@ const PREVIEW: &str = "preview";
 /// Limits the whole process to decoding one image at a time.
 pub(crate) static DECODE_PERMIT: Semaphore = Semaphore::const_new(1);
 
-/// Whether files of this type have previews.
 pub fn has_preview(media_type: &str) -> bool {
     matches!(media_type, "image/png" | "image/jpeg" | "image/gif" | "image/webp")
 }
 
-/// The media type of a preview.
 pub fn preview_type(preview: &[u8]) -> &'static str {
     if preview.starts_with(b"\x89PNG") { "image/png" } else { "image/jpeg" }
 }
@@ -48,7 +45,7 @@ impl Files {
     /// Returns a PNG or JPEG thumbnail of an image, creating it on first use.
     ///
     /// # Errors
-    /// Fails with [`FilesError::NoPreview`] if the file is not a supported image, or if the store fails.
+    /// Fails with [`FilesError::NoPreview`] if the file is not a supported image, or is too large.
     pub async fn preview(&self, ticket: &Ticket, info: &Info) -> Result<Bytes, FilesError> {
         if !has_preview(&info.media_type) || info.metadata.bytes > MAX_SOURCE_BYTES {
             return Err(FilesError::NoPreview);

@@ -12,10 +12,8 @@ use crate::ticket::Ticket;
 use crate::upload::part_name;
 use crate::{Files, name};
 
-/// The maximum number of segments fetched in one request.
 const SEGMENTS_PER_READ: u64 = 16;
 
-/// A handle for reading a stored file.
 #[derive(Clone, Debug)]
 pub struct FileReader {
     files: Files,
@@ -31,7 +29,6 @@ impl Files {
     }
 }
 
-/// The state of a read in progress.
 struct ReadState {
     file: FileReader,
     at: u64,
@@ -41,7 +38,6 @@ struct ReadState {
 }
 
 impl FileReader {
-    /// Returns the size of the file.
     pub fn bytes(&self) -> u64 {
         self.bytes
     }

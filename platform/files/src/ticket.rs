@@ -46,7 +46,6 @@ impl FromStr for Ticket {
     }
 }
 
-/// Encodes bytes as lowercase hexadecimal.
 pub(crate) fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }

@@ -25,7 +25,6 @@ pub const MAX_PENDING_UPLOADS: usize = 50;
 const BEGUN: &str = "begun";
 const INFO: &str = "info";
 
-/// An upload in progress.
 pub struct Upload {
     files: Files,
     ticket: Ticket,
@@ -40,10 +39,7 @@ pub struct Upload {
 }
 
 impl Files {
-    /// Begins an upload.
-    ///
-    /// # Errors
-    /// Fails if the user has too many pending uploads, or if the store fails.
+    /// Begins an upload. Refuses it if the user has too many pending uploads.
     pub async fn begin(&self, ticket: &Ticket, metadata: &UploadMetadata) -> Result<(), FilesError> {
         self.check_conditional_writes().await?;
         let user_prefix = format!("uploads/{}", hex(&metadata.uploader));
@@ -60,9 +56,6 @@ impl Files {
     }
 
     /// Resumes an upload at the offset that the store has reached.
-    ///
-    /// # Errors
-    /// Fails if the upload does not exist, or if the store fails.
     pub async fn upload(&self, ticket: &Ticket) -> Result<Upload, FilesError> {
         let begun = self.objects.read(&name(&ticket.id, BEGUN)).await?;
         // A wrong key must be indistinguishable from a wrong id.
@@ -99,7 +92,6 @@ impl Files {
     }
 }
 
-/// Returns the name of the part that starts at offset `start`.
 pub(crate) fn part_name(start: u64) -> String {
     format!("{start:016x}")
 }
@@ -119,7 +111,6 @@ impl Upload {
         self.offset
     }
 
-    /// Returns whether all declared bytes are stored.
     pub fn is_complete(&self) -> bool {
         self.offset == self.metadata.bytes
     }
