@@ -15,7 +15,6 @@ impl fmt::Debug for Secret {
     }
 }
 
-/// How to connect to a directory, and what to read from it.
 #[derive(Debug, Clone, Default)]
 pub struct Config {
     /// The servers, in the order in which they are tried: `ldaps://HOST`, or `ldap://HOST` with StartTLS.
@@ -26,7 +25,6 @@ pub struct Config {
     pub ca: Option<PathBuf>,
     /// The account with which the directory is read.
     pub user: String,
-    /// The password of `user`.
     pub password: Secret,
     /// The base DN under which users and groups are searched.
     pub base: String,
@@ -42,7 +40,6 @@ pub struct Config {
     pub operators: Option<String>,
 }
 
-/// An invalid configuration, or a failed request to the directory.
 #[derive(Debug, thiserror::Error)]
 pub enum DirectoryError {
     #[error("invalid ldap_urls entry {0:?}: expected ldaps://HOST[:PORT] or ldap://HOST[:PORT]")]
@@ -58,12 +55,10 @@ pub enum DirectoryError {
     Unreachable {
         /// The last server that was tried.
         url: String,
-        /// The error from that server.
         why: String,
     },
     #[error("the LDAP server rejected ldap_user and ldap_password: {0}")]
     Account(String),
-    /// The server returned an error result.
     #[error("the LDAP server refused the request ({code}): {why}")]
     Refused {
         /// The LDAP result code.

@@ -45,7 +45,6 @@ impl Entry {
         attributes.iter().map(|attribute| self.text(attribute)).find(|text| !text.is_empty()).unwrap_or_default()
     }
 
-    /// Returns all values of the attribute.
     pub(crate) fn all(&self, attribute: &str) -> &[Vec<u8>] {
         self.values.get(&attribute.to_ascii_lowercase()).map_or(&[], Vec::as_slice)
     }

@@ -33,7 +33,8 @@ pub struct Group {
 /// The state from the previous sync, which is used to detect whether any group has changed.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct KnownGroups {
-    /// The server that was read. Change marks are only comparable within one server.
+    /// The server that was read. Change marks, the attribute values that change whenever an entry does, are only
+    /// comparable within one server.
     server: String,
     /// The change marks of the imported groups, by id.
     imported: BTreeMap<String, String>,
@@ -106,7 +107,6 @@ impl KnownGroups {
 struct NestedGroups<'a> {
     link: Link,
     base: &'a str,
-    /// A filter that matches all groups.
     any_group_filter: String,
     attributes: Vec<&'a str>,
     /// The DNs of all groups under the base, loaded on first use. Most members are not groups, so this saves one

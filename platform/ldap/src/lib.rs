@@ -33,10 +33,7 @@ pub struct Directory {
 }
 
 impl Directory {
-    /// Creates a client without connecting.
-    ///
-    /// # Errors
-    /// Fails if the configuration is invalid.
+    /// Validates the configuration and creates a client, without connecting.
     pub fn new(config: Config) -> Result<Self, DirectoryError> {
         config.check()?;
         Ok(Self { config, kind: OnceCell::new() })

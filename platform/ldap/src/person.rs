@@ -19,7 +19,6 @@ pub(crate) const CHANGE_MARKS: [&str; 3] = ["uSNChanged", "entryCSN", "modifyTim
 /// The default group filter for directories other than Active Directory.
 const GROUPS: &str = "(|(objectClass=groupOfNames)(objectClass=groupOfUniqueNames)(objectClass=posixGroup))";
 
-/// The kind of directory server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Kind {
     ActiveDirectory,
@@ -32,13 +31,11 @@ pub(crate) enum Kind {
 pub struct Person {
     /// The permanent id.
     pub id: String,
-    /// The name with which the user signs in.
     pub user_name: String,
     /// The full name.
     pub name: String,
     pub given_name: String,
     pub family_name: String,
-    /// The job title.
     pub title: String,
     pub department: String,
     pub office: String,
@@ -51,7 +48,6 @@ pub struct Person {
     pub expires_s: Option<i64>,
 }
 
-/// The attribute names and search filters to use for a directory.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct AttributeNames<'a> {
     pub(crate) id: &'a str,
@@ -99,7 +95,6 @@ impl Kind {
 }
 
 impl<'a> AttributeNames<'a> {
-    /// Returns the attributes that are read for a user.
     pub(crate) fn attributes(&self) -> Vec<&'a str> {
         let mut wanted = vec![self.id, self.user_name];
         wanted.extend([

@@ -14,10 +14,8 @@ const REFUSAL_CODES: [u32; 4] = [49, 19, 53, 50];
 /// Active Directory's diagnostics for a correct password that has expired, or must be changed at the next sign-in.
 const MUST_CHANGE_DIAGNOSTICS: [&str; 2] = ["data 532,", "data 773,"];
 
-/// The outcome of an attempt to sign in.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum SignIn {
-    /// The password is correct.
     Accepted {
         person: Box<Person>,
         /// Whether the user matches the operator filter.
@@ -40,9 +38,6 @@ pub struct Claimant {
 impl Directory {
     /// Finds the user with this sign-in name. Returns `None` if there is no such user or several, or if the account is
     /// inactive.
-    ///
-    /// # Errors
-    /// Fails if the directory is unavailable.
     pub async fn find(&self, name: &str) -> Result<Option<Claimant>, DirectoryError> {
         // Active Directory users may enter `DOMAIN\user`.
         let name = name.rsplit_once('\\').map_or(name, |(_, name)| name).trim();
@@ -91,9 +86,6 @@ impl Claimant {
     }
 
     /// Checks the user's password. The directory counts failed attempts, and may lock the account.
-    ///
-    /// # Errors
-    /// Fails if the directory is unavailable.
     pub async fn check(mut self, password: &str) -> Result<SignIn, DirectoryError> {
         match self.link.bind(&self.dn, password).await? {
             (0, _) => Ok(SignIn::Accepted { person: self.person, operator: self.operator }),

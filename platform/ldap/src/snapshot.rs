@@ -24,7 +24,6 @@ pub type Marks = HashMap<String, HashMap<String, String>>;
 pub struct PersonEntry {
     /// The permanent id.
     pub id: String,
-    /// The name with which the user signs in.
     pub user_name: String,
     /// The name by which RFC 2307 groups list the user.
     pub uid: String,
