@@ -57,9 +57,7 @@ const ROUTER_FLUSH_DELAY: Duration = Duration::from_millis(200);
 /// A peer that is silent for this long plus an election timeout counts as unreachable.
 const UNREACHABLE_AFTER: Duration = Duration::from_secs(2);
 
-/// A running node.
 pub struct NodeHandle {
-    /// The node's id.
     pub id: u64,
     /// The address on which the node listens for nodes and routers, with the actual port.
     pub addr: String,
@@ -78,9 +76,6 @@ impl NodeHandle {
     /// Creates an operator invitation, valid for a week, for the secret with this SHA-256 hash. Anyone who runs the
     /// node may create one, since there is no other way to get the first operator. It is recorded like any other
     /// invitation.
-    ///
-    /// # Errors
-    /// Returns the reason why the invitation was not created.
     pub async fn invite_operator(&self, secret_hash: [u8; 32]) -> Result<(), String> {
         let mut attributes = Attributes::default().with(Attribute::SecretHash, secret_hash);
         attributes.set_flag(Attribute::Operator, true);
@@ -175,7 +170,6 @@ impl NodeHandle {
         }
     }
 
-    /// Returns a handle for inspecting the node while it runs.
     pub fn inspector(&self) -> Inspector {
         self.inspector.clone()
     }
@@ -188,9 +182,6 @@ impl NodeHandle {
 
 /// Starts a node: opens its data directory, listens, and resumes its shards. A new node bootstraps or joins a cluster
 /// in the background.
-///
-/// # Errors
-/// Returns a [`RunError`] whose message explains how to fix the problem.
 #[inline(never)]
 pub fn run(config: NodeConfig, seams: Seams) -> BoxFuture<'static, Result<NodeHandle, RunError>> {
     // An `async fn` is compiled in every crate that awaits it. A boxed future is compiled once, here (ADR 7).

@@ -54,7 +54,6 @@ struct State {
     searched_us: BTreeMap<String, i64>,
 }
 
-/// A connected search worker.
 pub(crate) struct SearchWorker {
     id: u64,
     name: String,

@@ -33,7 +33,6 @@ pub struct LogStore {
 }
 
 impl LogStore {
-    /// Creates the adapter for `log`. One replication read returns at most about `read_bytes`.
     pub fn new(log: ShardLog, read_bytes: usize) -> LogStore {
         LogStore { log, read_bytes, local_proposals: Arc::default() }
     }
@@ -76,7 +75,6 @@ pub(super) fn reload(log: &ShardLog, id: LogId) -> io::Result<Proposal> {
     Ok(Proposal::stored(stored.payload))
 }
 
-/// Wraps an error in decoding this node's own data as `InvalidData`.
 pub(super) fn invalid(error: impl std::error::Error + Send + Sync + 'static) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, error)
 }

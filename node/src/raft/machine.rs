@@ -17,7 +17,6 @@ use super::sink::Applied;
 
 /// A shard's state machine and its in-memory state.
 pub enum Machine {
-    /// A shard that holds rooms.
     Rooms(Box<Shard>),
     /// The `meta` shard (nodes, placement, users), and the channel on which its view is published after each commit.
     Meta(Box<Meta>, watch::Sender<Arc<MetaView>>),
@@ -25,7 +24,6 @@ pub enum Machine {
 
 /// The effects of applying the commands of several entries.
 pub struct Effects {
-    /// Rows to change.
     pub changes: Vec<Change>,
     /// The events for the rooms' subscribers.
     pub applied: Applied,
@@ -38,7 +36,6 @@ pub struct Effects {
 /// Why a batch was not applied. Either error stops the replica, since skipping an entry would make it diverge.
 #[derive(Debug, thiserror::Error)]
 pub enum MachineError {
-    /// Reading the rows failed.
     #[error(transparent)]
     Store(#[from] StoreError),
     /// An entry is not a valid batch for this kind of shard.
@@ -49,9 +46,7 @@ pub enum MachineError {
 /// The size and root of a shard's audit log, which must be equal on all replicas at the same applied index.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct RecordHead {
-    /// The number of leaves.
     pub size: u64,
-    /// The root of the Merkle tree over the leaves.
     pub root: [u8; 32],
 }
 
@@ -74,7 +69,6 @@ impl Machine {
         }
     }
 
-    /// Decodes the batch in `payload`.
     pub fn decode(&self, payload: &Bytes) -> Result<Decoded, MachineError> {
         decode(matches!(self, Machine::Meta(..)), payload)
     }
@@ -139,10 +133,6 @@ fn decode(meta: bool, payload: &Bytes) -> Result<Decoded, MachineError> {
 }
 
 impl Decoded {
-    /// Decodes the batch in a payload of `shard`'s log.
-    ///
-    /// # Errors
-    /// Fails if the payload is not a valid batch for this shard.
     pub fn read(shard: ShardId, payload: &Bytes) -> Result<Self, MachineError> {
         decode(shard == ShardId::META, payload)
     }

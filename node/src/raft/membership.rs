@@ -20,7 +20,6 @@ pub(super) fn fits(membership: &Membership) -> bool {
         && membership.nodes().all(|(_, node)| texts_fit(node))
 }
 
-/// Appends a membership to `out`.
 pub(super) fn encode(membership: &Membership, out: &mut Vec<u8>) {
     let configs = membership.get_joint_config();
     out.push(u8::try_from(configs.len()).expect("a joint membership has at most two configurations"));
@@ -78,9 +77,6 @@ pub(crate) fn decode_stored(bytes: &[u8]) -> Result<StoredMembership, PayloadErr
 
 /// Returns the voters stored in the applied mark ([`hansard_storage::AppliedMark::membership`]): one set of node ids,
 /// or two during joint consensus, each of which needs a majority.
-///
-/// # Errors
-/// Fails if `stored` was not written by [`encode_stored`].
 pub fn voters_of(stored: &[u8]) -> Result<Vec<BTreeSet<u64>>, PayloadError> {
     Ok(decode_stored(stored)?.membership().get_joint_config().clone())
 }

@@ -91,7 +91,6 @@ pub struct Client {
     delivered: Arc<Delivered>,
 }
 
-/// An append that awaits its response.
 pub(super) struct InFlight {
     pub(super) pending: Pending,
     sent: Option<LogId>,
@@ -119,7 +118,6 @@ impl Client {
         Ok(InFlight { pending, sent, committed, bytes })
     }
 
-    /// Waits for the response to an append.
     pub(super) async fn append_response(&self, in_flight: InFlight) -> Result<AppendResult<Types>, RPCError<Types>> {
         let InFlight { pending, sent, committed, .. } = in_flight;
         let Answer::Append(response) = pending.into_response().await.map_err(rpc_error)? else {

@@ -4,12 +4,10 @@ use std::fmt;
 
 use hansard_proto::cluster::v1 as wire;
 
-/// A node's identity and address.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct NodeInfo {
     /// A random id, generated at the first start. It is never reused, even by this node after its disk is wiped.
     pub id: u64,
-    /// The node's human-readable name.
     pub name: String,
     /// The node's site. Replicas are spread over sites.
     pub site: String,
@@ -38,16 +36,12 @@ impl From<NodeInfo> for wire::NodeInfo {
 /// A node's details in a Raft membership, which stores them under the node's id.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Member {
-    /// See [`NodeInfo::name`].
     pub name: String,
-    /// See [`NodeInfo::site`].
     pub site: String,
-    /// See [`NodeInfo::address`].
     pub address: String,
 }
 
 impl Member {
-    /// Combines these details with the node's `id`.
     pub fn node(&self, id: u64) -> NodeInfo {
         NodeInfo { id, name: self.name.clone(), site: self.site.clone(), address: self.address.clone() }
     }

@@ -35,7 +35,6 @@ const MAX_QUEUE_TIME: Duration = Duration::from_secs(30);
 /// and framing.
 pub const MAX_MESSAGE_BYTES: usize = 4 * 1024 * 1024;
 
-/// The settings for connecting to other nodes.
 #[derive(Clone)]
 pub struct Dial {
     pub transport: Arc<dyn Transport>,
@@ -67,7 +66,6 @@ pub struct Peers {
     local: NodeInfo,
     dial: Dial,
     detector: Arc<Detector>,
-    /// The interval between heartbeats.
     heartbeat_interval: Duration,
     pub(crate) ticks: Ticks,
     peers: Mutex<HashMap<u64, Arc<Peer>>>,
@@ -127,7 +125,6 @@ impl Peers {
         channel(self.dial.transport.clone(), &node.address, self.dial.tls.clone(), Role::Node)
     }
 
-    /// Closes every stream.
     pub fn close(&self) {
         for (_, peer) in self.peers.lock().expect("lock not poisoned").drain() {
             peer.close();
@@ -147,7 +144,6 @@ impl Peers {
     }
 }
 
-/// One other node.
 pub(super) struct Peer {
     local: u64,
     id: u64,
@@ -224,7 +220,6 @@ impl Peer {
         Ok(Pending { node: self.id, started, timeout, deadline, receipt, result: None })
     }
 
-    /// Sends a request and waits for its response.
     pub(super) async fn call(
         &self,
         shard: ShardId,
@@ -235,7 +230,6 @@ impl Peer {
     }
 }
 
-/// A request that awaits its response.
 pub(super) struct Pending {
     node: u64,
     started: Instant,
@@ -269,7 +263,6 @@ impl Pending {
         tokio::time::timeout_at(self.deadline, &mut self.receipt.response).await
     }
 
-    /// Waits for the response and returns its body.
     pub(super) async fn into_response(mut self) -> Result<wire::consensus_response::Answer, PeerError> {
         self.ready().await;
         self.result.expect("`ready` sets the result")

@@ -224,7 +224,6 @@ struct ReadyAppend<R> {
     commit: Option<LogId>,
 }
 
-/// The parts of an append that `CommitNotices` needs.
 trait Append {
     fn has_entries(&self) -> bool;
     fn committed(&self) -> Option<LogId>;

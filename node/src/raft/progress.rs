@@ -26,13 +26,11 @@ impl Default for Progress {
 }
 
 impl Progress {
-    /// Creates the progress of a replica that has applied nothing yet.
     pub fn new(timings: Arc<Timings>) -> Self {
         let (record, baseline) = Default::default();
         Self { applied: watch::Sender::new((0, 0)), record, baseline, timings }
     }
 
-    /// Returns this node's commit and apply latencies.
     pub fn timings(&self) -> &Arc<Timings> {
         &self.timings
     }

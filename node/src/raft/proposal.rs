@@ -10,9 +10,7 @@ use hansard_domain::{Batch, Outcome};
 /// A decoded batch, as the state machine applies it.
 #[derive(Clone, Debug)]
 pub enum Decoded {
-    /// A batch for a room shard.
     Room(Arc<Batch>),
-    /// A batch for `meta`.
     Meta(Arc<MetaBatch>),
 }
 
@@ -58,8 +56,6 @@ impl PartialEq for Proposal {
 pub enum Outcomes {
     /// The entry had no commands, because it was blank or a membership change.
     None,
-    /// The outcomes of a room shard's batch.
     Room(Vec<Outcome>),
-    /// The outcomes of a `meta` batch.
     Meta(Vec<MetaOutcome>),
 }

@@ -123,7 +123,6 @@ async fn next(
     Ok(chunks.next().await.transpose()?.and_then(|message| message.chunk))
 }
 
-/// A decoded snapshot header.
 pub(super) struct Head {
     pub(super) shard: ShardId,
     pub(super) vote: Vote,

@@ -34,7 +34,6 @@ const READ_AHEAD_CHUNKS: usize = 2;
 /// How many chunks the receiver compares with its rows per round trip: 4 MiB, which it reads in a few milliseconds.
 const CHUNKS_PER_OFFER: usize = 32;
 
-/// A snapshot transfer to a peer, over one connection.
 pub(super) struct SnapshotSender<'a> {
     shard: ShardId,
     peer: &'a Peer,
@@ -125,7 +124,6 @@ pub(super) fn tail(taken: SnapshotProgress) -> wire::SnapshotTail {
     wire::SnapshotTail { chunks: taken.chunks.into(), crc: taken.crc }
 }
 
-/// The peer's response to a snapshot offer.
 pub(super) struct Offered {
     taken: SnapshotProgress,
     /// The receiver has rows to compare with up to this key.

@@ -27,7 +27,6 @@ pub use super::receive_snapshot::{Stores, install_snapshot, offer_snapshot};
 use super::types::{Group, LogId};
 use super::wire as convert;
 
-/// The maximum number of responses waiting to be written to a peer.
 const MAX_QUEUED_RESPONSES: usize = 1_024;
 /// The maximum number of appends in flight for one shard from one peer. Senders use a smaller window.
 const SHARD_WINDOW: usize = 64;
@@ -74,7 +73,6 @@ struct StreamClosed;
 
 type ResponseSender = mpsc::Sender<wire::ConsensusResponse>;
 
-/// Dispatches a peer's requests to their shards.
 struct Dispatcher<G> {
     groups: Arc<G>,
     inbound: InboundStream,

@@ -28,7 +28,8 @@ pub trait ApplySink: Send + Sync + 'static {
     /// Called after the replica loaded its rows, at startup or from a snapshot. The rows include the log up to the
     /// given term and index.
     fn loaded(&self, _shard: ShardId, _position: (u64, u64)) {}
-    /// Called after the log was applied up to the given term and index, with the resulting changes to room lists.
+    /// Called after the log was applied up to the given term and index, with the resulting changes to each user's list
+    /// of rooms.
     fn advanced(&self, _shard: ShardId, _position: (u64, u64), _changes: &[ListChange]) {}
 }
 

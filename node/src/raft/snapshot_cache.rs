@@ -114,7 +114,6 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl SnapshotCache {
-    /// Creates an empty cache. The log is kept for `keep` after the last progress, and chunks have `chunk_bytes` bytes.
     pub(super) fn new(keep: Duration, chunk_bytes: usize) -> Arc<SnapshotCache> {
         let (held, last_progress) = (watch::Sender::new(0), Mutex::new(Instant::now()));
         Arc::new(SnapshotCache {

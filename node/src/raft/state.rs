@@ -31,7 +31,6 @@ use super::{
 
 /// The maximum number of entries per commit, which bounds memory use during a long catch-up.
 const MAX_ENTRIES_PER_COMMIT: usize = 64;
-/// The maximum bytes of batches per commit.
 const MAX_BYTES_PER_COMMIT: usize = 4 * 1024 * 1024;
 
 /// One shard's state, owned by its apply task.
@@ -186,13 +185,10 @@ impl StateMachine {
     }
 }
 
-/// Why a replica cannot start from its stored data.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
-    /// The state machine failed to load.
     #[error(transparent)]
     Machine(#[from] MachineError),
-    /// The membership in the applied mark is invalid.
     #[error("invalid membership in the applied mark: {0}")]
     Membership(#[from] super::entry::PayloadError),
 }

@@ -5,7 +5,6 @@ use std::sync::{Arc, Mutex};
 
 use hansard_storage::{FreshIdentity, Options, RocksOptions, Seams, SimDisk, SimEngine, Store, WriterMode};
 
-/// The storage implementation to test with.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
     /// Files and RocksDB.
@@ -24,12 +23,10 @@ pub(crate) struct TestStore {
 }
 
 impl TestStore {
-    /// Creates empty backing storage for node 1.
     pub(crate) fn new(kind: Kind) -> TestStore {
         TestStore::of_node(1, kind)
     }
 
-    /// Creates empty backing storage for `node`.
     pub(crate) fn of_node(node: u64, kind: Kind) -> TestStore {
         let dir = tempfile::tempdir().expect("a temporary directory");
         TestStore { node, kind, dir, disk: SimDisk::new(node), engine: Mutex::new(SimEngine::new()) }
@@ -45,7 +42,6 @@ impl TestStore {
         self.engine.lock().expect("lock not poisoned").rows_read()
     }
 
-    /// Opens a `Store` on the existing data.
     pub(crate) fn open(&self) -> Store {
         let fresh = FreshIdentity { store: [self.node as u8; 16], node: self.node };
         // Segments small enough to rotate in a test, large enough for a full entry.

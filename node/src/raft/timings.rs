@@ -2,7 +2,6 @@
 
 use hansard_storage::DurationHistogram;
 
-/// The commit and apply latencies of all shards on a node.
 #[derive(Debug, Default)]
 pub struct Timings {
     /// The time from a leader's proposal of an entry until it is committed and applied on the leader.

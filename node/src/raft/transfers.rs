@@ -25,7 +25,6 @@ const MAX_CATCH_UP_PAUSE: Duration = Duration::from_secs(1);
 /// catch up with writes that exceed the rate.
 const CATCH_UP_CREDIT: u64 = 2;
 
-/// One node's limits on catch-up traffic.
 pub struct Transfers {
     /// Paces outgoing snapshots.
     pub(super) sending: Arc<Pacer>,
@@ -215,7 +214,7 @@ mod tests {
 
     // Promise moves-are-online.
     #[tokio::test(start_paused = true)]
-    async fn exceeding_the_rate_does_not_delay_later_transfers() {
+    async fn exceeding_the_catch_up_rate_does_not_delay_later_transfers() {
         let transfers = Transfers::new(1_000, Duration::ZERO);
         let mut now = Instant::now();
         // 100 shards are behind. After each pause, every shard sends a tenth of a second's worth, which adds up to ten

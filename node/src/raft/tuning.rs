@@ -156,7 +156,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn default_and_wide_area_settings_are_valid() {
+    fn default_and_wide_area_raft_timings_are_valid() {
         assert!(Tuning::default().config("shard").is_ok());
         assert!(Tuning::from_millis(300, 1_500).config("shard").is_ok());
         assert!(Tuning::from_millis(50, 250).config("shard").is_ok());

@@ -43,7 +43,6 @@ pub type Term = leader_id_std::CommittedLeaderId<u64>;
 pub type LogId = openraft::LogId<Term>;
 /// Voters and learners.
 pub type Membership = openraft::Membership<u64, Member>;
-/// A membership and the entry that set it.
 pub type StoredMembership = openraft::StoredMembership<Term, Membership>;
 /// A snapshot's last log id and membership.
 pub type SnapshotMeta = openraft::SnapshotMeta<Term, Membership>;

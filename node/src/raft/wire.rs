@@ -159,7 +159,6 @@ pub(super) fn from_handed_over(response: &TransferLeaderResponse<Types>, own: &V
     wire::HandedOver { vote: Some(from_vote(vote)), accepted: response.is_ok() }
 }
 
-/// Decodes the response to the leadership transfer `request`.
 pub(super) fn to_handed_over(
     response: wire::HandedOver,
     request: &TransferLeaderRequest<Types>,
@@ -202,7 +201,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn transfer_overrides_only_the_initiating_leaders_lease() {
+    fn leadership_transfer_overrides_only_the_initiating_leaders_lease() {
         let transfer_from = |hand_over, own| {
             let request = wire::RequestVote { vote: Some(from_vote(&Vote::new(8, 2))), last: None, hand_over };
             to_vote_request(request, own).unwrap().leadership_transfer_from

@@ -38,12 +38,10 @@ const TOKEN_LEEWAY_S: i64 = 5;
 /// The name of the backup worker. Further backup workers use it as a prefix, as in `backup-bucket`.
 pub const BACKUPS: &str = "backup";
 
-/// Whether this is the name of a backup worker.
 pub fn takes_backups(worker: &str) -> bool {
     worker.strip_prefix(BACKUPS).is_some_and(|rest| rest.is_empty() || rest.starts_with('-'))
 }
 
-/// The parameters of a restore.
 #[derive(Clone, Debug)]
 pub struct RestoreOptions {
     /// The origin of the restored state: see [`Statement::source`].
@@ -58,7 +56,8 @@ pub struct RestoreOptions {
     pub revoke_tokens: bool,
     /// Content that was erased after the restore point and must be erased again.
     pub erasures: Vec<Erasure>,
-    /// Whether `meta` may have had later entries, whose decisions are lost.
+    /// Whether `meta` may have had later entries, so that later legal holds, retention changes and rejections may be
+    /// lost.
     pub lacks_decisions: bool,
 }
 

@@ -24,9 +24,7 @@ const RETRY_DELAY: Duration = Duration::from_millis(200);
 /// The result of replaying one lost change.
 #[derive(Clone, Debug)]
 pub struct LostChange {
-    /// The kind of change.
     pub kind: Kind,
-    /// The user who made the change.
     pub actor: PersonId,
     /// The change's room, under the id that the office knew. `None` for a revocation.
     pub room: Option<RoomId>,

@@ -59,13 +59,10 @@ pub(crate) fn refuse_unfinished(data: &Path) -> Result<(), RunError> {
 /// The reason why a rebuild failed. The data directory is unchanged, except for its `rebuilding` folder.
 #[derive(Debug, thiserror::Error)]
 pub enum RebuildError {
-    /// The node's configuration is invalid.
     #[error(transparent)]
     Config(#[from] RunError),
-    /// The directory already holds a node's data.
     #[error("{} already holds a node's data: use an empty directory, or move that data elsewhere", .0.display())]
     Occupied(PathBuf),
-    /// The restored state does not fit on the disk.
     #[error(
         "{} has {} MiB free, but {} MiB are needed: free up space, or use a directory on a larger disk",
         data.display(), *free >> 20, *needed >> 20
@@ -77,10 +74,8 @@ pub enum RebuildError {
         /// The size of the state plus the free space that a node needs to accept messages, in bytes.
         needed: u64,
     },
-    /// A directory could not be opened.
     #[error(transparent)]
     Open(#[from] OpenError),
-    /// Storage failed.
     #[error(transparent)]
     Store(#[from] StoreError),
     /// The input is not a valid set of a shard's rows.
@@ -92,10 +87,8 @@ pub enum RebuildError {
     /// A command did not have the expected effect.
     #[error("{0}")]
     Wrong(String),
-    /// A file system operation failed.
     #[error("{what}: {source}")]
     Io {
-        /// A description of the operation.
         what: String,
         source: std::io::Error,
     },
@@ -180,25 +173,16 @@ impl Rebuild {
     }
 
     /// Starts loading a shard's rows.
-    ///
-    /// # Errors
-    /// Fails on a storage error.
     pub fn rows(&self, shard: ShardId) -> Result<Rows, RebuildError> {
         Rows::new(self.store.shard(shard)?, self.cache_bytes)
     }
 
     /// Starts a shard that has no rows, to be rebuilt entirely from its log, beginning at entry `first`.
-    ///
-    /// # Errors
-    /// Fails on a storage error.
     pub fn empty_shard(&self, shard: ShardId, first: u64) -> Result<Replay, RebuildError> {
         Replay::from_empty(self.store.shard(shard)?, self.cache_bytes, first)
     }
 
     /// Abandons the rebuild and removes its files.
-    ///
-    /// # Errors
-    /// Fails on a file system error.
     pub fn abandon(self) -> Result<(), RebuildError> {
         let Self { store, data, .. } = self;
         store.close()?;

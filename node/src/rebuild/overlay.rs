@@ -78,7 +78,7 @@ mod tests {
     type Visit<'visit> = dyn FnMut(&[u8], &[u8]) -> bool + 'visit;
 
     #[test]
-    fn scan_merges_changes_in_both_directions() {
+    fn overlay_scan_merges_changes_with_stored_rows_in_both_directions() {
         let change = |key: u8, value: Option<&'static [u8]>| Change {
             table: Table::Room,
             key: Key::new(&[key]),

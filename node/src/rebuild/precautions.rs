@@ -9,7 +9,6 @@ use hansard_domain::meta::compliance::audit::{AuditAction, Extent, RetentionTarg
 use hansard_domain::meta::identity::AccountAction;
 use hansard_domain::{ClusterId, HoldId, Rows, RuleId};
 
-/// The details of a restore that the precautions need.
 pub(super) struct Restored<'a> {
     /// The cluster's new id.
     pub(super) cluster: ClusterId,
@@ -154,7 +153,7 @@ mod tests {
     // Promise holds-preserve: After a restore, nothing expires and no pending approval request takes effect
     // automatically, until operators have checked what was lost.
     #[test]
-    fn restore_places_hold_on_everything_if_retention_is_set() {
+    fn restore_places_legal_hold_on_everything_if_retention_is_set() {
         let mut world = World::new();
         assert_eq!(world.precautions(), [], "no precautions are needed without retention");
         world.retain_for_an_hour();
@@ -167,7 +166,7 @@ mod tests {
 
     // Promise holds-preserve.
     #[test]
-    fn restore_rejects_requests_that_would_apply_automatically() {
+    fn restore_rejects_approval_requests_that_would_apply_automatically() {
         let mut world = World::new();
         let ann = MetaAction::EnrollPerson { person: ANN, issuer: "i".into(), subject: "ann".into() };
         world.run(PersonId::SYSTEM, RuleId::ClusterKeepsItself, vec![ann]);
@@ -181,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn restore_disables_retention_at_the_hold_limit() {
+    fn restore_disables_retention_at_the_legal_hold_limit() {
         let mut world = World::new();
         world.retain_for_an_hour();
         let place = |number: usize| {

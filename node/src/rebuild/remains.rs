@@ -37,7 +37,6 @@ pub struct SurvivingCopy {
     pub newest: (u64, u64),
     /// When the newest entry was proposed, in microseconds UTC, if the log shows that.
     pub newest_us: Option<i64>,
-    /// The shard's voters.
     pub voters: BTreeSet<NodeId>,
     /// The voters whose directories are available.
     pub available_voters: BTreeSet<NodeId>,
@@ -127,9 +126,6 @@ impl SurvivingData {
     }
 
     /// Estimates the total size of the shards to copy, in bytes.
-    ///
-    /// # Errors
-    /// Fails if a directory is unreadable.
     pub fn bytes(&self) -> Result<u64, RebuildError> {
         let mut bytes = 0_u64;
         for (at, directory) in self.directories.iter().enumerate() {
@@ -199,7 +195,6 @@ fn open(directory: &Path, cluster: Option<ClusterId>, keys: Option<Arc<Keyring>>
     Ok(Store::open_real(options, RocksOptions::bounded(write_buffers, block_cache))?)
 }
 
-/// The voters in a shard's Raft membership.
 struct Voters {
     /// The term and index of the membership entry.
     since: (u64, u64),
@@ -442,7 +437,7 @@ mod tests {
 
     // Promise backups-restore.
     #[test]
-    fn newest_observer_copy_is_used_but_not_counted_for_quorum() {
+    fn recovery_uses_newest_observer_copy_without_counting_it_towards_quorum() {
         let folder = tempfile::tempdir().unwrap();
         let (meta, members) = ([voters(&[1, 2, 3]), bootstrap_payload()], voters(&[1, 2, 3]));
         let voter = killed(folder.path(), 1, &[(ShardId::META, &meta), (SHARD, std::slice::from_ref(&members))]);
@@ -453,7 +448,7 @@ mod tests {
 
     // Promise backups-restore.
     #[test]
-    fn node_whose_replica_moved_does_not_count_for_quorum() {
+    fn recovery_does_not_count_node_whose_replica_moved_towards_quorum() {
         let folder = tempfile::tempdir().unwrap();
         let meta = [voters(&[1, 2, 3]), bootstrap_payload()];
         let away = killed(folder.path(), 1, &[(ShardId::META, &meta), (SHARD, &[voters(&[1, 2, 3])])]);

@@ -13,7 +13,6 @@ use crate::raft::entry::decode_payload;
 use crate::raft::types::{Payload, StoredMembership};
 use crate::raft::{Decoded, Machine, RecordHead, encode_stored};
 
-/// The maximum number of batches to commit together.
 const MAX_GROUP_BATCHES: usize = 64;
 /// The maximum size of the batches that are committed together, in bytes.
 const MAX_GROUP_BYTES: usize = 4 << 20;
@@ -56,7 +55,6 @@ impl Rows {
     }
 }
 
-/// Loads a shard's state machine from its rows.
 pub(super) fn load(store: &ShardStore, cache_bytes: usize) -> Result<Machine, RebuildError> {
     let (view, _) = watch::channel(Arc::new(MetaView::default()));
     let machine = Machine::load(store.id(), &store.rows(), &view, cache_bytes);
@@ -77,7 +75,6 @@ pub struct Replay {
     machine: Machine,
     /// The position of the last entry that was read.
     mark: AppliedMark,
-    /// The index of the next entry.
     next: u64,
     waiting: Vec<Decoded>,
     bytes: usize,
@@ -165,9 +162,6 @@ impl Replay {
     }
 
     /// Finishes the replay, and returns the head of the audit log.
-    ///
-    /// # Errors
-    /// Fails on a storage error.
     pub fn end(mut self) -> Result<RecordHead, RebuildError> {
         self.commit()?;
         Ok(head(&self.machine))
@@ -178,7 +172,6 @@ pub(super) fn head(machine: &Machine) -> RecordHead {
     RecordHead { size: machine.record().size(), root: machine.record().root() }
 }
 
-/// Applies batches and commits their changes.
 pub(super) fn apply(
     store: &ShardStore,
     machine: &mut Machine,

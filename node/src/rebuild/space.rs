@@ -58,7 +58,7 @@ mod tests {
     }
 
     #[test]
-    fn leftovers_of_aborted_attempt_count_as_free_space() {
+    fn leftovers_of_aborted_rebuild_count_as_free_space() {
         let folder = tempfile::tempdir().unwrap();
         let free = RealDisk::new(folder.path()).free_bytes().unwrap();
         assert!(matches!(check(folder.path(), free), Err(RebuildError::Full { .. })));

@@ -15,9 +15,7 @@ const REASON: &str = "to match the original room";
 
 impl ShardHandle {
     /// Adds a member of a branch's origin to the branch, if the policy lets them communicate with its members.
-    ///
-    /// # Errors
-    /// Fails if the proposal has no outcome; see [`ProposeError`].
+    /// Otherwise records and returns a refusal.
     pub(crate) async fn enter_branch(&self, request: ProposeRequest) -> Result<Outcome, ProposeError> {
         self.ready()?;
         self.guard.admits()?;

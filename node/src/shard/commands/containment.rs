@@ -9,16 +9,12 @@ use crate::shard::handle::ShardHandle;
 use crate::shard::propose::batch::Permitted;
 use crate::shard::request::ProposeRequest;
 
-/// The maximum number of concurrent redactions.
 const MAX_CONCURRENT_REDACTIONS: usize = 256;
 
 impl ShardHandle {
     /// Refuses a command that the spam throttle blocks, unless it was already committed. The refusal goes through the
     /// log, so that apply decides and remembers it. This is needed because an earlier attempt may still be in flight,
     /// and replicas do not keep the throttle's counts.
-    ///
-    /// # Errors
-    /// Fails if the proposal has no outcome; see [`ProposeError`].
     pub async fn refuse_throttled(&self, request: ProposeRequest, refusal: Refusal) -> Result<Outcome, ProposeError> {
         let content = Content::decode(&request.content).unwrap_or_default();
         if check(self.level(), request.actor, &request.action, &content).is_err() {

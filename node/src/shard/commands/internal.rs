@@ -12,9 +12,6 @@ use crate::shard::request::ProposeRequest;
 impl ShardHandle {
     /// Proposes an entry about a deferred change to `meta`. It needs no permit from this shard: a deferred command was
     /// authorised by the rules of `meta`, and the other entries are issued by the cluster itself.
-    ///
-    /// # Errors
-    /// Fails if the proposal has no outcome; see [`ProposeError`].
     pub(crate) async fn record_for_meta(
         &self,
         actor: PersonId,

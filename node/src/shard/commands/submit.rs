@@ -39,9 +39,6 @@ impl ShardHandle {
 
     /// Authorises a request against the locally applied state and proposes it; apply checks it again. Refusals are
     /// recorded, up to a rate limit, and returned. A retry gets its original outcome, even if it is now forbidden.
-    ///
-    /// # Errors
-    /// Fails if the proposal has no outcome; see [`ProposeError`].
     pub async fn submit(&self, mut request: ProposeRequest) -> Result<Outcome, ProposeError> {
         self.ready()?;
         // Routers do not know the feature level, so they always send the variant with a token.
