@@ -246,7 +246,6 @@ impl Client {
         self.request_approval(deed::Deed::BelieveTime(BelieveTime { time: Some(time) })).await
     }
 
-    /// Creates an approval request for `change`.
     async fn request_approval(&self, change: deed::Deed) -> Result<Act, ClientError> {
         let what = Some(Deed { deed: Some(change) });
         let request = AskActRequest { request_id: self.request_id().to_string(), what };

@@ -62,7 +62,7 @@ impl Addresses {
         self.ranking.iter().position(|ranked| ranked == site).map_or(usize::MAX, |position| 2 * position)
     }
 
-    /// Starts again at the best site. The address that has just `failed` is tried last.
+    /// Restarts the search for a router at the best site. The address that has just `failed` is tried last.
     pub(crate) fn rewind(&mut self, failed: Option<&str>) {
         self.tried = failed.map(str::to_owned).into_iter().collect();
     }

@@ -13,7 +13,7 @@ use prost_types::Any;
 
 use crate::{Client, ClientError, Draft, rooms::required};
 
-/// A request that was acknowledged.
+/// An acked request that is kept so that it can be resent.
 #[derive(Clone)]
 pub(crate) enum Change {
     Send(SendMessageRequest),
@@ -33,7 +33,7 @@ impl Change {
         Some(Self::Send(draft.into_request(request_id, room)))
     }
 
-    /// Reads the body of a call. Returns `None` for all other methods.
+    /// Reads the body of a call. Returns `None` unless the call sends, edits or deletes a message, or removes a member.
     pub(crate) fn from_call(method: &str, body: &Any) -> Option<Self> {
         match method {
             SendMessageRequest::PATH => any::unpack(body).ok().map(Self::Send),

@@ -44,12 +44,9 @@ enum Retry {
     Follow(String),
 }
 
-/// An action that a received frame requires from the driver.
 #[derive(Debug)]
 pub(crate) enum Control {
-    /// The server asked the client to reconnect.
     Reconnect(Reconnect),
-    /// The frame violated the protocol.
     ProtocolViolation(&'static str),
 }
 
@@ -251,14 +248,13 @@ impl Core {
         state.watched
     }
 
-    /// Returns when the client has ended.
+    /// Waits until the client has ended.
     pub(crate) async fn closed(&self) {
         while self.ended().is_none() {
             self.wake_driver.notified().await;
         }
     }
 
-    /// Returns the reason why the client ended, if it has.
     pub(crate) fn ended(&self) -> Option<ClientError> {
         self.lock().ended.clone()
     }
@@ -298,7 +294,6 @@ impl Core {
         state.wake();
     }
 
-    /// Marks the session as lost.
     pub(crate) fn offline(&self) {
         self.lock().next_generation();
     }
@@ -348,7 +343,6 @@ impl Core {
         Poll::Pending
     }
 
-    /// Handles an ack from the server.
     pub(crate) fn acked(&self, ack: &AckFrame<'_>) {
         let AckFrame { request, room, seq, time } = *ack;
         let key = Key::Frame(RequestId::from_bytes(request.as_bytes()));
@@ -356,7 +350,7 @@ impl Core {
         self.lock().requests.settle(key, response);
     }
 
-    /// Handles a frame from the server.
+    /// Handles a frame from the server. Returns an action if the driver must end the session.
     pub(crate) fn receive(&self, frame: connect_response::Frame) -> Option<Control> {
         use connect_response::Frame;
         let mut state = self.lock();

@@ -20,9 +20,7 @@ use tower::{Service, service_fn};
 
 use crate::{ClientError, Config, Connector, Io, core::Core, outgoing::Outgoing};
 
-/// The session's path.
 pub(crate) const CONNECT: PathAndQuery = PathAndQuery::from_static("/hansard.v1.SessionService/Connect");
-/// The timeout for establishing a TCP connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 /// The additional timeout for the TLS handshake. An overloaded router queues handshakes, and a dead machine never
 /// responds.
@@ -32,14 +30,12 @@ const UNTRUSTED_CERTIFICATE: &str = "invalid peer certificate";
 /// The timeout from hello to welcome. The router may have to look up the user in the cluster.
 const WELCOME_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// An established session.
 pub(crate) struct Session {
     pub(crate) welcome: Welcome,
     /// The incoming frames, each an encoded `ConnectResponse`.
     pub(crate) frames: Streaming<Bytes>,
 }
 
-/// The reason why a session could not be opened.
 pub(crate) enum DialError {
     /// A transient failure: another router, or a later attempt, may succeed.
     Lost(String),
@@ -49,7 +45,7 @@ pub(crate) enum DialError {
     OfficeIsolated(Status),
     /// The address has no listener, or its certificate is not trusted.
     Absent(String),
-    /// The token was rejected.
+    /// The token was rejected, or the token provider failed.
     Unauthenticated(Status),
     /// Retrying cannot help.
     Fatal(ClientError),
@@ -75,7 +71,6 @@ impl LastRouter {
     }
 }
 
-/// Opens a session at a router.
 pub(crate) async fn dial(
     core: &Arc<Core>,
     config: &Config,
@@ -98,7 +93,6 @@ pub(crate) async fn dial(
     }
 }
 
-/// Connects to a router.
 pub(crate) async fn connect(config: &Config, address: &str) -> Result<Channel, DialError> {
     connect_with(config, address, |endpoint| endpoint).await
 }
@@ -203,7 +197,6 @@ fn refused(status: Status) -> DialError {
     }
 }
 
-/// Returns whether the status comes from a router rather than from a proxy.
 pub(crate) fn is_from_router(status: &Status) -> bool {
     status::info_of(status).is_some()
 }
@@ -247,7 +240,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn tls_resumes_at_the_same_router() {
+    async fn reconnecting_to_the_same_router_resumes_the_tls_session() {
         let certified = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
         // In TLS 1.2 the client can resume as soon as the handshake ends, so the test need not wait for a ticket.
         let server = ServerConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()));

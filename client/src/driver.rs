@@ -33,9 +33,7 @@ const STABLE_SESSION: Duration = Duration::from_secs(1);
 /// The longest wait that a server may ask for before a reconnect.
 const MAX_HINTED_WAIT: Duration = Duration::from_secs(60);
 
-/// How a session ended.
 enum End {
-    /// The client was closed.
     Closed,
     /// The connection failed, or the server ended the stream.
     Lost(String),

@@ -22,7 +22,8 @@ pub struct Detail {
 #[derive(Clone, Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum ClientError {
-    /// The request had no effect. Sending it again gives the same result.
+    /// The request had no effect. Sending it again gives the same result, unless the reason is temporary, such as
+    /// `TOO_MANY_IN_FLIGHT` or `OFFICE_ALONE`.
     #[error("refused ({}): {}", .0.reason, .0.message)]
     Refused(Box<Detail>),
     /// The request may or may not have taken effect. Retry with the same request id to find out.

@@ -21,7 +21,6 @@ use crate::{Client, ClientError, Config};
 
 /// The size of an upload chunk in bytes, which is the most that a broken connection can lose.
 const CHUNK_BYTES: usize = 4 << 20;
-/// The path of the routers' file endpoint.
 const PATH: &str = "/v1/files";
 
 /// An uploaded file that can be attached to one message with [`crate::Draft::attaching`].
@@ -148,7 +147,6 @@ impl Client {
     }
 }
 
-/// Percent-encodes text for use as a URL query value.
 fn percent_encode(text: &str) -> String {
     let encode_byte = |byte: u8| {
         let plain = byte.is_ascii_alphanumeric() || b"-._~".contains(&byte);
@@ -166,7 +164,6 @@ fn text(response: &Response<Body>, name: &str) -> Result<String, ClientError> {
     value.map(str::to_owned).ok_or_else(|| ClientError::Protocol(format!("the response has no {name}")))
 }
 
-/// The reason why an HTTP request failed.
 enum TransferError {
     /// A retry may succeed.
     Transient(String),

@@ -96,7 +96,6 @@ impl Entry {
     }
 }
 
-/// The decision about an incoming item.
 enum Admission {
     Take { from_seq: u64 },
     Drop,
@@ -105,7 +104,6 @@ enum Admission {
 
 /// The next step for a follow that the server ended.
 pub(crate) enum Ended {
-    /// Nothing to do.
     Settled,
     /// Request the follow again now.
     Request(Frame),
@@ -121,7 +119,6 @@ pub(crate) struct Counts {
     pub(crate) pauses: u64,
 }
 
-/// All follows of a client.
 #[derive(Default)]
 pub(crate) struct Follows {
     by_room: HashMap<String, Entry>,
@@ -197,7 +194,6 @@ impl Follows {
         idle.map(|(room, entry)| entry.request(room)).collect()
     }
 
-    /// Handles the server's confirmation of a follow.
     pub(crate) fn followed(&mut self, followed: &Followed) {
         let Some(entry) = self.by_room.get_mut(&followed.room) else {
             return;

@@ -13,11 +13,9 @@ const SILENT_INTERVALS: u32 = 3;
 /// While requests are pending, this much silence triggers a ping. The session is dead after the same time again.
 const PENDING_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Tracks a session's liveness.
 #[derive(Debug)]
 pub(crate) struct Heartbeat {
     interval: Duration,
-    /// When the last frame was received.
     pub(crate) last_received: Instant,
     /// When the next regular ping is due.
     pub(crate) ping_at: Instant,
@@ -25,7 +23,6 @@ pub(crate) struct Heartbeat {
     pinged: Option<Instant>,
 }
 
-/// The action that the driver should take now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Action {
     Wait,

@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn ids_ascend() {
+    fn fresh_request_ids_ascend() {
         let ids: Vec<_> = (0..3).map(|_| RequestId::fresh()).collect();
         assert!(ids.is_sorted() && ids[0] != ids[1]);
     }

@@ -31,7 +31,6 @@ const PINGS: usize = 4;
 const PING_PAUSE: Duration = Duration::from_millis(500);
 /// The timeout for connecting to and pinging another site, and for one ping on the current session.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(10);
-/// The maximum number of sites that are probed.
 const MAX_SITES: usize = 16;
 /// The approximate delay before an unresponsive site is probed again. It doubles with each attempt.
 const RETRY_DELAY: Duration = Duration::from_secs(15);

@@ -88,7 +88,8 @@ impl Provisional {
         lock(&self.state)
     }
 
-    /// Keeps a change that got a provisional ack.
+    /// Keeps a change that got a provisional ack, unless that exceeds [`MAX_BYTES`]. A deletion also drops the kept
+    /// texts of its message.
     pub(crate) fn keep(&self, room: &str, seq: u64, change: Change) {
         let mut state = self.lock();
         let deleted = change.deletes();

@@ -28,7 +28,6 @@ pub(crate) enum Key {
     Call(u64),
 }
 
-/// A successful response from the server.
 #[derive(Debug)]
 pub(crate) enum ServerResponse {
     Ack { room: String, seq: u64, time: Option<Timestamp>, provisional: bool },
@@ -187,7 +186,6 @@ impl Requests {
         None
     }
 
-    /// Fails a request without retrying it.
     pub(crate) fn reject(&mut self, key: Key, error: ClientError) {
         if let Some(pending) = self.take_pending(key) {
             let _ = pending.reply.send(Err(error));

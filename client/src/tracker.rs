@@ -5,7 +5,6 @@
 pub(crate) enum Verdict {
     /// The item is the next one. A gap that overlaps seqs already covered is trimmed to start at `from`.
     Next {
-        /// The first seq that is new.
         from: u64,
     },
     /// All of the item's seqs were already covered.
@@ -22,7 +21,6 @@ pub(crate) enum Verdict {
 /// A follow's cursor.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Tracker {
-    /// The last seq covered.
     last: u64,
 }
 
@@ -59,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn detects_duplicates_and_holes() {
+    fn tracker_detects_duplicate_and_missing_seqs() {
         let mut tracker = Tracker::new(0);
         assert_eq!(tracker.classify(1, 1), Verdict::Next { from: 1 });
         tracker.advance(1);

@@ -106,7 +106,6 @@ fn ack(mut body: &[u8]) -> Option<AckView<'_>> {
     Some(ack)
 }
 
-/// Decodes a `Timestamp` to microseconds.
 fn micros(mut body: &[u8]) -> Option<i64> {
     let (mut seconds, mut nanos) = (0, 0);
     while !body.is_empty() {
@@ -119,7 +118,6 @@ fn micros(mut body: &[u8]) -> Option<i64> {
     seconds.checked_mul(1_000_000)?.checked_add(nanos / 1_000)
 }
 
-/// The value of a protobuf field.
 pub(super) enum Value<'a> {
     Number(u64),
     Bytes(&'a [u8]),

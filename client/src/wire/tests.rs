@@ -75,7 +75,7 @@ fn receive(trunk: &mut TrunkState, session: u32, output: Output, times: usize) -
 }
 
 #[test]
-fn credit_is_returned_in_steps_unless_paused() {
+fn trunk_returns_flow_control_credit_in_steps_unless_session_is_paused() {
     let (mut trunk, frame) = (TrunkState::default(), || Output::Frame("x".into()));
     trunk.open(0, vec![1]).unwrap();
     assert_eq!(receive(&mut trunk, 0, frame(), 130), Some(130));

@@ -27,7 +27,6 @@ use crate::{
     lock,
 };
 
-/// The gRPC path that opens a trunk.
 const OPEN: PathAndQuery = PathAndQuery::from_static("/hansard.v1.TrunkService/OpenTrunk");
 /// How long the router may take to admit the trunk.
 const OPEN_TIMEOUT: Duration = Duration::from_secs(30);
