@@ -27,7 +27,6 @@ const NOT_FOUND: i32 = 5;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
 pub(crate) enum Exit {
-    /// The command succeeded.
     Ok = 0,
     /// A local error, such as an unreadable file, a bad configuration or a bug.
     Error = 1,
@@ -48,7 +47,6 @@ pub(crate) enum Exit {
 }
 
 impl Exit {
-    /// Returns the exit code for an error.
     pub(crate) fn of(error: &anyhow::Error) -> Self {
         if let Some(failure) = error.downcast_ref::<Failure>() {
             return failure.exit;
@@ -92,7 +90,6 @@ pub(crate) struct Failure {
 }
 
 impl Failure {
-    /// Creates an error for an invalid command line.
     pub(crate) fn usage(message: impl Into<String>) -> Self {
         Self { exit: Exit::Usage, message: message.into() }
     }
@@ -102,7 +99,6 @@ impl Failure {
         Self { exit: Exit::Refused, message: message.into() }
     }
 
-    /// Creates an error for something that does not exist.
     pub(crate) fn not_found(message: impl Into<String>) -> Self {
         Self { exit: Exit::NotFound, message: message.into() }
     }

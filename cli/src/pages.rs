@@ -22,7 +22,6 @@ pub(crate) async fn first<T>(
     }
 }
 
-/// Fetches all items of a list.
 pub(crate) async fn all<T>(
     page: impl AsyncFn(i32, &str) -> Result<(Vec<T>, String), ClientError>,
 ) -> Result<Vec<T>, ClientError> {

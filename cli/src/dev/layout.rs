@@ -39,17 +39,14 @@ impl Layout {
         self.data.join("logs")
     }
 
-    /// A node's data directory.
     pub(crate) fn node_data(&self, name: &str) -> PathBuf {
         self.data.join(name)
     }
 
-    /// The directory of the search index.
     pub(crate) fn search(&self) -> PathBuf {
         self.data.join("search")
     }
 
-    /// The directory of an office's own search index.
     pub(crate) fn search_of(&self, office: &str) -> PathBuf {
         self.data.join(format!("search-{office}"))
     }
@@ -64,7 +61,6 @@ impl Layout {
         self.data.join("files")
     }
 
-    /// A process's log file.
     pub(crate) fn log(&self, name: &str) -> PathBuf {
         self.logs().join(format!("{name}.log"))
     }
@@ -91,7 +87,6 @@ impl Layout {
         self.key("ca")
     }
 
-    /// The key that signs tokens.
     pub(crate) fn signing_key(&self) -> PathBuf {
         self.dev().join("signing.key")
     }

@@ -22,11 +22,8 @@ use crate::signing::{AUDIENCE, DEV_ISSUER, Grant, SigningKey, check_subject, iss
 const PEOPLE: [(&str, bool); 2] = [(OPERATOR, true), ("bob", false)];
 /// The demo users that the sign-in page offers to every visitor.
 pub(super) const DEMO_USERS: [&str; 5] = [OPERATOR, "bob", "carol", "dave", "erin"];
-/// The cluster's operator.
 const OPERATOR: &str = "alice";
-/// The lifetime of the issued tokens.
 const TTL: Duration = Duration::from_secs(30 * 86_400);
-/// The timeout for registering a new user with the cluster.
 const REGISTER_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Issues new tokens for the default users, and stores them next to the signing key. Creates the key at the first
@@ -140,7 +137,6 @@ fn routers(ports: &Ports, first: usize) -> Vec<String> {
     urls.into_iter().map(|(_, url)| url).collect()
 }
 
-/// Returns the directory of this program, if it is not on `PATH`.
 pub(super) fn directory_missing_from_path() -> Option<String> {
     let program = std::env::current_exe().ok()?;
     let directory = program.parent()?;

@@ -37,9 +37,7 @@ pub(super) type OfficeReach = BTreeMap<&'static str, Vec<String>>;
 /// The settings that depend on the flags of `hansard dev`.
 pub(crate) struct Options {
     pub(crate) shards: usize,
-    /// Extra lines for the routers' settings files.
     pub(crate) router_settings: Vec<String>,
-    /// Extra lines for the nodes' settings files.
     pub(crate) node_settings: Vec<String>,
     pub(crate) for_load_tests: bool,
     /// Whether the first node hosts a search index.
@@ -50,7 +48,7 @@ pub(crate) struct Options {
     pub(crate) push: Option<String>,
 }
 
-/// A process to run.
+/// A node or router process to run.
 #[derive(Debug, Clone)]
 pub(crate) struct Server {
     pub(crate) name: String,
@@ -125,7 +123,6 @@ impl Plan {
         })
     }
 
-    /// Returns the nodes, followed by the routers.
     pub(crate) fn servers(&self) -> impl DoubleEndedIterator<Item = &Server> {
         self.nodes.iter().chain(&self.routers)
     }
@@ -178,7 +175,7 @@ fn host_workers(text: &mut String, layout: &Layout, options: &Options, office: O
     put(text, "worker_tls_key", &path(&layout.key(WORKER)));
 }
 
-/// The name of the push worker's key and settings file.
+/// The base name of the push worker's key file and settings file.
 const PUSH: &str = "push";
 
 fn write_push_settings(layout: &Layout, extra: &str) -> Result<()> {
@@ -191,7 +188,7 @@ fn write_push_settings(layout: &Layout, extra: &str) -> Result<()> {
     files::write(&layout.config(PUSH), (text + extra).as_bytes())
 }
 
-/// The name of the workers' certificate and settings file.
+/// The base name of the workers' certificate, key and settings files.
 const WORKER: &str = "worker";
 
 fn worker_settings(layout: &Layout, nodes: &[String]) -> String {

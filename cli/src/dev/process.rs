@@ -66,7 +66,6 @@ impl Running {
         signal(self.pid, Signal::TERM);
     }
 
-    /// Sends SIGKILL.
     pub(super) fn kill(&self) {
         signal(self.pid, Signal::KILL);
     }
@@ -78,12 +77,10 @@ fn signal(pid: u32, signal: Signal) {
     let _ = pid.map(|pid| kill_process(pid, signal));
 }
 
-/// Returns whether a process with this id exists.
 pub(super) fn exists(pid: u32) -> bool {
     std::path::Path::new(&format!("/proc/{pid}")).exists()
 }
 
-/// Describes an exit status for the user.
 pub(super) fn describe(status: ExitStatus) -> String {
     match (status.signal(), status.code()) {
         (Some(signal), _) => format!("died (signal {signal})"),

@@ -18,9 +18,7 @@ use crate::lookup::rooms::rooms;
 use crate::os::files;
 use crate::signing::{AUDIENCE, DEV_ISSUER};
 
-/// The interval between two probes.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// The timeout for one probe.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Returns whether the health endpoint at `address` reports that its process is ready.
@@ -43,7 +41,6 @@ pub(super) const ROOM: &str = "general";
 /// Facts about a cluster that are known once it is ready.
 #[derive(Default)]
 pub(super) struct ClusterInfo {
-    /// The nodes' ids by name.
     pub(super) ids: BTreeMap<String, u64>,
     /// Whether the example room already exists from an earlier run.
     pub(super) has_room: bool,

@@ -60,12 +60,10 @@ pub(super) fn stopping() {
     print_line("\nStopping. All data is kept.");
 }
 
-/// Prints an important event in bold.
 pub(super) fn announce(text: &str) {
     print_line(&Styler::new().bold(text));
 }
 
-/// Prints secondary text, such as log lines, dimmed.
 pub(super) fn print_dim(text: &str) {
     print_line(&Styler::new().dim(text));
 }
@@ -193,7 +191,6 @@ fn display_path(path: &Path) -> String {
     }
 }
 
-/// Prints the output of `hansard dev status`.
 pub(super) fn status(children: &[ChildStatus], output: Output) -> Result<()> {
     match output {
         Output::Json => children.iter().try_for_each(|child| {

@@ -25,9 +25,7 @@ const EVENT_CAPACITY: usize = 1_024;
 /// Sends the result of a control request: the success or error text to print.
 pub(super) type ReplySender = oneshot::Sender<Result<String, String>>;
 
-/// An event that concerns a child process.
 pub(super) enum Event {
-    /// The process has exited.
     Exited { name: String, pid: u32, status: Option<ExitStatus> },
     /// The process may still be running although its grace period is over.
     Overdue { name: String, pid: u32 },
@@ -255,7 +253,6 @@ impl Supervisor {
         });
     }
 
-    /// Returns the status of every child.
     pub(super) fn status(&self) -> Vec<ChildStatus> {
         let status_of = |server: &Server| ChildStatus {
             name: server.name.clone(),

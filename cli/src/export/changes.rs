@@ -89,9 +89,6 @@ struct Room {
 
 /// Finds the mismatches in a shard's file. `has_whole_rooms` means that the file has all entries of its rooms, so no
 /// change is missing.
-///
-/// # Errors
-/// Fails if the file cannot be read.
 pub(crate) fn compare(path: &Path, has_whole_rooms: bool) -> Result<Vec<Mismatch>> {
     let mut rooms: BTreeMap<String, Room> = BTreeMap::new();
     let file = BufReader::new(File::open(path).with_context(|| format!("cannot open {}", path.display()))?);
@@ -215,9 +212,6 @@ pub(crate) fn with_state(line: &str, stated: &EntryState) -> Option<String> {
 /// Updates the states in a shard's file, since entries that an earlier run wrote may have changed. Returns the number
 /// of erased texts whose erasure entries are not in the file yet. If there are any, the caller must read more of the
 /// audit log.
-///
-/// # Errors
-/// Fails if the file cannot be read or rewritten.
 pub(crate) fn update_states(path: &Path) -> Result<u64> {
     let (mut expected, mut unexplained): (HashMap<(String, u64), EntryState>, _) = (HashMap::new(), 0);
     for mismatch in compare(path, true)? {

@@ -6,12 +6,12 @@ use hansard_domain::{Body, Header, Kind, ShardId};
 use hansard_export::people::Directory;
 use hansard_record::Record;
 
-/// The directory after the first `size` entries.
+/// Returns the user directory as it was after the first `size` entries of `meta`.
 pub(crate) async fn read(record: &Record, size: u64) -> Result<Directory> {
     read_while(record, size, |_| true).await
 }
 
-/// The directory just before a time, in microseconds UTC.
+/// Returns the user directory as it was just before `until_us`.
 pub(crate) async fn read_until(record: &Record, until_us: i64) -> Result<Directory> {
     read_while(record, record.size(ShardId::META).await?, |header| header.time_us < until_us).await
 }
@@ -23,7 +23,8 @@ async fn read_while(record: &Record, size: u64, counts: impl Fn(&Header) -> bool
         if !counts(header) {
             break;
         }
-        // Only a bot's creation can be erased, because it holds a name that the owner chose.
+        // A bot's creation is the only account creation that can be erased, because it holds a name that the owner
+        // chose.
         if let (Kind::AccountCreated, Body::Erased(_), Some(bot)) = (header.kind, &entry.body, header.person) {
             directory.add_bot(header.actor, bot);
         }

@@ -37,7 +37,7 @@ pub(crate) async fn read(
                     Title { name: name().unwrap_or_default(), is_direct, is_group, ..Title::default() },
                 );
             }
-            // Omit later names, since the exported user may have left the room by then.
+            // Omit later room names, since the exported user may have left the room by then.
             if header.kind == Kind::Renamed
                 && seq <= *last_seq
                 && let Some(title) = titles.get_mut(&room)

@@ -68,7 +68,8 @@ pub(crate) fn unexplained(folder: &Path, shard: ShardId) -> Result<BTreeSet<u64>
     Ok(missing)
 }
 
-/// Builds the user directory of a complete export. Omits erased names, even if an earlier run exported their entries.
+/// Builds the user directory of a complete export. Omits erased profile names, even if an earlier run exported their
+/// entries.
 ///
 /// The cluster cannot supply this, since it may have erased further names after the export's last entry.
 pub(crate) fn directory(folder: &Path) -> Result<Directory> {

@@ -21,7 +21,6 @@ use tokio::time::{Instant, sleep};
 /// signed within a second.
 const CHECKPOINT_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// The interval between requests for a newer checkpoint.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The size at which an export of a shard's audit log ends, and the signed checkpoint of that size.
@@ -32,7 +31,6 @@ pub(crate) struct ShardEnd {
 
 /// The data that [`ends`] reads from the nodes.
 pub(crate) trait Checkpoints {
-    /// The latest checkpoint of each shard.
     async fn latest(&self) -> Result<BTreeMap<ShardId, ShardEnd>>;
 
     /// The entries of `meta` in this range that define keys and voters.

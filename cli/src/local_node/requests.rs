@@ -17,7 +17,6 @@ use crate::exit::Failure;
 const INVITATION: &str = "operator-invitation";
 /// The request file for a new signing key. It is empty.
 const KEY: &str = "next-key";
-/// How often the node polls for request files.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How long a command waits for the response: slightly longer than a leader election.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);

@@ -45,9 +45,6 @@ fn is_trusted(peer: &UnixStream, data: &Path) -> io::Result<bool> {
 }
 
 /// Spawns a task that sends the node's status to each trusted connection, until the process exits.
-///
-/// # Errors
-/// Fails if the socket cannot be created.
 pub(crate) fn serve(data: &Path, inspector: Inspector, settings: String) -> io::Result<()> {
     match fs::remove_file(data.join(SOCKET)) {
         // A previous process may have left a socket file. It is not an error if there is none.
@@ -71,7 +68,8 @@ pub(crate) fn serve(data: &Path, inspector: Inspector, settings: String) -> io::
     Ok(())
 }
 
-/// Connects to the node that uses this data directory.
+/// Connects to the status socket of the node that uses this data directory. Refuses an abstract socket that an
+/// untrusted user listens on.
 async fn connect(data: &Path) -> io::Result<UnixStream> {
     let Ok(stream) = net::UnixStream::connect_addr(&address(data)?) else {
         return UnixStream::connect(data.join(SOCKET)).await;

@@ -18,7 +18,6 @@ use crate::exit::Failure;
 
 /// How long output waits for a name lookup before it shows ids instead.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(3);
-/// The maximum number of cached names.
 const MAX_CACHED_NAMES: usize = 100_000;
 /// The maximum number of ids per call, and of users per page.
 const BATCH: usize = 1_000;
@@ -51,7 +50,6 @@ impl NameCache {
         }
     }
 
-    /// Returns a user's name, if it is cached.
     pub(crate) fn get(&self, id: &str) -> Option<&str> {
         self.by_id.get(id).map(String::as_str)
     }
@@ -138,7 +136,6 @@ fn wrong_account_warning(name: &str, id: &str, candidates: &[Person]) -> Option<
     (!hint.is_empty()).then(|| format!("warning: {name:?} has no profile and may never have signed in{hint}"))
 }
 
-/// Resolves several users to their ids, preserving the order.
 pub(crate) async fn person_ids(client: &Client, people: &[String]) -> Result<Vec<String>> {
     let mut ids = Vec::with_capacity(people.len());
     for person in people {

@@ -15,7 +15,6 @@ use crate::exit::Failure;
 use crate::output::{render, waiting::waiting_for};
 use crate::pages::PAGE_SIZE;
 
-/// Fetches all rooms that match the filter.
 pub(crate) async fn rooms(client: &Client, filter: RoomFilter) -> Result<Vec<Room>> {
     let (mut rooms, mut token) = (Vec::new(), String::new());
     loop {

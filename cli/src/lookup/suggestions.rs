@@ -1,6 +1,5 @@
 //! "Did you mean" suggestions for a name that was not found: known names that differ by a typo, or that start with it.
 
-/// The maximum number of suggestions.
 const MAX_SUGGESTIONS: usize = 3;
 /// The maximum edit distance between the wanted name and a suggestion.
 const MAX_EDITS: usize = 2;
@@ -15,7 +14,6 @@ pub(crate) struct Suggestions {
 }
 
 impl Suggestions {
-    /// Starts collecting suggestions for `wanted`.
     pub(crate) fn to(wanted: &str) -> Self {
         Self { wanted: wanted.to_lowercase(), found: Vec::new() }
     }

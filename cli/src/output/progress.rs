@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use tokio::time::timeout;
 
-/// The interval between two progress lines.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Awaits `work`, and prints the result of `progress` every few seconds if standard error is a terminal.

@@ -14,12 +14,12 @@ use serde_json::{Map, Value};
 
 use super::print::line;
 
-/// Prints a message as one line of JSON, with every field.
+/// Prints a protobuf message as one line of JSON, including fields that have their default value.
 pub(crate) fn message<M: Message + Name>(message: &M) -> anyhow::Result<()> {
     line(&json::encode_all_fields(message)?)
 }
 
-/// Converts a message to a JSON object, omitting fields that have their default value.
+/// Converts a protobuf message to a JSON object, omitting fields that have their default value.
 pub(crate) fn object<M: Message + Name>(message: &M) -> anyhow::Result<Map<String, Value>> {
     match serde_json::from_str(&json::encode(message)?)? {
         Value::Object(map) => Ok(map),
@@ -34,7 +34,6 @@ const TIME_WIDTH: usize = 19;
 /// The maximum number of characters of a message that a table shows.
 const EXCERPT_CHARS: usize = 100;
 
-/// Prints a human-readable table.
 pub(crate) fn table(headers: &[&str], rows: impl IntoIterator<Item = Vec<String>>) -> anyhow::Result<()> {
     let printable = |row: Vec<String>| row.iter().map(|cell| printable(cell)).collect();
     let mut rows: Vec<Vec<String>> = rows.into_iter().map(printable).collect();
@@ -234,7 +233,6 @@ pub(crate) fn replies(count: u64) -> String {
     )
 }
 
-/// Returns the display name of a role.
 pub(crate) fn role(number: i32) -> &'static str {
     match number {
         1 => "owner",
@@ -244,7 +242,6 @@ pub(crate) fn role(number: i32) -> &'static str {
     }
 }
 
-/// Returns the display name of a room's visibility.
 pub(crate) fn visibility(number: i32) -> &'static str {
     match number {
         1 => "public",

@@ -42,7 +42,7 @@ pub(crate) struct NodeArgs {
     flags: Flags<NodeSettings>,
 }
 
-/// Runs a node until it receives a stop signal.
+/// Runs a node until it receives a stop signal or hits a fatal error.
 pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     if let Some(command) = args.command {
         return node_commands::run(command).await;

@@ -22,7 +22,6 @@ pub(crate) struct Grant<'a> {
     pub(crate) ttl: Duration,
 }
 
-/// A signed token.
 pub(crate) struct Issued {
     pub(crate) text: String,
     /// The token's `jti` claim.
@@ -45,12 +44,10 @@ struct Claims<'a> {
     scope: Option<&'a str>,
 }
 
-/// Returns the current time in seconds since the Unix epoch.
 pub(crate) fn now_s() -> u64 {
     u64::try_from(SystemClock.now_us() / 1_000_000).unwrap_or(0)
 }
 
-/// Signs a token for `grant`, with `now_s` as the time of issue.
 pub(crate) fn issue(key: &SigningKey, grant: &Grant<'_>, now_s: u64) -> Result<Issued> {
     let id = HEXLOWER.encode(&OsEntropy.id());
     let expires_s = now_s.saturating_add(grant.ttl.as_secs());

@@ -11,13 +11,11 @@ use serde_json::{Value, json};
 
 use crate::os::files;
 
-/// An Ed25519 key pair for signing tokens.
 pub(crate) struct SigningKey {
     pair: KeyPair,
 }
 
 impl SigningKey {
-    /// Reads the key at `path`.
     pub(crate) fn load(path: &Path) -> Result<Self> {
         let pem = text::read(path).with_context(|| {
             let path = path.display();

@@ -17,7 +17,6 @@ use crate::exit::Exit;
 use crate::local_node::status;
 use crate::output::print;
 
-/// The timeout for fetching a process's metrics.
 const METRICS_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The number of lines to include from the end of each log.
@@ -47,7 +46,6 @@ pub(crate) struct BundleArgs {
     connect: ConnectArgs,
 }
 
-/// Collects the bundle and prints it as JSON.
 pub(crate) async fn run(DebugCommand::Bundle(args): DebugCommand) -> Result<Exit> {
     let mut nodes = Map::new();
     for data in &args.data {
@@ -134,7 +132,7 @@ mod tests {
 
     // Promise status-is-true.
     #[test]
-    fn only_tokens_are_removed_from_log_lines() {
+    fn support_bundle_removes_only_tokens_from_log_lines() {
         let token = format!("eyJ{}.{}", "a".repeat(40), "b_-".repeat(9));
         let secret = format!("hansard_{}", "Z9_-".repeat(11));
         let line = format!("{{\"said\":\"Bearer {token}\", \"own\": {secret}}} hansard_node eyJ größe 1.5");

@@ -18,7 +18,6 @@ use super::outages::{Direction, Outages};
 use crate::dev::demo::{OFFICES, ROUND_TRIPS_MS};
 use crate::dev::plan::{OfficeReach, Plan};
 
-/// The maximum size of one delayed chunk, in bytes.
 const CHUNK_BYTES: usize = 16 << 10;
 /// The maximum number of chunks in flight in one direction of a connection. This is 32 MiB, more than any flow control
 /// window.
@@ -72,7 +71,7 @@ impl WanLinks {
         self.outages.send_if_modified(|outages| outages.isolated.insert(office));
     }
 
-    /// Silently blocks these directions only.
+    /// Silently blocks traffic in the given directions only.
     pub(super) fn block(&self, directions: &[Direction]) {
         self.outages.send_modify(|outages| outages.links.extend(directions));
     }

@@ -23,7 +23,6 @@ use super::layout::Layout;
 use super::plan::Plan;
 use crate::os::files;
 
-/// The offices of a running cluster.
 pub(super) struct Offices {
     pub(super) links: WanLinks,
     pub(super) setup: DemoSetup,
@@ -152,7 +151,6 @@ impl Offices {
     }
 }
 
-/// Returns the destroyed office, if any.
 pub(super) fn destroyed_office(layout: &Layout) -> Result<Option<&'static str>> {
     let path = layout.offices();
     let text = std::fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.display()))?;

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 /// One direction of a link: the sending office, then the receiving office.
 pub(super) type Direction = [&'static str; 2];
 
-/// The network faults that are in effect.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Outages {
     pub(super) isolated: BTreeSet<&'static str>,

@@ -30,7 +30,6 @@ const LOSS_DETECTION_TIMEOUT: Duration = Duration::from_secs(30);
 /// The interval between polls of the cluster's status. Each poll queries all nodes.
 const STATUS_POLL_INTERVAL: Duration = Duration::from_millis(300);
 
-/// Connects to the demo cluster and sets up its offices, users and rooms.
 pub(in crate::dev) struct DemoSetup {
     plan: Plan,
     tokens: BTreeMap<String, String>,

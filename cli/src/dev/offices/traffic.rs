@@ -27,7 +27,6 @@ const RETRY_DEADLINE: Duration = Duration::from_secs(7 * 86_400);
 const CHECK_TIMEOUT: Duration = Duration::from_secs(120);
 /// The maximum staleness of a read from a replica on the other side.
 const STALENESS: Duration = Duration::from_secs(5);
-/// The number of events to request per page of history.
 const PAGE_SIZE: i32 = 1_000;
 
 const PHRASES: [&str; 5] = [
@@ -70,7 +69,6 @@ struct Transcript {
     acked: Vec<AckedMessage>,
     /// The number of messages that were acked during the partition. The next message was waiting for the link's repair.
     during_partition: usize,
-    /// The number of acks that were provisional.
     provisional: usize,
 }
 
