@@ -1,5 +1,5 @@
-//! Daily quotas on the items that a user adds to other users' lists (rooms, invitations, new users, messages held for
-//! review), so that one user cannot flood those lists. Only users who create such items have a row.
+//! Daily quotas on the rooms, invitations, new users and messages held for review that a user creates. They stop one
+//! user from flooding room lists, the directory or the review queue. Only users who create such items have a row.
 
 use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
@@ -24,7 +24,6 @@ pub(crate) enum Quota {
     Held = 3,
 }
 
-/// The daily limit for each [`Quota`].
 const DAILY_LIMITS: [u64; 4] = [MAX_ROOMS_A_DAY, MAX_INVITATIONS_A_DAY, MAX_PEOPLE_A_DAY, MAX_HELD_A_DAY];
 
 /// A row of [`Table::Made`]: the last day on which the user created a counted item, and that day's counts.

@@ -22,7 +22,6 @@ use crate::model::room::{Notify, Role, Visibility};
 use crate::proposal::action_table::{about, actions, entry, number};
 
 actions! {
-    /// Creates a room.
     CreateRoom(room) {
         visibility: Visibility,
         /// The other user of a DM.
@@ -30,48 +29,38 @@ actions! {
     } makes RoomCreated, takes if matches!(visibility, Visibility::Direct | Visibility::Group) { NOTHING } else { NAME_AND_TOPIC },
         since if matches!(visibility, Visibility::Group) { 3 } else { 1 };
 
-    /// Posts a message.
     SendMessage(room) {} makes Message, takes MESSAGE, since 1;
 
     /// Posts a reply to a message. A reply to a reply joins the same thread.
     Reply(room) {
-        /// The message's seq.
         target: u64,
     } makes Reply, takes MESSAGE, since 2;
 
     /// Replaces the text of the actor's own message.
     EditMessage(room) {
-        /// The message's seq.
         target: u64,
     } makes Edit, takes EDITED, since 1;
 
     /// Deletes a message, which hides it from members.
     RedactMessage(room) {
-        /// The message's seq.
         target: u64,
     } makes Redaction, takes MAYBE_REASON, since 1;
 
-    /// Reacts to a message.
     React(room) {
-        /// The message's seq.
         target: u64,
     } makes Reaction, takes REACTION, since 2;
 
     /// Removes the actor's reaction from a message.
     Unreact(room) {
-        /// The message's seq.
         target: u64,
     } makes ReactionEnded, takes REACTION, since 2;
 
     /// Pins a message for all members of the room.
     Pin(room) {
-        /// The message's seq.
         target: u64,
     } makes Pinned, takes NOTHING, since 2;
 
-    /// Unpins a message.
     Unpin(room) {
-        /// The message's seq.
         target: u64,
     } makes Unpinned, takes NOTHING, since 2;
 
@@ -87,27 +76,22 @@ actions! {
         role: Role,
     } makes Invited, takes NOTHING, since 1;
 
-    /// Removes a member.
     Remove(room) {
         person: PersonId,
     } makes Removed, takes MAYBE_REASON, since 1;
 
-    /// Changes a member's role.
     SetRole(room) {
         person: PersonId,
         role: Role,
     } makes Role, takes NOTHING, since 1;
 
-    /// Changes the topic.
     SetTopic(room) {} makes Topic, takes TOPIC, since 1;
 
     /// Renames a room, or gives a group DM its first name.
     Rename(room) {} makes Renamed, takes NEW_NAME, since 3;
 
-    /// Archives a room.
     Archive(room) {} makes Archived, takes NOTHING, since 3;
 
-    /// Reactivates an archived room.
     Unarchive(room) {} makes Unarchived, takes NOTHING, since 3;
 
     /// Makes a public room private, permanently.
@@ -127,31 +111,26 @@ actions! {
 
     /// Joins the call that a message started.
     JoinCall(room) {
-        /// The message's seq.
         target: u64,
     } makes CallJoined, takes NOTHING, since 3;
 
     /// Requests read confirmations for the actor's own message.
     AskAcknowledgement(room) {
-        /// The message's seq.
         target: u64,
     } makes AcknowledgementAsked, takes DUE, since 3;
 
     /// Confirms that the actor has read a message.
     Acknowledge(room) {
-        /// The message's seq.
         target: u64,
     } makes Acknowledged, takes NOTHING, since 3;
 
     /// Reminds the users in the command's `mentioned` to confirm a message. A large room needs several such commands.
     Remind(room) {
-        /// The message's seq.
         target: u64,
     } makes nothing as REMIND, takes NOTHING, since 3;
 
     /// Ends a round of `Remind` commands.
     EndReminding(room) {
-        /// The message's seq.
         target: u64,
         /// Whether any user was reminded. If not, no entry is added.
         any_reminded: bool,
@@ -203,7 +182,6 @@ actions! {
 
     /// Marks a mention of the actor as read, ahead of the read mark. Replicated, but adds no audit log entry.
     MarkMentionRead(room) {
-        /// The message's seq.
         seq: u64,
     } makes nothing as MARK_MENTION_READ, takes NOTHING, since 3;
 
@@ -217,7 +195,6 @@ actions! {
 
     /// Makes the confirmation reminder for the actor's own message due now. `EndReminding` adds the entry.
     RemindNow(room) {
-        /// The message's seq.
         target: u64,
     } makes nothing as REMIND_NOW, takes NOTHING, since 3;
 
@@ -267,7 +244,6 @@ actions! {
 
     /// Adds a message to the actor's saved messages. Replicated, but adds no audit log entry.
     Save(room) {
-        /// The message's seq.
         target: u64,
         /// The reminder time in microseconds UTC; 0 for none.
         remind_us: i64,
@@ -275,7 +251,6 @@ actions! {
 
     /// Removes a message from the actor's saved messages.
     Unsave(room) {
-        /// The message's seq.
         seq: u64,
     } makes nothing as UNSAVE, takes NOTHING, since 3;
 
@@ -283,7 +258,6 @@ actions! {
     ClaimReminder(room) {
         /// The user to remind.
         person: PersonId,
-        /// The message's seq.
         seq: u64,
         /// Whether the worker has finished with the reminder that it reserved.
         end: bool,
@@ -292,7 +266,7 @@ actions! {
     /// Deletes, in steps, the deduplication rows of read marks from before [`LIGHT_MARKS`](crate::level::LIGHT_MARKS).
     ForgetMarks {} makes nothing as FORGET_MARKS, takes NOTHING, since 3;
 
-    /// Adds a part of the existing data to the time index.
+    /// Runs one step of adding the shard's existing data to the time index.
     BuildTimeIndex {} makes nothing as BUILD_TIME_INDEX, takes NOTHING, since 4;
 
     /// Reserves a request id in the user's own request scope.
@@ -398,7 +372,6 @@ actions! {
 
     /// Records a virus scanner's verdict on a message's file. The worker is the actor.
     JudgeFile(room) {
-        /// The message's seq.
         target: u64,
     } makes FileJudged, takes VERDICT, since 2;
 
@@ -412,7 +385,6 @@ actions! {
 
     /// Releases a file that cannot be scanned, so that users can open it.
     ReleaseFile(room) {
-        /// The message's seq.
         target: u64,
     } makes FileReleased, takes VERDICT, since 2;
 
@@ -462,7 +434,8 @@ actions! {
     /// Adds a change to the actor's profile history.
     LogProfile(room) {} makes ProfileLogged, takes PROFILE_CHANGE, since 4;
 
-    /// Repeats the name or the topic with which a room was created.
+    /// Copies the name or topic with which a room was created into a new entry, so that the room's first entry can
+    /// expire.
     Restate(room) {
         /// The original author.
         person: PersonId,

@@ -51,7 +51,6 @@ macro_rules! actions {
 
         #[allow(unused_variables, reason = "each use needs only some of the fields")]
         impl Action {
-            /// One example of each action.
             pub const EXAMPLES: &'static [Self] =
                 &[$(Self::$name { $($room: Field::EXAMPLE,)? $($field: Field::EXAMPLE,)* },)*];
 

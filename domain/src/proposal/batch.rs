@@ -24,7 +24,6 @@ impl AsRef<Batch> for Batch {
 }
 
 impl Batch {
-    /// Encodes the batch, starting with its format version.
     pub fn encode(&self) -> Bytes {
         let len = self.commands.iter().map(Command::encoded_len).sum::<usize>();
         let mut out = Vec::with_capacity(len + 16);

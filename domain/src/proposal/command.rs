@@ -14,7 +14,6 @@ pub use crate::proposal::action::{Action, FORGET_MARKS, MARK_READ, SET_NOTIFY};
 pub struct Command {
     /// The id that the client generated for this request, and repeats with every retry.
     pub request: RequestId,
-    /// The user who requests the change.
     pub actor: PersonId,
     /// The leader's clock, microseconds UTC.
     pub stamp_us: i64,
@@ -46,7 +45,6 @@ mod same {
     /// The timestamp, level, rule and policy version.
     pub(super) const STAMP: u8 = 1;
     pub(super) const ACTOR: u8 = 1 << 1;
-    /// The action's room.
     pub(super) const ROOM: u8 = 1 << 2;
     pub(super) const ALL: u8 = STAMP | ACTOR | ROOM;
     /// Not a shared field: the command lists mentioned users. Since feature level 2.

@@ -22,7 +22,6 @@ pub enum Outcome {
 }
 
 impl Outcome {
-    /// Encodes the outcome, starting with its format version.
     pub fn encode(&self) -> Vec<u8> {
         let mut out = Vec::with_capacity(20);
         out.put_u8(VERSION);
@@ -30,7 +29,6 @@ impl Outcome {
         out
     }
 
-    /// Decodes the output of `encode`.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let mut reader = Reader::new(bytes, "outcome");
         reader.version(VERSION)?;

@@ -73,7 +73,6 @@ impl Review {
     }
 }
 
-/// The reason why an item is in the review queue.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u8)]
 pub enum ReviewReason {
@@ -85,7 +84,6 @@ pub enum ReviewReason {
     Drawn = 3,
 }
 
-/// A reviewer's decision.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u8)]
 pub enum Decision {
@@ -97,7 +95,6 @@ pub enum Decision {
     Seen = 3,
 }
 
-/// A reviewer's decision on an item, with its details.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Decided {
     pub decision: Decision,
@@ -117,7 +114,6 @@ pub struct ReviewItem {
     pub reason: ReviewReason,
     /// The action that the author requested.
     pub action: Action,
-    /// The author of the text.
     pub writer: PersonId,
     /// In microseconds UTC.
     pub written_us: i64,
@@ -154,10 +150,6 @@ impl ReviewItem {
         out
     }
 
-    /// Decodes the output of `encode`.
-    ///
-    /// # Errors
-    /// Fails if the input is not a valid row.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let r = &mut Reader::new(bytes, "review queue row");
         r.version(VERSION)?;

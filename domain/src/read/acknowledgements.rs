@@ -46,7 +46,6 @@ pub struct Recipient {
     pub deactivated: bool,
 }
 
-/// A page of the users who were asked to confirm a message.
 pub type RecipientPage = Scan<Recipient, PersonId>;
 
 /// Returns a room's confirmation requests for messages below the seq `before`, newest first.
@@ -215,7 +214,7 @@ fn accepts_confirmations(room: &Room) -> bool {
     !room.closed && !room.settings.archived
 }
 
-/// Returns the newest requests for messages that `sight` covers, below the seq `before`.
+/// Returns the newest confirmation requests for messages that `sight` covers, below the seq `before`.
 fn newest<R: Rows>(
     rows: &R,
     room: RoomId,
@@ -239,7 +238,8 @@ fn request<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Option<AckReques
     Ok(AckRequest::stored(Table::AckRequest, rows.get(Table::AckRequest, &keys::event(room, seq))?))
 }
 
-/// Returns the seq of the newest message that the user has not confirmed, and whose request is in `first..=last`.
+/// Returns the seq of the newest message that the user has not confirmed, and whose confirmation was requested at a seq
+/// in `first..=last`.
 pub(super) fn unconfirmed_in_range<R: Rows>(
     rows: &R,
     room: RoomId,

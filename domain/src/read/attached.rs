@@ -18,7 +18,6 @@ use crate::store::rows::{Rows, Table, expect_intact};
 /// The number of a user's requests after which a scan stops, at the end of the current block.
 const MAX_SCANNED_REQUESTS: usize = 2_000;
 
-/// A message with files.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Attached {
     pub room: RoomId,

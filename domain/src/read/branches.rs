@@ -26,7 +26,6 @@ pub struct OriginView {
     pub members: Vec<OriginMember>,
 }
 
-/// A member of an origin.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct OriginMember {
     pub person: PersonId,
@@ -127,7 +126,6 @@ pub fn name<R: Rows>(rows: &R, room: RoomId) -> Result<String, R::Error> {
     super::room(rows, room)?.map_or(Ok(String::new()), |state| name_at(rows, room, &state, state.head))
 }
 
-/// Returns a room's origin, if the room is a branch.
 pub fn origin<R: Rows>(rows: &R, room: RoomId) -> Result<Option<Origin>, R::Error> {
     Ok(super::room(rows, room)?.and_then(|room| room.origin))
 }

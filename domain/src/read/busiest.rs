@@ -16,7 +16,6 @@ const MAX_SAMPLED_ENTRIES: u64 = if cfg!(test) { 1_024 } else { 16_384 };
 /// The number of consecutive entries in each sample.
 const SAMPLE_LEN: u64 = 128;
 
-/// The amount that a user has written.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Written {
     pub messages: u64,
@@ -27,7 +26,6 @@ pub struct Written {
 }
 
 impl Written {
-    /// Returns the total number of entries.
     pub const fn entries(&self) -> u64 {
         self.messages + self.others
     }
@@ -41,7 +39,6 @@ impl Written {
     }
 }
 
-/// The most active users of a shard.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Busiest {
     /// The users and their counts, most active first.

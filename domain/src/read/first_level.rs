@@ -25,12 +25,12 @@ pub fn text_of(header: &Header, body: &Body) -> Option<Content> {
     Content::decode(&content.open()).ok().filter(|content| content.typed().next().is_some())
 }
 
-/// Whether a shard began at level 1.
+/// Whether the shard began at feature level 1, and so may store the texts of refusals and claims.
 pub fn is_present<R: Rows>(rows: &R, shard: ShardId) -> Result<bool, R::Error> {
     Ok(record(rows, shard, 0, 1, 1)?.iter().any(|entry| entry.header.level < COMMITMENTS_ONLY))
 }
 
-/// Returns a page of a user's entries that have such a text, from the index `next` onwards.
+/// Returns a page of a user's `Refused` and `Claimed` entries that still have a text, from the index `next` onwards.
 pub fn texts_of<R: Rows>(rows: &R, shard: ShardId, person: PersonId, mut next: u64) -> Result<TextPage, R::Error> {
     let mut found = Vec::new();
     for _ in 0..MAX_PAGES {

@@ -13,7 +13,6 @@ use crate::model::visible_ranges::VisibleRanges;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table};
 
-/// A thread that a user follows.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct FollowedView {
     pub room: RoomId,

@@ -17,7 +17,6 @@ use crate::model::visible_ranges::VisibleRanges;
 use crate::rules::authorize::non_member_refusal;
 use crate::store::rows::Rows;
 
-/// Selects a page of history.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct HistoryRequest {
     /// Only entries above this seq are returned.
@@ -45,7 +44,6 @@ pub struct Page {
     pub threads: Vec<ThreadView>,
     /// The first seq that the page covers.
     pub from: u64,
-    /// The last seq that the page covers.
     pub to: u64,
     /// The newest seq that the user may know of.
     pub head: u64,
@@ -55,7 +53,6 @@ pub struct Page {
     pub sight: VisibleRanges,
 }
 
-/// Returns a page of a room's history.
 pub fn history<R: Rows>(
     rows: &R,
     person: PersonId,

@@ -67,7 +67,8 @@ pub(super) fn in_use(room: &Room, seq: u64, row: &EventRow) -> Content {
     }
 }
 
-/// Returns a label's entry and the entry that it replaced, each only if it has text that the room no longer shows.
+/// Given an entry that set a name or topic, returns it and the entry that it replaced, each only if it has text that
+/// the room no longer shows.
 pub(super) fn replaced<R: Rows>(
     rows: &R,
     (id, room): (RoomId, &Room),

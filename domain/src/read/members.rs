@@ -107,7 +107,6 @@ pub struct MemberCursor {
 }
 
 impl MemberCursor {
-    /// The position after a room's newest entry.
     pub fn at_head(room: &Room) -> Self {
         Self { head: room.head, others: room.head.saturating_sub(room.messages) }
     }

@@ -94,7 +94,8 @@ pub fn last_us<R: Rows>(rows: &R) -> Result<i64, R::Error> {
     Ok(head.map_or(0, |head| head.last_us))
 }
 
-/// Whether a user can be approved for this room. DMs are excluded, so that approvers cannot probe for them.
+/// Whether a user can be approved for this room, regardless of its other members. DMs are excluded, so that approvers
+/// cannot probe for them.
 pub fn is_approvable<R: Rows>(rows: &R, id: RoomId) -> Result<bool, R::Error> {
     Ok(room(rows, id)?.is_some_and(|room| room.visibility != Visibility::Direct))
 }

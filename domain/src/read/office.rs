@@ -48,7 +48,6 @@ pub struct PartitionEnd {
 }
 
 impl OfficeState {
-    /// Returns the ongoing partition, if any.
     pub fn open_partition(&self) -> Option<Partition> {
         self.partition.filter(|partition| partition.end.is_none())
     }

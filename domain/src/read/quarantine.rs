@@ -8,10 +8,8 @@ use crate::model::file::File;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table};
 
-/// A quarantined file.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Quarantined {
-    /// The room in which the file was sent.
     pub room: RoomId,
     /// The file's 1-based position in its message.
     pub position: usize,

@@ -12,16 +12,13 @@ use crate::model::visible_ranges::VisibleRanges;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// The reactions to a message.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Reactions {
-    /// The message's seq.
     pub seq: u64,
     /// The distinct reactions, in order of first use, at most 20.
     pub kinds: Vec<Reaction>,
 }
 
-/// One kind of reaction to a message, with its count.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Reaction {
     /// An emoji, or a word.
@@ -120,7 +117,6 @@ fn replay_visible<R: Rows>(
     Ok(found.map(|(seq, kinds)| Reactions { seq, kinds: kinds.into_iter().map(to_reaction).collect() }).collect())
 }
 
-/// Reads the totals that are stored with the messages.
 fn stored_totals<R: Rows>(
     rows: &R,
     person: PersonId,

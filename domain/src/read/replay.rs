@@ -69,7 +69,6 @@ pub fn lost<R: Rows>(rows: &R, shard: ShardId, from: u64) -> Result<(Vec<LostEnt
     Ok((found, next))
 }
 
-/// What to do with a lost entry.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Plan {
     /// The shard already has the entry or its effect.
@@ -231,7 +230,6 @@ impl<R: Rows> Survivor<'_, R> {
     }
 }
 
-/// The plan for an entry that the rules refuse now.
 pub fn refused(refusal: Refusal) -> Plan {
     Plan::Skip(format!("refused with {}", refusal.reason()))
 }

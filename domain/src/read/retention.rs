@@ -37,7 +37,6 @@ pub fn has_marks_to_forget<R: Rows>(rows: &R) -> Result<bool, R::Error> {
     Ok(rows.get(Table::Keeping, &audit::marks_key())?.is_none_or(|next| !next.is_empty()))
 }
 
-/// Lists the rooms of this shard above `after`.
 pub fn rooms<R: Rows>(rows: &R, after: Option<RoomId>, limit: usize) -> Result<Listing<RoomId>, R::Error> {
     let found = ids_after(rows, Table::Room, &[], after.as_ref().map(RoomId::as_bytes), limit)?;
     Ok(Listing { items: found.items.into_iter().map(RoomId::from_bytes).collect(), more: found.more })

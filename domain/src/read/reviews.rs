@@ -92,7 +92,8 @@ fn visit_withheld<R: Rows>(
     Ok(())
 }
 
-/// The next room above `after` for which a user has a withheld text. The room does not exist if its creation was held.
+/// Returns the next room above `after` for which a user wrote a text that was held for review and never posted. The
+/// room does not exist if its creation was held.
 pub fn next_withheld_room<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -106,7 +107,8 @@ pub fn next_withheld_room<R: Rows>(
     Ok(next)
 }
 
-/// Adds a user's withheld texts in a room to `found` if a legal hold or a minimum retention period protects them.
+/// Adds to `found` a user's held and never posted texts in a room, if a legal hold or a minimum retention period
+/// protects them.
 pub fn list_protected<R: Rows>(
     rows: &R,
     (room, person): (RoomId, PersonId),

@@ -9,7 +9,7 @@ use crate::store::rows::{Change, Rows, Table};
 /// The tables, keyed by user and room, that change unread counts without an event or a new read mark.
 const COUNT_TABLES: [Table; 3] = [Table::UnreadMark, Table::Replied, Table::MentionsRead];
 
-/// A change to one room in one user's list.
+/// A change to one room in one user's room list.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ListChange {
     pub person: PersonId,
@@ -17,7 +17,6 @@ pub struct ListChange {
     pub kind: ListChangeKind,
 }
 
-/// The part of a room's state that changed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ListChangeKind {
     /// The membership, including whether the room is hidden and its notification preference.
@@ -48,7 +47,8 @@ pub fn read_seq<R: Rows>(rows: &R, person: PersonId, room: RoomId) -> Result<u64
     mark::of(rows, person, room)
 }
 
-/// Hashes `details`, the encoded room as the user sees it, with the user's own state apart from the read mark.
+/// Returns a hash that changes when a room's item in the user's room list does. It covers `details`, the encoded room
+/// as the user sees it, and the user's unread state apart from the read mark.
 pub fn version<R: Rows>(rows: &R, person: PersonId, room: RoomId, mut details: Vec<u8>) -> Result<u64, R::Error> {
     for table in COUNT_TABLES {
         let row = rows.get(table, &keys::person_room(person, room))?.unwrap_or_default();

@@ -18,7 +18,6 @@ pub struct RoomView {
     /// The room's name, which is empty for a DM.
     pub name: String,
     pub topic: String,
-    /// Determines who can find and join the room.
     pub visibility: Visibility,
     /// The newest seq that the user may know of.
     pub head: u64,
@@ -28,7 +27,6 @@ pub struct RoomView {
     pub members: u64,
     /// The user's role, or `None` if they are not a member.
     pub role: Option<Role>,
-    /// In a DM: the other user.
     pub peer: Option<PersonId>,
     /// Whether the user has left a DM or a closed room, which hides it from their lists but keeps the membership.
     pub hidden: bool,
@@ -36,13 +34,11 @@ pub struct RoomView {
     pub invited: Option<Role>,
     /// Whether the room is closed, and therefore read-only.
     pub closed: bool,
-    /// The user's notification preference, if they have set one.
     pub notify: Option<Notify>,
     /// In a branch: its origin room.
     pub origin: Option<RoomId>,
     /// In a group DM: the other members, if the user may know them.
     pub group: Option<Vec<PersonId>>,
-    /// Whether an owner has archived the room.
     pub archived: bool,
     /// Whether new members of this private room can read its earlier messages.
     pub history_shared: bool,
@@ -50,12 +46,10 @@ pub struct RoomView {
     pub posting_restricted: bool,
 }
 
-/// Which rooms to list.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum RoomFilter {
     /// The rooms that the user is a member of.
     Joined,
-    /// All public rooms.
     Public,
     /// The rooms that the user has left and is invited to rejoin.
     Invited,
@@ -75,7 +69,6 @@ pub fn room_view<R: Rows>(rows: &R, person: PersonId, id: RoomId) -> Result<Resu
     view(rows, person, id, &room, member.as_ref()).map(Ok)
 }
 
-/// Lists up to `limit` rooms of this shard above `after`.
 pub fn list_rooms<R: Rows>(
     rows: &R,
     person: PersonId,

@@ -19,7 +19,6 @@ const VERSION: u8 = 1;
 /// The stored form of a saved message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Bookmark {
-    /// The message's seq.
     pub seq: u64,
     /// When the message was saved, in microseconds UTC. Unique among a user's bookmarks in one room.
     pub saved_us: i64,
@@ -84,11 +83,8 @@ pub fn saved<R: Rows>(
 /// A reminder that a worker has yet to send.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Reminder {
-    /// The user to remind.
     pub person: PersonId,
-    /// The message's room.
     pub room: RoomId,
-    /// The message's seq.
     pub seq: u64,
     /// The time that the user chose, in microseconds UTC.
     pub remind_us: i64,

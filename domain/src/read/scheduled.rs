@@ -20,7 +20,6 @@ pub use crate::model::schedule::Schedule;
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ScheduledMessage {
     pub room: RoomId,
-    /// The message's times, and its refusal if sending failed.
     pub schedule: Schedule,
     /// The `Scheduled` entry, unless it is erased.
     pub entry: Option<Entry>,

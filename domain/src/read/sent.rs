@@ -12,7 +12,6 @@ const MAX_VISITED_ENTRIES: usize = 100_000;
 /// The maximum number of messages that are returned per room. The newest are chosen.
 const MAX_LISTED_MESSAGES: usize = 10_000;
 
-/// The messages that a user has sent in one room.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct SentIn {
     pub room: RoomId,

@@ -29,10 +29,6 @@ impl Action {
         out
     }
 
-    /// Decodes the output of `encode`.
-    ///
-    /// # Errors
-    /// Fails if the input is not a valid action, or comes from a newer release.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let mut r = Reader::new(bytes, "action");
         let action = Self::decode_from(None, &mut r)?;

@@ -2,9 +2,7 @@
 
 /// The number of [`super::Action::MarkRead`], and the lowest number of an action that adds no audit log entry.
 pub const MARK_READ: u16 = 256;
-/// The number of [`super::Action::SetNotify`].
 pub const SET_NOTIFY: u16 = 257;
-/// The number of [`super::Action::ForgetMarks`].
 pub const FORGET_MARKS: u16 = 258;
 pub(super) const SAVE: u16 = 259;
 pub(super) const UNSAVE: u16 = 260;

@@ -12,7 +12,6 @@ use crate::store::rows::Rows;
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct LaterReader {
     pub person: PersonId,
-    /// The role with which they joined.
     pub role: Role,
     /// The entry by which they joined.
     pub joined_seq: u64,

@@ -65,17 +65,14 @@ pub(super) fn covers_present(views: &Views, from: u64) -> bool {
     })
 }
 
-/// An entry and the state of its content.
 pub type AuditedEntry = (Entry, ContentState);
 
-/// Selects a page of a conversation for an auditor.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ConversationRequest {
     /// Only entries above this seq are returned.
     pub after: u64,
     /// Selects the newest entries below this seq. If 0, selects the oldest entries above `after`.
     pub before: u64,
-    /// The maximum number of entries.
     pub limit: usize,
     /// The time as of which the conversation is shown, in microseconds UTC.
     pub at_us: i64,
@@ -92,7 +89,6 @@ pub struct ConversationPage {
     pub gaps: Vec<Gap>,
     /// The first seq that the page covers, or 0 if the page is empty.
     pub from: u64,
-    /// The last seq that the page covers.
     pub to: u64,
     /// The newest in-scope seq at the requested time, or 0 if there is none.
     pub head: u64,
@@ -108,7 +104,8 @@ impl ConversationPage {
     }
 }
 
-/// Returns a page of a conversation, with gaps for the entries that are out of scope.
+/// Returns a page of a conversation, with gaps for the entries that are out of scope. Refuses with `OutOfScope` if the
+/// room is missing or no extent applies to it.
 pub fn conversation<R: Rows>(
     rows: &R,
     room: RoomId,

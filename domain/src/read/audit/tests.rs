@@ -53,7 +53,7 @@ fn conversation_is_shown_as_of_any_time_or_as_written() {
 
 // Promise audits-are-scoped.
 #[test]
-fn nothing_outside_the_scope_is_shown() {
+fn auditor_sees_nothing_outside_the_scope() {
     let mut world = World::with_bob(Role::Member);
     assert_eq!(
         (world.say(ANN, "with Bob"), world.act(ANN, Action::Remove { room: ROOM, person: BOB })),
