@@ -49,7 +49,6 @@ pub struct FeedOutcome {
     pub members: Vec<PersonId>,
 }
 
-/// All hubs of this router.
 #[derive(Debug)]
 pub struct Hubs {
     rooms: Rooms,
@@ -126,17 +125,14 @@ impl Hubs {
         self.rooms.read(id).get(&id).map_or(Read::NotReady, |hub| lock(hub).read(session, cursor, max))
     }
 
-    /// Returns the bytes currently used by all rings.
     pub fn used_bytes(&self) -> usize {
         self.budget.bytes()
     }
 
-    /// Returns the number of followed rooms.
     pub fn count(&self) -> usize {
         self.rooms.count()
     }
 
-    /// Handles a feed message that arrived for a room over a connection.
     pub fn on_feed(&self, conn: ConnId, id: RoomId, feed: RoomFeed, feeds: &dyn Feeds) -> FeedOutcome {
         let hub = {
             let rooms = self.rooms.read(id);
@@ -318,7 +314,6 @@ impl Hubs {
         }
     }
 
-    /// Subscribes for each hub that has no feed.
     pub(crate) fn subscribe_wanted(&self, feeds: &dyn Feeds, now: Instant) {
         let wanted: Vec<RoomId> = lock(&self.wanted).iter().copied().collect();
         for id in wanted {

@@ -20,12 +20,10 @@ pub struct People {
     known: BTreeMap<PersonId, Observation>,
     /// The maximum number of members tracked. The limit including former members is twice this number.
     capacity: usize,
-    /// The number of former members in `known`.
     former_count: usize,
 }
 
 impl People {
-    /// Creates an empty set that tracks about `capacity` members.
     pub fn new(capacity: usize) -> Self {
         Self { known: BTreeMap::new(), capacity, former_count: 0 }
     }
@@ -53,12 +51,10 @@ impl People {
         changed.extend(actor.filter(|actor| ends != Some(*actor) && self.record_member(*actor, seq)));
     }
 
-    /// Whether the user is known to be a member.
     pub fn is_member(&self, person: PersonId) -> bool {
         self.known.get(&person).is_some_and(|known| known.member)
     }
 
-    /// Whether the user's membership is known to have ended.
     pub(crate) fn is_former_member(&self, person: PersonId) -> bool {
         self.former_count > 0 && self.known.get(&person).is_some_and(|known| !known.member)
     }
@@ -91,7 +87,6 @@ impl People {
         self.former_count = self.known.values().filter(|known| !known.member).count();
     }
 
-    /// Merges in the observations of another set.
     pub(crate) fn merge(&mut self, others: &Self, changed: &mut Vec<PersonId>) {
         let updates = others.known.iter().filter(|(person, observation)| self.record(**person, **observation));
         changed.extend(updates.map(|(person, _)| *person));
@@ -146,7 +141,7 @@ mod tests {
     const EVE: PersonId = PersonId::from_bytes([3; 16]);
 
     #[test]
-    fn highest_seq_wins_regardless_of_arrival_order() {
+    fn membership_at_highest_seq_wins_regardless_of_arrival_order() {
         let mut people = People::new(2);
         assert!(people.record_member(BOB, 3) && !people.record_member(BOB, 7));
         assert!(people.record_departure(BOB, 9));

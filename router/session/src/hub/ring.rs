@@ -23,10 +23,8 @@ pub enum Read {
     },
 }
 
-/// The result of pushing an entry to a ring.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Pushed {
-    /// The entry was appended.
     Added,
     /// The entry was a duplicate, and was ignored.
     Duplicate,
@@ -46,7 +44,6 @@ pub(crate) struct Ring {
 }
 
 impl Ring {
-    /// Creates a ring whose entries count towards the shared total `total_bytes`.
     pub(super) fn counted_by(total_bytes: Arc<RingBytes>) -> Self {
         Self { total_bytes, ..Self::default() }
     }

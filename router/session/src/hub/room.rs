@@ -166,7 +166,6 @@ impl Room {
         is_current
     }
 
-    /// Returns the connection of the room's requested or confirmed subscription.
     pub(super) fn feed_connection(&self) -> Option<ConnId> {
         match self.feed {
             Feed::Wanted => None,
@@ -251,7 +250,7 @@ mod tests {
 
     // Promise delivered-once.
     #[test]
-    fn attach_notifies_of_entries_since_last_page() {
+    fn new_follower_is_notified_of_entries_since_its_last_history_read() {
         let (mut room, _other) = subscribed_room();
         assert!(room.feed(CONN, entries(1..=1), &mut Vec::new()));
         // The session has read a page up to seq 1, and reads the ring before it is attached.

@@ -36,7 +36,6 @@ impl Rooms {
         self.stripe(id).read()
     }
 
-    /// Write-locks a room's stripe, to add or remove the room's hub.
     pub(super) fn write(&self, id: RoomId) -> RwLockWriteGuard<'_, QuickMap<RoomId, Hub>> {
         self.stripe(id).0.write().unwrap_or_else(PoisonError::into_inner)
     }

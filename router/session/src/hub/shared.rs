@@ -32,7 +32,6 @@ pub struct SharedEvent {
 }
 
 impl SharedEvent {
-    /// Encodes an entry as a node sent it.
     pub(crate) fn from_entry(room: RoomId, entry: &edge::Entry) -> Self {
         let actor = convert::person(&entry.actor);
         let ends = match u16::try_from(entry.kind).ok().and_then(Kind::from_number) {

@@ -36,7 +36,8 @@ pub enum Effect {
     Attach(RoomId),
     /// Detach the session from the room's hub.
     Detach(RoomId),
-    /// Report to the hub that the user is a member at this seq, along with the members observed in replayed pages.
+    /// Report to the hub that the user is a member at this seq, along with the members observed in the replayed
+    /// history.
     ObservedMembers(RoomId, u64, People),
     /// Notify a room that the user is typing.
     Typing(RoomId),
@@ -51,13 +52,9 @@ pub enum Effect {
     Refused(Status),
     /// Send a keepalive probe to the client, if the transport supports probes.
     Probe,
-    /// Send a frame.
     Send(Box<Frame>),
-    /// Send the ack for a committed request.
     Ack(Tag, Committed),
-    /// Send a room's entry.
     Event(Arc<SharedEvent>),
-    /// Close the connection.
     End(End),
 }
 
@@ -112,7 +109,6 @@ pub struct PageRequest {
     pub is_first: bool,
 }
 
-/// The result of successfully authenticating a session.
 #[derive(Debug, Clone)]
 pub struct Admission {
     pub principal: Arc<Principal>,
@@ -124,7 +120,6 @@ pub struct Admission {
     pub alternates: Alternates,
     /// Whether the cluster was bootstrapped for load tests.
     pub for_load_tests: bool,
-    /// Whether any shard has a home office.
     pub has_homes: bool,
 }
 

@@ -34,14 +34,14 @@ use crate::hub::{People, Read};
 
 /// The maximum number of live entries that one room delivers before the next room has its turn.
 const ENTRIES_PER_TURN: usize = 64;
-/// The number of users whose membership a follow tracks from page to page until it is live. The newest are kept.
+/// The number of users whose membership a follow tracks while it replays history. The newest are kept.
 const TRACKED_PEOPLE: usize = 64;
 /// Additional capacity for the users seen on the current page.
 const PEOPLE_PER_PAGE: usize = PAGE_ENTRIES as usize;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Step {
-    /// A page is needed.
+    /// A page of history is needed.
     Replay,
     /// A page is needed, but a request from an earlier follow of this room is still in flight.
     Held,
@@ -60,7 +60,6 @@ struct Follow {
     from_now: bool,
     /// The follow has been confirmed to the client.
     is_confirmed: bool,
-    /// Whether the session is attached to the room's hub.
     attached: bool,
     /// The parts of the room that the user may see, according to the last page.
     sight: VisibleRanges,
@@ -69,7 +68,6 @@ struct Follow {
     step: Step,
 }
 
-/// All follows of a session.
 #[derive(Debug, Default)]
 pub struct Follows {
     rooms: RoomMap<Follow>,
@@ -135,7 +133,7 @@ impl Follows {
         }
     }
 
-    /// Handles the result of a page request.
+    /// Handles the result of a request for a page of history: delivers it, retries later, or ends the follow.
     pub fn page(&mut self, request: PageRequest, response: Result<Page, Status>, now: Instant, out: &mut Vec<Effect>) {
         let room = request.room;
         self.pages.retain(|paging| *paging != room);
@@ -229,7 +227,6 @@ impl Follows {
         }
     }
 
-    /// Whether `pump` has something to do.
     pub(super) fn can_pump(&self) -> bool {
         !self.live.is_empty() || !self.replays.is_empty() && self.pages.len() < MAX_PAGES
     }
@@ -244,7 +241,6 @@ impl Follows {
         }
     }
 
-    /// Returns the time of the next page retry.
     pub fn next_tick(&self) -> Option<Instant> {
         self.waiting.first().map(|(at, _)| *at)
     }

@@ -50,7 +50,7 @@ fn refollowing_a_room_keeps_one_history_request_in_flight() {
 }
 
 #[test]
-fn failed_page_request_is_retried() {
+fn failed_history_request_of_a_follow_is_retried() {
     let (mut session, now, _) = opened(vec![Cursor { room: ROOM.to_string(), after_seq: 0 }]);
     let mut out = Vec::new();
     session.pump(10, &NoRings, &mut out);
@@ -67,7 +67,7 @@ fn failed_page_request_is_retried() {
 }
 
 #[test]
-fn foreign_rooms_and_foreign_cursors_are_refused() {
+fn follow_of_unknown_room_or_with_cursor_ahead_is_refused() {
     let cases = [
         (Err(status::new(Code::NotFound, "ROOM_UNKNOWN", "x")), "ROOM_UNKNOWN"),
         (Ok(Page { items: vec![], head: 4, ended: false, sight: VisibleRanges::all() }), "CURSOR_AHEAD"),
@@ -88,7 +88,7 @@ fn foreign_rooms_and_foreign_cursors_are_refused() {
 }
 
 #[test]
-fn a_page_with_a_hole_ends_the_follow() {
+fn history_page_with_a_hole_ends_the_follow() {
     let (mut session, now, _) = opened(vec![Cursor { room: ROOM.to_string(), after_seq: 0 }]);
     let mut out = Vec::new();
     session.pump(10, &NoRings, &mut out);
@@ -123,7 +123,6 @@ fn is_hub_effect(effect: &Effect) -> bool {
     matches!(effect, Effect::Attach(_) | Effect::Detach(_) | Effect::ObservedMembers(..))
 }
 
-/// A ring with one entry.
 struct OneEntry(Event);
 
 impl Rings for OneEntry {
@@ -203,7 +202,7 @@ fn former_members_are_not_attached_and_exchange_no_typing() {
 
 // Promise members-only.
 #[test]
-fn members_are_attached_once_a_page_reaches_the_head() {
+fn member_is_attached_to_hub_once_replay_reaches_the_head() {
     let (mut session, now, _) = opened(vec![Cursor { room: ROOM.to_string(), after_seq: 0 }]);
     let first = answer(&mut session, now, page_of(1..=2, 3, false));
     assert!(matches!(sent(&first)[0], Frame::Followed(_)) && !first.iter().any(is_hub_effect));

@@ -24,7 +24,6 @@ use tonic::Code;
 use super::{Effect, Open};
 use crate::codec::spelling::{self, Spelling};
 
-/// Validates a hello before the session acts on it.
 pub(super) fn check_hello(hello: &Hello) -> Result<(), Status> {
     if hello.token.is_empty() {
         return Err(unauthenticated(reason::TOKEN_MISSING, "`hello` needs a token"));
@@ -158,7 +157,6 @@ fn set_presence(presence: &SetPresence, out: &mut Vec<Effect>) {
     }
 }
 
-/// Refuses a frame with a status produced by this router.
 pub(super) fn refuse(frame: &RequestFrame, status: Status, out: &mut Vec<Effect>) {
     let (request_id, room) = match frame {
         RequestFrame::Call(call) => return refuse_call(call.id, status, out),
@@ -173,7 +171,6 @@ pub(super) fn refuse(frame: &RequestFrame, status: Status, out: &mut Vec<Effect>
     refused(request_id, room, Fault::Router(status), out);
 }
 
-/// Refuses a valid send with a status produced by this router.
 pub(super) fn refuse_send(send: &Proposal, status: Status, out: &mut Vec<Effect>) {
     refused(&send.request.to_string(), &send.room.to_string(), Fault::Router(status), out);
 }

@@ -56,7 +56,6 @@ pub struct Session {
     state: State,
     bucket: Bucket,
     last_received: Instant,
-    /// When the last keepalive probe was sent to the client.
     last_probed: Instant,
     /// Whether the session probes its client and has an idle timeout. On a trunk, the shared connection does this
     /// instead.
@@ -87,7 +86,6 @@ struct Open {
 }
 
 impl Session {
-    /// Creates the session for a new connection.
     pub fn new(now: Instant, rates: &Rates) -> Self {
         let bucket = Bucket::new(rates.session_per_second, rates.session_burst, now);
         Self {
@@ -114,7 +112,6 @@ impl Session {
         }
     }
 
-    /// Whether the session has ended.
     #[cfg(test)]
     pub(crate) fn is_over(&self) -> bool {
         matches!(self.state, State::Over)
@@ -174,7 +171,6 @@ impl Session {
         }
     }
 
-    /// Ends the session because the client has closed the connection.
     pub fn on_closed(&mut self, out: &mut Vec<Effect>) {
         self.end(None, None, out);
     }
@@ -232,7 +228,6 @@ impl Session {
         });
     }
 
-    /// Handles the response to a call.
     pub fn on_reply(&mut self, id: u64, result: Result<prost_types::Any, Status>, out: &mut Vec<Effect>) {
         let State::Open(open) = &mut self.state else { return };
         open.calls -= 1;
@@ -243,7 +238,6 @@ impl Session {
         out.push(Effect::Send(Box::new(Frame::Reply(Reply { id, outcome: Some(outcome) }))));
     }
 
-    /// Handles the result of a request for a page of history.
     pub fn on_page(&mut self, now: Instant, request: PageRequest, result: Result<Page, Status>, out: &mut Vec<Effect>) {
         if let State::Open(open) = &mut self.state {
             open.follows.page(request, result, now, out);
@@ -297,7 +291,6 @@ impl Session {
         }
     }
 
-    /// Returns when a silent client is probed next.
     fn probe_at(&self) -> Instant {
         self.last_received.max(self.last_probed) + PING_INTERVAL
     }
@@ -325,7 +318,6 @@ impl Session {
         }
     }
 
-    /// Whether `pump` has something to do.
     pub fn can_pump(&self) -> bool {
         self.follows().is_some_and(Follows::can_pump)
     }

@@ -13,7 +13,6 @@ use tokio::time::Instant;
 /// Minimum time between attempts to take from the rate limit, so that wakeups cost less than the follows they start.
 const MIN_RETRY_INTERVAL: Duration = Duration::from_millis(10);
 
-/// The follows that wait for the rate limit.
 #[derive(Debug, Default)]
 pub(super) struct PendingFollows {
     cursors: VecDeque<(RoomId, u64)>,
@@ -21,7 +20,6 @@ pub(super) struct PendingFollows {
 }
 
 impl PendingFollows {
-    /// Queues a follow behind those already waiting.
     pub(super) fn push(&mut self, room: RoomId, after_seq: u64) {
         self.cursors.push_back((room, after_seq));
     }

@@ -23,11 +23,8 @@ const ME: PersonId = PersonId::from_bytes([1; 16]);
 /// An event in the simulated world.
 #[derive(Debug, Clone)]
 enum Step {
-    /// A message is posted to the room.
     Post,
-    /// The user is removed.
     Remove,
-    /// The user is invited again.
     Invite,
     /// The feed delivers up to this many entries.
     Feed(u8),
@@ -45,7 +42,6 @@ enum Step {
     Refollow,
     /// The client accepts this many frames.
     Pump(u8),
-    /// Time passes.
     Tick,
 }
 
