@@ -45,12 +45,11 @@ impl AdmissionControl {
         auth.identify(auth.check(token, host).await?, upstream).await
     }
 
-    /// Whether no call is in flight.
     pub(crate) fn is_idle(&self) -> bool {
         self.calls.available_permits() == UNARY_CALLS
     }
 
-    /// Acquires a slot for exporting a collection archive.
+    /// Acquires a slot for exporting an auditor's collection as an archive, or refuses if none is free.
     pub(crate) fn take_archive(&self) -> Result<Share, Status> {
         let full = |_| refuse::overloaded("collection exports on this router", ARCHIVES);
         self.archives.clone().try_acquire_owned().map_err(full)
@@ -97,8 +96,8 @@ impl AdmissionControl {
         Ok((who, [router_slot, person_slot]))
     }
 
-    /// Authenticates the opener of a trunk. The checks are those of a unary call, but the slots are released
-    /// immediately.
+    /// Authenticates the opener of a trunk as for a unary call, but releases the slots immediately. Refuses unless the
+    /// token has the scope `trunk` and the cluster was bootstrapped for load tests.
     pub(crate) async fn admit_trunk(&self, headers: &HeaderMap, peer: &PeerInfo) -> Result<Principal, Status> {
         let (who, _) = self.admit(headers, Some(peer), false).await?;
         let refused = if !who.scopes.trunk {

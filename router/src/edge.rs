@@ -32,22 +32,16 @@ use crate::room_sync::RoomSync;
 
 /// The router's components, as used by connections and request handlers.
 pub(crate) struct Edge {
-    /// The client for calls to the nodes.
     pub(crate) upstream: Arc<Upstream>,
-    /// The hubs of the followed rooms.
     pub(crate) hubs: Arc<Hubs>,
     pub(crate) presence: PresenceRelay,
     /// Pushes changes to room lists.
     pub(crate) room_sync: RoomSync,
-    /// Authenticates tokens and manages accounts.
     pub(crate) identity: Arc<Identity>,
-    /// Handles browser sign-in.
     pub(crate) sign_in: Arc<SignIn>,
-    /// The file store, if one is configured.
     pub(crate) store: Option<Store>,
     /// The settings for audio and video calls.
     pub(crate) calls: CallConfig,
-    /// Decides which sessions and calls the router accepts.
     pub(crate) admission: AdmissionControl,
     pub(crate) sessions: Arc<Sessions>,
     pub(crate) metrics: Arc<Metrics>,
@@ -59,7 +53,6 @@ impl Edge {
         self.upstream.directory()
     }
 
-    /// Refusals that wait to be written to the audit log.
     pub(crate) fn refusals(&self) -> &Refusals {
         &self.identity.refusals
     }
@@ -77,7 +70,8 @@ impl Edge {
         file_store::required(self.store.as_ref())
     }
 
-    /// Counts a typed message against the user's rate limit. Returns the delay to apply if the user is over the limit.
+    /// Counts a sent or edited message against the user's rate limit. Returns the delay to apply if the user is over
+    /// the limit.
     pub(crate) fn paced(&self, who: &Principal, pace: &Mutex<Pace>, action: &Action) -> Option<Duration> {
         if !pace::is_message_write(action) {
             return None;

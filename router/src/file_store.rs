@@ -23,10 +23,8 @@ const MAX_TRANSFERS_PER_PERSON: usize = 6;
 /// How long a transfer waits for its slot.
 pub(crate) const SLOT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The file store and its concurrency limits.
 pub(crate) struct Store {
     pub(crate) files: Files,
-    /// Maximum size of a file, in bytes.
     pub(crate) max_bytes: u64,
     pub(crate) uploads: TransferSlots,
     pub(crate) downloads: TransferSlots,

@@ -22,7 +22,6 @@ const WAIT_TIMEOUT: Duration = Duration::from_secs(5);
 /// The range of retry delays for refused clients, in milliseconds. It is wide, so that they do not all return at once.
 const RETRY_MS: Range<u64> = 1_000..10_000;
 
-/// Hellos that wait for their turn.
 #[derive(Debug)]
 pub(crate) struct HelloQueue {
     turnstile: Turnstile,
@@ -57,7 +56,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn address_over_limit_is_refused_without_blocking_others() {
+    async fn hello_over_address_limit_is_refused_without_blocking_others() {
         let queue = HelloQueue::new();
         let mut crowd: Vec<_> =
             (0..MAX_WAITING_PER_ADDRESS).map(|_| Box::pin(queue.wait_for_turn("a", &OsEntropy))).collect();

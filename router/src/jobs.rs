@@ -108,7 +108,6 @@ pub(crate) struct JobInputs {
 pub(crate) struct RunningJobs(JoinSet<()>);
 
 impl RunningJobs {
-    /// Spawns every row of [`JOBS`].
     #[expect(clippy::disallowed_methods, reason = "this is where the table is spawned")]
     pub(crate) fn start(mut inputs: JobInputs) -> Self {
         let mut tasks = JoinSet::new();

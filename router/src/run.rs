@@ -30,27 +30,20 @@ use crate::jobs::{JobInputs, RunningJobs};
 use crate::presence::PresenceRelay;
 use crate::{draining, websocket};
 
-/// The reason why a router failed to start.
 #[derive(Debug, thiserror::Error)]
 pub enum RouterError {
-    /// The configuration is invalid.
     #[error(transparent)]
     Config(#[from] ConfigError),
-    /// A TLS identity cannot be used.
     #[error(transparent)]
     Tls(#[from] TlsError),
-    /// The keys for verifying tokens cannot be used.
     #[error(transparent)]
     Keys(#[from] KeysError),
-    /// The file store cannot be opened.
     #[error("bad configuration: files: {0}")]
     Files(#[from] hansard_files::ObjectsError),
-    /// A listen address cannot be bound.
     #[error("the router cannot listen: {0}")]
     Listen(#[from] std::io::Error),
 }
 
-/// A running router.
 pub struct RouterHandle {
     /// The gRPC listener's address, as `host:port`.
     pub grpc_addr: String,
@@ -70,9 +63,6 @@ pub struct RouterHandle {
 }
 
 /// Starts a router. It listens immediately, and admits users as soon as it has reached the cluster.
-///
-/// # Errors
-/// Returns a [`RouterError`] that describes what to fix.
 #[inline(never)]
 pub fn run(config: RouterConfig, seams: Seams) -> BoxFuture<'static, Result<RouterHandle, RouterError>> {
     // An `async fn` is compiled in every crate that awaits it. A boxed future is compiled once, here (ADR 7).

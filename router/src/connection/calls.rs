@@ -44,7 +44,6 @@ impl Calls {
         self.waiting.is_empty() && self.long.is_empty()
     }
 
-    /// Releases the bytes that were reserved for a call's reply.
     pub(super) fn release(&mut self, reserve: usize) {
         self.reserved -= reserve;
     }

@@ -5,7 +5,6 @@ use hansard_router_base::upstream::Ticket;
 use hansard_router_session::codec::Tag;
 use tracing::Span;
 
-/// A proposal in flight.
 #[derive(Debug)]
 pub(super) struct Flight {
     /// The ids by which the client identifies the proposal.
@@ -32,7 +31,6 @@ impl Flights {
         })
     }
 
-    /// Stores a proposal under its allocated number.
     pub(super) fn put(&mut self, number: u32, flight: Flight) {
         self.slots[number as usize] = Some(flight);
     }
@@ -48,7 +46,6 @@ impl Flights {
         self.free.len() >= self.slots.len()
     }
 
-    /// Removes and returns all proposals.
     pub(super) fn drain(&mut self) -> impl Iterator<Item = Flight> {
         self.free.clear();
         self.slots.drain(..).flatten()

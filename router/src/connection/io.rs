@@ -7,7 +7,6 @@ use bytes::Bytes;
 use hansard_router_session::codec::{ClientFrame, FrameFault};
 use hansard_router_session::session::End;
 
-/// The client has disconnected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Disconnected;
 
@@ -21,14 +20,12 @@ pub(crate) trait Transport {
     fn push(&mut self, frame: Bytes) -> Result<(), Disconnected>;
     /// Sends a keepalive probe if the transport has one that clients answer automatically; only after `poll_ready`.
     fn probe(&mut self) -> Result<(), Disconnected>;
-    /// Flushes all pushed frames.
     fn poll_flush(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Disconnected>>;
     /// Queues the end of the stream and its reason, even if the buffer is full. Only `poll_flush` may be called
     /// afterwards.
     fn close(&mut self, end: &End);
 }
 
-/// The queue of frames to send to the client.
 #[derive(Debug, Default)]
 pub(crate) struct Outbound {
     frames: VecDeque<Bytes>,
@@ -43,7 +40,6 @@ impl Outbound {
         self.frames.push_back(frame);
     }
 
-    /// Removes and returns the oldest frame.
     pub(crate) fn pop(&mut self) -> Option<Bytes> {
         let frame = self.frames.pop_front()?;
         self.bytes -= frame.len();
@@ -62,7 +58,6 @@ impl Outbound {
         self.frames.is_empty()
     }
 
-    /// Returns the total size of the queued frames.
     pub(crate) fn bytes(&self) -> usize {
         self.bytes
     }

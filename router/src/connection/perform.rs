@@ -42,7 +42,6 @@ use crate::{notice, unary};
 /// Whether the proposal was a read mark, and the result of committing it.
 type Commit = (bool, Result<Committed, Status>);
 
-/// The result of a finished asynchronous operation.
 enum Done {
     Admitted(Result<Admission, Status>),
     Committed(Tag, Commit),
@@ -156,7 +155,6 @@ impl Performer {
         }
     }
 
-    /// Passes the result of one finished operation to the session.
     fn done(&mut self, done: Done, session: &mut Session, effects: &mut Vec<Effect>) {
         match done {
             Done::Admitted(result) => {

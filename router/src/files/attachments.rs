@@ -68,7 +68,8 @@ pub(crate) async fn release_files(store: Option<&Store>, room: RoomId, request: 
     }
 }
 
-/// Claims one upload for a message.
+/// Claims one upload for a message. Refuses an upload that is another user's, has expired, or is attached to another
+/// message.
 async fn claim_upload(
     store: &Store,
     clock: &dyn Clock,

@@ -50,7 +50,6 @@ const STORE_TIMEOUT: Duration = Duration::from_secs(45);
 /// The time limit for listing the store to measure its size. It is shorter than the timeout of a call.
 const MEASURE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Returns the routes under [`PATH`].
 pub(crate) fn routes() -> Router<Arc<Edge>> {
     Router::new().route(PATH, any(handle)).route("/v1/files/{*rest}", any(handle))
 }
@@ -124,7 +123,6 @@ pub(crate) async fn measure(store: &Store, since_s: i64) -> Result<Size, Fault> 
     size.map_err(|error| fault(FilesError::Store(error)))
 }
 
-/// Converts an export error to the status for the client.
 pub(crate) fn export_fault(error: ExportError) -> Fault {
     let text = error.to_string();
     Fault::Router(match error {
@@ -136,7 +134,6 @@ pub(crate) fn export_fault(error: ExportError) -> Fault {
     })
 }
 
-/// Converts a file store error to the status for the client.
 fn fault(error: FilesError) -> Fault {
     let text = error.to_string();
     Fault::Router(match error {

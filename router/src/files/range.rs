@@ -2,7 +2,6 @@
 
 use std::ops::Range;
 
-/// The bytes that a `Range` header requests.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum RequestedRange {
     /// The whole file: no range was requested, or the header is of a form that may be ignored.

@@ -67,7 +67,6 @@ pub(super) async fn begin(edge: &Edge, store: &Store, who: &Principal, head: &Pa
     Ok((StatusCode::CREATED, headers).into_response())
 }
 
-/// Responds with an upload's current offset.
 pub(super) async fn progress(store: &Store, who: &Principal, upload: &str) -> Result<Response, Fault> {
     let upload = own_upload(store, who, upload).await?;
     let headers = [
@@ -215,7 +214,6 @@ fn name(metadata: &str) -> String {
     }
 }
 
-/// Formats an upload's expiry time as an HTTP date.
 fn expires(about: &UploadMetadata) -> String {
     let at = DateTime::from_timestamp(about.started_s.saturating_add(LIFETIME_S), 0).unwrap_or_default();
     at.format("%a, %d %b %Y %H:%M:%S GMT").to_string()

@@ -24,18 +24,15 @@ pub struct Conversation {
     pages: VecDeque<PageRequest>,
 }
 
-/// An action that the router takes for a client.
 #[derive(Debug)]
 pub enum RouterAction {
     /// The router proposes a change to a node.
     Propose,
-    /// The router makes a unary call.
     Call(Call),
     /// The router reads a page of a room's history.
     Page(RoomId),
     /// The router publishes the client's presence or typing. Holds the frame that others receive, or `None` for typing.
     Broadcast(Option<ConnectResponse>),
-    /// The router sends a frame to the client.
     Respond(ConnectResponse),
     /// The router ends the session. Holds the final frame, if there is one.
     End(Option<ConnectResponse>),

@@ -57,10 +57,6 @@ pub struct Holder {
 }
 
 impl Verifier {
-    /// Creates a verifier with the keys of a JWKS.
-    ///
-    /// # Errors
-    /// Fails if the JWKS is invalid.
     pub fn new(jwks: &[u8], issuer: &str, audience: &str) -> Result<Self, KeysError> {
         let operators = OperatorRule { claim: config::operator_claim(), values: config::operator_values() };
         let (issuer, audience, person_claim) = (issuer.to_owned(), audience.to_owned(), config::person_claim());
@@ -74,9 +70,6 @@ impl Verifier {
     }
 
     /// Verifies a token at the time `now_us`, in microseconds since 1970.
-    ///
-    /// # Errors
-    /// Returns the reason why the token is rejected.
     pub fn check(&self, token: &str, now_us: i64) -> Result<Holder, Box<dyn Error>> {
         let token = Unverified::parse(token)?;
         let Checked { subject, operator, expires_s, .. } = self.keys.verify(&token)?.check(&self.rules, now_us)?;
@@ -84,7 +77,7 @@ impl Verifier {
     }
 }
 
-/// Parses a page token and formats it again.
+/// Parses a pagination token and formats it again.
 ///
 /// # Errors
 /// Returns the refusal's message if the token is invalid.

@@ -10,7 +10,6 @@ use hyper::body::{Body, Frame, SizeHint};
 use tokio::time::{Sleep, sleep};
 use tonic::codegen::StdError;
 
-/// A body that fails once its deadline has passed.
 pub(super) struct DeadlineBody<B> {
     body: Pin<Box<B>>,
     timeout: Duration,

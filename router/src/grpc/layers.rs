@@ -43,7 +43,6 @@ where
         .service(calls)
 }
 
-/// Converts errors of the inner layers to gRPC statuses.
 #[derive(Clone)]
 struct ErrorToStatus<S>(S);
 

@@ -37,9 +37,7 @@ use crate::edge::Edge;
 use crate::{files, unary};
 use body_deadline::DeadlineBody;
 
-/// How often a connection is sent an HTTP/2 keepalive ping.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(20);
-/// How long to wait for the reply to a keepalive ping.
 const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(20);
 /// The HTTP/2 flow control window of one stream, in bytes.
 const STREAM_WINDOW: u32 = 64 << 10;
@@ -80,7 +78,6 @@ pub(crate) async fn serve(
     server(CONNECTION_AGE).add_routes(routes).serve_with_incoming_shutdown(incoming, drain.started_owned()).await
 }
 
-/// Creates a server builder with the router's connection limits.
 fn server(connection_age: Duration) -> Server {
     Server::builder()
         .max_connection_age(connection_age)

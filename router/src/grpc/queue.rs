@@ -39,7 +39,6 @@ pub(super) struct QueueReceiver {
     taken: VecDeque<Item>,
 }
 
-/// Creates an empty queue.
 pub(super) fn queue() -> (QueueSender, QueueReceiver) {
     let shared = Arc::<Mutex<State>>::default();
     (QueueSender(shared.clone()), QueueReceiver { shared, taken: VecDeque::new() })

@@ -39,7 +39,6 @@ use super::permit_body::PermitBody;
 use crate::edge::Edge;
 use crate::{files, unary};
 
-/// The path pattern in the route table.
 pub(super) const PATH: &str = "/v1/collections/archive";
 
 /// Maximum size of a request, in bytes. Most of a large request is its table of passages to withhold.
@@ -81,7 +80,6 @@ struct LocalCluster<'a> {
     received_bytes: Cell<usize>,
 }
 
-/// Handles a request for an archive.
 pub(super) async fn handle(
     State(edge): State<Arc<Edge>>,
     Extension(peer): Extension<PeerInfo>,

@@ -20,9 +20,7 @@ use super::permit_body::PermitBody;
 use crate::edge::Edge;
 use crate::{admission, unary};
 
-/// The path pattern in the route table.
 pub(super) const PATH: &str = "/v1/call/{service}/{method}";
-/// The path prefix before the method name.
 const PREFIX: &str = "/v1/call/";
 /// The package that may be left out of a service's name.
 const PACKAGE: &str = "hansard.v1.";

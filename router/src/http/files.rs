@@ -21,7 +21,6 @@ const PAGE: &str = "index.html";
 const WORKER: &str = "assets/worker";
 /// Path prefixes for APIs and assets. A browser that navigates there is not served the web client.
 const NON_PAGE_PREFIXES: [&str; 3] = ["/v1/", "/scim/", "/assets/"];
-/// The text served when the web client was not built into the binary.
 const MISSING: &str = "This router has no web client because web/dist was empty at build time. Run `make web` and rebuild.\nThe API \
      and the CLI still work.\n";
 /// The `Cache-Control` value for immutable files, which browsers may cache for a year.

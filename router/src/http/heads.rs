@@ -111,7 +111,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn partial_head_times_out_but_idle_connection_does_not() {
+    async fn partial_request_head_times_out_but_idle_connection_does_not() {
         let (near, mut far) = tokio::io::duplex(64);
         let request_state = RequestState::default();
         let mut near = Heads::new(near, request_state.clone());

@@ -19,7 +19,6 @@ use tokio::time::timeout;
 
 use crate::edge::Edge;
 
-/// The path pattern in the route table.
 pub(super) const PATH: &str = "/scim/v2/{*rest}";
 
 pub(super) async fn handle(

@@ -47,7 +47,6 @@ pub(super) fn directory(edge: &Edge, conn: ConnId, message: DirectoryMessage) {
     }
 }
 
-/// Hands a room's new entries to its hub.
 pub(super) fn feed(edge: &Edge, conn: ConnId, feed: RoomFeed) {
     let Some(room) = convert::room(&feed.room) else { return };
     let outcome = edge.hubs.on_feed(conn, room, feed, edge.upstream.as_ref());

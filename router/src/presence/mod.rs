@@ -27,11 +27,9 @@ const UNREPEATED_TTL: Duration = Duration::from_secs(12 * 3_600);
 /// CPU share small and constant. With that many presences, each is valid for minutes anyway.
 const SWEEP_PAUSE: Duration = Duration::from_micros(10);
 
-/// A presence change to forward.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Change {
     pub(crate) person: PersonId,
-    /// The new presence.
     pub(crate) presence: Presence,
     /// Whether to notify local followers of the rooms that the user is a member of.
     pub(crate) notify_local: bool,
@@ -67,7 +65,6 @@ struct Throttle {
 /// The presence of each user known to this router.
 #[derive(Debug)]
 pub(crate) struct Presences {
-    /// The maximum number of users tracked.
     capacity: usize,
     /// The earliest time of the next sweep for expired presences.
     next_sweep: Option<Instant>,
@@ -77,7 +74,6 @@ pub(crate) struct Presences {
 }
 
 impl Presences {
-    /// Creates an empty table for at most `capacity` users.
     pub(crate) fn new(capacity: usize) -> Self {
         Self { capacity, next_sweep: None, known: HashMap::new(), throttle: HashMap::new() }
     }
@@ -226,7 +222,7 @@ mod tests {
     // Promise presence-is-current: A user's presence is forwarded at most once a second, ending with the newest value,
     // and never beyond the buffer space of a slow reader.
     #[test]
-    fn one_change_per_second_is_forwarded_and_newest_wins() {
+    fn one_presence_change_per_second_is_forwarded_and_newest_wins() {
         let (mut presences, now) = (Presences::new(9), Instant::now());
         let first = presences.set_local(ME, BUSY, 1, now);
         assert_eq!(first, Some(Change { person: ME, presence: BUSY, notify_local: true, announce: true }));
@@ -252,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn connects_and_disconnects_are_rate_limited() {
+    fn presence_changes_from_reconnects_are_rate_limited() {
         let (mut presences, now) = (Presences::new(9), Instant::now());
         assert_eq!(presences.set_offline(ME, now), None, "nothing was known");
         assert!(presences.set_local(ME, BUSY, 1, now).is_some());
@@ -298,7 +294,7 @@ mod tests {
 
     // Promise resources-are-bounded.
     #[test]
-    fn table_is_bounded_and_sweep_interval_grows_with_size() {
+    fn presence_table_is_bounded_and_sweep_interval_grows_with_size() {
         let (mut presences, now) = (Presences::new(1_000), Instant::now());
         for number in 0..2_000_u128 {
             presences.set_remote(PersonId::from_bytes(number.to_be_bytes()), remote(BUSY, 5), now);

@@ -36,7 +36,6 @@ pub(crate) struct PresenceRelay {
 }
 
 impl PresenceRelay {
-    /// Creates a relay with an empty table for at most `capacity` users.
     pub(crate) fn new(
         is_disabled: bool,
         capacity: usize,
@@ -56,7 +55,7 @@ impl PresenceRelay {
         self.forward(change);
     }
 
-    /// Handles the end of a user's last session on this router.
+    /// Marks a user as offline once their last session on this router has ended.
     pub(crate) fn on_last_session_closed(&self, person: PersonId) {
         let change = self.presences().set_offline(person, Instant::now());
         self.forward(change);
@@ -72,7 +71,7 @@ impl PresenceRelay {
         }
     }
 
-    /// Records that a follower was a member at this seq, along with the other members seen in its pages.
+    /// Records that a follower was a member at this seq, along with the other members seen in its replayed history.
     pub(crate) fn observe_members(&self, room: RoomId, person: PersonId, seq: u64, mut people: People) {
         people.record_member(person, seq);
         let members = self.hubs.observe_members(room, &people);

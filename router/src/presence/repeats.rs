@@ -20,7 +20,6 @@ struct Turn {
     bytes: usize,
 }
 
-/// The schedule of repetitions.
 #[derive(Debug)]
 pub(crate) struct Repeats {
     /// Local users who have set a presence, in the order of their next repetition.
@@ -33,7 +32,6 @@ pub(crate) struct Repeats {
 }
 
 impl Repeats {
-    /// Creates an empty schedule.
     pub(crate) fn new(now: Instant) -> Self {
         let bucket = |per_second| Bucket::new(per_second, per_second, now);
         Self {

@@ -17,7 +17,6 @@ struct State {
 pub(super) struct ReadyQueue(Mutex<State>);
 
 impl ReadyQueue {
-    /// Creates the waker state for the session with this number.
     pub(super) fn entry(self: &Arc<Self>, number: u32) -> Arc<Entry> {
         Arc::new(Entry { number, is_queued: AtomicBool::new(false), queue: self.clone() })
     }
