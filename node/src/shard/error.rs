@@ -14,7 +14,6 @@ pub enum ProposeError {
     /// Not proposed, because this replica is not the leader. Retry at the leader.
     #[error("this node does not lead the shard; the leader is {}", describe_leader(.leader))]
     NotLeader {
-        /// The leader's node id, if known.
         leader: Option<u64>,
     },
     /// Not proposed, because too many requests are queued. Retry later.
@@ -81,7 +80,6 @@ pub enum ReadError {
     /// This replica is not the leader. Retry at the leader.
     #[error("this node does not lead the shard; the leader is {}", describe_leader(.leader))]
     NotLeader {
-        /// The leader's node id, if known.
         leader: Option<u64>,
     },
     /// No quorum has confirmed this replica's leadership within the election timeout, so another node may lead by now.
@@ -90,36 +88,29 @@ pub enum ReadError {
     /// Too many reads are queued.
     #[error("the shard is overloaded; try again later")]
     Overloaded,
-    /// The shard is stopping.
     #[error("the shard is stopping on this node")]
     Stopped,
-    /// The rows could not be read.
     #[error(transparent)]
     Store(#[from] StoreError),
 }
 
-/// Why a membership change or a leadership transfer failed or did not complete.
 #[derive(Debug, thiserror::Error)]
 pub enum MembershipError {
     /// Only the leader changes its shard's membership.
     #[error("this node does not lead the shard; the leader is {}", describe_leader(.leader))]
     NotLeader {
-        /// The leader's node id, if known.
         leader: Option<u64>,
     },
-    /// Another membership change is in progress.
     #[error("another membership change is in progress for the shard; try again later")]
     InProgress,
     /// The shard's placement has changed since this change began.
     #[error("the shard's placement changed during the operation; check the current placement")]
     Outdated,
-    /// The node of a new replica has been silent for too long.
     #[error(
         "cannot add a replica on node {node}, which has been unreachable for {after:?}; start it, or decommission it"
     )]
     Silent {
         node: u64,
-        /// How long the node has been silent.
         after: Duration,
     },
     /// The voter that should take over the leadership lacks entries or is unreachable.
@@ -130,28 +121,22 @@ pub enum MembershipError {
     /// The operation timed out. A retry resumes where it stopped.
     #[error("{what} took longer than {after:?}; try again")]
     TimedOut {
-        /// The step that timed out.
         what: &'static str,
         after: Duration,
     },
-    /// The change is invalid.
     #[error("invalid membership change: {0}")]
     Refused(String),
-    /// The shard has stopped on this node.
     #[error("the shard has stopped on this node: {0}")]
     Stopped(String),
 }
 
-/// Why this node cannot host a shard.
 #[derive(Debug, thiserror::Error)]
 pub enum HostError {
     /// The shard's store cannot be opened or removed.
     #[error("shard {shard}: {source}")]
     Store { shard: ShardId, source: StoreError },
-    /// The stored state cannot be loaded.
     #[error("shard {shard}: {source}")]
     State { shard: ShardId, source: StartError },
-    /// The shard's Raft group cannot be started.
     #[error("shard {shard} cannot start its Raft group: {reason}")]
     Group { shard: ShardId, reason: String },
     /// A forced failover of the shard is in progress, and this replica cannot run yet.
@@ -161,10 +146,8 @@ pub enum HostError {
         /// The condition that the replica is waiting for.
         why: String,
     },
-    /// The configured consensus timing is invalid.
     #[error("invalid consensus timing: {0}; the election timeout must exceed twice the heartbeat")]
     Tuning(String),
-    /// The node is shutting down.
     #[error("the node is shutting down")]
     ShuttingDown,
 }

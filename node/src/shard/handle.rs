@@ -143,7 +143,6 @@ impl ShardHandle {
         Ok(())
     }
 
-    /// Generates a random request id for a command that this node originates.
     pub(super) fn random_id(&self) -> RequestId {
         RequestId::from_bytes(self.seams.entropy.id())
     }

@@ -35,9 +35,6 @@ impl MetaShard {
     }
 
     /// Proposes a command and waits until it is applied on this node, and so visible in `view`.
-    ///
-    /// # Errors
-    /// Fails if the proposal has no outcome; see [`ProposeError`].
     pub async fn propose(&self, command: MetaCommand) -> Result<MetaOutcome, ProposeError> {
         self.require_serving()?;
         let outcome = self.proposals.propose(command, self.replica.inner.tuning.propose_timeout).await;
@@ -45,10 +42,7 @@ impl MetaShard {
         outcome
     }
 
-    /// Transfers the leadership, as [`ShardHost::transfer_leader`](super::ShardHost::transfer_leader) does.
-    ///
-    /// # Errors
-    /// Fails like `ShardHost::transfer_leader`.
+    /// Transfers the leadership, and fails, as [`ShardHost::transfer_leader`](super::ShardHost::transfer_leader) does.
     pub async fn transfer_leader(&self, to: u64) -> Result<(), MembershipError> {
         self.replica.transfer_leader(to).await
     }

@@ -12,7 +12,6 @@ use hansard_storage::{ShardRows, Store, StoreError};
 /// The maximum number of group members checked for one message. Mentioning more counts as mentioning the whole room.
 const MAX_MEMBERS_CHECKED: usize = 10_000;
 
-/// Read access to the users in `meta`.
 #[derive(Clone)]
 pub(crate) struct People(Store);
 
@@ -98,8 +97,8 @@ impl People {
         Ok(person(&meta, user)?.is_some_and(|view| view.account.attributes.has(Attribute::Inactive)))
     }
 
-    /// Among the users who have not confirmed a message, drops bots and users who were deactivated before the request,
-    /// and marks those who were deactivated after it.
+    /// Among the users who have not confirmed reading a message, drops bots and users who were deactivated before the
+    /// request, and marks those who were deactivated after it.
     pub(crate) fn drop_ineligible_recipients(&self, confirmations: &mut RecipientPage) -> Result<(), StoreError> {
         let Some(meta) = self.meta()? else { return Ok(()) };
         // The time of a deactivation is not stored, but it changes the account and revokes its tokens.

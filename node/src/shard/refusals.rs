@@ -22,7 +22,6 @@ pub const MAX_TRACKED_PEOPLE: usize = 10_000;
 /// How one refusal is to be recorded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// Record the refusal now.
     Record,
     /// The refusal was counted, and will be recorded later as part of a count.
     Counted,
@@ -132,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn setting_the_clock_back_ends_the_minute() {
+    fn setting_the_clock_back_resets_the_refusal_rate_limit() {
         let mut refusals = Refusals::default();
         for _ in 0..12 {
             refusals.note(ANN, None, Refusal::RoomUnknown, 120 * MINUTE_US);
@@ -142,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn taking_counts_does_not_reset_the_minute() {
+    fn taking_refusal_counts_does_not_reset_the_rate_limit() {
         let mut refusals = Refusals::default();
         for at in 0..12 {
             refusals.note(ANN, None, Refusal::RoomUnknown, at);
@@ -155,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn counts_are_per_reason_and_name_only_a_common_room() {
+    fn refusal_counts_are_per_reason_and_name_a_room_only_if_all_share_it() {
         let mut refusals = Refusals::default();
         let room = |n| Some(RoomId::from_bytes([n; 16]));
         for at in 0..10 {
@@ -172,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn users_above_the_tracking_limit_share_one_count() {
+    fn users_above_the_tracking_limit_share_one_refusal_count() {
         let mut refusals = Refusals::default();
         for n in 0..MAX_TRACKED_PEOPLE as u128 {
             refusals.note(PersonId::from_bytes((n + 1).to_be_bytes()), None, Refusal::NotMember, 0);

@@ -19,7 +19,6 @@ pub struct ProposeRequest {
 /// One user's refusals that were counted elsewhere, such as in a router.
 #[derive(Clone, Copy, Debug)]
 pub struct RefusalReport {
-    /// The user who was refused.
     pub person: PersonId,
     /// The room that the refusals concern, if there is exactly one.
     pub room: Option<RoomId>,

@@ -22,15 +22,14 @@ use crate::shard::policy::rosters::Roster;
 use crate::shard::policy::rules::AffectedUsers;
 use crate::shard::propose::batch::Permitted;
 
-/// The maximum number of concurrent removals.
 const MAX_CONCURRENT_REMOVALS: usize = 256;
 /// The delay before a failed pass over the rooms is retried.
 const RETRY_DELAY: Duration = Duration::from_millis(500);
-/// The reason recorded with a removal.
 const REASON: &str = "company policy";
 
 impl ShardHandle {
-    /// Enforces the policy in a room before it is written to, unless that was already done in this epoch.
+    /// Enforces the policy in a room before it is written to, unless that was already done in this term and policy
+    /// version.
     pub(in crate::shard) async fn make_compliant(
         &self,
         epoch: PolicyEpoch,
@@ -44,8 +43,8 @@ impl ShardHandle {
 
     /// Removes from `rooms` the members whom the policy excludes.
     ///
-    /// With `use_rosters`, rooms whose roster shows no conflict are skipped. A check that runs once per epoch does not
-    /// use rosters, because it would fill the cache with idle rooms.
+    /// With `use_rosters`, rooms whose roster (cached member list) shows no conflict are skipped. A check that runs
+    /// once per epoch does not use rosters, because it would fill the cache with idle rooms.
     async fn remove_excluded_members(
         &self,
         epoch: PolicyEpoch,

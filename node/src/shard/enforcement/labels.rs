@@ -8,7 +8,8 @@ use crate::shard::handle::ShardHandle;
 use crate::shard::policy::rules::Rules;
 
 impl Rules {
-    /// Whether a barrier separates any member of a room from the author of its name. `term` is the replica's Raft term.
+    /// Whether an information barrier separates any member of a room from the author of its name. `term` is the
+    /// replica's Raft term.
     pub(crate) fn is_name_barred(&self, rows: &ShardRows, term: u64, room: RoomId) -> Result<bool, StoreError> {
         let Some(policy) = self.policy().filter(|policy| !policy.is_common(room)) else { return Ok(false) };
         let [Some(author), _] = labels::unseen_authors(rows, room, u64::MAX, PersonId::SYSTEM)? else {

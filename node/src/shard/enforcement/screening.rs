@@ -111,11 +111,8 @@ impl ShardHandle {
         }
     }
 
-    /// Publishes a held message in its writer's name. It is published once, however often a reviewer repeats the
-    /// request.
-    ///
-    /// # Errors
-    /// Fails if the proposal has no outcome; see [`ProposeError`].
+    /// Publishes a message that was held for review, in its writer's name. It is published once, however often a
+    /// reviewer repeats the request. It is refused if the writer may no longer post it.
     pub async fn release(
         &self,
         by: PersonId,
@@ -171,9 +168,6 @@ impl ShardHandle {
     }
 
     /// Records that a reviewer has rejected a held message, or has reviewed a message that was already delivered.
-    ///
-    /// # Errors
-    /// Fails if the proposal has no outcome; see [`ProposeError`].
     pub async fn review(
         &self,
         by: PersonId,

@@ -8,7 +8,6 @@ use super::takeover::last_entry;
 use crate::raft::blocking::blocking;
 use crate::shard::error::HostError;
 
-/// The end of a fenced replica's log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct LogEnd {
     /// The term and index of the last entry.

@@ -126,9 +126,6 @@ impl ShardHost {
     }
 
     /// Starts this node's replica of `meta`, as [`ShardHost::start`] does for room shards.
-    ///
-    /// # Errors
-    /// Fails like `start`.
     pub async fn start_meta(&self) -> Result<MetaShard, HostError> {
         match self.open(ShardId::META).await? {
             Hosted::Meta(meta) => Ok(meta),
@@ -137,9 +134,6 @@ impl ShardHost {
     }
 
     /// Starts every shard in the store, after a restart.
-    ///
-    /// # Errors
-    /// Fails if a shard cannot be read.
     pub async fn start_stored(&self) -> Result<(), HostError> {
         let (shards, mut logged_at) = (self.seams.store.shards(), Instant::now());
         for (opened, shard) in shards.iter().enumerate() {
@@ -167,9 +161,6 @@ impl ShardHost {
     }
 
     /// Stops serving a shard and deletes its data. Use this for a replica that has left its group.
-    ///
-    /// # Errors
-    /// Fails if the data cannot be deleted.
     pub async fn remove(&self, shard: ShardId) -> Result<(), HostError> {
         self.remove_unless(shard, || false).await.map(drop)
     }
@@ -178,9 +169,6 @@ impl ShardHost {
     ///
     /// `wanted` is called at the last moment. After that the replica is no longer handed out, and a caller that starts
     /// the shard waits for a new replica.
-    ///
-    /// # Errors
-    /// Fails if the data cannot be deleted.
     pub async fn remove_unless(&self, shard: ShardId, wanted: impl FnOnce() -> bool) -> Result<bool, HostError> {
         let _guard = self.changing.lock().await;
         let hosted = {
@@ -202,7 +190,6 @@ impl ShardHost {
         self.all().iter().for_each(|hosted| hosted.replica().admission().set(false));
     }
 
-    /// Whether replicas are suspended by [`ShardHost::suspend`].
     pub fn suspended(&self) -> bool {
         self.suspended.load(Ordering::Relaxed)
     }
@@ -260,7 +247,6 @@ impl ShardHost {
         }
     }
 
-    /// Returns this node's replica of `meta`, if it is running.
     pub fn meta(&self) -> Option<MetaShard> {
         match self.hosted(ShardId::META)? {
             Hosted::Meta(meta) => Some(meta),

@@ -16,8 +16,8 @@ pub(crate) const SLACK_S: u64 = 60;
 const SEQS_PER_SECOND: u64 = 1_000_000;
 const FIRST_SECOND: u64 = 1_767_225_600;
 
-/// Returns a `Resume` action for each room of a shard whose entries after `until_us` may be lost. `random` is a random
-/// number.
+/// Returns a `Resume` action for each room of a shard whose entries after `until_us` may be lost. `random` offsets the
+/// seqs, to separate two restores made at the same moment.
 pub(crate) fn resume_actions(
     rows: &ShardRows,
     now_us: i64,

@@ -8,7 +8,6 @@ use hansard_storage::Store;
 use crate::clocks::Clocks;
 use crate::raft::{ApplySink, NodeInfo, Peers, Tuning};
 
-/// The dependencies of a [`ShardHost`](super::ShardHost).
 pub struct HostSeams {
     pub local: NodeInfo,
     pub store: Store,

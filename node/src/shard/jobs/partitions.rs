@@ -20,8 +20,8 @@ pub(crate) const PERIOD: Duration = Duration::from_millis(200);
 const PERIOD_WITHOUT_HOME: Duration = Duration::from_secs(1);
 /// The minimum time between two `office_back` entries, so that a flapping WAN link does not flood the audit log.
 const MIN_RECONNECT_INTERVAL: Duration = Duration::from_secs(60);
-/// The maximum time between two lease notes while `meta` is reachable. If all nodes of an office restart just as a
-/// partition begins, the lease expires up to this much too early.
+/// The maximum time between two `NoteLease` entries while `meta` is reachable. If all nodes of an office restart just
+/// as a partition begins, the lease expires up to this much too early.
 const LEASE_NOTE_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Tracks how far the off-site replicas lag behind, measured in time.

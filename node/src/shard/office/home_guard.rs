@@ -18,7 +18,8 @@ use crate::shard::error::{ProposeError, UNREADABLE};
 use crate::shard::replica::Replica;
 use crate::sync::Mutex;
 
-/// The error for too many pending responses. If the WAN link is up, they are replicated within the retry delay.
+/// The error when too many responses await off-site replication. If the WAN link is up, their entries are replicated
+/// within the retry delay.
 const TOO_MANY_PENDING: ProposeError = ProposeError::Overloaded { retry_after: Duration::from_millis(250) };
 
 const OFFSITE_TIMEOUT: ProposeError = ProposeError::Unknown { reason: "timed out waiting for an off-site replica" };
@@ -149,7 +150,8 @@ impl HomeGuard {
         self.lease.view().awaits_voters(self.replica.id()) && !bug::is(Bug::SoleVoterAcks)
     }
 
-    /// Checks that an entry may be proposed now.
+    /// Checks that an entry may be proposed now: the shard has enough voters after a forced failover, and its office's
+    /// lease is valid.
     pub(in crate::shard) fn may_propose(&self) -> Result<(), ProposeError> {
         if self.awaits_voters() {
             return Err(ProposeError::AwaitsVoters);

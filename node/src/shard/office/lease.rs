@@ -39,7 +39,6 @@ pub enum LeaseState {
     Isolated {
         /// The time of the last contact with `meta`.
         since_us: i64,
-        /// The remaining lease time.
         left: Duration,
     },
     /// The lease has expired. Nothing is proposed until `meta` responds again.
@@ -309,7 +308,7 @@ mod tests {
 
     // Promise leases-expire.
     #[test]
-    fn clock_behind_the_audit_log_inherits_no_lease() {
+    fn node_with_clock_behind_the_audit_log_inherits_no_lease() {
         let (clock, mut known) = (ManualClock::new(NOW), None);
         let (contact_us, last_us) = (NOW - 30 * SECOND, NOW + SECOND);
         assert_eq!(Inherited::age(&mut known, &clock, (contact_us, last_us), LEASE_S), Some(seconds(31)));

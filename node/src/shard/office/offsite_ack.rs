@@ -62,7 +62,6 @@ struct Waiting {
 }
 
 impl PendingResponses {
-    /// Returns the number of pending responses.
     pub(in crate::shard) fn count(&self) -> usize {
         self.waiting.lock().responses
     }

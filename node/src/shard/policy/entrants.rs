@@ -8,7 +8,6 @@ use tokio::time::Instant;
 
 use super::segment_index::SegmentIndex;
 
-/// The recently admitted users of one room.
 #[derive(Default)]
 pub(super) struct Entrants {
     users: SegmentIndex,

@@ -30,7 +30,6 @@ struct CacheState {
     facts: HashMap<(PersonId, RoomId), CachedFacts>,
 }
 
-/// Cached facts, and their expiry if they have one.
 #[derive(Clone)]
 struct CachedFacts {
     facts: Arc<LoadedFacts>,
@@ -103,7 +102,7 @@ mod tests {
     const DONE: Outcome = Outcome::Committed { seq: 2, time_us: 3, repeated: false };
 
     #[test]
-    fn membership_change_refusal_or_new_epoch_evicts_entry() {
+    fn membership_change_refusal_or_new_epoch_evicts_cached_permit() {
         let known = PermitCache::default();
         let kept = |epoch| known.get(epoch, BEN, &SEND).is_some();
         let now = PolicyEpoch { term: 7, policy_version: 2 };
@@ -126,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn cache_is_cleared_when_full() {
+    fn permit_cache_is_cleared_when_full() {
         let known = PermitCache::default();
         for n in 0..=MAX_ENTRIES as u64 {
             let mut room = [0; 16];

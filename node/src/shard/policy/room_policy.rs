@@ -98,7 +98,6 @@ impl RoomPolicy {
         });
     }
 
-    /// Records that all rooms were checked.
     pub(in crate::shard) fn mark_all_compliant(&self, epoch: PolicyEpoch) {
         self.with(epoch, |cache| (cache.all_compliant, cache.compliant) = (true, HashSet::new()));
     }
@@ -459,7 +458,7 @@ mod tests {
     }
 
     #[test]
-    fn common_room_counts_admitted_user_immediately() {
+    fn room_exempt_from_barriers_counts_admitted_user_as_member_immediately() {
         let [one, guest] = [1, 2].map(|number| PersonId::from_bytes([number; 16]));
         let (room, outside) = (RoomId::from_bytes([9; 16]), Segments::zone(Zone::Outside));
         let policy = Policy::new(PolicySpec { common_rooms: vec![room], ..PolicySpec::default() }).expect("a policy");

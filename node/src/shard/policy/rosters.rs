@@ -16,7 +16,6 @@ const MIN_USERS: usize = 64;
 /// The maximum number of memberships cached per node: five rooms of the maximum size. On overflow the cache is cleared.
 const MAX_USERS: usize = 524_288;
 
-/// The current and former members of a room.
 #[derive(Default)]
 pub(in crate::shard) struct Roster {
     /// The Raft term and the position in the room at the last update. A roster is reloaded in each term, because a

@@ -117,12 +117,10 @@ impl Rules {
         self.version.load(Ordering::Acquire)
     }
 
-    /// Returns the active policy, if there is one.
     pub(crate) fn policy(&self) -> Option<Arc<Policy>> {
         (self.version() > 0).then(|| self.state().policy.clone())
     }
 
-    /// Returns the policy's compiled content rules, if it has any.
     pub(crate) fn screen(&self) -> Option<Arc<Screen>> {
         if !self.has_content_rules.load(Ordering::Acquire) {
             return None;

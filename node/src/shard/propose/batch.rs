@@ -28,7 +28,6 @@ impl Seams {
         self.clocks.clock().now_us()
     }
 
-    /// Generates one random salt per command.
     fn salts(&self, commands: usize) -> Vec<Salt> {
         let mut random = vec![0; commands * 32];
         self.entropy.fill(&mut random);
@@ -38,11 +37,8 @@ impl Seams {
 
 /// A kind of command that can be batched into a log entry.
 pub(in crate::shard) trait Item: Send + Sync + Sized + 'static {
-    /// The result of applying one command.
     type Outcome: Send + Sync + 'static;
-    /// The most commands that fit into one entry.
     const MAX_COMMANDS: usize;
-    /// The user who issued the command.
     fn actor(&self) -> PersonId;
     /// An upper bound on the command's encoded size in an entry.
     fn size(&self) -> usize;

@@ -30,7 +30,6 @@ const SPACING: Duration = Duration::from_millis(4);
 /// The upper limit of the minimum interval.
 const MAX_SPACING: Duration = Duration::from_millis(12);
 
-/// The pacer that a node's proposers share.
 #[derive(Default)]
 pub(in crate::shard) struct Pacer {
     state: Mutex<State>,

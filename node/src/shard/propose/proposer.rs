@@ -36,7 +36,6 @@ const OVERLOADED: ProposeError = ProposeError::Overloaded { retry_after: Duratio
 const LEASE_EXPIRED: ProposeError =
     ProposeError::Unknown { reason: "the lease of the shard's home office has expired" };
 
-/// A handle to a shard's proposer.
 pub(in crate::shard) struct Proposals<T: Item>(Arc<Handle<T>>);
 
 impl<T: Item> Clone for Proposals<T> {
@@ -204,7 +203,6 @@ fn gather<T: Item>(taken: Vec<Waiting<T>>) -> Gathered<T> {
     Gathered { items, responders, spans }
 }
 
-/// An applied entry, with the responders that await its outcomes.
 struct AppliedEntry<T: Item> {
     index: u64,
     outcomes: Vec<T::Outcome>,

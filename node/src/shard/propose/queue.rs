@@ -15,7 +15,6 @@ use crate::sync::Mutex;
 /// retry.
 const MAX_QUEUED_BYTES: usize = 8 * MAX_BATCH_BYTES;
 
-/// A queued command and the responder for its outcome.
 pub(super) struct Waiting<T: Item> {
     pub(super) item: T,
     pub(super) responder: Responder<T::Outcome>,

@@ -13,7 +13,6 @@ impl<T> Responder<T> {
         Responder(Some(Box::new(callback)))
     }
 
-    /// Delivers the outcome.
     pub(in crate::shard) fn send(mut self, result: Result<T, ProposeError>) {
         if let Some(callback) = self.0.take() {
             callback(result);

@@ -23,18 +23,15 @@ pub(super) struct Freshness {
 }
 
 impl Freshness {
-    /// Creates the tracker without any confirmation.
     pub(super) fn new(clock: Arc<dyn Clock>) -> Freshness {
         let last_confirmed = Mutex::new(Instant::now());
         Freshness { clock, as_of: Mutex::default(), last_confirmed, confirming: tokio::sync::Mutex::default() }
     }
 
-    /// Records that a leader has just given a confirmation.
     pub(super) fn record_confirmation(&self) {
         *self.last_confirmed.lock().unwrap_or_else(PoisonError::into_inner) = Instant::now();
     }
 
-    /// Returns the time since a leader last gave a confirmation.
     pub(super) fn time_since_confirmation(&self) -> Duration {
         self.last_confirmed.lock().unwrap_or_else(PoisonError::into_inner).elapsed()
     }

@@ -28,7 +28,6 @@ pub struct Leadership {
     pub serving: bool,
 }
 
-/// The inputs of the task that tracks a shard's leadership.
 pub(super) struct Watch {
     pub(super) shard: ShardId,
     pub(super) names: Names,

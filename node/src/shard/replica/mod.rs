@@ -69,7 +69,6 @@ pub(super) struct Inner {
     pub(super) gate: Arc<RwLock<()>>,
 }
 
-/// A point-in-time status of a replica.
 #[derive(Clone, Debug)]
 pub struct ReplicaStatus {
     pub shard: ShardId,
@@ -144,7 +143,6 @@ impl Replica {
         *self.inner.group.node_id()
     }
 
-    /// Subscribes to leadership changes.
     pub fn leadership(&self) -> watch::Receiver<Leadership> {
         self.inner.leadership.clone()
     }
@@ -204,9 +202,6 @@ impl Replica {
     }
 
     /// Performs a linearizable read of the rows.
-    ///
-    /// # Errors
-    /// Returns the errors of [`Replica::read_index`] and of `read`.
     pub async fn read<T: Send + 'static>(
         &self,
         read: impl FnOnce(&ShardRows) -> Result<T, StoreError> + Send + 'static,
@@ -251,9 +246,6 @@ impl Replica {
 
     /// Reads the locally applied rows, whether or not this replica leads. May wait for a reader thread and for the
     /// disk.
-    ///
-    /// # Errors
-    /// Returns the error of `read`.
     pub async fn read_applied<T: Send + 'static>(
         &self,
         read: impl FnOnce(&ShardRows) -> Result<T, StoreError> + Send + 'static,
@@ -311,7 +303,6 @@ impl Replica {
         self.inner.group.with_raft_state(changed_at).await.ok().flatten().unwrap_or(0)
     }
 
-    /// Returns this replica's apply, snapshot and replication lag.
     pub fn lag(&self) -> Lag {
         lag::of(&self.inner.group, self.inner.progress.applied().borrow().1)
     }

@@ -19,7 +19,6 @@ const MAX_ROUNDS: usize = 4;
 
 pub(super) type Reader = oneshot::Sender<Result<(), Unconfirmed>>;
 
-/// Why a round of reads was not confirmed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Unconfirmed {
     NotLeader(Option<u64>),

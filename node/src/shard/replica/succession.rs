@@ -97,7 +97,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_remaining_voter_has_a_distinct_position() {
+    fn each_remaining_voter_has_a_distinct_position_in_candidate_order() {
         for shard in 0..=255 {
             let shard = ShardId::from_bytes([shard; 16]);
             let mut positions: Vec<u32> =

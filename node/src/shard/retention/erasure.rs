@@ -19,9 +19,6 @@ use crate::shard::request::ProposeRequest;
 impl ShardHandle {
     /// Erases the requested messages that no legal hold or minimum retention protects. Reports which were erased and
     /// which remain.
-    ///
-    /// # Errors
-    /// Fails if the proposal has no outcome; see [`ProposeError`].
     pub async fn erase(
         &self,
         officer: PersonId,

@@ -20,7 +20,6 @@ use super::periods::{Retention, max_expiry_delay_us};
 use crate::shard::handle::ShardHandle;
 use crate::shard::propose::batch::Permitted;
 
-/// The maximum number of rooms that one expiry round checks.
 const ROOMS_PER_ROUND: usize = 1_000;
 
 /// The time limit of one expiry round, so that the shard's other periodic work is not starved.
@@ -116,7 +115,7 @@ impl ShardHandle {
                 let keep_us = keep_us.max(emoji.keep_us(time_us, now_us, longest_us));
                 match profile.as_ref().map_or(Ok(false), |profile| profile.is_in_use(time_us, now_us)) {
                     Ok(false) => keep_us,
-                    // A value that is in use stays until the next check.
+                    // A profile value that the user still has is kept until the next check.
                     Ok(true) => keep_us.max(age_us.saturating_add(max_expiry_delay_us(shortest_us).max(1))),
                     Err(error) => {
                         periods.failed = Some(error);
