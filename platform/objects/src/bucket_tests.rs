@@ -57,7 +57,6 @@ impl Bucket {
         Some((status, Vec::new()))
     }
 
-    /// Serves one request.
     fn serve(bucket: &Mutex<Self>, mut stream: &TcpStream) -> Option<()> {
         let (mut reader, mut head) = (BufReader::new(stream), String::new());
         while reader.read_line(&mut head).ok()? > 2 {}

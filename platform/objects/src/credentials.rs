@@ -40,9 +40,6 @@ impl Credentials {
     }
 
     /// Reads a profile from an AWS credentials file.
-    ///
-    /// # Errors
-    /// Fails if the file cannot be read, or the profile has no keys.
     pub fn from_file(file: &Path, profile: &str) -> Result<Self, ObjectsError> {
         let shown = file.display();
         let text = hansard_text::read(file)

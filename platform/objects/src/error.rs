@@ -1,6 +1,5 @@
 //! The errors of the object store.
 
-/// Why an operation on an object store failed.
 #[derive(Debug, thiserror::Error)]
 pub enum ObjectsError {
     /// The location is invalid, or the store there is unusable.
@@ -18,7 +17,6 @@ pub enum ObjectsError {
     /// The store refused the request, and a retry would not help.
     #[error("{location} refused the request for {name}: {why}")]
     Refused {
-        /// The store's location.
         location: String,
         /// The object's name.
         name: String,
@@ -27,12 +25,10 @@ pub enum ObjectsError {
     /// The request failed, but a retry may succeed.
     #[error("the request to {location} for {name} failed: {why}")]
     Failed {
-        /// The store's location.
         location: String,
         /// The object's name.
         name: String,
         why: String,
-        /// Whether the request timed out.
         timed_out: bool,
     },
 }
@@ -56,7 +52,6 @@ impl ObjectsError {
     }
 }
 
-/// Returns whether the error was caused by an I/O timeout.
 fn is_timeout(error: &(dyn std::error::Error + 'static)) -> bool {
     let mut causes = std::iter::successors(Some(error), |error| error.source());
     causes.any(|cause| {

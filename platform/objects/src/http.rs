@@ -34,7 +34,6 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// appears idle meanwhile.
 const SEND_BUFFER_BYTES: u32 = 256 << 10;
 
-/// Creates the HTTP client of a store.
 #[derive(Debug)]
 pub(crate) struct Connector;
 

@@ -43,10 +43,8 @@ const WRITE_TIMEOUT: Duration = Duration::from_secs(3_600);
 /// The maximum number of attempts to create an object, after broken connections or conflicts with another writer.
 const MAX_CREATE_ATTEMPTS: usize = 4;
 
-/// The delay between attempts to create an object.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 
-/// The name, size and modification time of a stored object.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ObjectInfo {
     pub name: String,
@@ -55,10 +53,8 @@ pub struct ObjectInfo {
     pub written_s: i64,
 }
 
-/// The storage used by a set of objects.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Size {
-    /// The total size of the objects.
     pub bytes: u64,
     /// The total size of the objects written since the requested time.
     pub recent_bytes: u64,
@@ -234,10 +230,7 @@ impl Objects {
         }
     }
 
-    /// Reads a whole object.
-    ///
-    /// # Errors
-    /// Fails with [`ObjectsError::Missing`] if the object does not exist, or if the store fails.
+    /// Reads a whole object. Returns [`ObjectsError::Missing`] if it does not exist.
     pub async fn read(&self, name: &str) -> Result<Bytes, ObjectsError> {
         let path = self.path(name)?;
         self.with_timeout(CALL_TIMEOUT, name, async { self.store.get(&path).await?.bytes().await }).await
@@ -254,9 +247,6 @@ impl Objects {
 
     /// Lists the objects in the folder `under` recursively, sorted by name. An empty `under` means the whole store.
     /// This takes minutes if there are many objects.
-    ///
-    /// # Errors
-    /// Fails if the store fails.
     pub async fn list(&self, under: &str) -> Result<Vec<ObjectInfo>, ObjectsError> {
         let (own_prefix, mut found): (&str, _) = (self.prefix.as_ref(), Vec::new());
         let on_object = |object: ObjectMeta| {
@@ -272,9 +262,6 @@ impl Objects {
 
     /// Returns the total size of the objects in the folder `under`, and of those written since `since_s` (Unix
     /// seconds). An empty `under` means the whole store. This takes minutes if there are many objects.
-    ///
-    /// # Errors
-    /// Fails if the store fails.
     pub async fn size(&self, under: &str, since_s: i64) -> Result<Size, ObjectsError> {
         let mut size = Size::default();
         let on_object = |object: ObjectMeta| {
@@ -296,9 +283,6 @@ impl Objects {
 
     /// Lists the direct subfolders of `under`, sorted by name. An empty `under` means the top level. This is fast
     /// however many objects they hold.
-    ///
-    /// # Errors
-    /// Fails if the store fails.
     pub async fn folders(&self, under: &str) -> Result<Vec<String>, ObjectsError> {
         let path = self.list_prefix(under)?;
         let listed = self.with_timeout(CALL_TIMEOUT, under, self.store.list_with_delimiter(path.as_ref())).await?;

@@ -9,7 +9,6 @@ use percent_encoding::percent_decode_str;
 
 use crate::error::ObjectsError;
 
-/// A directory or an S3-compatible bucket.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Location {
     Directory(PathBuf),
