@@ -44,7 +44,6 @@ impl Bucket {
         Duration::from_secs_f64((-self.level).max(0.0) / self.per_second).min(max_wait)
     }
 
-    /// Returns whether the bucket has refilled completely.
     pub fn is_full(&self, now: Instant) -> bool {
         let elapsed = now.saturating_duration_since(self.updated_at).as_secs_f64();
         self.level + elapsed * self.per_second >= self.burst

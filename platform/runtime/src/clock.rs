@@ -46,7 +46,6 @@ impl Moment {
     }
 }
 
-/// The operating system's clock.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct SystemClock;
 

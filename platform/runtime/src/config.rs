@@ -12,7 +12,6 @@ use toml::{Table, Value};
 
 use crate::text;
 
-/// The prefix of all of Hansard's environment variables.
 pub const ENV_PREFIX: &str = "HANSARD_";
 
 /// The type of a key, which determines how its environment variable is parsed.
@@ -70,10 +69,8 @@ impl Key {
     }
 }
 
-/// An invalid configuration.
 #[derive(Debug, thiserror::Error)]
 pub enum ConfigError {
-    /// The file is missing or unreadable.
     #[error("cannot read {path}: {reason}")]
     Read { path: PathBuf, reason: String },
     #[error("{path} is not a TOML file: {reason}")]

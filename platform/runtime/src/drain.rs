@@ -11,7 +11,6 @@ pub struct DrainTrigger(watch::Sender<bool>);
 #[derive(Debug, Clone)]
 pub struct Drain(watch::Receiver<bool>);
 
-/// Creates a trigger and a listener that is connected to it.
 pub fn drain() -> (DrainTrigger, Drain) {
     let (sender, receiver) = watch::channel(false);
     (DrainTrigger(sender), Drain(receiver))
@@ -23,7 +22,6 @@ impl DrainTrigger {
         self.0.send_replace(true);
     }
 
-    /// Creates another listener.
     pub fn subscribe(&self) -> Drain {
         Drain(self.0.subscribe())
     }
@@ -36,7 +34,6 @@ impl Drop for DrainTrigger {
 }
 
 impl Drain {
-    /// Returns whether the drain has started.
     pub fn started(&self) -> bool {
         *self.0.borrow()
     }
@@ -54,9 +51,6 @@ impl Drain {
 }
 
 /// Waits for SIGTERM, SIGINT or SIGHUP, and returns the signal's name.
-///
-/// # Errors
-/// Fails if a signal handler cannot be installed.
 pub async fn stop_signal() -> std::io::Result<&'static str> {
     let mut terminate = signal(SignalKind::terminate())?;
     let mut interrupt = signal(SignalKind::interrupt())?;

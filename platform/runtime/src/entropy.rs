@@ -6,26 +6,22 @@ use std::sync::{Mutex, PoisonError};
 use rand::rngs::StdRng;
 use rand::{RngCore, SeedableRng};
 
-/// A source of random bytes.
 pub trait Entropy: Send + Sync + 'static {
     /// Fills `bytes` with unpredictable (or, under a seed, reproducible) bytes.
     fn fill(&self, bytes: &mut [u8]);
 
-    /// Returns a uniformly random `u64`.
     fn next_u64(&self) -> u64 {
         let mut bytes = [0; 8];
         self.fill(&mut bytes);
         u64::from_be_bytes(bytes)
     }
 
-    /// Returns 16 random bytes for an id.
     fn id(&self) -> [u8; 16] {
         let mut bytes = [0; 16];
         self.fill(&mut bytes);
         bytes
     }
 
-    /// Returns 32 random bytes for a salt.
     fn salt(&self) -> [u8; 32] {
         let mut bytes = [0; 32];
         self.fill(&mut bytes);

@@ -46,7 +46,6 @@ impl<T> Lane<T> {
         Some((weight, item))
     }
 
-    /// Removes the newest item.
     fn pop_newest(&mut self) -> Option<(usize, T)> {
         let (weight, item) = self.items.pop_back()?;
         self.weight -= weight;
@@ -116,7 +115,6 @@ impl<K: Clone + Eq + Hash, T> FairQueue<K, T> {
         next.map(|(weight, _)| *weight)
     }
 
-    /// Returns the number of queued items.
     pub fn len(&self) -> usize {
         self.len
     }

@@ -8,9 +8,6 @@ use crate::config::{ConfigError, Key, merge_environment, merge_file};
 use crate::telemetry::propagation;
 
 /// Parses a configuration file, and returns the keys that it sets.
-///
-/// # Errors
-/// Fails if the file is invalid.
 pub fn config_file(keys: &[Key], text: &str) -> Result<Vec<String>, ConfigError> {
     let mut merged = Table::new();
     merge_file(&mut merged, keys, Path::new("hansard.toml"), text)?;

@@ -42,7 +42,6 @@ struct Flags {
     started: AtomicBool,
     ready: AtomicBool,
     draining: AtomicBool,
-    /// The latest reason for not being ready.
     unready_reason: Mutex<String>,
     /// The text that `/readyz` appends to "ok".
     remark: Mutex<String>,
@@ -68,7 +67,6 @@ impl Health {
         self.flags.jobs.get_or_init(|| jobs);
     }
 
-    /// Marks startup as complete.
     pub fn set_started(&self) {
         self.set(&self.flags.started, true);
     }
@@ -99,7 +97,6 @@ impl Health {
         self.set(&self.flags.draining, true);
     }
 
-    /// Returns whether startup is complete.
     pub fn started(&self) -> bool {
         self.flags.started.load(Ordering::SeqCst)
     }
@@ -160,7 +157,6 @@ impl Collector for Health {
     }
 }
 
-/// A handle to the running health and metrics listener.
 #[derive(Debug)]
 pub struct HealthListener {
     /// The bound address, with the actual port.
@@ -179,9 +175,6 @@ impl HealthListener {
 /// Serves metrics and health at `address` until `drain` starts.
 ///
 /// Start this drain last, so that probes see a draining process as not ready instead of unreachable.
-///
-/// # Errors
-/// Fails if `address` cannot be bound.
 pub async fn serve_health(
     transport: &dyn Transport,
     address: &str,

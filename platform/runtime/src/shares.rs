@@ -30,7 +30,6 @@ struct State<K> {
 }
 
 impl<K: Eq + Hash> Shares<K> {
-    /// Allows each holder `max_per_holder` shares at a time.
     pub fn new(max_per_holder: usize) -> Self {
         Self { max_per_holder, state: Mutex::new(State { holders: HashMap::new(), prune_at: PRUNE_THRESHOLD }) }
     }

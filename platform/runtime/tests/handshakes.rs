@@ -70,7 +70,6 @@ fn node() -> Arc<Tls> {
     Tls::load(&identity(directory.path(), "node", &ca, &ca, NODE)).unwrap()
 }
 
-/// Waits until the listener has closed a connection.
 async fn closed(stream: &mut DuplexStream) {
     stream.read_to_end(&mut Vec::new()).await.unwrap();
 }

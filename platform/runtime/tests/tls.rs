@@ -46,7 +46,7 @@ async fn call(address: &str, tls: Option<Arc<Tls>>, role: Role) -> Result<(), to
 const ROUTER: &[&str] = &["router.hansard.internal"];
 
 #[tokio::test]
-async fn both_sides_know_the_others_role() {
+async fn mutual_tls_identifies_the_role_of_each_side() {
     let (directory, ca) = (tempfile::tempdir().unwrap(), ca());
     let node = Tls::load(&identity(directory.path(), "node", &ca, &ca, NODE)).unwrap();
     let router = Tls::load(&identity(directory.path(), "router", &ca, &ca, ROUTER)).unwrap();
@@ -207,7 +207,7 @@ async fn visit(server: &Tls, client: &TlsConnector) -> Option<HandshakeKind> {
 }
 
 #[tokio::test]
-async fn sessions_resume_only_at_the_issuing_listener() {
+async fn tls_sessions_resume_only_at_the_issuing_listener() {
     let (directory, ca) = (tempfile::tempdir().unwrap(), ca());
     let paths = TlsPaths { ca: None, ..identity(directory.path(), "router", &ca, &ca, NODE) };
     let (server, another) = (Tls::load(&paths).unwrap(), Tls::load(&paths).unwrap());

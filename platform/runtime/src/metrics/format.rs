@@ -3,7 +3,6 @@
 
 use std::collections::BTreeMap;
 
-/// A text format for metrics.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Format {
     /// OpenMetrics 1.0.

@@ -15,7 +15,6 @@ mod process;
 
 pub use format::Format;
 
-/// The prefix of the names of Hansard's own metrics.
 const PREFIX: &str = "hansard";
 
 /// A metrics registry. Clones share it.
@@ -53,7 +52,6 @@ impl Metrics {
         register(registry.sub_registry_with_prefix(PREFIX))
     }
 
-    /// Returns all metrics as text in `format`.
     pub fn encode(&self, format: Format) -> String {
         let mut text = String::new();
         let registry = self.registry.lock().unwrap_or_else(PoisonError::into_inner);

@@ -22,7 +22,6 @@ const MAX_WAITING_PER_ADDRESS: usize = 1_024;
 /// How long a queued connection waits for its handshake to start.
 const QUEUE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The handshake limits of one listener.
 #[derive(Debug)]
 pub(super) struct Handshakes {
     slots: Arc<Semaphore>,

@@ -32,7 +32,6 @@ pub struct PeerInfo {
     /// The office in the peer's certificate, if any.
     pub office: Option<String>,
     pub encrypted: bool,
-    /// The peer's network address.
     pub address: String,
     /// Used to mark the connection as admitted. Only public listeners require that.
     pub admittance: Admittance,
@@ -59,7 +58,6 @@ impl PeerInfo {
     }
 }
 
-/// An accepted connection.
 pub struct PeerIo {
     io: BoxIo,
     info: PeerInfo,
@@ -241,7 +239,6 @@ impl PendingHandshake {
         }
     }
 
-    /// Counts the refusal, and closes the connection.
     fn refuse(self, why: &str) {
         self.refused.inc();
         tracing::debug!(address = %self.info.address, "{why}");

@@ -49,13 +49,13 @@ pub trait Transport: Send + Sync + 'static {
     /// Listens on `address`. Port 0 selects a free port.
     fn listen(&self, address: &str) -> BoxFuture<'static, io::Result<Box<dyn Listener>>>;
 
-    /// Returns the address to which connections for `address` are redirected, if any.
+    /// Returns the address that this process connects to instead of the advertised `address`, if the `reach` setting
+    /// maps it.
     fn redirect_for(&self, _address: &str) -> Option<&str> {
         None
     }
 }
 
-/// Accepts connections.
 pub trait Listener: Send + 'static {
     /// Returns the next connection and its peer's address. Cancel safe.
     fn accept(&mut self) -> BoxFuture<'_, io::Result<(BoxIo, String)>>;

@@ -17,13 +17,10 @@ const AGENT: &str = "hansard (reach ";
 /// The response header that marks a refusal caused by a wrong entry.
 const WRONG_REACH: &str = "hansard-wrong-reach";
 
-/// An invalid `reach` setting.
 #[derive(Debug, thiserror::Error)]
 pub enum ReachError {
-    /// An entry does not consist of two addresses.
     #[error("invalid reach entry {0:?}: expected ADVERTISED=HOST:PORT, such as node3.example.com:7400=10.1.0.7:7400")]
     Malformed(String),
-    /// Two entries have the same advertised address.
     #[error("reach has two entries for {0}; remove one")]
     Duplicate(String),
 }
@@ -36,9 +33,6 @@ pub struct Reach {
 
 impl Reach {
     /// Wraps `inner`. Each entry is `ADVERTISED=HOST:PORT`.
-    ///
-    /// # Errors
-    /// Fails if an entry is malformed or duplicated.
     pub fn new(inner: Arc<dyn Transport>, entries: &[String]) -> Result<Self, ReachError> {
         let mut redirects = BTreeMap::new();
         for entry in entries {

@@ -13,7 +13,7 @@ use tonic::transport::Channel;
 use super::channel::CONNECT_TIMEOUT;
 use super::{BoxFuture, BoxIo, Listener, Role, Tls, Transport, channel, tunnel};
 
-/// The pause between two reviews of the routes.
+/// The pause between two reviews, which check for each remote node whether it needs a relay.
 pub const RELAY_PERIOD: Duration = Duration::from_millis(500);
 /// How many direct probes in a row must succeed before a relay is dropped, so that a flapping link stays bypassed.
 const STABLE_PROBES: u32 = 10;
@@ -72,7 +72,6 @@ impl Relayed {
         Arc::new(Self { direct, tls, routes: Mutex::default() })
     }
 
-    /// The wrapped transport.
     pub fn direct(&self) -> &dyn Transport {
         &*self.direct
     }

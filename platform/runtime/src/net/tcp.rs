@@ -9,9 +9,7 @@ use tokio::net::{TcpListener, TcpStream};
 
 use super::{BoxFuture, BoxIo, Listener, Transport};
 
-/// Idle time before the first TCP keepalive probe.
 const KEEPALIVE_IDLE: Duration = Duration::from_secs(30);
-/// Time between TCP keepalive probes.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(10);
 /// The number of unanswered probes after which the kernel closes a connection.
 const KEEPALIVE_PROBES: u32 = 3;

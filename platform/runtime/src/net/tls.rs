@@ -23,7 +23,6 @@ const DAY_S: u64 = 86_400;
 /// The number of days before a certificate expires at which warnings start.
 const WARN_DAYS: u64 = 14;
 
-/// The interval between expiry warnings.
 const WARN_EVERY: Duration = Duration::from_secs(DAY_S);
 
 /// The minimum interval between checks for changed files. Each check reads a few KiB.
@@ -35,7 +34,6 @@ const BETWEEN_PROCESSES: &[&SupportedProtocolVersion] = &[&rustls::version::TLS1
 /// The read buffer size for links between processes. Without it, rustls would read 4 KiB at a time.
 const READ_BUFFER_BYTES: usize = 64 << 10;
 
-/// Why a TLS identity cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum TlsError {
     /// A file is missing, unreadable or invalid.
@@ -59,7 +57,6 @@ pub enum Http {
 }
 
 impl Http {
-    /// Returns the ALPN protocol id.
     const fn alpn(self) -> &'static [u8] {
         match self {
             Self::Http1 => b"http/1.1",
@@ -112,17 +109,11 @@ struct Loaded {
 
 impl Tls {
     /// Loads and validates an identity for gRPC.
-    ///
-    /// # Errors
-    /// The [`TlsError`] names the invalid file and the problem.
     pub fn load(paths: &TlsPaths) -> Result<Arc<Self>, TlsError> {
         Self::load_for(paths, Http::Http2)
     }
 
     /// Loads and validates an identity for a listener that speaks `http`.
-    ///
-    /// # Errors
-    /// See [`Tls::load`].
     pub fn load_for(paths: &TlsPaths, http: Http) -> Result<Arc<Self>, TlsError> {
         let files = paths.read()?;
         let state = State { loaded: load(paths, &files, http)?, files, checked_at: Instant::now(), warned_at: None };

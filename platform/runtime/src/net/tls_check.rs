@@ -20,9 +20,6 @@ const DAY_S: u64 = 86_400;
 impl TlsPaths {
     /// Checks that the files exist and match, and that the certificate is currently valid. For mutual TLS, also checks
     /// that the configured CAs accept the certificate for `role`.
-    ///
-    /// # Errors
-    /// The [`TlsError`] names the invalid file and the problem.
     pub fn check(&self, role: Role) -> Result<(), TlsError> {
         Tls::load(self)?;
         let files = self.read()?;
@@ -35,9 +32,6 @@ impl TlsPaths {
     }
 
     /// Checks that the certificate names either `site` as its office, or no office.
-    ///
-    /// # Errors
-    /// The [`TlsError`] says how to correct the setting.
     pub fn check_site(&self, site: &str) -> Result<(), TlsError> {
         let refused = |reason| TlsError::Refused { cert: self.cert.clone(), reason };
         let office = office_of(&self.read()?.chain()?[0]).map_err(|error| refused(error.to_string()))?;

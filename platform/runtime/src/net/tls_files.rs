@@ -29,12 +29,10 @@ pub struct TlsPaths {
 }
 
 impl TlsPaths {
-    /// Returns the paths of an identity for mutual TLS.
     pub fn mutual(cert: impl Into<PathBuf>, key: impl Into<PathBuf>, ca: impl Into<PathBuf>) -> Self {
         Self { cert: cert.into(), key: key.into(), ca: Some(ca.into()) }
     }
 
-    /// Returns the paths of a public listener's identity.
     pub fn public(cert: impl Into<PathBuf>, key: impl Into<PathBuf>) -> Self {
         Self { cert: cert.into(), key: key.into(), ca: None }
     }

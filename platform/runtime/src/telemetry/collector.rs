@@ -3,10 +3,8 @@
 
 use std::path::PathBuf;
 
-/// How spans are sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Protocol {
-    /// OTLP over gRPC.
     Grpc,
     /// Protobuf over HTTP, with one POST per batch.
     Http,
@@ -21,7 +19,6 @@ pub(super) struct Collector {
     pub(super) roots: Option<PathBuf>,
 }
 
-/// The collector that the settings select, and warnings about them.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct CollectorChoice {
     /// `None` if no spans are exported.
@@ -107,7 +104,6 @@ fn has_path(endpoint: &str) -> bool {
     rest.split_once('/').is_some_and(|(_, path)| !path.is_empty())
 }
 
-/// Appends the traces path to a base URL.
 fn with_traces_path(endpoint: &str) -> String {
     format!("{}/{HTTP_PATH}", endpoint.trim_end_matches('/'))
 }

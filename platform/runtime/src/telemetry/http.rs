@@ -19,7 +19,6 @@ use tokio::net::TcpStream;
 use tokio::runtime::Handle;
 use tokio_rustls::TlsConnector;
 
-/// The timeout for one request to the collector.
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// The maximum size of a response body, which only reports rejected spans.
 const MAX_RESPONSE_BYTES: usize = 64 << 10;

@@ -32,7 +32,6 @@ use tracing_subscriber::{Layer, fmt};
 
 use export::Exporter;
 
-/// The default log filter.
 const DEFAULT_LOG_FILTER: &str = "info";
 
 /// Prepended to every filter, which can override it. openraft logs every retry of every group, and Hansard logs the
@@ -44,7 +43,6 @@ const BASE_FILTER: &str = "openraft=error,openraft::raft::raft_inner=off,openraf
 /// below `info` are not even created.
 const TRACE_FILTER: &str = "info,hansard=debug,hansard_node=debug,hansard_router=debug,hansard_client=debug";
 
-/// The settings for logging and trace export.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct TelemetryConfig {
@@ -55,7 +53,6 @@ pub struct TelemetryConfig {
     pub otlp_endpoint: Option<String>,
 }
 
-/// Telemetry could not be initialised.
 #[derive(Debug, thiserror::Error)]
 pub enum TelemetryError {
     #[error("invalid log filter {filter:?} ({reason}); expected a value such as info,hansard_node=debug")]
@@ -155,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn stopped_group_logs_are_off_unless_filter_enables_them() {
+    fn logs_about_stopped_raft_groups_are_off_unless_filter_enables_them() {
         let directives = |given: &str| filter(given).unwrap().to_string();
         assert!(directives("info").contains("openraft::raft::raft_inner=off"), "{}", directives("info"));
         let overridden = directives("info,openraft::raft::raft_inner=debug");
