@@ -4,7 +4,6 @@
 use std::path::Path;
 use std::{fs, io};
 
-/// The UTF-8 byte order mark.
 const UTF8_BOM: &[u8] = b"\xef\xbb\xbf";
 
 /// Reads a text file that is in UTF-8 or UTF-16.
@@ -16,9 +15,6 @@ pub fn read(path: &Path) -> io::Result<String> {
 }
 
 /// Like [`read`], but from an open source such as standard input.
-///
-/// # Errors
-/// See [`read`].
 pub fn read_from(mut source: impl io::Read) -> io::Result<String> {
     let mut bytes = Vec::new();
     source.read_to_end(&mut bytes)?;
