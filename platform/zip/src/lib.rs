@@ -35,7 +35,6 @@ pub struct Archive<W> {
 }
 
 impl<W: Write> Archive<W> {
-    /// Starts an empty archive.
     pub fn new(out: W, format: Format) -> Self {
         Self { out, format, at: 0, files: 0, directory: Vec::new() }
     }
@@ -81,7 +80,6 @@ impl<W: Write> Archive<W> {
     }
 }
 
-/// Converts a size or offset to ZIP's 32 bits.
 fn to_u32(bytes: u64) -> u32 {
     u32::try_from(bytes).expect("the size of an archive is bounded")
 }
