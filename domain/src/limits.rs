@@ -264,7 +264,7 @@ pub const MAX_POLICY_RULES: usize = 1_000;
 pub const MAX_POLICY_GROUPS: usize = 10_000;
 /// Users named individually in a policy. Larger sets should be groups.
 pub const MAX_POLICY_PEOPLE: usize = 1_000;
-/// Rooms that a policy opens to all users, regardless of its rules.
+/// Rooms that a policy exempts from information barriers, such as company announcements.
 pub const MAX_COMMON_ROOMS: usize = 100;
 /// Bytes in a policy, so that it fits in a `meta` command.
 pub const MAX_POLICY_BYTES: usize = 240 * 1_024;

@@ -31,7 +31,6 @@ pub struct Shard {
     poisoned: bool,
 }
 
-/// The result of applying batches.
 #[derive(Debug, Default)]
 pub struct Applied {
     /// One outcome per command, in order.
@@ -46,7 +45,6 @@ pub struct Applied {
 }
 
 impl Shard {
-    /// Loads a shard from its rows.
     pub fn load<R: Rows>(id: ShardId, rows: &R) -> Result<Self, R::Error> {
         Self::load_with_caches(id, rows, CACHED_ROOMS, CACHED_MEMBERS)
     }
@@ -69,7 +67,6 @@ impl Shard {
         &self.warm.head.frontier
     }
 
-    /// The number of entries in the audit log.
     pub fn record_size(&self) -> u64 {
         self.warm.head.frontier.size()
     }
@@ -79,7 +76,6 @@ impl Shard {
         self.warm.head.frontier.root()
     }
 
-    /// The shard's current feature level.
     pub fn level(&self) -> u64 {
         self.warm.head.level.max(FIRST)
     }
@@ -176,8 +172,7 @@ fn apply_one(stage: &mut Stage<'_>, command: &Command) -> Result<Outcome, ReadFa
         }
         return Ok(outcome);
     }
-    // The barrier command, or the first command after it, raises the level. A command with a lower level never lowers
-    // it.
+    // A command of a higher feature level, normally `RaiseLevel`, raises the shard's level. The level never decreases.
     if command.level > stage.warm.head.level {
         stage.warm.head.level = command.level;
         commands::time_index::start_if_empty(stage);

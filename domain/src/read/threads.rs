@@ -31,7 +31,6 @@ pub struct ThreadView {
     pub unread: u64,
 }
 
-/// A page of a thread.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct ThreadPage {
     /// The messages with their latest edits applied, by ascending seq. The thread's root comes first.
@@ -50,7 +49,6 @@ pub struct ThreadPage {
     pub following: bool,
 }
 
-/// The reading user, with the parts of the room that they may see and their read mark.
 struct Reader<'a> {
     person: PersonId,
     sight: &'a VisibleRanges,

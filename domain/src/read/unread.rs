@@ -22,7 +22,6 @@ const MAX_SCANNED_TOTAL: usize = 10_000;
 /// The maximum number of bytes that are scanned for one response, over all rooms.
 const MAX_SCANNED_BYTES: usize = 4 << 20;
 
-/// A user's unread counts in a room.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Unread {
     pub room: RoomId,
@@ -121,7 +120,6 @@ fn messages_before<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<u64, R::
     Ok(messages)
 }
 
-/// The result of scanning unread entries.
 #[derive(Default)]
 struct ScanCounts {
     /// The number of messages that do not count as unread: the user's own, and redacted ones.
@@ -159,7 +157,6 @@ fn scan<R: Rows>(
     Ok(seen)
 }
 
-/// Returns whether a message above the read mark counts as unread for the user.
 fn counts_as_unread(message: &EventRow, person: PersonId) -> bool {
     message.actor != person && !message.state.is_hidden()
 }
@@ -238,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mark_that_is_newer_than_the_room_leaves_nothing_unread() {
+    fn read_mark_ahead_of_a_stale_room_row_leaves_nothing_unread() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.say(ANN, "x"), Ok(3));
         let room = world.rows.clone();

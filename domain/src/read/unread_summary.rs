@@ -21,7 +21,6 @@ pub struct UnreadSummary {
     pub rooms: Vec<UnreadRoom>,
 }
 
-/// A room with unread messages.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct UnreadRoom {
     pub room: RoomId,
@@ -29,15 +28,13 @@ pub struct UnreadRoom {
     pub name: String,
     /// In a group DM: the other members.
     pub group: Option<Vec<PersonId>>,
-    /// In a DM: the other user.
     pub peer: Option<PersonId>,
-    /// The number of unread messages.
     pub messages: u64,
     /// How many of the unread messages mention the user.
     pub mentions: u64,
 }
 
-/// What waits for a person in the rooms of this shard.
+/// Summarises a user's unread messages in this shard, according to their notification settings.
 pub fn unread_summary<R: Rows>(rows: &R, person: PersonId) -> Result<UnreadSummary, R::Error> {
     let (mut found, mut after, mut scanned) = (UnreadSummary::default(), None, 0);
     while scanned < MAX_ROOMS {

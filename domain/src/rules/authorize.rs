@@ -48,13 +48,9 @@ pub struct Facts<'a> {
 /// The inputs to [`authorize`] that come from rows, owned. See [`crate::read::facts`].
 #[derive(Clone, Default, Debug)]
 pub struct LoadedFacts {
-    /// See [`Facts::room`].
     pub room: Option<Room>,
-    /// See [`Facts::actor`].
     pub actor: Option<Member>,
-    /// See [`Facts::subject`].
     pub subject: Option<Member>,
-    /// See [`Facts::target`].
     pub target: Option<Target>,
 }
 
@@ -148,7 +144,7 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
             read(facts)?;
             message(facts.actor.ok_or(Refusal::RoomUnknown)?, target, facts).map(|_| RuleId::MembersMark)
         }
-        // Former members can still remove the room's messages from their own lists.
+        // Former members can still remove saved messages and cancel scheduled ones.
         Action::Unsave { .. } if facts.actor.is_some() => Ok(RuleId::MembersMark),
         Action::Unsave { .. } => read(facts).map(|()| RuleId::MembersMark),
         Action::CancelScheduled { .. } if facts.actor.is_some() => Ok(RuleId::AuthorsCancel),
@@ -246,8 +242,8 @@ fn deny_non_member(room: &Room, facts: &Facts<'_>) -> Refusal {
 fn by_policy(rule: RuleId, facts: &Facts<'_>) -> Result<RuleId, Refusal> {
     let is_shared = facts.room.is_some_and(|room| room.settings.shared_from.is_some());
     match facts.meeting {
-        // Under a policy, the proposer must have allowed the shared history explicitly, because its check may predate
-        // the sharing.
+        // Under a policy, history is shared only if the proposer's verdict says so, because its check may predate the
+        // sharing.
         Meeting::FromStart if is_shared => Ok(RuleId::ReadsSharedHistory),
         Meeting::Free if is_shared && facts.policy == 0 => Ok(RuleId::ReadsSharedHistory),
         Meeting::Free | Meeting::FromStart => Ok(rule),

@@ -40,7 +40,6 @@ impl Meeting {
         }
     }
 
-    /// Returns the verdict that a command's rule number carries.
     pub(crate) fn from_rule(number: u16) -> Self {
         let verdict =
             [Self::Contact, Self::Ask, Self::Never, Self::FromNow, Self::FromStart].into_iter().find(|meeting| {

@@ -50,7 +50,6 @@ pub(super) fn post(room: &Room, member: &Member) -> Result<RuleId, Refusal> {
     if is_barred { Err(Refusal::OnlyOwnersPost) } else { Ok(RuleId::MembersSpeak) }
 }
 
-/// Checks whether the room has space for another member.
 pub(super) fn has_space(room: &Room) -> Result<(), Refusal> {
     match room.visibility {
         Visibility::Group if room.members >= MAX_GROUP_DM_MEMBERS => Err(Refusal::GroupTalkFull),

@@ -12,7 +12,6 @@ pub enum RuleId {
     AnyoneOpensDirect = 2,
     /// Members may post.
     MembersSpeak = 3,
-    /// Authors may edit their messages.
     AuthorsEdit = 4,
     /// Authors may delete their messages.
     AuthorsRedact = 5,
@@ -20,17 +19,13 @@ pub enum RuleId {
     OwnersRedact = 6,
     /// Any user who was not removed may join a public room.
     AnyoneJoinsPublic = 7,
-    /// Members may leave.
     MembersLeave = 8,
     /// Members may invite users as members or guests.
     MembersInvite = 9,
     /// Owners may invite any user, with any role.
     OwnersInvite = 10,
-    /// Owners may remove members.
     OwnersRemove = 11,
-    /// Owners may change roles.
     OwnersSetRoles = 12,
-    /// Owners may set the topic.
     OwnersSetTopic = 13,
     /// Members may set their read marks and other personal marks.
     MembersMark = 14,
@@ -49,7 +44,6 @@ pub enum RuleId {
     InvitedReturn = 21,
     /// Members may pin messages that they can see.
     MembersPin = 22,
-    /// Members may change their notification setting.
     MembersSetNotify = 23,
     /// Approved contacts may communicate where the policy requires an approval.
     ContactsTalk = 25,
@@ -79,7 +73,7 @@ pub enum RuleId {
     OfficersKeepRecords = 30,
     /// `meta`: auditors may access the data within their scopes.
     AuditorsAccess = 31,
-    /// `meta`: users may accept the notice, for themselves and their bots.
+    /// `meta`: users may accept the notice that conversations are recorded, for themselves and their bots.
     PeopleAccept = 32,
     /// Records officers may erase content for legal reasons.
     OfficersErase = 33,
@@ -124,7 +118,6 @@ pub enum RuleId {
 }
 
 impl RuleId {
-    /// Returns the number stored in the audit log.
     pub const fn number(self) -> u16 {
         self as u16
     }

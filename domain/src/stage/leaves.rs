@@ -29,7 +29,6 @@ impl Leaves {
         Self { tail, ..Self::default() }
     }
 
-    /// Adds an entry of the current batch.
     pub(crate) fn push(&mut self, header: &Header, commitment: &Commitment) {
         self.unhashed.put_u8(LEAF);
         header.encode_to(&mut self.unhashed);

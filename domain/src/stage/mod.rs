@@ -205,7 +205,6 @@ impl<'a> Stage<'a> {
         Ok(MemberAt { person, index })
     }
 
-    /// Returns the room, if it exists.
     pub(crate) fn room(&self, at: RoomAt) -> Option<&Room> {
         self.warm.rooms.at(at.index).row.value.as_ref()
     }
@@ -216,7 +215,6 @@ impl<'a> Stage<'a> {
         cached.as_mut().expect("authorisation found the room")
     }
 
-    /// Stores a new room.
     pub(crate) fn put_room(&mut self, at: RoomAt, room: Room) {
         *mark_dirty(&mut self.warm.rooms.at_mut(at.index).row, at.index, &mut self.dirty_rooms) = Some(room);
     }
@@ -233,7 +231,6 @@ impl<'a> Stage<'a> {
         cached.as_mut().expect("authorisation found the member")
     }
 
-    /// Stores a new membership.
     pub(crate) fn put_member(&mut self, at: MemberAt, member: Member) {
         *mark_dirty(self.warm.members.at_mut(at.index), at.index, &mut self.dirty_members) = Some(member);
     }
@@ -292,7 +289,6 @@ impl<'a> Stage<'a> {
         }
     }
 
-    /// Replaces an existing entry.
     pub(crate) fn replace_event(&mut self, room: RoomAt, seq: u64, row: &EventRow) -> Result<(), ReadFailed> {
         let number = self.blocks_of(room);
         self.warm.blocks.replace(&self.rows, number, seq, row).map(drop)
@@ -413,12 +409,11 @@ impl<'a> Stage<'a> {
     }
 }
 
-/// Whether a command's action has a kind, so that it adds an audit log entry even if it is refused.
+/// Whether a command's action has an entry kind, so that its commitment is computed in bulk with the batch.
 fn is_recorded(command: &Command) -> bool {
     command.action.kind().is_some()
 }
 
-/// Marks a cached row as dirty, and returns its value for changing.
 fn mark_dirty<'a, T>(
     cached: &'a mut CachedRow<T>,
     index: CacheIndex,

@@ -24,7 +24,6 @@ const MAX_SPARE_BUFFERS: usize = 32;
 /// The maximum capacity of a spare buffer: a full block plus the entry that exceeds its size limit.
 const MAX_SPARE_BYTES: usize = 64 * 1_024;
 
-/// A room's uncommitted blocks.
 struct PendingRoom {
     room: RoomId,
     /// The room's index in the cache of rooms.

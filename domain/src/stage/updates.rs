@@ -39,7 +39,6 @@ impl RoomUpdates {
         self.entries.push(AddedEntry { batch: at.0, command: at.1, seq, time_us, kind, role, visibility, target });
     }
 
-    /// Appends the entries of later batches.
     pub(crate) fn append(&mut self, later: Self) {
         self.entries.extend(later.entries);
     }

@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn hashes_depend_on_every_byte_and_on_the_key() {
+    fn id_hash_depends_on_every_byte_and_on_the_secret_key() {
         let (one, other) = (KeyedHashing::default(), KeyedHashing::default());
         let id = [0x5a_u8; 32];
         let hash = one.hash_one(id);

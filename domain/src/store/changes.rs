@@ -30,11 +30,9 @@ enum Value {
 /// Size estimates for a commit, as (per command, fixed overhead). They assume short messages, and are rounded up.
 const BYTES: (usize, usize) = (448, 4 * 1_024);
 const ROWS: (usize, usize) = (2, 8);
-/// The maximum preallocation, regardless of the number of commands.
 const MAX_PREALLOCATED_BYTES: usize = 512 * 1_024;
 
 impl Changes {
-    /// Preallocates for the expected changes of `commands` commands.
     pub(crate) fn with_capacity(commands: usize) -> Self {
         let bytes = (BYTES.0 * commands + BYTES.1).min(MAX_PREALLOCATED_BYTES);
         let rows = (ROWS.0 * commands + ROWS.1).min(MAX_PREALLOCATED_BYTES / BYTES.0);

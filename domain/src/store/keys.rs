@@ -17,12 +17,13 @@ pub(crate) fn member(room: RoomId, person: PersonId) -> [u8; 32] {
     pair(room.as_bytes(), person.as_bytes())
 }
 
-/// The key in `PersonRoom` and `ReadMark`.
+/// The key of a user's row for a room, as in `PersonRoom`, `ReadMark` and `Saved`.
 pub(crate) fn person_room(person: PersonId, room: RoomId) -> [u8; 32] {
     pair(person.as_bytes(), room.as_bytes())
 }
 
-/// The key of the event block whose last entry has this seq.
+/// The key of the event block whose last entry has this seq. Rows about one message, such as `Thread`, use the same
+/// key.
 pub(crate) fn event(room: RoomId, seq: u64) -> [u8; 24] {
     let mut key = [0; 24];
     key[..16].copy_from_slice(room.as_bytes());
@@ -54,14 +55,12 @@ pub(crate) fn reply(room: RoomId, root: u64, seq: u64) -> [u8; 32] {
     key
 }
 
-/// The key of a review queue item.
 pub(crate) fn review(decided: bool, item: u64) -> [u8; 9] {
     let mut key = [u8::from(decided); 9];
     key[1..].copy_from_slice(&item.to_be_bytes());
     key
 }
 
-/// The key of a branch in its shard's list of branches.
 pub(crate) fn branch(rejoined: bool, room: RoomId) -> [u8; 17] {
     let mut key = [u8::from(rejoined); 17];
     key[1..].copy_from_slice(room.as_bytes());
@@ -95,7 +94,6 @@ pub(crate) fn dedup(owner: &[u8; 32], request: RequestId) -> [u8; 48] {
     key
 }
 
-/// Returns the last request id from the key of a request block.
 pub(crate) fn last_request(key: &[u8]) -> RequestId {
     RequestId::from_bytes(*key.last_chunk().expect("dedup keys end with a request id"))
 }

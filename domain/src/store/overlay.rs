@@ -20,12 +20,10 @@ impl<'a> Overlay<'a> {
         Self { rows, changes: BTreeMap::new() }
     }
 
-    /// Returns the overlay with its type erased, as a state machine takes it.
     pub(crate) fn as_dyn(&self) -> DynRows<'_> {
         DynRows(self)
     }
 
-    /// Adds changes on top of the earlier ones.
     pub(crate) fn add(&mut self, changes: Vec<Change>) {
         self.changes.extend(changes.into_iter().map(|Change { table, key, value }| ((table, key.to_vec()), value)));
     }

@@ -248,7 +248,8 @@ tables! {
     ScheduleToken = 130,
     /// meta: hash of a revoked token's id -> nothing. Unlike a row of `Revoked`, it stays after the token expires.
     EverRevoked = 131,
-    /// source table, user, time, room -> nothing: the items of users' lists. One more row tracks the initial build.
+    /// source table, user, time, room -> nothing: the times of a user's mentions, saved messages and similar items. One
+    /// more row tracks the initial build.
     TimeIndex = 135,
     /// meta: shard -> the number of its forced failovers, and whether it is still waiting for voters.
     RescueCount = 136,
@@ -259,7 +260,6 @@ pub trait Rows {
     /// A read failure, from which the caller cannot recover.
     type Error: std::error::Error + Send + Sync + 'static;
 
-    /// Returns the value of the row with this key.
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, Self::Error>;
 
     /// Visits the rows in `from..to`, in ascending order, or descending if `reverse`. Stops when `visit` returns false.
@@ -332,7 +332,6 @@ pub struct MemRows {
 }
 
 impl MemRows {
-    /// Applies the changes.
     pub fn commit(&mut self, changes: &[Change]) {
         for change in changes {
             let key = (change.table, change.key.to_vec());
@@ -343,7 +342,6 @@ impl MemRows {
         }
     }
 
-    /// The number of rows in all tables.
     pub fn len(&self) -> usize {
         self.rows.len()
     }
