@@ -31,7 +31,6 @@ pub(crate) const ROOMS_AT_ONCE: usize = 8;
 /// How long the servers get to flush buffered writes before their costs are sampled.
 const SETTLE: Duration = Duration::from_secs(1);
 
-/// Counts of message outcomes.
 #[derive(Default)]
 struct Tally {
     acked: u64,
@@ -42,12 +41,11 @@ struct Tally {
     foreign: u64,
 }
 
-/// The state that all publishers share.
 struct Load {
     started: Instant,
     measure_from: Instant,
     until: Instant,
-    /// The interval between a publisher's messages. `None` means a closed loop.
+    /// The interval between a publisher's messages. `None` means a closed loop: each ack triggers the next send.
     interval: Option<Duration>,
     bytes: usize,
     latencies: Mutex<Latencies>,

@@ -102,7 +102,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn join_collects_results_in_order_or_returns_first_error() {
+    async fn try_join_n_collects_results_in_order_or_returns_first_error() {
         let mut number = 0;
         let found = try_join_n(5, || {
             number += 1;

@@ -15,9 +15,7 @@ use crate::disk;
 const START_TIMEOUT: Duration = Duration::from_secs(120);
 pub(crate) const STOP_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The name of the ready file in the cluster's directory.
 const READY: &str = "ready.json";
-/// The name of the data directory in the cluster's directory.
 const DATA: &str = "data";
 
 #[derive(Clone, Copy, Debug)]

@@ -7,7 +7,7 @@ use anyhow::{Context, Result, bail};
 /// In-memory file systems, on which a sync costs nothing and results would be meaningless.
 const IN_MEMORY: [&str; 3] = ["tmpfs", "ramfs", "devtmpfs"];
 
-/// Fails if the directory is not on a disk.
+/// Fails if the directory is on an in-memory file system.
 pub(crate) fn require_disk(directory: &Path) -> Result<()> {
     let directory = directory.canonicalize().with_context(|| format!("cannot resolve {}", directory.display()))?;
     let mounts = std::fs::read_to_string("/proc/self/mounts").context("cannot read /proc/self/mounts")?;

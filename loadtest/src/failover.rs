@@ -28,7 +28,7 @@ use crate::{
     target::{Target, with_target},
 };
 
-/// The number of slots. A new cluster divides them into equal ranges, one per shard.
+/// The number of slots of the room id space. A new cluster divides them into equal ranges, one per shard.
 const SLOTS: usize = 4_096;
 /// How long rooms are observed after a kill.
 const OBSERVATION_TIME: Duration = Duration::from_secs(5);
@@ -37,7 +37,6 @@ const HEALTH_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long the cluster must stay healthy before the next kill, because leaders are rebalanced after a restart.
 const STEADY: Duration = Duration::from_secs(3);
 
-/// A room with its sender and the messages sent to it.
 struct RoomSender {
     client: Client,
     room: String,
@@ -53,7 +52,6 @@ struct State {
     in_flight_since: Option<Instant>,
 }
 
-/// A message that was acked.
 #[derive(Clone, Copy)]
 struct Sent {
     at: Instant,

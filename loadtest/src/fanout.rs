@@ -41,10 +41,9 @@ const DRAIN: Duration = Duration::from_secs(30);
 const IN_FLIGHT: u32 = 64;
 /// The number of items that a follower reads at once.
 const BATCH: usize = 256;
-/// WebSockets that connect concurrently.
+/// The maximum number of WebSockets that connect concurrently.
 const CONNECTING: u32 = 32;
 
-/// The state that all followers share.
 struct Room {
     started: Instant,
     measure_from: Instant,
@@ -250,7 +249,6 @@ async fn read_websockets(mut events: Events, followers: u32, room: Arc<Room>) {
     }
 }
 
-/// The schedule on which messages are due.
 struct Schedule {
     started: Instant,
     until: Instant,

@@ -15,7 +15,6 @@ use crate::transcript::{Texts, Transcript};
 /// the servers' queues.
 const IN_FLIGHT: usize = 1_024;
 
-/// A room, the client that reads and writes it, and the messages sent to it.
 pub(crate) struct Room {
     pub(crate) client: Client,
     pub(crate) id: String,
@@ -75,7 +74,6 @@ pub(crate) async fn fill(rooms: &[Arc<Room>], each: u64) -> Result<()> {
 }
 
 impl Room {
-    /// Sends the next message.
     pub(crate) async fn send_next(&self) -> Result<()> {
         let counter = self.transcript.next();
         let receipt = self.client.send(&self.id, self.transcript.texts.of(counter)).await?;
@@ -84,7 +82,6 @@ impl Room {
     }
 }
 
-/// Returns the total number of acked messages.
 pub(crate) fn acked(rooms: &[Arc<Room>]) -> u64 {
     rooms.iter().map(|room| room.transcript.count()).sum()
 }

@@ -28,7 +28,6 @@ use crate::{
 /// The server ends a page early when its contents reach this size. See docs/integrate/protocol-reference.md.
 const PAGE_BYTES: usize = 1 << 20;
 
-/// The state that all readers share.
 struct Load {
     rooms: Vec<Arc<Room>>,
     page: u64,
@@ -218,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn page_must_cover_requested_range() {
+    fn history_page_check_requires_exactly_the_requested_range() {
         let good = |from, to, cursor| check_page(&page(from, to, 50), cursor, 50, 10).is_ok();
         assert!(good(1, 10, (0, 0)) && good(48, 50, (47, 0)), "forwards");
         assert!(good(40, 49, (0, 50)) && good(1, 3, (0, 4)) && good(41, 50, (0, 51)), "backwards");

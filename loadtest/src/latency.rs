@@ -33,7 +33,6 @@ impl Latencies {
         self.histogram.saturating_record(latency.as_micros().clamp(1, u128::from(MAX_US)) as u64);
     }
 
-    /// Returns the latency at a quantile, in milliseconds.
     pub(crate) fn at_ms(&self, quantile: f64) -> f64 {
         self.histogram.value_at_quantile(quantile) as f64 / 1_000.0
     }

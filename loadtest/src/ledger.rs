@@ -13,7 +13,6 @@ pub(crate) struct Ticket {
     prior_acked_seq: u64,
 }
 
-/// The known state of one message.
 #[derive(Clone, Copy, Debug, Default)]
 struct Slot {
     /// The seq in the message's ack, or 0 if it was not acked.
@@ -35,7 +34,6 @@ pub(crate) struct Ledger {
     overtaken: u64,
 }
 
-/// Counts of the anomalies that were found.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub(crate) struct Findings {
     /// Acked but not stored.
@@ -54,7 +52,6 @@ pub(crate) struct Findings {
 }
 
 impl Findings {
-    /// Returns whether any guarantee was violated.
     pub(crate) fn has_violations(&self) -> bool {
         self.lost + self.duplicated + self.reordered + self.misplaced > 0
     }
@@ -83,7 +80,8 @@ impl Ledger {
         Ticket { counter, room, prior_acked_seq: self.highest_acked[room] }
     }
 
-    /// Records a message's ack.
+    /// Records a message's ack, and counts it as reordered unless its seq is above all that were acked before it was
+    /// sent.
     pub(crate) fn acked(&mut self, ticket: Ticket, seq: u64) {
         self.reordered += u64::from(seq <= ticket.prior_acked_seq);
         self.slots[ticket.counter as usize].acked = seq;

@@ -12,7 +12,6 @@ use crate::{
     scrape,
 };
 
-/// The processes to measure.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Meter {
     /// The names of the server processes, by pid. Their children are measured too.
@@ -43,7 +42,6 @@ pub(crate) struct ProcessCost {
     pub(crate) written_bytes: u64,
 }
 
-/// The resource usage over an interval.
 #[derive(Clone, Debug)]
 pub(crate) struct Costs {
     pub(crate) elapsed: Duration,

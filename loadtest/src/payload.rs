@@ -7,7 +7,6 @@ const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwx
 /// The metadata at the start of a generated text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Stamp {
-    /// The publisher's number.
     pub(crate) publisher: u32,
     /// The message's number among its publisher's messages, from 0.
     pub(crate) counter: u64,
@@ -84,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn foreign_text_has_no_stamp() {
+    fn text_not_generated_by_the_load_test_has_no_stamp() {
         assert_eq!(Stamp::read("hello"), None);
         assert_eq!(Stamp::read(&"ä".repeat(40)), None);
     }

@@ -24,7 +24,6 @@ const SAMPLED_ROOMS: usize = 64;
 /// The pause after preloading, so that compaction of that data does not count towards the test's cost.
 const COMPACTION_PAUSE: Duration = Duration::from_secs(5);
 
-/// A summary of the preloaded data.
 #[derive(Default)]
 pub(crate) struct Preloaded {
     rooms: usize,
@@ -56,7 +55,7 @@ pub(crate) async fn store(args: &AppendArgs, clients: &[Client]) -> Result<Prelo
 }
 
 impl Preloaded {
-    /// Adds the preload figures to the report.
+    /// Adds the preload figures to the report, and fails it if the sampled rooms did not read back correctly.
     pub(crate) fn report(&self, report: &mut Report) {
         if self.rooms == 0 {
             return;

@@ -36,12 +36,10 @@ pub(crate) fn usage(pid: u32) -> Option<Usage> {
     })
 }
 
-/// Returns a process's short name.
 pub(crate) fn name(pid: u32) -> String {
     fs::read_to_string(format!("/proc/{pid}/comm")).map(|name| name.trim().to_owned()).unwrap_or_default()
 }
 
-/// Returns these processes and all their descendants.
 pub(crate) fn with_descendants(roots: &[u32]) -> BTreeSet<u32> {
     let mut children: HashMap<u32, Vec<u32>> = HashMap::new();
     for entry in fs::read_dir("/proc").into_iter().flatten().flatten() {

@@ -22,7 +22,6 @@ const TOKEN_LIFETIME: Duration = Duration::from_secs(24 * 3_600);
 /// The number of items that a reader receives at once and covers with one read mark.
 const BATCH: usize = 256;
 
-/// The simulated readers.
 #[derive(Default)]
 pub(crate) struct Readers {
     people: u32,

@@ -31,7 +31,6 @@ use crate::{
 
 /// The metric for the number of entries in a shard's audit log. Nearly all entries are messages.
 const ENTRIES_METRIC: &str = "hansard_node_shard_record_entries";
-/// The interval at which the new node's progress is polled.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// The timeout for one step of the replacement procedure.
 const STEP_TIMEOUT: Duration = Duration::from_secs(60);
@@ -50,7 +49,6 @@ struct Traffic {
     latencies: Mutex<[Latencies; PHASES.len()]>,
 }
 
-/// Measurements of the new node's catch-up.
 struct Recovered {
     /// The time from the join call until the node votes in all shards and has all entries that the others had at the
     /// previous poll.

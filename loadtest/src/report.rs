@@ -46,7 +46,6 @@ impl Report {
         self.figures.push((key.to_owned(), value.map_or(Value::Null, rounded)));
     }
 
-    /// Adds latency percentiles in milliseconds.
     pub(crate) fn add_latencies(&mut self, name: &str, found: Percentiles) {
         for (percentile, value) in [
             ("p50", found.p50),
@@ -219,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn thresholds_are_checked() {
+    fn report_fails_when_a_command_line_threshold_is_missed() {
         let failures = |line: &str| {
             let common = common(line);
             let mut report = report(&common);

@@ -11,9 +11,7 @@ use tokio::{
 /// The counter of fsyncs of a node's log.
 pub(crate) const FSYNCS: &str = "hansard_node_fsyncs_total";
 
-/// The timeout for scraping one listener.
 const SCRAPE_TIMEOUT: Duration = Duration::from_secs(3);
-/// The maximum number of bytes read from one page.
 const MAX_PAGE_BYTES: u64 = 8 << 20;
 
 /// Sums a counter over all these listeners. Returns `None` if any of them does not report it.
@@ -82,7 +80,7 @@ mod tests {
                         hansard_node_fsyncs_total_other 9\nhansard_x_total{shard=\"a b\"} 2\nhansard_x_total{shard=\"c\"} 3 # {}\n";
 
     #[test]
-    fn reads_counters_with_and_without_labels() {
+    fn metrics_page_counters_are_read_with_and_without_labels() {
         assert_eq!(read(PAGE, FSYNCS), Some(41));
         assert_eq!(read(PAGE, "hansard_missing_total"), None);
         assert_eq!(

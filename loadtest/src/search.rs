@@ -160,7 +160,6 @@ fn query(text: &str) -> SearchMessagesRequest {
     SearchMessagesRequest { text: text.to_owned(), ..SearchMessagesRequest::default() }
 }
 
-/// The kinds of search query.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Kind {
     Rare,

@@ -126,7 +126,8 @@ impl Target {
         Ok(target)
     }
 
-    /// Only warns, because scripts written for earlier releases run benchmarks against ordinary clusters.
+    /// Warns if the cluster may be a production cluster. It does not refuse, because scripts written for earlier
+    /// releases run benchmarks against ordinary clusters.
     async fn warn_unless_for_load_tests(&self) -> Result<()> {
         let client = self.connect().await?;
         if client.cluster_status().await.is_ok_and(|status| status.for_load_tests) {
@@ -144,12 +145,10 @@ impl Target {
         Ok(())
     }
 
-    /// Opens a new session.
     pub(crate) async fn connect(&self) -> Result<Client> {
         self.connect_as(&self.token).await
     }
 
-    /// Opens a new session with the given token.
     pub(crate) async fn connect_as(&self, token: &str) -> Result<Client> {
         let mut config = Config::new(self.routers.iter(), token.trim());
         config.agent = AGENT.to_owned();
@@ -175,7 +174,6 @@ impl Target {
         Ok(Sockets::new(self.ca.clone(), Vec::new()).connect(url).await?)
     }
 
-    /// Returns the first frame for a WebSocket session.
     pub(crate) fn hello(&self) -> Hello {
         Hello { token: self.token.trim().to_owned(), agent: AGENT.to_owned(), ..Hello::default() }
     }
@@ -260,7 +258,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reads_a_ready_file() {
+    fn ready_file_provides_routers_token_and_processes_to_measure() {
         let path = std::env::temp_dir().join(format!("hansard-ready-{}.json", std::process::id()));
         let text = r#"{"routers":[{"name":"router1","site":"boston","grpc":"http://127.0.0.1:1","ws":"ws://x","metrics":"http://127.0.0.1:2/metrics","pid":11}],
             "nodes":[{"id":"5","name":"node1","rpc":"127.0.0.1:3","metrics":"http://127.0.0.1:4/metrics","pid":12,"data":"/d"},{"id":"6","name":"node2","metrics":"http://127.0.0.1:5/metrics","pid":0}],

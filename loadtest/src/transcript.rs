@@ -18,7 +18,6 @@ pub(crate) struct Texts {
 }
 
 impl Texts {
-    /// Returns the text of message number `counter`.
     pub(crate) fn of(self, counter: u64) -> String {
         let stamp = Stamp { publisher: self.room, counter, intended_us: 0 };
         TextGenerator::new(self.seed, u64::from(self.room) << 40 | counter).text(stamp, self.bytes)
@@ -48,12 +47,10 @@ impl Transcript {
         acks.len() as u64 - 1
     }
 
-    /// Records a message's ack.
     pub(crate) fn acked(&self, counter: u64, seq: u64) {
         self.acks()[counter as usize] = seq;
     }
 
-    /// Returns the number of acked messages.
     pub(crate) fn count(&self) -> u64 {
         self.acks().iter().filter(|seq| **seq != 0).count() as u64
     }
@@ -80,7 +77,6 @@ pub(crate) struct Readback<'a> {
     doubled: u64,
 }
 
-/// Counts of the messages that a readback found to be lost, duplicated or wrong.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ReadbackErrors {
     /// Acked but not stored.
@@ -104,7 +100,6 @@ impl ReadbackErrors {
 }
 
 impl Readback<'_> {
-    /// Checks one of the room's events.
     pub(crate) fn check_event(&mut self, event: &Event) {
         if event.kind != "message" {
             return;

@@ -84,7 +84,6 @@ struct Footprint {
     router_bytes: u64,
 }
 
-/// The data collected so far in a run.
 #[derive(Default)]
 pub(super) struct Collector {
     pub(super) about: About,

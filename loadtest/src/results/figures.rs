@@ -18,7 +18,6 @@ pub(super) const FORMAT: u32 = 1;
 /// Describes a run, so that it can be reproduced.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct About {
-    /// The scenario's name.
     pub scenario: String,
     /// A one-sentence description of the scenario.
     pub description: String,
@@ -29,7 +28,6 @@ pub struct About {
     pub facts: Vec<(String, String)>,
 }
 
-/// The complete results of a run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Results {
     pub(super) format: u32,
@@ -65,7 +63,6 @@ impl Results {
         self.passed
     }
 
-    /// Serialises the results as one line of JSON.
     pub fn json(&self) -> String {
         serde_json::to_string(self).expect("all keys are strings")
     }
@@ -252,7 +249,6 @@ pub(super) struct Phase {
     pub(super) totals: Totals,
 }
 
-/// The kind of event that a mark on the timeline records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum MarkKind {

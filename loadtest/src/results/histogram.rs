@@ -76,7 +76,6 @@ impl Histogram {
         self.count_up_to(u64::MAX)
     }
 
-    /// Returns the number of values that are at most `limit_us`.
     pub(super) fn count_up_to(&self, limit_us: u64) -> u64 {
         self.buckets.iter().take_while(|(us, _)| *us <= limit_us).fold(0, |sum, (_, count)| sum.saturating_add(*count))
     }

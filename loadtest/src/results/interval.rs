@@ -36,21 +36,17 @@ pub enum Operation {
     History,
     /// Marking a room as read.
     ReadMark,
-    /// Searching for messages.
     Search,
-    /// Uploading a file.
     Upload,
-    /// Downloading a file.
     Download,
     /// Loading the web client, until all its lists are loaded.
     SignIn,
-    /// A reconnect or a poll, until the lists are current.
+    /// A web client's reconnect or poll, until its cached lists (such as rooms and unread counts) are current.
     Resync,
     /// Opening a room, until its history and members are loaded.
     OpenRoom,
-    /// Opening the inbox.
     Inbox,
-    /// A change of status, until it is stored.
+    /// A change of the user's presence, until it is stored.
     Presence,
     /// A ping, until its pong.
     Ping,
@@ -140,7 +136,6 @@ impl Violation {
     }
 }
 
-/// Counts of open sessions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Sessions {
     /// Sessions that share a trunk.
@@ -203,7 +198,6 @@ fn shortened(text: &str) -> &str {
     text.char_indices().nth(MAX_CHARS).map_or(text, |(end, _)| &text[..end])
 }
 
-/// The outcomes of one kind of operation.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Outcomes {
@@ -241,7 +235,6 @@ impl UntimedDeliveries {
     }
 }
 
-/// The outcomes of every operation that was tried.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Operations(pub(super) BTreeMap<Operation, Outcomes>);
 
@@ -272,14 +265,12 @@ impl Operations {
     }
 }
 
-/// The violations of one kind.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Violations {
     pub(super) count: u64,
     pub(super) examples: Vec<String>,
 }
 
-/// Violations by their kind.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Correctness(pub(super) BTreeMap<Violation, Violations>);
 

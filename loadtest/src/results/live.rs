@@ -15,7 +15,6 @@ use super::{
 
 /// The number of seconds that each operation's sparkline shows.
 const TREND_SECONDS: usize = 24;
-/// The width of the progress bar in characters.
 const BAR_WIDTH: usize = 20;
 const BOLD: u8 = 1;
 const DIM: u8 = 2;
@@ -44,7 +43,6 @@ impl Screen {
     }
 }
 
-/// The state of the live view on the screen.
 pub(super) struct LiveView {
     screen: Screen,
     /// The number of lines in the last view, which the next view overwrites.

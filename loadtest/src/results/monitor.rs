@@ -26,14 +26,10 @@ use super::{
 };
 use crate::lock;
 
-/// The configuration of a [`Monitor`].
 #[derive(Clone, Debug, Default)]
 pub struct Setup {
-    /// The description of the run.
     pub about: About,
-    /// The thresholds that the run must meet.
     pub thresholds: Vec<Threshold>,
-    /// The servers to measure, if any are known.
     pub servers: Vec<Server>,
     /// The address on which to serve `/metrics` during the run.
     pub prometheus: Option<SocketAddr>,
@@ -150,7 +146,6 @@ impl Monitor {
         self.shared.state().collector.progress = Some(Progress::new(self.shared.now(), label, total));
     }
 
-    /// Counts completed items of the current task.
     pub fn advance(&self, count: u64) {
         let mut state = self.shared.state();
         if let Some(progress) = &mut state.collector.progress {

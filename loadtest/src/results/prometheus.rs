@@ -13,7 +13,6 @@ use super::{collector::Collector, histogram::Histogram, interval::Violation};
 
 /// The upper bounds of the histogram buckets, in milliseconds.
 const BUCKETS_MS: [u64; 15] = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000, 30_000, 60_000];
-/// The maximum number of concurrent scrapes.
 const MAX_SCRAPES: usize = 16;
 const SCRAPE_TIMEOUT: Duration = Duration::from_secs(5);
 const MAX_REQUEST_BYTES: u64 = 16 << 10;

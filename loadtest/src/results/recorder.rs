@@ -32,7 +32,6 @@ impl Default for Recorder {
 }
 
 impl Recorder {
-    /// Creates a recorder whose first interval begins now.
     pub fn new() -> Self {
         Self {
             times: Default::default(),

@@ -7,13 +7,10 @@ use tokio::task::JoinSet;
 
 use crate::{process, scrape};
 
-/// A server's role in the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Role {
-    /// Holds sessions.
     Router,
-    /// Stores the audit log.
     Node,
     /// Any other cluster process, such as search.
     Other,
@@ -29,7 +26,6 @@ impl Role {
     }
 }
 
-/// A server to measure.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Server {
     /// A unique name that stays the same across restarts.

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// A fragment of HTML.
+/// HTML that is already escaped.
 #[derive(Clone, Default)]
 pub(super) struct Markup(pub(super) String);
 
@@ -61,7 +61,6 @@ pub(super) fn table<const N: usize>(headings: [&str; N], rows: impl Iterator<Ite
     markup!("<div class=\"card table\" tabindex=0><table><thead><tr>{}<tbody>{}</table></div>", head, body)
 }
 
-/// Escapes text as markup.
 pub(super) fn text(text: impl fmt::Display) -> Markup {
     markup!("{}", text)
 }

@@ -15,7 +15,6 @@ use super::{
 };
 
 impl Results {
-    /// Renders the report as a complete HTML page.
     pub fn html(&self) -> String {
         let time = Axis::of_time(self, &(0.0..self.seconds));
         let sections = [

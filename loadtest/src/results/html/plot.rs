@@ -15,7 +15,7 @@ const HEIGHT: f64 = 400.0;
 /// A percentile plot runs logarithmically from p50 (1 in 2) to p99.99 (1 in 10,000), in this many steps.
 const PERCENTILE_STEPS: u32 = 120;
 const PERCENTILE_RANGE: f64 = 5_000.0;
-/// Marks closer together than this percentage of the width get no number, because the numbers would overlap.
+/// Timeline marks closer together than this percentage of the width get no number, because the numbers would overlap.
 const MARK_DISTANCE: f64 = 5.0;
 
 /// The quantity on the vertical axis. Times use a logarithmic scale.

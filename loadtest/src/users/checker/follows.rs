@@ -122,7 +122,8 @@ impl Follows {
         }
     }
 
-    /// Checks a page of history, whose events and gaps must cover its whole seq range.
+    /// Checks that the user is a member of the room, and that the history page's events and gaps cover its whole seq
+    /// range.
     pub(crate) fn on_page(&self, person: u32, room: u32, page: &ListHistoryResponse, recorder: &mut Recorder) {
         let room_id = self.room_id(room);
         if self.require_member(person, room_id, "the history", recorder).is_none() || page.from_seq == 0 {

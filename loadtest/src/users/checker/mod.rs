@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use super::rng::mix;
 
-/// The kind of the events that users send.
+/// The event kind of a user's message.
 pub(crate) const MESSAGE: &str = "message";
 
 /// The controller's view of a room.
