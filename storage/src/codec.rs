@@ -1,21 +1,16 @@
 //! Encoding helpers: fixed-width big-endian integers, LEB128 lengths, and a cursor that decodes them without panicking.
 
-/// An error from decoding stored bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CodecError {
-    /// The input ends in the middle of a value.
     #[error("unexpected end of data")]
     Short,
-    /// Bytes remain after the value.
     #[error("{0} unexpected trailing bytes")]
     Long(usize),
-    /// The format version is not supported.
     #[error("unsupported format version {0}")]
     Version(u8),
     /// A value is out of range, or a length is not in its shortest encoding.
     #[error("a field is out of range")]
     Range,
-    /// The checksum does not match.
     #[error("the checksum does not match")]
     Checksum,
 }

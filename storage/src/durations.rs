@@ -17,7 +17,6 @@ pub struct DurationHistogram {
 }
 
 impl DurationHistogram {
-    /// Records a duration.
     pub fn observe(&self, duration: Duration) {
         let us = u64::try_from(duration.as_micros()).unwrap_or(u64::MAX);
         let bucket = us.div_ceil(FIRST_US).max(1).next_power_of_two().trailing_zeros() as usize;

@@ -17,13 +17,11 @@ const CRC: usize = 4;
 /// The maximum number of bytes that encryption adds to a payload.
 const MAX_ENCRYPTION_OVERHEAD: usize = 32;
 
-/// An error from decoding a frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum EntryError {
     /// The bytes are not a frame, or are corrupt.
     #[error("invalid log entry: {0}")]
     Codec(#[from] CodecError),
-    /// The payload cannot be decrypted with any available key.
     #[error("cannot decrypt the log entry: it is damaged, or encrypted with another key")]
     Undecryptable,
 }
@@ -85,7 +83,6 @@ impl LogEntry {
         self.frame.clone()
     }
 
-    /// Returns the size of the frame in bytes.
     pub fn encoded_len(&self) -> usize {
         self.frame.len()
     }

@@ -13,7 +13,6 @@ use crate::engine::EngineError;
 /// An error from opening a data directory. The directory is unchanged, except after an `Io` error in a new directory.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
-    /// Another process has locked the directory.
     #[error("{} is in use by another process: stop that process, or use a separate data directory for this node", .0.display())]
     Locked(PathBuf),
     /// The data was written by a newer release.
@@ -23,9 +22,7 @@ pub enum OpenError {
     NewerFormat {
         /// The file or component that was read.
         what: &'static str,
-        /// The version found on disk.
         found: u8,
-        /// The newest version that this release can read.
         known: u8,
     },
     /// The cluster has moved to a feature level that this release does not support.
@@ -39,7 +36,6 @@ pub enum OpenError {
         /// The first release that supports the level.
         release: Release,
     },
-    /// Data in the directory is encrypted with a key that was not provided.
     #[error(
         "this data directory is encrypted with cluster key {id}, but {}: set cluster_key (--cluster-key, \
          HANSARD_CLUSTER_KEY) to a file that contains the key. Copy the file from another node, or recover it from \
@@ -47,7 +43,6 @@ pub enum OpenError {
         if *has_others { "the key file does not contain that key" } else { "no key file was given" }
     )]
     KeyMissing {
-        /// The id of the missing key.
         id: KeyId,
         /// Whether a key file with other keys was provided.
         has_others: bool,
@@ -60,20 +55,14 @@ pub enum OpenError {
     OlderFormat {
         /// The file or component that was read.
         what: &'static str,
-        /// The version found on disk.
         found: u8,
-        /// The oldest version that this release can read.
         oldest: u8,
     },
-    /// The directory belongs to another cluster.
     #[error("this directory belongs to cluster {found}, not to {expected}: check this node's data directory setting")]
     ForeignCluster {
-        /// The cluster id stored in the directory.
         found: ClusterId,
-        /// The cluster id that the caller expected.
         expected: ClusterId,
     },
-    /// The disk has too little free space for a node to start.
     #[error(
         "the disk is full: {free} bytes are free, but a node needs {needed} to start: free up space, or use a larger \
          disk"
@@ -87,17 +76,13 @@ pub enum OpenError {
     /// Data that the directory records as durable is missing or corrupt.
     #[error("damaged data: {what} in {place}. Nothing was changed. {advice}")]
     Damaged {
-        /// A description of the damage.
         what: String,
         /// The file and offset, or the part of the store.
         place: String,
-        /// Instructions for the operator.
         advice: &'static str,
     },
-    /// An option has an invalid value.
     #[error("bad storage option: {0}")]
     BadOption(String),
-    /// The file system failed.
     #[error("{what}: {source}; check the disk, its permissions and its free space")]
     Io {
         /// The operation that failed.
@@ -128,42 +113,33 @@ impl OpenError {
 /// An error from reading or writing the state. A failed write has already called the fatal hook.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum StoreError {
-    /// The engine failed.
     #[error("the state engine failed: {0}")]
     Engine(#[from] EngineError),
     /// One of the store's own metadata rows cannot be decoded.
     #[error("a storage metadata row is unreadable: {0}; restart the node, and replace it if the error persists")]
     Row(#[from] CodecError),
-    /// The shard was removed from this node.
     #[error("the shard is no longer on this node")]
     ShardGone,
     /// The log has failed, and the process is about to exit.
     #[error("the log failed: {0}")]
     Log(String),
-    /// Another snapshot is being installed into this shard.
     #[error("a snapshot is being installed into this shard: wait for it to finish")]
     Installing,
 }
 
-/// An error from reading or installing a snapshot.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum SnapshotError {
-    /// Storage failed.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// A chunk cannot be decoded.
     #[error("chunk {number} is unreadable: {source}; fetch the snapshot again")]
     Chunk {
         /// The expected chunk number.
         number: u32,
         source: CodecError,
     },
-    /// A chunk arrived out of order.
     #[error("expected chunk {expected}, received {found}; fetch the snapshot again")]
     Order {
-        /// The expected chunk number.
         expected: u32,
-        /// The received chunk number.
         found: u32,
     },
     /// Chunks or rows are missing, surplus or out of order.
@@ -183,7 +159,6 @@ pub enum SnapshotError {
     /// The shard has applied no entries yet, so it has no state for a snapshot.
     #[error("the shard is empty; apply an entry first")]
     Empty,
-    /// A row is too large for a chunk.
     #[error("a row of {0} bytes does not fit in a snapshot chunk")]
     RowTooLong(usize),
 }

@@ -38,7 +38,6 @@ pub struct Identity {
 }
 
 impl Identity {
-    /// Creates the identity of a new directory.
     pub(crate) fn new(store: [u8; 16], node: u64) -> Self {
         let release = level::release_of(FIRST).expect("the first level is known");
         Self { store, node, cluster: None, level: FIRST, release }

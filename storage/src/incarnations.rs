@@ -41,7 +41,6 @@ pub struct PeerIncarnation {
 pub struct Incarnations {
     /// The last incarnation of this node that enough peers are known to have recorded, followed by all later ones.
     pub own: Vec<Incarnation>,
-    /// The peers' incarnations, by node id.
     pub peers: BTreeMap<u64, PeerIncarnation>,
 }
 
@@ -148,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn any_flipped_bit_fails_decoding() {
+    fn incarnations_with_any_flipped_bit_fail_to_decode() {
         let bytes = sample().encode();
         for bit in 0..bytes.len() * 8 {
             let mut damaged = bytes.clone();

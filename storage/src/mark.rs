@@ -7,10 +7,8 @@ use crate::codec::{CodecError, Cursor, put_varint};
 /// The term and index of an entry. Tuples compare in the order that Raft requires.
 pub type LogPosition = (u64, u64);
 
-/// A replica's Raft vote.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Default)]
 pub struct Vote {
-    /// The term of the election.
     pub term: u64,
     /// The node that was voted for.
     pub node: u64,
@@ -54,10 +52,6 @@ impl AppliedMark {
         out
     }
 
-    /// Decodes the output of [`encode`](Self::encode).
-    ///
-    /// # Errors
-    /// Fails if the input is truncated, has trailing bytes, or has another version.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let mut cursor = Cursor::new(bytes);
         cursor.version(MARK_VERSION)?;

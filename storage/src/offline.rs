@@ -62,7 +62,6 @@ impl OfflineStore {
         &self.identity
     }
 
-    /// Returns all shards in the directory.
     pub fn shards(&self) -> &BTreeMap<ShardId, OfflineRows> {
         &self.shards
     }

@@ -30,7 +30,6 @@ pub struct FreshIdentity {
     pub node: u64,
 }
 
-/// How the log writer is run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WriterMode {
     /// The store's own threads write the log, prepare segments and flush. Used in production.
@@ -42,7 +41,6 @@ pub enum WriterMode {
     Manual,
 }
 
-/// Sizes and limits of a store.
 #[derive(Clone, Debug)]
 pub struct Options {
     /// The data directory. Used in error messages and by [`Seams::real`].
@@ -133,10 +131,8 @@ impl Options {
 pub struct Seams {
     /// Holds the log, the lock file and the identity.
     pub disk: Arc<dyn Disk>,
-    /// Opens the engine that stores the tables.
     pub engine: OpenEngine,
     pub writer: WriterMode,
-    /// Called when a write or sync fails.
     pub fatal: FatalHook,
 }
 

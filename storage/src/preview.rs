@@ -10,7 +10,6 @@ use crate::log;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Preview {
     pub identity: Identity,
-    /// The node's own incarnations, and those that it has recorded for its peers.
     pub incarnations: Incarnations,
     /// The sequence number of the log's last record.
     pub last_lsn: u64,

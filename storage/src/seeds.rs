@@ -12,7 +12,6 @@ const VERSION: u8 = 1;
 /// Seeds of Ed25519 keys.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Seeds {
-    /// The seed of the newest key.
     pub newest: [u8; 32],
     /// The seed of the previous key, with which the node proves to others that the newest key is its own.
     pub previous: Option<[u8; 32]>,

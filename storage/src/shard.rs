@@ -35,7 +35,6 @@ impl ShardStore {
         self.rows.shard.id
     }
 
-    /// Returns the shard's part of the node's log.
     pub fn log(&self) -> ShardLog {
         ShardLog { log: Arc::clone(&self.log), rows: self.rows.clone() }
     }
@@ -225,7 +224,6 @@ impl ShardLog {
         self.log.append(self.front(), entries, done);
     }
 
-    /// Saves a vote.
     pub fn save_vote(&self, vote: Vote) -> Durable {
         let (done, durable) = Durable::new(&self.log);
         self.log.save_vote(self.front(), vote, done);

@@ -21,7 +21,6 @@ pub use sim::{SimDisk, SimDiskFaults};
 
 /// An open file. Writes never grow it.
 pub trait DiskFile: Send + Sync {
-    /// Returns the file's length in bytes.
     fn len(&self) -> u64;
 
     fn is_empty(&self) -> bool {
@@ -40,10 +39,6 @@ pub trait DiskFile: Send + Sync {
     /// Fails if the device fails. It is then unknown which writes are durable, even if a retry succeeds.
     fn sync(&self) -> io::Result<()>;
 
-    /// Reads exactly `len` bytes.
-    ///
-    /// # Errors
-    /// Fails if the device fails or the file is too short.
     fn read_at(&self, offset: u64, len: usize) -> io::Result<Bytes>;
 }
 
@@ -52,10 +47,7 @@ pub trait DiskLock: Send + Sync {}
 
 /// A directory of files.
 pub trait Disk: Send + Sync + 'static {
-    /// Locks the file `name`, or returns `None` if another process holds the lock.
-    ///
-    /// # Errors
-    /// Fails if the file cannot be created or locked.
+    /// Locks the file `name`, creating it if necessary. Returns `None` if another process holds the lock.
     fn lock(&self, name: &str) -> io::Result<Option<Box<dyn DiskLock>>>;
 
     /// Durably creates the directory `name`, unless it exists.
@@ -70,10 +62,7 @@ pub trait Disk: Send + Sync + 'static {
     /// Fails if the disk is full or fails. A partial file may remain.
     fn create(&self, name: &str, len: u64, throttle: &dyn Fn(Duration)) -> io::Result<Arc<dyn DiskFile>>;
 
-    /// Opens a file for reading and writing.
-    ///
-    /// # Errors
-    /// Fails if the file does not exist or the file system fails.
+    /// Opens an existing file for reading and writing.
     fn open(&self, name: &str) -> io::Result<Arc<dyn DiskFile>>;
 
     /// Reads an entire small file. Returns `None` if it does not exist.
@@ -107,6 +96,5 @@ pub trait Disk: Send + Sync + 'static {
     /// Makes the names in a directory durable.
     fn sync_dir(&self, dir: &str) -> io::Result<()>;
 
-    /// Returns the free space in bytes.
     fn free_bytes(&self) -> io::Result<u64>;
 }

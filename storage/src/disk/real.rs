@@ -12,7 +12,6 @@ use bytes::{Bytes, BytesMut};
 use super::private::{create_private_dir, file_mode};
 use super::{Disk, DiskFile, DiskLock, zeros};
 
-/// A directory on the file system.
 #[derive(Debug)]
 pub struct RealDisk {
     root: PathBuf,
@@ -36,16 +35,12 @@ impl RealDisk {
     }
 }
 
-/// Returns the free bytes of the file system that contains `dir`.
 pub(crate) fn free_bytes(dir: &Path) -> io::Result<u64> {
     let stat = rustix::fs::statvfs(dir)?;
     Ok(stat.f_bavail.saturating_mul(stat.f_frsize))
 }
 
 /// Returns the capacity in bytes of the file system that contains `dir`, excluding blocks reserved for root.
-///
-/// # Errors
-/// Fails if the directory does not exist.
 pub fn disk_bytes(dir: &Path) -> io::Result<u64> {
     let stat = rustix::fs::statvfs(dir)?;
     let usable = stat.f_blocks.saturating_sub(stat.f_bfree).saturating_add(stat.f_bavail);

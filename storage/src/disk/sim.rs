@@ -13,7 +13,6 @@ use crate::locked;
 /// The unit that a crash keeps or loses. Devices write single sectors atomically, but not whole batches.
 const SECTOR: usize = 512;
 
-/// Faults to inject.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SimDiskFaults {
     /// After this many successful writes, the next write fails with EIO, having written only some of its sectors.
@@ -139,7 +138,6 @@ impl SimDisk {
         locked(&self.inner)
     }
 
-    /// Replaces the planned faults.
     pub fn set_faults(&self, faults: SimDiskFaults) {
         self.inner().faults = faults;
     }
@@ -149,7 +147,6 @@ impl SimDisk {
         self.inner().injected_errors
     }
 
-    /// Returns the total size of all files.
     pub fn used_bytes(&self) -> u64 {
         self.inner().used()
     }
@@ -208,7 +205,6 @@ impl SimDisk {
         file.dirty.clear();
     }
 
-    /// Returns the names of all files.
     pub fn names(&self) -> Vec<String> {
         self.inner().names.keys().cloned().collect()
     }

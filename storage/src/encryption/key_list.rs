@@ -13,7 +13,6 @@ pub(crate) const FILE: &str = "SEALED";
 /// The line that indicates that older data may still be unencrypted.
 const CLEAR: &str = "clear";
 
-/// The content of the `SEALED` file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct KeyList {
     pub(super) keys: BTreeSet<KeyId>,

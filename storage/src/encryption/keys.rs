@@ -6,7 +6,6 @@ use std::path::PathBuf;
 
 use aws_lc_rs::digest::{Context, SHA256};
 
-/// The size of a key.
 pub const KEY_BYTES: usize = 32;
 /// The maximum number of keys in a key file, which allows for years of monthly rotation.
 const MAX_KEYS: usize = 100;
@@ -33,10 +32,8 @@ impl fmt::Debug for KeyId {
     }
 }
 
-/// An error from loading the cluster keys.
 #[derive(Debug, thiserror::Error)]
 pub enum KeyError {
-    /// The key file cannot be read.
     #[error("cannot read the cluster key file {}: {source}; create one with `hansard key make`, or recover it with \
          `hansard key restore`", path.display())]
     Unreadable { path: PathBuf, source: std::io::Error },
@@ -45,10 +42,8 @@ pub enum KeyError {
         "line {0} of the cluster key file is not a valid key: copy the file exactly as `hansard key make` wrote it"
     )]
     Line(usize),
-    /// The key file contains no key.
     #[error("the cluster key file has no key: create one with `hansard key make`")]
     Empty,
-    /// The key file contains too many keys.
     #[error(
         "the cluster key file has more than {MAX_KEYS} keys: remove the keys that `hansard key check` reports as \
          unused on every node, and that no backup needs"
@@ -95,20 +90,15 @@ impl Keyring {
         Self { keys: vec![key] }
     }
 
-    /// Adds `key` as the newest key, which encrypts new data from now on.
-    ///
-    /// # Errors
-    /// Fails if that exceeds the maximum number of keys.
+    /// Adds `key` as the newest key, which encrypts new data from now on. Fails if that exceeds the maximum number of
+    /// keys.
     pub fn with(mut self, key: ClusterKey) -> Result<Self, KeyError> {
         self.keys.retain(|known| known.id != key.id);
         self.keys.insert(0, key);
         if self.keys.len() > MAX_KEYS { Err(KeyError::TooMany) } else { Ok(self) }
     }
 
-    /// Parses the text of a key file.
-    ///
-    /// # Errors
-    /// Fails if a line is invalid, or if the file has no keys or too many.
+    /// Parses the text of a key file. Fails if a line is invalid, or if the file has no keys or too many.
     pub fn parse(text: &str) -> Result<Self, KeyError> {
         let mut keys: Vec<ClusterKey> = Vec::new();
         for (number, line) in (1..).zip(text.trim_start_matches('\u{feff}').lines()) {
@@ -167,14 +157,9 @@ fn read_line(line: &str) -> Option<ClusterKey> {
 
 /// A source of cluster keys. It is queried once, when a node starts.
 pub trait KeySource {
-    /// Loads the keys.
-    ///
-    /// # Errors
-    /// Fails if the keys are unavailable or invalid.
     fn keyring(&self) -> Result<Keyring, KeyError>;
 }
 
-/// A [`KeySource`] that reads a key file.
 #[derive(Clone, Debug)]
 pub struct KeyFile(pub PathBuf);
 

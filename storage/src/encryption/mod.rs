@@ -72,7 +72,6 @@ pub(crate) struct Encryptor {
     disk: Arc<dyn Disk>,
 }
 
-/// Builds the error for data that cannot be decrypted.
 fn decryption_error(what: &str) -> EngineError {
     EngineError(format!("cannot decrypt {what}: it is damaged, or was encrypted with another key"))
 }
@@ -147,7 +146,6 @@ impl Encryptor {
         Ok(())
     }
 
-    /// See [`EncryptionStatus`].
     pub(crate) fn status(&self) -> EncryptionStatus {
         let key_list = self.key_list();
         let older = key_list.iter().flat_map(|key_list| &key_list.keys).filter(|id| **id != self.newest).copied();
@@ -198,14 +196,10 @@ fn decrypt(key: &LessSafeKey, aad: &[u8], encrypted: &[u8]) -> Option<Vec<u8>> {
 
 /// Returns the ids of the keys that a data directory needs, according to its `SEALED` file. The directory may be in
 /// use.
-///
-/// # Errors
-/// Fails if that file cannot be read.
 pub fn keys_needed(dir: &Path) -> Result<Vec<KeyId>, OpenError> {
     Ok(KeyList::read(&RealDisk::new(dir))?.map(|key_list| key_list.keys.into_iter().collect()).unwrap_or_default())
 }
 
-/// Returns whether the bytes are encrypted with the key `id`.
 fn is_encrypted_with(encrypted: &[u8], id: KeyId) -> bool {
     encrypted.first() == Some(&ENCRYPTED_MARKER) && encrypted.get(1..HEAD) == Some(&id.0[..])
 }

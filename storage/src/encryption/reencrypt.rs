@@ -20,7 +20,6 @@ const PAUSE: Duration = Duration::from_millis(50);
 /// How often to check whether re-encryption is needed.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The thread that re-encrypts rows.
 pub(crate) struct Reencryptor {
     stop: Arc<(Mutex<bool>, Condvar)>,
     thread: Option<JoinHandle<()>>,

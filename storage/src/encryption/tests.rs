@@ -24,7 +24,6 @@ const ROOM: RoomId = RoomId::from_bytes([0x10; 16]);
 const ANN: PersonId = PersonId::from_bytes([0xa1; 16]);
 const SECRET: &str = "this text stays secret";
 const KEPT: &str = "everybody may know that";
-/// A generous timeout.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 fn ring(keys: &[u8]) -> Keyring {
@@ -238,7 +237,7 @@ fn erased_text_is_unrecoverable_with_disk_and_keys() {
 
 // Promise secrets-stay-secret.
 #[test]
-fn opening_without_the_key_fails_with_advice() {
+fn opening_encrypted_store_without_its_key_fails_with_advice() {
     let dir = tempfile::tempdir().unwrap();
     let mut world = World::open(dir.path(), &[1]);
     world.create_room();

@@ -20,9 +20,7 @@ pub struct EngineError(pub String);
 /// One operation of a batch. The keys and values of a batch may share memory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum WriteOp {
-    /// Sets a key.
     Put(Bytes, Bytes),
-    /// Removes a key.
     Delete(Bytes),
     /// Permanently drops the keys from the first (inclusive) to the second (exclusive). The range must never be written
     /// or read again, except through older views. A scan may still return its rows until their space is reclaimed.
@@ -51,7 +49,6 @@ pub type Visit<'a> = dyn FnMut(&[u8], &[u8]) -> bool + 'a;
 /// but no row that changes often.
 pub(crate) const MIN_BLOB_BYTES: usize = 1_024;
 
-/// Read access to the engine's keys.
 pub trait View: Send + Sync {
     /// Returns the value of `key`.
     ///

@@ -40,7 +40,6 @@ const MARKER_FILE: &str = "DROPPED";
 /// it reaches [`GARBAGE_FRACTION`].
 const BUSY_ROWS_PER_SECOND: f64 = 1_000.0;
 
-/// A dropped key range.
 #[derive(Clone)]
 struct Range {
     from: Bytes,
@@ -182,9 +181,7 @@ impl Drop for Reclaimer {
 
 /// The property for the garbage bytes in blob files. It counts only values whose keys have been compacted.
 const BLOB_GARBAGE_BYTES: &str = "rocksdb.live-blob-file-garbage-size";
-/// The property for the total size of the blob files.
 const BLOB_BYTES: &str = "rocksdb.live-blob-file-size";
-/// The property for the number of blob files.
 const BLOB_FILES: &str = "rocksdb.num-blob-files";
 
 impl Work {
@@ -297,7 +294,6 @@ impl Work {
         Ok(Some(share))
     }
 
-    /// Returns the file numbers of all blob files.
     fn blob_files(&self) -> Result<Vec<u64>, EngineError> {
         let files = std::fs::read_dir(&self.dir).map_err(|error| unusable(&error))?;
         let number = |file: io::Result<std::fs::DirEntry>| {

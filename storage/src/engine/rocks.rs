@@ -32,9 +32,7 @@ pub struct RocksOptions {
     pub write_buffers: i32,
     /// The size of the block cache, which also holds indexes and filters.
     pub block_cache_bytes: usize,
-    /// The maximum number of open table files.
     pub max_open_files: i32,
-    /// Bloom filter bits per key.
     pub bloom_bits: u32,
     /// Background threads for flushes and compactions.
     pub background_jobs: i32,
@@ -90,7 +88,6 @@ pub(super) fn failed(error: rocksdb::Error) -> EngineError {
     EngineError(error.into_string())
 }
 
-/// Reads an integer property of the database.
 pub(super) fn property(db: &DB, name: &str) -> Result<u64, EngineError> {
     Ok(db.property_int_value(name).map_err(failed)?.unwrap_or(0))
 }
@@ -129,9 +126,6 @@ pub(super) fn visit_all<D: DBAccess>(
 
 impl RocksEngine {
     /// Opens or creates the database in `dir`.
-    ///
-    /// # Errors
-    /// Fails on corruption, missing files, missing permissions or a full disk.
     pub fn open(dir: &Path, options: &RocksOptions) -> Result<Self, EngineError> {
         let mut tuned = engine_options(options)?;
         // Flushed data is rarely read again soon. Writing it through the page cache would cost more, and would delay
@@ -163,9 +157,6 @@ impl RocksEngine {
     }
 
     /// Opens a database that is not in use, read-only. Returns `None` if `dir` has no database.
-    ///
-    /// # Errors
-    /// Fails on corruption, missing files or missing permissions.
     pub(crate) fn open_read_only(dir: &Path, options: &RocksOptions) -> Result<Option<Arc<dyn View>>, EngineError> {
         if !dir.join("CURRENT").exists() {
             return Ok(None);
@@ -182,7 +173,6 @@ fn supports_direct_io(dir: &Path) -> bool {
     made.is_ok() && open(dir, OFlags::TMPFILE | OFlags::DIRECT | OFlags::RDWR, Mode::RUSR | Mode::WUSR).is_ok()
 }
 
-/// Returns whether a directory contains table or blob files.
 fn has_data_files(dir: &Path) -> io::Result<bool> {
     let entries = match std::fs::read_dir(dir) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(false),

@@ -30,7 +30,6 @@ struct Inner {
     unflushed: Vec<WriteBatch>,
     write_error_after: Option<u64>,
     flush_error_after: Option<u64>,
-    /// The number of injected errors returned so far.
     injected_errors: u64,
 }
 
@@ -59,7 +58,6 @@ impl SimEngine {
         self.inner().write_error_after = Some(writes);
     }
 
-    /// Cancels all planned failures.
     pub fn clear_faults(&self) {
         let mut inner = self.inner();
         (inner.write_error_after, inner.flush_error_after) = (None, None);

@@ -6,7 +6,6 @@ use std::ops::Range;
 /// The distance in bytes between two stored prefix checksums.
 const STRIDE: usize = 256;
 
-/// Computes the checksum of any range of a segment.
 pub(super) struct Checksums<'a> {
     bytes: &'a [u8],
     /// The checksums of the first 0, 256, 512, … bytes.

@@ -17,7 +17,6 @@ use crate::codec::{CodecError, Cursor};
 pub(crate) const BLOCK: u64 = 4096;
 /// The offset of a segment's first batch.
 pub(crate) const DATA_START: u64 = 2 * BLOCK;
-/// The size of a record's header.
 pub(crate) const RECORD_HEADER: usize = 32;
 /// The format version of segments and records.
 pub(crate) const VERSION: u8 = 2;
@@ -34,7 +33,6 @@ pub(crate) struct RecordKey {
 }
 
 impl RecordKey {
-    /// Derives the key from a store id.
     pub(crate) fn of(store: [u8; 16]) -> Self {
         let [a, b, c, d, e, f, ..] = store;
         Self { magic: [a, b], seed: u32::from_be_bytes([c, d, e, f]) }
@@ -51,7 +49,6 @@ impl RecordKey {
 pub(crate) struct SegmentHeader {
     /// The id of the store that owns the log.
     pub(crate) store: [u8; 16],
-    /// The segment's number.
     pub(crate) segment: u64,
     /// Incremented with each header write. The valid slot with the higher counter is current.
     pub(crate) counter: u64,
@@ -198,7 +195,6 @@ pub(crate) fn find_records(key: RecordKey, bytes: &[u8]) -> impl Iterator<Item =
     })
 }
 
-/// Rounds `offset` up to a block boundary.
 pub(crate) fn align(offset: u64) -> u64 {
     offset.next_multiple_of(BLOCK)
 }

@@ -29,13 +29,11 @@ pub(super) struct FrontState {
     pub(super) removed: bool,
 }
 
-/// The result of looking up an entry by index.
 pub(super) enum EntryLookup {
     /// The entry's frame is in memory.
     Memory(Bytes),
     /// The entry is only on disk, and has this term.
     Disk(u64),
-    /// There is no such entry.
     Nothing,
 }
 
@@ -219,7 +217,6 @@ impl FrontState {
         Some((reset, freed))
     }
 
-    /// Looks up the entry at `index`.
     pub(super) fn find(&self, index: u64) -> EntryLookup {
         let slot = index.checked_sub(self.first).and_then(|at| self.slots.get(at as usize));
         match slot {

@@ -122,7 +122,6 @@ impl Ledger {
         self.shards.values().filter_map(last).collect()
     }
 
-    /// Returns whether the first checkpoint has been applied.
     pub(crate) fn started(&self) -> bool {
         self.started
     }

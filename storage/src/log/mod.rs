@@ -133,7 +133,6 @@ impl Shared {
     }
 }
 
-/// The open log.
 pub(crate) struct NodeLog {
     shared: Arc<Shared>,
     mode: WriterMode,
@@ -175,7 +174,7 @@ impl NodeLog {
         }
     }
 
-    /// Syncs the tail mark. Does nothing if there is a writer thread.
+    /// Syncs the tail mark, which records how far the log is durable. Does nothing if there is a writer thread.
     pub(crate) fn sync_mark(&self) {
         if let Ok(mut guard) = self.writer.try_lock()
             && let Some(writer) = guard.as_mut()
@@ -210,7 +209,6 @@ impl NodeLog {
         self.shared.synced.load(Ordering::Acquire)
     }
 
-    /// Returns the error message if the log has failed.
     pub(crate) fn failure(&self) -> Option<String> {
         self.shared.failed.get().cloned()
     }
@@ -240,7 +238,6 @@ impl NodeLog {
         Ok(())
     }
 
-    /// Returns the number of the newest segment.
     pub(crate) fn newest_segment(&self) -> u64 {
         locked(&self.shared.files).last_key_value().map_or(0, |(segment, _)| *segment)
     }
@@ -266,7 +263,7 @@ impl NodeLog {
         Stats::set(&self.shared.stats.queue_bytes, bytes as u64);
     }
 
-    /// Syncs the witness file from outside the writer. An error fails the log.
+    /// Syncs the witness file, which holds a copy of the tail mark, from outside the writer. An error fails the log.
     pub(crate) fn sync_witness(&self) {
         if let Err(error) = self.shared.witness.sync() {
             self.shared.fail(&error, Vec::new());

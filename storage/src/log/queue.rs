@@ -33,7 +33,6 @@ impl Op {
         Self { shard, records, done, begins_segment: false }
     }
 
-    /// Creates an operation that switches the log to a new segment.
     pub(crate) fn begin_segment(done: Done) -> Self {
         Self { begins_segment: true, ..Self::new(0, Vec::new(), Some(done)) }
     }
@@ -66,7 +65,6 @@ pub(crate) struct Queue {
     blocking: bool,
 }
 
-/// The result of draining the queue.
 pub(crate) enum Drained {
     /// The operations, in submission order.
     Ops(Vec<Op>),

@@ -65,7 +65,6 @@ impl NodeLog {
         self.pump_inline();
     }
 
-    /// Writes a vote.
     pub(crate) fn save_vote(&self, front: &Front, vote: Vote, done: Done) {
         {
             let _order = locked(&front.order);
@@ -108,7 +107,6 @@ impl NodeLog {
         self.pump_inline();
     }
 
-    /// Drops a shard.
     pub(crate) fn remove(&self, front: &Front, done: Done) {
         {
             let _order = locked(&front.order);

@@ -40,7 +40,6 @@ const REWRITE_BYTES: u64 = 1 << 20;
 /// How often a slow start logs its progress.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
 
-/// The parameters for opening the log.
 pub(crate) struct LogConfig<'a> {
     pub(crate) disk: Arc<dyn Disk>,
     pub(crate) store: [u8; 16],
@@ -88,7 +87,6 @@ pub(crate) fn scan(mut config: LogConfig<'_>) -> Result<ScannedLog<'_>, OpenErro
 }
 
 impl ScannedLog<'_> {
-    /// Returns the index of the log's content.
     pub(crate) fn ledger(&self) -> &Ledger {
         &self.chain.ledger
     }

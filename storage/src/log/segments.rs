@@ -20,12 +20,10 @@ pub(crate) const DIR: &str = "log";
 /// writes delay acks.
 const PAUSE_FACTOR: u32 = 3;
 
-/// Returns the path of a segment.
 pub(crate) fn segment_name(number: u64) -> String {
     format!("{DIR}/{number:016x}.seg")
 }
 
-/// Parses the segment number from a file name.
 pub(crate) fn segment_number(file: &str) -> Option<u64> {
     let hex = file.strip_suffix(".seg")?;
     if hex.len() == 16 { u64::from_str_radix(hex, 16).ok() } else { None }
@@ -169,7 +167,6 @@ impl Segments {
         self.state().scrubbing
     }
 
-    /// Resumes recycling segments.
     pub(crate) fn end_scrub(&self) {
         self.state().scrubbing = false;
     }

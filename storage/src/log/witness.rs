@@ -40,7 +40,6 @@ pub(crate) fn read(disk: &dyn Disk, store: [u8; 16]) -> Result<u64, OpenError> {
     Ok(synced)
 }
 
-/// The witness file of an open log.
 pub(crate) struct Witness {
     file: Arc<dyn DiskFile>,
     counter: AtomicU64,
@@ -49,7 +48,6 @@ pub(crate) struct Witness {
 }
 
 impl Witness {
-    /// Opens the witness file, or creates it.
     pub(crate) fn open(disk: &dyn Disk) -> io::Result<Self> {
         let file = match disk.len(FILE)? {
             Some(BYTES) => disk.open(FILE)?,

@@ -177,7 +177,6 @@ impl Writer {
         self.put(0, checkpoint, &body);
     }
 
-    /// Returns whether `size` more bytes fit in the current segment.
     fn fits(&self, size: usize) -> bool {
         align(self.offset + (self.buffer.len() + size) as u64) <= self.file.len()
     }

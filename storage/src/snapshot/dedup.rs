@@ -15,7 +15,6 @@ use crate::state::RowsView;
 /// The fingerprint of a chunk, with which a receiver can rebuild the chunk from its own rows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChunkFingerprint {
-    /// The chunk's number.
     pub number: u32,
     /// The table-prefixed key of the chunk's first row.
     pub first: Vec<u8>,
@@ -28,9 +27,6 @@ pub struct ChunkFingerprint {
 impl ChunkFingerprint {
     /// Computes a chunk's fingerprint. Returns `None` for the first and last chunk, which describe the whole snapshot
     /// and are always sent.
-    ///
-    /// # Errors
-    /// Fails if the bytes are not a valid chunk.
     pub fn of(bytes: &[u8]) -> Result<Option<Self>, CodecError> {
         let Chunk { number, mark, rows, total } = Chunk::decode(bytes)?;
         let (Some((first, _)), Some((last, _)), None, None) = (rows.first(), rows.last(), mark, total) else {
