@@ -38,7 +38,7 @@ export function diffLines(before: string, after: string): Line[] {
   return lines;
 }
 
-/** Returns the longest common subsequence, as pairs of indexes. */
+/** Returns the matching lines as pairs of indexes, or no pairs if the table would exceed `MAX_CELLS`. */
 function longestCommonSubsequence(a: string[], b: string[]): [number, number][] {
   const width = b.length + 1;
   if ((a.length + 1) * width > MAX_CELLS) return [];

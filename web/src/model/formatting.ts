@@ -2,7 +2,6 @@
 import { JOINER } from './inline.ts';
 import { characterAt, characterBefore, isWordCharacter } from './word-boundaries.ts';
 
-/** The value and selection of a text field. */
 export interface Selected {
   value: string;
   selectionStart: number;

@@ -14,7 +14,6 @@ const MARKS = [
   ['_', 'em'],
   ['~~', 'del'],
 ] as const;
-/** The maximum nesting depth of marks. */
 const MAX_DEPTH = 6;
 /** Matches the possible start of an inline element. */
 const SPECIAL = /[`*_~[!]|https?:\/\/|www\.|@/giu;

@@ -20,7 +20,7 @@ export interface PickedMention {
 
 /** The id for mentioning everyone in the room. */
 export const EVERYONE = 'here';
-/** Includes the aliases that other messengers use. */
+/** The words that mention everyone after an @, including those that other messengers use. */
 export const EVERYONE_ALIASES = [EVERYONE, 'channel', 'everyone'];
 
 /** Finds each `@name` in a text, using the longest name that matches and ends at a word boundary. */

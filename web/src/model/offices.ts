@@ -1,4 +1,4 @@
-// Rules for isolated offices and failovers.
+// Client logic for isolated offices and failovers.
 import type { ActJson } from '../gen/hansard/v1/account_pb.ts';
 import type { NodeJson } from '../gen/hansard/v1/cluster_pb.ts';
 

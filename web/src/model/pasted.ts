@@ -9,7 +9,7 @@ const WEIGHT = /font-weight:\s*(\w+)/i;
 /** Detects source code. Editors make keywords bold, and adding marks would break the code. */
 const CODE = /<pre\b|monospace/i;
 const ENTITIES: Record<string, string> = { amp: '&', lt: '<', gt: '>', quot: '"', '#39': "'", nbsp: ' ' };
-/** The HTML of an entire document can contain megabytes of styles. */
+/** Longer HTML is ignored. The HTML of an entire document can contain megabytes of styles. */
 export const MAX_HTML_LENGTH = 200_000;
 const MAX_MARKS = 50;
 

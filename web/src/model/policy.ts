@@ -38,7 +38,6 @@ export interface Verdict {
 type TomlTable = Record<string, unknown>;
 
 const TABLE_HEADER = /^\[(\[?)(\w+)(?:\.("(?:[^"\\]|\\.)*"))?\]+$/;
-/** The keys that are parsed in a TOML table. */
 const KEY_VALUE = /^(name|groups|people|between|and|note|answer) = (.*)$/;
 
 export function parsePolicy(text: string): Policy {

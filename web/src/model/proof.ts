@@ -1,7 +1,6 @@
 // Verifies that the audit log has not been rewritten, using C2SP signed notes and RFC 9162 consistency proofs. Each new
 // checkpoint must extend the last checkpoint that this browser saw, like `History` in the `evidence` crate.
 
-/** The stored state of one shard's audit log. */
 export interface Seen {
   /** The latest checkpoint, as a signed note. */
   note: string;

@@ -13,13 +13,14 @@ export interface Query {
   until: string;
   /** Only messages that mention the current user. */
   toMe: boolean;
-  /** Only messages with files. */
   withFile: boolean;
   /** Sort by relevance instead of by time. */
   best: boolean;
 }
 
-/** Words of at least three letters. Shorter prefixes would match too many words. */
+/**
+ * Matches the words that become prefix terms: those of at least three letters. Shorter prefixes would match too much.
+ */
 const PREFIX_WORD = /^\p{L}[\p{L}\p{M}]{2,}$/u;
 /** The server's limit on prefix terms in one search. */
 const MAX_PREFIXES = 8;
@@ -55,7 +56,6 @@ export function searchUrl({ text, from, in: rooms, since, until, toMe, withFile,
   return params.size ? `/search?${params}` : '/search';
 }
 
-/** Whether the query has neither text nor filters. */
 export function isBlank(query: Query): boolean {
   return searchUrl({ ...query, text: query.text.trim(), best: false }) === '/search';
 }

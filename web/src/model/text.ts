@@ -80,7 +80,6 @@ function code(lines: string[], at: number): Parsed {
   ];
 }
 
-/** Whether the text ends in an unclosed code block. */
 export const endsInCode = (text: string): boolean =>
   text.includes('```') && blocksOf(`${text}\n.`).at(-1)?.kind === 'code';
 

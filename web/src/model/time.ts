@@ -10,7 +10,6 @@ let locale = 'en';
 /** Incremented when the date or the user's time zone changes. */
 const changes = signal(0);
 
-/** Returns the locale for numbers and times. */
 export const language = (): string => locale;
 
 function createFormats() {

@@ -58,8 +58,8 @@ const ACKNOWLEDGEMENTS = new Set(['acknowledgement_asked', 'acknowledged', 'ackn
 /** Gaps that get no row, such as the withheld edit of a message that the user may not see. */
 const HIDDEN_GAPS = new Set(['GAP_REASON_WITHHELD', 'GAP_REASON_UNSPECIFIED', undefined]);
 /**
- * The maximum number of joins per row. The list loads pages until it has enough rows, so merging without a limit could
- * make it load thousands of joins.
+ * The maximum number of joins and invitations per row. The list loads pages until it has enough rows, so merging
+ * without a limit could make it load thousands of joins.
  */
 const MAX_ARRIVALS = 50;
 

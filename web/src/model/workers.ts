@@ -8,7 +8,6 @@ export interface WorkerState {
   kind: WorkerKind;
   /** When the worker stopped making progress on pending work. Set only once it counts as stalled. */
   stalledSince: number | undefined;
-  /** When the worker last made progress. */
   lastProgress: number;
 }
 

@@ -39,7 +39,8 @@ export async function loadContactRequests(): Promise<void> {
 /** The number of pending items on the page for operators and records officers. */
 export const pendingCount = signal(0);
 
-// These are not pushed, because even the timing of a confidential request must not reach other users.
+// Approval requests are polled, not pushed, because even the timing of a confidential request must not reach other
+// users.
 effect(() =>
   hasAccounts.value ? whileActive(isOfficer.value ? POLL_MS : SLOW_POLL_MS, loadApprovalRequests) : undefined,
 );

@@ -20,7 +20,7 @@ const drafts = new Map<string, DraftContent>();
 const dirty = new Set<string>();
 let isSaving = false;
 
-/** The places that have a draft, for the room list. */
+/** The keys of the rooms and threads that have a draft. */
 export const drafted = signal<ReadonlySet<string>>(new Set());
 /** Incremented when the stored drafts have been loaded. */
 export const draftsLoaded = signal(0);

@@ -34,7 +34,9 @@ export function initPush(): void {
   });
 }
 
-/** Whether the page is ahead of the push for the same item. Only the first of the two shows a notification. */
+/**
+ * Claims a notification, so that the page and Web Push do not both show it. Resolves to false if a push already did.
+ */
 const isFirst = async (key: string, mark: number): Promise<boolean> =>
   (await push)?.claim(key, mark).catch(() => true) ?? true;
 

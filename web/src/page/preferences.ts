@@ -14,9 +14,8 @@ interface Preferences extends Layout {
   /** Quiet hours, such as `19:00` to `08:00`. Empty means none. */
   quietFrom: string;
   quietTo: string;
-  /** Whether Saturdays and Sundays are quiet too. */
   quietWeekends: boolean;
-  /** Whether urgent DMs notify even while quiet. */
+  /** Whether urgent DMs notify even in quiet hours, or while the user is busy. */
   takesUrgent: boolean;
   /** The sign-in address for external users, from the last invitation. */
   guestsAt: string;
@@ -73,7 +72,6 @@ export function applyPreferences(change: Partial<Preferences>): void {
   }
 }
 
-/** Adds an id to one of the lists, or removes it. */
 export function toggle(list: 'favourites' | 'folded', id: string): void {
   const current = preferences.peek()[list];
   setPreferences({ [list]: current.includes(id) ? current.filter(other => other !== id) : [...current, id] });

@@ -3,7 +3,7 @@ import { roomsBy } from './directory.ts';
 import { rooms } from './session.ts';
 import { validationError } from './ui/form-dialog.tsx';
 
-/** In an isolated office, the list of public rooms may never arrive. */
+/** How long to wait for the list of public rooms, which may never arrive in an isolated office. */
 const TIMEOUT_MS = 2000;
 
 /** Throws if a public room or one of the user's rooms, other than `room`, has this name. */

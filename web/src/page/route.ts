@@ -31,7 +31,6 @@ export function route(): string[] {
   return (current.value.split('?')[0] as string).split('/').filter(Boolean);
 }
 
-/** Returns the URL's query parameters. */
 export function queryParams(): URLSearchParams {
   return new URLSearchParams(current.value.split('?')[1]);
 }

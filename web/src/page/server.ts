@@ -80,7 +80,7 @@ export async function readAccount(): Promise<void> {
   }
 }
 
-/** Checks which additional pages the user can access. Called when a list of pages is shown. */
+/** Checks whether the user can access the compliance and contacts pages. Called when a list of pages is shown. */
 export function readRoles(): void {
   callOnce<ListScopesResponseJson>('AuditService/ListScopes', { pageSize: 1 }).then(
     ({ scopes = [] }) => {

@@ -46,7 +46,6 @@ export const rooms: ReadonlySignal<Room[]> = computed(() => {
   roomList.value;
   return [...roomSignals.values()].map(room => room.peek()).filter(room => room !== undefined);
 });
-/** Whether the user's rooms have been loaded. */
 export const roomsKnown = signal(false);
 
 export function roomOf(id: string): Signal<Room | undefined> {
@@ -88,7 +87,7 @@ export const unacknowledgedChanges = signal(0);
 export const threadChanges = signal(0);
 export const settingsChanges = signal(0);
 
-/** The latest call that this page should ring for. */
+/** The latest voice or video call that this page should ring for. */
 export const incomingCall = signal<EventJson | undefined>(undefined);
 
 /** The users who are typing, by room. */
@@ -329,7 +328,7 @@ export function callOnce<Result>(method: string, body: object): Promise<Result> 
 /** The pending confirmation prompt, for example a warning from the policy. */
 export const question = signal<{ note: string; answer(yes: boolean): void } | undefined>(undefined);
 
-/** Loads the code for offices. Resolves to nothing in a cluster without homes, or if loading fails. */
+/** Loads the chunk for offices. Resolves to undefined if the cluster has no home offices, or if loading fails. */
 export const loadOffices = async () => office.peek() && import('./offices/offices.tsx').catch(() => undefined);
 
 /** Sends a change with a new request id. If the policy requires confirmation, asks the user and resends it. */

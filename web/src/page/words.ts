@@ -8,7 +8,6 @@ const files: Files = import.meta.glob<string>('../words/*.ftl', { query: '?raw',
 let bundle = new FluentBundle('en');
 let chosen = 'en';
 
-/** Returns the page's language. */
 export const language = (): string => chosen;
 
 export const languages = Object.keys(files).map(path => path.slice('../words/'.length, -'.ftl'.length));

@@ -3,7 +3,7 @@
 import type { ConnectRequestJson, ReplyJson } from '../gen/hansard/v1/session_pb.ts';
 import { type Fault, faultOf, isRetryable, NOTICE, OFFICE_ISOLATED, Refused, UNAUTHENTICATED } from './fault.ts';
 
-/** The router's limit is 64. */
+/** Stays below the router's limit of 64 concurrent calls per session. */
 const MAX_IN_FLIGHT = 48;
 /** Methods that accept a stale response if a room is unreachable. */
 const STALE_READ_METHODS =
@@ -48,7 +48,6 @@ export class Calls {
     });
   }
 
-  /** Starts sending calls once the session is up. */
   begin(): void {
     this.up = true;
     this.next();
@@ -87,7 +86,8 @@ export class Calls {
       this.queue.unshift(pending);
       return this.halted();
     }
-    // Only a refused first attempt is known to have had no effect.
+    // In an isolated office, fail a call only on its first attempt, because only then is it known to have had no
+    // effect.
     const isIsolated = fault.reason === OFFICE_ISOLATED && !pending.tries && !MESSAGE_WRITES.test(pending.method);
     if ((pending.once || isIsolated || !isRetryable(fault)) && fault.code !== UNAUTHENTICATED)
       return pending.reject(new Refused(fault));

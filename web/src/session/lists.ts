@@ -1,4 +1,5 @@
-// Decides which of the user's own lists the pages must read again after a sync.
+// Decides which of the user's saved messages, scheduled messages and pending read confirmations the pages must reload
+// after a sync.
 
 import type { Update } from '../shared/messages.ts';
 

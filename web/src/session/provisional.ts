@@ -50,7 +50,7 @@ export class Provisional {
     return kept && this.add(kept) ? this.host.save(kept) : this.drop(sent.id);
   }
 
-  /** Adopts a stored change from an earlier session or from the service worker. */
+  /** Resumes tracking a provisional change that an earlier session or the service worker stored. */
   restore(kept: Kept): void {
     if (!this.entries.has(kept.id) && !this.add(kept)) void this.drop(kept.id);
   }
@@ -75,7 +75,7 @@ export class Provisional {
     }
   }
 
-  /** Drops these messages and their edits. */
+  /** Stops keeping these deleted messages and their edits, so that they are not resent after a failover. */
   deleted(room: string, seqs: unknown[]): void {
     for (const seq of seqs) this.deletions.add(`${room}/${seq}`);
     for (const kept of this.inRoom(room)) if (this.isDeleted(kept)) void this.drop(kept.id);
@@ -156,7 +156,8 @@ export class Provisional {
       return this.resend(kept, opened.room.id, kept.targetsNewRoom ? body : plain);
     }
     if (this.entries.has(kept.id)) {
-      // References are stored first. After a crash in between, the repeated request returns the same seq.
+      // Store the new seq in the changes that refer to this message first. After a crash in between, the resend returns
+      // the same seq.
       this.retarget(kept, commit.seq ?? '', room !== kept.room);
       await this.acknowledged({ ...kept, room, body, targetsNewRoom: false }, commit);
     } else if (this.isDeleted(kept) && !body.targetSeq) {

@@ -10,7 +10,7 @@ import { PERMISSION_DENIED, Refused } from './fault.ts';
 /** If a page is more than this many events behind, it reloads the history instead of receiving them all. */
 const MAX_MISSED = 500;
 const PAGE = 1000;
-/** The most rooms that fit into one SyncRooms request. Others are sent again in full. */
+/** The most cached room versions that fit into one SyncRooms request. The server returns any other rooms in full. */
 const MAX_KNOWN = 800;
 /** Event kinds that affect only messages. Any other kind may change the room itself. */
 const MESSAGE_KINDS = new Set([
@@ -69,7 +69,7 @@ export class Rooms {
   canSync = false;
   /** Pushes do not keep the list current: the server is too old, something failed, or a room is unreachable. */
   isStale = false;
-  /** The `listVersions` of all rooms at the last sync. Absent if that sync cannot vouch for the lists. */
+  /** The `listVersions` of all rooms at the last sync. Absent if that sync was incomplete, or is still running. */
   listVersions: (string[] | undefined)[] | undefined;
   me = '';
 
@@ -108,7 +108,9 @@ export class Rooms {
     for (const known of this.known.values()) known.followed = false;
   }
 
-  /** Updates the rooms and counts, and follows all rooms. With `repeat`, a refresh in progress is too old to count. */
+  /**
+   * Updates the rooms and counts, and follows all rooms. With `repeat`, a refresh that is in progress runs once more.
+   */
   refresh(repeat = true): Promise<void> {
     this.mustRepeat ||= repeat;
     this.reading ??= this.readUntilCurrent();
@@ -141,7 +143,7 @@ export class Rooms {
     const [changed, isIncomplete] = await (this.canSync
       ? this.pages<SyncedRoomJson>('MessageService/SyncRooms', 'rooms', { known })
       : this.listAll());
-    // Unreachable rooms would pass for unchanged ones.
+    // Read everything again, because an omitted unreachable room would be mistaken for an unchanged room.
     if (isIncomplete && known.length) return this.read([]);
     this.isStale ||= isIncomplete;
     const listed = new Set(cached.map(room => room.id));

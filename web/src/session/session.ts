@@ -40,7 +40,7 @@ const PAGE_TIMEOUT_MS = 300_000;
 /** How long to wait for a page to confirm that it will show a notification. */
 const NOTIFY_TIMEOUT_MS = 2000;
 const NOT_SIGNED_IN: Fault = { code: UNAUTHENTICATED, reason: 'TOKEN_MISSING', message: '' };
-/** The user's own lists, which a new page reads. */
+/** Makes a new page load the user's saved and scheduled messages, pending read confirmations and followed threads. */
 const LISTS: Update = { savedChanged: true, scheduledChanged: true, unacknowledgedChanged: true, threadsChanged: true };
 
 export interface Port {
@@ -278,7 +278,7 @@ export class Session {
       if (method === REDACT) this.provisional.deleted(room, [targetSeq]);
       type CallResponse = { commit?: CommitJson; events?: EventJson[]; nextPageToken?: string; incomplete?: boolean };
       const response = await this.calls.call<CallResponse>(method, body, once);
-      // Versions cover only a list's first page.
+      // A list version covers only the first page, so forget the versions if a list is longer or incomplete.
       if (isList && (response.nextPageToken || response.incomplete)) this.lists = {};
       if (/\/List(History|Thread)$/.test(method)) this.provisional.observe(response);
       if (response.commit?.provisional) {

@@ -11,7 +11,7 @@ export class TokenSource {
   /** A token that the user pasted, for clusters without another way to sign in. */
   private pasted: string | undefined;
 
-  /** Sets the pasted token. Returns whether it changed. */
+  /** Sets the pasted token, ignoring an empty one. Returns whether it changed. */
   setPasted(token: string | undefined): boolean {
     if (!token || token === this.pasted) return false;
     this.pasted = token;

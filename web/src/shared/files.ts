@@ -57,7 +57,6 @@ export async function readFiles(person: string): Promise<StoredFile[]> {
   return all.filter(stored => stored.person === person).sort((a, b) => a.order - b.order);
 }
 
-/** Deletes all of a user's files when they sign out. */
 export async function forgetFiles(person: string): Promise<void> {
   for (const { id } of await readFiles(person)) await dropFile(id);
 }

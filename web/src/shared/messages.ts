@@ -45,7 +45,9 @@ export interface Room {
   asOf: number;
   /** From SyncRooms. Absent if the next sync must return the room. */
   version?: string | undefined;
-  /** The `listVersions` that came with `version`. */
+  /**
+   * The versions of the user's saved messages, scheduled messages and pending confirmations that came with `version`.
+   */
   lists?: string[] | undefined;
   /** The newest seq. */
   head: number;
@@ -157,11 +159,9 @@ export interface Update {
   reset?: string[];
   /** Messages for which this page, and no other, should show a notification. */
   notify?: EventJson[];
-  /** The saved messages must be reloaded. */
   savedChanged?: true;
   /** The account's settings must be reloaded, because another device changed them. */
   settingsChanged?: true;
-  /** The scheduled messages must be reloaded. */
   scheduledChanged?: true;
   /** The pending read confirmations must be reloaded. */
   unacknowledgedChanged?: true;
@@ -189,7 +189,6 @@ export type ToWorker =
 
 export type ToPage = { news: Update } | { answer: number; body?: object; fault?: Fault } | { alive: true };
 
-/** Merges a later update into an earlier update. */
 export function merge(into: Update, update: Update): void {
   const { rooms, gone, taken, presence, typing, events, reset, notify, ...latest } = update;
   Object.assign(into, latest);

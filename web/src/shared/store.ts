@@ -20,7 +20,6 @@ export interface Draft {
   alsoToRoom?: boolean | undefined;
 }
 
-/** The user and rooms of the last visit. */
 export interface LastVisit {
   person: string;
   rooms: Room[];

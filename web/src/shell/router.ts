@@ -19,7 +19,7 @@ export async function connect(): Promise<Router> {
   const response = await post('session/token');
   const headers = { authorization: `Bearer ${((await response.json()) as { token: string }).token}` };
   return {
-    // The `Date` header is rounded down, and may be a second old.
+    // Add a margin, because the `Date` header is rounded down and may be a second old.
     now: (Date.parse(response.headers.get('date') ?? '') || Date.now()) + 2000,
     call: async (method, body) => (await post(`call/${method}`, { headers, body: JSON.stringify(body) })).json(),
   };

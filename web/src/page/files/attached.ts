@@ -21,7 +21,7 @@ export interface Attachment extends SentFile {
 
 /** The attachments of all rooms, in the order in which they were added. */
 export const attached = signal<readonly Attachment[]>([]);
-/** The places whose draft is sent automatically when its uploads complete. */
+/** The rooms and threads whose draft is sent automatically when its uploads complete. */
 export const autoSending = signal<ReadonlySet<string>>(new Set());
 
 /** The localStorage key that is set while IndexedDB may hold unsent files. */

@@ -51,7 +51,6 @@ export async function picture(address: string): Promise<string> {
 export const preview = (address: string): Promise<string> =>
   picture(`${address}${address.includes('?') ? '&' : '?'}preview`);
 
-/** Downloads a file and saves it as `name`. */
 export async function download(address: string, name: string): Promise<void> {
   // With a session cookie, the browser can download a file of any size itself. A pasted token requires `fetch`.
   const pastedToken = sessionStorage.getItem('hansard.token');

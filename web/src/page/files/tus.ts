@@ -3,7 +3,7 @@ import { type Fault, faultOf, isRetryable } from '../../session/fault.ts';
 import { accessToken } from '../session.ts';
 
 const ENDPOINT = '/v1/files';
-/** The most data that an interruption can lose. */
+/** The size of each PATCH request, which is the most that an interruption can lose. */
 const PART_BYTES = 8 * 1024 * 1024;
 /** A connection without progress for this long is considered dead. */
 const IDLE_TIMEOUT_MS = 30_000;
@@ -67,7 +67,6 @@ async function send({ method, address, headers, body, onProgress, signal }: Requ
   });
 }
 
-/** Converts an unsuccessful response to an error. */
 function failure({ status, text }: TusResponse): Error {
   if (status === 404 || status === 410) return new UploadGoneError();
   const fault = readFault(text);

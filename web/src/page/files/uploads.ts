@@ -14,7 +14,6 @@ import { t } from '../words.ts';
 import { type Attachment, attached, autoSending, HAS_FILES_KEY } from './attached.ts';
 import { cancel, create, PermanentError, resume, UploadGoneError } from './tus.ts';
 
-/** The maximum number of files per message. */
 const MAX_FILES = 10;
 const MAX_CONCURRENT = 3;
 const MAX_BACKOFF_MS = 15_000;
@@ -61,7 +60,6 @@ export function add(place: string, chosen: readonly File[]): void {
   startUploads();
 }
 
-/** Attaches files that are already uploaded. */
 export function addUploaded(place: string, sent: readonly SentFile[]): void {
   for (const file of sent) begin(place, file);
 }
@@ -182,7 +180,6 @@ export function tryAgain(id: string): void {
   startUploads();
 }
 
-/** Removes an unsent attachment. */
 export function remove({ id, place, upload, picture }: Attachment): void {
   inFlight.get(id)?.abort();
   if (upload) cancel(upload);

@@ -1,7 +1,6 @@
 import { personOf } from '../session.ts';
 import { nameOf } from '../ui/name.ts';
 
-/** The maximum number of users that are listed by name. */
 export const MAX_NAMES = 5;
 
 /** Formats the names of the first few users as a list in the current language. */

@@ -25,7 +25,7 @@ const POLL_MS = 60_000;
 const MAX_PAGES = 20;
 /** A search index that lags by more than this is reported as a problem. */
 const MAX_INDEX_LAG_MS = 600_000;
-/** A quarantined file counts as pending for only this long. */
+/** A quarantined file counts as pending work for this long after its verdict. */
 const PENDING_FILE_MS = 7 * 86_400_000;
 
 export const stopped = signal<StoppedSendingJson[]>([]);
@@ -45,7 +45,6 @@ export const serviceProblems = computed(() => [
       : [],
   ),
 ]);
-/** All health problems. */
 export const problems = computed(() => [...cluster.value, ...serviceProblems.value]);
 
 export async function readStopped(): Promise<void> {
@@ -98,7 +97,7 @@ export function readHealth(): void {
   ignoringErrors(readSearch);
 }
 
-/** The time and result of this browser's last audited poll, shared by all tabs. */
+/** The time and item count of the last poll whose queries are written to the audit log. All tabs share it. */
 interface AuditedPoll {
   person: string;
   at: number;
@@ -146,7 +145,7 @@ function refresh(): void {
 }
 
 whileActive(POLL_MS, refresh);
-// Only a visible dashboard refreshes without input.
+// Without user input, refresh only while the pending-work page or the cluster page is visible.
 setInterval(() => {
   if (document.hidden || !isOfficer.peek() || !['waits', 'cluster'].includes(route()[0] ?? '')) return;
   loadApprovalRequests();

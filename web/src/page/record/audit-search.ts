@@ -38,7 +38,6 @@ export function find(look: LookJson, query: AuditQuery): Promise<void> {
   return read(look, { query, hits: [], next: '', until: 0, state: 'looking' });
 }
 
-/** Loads the next page of results. */
 export function findMore(look: LookJson): void {
   const current = auditSearch.peek();
   if (current?.next) void read(look, { ...current, state: 'looking' });

@@ -2,7 +2,7 @@
 import { call, personOf } from '../session.ts';
 
 const PAGE = 1000;
-/** Longer lists are truncated. */
+/** Lists with more pages are truncated. */
 const MAX_PAGES = 20;
 
 /** Fetches the pages of a list, and concatenates their `field` arrays. */

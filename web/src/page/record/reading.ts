@@ -33,7 +33,6 @@ export interface Reading {
 
 export interface Conversation {
   reading: Reading | undefined;
-  /** The error message, if loading failed. */
   fault: string;
   older(): void;
   newer(): void;

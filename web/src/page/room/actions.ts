@@ -34,7 +34,10 @@ export function edit(entry: Entry, place = entry.event.room ?? ''): void {
   putDraft(editKey(place), { text, chosen: pickedIn(text, entry.event), edits: entry.seq });
 }
 
-/** Returns the root seq for a reply to this message. A reply's copy uses the original thread, unless it has its own. */
+/**
+ * Returns the seq of the thread root for a reply to this message. A reply's copy in the room continues the original
+ * thread, unless it has replies of its own.
+ */
 export function threadOf({ event, text, thread, seq }: Entry): number {
   return Number(event.threadSeq ?? (thread ? seq : copiedReply(event.room, text)?.threadSeq)) || seq;
 }

@@ -16,7 +16,7 @@ import { call, loadPeople, me, personOf, roomOf } from '../session.ts';
 import { nameOf } from '../ui/name.ts';
 
 const PAGE = 1000;
-/** The limits on mentions in one message. */
+/** The maximum number of users and of groups that one message can mention. */
 const MAX_PEOPLE = 50;
 const MAX_GROUPS = 10;
 const EVERYONE_TARGETS = EVERYONE_ALIASES.map(name => ({ id: EVERYONE, name, isOwn: true }));
@@ -44,7 +44,7 @@ export function isNonMember(room: string, person: string): boolean {
   return ids !== undefined && ids.length === roomOf(room).peek()?.members && !ids.includes(person);
 }
 
-/** Returns all names that become a mention when typed in full. */
+/** Returns everything that an `@name` typed in full can mention: the room's members, everyone, and groups. */
 export function mentionableIn(room: string): MentionTarget[] {
   const groups = namedGroups();
   // A group's name takes precedence over an alias for everyone.

@@ -106,7 +106,6 @@ export class OpenRoom implements Watcher {
   get hasNewest(): ReadonlySignal<boolean> {
     return this.reached;
   }
-  /** The last loaded seq. */
   get lastSeq(): number {
     return this.timeline.to;
   }
@@ -131,7 +130,6 @@ export class OpenRoom implements Watcher {
     return this.timeline.reactorsOf(seq, reaction);
   }
 
-  /** Returns the user's newest loaded message. */
   lastOwnMessage(): Entry | undefined {
     return this.shown.peek().findLast(({ event, redacted }) => {
       return event.kind === 'message' && event.sender === me.peek() && !redacted;
@@ -218,7 +216,8 @@ export class OpenRoom implements Watcher {
     return this.more(async () => {
       const part = { beforeSeq: String(this.timeline.from), pageSize: PAGE };
       const near = this.root ? undefined : await this.read({ ...part, maxStaleness: MAX_STALENESS });
-      // A view that is older than the loaded events could show messages that have since been deleted.
+      // Read again if the stale page is older than the loaded events, because it could show messages that have since
+      // been deleted.
       const page = near && Number(near.headSeq) >= this.timeline.to ? near : await this.read(part);
       return () => this.timeline.addPage(page);
     });
@@ -230,7 +229,8 @@ export class OpenRoom implements Watcher {
       const page = await this.read({ afterSeq: String(this.timeline.to), pageSize: PAGE });
       return () => {
         const { to } = this.timeline;
-        // The loss may extend back into the rows that are already shown.
+        // Entries were lost in a failover or restore. The loss may extend back into the rows already shown, so reload
+        // them.
         if (page.gaps?.some(gap => gap.reason === 'GAP_REASON_LOST' && Number(gap.fromSeq) <= to + 1))
           return void this.open(to);
         this.timeline.addPage(page);
@@ -272,7 +272,7 @@ export class OpenRoom implements Watcher {
 
   onEvents(items: { event?: EventJson; gap?: GapJson }[]): void {
     for (const { event, gap } of items) {
-      // Rows that are already shown may have been lost.
+      // After a failover or restore, rows that are already shown may have been lost.
       if (event?.kind === 'room_restored' && Number(event.seq) > this.timeline.to) return this.reset();
       if (event) this.timeline.addEvent(event);
       else if (gap) this.timeline.addGap(gap);

@@ -60,7 +60,6 @@ export function runSearch(query: Query): void {
   else void read(query, { ...searchResults.peek(), address, text, state: 'looking' });
 }
 
-/** Loads the next page of results. */
 export function loadMoreResults(query: Query): void {
   const current = searchResults.peek();
   if (current.next && current.state === 'found') void read(query, { ...current, state: 'looking' }, current.next);

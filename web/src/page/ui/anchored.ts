@@ -82,7 +82,6 @@ export class AnchoredList {
     if (this.first > first || this.last < last) this.scheduleRender();
   }
 
-  /** Scrolls to a row or to the end. */
   show(anchor: Anchor): void {
     this.currentAnchor = anchor;
     clearTimeout(this.moving);
@@ -203,7 +202,6 @@ export class AnchoredList {
     this.top = scroller.scrollTop;
   }
 
-  /** Returns the anchor for the current scroll position. */
   private anchorInView(mayBeEnd = true): Anchor {
     const { scroller, rows } = this;
     if (!scroller || !rows) return this.currentAnchor;
@@ -298,7 +296,6 @@ interface Options {
   keys: readonly Key[];
   /** Whether the last row is the newest that exists. */
   hasNewest: boolean;
-  /** The initial anchor. */
   initial: Anchor;
   onRest: () => void;
 }

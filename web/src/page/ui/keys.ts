@@ -32,5 +32,4 @@ export const isComposing = (event: KeyboardEvent): boolean => event.isComposing 
 /** Whether the screen is as narrow as a phone, where the sidebar, the room and the panel each fill the screen. */
 export const isNarrow = (): boolean => matchMedia('(width < 720px)').matches;
 
-/** Whether the device is a phone or tablet without a mouse. */
 export const isTouch = (): boolean => matchMedia('(pointer: coarse) and (hover: none)').matches;

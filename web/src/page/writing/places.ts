@@ -6,5 +6,5 @@ export const placeOf = (room = '', threadSeq?: string): string => (threadSeq ? `
 
 export const roomNameOf = (room = ''): string => RoomTitle.text(room) || t('room-left');
 
-/** Returns the path that opens a place's composer. */
+/** Returns the URL path that opens the composer of a room or thread. */
 export const pathOf = (place: string): string => `/rooms/${place}${place.includes('/') ? '?thread' : ''}`;

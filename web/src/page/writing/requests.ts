@@ -18,7 +18,7 @@ export function requestAt({ event: { room, seq = '' } }: Entry): Acknowledgement
   return found?.room === room ? found : undefined;
 }
 
-/** Keeps a room's requests current while it is mounted. */
+/** Keeps a room's read confirmation requests current while this component is mounted. */
 export function FollowRequests({ room }: { room: string }): null {
   useEffect(() => {
     if (!hasLevel3.value) return;
@@ -68,7 +68,7 @@ effect(() => {
 });
 
 effect(() => {
-  // Deleting or erasing a message cancels its request.
+  // Deleting or erasing a message cancels its read confirmation request.
   const stops = (unacknowledged.value.items ?? []).map(({ room = '', seq = '' }) => {
     const onEvent = ({ kind, targetSeq, goneSeqs }: EventJson): void => {
       if ((kind === 'redaction' && targetSeq === seq) || goneSeqs?.includes(seq)) void readUnacknowledged();

@@ -84,7 +84,7 @@ export async function cancelScheduled({ room, seq, event, refusal }: ScheduledMe
 /** Schedules a message again that a failover put on hold. It is sent now if its time has passed. */
 export async function confirmScheduled(held: ScheduledMessageJson): Promise<void> {
   const { room, seq = '0', sendAt, event: { text, threadSeq, mentions, mentionAll, mentionGroups } = {} } = held;
-  // The author answered any content rule's question when they scheduled it.
+  // Set `confirmed`, because the author already confirmed any content rule's warning when first scheduling the message.
   const message = { room, sendAt, text, threadSeq, mentions, mentionAll, mentionGroups, confirmed: true };
   await request(SCHEDULE, { ...message, requestId: confirmationId(seq) }).then(() => discardScheduled(held), showError);
 }

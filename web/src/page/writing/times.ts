@@ -16,7 +16,6 @@ export function whenOf(moment: string | number = 0): string {
 /** Formats a time for a `datetime-local` input. */
 export const fieldValueOf = (moment: string | number): string => localValue(new Date(moment).toISOString());
 
-/** Returns an error message if the time is invalid, in the past, or too far ahead. */
 export function faultOfTime(time: number): string | undefined {
   if (Number.isNaN(time)) return t('choose-time');
   if (time <= clusterNow()) return t('choose-later');
