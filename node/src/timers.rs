@@ -17,7 +17,6 @@ use crate::shard::{ProposeError, ProposeRequest, ShardHandle, unreadable};
 use crate::state::Node;
 use crate::throttles::spam;
 
-/// The interval between checks for due timers.
 pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 /// The maximum number of timers per shard and round.
 const MAX_PER_ROUND: usize = 512;
@@ -113,7 +112,7 @@ fn is_revoked(node: &Node, token: TokenHash) -> Result<bool, ProposeError> {
     was_revoked(&meta.rows(), token).map_err(unreadable)
 }
 
-/// Notifies a user's devices that they should reload part of the user's own state.
+/// Notifies a user's devices that they should reload their saved or scheduled messages, as `state` says.
 fn notify(node: &Node, person: PersonId, room: RoomId, state: OwnState) {
     let own = OwnNews { person: bytes(person), room: bytes(room), what: Some(What::Changed(state.into())) };
     for link in node.routers.links.all() {

@@ -16,7 +16,6 @@ pub(crate) struct Share {
 }
 
 impl Quota {
-    /// Creates a quota with `size` units available.
     pub(crate) fn new(size: usize) -> Quota {
         Quota(Arc::new(AtomicUsize::new(size)))
     }

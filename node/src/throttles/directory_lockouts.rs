@@ -13,7 +13,6 @@ const RESET_AFTER: Duration = Duration::from_secs(31 * 60);
 /// The maximum number of accounts to track, and separately the maximum number of known sign-in addresses.
 const MAX_TRACKED: usize = 65_536;
 
-/// The recent attempts of each account.
 #[derive(Debug, Default)]
 pub(crate) struct DirectoryLockouts(Mutex<Attempts>);
 
@@ -24,7 +23,6 @@ struct Attempts {
     known_addresses: HashSet<(String, String)>,
 }
 
-/// The attempt counts of one account.
 #[derive(Debug, Clone, Copy)]
 struct Tries {
     /// Attempts from addresses that the owner has not signed in from.
@@ -109,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn limit_spares_owners_known_address_and_other_accounts() {
+    fn directory_password_limit_spares_owners_known_address_and_other_accounts() {
         let (lockouts, start) = (DirectoryLockouts::default(), Instant::now());
         lockouts.record_success("ann", "home");
         let tried = (0..100).take_while(|_| lockouts.begin("ann", "elsewhere", 3, start).is_ok()).count();

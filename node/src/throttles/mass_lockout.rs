@@ -26,7 +26,6 @@ const ALLOWED_WINDOW: Duration = Duration::from_secs(3_600);
 const HELD_WINDOW: Duration = Duration::from_secs(12 * 3_600);
 /// This many lockouts are always allowed within `ALLOWED_WINDOW`, however small the company is.
 const MIN_LIMIT: usize = 10;
-/// The maximum number of users to track.
 const MAX_TRACKED: usize = 100_000;
 
 /// The users who were recently reported for lockout, with the time and whether the lockout was held.
@@ -119,7 +118,7 @@ mod tests {
 
     // Promise directory-is-synced: A mass deactivation by SCIM or LDAP is held until an operator releases it.
     #[test]
-    fn lockouts_above_the_limit_are_held() {
+    fn directory_deactivations_above_the_limit_are_held() {
         let (guard, start) = (MassLockoutGuard::default(), Instant::now());
         for person in people(0..5) {
             assert!(!guard.add(&[person], 5, false, start).1, "one after the other");

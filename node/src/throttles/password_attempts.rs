@@ -21,7 +21,6 @@ const ATTEMPT_COST: u32 = 60;
 /// The maximum number of buckets in each table.
 const MAX_TRACKED: usize = 65_536;
 
-/// Token buckets by account and by address.
 #[derive(Debug, Default)]
 pub(crate) struct PasswordAttempts(Mutex<Buckets>);
 
@@ -84,7 +83,7 @@ mod tests {
 
     // Promise sign-in-is-safe: Wrong passwords are counted over all routers.
     #[test]
-    fn account_limit_spares_owners_known_address() {
+    fn wrong_password_limit_per_account_spares_owners_known_address() {
         let (guesses, start) = (PasswordAttempts::default(), Instant::now());
         guesses.begin("alice", "home", start).unwrap();
         guesses.record_success("alice", "home", start);

@@ -12,7 +12,6 @@ use tokio::time::Instant;
 const MINUTE: Duration = Duration::from_secs(60);
 /// The maximum number of one auditor's refused accesses per minute that get their own audit log entry.
 const MAX_RECORDED_PER_MINUTE: u32 = 10;
-/// The maximum number of users to track.
 const MAX_PEOPLE: usize = 10_000;
 
 /// For each auditor, the start of the current minute and the number of accesses refused since then.
@@ -26,7 +25,6 @@ impl RefusedAccesses {
         accesses.get(&person).is_some_and(|(since, count)| now < *since + MINUTE && *count >= MAX_RECORDED_PER_MINUTE)
     }
 
-    /// Counts a refused access.
     pub(crate) fn record(&self, person: PersonId, now: Instant) {
         let mut accesses = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if accesses.len() >= MAX_PEOPLE && !accesses.contains_key(&person) {

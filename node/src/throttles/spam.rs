@@ -35,7 +35,6 @@ use crate::{
 const LEADER_SEARCH_TIMEOUT: Duration = Duration::from_secs(3);
 /// The timeout for one attempt on one node.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(1);
-/// The delay between rounds of attempts.
 const RETRY_DELAY: Duration = Duration::from_millis(50);
 /// The maximum number of items in one count request to the leader of `meta`.
 const MAX_ITEMS: usize = 32;
@@ -123,9 +122,6 @@ impl Drop for HeldMessage {
 impl HeldMessage {
     /// Submits the message, or refuses it if the throttle blocks it. The user's next message in the room waits until
     /// this message is proposed.
-    ///
-    /// # Errors
-    /// Fails if there is no outcome. See [`ProposeError`] for what the caller may conclude.
     pub(crate) async fn submit(self, shard: &ShardHandle, request: ProposeRequest) -> Result<Outcome, ProposeError> {
         let turn = self.queue.clone().lock_owned().await;
         let refusal = self.decide(shard).await?;

@@ -115,7 +115,7 @@ impl ShardHandle {
                 let keep_us = keep_us.max(emoji.keep_us(time_us, now_us, longest_us));
                 match profile.as_ref().map_or(Ok(false), |profile| profile.is_in_use(time_us, now_us)) {
                     Ok(false) => keep_us,
-                    // A profile value that the user still has is kept until the next check.
+                    // A profile value that other users still see is kept until the next check.
                     Ok(true) => keep_us.max(age_us.saturating_add(max_expiry_delay_us(shortest_us).max(1))),
                     Err(error) => {
                         periods.failed = Some(error);

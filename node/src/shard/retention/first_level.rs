@@ -13,8 +13,8 @@ use crate::shard::handle::ShardHandle;
 use crate::shard::propose::batch::Permitted;
 
 impl ShardHandle {
-    /// Erases the next page of a user's level 1 texts, starting at index `from`, and reports those that must be kept.
-    /// `address` is the id under which an early erasure is approved.
+    /// Erases the next page of the texts that feature level 1 stored for a user, starting at index `from`, and reports
+    /// those that must be kept. `address` is the id under which an early erasure is approved.
     pub(crate) async fn erase_first_level(
         &self,
         officer: PersonId,

@@ -10,7 +10,7 @@ use hansard_domain::{Action, Content, RuleId};
 use crate::shard::error::{ProposeError, unreadable};
 use crate::shard::handle::ShardHandle;
 
-/// The maximum number of attempts at an erasure that concurrent holds or edits keep invalidating.
+/// The maximum number of attempts at an erasure that concurrent legal holds or edits keep invalidating.
 pub(super) const MAX_ATTEMPTS: usize = 20;
 
 /// The pause between attempts while this node's view of the holds is older than the shard's.

@@ -30,7 +30,6 @@ pub(super) struct MinRetentionRules {
     last_room: Option<(RoomId, Option<RoomId>)>,
 }
 
-/// The minimum retention rules that apply to one writer.
 #[derive(Clone, Default)]
 struct Writer {
     groups: Vec<MinRetention>,
@@ -51,7 +50,6 @@ impl MinRetentionRules {
         Ok(all)
     }
 
-    /// Returns the origin of `room`, if it is a branch.
     pub(super) fn origin(&mut self, room: RoomId) -> Result<Option<RoomId>, StoreError> {
         if let Some((_, origin)) = self.last_room.filter(|(last, _)| *last == room) {
             return Ok(origin);

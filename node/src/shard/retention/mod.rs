@@ -11,7 +11,6 @@ mod withheld;
 
 use hansard_domain::PersonId;
 
-/// The messages to erase.
 #[derive(Clone, Debug)]
 pub enum ErasureTarget {
     /// The messages with these seqs.

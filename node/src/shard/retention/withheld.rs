@@ -38,7 +38,7 @@ impl ShardHandle {
             };
             let wanted = wanted.clone();
             let scan = move |rows: &ShardRows| {
-                // An item counts as under a hold if the lookup fails.
+                // An item counts as under a legal hold if the lookup fails.
                 let is_free = |item: &ReviewItem| matches!(read::is_in_extents(rows, &held, item), Ok(false));
                 read::unsent_texts(rows, at, MAX_ERASED, |item| wanted(item) && is_free(item))
             };

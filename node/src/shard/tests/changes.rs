@@ -9,7 +9,6 @@ use crate::raft::types::{Membership, Payload};
 use crate::raft::{Member, Tuning};
 use crate::shard::MembershipError;
 
-/// Returns a tuning that takes a snapshot every 20 entries and keeps no log before it.
 fn eager_snapshots() -> Tuning {
     Tuning { snapshot_entries: 20, keep_entries: 0, ..tuning() }
 }
@@ -141,7 +140,7 @@ async fn assert_change_completed(mut cluster: Cluster) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn repeating_an_interrupted_change_leaves_joint_consensus() {
+async fn repeating_an_interrupted_membership_change_ends_joint_consensus() {
     let cluster = joint_cluster().await;
     let shard = cluster.nodes[cluster.leader().await].shard();
     shard.change_membership(cluster.infos(&[0, 1, 2]), Vec::new(), || None).await.expect("the second step");

@@ -50,7 +50,6 @@ impl TestNode {
         self.host().get(SHARD).expect("the node hosts the shard")
     }
 
-    /// Whether this node considers `other` lost.
     pub(super) fn lost(&self, other: &NodeInfo) -> bool {
         self.peers.as_ref().expect("the node runs").detector().lost(other.id)
     }
@@ -64,7 +63,6 @@ impl TestNode {
         }
     }
 
-    /// Returns the node's data directory.
     pub(super) fn folder(&self) -> &Path {
         self.backing.folder()
     }
@@ -202,7 +200,6 @@ impl Cluster {
         }
     }
 
-    /// Restarts a killed node.
     pub(super) async fn revive(&mut self, index: usize) {
         self.net.heal(&self.nodes[index].info.address);
         self.boot(index).await;
@@ -248,7 +245,6 @@ impl Cluster {
         }
     }
 
-    /// Waits until `condition` holds.
     pub(super) async fn until(&self, what: &str, mut condition: impl FnMut() -> bool) {
         let until = tokio::time::Instant::now() + TIMEOUT;
         while !condition() {
@@ -471,7 +467,6 @@ impl PeerService for ConsensusService {
     }
 }
 
-/// Encodes a text as request content.
 pub(super) fn text(text: &str) -> Bytes {
     Content::text(text).encode()
 }

@@ -11,7 +11,6 @@ use crate::raft::test_store::Kind;
 
 const SECRET: &str = "this stays between us";
 
-/// Whether any file under `folder` contains `text`.
 fn contains(folder: &Path, text: &str) -> bool {
     let found = |path: &Path| match path.is_dir() {
         true => contains(path, text),

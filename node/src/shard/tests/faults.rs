@@ -124,7 +124,7 @@ async fn responses_to_earlier_appends_do_not_confirm_a_read() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn counted_refusal_requires_a_quorum_confirmed_leader() {
+async fn partitioned_leader_does_not_refuse_requests_above_the_recording_limit() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
     let partitioned = cluster.leader().await;
     let old = cluster.nodes[partitioned].shard();

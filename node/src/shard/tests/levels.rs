@@ -12,7 +12,6 @@ fn react(id: u64, target: u64) -> ProposeRequest {
     request(ANN, id, Action::React { room: ROOM, target }, &content)
 }
 
-/// Returns the feature level of each node's store.
 fn levels(cluster: &Cluster) -> Vec<u64> {
     cluster.nodes.iter().map(|node| node.host().store(SHARD).expect("it hosts the shard").level()).collect()
 }
@@ -23,7 +22,7 @@ fn raise_level(cluster: &Cluster, node: usize) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn new_actions_are_refused_until_the_leader_knows_the_level() {
+async fn actions_of_a_new_feature_level_are_refused_until_the_leader_reaches_it() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
     assert_eq!(seq(cluster.submit(&message(2, "before")).await), 2);
     let old = cluster.leader().await;
@@ -45,7 +44,7 @@ async fn new_actions_are_refused_until_the_leader_knows_the_level() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn idle_shard_is_raised_to_the_new_level() {
+async fn idle_shard_is_raised_to_the_new_feature_level() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
     raise_level(&cluster, cluster.leader().await);
     cluster.until("all nodes have the new level", || levels(&cluster) == [2; 3]).await;

@@ -80,7 +80,7 @@ async fn long_log_is_replayed_without_loading_it_into_memory() {
 
 /// A forced failover reopens a group in a running process. openraft may then purge the log up to the applied index.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn reopened_group_has_flushed_all_applied_rows() {
+async fn reopened_raft_group_has_flushed_all_applied_rows() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
     seq(cluster.submit(&message(100, "applied, but not flushed")).await);
     let host = cluster.nodes[cluster.leader().await].host();

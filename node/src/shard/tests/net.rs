@@ -61,7 +61,6 @@ enum Health {
     Broken,
 }
 
-/// A direction on a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Direction {
     /// From the connecting node to the listening node.
@@ -80,7 +79,6 @@ struct Control {
 #[derive(Default)]
 struct ControlState {
     health: Health,
-    /// The directions in which data is held back.
     held: HashSet<Direction>,
     wakers: Vec<Waker>,
 }
@@ -119,7 +117,6 @@ impl Control {
 pub(super) struct MemNet(Arc<Mutex<State>>);
 
 impl MemNet {
-    /// Returns the transport for the node at `address`.
     pub(super) fn of(&self, address: &str) -> Arc<dyn Transport> {
         Arc::new(MemTransport { net: self.clone(), me: address.to_owned() })
     }
@@ -148,7 +145,6 @@ impl MemNet {
         self.break_connections(address);
     }
 
-    /// Breaks all connections of a node.
     pub(super) fn break_connections(&self, address: &str) {
         self.0.lock().unwrap().set_health(Health::Broken, |ends| ends.iter().any(|end| end == address));
     }

@@ -167,7 +167,7 @@ fn policy_check_cost_is_independent_of_room_size() {
 }
 
 #[test]
-fn cached_rosters_decide_like_a_check_of_every_member() {
+fn cached_member_lists_give_same_policy_decisions_as_checking_every_member() {
     let mut room = Fixture::new();
     for number in 1..80 {
         assert_eq!(room.add(user(number), STAFF), Meeting::Free);
@@ -224,7 +224,7 @@ fn compare(room: &Fixture, person: PersonId) {
 }
 
 #[test]
-fn entrant_counts_for_approvals_before_membership_is_applied() {
+fn admitted_user_counts_in_contact_checks_before_membership_is_applied() {
     let mut room = Fixture::new();
     let (guest, action) = (user(1), Action::Invite { room: ROOM, person: user(1), role: Role::Guest });
     room.rules.assign(guest, EXTERNAL);
