@@ -22,11 +22,9 @@ use tonic::Code;
 
 use super::{Cx, Serve, policy, views};
 
-/// The maximum length of an e-mail address, in bytes.
 const MAX_EMAIL: usize = 254;
 
 impl Cx<'_> {
-    /// Commits an account command.
     pub(super) async fn change(&self, request: RequestId, action: &AccountAction) -> Result<wire::MetaChanged, Fault> {
         self.edge.identity.accounts().change(Some(self.who), request, action).await.map_err(Fault::Node)
     }
@@ -73,7 +71,6 @@ impl Serve for v1::GetAccountRequest {
     }
 }
 
-/// Extracts a user's settings for digest e-mails about waiting messages.
 fn digest(known: &Attributes) -> v1::DigestSettings {
     let DigestSettings { off, after_hours, quiet: (from, until) } = DigestSettings::read(known.text(Attribute::Digest));
     v1::DigestSettings { off, after_hours: after_hours.into(), quiet_from: from.into(), quiet_until: until.into() }
@@ -175,7 +172,8 @@ impl Serve for v1::SetAccountEndRequest {
     }
 }
 
-/// Converts an account's end time to the attributes that store it. `None` means that it never ends.
+/// Converts an account's expiry to the attributes that store it, and refuses a time in the past. `None` means that it
+/// never expires.
 fn account_end(cx: &Cx<'_>, name: &str, ends: Option<prost_types::Timestamp>) -> Result<Attributes, Fault> {
     let ends_us = ends.is_some().then(|| time_us(name, ends)).transpose()?;
     if ends_us.is_some_and(|ends_us| ends_us <= cx.edge.clock().now_us()) {
@@ -426,7 +424,6 @@ pub(super) async fn approval_from_result(cx: &Cx<'_>, done: &wire::MetaChanged) 
     }
 }
 
-/// Reads the approval request with this number.
 pub(super) async fn read_approval(cx: &Cx<'_>, act: u64) -> Result<Option<v1::Act>, Fault> {
     // The list is sorted newest first, so the wanted request is the first item of the page that starts below its number
     // + 1.

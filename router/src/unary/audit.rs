@@ -33,7 +33,8 @@ fn derive_id(cx: &Cx<'_>, request: RequestId) -> [u8; 16] {
     *PersonId::derive(cx.who.person, request).as_bytes()
 }
 
-/// Returns a page of rows, each converted by `show`, and the token of the next page.
+/// Reads a page of compliance rows from `meta`, such as cases or holds. Returns them converted by `show`, and the
+/// pagination token of the next page.
 pub(super) async fn scan<T>(
     cx: &Cx<'_>,
     listed: ListKind,

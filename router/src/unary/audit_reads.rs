@@ -19,7 +19,6 @@ use super::{Cx, Serve};
 /// The maximum number of room ids, and likewise user ids, listed in the audit entry of a search.
 const MAX_LISTED_IDS: usize = 10;
 
-/// Builds an audited access request from its case and reason.
 pub(super) fn access_request(cx: &Cx<'_>, look: Option<v1::Look>) -> Result<wire::LookAtShard, Fault> {
     let v1::Look { case, reason } = audit_fields::audited_access(look)?;
     let request_id = bytes(RequestId::from_bytes(cx.edge.entropy().id()));

@@ -25,7 +25,6 @@ use tonic::Code;
 use super::{Cx, Serve};
 use crate::files;
 
-/// The maximum length of a shard's name or id, in bytes.
 const MAX_SHARD_BYTES: usize = 64;
 
 impl Serve for v1::GetClusterStatusRequest {
@@ -243,7 +242,8 @@ fn revocation_result(approval_request: u64) -> Result<v1::RevokeTokenResponse, F
     Err(Fault::Node(errors::with_metadata(Code::FailedPrecondition, Refusal::SecondPerson.reason(), text, metadata)))
 }
 
-/// Runs an operator's command. Returns the number of the approval request that it created, or 0 if there is none.
+/// Runs an operator's command, and refuses other callers. Returns the number of the approval request that it created,
+/// or 0 if there is none.
 async fn operate(cx: &Cx<'_>, request: &str, command: impl FnOnce() -> Result<Command, Fault>) -> Result<u64, Fault> {
     cx.only_operators()?;
     let request_id: Bytes = bytes(fields::request(request)?);
@@ -255,7 +255,6 @@ async fn operate(cx: &Cx<'_>, request: &str, command: impl FnOnce() -> Result<Co
 }
 
 impl Cx<'_> {
-    /// Refuses callers that are not operators.
     pub(super) fn only_operators(&self) -> Result<(), Fault> {
         let refused = Refusal::NotOperator;
         let refusal = || Fault::Router(errors::new(Code::PermissionDenied, refused.reason(), refused.to_string()));

@@ -23,7 +23,6 @@ use super::audit::{read_row, scan};
 use super::audit_reads::{access_request, audited_read, entry};
 use super::{Cx, Serve};
 
-/// The number of rooms that are read concurrently.
 const CONCURRENT_ROOMS: usize = 8;
 
 /// The seqs of a page's messages, grouped by room.

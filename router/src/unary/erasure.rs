@@ -15,7 +15,8 @@ use hansard_router_base::refuse::{Fault, invalid_argument, unexpected_response};
 use super::page::PageCursor;
 use super::{Cx, Serve, audit, social};
 
-/// Erases part of one room. The page token holds the previous room, and the seq after which this room continues.
+/// Erases the user's messages in part of one room per call. The pagination token holds the previous room, and the seq
+/// after which this room continues.
 impl Serve for v1::ErasePersonRequest {
     async fn serve(self, cx: &Cx<'_>) -> Result<Self::Response, Fault> {
         let (request, person) = (fields::request(&self.request_id)?, fields::person("person", &self.person)?);

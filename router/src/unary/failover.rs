@@ -23,7 +23,6 @@ impl Serve for v1::RescueOfficeRequest {
     }
 }
 
-/// Converts the status of a failover in progress to the form that clients receive.
 pub(super) fn shown(status: wire::RescueStatus) -> v1::RescueStatus {
     let wire::RescueStatus { office, gone, shards, waits_for, left_ms } = status;
     let left = std::time::Duration::from_millis(left_ms).try_into().ok();

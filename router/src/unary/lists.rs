@@ -19,7 +19,6 @@ use prost::Message;
 
 use super::Cx;
 
-/// The maximum number of concurrent calls to single shards.
 const CONCURRENT_SHARDS: usize = 16;
 
 /// A node's smallest share of a page, in items. Pages of the default size never need a second call.
@@ -121,12 +120,11 @@ fn decode_all<T: Message + Default>(responses: Vec<Bytes>) -> Result<Vec<T>, Fau
     responses.into_iter().map(decode).collect()
 }
 
-/// Returns the requests whose corresponding replies satisfy `wanted`.
 fn select(requests: Requests, replies: &[ShardReply], wanted: fn(&ShardReply) -> bool) -> Requests {
     requests.into_iter().zip(replies).filter_map(|(request, reply)| wanted(reply).then_some(request)).collect()
 }
 
-/// Returns one response per request.
+/// Returns one response per request. A shard that its node's batched call did not answer gets its own call.
 async fn gather(source: &dyn Source, requests: Requests, limit: usize) -> Result<Vec<Bytes>, Fault> {
     let replies = source.by_node(requests.clone(), limit).await?;
     let mut retries = source.by_shard(select(requests, &replies, |reply| !matches!(reply, ShardReply::Response(_))));
@@ -160,7 +158,7 @@ fn requests_from<M: List>(request: &M, size: usize, shards: &[usize], token: &st
     shards.iter().copied().map(Target::Ordinal).zip(encoded).collect()
 }
 
-/// Lists one shard after the other. A page token is a shard's ordinal and that shard's token.
+/// Lists one shard after the other. A pagination token is a shard's ordinal and that shard's token.
 ///
 /// If every node returned a full page, most items would be discarded. So each node is asked for a quarter more than an
 /// even share, and a node that has more items is asked once more for the rest.
@@ -370,7 +368,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn page_tokens_keep_their_released_format() {
+    async fn list_pagination_tokens_keep_their_released_format() {
         let rooms = Rooms::even(2, 8);
         let (items, next) = read_page(&rooms, &rooms.request.with_paging(2, "0.4")).await.unwrap();
         assert_eq!((items[0].id.as_str(), next.as_str()), ("2", "1.7"));

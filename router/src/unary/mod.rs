@@ -80,7 +80,6 @@ trait Serve: Unary {
     fn serve(self, cx: &Cx<'_>) -> impl Future<Output = Result<Self::Response, Fault>> + Send;
 }
 
-/// A request's body.
 enum Body {
     /// The body of a `call` frame, which includes its type name.
     Any(Any),
@@ -90,16 +89,12 @@ enum Body {
     Json(Vec<u8>),
 }
 
-/// An encoded response, and the name of its type.
 struct EncodedResponse {
     bytes: Vec<u8>,
     full_name: fn() -> String,
 }
 
 /// Handles a `call` frame. `method` is a path such as `hansard.v1.RoomService/CreateRoom`.
-///
-/// # Errors
-/// Returns the call's error status.
 pub(crate) async fn call_any(
     edge: &Edge,
     who: &Principal,
@@ -112,18 +107,12 @@ pub(crate) async fn call_any(
 }
 
 /// Handles a plain gRPC call.
-///
-/// # Errors
-/// Returns the call's error status.
 pub(crate) async fn call_bytes(edge: &Edge, who: &Principal, method: &str, body: Bytes) -> Result<Bytes, Status> {
     let response = call(Cx { edge, who, session: 0, as_of: None }, method, Body::Bytes(body)).await?;
     Ok(response.bytes.into())
 }
 
 /// Handles a plain HTTP call, whose request and response are ProtoJSON.
-///
-/// # Errors
-/// Returns the call's error status.
 pub(crate) async fn call_json(edge: &Edge, who: &Principal, method: &str, body: Vec<u8>) -> Result<String, Status> {
     let response = call(Cx { edge, who, session: 0, as_of: None }, method, Body::Json(body)).await?;
     json::encode_dynamic(&(response.full_name)(), &response.bytes).map_err(|error| {
@@ -132,7 +121,6 @@ pub(crate) async fn call_json(edge: &Edge, who: &Principal, method: &str, body: 
     })
 }
 
-/// Returns the maximum size of a request for this method, in bytes.
 pub(crate) fn request_bytes(path: &str) -> usize {
     Method::find(path).map_or(MAX_FRAME_BYTES, Method::max_request_bytes)
 }

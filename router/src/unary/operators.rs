@@ -23,7 +23,6 @@ use super::{Cx, Serve, lists};
 const ROOMS_PER_CALL: u32 = 200;
 /// The default time window for finding the most active senders.
 const DEFAULT_WINDOW_US: i64 = 3_600 * 1_000_000;
-/// How many of the most active senders are returned.
 const DEFAULT_BUSIEST_LIMIT: usize = 10;
 /// The highest spam throttle limit that can be set, in conversations. It is about a large company's headcount.
 const MAX_THROTTLE_LIMIT: u32 = 100_000;
@@ -81,7 +80,8 @@ fn sent_query(person: &str, since: Option<prost_types::Timestamp>) -> Result<wir
     Ok(wire::LookAtSent { person, since_us, limit: ROOMS_PER_CALL, ..wire::LookAtSent::default() })
 }
 
-/// Returns one page of the rooms that a user has sent messages to, shard by shard, and the next page token.
+/// Returns one page of the rooms that a user has sent messages to, and the next pagination token. With `wanted.redact`,
+/// it also deletes those messages. Only operators may call it.
 async fn sent_page(
     cx: &Cx<'_>,
     wanted: wire::LookAtSent,

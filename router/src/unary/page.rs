@@ -1,11 +1,11 @@
-//! The page token of a call that iterates over rooms shard by shard. It holds the shard's ordinal and the last room.
+//! The pagination token of a call that iterates over rooms shard by shard. It holds the shard's ordinal and the last
+//! room.
 
 use bytes::Bytes;
 use hansard_domain::RoomId;
 use hansard_proto::fields;
 use hansard_router_base::refuse::Fault;
 
-/// Where a page starts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) struct PageCursor {
     pub(super) shard: usize,
@@ -13,7 +13,7 @@ pub(crate) struct PageCursor {
 }
 
 impl PageCursor {
-    /// Parses a page token. An empty token means the first page.
+    /// Parses a pagination token. An empty token means the first page.
     pub(crate) fn read(token: &str) -> Result<Self, Fault> {
         if token.is_empty() {
             return Ok(Self::default());
@@ -26,7 +26,7 @@ impl PageCursor {
         parsed().ok_or_else(|| Fault::from(fields::bad_page_token()))
     }
 
-    /// Formats the cursor as a page token.
+    /// Formats the cursor as a pagination token.
     pub(crate) fn write(self) -> String {
         format!("{}.{}", self.shard, self.after.map(|after| after.to_string()).unwrap_or_default())
     }
@@ -46,7 +46,7 @@ mod tests {
     }
 
     #[test]
-    fn page_tokens_round_trip_and_malformed_ones_are_refused() {
+    fn pagination_tokens_round_trip_and_malformed_are_refused() {
         let cursor = PageCursor { shard: 7, after: Some(room(1)) };
         assert_eq!(PageCursor::read(&cursor.write()).unwrap(), cursor);
         for bad in ["x", "1", "1.zz", "-1.", "."] {

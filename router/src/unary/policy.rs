@@ -59,7 +59,7 @@ pub(super) async fn groups_of(
     Ok((named.collect::<Result<_, Fault>>()?, last))
 }
 
-/// Parses a policy's text and resolves its names to the current groups and users.
+/// Parses a policy's text, and resolves the group and user names in it to their current ids.
 pub(super) async fn resolve(cx: &Cx<'_>, text: &str) -> Result<Policy, Fault> {
     let draft = Draft::read(text).map_err(invalid)?;
     let mut groups = HashMap::new();

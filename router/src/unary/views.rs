@@ -26,13 +26,11 @@ pub(super) fn group(view: &wire::GroupView) -> Result<Group, Fault> {
     GroupId::from_slice(&view.group).ok().zip(Account::decode(&view.row).ok()).ok_or_else(unexpected_response)
 }
 
-/// Decodes a credential into the form that clients receive.
 pub(super) fn credential(view: &wire::CredentialView) -> Result<v1::Credential, Fault> {
     let id = CredentialId::from_slice(&view.id).map_err(|_| unexpected_response())?;
     Ok(people::credential(id, &Credential::decode(&view.row).map_err(|_| unexpected_response())?))
 }
 
-/// Decodes an approval request into the form that clients receive.
 pub(super) fn approval_request(number: u64, row: &[u8]) -> Result<v1::Act, Fault> {
     Ok(people::approval_request(number, ApprovalRequest::decode(row).map_err(|_| unexpected_response())?))
 }

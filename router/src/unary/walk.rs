@@ -9,7 +9,7 @@ use hansard_router_base::refuse::Fault;
 /// The maximum number of shard reads per page, for reads that each add an entry to the audit log.
 pub(super) const RECORDED_READS: usize = 16;
 
-/// The parameters for paging through all shards. A page token is a shard's ordinal and that shard's own token.
+/// The parameters for paging through all shards. A pagination token is a shard's ordinal and that shard's own token.
 pub(super) struct Walk {
     pub(super) shards: usize,
     /// The maximum number of shard reads per page.

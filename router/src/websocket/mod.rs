@@ -23,11 +23,8 @@ use crate::connection::{self, Connection};
 use crate::edge::Edge;
 use carrier::WebSocket;
 
-/// The path of the WebSocket endpoint.
 pub(crate) const PATH: &str = "/v1/connect";
-/// The subprotocol of ProtoJSON text.
 pub(crate) const JSON: &str = "hansard.v1.json";
-/// The subprotocol of binary protobuf.
 pub(crate) const PROTO: &str = "hansard.v1.proto";
 
 /// A response extension that marks an accepted handshake. After sending the response, the server calls

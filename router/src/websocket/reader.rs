@@ -163,7 +163,7 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn messages_do_not_depend_on_chunk_size() {
+    fn parsed_messages_do_not_depend_on_socket_read_size() {
         let (middle, long) = (vec![7; 126], vec![9; 65_537]);
         let frames = [
             // The example of the RFC's section 5.7.

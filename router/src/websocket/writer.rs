@@ -95,7 +95,6 @@ impl Writer {
         }
     }
 
-    /// Returns the buffer's allocated size, in bytes.
     #[cfg(test)]
     pub(super) fn capacity(&self) -> usize {
         self.bytes.capacity()

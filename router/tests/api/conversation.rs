@@ -138,7 +138,7 @@ async fn cursors_resume_without_loss_or_duplicates() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_removed_person_gets_nothing_after_the_removal() {
+async fn removed_member_receives_no_events_after_the_removal() {
     let stage = Stage::new().await;
     for carrier in Carrier::ALL {
         let mut alice = stage.client(carrier, "alice").await;
@@ -175,7 +175,7 @@ async fn a_removed_person_gets_nothing_after_the_removal() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn broken_links_and_moved_leaders_lose_nothing() {
+async fn send_takes_effect_once_despite_broken_link_or_leader_change() {
     use std::sync::atomic::Ordering;
     let stage = Stage::new().await;
     let mut alice = stage.client(Carrier::Grpc, "alice").await;
@@ -247,8 +247,8 @@ async fn typing_presence_and_read_marks_reach_others() {
 }
 
 // Promise presence-is-current.
-/// Presence is normally sent only when it changes. A user first observed in a room later, in a page or live, has their
-/// presence sent at that point.
+/// Presence is normally sent only when it changes. A user first observed in a room later, in its history or live, has
+/// their presence sent at that point.
 #[tokio::test(flavor = "multi_thread")]
 async fn earlier_presence_is_sent_when_member_is_first_observed() {
     let stage = Stage::new().await;
@@ -360,7 +360,7 @@ async fn calls_pause_until_client_reads_earlier_responses() {
 // reason.
 /// JSON escapes each control character as six bytes.
 #[tokio::test(flavor = "multi_thread")]
-async fn page_of_control_characters_is_readable_on_every_transport() {
+async fn history_page_of_control_characters_is_readable_on_every_transport() {
     let stage = Stage::new().await;
     let mut alice = stage.client(Carrier::Grpc, "alice").await;
     let room = alice.room("r").await;

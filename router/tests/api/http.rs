@@ -101,7 +101,7 @@ async fn slow_http_calls_exhaust_only_their_senders_slots() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn client_routes_serve_the_page_with_security_headers() {
+async fn web_client_routes_serve_its_html_with_security_headers() {
     let stage = Stage::new().await;
     let browser = [("accept", "text/html,*/*;q=0.8")];
     let page = send_request(&stage.router.ws_addr, "GET /", &browser, "").await;

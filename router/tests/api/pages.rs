@@ -25,7 +25,7 @@ async fn followed(client: &mut Client) -> String {
 
 // Promise clients-are-isolated.
 #[tokio::test(flavor = "multi_thread")]
-async fn pages_in_flight_are_limited_per_user() {
+async fn history_reads_in_flight_are_limited_per_user() {
     let stage = Stage::new().await;
     let mut alice = stage.client(Carrier::Grpc, "alice").await;
     let hers = alice.room("hers").await;
@@ -57,7 +57,7 @@ async fn pages_in_flight_are_limited_per_user() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn repeated_follows_request_one_page_at_a_time() {
+async fn repeated_follows_request_one_history_page_at_a_time() {
     let stage = Stage::new().await;
     let mut mallory = stage.client(Carrier::Grpc, "mallory").await;
     let room = mallory.room("r").await;

@@ -97,7 +97,7 @@ fn ping(nonce: u64) -> Input {
 
 // Promise clients-are-isolated: A trunk session without credit falls behind, but does not delay other sessions.
 #[tokio::test]
-async fn session_without_credit_waits_without_blocking_others() {
+async fn trunk_session_without_credit_waits_without_blocking_others() {
     let stage = Stage::new().await;
     let mut trunk = Trunk::open(&stage).await;
     trunk.hello(1, stage.token("alice")).await;
@@ -114,7 +114,7 @@ async fn session_without_credit_waits_without_blocking_others() {
 
 // Promise resources-are-bounded.
 #[tokio::test]
-async fn ended_session_frees_its_number_and_leaves_others_open() {
+async fn ended_trunk_session_frees_its_number_and_leaves_others_open() {
     let stage = Stage::new().await;
     let mut trunk = Trunk::open(&stage).await;
     trunk.hello(1, stage.token("alice")).await;

@@ -44,7 +44,7 @@ fn empty_request() -> impl Stream<Item = Bytes> {
 
 // Promise clients-are-isolated.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_body_that_never_ends_is_refused_in_time() {
+async fn endless_grpc_request_body_is_refused_after_timeout() {
     let stage = Stage::new().await;
     let (channel, token, start) = (channel(&stage).await, stage.token("alice"), Instant::now());
     let refused = tokio::time::timeout(TIMEOUT, list(&channel, &token, stream::pending())).await.unwrap().unwrap_err();

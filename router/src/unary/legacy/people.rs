@@ -13,7 +13,7 @@ use hansard_router_base::refuse::{Fault, unexpected_response};
 
 use crate::unary::{Cx, views};
 
-/// Parses a page token that holds the id of the last user or group.
+/// Parses a pagination token, which holds the id of the last user or group on the previous page.
 pub(super) fn after(token: &str) -> Result<Bytes, Fault> {
     Ok(fields::page_token::<PersonId>(token)?.map(bytes).unwrap_or_default())
 }

@@ -21,13 +21,12 @@ use super::{Cx, Serve, people};
 /// The maximum number of users that one name may match.
 const MAX_NAME_MATCHES: u32 = 20;
 
-/// The maximum number of senders in one search.
 const MAX_SENDERS: usize = 100;
 
 /// The maximum time zone offset from UTC, in minutes.
 const MAX_UTC_OFFSET_MINUTES: i32 = 18 * 60;
 
-/// The maximum size of a page token, in bytes. Valid tokens are shorter.
+/// The maximum size of a pagination token, in bytes. Valid tokens are shorter.
 const MAX_PAGE_TOKEN_BYTES: usize = 64;
 
 /// Builds a search of the audit log, or `None` if nothing can match. `in:` accepts only ids, because the auditor's own
@@ -37,7 +36,6 @@ pub(super) async fn audit_search(cx: &Cx<'_>, req: v1::SearchMessagesRequest) ->
     Ok(is_possible.then_some(search))
 }
 
-/// Converts the excerpt around a match to the form that clients receive.
 pub(super) fn excerpt(pieces: Vec<hansard_proto::cluster::v1::Piece>) -> Vec<v1::SearchPiece> {
     pieces.into_iter().map(|piece| v1::SearchPiece { text: piece.text, r#match: piece.r#match }).collect()
 }
@@ -196,7 +194,6 @@ async fn named_rooms(cx: &Cx<'_>, parsed: &Query) -> Result<Vec<RoomId>, Fault> 
     Ok(found)
 }
 
-/// Resolves `in:`, accepting only room ids.
 fn rooms_by_id(parsed: &Query) -> Result<Vec<RoomId>, Fault> {
     let id = |name: &String| {
         let why = format!("in an audit search, `in:` requires a room id from ListScopedRooms, not {name:?}");

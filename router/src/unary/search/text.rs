@@ -12,7 +12,6 @@ const DAY_US: i64 = 24 * 60 * MINUTE_US;
 /// Quotation marks, including the typographic ones that phones and word processors substitute.
 const QUOTES: [char; 7] = ['"', '“', '”', '„', '‟', '«', '»'];
 
-/// A parsed search query.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Query {
     /// Single words, and quoted phrases whose words must be adjacent.
@@ -31,7 +30,6 @@ pub(super) struct Query {
     pub(super) has_file: bool,
 }
 
-/// The current time and the caller's time zone.
 #[derive(Clone, Copy)]
 pub(super) struct Now {
     pub(super) now_us: i64,
@@ -39,7 +37,6 @@ pub(super) struct Now {
     pub(super) offset_minutes: i32,
 }
 
-/// Parses a search query.
 pub(super) fn read(text: &str, now: Now) -> Result<Query, Fault> {
     let (mut query, mut rest) = (Query::default(), text);
     loop {

@@ -25,7 +25,6 @@ use tonic::transport::Channel;
 /// The timeout for any step of a test. It is generous, as test machines can be slow.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(20);
 
-/// The transport of a test client.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Carrier {
     Grpc,
@@ -233,7 +232,6 @@ impl Client {
     }
 }
 
-/// Generates a random request id.
 pub(crate) fn request_id() -> String {
     let mut id = [0; 16];
     hansard_runtime::Entropy::fill(&hansard_runtime::OsEntropy, &mut id);

@@ -22,7 +22,6 @@ impl HttpResponse {
         serde_json::from_str(&self.body).unwrap_or_default()
     }
 
-    /// Returns the error reason in the body.
     pub(crate) fn reason(&self) -> String {
         self.json()["details"][0]["reason"].as_str().unwrap_or_default().to_owned()
     }

@@ -69,12 +69,10 @@ impl Stage {
         start_router(&self.jwks, &self.node_address, set).await
     }
 
-    /// Signs a token for a subject.
     pub(crate) fn token(&self, subject: &str) -> String {
         self.token_with(subject, subject, 600)
     }
 
-    /// Signs a token with the given id and lifetime in seconds.
     pub(crate) fn token_with(&self, subject: &str, id: &str, lifetime_s: i64) -> String {
         self.sign(subject, lifetime_s, json!({"jti": id}))
     }
@@ -100,7 +98,6 @@ impl Stage {
         client
     }
 
-    /// Waits until a router admits users.
     pub(crate) async fn wait_until_ready(&self, router: &RouterHandle) {
         for _ in 0..200 {
             let mut probe = Client::connect(Carrier::Grpc, router).await;

@@ -79,7 +79,6 @@ impl FakeNode {
         (node, address)
     }
 
-    /// Returns the number of open links.
     pub(crate) fn links(&self) -> usize {
         self.links.lock().unwrap().len()
     }
@@ -94,7 +93,6 @@ impl FakeNode {
         self.to_all(|_| Some(LinkResponse { signals: vec![signal.clone()], ..LinkResponse::default() }));
     }
 
-    /// Whether a router is linked.
     pub(crate) fn is_linked(&self) -> bool {
         !self.links.lock().unwrap().is_empty()
     }
@@ -111,7 +109,6 @@ impl FakeNode {
         }
     }
 
-    /// Returns the number of held history requests.
     pub(crate) fn held(&self) -> usize {
         self.held.lock().unwrap().len()
     }

@@ -22,7 +22,6 @@ pub(crate) struct Room {
     pub(crate) public: bool,
 }
 
-/// The fake node's state.
 #[derive(Default)]
 pub(crate) struct World {
     pub(crate) rooms: HashMap<RoomId, Room>,
