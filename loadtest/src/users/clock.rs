@@ -33,7 +33,6 @@ impl Offset {
 }
 
 impl Clock {
-    /// Returns this machine's clock.
     pub(super) fn new() -> Self {
         let since_1970 = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
         Self { origin: Instant::now(), at_origin: since_1970.as_micros() as u64 }
@@ -62,7 +61,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn offset_within_uncertainty_is_treated_as_zero() {
+    fn clock_offset_within_uncertainty_is_treated_as_zero() {
         assert_eq!(Offset::measure(1_000, 1_150, 1_200), Offset { behind: 0, uncertainty: 100 });
         assert_eq!(Offset::measure(1_000, 6_100, 1_200), Offset { behind: 5_000, uncertainty: 100 });
         assert_eq!(Offset::measure(1_000, 100, 1_200).behind, -1_000);

@@ -20,7 +20,6 @@ use tokio::{
     },
 };
 
-/// The prefix of a greeting.
 const MAGIC: &[u8] = b"hansard-load/1\n";
 /// The maximum frame size, which is ten times a full list of rooms or receipts.
 const MAX_FRAME_BYTES: usize = 8 << 20;
@@ -167,7 +166,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn link_requires_shared_secret_and_limits_frame_size() {
+    async fn controller_worker_link_requires_shared_secret_and_limits_frame_size() {
         let [(mut sender, _), (_, mut receiver)] = pair(["same", "same"]).await.map(Result::unwrap);
         sender.send(&[1, 2]).await.unwrap();
         assert_eq!(receiver.receive::<Vec<u8>>().await.unwrap(), [1, 2]);

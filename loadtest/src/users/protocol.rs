@@ -32,7 +32,6 @@ pub(super) enum Order {
         states: Vec<RoomState>,
     },
     Step(Step),
-    /// The run is over.
     Exit,
 }
 
@@ -61,9 +60,7 @@ pub(super) enum Report {
     Receipts(Vec<Receipt>),
     /// This many more users have completed the step.
     Progress(u64),
-    /// The step is done.
     Done(Tally),
-    /// The worker cannot continue.
     Failed(String),
 }
 
@@ -82,7 +79,7 @@ pub(super) struct Job {
     pub(super) seed: u64,
     /// A random number that distinguishes this run's request ids from those of other runs.
     pub(super) run: u64,
-    /// Intervals end at whole seconds from this time.
+    /// The time from which report intervals are counted: each ends a whole number of seconds after it.
     pub(super) epoch: u64,
     /// This worker's index, out of `workers`.
     pub(super) worker: u32,

@@ -15,7 +15,6 @@ pub(super) const SHORTEST: u32 = 40;
 /// The number of distinct words.
 const VOCABULARY: f64 = 50_000.0;
 
-/// Identifies a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Stamp {
     pub(super) person: u32,

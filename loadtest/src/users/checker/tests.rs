@@ -110,7 +110,7 @@ fn delivery_that_differs_from_stored_message_is_detected() {
 }
 
 #[test]
-fn forbidden_content_and_incomplete_pages_are_detected() {
+fn deliveries_to_non_members_and_incomplete_history_pages_are_detected() {
     let fixture = Fixture::new();
     let (reader, mut events) = (fixture.reader, fixture.messages(&[1, 2, 3, 4]));
     let page =

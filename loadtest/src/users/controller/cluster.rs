@@ -29,7 +29,6 @@ const NOT_FOR_LOAD_TESTS: &str = "NOT_FOR_LOAD_TESTS";
 /// The gRPC codes for `NOT_FOR_LOAD_TESTS`, and for a router that is too old to support trunks.
 const FAILED_PRECONDITION: i32 = 9;
 const UNIMPLEMENTED: i32 = 12;
-/// The maximum number of routers that `hansard dev` starts.
 const MAX_DEV_ROUTERS: u32 = 64;
 
 pub(super) struct Cluster {

@@ -27,7 +27,6 @@ const MAX_INVITATIONS: usize = 9_000;
 /// The number of concurrent calls per host, which is a session's limit, and the number of concurrent hosts.
 const CALLS: usize = 64;
 const HOSTS_AT_ONCE: usize = 8;
-/// The page size for reading rooms back.
 const PAGE: i32 = 1_000;
 
 pub(super) struct Hosts<'a> {

@@ -40,7 +40,7 @@ struct Run<'a> {
     clock: Clock,
     dev: Option<&'a Dev>,
     cluster: Cluster,
-    /// The rooms of each host.
+    /// The room numbers of each host, which is a user who creates and owns those rooms.
     shares: Vec<Range<u32>>,
 }
 

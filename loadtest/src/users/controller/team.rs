@@ -23,7 +23,6 @@ use crate::users::{
     protocol::{Job, LIST_ITEMS, Order, Report},
 };
 
-/// The timeout for all workers to connect.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(600);
 /// The maximum number of connections that have not completed the handshake yet.
 const MAX_HANDSHAKES: usize = 64;

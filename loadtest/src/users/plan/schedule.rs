@@ -34,7 +34,6 @@ impl Curve {
         self.0.iter().map(|point| point.1).reduce(f64::max).unwrap_or(1.0)
     }
 
-    /// Returns the times at which the curve crosses `level`.
     fn crossings(&self, level: f64) -> impl Iterator<Item = f64> {
         let lines = self.0.windows(2).map(|pair| (pair[0], pair[1]));
         let crossing = lines.filter(move |(from, to)| (level < from.1) != (level < to.1));

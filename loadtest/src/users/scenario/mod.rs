@@ -13,7 +13,6 @@ pub(crate) use units::{Fraction, Moment, SECOND, Span, TimeOfDay, Weight};
 
 use crate::results::Threshold;
 
-/// The built-in scenarios, by name.
 pub(crate) const BUILT_IN: [(&str, &str); 7] = [
     ("office-day", include_str!("ready/office-day.toml")),
     ("peak-hour", include_str!("ready/peak-hour.toml")),
@@ -78,7 +77,6 @@ impl Source {
     }
 }
 
-/// Returns the text of a built-in scenario.
 pub(crate) fn built_in(name: &str) -> Result<&'static str> {
     let text = BUILT_IN.iter().find(|built_in| built_in.0 == name).map(|built_in| built_in.1);
     text.with_context(|| {
@@ -86,7 +84,6 @@ pub(crate) fn built_in(name: &str) -> Result<&'static str> {
     })
 }
 
-/// A parsed scenario, which describes the users and their behaviour over time.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Scenario {
@@ -133,12 +130,11 @@ fn one_default<T: Default>() -> Vec<T> {
 }
 
 impl Scenario {
-    /// Returns the number of users who have their own WebSocket.
     pub(crate) fn sockets(&self) -> u32 {
         self.sockets.unwrap_or(self.count / 10)
     }
 
-    /// Returns the total number of users.
+    /// The total number of users, on trunks and on WebSockets.
     pub(crate) fn people(&self) -> u32 {
         self.count.saturating_add(self.sockets())
     }
@@ -285,12 +281,11 @@ pub(crate) struct Habit {
     pub(crate) open_room_every: Span,
     /// The mean time until the web client opens the inbox.
     pub(crate) inbox_every: Span,
-    /// Makes the users slow readers, who occasionally stop reading.
+    /// Makes the users slow readers, who occasionally stop reading from their sessions.
     pub(crate) stalls: Option<Interruption>,
 }
 
 impl Habit {
-    /// The fraction of received messages that move the read mark.
     pub(crate) fn read_marks(&self, client: Client) -> f64 {
         self.read_marks.map_or(if client == Client::Web { 0.1 } else { 0.0 }, |share| share.0)
     }
@@ -361,7 +356,6 @@ pub(crate) struct Hook {
 }
 
 impl Hook {
-    /// Returns the process that the hook kills or restarts.
     pub(crate) fn process(&self) -> Option<&str> {
         self.kill.as_deref().or(self.restart.as_deref())
     }

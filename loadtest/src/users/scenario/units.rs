@@ -125,7 +125,7 @@ impl TryFrom<f64> for Fraction {
     }
 }
 
-/// A relative weight.
+/// A relative weight from 0 to 10^9.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Deserialize)]
 #[serde(try_from = "f64")]
 pub(crate) struct Weight(pub(crate) f64);

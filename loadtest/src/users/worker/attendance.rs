@@ -65,7 +65,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_wait_survives_absences_and_excludes_them() {
+    fn wait_for_a_message_spans_the_readers_absences_but_excludes_them() {
         let mut attendance = Attendance::new(5..7, |user| user == 5);
         for (is_present, time) in [(true, 3), (false, 12), (false, 15), (true, 20), (false, 25), (true, 40)] {
             attendance.set(5, is_present, time);

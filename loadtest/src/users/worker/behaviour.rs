@@ -162,7 +162,7 @@ impl Crowd {
         }
     }
 
-    /// Makes a request in the way that the scenario's client does.
+    /// Makes a request as the scenario's client would. For the web client, this replays its recorded calls.
     fn perform(&mut self, person: u32, kind: Kind, room: u32, due: u64) {
         match (self.is_web(), kind) {
             (true, Kind::Send) => self.replay(person, Situation::Send, room, 0, due),

@@ -35,7 +35,6 @@ const WORK_BATCH: usize = 256;
 /// A scheduled action. The first field is a user number, unless stated otherwise.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Timer {
-    /// The scenario ends.
     End,
     /// The storm with this index in the scenario begins.
     Storm(u32),

@@ -4,7 +4,7 @@ use super::crowd::Crowd;
 use crate::{results::Operation, users::protocol::Step};
 
 impl Crowd {
-    /// Signing in only for setup or verification does not count as waiting for messages.
+    /// Records whether the user is now waiting for messages. Signing in only for setup or verification does not count.
     pub(super) fn update_attendance(&mut self, user: u32, time: u64) {
         if matches!(self.step, Step::Run(_) | Step::CatchUp) {
             let state = self.person(user);

@@ -22,7 +22,6 @@ const MAX_TRANSFERS: usize = 64;
 /// The retry delay while a file waits for the virus scanner.
 const SCAN_PAUSE: Duration = Duration::from_millis(200);
 
-/// The result of a file transfer.
 pub(super) struct Transfer {
     receipt: Receipt,
     /// The successful operations, each with its intended start, actual start and end time.
@@ -33,7 +32,6 @@ pub(super) struct Transfer {
 /// Whether the downloaded file equals the uploaded file.
 type Intact = bool;
 
-/// The inputs of a transfer's task.
 struct TransferTask {
     plan: Arc<Plan>,
     clock: Clock,

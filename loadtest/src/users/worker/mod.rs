@@ -35,7 +35,6 @@ const CONTROLLER_WAIT: Duration = Duration::from_secs(300);
 /// The number of clock queries. The one with the shortest round trip is used.
 const CLOCK_SAMPLES: usize = 16;
 
-/// Runs a worker for a controller until the run is over.
 pub(crate) async fn run(args: WorkerArgs) -> Result<()> {
     let controller = format!("the controller at {}", args.controller);
     let stream = connect(&args.controller).await.with_context(|| format!("cannot reach {controller}"))?;

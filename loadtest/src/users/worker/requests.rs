@@ -35,7 +35,7 @@ pub(super) enum Kind {
     Send,
     /// Moves the read mark to this seq.
     ReadMark(u64),
-    /// Reads the page below this seq.
+    /// Reads the history page below this seq.
     History(u64),
     Search,
     /// Tries to read the history of a private room that the user is not in.

@@ -38,7 +38,7 @@ const MAX_KNOWN_ROOMS: usize = 800;
 /// that no call times out.
 pub(super) const CALLS_PER_SIGN_IN: u32 = 16;
 
-/// Recurring work of a page.
+/// The recurring work of a user's web client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum PageTimer {
     KeepAlive,
@@ -68,7 +68,7 @@ struct CachedRoom {
     read_seq: u64,
 }
 
-/// The state of all pages of a worker. It is empty with the minimal client.
+/// The state of all of a worker's simulated web clients. It is empty with the minimal client.
 #[derive(Default)]
 pub(super) struct WebState {
     pages: Vec<Page>,
@@ -91,7 +91,7 @@ impl WebState {
     }
 }
 
-/// One occurrence of a situation.
+/// One occurrence of a [`Situation`], such as a user opening a room.
 #[derive(Clone, Copy)]
 struct Occurrence {
     person: u32,
@@ -116,7 +116,8 @@ impl Crowd {
         self.web.pages.get_mut((person - self.numbers.start) as usize)
     }
 
-    /// Makes the calls of a new session. Joining rooms and the final check are not part of the simulated day.
+    /// Makes the web client's calls for a new session, except while joining rooms and in the final check, which are not
+    /// part of the simulated day.
     pub(super) fn load_page(&mut self, person: u32, due: u64) {
         let is_simulated = !matches!(self.step, Step::Join | Step::Check);
         let Some(page) = self.page_mut(person).filter(|_| is_simulated) else { return };

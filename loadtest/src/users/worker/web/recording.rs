@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use crate::results::Operation;
 
-/// A section of the recording.
+/// A user action or client event, for which a section of the recording lists the web client's frames.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Situation {

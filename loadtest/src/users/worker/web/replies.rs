@@ -60,7 +60,7 @@ impl Crowd {
     }
 
     pub(crate) fn note_read_mark(&mut self, person: u32, room: &str, seq: u64) {
-        // A mark at seq 1 only announces a new room.
+        // A read mark at seq 1 only announces a new room.
         if let Some(cached) = self.cached_room(person, room).filter(|_| seq > 1) {
             cached.read_seq = cached.read_seq.max(seq);
         }

@@ -191,7 +191,7 @@ fn recorded(situations: &[Situation]) -> Vec<&'static str> {
 }
 
 #[tokio::test]
-async fn users_send_the_recorded_frames_by_default() {
+async fn simulated_users_send_the_web_clients_recorded_frames_by_default() {
     let mut user = Fixture::start("", 4).await;
     let due = user.crowd.start;
     user.expect(recorded(&[Situation::SignIn, Situation::OpenRoom])).await;
@@ -221,7 +221,7 @@ async fn users_send_the_recorded_frames_by_default() {
 }
 
 #[tokio::test]
-async fn actions_send_the_recorded_frames() {
+async fn history_and_presence_actions_send_the_web_clients_recorded_frames() {
     for (action, situation) in [("history", Situation::ScrollBack), ("presence", Situation::SetStatus)] {
         let mut user = Fixture::start(&format!("habits = [{{ actions = {{ {action} = 1 }} }}]"), 4).await;
         user.received.clear();
