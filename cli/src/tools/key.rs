@@ -125,7 +125,6 @@ pub(crate) fn make(file: &Path) -> Result<()> {
     write_new(file, &Keyring::new(random_key()?).text())
 }
 
-/// Creates the push worker's VAPID key.
 pub(crate) fn make_vapid(file: &Path) -> Result<()> {
     write_new(file, &rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?.serialize_pem())
 }
@@ -265,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn existing_key_is_never_overwritten() {
+    fn key_make_refuses_existing_file_and_rotate_keeps_old_key() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("cluster.key");
         assert!(run(KeyCommand::Make(FileArgs { file: file.clone() })).is_ok());

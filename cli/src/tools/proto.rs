@@ -25,7 +25,6 @@ pub(crate) enum ProtoCommand {
     },
 }
 
-/// Writes the files and prints their paths.
 pub(crate) fn run(command: ProtoCommand) -> Result<Exit> {
     let ProtoCommand::Export { dir } = command;
     let descriptors = pool::public();
@@ -48,7 +47,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn export_includes_imports_and_can_be_repeated() {
+    fn proto_export_includes_imports_and_can_be_repeated() {
         let dir = tempfile::tempdir().unwrap();
         for _ in 0..2 {
             run(ProtoCommand::Export { dir: dir.path().join("new") }).unwrap();

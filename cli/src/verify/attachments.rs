@@ -35,7 +35,8 @@ struct Attachment {
     state: Option<FileState>,
 }
 
-/// Returns the findings. Adds anything that cannot be checked to `report`.
+/// Returns a finding for each attachment that is missing or was added. Adds anything that cannot be checked to
+/// `report`.
 pub(super) fn check(
     folder: &Path,
     manifest: &Manifest,

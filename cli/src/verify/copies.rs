@@ -47,7 +47,6 @@ pub(super) struct ExportedRecord<'a> {
     pub(super) complete_until_us: i64,
 }
 
-/// The result of comparing an export with a trusted copy.
 pub(super) struct Comparison {
     pub(super) findings: Vec<String>,
     /// A note about the copy's entries that are newer than the export.

@@ -22,7 +22,6 @@ use crate::exit::Failure;
 
 /// The number of leaf hashes held in memory at a time (1 GiB). A longer audit log is read in several passes.
 const WINDOW: u64 = 32 << 20;
-/// The number of entries hashed in one batch.
 const HASH_BATCH: usize = 512;
 /// The advice appended to findings about modified node data.
 const ADVICE: &str =
@@ -74,7 +73,6 @@ struct ShardVerifier<'a> {
     trusted: &'a TrustedState,
     /// Whether the audit log's prefix has the root of the trusted checkpoint.
     matches_known: bool,
-    /// The restore statements found in the audit log.
     restored: Vec<Statement>,
     report: &'a mut Report,
     random: RandomState,

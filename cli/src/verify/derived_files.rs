@@ -1,5 +1,5 @@
 //! Verifies the parts of an export that are derived from its lines, and that reviewers usually read: attachments,
-//! e-mails, HTML pages, RSMF files, names, and each line's state.
+//! e-mails, HTML pages, RSMF files, user names, and each line's state.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -17,7 +17,6 @@ use crate::export::profiles;
 
 const FORMATS: [&str; 3] = ["eml", "html", "rsmf"];
 
-/// Compares the derived files with the lines.
 pub(super) fn check(folder: &Path, manifest: &Manifest, report: &mut Report) -> Result<()> {
     // If the lines are invalid, there is no point in checking the files derived from them.
     if !report.findings.is_empty() {

@@ -98,10 +98,6 @@ pub(super) struct ParsedEntry {
     pub(super) mask_reasons: Vec<String>,
 }
 
-/// Parses a line.
-///
-/// # Errors
-/// Returns a description of why the line is invalid.
 pub(super) fn read(line: &[u8]) -> Result<ParsedEntry, String> {
     let line: Line<'_> = serde_json::from_slice(line).map_err(|error| match error.to_string() {
         message if message.starts_with("unknown field") => {

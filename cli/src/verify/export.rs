@@ -28,7 +28,6 @@ struct SelectedEntries {
     messages: BTreeSet<(RoomId, u64)>,
 }
 
-/// The result of checking one shard's audit log.
 struct CheckedShard {
     shard: ShardId,
     signed: Option<Checkpoint>,
@@ -36,7 +35,6 @@ struct CheckedShard {
     selected: SelectedEntries,
 }
 
-/// The state of an export's verification.
 struct Export<'a> {
     folder: &'a Path,
     manifest: Manifest,
@@ -69,7 +67,7 @@ pub(super) fn check(folder: &Path, known: &TrustedState, until_us: Option<i64>) 
     let ledger = Ledger::default();
     let mut export = Export { folder, manifest, cluster, known, ledger, noted_us: None, report };
     let (mut clusters, mut records) = (vec![cluster], Vec::new());
-    // `meta` comes first, since it defines which nodes may sign.
+    // `meta` comes first, since it defines which nodes may sign the checkpoints.
     let mut shards: Vec<ShardId> = read_to.keys().copied().collect();
     shards.sort_by_key(|shard| *shard != ShardId::META);
     for shard in shards {

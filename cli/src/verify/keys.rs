@@ -1,4 +1,4 @@
-//! `hansard audit keys`: prints the public keys with which the nodes sign.
+//! `hansard audit keys`: prints the public keys with which the nodes sign checkpoints.
 
 use anyhow::Result;
 use hansard_domain::ShardId;

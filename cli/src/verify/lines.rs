@@ -16,7 +16,6 @@ use hansard_evidence::{Checkpoint, SparseTree};
 use super::entry::{self, ParsedEntry, position_of};
 use super::restored;
 
-/// The number of lines hashed in one batch.
 const HASH_BATCH: usize = 1_000;
 
 /// A file to verify, and the data that it must match.
@@ -35,7 +34,6 @@ pub(super) struct Expectations<'a> {
     pub(super) visit: &'a mut dyn FnMut(&ParsedEntry) -> Result<(), String>,
 }
 
-/// The counts and findings for one file.
 #[derive(Default)]
 pub(super) struct FileFindings {
     pub(super) entries: u64,
@@ -45,7 +43,6 @@ pub(super) struct FileFindings {
     pub(super) findings: Vec<String>,
     /// The trusted checkpoints that were reached, each with whether the root matched.
     pub(super) reached: Vec<(Checkpoint, bool)>,
-    /// The restore statements found in the file.
     pub(super) restored: Vec<Statement>,
     /// Descriptions of the changes that forced failovers may have lost.
     pub(super) losses: std::collections::BTreeSet<String>,
@@ -60,10 +57,6 @@ struct Pass<'a, 'b> {
     checked: FileFindings,
 }
 
-/// Verifies a file.
-///
-/// # Errors
-/// Fails if the file cannot be read.
 pub(super) fn check(mut expected: Expectations<'_>) -> Result<FileFindings> {
     let path = expected.path.clone();
     let mut file = BufReader::with_capacity(

@@ -14,7 +14,6 @@ const MAX_PRINTED_FINDINGS: usize = 20;
 pub(super) const STRICT_FAILURE: &str = "failed strict verification. Not checked";
 pub(super) const UNVERIFIED_KEYS: &str = "whether the signing keys belong to the cluster (use --known)";
 
-/// The counts, proofs, findings and unchecked items of a verification.
 #[derive(Debug, Default)]
 pub(super) struct Report {
     /// The number of entries whose hashes were computed.
@@ -97,7 +96,8 @@ impl Report {
         all
     }
 
-    /// Returns the reason why verification fails, or `None` if it passes.
+    /// Returns the reason why verification fails, or `None` if it passes. With `strict`, anything unchecked is a
+    /// failure too.
     pub(super) fn failure(&self, strict: bool) -> Option<String> {
         if self.findings.is_empty() {
             let unchecked = self.all_unchecked().join("; ");

@@ -23,7 +23,6 @@ pub(super) fn statement(header: &Header, content: &[u8]) -> Option<Statement> {
     text.parse().ok()
 }
 
-/// Describes a restore in a line of the report.
 pub(super) fn describe(shard: ShardId, statement: &Statement) -> String {
     let Statement { cluster, size, until_us, source, by: [one, other], .. } = statement;
     let source = stored_text::display_source(source);

@@ -106,7 +106,6 @@ fn verify(folder: &Path, known: &TrustedState) -> Report {
     exports::check(folder, known, None).unwrap()
 }
 
-/// Verifies an export, and returns its findings as text.
 fn findings(folder: &Path, known: &TrustedState) -> String {
     verify(folder, known).findings.join("\n")
 }

@@ -14,7 +14,6 @@ use super::trusted::{TrustedState, check_cluster_ids};
 
 /// How many directory levels below the given path are searched for logs, which are stored by cluster and shard.
 const MAX_DEPTH: usize = 3;
-/// The advice appended to findings about an invalid tile.
 const ADVICE: &str = "run the witness again with a new directory, and compare the two";
 
 /// Verifies all logs in a directory. Returns `None` if it has no logs.

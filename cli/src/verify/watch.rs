@@ -28,7 +28,6 @@ use crate::export::proofs;
 use crate::output::{print, render};
 use crate::settings::worker::WorkerArgs;
 
-/// The interval between comparisons with the signed checkpoints.
 const COMPARE_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The polling interval while a shard's checkpoint is not sufficient yet. Nodes sign new entries within a second.
@@ -88,7 +87,6 @@ impl State {
     }
 }
 
-/// The progress of reading one shard, and the state needed to check its next entries.
 #[derive(Default)]
 struct RecordProgress {
     tree: Frontier,
@@ -115,7 +113,7 @@ pub(crate) async fn run(args: WatchArgs) -> Result<Exit> {
     let seen = trees.iter().map(|(shard, tree)| Ok((shard.parse()?, tree.seen()?)));
     let mut seen: BTreeMap<ShardId, RecordProgress> =
         seen.collect::<Result<_>>().with_context(|| format!("{}", args.state.display()))?;
-    // `meta` defines which nodes may sign, so it is read from the beginning on each start.
+    // `meta` defines which nodes may sign checkpoints, so it is read from the beginning on each start.
     seen.remove(&ShardId::META);
     // Reject a state file from another cluster. Otherwise the watcher could wait for entries that never arrive.
     if let Some(note) = record.checkpoint(ShardId::META).await? {
@@ -235,10 +233,7 @@ async fn await_leader(record: &Record, shard: ShardId) -> Result<()> {
     poll_checkpoint(shard, record.retry_timeout(), async || Ok(record.checkpoint(shard).await.map(|_| None)?)).await
 }
 
-/// Polls a shard until `check` returns `None`, which means that the checkpoint is sufficient.
-///
-/// # Errors
-/// Fails if `check` fails, or if the shard provides no sufficient checkpoint within `timeout`.
+/// Polls a shard until `check` returns `None`, which means that the checkpoint is sufficient. Fails after `timeout`.
 async fn poll_checkpoint(
     shard: ShardId,
     timeout: Duration,

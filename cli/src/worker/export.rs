@@ -98,7 +98,7 @@ pub(super) async fn run(args: ExportArgs) -> Result<Exit> {
         let ends = read_to_end(&record, &worker, &args.folder, &manifest).await?;
         let read_to: BTreeMap<ShardId, u64> = ends.iter().map(|(shard, end)| (*shard, end.size)).collect();
         let proved = proofs::write(&record, &args.folder, &ends, is_partial).await?;
-        // Export the files first, because some formats embed them.
+        // Export the attached files first, because some formats embed them.
         let (present, files) = match &store {
             Some(store) => {
                 let (present, counted) = export_attachments(&record, store, &args.folder, &read_to).await?;

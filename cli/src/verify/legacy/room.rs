@@ -178,7 +178,7 @@ pub(super) struct Room<'a> {
     /// Sorted by seq, and never empty.
     pub(super) entries: Vec<Entry>,
     pub(super) titles: Titles,
-    /// The number of entries in the rooms that are numbered before this one.
+    /// The number of entries in the preceding rooms, from which this room's production numbers continue.
     pub(super) preceding: u64,
 }
 

@@ -16,7 +16,7 @@ const REACTION_CHARS: usize = 30;
 
 pub(super) const MANIFEST_NAME: &str = "rsmf_manifest.json";
 
-/// Splits a room's entries into files. No slice is empty.
+/// Splits a room's entries into one slice per RSMF file. No slice is empty.
 pub(super) fn days<'a>(room: &'a Room<'_>) -> Vec<&'a [Entry]> {
     let (mut days, mut start, mut items, mut bytes) = (Vec::new(), 0_usize, 0_usize, 0_u64);
     for (position, entry) in room.entries.iter().enumerate() {
@@ -134,7 +134,7 @@ fn event_0_2(room: &Room<'_>, entry: &Entry) -> Value {
     event
 }
 
-/// Changes to a message in the same file are part of that message's event.
+/// Builds the events of one file. A change to a message in the same file becomes part of that message's event.
 fn events_0_3(room: &Room<'_>, day: &[Entry]) -> Vec<Value> {
     let mut changes: BTreeMap<u64, Vec<&Entry>> = BTreeMap::new();
     let mut separate: Vec<(&Entry, Option<u64>)> = Vec::new();

@@ -1,4 +1,4 @@
-//! How both releases described entries, rooms and accounts.
+//! How releases 0.2.0 and 0.3.0 described entries, rooms and accounts.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -73,8 +73,8 @@ async fn export_waits_for_checkpoints_with_new_key() {
     assert_eq!(found.ends[&SHARD].note, checkpoint(SHARD, new_key()).note);
 }
 
-/// Nodes whose first checkpoint of the given shard predates the key change, while the other shard's checkpoint follows
-/// it.
+/// Nodes whose first checkpoint of the given shard predates the key change, while the other shard's checkpoint is from
+/// after it.
 struct Lagging(Cell<Option<ShardId>>);
 
 impl Checkpoints for Lagging {

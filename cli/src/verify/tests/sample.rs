@@ -34,7 +34,6 @@ const START_US: i64 = 1_790_000_000_000_000;
 /// The content of the sample attachment.
 pub(super) const PRICES: &[u8] = b"apples;1.42\n";
 
-/// Builds a shard's audit log entry by entry.
 #[derive(Default)]
 struct LogBuilder {
     entries: Vec<RecordEntry>,

@@ -64,7 +64,6 @@ fn month(text: &str) -> Result<Month, String> {
     Ok(Month { from_us, until_us })
 }
 
-/// Counts a month's messages while the audit log is read.
 struct MonthTally<'a> {
     month: Month,
     /// The users' profiles at the end of the month, so that a later run gives the same results.

@@ -8,7 +8,7 @@ use hansard_domain::PersonId;
 /// The dimensions by which messages are grouped, in order.
 pub(super) const DIMENSIONS: [&str; 4] = ["office", "department", "where", "hour"];
 
-/// The minimum number of writers in a part.
+/// The minimum number of writers in a part, below which its counts are not anonymous.
 const MIN_WRITERS: usize = 10;
 
 /// The label of the part into which groups that are too small are merged.
@@ -45,7 +45,6 @@ pub(super) fn parts(counts: &[WriterCount]) -> Vec<Part> {
     found
 }
 
-/// Returns the number of messages per writer.
 fn writers(counts: &[&WriterCount]) -> HashMap<PersonId, u64> {
     let mut writers = HashMap::new();
     for count in counts {
