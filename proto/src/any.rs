@@ -6,10 +6,8 @@ use prost_types::Any;
 /// The prefix of the type URLs that Hansard writes. Readers ignore everything up to the last slash.
 const PREFIX: &str = "type.googleapis.com/";
 
-/// An error from unpacking an `Any`.
 #[derive(Debug, thiserror::Error)]
 pub enum AnyError {
-    /// The `Any` contains a message of another type.
     #[error("wrong body type {found:?}: expected {expected}")]
     OtherType {
         /// The full name of the type that was sent.
@@ -17,7 +15,6 @@ pub enum AnyError {
         /// The full name of the expected type.
         expected: String,
     },
-    /// The bytes are not a valid message of the expected type.
     #[error("the body is not a valid {expected}: {source}")]
     Malformed {
         /// The full name of the expected type.
@@ -26,7 +23,6 @@ pub enum AnyError {
     },
 }
 
-/// Wraps a message in an `Any`.
 pub fn pack<M: Message + Name>(message: &M) -> Any {
     Any { type_url: type_url(&M::full_name()), value: message.encode_to_vec() }
 }
@@ -41,12 +37,10 @@ pub fn type_name(any: &Any) -> &str {
     any.type_url.rsplit('/').next().unwrap_or_default()
 }
 
-/// Returns whether an `Any` declares the type `M`.
 pub fn is<M: Name>(any: &Any) -> bool {
     type_name(any) == M::full_name()
 }
 
-/// Unpacks a message of a known type.
 pub fn unpack<M: Message + Name + Default>(any: &Any) -> Result<M, AnyError> {
     if !is::<M>(any) {
         return Err(AnyError::OtherType { found: type_name(any).to_owned(), expected: M::full_name() });

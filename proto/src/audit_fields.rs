@@ -32,12 +32,10 @@ pub fn audited_access(access: Option<v1::Look>) -> Checked<v1::Look> {
     Ok(access)
 }
 
-/// Parses the shard id in the field `name`.
 pub fn shard(name: &str, text: &str) -> Checked<ShardId> {
     text.parse().map_err(|_| unknown_shard(name))
 }
 
-/// Builds the error for a field that does not contain a known shard id.
 pub fn unknown_shard(name: &str) -> fields::InvalidField {
     field(reason::BAD_ID, name, "`shard` must be a shard id, as listed by GetClusterStatus")
 }
@@ -54,7 +52,6 @@ pub fn known_checkpoints(known: &[v1::KnownCheckpoint]) -> Checked<Vec<(ShardId,
     known.iter().map(|known| Ok((shard("known", &known.shard)?, known.size))).collect()
 }
 
-/// Converts a request to list audit events into a filter.
 pub fn audit_event_filter(request: &v1::ListDeedsRequest) -> Checked<RecordFilter> {
     let kind = |name: &str| {
         let approval_kinds = [Kind::ActAsked, Kind::ActConfirmed, Kind::ActRefused, Kind::ResetMailed];
@@ -67,7 +64,7 @@ pub fn audit_event_filter(request: &v1::ListDeedsRequest) -> Checked<RecordFilte
     Ok(RecordFilter { case: request.case.clone(), person, kind, ..RecordFilter::default() })
 }
 
-/// Parses a page token that encodes a row key. An empty key means the first page.
+/// Parses a pagination token, which is the last row key of the previous page in hex. An empty key means the first page.
 pub fn key_of_token(token: &str) -> Checked<Vec<u8>> {
     HEXLOWER.decode(token.as_bytes()).map_err(|_| fields::bad_page_token())
 }
@@ -77,7 +74,7 @@ pub fn token_of_key(key: &[u8]) -> String {
     HEXLOWER.encode(key)
 }
 
-/// Parses a page token that is an index in an audit log or a queue. 0 means the first page.
+/// Parses a pagination token that is an index in an audit log or a queue. 0 means the first page.
 pub fn index_of_token(token: &str) -> Checked<u64> {
     Ok(fields::page_token(token)?.unwrap_or(0))
 }

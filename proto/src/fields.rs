@@ -15,7 +15,6 @@ use crate::rpc::Status;
 use crate::visible::is_visible;
 use crate::{reason, status, v1};
 
-/// A validation error for one field of a request.
 #[derive(Debug, Clone, PartialEq)]
 pub struct InvalidField(Status);
 
@@ -27,7 +26,6 @@ impl From<InvalidField> for Status {
 
 pub(crate) type Checked<T> = Result<T, InvalidField>;
 
-/// Builds the error for the field `name`.
 pub fn field(reason: &str, name: &str, message: impl Into<String>) -> InvalidField {
     InvalidField(status::with_metadata(Code::InvalidArgument, reason, message, [("field", name.to_owned())]))
 }
@@ -45,17 +43,16 @@ pub fn is_invalid_field(status: &Status) -> bool {
         && status::info_of(status).is_some_and(|info| info.metadata.contains_key("field"))
 }
 
-/// Builds the error for a malformed page token.
 pub fn bad_page_token() -> InvalidField {
     field(reason::BAD_PAGE, "page_token", "`page_token` is invalid; use the `next_page_token` of the previous response")
 }
 
-/// Parses a page token. Returns `None` for an empty token, which requests the first page.
+/// Parses a pagination token. Returns `None` for an empty token, which requests the first page.
 pub fn page_token<T: FromStr>(token: &str) -> Checked<Option<T>> {
     (!token.is_empty()).then(|| token.parse().map_err(|_| bad_page_token())).transpose()
 }
 
-/// A position in a newest-first list that spans all rooms. Its text form is a page token.
+/// A position in a newest-first list that spans all rooms. Its text form is the list's pagination token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct TimePosition {
     /// The item's time in microseconds UTC, which is unique within its room.
@@ -78,12 +75,10 @@ impl FromStr for TimePosition {
     }
 }
 
-/// Parses a room id.
 pub fn room(text: &str) -> Checked<RoomId> {
     text.parse().map_err(|error| field(reason::BAD_ID, "room", format!("`room` is {error}")))
 }
 
-/// Parses the user id in the field `name`.
 pub fn person(name: &str, text: &str) -> Checked<PersonId> {
     text.parse().map_err(|error| field(reason::BAD_ID, name, format!("`{name}` is {error}")))
 }
@@ -119,8 +114,8 @@ pub fn request(text: &str) -> Checked<RequestId> {
     })
 }
 
-/// A position in the word index that is used to search for users and groups. Its text form is a page token. An empty
-/// position means the first page in a request, and the end of the list in a response.
+/// A position in the word index that is used to search for users and groups. Its text form is the search's pagination
+/// token. An empty position means the first page in a request, and the end of the list in a response.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct WordPosition(pub Vec<u8>);
 
@@ -138,7 +133,7 @@ impl FromStr for WordPosition {
     }
 }
 
-/// A position in a list of contacts: the last pair that was returned. Its text form is a page token.
+/// A position in a list of contacts: the last pair that was returned. Its text form is the list's pagination token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PairPosition(pub [PersonId; 2]);
 
@@ -157,7 +152,6 @@ impl FromStr for PairPosition {
     }
 }
 
-/// Validates the text of a message.
 pub fn text(text: &str) -> Checked<&str> {
     if text.is_empty() {
         return Err(field(reason::TEXT_EMPTY, "text", "`text` is empty"));
@@ -165,7 +159,6 @@ pub fn text(text: &str) -> Checked<&str> {
     bounded(reason::TEXT_TOO_LONG, "text", text, MAX_TEXT_BYTES)
 }
 
-/// Validates a room's name.
 pub fn name(text: &str) -> Checked<&str> {
     if !is_visible(text) {
         let message = "`name` must be 1 to 128 bytes without control characters, and must not start or end with a space or an \
@@ -185,7 +178,6 @@ pub fn stated_reason(text: &str) -> Checked<&str> {
     bounded(reason::REASON_TOO_LONG, "reason", text, MAX_REASON_BYTES)
 }
 
-/// Validates a reaction.
 pub fn reaction(text: &str) -> Checked<&str> {
     if !is_visible(text) || text.len() > MAX_REACTION_BYTES {
         let message = "`reaction` must be an emoji or a word of 1 to 40 bytes without control characters, and must not start \
@@ -226,7 +218,6 @@ pub fn expiry(name: &str, at: Option<prost_types::Timestamp>) -> Checked<Option<
     }
 }
 
-/// Validates a token's subject.
 pub fn subject(text: &str) -> Checked<&str> {
     if text.is_empty() {
         return Err(field(reason::BAD_SUBJECT, "subject", "`subject` is empty"));
@@ -286,7 +277,6 @@ pub fn max_staleness(staleness: Option<Duration>) -> Checked<u32> {
     milliseconds.filter(|staleness| *staleness <= MAX_STALENESS_MS).ok_or_else(bad)
 }
 
-/// Parses a list of user ids.
 pub fn people(name: &str, texts: &[String]) -> Checked<Vec<PersonId>> {
     items(name, texts.len())?;
     texts.iter().map(|text| person(name, text)).collect()
@@ -315,13 +305,12 @@ pub fn ids(name: &str, texts: &[String], max: usize) -> Checked<Option<String>> 
     Ok((!unique.is_empty()).then(|| unique.iter().map(PersonId::to_string).collect()))
 }
 
-/// Parses a list of room ids.
 pub fn rooms(texts: &[String]) -> Checked<Vec<RoomId>> {
     items("rooms", texts.len())?;
     texts.iter().map(|text| room(text)).collect()
 }
 
-/// Checks the length of a list.
+/// Rejects a list of more than `MAX_PAGE` items.
 pub fn items(name: &str, found: usize) -> Checked<()> {
     if found > MAX_PAGE {
         return Err(too_long(reason::TOO_MANY_ITEMS, name, found, MAX_PAGE, "items"));

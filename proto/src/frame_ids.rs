@@ -10,14 +10,12 @@ use serde_json::{Deserializer, Value};
 /// The maximum length of an id that is echoed to the client, in bytes. A UUID's text form has 36.
 const MAX_ID_BYTES: usize = 64;
 
-/// The ids recovered from a malformed frame.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct FrameIds {
     /// The request id, as it was sent. For a call whose id is not a number, this holds that invalid id.
     pub request_id: String,
     /// The room id, as it was sent.
     pub room: String,
-    /// The call id.
     pub call: Option<u64>,
 }
 
@@ -25,7 +23,7 @@ impl FrameIds {
     /// Recovers the ids from text that is not a valid JSON frame. Finds all ids before the first syntax error.
     pub fn of_json(text: &str) -> Self {
         let mut ids = Self::default();
-        // Ids found before an error are kept.
+        // Ignore the error: the ids found before it are kept.
         let _ = FrameVisitor(&mut ids).deserialize(&mut Deserializer::from_str(text));
         ids
     }
@@ -33,7 +31,7 @@ impl FrameIds {
     /// Recovers the ids from bytes that are not a valid binary frame.
     pub fn of_proto(bytes: &[u8]) -> Self {
         let mut frame = OnlyIds::default();
-        // Ids found before an error are kept.
+        // Ignore the error: the ids found before it are kept.
         let _ = frame.merge(bytes);
         let mut ids = Self::default();
         if let Some(request) = frame.send.or(frame.read_mark) {

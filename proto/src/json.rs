@@ -12,7 +12,6 @@ use crate::{any, pool};
 /// reply with a status whose details have metadata, has depth 6.
 pub const MAX_DEPTH: usize = 16;
 
-/// An error from converting a message to or from JSON.
 #[derive(Debug, thiserror::Error)]
 pub enum JsonError {
     /// The text is not JSON, or does not match the message type.
@@ -22,22 +21,18 @@ pub enum JsonError {
         message: String,
         source: serde_json::Error,
     },
-    /// A string contains an unpaired UTF-16 surrogate.
     #[error(
         "a string contains half of a character (an unpaired surrogate, \\ud800 to \\udfff); truncate text at \
          character boundaries, because JavaScript's string length can split an emoji ({0})"
     )]
     HalfCharacter(serde_json::Error),
-    /// The nesting exceeds [`MAX_DEPTH`].
     #[error("the message is nested deeper than {MAX_DEPTH} levels")]
     TooDeep,
     /// An `Any` has an unknown type, or bytes that are not valid for its type.
     #[error("an Any field does not contain a valid {0:?}")]
     Any(String),
-    /// The message type is not in the descriptor pool.
     #[error("unknown message type {0}")]
     UnknownMessage(String),
-    /// The protobuf encoding is invalid.
     #[error("invalid protobuf encoding of {message}: {source}")]
     Binary {
         /// The message's full name.
@@ -56,7 +51,6 @@ pub fn encode_all_fields<M: Message + Name>(message: &M) -> Result<String, JsonE
     encode_with(message, &SerializeOptions::new().skip_default_fields(false))
 }
 
-/// Decodes a message from JSON.
 pub fn decode<M: Message + Name + Default>(text: &str) -> Result<M, JsonError> {
     M::decode(to_binary(&M::full_name(), text)?).map_err(|source| binary(M::full_name(), source))
 }

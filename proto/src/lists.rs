@@ -18,9 +18,9 @@ const REFILLS_PER_SHARD: usize = 4;
 /// A page's items and the token of the next page. The token is empty on the last page.
 pub type Page<T> = (Vec<T>, String);
 
-/// The order of a list.
 pub enum Order<T> {
-    /// One shard after the other. The function returns the shard's page token after an item.
+    /// One shard after the other. The function returns the pagination token that resumes the shard's list after an
+    /// item.
     ShardByShard(fn(&T) -> String),
     /// From the newest item to the oldest. The function returns an item's position.
     NewestFirst(fn(&T) -> TimePosition),
@@ -28,18 +28,13 @@ pub enum Order<T> {
 
 /// The request for a page of a list that spans all shards.
 pub trait List: Unary {
-    /// The type of the list's items.
     type Item: Message + 'static;
-    /// The order of the items.
     const ORDER: Order<Self::Item>;
 
-    /// Returns the requested page size and page token.
     fn paging(&self) -> (i32, &str);
     /// Returns a copy of the request for another page. `size` is capped at the maximum page size.
     fn with_paging(&self, size: usize, token: &str) -> Self;
-    /// Extracts the page from a response.
     fn page(response: Self::Response) -> Page<Self::Item>;
-    /// Builds the response for a page.
     fn response(page: Page<Self::Item>, incomplete: bool) -> Self::Response;
 }
 
@@ -95,9 +90,6 @@ fn time_position(time: Option<Timestamp>, room: &str) -> TimePosition {
 
 /// Reads at most `limit` items from a node's shards, which have one request each. `read` serves a request on the shard
 /// with the given index. `ShardResponses` in `edge.proto` describes the result.
-///
-/// # Errors
-/// Returns the first error from `read`.
 pub fn read_shards<M: List, E>(
     requests: &[M],
     limit: usize,

@@ -1,5 +1,5 @@
 //! The table of all unary methods. It defines dispatch on routers and nodes, response size limits, required token
-//! scopes, which methods are available before the user accepts the notice, and the method list in the manual.
+//! scopes, which methods are available before the user accepts the recording notice, and the method list in the manual.
 
 use hansard_domain::limits::MAX_FRAME_BYTES;
 use prost::{Message, Name};
@@ -229,11 +229,8 @@ include!("gen/unary.rs");
 pub struct Method {
     /// See [`Unary::PATH`].
     pub path: &'static str,
-    /// The token scope that is required to call the method.
     pub scope: Scope,
-    /// The size class of the response.
     pub weight: Weight,
-    /// Where the method is served.
     pub placement: Placement,
     pub flags: Flags,
 }
@@ -244,11 +241,8 @@ pub struct Method {
 pub enum Scope {
     /// Any token is accepted.
     Any,
-    /// Requires the `chat` scope.
     Chat,
-    /// Requires the `chat` or the `operate` scope.
     ChatOrOperate,
-    /// Requires the `operate` scope.
     Operate,
     /// Requires a token that is not restricted to scopes.
     Unrestricted,
@@ -265,7 +259,7 @@ pub enum Placement {
     /// The leader of `meta`.
     Meta,
     /// The lists of all shards, concatenated. The row names the list field, its item type, and the item field that
-    /// serves as the page token.
+    /// serves as the pagination token.
     ShardByShard,
     /// The lists of all shards, merged by time. The row names the list, its item type, and the item's time field.
     NewestFirst,
@@ -276,7 +270,7 @@ pub enum Placement {
 /// Optional properties of a method.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Flags {
-    /// Users who have not accepted the notice may call the method.
+    /// Users who have not accepted the recording notice may call the method.
     pub before_notice: bool,
     /// The request carries a policy, and may be larger than a frame.
     pub policy: bool,
@@ -310,7 +304,6 @@ impl Method {
         METHODS.iter().find(|method| method.path == path)
     }
 
-    /// Returns the maximum size of a request in bytes.
     pub const fn max_request_bytes(&self) -> usize {
         if self.flags.policy || self.flags.picture { LARGE_REQUEST_BYTES } else { MAX_FRAME_BYTES }
     }

@@ -10,17 +10,14 @@ pub const BAD_ID: &str = "BAD_ID";
 pub const BAD_REQUEST_ID: &str = "BAD_REQUEST_ID";
 /// A reaction is missing, too long, or has control characters.
 pub const BAD_REACTION: &str = "BAD_REACTION";
-/// A text is empty.
 pub const TEXT_EMPTY: &str = "TEXT_EMPTY";
-/// A text is too long.
 pub const TEXT_TOO_LONG: &str = "TEXT_TOO_LONG";
 /// A name is empty, too long, or has control characters.
 pub const BAD_NAME: &str = "BAD_NAME";
-/// A topic is too long.
 pub const TOPIC_TOO_LONG: &str = "TOPIC_TOO_LONG";
-/// A reason is too long.
+/// The reason that a user gave for an action is too long.
 pub const REASON_TOO_LONG: &str = "REASON_TOO_LONG";
-/// A subject is empty or too long.
+/// A token subject is empty, too long, or invalid for a new user.
 pub const BAD_SUBJECT: &str = "BAD_SUBJECT";
 /// A role is not one of the roles that can be assigned.
 pub const BAD_ROLE: &str = "BAD_ROLE";
@@ -28,7 +25,6 @@ pub const BAD_ROLE: &str = "BAD_ROLE";
 pub const BAD_PAGE: &str = "BAD_PAGE";
 /// A required seq is 0.
 pub const BAD_SEQ: &str = "BAD_SEQ";
-/// A list has too many items.
 pub const TOO_MANY_ITEMS: &str = "TOO_MANY_ITEMS";
 /// A frame is larger than `domain::limits::MAX_FRAME_BYTES`.
 pub const FRAME_TOO_LARGE: &str = "FRAME_TOO_LARGE";
@@ -38,13 +34,11 @@ pub const FRAME_OUT_OF_ORDER: &str = "FRAME_OUT_OF_ORDER";
 pub const HELLO_MISSING: &str = "HELLO_MISSING";
 /// A call's method does not exist.
 pub const METHOD_UNKNOWN: &str = "METHOD_UNKNOWN";
-/// The token is missing.
 pub const TOKEN_MISSING: &str = "TOKEN_MISSING";
 /// The token is malformed, or is not signed by a trusted key.
 pub const TOKEN_INVALID: &str = "TOKEN_INVALID";
 /// The token has expired, so the client needs a new token.
 pub const TOKEN_EXPIRED: &str = "TOKEN_EXPIRED";
-/// The token was revoked.
 pub const TOKEN_REVOKED: &str = "TOKEN_REVOKED";
 /// The token is for another audience.
 pub const TOKEN_WRONG_AUDIENCE: &str = "TOKEN_WRONG_AUDIENCE";
@@ -93,5 +87,4 @@ pub const ROOM_ID_RETIRED: &str = "ROOM_ID_RETIRED";
 pub const UPGRADE_WAITS: &str = "UPGRADE_WAITS";
 /// No search index is reachable. Other features are not affected.
 pub const SEARCH_UNAVAILABLE: &str = "SEARCH_UNAVAILABLE";
-/// An internal server error.
 pub const INTERNAL: &str = "INTERNAL";

@@ -109,7 +109,6 @@ pub fn reason_of(status: &Status) -> Option<String> {
     info_of(status).map(|info| info.reason)
 }
 
-/// Returns whether the status has the given reason.
 pub fn has_reason(status: &Status, reason: &str) -> bool {
     reason_of(status).is_some_and(|found| found == reason)
 }

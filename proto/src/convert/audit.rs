@@ -29,7 +29,6 @@ pub fn case(_key: &[u8], row: &[u8]) -> Option<v1::Case> {
     })
 }
 
-/// Converts an auditor's scope.
 pub fn scope(key: &[u8], row: &[u8]) -> Option<v1::AuditScope> {
     let scope = Scope::decode(row).ok()?;
     Some(v1::AuditScope {
@@ -47,7 +46,6 @@ pub fn scope(key: &[u8], row: &[u8]) -> Option<v1::AuditScope> {
     })
 }
 
-/// Converts a legal hold.
 pub fn hold(key: &[u8], row: &[u8]) -> Option<v1::Hold> {
     let hold = Hold::decode(row).ok()?;
     Some(v1::Hold {
@@ -72,14 +70,13 @@ fn extent(extent: &Extent) -> v1::Extent {
     }
 }
 
-/// Converts a collection of messages.
 pub fn collection(_key: &[u8], row: &[u8]) -> Option<v1::Collection> {
     let Collection { case, name, note, created_by: made_by, created_us: made_us, messages } =
         Collection::decode(row).ok()?;
     Some(v1::Collection { case, name, note, messages, made_by: made_by.to_string(), made: optional_timestamp(made_us) })
 }
 
-/// Converts one version of the notice that users must accept.
+/// Converts one version of the recording notice that users must accept.
 pub fn notice(key: &[u8], row: &[u8]) -> Option<v1::Notice> {
     let notice = Notice::decode(row).ok()?;
     Some(v1::Notice {
@@ -92,7 +89,6 @@ pub fn notice(key: &[u8], row: &[u8]) -> Option<v1::Notice> {
     })
 }
 
-/// Converts a user's acceptance of the notice.
 pub fn acceptance(key: &[u8], row: &[u8]) -> Option<v1::Acceptance> {
     let (person, accepted) = (PersonId::from_slice(key.get(1..)?).ok()?, Acceptance::decode(row).ok()?);
     Some(v1::Acceptance {
@@ -113,7 +109,6 @@ pub fn retention(key: &[u8], row: &[u8]) -> Option<v1::Retention> {
     Some(v1::Retention { of: Some(of), keep: retention_period(seconds) })
 }
 
-/// Converts a minimum retention period.
 pub fn min_retention(key: &[u8], row: &[u8]) -> Option<v1::LeastTime> {
     let (of, minimum) = decode_min_retention(key, row)?;
     let of = match of {
@@ -124,13 +119,12 @@ pub fn min_retention(key: &[u8], row: &[u8]) -> Option<v1::LeastTime> {
     Some(v1::LeastTime { of, keep: retention_period(minimum.seconds), strict: minimum.strict })
 }
 
-/// Converts a retention period. `None` means that messages are kept for ever.
+/// Converts a retention period. 0 seconds, which means for ever, becomes `None`.
 pub fn retention_period(seconds: u64) -> Option<prost_types::Duration> {
     let seconds = i64::try_from(seconds).ok().filter(|seconds| *seconds > 0)?;
     Some(prost_types::Duration { seconds, nanos: 0 })
 }
 
-/// Converts the spam throttle's block on a sender.
 pub fn blocked_sender(person: PersonId, stop: &SendBlock) -> v1::StoppedSending {
     v1::StoppedSending {
         person: person_text(person),
@@ -169,7 +163,6 @@ pub fn quarantined(position: u32, file: v1::File, message: v1::Event, verdict_ev
     }
 }
 
-/// Converts a file that is attached to a message.
 pub fn file(file: File, state: v1::FileState) -> v1::File {
     let File { name, bytes, media_type, sha256, .. } = file;
     v1::File { name, bytes, media_type, sha256: HEXLOWER.encode(&sha256), state: state.into() }
@@ -189,7 +182,7 @@ pub struct QueuedReview {
     pub peer: Option<PersonId>,
 }
 
-/// Converts an item of the review queue.
+/// Converts an item of the review queue. Returns `None` if its content cannot be decoded.
 pub fn review(QueuedReview { number, item, content, room_name, peer }: QueuedReview) -> Option<v1::ReviewItem> {
     let content = Content::decode(&content).ok()?;
     let room = item.action.place().unwrap_or_default();

@@ -22,7 +22,6 @@ impl TryFrom<&cluster::v1::SeqGap> for Gap {
     }
 }
 
-/// Converts a gap for clients.
 impl From<(RoomId, Gap)> for v1::Gap {
     fn from((room, gap): (RoomId, Gap)) -> Self {
         Self { room: text(room), from_seq: gap.from, to_seq: gap.to, reason: i32::from(gap.reason as u8) }

@@ -7,9 +7,7 @@ use super::ConvertError;
 
 /// A 128-bit id type of the domain crate.
 pub trait WireId: Copy {
-    /// Creates an id from its bytes.
     fn of(bytes: [u8; 16]) -> Self;
-    /// Returns the id's bytes.
     fn raw(&self) -> &[u8; 16];
     /// Parses 32 hexadecimal digits or a UUID.
     fn parse(text: &str) -> Option<Self>;

@@ -33,7 +33,6 @@ use crate::{reason, rpc::Status, status};
 pub struct ConvertError {
     /// The field's name, as in the `.proto` file.
     pub field: &'static str,
-    /// A description of the problem.
     pub problem: String,
 }
 

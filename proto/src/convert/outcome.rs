@@ -4,7 +4,6 @@ use hansard_domain::Outcome;
 
 use crate::{cluster::v1::Proposed, rpc::Status, status};
 
-/// Converts an outcome into a node's response: the commit, or the refusal as a status.
 pub fn proposed(outcome: Outcome) -> Result<Proposed, Status> {
     match outcome {
         Outcome::Committed { seq, time_us, repeated } => Ok(Proposed { seq, time_us, repeated, provisional: false }),

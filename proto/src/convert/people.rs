@@ -75,9 +75,9 @@ pub fn listed(people: &[PersonView], for_operator: bool, now_us: i64) -> Vec<v1:
     people.iter().filter(|it| for_operator || !is_directory(it)).map(|it| person(it, now_us)).collect()
 }
 
-/// Returns the token of the page after `last`, or an empty string if `last` is `None`. If that user is hidden, the
-/// token includes only half of their id, because `GetPeople` would resolve the full id to a name. Ids are random, so
-/// half is enough to resume.
+/// Returns the pagination token for the users after `last`, or an empty string if `last` is `None`. If that user is
+/// hidden, the token includes only half of their id, because `GetPeople` would resolve the full id to a name. Ids are
+/// random, so half is enough to resume.
 pub fn token_after(last: Option<PersonId>, shown: &[PersonView]) -> String {
     let Some(last) = last else { return String::new() };
     let mut position = *last.as_bytes();
@@ -140,7 +140,6 @@ pub fn contact((pair, contact): &Pair) -> v1::Contact {
     }
 }
 
-/// Converts a contact request.
 pub fn contact_request(number: u64, request: ContactRequest) -> v1::ContactAsk {
     v1::ContactAsk {
         id: number.to_string(),
@@ -153,7 +152,6 @@ pub fn contact_request(number: u64, request: ContactRequest) -> v1::ContactAsk {
     }
 }
 
-/// Converts an approval request.
 pub fn approval_request(number: u64, request: ApprovalRequest) -> v1::Act {
     v1::Act {
         id: number.to_string(),
@@ -235,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn page_token_does_not_reveal_hidden_user() {
+    fn pagination_token_does_not_reveal_id_of_hidden_user() {
         let shown = account("https://id.example", "ann");
         let last = Some(shown.person);
         assert_eq!(token_after(last, &[shown]), "07".repeat(16));

@@ -15,7 +15,6 @@ pub fn clamped_timestamp(time_us: i64) -> prost_types::Timestamp {
     timestamp(time_us.clamp(SECONDS.start() * MICROS, SECONDS.end() * MICROS))
 }
 
-/// Converts microseconds since 1970 into a timestamp.
 pub fn timestamp(time_us: i64) -> prost_types::Timestamp {
     let micros = time_us.rem_euclid(MICROS);
     prost_types::Timestamp {

@@ -21,13 +21,10 @@ pub struct SendFrame<'a> {
 /// A `ConnectResponse` that carries an `Ack`.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct AckFrame<'a> {
-    /// The request that was committed.
     pub request: RequestId,
     /// The room id, as hexadecimal digits.
     pub room: &'a str,
-    /// The committed entry's seq.
     pub seq: u64,
-    /// The committed entry's time.
     pub time: Timestamp,
 }
 
@@ -62,7 +59,6 @@ pub fn read_send(frame: &[u8]) -> Option<SendFrame<'_>> {
     })
 }
 
-/// Encodes an ack frame.
 pub fn ack(request: RequestId, room: RoomId, seq: u64, time_us: i64) -> Vec<u8> {
     let time = timestamp(time_us);
     let (seconds, nanos) = (time.seconds.cast_unsigned(), i64::from(time.nanos).cast_unsigned());
