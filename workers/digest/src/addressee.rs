@@ -47,7 +47,6 @@ pub(crate) struct UnreadSummary {
     pub(crate) rooms: Vec<UnreadRoom>,
 }
 
-/// A room with unread messages.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct UnreadRoom {
     /// The room's name, or for a DM the other user's name.

@@ -7,12 +7,10 @@ use crate::addressee::{Addressee, UnreadSummary};
 const MINUTE_US: i64 = 60_000_000;
 const HOUR_US: i64 = 60 * MINUTE_US;
 
-/// The next action for a user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum NextStep {
     /// Check again at this time, in Unix microseconds.
     CheckAt(i64),
-    /// Send a digest now.
     Send,
 }
 

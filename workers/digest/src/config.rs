@@ -6,7 +6,6 @@ use std::time::Duration;
 use hansard_record::RecordError;
 use lettre::message::Mailbox;
 
-/// The settings of the digest worker.
 #[derive(Clone)]
 pub struct DigestConfig {
     /// The worker name under which the cluster stores this worker's cursors.
@@ -43,7 +42,6 @@ pub enum DigestError {
     Roots { path: PathBuf, why: String },
     #[error("the mail server is unavailable: {0}")]
     Mail(String),
-    /// A request to the cluster failed.
     #[error(transparent)]
     Record(#[from] RecordError),
 }

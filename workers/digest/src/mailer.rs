@@ -9,7 +9,6 @@ use lettre::{AsyncSmtpTransport, AsyncTransport, Message, Tokio1Executor};
 
 use crate::config::{DigestConfig, DigestError};
 
-/// The timeout for each SMTP command.
 const SMTP_TIMEOUT: Duration = Duration::from_secs(30);
 /// The default submission ports, for implicit TLS and for STARTTLS.
 const PORTS: (u16, u16) = (465, 587);
@@ -17,10 +16,8 @@ const PORTS: (u16, u16) = (465, 587);
 /// The client for the mail server. It reuses its connections.
 pub(crate) struct Mailer(AsyncSmtpTransport<Tokio1Executor>);
 
-/// The outcome of handing an e-mail to the server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum SendOutcome {
-    /// The server accepted the e-mail.
     Accepted,
     /// The server rejected the e-mail, so it is safe to retry. Even a permanent error may be fixed later, such as a
     /// wrong sender address.

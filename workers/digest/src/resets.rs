@@ -26,7 +26,6 @@ pub(crate) const MAX_RESET_AGE_US: i64 = 24 * 3_600 * 1_000_000;
 /// The maximum number of attempts to send a reset e-mail that the server rejects.
 const MAX_ATTEMPTS: u32 = 30;
 
-/// Returns the user for whom a `meta` entry requests a password reset, if it is such a request.
 pub(crate) fn reset_requested_for(entry: &RecordEntry) -> Option<PersonId> {
     let content = entry.content().filter(|_| entry.header.kind == Kind::ActAsked && entry.header.refused.is_none())?;
     match AccountAction::from_content(Kind::ActAsked, &content) {

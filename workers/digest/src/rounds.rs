@@ -31,7 +31,6 @@ const RETRY_DELAY_US: i64 = 10 * 60 * 1_000_000;
 /// The capacity of the password reset queue, which is more than operators can request in a short time.
 const RESET_QUEUE_LEN: usize = 1_000;
 
-/// Counts the e-mails that were sent, and those that failed.
 #[derive(Clone, Debug, Default)]
 pub struct Counters {
     pub(crate) sent: Counter,
@@ -72,10 +71,7 @@ struct Plan {
 }
 
 impl Digest {
-    /// Creates the worker without connecting to anything.
-    ///
-    /// # Errors
-    /// Fails if the configuration is invalid.
+    /// Validates the configuration and creates the worker, without connecting to anything.
     pub fn new(
         config: DigestConfig,
         record: Record,
