@@ -104,7 +104,6 @@ impl Store {
         Self::open(options, seams)
     }
 
-    /// Returns the ids of the store, node and cluster.
     pub fn identity(&self) -> Identity {
         *self.inner.identity.lock()
     }
@@ -157,9 +156,6 @@ impl Store {
     }
 
     /// Reads the seeds of the node's signing keys, or returns `None` if none have been stored.
-    ///
-    /// # Errors
-    /// Fails if the file cannot be read.
     pub fn seeds(&self) -> Result<Option<Seeds>, OpenError> {
         Seeds::read(self.inner.disk.as_ref())
     }
@@ -183,7 +179,6 @@ impl Store {
         self.inner.log.synced()
     }
 
-    /// Returns the ids of the shards on this node.
     pub fn shards(&self) -> Vec<ShardId> {
         locked(&self.inner.shards).keys().copied().collect()
     }
@@ -293,9 +288,6 @@ impl Store {
     }
 
     /// Returns the state's size on disk in bytes, including unflushed writes but not the log.
-    ///
-    /// # Errors
-    /// Fails if the engine fails.
     pub fn state_bytes(&self) -> Result<u64, StoreError> {
         Ok(self.inner.tables.engine.bytes()? + self.inner.tables.unflushed())
     }

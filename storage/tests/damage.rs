@@ -65,7 +65,7 @@ fn flipped_bit_in_acked_entry_is_detected() {
 }
 
 #[test]
-fn later_batch_reveals_flipped_bit_without_tail_mark() {
+fn later_batch_reveals_corrupt_record_that_tail_mark_does_not_cover() {
     let rig = Rig::new(WriterMode::Inline);
     let store = rig.open();
     let shard = store.shard(id(1)).unwrap();
@@ -159,7 +159,7 @@ fn flipped_bit_in_full_segment_is_detected_or_harmless() {
 }
 
 #[test]
-fn state_deleted_after_log_purge_is_refused() {
+fn open_fails_if_state_is_deleted_after_log_purge() {
     let mut rig = filled();
     rig.disk.kill();
     let store = rig.open();
@@ -314,7 +314,7 @@ fn first_start_interrupted_before_identity_can_be_repeated() {
 }
 
 #[test]
-fn missing_identity_is_refused_after_joining_cluster() {
+fn open_fails_if_identity_file_is_deleted_after_joining_cluster() {
     let rig = Rig::new(WriterMode::Inline);
     let store = rig.open();
     store.set_cluster(ClusterId::from_bytes([1; 16])).unwrap();
@@ -324,7 +324,7 @@ fn missing_identity_is_refused_after_joining_cluster() {
 }
 
 #[test]
-fn identity_from_before_joining_cluster_is_refused() {
+fn open_fails_with_identity_file_from_before_joining_cluster() {
     let rig = filled();
     rig.disk.kill();
     let mut old = Vec::new();
@@ -366,7 +366,7 @@ fn later_record(store: [u8; 16]) -> Vec<u8> {
 }
 
 #[test]
-fn forged_record_is_ignored_without_correct_store_id() {
+fn forged_log_record_is_ignored_without_correct_store_id() {
     let left_over = |record: &[u8]| {
         let rig = filled();
         rig.disk.kill();

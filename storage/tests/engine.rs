@@ -100,7 +100,6 @@ impl Model {
         }
     }
 
-    /// Reads a view's content into a model.
     fn of(view: &dyn View) -> Self {
         let mut model = Self::default();
         for table in 0..2 {

@@ -57,7 +57,6 @@ fn compact_into_many_files(dir: &Path) -> PathBuf {
     dir.join(files[files.len() / 2].name.trim_start_matches('/'))
 }
 
-/// Scans all keys, and returns the number of rows.
 fn count_rows(view: &dyn View, reverse: bool) -> Result<usize, String> {
     let mut rows = 0;
     let visit = &mut |_: &[u8], _: &[u8]| {

@@ -185,7 +185,7 @@ fn purged_segments_are_released_despite_quiet_shard() {
 
 // Promise resources-are-bounded.
 #[test]
-fn purging_reported_entries_shrinks_log_to_limit() {
+fn purging_entries_reported_as_exceeding_limit_shrinks_log_to_it() {
     let rig = Rig::new(WriterMode::Inline);
     let store = rig.open();
     let (quiet, busy) = (store.shard(id(1)).unwrap(), store.shard(id(2)).unwrap());

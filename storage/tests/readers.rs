@@ -50,7 +50,6 @@ impl Scan {
     }
 }
 
-/// Runs a function on another thread, and returns a channel for its result.
 fn in_background<T: Send + 'static>(run: impl FnOnce() -> T + Send + 'static) -> Receiver<T> {
     let (sender, receiver) = mpsc::channel();
     thread::spawn(move || {

@@ -190,7 +190,7 @@ fn stale_manifest_is_accepted_if_log_is_complete() {
 
 // Promise damage-is-never-served.
 #[test]
-fn missing_current_file_is_refused_without_deleting_files() {
+fn open_without_rocksdb_current_file_fails_and_deletes_nothing() {
     let dir = tempfile::tempdir().unwrap();
     flushed_twice(dir.path(), false);
     let state = dir.path().join("state");

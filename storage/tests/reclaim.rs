@@ -8,7 +8,6 @@ use std::time::{Duration, Instant};
 use common::*;
 use hansard_storage::{Engine, Options, RocksEngine, RocksOptions, Store, View, WriteBatch, WriteOp};
 
-/// A generous timeout.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 fn files(dir: &Path, ending: &str) -> Vec<PathBuf> {

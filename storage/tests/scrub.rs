@@ -9,10 +9,8 @@ use common::*;
 use hansard_domain::{Change, Key, Rows, Table};
 use hansard_storage::{LogEntry, ShardStore, Store};
 
-/// A generous timeout.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Returns the files under `dir` that contain `text`.
 fn files_with(dir: &Path, text: &str) -> Vec<PathBuf> {
     let mut found = Vec::new();
     for entry in std::fs::read_dir(dir).unwrap() {

@@ -118,7 +118,7 @@ fn installed_snapshot_matches_source_and_survives_crash() {
 }
 
 #[test]
-fn install_keeps_later_entries_if_log_matches() {
+fn snapshot_install_keeps_later_log_entries_if_log_matches() {
     let (_from, source, _, _to, _) = source_and_target();
     let shard = source.shard(id(9)).unwrap();
     let chunks = chunks(&shard);

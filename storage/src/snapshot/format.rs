@@ -18,7 +18,6 @@ const VERSION: u8 = 1;
 const LAST: u8 = 1;
 const HEADER: usize = 1 + 4 + 1 + 4;
 
-/// Builds one chunk.
 pub(crate) struct ChunkBuilder {
     bytes: Vec<u8>,
     rows: u32,
@@ -75,7 +74,6 @@ impl ChunkBuilder {
 /// A row of a chunk: its table-prefixed key and its value.
 pub(crate) type Row = (Vec<u8>, Vec<u8>);
 
-/// A decoded chunk.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Chunk {
     pub(crate) number: u32,
@@ -86,22 +84,17 @@ pub(crate) struct Chunk {
     pub(crate) total: Option<u64>,
 }
 
-/// The header of a chunk.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChunkHead {
     /// The chunk's number, starting at 0.
     pub number: u32,
     /// The snapshot's log position. Set only in chunk 0.
     pub mark: Option<AppliedMark>,
-    /// Whether this is the last chunk.
     pub last: bool,
 }
 
 impl ChunkHead {
     /// Verifies the checksum of the entire chunk, and decodes its header.
-    ///
-    /// # Errors
-    /// Fails if the bytes are not a valid chunk.
     pub fn read(bytes: &[u8]) -> Result<Self, CodecError> {
         let mut cursor = Cursor::new(covered(bytes)?);
         cursor.version(VERSION)?;

@@ -20,7 +20,6 @@ pub struct SnapshotProgress {
 }
 
 impl SnapshotProgress {
-    /// Returns the progress after one more chunk.
     pub(crate) fn with_chunk(self, chunk: &[u8]) -> Self {
         Self { chunks: self.chunks + 1, crc: crc32c::crc32c_append(self.crc, chunk) }
     }

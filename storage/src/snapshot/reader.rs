@@ -25,7 +25,6 @@ pub struct SnapshotSource {
     chunk_starts: Mutex<Vec<ChunkStart>>,
 }
 
-/// The start of a chunk.
 #[derive(Clone)]
 struct ChunkStart {
     /// The table-prefixed key at which the chunk starts, or `None` after the last chunk.
@@ -48,7 +47,6 @@ impl SnapshotSource {
         &self.mark
     }
 
-    /// Returns a reader that starts at the first chunk.
     pub fn reader(self: &Arc<Self>) -> SnapshotReader {
         let first = ChunkStart { key: Some(Vec::new()), rows: 0, progress: SnapshotProgress::default() };
         SnapshotReader { source: Arc::clone(self), at: first }
@@ -68,7 +66,6 @@ impl SnapshotSource {
         locked(&self.chunk_starts)
     }
 
-    /// Remembers where the next chunk starts.
     fn remember(&self, start: &ChunkStart) {
         let mut chunk_starts = self.chunk_starts();
         if chunk_starts.len() + 1 == start.progress.chunks as usize {
@@ -93,7 +90,7 @@ impl SnapshotReader {
         &self.source.mark
     }
 
-    /// Returns the progress up to the next chunk.
+    /// Returns the count and checksum of the chunks before the next one, which a receiver's progress must match.
     pub fn progress(&self) -> SnapshotProgress {
         self.at.progress
     }

@@ -51,7 +51,6 @@ impl SnapshotWriter {
         self.row.as_ref().filter(|row| row.complete).map(|row| row.mark.position())
     }
 
-    /// Returns the progress so far.
     pub fn progress(&self) -> SnapshotProgress {
         self.row.as_ref().map(|row| row.progress).unwrap_or_default()
     }
@@ -98,7 +97,7 @@ impl SnapshotWriter {
         Ok(())
     }
 
-    /// Drops the base snapshot, which is no longer needed.
+    /// Drops the base, an earlier partial snapshot that was kept so that its rows could be reused.
     fn drop_base(&self) -> Result<(), StoreError> {
         let (rows, shard) = (&self.store.rows, &self.store.rows.shard);
         let Some(base) = shard.unfinished.base() else { return Ok(()) };

@@ -96,7 +96,6 @@ pub(crate) fn leftovers_row(since_us: i64) -> Vec<u8> {
     out
 }
 
-/// Decodes [`leftovers_row`].
 pub(crate) fn read_leftovers_row(row: &[u8]) -> Result<i64, CodecError> {
     let mut cursor = Cursor::new(row);
     cursor.version(VERSION)?;
@@ -115,7 +114,6 @@ pub(crate) fn store_row(store: [u8; 16], cluster: Option<ClusterId>) -> Vec<u8> 
     out
 }
 
-/// Decodes [`store_row`].
 pub(crate) fn read_store_row(row: &[u8]) -> Result<([u8; 16], Option<ClusterId>), CodecError> {
     let mut cursor = Cursor::new(row);
     cursor.version(VERSION)?;
@@ -164,7 +162,6 @@ pub(crate) fn mark_row(mark: &AppliedMark, logged: u64) -> Vec<u8> {
     out
 }
 
-/// Decodes [`mark_row`].
 pub(crate) fn read_mark_row(row: &[u8]) -> Result<(AppliedMark, u64), CodecError> {
     let (logged, mark) = row.split_first_chunk::<8>().ok_or(CodecError::Short)?;
     Ok((AppliedMark::decode(mark)?, u64::from_be_bytes(*logged)))
@@ -178,7 +175,6 @@ pub(crate) struct ListedShard {
     pub(crate) logged: u64,
 }
 
-/// Looks up a shard in the directory.
 pub(crate) fn find(view: &dyn View, shard: ShardId) -> Result<Option<ListedShard>, StoreError> {
     let Some(row) = view.get(&shard_key(shard))? else {
         return Ok(None);
@@ -191,7 +187,6 @@ pub(crate) fn find(view: &dyn View, shard: ShardId) -> Result<Option<ListedShard
     Ok(Some(ListedShard { row, mark, logged }))
 }
 
-/// Lists all shards in the directory.
 pub(crate) fn list(view: &dyn View) -> Result<Vec<(ShardId, ListedShard)>, StoreError> {
     let mut shards = Vec::new();
     for id in ids(view, SHARD)? {
@@ -211,7 +206,6 @@ fn ids(view: &dyn View, kind: u8) -> Result<Vec<ShardId>, StoreError> {
     Ok(ids)
 }
 
-/// Lists the partly received snapshots.
 pub(crate) fn partials(view: &dyn View) -> Result<Vec<(ShardId, PartialRow)>, StoreError> {
     partials_of(view, PARTIAL)
 }
@@ -237,7 +231,6 @@ pub(crate) fn former(view: &dyn View, shard: ShardId) -> Result<Option<FormerRep
     Ok(row.map(|row| FormerReplica::decode(&row)).transpose()?)
 }
 
-/// Returns the removed replicas of all shards.
 pub(crate) fn former_replicas(view: &dyn View) -> Result<BTreeMap<ShardId, FormerReplica>, StoreError> {
     let mut former_replicas = BTreeMap::new();
     for id in ids(view, FORMER)? {
@@ -246,13 +239,12 @@ pub(crate) fn former_replicas(view: &dyn View) -> Result<BTreeMap<ShardId, Forme
     Ok(former_replicas)
 }
 
-/// Returns the erased data that may still be on the disk.
+/// Returns the record of where erased data may still be on the disk, or `None` if no scrub is needed.
 pub(crate) fn pending_erasures(view: &dyn View) -> Result<Option<PendingErasures>, StoreError> {
     let row = view.get(&pending_erasures_key())?;
     Ok(row.map(|row| PendingErasures::decode(&row)).transpose()?)
 }
 
-/// Returns the next keyspace to allocate.
 pub(crate) fn next_keyspace(view: &dyn View) -> Result<Keyspace, StoreError> {
     match view.get(&next_key())? {
         Some(row) => Ok(Cursor::new(&row).u32()?),

@@ -22,7 +22,6 @@ pub(crate) struct FormerReplica {
 }
 
 impl FormerReplica {
-    /// Captures the state of a replica that is being removed.
     pub(crate) fn of(front: &Front) -> Self {
         Self { number: front.number, vote: front.vote(), last: front.bounds().last.max(front.former_log_end()) }
     }

@@ -100,7 +100,6 @@ impl ShardRows {
     }
 }
 
-/// Converts a table's key range into engine keys.
 fn range(keyspace: Keyspace, table: Table, from: &[u8], to: &[u8]) -> (Vec<u8>, Vec<u8>) {
     (row_key(keyspace, table as u8, from), row_key(keyspace, table as u8, to))
 }
@@ -130,7 +129,7 @@ fn scan(
     failed.map_or(Ok(()), Err)
 }
 
-/// Treats a failed scan as fatal. It has visited only some of the rows, which only its result reveals.
+/// Treats a failed scan as fatal. The scan has visited only some of the rows, and the visitor cannot detect that.
 fn check_scan(tables: &Tables, scanned: Result<(), EngineError>) -> Result<(), StoreError> {
     match scanned {
         Err(_) if bug::is(Bug::IteratorStatusIgnored) => Ok(()),

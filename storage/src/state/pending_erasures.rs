@@ -22,7 +22,7 @@ const VERSION: u8 = 1;
 /// The key prefix of one table in one keyspace.
 type TablePrefix = [u8; PREFIX];
 
-/// The erased data that may still be on the disk.
+/// The key ranges in which erased data may still be on the disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct PendingErasures {
     /// For each table, the first and last key from which data was erased.
@@ -120,7 +120,7 @@ impl Tables {
         locked(&self.pending_erasures)
     }
 
-    /// Returns the erased data that may still be on the disk.
+    /// Returns where erased data may still be on the disk, or `None` if no scrub is needed.
     pub(crate) fn pending_erasures(&self) -> Option<PendingErasures> {
         self.lock_pending_erasures().clone()
     }
@@ -196,7 +196,6 @@ impl Tables {
         Ok(row.map(|row| directory::read_leftovers_row(&row)).transpose()?)
     }
 
-    /// Records since when rows of removed replicas may remain on the disk.
     pub(crate) fn set_leftovers_since(&self, since_us: i64) -> Result<(), StoreError> {
         self.write(vec![WriteOp::Put(directory::leftovers_key().into(), directory::leftovers_row(since_us).into())])
     }

@@ -28,7 +28,6 @@ pub(crate) struct CurrentGeneration {
     pub(crate) removed: bool,
 }
 
-/// One shard's tables.
 pub(crate) struct ShardTables {
     pub(crate) id: ShardId,
     /// Read-locked while rows are read, so that a generation is not dropped under a reader. Only a switch to a new
@@ -95,7 +94,6 @@ pub(crate) struct Tables {
     flushing: Mutex<()>,
     /// The bytes written to the state since the last flush.
     unflushed: AtomicU64,
-    /// The erased data that may still be on the disk.
     pub(super) pending_erasures: Mutex<Option<PendingErasures>>,
     pub(crate) encryptor: Option<Arc<Encryptor>>,
     fatal: FatalHook,
@@ -158,7 +156,6 @@ impl Tables {
         self.shards().get(&id).cloned()
     }
 
-    /// Creates an empty shard.
     pub(crate) fn create(&self, id: ShardId) -> Result<Arc<ShardTables>, StoreError> {
         let row = ShardRow { keyspace: self.new_keyspace()?, removed: false, installed: None };
         self.write(vec![WriteOp::Put(directory::shard_key(id).into(), row.encode().into())])?;
@@ -275,7 +272,6 @@ impl Tables {
         Ok(())
     }
 
-    /// Encrypts the changes if encryption is active.
     fn encrypt_changes(&self, changes: Vec<Change>) -> Vec<Change> {
         match self.encryptor.as_ref().filter(|encryptor| encryptor.is_active()) {
             Some(encryptor) => encryptor.encrypt_changes(changes),
@@ -299,7 +295,6 @@ impl Tables {
         if shard.durable() >= Some(position) { Ok(()) } else { self.flush_now() }
     }
 
-    /// Lets the engine reclaim the space of deleted rows.
     pub(crate) fn reclaim_space(&self) -> Result<(), StoreError> {
         self.engine.reclaim_space().map_err(|e| self.failed(e))
     }
