@@ -7,7 +7,6 @@ use hansard_domain::meta::identity::push::is_host_pattern;
 /// The maximum number of allowed push services. Each has its own queue and connections.
 const MAX_HOSTS: usize = 32;
 
-/// The settings of the push worker.
 #[derive(Clone)]
 pub struct PushConfig {
     /// The file with the VAPID key: P-256, PKCS #8, PEM.
@@ -22,7 +21,6 @@ pub struct PushConfig {
     pub ca: Option<PathBuf>,
 }
 
-/// An invalid configuration of the push worker.
 #[derive(Debug, thiserror::Error)]
 pub enum ConfigError {
     #[error("cannot load vapid_key {0:?} ({1}): create a key with `hansard key vapid FILE`")]

@@ -36,7 +36,8 @@ impl Push {
                 for subscription in subscriber.subscriptions.iter().flat_map(|bytes| Subscription::decode(bytes)) {
                     let do_not_disturb = subscriber.busy
                         || is_quiet(&subscriber.settings, &subscription.target.time_zone, self.clock.now_us());
-                    // Reminders and tests ignore quiet hours, because the user chose their time.
+                    // Reminders and test pushes ignore quiet hours and the busy state, because the user chose their
+                    // time.
                     let kinds = due.get(&person).into_iter().flatten();
                     let kinds = kinds.filter(|kind| match kind {
                         PushKind::Messages => !do_not_disturb,

@@ -31,7 +31,6 @@ use hansard_runtime::Clock;
 pub use config::{ConfigError, PushConfig};
 pub use service::Counters;
 
-/// The worker that sends pushes.
 pub struct Push {
     record: Record,
     clock: Arc<dyn Clock>,
@@ -45,10 +44,7 @@ pub struct Push {
 }
 
 impl Push {
-    /// Creates the worker without connecting to anything.
-    ///
-    /// # Errors
-    /// Fails if the configuration is invalid.
+    /// Validates the configuration and creates the worker, without connecting to anything.
     pub fn new(
         config: PushConfig,
         record: Record,

@@ -30,7 +30,6 @@ const MAX_QUEUED: usize = 20_000;
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// The delay in seconds before each attempt, unless the service requests a longer one.
 const PAUSES_S: [u64; 4] = [0, 1, 10, 60];
-/// The cap on a service's `Retry-After` delay.
 const MAX_RETRY_AFTER_S: u64 = 600;
 /// How long a service keeps a push for an offline device.
 const TTL_S: u32 = 24 * 3_600;
@@ -38,7 +37,6 @@ const TTL_S: u32 = 24 * 3_600;
 /// host.
 const THROTTLES_TOPICS: &str = "fcm.googleapis.com";
 
-/// Counts pushes by outcome.
 #[derive(Clone, Debug, Default)]
 pub struct Counters {
     sent: Counter,
@@ -66,7 +64,6 @@ pub(crate) struct Delivery {
 /// Identifies a queued push: the subscription's creation time, which is unique in a cluster, and the kind of push.
 type QueueKey = (i64, PushKind);
 
-/// The queue and limits of one push service.
 pub(crate) struct Service {
     queued: Mutex<HashSet<QueueKey>>,
     in_flight: Semaphore,

@@ -16,11 +16,9 @@ use tokio::time::{Instant, sleep};
 use crate::schedule::PushKind;
 use crate::{Push, retry};
 
-/// How often each shard is polled.
 pub(crate) const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The number of polls for which a message is delayed, so that users who have the room open read it and get no push.
 const GRACE_POLLS: usize = 3;
-/// How often the list of shards is refreshed.
 const SHARDS_POLL: Duration = Duration::from_secs(30);
 /// How far back a starting worker reads, so that a restart loses no push. It is limited both in entries per shard and
 /// in time.
