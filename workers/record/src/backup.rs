@@ -237,7 +237,6 @@ fn timeout_error(address: &str) -> RecordError {
     RecordError::Unreachable { waited_s: IDLE_TIMEOUT.as_secs(), why: format!("{address} stopped responding") }
 }
 
-/// A stream of a shard's rows.
 pub struct ShardRows {
     address: String,
     chunks: Streaming<wire::ReadRowsResponse>,

@@ -3,13 +3,10 @@
 use hansard_domain::ShardId;
 use hansard_runtime::net::TlsError;
 
-/// An error that stops a worker or one of its calls.
 #[derive(Debug, thiserror::Error)]
 pub enum RecordError {
-    /// The worker's TLS identity is unusable.
     #[error(transparent)]
     Tls(#[from] TlsError),
-    /// A node's address is invalid.
     #[error(transparent)]
     Address(#[from] std::io::Error),
     /// A node refused the request, and a retry would not help.
@@ -23,7 +20,6 @@ pub enum RecordError {
     #[error("no response within {waited_s} s; last error: {why}")]
     Unreachable {
         waited_s: u64,
-        /// The last error.
         why: String,
     },
     /// The nodes report a different cluster id than before.

@@ -9,12 +9,10 @@ use hansard_proto::cluster::v1 as wire;
 use crate::error::RecordError;
 use crate::link::{Record, call_leader};
 
-/// Describes an export for its audit event.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ExportNote {
     /// A random id for the export, so that retries record it only once.
     pub request: [u8; 16],
-    /// The worker's name.
     pub worker: String,
     /// The case number, or empty if there is no case.
     pub case: String,
@@ -24,19 +22,13 @@ pub struct ExportNote {
 }
 
 impl Record {
-    /// Records an export, so that records officers can see it.
-    ///
-    /// # Errors
-    /// See [`Record::shards`]. Nodes of earlier releases refuse the request.
+    /// Records an export, so that records officers can see it. Nodes of earlier releases refuse the request.
     pub async fn note_export(&self, note: &ExportNote) -> Result<(), RecordError> {
         self.note(note, None).await.map(|_| ())
     }
 
-    /// Records an export of only message counts, for the period `time_us` (Unix microseconds).
-    ///
-    /// # Errors
-    /// See [`Record::note_export`]. Nodes also refuse unless two people have approved such statistics and the period
-    /// has ended.
+    /// Records an export of only message counts, for the period `time_us` (Unix microseconds). Nodes refuse unless two
+    /// people have approved such statistics and the period has ended.
     pub async fn note_figures(&self, note: &ExportNote, time_us: Range<i64>) -> Result<(), RecordError> {
         let counting = wire::Counting { from_us: time_us.start, until_us: time_us.end };
         if self.note(note, Some(counting)).await? {

@@ -12,9 +12,6 @@ use crate::link::{Record, call_leader};
 impl Record {
     /// Records a scan verdict for a message's file, visible to all who can see the message. Idempotent. Returns `false`
     /// if the message was erased. `shard` is the shard from whose audit log the message was read.
-    ///
-    /// # Errors
-    /// See [`Record::shards`].
     pub async fn judge_file(
         &self,
         worker: &str,
@@ -34,9 +31,6 @@ impl Record {
 
     /// Lists the files of a shard's held messages that were never posted. The files are kept as long as the messages
     /// are.
-    ///
-    /// # Errors
-    /// See [`Record::shards`].
     pub async fn held_files(&self, shard: ShardId) -> Result<Vec<FileId>, RecordError> {
         let (mut found, mut after) = (Vec::new(), None);
         loop {
@@ -51,9 +45,6 @@ impl Record {
     }
 
     /// Finds the messages of a user that contain any of these files, in all shards.
-    ///
-    /// # Errors
-    /// See [`Record::shards`].
     pub async fn attached(&self, person: PersonId, files: &[FileId]) -> Result<Vec<Attached>, RecordError> {
         let files: Vec<Bytes> = files.iter().map(|file| Bytes::copy_from_slice(file.as_bytes())).collect();
         let mut found = Vec::new();

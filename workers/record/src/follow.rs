@@ -40,7 +40,6 @@ impl Record {
         Entries { follow: self.follow(shard, range.start), remaining: range, batch: Vec::new().into_iter() }
     }
 
-    /// Follows a shard's audit log, starting at index `from`.
     pub fn follow(&self, shard: ShardId, from: u64) -> Follow {
         Follow {
             record: self.clone(),
@@ -55,9 +54,6 @@ impl Record {
 
 impl Entries {
     /// Waits for the next entry. Returns `None` at the end of the range.
-    ///
-    /// # Errors
-    /// See [`Follow::next`].
     pub async fn next(&mut self) -> Result<Option<RecordEntry>, RecordError> {
         if self.remaining.is_empty() {
             return Ok(None);
@@ -86,9 +82,6 @@ impl Follow {
     }
 
     /// Like [`Follow::next`], but also returns an empty list for each second without new entries.
-    ///
-    /// # Errors
-    /// See [`Follow::next`].
     pub async fn next_or_heartbeat(&mut self) -> Result<Vec<RecordEntry>, RecordError> {
         loop {
             if let Some(term) = self.record.shared.failover_term(self.shard)

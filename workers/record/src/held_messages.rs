@@ -10,10 +10,8 @@ use crate::error::RecordError;
 use crate::link::{Record, call_leader};
 
 impl Record {
-    /// Lists these users' messages in a shard that are waiting for review or were rejected.
-    ///
-    /// # Errors
-    /// See [`Record::shards`]. Nodes of earlier releases refuse the request.
+    /// Lists these users' messages in a shard that are waiting for review or were rejected. Nodes of earlier releases
+    /// refuse the request.
     pub async fn held_messages(
         &self,
         shard: ShardId,

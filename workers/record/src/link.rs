@@ -41,7 +41,6 @@ macro_rules! call_leader {
 }
 pub(crate) use call_leader;
 
-/// The settings for connecting to a cluster's audit log.
 #[derive(Clone, Debug)]
 pub struct RecordConfig {
     /// The seed nodes, as `host:port`. The other nodes are discovered through them.
@@ -57,7 +56,6 @@ pub struct RecordConfig {
 /// A worker's position in one shard's audit log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cursor {
-    /// The worker's name.
     pub worker: String,
     pub shard: ShardId,
     /// The index of the first unprocessed entry.
@@ -96,23 +94,15 @@ impl Record {
         Ok(Self { shared: Arc::new(Shared { config, transport, tls, state: Mutex::default() }) })
     }
 
-    /// Returns how long a call is retried while the nodes are unreachable.
     pub fn retry_timeout(&self) -> Duration {
         self.shared.config.retry_timeout
     }
 
-    /// Returns the cluster's id.
-    ///
-    /// # Errors
-    /// See [`Record::shards`].
     pub async fn cluster(&self) -> Result<String, RecordError> {
         Ok(self.shared.refresh_locations().await?.cluster)
     }
 
     /// Returns the shards that had a forced failover, each with the Raft term in which it resumed.
-    ///
-    /// # Errors
-    /// See [`Record::shards`].
     pub async fn failovers(&self) -> Result<std::collections::BTreeMap<ShardId, u64>, RecordError> {
         Ok(self.shared.refresh_locations().await?.failovers)
     }
@@ -126,26 +116,17 @@ impl Record {
     }
 
     /// Returns the length of a shard's audit log, including all entries acknowledged before the call.
-    ///
-    /// # Errors
-    /// See [`Record::shards`].
     pub async fn size(&self, shard: ShardId) -> Result<u64, RecordError> {
         Ok(self.read_cursors(shard).await?.entries)
     }
 
     /// Returns the trusted cluster time in Unix microseconds. Use it to delete data by age, since the worker's own
     /// clock may be ahead. Returns `None` if the cluster has only just started, or its release does not report it.
-    ///
-    /// # Errors
-    /// See [`Record::shards`].
     pub async fn trusted_time_us(&self) -> Result<Option<i64>, RecordError> {
         Ok(Some(self.read_cursors(ShardId::META).await?.surely_us).filter(|trusted_time_us| *trusted_time_us != 0))
     }
 
     /// Returns the cursors of all workers in all shards.
-    ///
-    /// # Errors
-    /// See [`Record::shards`].
     pub async fn cursors(&self) -> Result<Vec<Cursor>, RecordError> {
         let mut found = Vec::new();
         for cursor_shard in self.shards().await?.into_iter().filter(|shard| *shard != ShardId::META) {
@@ -156,9 +137,6 @@ impl Record {
     }
 
     /// Returns a worker's cursor in a shard, or `None` if it has none.
-    ///
-    /// # Errors
-    /// See [`Record::shards`].
     pub async fn cursor(&self, worker: &str, shard: ShardId) -> Result<Option<u64>, RecordError> {
         let cursor_shard = self.cursor_shard(shard).await?;
         let mut cursors = self.read_cursors(cursor_shard).await?.cursors.into_iter().filter_map(cursor);
@@ -166,25 +144,16 @@ impl Record {
     }
 
     /// Advances a worker's cursor, and returns its position. A cursor never moves backwards.
-    ///
-    /// # Errors
-    /// See [`Record::shards`].
     pub async fn move_cursor(&self, worker: &str, shard: ShardId, index: u64) -> Result<u64, RecordError> {
         self.write_cursor(worker, shard, index, false).await
     }
 
     /// Deletes a worker's cursor in a shard.
-    ///
-    /// # Errors
-    /// See [`Record::shards`].
     pub async fn end_cursor(&self, worker: &str, shard: ShardId) -> Result<(), RecordError> {
         self.write_cursor(worker, shard, 0, true).await.map(drop)
     }
 
     /// Lists the users who can receive e-mail, from the leader of `meta`.
-    ///
-    /// # Errors
-    /// See [`Record::shards`].
     pub async fn addressees(
         &self,
         request: wire::ListAddresseesRequest,
@@ -193,18 +162,13 @@ impl Record {
     }
 
     /// Returns the unread counts of up to 100 users in a shard's rooms.
-    ///
-    /// # Errors
-    /// See [`Record::shards`].
     pub async fn waiting(&self, shard: ShardId, people: Vec<Bytes>) -> Result<Vec<wire::WaitingOf>, RecordError> {
         let request = wire::ReadWaitingRequest { shard: hansard_proto::convert::bytes(shard), people };
         Ok(call_leader!(self, shard, read_waiting, request).await?.people)
     }
 
-    /// Records when a user's digest is sent. Returns `false` if another worker has changed it since `revision`.
-    ///
-    /// # Errors
-    /// See [`Record::shards`]. After an error, the time may or may not be recorded.
+    /// Records when a user's digest is sent. Returns `false` if another worker has changed that time since `revision`.
+    /// After an error, the time may or may not be recorded.
     pub async fn note_digest(&self, person: PersonId, revision: u64, sent_us: i64) -> Result<bool, RecordError> {
         let request =
             wire::NoteDigestRequest { person: hansard_proto::convert::bytes(person), revision, told_us: sent_us };
@@ -212,9 +176,6 @@ impl Record {
     }
 
     /// Returns the ids of the users who have a due, unclaimed reminder in a shard.
-    ///
-    /// # Errors
-    /// See [`Record::shards`].
     pub async fn reminded(&self, shard: ShardId) -> Result<Vec<Bytes>, RecordError> {
         let request = wire::ListRemindedRequest { shard: hansard_proto::convert::bytes(shard) };
         let response = self.shared.at_leader(shard, |mut client| {

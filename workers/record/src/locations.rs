@@ -8,7 +8,6 @@ use hansard_proto::cluster::v1 as wire;
 
 use crate::error::RecordError;
 
-/// The site and address of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct NodeLocation {
     pub(crate) site: String,

@@ -22,9 +22,6 @@ pub struct VisibleRoom {
 
 impl Record {
     /// Returns the shards that hold rooms, from the cache if possible.
-    ///
-    /// # Errors
-    /// See [`Record::shards`].
     pub async fn room_shards(&self) -> Result<Vec<ShardId>, RecordError> {
         let known = self.shared.locations().shards();
         let shards = if known.is_empty() { self.shards().await? } else { known };
@@ -33,9 +30,6 @@ impl Record {
 
     /// Returns the rooms of a shard that a user may read, according to a nearby replica. If `rooms` is empty, checks
     /// all rooms on the user's list. With `audit_access`, returns the rooms that an auditor's scopes cover instead.
-    ///
-    /// # Errors
-    /// See [`Record::shards`].
     pub async fn visible_rooms(
         &self,
         shard: ShardId,
@@ -79,9 +73,6 @@ impl Record {
 
     /// Returns these messages as the user sees them now, omitting any that the user may not see. With `audit_access`,
     /// returns them as originally written, for an auditor.
-    ///
-    /// # Errors
-    /// See [`Record::shards`].
     pub async fn messages(
         &self,
         shard: ShardId,

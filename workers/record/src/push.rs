@@ -11,9 +11,6 @@ use crate::link::Record;
 
 impl Record {
     /// Commits an action of the push worker. Returns `false` if the cluster's feature level does not support push yet.
-    ///
-    /// # Errors
-    /// See [`Record::shards`].
     pub async fn change_push(&self, action: PushAction) -> Result<bool, RecordError> {
         let action = AccountAction::Push(action);
         let request = &wire::ChangePushRequest { kind: action.kind().number().into(), content: action.content() };
@@ -28,9 +25,6 @@ impl Record {
     }
 
     /// Returns the users whom a range of a shard's audit log notifies, according to a nearby replica.
-    ///
-    /// # Errors
-    /// See [`Record::shards`].
     pub async fn notified(
         &self,
         shard: ShardId,
@@ -43,9 +37,6 @@ impl Record {
     }
 
     /// Returns the push subscriptions of those of `people` who have any, according to a nearby replica.
-    ///
-    /// # Errors
-    /// See [`Record::shards`].
     pub async fn subscribers(&self, people: &[PersonId]) -> Result<Vec<wire::Subscriber>, RecordError> {
         let request = &wire::ReadSubscribersRequest { people: people.iter().copied().map(bytes).collect() };
         let response = self

@@ -15,7 +15,6 @@ use crate::link::Record;
 /// The minimum interval between cursor updates, each of which is a command in the shard.
 const SAVE_INTERVAL: Duration = Duration::from_secs(2);
 
-/// How often the list of shards is refreshed.
 const SHARD_POLL_INTERVAL: Duration = Duration::from_secs(30);
 
 /// A consumer of the audit log. Each shard's entries arrive in order, and shards are processed concurrently.

@@ -22,10 +22,8 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 /// A node sends a heartbeat every second. If it is silent for this long, the stream is reopened.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How often the list of nodes is refreshed.
 const NODE_POLL_INTERVAL: Duration = Duration::from_secs(5);
 
-/// The maximum number of responses queued for one node.
 const RESPONSE_QUEUE_LEN: usize = 64;
 
 /// Handles the searches that nodes forward.

@@ -24,18 +24,12 @@ pub struct Run {
 
 impl Record {
     /// Returns a shard's newest checkpoint, signed by its voters, or `None` if it has none yet.
-    ///
-    /// # Errors
-    /// See [`Record::shards`].
     pub async fn checkpoint(&self, shard: ShardId) -> Result<Option<String>, RecordError> {
         let request = wire::ReadCheckpointRequest { shard: bytes(shard) };
         Ok(Some(call_leader!(self, shard, read_checkpoint, request).await?.note).filter(|note| !note.is_empty()))
     }
 
     /// Returns the hashes of the subtrees in `runs`, in order. The audit log must already contain these subtrees.
-    ///
-    /// # Errors
-    /// See [`Record::shards`].
     pub async fn tree(&self, shard: ShardId, runs: &[Run]) -> Result<Vec<Hash>, RecordError> {
         let (mut hashes, mut rest) = (Vec::new(), runs);
         while !rest.is_empty() {
