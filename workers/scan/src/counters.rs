@@ -10,7 +10,6 @@ use hansard_runtime::{Clock, Metrics};
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::gauge::Gauge;
 
-/// How often the gauges are updated.
 const UPDATE_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Identifies a waiting message by its time, shard and audit log index.
@@ -64,7 +63,6 @@ impl Counters {
         });
     }
 
-    /// Records that a message has files waiting for a scan.
     pub(crate) fn add_waiting(&self, message: Waiting) {
         self.with(|state| state.messages.insert(message));
     }
@@ -74,7 +72,6 @@ impl Counters {
         self.with(|state| state.messages.remove(message));
     }
 
-    /// Counts a verdict.
     pub(crate) fn count_verdict(&self, state: FileState) {
         match state {
             FileState::Clean => self.clean.inc(),

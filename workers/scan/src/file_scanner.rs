@@ -28,12 +28,10 @@ const MAX_SMALL_BYTES: u64 = 4 << 20;
 const EXCLUSIVE_AFTER_FAILURES: u32 = 3;
 /// After this many scanner failures, a file is recorded as unscannable.
 const MAX_FAILURES: u32 = 8;
-/// The maximum delay between attempts.
 const MAX_RETRY_DELAY: Duration = Duration::from_secs(60);
 
 const DAMAGED: &str = "the stored file is damaged";
 
-/// A file attached to a message.
 #[derive(Clone, Debug)]
 pub(crate) struct SentFile {
     shard: ShardId,
@@ -58,7 +56,6 @@ pub(crate) fn files_of(entry: &RecordEntry) -> Vec<SentFile> {
         .collect()
 }
 
-/// Scans files, and records the verdicts.
 pub(crate) struct FileScanner {
     pub(crate) name: String,
     pub(crate) record: Record,

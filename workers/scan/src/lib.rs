@@ -29,7 +29,6 @@ pub use counters::Counters;
 use file_scanner::FileScanner;
 use scanner_health::ScannerHealth;
 
-/// The worker that scans attachments.
 #[derive(Clone)]
 pub struct Scan {
     file_scanner: Arc<FileScanner>,

@@ -12,7 +12,6 @@ use tokio::time::{MissedTickBehavior, interval, sleep};
 
 use crate::file_scanner::{FileScanner, SentFile, files_of};
 
-/// How often the list of shards is refreshed.
 const SHARD_POLL_INTERVAL: Duration = Duration::from_secs(30);
 
 /// The minimum interval between cursor updates, each of which is a command in the shard.

@@ -43,7 +43,6 @@ impl ScannerHealth {
         Self { scanner, clock, counters, state: watch::Sender::new(None), scan_failed: Notify::new() }
     }
 
-    /// Waits until the scanner is usable, and returns its current signatures.
     pub(crate) async fn wait_until_usable(&self) -> SignatureState {
         self.wait_for_other_version(None).await
     }
