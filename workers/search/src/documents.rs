@@ -9,7 +9,6 @@ use tantivy::schema::{BytesOptions, Field, IndexRecordOption, NumericOptions, Sc
 
 use crate::tokenizer::have_same_words;
 
-/// The name under which the tokenizer is registered.
 pub(crate) const TOKENIZER: &str = "hansard";
 
 /// Raise this when other entries or texts become searchable, so that existing indexes are rebuilt.
@@ -25,9 +24,7 @@ pub(crate) const TIME: &str = "time";
 pub(crate) struct Fields {
     /// The words, with their positions.
     pub(crate) text: Field,
-    /// The room's id.
     pub(crate) room: Field,
-    /// The sender's id.
     pub(crate) sender: Field,
     /// The ids of the mentioned users and groups. The system's id stands for a mention of everyone.
     pub(crate) mention: Field,
@@ -141,7 +138,6 @@ impl TextVersion {
         Original { time_us: self.time_us, has_file: self.content.files.is_some() }
     }
 
-    /// Builds the index document.
     pub(crate) fn document(&self, fields: &Fields, original: Original) -> TantivyDocument {
         let mut document = TantivyDocument::new();
         for text in self.content.typed() {

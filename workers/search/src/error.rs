@@ -4,20 +4,17 @@ use std::path::PathBuf;
 
 use hansard_record::RecordError;
 
-/// An error that stops the search worker.
 #[derive(Debug, thiserror::Error)]
 pub enum SearchError {
     #[error("another process is using the search index in {}: use a separate directory for this process", .0.display())]
     Locked(PathBuf),
     #[error("cannot use the search index in {}: {source}", .folder.display())]
     Folder { folder: PathBuf, source: std::io::Error },
-    /// The index cannot be read or written.
     #[error("search index error: {0}")]
     Index(#[from] tantivy::TantivyError),
     /// A file of the index was damaged after it was opened.
     #[error("the search index is damaged: restart to rebuild it from the audit log")]
     Damaged,
-    /// The audit log cannot be read.
     #[error(transparent)]
     Record(#[from] RecordError),
 }

@@ -10,7 +10,6 @@ const MAX_CHARS: usize = 240;
 /// The number of characters shown before the first match.
 const CONTEXT_CHARS: usize = 60;
 
-/// Marks omitted text.
 const ELLIPSIS: &str = "…";
 
 /// Returns the excerpt as pieces, each of which is either a match or the text between matches.

@@ -49,7 +49,6 @@ pub enum Audience {
 }
 
 impl Audience {
-    /// Creates an audience from the rooms that a user may read.
     pub fn of(mut rooms: Vec<(RoomId, VisibleRanges)>) -> Self {
         rooms.sort_unstable_by_key(|(room, _)| *room);
         Self::Rooms(Arc::new(rooms))
@@ -76,7 +75,6 @@ impl SortKey {
         [&score.to_be_bytes()[..], &time_us.to_be_bytes(), &room.to_be_bytes(), &text.to_be_bytes()].concat()
     }
 
-    /// Decodes the output of [`SortKey::encode`].
     pub fn decode(bytes: &[u8]) -> Option<Self> {
         let (score, rest) = bytes.split_first_chunk()?;
         let (time, rest) = rest.split_first_chunk()?;
@@ -101,9 +99,6 @@ pub struct Hit {
 
 impl Index {
     /// Returns up to `limit` hits, in descending order of their sort keys.
-    ///
-    /// # Errors
-    /// Fails if the index cannot be read.
     pub fn find(&self, search: &SearchQuery, audience: &Audience, limit: usize) -> Result<Vec<Hit>, SearchError> {
         let searcher = self.reader.searcher();
         let mut query = search.query(&self.fields);
@@ -192,7 +187,6 @@ struct HitCollector {
     limit: usize,
 }
 
-/// Collects hits within one segment of the index.
 struct SegmentHitCollector {
     rooms: Arc<Vec<RoomId>>,
     /// Maps each room of the segment to its index in the audience, or to `None` if the room is not visible.

@@ -134,10 +134,8 @@ impl Index {
         self.lock().next.get(&shard).copied().unwrap_or(0)
     }
 
-    /// Adds the next entries of a shard. They become searchable after a commit.
-    ///
-    /// # Errors
-    /// Fails if the index cannot be written.
+    /// Adds the next entries of a shard, and deletes the texts that those entries erase. The changes become searchable
+    /// after a commit.
     pub fn add(&self, shard: ShardId, entries: &[RecordEntry]) -> Result<(), SearchError> {
         let mut state = self.lock();
         for entry in entries {
@@ -213,9 +211,6 @@ impl Index {
     }
 
     /// Commits if changes have waited long enough. Call this periodically.
-    ///
-    /// # Errors
-    /// Fails if the index cannot be written.
     pub(crate) fn commit_if_due(&self, now_us: i64) -> Result<(), SearchError> {
         let mut state = self.lock();
         let keeps_up = self.progress().added_us.values().all(|added_us| now_us - added_us < MAX_LAG_US);
@@ -228,9 +223,6 @@ impl Index {
     }
 
     /// Makes all added entries searchable.
-    ///
-    /// # Errors
-    /// Fails if the index cannot be written.
     pub fn commit(&self) -> Result<(), SearchError> {
         self.commit_now(&mut self.lock())
     }
@@ -260,18 +252,12 @@ impl Index {
     }
 
     /// Purges the words of deleted documents if the oldest deletion is old enough.
-    ///
-    /// # Errors
-    /// Fails if the index cannot be written.
     pub(crate) fn purge_if_due(&self) -> Result<(), SearchError> {
         let due = self.lock().deleted_since.is_some_and(|since| since.elapsed() >= PURGE_DELAY);
         if due { self.purge_deleted() } else { Ok(()) }
     }
 
     /// Rewrites all segments that have deleted documents, so that their words are removed from disk.
-    ///
-    /// # Errors
-    /// Fails if the index cannot be written.
     pub fn purge_deleted(&self) -> Result<(), SearchError> {
         self.commit()?;
         self.lock().deleted_since = None;
@@ -287,9 +273,6 @@ impl Index {
     }
 
     /// Merges all segments into one, for benchmarks.
-    ///
-    /// # Errors
-    /// Fails if the index cannot be written.
     pub fn merge_all(&self) -> Result<(), SearchError> {
         loop {
             let ids = self.index.searchable_segment_ids()?;

@@ -97,7 +97,6 @@ impl SearchQuery {
         })
     }
 
-    /// Builds the tantivy query.
     pub(crate) fn query(&self, fields: &Fields) -> Box<dyn Query> {
         let mut all: Vec<(Occur, Box<dyn Query>)> = Vec::new();
         let phrases: Vec<&Vec<Part>> = self.phrases.iter().filter(|parts| !parts.is_empty()).collect();
@@ -124,7 +123,6 @@ impl SearchQuery {
     }
 }
 
-/// Returns a query for the messages that have a file.
 pub(crate) fn with_file(fields: &Fields) -> Box<dyn Query> {
     Box::new(TermQuery::new(Term::from_field_bool(fields.has_file, true), IndexRecordOption::Basic))
 }

@@ -17,10 +17,8 @@ use crate::error::SearchError;
 use crate::index::Index;
 use crate::service::SearchService;
 
-/// How often the worker checks whether a commit is due.
 const COMMIT_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
-/// How often the worker checks whether deleted words are due to be purged.
 const PURGE_CHECK_INTERVAL: Duration = Duration::from_secs(60);
 
 struct Indexer {

@@ -64,7 +64,6 @@ impl Unreachable {
     }
 }
 
-/// Answers searches from the index and the audit log.
 pub(crate) struct SearchService {
     pub(crate) record: Record,
     pub(crate) index: Arc<Index>,

@@ -275,7 +275,6 @@ pub(crate) struct WordTokenizer {
     token: Token,
 }
 
-/// The token stream of [`WordTokenizer`].
 pub(crate) struct WordStream<'a> {
     words: WordIter<'a>,
     token: &'a mut Token,

@@ -226,7 +226,7 @@ fn erasure_removes_all_versions_from_index_files() {
 }
 
 #[test]
-fn searched_time_advances_only_after_commit() {
+fn searchable_up_to_time_advances_only_after_commit() {
     let folder = tempfile::tempdir().unwrap();
     let (index, mut record) = (Index::open(folder.path(), "c").unwrap(), Record::default());
     assert_eq!((index.next(SHARD), index.next(ShardId::META), index.searched_us()), (0, 0, 0));
