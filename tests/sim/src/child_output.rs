@@ -12,7 +12,6 @@ pub(crate) fn violations(output: &Output) -> Vec<String> {
     violations
 }
 
-/// Returns the remainder of each line that starts with `prefix`.
 fn lines(bytes: &[u8], prefix: &str) -> Vec<String> {
     let text = String::from_utf8_lossy(bytes);
     text.lines().filter_map(|line| line.strip_prefix(prefix)).map(str::to_owned).collect()

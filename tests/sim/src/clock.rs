@@ -6,7 +6,6 @@ use hansard_runtime::Clock;
 
 use crate::os::EPOCH_S;
 
-/// A host's wall clock.
 pub(crate) struct HostClock {
     offset_us: AtomicI64,
     drift_ppm: i64,
@@ -18,7 +17,6 @@ impl HostClock {
         Self { offset_us: AtomicI64::new(offset_us), drift_ppm }
     }
 
-    /// Moves the clock forward or back.
     pub(crate) fn jump(&self, by_us: i64) {
         self.offset_us.fetch_add(by_us, Ordering::Relaxed);
     }

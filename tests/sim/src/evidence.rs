@@ -32,7 +32,7 @@ pub(crate) struct Head {
 
 #[derive(Debug)]
 pub(crate) struct Replica {
-    /// The index of its machine.
+    /// The index of the replica's machine.
     pub(crate) node: usize,
     pub(crate) head: Head,
     /// A hash over all rows of all tables.
@@ -50,7 +50,6 @@ pub(crate) struct Stored {
     pub(crate) person: Option<String>,
     /// Microseconds since 1970.
     pub(crate) time_us: i64,
-    /// The request id.
     pub(crate) request: String,
     /// The seq that the entry refers to.
     pub(crate) target: Option<u64>,
@@ -156,7 +155,6 @@ fn head(id: ShardId, store: &Store) -> Result<Head> {
 }
 
 impl Evidence {
-    /// Reads the evidence from the running nodes' stores.
     pub(crate) fn read(stores: &[(usize, Store)], people: &[String]) -> Result<Self> {
         let view = view(stores).context("no node knows the cluster")?;
         let mut evidence = Self::default();
@@ -215,7 +213,6 @@ impl Evidence {
         entries.filter(|(_, entry)| entry.request == request).collect()
     }
 
-    /// Returns the entry at a room's seq.
     pub(crate) fn entry(&self, room: &str, seq: u64) -> Option<&Stored> {
         self.rooms.get(room)?.entries.iter().find(|entry| entry.seq == seq)
     }
@@ -269,7 +266,6 @@ fn read_record(id: ShardId, rows: &ShardRows) -> Result<Record> {
 
 type Row = (Vec<u8>, Vec<u8>);
 
-/// Returns all rows of a table.
 pub(crate) fn scan(rows: &ShardRows, table: Table) -> Result<Vec<Row>> {
     let mut found = Vec::new();
     rows.scan(table, &[], &[0xff; 64], false, &mut |key, value| {

@@ -22,7 +22,6 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Findings {
-    /// Records a violation of an invariant.
     pub(crate) fn add(&self, invariant: &str, what: &str) {
         let finding = format!("{invariant}: {what}");
         if lock(&self.0).insert(finding.clone()) {

@@ -20,7 +20,6 @@ pub(crate) enum Outcome {
     Unknown,
 }
 
-/// An operation in a room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Op {
     Send,
@@ -41,7 +40,6 @@ pub(crate) enum Op {
 /// An operation that is in progress or complete.
 #[derive(Clone, Debug)]
 pub(crate) struct Operation {
-    /// The client's index.
     pub(crate) client: usize,
     /// The request id, as 32 hexadecimal digits.
     pub(crate) request: String,
@@ -75,7 +73,6 @@ impl Operation {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Shown {
     pub(crate) seq: u64,
-    /// The kind's name.
     pub(crate) kind: String,
     /// The text, or the reason.
     pub(crate) text: String,
@@ -108,10 +105,8 @@ impl Seen {
     }
 }
 
-/// A page of history that was read.
 #[derive(Clone, Debug)]
 pub(crate) struct Paged {
-    /// The reader's client index.
     pub(crate) client: usize,
     pub(crate) room: String,
     /// When the page was requested.
@@ -130,7 +125,6 @@ pub(crate) struct History {
     inner: Rc<RefCell<Inner>>,
 }
 
-/// The data of a [`History`].
 #[derive(Default)]
 pub(crate) struct Inner {
     /// User ids by client index.
@@ -150,13 +144,10 @@ pub(crate) struct Inner {
     pub(crate) heads: Option<BTreeMap<String, u64>>,
     /// How far the clocks of all nodes have jumped together, in microseconds.
     pub(crate) leapt_us: i64,
-    /// What the users of the group conversation did.
     pub(crate) features: crate::features::Features,
-    /// What the erasure workload did.
     pub(crate) erasures: crate::features::erasure::Erasures,
 }
 
-/// Returns the simulated time.
 pub(crate) fn now() -> Duration {
     turmoil::sim_elapsed().unwrap_or_default()
 }
@@ -175,7 +166,6 @@ impl History {
         })
     }
 
-    /// Records the outcome of an operation.
     pub(crate) fn end(&self, at: usize, outcome: Outcome) {
         self.with(|inner| inner.done[at].ended = Some((now(), outcome)));
     }

@@ -10,7 +10,6 @@ use hansard_node::NodeConfig;
 /// The number of machines for nodes. The first [`INITIAL_NODES`] bootstrap the cluster, and the others are switched on
 /// later.
 pub(crate) const NODES: usize = 5;
-/// The number of nodes that bootstrap the cluster.
 pub(crate) const INITIAL_NODES: usize = 3;
 pub(crate) const ROUTERS: usize = 2;
 /// The number of users.
@@ -31,10 +30,8 @@ const CHUNK_BYTES: usize = 2 << 10;
 const KEEP_MOVED: Duration = Duration::from_secs(9);
 /// The port for cluster traffic. It can be global, because each simulation has its own process.
 static PORT: AtomicU16 = AtomicU16::new(7400);
-/// The operator's host.
 pub(crate) const OPERATOR: &str = "operator";
 
-/// The size of a cluster.
 #[derive(Clone, Copy)]
 pub(crate) struct Size {
     pub(crate) nodes: usize,
@@ -51,17 +48,14 @@ pub(crate) fn stays(client: usize) -> bool {
     client < ROOMS
 }
 
-/// A node's host name.
 pub(crate) fn node_name(index: usize) -> String {
     format!("node{index}")
 }
 
-/// A router's host name.
 pub(crate) fn router_name(index: usize) -> String {
     format!("router{index}")
 }
 
-/// A client's host name.
 pub(crate) fn client_name(index: usize) -> String {
     format!("client{index}")
 }
@@ -76,7 +70,6 @@ pub(crate) fn node_address(index: usize) -> String {
     format!("{}:{}", node_name(index), PORT.load(Ordering::Relaxed))
 }
 
-/// A router's URL.
 pub(crate) fn router_url(index: usize) -> String {
     format!("http://{}:7000", router_name(index))
 }
@@ -86,12 +79,10 @@ pub(crate) fn site(index: usize) -> &'static str {
     SITES[index.min(2 * SITES.len() - 1) % SITES.len()]
 }
 
-/// Returns the host names of all nodes and routers.
 pub(crate) fn servers() -> Vec<String> {
     (0..NODES).map(node_name).chain((0..ROUTERS).map(router_name)).collect()
 }
 
-/// Returns the host names of all nodes, routers and clients.
 pub(crate) fn all_hosts() -> Vec<String> {
     servers().into_iter().chain((0..CLIENTS).map(client_name)).collect()
 }

@@ -68,7 +68,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn two_leaders_of_one_term_are_a_dispute() {
+    fn two_leaders_in_one_term_are_reported() {
         for (shard, term, leader) in [("a", 1, 1), ("a", 2, 2), ("b", 1, 3), ("a", 1, 1)] {
             note(shard.to_owned(), term, leader);
         }

@@ -42,7 +42,7 @@ const NEVER: u64 = 1 << 30;
 pub(crate) struct State {
     /// The number of earlier data directories of this machine.
     pub(crate) generation: u64,
-    /// The number of processes that have ended on this machine.
+    /// The number of processes that have exited on this machine.
     incarnation: u64,
     /// The node id in the data directory, once there is one.
     pub(crate) id: Option<u64>,
@@ -65,7 +65,6 @@ pub(crate) struct State {
     durable: DurableState,
 }
 
-/// The reason why a data directory must no longer be used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Outdated {
     /// Its node was decommissioned.
@@ -105,7 +104,6 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Machine {
-    /// Creates a machine with an empty disk.
     pub(crate) fn new(index: usize, plan: &Plan, findings: &Findings) -> Self {
         let seed = plan.derive("node", index);
         Self {

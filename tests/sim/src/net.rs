@@ -7,7 +7,6 @@ use hansard_client::Connector;
 use hansard_runtime::net::{BoxFuture, BoxIo, Listener, Transport};
 use turmoil::net::{TcpListener, TcpStream};
 
-/// The transport for nodes and routers.
 pub(crate) struct TurmoilTransport;
 
 impl Transport for TurmoilTransport {
@@ -46,7 +45,6 @@ impl Listener for Listening {
     }
 }
 
-/// Returns the connector for the SDK.
 pub(crate) fn connector() -> Connector {
     Connector(Arc::new(|address| {
         async move {

@@ -28,7 +28,6 @@ const HELD_ROOM_RETENTION: Duration = Duration::from_secs(1);
 /// The operator's tasks, shared with the simulation on its single thread.
 pub(crate) type Orders = Rc<RefCell<OperatorState>>;
 
-/// The data of [`Orders`].
 #[derive(Default)]
 pub(crate) struct OperatorState {
     /// The ids of the nodes whose data is lost.
@@ -149,7 +148,7 @@ async fn maintain_membership(client: &Client, status: &GetClusterStatusResponse,
     is_stable
 }
 
-/// The shards and the nodes that they were moved away from, which are preferred targets for later moves.
+/// Pairs of a shard and a node that it was moved away from. Later moves prefer these nodes as targets.
 type FormerReplicas = BTreeSet<(String, u64)>;
 
 /// Moves a random leader or replica, or decommissions a node.

@@ -47,12 +47,10 @@ pub(crate) fn intercept(seed: u64) {
     INTERCEPTING.store(true, Ordering::SeqCst);
 }
 
-/// Sets the simulated time.
 pub(crate) fn set_elapsed(elapsed: Duration) {
     ELAPSED_NS.store(u64::try_from(elapsed.as_nanos()).unwrap_or(u64::MAX), Ordering::SeqCst);
 }
 
-/// Returns the simulated time.
 pub(crate) fn elapsed() -> Duration {
     Duration::from_nanos(ELAPSED_NS.load(Ordering::SeqCst))
 }

@@ -31,13 +31,13 @@ use crate::{
     workload,
 };
 
-/// The simulation's time step.
 const TICK: Duration = Duration::from_millis(2);
 /// The time allowed for bootstrapping the cluster and entering the rooms, without faults.
 pub(crate) const START: Duration = Duration::from_secs(60);
 /// The duration of the fault phase.
 const FAULTS: Duration = Duration::from_secs(25);
-/// The interval between checks of what a disaster would leave, during the fault phase.
+/// The interval, during the fault phase, between checks of what `hansard recover` would find after a total power
+/// failure.
 const DISASTERS: Duration = Duration::from_secs(4);
 /// The time allowed after the repair for all clients to finish, and again for lost nodes to be replaced.
 pub(crate) const LIVENESS: Duration = Duration::from_secs(120);
@@ -48,7 +48,6 @@ const QUIET: Duration = Duration::from_secs(4);
 /// The time allowed for replicas to converge, and for followers to reach the end.
 const CATCH_UP: Duration = Duration::from_secs(30);
 
-/// The result of a run.
 #[derive(Debug)]
 pub(crate) struct Report {
     /// The trace's hash.
@@ -66,7 +65,6 @@ pub(crate) struct Report {
     pub(crate) violations: Vec<String>,
 }
 
-/// A run in progress.
 pub(crate) struct Run<'a> {
     pub(crate) sim: Sim<'a>,
     pub(crate) supervisor: Supervisor,
@@ -246,7 +244,6 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Reads the nodes' data.
     pub(crate) fn evidence(&self) -> Result<Evidence> {
         let people: Vec<String> = self.history.with(|inner| inner.people.values().cloned().collect());
         Evidence::read(&self.supervisor.stores(), &people)

@@ -10,7 +10,6 @@ use rand::{Rng, SeedableRng, rngs::StdRng};
 
 use crate::layout::{INITIAL_NODES, NODES, ROUTERS, Size, USUAL};
 
-/// A run's parameters.
 pub(crate) struct Plan {
     pub(crate) seed: u64,
     pub(crate) size: Size,

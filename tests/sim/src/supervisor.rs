@@ -25,15 +25,15 @@ use crate::{
     votes::Votes,
 };
 
-/// The interval between checks of the cluster's state.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// How long a machine may run with outdated data, once it can reach the nodes that know better.
+/// How long a node with an outdated disk may keep running after all faults are repaired, before its peers must reject
+/// it.
 const REJECTION_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Owns the machines, and tracks which are down.
 pub(crate) struct Supervisor {
     pub(crate) machines: Vec<Machine>,
-    /// The tasks for the operator.
+    /// The tasks for the simulated operator.
     pub(crate) orders: Orders,
     /// Whether the machine of a decommissioned node starts again, with its old disk or an empty one.
     pub(crate) reuses_retired: bool,
@@ -85,7 +85,6 @@ impl Supervisor {
         (0..self.machines.len()).filter(|node| !self.down.contains_key(node)).collect()
     }
 
-    /// Returns the stores of all running processes.
     pub(crate) fn stores(&self) -> Vec<(usize, Store)> {
         self.machines.iter().filter_map(|machine| Some((machine.index, machine.store()?))).collect()
     }

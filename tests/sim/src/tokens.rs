@@ -13,7 +13,6 @@ fn key() -> Ed25519KeyPair {
     Ed25519KeyPair::from_seed_unchecked(&[7; 32]).expect("32 bytes are a seed")
 }
 
-/// Returns the key set as JSON.
 pub(crate) fn jwks() -> String {
     let x = BASE64URL_NOPAD.encode(key().public_key().as_ref());
     json!({"keys": [{"kty": "OKP", "crv": "Ed25519", "kid": "sim", "alg": "EdDSA", "use": "sig", "x": x}]}).to_string()

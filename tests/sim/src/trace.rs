@@ -56,7 +56,6 @@ pub(crate) fn host() -> String {
     TRACE.with(|trace| trace.try_borrow().map_or_else(|_| "?".to_owned(), |trace| trace.hosts[trace.current].clone()))
 }
 
-/// Adds a line to the trace.
 pub(crate) fn note(line: &str) {
     write(line, true);
 }

@@ -7,7 +7,7 @@ use crate::os;
 /// The real time allowed for one simulation step. A step takes milliseconds, or tens of them on a busy machine.
 const STEP_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Starts a thread that watches until the process exits.
+/// Starts a thread that exits the process with a violation if simulated time stops advancing.
 pub(crate) fn start(seed: u64) {
     thread::spawn(move || {
         let mut seen = None;

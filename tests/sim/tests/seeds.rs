@@ -45,7 +45,7 @@ fn more_office_seeds_pass_and_replay_to_the_same_trace() {
 }
 
 #[test]
-fn seeds_differ() {
+fn different_seeds_produce_different_traces() {
     let hash = |seed: &str| {
         let run = Command::new(env!("CARGO_BIN_EXE_hansard-sim")).args(["--seed", seed, "--quiet"]).output().unwrap();
         let stdout = String::from_utf8_lossy(&run.stdout).into_owned();
@@ -57,7 +57,7 @@ fn seeds_differ() {
 
 /// Shows that the simulation can fail: it detects disks that lose synced data, by the data that is missing.
 #[test]
-fn disks_that_lie_are_found() {
+fn simulation_detects_disks_that_lose_synced_data() {
     let found = (0..4).any(|seed: u64| {
         let seed = seed.to_string();
         let run = Command::new(env!("CARGO_BIN_EXE_hansard-sim"))

@@ -11,7 +11,7 @@ use crate::{machine::Machine, supervisor::Supervisor, trace::note};
 
 /// The number of state blocks that are corrupted at once.
 const BAD_BLOCKS: u32 = 4;
-/// The minimum payload length for which a search of the log finds only the entry itself.
+/// Shorter payloads are not corrupted, because a search of the log could match bytes outside the entry.
 const MIN_UNIQUE_BYTES: usize = 16;
 
 impl Faults {

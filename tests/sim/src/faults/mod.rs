@@ -47,7 +47,6 @@ enum Broken {
     Ahead(usize, i64),
 }
 
-/// Injects and repairs faults.
 pub(crate) struct Faults {
     rng: StdRng,
     next: Duration,

@@ -1,5 +1,5 @@
-//! Users write content outside messages, and are then erased. A witness reads it, and changes their own title without
-//! always waiting for the outcome.
+//! Users write content outside messages, and are then erased. Another user, the witness, reads that content, and
+//! changes their own title without always waiting for the outcome.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -29,7 +29,6 @@ use crate::{
 const ROUNDS: usize = 3;
 const PAUSE: Duration = Duration::from_secs(2);
 
-/// The observations of the erasure workload.
 #[derive(Default)]
 pub(crate) struct Erasures {
     pub(crate) has_stopped: bool,

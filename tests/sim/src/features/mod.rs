@@ -19,7 +19,6 @@ const RETRY: Duration = Duration::from_millis(500);
 /// At the end, the author waits for messages that are due this soon, and cancels the others.
 const SOON: Duration = Duration::from_secs(3);
 
-/// The observations of the group conversation workload.
 #[derive(Default)]
 pub(crate) struct Features {
     /// The conversation, once all three are in it.

@@ -33,7 +33,8 @@ pub(super) async fn run(user: &Client, history: &History) -> turmoil::Result {
     Ok(())
 }
 
-/// Returns a violation, and takes the history out of the evidence, because the other invariants do not know it.
+/// Returns the violation, if any. Removes the profile history room from the evidence, because the other invariants do
+/// not know it.
 pub(super) fn check(changes: &Changes, evidence: &mut Evidence) -> Option<String> {
     let entries = evidence.rooms.remove(&changes.room).map(|room| room.entries).unwrap_or_default();
     let logged: Vec<String> =

@@ -62,12 +62,10 @@ const ALL: [(&str, Check); 19] = [
     ("nothing_expires", nothing_expires::check),
 ];
 
-/// Returns the violations of all invariants.
 pub(crate) fn check(history: &History, evidence: &Evidence) -> Vec<String> {
     check_some(history, evidence, |_| true)
 }
 
-/// Returns the violations of the invariants whose names satisfy `is_chosen`.
 pub(crate) fn check_some(history: &History, evidence: &Evidence, is_chosen: impl Fn(&str) -> bool) -> Vec<String> {
     let named = |(name, check): &(&str, Check)| {
         let found = check(history, evidence);

@@ -1,4 +1,4 @@
-//! A room's seqs are 1, 2, 3, …
+//! A room's seqs are consecutive from 1, without holes or duplicates.
 
 use super::{Evidence, History};
 

@@ -41,7 +41,6 @@ pub(super) struct Creation {
     pub(super) is_refused: bool,
 }
 
-/// The data of a [`Diary`].
 #[derive(Default)]
 pub(super) struct Notes {
     /// The office's shard, once replica placement has settled.
@@ -74,7 +73,7 @@ pub(super) struct Notes {
     pub(super) stranger_accesses: BTreeSet<String>,
     /// The requests whose ack was provisional.
     pub(super) provisional: BTreeSet<String>,
-    /// The number of those requests that a device still keeps.
+    /// The number of provisionally acked requests that a device still keeps for resending.
     pub(super) unsettled: usize,
     /// The periods before the isolation in which the office had a working link, direct or relayed.
     pub(super) connected: Vec<Range<Duration>>,

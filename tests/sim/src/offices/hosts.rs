@@ -53,7 +53,6 @@ pub(super) fn all(story: Story) -> Vec<(String, usize)> {
     nodes.chain((0..SITES.len()).map(|site| (router_name(site), site))).chain(clients()).collect()
 }
 
-/// Sets the latencies between the sites.
 pub(super) fn set_latencies(sim: &Sim<'_>, story: Story) {
     let hosts = all(story);
     for (at, (a, here)) in hosts.iter().enumerate() {

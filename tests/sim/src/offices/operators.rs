@@ -25,9 +25,8 @@ use crate::{
     trace::note,
 };
 
-/// The retention of the brief room. Its first messages expire during the partition, after the hold is placed.
+/// The retention of `RoomKind::Brief`. Its first messages expire during the partition, after the legal hold is placed.
 pub(super) const BRIEF: Duration = Duration::from_secs(14);
-/// The pause between two attempts.
 const PAUSE: Duration = Duration::from_millis(500);
 
 async fn sign_in(name: &str, site: usize, diary: &Diary, rng: &mut StdRng) -> Client {

@@ -315,7 +315,6 @@ impl Session {
     }
 }
 
-/// Enters a branch of `origin`, and returns its id.
 async fn enter_branch(client: &Client, origin: &str, branch: &str) -> Result<String, ClientError> {
     let request_id = RequestId::fresh().to_string();
     let request = BranchRoomRequest { request_id, room: origin.to_owned(), branch: branch.to_owned() };

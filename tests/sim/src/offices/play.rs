@@ -1,4 +1,4 @@
-//! Drives a story from bootstrap to the verdict: the partition, the faults during it, and its ending.
+//! Drives an office scenario from bootstrap to the final checks: the partition, the faults during it, and its ending.
 
 use std::time::Duration;
 
@@ -32,7 +32,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The minimum time for which users write after the partition. Revoked users try every router meanwhile.
 const AFTER: Duration = Duration::from_secs(12);
 
-/// The state of a story in progress.
 pub(super) struct Play<'a> {
     pub(super) run: Run<'a>,
     pub(super) story: Story,

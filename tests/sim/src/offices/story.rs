@@ -18,7 +18,6 @@ pub(super) const SILENCE: Duration = Duration::from_secs(5);
 /// The time from the start of the partition to the fault in the office.
 pub(super) const FAULT_DELAY: Duration = Duration::from_secs(10);
 
-/// How the partition ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Ending {
     /// The WAN link is repaired.

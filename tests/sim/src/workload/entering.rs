@@ -16,7 +16,7 @@ use crate::{
 };
 
 impl Person {
-    /// Creates this user's room, if they own one, and enters the others.
+    /// Creates this user's room, if they own one, joins the others, and waits until all users have done so.
     pub(super) async fn enter(&mut self) -> Result<(), ClientError> {
         let (index, person) = (self.index, self.client.person());
         self.history.with(|inner| inner.people.insert(index, person));

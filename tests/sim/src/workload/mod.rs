@@ -24,9 +24,7 @@ use crate::{
     trace::note,
 };
 
-/// A simulated user.
 pub(crate) struct Person {
-    /// The client's index.
     pub(crate) index: usize,
     client: Client,
     rng: StdRng,
@@ -72,7 +70,6 @@ pub(crate) async fn connect(index: usize, rng: &mut StdRng) -> Result<Client, Cl
     connect_as(token(&format!("person{index}"), false), rng).await
 }
 
-/// Like [`connect`], with a given token.
 pub(crate) async fn connect_as(token: String, rng: &mut StdRng) -> Result<Client, ClientError> {
     let mut routers: Vec<String> = (0..ROUTERS).map(router_url).collect();
     routers.rotate_left(rng.random_range(0..ROUTERS));
@@ -92,7 +89,6 @@ impl Person {
         Ok(())
     }
 
-    /// Performs one random action.
     async fn random_action(&mut self, number: usize) -> Result<(), ClientError> {
         let at = self.rng.random_range(0..self.rooms.len());
         let room = self.rooms[at].clone();

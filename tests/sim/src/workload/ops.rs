@@ -48,7 +48,6 @@ impl Person {
         self.settle(room, Op::Send, text, id, Some(*at), true).await
     }
 
-    /// Sends several messages concurrently.
     pub(super) async fn burst(&mut self, room: &str, text: &str) -> Result<(), ClientError> {
         let until = self.attempt_deadline(true);
         let sends = ["a", "b", "c"].map(|part| {
@@ -96,7 +95,6 @@ impl Person {
     }
 }
 
-/// Records the outcome of an operation.
 pub(crate) fn finish(history: &History, at: usize, outcome: Outcome) {
     history.with(|inner| {
         let done = &inner.done[at];
@@ -105,7 +103,6 @@ pub(crate) fn finish(history: &History, at: usize, outcome: Outcome) {
     history.end(at, outcome);
 }
 
-/// Makes one attempt, with a deadline.
 pub(crate) async fn attempt(
     client: &Client,
     room: &str,
@@ -154,7 +151,6 @@ pub(crate) async fn attempt(
     Ok(commit.expect("a change of a room is committed at a seq").seq)
 }
 
-/// Makes a call that is abandoned at `until`.
 async fn call<Request: Message + Name, Response: Message + Name + Default>(
     client: &Client,
     method: &str,

@@ -12,7 +12,7 @@ use crate::{
 };
 
 impl Person {
-    /// Reads a page.
+    /// Reads a random page of the room's history, and records it for the checker.
     pub(super) async fn read(&mut self, room: &str) -> Result<(), ClientError> {
         let head = self.history.cursor(self.index, room);
         let (after, before) = match self.rng.random_range(0..3) {

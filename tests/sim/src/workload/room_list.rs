@@ -16,7 +16,7 @@ const PAUSE: Duration = Duration::from_millis(250);
 /// How long the list may stay wrong after the cluster has settled.
 const GRACE: Duration = Duration::from_secs(5);
 
-/// Updates a room only when a frame names it, and the whole list only on a resync or in a new session.
+/// Keeps a room list current from pushes only, and fails if it differs from the server's list after the run.
 pub(super) async fn watch(index: usize, mut rng: StdRng, history: History) -> turmoil::Result {
     let client = connect(index, &mut rng).await?;
     let mut signals = client.signals();

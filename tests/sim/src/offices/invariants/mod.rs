@@ -69,7 +69,6 @@ const USUAL: [&str; 9] = [
     "time_increasing",
 ];
 
-/// Returns the violations of the office invariants.
 pub(super) fn check(case: &Case<'_>) -> Vec<String> {
     let named = |(name, check): &(&'static str, Check)| {
         check(case).into_iter().map(|what| format!("{name}: {what}")).collect::<Vec<_>>()
@@ -77,7 +76,8 @@ pub(super) fn check(case: &Case<'_>) -> Vec<String> {
     ALL.iter().flat_map(named).collect()
 }
 
-/// Returns the violations of the usual invariants, for the messages and edits of the rooms that do not expire.
+/// Returns the violations of the main simulation's invariants, for the messages and edits of the rooms that do not
+/// expire.
 pub(super) fn check_usual(
     notes: &Notes,
     history: &History,
