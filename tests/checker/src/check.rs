@@ -14,11 +14,9 @@ use crate::{clients, followers, nodes, order};
 /// The totals of a check, and the violations that it found.
 #[derive(Debug, Default, Clone)]
 pub struct Summary {
-    /// Sends that were acked.
     pub acked: u64,
     /// Sends whose outcome their sender never learned.
     pub unknown: u64,
-    /// Sends that were refused.
     pub refused: u64,
     /// Acked sends whose first ack was provisional.
     pub provisional: u64,
@@ -44,7 +42,7 @@ impl Summary {
 /// Checks the histories in `paths`, which are files or directories of `.history` files, in `parts` passes.
 ///
 /// # Errors
-/// Fails if a history cannot be read.
+/// Fails if a history cannot be read, or if there is no client history or no node history.
 pub fn check_files(paths: &[PathBuf], parts: u32) -> Result<Summary> {
     ensure!(parts > 0, "there must be at least one part");
     let histories = open(paths)?;

@@ -35,7 +35,6 @@ struct Unmatched {
     missing: HashMap<u128, (u128, u64)>,
 }
 
-/// The number of sends with each outcome.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Outcomes {
     pub(crate) acked: u64,
@@ -73,7 +72,7 @@ fn read_one(
 ) -> Result<Vec<Resend>> {
     let mut in_flight: HashMap<u128, Sent> = HashMap::new();
     let mut elsewhere: HashSet<u128> = HashSet::new();
-    // Provisional acks with their seq and time. They are claimed last, because a resend may move them.
+    // Provisional acks with their seq and time. They are matched with entries last, because a resend may move them.
     let mut movable: HashMap<u128, (Sent, u64, u64)> = HashMap::new();
     let mut resends = vec![];
     history.lines(|line| {
@@ -96,7 +95,7 @@ fn read_one(
         | Client::Invoke { op, .. }) = line;
         let op = hex_id(op)?;
         if let Client::Resent { seq, at, provisional, .. } = line {
-            // Otherwise the room is in another part, or the ack was final and stays bound to its seq.
+            // Without a provisional ack, the room is in another part, or the ack was final and stays bound to its seq.
             if let Some((sent, old_seq, acked)) = movable.remove(&op) {
                 resends.push(Resend { room: sent.room, old_seq, new_seq: seq, acked });
                 if provisional {

@@ -9,7 +9,6 @@ use serde::Deserialize;
 
 use crate::format::{Kind, Title, VERSION};
 
-/// A history file.
 #[derive(Debug, Clone)]
 pub(crate) struct History {
     pub(crate) path: PathBuf,
@@ -49,7 +48,6 @@ fn reader(path: &Path) -> Result<BufReader<File>> {
     Ok(BufReader::with_capacity(1 << 20, file))
 }
 
-/// Returns the histories of one kind.
 pub(crate) fn of_kind(histories: &[History], kind: Kind) -> impl Iterator<Item = &History> {
     histories.iter().filter(move |history| history.title.kind == kind)
 }
@@ -74,7 +72,6 @@ impl History {
     }
 }
 
-/// Parses a line of a history.
 pub(crate) fn parse<'a, T: Deserialize<'a>>(line: &'a str) -> Result<T> {
     serde_json::from_str(line).context("not a line of this kind of history")
 }

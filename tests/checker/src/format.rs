@@ -29,7 +29,6 @@ pub struct Title {
     pub name: String,
 }
 
-/// The kind of a history file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Kind {
@@ -53,7 +52,6 @@ pub enum Client<'a> {
         op: &'a str,
         /// The room's id.
         room: &'a str,
-        /// The message text.
         #[serde(borrow)]
         text: std::borrow::Cow<'a, str>,
         /// When the send started.

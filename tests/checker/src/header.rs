@@ -29,15 +29,12 @@ pub struct Header {
     pub request: u128,
     /// The room and seq, if the entry belongs to a room.
     pub place: Option<(u128, u64)>,
-    /// The seq that such an entry refers to.
+    /// The seq in the same room that the entry refers to, if any.
     pub target: Option<u64>,
 }
 
 impl Header {
-    /// Parses a header.
-    ///
-    /// # Errors
-    /// Fails if the header is truncated or has another version.
+    /// Parses a header. Fails if it is truncated or has another version.
     pub fn read(mut bytes: &[u8]) -> Result<Self> {
         let from = &mut bytes;
         let [version] = take(from)?;
@@ -59,7 +56,6 @@ impl Header {
         Ok(Self { kind, shard, index, time_us, request, place, target })
     }
 
-    /// Whether the entry is a message.
     pub fn is_message(&self) -> bool {
         self.kind == MESSAGE
     }
@@ -93,7 +89,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reads_the_text_of_a_content() {
+    fn text_is_parsed_from_entry_content() {
         assert_eq!(text(b"\x01\x02hi\x04\x03why").unwrap(), b"hi");
         assert_eq!(text(b"\x02\x02hi").unwrap(), b"");
         assert_eq!(text(b"").unwrap(), b"");

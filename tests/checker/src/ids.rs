@@ -4,9 +4,6 @@ use anyhow::{Context, Result, ensure};
 use data_encoding::HEXLOWER;
 
 /// Parses an id of 32 hexadecimal digits.
-///
-/// # Errors
-/// Fails on any other text.
 pub fn hex_id(text: &str) -> Result<u128> {
     ensure!(text.len() == 32, "{text:?} is no id of 32 hexadecimal digits");
     u128::from_str_radix(text, 16).with_context(|| format!("{text:?} is no id of 32 hexadecimal digits"))
@@ -32,7 +29,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reads_ids_and_bytes() {
+    fn hex_ids_and_bytes_are_parsed_and_invalid_input_is_rejected() {
         assert_eq!(hex_id("000000000000000000000000000000ff").unwrap(), 255);
         assert!(hex_id("ff").is_err());
         let mut bytes = vec![9; 9];

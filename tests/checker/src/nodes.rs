@@ -25,7 +25,7 @@ pub(crate) struct Known {
     pub(crate) seen: BTreeSet<(String, u128)>,
 }
 
-/// Reads all dumps.
+/// Reads and checks the dumps of all nodes, and fills `rooms` with their entries.
 pub(crate) fn read(
     histories: &[History],
     placement: &Placement,

@@ -80,7 +80,8 @@ impl Placement {
         self.shards.is_empty() || self.shards.get(&shard).is_some_and(|place| place.voters.contains(node))
     }
 
-    /// Returns the minimum number of entries of each voter, if known. Otherwise all voters must have the same number.
+    /// Returns the minimum number of entries in each voter's audit log, if known. Otherwise all voters must have the
+    /// same number.
     pub(crate) fn entries(&self, shard: u128) -> Option<u64> {
         self.shards.get(&shard).map(|place| place.entries)
     }

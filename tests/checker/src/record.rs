@@ -43,7 +43,6 @@ enum Proof {
 }
 
 impl Leaf {
-    /// Computes the leaf hash.
     pub(crate) fn hash(&self) -> Result<Hash> {
         let commitment: Hash = match &self.proof {
             Proof::Kept { salt, content } => {
@@ -56,7 +55,7 @@ impl Leaf {
     }
 }
 
-/// Reads a dump.
+/// Calls `each` with every item of a node's dump. Fails if the dump is incomplete.
 pub(crate) fn read(history: &History, mut each: impl FnMut(Item) -> Result<()>) -> Result<()> {
     let (mut shards, mut ended) = (0, false);
     history.lines(|line| {

@@ -6,7 +6,6 @@ use std::fmt;
 /// The number of examples kept per kind.
 const EXAMPLES: usize = 5;
 
-/// Kinds of violations.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Violation {
     /// An acked send is not in the audit log.
@@ -33,7 +32,6 @@ pub enum Violation {
     Unmarked,
 }
 
-/// The violations that were found.
 #[derive(Debug, Default, Clone)]
 pub struct Report {
     counts: BTreeMap<Violation, u64>,
@@ -50,7 +48,6 @@ impl Report {
         }
     }
 
-    /// Returns the number of violations of one kind.
     pub fn count(&self, violation: Violation) -> u64 {
         self.counts.get(&violation).copied().unwrap_or(0)
     }
@@ -61,7 +58,6 @@ impl Report {
         self.total() - [Lost, Doubled, Reordered, Phantom].map(|violation| self.count(violation)).iter().sum::<u64>()
     }
 
-    /// Returns the number of all violations.
     pub fn total(&self) -> u64 {
         self.counts.values().sum()
     }

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use crate::placement::Clock;
 
-/// The memory used per audit log entry that a part covers: 48 bytes in its room, and 8 in its shard.
+/// The checker's memory use per audit log entry in the part being checked: 48 bytes in its room, and 8 in its shard.
 pub const BYTES_PER_ENTRY: usize = 56;
 
 /// The `client` of an entry that is not matched with a send.
@@ -13,10 +13,8 @@ pub(crate) const UNCLAIMED: u32 = u32::MAX;
 /// An unknown time, such as the ack time of a send whose outcome never arrived.
 pub(crate) const NEVER: u64 = u64::MAX;
 
-/// An entry of a room.
 #[derive(Debug, Clone)]
 pub(crate) struct Entry {
-    /// The request id.
     pub(crate) request: u128,
     /// The digest of the text.
     pub(crate) digest: u64,
@@ -27,7 +25,6 @@ pub(crate) struct Entry {
     pub(crate) returned: u64,
     /// The index of its sender's history.
     pub(crate) client: u32,
-    /// Whether the entry is a message.
     pub(crate) message: bool,
     /// Whether the audit log marks the home office as isolated at this entry.
     pub(crate) isolated: bool,
@@ -90,7 +87,6 @@ impl Rooms {
         room % self.parts == self.part
     }
 
-    /// Returns the entry at a seq.
     pub(crate) fn at(&mut self, room: u128, seq: u64) -> Option<&mut Entry> {
         let room = self.rooms.get_mut(&room)?;
         let place = room.place(seq)?;

@@ -22,7 +22,6 @@ fn parent(left: &Hash, right: &Hash) -> Hash {
 }
 
 impl Tree {
-    /// Returns the number of leaves.
     pub fn size(&self) -> u64 {
         self.leaves
     }
@@ -39,7 +38,6 @@ impl Tree {
         self.leaves += 1;
     }
 
-    /// Computes the root hash.
     pub fn root(&self) -> Hash {
         let joined = self.roots.iter().rev().copied().reduce(|right, left| parent(&left, &right));
         joined.unwrap_or_else(|| Sha256::digest([]).into())

@@ -17,9 +17,6 @@ pub struct Writer {
 
 impl Writer {
     /// Creates a history, replacing any older one.
-    ///
-    /// # Errors
-    /// Fails if the file cannot be written.
     pub fn create(directory: &Path, kind: Kind, name: &str) -> Result<Self> {
         let title = Title { hansard_history: VERSION, kind, name: name.to_owned() };
         let folder = serde_json::to_value(kind)?;
@@ -31,9 +28,6 @@ impl Writer {
     }
 
     /// Appends a line, which must have the [`crate::format`] type for the history's kind.
-    ///
-    /// # Errors
-    /// Fails if the file cannot be written.
     pub fn line(&mut self, line: &impl Serialize) -> Result<()> {
         serde_json::to_writer(&mut self.out, line)?;
         self.out.write_all(b"\n")?;
@@ -41,9 +35,6 @@ impl Writer {
     }
 
     /// Flushes the history to the operating system.
-    ///
-    /// # Errors
-    /// Fails if the file cannot be written.
     pub fn finish(mut self) -> Result<()> {
         Ok(self.out.flush()?)
     }

@@ -95,7 +95,7 @@ fn checker_reports_any_ack_given_in_isolation_and_then_lost() {
 }
 
 #[test]
-fn a_restore_excuses_skipped_seqs_but_no_loss() {
+fn restored_cluster_may_skip_seqs_but_not_lose_acked_messages() {
     let with = |known| Run { known, ..failed_over(1_000) };
     assert_eq!(violations(&with(vec![Cluster::Restored])).0, []);
     assert!(violations(&with(vec![])).0.contains(&Violation::Gap));
@@ -131,7 +131,7 @@ fn resent_messages_must_keep_their_order() {
 }
 
 #[test]
-fn a_resend_does_not_excuse_an_ack_that_had_to_wait_for_a_copy() {
+fn message_acked_before_isolation_is_reported_as_lost_even_if_resent() {
     let acked_at = |run, second| violations(&with_send(run, second, resent(second, 3, 1_002), &[1_002])).0;
     assert_eq!(acked_at(failed_over(1_000), 2), [Violation::Lost]);
     let mut after_flapping = failed_over(1_000);

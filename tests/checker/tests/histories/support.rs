@@ -80,7 +80,6 @@ pub(crate) struct Run {
     pub(crate) known: Vec<Cluster<'static>>,
 }
 
-/// The size of a generated run.
 pub(crate) struct Size {
     pub(crate) rooms: u128,
     pub(crate) clients: usize,
