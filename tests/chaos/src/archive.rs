@@ -13,7 +13,6 @@ const MAX_BYTES: u64 = 8 << 30;
 /// The name of the marker file among the histories of a passed run.
 const PASSED: &str = "passed";
 
-/// The histories of an earlier run.
 struct ArchivedRun {
     /// The last component is the time of archiving, so newer runs sort later.
     path: PathBuf,

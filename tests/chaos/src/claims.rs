@@ -74,7 +74,6 @@ struct State {
     wanted: Vec<usize>,
 }
 
-/// Tracks which nodes, routers and links are claimed.
 #[derive(Debug)]
 pub(crate) struct Claims {
     state: Mutex<State>,
@@ -362,7 +361,7 @@ mod tests {
     }
 
     #[test]
-    fn a_router_is_claimed_once() {
+    fn router_claim_is_exclusive() {
         let claims = claims();
         let both = [take(&claims, Needs::Router, 7).unwrap(), take(&claims, Needs::Router, 7).unwrap()];
         assert_eq!(both.each_ref().map(|claim| claim.numbers()[0]), [1, 0]);

@@ -9,7 +9,6 @@ use anyhow::{Context, Result};
 use rand::Rng;
 use rand::rngs::StdRng;
 
-/// How a file is damaged.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Manner {
     /// Flips one bit.
@@ -170,7 +169,7 @@ mod tests {
     use rand::SeedableRng;
 
     #[test]
-    fn each_manner_changes_a_file() {
+    fn every_kind_of_corruption_changes_the_file() {
         let directory = std::env::temp_dir().join(format!("hansard-damage-{}", std::process::id()));
         fs::create_dir_all(&directory).unwrap();
         let (path, older) = (directory.join("file"), directory.join("older"));

@@ -26,7 +26,7 @@ pub(crate) fn drill(rig: &Rig, load: &Load, times: u32) -> Result<Vec<Duration>>
         let claim = rig.claims.take_node(slot.number, TIMEOUT).context("the node is claimed elsewhere")?;
         slot.process.kill()?;
         let killed = rig.journal.now();
-        // The surviving nodes receive all updates once `meta` has a leader again.
+        // Record a fault period of zero length: the surviving nodes receive all updates once `meta` has a leader again.
         rig.fault_periods.end(rig.fault_periods.begin(killed), killed);
         load.watch_from(killed);
         let all = rig.wait(TIMEOUT, || load.all_rooms_acked().is_some());

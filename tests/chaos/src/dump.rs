@@ -11,7 +11,6 @@ use hansard_storage::{FreshIdentity, Options, RocksOptions, Store};
 
 use crate::args;
 
-/// Writes the history of the node in a directory.
 pub(crate) fn dump(args: &args::Dump) -> Result<()> {
     // Opening an empty directory would initialise a new node.
     ensure!(args.data.join("IDENTITY").exists(), "{} holds no node", args.data.display());

@@ -16,7 +16,6 @@ use tokio::time::{Instant, sleep, timeout};
 use crate::load::{Recorder, connect};
 use crate::rig::Rig;
 
-/// The pause between two messages.
 const PAUSE: Duration = Duration::from_millis(500);
 /// How long the writer retries a message.
 const SEND_TIMEOUT: Duration = Duration::from_secs(60);
@@ -44,7 +43,6 @@ impl Expiring {
         Ok(Self { room, stopping, writer })
     }
 
-    /// Tells the writer to stop.
     pub(crate) fn stop(&self) {
         self.stopping.store(true, Ordering::SeqCst);
     }

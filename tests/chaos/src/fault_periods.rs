@@ -21,7 +21,6 @@ impl FaultPeriods {
         faults.len() - 1
     }
 
-    /// Records the end of a fault.
     pub(crate) fn end(&self, fault: usize, now: u64) {
         self.faults()[fault].1 = now;
     }

@@ -30,7 +30,6 @@ impl DataCopy {
         replace(&self.directory, &slot.data())
     }
 
-    /// Returns the shards in the copy.
     pub(crate) fn shards(&self) -> Result<BTreeMap<String, Shard>> {
         read_shards(&self.directory)
     }

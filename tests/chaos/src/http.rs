@@ -16,7 +16,6 @@ fn connect(address: &str) -> Result<TcpStream> {
     Ok(stream)
 }
 
-/// A node's metrics.
 pub(crate) fn metrics(address: &str) -> Result<String> {
     let mut stream = connect(address)?;
     stream.write_all(format!("GET /metrics HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n").as_bytes())?;
@@ -39,7 +38,6 @@ pub(crate) fn metric(address: &str, name: &str) -> Result<f64> {
 pub(crate) struct HealthProbe(TcpStream);
 
 impl HealthProbe {
-    /// Connects and sends the probe.
     pub(crate) fn send(address: &str) -> Result<Self> {
         let mut stream = connect(address)?;
         stream.write_all(format!("GET /livez HTTP/1.1\r\nHost: {address}\r\n\r\n").as_bytes())?;

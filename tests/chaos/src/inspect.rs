@@ -150,7 +150,7 @@ mod tests {
     use hansard_domain::ShardId;
 
     #[test]
-    fn complete_output_parses_and_truncated_output_fails() {
+    fn inspection_output_is_parsed_only_if_complete() {
         let id = ShardId::META;
         let text = format!("{id} 9 7 None;None;Some((1,2));00ff 0abc\n");
         let shards = parse(&format!("{text}whole\n")).unwrap();

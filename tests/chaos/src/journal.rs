@@ -25,17 +25,15 @@ impl Journal {
         Self { start: Instant::now(), failures: Mutex::default() }
     }
 
-    /// The clock of all histories.
     pub(crate) fn clock(&self) -> RunClock {
         RunClock(self.start)
     }
 
-    /// Returns the current time on that clock.
+    /// Returns the nanoseconds since the start of the run.
     pub(crate) fn now(&self) -> u64 {
         self.clock().now()
     }
 
-    /// Prints an event.
     pub(crate) fn log(&self, message: impl AsRef<str>) {
         println!("{:8.2} {}", self.start.elapsed().as_secs_f64(), message.as_ref());
     }
@@ -46,7 +44,6 @@ impl Journal {
         self.failures.lock().unwrap_or_else(PoisonError::into_inner).push(message.as_ref().to_owned());
     }
 
-    /// Returns all failures so far.
     pub(crate) fn failures(&self) -> Vec<String> {
         self.failures.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }

@@ -6,7 +6,6 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use crate::files::File;
 
-/// An acked message.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct AckedMessage {
     pub(crate) seq: u64,
@@ -50,7 +49,6 @@ impl Ledger {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Records an acked message.
     pub(crate) fn record_message(&self, room: &str, message: AckedMessage) {
         let mut acked = self.lock();
         let ends = acked.rooms.entry(room.to_owned()).or_insert_with(|| Ends::of(&message));
@@ -59,12 +57,10 @@ impl Ledger {
         }
     }
 
-    /// Records an acked message with a file.
     pub(crate) fn record_file(&self, file: &File) {
         self.lock().files.get_or_insert_with(|| Ends::of(file)).newest = file.clone();
     }
 
-    /// Returns a snapshot.
     pub(crate) fn snapshot(&self) -> Acked {
         self.lock().clone()
     }

@@ -12,7 +12,6 @@ use crate::signals::Signals;
 /// The time allowed for a command to be accepted, including delays from faults.
 const TIMEOUT: Duration = Duration::from_secs(120);
 
-/// Returns the host part of `host:port`.
 pub(crate) fn host_of(address: &str) -> &str {
     address.rsplit_once(':').map_or(address, |(host, _)| host)
 }
@@ -65,7 +64,6 @@ impl Operator {
         self.ok_if_in_state(result, node, &[NodeState::Decommissioning, NodeState::Decommissioned])
     }
 
-    /// Moves a shard's replica from one node to another.
     pub(crate) fn move_replica(&self, shard: &str, from: u64, to: u64) -> Result<()> {
         self.command("moving a replica", async |client| client.move_replica(shard, from, to).await).map(drop)
     }

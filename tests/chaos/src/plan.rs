@@ -11,7 +11,6 @@ use crate::faults::{Fault, KINDS, Kind, Lane};
 /// A fault that is about to be injected.
 pub(crate) struct Planned {
     pub(crate) kind: &'static Kind,
-    /// The duration of the fault.
     pub(crate) seconds: u64,
     /// The index at which the search for a free target starts.
     pub(crate) first: usize,
@@ -27,10 +26,7 @@ pub(crate) struct Plan {
 }
 
 impl Plan {
-    /// Creates the plan of a lane. A non-empty `only` restricts it to those kinds.
-    ///
-    /// # Errors
-    /// Fails if a kind is unknown.
+    /// Creates the plan of a lane. A non-empty `only` restricts it to those kinds, and fails if one is unknown.
     pub(crate) fn new(lane: Lane, seed: u64, only: &[String]) -> Result<Self> {
         for name in only {
             ensure!(KINDS.iter().any(|kind| kind.name == name), "there is no kind of fault called {name:?}");

@@ -53,7 +53,7 @@ pub(crate) fn converged_placement(rig: &Rig) -> Result<Placement> {
         .collect::<Result<_>>()?;
     let mut placement = Placement::new();
     for shard in &status.shards {
-        // After the loss of a site there may be too few nodes for five.
+        // After the loss of a site there may be too few nodes for the five voters of `meta`.
         let (count, wanted) = (shard.voters.len(), voters(&shard.name));
         let is_enough = count == wanted || replicas.len() < wanted && count >= REPLICAS;
         ensure!(is_enough, "shard {} has {count} voters of {wanted}", shard.name);
@@ -72,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reads_a_gauge_of_a_shard() {
+    fn shard_gauge_is_parsed_from_metrics_line() {
         let line = "hansard_node_shard_applied_index{shard=\"00ff\"} 42";
         assert_eq!(gauge(line, "node_shard_applied_index{"), Some(("00ff".to_owned(), 42)));
         assert_eq!(gauge("# HELP node_shard_applied_index", "node_shard_applied_index{"), None);

@@ -28,7 +28,6 @@ pub(crate) const ROUTERS: usize = 2;
 /// The number of the side cluster's router.
 pub(crate) const SIDE_ROUTER: usize = ROUTERS;
 
-/// The directories of a run.
 #[derive(Debug, Clone)]
 pub(crate) struct Paths {
     /// Contains the volumes and all other directories.
@@ -40,7 +39,6 @@ pub(crate) struct Paths {
     pub(crate) histories: PathBuf,
     /// The file store for uploads.
     pub(crate) files: PathBuf,
-    /// The backup store.
     pub(crate) backups: PathBuf,
 }
 
@@ -62,7 +60,6 @@ impl Paths {
     }
 }
 
-/// The cluster under test, and the shared harness state.
 pub(crate) struct Rig {
     /// The program under test.
     pub(crate) hansard: String,
@@ -77,7 +74,6 @@ pub(crate) struct Rig {
     pub(crate) operator: Operator,
     /// The number of times that all nodes have changed their addresses.
     changes: AtomicUsize,
-    /// See [`Self::is_ending`] and [`Self::is_aborted`].
     signals: Signals,
 }
 
@@ -197,12 +193,10 @@ pub(crate) fn router_http(number: usize) -> String {
     format!("{}:7501", router_address(number))
 }
 
-/// Returns the client URLs of all routers.
 pub(crate) fn router_urls() -> Vec<String> {
     (0..ROUTERS).map(router_url).collect()
 }
 
-/// Returns the client URL of a router.
 pub(crate) fn router_url(number: usize) -> String {
     format!("http://{}:7500", router_address(number))
 }
@@ -218,7 +212,6 @@ fn configure_router(number: usize, port: u16, paths: &Paths) -> Result<()> {
     std::fs::write(router_settings(number, paths), text).context("writing a router's settings")
 }
 
-/// Returns the configuration of a router for these nodes and this file store.
 pub(crate) fn router_config(number: usize, nodes: &[String], files: &Path, paths: &Paths) -> String {
     let (name, address) = (format!("router{number}"), router_address(number));
     format!(

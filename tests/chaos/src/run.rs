@@ -70,7 +70,7 @@ pub(crate) fn run(args: &args::Run) -> Result<ExitCode> {
     let (faults, recovery, placement, forbidden) = outcome?;
     stop(&rig);
     let mut checked = check(&rig, &placement)?;
-    // These refusals were expected.
+    // The policy workload's refusals are expected, so they must not fail the run.
     checked.refused -= forbidden;
     print!("{}{}", faults.table(), checked.report);
     println!(
@@ -227,7 +227,6 @@ fn dump(rig: &Rig, nodes: &[&Slot]) -> Result<()> {
     })
 }
 
-/// Returns the default seed.
 fn clock_seed() -> u64 {
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
     now.map_or(0, |time| time.as_secs())

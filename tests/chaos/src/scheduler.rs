@@ -168,7 +168,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn allowed_skip_continues_only_when_fully_replicated() {
+    fn replica_faults_continue_after_allowed_skip_only_if_fully_replicated() {
         assert!(may_continue(FaultResult::Skipped, true, || true));
         assert!(!may_continue(FaultResult::Skipped, true, || false));
         assert!(!may_continue(FaultResult::Skipped, false, || true));

@@ -53,7 +53,6 @@ impl SideCluster {
         Ok(cluster)
     }
 
-    /// Returns a path inside the cluster's directory.
     pub(crate) fn path(&self, name: &str) -> PathBuf {
         self.folder.join(name)
     }

@@ -26,7 +26,6 @@ const FILE_STORE_NODES: usize = 2;
 /// The resources of one node. They outlive the node if it is replaced.
 #[derive(Debug)]
 pub(crate) struct Slot {
-    /// The index of the slot.
     pub(crate) number: usize,
     pub(crate) name: String,
     /// The index of the node's site.
@@ -105,7 +104,6 @@ impl Slot {
         std::fs::write(&self.settings, text).context("writing a node's settings")
     }
 
-    /// The node's data directory.
     pub(crate) fn data(&self) -> PathBuf {
         self.volume.path().join("data")
     }

@@ -6,13 +6,13 @@ use std::time::{Duration, Instant};
 use crate::rig::Rig;
 use crate::slot::Slot;
 
-/// The interval between two checks.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// A node is given up if it exits this soon after its start more than [`TRIES`] times in a row.
 const CRASH_LOOP_INTERVAL: Duration = Duration::from_secs(5);
 const TRIES: u32 = 6;
 
-/// The time allowed for a node to be rejected. It must first reach a majority, which other faults may delay.
+/// The time allowed for the cluster to reject a node with outdated data. The node must first reach a majority, which
+/// other faults may delay.
 const REJECTION_TIMEOUT: Duration = Duration::from_secs(90);
 
 /// Whether a node that was just started exits. The caller must have claimed the node, so that it is not restarted.
@@ -20,7 +20,7 @@ pub(crate) fn exits_after_start(rig: &Rig, slot: &Slot) -> bool {
     rig.wait(REJECTION_TIMEOUT, || slot.process.pid().is_none() || slot.process.take_exit_status().is_some())
 }
 
-/// Runs until `done` returns `true`.
+/// Restarts unclaimed nodes that have exited, until `done` returns `true`. A node in a crash loop fails the run.
 pub(crate) fn supervise(rig: &Rig, done: impl Fn() -> bool) {
     let mut starts: BTreeMap<usize, (Instant, u32)> = BTreeMap::new();
     while !done() {

@@ -15,7 +15,6 @@ const MAX_FAILOVER_TIME: Duration = Duration::from_secs(2);
 /// The maximum time for replicas to converge after the last fault is repaired.
 const MAX_CONVERGENCE_TIME: Duration = Duration::from_secs(30);
 
-/// The outcomes of the faults of one kind.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Count {
     installed: u64,
@@ -23,7 +22,6 @@ pub(crate) struct Count {
     indeterminate: u64,
 }
 
-/// The outcomes of all faults, by kind.
 #[derive(Debug, Default)]
 pub(crate) struct FaultCounts {
     kinds: Mutex<BTreeMap<&'static str, Count>>,
@@ -102,7 +100,6 @@ impl FaultCounts {
     }
 }
 
-/// The measured recovery times.
 #[derive(Debug, Default)]
 pub(crate) struct Recovery {
     /// The sorted times for which rooms accepted no messages after each leader kill.
@@ -147,7 +144,6 @@ impl fmt::Display for Recovery {
     }
 }
 
-/// The result of a run.
 #[derive(Debug)]
 pub(crate) struct Verdict {
     /// The last line that is printed.
@@ -193,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn a_skip_fails_the_run_unless_it_is_allowed() {
+    fn skipped_fault_fails_the_run_unless_allowed() {
         let faults = FaultCounts::default();
         faults.note("wipe", &Outcome::Installed(String::new()));
         faults.note("wipe", &Outcome::Skipped(String::new()));

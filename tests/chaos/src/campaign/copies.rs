@@ -10,7 +10,6 @@ use anyhow::{Context, Result};
 use crate::damage::copy;
 use crate::slot::Slot;
 
-/// Copies of one node's data.
 pub(super) struct Copies {
     /// The data as it was when the node stopped.
     pub(super) pristine: PathBuf,
@@ -42,7 +41,6 @@ impl Copies {
         self.reset()
     }
 
-    /// Resets the working copy to the pristine copy.
     pub(super) fn reset(&self) -> Result<()> {
         copy_data(&self.pristine, &self.work)
     }
@@ -97,7 +95,7 @@ fn copy_data(from: &Path, to: &Path) -> Result<()> {
     }
     for file in files(from)? {
         match copy(&from.join(&file), &to.join(&file)) {
-            // A running node removes files.
+            // A running node may have removed the file since it was listed.
             Err(_) if !from.join(&file).exists() => fs::remove_file(to.join(&file)).unwrap_or_default(),
             copied => copied.with_context(|| format!("copying {}", file.display()))?,
         }
@@ -114,7 +112,7 @@ fn files(data: &Path) -> Result<Vec<PathBuf>> {
             let name = entry.file_name();
             let text = name.to_string_lossy();
             let matters = !text.starts_with("LO") && !text.ends_with(".spare") && text != "BALLAST";
-            // A running node removes files.
+            // `file_type` fails if a running node has just removed the file.
             if matters && entry.file_type().is_ok_and(|kind| kind.is_file()) {
                 files.push(Path::new(folder).join(name));
             }

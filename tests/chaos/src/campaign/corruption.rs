@@ -192,7 +192,7 @@ impl Campaign<'_> {
         if let Some(damage) = refused {
             damage.apply(&slot.data(), copies)?;
             let last_line = if refuses_to_start(rig, slot)? { slot.process.last_log_line() } else { String::new() };
-            // `hansard` prints only the error of its storage layer.
+            // A refusal must print the storage layer's error, so an empty line means that the node did not refuse.
             if last_line.is_empty() && !rig.is_aborted() {
                 rig.journal.fail(format!("{} runs, although {} is damaged", slot.name, damage.file.display()));
             }
@@ -232,7 +232,7 @@ fn judge(found: Result<Inspection>, pristine: &Shards, untouched: bool) -> (Outc
     match found {
         Err(error) => (Outcome::Wrong, format!("{error:#}")),
         Ok(Inspection::Refused(message)) if !untouched => (Outcome::Wrong, format!("files were changed: {message}")),
-        // Every error for operators must give instructions, and each instruction contains one of these words.
+        // Every error for operators must give instructions, and each instruction contains "keep", "check" or "start".
         Ok(Inspection::Refused(message) | Inspection::Exited(message))
             if !["eep", "check", "start"].iter().any(|word| message.contains(word)) =>
         {

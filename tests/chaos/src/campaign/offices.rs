@@ -23,7 +23,6 @@ use crate::members::start_at;
 use crate::rig::{INITIAL_NODES, Rig, router};
 use crate::verdict::FaultCounts;
 
-/// The campaign's name.
 pub(crate) const NAME: &str = "offices";
 /// Users and new rooms are assigned to these routers in rotation.
 pub(crate) const SEATS: [Seat; 3] = [Seat::At(ROUTER), Seat::At(0), Seat::At(1)];

@@ -38,7 +38,6 @@ impl Table {
         *self.rows.entry((target.name, manner)).or_default().entry(outcome).or_default() += 1;
     }
 
-    /// Returns the total number of corruptions.
     pub(super) fn count(&self) -> u64 {
         self.rows.values().flat_map(BTreeMap::values).sum()
     }
@@ -67,7 +66,7 @@ mod tests {
     use crate::damage::TARGETS;
 
     #[test]
-    fn outcomes_are_counted() {
+    fn table_counts_corruptions_by_outcome() {
         let mut table = Table::default();
         table.note(&TARGETS[0], Manner::Flip, Outcome::Refused);
         table.note(&TARGETS[0], Manner::Flip, Outcome::Refused);

@@ -103,7 +103,6 @@ pub(crate) fn refuses_to_start(rig: &Rig, slot: &Slot) -> Result<bool> {
     Ok(rig.wait(LATE_EXIT_WAIT, ended))
 }
 
-/// Copies of a node's files in a separate directory.
 struct SavedFiles {
     directory: PathBuf,
 }

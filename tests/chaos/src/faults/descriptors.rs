@@ -26,7 +26,6 @@ pub(super) const KIND: Kind = Kind {
 const EFFECT_TIMEOUT: Duration = Duration::from_secs(20);
 /// A connection counts as not accepted if it gets no response in this time and no descriptor is left.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(1);
-/// The pause between two connection attempts.
 const RETRY_DELAY: Duration = Duration::from_millis(100);
 /// The time allowed for accepting the waiting connection once descriptors are available again.
 const ACCEPT_TIMEOUT: Duration = Duration::from_secs(30);

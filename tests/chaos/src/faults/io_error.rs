@@ -18,7 +18,7 @@ pub(super) const KIND: Kind = Kind {
     draw: |_, _| Box::new(IoError { tracer: None }),
 };
 
-/// Nodes sync constantly. If no sync fails in this time, there was nothing to sync.
+/// How long to wait for a sync to fail. Nodes sync constantly, so after this time the fault counts as indeterminate.
 const INJECTION_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a node may keep running after a failed sync.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(5);

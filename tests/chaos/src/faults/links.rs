@@ -53,7 +53,8 @@ const fn kind(name: &'static str, needs: Needs, longest: u64, draw: fn(&mut StdR
     Kind { name, lane: Lane::Disturb, needs, seconds: 3..=longest, draw }
 }
 
-/// Nodes and routers communicate constantly. If no packet is dropped in this time, the filter does not work.
+/// How long to wait for a dropped packet. Hosts communicate constantly, so after this time the fault counts as
+/// indeterminate.
 const EFFECT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Source and destination addresses.

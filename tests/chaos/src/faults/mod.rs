@@ -74,7 +74,6 @@ pub(crate) enum Lane {
     Displace,
 }
 
-/// A kind of fault.
 pub(crate) struct Kind {
     pub(crate) name: &'static str,
     pub(crate) lane: Lane,
@@ -125,7 +124,7 @@ fn claimed_node<'a>(rig: &'a Rig, nodes: &[usize]) -> Result<&'a Slot> {
     rig.slots.get(claimed_number(nodes)?).context("there is no such node")
 }
 
-/// Returns the single number that a fault claimed.
+/// Returns the number of the single node, router or site that a fault claimed.
 fn claimed_number(numbers: &[usize]) -> Result<usize> {
     numbers.first().copied().context("nothing was given")
 }

@@ -27,7 +27,6 @@ pub(super) const KIND: Kind = Kind {
 const BACKUPS: usize = 3;
 /// The time allowed for these backups, including delays from faults.
 const BACKUP_TIMEOUT: Duration = Duration::from_secs(900);
-/// The interval between two listings of the backups.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 struct Restore {

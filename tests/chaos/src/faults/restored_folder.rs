@@ -41,7 +41,6 @@ struct RestoredFolder {
     stage: Stage,
 }
 
-/// The progress of the fault.
 enum Stage {
     Initial,
     /// The node was rejected and is rejoining. Holds its id and the content of its directory.

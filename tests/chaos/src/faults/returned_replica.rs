@@ -25,8 +25,8 @@ pub(super) const KIND: Kind = Kind {
     draw: |_, _| Box::new(ReturnedReplica),
 };
 
-/// How long to wait for a replica that can make the trip. Nodes may be unreachable, and replicas may still be moving
-/// after an earlier fault.
+/// How long to wait for a replica that can move away and back. Nodes may be unreachable, and replicas may still be
+/// moving after an earlier fault.
 const FIND_TIMEOUT: Duration = Duration::from_secs(300);
 /// How long to wait for other faults to release the node.
 const CLAIM_TIMEOUT: Duration = Duration::from_secs(600);
@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn trip_targets_same_site_node_with_replica_to_swap() {
+    fn replica_moves_only_to_same_site_node_with_replica_to_swap() {
         let all: &[u64] = &[1, 2, 3, 4, 5];
         let found =
             trips(&status([("meta", all, 1), ("0", &[3, 1, 2], 5), ("1", &[3, 4, 5], 9), ("2", &[3, 1, 5], 7)]));

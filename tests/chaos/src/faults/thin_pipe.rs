@@ -18,7 +18,8 @@ pub(super) const KIND: Kind = Kind {
     draw: |rng, _| Box::new(ThinPipe { kilobits: rng.random_range(200..=2_000) }),
 };
 
-/// Nodes communicate constantly. If no packet is queued in this time, the limit has no effect.
+/// How long to wait for a delayed packet. Nodes communicate constantly, so after this time the fault counts as
+/// indeterminate.
 const EFFECT_TIMEOUT: Duration = Duration::from_secs(5);
 
 struct ThinPipe {

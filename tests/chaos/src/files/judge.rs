@@ -3,7 +3,6 @@
 
 use super::http::Response;
 
-/// The progress of an upload, as its client sees it.
 #[derive(Debug, Default)]
 pub(super) struct Progress {
     /// Bytes that were acked.

@@ -46,7 +46,6 @@ const SEND_TIMEOUT: Duration = Duration::from_secs(60);
 const RETRYABLE_CODES: [u64; 7] = [1, 2, 4, 8, 10, 13, 14];
 /// The time allowed for a file to become available, once all faults are repaired.
 const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(60);
-/// The pause between two attempts.
 const RETRY_DELAY: Duration = Duration::from_millis(200);
 /// The number of concurrent downloads.
 const CONCURRENCY: usize = 4;
@@ -56,7 +55,6 @@ const MAX_REPORTED: usize = 10;
 /// The users who send and download files.
 pub(crate) struct Files {
     people: Arc<People>,
-    /// Tells the sender to stop.
     stopping: Arc<AtomicBool>,
     sent: Arc<Mutex<Sent>>,
     sender: JoinHandle<Result<()>>,
@@ -69,7 +67,6 @@ struct People {
     stranger: String,
 }
 
-/// The files sent and the violations found so far.
 #[derive(Default)]
 struct Sent {
     files: Vec<File>,
@@ -93,7 +90,6 @@ impl File {
     }
 }
 
-/// Generates the content of a file.
 fn content(number: u64) -> Vec<u8> {
     let mut rng = StdRng::seed_from_u64(number);
     let mut content = vec![0; rng.random_range(BYTES)];
@@ -228,7 +224,7 @@ fn read_outcome(response: &Response) -> Option<Outcome> {
 }
 
 /// Checks once that a member gets the file and a non-member does not, and returns any violation. A missing response is
-/// none, since faults may cause it.
+/// not a violation, since faults may cause it.
 async fn spot_check(people: &People, file: &File, router: usize) -> Option<String> {
     let path = file.path();
     let get = || Request { method: "GET", path: &path, ..Request::default() };
@@ -287,7 +283,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_definite_response_ends_retries() {
+    fn message_is_retried_until_acked_or_definitely_refused() {
         let read = |code, body: &str| read_outcome(&Response { code, headers: Default::default(), body: body.into() });
         let refused = |code: u64| format!(r#"{{"code": {code}, "details": [{{"reason": "FILE_SENT"}}]}}"#);
         assert_eq!(read(200, r#"{"commit": {"seq": "7"}}"#), Some(Outcome::Acked(7)));

@@ -15,7 +15,6 @@ use crate::rig::ROUTERS;
 const CHUNK_SIZE: usize = 16 << 10;
 /// One in this many connections breaks halfway.
 const BREAKS: u32 = 4;
-/// The pause between two attempts.
 const PAUSE: Duration = Duration::from_millis(200);
 /// The time allowed for an upload, including delays from faults.
 const UPLOAD_TIMEOUT: Duration = Duration::from_secs(60);

@@ -18,14 +18,12 @@ pub(crate) fn root(kind: &str) -> PathBuf {
     PathBuf::from(format!("/sys/fs/cgroup/{kind}/{PREFIX}"))
 }
 
-/// A node's groups.
 #[derive(Debug, Clone)]
 pub(crate) struct Cgroup {
     name: String,
 }
 
 impl Cgroup {
-    /// Creates the groups.
     pub(crate) fn make(name: &str) -> Result<Self> {
         for kind in KINDS {
             let path = root(kind).join(name);
@@ -60,7 +58,6 @@ impl Cgroup {
         self.write("memory", "memory.limit_in_bytes", &limit)
     }
 
-    /// Returns how often the memory limit was hit.
     pub(crate) fn memory_limit_hits(&self) -> Result<u64> {
         Ok(self.read("memory", "memory.failcnt")?.trim().parse()?)
     }
@@ -91,7 +88,6 @@ impl Cgroup {
         Ok(is_in && self.read("freezer", "freezer.state")?.trim() == "FROZEN")
     }
 
-    /// Resumes the group's processes.
     pub(crate) fn thaw(&self) -> Result<()> {
         self.write("freezer", "freezer.state", "THAWED")
     }

@@ -58,12 +58,10 @@ impl Filter {
     }
 }
 
-/// The namespace of the switch.
 pub(crate) fn switch() -> String {
     format!("{PREFIX}-switch")
 }
 
-/// The namespace of a process.
 pub(crate) fn namespace(name: &str) -> String {
     format!("{PREFIX}-{name}")
 }
@@ -175,7 +173,6 @@ pub(crate) fn delayed_packets(site: usize) -> Result<u64> {
     words.nth(1).and_then(|number| number.parse().ok()).with_context(|| format!("no count in {output:?}"))
 }
 
-/// Removes the bandwidth limit.
 pub(crate) fn unlimit_bandwidth(site: usize) {
     for end in ["up", "down"] {
         attempt(&format!("ip netns exec {} tc qdisc del dev {end}{site} root", switch()));

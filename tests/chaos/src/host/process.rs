@@ -58,7 +58,6 @@ impl Process {
         Ok(())
     }
 
-    /// Returns the process id, if the process is running.
     pub(crate) fn pid(&self) -> Option<u32> {
         self.child().as_ref().map(Child::id)
     }

@@ -14,7 +14,6 @@ pub(crate) fn sh(line: &str) -> Result<String> {
     sh_with_input(line, "")
 }
 
-/// Like [`sh`], with standard input.
 pub(crate) fn sh_with_input(line: &str, input: &str) -> Result<String> {
     let (success, printed) = run(line, input)?;
     if !success {

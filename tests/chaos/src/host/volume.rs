@@ -19,7 +19,6 @@ const BYTES: u64 = 6 << 30;
 /// The time allowed for all users of a filesystem to release it.
 const UNMOUNT_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// A filesystem in a file.
 #[derive(Debug, Clone)]
 pub(crate) struct Volume {
     image: PathBuf,
@@ -27,7 +26,6 @@ pub(crate) struct Volume {
 }
 
 impl Volume {
-    /// Returns the paths of the volume `name` in `directory`.
     pub(crate) fn new(directory: &Path, name: &str) -> Self {
         Self { image: directory.join(format!("{name}.img")), mounted: directory.join(name) }
     }

@@ -46,7 +46,6 @@ const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(120);
 pub(crate) struct Load {
     rooms: Arc<Vec<String>>,
     tally: Arc<Tally>,
-    /// Tells the senders to stop.
     stopping: Arc<AtomicBool>,
     /// For each sender, whether its client keeps no provisional message.
     settled: [Arc<AtomicBool>; SENDERS],
@@ -130,7 +129,6 @@ impl Load {
         &self.rooms
     }
 
-    /// Returns the number of sends acked so far.
     pub(crate) fn acked(&self) -> u64 {
         self.tally.acked()
     }
@@ -145,7 +143,7 @@ impl Load {
         self.tally.watch_from(time);
     }
 
-    /// Returns when the last room gave such an ack, or `None` if a room has not yet.
+    /// Returns when the last room gave its first ack since [`Self::watch_from`], or `None` if a room has not yet.
     pub(crate) fn all_rooms_acked(&self) -> Option<u64> {
         self.tally.all_acked()
     }

@@ -11,7 +11,6 @@ use tokio::time::Instant;
 
 use crate::journal::RunClock;
 
-/// The outcome of a send.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Outcome {
     /// Committed with this seq.
@@ -76,7 +75,6 @@ impl Recorder {
         Ok(outcome)
     }
 
-    /// Closes the history.
     pub(crate) fn finish(self) -> Result<()> {
         self.history.into_inner().unwrap_or_else(PoisonError::into_inner).finish()
     }

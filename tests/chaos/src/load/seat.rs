@@ -9,13 +9,13 @@ use tokio::net::TcpStream;
 use super::{connect, settings};
 use crate::rig::{router_address, router_url, router_urls};
 
-/// Longer than an isolated office's router refuses connections after its lease has expired.
+/// The time allowed for connecting. It exceeds the time for which an isolated office's router refuses connections after
+/// its lease has expired.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3_600);
 
 /// The router that a user prefers.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Seat {
-    /// Any router.
     Anywhere,
     /// The router with this number, as for a user in its office. Others are used only if its process is gone.
     At(usize),

@@ -30,7 +30,7 @@ const ROOM_WINDOW: usize = 24;
 const BURST: u32 = 8;
 /// One in this many sends gets a very short deadline, so that its outcome may stay unknown.
 const IMPATIENT: u32 = 24;
-/// How long the other sends are retried.
+/// How long a send is retried, unless it has the short deadline.
 const SEND_TIMEOUT: Duration = Duration::from_secs(60);
 
 pub(super) struct Sender {
@@ -53,7 +53,6 @@ pub(super) struct Sender {
     pub(super) history: Writer,
 }
 
-/// A send with its outcome.
 struct Sent {
     op: String,
     room: usize,

@@ -52,7 +52,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn notes_the_first_ack_of_each_room_after_a_time() {
+    fn tally_records_first_ack_of_each_room_after_watch_starts() {
         let tally = Tally::new(2);
         tally.ack(0, 1, 2);
         tally.watch_from(10);

@@ -34,10 +34,8 @@ pub(crate) struct Rules {
     tasks: Vec<JoinHandle<Result<()>>>,
 }
 
-/// The state that the operators and writers share.
 #[derive(Default)]
 struct Shared {
-    /// Tells all tasks to stop.
     stopping: AtomicBool,
     observations: Mutex<Observations>,
 }

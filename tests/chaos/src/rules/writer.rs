@@ -16,13 +16,12 @@ use super::judge::Attempt;
 use super::{Shared, word};
 use crate::load::{Outcome, Recorder, connect};
 
-/// The pause between two attempts.
 const PAUSE: Duration = Duration::from_millis(60);
 /// How long a message is retried.
 const SEND_TIMEOUT: Duration = Duration::from_secs(20);
 /// One in this many attempts is a DM.
 const DM_ONE_IN: u32 = 4;
-/// A user's daily limit of new conversations. Runs reach it after about half an hour, and then try only words.
+/// A user's daily limit of new conversations. Runs reach it after about half an hour, and then try only banned words.
 const MAX_NEW_DMS: usize = 1_000;
 /// The error reasons of a policy refusal. A user that the caller must not know about is reported as unknown.
 const FORBIDDEN: [&str; 3] = ["CONTENT_REFUSED", "KEPT_APART", "PERSON_UNKNOWN"];
@@ -35,7 +34,6 @@ pub(super) struct Writer {
     pub(super) recorder: Recorder,
 }
 
-/// The next attempt.
 struct Next {
     ban: usize,
     place: usize,
