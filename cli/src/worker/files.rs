@@ -40,7 +40,6 @@ pub(crate) struct FilesArgs {
     common: WorkerArgs,
 }
 
-/// Applies the audit log's entries to the file store.
 pub(crate) struct FileKeeper {
     name: String,
     files: Files,
@@ -95,7 +94,6 @@ fn failed(error: FilesError) -> RecordError {
     RecordError::Work(format!("file store error: {error}"))
 }
 
-/// A [`FileKeeper`] and the audit log that it follows.
 struct FileKeeperWorker {
     keeper: FileKeeper,
     record: Record,

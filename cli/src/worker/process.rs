@@ -11,7 +11,6 @@ use hansard_runtime::{Health, Metrics, serve_health};
 use crate::exit::{Exit, until_stopped};
 use crate::settings::worker::Monitoring;
 
-/// How long a hosted worker waits after a failure before it starts again.
 const RESTART_DELAY: Duration = Duration::from_secs(10);
 
 /// Starts the logging of a standalone worker. Keep the guard until the worker ends.

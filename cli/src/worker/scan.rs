@@ -38,7 +38,6 @@ fn scanner(address: &str, max_file_bytes: u64) -> Result<Scanner> {
     Ok(Scanner::new(address.parse::<Address>().context("bad configuration")?, max_file_bytes))
 }
 
-/// Builds the worker for the store at `place` and the scanner at `address`.
 fn build(
     name: String,
     record: Record,

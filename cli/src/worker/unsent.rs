@@ -64,8 +64,8 @@ pub(super) async fn sweep(files: &Files, messages: &impl Messages, now_s: i64) -
     let now_s = now_s.min(trusted_time_us / 1_000_000);
     let (unsent, expired_claims) =
         (files.abandoned(now_s - UNCLAIMED_TTL_S).await?, files.abandoned(now_s - CLAIMED_TTL_S).await?);
-    // Read the held files before the messages, so that a file that is released in between appears in one of the two
-    // results.
+    // Query the held files before the posted messages, so that a file that is released in between appears in one of the
+    // two results.
     let held = messages.held().await?;
     let is_held = |upload: &Abandoned| held.contains(&FileId::from_bytes(upload.file));
     let expired_claims: BTreeSet<_> = set_aside.iter().chain(&expired_claims).map(|upload| upload.file).collect();

@@ -5,9 +5,8 @@ use hansard_evidence::{Origin, Verifier};
 /// The growth of a shard's audit log since the last round, verified against the witness's previous checkpoint.
 pub(super) struct Extension<'a> {
     pub(super) origin: Origin,
-    /// The previous number of entries.
+    /// The audit log's size at the previous checkpoint.
     pub(super) old: u64,
-    /// The current number of entries.
     pub(super) size: u64,
     pub(super) keys: &'a [Verifier],
     /// The signed checkpoint.

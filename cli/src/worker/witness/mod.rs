@@ -122,7 +122,7 @@ struct Witness {
 }
 
 impl Witness {
-    /// Stores the new checkpoint of each shard. Returns the number of witnessed entries per shard.
+    /// Verifies and stores the new checkpoint of each shard. Returns the number of witnessed entries per shard.
     async fn round(&mut self, stalls: &mut StallDetector) -> Result<BTreeMap<ShardId, u64>> {
         let (ledger, mut witnessed) = (read_ledger(&self.record).await?, BTreeMap::new());
         let mut shards: BTreeSet<ShardId> = self.record.shards().await?.into_iter().collect();

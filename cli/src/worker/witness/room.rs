@@ -8,7 +8,6 @@ use super::extension::Extension;
 use crate::lookup::rooms::room_id;
 use crate::verify::learn;
 
-/// The maximum number of events in one page.
 const MAX_PAGE_SIZE: i32 = 1_000;
 
 pub(super) struct Room {
