@@ -2,7 +2,6 @@
 
 use crate::numbers::{can_end_at, can_start_at, digit_run};
 
-/// The number of digits in the longest card number.
 const MAX_DIGITS: usize = 19;
 
 /// The usual digit groupings of card numbers.
@@ -63,7 +62,6 @@ fn is_issued(digits: &[u8]) -> bool {
     lengths.contains(&digits.len())
 }
 
-/// Whether the last digit is a valid Luhn check digit.
 fn luhn(digits: &[u8]) -> bool {
     let sum = digits.iter().rev().enumerate().map(|(place, digit)| {
         let digit = u32::from(digit - b'0') << (place % 2);

@@ -9,19 +9,16 @@ use crate::fold::fold;
 use crate::latin::to_latin;
 use crate::numbers::{Number, count_digits};
 
-/// The maximum length of a pattern, in bytes.
 pub const MAX_PATTERN_BYTES: usize = 1_000;
 /// The size limits of one compiled pattern and of the combined set, in bytes. A larger pattern is refused within
 /// milliseconds.
 const PATTERN_SIZE_LIMIT: usize = 1 << 20;
 const SET_SIZE_LIMIT: usize = 10 << 20;
-/// The maximum nesting depth of a pattern.
 const NEST_LIMIT: u32 = 50;
 
-/// The match criteria of one rule.
+/// The match criteria of one content rule.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Criteria {
-    /// The kinds of numbers to detect.
     pub numbers: Vec<Number>,
     /// Words and phrases, matched case-insensitively. A trailing `*` makes a word a prefix.
     pub words: Vec<String>,
@@ -33,7 +30,6 @@ pub struct Criteria {
     pub min_matches: usize,
 }
 
-/// The reason why a rule's criteria cannot be compiled.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("{0}")]
 pub struct CriteriaError(String);
@@ -67,17 +63,14 @@ struct ListedWord {
     near: bool,
 }
 
-/// The matches of one rule in a text.
 #[derive(Clone, Copy, Default)]
 struct RuleMatches {
     count: usize,
     near: bool,
 }
 
-/// Validates a pattern.
-///
-/// # Errors
-/// Fails if the pattern is not a valid regular expression, or is too expensive. The error suggests a fix.
+/// Fails if the pattern is not a valid ASCII regular expression, matches every text, or is too long or too expensive.
+/// The error suggests a fix.
 pub fn check_pattern(pattern: &str) -> Result<(), CriteriaError> {
     compile(pattern).map(drop)
 }

@@ -2,7 +2,6 @@
 
 use crate::numbers::can_start_at;
 
-/// The length of the longest IBAN.
 const MAX_LEN: usize = 34;
 
 /// Lowercase country codes and their IBAN lengths, from the IBAN registry.

@@ -27,7 +27,6 @@ impl Number {
         }
     }
 
-    /// Parses a name from the policy file.
     pub fn from_name(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.name() == name)
     }
