@@ -7,7 +7,6 @@ use hansard_domain::IdError;
 
 pub(crate) type Result<T, E = ExportError> = std::result::Result<T, E>;
 
-/// An error in writing or reading an export.
 #[derive(Debug, thiserror::Error)]
 pub enum ExportError {
     /// The export cannot be made as requested. The message gives the reason and the remedy.
@@ -22,10 +21,8 @@ pub enum ExportError {
     /// This release cannot decode the cluster's response.
     #[error("{0}; use the same release as the cluster, or report a bug")]
     Unreadable(String),
-    /// An operation failed.
     #[error("{doing}")]
     Failed {
-        /// A description of the operation.
         doing: String,
         source: Box<dyn Error + Send + Sync>,
     },
@@ -34,7 +31,6 @@ pub enum ExportError {
     /// A line is not valid JSON.
     #[error(transparent)]
     Json(#[from] serde_json::Error),
-    /// Formatting a page failed.
     #[error(transparent)]
     Text(#[from] fmt::Error),
     /// The manifest contains an invalid shard id.

@@ -11,13 +11,11 @@ use hansard_zip::{Archive, Format};
 
 use crate::error::{ErrorContext, Result};
 
-/// The size of the read buffer.
 const READ_BUFFER_BYTES: usize = 64 << 10;
 
 /// The maximum number of files in a ZIP archive.
 const MAX_FILES: usize = u16::MAX as usize;
 
-/// Where the files of an export are: on disk or in memory.
 #[derive(Clone, Copy)]
 pub enum Folder<'a> {
     Disk(&'a Path),

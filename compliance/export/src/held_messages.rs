@@ -36,7 +36,6 @@ impl HeldMessage {
     }
 }
 
-/// Writes `unsaid.jsonl`.
 pub fn write<'a>(folder: impl Into<Folder<'a>>, items: &[ReviewItem]) -> Result<()> {
     let mut lines = Vec::new();
     for item in items {

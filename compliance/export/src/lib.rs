@@ -34,7 +34,6 @@ pub use self::error::ExportError;
 pub use self::folder::{Folder, Memory, Writer};
 pub use self::manifest::{LAYOUT, Manifest, Part, RELEASE};
 
-/// Returns the name of the file with a shard's entries.
 fn shard_file_name(shard: ShardId) -> String {
     format!("{shard}.jsonl")
 }

@@ -16,7 +16,6 @@ use crate::{shard_file_name, sums};
 
 pub(crate) const NAME: &str = "manifest.json";
 
-/// The release of this program.
 pub const RELEASE: &str = env!("CARGO_PKG_VERSION");
 
 /// The version of the derived files and member lists that this program writes.
@@ -28,7 +27,6 @@ const MESSAGE_KIND: &str = "\"kind\":\"message\"";
 /// The contents of an export, as counted from its files.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Manifest {
-    /// The cluster's id.
     pub cluster: String,
     /// The selected rooms. Empty if the export is not limited to rooms.
     pub rooms: BTreeSet<String>,
@@ -84,7 +82,6 @@ pub struct Manifest {
 pub struct Part {
     /// All entries below this index were read, and the selected entries are in the file.
     pub read_to: u64,
-    /// The number of lines in the file.
     pub lines: u64,
 }
 
@@ -107,7 +104,8 @@ struct RoomCounts {
 }
 
 impl Manifest {
-    /// Prepares a folder for an export, or resumes the export in it, which must have the same cluster and selection.
+    /// Prepares a folder for an export, or resumes the export in it. Refuses a folder that contains anything else,
+    /// including an export of another cluster or selection.
     pub fn begin(folder: &Path, cluster: &str, rooms: &BTreeSet<RoomId>, person: Option<PersonId>) -> Result<Self> {
         let rooms = rooms.iter().map(ToString::to_string).collect();
         Self::begin_with(folder, cluster, (rooms, person.map(|person| person.to_string()), None))
@@ -169,10 +167,6 @@ impl Manifest {
         Ok(wanted)
     }
 
-    /// Reads an export's manifest.
-    ///
-    /// # Errors
-    /// Fails if the manifest is missing or invalid.
     pub fn read(folder: &Path) -> Result<Self> {
         let path = folder.join(NAME);
         let text = fs::read(&path).doing(|| format!("cannot read {}", path.display()))?;

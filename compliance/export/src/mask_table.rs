@@ -7,7 +7,6 @@ const COLUMNS: [&str; 5] = ["room", "seq", "passage", "file", "ground"];
 const REQUIRED: [&str; 3] = ["room", "seq", "ground"];
 const EXPECTED: &str = "the columns are room, seq and ground, and optionally passage and file";
 
-/// The characters that can separate cells.
 pub(crate) const SEPARATORS: [char; 3] = [',', ';', '\t'];
 
 /// A row's cells, without surrounding white space.
@@ -101,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn common_spreadsheet_forms_are_equivalent() {
+    fn mask_table_parses_alike_in_common_spreadsheet_dialects() {
         for table in [
             "Room, SEQ , Passage, Ground\nr, 4, \"a, b\" , why",
             "\n \t\nroom,seq,passage,ground,\nr,4,\"a, b\",why,,\n  \n,,,\n",
@@ -115,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn no_filled_cell_is_ignored() {
+    fn mask_table_refuses_filled_cell_without_unique_known_column() {
         for (table, expected) in [
             ("room,seq,passage,ground\nr,4,a, b,why", "row 2: the cell \"why\" has no column"),
             ("room,seq,passage,,ground\nr,4,a, b,why", "row 2: the cell \"b\" has no column"),

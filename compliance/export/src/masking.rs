@@ -34,7 +34,6 @@ struct Passage {
 /// The passages to mask, by room and seq.
 pub struct Masks(BTreeMap<(RoomId, u64), Vec<Passage>>);
 
-/// An entry's content after masking.
 pub struct MaskedContent {
     pub content: Content,
     /// The grounds on which the masked parts are withheld.
@@ -101,7 +100,8 @@ impl Masks {
         message_of(&entry.header).and_then(|message| self.0.get(&message)).map_or(&[], Vec::as_slice)
     }
 
-    /// Lists where masked passages still appear unmasked, ignoring case: in other messages, or in `names`.
+    /// Lists where masked passages still appear unmasked, ignoring case: in other messages, or in `names`, the names of
+    /// rooms, users and the collection.
     pub fn unmasked_occurrences<'a>(
         &self,
         entries: &[&RecordEntry],

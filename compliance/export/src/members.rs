@@ -9,7 +9,6 @@ use serde::{Deserialize, Serialize};
 /// One period of a user's membership in a room.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MembershipPeriod {
-    /// The user's id.
     pub person: String,
     /// The user's last role in this period.
     pub role: String,
@@ -27,7 +26,6 @@ pub struct MembershipPeriod {
 }
 
 impl MembershipPeriod {
-    /// Whether the user was a member at `seq`.
     pub fn contains(&self, seq: u64) -> bool {
         self.from_seq <= seq && self.to_seq.is_none_or(|to| seq < to)
     }

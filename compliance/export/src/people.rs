@@ -64,7 +64,6 @@ impl People {
         self.0.insert(id, all);
     }
 
-    /// Writes `people.json` into an export.
     pub fn write<'a>(&self, folder: impl Into<Folder<'a>>) -> Result<()> {
         folder.into().put(NAME, &serde_json::to_vec_pretty(self)?)
     }
@@ -82,7 +81,6 @@ impl People {
         name.or_else(|| self.field_at(person, time, |record| &record.subject)).unwrap_or(person).to_owned()
     }
 
-    /// Returns a user's latest display name.
     pub(crate) fn newest_name(&self, person: &str) -> String {
         // A tilde sorts after every timestamp.
         self.name(person, "~")
@@ -188,7 +186,6 @@ impl Directory {
         }
     }
 
-    /// Records that a user owns a bot.
     pub fn add_bot(&mut self, owner: PersonId, bot: PersonId) {
         self.bots.entry(owner).or_default().push(bot);
     }

@@ -11,9 +11,7 @@ use crate::folder::Folder;
 use crate::formats::quoting::note;
 use crate::shard_file_name;
 
-/// The minimum number of digits in a production number.
 const MIN_DIGITS: usize = 6;
-/// The maximum length of a production number's prefix.
 const MAX_PREFIX_LEN: usize = 40;
 
 /// The production numbering of an export's entries.
@@ -51,7 +49,7 @@ pub struct Title {
 #[derive(Default)]
 pub(crate) struct EntryNumbers(HashMap<(String, u64), String>);
 
-/// Validates a prefix that a user typed. It must be safe for e-mail headers and file names.
+/// Validates a production number prefix that a user typed. It must be safe for e-mail headers and file names.
 pub fn prefix(text: &str) -> Result<String, String> {
     let fits = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
     if text.is_empty() || text.len() > MAX_PREFIX_LEN || !text.chars().all(fits) {

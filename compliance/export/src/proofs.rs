@@ -9,7 +9,7 @@ use crate::error::Result;
 use crate::folder::Folder;
 use crate::shard_file_path;
 
-/// In a partial export, the file with the entries of `meta` that define the signers.
+/// In a partial export, the file with the entries of `meta` that define the checkpoints' signers.
 const LEDGER: &str = "proof/meta.jsonl";
 
 fn checkpoint(shard: ShardId) -> String {
@@ -20,7 +20,6 @@ fn hashes(shard: ShardId) -> String {
     format!("proof/{shard}.hashes")
 }
 
-/// Returns the path of a shard's checkpoint.
 pub fn checkpoint_file(folder: &Path, shard: ShardId) -> PathBuf {
     folder.join(checkpoint(shard))
 }

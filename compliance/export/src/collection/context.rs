@@ -87,7 +87,6 @@ fn role_name(role: i32) -> String {
     u8::try_from(role).ok().and_then(Role::from_number).map_or("-", line::role).to_owned()
 }
 
-/// Fetches the titles of these rooms.
 pub(super) async fn titles<C: Cluster>(
     cluster: &C,
     look: &Look,

@@ -24,7 +24,6 @@ use crate::{Manifest, line, proofs, shard_file_name, sums};
 
 /// An auditor's connection to the cluster, through a client or from within a router.
 pub trait Cluster {
-    /// The error of a call or of the export.
     type Error: From<ExportError>;
 
     /// Calls a unary method by its path, such as `hansard.v1.AuditService/ListTalk`.
@@ -50,15 +49,12 @@ pub trait Cluster {
     ) -> impl Future<Output = Result<Option<String>, Self::Error>>;
 }
 
-/// The options of a collection export.
 pub struct Options {
     /// The case and reason for the audited access.
     pub look: Look,
-    /// The collection's name.
     pub collection: String,
     /// The formats to write in addition to JSON Lines.
     pub formats: Vec<Format>,
-    /// Whether to include attachments.
     pub files: bool,
     /// The production numbering, if entries are to be numbered.
     pub numbers: Option<Numbers>,
@@ -68,7 +64,6 @@ pub struct Options {
     pub mask_table: Option<(String, String)>,
 }
 
-/// The result of a collection export.
 pub struct Written {
     pub manifest: Manifest,
     /// The omitted attachments, each with the reason.

@@ -20,7 +20,6 @@ const HASHES_PER_REQUEST: usize = 1_000;
 /// How long to wait for checkpoints that cover the newest entries. Checkpoints are normally signed within a second.
 const CHECKPOINT_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// The interval between requests for checkpoints.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The maximum number of missing messages to list in an error.
@@ -38,7 +37,6 @@ pub struct End {
 
 /// Checkpoints, with the keys and voters that verify them.
 pub struct Signed {
-    /// The checkpoint of each shard.
     pub ends: BTreeMap<ShardId, End>,
     /// The entries of `meta` that define keys and voters, up to its checkpoint.
     pub signers: BTreeMap<u64, RecordEntry>,
@@ -105,7 +103,6 @@ pub async fn signed<C: Cluster>(cluster: &C, entries: &Entries) -> Result<Signed
     }
 }
 
-/// Fetches the hashes of these subtrees of a shard's audit log.
 pub async fn hashes<C: Cluster>(cluster: &C, shard: ShardId, wanted: &[Subtree]) -> Result<Vec<Hash>, C::Error> {
     let mut found: Vec<Hash> = Vec::with_capacity(wanted.len());
     for chunk in wanted.chunks(HASHES_PER_REQUEST) {

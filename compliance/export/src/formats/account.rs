@@ -12,7 +12,6 @@ use crate::error::Result;
 use crate::folder::Folder;
 use crate::shard_file_name;
 
-/// An entry about a user's account, as readable text.
 pub(super) struct AccountEvent {
     pub(super) time: String,
     pub(super) actor: String,
@@ -32,7 +31,6 @@ struct Line {
     state: String,
 }
 
-/// Reads the account events in an export.
 pub(super) fn read(folder: Folder<'_>) -> Result<Vec<AccountEvent>> {
     let mut found = Vec::new();
     for line in folder.lines(&shard_file_name(ShardId::META))? {

@@ -114,7 +114,6 @@ pub(super) fn describe_entry(entry: &Entry, people: &People, changes: &Changes) 
     text.into_iter().chain(notes.iter().map(|line| note(line))).collect::<Vec<_>>().join("\n")
 }
 
-/// Formats a content field that holds a time.
 fn time_field(entry: &Entry, field: &str) -> Option<String> {
     entry.text(field).parse().ok().map(|time_us| utc(&line::time(time_us)))
 }
@@ -124,7 +123,7 @@ fn message_notes(entry: &Entry, people: &People, changes: &Changes) -> Vec<Strin
     if entry.content.contains_key("call") {
         notes.push("[started a call; its audio and video are not in the audit log]".to_owned());
     }
-    // The name comes last, so that bidirectional control characters in it cannot affect the rest.
+    // The file name comes last, so that bidirectional control characters in it cannot affect the rest.
     notes.extend(entry.files().into_iter().map(|file| match is_masked(&file) {
         true => format!("[file] {}", file.name),
         false => format!("[file of {} bytes, SHA-256 {}] {}", file.bytes, HEXLOWER.encode(&file.sha256), file.name),

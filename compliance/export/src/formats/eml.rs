@@ -39,7 +39,6 @@ const KINDS: &[&str] = &[
     "call_joined",
 ];
 
-/// Writes the EML format.
 pub(super) struct EmlWriter<'a>(pub(super) OutputContext<'a>);
 
 impl Writer for EmlWriter<'_> {

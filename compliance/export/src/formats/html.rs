@@ -22,7 +22,6 @@ article{padding:.5em .8em;border-top:1px solid #ddd;border-inline-start:4px soli
 table{width:100%;margin-bottom:2em;border-collapse:collapse;font-size:.875em}th,td{padding:.3em 1em .3em 0;border-bottom:1px solid #ddd;text-align:start;vertical-align:top}\
 caption{text-align:start;font-size:1.25em;font-weight:bold}</style>\n";
 
-/// Writes the HTML pages.
 pub(super) struct HtmlWriter<'a> {
     context: OutputContext<'a>,
     buffered: BTreeMap<String, String>,

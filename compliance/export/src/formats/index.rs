@@ -20,9 +20,7 @@ const EXCERPT_CHARS: usize = 100;
 #[derive(Default)]
 pub(super) struct Index {
     rooms: BTreeMap<String, RoomSummary>,
-    /// The table of messages.
     messages: Rows,
-    /// The table of masked messages.
     masked: Rows,
 }
 
@@ -91,7 +89,6 @@ impl Index {
     }
 }
 
-/// Writes the account history of the exported user.
 fn write_account(page: &mut String, context: &OutputContext<'_>) -> Result<()> {
     writeln!(page, "<table><caption>Account history</caption><tr><th>time<th>user<th>event")?;
     for account::AccountEvent { time, actor, what } in account::read(context.export)? {

@@ -61,7 +61,6 @@ fn file_name(name: &str) -> String {
     format!("filename*=utf-8''{}", name.bytes().map(escape).collect::<String>())
 }
 
-/// Formats a mailbox from a display name and an address.
 pub(super) fn address(name: &str, address: &str) -> String {
     let name = encode_header(name);
     // A display name that contains a dot must be quoted.
@@ -77,7 +76,6 @@ pub(super) fn text_body(text: &str) -> String {
     body(text.replace("\r\n", "\n").replace('\n', "\r\n").as_bytes())
 }
 
-/// Encodes a body as base64.
 fn body(bytes: &[u8]) -> String {
     let (encoded, mut out) = (BASE64.encode(bytes), String::new());
     for line in encoded.as_bytes().chunks(LINE_CHARS) {

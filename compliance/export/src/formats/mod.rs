@@ -39,7 +39,6 @@ use crate::{Manifest, shard_file_name};
 /// The content fields that users type.
 const USER_TEXT_FIELDS: [&str; 5] = ["text", "name", "topic", "reason", "reaction"];
 
-/// An export format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Format {
@@ -116,7 +115,6 @@ impl Entry {
         HEXLOWER.decode(self.content.get("picture")?.as_bytes()).ok().map(Picture::new)
     }
 
-    /// Returns the entry's attachments.
     fn files(&self) -> Vec<Attached> {
         Content { files: self.content.get("files").cloned(), ..Content::default() }.attached()
     }
@@ -298,7 +296,6 @@ impl OutputContext<'_> {
         later
     }
 
-    /// Returns a room's membership periods.
     fn members(&self, room: &str) -> &[MembershipPeriod] {
         self.manifest.members.get(room).map_or(&[], Vec::as_slice)
     }

@@ -55,7 +55,6 @@ impl Parts {
         Self { attached, oversized }
     }
 
-    /// Returns the total size of the attached files.
     pub(super) fn bytes(&self) -> u64 {
         self.attached.iter().map(|part| part.file.bytes).sum()
     }

@@ -8,7 +8,6 @@ use super::Entry;
 use crate::Manifest;
 use crate::people::People;
 
-/// A room's display information.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Room {
     /// The name at the entry being written.

@@ -212,7 +212,7 @@ async fn mails_attach_only_files_present_in_export() {
 }
 
 #[tokio::test]
-async fn production_has_numbers_notes_and_index_page() {
+async fn collection_export_has_production_numbers_notes_and_index_page() {
     let folder = tempfile::tempdir().unwrap();
     let read = |name: &str| fs::read_to_string(folder.path().join(name)).unwrap();
     let edit = line(3, "edit", "text", "Buy").replace("\"state\"", "\"target_seq\":2,\"state\"");

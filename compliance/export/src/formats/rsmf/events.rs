@@ -13,7 +13,6 @@ use crate::formats::{Entry, OutputContext};
 /// The maximum length of a reaction in RSMF, in characters.
 const MAX_REACTION_CHARS: usize = 30;
 
-/// Returns the events of one room on one day.
 pub(super) fn events(context: &OutputContext<'_>, day: &Day) -> Vec<Value> {
     let messages = day.entries.iter().filter(|(entry, _)| entry.kind == "message");
     let messages: HashMap<u64, &Entry> = messages.map(|(entry, _)| (entry.seq, entry)).collect();

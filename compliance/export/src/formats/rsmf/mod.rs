@@ -21,7 +21,6 @@ use crate::error::Result;
 const MAX_ITEMS: usize = 10_000;
 const BOUNDARY: &str = "hansard-rsmf";
 
-/// Writes the RSMF format, one e-mail for each room and day.
 pub(super) struct RsmfWriter<'a> {
     context: OutputContext<'a>,
     /// The current, unwritten day of each room.
