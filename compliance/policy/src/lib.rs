@@ -18,7 +18,6 @@ pub use operate::{MetaPermit, decide_meta, permit_access_by_role};
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Principal {
     pub person: PersonId,
-    /// Whether the user is an operator.
     pub operator: bool,
     /// Whether the token may provision users and groups from the company's directory.
     pub provision: bool,
@@ -53,7 +52,6 @@ impl Permit {
         self.policy_version
     }
 
-    /// Returns the rule that allowed the action.
     pub fn rule(&self) -> RuleId {
         self.rule
     }

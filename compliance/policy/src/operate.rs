@@ -32,7 +32,6 @@ impl MetaPermit {
         self.action
     }
 
-    /// Returns the rule that allowed the action.
     pub fn rule(&self) -> RuleId {
         self.rule
     }
@@ -81,7 +80,7 @@ fn authorize_person(principal: &Principal, action: &MetaAction) -> Result<RuleId
         | MetaAction::Restore { .. } => Err(Refusal::NotAllowed),
         MetaAction::Account(action) => authorize_account_action(principal, action),
         MetaAction::Policy(action) => authorize_policy_action(principal, action),
-        // Only nodes block senders, based on their counts.
+        // Only nodes block senders, based on the spam throttle's counts.
         MetaAction::Throttle(ThrottleAction::Stop { .. }) => Err(Refusal::NotAllowed),
         MetaAction::Throttle(ThrottleAction::Release { .. }) => match principal.operator {
             true => Ok(RuleId::OperatorsOperate),

@@ -9,7 +9,7 @@ use toml::Spanned;
 
 use super::text::{Draft, Name, TextError, list, quoted};
 
-/// A `[[content]]` section. An omitted side matches all users.
+/// A `[[content]]` section. If `between` or `and` is omitted, that side of the rule matches all users.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Texts {
@@ -121,7 +121,6 @@ impl Draft {
         })
     }
 
-    /// Converts a `[[review]]` section into a review share.
     pub(super) fn share(&self, Reviews { group, share }: &Reviews) -> Result<ReviewShare, TextError> {
         let percent = u8::try_from(*share.get_ref()).ok().filter(|percent| (1..=100).contains(percent));
         let percent =

@@ -3,7 +3,6 @@
 use hansard_domain::meta::compliance::policy::{Policy, Segments, Zone};
 use hansard_domain::{Meeting, PersonId, Role};
 
-/// A member of a room.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct RoomMember {
     pub person: PersonId,

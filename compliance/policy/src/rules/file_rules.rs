@@ -7,7 +7,6 @@ use serde::Deserialize;
 
 use super::text::{Draft, Name, TextError, list, quoted};
 
-/// A decimal megabyte.
 const MB: u64 = 1_000_000;
 
 #[derive(Debug, Deserialize)]
@@ -26,7 +25,7 @@ pub(super) struct Entry {
     note: String,
 }
 
-/// Converts `[[files]]` sections into rules. An omitted side matches all users.
+/// Converts `[[files]]` sections into rules. An omitted `from` or `to` matches all users.
 pub(super) fn rules(draft: &Draft, entries: &[Entry]) -> Result<Vec<FileRule>, TextError> {
     let rule = |entry: &Entry| {
         if let Some(invalid) = entry.types.iter().find(|wanted| !is_type_pattern(&wanted.get_ref().to_lowercase())) {

@@ -19,7 +19,6 @@ pub struct Screen {
 /// The outcome for a text that matched at least one content rule.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ScreenMatch {
-    /// The action to take.
     pub action: ContentAction,
     /// The note shown to the sender. May be empty.
     pub note: String,
@@ -29,9 +28,6 @@ pub struct ScreenMatch {
 
 impl Screen {
     /// Compiles a policy's content rules. Returns `None` if it has neither content rules nor review shares.
-    ///
-    /// # Errors
-    /// Fails if a rule cannot be compiled.
     pub fn new(policy: &Policy) -> Result<Option<Self>, CriteriaError> {
         let rules = &policy.spec().content;
         if rules.is_empty() && policy.spec().shares.is_empty() {
@@ -98,8 +94,8 @@ impl Screen {
             )
     }
 
-    /// Whether an action's text may be read by users who are not in the room now. For example, later members see names
-    /// and topics.
+    /// Whether an action's text may be read by users who are not in the room now. For example, later members see room
+    /// names and topics.
     pub fn has_open_audience(action: &Action) -> bool {
         matches!(
             action,
@@ -122,7 +118,8 @@ impl Screen {
         found
     }
 
-    /// Decides the outcome for a text from `writer` to `readers` that matched the rules in `found`.
+    /// Decides the outcome for a text from `writer` to `readers` that matched the rules in `found`. Returns `None` if
+    /// none of those rules applies to these users.
     pub fn evaluate(&self, found: &[usize], writer: Segments, readers: Segments) -> Option<ScreenMatch> {
         let mut applicable: Vec<&ContentRule> = found.iter().map(|place| &self.rules[*place]).collect();
         applicable.retain(|rule| rule.is_between(writer, readers));

@@ -70,7 +70,6 @@ struct Entry {
     note: String,
 }
 
-/// An error in a policy file, with its location.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("line {line}, `{key}`: {why}")]
 pub struct TextError {
@@ -90,10 +89,6 @@ pub struct Draft {
 }
 
 impl Draft {
-    /// Parses a policy file.
-    ///
-    /// # Errors
-    /// Returns the first error in the file.
     pub fn read(text: &str) -> Result<Self, TextError> {
         let to_error = |error: toml::de::Error| at(text, error.span().map_or(0, |span| span.start), error.message());
         Ok(Self { file: toml::from_str(text).map_err(to_error)?, text: text.to_owned() })
@@ -403,7 +398,7 @@ over_mb = 5
 
     // Promise manual-works.
     #[test]
-    fn errors_report_line_and_key() {
+    fn policy_file_errors_report_line_and_key() {
         let why = |text: &str| Draft::read(text).and_then(|draft| draft.resolve(group, person)).unwrap_err();
         let changed = |from: &str, to: &str| why(&TEXT.replacen(from, to, 1));
         let error = changed("\"Sales\",", "\"Salez\",");

@@ -6,7 +6,6 @@ use hansard_domain::{PersonId, RoomId};
 
 use super::IDLE_RESET_S;
 
-/// The maximum number of senders tracked.
 const MAX_SENDERS: usize = 16_384;
 /// The maximum number of fingerprints tracked per sender.
 const MAX_FINGERPRINTS: usize = 32;

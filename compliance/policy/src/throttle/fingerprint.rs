@@ -14,7 +14,6 @@ const FIRST_DENSE_CHAR: char = '\u{2e80}';
 /// The fingerprint of a file, a link or the text of a message.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Fingerprint {
-    /// The hash that identifies the content.
     pub hash: u64,
     /// A link's host. Empty for a text or a file.
     pub host: String,
@@ -81,7 +80,6 @@ fn may_have_links(text: &str) -> bool {
     })
 }
 
-/// Whether a character delimits a link.
 fn is_link_delimiter(c: char) -> bool {
     c.is_whitespace()
         || c.is_control()
@@ -127,7 +125,6 @@ fn truncate_host(mut host: String) -> String {
     host
 }
 
-/// Percent-decodes a path segment.
 fn percent_decode(segment: &str) -> Vec<u8> {
     let (bytes, mut out, mut at) = (segment.as_bytes(), Vec::with_capacity(segment.len()), 0);
     while let Some(byte) = bytes.get(at) {

@@ -45,13 +45,11 @@ struct RecentContent {
 /// A request to the cluster-wide counter, which must succeed before a message may pass.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct CountRequest {
-    /// The fingerprint to count.
     pub fingerprint: Fingerprint,
     /// The rooms in which the content has already appeared.
     pub rooms: Vec<RoomId>,
 }
 
-/// The throttle's decision about a message.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum ThrottleDecision {
     Pass,
@@ -246,7 +244,7 @@ mod tests {
     }
 
     #[test]
-    fn tracked_state_is_bounded() {
+    fn sender_tracker_memory_is_bounded() {
         let (mut watch, link) = (SenderTracker::default(), Content::text_bytes(LINK));
         for number in 0..2 * MAX_SENDERS as u32 {
             let person = PersonId::from_bytes(*room(number + 1).as_bytes());
