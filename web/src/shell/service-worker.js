@@ -4,7 +4,7 @@ const FILES = ['FILES'];
 /** The translation chunks by language. Pages of earlier releases pass no language, and get all of them. */
 const WORDS = ['WORDS'];
 const PRECACHED = [...FILES, ...(WORDS[location.search.slice(1)] ?? Object.values(WORDS).flat())];
-/** A slower network is treated as offline. */
+/** If a page takes longer than this to load from the network, the cached page is served instead. */
 const TIMEOUT_MS = 4000;
 const ANY = { ignoreVary: true };
 
