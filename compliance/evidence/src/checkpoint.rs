@@ -12,9 +12,7 @@ use crate::note::NoteError;
 /// Identifies the log that a checkpoint belongs to: `hansard/CLUSTER/SHARD`. A restored cluster has a new cluster id.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Origin {
-    /// The cluster that owns the log.
     pub cluster: ClusterId,
-    /// The shard that owns the log.
     pub shard: ShardId,
 }
 
@@ -41,19 +39,15 @@ impl FromStr for Origin {
 /// The size and Merkle root of an audit log at one point in time, also called a tree head.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Checkpoint {
-    /// The log that the checkpoint belongs to.
     pub origin: Origin,
     /// The number of entries.
     pub size: u64,
-    /// The Merkle root of those entries.
+    /// The Merkle root of the first `size` entries.
     pub root: Hash,
 }
 
 impl Checkpoint {
     /// Parses the text of a signed note. Lines after the third are ignored.
-    ///
-    /// # Errors
-    /// Fails if the text is not a checkpoint of a Hansard audit log.
     pub fn parse(text: &str) -> Result<Self, NoteError> {
         let mut lines = text.lines();
         let mut line = || lines.next().ok_or(NoteError::Malformed("a checkpoint must have at least three lines"));

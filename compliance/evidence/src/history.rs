@@ -17,7 +17,6 @@ use crate::proof::is_consistent;
 pub struct History {
     /// The newest signed checkpoint of each audit log, keyed by `CLUSTER/SHARD`.
     checkpoints: BTreeMap<String, String>,
-    /// The trusted signing keys of the nodes.
     keys: BTreeSet<String>,
 }
 
@@ -30,10 +29,8 @@ pub enum Accepted {
     Grown(u64),
 }
 
-/// The reason why a checkpoint was rejected.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refused {
-    /// The text is not a valid signed checkpoint.
     #[error(transparent)]
     Note(#[from] NoteError),
     /// No majority of the voters has signed the checkpoint with trusted keys.
@@ -42,11 +39,9 @@ pub enum Refused {
          required: try again"
     )]
     Unsigned {
-        /// A description of the audit log.
         log: String,
         /// The number of signatures by trusted keys.
         signed: usize,
-        /// The number of voters.
         voters: usize,
     },
     /// The checkpoint is older than the saved checkpoint, for example because it came from a lagging node.
@@ -55,7 +50,6 @@ pub enum Refused {
          persists, the audit log was truncated"
     )]
     Older {
-        /// A description of the audit log.
         log: String,
         /// The size of the rejected checkpoint.
         size: u64,
@@ -68,7 +62,6 @@ pub enum Refused {
          checkpoints as evidence, and ask the cluster's operators for an explanation"
     )]
     Forked {
-        /// A description of the audit log.
         log: String,
         /// The size of the saved checkpoint.
         known: u64,
@@ -123,7 +116,6 @@ impl History {
         Self { checkpoints: checkpoints.into_iter().collect(), keys: self.keys.clone() }
     }
 
-    /// Returns the newest saved checkpoint of each audit log.
     pub fn checkpoints(&self) -> impl Iterator<Item = Checkpoint> {
         let notes = self.checkpoints.values().filter_map(|note| Note::parse(note).ok());
         notes.filter_map(|note| Checkpoint::parse(&note.text).ok())
@@ -139,7 +131,6 @@ impl History {
         self.keys.iter().filter_map(|key| key.parse().ok())
     }
 
-    /// Whether any key is trusted.
     pub fn has_keys(&self) -> bool {
         !self.keys.is_empty()
     }
@@ -159,9 +150,6 @@ impl History {
     }
 
     /// Saves a checkpoint from a trusted source without verifying it, unless a newer checkpoint is already saved.
-    ///
-    /// # Errors
-    /// Fails if `note` is not a well-formed checkpoint.
     pub fn remember(&mut self, note: &str) -> Result<(), NoteError> {
         let checkpoint = Checkpoint::parse(&Note::parse(note)?.text)?;
         if self.newest(&checkpoint.origin).is_none_or(|known| known.size < checkpoint.size) {
@@ -170,10 +158,7 @@ impl History {
         Ok(())
     }
 
-    /// Checks that `origin` belongs to the cluster of the saved checkpoints, if there are any.
-    ///
-    /// # Errors
-    /// Fails with [`Refused::Other`] if it belongs to another cluster.
+    /// Fails with [`Refused::Other`] if checkpoints are saved and `origin` belongs to another cluster.
     pub fn is_of(&self, origin: &Origin) -> Result<(), Refused> {
         let clusters: BTreeSet<String> = self.checkpoints().map(|known| known.origin.cluster.to_string()).collect();
         let found = origin.cluster.to_string();

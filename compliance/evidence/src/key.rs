@@ -38,12 +38,10 @@ impl Signer {
         Self { pair, verifier: Verifier { name, key } }
     }
 
-    /// Returns the matching public key.
     pub fn verifier(&self) -> &Verifier {
         &self.verifier
     }
 
-    /// Signs a note's text.
     pub fn sign(&self, text: &str) -> [u8; 64] {
         self.pair.sign(text.as_bytes()).as_ref().try_into().expect("signatures have 64 bytes")
     }
@@ -52,19 +50,15 @@ impl Signer {
 /// A named public key that verifies signatures. Its text form is a C2SP vkey: `name+id+key`.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Verifier {
-    /// The key's name.
     pub name: String,
-    /// The public key.
     pub key: NodeKey,
 }
 
-/// The error for a text that is not a valid key.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("invalid key: expected a line such as hansard/CLUSTER/node/ID+1a2b3c4d+AQ...")]
 pub struct KeyError;
 
 impl Verifier {
-    /// Creates the verifier for a node's key.
     pub fn of_node(cluster: ClusterId, node: NodeId, key: NodeKey) -> Self {
         Self { name: node_name(cluster, node), key }
     }
@@ -79,7 +73,6 @@ impl Verifier {
         *hash.first_chunk().expect("a hash has 32 bytes")
     }
 
-    /// Whether `signature` is this key's signature of `text`.
     pub fn verify(&self, text: &str, signature: &[u8]) -> bool {
         UnparsedPublicKey::new(&ED25519, &self.key).verify(text.as_bytes(), signature).is_ok()
     }

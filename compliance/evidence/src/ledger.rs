@@ -26,7 +26,6 @@ pub struct Ledger {
 /// The reason why a checkpoint or an entry of `meta` was rejected.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum LedgerError {
-    /// The entry's content cannot be decoded.
     #[error(transparent)]
     Codec(#[from] CodecError),
     /// A node's new key is not signed with its previous key.
@@ -60,7 +59,6 @@ pub enum LedgerError {
     TooFew {
         /// The number of signatures that count.
         signed: usize,
-        /// The number of voters.
         voters: usize,
         /// Whether only trusted keys were counted.
         known_only: bool,
@@ -68,7 +66,6 @@ pub enum LedgerError {
 }
 
 impl Ledger {
-    /// Whether entries of this kind affect the ledger.
     pub fn is_affected_by(kind: Kind) -> bool {
         matches!(
             kind,
@@ -138,7 +135,7 @@ impl Ledger {
         self.lost.get(&shard).map(Vec::as_slice)
     }
 
-    /// Returns a node's name and id for display.
+    /// Formats a node's name and id for error messages and reports.
     pub fn name(&self, node: NodeId) -> String {
         self.names.get(&node).map_or_else(|| format!("node {node}"), |name| format!("{name} ({node})"))
     }

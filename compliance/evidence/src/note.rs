@@ -7,10 +7,8 @@ use crate::key::Verifier;
 
 /// The maximum size of a note, in bytes. It is enough for a checkpoint with a hundred signatures.
 const MAX_BYTES: usize = 64 * 1_024;
-/// The prefix of each signature line.
 const SIGNATURE_PREFIX: &str = "\u{2014} ";
 
-/// A text and its signatures.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Note {
     /// The signed text, which ends with a newline.
@@ -28,19 +26,14 @@ pub struct Signature {
     pub bytes: Vec<u8>,
 }
 
-/// The error for a text that is not a valid signed note.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum NoteError {
-    /// The text is malformed, for the given reason.
     #[error("invalid signed note: {0}")]
     Malformed(&'static str),
 }
 
 impl Note {
     /// Parses a note without verifying its signatures.
-    ///
-    /// # Errors
-    /// Fails if the note is malformed.
     pub fn parse(note: &str) -> Result<Self, NoteError> {
         if note.len() > MAX_BYTES {
             return Err(NoteError::Malformed("too long"));
@@ -58,7 +51,6 @@ impl Note {
 }
 
 impl Note {
-    /// Whether the note has a valid signature by `key`.
     pub fn is_signed_by(&self, key: &Verifier) -> bool {
         let own = |line: &&Signature| line.name == key.name && line.key_id == key.id();
         self.signatures.iter().find(own).is_some_and(|line| key.verify(&self.text, &line.bytes))

@@ -28,9 +28,6 @@ pub fn cover(range: Range<u64>) -> Vec<Subtree> {
 
 /// Computes the hash of the tree node that spans `range`. `subtree` supplies the hashes of complete subtrees.
 ///
-/// # Errors
-/// Returns any error from `subtree`.
-///
 /// # Panics
 /// If the range is empty.
 pub fn range_hash<E>(range: Range<u64>, mut subtree: impl FnMut(Subtree) -> Result<Hash, E>) -> Result<Hash, E> {
@@ -151,7 +148,7 @@ mod tests {
         data_encoding::HEXLOWER.encode(hash)
     }
 
-    /// A tree with all its complete subtrees.
+    /// The hashes of a tree's complete subtrees, by height and then by index.
     struct Tree(Vec<Vec<Hash>>);
 
     impl Tree {

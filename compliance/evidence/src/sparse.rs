@@ -24,7 +24,6 @@ pub struct SparseTree<I> {
 }
 
 impl<I: Iterator<Item = Hash>> SparseTree<I> {
-    /// Creates an empty tree.
     pub fn new(fill: I) -> Self {
         Self { tree: Frontier::default(), fill }
     }
@@ -34,7 +33,6 @@ impl<I: Iterator<Item = Hash>> SparseTree<I> {
         self.tree.size()
     }
 
-    /// Returns the root of the entries covered so far.
     pub fn root(&self) -> Hash {
         self.tree.root()
     }

@@ -18,19 +18,14 @@ const MAX_HASHES: usize = 64;
 pub struct TlogProof {
     /// Additional data from the proof's author. The proof does not authenticate it.
     pub extra: Option<String>,
-    /// The entry's index.
     pub index: u64,
     /// The inclusion proof, starting with the leaf's sibling.
     pub hashes: Vec<Hash>,
-    /// The signed checkpoint against which the entry is proved.
+    /// The checkpoint against which the entry is proved, as a signed note.
     pub note: String,
 }
 
 impl TlogProof {
-    /// Parses a proof.
-    ///
-    /// # Errors
-    /// Fails if the text is not in the tlog-proof format.
     pub fn parse(text: &str) -> Result<Self, NoteError> {
         let malformed = NoteError::Malformed("not in the tlog-proof format");
         let (head, note) =
@@ -51,9 +46,6 @@ impl TlogProof {
     }
 
     /// Returns the checkpoint if its tree has `leaf` at the proof's index. Does not verify the signatures.
-    ///
-    /// # Errors
-    /// Fails if the checkpoint is malformed.
     pub fn verify_inclusion(&self, leaf: &Hash) -> Result<Option<(Note, Checkpoint)>, NoteError> {
         let note = Note::parse(&self.note)?;
         let checkpoint = Checkpoint::parse(&note.text)?;
