@@ -4,9 +4,7 @@
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Verdict {
     /// The item is the next one. A gap that overlaps seqs already covered is trimmed to start at `from`.
-    Next {
-        from: u64,
-    },
+    Next { from: u64 },
     /// All of the item's seqs were already covered.
     Duplicate,
     /// Seqs are missing before the item.

@@ -56,7 +56,10 @@ impl Tickets {
 }
 
 enum VoterState {
-    Running { ticket: Option<u64>, caught_up: BTreeSet<ShardId> },
+    Running {
+        ticket: Option<u64>,
+        caught_up: BTreeSet<ShardId>,
+    },
     /// The voter is unreachable, but may still be restarting.
     Unreachable,
     /// The voter has been unreachable for longer than `MAX_TURN`.

@@ -28,11 +28,7 @@ pub enum RunError {
         "this data directory belongs to cluster {ours}, but seed {seed} belongs to another cluster, {theirs}. \
          Nothing was changed. Use this node's own data directory, or an empty one to join as a new node"
     )]
-    ForeignCluster {
-        ours: ClusterId,
-        theirs: ClusterId,
-        seed: String,
-    },
+    ForeignCluster { ours: ClusterId, theirs: ClusterId, seed: String },
     /// Other nodes have recorded a later state of this node than its data directory holds.
     #[error(
         "this is an older copy of the data of node {node}: {witness} has recorded {found}. Acknowledged writes may \

@@ -59,10 +59,7 @@ pub enum OpenError {
         oldest: u8,
     },
     #[error("this directory belongs to cluster {found}, not to {expected}: check this node's data directory setting")]
-    ForeignCluster {
-        found: ClusterId,
-        expected: ClusterId,
-    },
+    ForeignCluster { found: ClusterId, expected: ClusterId },
     #[error(
         "the disk is full: {free} bytes are free, but a node needs {needed} to start: free up space, or use a larger \
          disk"
@@ -138,10 +135,7 @@ pub enum SnapshotError {
         source: CodecError,
     },
     #[error("expected chunk {expected}, received {found}; fetch the snapshot again")]
-    Order {
-        expected: u32,
-        found: u32,
-    },
+    Order { expected: u32, found: u32 },
     /// Chunks or rows are missing, surplus or out of order.
     #[error("the snapshot is incomplete or has extra data; fetch it again")]
     Incomplete,

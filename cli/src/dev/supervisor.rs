@@ -26,9 +26,16 @@ const EVENT_CAPACITY: usize = 1_024;
 pub(super) type ReplySender = oneshot::Sender<Result<String, String>>;
 
 pub(super) enum Event {
-    Exited { name: String, pid: u32, status: Option<ExitStatus> },
+    Exited {
+        name: String,
+        pid: u32,
+        status: Option<ExitStatus>,
+    },
     /// The process may still be running although its grace period is over.
-    Overdue { name: String, pid: u32 },
+    Overdue {
+        name: String,
+        pid: u32,
+    },
 }
 
 /// The state of a child process. `Down` describes how it exited.

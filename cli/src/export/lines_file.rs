@@ -22,7 +22,7 @@ struct LineIndex {
 }
 
 impl LinesFile {
-    /// Opens or creates the file, and truncates any line that an earlier writer left unfinished.
+    /// Opens or creates the file, and truncates everything after its last valid export line.
     pub(super) fn open(path: &Path) -> Result<Self> {
         let file = File::options().read(true).append(true).create(true).open(path);
         let mut file = file.with_context(|| format!("cannot open {}", path.display()))?;

@@ -22,10 +22,7 @@ pub enum ExportError {
     #[error("{0}; use the same release as the cluster, or report a bug")]
     Unreadable(String),
     #[error("{doing}")]
-    Failed {
-        doing: String,
-        source: Box<dyn Error + Send + Sync>,
-    },
+    Failed { doing: String, source: Box<dyn Error + Send + Sync> },
     #[error(transparent)]
     Io(#[from] io::Error),
     /// A line is not valid JSON.

@@ -80,9 +80,7 @@ id!(
     /// which the credential's tokens are revoked.
     CredentialId
 );
-id!(
-    GroupId
-);
+id!(GroupId);
 
 id!(
     /// The random id of a file in the file store.
@@ -92,9 +90,7 @@ id!(
     /// An audit scope, which defines the messages that an auditor may read.
     ScopeId
 );
-id!(
-    HoldId
-);
+id!(HoldId);
 id!(
     /// A named set of messages in a case.
     CollectionId

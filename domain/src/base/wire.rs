@@ -21,10 +21,7 @@ pub enum CodecError {
         "the {what} requires feature level {found}, but this release supports levels up to {NEWEST}: start a newer \
          release"
     )]
-    Level {
-        what: &'static str,
-        found: u64,
-    },
+    Level { what: &'static str, found: u64 },
     #[error("the {0} is malformed")]
     Malformed(&'static str),
     #[error("the {0} has unexpected trailing bytes")]

@@ -124,7 +124,10 @@ pub struct Commitment(pub [u8; 32]);
 /// An entry's stored content, or the commitment that remains after erasure.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Body {
-    Kept { salt: Salt, content: Envelope },
+    Kept {
+        salt: Salt,
+        content: Envelope,
+    },
     /// The content and the salt were erased. Only the commitment remains.
     Erased(Commitment),
 }

@@ -16,13 +16,29 @@ use crate::meta::{MetaView, NodeInfo, NodeState, ShardPlace, Shift};
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Step {
     /// Replace the shard's voter on `from` with a voter on `to`.
-    MoveReplica { shard: ShardId, from: NodeId, to: NodeId },
+    MoveReplica {
+        shard: ShardId,
+        from: NodeId,
+        to: NodeId,
+    },
     /// Add a voter on `to`, because the shard has too few.
-    AddReplica { shard: ShardId, to: NodeId },
+    AddReplica {
+        shard: ShardId,
+        to: NodeId,
+    },
     /// Remove the voter on `from`, for which there is no replacement node.
-    RemoveReplica { shard: ShardId, from: NodeId },
-    AddObserver { shard: ShardId, to: NodeId },
-    RemoveObserver { shard: ShardId, from: NodeId },
+    RemoveReplica {
+        shard: ShardId,
+        from: NodeId,
+    },
+    AddObserver {
+        shard: ShardId,
+        to: NodeId,
+    },
+    RemoveObserver {
+        shard: ShardId,
+        from: NodeId,
+    },
     /// Retire a node that has no replicas left.
     Retire(NodeId),
 }

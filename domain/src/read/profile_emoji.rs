@@ -18,7 +18,8 @@ pub struct ProfileEmoji {
 }
 
 impl ProfileEmoji {
-    /// Reads the messages above the seq `after`. A room that is not a profile history has none.
+    /// Loads when each emoji posted after the seq `after` was available. The result is empty unless the room is a
+    /// profile history.
     pub fn load<R: Rows>(rows: &R, meta: Option<&R>, room: RoomId, after: u64) -> Result<Self, R::Error> {
         let (mut messages, mut periods) = (Vec::new(), BTreeMap::new());
         let Some((meta, creator)) = meta.zip(labels::profile_owner(rows, room)?) else { return Ok(Self { periods }) };

@@ -93,9 +93,9 @@ async fn forward(node: &ClusterMember, shard: &ShardHandle, waiting: Deferred) -
     shard.record_for_meta(PersonId::SYSTEM, request, Action::PassOn { index }, &none).await.ok().map(drop)
 }
 
-/// Returns whether `meta` committed the command or refused it, or `None` if the outcome is unknown. Waits until a
-/// committed command is in this node's view, so that routers learn of it from `meta` before it is removed from the
-/// office's deferred commands.
+/// Returns `Some(true)` if `meta` committed the command, `Some(false)` if it refused, and `None` if the outcome is
+/// unknown. Waits until this node's view has the command, so that routers see it before it leaves the deferred
+/// commands.
 async fn commit(node: &ClusterMember, command: MetaCommand) -> Option<bool> {
     let kind = command.action.kind().name();
     match meta::propose(node, command).await.ok()? {

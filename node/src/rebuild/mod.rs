@@ -88,10 +88,7 @@ pub enum RebuildError {
     #[error("{0}")]
     Wrong(String),
     #[error("{what}: {source}")]
-    Io {
-        what: String,
-        source: std::io::Error,
-    },
+    Io { what: String, source: std::io::Error },
 }
 
 impl RebuildError {

@@ -13,9 +13,7 @@ use crate::raft::StartError;
 pub enum ProposeError {
     /// Not proposed, because this replica is not the leader. Retry at the leader.
     #[error("this node does not lead the shard; the leader is {}", describe_leader(.leader))]
-    NotLeader {
-        leader: Option<u64>,
-    },
+    NotLeader { leader: Option<u64> },
     /// Not proposed, because too many requests are queued. Retry later.
     #[error("the shard is overloaded; try again in {retry_after:?}")]
     Overloaded {
@@ -79,9 +77,7 @@ fn describe_leader(leader: &Option<u64>) -> String {
 pub enum ReadError {
     /// This replica is not the leader. Retry at the leader.
     #[error("this node does not lead the shard; the leader is {}", describe_leader(.leader))]
-    NotLeader {
-        leader: Option<u64>,
-    },
+    NotLeader { leader: Option<u64> },
     /// No quorum has confirmed this replica's leadership within the election timeout, so another node may lead by now.
     #[error("the leader cannot reach a quorum; try again on this or another node")]
     NoQuorum,
@@ -98,9 +94,7 @@ pub enum ReadError {
 pub enum MembershipError {
     /// Only the leader changes its shard's membership.
     #[error("this node does not lead the shard; the leader is {}", describe_leader(.leader))]
-    NotLeader {
-        leader: Option<u64>,
-    },
+    NotLeader { leader: Option<u64> },
     #[error("another membership change is in progress for the shard; try again later")]
     InProgress,
     /// The shard's placement has changed since this change began.
@@ -109,10 +103,7 @@ pub enum MembershipError {
     #[error(
         "cannot add a replica on node {node}, which has been unreachable for {after:?}; start it, or decommission it"
     )]
-    Silent {
-        node: u64,
-        after: Duration,
-    },
+    Silent { node: u64, after: Duration },
     /// The voter that should take over the leadership lacks entries or is unreachable.
     #[error(
         "node {node} is unreachable or lacks entries of the shard; try again when it has caught up, or choose another node"
@@ -120,10 +111,7 @@ pub enum MembershipError {
     Behind { node: u64 },
     /// The operation timed out. A retry resumes where it stopped.
     #[error("{what} took longer than {after:?}; try again")]
-    TimedOut {
-        what: &'static str,
-        after: Duration,
-    },
+    TimedOut { what: &'static str, after: Duration },
     #[error("invalid membership change: {0}")]
     Refused(String),
     #[error("the shard has stopped on this node: {0}")]

@@ -41,7 +41,7 @@ pub const FOREIGN_ORIGIN: &str = "FOREIGN_ORIGIN";
 pub const BOOK_INVALID: &str = "BOOK_INVALID";
 /// A new password is too short, or easy to guess.
 pub const BAD_PASSWORD: &str = "BAD_PASSWORD";
-/// The user name or password is wrong, or the passkey is unknown.
+/// A sign-in was refused: the password, passkey or invitation is wrong, expired or already used.
 pub const SIGN_IN_REFUSED: &str = "SIGN_IN_REFUSED";
 /// This sign-in method is not enabled here.
 pub const SIGN_IN_UNAVAILABLE: &str = "SIGN_IN_UNAVAILABLE";

@@ -18,10 +18,7 @@ pub enum RecordError {
     },
     /// No node responded within the retry timeout.
     #[error("no response within {waited_s} s; last error: {why}")]
-    Unreachable {
-        waited_s: u64,
-        why: String,
-    },
+    Unreachable { waited_s: u64, why: String },
     /// The nodes report a different cluster id than before.
     #[error(
         "the nodes now belong to cluster {found} instead of {known}: it was restored from a backup, or it is a \

@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn lists_each_test_by_its_sentence_or_else_its_name() {
+    fn lists_each_test_by_its_promise_comment_or_else_its_name() {
         let code = [
             "// Promise durable: It is kept",
             "// over a restart.",

@@ -24,9 +24,7 @@ pub enum ThrottleAction {
         conversations: u64,
     },
     /// Lifts a sender's block.
-    Release {
-        person: PersonId,
-    },
+    Release { person: PersonId },
 }
 
 impl ThrottleAction {

@@ -13,9 +13,15 @@ use crate::model::field::Field;
 /// The change that an approval request makes once it is approved.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ApprovalAction {
-    SetOperator { person: PersonId, operator: bool },
+    SetOperator {
+        person: PersonId,
+        operator: bool,
+    },
     /// Grants or revokes the records officer role.
-    SetOfficer { person: PersonId, officer: bool },
+    SetOfficer {
+        person: PersonId,
+        officer: bool,
+    },
     GrantScope(ScopeId),
     LiftHold(HoldId),
     ShortenRetention {
@@ -24,7 +30,9 @@ pub enum ApprovalAction {
         rule: Option<u64>,
     },
     /// Activates a policy version, which replaces the active policy.
-    ActivatePolicy { version: u64 },
+    ActivatePolicy {
+        version: u64,
+    },
     /// Sets a minimum retention period.
     SetMinRetention {
         target: RetentionTarget,

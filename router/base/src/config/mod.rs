@@ -116,11 +116,7 @@ pub enum ConfigError {
         "{key} is {address}, which is not loopback, and {missing} is not set: configure TLS certificates, or set \
          allow_plaintext = true if a proxy in front of this router provides encryption"
     )]
-    Plaintext {
-        key: &'static str,
-        address: String,
-        missing: &'static str,
-    },
+    Plaintext { key: &'static str, address: String, missing: &'static str },
     /// The key set would be fetched in plaintext, so an attacker on the path could replace it.
     #[error(
         "jwks is {0}, which is neither https nor loopback, so an attacker on the network could forge tokens: use an \

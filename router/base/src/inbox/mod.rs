@@ -20,7 +20,10 @@ use crate::own_update::OwnUpdate;
 /// An event that is not stored, and may be dropped when the client is slow.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum SoftEvent {
-    Typing { room: RoomId, person: PersonId },
+    Typing {
+        room: RoomId,
+        person: PersonId,
+    },
     Presence {
         person: PersonId,
         /// As `hansard.v1.Availability`.

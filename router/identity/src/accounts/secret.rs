@@ -122,7 +122,7 @@ mod tests {
     // Promise secrets-stay-secret: Only a browser's session can create its page token, and the audit log contains no
     // secret or password.
     #[test]
-    fn page_token_verifies_only_with_its_session_key() {
+    fn browser_access_token_verifies_only_with_its_session_key() {
         let (own, other) = (Secret([1; 32]), Secret([2; 32]));
         assert_eq!(Secret::parse(&own.text()), Some(own.clone()));
         let text = own.page_token(1_800_000_000);

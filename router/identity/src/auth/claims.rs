@@ -39,10 +39,7 @@ pub enum TokenError {
     Forged,
     /// A required claim is missing or has the wrong type.
     #[error("the token needs the claim `{claim}`, {wanted}")]
-    Claim {
-        claim: &'static str,
-        wanted: &'static str,
-    },
+    Claim { claim: &'static str, wanted: &'static str },
     #[error("the token needs the claim `{0}`, a string of 1 to 256 bytes that identifies the user")]
     NoPerson(String),
     #[error("the token is from another issuer: its `iss` must be exactly {0:?}")]
