@@ -231,7 +231,7 @@ fn track_abandoned(abandoned: &mut HashMap<Key, Abandoned>, key: Key, pending: &
     }
 }
 
-/// Returns the same refusal that the server gives for a reused request id.
+/// Returns a local refusal with the server's reason for a reused request id.
 fn reused() -> ClientError {
     let message = "this request id was just used for a different request; nothing was sent, so use a new id";
     ClientError::Refused(Box::new(Detail::local(REQUEST_REUSED, message)))

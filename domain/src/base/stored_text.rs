@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn stored_names_are_unchanged() {
+    fn stored_strings_match_the_pinned_file() {
         let domains = [FAILOVER_ROOM_DOMAIN, FAILOVER_MARK_DOMAIN, AVATAR_ERASURE_DOMAIN, GROUP_DM_DOMAIN];
         let mut names = domains.map(|domain| std::str::from_utf8(domain).unwrap()).to_vec();
         names.extend([KEY_LIST_HEADER, FAILOVER_SOURCE, FAILOVER_IMMEDIATE, FAILOVER_AFTER_LEASE]);

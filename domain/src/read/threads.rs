@@ -98,7 +98,7 @@ pub(super) fn summary<R: Rows>(
 }
 
 /// Builds a thread's summary. The stored count is used if the reader may see the whole thread. Otherwise, the visible
-/// replies are counted.
+/// replies are counted, up to `MAX_PAGE`.
 fn view<R: Rows>(
     rows: &R,
     room: RoomId,

@@ -188,7 +188,7 @@ impl Fixture {
 // Promise acks-survive-office-loss.
 // Promise failover-loses-little.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn acked_messages_survive_failover_interrupted_by_crashes() {
+async fn acked_messages_survive_forced_failover_interrupted_by_crashes() {
     let mut company = Fixture::start(3_600, true).await;
     for gone in [false, true] {
         assert_eq!(

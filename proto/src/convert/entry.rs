@@ -236,7 +236,7 @@ mod tests {
         }
 
         #[test]
-        fn converting_arbitrary_bytes_never_panics(bytes: Vec<u8>, content: Vec<u8>, id: Vec<u8>) {
+        fn converting_arbitrary_wire_entries_never_panics(bytes: Vec<u8>, content: Vec<u8>, id: Vec<u8>) {
             if let Ok(wire) = wire::Entry::decode(bytes.as_slice()) {
                 let _ = Entry::try_from(&wire);
                 let _ = event_from_wire(RoomId::default(), &wire);

@@ -37,7 +37,8 @@ pub(super) fn check(case: &Case<'_>) -> Vec<String> {
 /// Whether a provisional message must survive. Edits need not: a newer edit supersedes an older one, and another device
 /// may hold its message.
 fn must_survive(case: &Case<'_>, done: &Operation) -> bool {
-    // A device cannot resend for a revoked user, or into a room whose creation was lost.
+    // If only devices survive, they must resend. They cannot do so for the users after `PATIENT`, who are revoked or in
+    // no room, or in a room whose creation was lost.
     let can_resend = done.client <= PATIENT && case.evidence.rooms.contains_key(&done.room);
     done.op == Op::Send && (can_resend || case.story.survivors != Survivors::Devices)
 }
