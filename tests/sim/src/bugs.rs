@@ -18,14 +18,14 @@ use crate::{child_output::violations, offices::FIRST_SEED};
 /// The maximum number of seeds per bug. The rarest bug shows in about one seed in twenty.
 pub(crate) const SEEDS: u64 = 100;
 
-/// The bugs that the simulation may miss because another safeguard masks them, with the test that detects each.
+/// The bugs that the simulation may miss because another safeguard masks them, with the tests that detect each.
 const ELSEWHERE: [(Bug, &str); 6] = [
-    (Bug::DamageTruncatesLog, "storage/tests/damage.rs: the state knows what the log held"),
-    (Bug::OwnRowsUnchecked, "storage/tests/snapshot.rs: chunks that are here are those that were sent"),
-    (Bug::LogPurgedDuringTransfer, "node/src/shard/tests/transfers.rs: one copy is enough, however long it takes"),
-    (Bug::NoteDeletesFile, "cli/src/worker/unsent.rs: no file of a message goes by a note"),
-    (Bug::RecoveryByOldVoters, "node/src/rebuild/remains.rs: the log says whose disks it takes"),
-    (Bug::RetiredNodeVotes, "node/tests/cluster/incarnations.rs: a decommissioned node is not heard"),
+    (Bug::DamageTruncatesLog, "storage/tests/damage.rs"),
+    (Bug::OwnRowsUnchecked, "storage/tests/snapshot.rs"),
+    (Bug::LogPurgedDuringTransfer, "node/src/shard/tests/transfers.rs"),
+    (Bug::NoteDeletesFile, "cli/src/worker/unsent.rs"),
+    (Bug::RecoveryByOldVoters, "node/src/rebuild/remains.rs"),
+    (Bug::RetiredNodeVotes, "node/tests/cluster/incarnations.rs"),
 ];
 
 /// The bugs that no seed can trigger: a run has no files, and ends before the log has waited for a copy.
