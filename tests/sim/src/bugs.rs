@@ -114,7 +114,7 @@ fn hunt(bug: Bug, first: u64, seeds: u64) -> Result<Option<Caught>> {
         return Ok(None);
     }
     let limits = WITHIN_LIMITS.contains(&bug);
-    let first = first % FIRST_SEED + if OF_OFFICES.contains(&bug) { FIRST_SEED } else { 0 };
+    let first = first % FIRST_SEED + if OFFICE_BUGS.contains(&bug) { FIRST_SEED } else { 0 };
     for seed in first..first + seeds {
         let Some(invariants) = violated(Some(bug), seed, limits)? else { continue };
         if !limits || violated(None, seed, limits)?.is_none() {
