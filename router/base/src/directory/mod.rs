@@ -5,6 +5,7 @@ mod office;
 #[cfg(test)]
 mod office_tests;
 mod reports;
+mod revocations;
 mod revoked;
 mod routers;
 mod state;

@@ -3,7 +3,6 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use hansard_domain::limits::{REVOKED_TOKEN_GRACE_S, REVOKED_TOKEN_LIFE_S};
 use hansard_domain::placement::HomeSlots;
 use hansard_domain::{ClusterId, NodeId, PersonId, RoomId, ShardId};
 use hansard_proto::cluster::v1 as edge;
@@ -11,14 +10,11 @@ use hansard_runtime::{Clock, Moment};
 
 use super::office::{IsolatedOffice, OfficeState};
 use super::reports::NodeReports;
-use super::revoked::Revoked;
+use super::revocations::Revocations;
 use super::routers::RouterList;
 use crate::conn_id::ConnId;
 use crate::limits::{DIRECTORY_CONFIRM_TIMEOUT, DIRECTORY_DEAD, DIRECTORY_STALE};
 use crate::principal::Principal;
-
-/// Lower bound on the count used to schedule sweeps of expired tokens; a small set is not worth sweeping.
-const MIN_SWEEP_SIZE: usize = 1_024;
 
 /// How long after `meta` last confirmed the directory a router counts as connected, even if its office reports
 /// isolation. This is three heartbeats.
@@ -95,14 +91,7 @@ pub struct State {
     placement: Option<edge::Placement>,
     moved: HashMap<RoomId, usize>,
     leaders: HashMap<ShardId, KnownLeader>,
-    /// The ids of revoked tokens, each with its expiry in Unix seconds.
-    pub(super) tokens: HashMap<String, i64>,
-    /// The size of `tokens` after the last sweep of expired ones.
-    unexpired: usize,
-    people: HashMap<PersonId, Revoked>,
-    /// Revocations that `meta` reported at login. They may be newer than the updates from links, but only those updates
-    /// close sessions.
-    logins: HashMap<PersonId, Revoked>,
+    pub(super) revocations: Revocations,
     /// When a quorum of meta last confirmed this state.
     fresh: Option<Moment>,
     pub(super) office: OfficeState,
@@ -148,16 +137,13 @@ impl State {
             self.fresh = Some(Moment::now(clock));
             self.office.end_isolation();
         }
-        for revocation in message.revoked {
-            self.revoke(revocation, clock, &mut changes);
-        }
+        self.revocations.merge(message.revoked, clock, &mut changes);
         if let Some(list) = message.office_revoked {
             self.office.replace(list, clock, &mut changes);
         }
         if let Some(update) = &message.office {
             self.office.apply_update(update, clock);
         }
-        self.forget_expired(seconds(clock));
         for leader in message.leaders {
             self.merge_leader(&leader, &mut changes);
         }
@@ -322,32 +308,6 @@ impl State {
         home_in(self.placement.as_ref()?, shard)
     }
 
-    pub fn token_revoked(&self, token_id: &str) -> bool {
-        self.tokens.contains_key(token_id) || self.office.has_revoked(token_id)
-    }
-
-    /// Returns the second before which this user's tokens are revoked (0 if none are), and the user's highest known
-    /// epoch.
-    pub fn person_revoked(&self, person: PersonId, clock: &dyn Clock) -> (i64, u64) {
-        let revoked = [self.people.get(&person), self.logins.get(&person), self.office.revocation_of(person)]
-            .into_iter()
-            .flatten();
-        revoked.fold((0, 0), |(not_before_s, epoch), revoked| {
-            (revoked.not_before_s(clock).max(not_before_s), revoked.epoch().max(epoch))
-        })
-    }
-
-    /// Moves the revocation that `meta` reported at login out of `view` into the directory, where later checks find it
-    /// together with its age.
-    pub(crate) fn record_login(&mut self, view: &mut edge::PersonView, clock: &dyn Clock) {
-        let Ok(person) = PersonId::from_slice(&view.person) else { return };
-        let not_before_s = std::mem::take(&mut view.not_before_s);
-        if not_before_s > 0 {
-            let revoked = Revoked::new(not_before_s, view.epoch, clock);
-            self.logins.entry(person).or_insert(revoked).merge(revoked);
-        }
-    }
-
     fn leader(&self, shard: ShardId) -> Option<NodeId> {
         self.leaders.get(&shard).map(|known| known.node).filter(|node| *node != 0)
     }
@@ -412,49 +372,11 @@ impl State {
         self.office.keep_if(|shard| home_in(&placement, shard).is_some());
         self.placement = Some(placement);
     }
-
-    fn revoke(&mut self, revocation: edge::Revocation, clock: &dyn Clock, changes: &mut Changes) {
-        if !revocation.token_id.is_empty() {
-            let expires_s = match revocation.expires_s {
-                0 => seconds(clock).saturating_add(REVOKED_TOKEN_LIFE_S),
-                reported => reported,
-            };
-            match self.tokens.get_mut(&revocation.token_id) {
-                Some(known) => *known = expires_s.max(*known),
-                None => {
-                    self.tokens.insert(revocation.token_id.clone(), expires_s);
-                    changes.tokens.push(revocation.token_id);
-                }
-            }
-        }
-        if let Ok(person) = PersonId::from_slice(&revocation.person) {
-            let reported = Revoked::new(revocation.not_before_s, revocation.epoch, clock);
-            let known = self.people.entry(person).or_insert_with(|| Revoked::new(0, 0, clock));
-            let ends_tokens = revocation.not_before_s > known.raw_not_before_s();
-            if known.merge(reported) {
-                let people = if ends_tokens { &mut changes.people } else { &mut changes.renewed };
-                people.push((person, known.epoch()));
-            }
-        }
-    }
-
-    /// Sweeps expired tokens once the set has doubled since the last sweep, which amortises the cost of the full scan.
-    fn forget_expired(&mut self, now_s: i64) {
-        if self.tokens.len() > 2 * self.unexpired.max(MIN_SWEEP_SIZE) {
-            self.tokens.retain(|_, expires_s| expires_s.saturating_add(REVOKED_TOKEN_GRACE_S) >= now_s);
-            self.unexpired = self.tokens.len();
-        }
-    }
 }
 
 fn home_in(placement: &edge::Placement, shard: ShardId) -> Option<&str> {
     let place = placement.shards.iter().find(|place| *place.shard == *shard.as_bytes())?;
     Some(place.home.as_str()).filter(|home| !home.is_empty())
-}
-
-/// Returns the wall-clock time in Unix seconds, for comparing with expiry times.
-fn seconds(clock: &dyn Clock) -> i64 {
-    clock.now_us().div_euclid(1_000_000)
 }
 
 impl KnownLeader {

@@ -106,7 +106,7 @@ fn revocations_merge_in_parts_and_expire_with_their_tokens() {
         let revoked = (0..1_000).map(|n| token(&format!("{hour} {n}"), now_s + 60)).collect();
         state.merge(part(revoked), &clock);
         assert!(state.token_revoked(&format!("{hour} 0")));
-        assert!(state.tokens.len() <= 4_000, "{}", state.tokens.len());
+        assert!(state.revocations.tokens.len() <= 4_000, "{}", state.revocations.tokens.len());
     }
     assert!(!state.token_revoked("a") && state.token_revoked("b"), "its expiry is unknown");
 }
