@@ -61,7 +61,7 @@ impl World {
         let (stamp_us, level) = (self.now_us, self.level);
         let command = MetaCommand { request, actor, stamp_us, level, rule, salt: Salt([9; 32]), action };
         assert_eq!(MetaCommand::decode(&command.encode()).as_ref(), Ok(&command));
-        let before = self.rows.clone();
+        let (before, view_before) = (self.rows.clone(), self.meta.view().clone());
         let Ok(applied) = self.meta.apply(&self.rows, &[&MetaBatch { commands: vec![command] }]);
         self.rows.commit(&applied.changes);
         if let MetaOutcome::Refused(refusal) = applied.outcomes[0] {
@@ -71,6 +71,9 @@ impl World {
             };
             assert_eq!(kept(&self.rows), kept(&before), "{refusal:?} changes nothing");
         }
+        let view = self.meta.view();
+        let has_revoked = view.tokens != view_before.tokens || view.people != view_before.people;
+        assert!(!has_revoked || view.revision > view_before.revision, "routers receive revocations by revision");
         let Ok(reloaded) = Meta::load(&self.rows);
         assert_eq!((reloaded.view(), reloaded.record_root()), (self.meta.view(), self.meta.record_root()));
         applied.outcomes[0]

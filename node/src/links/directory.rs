@@ -58,7 +58,10 @@ impl DirectoryHub {
         let link = self.links.open(hello, outbox)?;
         let update = state.view.as_deref().map(directory_updates::all).unwrap_or_default();
         let update = Directory { leaders: wire_leaders(&state.leaders), ..update };
-        link.outbox.begin_directory(state.view.clone().unwrap_or_default(), update);
+        link.outbox.directory_at(&state.view.clone().unwrap_or_default(), update);
+        if !hello.requests_revocations {
+            link.outbox.send_revocations_after(0);
+        }
         self.broadcast(&self.links.addresses());
         Some(link)
     }
@@ -105,7 +108,7 @@ impl DirectoryHub {
         let mut state = self.state.lock();
         let before = state.view.replace(view.clone());
         if let Some(update) = directory_updates::since(before.as_deref(), &view) {
-            self.broadcast(&update);
+            self.broadcast_at(&view, &update);
         }
     }
 
@@ -115,10 +118,9 @@ impl DirectoryHub {
     }
 
     fn broadcast_fresh(&self, view: Arc<MetaView>) {
-        let revision = view.revision;
         // Send the confirmed state before the notice that it is fresh.
-        self.applied(view);
-        self.broadcast(&Directory { revision, fresh: true, ..Directory::default() });
+        self.applied(view.clone());
+        self.broadcast_at(&view, &Directory { revision: view.revision, fresh: true, ..Directory::default() });
     }
 
     /// Sends the office's status to the routers of this node's site. Routers that do not have the version `changed_us`
@@ -139,6 +141,12 @@ impl DirectoryHub {
                 let (office, office_revoked) = (update.clone(), is_new.then(&revoked));
                 link.outbox.directory(Directory { office, office_revoked, ..Directory::default() });
             }
+        }
+    }
+
+    fn broadcast_at(&self, view: &Arc<MetaView>, update: &Directory) {
+        for link in self.links.all() {
+            link.outbox.directory_at(view, update.clone());
         }
     }
 

@@ -26,6 +26,8 @@ pub(crate) struct Link {
     pub(crate) client_address: String,
     /// The router's WebSocket address for clients. Empty if the router reported none.
     pub(crate) client_ws_address: String,
+    /// Whether the router can route the ids of added shards.
+    pub(crate) knows_added_shards: bool,
     /// The queue of messages to the router.
     pub(crate) outbox: Arc<Outbox>,
     pub(crate) feed: Arc<LinkFeed>,
@@ -56,6 +58,7 @@ impl Links {
             site: hello.site.clone(),
             client_address: hello.client_address.clone(),
             client_ws_address: hello.client_ws_address.clone(),
+            knows_added_shards: hello.knows_added_shards,
             outbox: outbox.clone(),
             feed: LinkFeed::new(id, outbox),
             office_revoked_us: AtomicI64::new(0),

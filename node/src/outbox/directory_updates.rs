@@ -22,11 +22,9 @@ pub(crate) fn all(view: &MetaView) -> Directory {
     }
 }
 
-/// Builds the update from `before` to `now`, or returns `None` if nothing has changed.
+/// Builds the update from `before` to `now`, except for revocations. Returns `None` if nothing has changed.
 pub(crate) fn since(before: Option<&MetaView>, now: &MetaView) -> Option<Directory> {
-    let Some(before) = before else {
-        return Some(Directory { revoked: revoked_since(&MetaView::default(), now), ..all(now) });
-    };
+    let Some(before) = before else { return Some(all(now)) };
     if before.revision == now.revision {
         return None;
     }
@@ -40,7 +38,6 @@ pub(crate) fn since(before: Option<&MetaView>, now: &MetaView) -> Option<Directo
         placement: moved.then(|| placement(now)),
         for_load_tests: now.for_load_tests,
         feature_level: now.level(),
-        revoked: revoked_since(before, now),
         notice: now.notice.as_ref().filter(|_| before.notice != now.notice).map(notice),
         ..Directory::default()
     })
@@ -59,6 +56,8 @@ fn placement(view: &MetaView) -> Placement {
         voters: place.voters.clone(),
         home: place.home.as_ref().map(|home| home.site.clone()).unwrap_or_default(),
         observers: place.observers.clone(),
+        weight: Some(place.weight),
+        confined: place.confined.clone(),
         rescues: view.failover_counts.get(&place.shard).map_or(0, |count| count.failovers),
     };
     let moved =
@@ -72,11 +71,11 @@ fn placement(view: &MetaView) -> Placement {
     }
 }
 
-fn revoked_since(before: &MetaView, now: &MetaView) -> Vec<Revocation> {
-    let tokens = now.tokens.iter().filter(|(token, expires_s)| before.tokens.get(*token) != Some(expires_s));
-    let tokens = tokens.map(|(token, expires_s)| revoked_token(token, *expires_s));
-    let people = now.people.iter().filter(|(person, epoch)| before.people.get(person) != Some(epoch));
-    tokens.chain(people.map(|(person, epoch)| revoked_person(*person, *epoch))).collect()
+/// Lists at least the revocations that a router lacks if it has all of those up to `revision`.
+pub(super) fn revoked_after(view: &MetaView, revision: u64) -> Box<dyn Iterator<Item = Revocation> + Send> {
+    let tokens = view.tokens.changed_after(revision).map(|(token, expires_s)| revoked_token(&token, expires_s));
+    let people = view.people.changed_after(revision).map(|(person, epoch)| revoked_person(person, epoch));
+    Box::new(tokens.chain(people))
 }
 
 pub(crate) fn revoked_token(token: &str, expires_s: i64) -> Revocation {
@@ -105,14 +104,15 @@ mod tests {
     #[test]
     fn incremental_directory_update_contains_only_changes() {
         let mut before = MetaView { cluster: Some(ClusterId::from_bytes([1; 16])), revision: 3, ..MetaView::default() };
-        before.tokens.insert("old".into(), 9);
+        before.tokens.insert("old", 9, 3);
         let mut now = MetaView { revision: 4, ..before.clone() };
-        now.tokens.insert("new".into(), 9);
-        now.people.insert(PersonId::from_bytes([5; 16]), PersonEpoch { epoch: 1, not_before_s: 7 });
+        now.tokens.insert("new", 9, 4);
+        now.people.insert(PersonId::from_bytes([5; 16]), PersonEpoch { epoch: 1, not_before_s: 7 }, 4);
         assert_eq!(since(Some(&before), &before), None);
         let update = since(Some(&before), &now).unwrap();
-        assert_eq!((update.revision, update.placement.is_none(), update.revoked.len()), (4, true, 2));
-        assert_eq!(update.revoked[0].token_id, "new");
-        assert_eq!(since(None, &now).unwrap().revoked.len(), 3);
+        assert_eq!((update.revision, update.placement.is_none()), (4, true));
+        let revoked = |revision| revoked_after(&now, revision).map(|revoked| revoked.token_id).collect::<Vec<_>>();
+        assert_eq!(revoked(3), ["new", ""]);
+        assert_eq!(revoked(0), ["old", "new", ""]);
     }
 }

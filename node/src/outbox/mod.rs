@@ -163,15 +163,21 @@ impl Outbox {
         self.change(|state| state.feeds.push_back((room, Item::Ended(why))));
     }
 
-    /// Queues the router's first directory update, with all earlier revocations.
-    pub(crate) fn begin_directory(&self, view: Arc<MetaView>, update: Directory) {
+    /// Queues a directory update that reflects `view`. The router receives it after the revocations of `view`.
+    pub(crate) fn directory_at(&self, view: &Arc<MetaView>, update: Directory) {
         self.change(|state| {
-            state.directory.begin(view);
+            state.directory.advance(view);
             state.directory.add(update);
         });
     }
 
-    /// Queues a directory update, merging it with any pending update.
+    /// Starts sending revocations to a router that has all of those up to `revision`. Until then, it is sent only the
+    /// leaders.
+    pub(crate) fn send_revocations_after(&self, revision: u64) {
+        self.change(|state| state.directory.start_after(revision));
+    }
+
+    /// Queues a directory update without a revision, merging it with any pending update.
     pub(crate) fn directory(&self, update: Directory) {
         self.change(|state| state.directory.add(update));
     }

@@ -1,13 +1,14 @@
-//! Directory updates that are queued for a router. Revocations accumulate over the years, so they are sent in parts.
-//! The revision and the freshness flag are sent with the last part.
+//! Directory updates that are queued for a router.
+//!
+//! Revocations are not queued. They are read from the newest view when the link can take them, starting after the
+//! revision that the router has, and sent in parts. The revision and the freshness flag are sent with the last part.
 
-use std::{
-    collections::VecDeque,
-    ops::Bound::{Excluded, Unbounded},
-    sync::Arc,
+use std::sync::Arc;
+
+use hansard_domain::{
+    bug::{self, Bug},
+    meta::MetaView,
 };
-
-use hansard_domain::{PersonId, meta::MetaView};
 use hansard_proto::cluster::v1::{Directory, Revocation};
 use prost::Message;
 
@@ -23,22 +24,31 @@ const FIELD_BYTES: usize = 3;
 /// The updates that are queued for one link, merged as far as possible.
 #[derive(Default)]
 pub(super) struct PendingDirectory {
-    /// Revocations from before the link opened that have not been sent yet.
-    backlog: Option<RevocationCursor>,
-    /// Revocations made since the link opened.
-    revoked: VecDeque<Revocation>,
+    /// The newest state of `meta`. No queued update has a later revision.
+    view: Arc<MetaView>,
+    /// Once `unsent` is drained, the router has all revocations up to this revision. `None` until it has reported one.
+    revision: Option<u64>,
+    unsent: Option<Box<dyn Iterator<Item = Revocation> + Send>>,
     /// All other changes, merged into one update.
     update: Option<Directory>,
 }
 
 impl PendingDirectory {
-    /// Queues all existing revocations for a new link.
-    pub(super) fn begin(&mut self, view: Arc<MetaView>) {
-        self.backlog = Some(RevocationCursor { view, token: None, person: None });
+    /// Starts sending revocations to a router that has all of those up to `revision`. Only the first call counts.
+    pub(super) fn start_after(&mut self, revision: u64) {
+        let revision = if revision > 0 && bug::is(Bug::DifferenceSkippedOnRelink) { u64::MAX } else { revision };
+        // A router that is ahead of this node may know a history that was rolled back, so it gets every later change.
+        self.revision.get_or_insert(revision.min(self.view.revision));
     }
 
-    pub(super) fn add(&mut self, mut update: Directory) {
-        self.revoked.extend(std::mem::take(&mut update.revoked));
+    /// Sets the state from which revocations are read. An update with its revision must follow.
+    pub(super) fn advance(&mut self, view: &Arc<MetaView>) {
+        if view.revision > self.view.revision {
+            self.view = view.clone();
+        }
+    }
+
+    pub(super) fn add(&mut self, update: Directory) {
         let Some(waiting) = &mut self.update else {
             self.update = Some(update);
             return;
@@ -65,49 +75,34 @@ impl PendingDirectory {
         }
     }
 
-    /// Returns the next message, or `None` if no update is pending.
+    /// Returns the next message, or `None` if there is nothing to send yet.
     pub(super) fn take(&mut self) -> Option<Directory> {
-        let update = self.update.as_mut()?;
+        self.update.as_ref()?;
         let (mut revoked, mut bytes) = (Vec::new(), 0);
         while bytes < PART_BYTES
-            && let Some(next) =
-                self.backlog.as_mut().and_then(RevocationCursor::next).or_else(|| self.revoked.pop_front())
+            && let Some(next) = self.next_revocation()
         {
             bytes += next.encoded_len() + FIELD_BYTES;
             revoked.push(next);
         }
-        if bytes < PART_BYTES {
-            self.backlog = None;
+        if bytes < PART_BYTES && self.revision.is_some() {
             return self.update.take().map(|update| Directory { revoked, ..update });
         }
-        // Leader changes are sent with the first part, because calls are waiting for them.
-        Some(Directory { revoked, leaders: std::mem::take(&mut update.leaders), ..Directory::default() })
+        // Leader changes do not wait for the revocations, because calls are waiting for them.
+        let leaders = std::mem::take(&mut self.update.as_mut()?.leaders);
+        (!revoked.is_empty() || !leaders.is_empty()).then(|| Directory { revoked, leaders, ..Directory::default() })
     }
-}
 
-/// A cursor over a view's revocations, which yields the tokens first and then the users.
-struct RevocationCursor {
-    view: Arc<MetaView>,
-    token: Option<String>,
-    person: Option<PersonId>,
-}
-
-impl RevocationCursor {
-    fn next(&mut self) -> Option<Revocation> {
-        let tokens = match &self.token {
-            Some(last_sent) => self.view.tokens.range::<String, _>((Excluded(last_sent), Unbounded)).next(),
-            None => self.view.tokens.first_key_value(),
-        };
-        if let Some((token, expires_s)) = tokens {
-            self.token = Some(token.clone());
-            return Some(directory_updates::revoked_token(token, *expires_s));
+    fn next_revocation(&mut self) -> Option<Revocation> {
+        loop {
+            if let Some(next) = self.unsent.as_mut().and_then(|unsent| unsent.next()) {
+                return Some(next);
+            }
+            self.unsent = None;
+            let behind = self.revision.filter(|revision| *revision < self.view.revision)?;
+            self.unsent = Some(directory_updates::revoked_after(&self.view, behind));
+            self.revision = Some(self.view.revision);
         }
-        let (person, epoch) = match &self.person {
-            Some(last_sent) => self.view.people.range((Excluded(last_sent), Unbounded)).next()?,
-            None => self.view.people.first_key_value()?,
-        };
-        self.person = Some(*person);
-        Some(directory_updates::revoked_person(*person, *epoch))
     }
 }
 
@@ -116,26 +111,82 @@ mod tests {
     use std::collections::BTreeSet;
 
     use hansard_domain::{
-        ClusterId, RoomId, ShardId,
+        ClusterId, PersonId, RoomId, ShardId,
         limits::{
             MAX_MOVED_ROOMS, MAX_NODE_TEXT_BYTES, MAX_NODES, MAX_OBSERVERS, MAX_OFFICE_BYTES, MAX_REVOKED_TOKENS,
             MAX_SHARDS, MAX_TOKEN_ID_BYTES, MAX_VOTERS, SLOTS,
         },
         meta::{Form, Home, MovedRoom, Node, NodeInfo, NodeState, PersonEpoch, ShardPlace},
     };
+    use hansard_proto::cluster::v1::Leader;
 
     use super::*;
     use crate::rpc::server::MAX_LINK_MESSAGE_BYTES;
 
+    /// Returns a view in which each revision has revoked one token, named after it.
+    fn view_at(revision: u64) -> Arc<MetaView> {
+        let mut view = MetaView { revision, ..MetaView::default() };
+        (1..=revision).for_each(|revision| view.tokens.insert(&revision.to_string(), 9, revision));
+        Arc::new(view)
+    }
+
+    fn confirm(pending: &mut PendingDirectory, view: &Arc<MetaView>) {
+        pending.advance(view);
+        pending.add(Directory { revision: view.revision, fresh: true, ..Directory::default() });
+    }
+
+    /// Returns the revision and the tokens of the next message, which must be fresh.
+    fn take_fresh(pending: &mut PendingDirectory) -> (u64, String) {
+        let update = pending.take().unwrap();
+        assert!(update.fresh);
+        (update.revision, update.revoked.iter().map(|revoked| revoked.token_id.as_str()).collect())
+    }
+
     #[test]
     fn pending_directory_updates_are_merged() {
         let mut pending = PendingDirectory::default();
-        let revoked = |token: &str| vec![directory_updates::revoked_token(token, 9)];
-        pending.add(Directory { revision: 3, revoked: revoked("a"), ..Directory::default() });
-        pending.add(Directory { revision: 2, fresh: true, revoked: revoked("b"), ..Directory::default() });
-        let update = pending.take().unwrap();
-        assert_eq!((update.revision, update.fresh, update.revoked.len()), (3, true, 2));
+        pending.start_after(0);
+        pending.advance(&view_at(3));
+        pending.add(Directory { revision: 3, ..Directory::default() });
+        confirm(&mut pending, &view_at(2));
+        assert_eq!(take_fresh(&mut pending), (3, "123".into()));
         assert_eq!(pending.take(), None);
+        confirm(&mut pending, &view_at(4));
+        assert_eq!(take_fresh(&mut pending), (4, "4".into()));
+    }
+
+    // Promise revoked-within-a-second.
+    #[test]
+    fn relinked_router_gets_only_leaders_until_it_asks_and_then_the_difference() {
+        let (mut pending, leaders) = (PendingDirectory::default(), vec![Leader::default()]);
+        confirm(&mut pending, &view_at(5));
+        pending.add(Directory { leaders: leaders.clone(), ..Directory::default() });
+        assert_eq!([pending.take(), pending.take()], [Some(Directory { leaders, ..Directory::default() }), None]);
+        pending.start_after(3);
+        assert_eq!(take_fresh(&mut pending), (5, "45".into()));
+    }
+
+    // Promise revoked-within-a-second.
+    #[test]
+    fn router_that_is_ahead_of_the_node_still_gets_later_revocations() {
+        let mut pending = PendingDirectory::default();
+        confirm(&mut pending, &view_at(2));
+        pending.start_after(9);
+        confirm(&mut pending, &view_at(3));
+        assert_eq!(take_fresh(&mut pending), (3, "3".into()));
+    }
+
+    // Promise revoked-within-a-second.
+    #[test]
+    fn revocations_from_a_snapshot_reach_a_linked_router() {
+        let mut pending = PendingDirectory::default();
+        pending.start_after(0);
+        confirm(&mut pending, &view_at(1));
+        assert_eq!(take_fresh(&mut pending), (1, "1".into()));
+        let mut installed = MetaView { revision: 3, ..MetaView::default() };
+        ["1", "2", "3"].into_iter().for_each(|token| installed.tokens.load(token, 9, 3));
+        confirm(&mut pending, &Arc::new(installed));
+        assert_eq!(take_fresh(&mut pending), (3, "123".into()));
     }
 
     // Promise revoked-within-a-second: A restarted router receives all revocations, however many there are, before it
@@ -144,23 +195,15 @@ mod tests {
     fn new_router_gets_all_revocations_in_parts_before_fresh_flag() {
         const PEOPLE: usize = 200_000;
         let id = |n: usize| (n as u128).to_be_bytes();
-        let view = MetaView {
-            revision: 7,
-            tokens: (0..MAX_REVOKED_TOKENS).map(|n| (format!("{n:0>MAX_TOKEN_ID_BYTES$}"), 99)).collect(),
-            people: (0..PEOPLE)
-                .map(|n| (PersonId::from_bytes(id(n)), PersonEpoch { epoch: 1, not_before_s: 5 }))
-                .collect(),
-            ..MetaView::default()
-        };
-        let mut pending = PendingDirectory::default();
-        pending.begin(Arc::new(view));
-        pending.add(Directory { revision: 7, ..Directory::default() });
-        pending.add(Directory {
-            revision: 8,
-            fresh: true,
-            revoked: vec![directory_updates::revoked_token("now", 9)],
-            ..Directory::default()
-        });
+        let mut view = MetaView { revision: 7, ..MetaView::default() };
+        (0..MAX_REVOKED_TOKENS).for_each(|n| view.tokens.load(&format!("{n:0>MAX_TOKEN_ID_BYTES$}"), 99, 7));
+        let epoch = PersonEpoch { epoch: 1, not_before_s: 5 };
+        (0..PEOPLE).for_each(|n| view.people.load(PersonId::from_bytes(id(n)), epoch, 7));
+        let mut later = MetaView { revision: 8, ..view.clone() };
+        later.tokens.insert("now", 9, 8);
+        let (mut pending, later) = (PendingDirectory::default(), Arc::new(later));
+        pending.start_after(0);
+        confirm(&mut pending, &Arc::new(view));
         let (mut tokens, mut people, mut last) = (BTreeSet::new(), BTreeSet::new(), Directory::default());
         while let Some(part) = pending.take() {
             assert!(last.revision == 0 && !last.fresh, "a partial update has no revision and is not fresh");
@@ -171,6 +214,9 @@ mod tests {
                     false => tokens.insert(revoked.token_id.clone()),
                 };
                 assert!(new, "sent once");
+            }
+            if part.revision == 0 {
+                confirm(&mut pending, &later);
             }
             last = part;
         }

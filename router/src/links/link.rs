@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use hansard_proto::cluster::v1::LinkResponse;
+use hansard_proto::cluster::v1::{LinkRequest, LinkResponse};
 use hansard_router_base::limits::LINK_PAUSE;
 use hansard_router_base::upstream::{Conn, LinkError, OpenLink};
 use hansard_runtime::net::is_wrong_reach;
@@ -12,17 +12,18 @@ use prost::Message;
 use tonic::Streaming;
 
 use super::dispatch;
+use super::revocations::RevocationRequests;
 use crate::edge::Edge;
 
 /// Delay before retrying an address whose node is already linked under another address. A broken link ends it early.
 const ALIAS_PAUSE: Duration = Duration::from_secs(30);
 
 /// Maintains a link to the node at `address`, reconnecting for ever.
-pub(super) async fn maintain(edge: Arc<Edge>, address: String) {
+pub(super) async fn maintain(edge: Arc<Edge>, revocations: Arc<RevocationRequests>, address: String) {
     let upstream = &edge.upstream;
     let mut pause = LINK_PAUSE.0;
     loop {
-        let error = match run_link(&edge, &address).await {
+        let error = match run_link(&edge, &revocations, &address).await {
             Ok(reason) => {
                 pause = LINK_PAUSE.0;
                 reason
@@ -58,20 +59,28 @@ pub(super) async fn maintain(edge: Arc<Edge>, address: String) {
 }
 
 /// Runs one link. `Ok` means that it was established and later broke, and holds the reason.
-async fn run_link(edge: &Edge, address: &str) -> Result<LinkError, LinkError> {
+async fn run_link(edge: &Edge, revocations: &RevocationRequests, address: &str) -> Result<LinkError, LinkError> {
     let OpenLink { stream, name, site, conn } = edge.upstream.connect(address).await?;
-    let _registered = Registered::new(edge, conn.clone()).ok_or(LinkError::Alias)?;
+    let _registered = Registered::new(edge, revocations, conn.clone()).ok_or(LinkError::Alias)?;
     tracing::info!(%address, node = conn.id.node, name, site, "connected to node");
     let error = tokio::select! {
         biased;
-        error = read(&conn, stream, edge) => error,
+        error = read(&conn, stream, edge, revocations) => error,
+        () = write(&conn, revocations) => unreachable!("it never returns"),
         () = conn.measure_round_trips() => unreachable!("it never returns"),
     };
     tracing::info!(%address, node = conn.id.node, %error, "disconnected from node");
     Ok(error)
 }
 
-async fn read(conn: &Conn, mut stream: Streaming<Bytes>, edge: &Edge) -> LinkError {
+/// Sends the node what it needs to know about this router. Never returns.
+async fn write(conn: &Conn, revocations: &RevocationRequests) {
+    let request = |revision| LinkRequest { revocations_after: Some(revision), ..LinkRequest::default() };
+    revocations.request(|revision| conn.send_reliably(request(revision))).await;
+    std::future::pending().await
+}
+
+async fn read(conn: &Conn, mut stream: Streaming<Bytes>, edge: &Edge, revocations: &RevocationRequests) -> LinkError {
     loop {
         let message = match stream.message().await {
             Ok(Some(message)) => message,
@@ -83,7 +92,9 @@ async fn read(conn: &Conn, mut stream: Streaming<Bytes>, edge: &Edge) -> LinkErr
             Err(error) => return LinkError::Unreadable(error),
         };
         if let Some(directory) = batch.directory {
+            let revision = directory.revision;
             dispatch::directory(edge, conn.id, directory);
+            revocations.merged(conn.id, revision);
         }
         conn.deliver_responses(batch.committed.unwrap_or_default(), batch.replies);
         for feed in batch.feeds {
@@ -102,15 +113,16 @@ async fn read(conn: &Conn, mut stream: Streaming<Bytes>, edge: &Edge) -> LinkErr
 struct Registered<'a> {
     conn: Arc<Conn>,
     edge: &'a Edge,
+    revocations: &'a RevocationRequests,
 }
 
 impl<'a> Registered<'a> {
-    fn new(edge: &'a Edge, conn: Arc<Conn>) -> Option<Self> {
+    fn new(edge: &'a Edge, revocations: &'a RevocationRequests, conn: Arc<Conn>) -> Option<Self> {
         if !edge.upstream.register(&conn) {
             return None;
         }
         edge.presence.renew();
-        Some(Self { conn, edge })
+        Some(Self { conn, edge, revocations })
     }
 }
 
@@ -118,6 +130,7 @@ impl Drop for Registered<'_> {
     fn drop(&mut self) {
         self.edge.upstream.unregister(self.conn.id);
         self.conn.close();
+        self.revocations.link_down(self.conn.id);
         dispatch::link_down(self.edge, self.conn.id);
     }
 }

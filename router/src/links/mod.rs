@@ -2,6 +2,7 @@
 
 mod dispatch;
 mod link;
+mod revocations;
 
 use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -10,17 +11,20 @@ use std::time::Duration;
 use tokio::task::AbortHandle;
 
 use crate::edge::Edge;
+use revocations::RevocationRequests;
 
 /// How often the links are reconciled with the placement. A placement change also triggers this.
 pub(crate) const REVIEW_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Maintains links to the seeds and to all nodes in the placement, until the future is dropped.
 pub(crate) async fn keep(edge: Arc<Edge>, seeds: Vec<String>) {
-    let links = Links::default();
+    let (links, revocations) = (Links::default(), Arc::new(RevocationRequests::default()));
     loop {
         let wanted: HashSet<String> = seeds.iter().cloned().chain(edge.directory().addresses()).collect();
         #[expect(clippy::disallowed_methods, reason = "one task for each node, owned by the job `links`")]
-        links.review(&wanted, |address| tokio::spawn(link::maintain(edge.clone(), address)).abort_handle());
+        links.review(&wanted, |address| {
+            tokio::spawn(link::maintain(edge.clone(), revocations.clone(), address)).abort_handle()
+        });
         let _ = tokio::time::timeout(REVIEW_INTERVAL, edge.upstream.review_due()).await;
     }
 }

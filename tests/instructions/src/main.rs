@@ -7,6 +7,7 @@
 mod callgrind;
 mod environment;
 mod figures;
+mod meta;
 mod rules;
 mod workload;
 mod workloads;
@@ -36,7 +37,7 @@ struct Args {
 fn main() -> Result<ExitCode> {
     let args = Args::parse();
     if args.run {
-        workload::run_all(workloads::ALL.iter().chain(rules::ALL));
+        workload::run_all(workloads::ALL.iter().chain(rules::ALL).chain(meta::ALL));
         return Ok(ExitCode::SUCCESS);
     }
     if !cfg!(target_arch = "x86_64") {
@@ -44,6 +45,7 @@ fn main() -> Result<ExitCode> {
         return Ok(ExitCode::SUCCESS);
     }
     let found = callgrind::count()?;
+    meta::check_flat(&found)?;
     if args.write {
         std::fs::write(&args.figures, found.to_text())
             .with_context(|| format!("cannot write {}", args.figures.display()))?;

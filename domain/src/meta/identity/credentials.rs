@@ -180,7 +180,8 @@ pub(in crate::meta) fn end(cx: &mut Cx<'_, '_>, id: CredentialId) -> Checked {
 /// credential cached, or accept tokens derived from it.
 fn revoke_row(cx: &mut Cx<'_, '_>, id: CredentialId, expires_s: i64) -> Checked {
     let until_s = expires_s.min(cx.time_us.div_euclid(1_000_000) + DERIVED_TOKEN_LIFE_S);
-    if let Err(refusal) = revocation::revoke_token(cx.stage, cx.view, &id.to_string(), until_s.max(1), cx.time_us)? {
+    let token = id.to_string();
+    if let Err(refusal) = revocation::revoke_token(cx.stage, cx.view, &token, until_s.max(1), cx.time_us, cx.level)? {
         return Ok(Err(refusal));
     }
     delete_row(cx.stage, id)?;

@@ -1,11 +1,14 @@
 //! Revokes tokens, and finds out when a user's tokens are valid again and which single tokens were revoked.
 
+use std::sync::Arc;
+
 use super::push;
 use crate::audit_log::head::Head;
 use crate::base::ids::{PersonId, RequestId, ShardId, TokenHash};
 use crate::base::refusal::Refusal;
 use crate::crypto::envelope::Body;
 use crate::dedup::DedupRow;
+use crate::level::UNLIMITED_REVOCATIONS;
 use crate::limits::{MAX_REVOKED_TOKENS, REVOKE_COOLDOWN_S, REVOKED_TOKEN_GRACE_S, REVOKED_TOKEN_LIFE_S};
 use crate::lookup::leaf::{Leaf, at_time};
 use crate::meta::command::MetaAction;
@@ -34,6 +37,7 @@ pub(in crate::meta) fn revoke_token(
     token: &str,
     expires_s: i64,
     time_us: i64,
+    level: u64,
 ) -> Checked {
     if token.is_empty() {
         return Ok(Err(Refusal::InvalidContent));
@@ -44,23 +48,38 @@ pub(in crate::meta) fn revoke_token(
         given => given,
     };
     let trusted_now_s = at_most_trusted(stage, time_us)?.div_euclid(1_000_000);
-    let is_expired = |expires_s: &i64| expires_s.saturating_add(REVOKED_TOKEN_GRACE_S) < trusted_now_s;
-    let expired: Vec<_> =
-        view.tokens.iter().filter(|(_, e)| is_expired(e)).map(|(t, _)| t.clone()).take(PURGE_BATCH).collect();
-    if expired.is_empty() && view.tokens.len() >= MAX_REVOKED_TOKENS && !view.tokens.contains_key(token) {
+    let expired = due_for_purge(view, trusted_now_s, level);
+    let is_full = level < UNLIMITED_REVOCATIONS && view.tokens.len() >= MAX_REVOKED_TOKENS;
+    if is_full && expired.is_empty() && !view.tokens.contains_key(token) {
         return Ok(Err(Refusal::TooMany));
     }
     for token in expired {
         stage.put(Table::Revoked, &token_key(&token), None);
         view.tokens.remove(&token);
     }
-    let expires_s = view.tokens.get(token).map_or(expires_s, |known| expires_s.max(*known));
+    let expires_s = view.tokens.expiry_of(token).map_or(expires_s, |known| expires_s.max(known));
     stage.put(Table::Revoked, &token_key(token), Some(encode_token(token, expires_s)));
-    view.tokens.insert(token.to_owned(), expires_s);
+    view.tokens.insert(token, expires_s, view.revision + 1);
     if let Ok(credential) = token.parse() {
         push::remove_for_browser(stage, credential)?;
     }
     Ok(Ok(()))
+}
+
+/// Chooses the expired revocations that a command purges. Replicas of all releases must choose the same ones.
+fn due_for_purge(view: &MetaView, now_s: i64, level: u64) -> Vec<Arc<str>> {
+    let expired = view.tokens.expired_before(now_s.saturating_sub(REVOKED_TOKEN_GRACE_S));
+    if level >= UNLIMITED_REVOCATIONS {
+        return expired.take(PURGE_BATCH).cloned().collect();
+    }
+    // Earlier levels purge in the order of the ids.
+    let mut expired: Vec<_> = expired.collect();
+    if expired.len() > PURGE_BATCH {
+        expired.select_nth_unstable(PURGE_BATCH);
+        expired.truncate(PURGE_BATCH);
+    }
+    expired.sort_unstable();
+    expired.into_iter().cloned().collect()
 }
 
 /// Revokes a user's tokens that were issued before `not_before_s`, where 0 means all so far. Also removes their push
@@ -83,7 +102,7 @@ pub(in crate::meta) fn revoke(
     epoch.epoch += 1;
     epoch.not_before_s = epoch.not_before_s.max(not_before_s);
     stage.put(Table::Epoch, person.as_bytes(), Some(encode_epoch(epoch)));
-    view.people.insert(person, epoch);
+    view.people.insert(person, epoch, view.revision + 1);
     push::remove_all(stage, person)?;
     Ok(Ok(()))
 }
@@ -93,7 +112,7 @@ pub(super) fn restart_sessions(stage: &mut Stage<'_>, view: &mut MetaView, perso
     let mut epoch = view.epoch_of(person);
     epoch.epoch += 1;
     stage.put(Table::Epoch, person.as_bytes(), Some(encode_epoch(epoch)));
-    view.people.insert(person, epoch);
+    view.people.insert(person, epoch, view.revision + 1);
 }
 
 /// Whether all of a user's tokens were revoked within the last day.
@@ -176,4 +195,58 @@ pub fn revoked_token(request: RequestId, action: &MetaAction) -> Option<TokenHas
 /// Whether a token was revoked at feature level 4 or later. The mark outlasts the token, as its scheduled messages do.
 pub fn was_revoked<R: Rows>(rows: &R, token: TokenHash) -> Result<bool, R::Error> {
     Ok(rows.get(Table::EverRevoked, token.as_bytes())?.is_some())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::stage::WarmState;
+    use crate::store::dyn_rows::{DynRows, ErrorTrap};
+    use crate::store::rows::MemRows;
+
+    const NOW_S: i64 = 1_700_000_000;
+
+    fn revoke_at_level(view: &mut MetaView, token: &str, level: u64) -> Result<(), Refusal> {
+        let (rows, mut warm) = (MemRows::default(), WarmState::new(Head::default(), Vec::new(), 0, 0));
+        let guard = ErrorTrap::new(&rows);
+        let mut stage = Stage::new(ShardId::META, DynRows::new(&guard), &mut warm, 1);
+        let result = revoke_token(&mut stage, view, token, NOW_S + 60, NOW_S * 1_000_000, level);
+        let Ok(result) = guard.release(result);
+        result
+    }
+
+    // Promise revoked-within-a-second.
+    #[test]
+    fn number_of_revoked_tokens_is_limited_only_below_level_4() {
+        let mut view = MetaView::default();
+        (0..MAX_REVOKED_TOKENS).for_each(|number| view.tokens.load(&number.to_string(), NOW_S, 0));
+        assert_eq!(revoke_at_level(&mut view, "new", 3), Err(Refusal::TooMany));
+        assert_eq!(revoke_at_level(&mut view, "7", 3), Ok(()), "it is revoked already");
+        assert_eq!(revoke_at_level(&mut view, "new", 4), Ok(()));
+        assert!(view.is_revoked("new") && view.tokens.len() == MAX_REVOKED_TOKENS + 1);
+    }
+
+    // Promise rolling-upgrades.
+    #[test]
+    fn purge_takes_lowest_ids_below_level_4_and_then_oldest_expiries() {
+        for (level, left) in [(3, "16"), (4, "00")] {
+            let mut view = MetaView::default();
+            let last_expired_s = NOW_S - REVOKED_TOKEN_GRACE_S - 1;
+            (0..=16).for_each(|number| view.tokens.load(&format!("{number:02}"), last_expired_s - number, 0));
+            view.tokens.load("in grace", last_expired_s + 1, 0);
+            assert_eq!(revoke_at_level(&mut view, "new", level), Ok(()));
+            assert!(view.is_revoked(left) && view.tokens.len() == 3, "level {level}: {:?}", view.tokens);
+            assert_eq!(revoke_at_level(&mut view, "new", level), Ok(()));
+            assert!(view.is_revoked("in grace") && view.tokens.len() == 2);
+        }
+    }
+
+    #[test]
+    fn extended_revocation_is_not_purged_at_its_first_expiry() {
+        let mut view = MetaView::default();
+        view.tokens.insert("token", 1, 1);
+        view.tokens.insert("token", NOW_S, 2);
+        assert_eq!(revoke_at_level(&mut view, "other", 4), Ok(()));
+        assert!(view.is_revoked("token"));
+    }
 }

@@ -3,7 +3,6 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use hansard_domain::placement::HomeSlots;
 use hansard_domain::{ClusterId, NodeId, PersonId, RoomId, ShardId};
 use hansard_proto::cluster::v1 as edge;
 use hansard_runtime::{Clock, Moment};
@@ -88,7 +87,7 @@ pub struct State {
     /// The highest feature level that a node has reported.
     pub(super) feature_level: u64,
     pub(super) revision: u64,
-    placement: Option<edge::Placement>,
+    pub(super) placement: Option<edge::Placement>,
     moved: HashMap<RoomId, usize>,
     leaders: HashMap<ShardId, KnownLeader>,
     pub(super) revocations: Revocations,
@@ -235,13 +234,6 @@ impl State {
     pub fn shards_at(&self, site: &str) -> Vec<usize> {
         let places = self.placement.iter().flat_map(|placement| placement.shards.iter().enumerate());
         places.filter(|(_, place)| !site.is_empty() && place.home == site).map(|(ordinal, _)| ordinal).collect()
-    }
-
-    /// Returns the slots in which each office creates new rooms and users.
-    pub fn home_slots(&self) -> HomeSlots {
-        let Some(placement) = &self.placement else { return HomeSlots::default() };
-        let homes = placement.shards.iter().map(|place| place.home.as_str());
-        HomeSlots::new(homes, placement.slots.iter().map(|ordinal| *ordinal as usize))
     }
 
     pub(crate) fn nodes_at(&self, site: &str) -> Vec<NodeId> {

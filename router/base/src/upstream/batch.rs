@@ -19,6 +19,8 @@ pub(super) enum Item<'a> {
     Unsubscribe(Bytes),
     Signal(Signal),
     Watch(WatchChanges),
+    /// A request about the link itself.
+    Control(&'a LinkRequest),
 }
 
 impl Item<'_> {
@@ -38,6 +40,7 @@ impl Item<'_> {
     pub(super) fn encode(self, out: &mut BytesMut) {
         let request = match self {
             Item::Propose(call) => return put_call(out, &call),
+            Item::Control(request) => request.clone(),
             Item::Call(call) => LinkRequest { calls: vec![*call], ..LinkRequest::default() },
             Item::Subscribe(subscribe) => LinkRequest { subscribe: vec![subscribe], ..LinkRequest::default() },
             Item::Unsubscribe(room) => LinkRequest { unsubscribe: vec![room], ..LinkRequest::default() },

@@ -33,6 +33,8 @@ use crate::requests::proposal::Committed;
 const BUSY_CALLS: usize = 4;
 /// A link is also busy for this long after a write. This covers signals and subscriptions, which are not calls.
 const BUSY_AFTER_WRITE: Duration = Duration::from_micros(500);
+/// How often a request that must not be dropped is offered to a full queue.
+const FULL_QUEUE_PAUSE: Duration = Duration::from_millis(10);
 
 #[derive(Debug)]
 pub struct Conn {
@@ -146,6 +148,13 @@ impl Conn {
         }
         self.kick();
         Ok(())
+    }
+
+    /// Queues a request that must not be dropped, and waits while the queue is full. Does nothing on a closed link.
+    pub async fn send_reliably(&self, request: LinkRequest) {
+        while matches!(self.send(Item::Control(&request)), Err(Lost::Full)) {
+            tokio::time::sleep(FULL_QUEUE_PAUSE).await;
+        }
     }
 
     /// Delivers a batch of responses: the committed proposals, and all other replies.
