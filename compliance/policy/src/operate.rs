@@ -1,11 +1,11 @@
 //! Authorises the commands that change the cluster itself.
 
-use hansard_domain::meta::MetaAction;
 use hansard_domain::meta::compliance::audit::AuditAction;
 use hansard_domain::meta::compliance::policy::PolicyAction;
 use hansard_domain::meta::compliance::throttle::ThrottleAction;
 use hansard_domain::meta::identity::social::SocialAction;
 use hansard_domain::meta::identity::{AccountAction, Attribute, CredentialKind, NotesKind};
+use hansard_domain::meta::{MetaAction, ShardAction};
 use hansard_domain::{PersonId, Refusal, RuleId};
 
 use crate::Principal;
@@ -63,6 +63,7 @@ fn authorize_person(principal: &Principal, action: &MetaAction) -> Result<RuleId
         | MetaAction::ActivateNode(_)
         | MetaAction::DecommissionNode(_)
         | MetaAction::OrderPlacement { .. }
+        | MetaAction::Shards(ShardAction::Add { .. } | ShardAction::SetWeight { .. })
         | MetaAction::RaiseLevel(_) => match principal.operator {
             true => Ok(RuleId::OperatorsOperate),
             false => Err(Refusal::NotOperator),
@@ -77,6 +78,7 @@ fn authorize_person(principal: &Principal, action: &MetaAction) -> Result<RuleId
         | MetaAction::SetNodeKey { .. }
         | MetaAction::RecordTime(_)
         | MetaAction::Failover(_)
+        | MetaAction::Shards(ShardAction::Place { .. } | ShardAction::Open { .. })
         | MetaAction::Restore { .. } => Err(Refusal::NotAllowed),
         MetaAction::Account(action) => authorize_account_action(principal, action),
         MetaAction::Policy(action) => authorize_policy_action(principal, action),
@@ -202,6 +204,11 @@ mod tests {
         assert_eq!((permit.actor(), permit.rule()), (ANN, RuleId::OperatorsOperate));
         assert_eq!(decide_meta(Some(&operator), MetaAction::RetireNode(7)), Err(Refusal::NotAllowed));
         assert!(decide_meta(None, MetaAction::RetireNode(7)).is_ok());
+        let add = MetaAction::Shards(ShardAction::Add { count: 1, office: None, confined: Vec::new() });
+        assert_eq!(decide_meta(Some(&plain), add.clone()), Err(Refusal::NotOperator));
+        assert!(decide_meta(Some(&operator), add).is_ok());
+        let place = MetaAction::Shards(ShardAction::Place { shard: Default::default(), voters: vec![7] });
+        assert_eq!(decide_meta(Some(&operator), place), Err(Refusal::NotAllowed));
     }
 
     #[test]

@@ -5,6 +5,8 @@ use std::str::FromStr;
 
 use sha2::{Digest, Sha256};
 
+use crate::base::added_slot::{AddedSlot, unmarked};
+use crate::base::bug::{self, Bug};
 use crate::base::stored_text::{FAILOVER_MARK_DOMAIN, FAILOVER_ROOM_DOMAIN};
 use crate::limits::SLOTS;
 
@@ -109,7 +111,7 @@ impl PersonId {
 
     /// Derives the id of the user that `actor` creates with `request`, so that a retry creates the same user.
     pub fn derive(actor: PersonId, request: RequestId) -> Self {
-        Self(digest(b"hansard person", &[&actor.0, &request.0]))
+        Self(unmarked(digest(b"hansard person", &[&actor.0, &request.0])))
     }
 
     /// Returns the actor id under which a worker reports its progress.
@@ -123,7 +125,20 @@ impl PersonId {
 
     /// Returns the slot of the user's home shard, which records the user's claims and refusals.
     pub fn slot(&self) -> u16 {
-        first_12_bits(&digest(b"hansard person slot", &[&self.0]))
+        match AddedSlot::of(&self.0) {
+            Some(added) => added.slot,
+            None => first_12_bits(&digest(b"hansard person slot", &[&self.0])),
+        }
+    }
+
+    /// Returns this id with the slot of an added shard, and with a flag if that shard is confined.
+    pub(crate) fn in_added_slot(self, slot: u16, confined: bool) -> Self {
+        Self(AddedSlot { slot, flag: confined }.stamp(self.0))
+    }
+
+    /// Whether the user was created in a confined shard.
+    pub(crate) fn is_confined(&self) -> bool {
+        AddedSlot::of(&self.0).is_some_and(|added| added.flag)
     }
 
     /// Derives an id for a new user whose slot satisfies `wanted`, marked with the `PLACED` suffix. The result is
@@ -139,10 +154,16 @@ impl PersonId {
         (0..TRIES).map(candidate).find(|id| wanted(id.slot())).unwrap_or(self)
     }
 
-    /// Returns the slot for two users' DM if either id has a chosen slot: the slot of the lower such id. The result
-    /// depends only on the ids, and such a user never had a DM under another rule, so a pair never gets two DMs.
+    /// Returns the slot for two users' DM if either id has a chosen slot. If both have one, a user in a confined shard
+    /// decides, and otherwise the lower id. The result depends only on the ids, and such a user never had a DM under
+    /// another rule, so a pair never gets two DMs.
     pub fn direct_slot(self, other: Self) -> Option<u16> {
-        [self, other].into_iter().filter(|person| person.0.ends_with(&PLACED)).min().map(|person| person.slot())
+        if bug::is(Bug::TwoDirectRooms) && AddedSlot::of(&self.0).is_some() {
+            return Some(self.slot());
+        }
+        let is_chosen = |person: &Self| person.0.ends_with(&PLACED) || AddedSlot::of(&person.0).is_some();
+        let decides = [self, other].into_iter().filter(is_chosen).min_by_key(|person| (!person.is_confined(), *person));
+        decides.map(|person| person.slot())
     }
 }
 
@@ -213,6 +234,24 @@ impl ErasureId {
 impl ShardId {
     /// The Raft group for cluster-wide state: users, nodes and placement.
     pub const META: Self = Self([0; 16]);
+
+    /// Derives the id of one of the shards that `actor` adds with `request`. The last four bytes count its placements.
+    pub(crate) fn derive(actor: PersonId, request: RequestId, number: u16) -> Self {
+        let mut id = digest(b"hansard added shard", &[&actor.0, &request.0, &u128::from(number).to_be_bytes()]);
+        id[12..].fill(0);
+        Self(id)
+    }
+
+    /// Returns the id that a forming shard gets with its next placement.
+    #[must_use]
+    pub(crate) fn placed_again(self) -> Self {
+        Self(u128::from_be_bytes(self.0).wrapping_add(1).to_be_bytes())
+    }
+
+    /// Whether this id belongs to a later placement of the forming shard that had the id `earlier`.
+    pub(crate) fn supersedes(&self, earlier: Self) -> bool {
+        self.0[..12] == earlier.0[..12] && *self > earlier
+    }
 }
 
 impl GroupId {
@@ -232,7 +271,7 @@ impl RoomId {
     /// Derives the id of the room that `creator` creates with `request`, so that a retry through any router refers to
     /// the same room.
     pub fn derive_room(cluster: ClusterId, creator: PersonId, request: RequestId) -> Self {
-        Self(digest(b"hansard room", &[&cluster.0, &creator.0, &request.0]))
+        Self(unmarked(digest(b"hansard room", &[&cluster.0, &creator.0, &request.0])))
     }
 
     /// The id of the room that holds a user's profile history. It is in the user's home shard.
@@ -248,13 +287,27 @@ impl RoomId {
 
     /// Derives the id of two users' DM. The order of the users does not matter.
     pub fn derive_direct(cluster: ClusterId, a: PersonId, b: PersonId) -> Self {
-        let room = Self(digest(b"hansard direct room", &[&cluster.0, &a.min(b).0, &a.max(b).0]));
+        let room = Self(unmarked(digest(b"hansard direct room", &[&cluster.0, &a.min(b).0, &a.max(b).0])));
         a.direct_slot(b).map_or(room, |slot| room.in_slot(slot))
     }
 
-    /// Returns this id with `slot` in its first 12 bits.
+    /// Whether this id is in the slot that the DM of two users must have. Without `added_shards`, marks are ignored, as
+    /// they are by the releases that know no added shards.
+    pub(crate) fn suits_direct(&self, a: PersonId, b: PersonId, added_shards: bool) -> bool {
+        if added_shards {
+            return a.direct_slot(b).is_none_or(|slot| slot == self.slot());
+        }
+        let decides = [a, b].into_iter().filter(|person| person.0.ends_with(&PLACED)).min();
+        decides.is_none_or(|person| person.slot() == first_12_bits(&self.0))
+    }
+
+    /// Returns this id with `slot` in its first 12 bits or, for the slot of an added shard, next to a mark.
     #[must_use]
     pub fn in_slot(mut self, slot: u16) -> Self {
+        if usize::from(slot) >= SLOTS {
+            return Self(AddedSlot { slot, flag: false }.stamp(self.0));
+        }
+        self.0 = unmarked(self.0);
         let [high, low] = (slot << 4).to_be_bytes();
         (self.0[0], self.0[1]) = (high, low | (self.0[1] & 0xf));
         self
@@ -278,21 +331,33 @@ impl RoomId {
             return self;
         }
         let mut id = digest(FAILOVER_ROOM_DOMAIN, &[&self.0, &u128::from(failovers).to_be_bytes()]);
+        if let Some(added) = AddedSlot::of(&self.0) {
+            id[FAILOVERS_AT] = failovers as u8;
+            return Self(AddedSlot { flag: true, ..added }.stamp(id));
+        }
         id[12..].copy_from_slice(&failover_mark(failovers));
         Self(id).in_slot(self.slot())
     }
 
     /// Whether this id could be a result of [`Self::after_failovers`] with this count.
     pub fn is_after_failovers(&self, failovers: u64) -> bool {
-        failovers == 0 || self.0.ends_with(&failover_mark(failovers))
+        match AddedSlot::of(&self.0) {
+            _ if failovers == 0 => true,
+            Some(added) => added.flag && self.0[FAILOVERS_AT] == failovers as u8,
+            None => self.0.ends_with(&failover_mark(failovers)),
+        }
     }
 
-    /// Returns the room's slot, 0 to 4,095. The slot determines the room's shard, unless `meta` records that the room
-    /// has moved.
+    /// Returns the room's slot: below 4,096 in an initial shard, and from 4,096 in an added one. The slot determines
+    /// the room's shard, unless `meta` records that the room has moved.
+    #[inline]
     pub fn slot(&self) -> u16 {
-        first_12_bits(&self.0)
+        AddedSlot::of(&self.0).map_or_else(|| first_12_bits(&self.0), |added| added.slot)
     }
 }
+
+/// The byte that holds the failover count, modulo 256, in the flagged id of a room in an added shard.
+const FAILOVERS_AT: usize = 6;
 
 /// Returns the suffix of the ids of rooms that are created in a shard after this many failovers.
 fn failover_mark(failovers: u64) -> [u8; 4] {
@@ -391,49 +456,4 @@ impl RequestId {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn id_round_trips_through_text() {
-        let id = RoomId::from_bytes(*b"0123456789abcdef");
-        assert_eq!(id.to_string().parse(), Ok(id));
-        assert_eq!("30313233-3435-3637-3839-616263646566".parse(), Ok(id));
-        for bad in ["", "30", "3031323334353637383961626364656g", "30313233-3435-3637-3839+616263646566"] {
-            assert_eq!(bad.parse::<RoomId>(), Err(IdError), "{bad}");
-        }
-    }
-
-    #[test]
-    fn derived_room_ids_are_stable() {
-        let (cluster, request) = (ClusterId::from_bytes([1; 16]), RequestId::from_bytes([2; 16]));
-        let (a, b) = (PersonId::from_bytes([3; 16]), PersonId::from_bytes([4; 16]));
-        assert_eq!(RoomId::derive_direct(cluster, a, b), RoomId::derive_direct(cluster, b, a));
-        assert_ne!(RoomId::derive_room(cluster, a, request), RoomId::derive_room(cluster, b, request));
-        assert_eq!(
-            RoomId::derive_room(cluster, a, request).to_string(),
-            include_str!("../../tests/golden/room_id.txt").trim()
-        );
-    }
-
-    // Promise failover-loses-little.
-    #[test]
-    fn each_failover_changes_room_id_but_not_slot() {
-        let first = RoomId::from_bytes([0xab; 16]);
-        assert_eq!(first.after_failovers(0), first);
-        assert_eq!(first.after_failovers(1).to_string(), "aba7a9467ef947854079dc12079dbee2");
-        for made in 0..4 {
-            let id = first.after_failovers(made);
-            assert_eq!(id.slot(), first.slot());
-            assert!((1..4).all(|failovers| id.is_after_failovers(failovers) == (failovers == made)), "{made}");
-        }
-    }
-
-    #[test]
-    fn slots_are_the_first_12_bits() {
-        let mut bytes = [0; 16];
-        bytes[0] = 0xab;
-        bytes[1] = 0xcd;
-        assert_eq!(RoomId::from_bytes(bytes).slot(), 0xabc);
-    }
-}
+mod tests;

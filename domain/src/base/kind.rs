@@ -286,6 +286,14 @@ kinds! {
     OfficeAlone = 145, "office_alone";
     /// The shard's home office is no longer isolated.
     OfficeBack = 146, "office_back";
+    /// An operator added shards, which are forming until they open.
+    ShardsAdded = 142, "shards_added";
+    /// A forming shard got its voters, and a new id.
+    ShardPlaced = 143, "shard_placed";
+    /// An added shard got its ordinal, and accepts rooms from now on.
+    ShardOpened = 144, "shard_opened";
+    /// An operator changed a shard's share of new rooms and users.
+    ShardWeightSet = 147, "shard_weight_set";
 }
 
 impl Kind {

@@ -203,6 +203,12 @@ refusals! {
     OfficeUnknown = 142, "OFFICE_UNKNOWN", NotFound, "the office does not exist or has no shards: see `hansard cluster offices`";
     /// The DM's id was derived by a router of an earlier release, which does not know about offices.
     RouterTooOld = 143, "ROUTER_TOO_OLD", FailedPrecondition, "this router's release does not support offices: use another router, and ask an operator to upgrade this one";
+    TooManyShards = 144, "TOO_MANY_SHARDS", ResourceExhausted, "a cluster can have at most 1,024 shards, and 256 voters per active node: add fewer shards, or add nodes first";
+    LastOpenShard = 145, "LAST_OPEN_SHARD", FailedPrecondition, "this is the last unconfined shard that accepts new rooms, or the last confined one of a site: first add another with `hansard cluster shards add`";
+    OutsideConfinement = 146, "OUTSIDE_CONFINEMENT", FailedPrecondition, "a confined shard cannot have a replica outside its sites: choose a node at one of them, and do not change the site of a node that holds such a replica";
+    TooFewNodesAtSites = 147, "TOO_FEW_NODES_AT_SITES", FailedPrecondition, "a confined shard needs an active node at each of its sites, and three in total: check the site names with `hansard cluster status`, or add nodes there";
+    /// The request would store content of a confined room at another site.
+    RoomConfined = 148, "ROOM_CONFINED", FailedPrecondition, "this room's content must stay at certain sites, and this request would store it elsewhere: send to the room itself when it is reachable";
     FileBarred = 114, "FILE_BARRED", PermissionDenied, "company policy does not allow you to send this file to this room";
 }
 

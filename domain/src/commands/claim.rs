@@ -5,7 +5,8 @@ use super::{Allowed, Done, add_withheld};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::dedup::Fingerprint;
-use crate::limits::SLOTS;
+use crate::level::ADDED_SHARDS;
+use crate::limits::{MAX_SHARDS, SLOTS};
 use crate::proposal::command::Command;
 use crate::proposal::outcome::Outcome;
 use crate::quota::{self, Quota};
@@ -19,7 +20,8 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, method: u16) -
 /// Claims the request id of a room creation. The outcome's seq is `slot + 1` and never changes, so every retry derives
 /// the same room id.
 pub(super) fn with_slot(stage: &mut Stage<'_>, allowed: &Allowed<'_>, slot: u16) -> Result<Done, ReadFailed> {
-    if usize::from(slot) >= SLOTS {
+    let added = if allowed.command.level >= ADDED_SHARDS { MAX_SHARDS } else { 0 };
+    if usize::from(slot) >= SLOTS + added {
         return Ok(Done::Refused(Refusal::InvalidAction));
     }
     claim(stage, allowed, Kind::RoomCreated.number(), Some(slot))
@@ -103,5 +105,10 @@ mod tests {
         assert_eq!(claim(2, 3, plain, "a"), Ok(8), "at a router without a home office");
         assert_eq!(claim(2, 3, slot(7), "b"), Err(Refusal::RequestReused));
         assert_eq!(claim(3, 3, slot(4_096), "a"), Err(Refusal::InvalidAction));
+        assert_eq!(claim(1, 4, slot(4_096), "a"), Ok(0), "retried after the first shard was added");
+        assert_eq!(claim(4, 4, slot(4_096), "a"), Ok(4_097));
+        assert_eq!(claim(4, 4, slot(4_097), "a"), Ok(4_097), "retried after a change of weights");
+        assert_eq!(claim(4, 4, plain, "a"), Ok(4_097), "at a router that knows of no added shard");
+        assert_eq!(claim(5, 4, slot(5_120), "a"), Err(Refusal::InvalidAction));
     }
 }

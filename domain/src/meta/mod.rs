@@ -26,9 +26,11 @@ mod testkit;
 mod tests;
 mod view;
 
+pub use command::shards::ShardAction;
 pub use command::{MetaAction, MetaBatch, MetaCommand};
 pub use identity::read::{PersonView, find_person, list_people, person};
 pub use identity::revocation::{not_before, revoked_token, was_revoked};
+pub use model::journal_map::{ChangedEntries, JournalMap};
 pub use model::office::{Form, FormerLease, Home, Office, OfficePlan, SiteName};
 pub use model::orders::{Order, Orders, Shift};
 pub use model::placement::{MovedRoom, Node, NodeInfo, NodeKey, NodeState, ShardPlace};

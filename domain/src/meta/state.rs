@@ -10,8 +10,8 @@ use super::compliance::{policy, throttle};
 use super::model::office::Office;
 use super::outcome::MetaOutcome;
 use super::rows::encoding::{
-    ClusterRow, META_ORDINAL, decode_cluster, decode_epoch, decode_moved, decode_node_row, decode_shard, decode_slots,
-    decode_token,
+    ClusterRow, FORMING_ORDINAL, META_ORDINAL, decode_cluster, decode_epoch, decode_moved, decode_node_row,
+    decode_shard, decode_slots, decode_token,
 };
 use super::view::{MetaView, NoticeHead};
 use crate::base::ids::{PersonId, RoomId, ShardId};
@@ -124,7 +124,13 @@ fn load_view<R: Rows>(rows: &R) -> Result<MetaView, R::Error> {
     })?;
     places.sort_by_key(|(ordinal, _)| *ordinal);
     view.meta = places.pop_if(|(ordinal, _)| *ordinal == META_ORDINAL).map(|(_, place)| place);
+    while let Some((_, place)) = places.pop_if(|(ordinal, _)| *ordinal == FORMING_ORDINAL) {
+        view.forming.insert(place.shard, place);
+    }
     view.shards = places.into_iter().map(|(_, place)| place).collect();
+    // The row has only the slots of the initial shards. Each later shard has one slot.
+    let first_added = view.slots.last().map_or(0, |ordinal| ordinal + 1);
+    view.slots.extend(first_added..view.shards.len() as u16);
     each(rows, Table::Moved, |key, value| {
         view.moved.insert(RoomId::from_bytes(id(key)), expect_intact(decode_moved(value), Table::Moved));
     })?;
@@ -134,7 +140,7 @@ fn load_view<R: Rows>(rows: &R) -> Result<MetaView, R::Error> {
     })?;
     each(rows, Table::Revoked, |_, value| {
         let (token, expires_s) = expect_intact(decode_token(value), Table::Revoked);
-        view.tokens.insert(token, expires_s);
+        view.tokens.load(&token, expires_s, view.revision);
     })?;
     each(rows, Table::Epoch, |key, value| {
         view.people.insert(PersonId::from_bytes(id(key)), expect_intact(decode_epoch(value), Table::Epoch));

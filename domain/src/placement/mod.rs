@@ -1,11 +1,16 @@
 //! Decides where replicas and leaders should be, as pure functions of the cluster view.
 
+mod candidates;
+mod forming;
 mod home_slots;
 mod observers;
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-pub use home_slots::HomeSlots;
+use candidates::Candidates;
+pub use forming::{forming_wait, has_voters, next_placement};
+pub use home_slots::{HomeSlots, ShardTraits};
 
 use crate::base::ids::{NodeId, ShardId};
 use crate::limits::MAX_OBSERVERS;
@@ -115,16 +120,17 @@ pub fn initial(nodes: &[NodeInfo], shards: usize) -> Vec<Vec<NodeId>> {
 /// 6. Balance the replica counts.
 ///
 /// Nodes that are not `reachable` get no replicas. Replicas that an operator has moved stay, unless their node is
-/// decommissioned.
+/// decommissioned. A confined shard gets no replica outside its sites, even if a node must then wait to be emptied.
 pub fn next_step(view: &MetaView, reachable: impl Fn(NodeId) -> bool) -> Option<Step> {
     let up = &reachable;
-    fill(view, up, |shard| view.awaits_voters(shard))
-        .or_else(|| evacuate(view, up))
-        .or_else(|| fill(view, up, |_| true))
-        .or_else(|| spread(view, up))
+    let candidates = &Candidates::new(view, up);
+    fill(view, up, candidates, |shard| view.awaits_voters(shard))
+        .or_else(|| evacuate(view, up, candidates))
+        .or_else(|| fill(view, up, candidates, |_| true))
+        .or_else(|| spread(view, up, candidates))
         .or_else(|| observers::add(view, up))
         .or_else(|| observers::remove(view, up))
-        .or_else(|| balance(view, up))
+        .or_else(|| balance(view, up, candidates))
 }
 
 /// Whether a node can be reached.
@@ -133,7 +139,7 @@ type Up<'a> = &'a dyn Fn(NodeId) -> bool;
 /// Empties a decommissioning node, unreachable nodes first. A shard keeps its voter while a possible replacement is
 /// unreachable, because with one voter fewer, any further failure would stop the shard. It also keeps the voter while
 /// the remaining voters lack a reachable majority, because the membership change could never finish.
-fn evacuate(view: &MetaView, up: Up) -> Option<Step> {
+fn evacuate(view: &MetaView, up: Up, candidates: &Candidates<'_>) -> Option<Step> {
     let leaving = view.nodes.values().filter(|node| node.state == NodeState::Decommissioning);
     let mut leaving: Vec<NodeId> = leaving.map(|node| node.info.id).collect();
     leaving.sort_by_key(|id| up(*id));
@@ -141,14 +147,14 @@ fn evacuate(view: &MetaView, up: Up) -> Option<Step> {
         if !view.places().any(|place| place.has_replica(from)) {
             return Some(Step::Retire(from));
         }
-        let Some(place) = view.places().find(|place| place.voters.contains(&from) && !is_isolated(view, place, up))
-        else {
+        let may_leave = |place: &&ShardPlace| !is_isolated(view, place, up) && !lacks_node_within_sites(view, place);
+        let Some(place) = view.places().filter(|place| place.voters.contains(&from)).find(may_leave) else {
             continue;
         };
         let shard = place.shard;
         let others = || active(view).any(|id| !place.voters.contains(&id));
         let reachable_others = place.voters.iter().filter(|id| **id != from && up(**id)).count();
-        return Some(match best_target(view, up, place, Some(from)) {
+        return Some(match best_target(view, candidates, place, Some(from)) {
             Some(to) => Step::MoveReplica { shard, from, to },
             None if !others() && reachable_others > (place.voters.len() - 1) / 2 => Step::RemoveReplica { shard, from },
             None => continue,
@@ -157,24 +163,47 @@ fn evacuate(view: &MetaView, up: Up) -> Option<Step> {
     None
 }
 
+/// Whether only its confinement keeps a shard from getting another voter.
+fn lacks_node_within_sites(view: &MetaView, place: &ShardPlace) -> bool {
+    let free = || active(view).filter(|id| !place.voters.contains(id));
+    place.is_confined() && free().next().is_some() && !free().any(|id| view.allows_node(place, id))
+}
+
+/// Returns why a decommissioning node cannot be emptied until a node is added, if the reason is a confined shard.
+pub fn decommission_wait(view: &MetaView, node: NodeId) -> Option<String> {
+    view.nodes.get(&node).filter(|node| node.state == NodeState::Decommissioning)?;
+    let waits = |place: &ShardPlace| match place.voters.contains(&node) {
+        true => lacks_node_within_sites(view, place),
+        // The last off-site observer stays until another off-site node replaces it.
+        false => {
+            is_offsite(view, place, node)
+                && !active(view).any(|id| is_offsite(view, place, id) && view.allows_node(place, id))
+        }
+    };
+    let mut shards = view.shards.iter().enumerate();
+    let (ordinal, place) = shards.find(|(_, place)| place.is_confined() && place.has_replica(node) && waits(place))?;
+    let sites = place.confined.join(", ");
+    Some(format!("shard {ordinal} is confined to {sites}, where no other node can take its replica: add a node there"))
+}
+
 /// Adds a voter to a shard that matches `chosen` and has too few.
-fn fill(view: &MetaView, up: Up, chosen: impl Fn(ShardId) -> bool) -> Option<Step> {
-    let short = view.places().filter(|place| place.voters.len() < REPLICAS && !is_isolated(view, place, up));
+fn fill(view: &MetaView, up: Up, candidates: &Candidates<'_>, chosen: impl Fn(ShardId) -> bool) -> Option<Step> {
+    let short = view.places().filter(|place| place.voters.len() < REPLICAS && is_adjustable(view, place, up));
     short.filter(|place| chosen(place.shard)).find_map(|place| {
-        let to = best_target(view, up, place, None)?;
+        let to = best_target(view, candidates, place, None)?;
         Some(Step::AddReplica { shard: place.shard, to })
     })
 }
 
 /// Moves a voter to a better location: into its home office, or from a shared site to a site without a voter.
-fn spread(view: &MetaView, up: Up) -> Option<Step> {
+fn spread(view: &MetaView, up: Up, candidates: &Candidates<'_>) -> Option<Step> {
     let free = |place: &&ShardPlace| place.orders.votes.is_empty() || place.home.is_some();
-    view.places().filter(free).filter(|place| !is_isolated(view, place, up)).find_map(|place| {
+    view.places().filter(free).filter(|place| is_adjustable(view, place, up)).find_map(|place| {
         let misplaced = place.voters.iter().copied().filter(|voter| own_misfit(view, place, *voter) > 0);
         // When a shard moves to its home office, move unreachable voters first. This keeps the reachable voters,
         // including an off-site replica.
         let from = misplaced.max_by_key(|voter| place.home.is_some() && !up(*voter))?;
-        let to = best_target(view, up, place, Some(from))?;
+        let to = best_target(view, candidates, place, Some(from))?;
         let better = misfit(view, place, to, from) < own_misfit(view, place, from);
         better.then_some(Step::MoveReplica { shard: place.shard, from, to })
     })
@@ -182,46 +211,42 @@ fn spread(view: &MetaView, up: Up) -> Option<Step> {
 
 /// Moves a voter from the fullest node to a node with at least two fewer, unless that worsens the shard's spread over
 /// sites or its home form.
-fn balance(view: &MetaView, up: Up) -> Option<Step> {
-    let mut pairs: Vec<(usize, NodeId, NodeId)> = Vec::new();
-    let available = || active(view).filter(|id| up(*id));
-    for from in available() {
-        for to in available() {
-            let (high, low) = (load(view, from), load(view, to));
-            if high > low + 1 {
-                pairs.push((high - low, from, to));
+fn balance(view: &MetaView, up: Up, candidates: &Candidates<'_>) -> Option<Step> {
+    let mut moves = Vec::new();
+    let free = |place: &ShardPlace| place.orders.votes.is_empty() && is_adjustable(view, place, up);
+    for (ordinal, place) in view.shards.iter().enumerate().filter(|(_, place)| free(place)) {
+        for to in candidates.least_loaded(place) {
+            let low = candidates.load(to);
+            for &from in &place.voters {
+                let high = candidates.load(from);
+                if high > low + 1 && candidates.contains(from) {
+                    moves.push((Reverse(high - low), from, to, ordinal));
+                }
             }
         }
     }
-    pairs.sort_by_key(|(difference, from, to)| (usize::MAX - difference, *from, *to));
-    pairs.into_iter().find_map(|(_, from, to)| {
-        let movable = |place: &&ShardPlace| {
-            let free = place.orders.votes.is_empty() && !is_isolated(view, place, up);
-            let fits = free && place.voters.contains(&from) && !place.voters.contains(&to);
-            fits && misfit(view, place, to, from) <= own_misfit(view, place, from)
-        };
-        let place = view.shards.iter().find(movable)?;
-        Some(Step::MoveReplica { shard: place.shard, from, to })
+    moves.sort_unstable();
+    moves.into_iter().find_map(|(_, from, to, ordinal)| {
+        let place = &view.shards[ordinal];
+        let fits = misfit(view, place, to, from) <= own_misfit(view, place, from);
+        fits.then_some(Step::MoveReplica { shard: place.shard, from, to })
     })
 }
 
 /// Returns the best node for a new voter. Prefers the lowest misfit, then a node that already has an observer, then the
 /// fewest replicas.
-fn best_target(view: &MetaView, up: Up, place: &ShardPlace, instead_of: Option<NodeId>) -> Option<NodeId> {
-    let free = active(view).filter(|id| up(*id) && !place.voters.contains(id));
+fn best_target(
+    view: &MetaView,
+    candidates: &Candidates<'_>,
+    place: &ShardPlace,
+    instead_of: Option<NodeId>,
+) -> Option<NodeId> {
+    let observers = place.observers.iter().copied();
+    let observers = observers.filter(|id| candidates.contains(*id) && view.allows_node(place, *id));
     let without = instead_of.unwrap_or_default();
-    free.min_by_key(|id| (misfit(view, place, *id, without), !place.observers.contains(id), load(view, *id), *id))
-}
-
-/// Counts the room shards that have a voter on `node`. `meta` is left out: it has little load and manages its own
-/// voters, and counting it would undo an operator's move. A replica that an operator has moved counts for its original
-/// node, or else other replicas would be moved there.
-fn load(view: &MetaView, node: NodeId) -> usize {
-    let counts_here = |place: &&ShardPlace| {
-        let mut voters = place.voters.iter();
-        voters.any(|voter| origin(view, place.orders.votes.iter().find(|shift| shift.to == *voter), *voter) == node)
-    };
-    view.shards.iter().filter(counts_here).count()
+    let rank =
+        |id: &NodeId| (misfit(view, place, *id, without), !place.observers.contains(id), candidates.load(*id), *id);
+    candidates.least_loaded(place).chain(observers).min_by_key(rank)
 }
 
 /// Returns the node for which a replica or leadership on `now` is counted: the node that an operator moved it from, if
@@ -262,6 +287,11 @@ fn is_offsite(view: &MetaView, place: &ShardPlace, node: NodeId) -> bool {
 /// Whether a majority of the shard's voters is reachable, as a membership change requires.
 fn can_change(place: &ShardPlace, up: Up) -> bool {
     place.voters.iter().filter(|voter| up(**voter)).count() > place.voters.len() / 2
+}
+
+/// Whether a step for this shard can finish now. One that cannot would block the steps for all other shards.
+fn is_adjustable(view: &MetaView, place: &ShardPlace, up: Up) -> bool {
+    can_change(place, up) && !view.awaits_failover(place.shard)
 }
 
 /// Whether the shard's majority may be in an isolated office. Isolation can last for days, and a step that cannot be
@@ -347,6 +377,8 @@ fn count(counts: &BTreeMap<NodeId, usize>, node: NodeId) -> usize {
     counts.get(&node).copied().unwrap_or(0)
 }
 
+#[cfg(test)]
+mod growth_tests;
 #[cfg(test)]
 mod home_tests;
 #[cfg(test)]

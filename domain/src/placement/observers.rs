@@ -1,7 +1,8 @@
 //! Decides which observers a shard needs: one in each office that wants copies and has no voter, and one off-site if no
-//! voter is off-site.
+//! voter is off-site. A confined shard has observers only within its sites.
 
 use super::{Step, Up, active, can_change, is_active, is_offsite};
+use crate::base::bug::{self, Bug};
 use crate::base::ids::NodeId;
 use crate::limits::MAX_OBSERVERS;
 use crate::meta::{MetaView, ShardPlace};
@@ -13,7 +14,8 @@ pub(super) fn add(view: &MetaView, up: Up) -> Option<Step> {
         if place.replicas().any(|id| is_active(view, id) && wanted(id)) {
             return None;
         }
-        let free = active(view).filter(|id| up(*id) && wanted(*id));
+        let is_allowed = |id: NodeId| view.allows_node(place, id) || bug::is(Bug::ObserverIgnoresConfinement);
+        let free = active(view).filter(|id| wanted(*id) && is_allowed(*id) && up(*id));
         let load = |id: NodeId| view.shards.iter().filter(|place| place.has_replica(id)).count();
         let to = free.min_by_key(|id| (!wants_copies(view, *id), load(*id), *id))?;
         Some(Step::AddObserver { shard: place.shard, to })

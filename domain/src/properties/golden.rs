@@ -229,10 +229,15 @@ fn restore_formats_match_golden_file() {
     golden("restored.hex", &lines);
 }
 
+/// Returns the encoding of the refusals that concern added shards, which have their own golden file, or of all others.
+pub(super) fn refusal_lines(of_added_shards: bool) -> Vec<(String, Vec<u8>)> {
+    let refusals = Refusal::ALL.iter().filter(|r| (144..=148).contains(&r.number()) == of_added_shards);
+    refusals.map(|r| (r.reason().to_owned(), Outcome::Refused(*r).encode())).collect()
+}
+
 #[test]
 fn outcomes_match_golden_file() {
-    let mut lines: Vec<_> =
-        Refusal::ALL.iter().map(|r| (r.reason().to_owned(), Outcome::Refused(*r).encode())).collect();
+    let mut lines = refusal_lines(false);
     for repeated in [false, true] {
         let outcome = Outcome::Committed { seq: 300, time_us: 1_700_000_000_000_000, repeated };
         lines.push((format!("committed repeated={repeated}"), outcome.encode()));

@@ -12,6 +12,7 @@ mod partitions;
 mod replay;
 mod requests;
 mod rules;
+mod shards;
 mod sight;
 mod third_level;
 

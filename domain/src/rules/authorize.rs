@@ -4,7 +4,7 @@
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::level::{FIRST, REJOIN_CONSENT, TWO_PERSON_RULE};
+use crate::level::{ADDED_SHARDS, FIRST, REJOIN_CONSENT, TWO_PERSON_RULE};
 use crate::model::member::Member;
 use crate::model::room::{Role, Room, Visibility};
 use crate::proposal::command::Action;
@@ -124,7 +124,7 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
             None => Err(Refusal::RoomUnknown),
         },
         Action::CreateRoom { room, peer: Some(peer), .. }
-            if actor.direct_slot(peer).is_some_and(|slot| slot != room.slot()) =>
+            if !room.suits_direct(actor, peer, facts.level >= ADDED_SHARDS) =>
         {
             Err(Refusal::RouterTooOld)
         }

@@ -17,6 +17,7 @@ use hansard_proto::{
 use tokio::sync::Mutex;
 
 use super::{
+    forming,
     leader_calls::{adjust, infos, is_member},
     meta_voters,
     steps::{self, Next},
@@ -139,6 +140,9 @@ async fn step(
     if let Some(id) = steps::node_to_activate(view, node.config.bootstrap_expect, |id| node.reachable(id)) {
         propose_action(node, MetaAction::ActivateNode(id)).await?;
         tracing::info!(node = id, "activated a node of the restored cluster");
+        return Ok(true);
+    }
+    if forming::step(node, directory, meta, view).await {
         return Ok(true);
     }
     let done = match steps::next_step(view, |id| node.reachable(id)) {

@@ -281,14 +281,11 @@ pub(crate) async fn fence(
 fn choose_successor(view: &MetaView, shard: ShardId, ends: &[(NodeId, wire::LogEnd)]) -> Option<Successor> {
     let copies = || ends.iter().filter(|(_, end)| end.shard[..] == shard.as_bytes()[..]);
     let stays = |id: &NodeId| view.nodes.get(id).is_some_and(|row| row.state == NodeState::Active);
-    let (node, end) = copies().max_by_key(|(id, end)| (end.last_term, end.last_index, stays(id)))?;
+    let place = view.place(shard)?;
+    let allowed = copies().filter(|(id, _)| view.allows_node(place, *id));
+    let (node, end) = allowed.max_by_key(|(id, end)| (end.last_term, end.last_index, stays(id)))?;
     let term = copies().map(|(_, end)| end.term).max()? + TERMS_SKIPPED;
-    Some(Successor {
-        node: *node,
-        last: (end.last_term, end.last_index),
-        term,
-        lost: view.fenced_voters(view.place(shard)?),
-    })
+    Some(Successor { node: *node, last: (end.last_term, end.last_index), term, lost: view.fenced_voters(place) })
 }
 
 #[cfg(test)]

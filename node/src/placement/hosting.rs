@@ -91,7 +91,7 @@ async fn reconcile(node: &ClusterMember, hosting: &Hosting, routers: &Routers, v
     for (id, row) in &view.nodes {
         node.peers.update(node.lookup(*id).unwrap_or_else(|| info_of(row)));
     }
-    for place in &view.shards {
+    for place in view.shards.iter().chain(view.forming.values()) {
         let shard = place.shard;
         if !place.has_replica(node.local.id) {
             continue;
@@ -106,15 +106,17 @@ async fn reconcile(node: &ClusterMember, hosting: &Hosting, routers: &Routers, v
     }
     let open: BTreeSet<ShardId> = node.host.shards().into_iter().filter(|shard| *shard != ShardId::META).collect();
     for shard in open {
-        let placed = view.place(shard).is_some_and(|place| place.has_replica(node.local.id));
-        if !placed && view.cluster.is_some() && hosting.may_remove(shard) {
+        let placed = view.place_or_forming(shard).is_some_and(|place| place.has_replica(node.local.id));
+        if !placed && view.is_abandoned(shard) {
+            remove_abandoned(node, routers, shard).await;
+        } else if !placed && view.cluster.is_some() && hosting.may_remove(shard) {
             remove(node, hosting, routers, view, shard).await;
         }
     }
 }
 
-/// Bootstraps the Raft group of a shard that was never moved, on its first voter only. From the second epoch on the
-/// group has its own replicated membership and is never bootstrapped again.
+/// Bootstraps the Raft group of a forming shard, or of an initial shard that was never moved, on its first voter only.
+/// From the second epoch on the group has its own replicated membership and is never bootstrapped again.
 async fn bootstrap_group(node: &ClusterMember, view: &MetaView, place: &ShardPlace, replica: &Replica) {
     let shard = place.shard;
     if place.epoch != FIRST_EPOCH || place.voters.first() != Some(&node.local.id) || !replica.status().voters.is_empty()
@@ -129,6 +131,17 @@ async fn bootstrap_group(node: &ClusterMember, view: &MetaView, place: &ShardPla
         }
         Err(error) => tracing::warn!(%shard, %error, "failed to initialise shard; retrying"),
     }
+}
+
+/// Removes the replica of a forming shard that was placed again under a new id. Its group never had rooms, and may have
+/// no leader to consult.
+async fn remove_abandoned(node: &ClusterMember, routers: &Routers, shard: ShardId) {
+    match node.host.remove(shard).await {
+        Ok(()) => tracing::info!(%shard, "removed a replica of a shard that never opened"),
+        Err(error) => tracing::warn!(%shard, %error, "failed to remove a replica of a shard that never opened"),
+    }
+    routers.directory.set_leader(shard, 0, None);
+    routers.fanout.remove_shard(shard);
 }
 
 /// Removes a replica that has moved away. Checks with the shard's leader first, because a Raft group relies on each of

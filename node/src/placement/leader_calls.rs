@@ -74,7 +74,7 @@ async fn call_leader(
 ) -> Result<BTreeSet<NodeId>, String> {
     let until = Instant::now() + search;
     let mut hint = directory.leader(shard).map(|(_, leader)| leader);
-    let voters = view.place(shard).map_or_else(|| known_voters(node, shard), |place| place.voters.clone());
+    let voters = view.place_or_forming(shard).map_or_else(|| known_voters(node, shard), |place| place.voters.clone());
     loop {
         let mut why = String::new();
         for target in hint.take().into_iter().chain(voters.iter().copied()) {

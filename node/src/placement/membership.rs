@@ -25,8 +25,8 @@ use crate::{
 /// How long to wait for an unreachable new replica. A node that merely restarts returns sooner.
 const UNREACHABLE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Changes the members or leader of a shard that this node leads. If this node is not the leader, returns `Some` with
-/// the presumed leader (0 if unknown).
+/// Changes the members or leader of a shard that this node leads, or prepares it to open. If this node is not the
+/// leader, returns `Some` with the presumed leader (0 if unknown).
 pub(crate) async fn adjust(node: &ClusterMember, shard: ShardId, change: Change) -> Result<Option<NodeId>, Status> {
     let Some(replica) = node.host.replica(shard) else { return Ok(Some(0)) };
     let now = *replica.leadership().borrow();
@@ -41,6 +41,10 @@ pub(crate) async fn adjust(node: &ClusterMember, shard: ShardId, change: Change)
     let done = match change {
         Change::Leader(to) => node.host.transfer_leader(shard, to).await,
         Change::Voters(wanted) => change_members(node, &replica, wanted).await,
+        Change::Prepare(wanted) => {
+            let Some(handle) = node.host.get(shard) else { return Ok(Some(0)) };
+            handle.prepare(wanted.level, wanted.holds_revision, wanted.policy_version).await
+        }
     };
     done.map(|()| None).map_err(|error| failed(&error))
 }

@@ -3,6 +3,7 @@
 pub(crate) mod balance;
 pub(crate) mod controller;
 pub(crate) mod failover;
+mod forming;
 pub(crate) mod hosting;
 mod leader_calls;
 mod leaders;

@@ -4,9 +4,10 @@ pub(super) mod accounts;
 
 use std::borrow::Cow;
 
-use super::cluster::{failover, nodes, placement, restore};
+use super::cluster::{failover, nodes, placement, restore, shards};
 use super::command::account::AccountAction;
 use super::command::failover::FailoverAction;
+use super::command::shards::ShardAction;
 use super::command::social::SocialAction;
 use super::command::{MetaAction, MetaCommand};
 use super::compliance::{policy, throttle};
@@ -105,7 +106,7 @@ pub(super) fn effect(
         MetaAction::RevokeToken { token, expires_s } => {
             let allowed = revocation::check_can_revoke(&Cx::new(stage, view, command, time_us), token)?;
             match allowed {
-                Ok(()) => revocation::revoke_token(stage, view, token, *expires_s, time_us)?,
+                Ok(()) => revocation::revoke_token(stage, view, token, *expires_s, time_us, command.level)?,
                 Err(refusal) => Err(refusal),
             }
         }
@@ -142,6 +143,7 @@ pub(super) fn effect(
             restored
         }
         MetaAction::OrderPlacement { shard, order } => placement::apply_order(stage, view, *shard, *order),
+        MetaAction::Shards(action) => shards::apply(stage, view, command, action)?,
         MetaAction::Failover(_) if command.actor != PersonId::SYSTEM => Err(Refusal::NotAllowed),
         MetaAction::Failover(action) => failover::apply(stage, view, action),
         MetaAction::RecordTime(_) => unreachable!("this action creates no entry"),
@@ -206,8 +208,11 @@ fn record(
         MetaAction::Failover(FailoverAction::HandOver { shard, successor, .. }) => {
             (header.subject_shard, header.node) = (Some(*shard), Some(successor.node));
         }
-        MetaAction::Failover(FailoverAction::Begin { .. }) => {}
-        MetaAction::OrderPlacement { shard, .. } => header.subject_shard = Some(*shard),
+        MetaAction::Failover(FailoverAction::Begin { .. }) | MetaAction::Shards(ShardAction::Add { .. }) => {}
+        MetaAction::OrderPlacement { shard, .. }
+        | MetaAction::Shards(
+            ShardAction::Place { shard, .. } | ShardAction::Open { shard, .. } | ShardAction::SetWeight { shard, .. },
+        ) => header.subject_shard = Some(*shard),
         MetaAction::MoveRoom { room, epoch, .. } => (header.room, header.epoch) = (Some(*room), Some(*epoch)),
         MetaAction::RaiseLevel(level) => header.epoch = Some(*level),
         MetaAction::Account(AccountAction::Social(SocialAction::EraseProfile { person, index, .. })) => {

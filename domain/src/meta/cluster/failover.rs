@@ -7,7 +7,8 @@
 pub use crate::meta::command::failover::FailoverAction;
 pub use crate::meta::model::failover::{FailoverCount, OfficeFailover, ShardFailover, Successor};
 
-use super::{nodes, placement};
+use super::{nodes, placement, shards};
+use crate::base::bug::{self, Bug};
 use crate::base::ids::{NodeId, PersonId, ShardId};
 use crate::base::refusal::Refusal;
 use crate::level::OFFICES;
@@ -94,6 +95,7 @@ pub(in crate::meta) fn fence(cx: &mut Cx<'_, '_>, site: SiteName, destroyed: boo
     for id in &failover.nodes {
         nodes::fence(cx.stage, cx.view, *id);
     }
+    shards::clear_forming_homes(cx.stage, cx.view, site);
     put(cx.stage, cx.view, site, failover);
     Ok(Ok(()))
 }
@@ -139,9 +141,13 @@ fn hand_over(
     if successor.lost != view.fenced_voters(place) {
         return Err(Refusal::StaleEpoch);
     }
+    placement::check_confinement(view, place, &[successor.node])?;
     let stays = |id: &NodeId| view.nodes.get(id).is_some_and(|node| node.state == NodeState::Active);
     let observers = place.replicas().filter(|id| *id != successor.node && stays(id)).collect();
-    let place = ShardPlace { epoch: place.epoch + 1, observers, ..ShardPlace::new(shard, &[successor.node]) };
+    let mut place = ShardPlace { observers, ..place.restarted_on(successor.node) };
+    if bug::is(Bug::SuccessorOutsideSites) {
+        place.confined.clear();
+    }
     placement::replace(stage, view, place);
     stage.put(Table::RescuedShard, shard.as_bytes(), Some(shard_failover.encode()));
     view.shard_failovers.insert(shard, shard_failover);
@@ -150,11 +156,12 @@ fn hand_over(
     Ok(())
 }
 
-/// Lets failed-over shards accept commands once they have three voters, or one on every active node. The wait does not
-/// restart when more nodes join, so that copying a replica to a new node blocks no writes.
+/// Lets failed-over shards accept commands once they have three voters, or one on every active node that may have one.
+/// The wait does not restart when more nodes join, so that copying a replica to a new node blocks no writes.
 pub(in crate::meta) fn end_waits_for_voters(stage: &mut Stage<'_>, view: &mut MetaView) {
-    let active = || view.nodes.values().filter(|node| node.state == NodeState::Active).count();
-    let has_voters = |shard| view.place(shard).is_none_or(|place| place.voters.len() >= REPLICAS.min(active()));
+    let active = || view.nodes.values().filter(|node| node.state == NodeState::Active);
+    let allowed = |place: &ShardPlace| active().filter(|node| place.allows_site(&node.info.site)).count();
+    let has_voters = |shard| view.place(shard).is_none_or(|place| place.voters.len() >= REPLICAS.min(allowed(place)));
     let ended = view.failover_counts.iter().filter(|(shard, count)| count.lacks_voters && has_voters(**shard));
     for (shard, count) in ended.map(|(shard, count)| (*shard, *count)).collect::<Vec<_>>() {
         put_count(stage, view, shard, FailoverCount { lacks_voters: false, ..count });

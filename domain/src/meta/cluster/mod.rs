@@ -5,3 +5,4 @@ pub(super) mod nodes;
 pub(super) mod offices;
 pub(super) mod placement;
 pub(super) mod restore;
+pub(super) mod shards;

@@ -16,6 +16,9 @@ pub(in crate::meta) fn register(stage: &mut Stage<'_>, view: &mut MetaView, info
     if view.live_nodes().any(|node| node.info.name == info.name && node.info.id != info.id) {
         return Err(Refusal::NodeNameTaken);
     }
+    if view.shards.iter().any(|place| place.has_replica(info.id) && !place.allows_site(&info.site)) {
+        return Err(Refusal::OutsideConfinement);
+    }
     let (state, key) = match view.nodes.get(&info.id).map(|node| (node.state, node.key)) {
         Some((NodeState::Decommissioned, _)) => return Err(Refusal::NodeRetired),
         Some(known) => known,

@@ -24,7 +24,7 @@ pub(in crate::meta) fn check(view: &MetaView, plan: &OfficePlan) -> Result<(), R
     // shards.
     let kept = view.shards_at(site).filter(|place| place.home.as_ref().is_some_and(|home| home.form == plan.form));
     let adds_shards = wanted > kept.count();
-    let available = view.shards.iter().filter(|place| place.home.is_none() || place.is_home(site)).count();
+    let available = view.shards.iter().filter(|place| is_company_wide(place) || place.is_home(site)).count();
     if view.level() < OFFICES {
         Err(Refusal::LevelTooLow)
     } else if !plan.is_within_limits() {
@@ -87,12 +87,17 @@ fn former_lease(before: &Office, lease_s: u64, time_us: i64) -> Option<FormerLea
     longer.reduce(|a, b| FormerLease { lease_s: a.lease_s.max(b.lease_s), expires_us: a.expires_us.max(b.expires_us) })
 }
 
+/// Whether an office may take this shard. A confined shard gets a home only when it is added.
+fn is_company_wide(place: &ShardPlace) -> bool {
+    place.home.is_none() && !place.is_confined()
+}
+
 /// Chooses the ordinals of an office's shards: first its current shards, then spread shards. It prefers ordinals after
 /// the office's first shard, because that shard represents the office and should not change.
 fn choose(view: &MetaView, site: &str, wanted: usize) -> Vec<usize> {
     let ordinals = || 0..view.shards.len();
     let own = ordinals().filter(|at| view.shards[*at].is_home(site));
     let first = own.clone().next().unwrap_or(0);
-    let spread = ordinals().cycle().skip(first).take(view.shards.len()).filter(|at| view.shards[*at].home.is_none());
+    let spread = ordinals().cycle().skip(first).take(view.shards.len()).filter(|at| is_company_wide(&view.shards[*at]));
     own.chain(spread).take(wanted).collect()
 }

@@ -1,6 +1,7 @@
 //! Commands that change where shards and rooms are placed.
 
 use super::nodes;
+use crate::base::bug::{self, Bug};
 use crate::base::ids::{ClusterId, NodeId, RoomId, ShardId};
 use crate::base::refusal::Refusal;
 use crate::level::PLACEMENT_ORDERS;
@@ -75,6 +76,10 @@ pub(in crate::meta) fn set(
         return Err(Refusal::InvalidContent);
     }
     check_distinct(&[voters, observers].concat(), is_live)?;
+    check_confinement(view, place, voters)?;
+    if !bug::is(Bug::ObserverIgnoresConfinement) {
+        check_confinement(view, place, observers)?;
+    }
     let orders = place.orders.retain_for_voters(voters);
     let place = ShardPlace { voters: voters.to_vec(), observers: observers.to_vec(), epoch, orders, ..place.clone() };
     put(stage, view, ordinal, place);
@@ -112,7 +117,12 @@ pub(in crate::meta) fn move_room(
     Ok(())
 }
 
-fn check_voters(voters: &[NodeId], known: impl Fn(NodeId) -> bool) -> Result<(), Refusal> {
+/// Checks that the shard may have replicas on all these nodes.
+pub(super) fn check_confinement(view: &MetaView, place: &ShardPlace, nodes: &[NodeId]) -> Result<(), Refusal> {
+    if nodes.iter().all(|id| view.allows_node(place, *id)) { Ok(()) } else { Err(Refusal::OutsideConfinement) }
+}
+
+pub(super) fn check_voters(voters: &[NodeId], known: impl Fn(NodeId) -> bool) -> Result<(), Refusal> {
     if voters.is_empty() || voters.len() > MAX_VOTERS {
         return Err(Refusal::InvalidContent);
     }
@@ -131,7 +141,7 @@ fn check_distinct(nodes: &[NodeId], known: impl Fn(NodeId) -> bool) -> Result<()
     Ok(())
 }
 
-fn put(stage: &mut Stage<'_>, view: &mut MetaView, ordinal: u16, place: ShardPlace) {
+pub(super) fn put(stage: &mut Stage<'_>, view: &mut MetaView, ordinal: u16, place: ShardPlace) {
     stage.put(Table::Shard, place.shard.as_bytes(), Some(encode_shard(ordinal, &place)));
     match view.shards.get_mut(usize::from(ordinal)) {
         Some(known) => *known = place,

@@ -7,6 +7,7 @@ pub(super) mod audit;
 pub(super) mod failover;
 pub(super) mod policy;
 pub(super) mod push;
+pub(super) mod shards;
 pub(super) mod social;
 pub(super) mod throttle;
 
@@ -21,7 +22,7 @@ use crate::base::ids::{ClusterId, NodeId, PersonId, RequestId, RoomId, ShardId};
 use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::crypto::envelope::{Envelope, Salt};
-use crate::level::{ACCOUNTS, FIRST, OFFICES, PLACEMENT_ORDERS, TRUSTED_TIME};
+use crate::level::{ACCOUNTS, ADDED_SHARDS, FIRST, OFFICES, PLACEMENT_ORDERS, TRUSTED_TIME};
 use crate::limits::{
     MAX_ISSUER_BYTES, MAX_META_BYTES, MAX_META_COMMANDS, MAX_NODES, MAX_REASON_BYTES, MAX_SHARDS, MAX_SUBJECT_BYTES,
     MAX_TOKEN_ID_BYTES,
@@ -32,6 +33,7 @@ use crate::proposal::command::MIN_COMMAND_BYTES;
 use account::AccountAction;
 use failover::FailoverAction;
 use policy::PolicyAction;
+use shards::ShardAction;
 use throttle::ThrottleAction;
 
 /// The format version of feature level 1.
@@ -157,6 +159,8 @@ pub enum MetaAction {
         shard: ShardId,
         order: Order,
     },
+    /// Adds, opens or weights shards. Requires feature level 4.
+    Shards(ShardAction),
 }
 
 impl MetaAction {
@@ -183,6 +187,7 @@ impl MetaAction {
             Self::Failover(action) => action.kind(),
             Self::RecordTime(_) => Kind::TimeNoted,
             Self::OrderPlacement { .. } => Kind::PlacementOrdered,
+            Self::Shards(action) => action.kind(),
         }
     }
 
@@ -196,6 +201,7 @@ impl MetaAction {
             Self::Failover(_) => OFFICES,
             Self::RecordTime(_) => TRUSTED_TIME,
             Self::OrderPlacement { .. } => PLACEMENT_ORDERS,
+            Self::Shards(_) => ADDED_SHARDS,
             _ => FIRST,
         }
     }
@@ -272,6 +278,7 @@ impl MetaAction {
                 out.put_array(shard.as_bytes());
                 order.encode(&mut out);
             }
+            Self::Shards(action) => action.encode(&mut out),
         }
         out.into()
     }
@@ -332,6 +339,9 @@ impl MetaAction {
             Kind::TimeNoted => Self::RecordTime(TrustedTime::read(r)?),
             Kind::PlacementOrdered => {
                 Self::OrderPlacement { shard: ShardId::from_bytes(r.array()?), order: Order::decode(r)? }
+            }
+            Kind::ShardsAdded | Kind::ShardPlaced | Kind::ShardOpened | Kind::ShardWeightSet => {
+                Self::Shards(ShardAction::decode(kind, r)?)
             }
             _ => return Self::decode_user_action(kind, content),
         };

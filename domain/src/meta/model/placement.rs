@@ -4,7 +4,7 @@ use super::office::Home;
 use super::orders::Orders;
 use crate::base::ids::{NodeId, ShardId};
 use crate::base::wire::{CodecError, Reader, Write};
-use crate::limits::{MAX_NODE_TEXT_BYTES, MAX_OBSERVERS, MAX_VOTERS};
+use crate::limits::{DEFAULT_WEIGHT, MAX_NODE_TEXT_BYTES, MAX_OBSERVERS, MAX_VOTERS};
 
 /// The identity and address with which a node registers.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -64,11 +64,41 @@ pub struct ShardPlace {
     pub home: Option<Home>,
     /// The nodes that have a non-voting replica.
     pub observers: Vec<NodeId>,
+    /// The shard's share of new rooms and users, relative to other shards. With 0 it gets none.
+    pub weight: u32,
+    /// The only sites that may have replicas, sorted. Empty if the shard is not confined. This never changes.
+    pub confined: Vec<String>,
 }
 
 impl ShardPlace {
     pub fn new(shard: ShardId, voters: &[NodeId]) -> Self {
-        Self { shard, voters: voters.to_vec(), epoch: 1, orders: Orders::default(), home: None, observers: Vec::new() }
+        Self {
+            shard,
+            voters: voters.to_vec(),
+            epoch: 1,
+            orders: Orders::default(),
+            home: None,
+            observers: Vec::new(),
+            weight: DEFAULT_WEIGHT,
+            confined: Vec::new(),
+        }
+    }
+
+    /// Returns the placement with which the shard resumes on one node, after a restore or a forced failover. Only its
+    /// weight and confinement are kept.
+    #[must_use]
+    pub fn restarted_on(&self, node: NodeId) -> Self {
+        let (epoch, weight, confined) = (self.epoch + 1, self.weight, self.confined.clone());
+        Self { epoch, weight, confined, ..Self::new(self.shard, &[node]) }
+    }
+
+    pub fn is_confined(&self) -> bool {
+        !self.confined.is_empty()
+    }
+
+    /// Whether the shard's data may be stored at this site. Case is ignored, as it is in certificates.
+    pub fn allows_site(&self, site: &str) -> bool {
+        !self.is_confined() || self.confined.iter().any(|allowed| allowed.eq_ignore_ascii_case(site))
     }
 
     /// Returns the nodes with a replica: first the voters, then the observers.

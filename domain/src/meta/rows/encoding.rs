@@ -6,7 +6,7 @@ use sha2::{Digest, Sha256};
 use crate::base::ids::{ClusterId, PersonId, ShardId};
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::crypto::envelope::Envelope;
-use crate::limits::{MAX_ISSUER_BYTES, MAX_SUBJECT_BYTES, MAX_TOKEN_ID_BYTES, SLOTS};
+use crate::limits::{DEFAULT_WEIGHT, MAX_ISSUER_BYTES, MAX_SUBJECT_BYTES, MAX_TOKEN_ID_BYTES, SLOTS};
 use crate::meta::model::encoding::{decode, read_row};
 use crate::meta::model::orders::Orders;
 use crate::meta::model::placement::{
@@ -22,6 +22,8 @@ const VERSION: u8 = 1;
 
 /// The reserved ordinal of the `meta` group, which is not a room shard.
 pub(in crate::meta) const META_ORDINAL: u16 = u16::MAX;
+/// The ordinal in the rows of forming shards, which have none yet.
+pub(in crate::meta) const FORMING_ORDINAL: u16 = u16::MAX - 1;
 
 pub(in crate::meta) fn subject_key(issuer: &str, subject: &str) -> [u8; 32] {
     let mut hash = Sha256::new();
@@ -95,9 +97,12 @@ pub(in crate::meta) fn decode_node_row(bytes: &[u8]) -> Result<Node, CodecError>
 const ORDERED_VERSION: u8 = 2;
 /// The row version for a shard that has a home office or observers.
 const HOMED_VERSION: u8 = 3;
+/// The row version for a shard that is confined, or does not have the default weight.
+const WEIGHTED_VERSION: u8 = 4;
 
 fn shard_version(place: &ShardPlace) -> u8 {
     match place.orders.is_empty() {
+        _ if place.weight != DEFAULT_WEIGHT || place.is_confined() => WEIGHTED_VERSION,
         _ if place.home.is_some() || !place.observers.is_empty() => HOMED_VERSION,
         false => ORDERED_VERSION,
         true => VERSION,
@@ -117,11 +122,15 @@ pub(in crate::meta) fn encode_shard(ordinal: u16, place: &ShardPlace) -> Vec<u8>
         place.home.put(&mut out);
         encode_voters(&place.observers, &mut out);
     }
+    if version >= WEIGHTED_VERSION {
+        out.put_varint(place.weight.into());
+        place.confined.put(&mut out);
+    }
     out
 }
 
 pub(in crate::meta) fn decode_shard(shard: ShardId, bytes: &[u8]) -> Result<(u16, ShardPlace), CodecError> {
-    let version = bytes.first().copied().filter(|version| (VERSION..=HOMED_VERSION).contains(version));
+    let version = bytes.first().copied().filter(|version| (VERSION..=WEIGHTED_VERSION).contains(version));
     let version = version.unwrap_or(VERSION);
     let mut r = Reader::new(bytes, "shard row");
     r.version(version)?;
@@ -132,6 +141,10 @@ pub(in crate::meta) fn decode_shard(shard: ShardId, bytes: &[u8]) -> Result<(u16
     }
     if version >= HOMED_VERSION {
         (place.home, place.observers) = (Field::read(&mut r)?, decode_observers(&mut r)?);
+    }
+    if version >= WEIGHTED_VERSION {
+        place.weight = u32::try_from(r.varint()?).map_err(|_| r.malformed())?;
+        place.confined = Field::read(&mut r)?;
     }
     r.end()?;
     if shard_version(&place) == version { Ok((ordinal, place)) } else { Err(r.malformed()) }

@@ -5,6 +5,7 @@ mod branches;
 mod containment;
 mod internal;
 mod message_effects;
+mod prepare;
 mod profile_history;
 mod refuse;
 mod replay;

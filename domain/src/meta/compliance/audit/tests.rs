@@ -1,5 +1,6 @@
 //! Tests auditors' scopes, which need approval, a case and a reason, and records officers' holds and retention rules.
 
+mod added_shards;
 mod owned_content;
 mod single_operator;
 mod trusted_time;

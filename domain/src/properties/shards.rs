@@ -1,0 +1,306 @@
+//! Tests of adding, opening, weighting and confining shards, and the golden file of their formats: see `golden`.
+
+use proptest::prelude::*;
+
+use super::golden::{golden, refusal_lines, rows_of};
+use crate::base::ids::{ClusterId, NodeId, PersonId, RequestId, RoomId, ShardId};
+use crate::base::refusal::Refusal;
+use crate::crypto::envelope::Salt;
+use crate::limits::{MAX_WEIGHT, SLOTS};
+use crate::meta::cluster::failover::{FailoverAction, Successor};
+use crate::meta::compliance::approvals::{ApprovalAction, open_approval_requests};
+use crate::meta::identity::AccountAction;
+use crate::meta::{
+    Form, Meta, MetaAction, MetaBatch, MetaCommand, MetaOutcome, MetaView, NodeInfo, OfficePlan, ShardAction, SiteName,
+};
+use crate::placement::{HomeSlots, has_voters, next_placement};
+use crate::store::rows::MemRows;
+use crate::testkit::{ANN, BOB};
+
+const SYSTEM: PersonId = PersonId::SYSTEM;
+
+struct Fixture {
+    meta: Meta,
+    rows: MemRows,
+    /// The name and encoding of each command so far, for the golden file.
+    lines: Vec<(String, Vec<u8>)>,
+}
+
+fn site(name: &str) -> SiteName {
+    SiteName::new(name).expect("a name")
+}
+
+fn node(id: NodeId) -> NodeInfo {
+    let site = ["bonn", "bonn", "paris", "boston", "boston", "boston"][id as usize - 1];
+    NodeInfo { id, name: format!("node{id}"), site: site.into(), address: format!("h{id}:1") }
+}
+
+fn add(count: u16, office: &str, confined: &[&str]) -> MetaAction {
+    let confined = confined.iter().copied().map(site).collect();
+    MetaAction::Shards(ShardAction::Add { count, office: SiteName::new(office), confined })
+}
+
+impl Fixture {
+    /// Two shards at feature level 3, with nodes 1 and 2 in Bonn, 3 in Paris, and 4 to 6 in Boston.
+    fn at_level_3() -> Self {
+        let rows = MemRows::default();
+        let Ok(meta) = Meta::load(&rows);
+        let mut company = Self { meta, rows, lines: Vec::new() };
+        let (cluster, nodes) = (ClusterId::from_bytes([8; 16]), (1..=6).map(node).collect());
+        let shards = (1..=2).map(|n| (ShardId::from_bytes([n; 16]), vec![1, 3, 4])).collect();
+        let bootstrap = MetaAction::Bootstrap { cluster, nodes, meta: vec![1, 3, 4], shards, for_load_tests: false };
+        assert_eq!(company.run(SYSTEM, bootstrap), Ok(()));
+        company
+    }
+
+    fn new() -> Self {
+        let mut company = Self::at_level_3();
+        assert_eq!(company.run(SYSTEM, MetaAction::RaiseLevel(4)), Ok(()));
+        company
+    }
+
+    fn view(&self) -> &MetaView {
+        self.meta.view()
+    }
+
+    fn run(&mut self, actor: PersonId, action: MetaAction) -> Result<(), Refusal> {
+        self.run_as(self.lines.len() as u8 + 1, actor, action)
+    }
+
+    fn run_as(&mut self, n: u8, actor: PersonId, action: MetaAction) -> Result<(), Refusal> {
+        let (name, level) = (format!("{:?}", action.kind()), self.view().level().max(3));
+        let (request, salt) = (RequestId::from_bytes([n; 16]), Salt([n; 32]));
+        let commands = vec![MetaCommand { request, actor, stamp_us: n.into(), level, rule: 18, salt, action }];
+        let batch = MetaBatch { commands };
+        assert_eq!(MetaBatch::decode(&batch.encode()).as_ref(), Ok(&batch));
+        self.lines.push((name, batch.encode().to_vec()));
+        let Ok(applied) = self.meta.apply(&self.rows, &[&batch]);
+        self.rows.commit(&applied.changes);
+        let Ok(again) = Meta::load(&self.rows);
+        assert_eq!(again.view(), self.view(), "reloading gives the same view");
+        if let MetaOutcome::Refused(refusal) = applied.outcomes[0] { Err(refusal) } else { Ok(()) }
+    }
+
+    /// Requests a change as the system actor, which needs no account, and has Bob approve it.
+    fn approve(&mut self, change: ApprovalAction) -> Result<(), Refusal> {
+        self.run(SYSTEM, MetaAction::Account(AccountAction::RequestApproval(change)))?;
+        let Ok(open) = open_approval_requests(&self.rows);
+        self.run(BOB, MetaAction::Account(AccountAction::Approve(open[0].0)))
+    }
+
+    fn set_office(&mut self, name: &str, shards: u16) -> Result<(), Refusal> {
+        let (site, form) = (site(name), Form::Near);
+        let plan =
+            OfficePlan { site, shards, form, lease_s: 8, sign_in_s: 4, offsite_ack: true, strict: None, copies: true };
+        self.approve(ApprovalAction::SetOffice(plan))
+    }
+
+    fn forming(&self) -> ShardId {
+        *self.view().forming.keys().next().expect("a forming shard")
+    }
+
+    fn place(&mut self, shard: ShardId, voters: &[NodeId]) -> Result<(), Refusal> {
+        self.run(SYSTEM, MetaAction::Shards(ShardAction::Place { shard, voters: voters.to_vec() }))
+    }
+
+    fn open(&mut self, shard: ShardId, voters: &[NodeId]) -> Result<(), Refusal> {
+        let (ordinal, voters) = (self.view().shards.len() as u16, voters.to_vec());
+        let open = ShardAction::Open { shard, ordinal, voters, holds_revision: 0, policy_version: 0 };
+        self.run(SYSTEM, MetaAction::Shards(open))
+    }
+
+    /// Adds a shard with these voters, and opens it.
+    fn grow(&mut self, office: &str, confined: &[&str], voters: &[NodeId]) -> ShardId {
+        assert_eq!(self.run(ANN, add(1, office, confined)), Ok(()));
+        assert_eq!(self.place(self.forming(), voters), Ok(()));
+        let shard = self.forming();
+        assert_eq!(self.open(shard, voters), Ok(()));
+        shard
+    }
+
+    fn set_weight(&mut self, ordinal: usize, weight: u32) -> Result<(), Refusal> {
+        let shard = self.view().shards[ordinal].shard;
+        self.run(ANN, MetaAction::Shards(ShardAction::SetWeight { shard, weight }))
+    }
+}
+
+#[test]
+fn retried_addition_adds_its_shards_once() {
+    let mut company = Fixture::at_level_3();
+    assert_eq!(company.run_as(200, ANN, add(2, "", &[])), Err(Refusal::LevelTooLow));
+    assert_eq!(company.run(SYSTEM, MetaAction::RaiseLevel(4)), Ok(()));
+    assert!(!company.view().has_added_shards());
+    assert_eq!(company.run_as(200, ANN, add(2, "", &[])), Ok(()));
+    assert_eq!(company.place(company.forming(), &[1, 3, 4]), Ok(()));
+    assert_eq!(company.run_as(200, ANN, add(2, "", &[])), Ok(()));
+    assert_eq!(company.run_as(200, ANN, add(3, "", &[])), Err(Refusal::RequestReused));
+    let view = company.view();
+    assert_eq!((view.forming.len(), view.shards.len(), view.slots.len()), (2, 2, SLOTS));
+    assert!(view.has_added_shards() && HomeSlots::of(view).is_empty(), "forming shards get no rooms");
+}
+
+#[test]
+fn addition_that_the_nodes_cannot_host_is_refused() {
+    let mut company = Fixture::new();
+    assert_eq!((company.set_office("bonn", 0), company.set_office("paris", 0)), (Ok(()), Ok(())));
+    for (action, refusal) in [
+        (add(0, "", &[]), Refusal::InvalidContent),
+        (add(1, "", &["a", "b", "c", "d", "e", "f", "g", "h", "i"]), Refusal::InvalidContent),
+        (add(1, "bonn", &["boston"]), Refusal::InvalidContent),
+        (add(1, "boston", &[]), Refusal::OfficeUnknown),
+        (add(1, "paris", &[]), Refusal::TooFewNodes),
+        (add(1, "", &["bonn"]), Refusal::TooFewNodesAtSites),
+        (add(1, "", &["boston", "bostn"]), Refusal::TooFewNodesAtSites),
+        (add(511, "", &[]), Refusal::TooManyShards),
+        (add(257, "", &["boston"]), Refusal::TooManyShards),
+        (add(u16::MAX, "", &[]), Refusal::TooManyShards),
+    ] {
+        assert_eq!(company.run(ANN, action.clone()), Err(refusal), "{action:?}");
+    }
+    assert_eq!(company.set_office("boston", 0), Ok(()));
+    assert_eq!(company.run(ANN, add(1, "boston", &["boston"])), Err(Refusal::TooFewNodes), "no off-site replica");
+    assert_eq!(company.run(ANN, add(510, "", &[])), Ok(()));
+    assert_eq!(company.run(ANN, add(1, "", &[])), Err(Refusal::TooManyShards), "forming shards count");
+}
+
+#[test]
+fn shard_that_is_placed_again_gets_a_new_id() {
+    let mut company = Fixture::new();
+    assert_eq!(company.run(ANN, add(1, "", &[])), Ok(()));
+    let shard = company.forming();
+    assert_eq!(company.open(shard, &[]), Err(Refusal::InvalidContent));
+    assert_eq!(company.place(shard, &[1, 3]), Err(Refusal::InvalidContent));
+    let by_operator = MetaAction::Shards(ShardAction::Place { shard, voters: vec![1, 3, 4] });
+    assert_eq!(company.run(ANN, by_operator), Err(Refusal::NotAllowed));
+    assert_eq!(company.place(shard, &[1, 3, 4]), Ok(()));
+    let first = company.forming();
+    assert_eq!(company.run(SYSTEM, MetaAction::DecommissionNode(1)), Ok(()));
+    assert_eq!(company.open(first, &[1, 3, 4]), Err(Refusal::NodeUnknown));
+    assert!(!company.view().is_abandoned(first));
+    assert_eq!(company.place(first, &[2, 3, 4]), Ok(()));
+    let second = company.forming();
+    assert!(company.view().is_abandoned(first) && !company.view().is_abandoned(second));
+    assert_eq!(company.place(first, &[5, 3, 4]), Err(Refusal::StaleEpoch), "from a deposed controller");
+    assert_eq!(company.open(first, &[1, 3, 4]), Err(Refusal::StaleEpoch));
+    assert_eq!(company.open(second, &[2, 3, 4]), Ok(()));
+    assert_eq!(company.place(second, &[5, 3, 4]), Err(Refusal::StaleEpoch), "an open shard is never abandoned");
+    assert!(company.view().is_abandoned(first) && !company.view().is_abandoned(second));
+}
+
+#[test]
+fn last_shard_for_new_rooms_cannot_be_closed() {
+    let mut company = Fixture::new();
+    company.grow("", &["bonn", "paris"], &[1, 2, 3]);
+    assert_eq!(company.set_weight(0, MAX_WEIGHT + 1), Err(Refusal::InvalidContent));
+    assert_eq!((company.set_weight(0, 0), company.set_weight(1, 0)), (Ok(()), Err(Refusal::LastOpenShard)));
+    company.grow("", &["bonn", "boston"], &[1, 4, 5]);
+    assert_eq!(company.set_weight(2, 0), Err(Refusal::LastOpenShard), "Paris has no other confined shard");
+    company.grow("", &["paris", "boston"], &[3, 4, 5]);
+    assert_eq!((company.set_weight(2, 0), company.set_weight(2, 7)), (Ok(()), Ok(())));
+    let of_meta = MetaAction::Shards(ShardAction::SetWeight { shard: ShardId::META, weight: 1 });
+    assert_eq!(company.run(ANN, of_meta), Err(Refusal::ShardUnknown));
+}
+
+#[test]
+fn confined_shard_gets_no_replica_outside_its_sites() {
+    let mut company = Fixture::new();
+    let outside = Err(Refusal::OutsideConfinement);
+    let shard = company.grow("", &["paris", "bonn", "paris"], &[1, 2, 3]);
+    assert_eq!(company.view().shards[2].confined, ["bonn", "paris"]);
+    assert_eq!(company.run(SYSTEM, MetaAction::SetPlacement { shard, voters: vec![1, 2, 4], epoch: 3 }), outside);
+    let observed = MetaAction::SetReplicas { shard, voters: vec![1, 2, 3], observers: vec![4], epoch: 3 };
+    assert_eq!(company.run(SYSTEM, observed), outside);
+    assert_eq!(company.run(SYSTEM, MetaAction::RegisterNode(NodeInfo { site: "boston".into(), ..node(2) })), outside);
+    assert_eq!(company.run(ANN, add(1, "", &["bonn", "paris"])), Ok(()));
+    assert_eq!(company.place(company.forming(), &[1, 2, 4]), outside);
+    assert_eq!(company.set_office("boston", 2), Err(Refusal::TooFewShards), "a confined shard is not company-wide");
+}
+
+#[test]
+fn failover_keeps_confinement_and_weight() {
+    let mut company = Fixture::new();
+    assert_eq!(company.set_office("bonn", 0), Ok(()));
+    let (shard, site) = (company.grow("bonn", &["bonn", "paris"], &[1, 2, 3]), site("bonn"));
+    assert_eq!((company.set_weight(2, 7), company.run(ANN, add(1, "bonn", &[]))), (Ok(()), Ok(())));
+    assert_eq!(company.approve(ApprovalAction::Failover { site, destroyed: true }), Ok(()));
+    assert!(company.view().forming.values().all(|place| place.home.is_none()));
+    let fenced_us = company.view().failovers["bonn"].fenced_us;
+    assert_eq!(company.run(SYSTEM, MetaAction::Failover(FailoverAction::Begin { site, fenced_us })), Ok(()));
+    let hand_over = |node| {
+        let successor = Successor { node, last: (2, 70), term: 1 << 32, lost: vec![1, 2] };
+        MetaAction::Failover(FailoverAction::HandOver { site, shard, successor })
+    };
+    assert_eq!(company.run(SYSTEM, hand_over(4)), Err(Refusal::OutsideConfinement));
+    assert_eq!(company.run(SYSTEM, hand_over(3)), Ok(()));
+    let place = &company.view().shards[2];
+    assert_eq!((&place.voters[..], place.weight, place.allows_site("boston")), (&[3][..], 7, false));
+    assert!(!company.view().awaits_voters(shard), "no other node may have a replica");
+}
+
+#[test]
+fn restore_keeps_open_shards_and_drops_forming_ones() {
+    let mut company = Fixture::new();
+    company.grow("", &["bonn", "paris"], &[1, 2, 3]);
+    assert_eq!((company.set_weight(0, 0), company.run(ANN, add(1, "", &[]))), (Ok(()), Ok(())));
+    let (before, cluster) = (HomeSlots::of(company.view()), ClusterId::from_bytes([9; 16]));
+    let restore = MetaAction::Restore { cluster, node: NodeInfo { id: 7, ..node(1) }, statement: "why".into() };
+    assert_eq!(company.run(SYSTEM, restore), Ok(()));
+    assert_eq!((HomeSlots::of(company.view()), company.view().forming.len()), (before, 0));
+}
+
+// Promise rolling-upgrades.
+#[test]
+fn added_shard_formats_match_golden_file() {
+    let mut company = Fixture::new();
+    assert_eq!(company.set_office("bonn", 0), Ok(()));
+    company.lines.iter_mut().for_each(|(name, _)| name.clear());
+    company.grow("", &[], &[1, 3, 4]);
+    company.grow("bonn", &["bonn", "paris"], &[1, 2, 3]);
+    assert_eq!((company.set_weight(0, 0), company.run(ANN, add(1, "", &[]))), (Ok(()), Ok(())));
+    let person = HomeSlots::of(company.view()).person("paris", ANN);
+    let direct = RoomId::derive_direct(ClusterId::from_bytes([8; 16]), person, BOB);
+    let ids = [("person", *person.as_bytes()), ("direct", *direct.as_bytes())];
+    let mut lines = company.lines;
+    lines.retain(|(name, _)| !name.is_empty());
+    lines.extend(rows_of(&company.rows).into_iter().filter(|(name, _)| name.starts_with("Shard ")));
+    lines.extend(ids.map(|(name, id)| (name.to_owned(), id.to_vec())));
+    lines.push(("direct after a failover".to_owned(), direct.after_failovers(1).as_bytes().to_vec()));
+    lines.extend(refusal_lines(true));
+    golden("level4_shards.hex", &lines);
+}
+
+proptest! {
+    #![proptest_config(super::quarter_of_cases())]
+
+    /// Drives the controller's steps while nodes fail and weights change.
+    #[test]
+    fn id_never_changes_its_shard(steps in prop::collection::vec((0..8u8, 1..=6u64, any::<[u8; 16]>()), 1..40)) {
+        let mut company = Fixture::new();
+        let (mut rooms, mut users) = (Vec::new(), Vec::new());
+        for (what, down, random) in steps {
+            let (view, up) = (company.view().clone(), |id| id != down);
+            let placed = view.forming.values().find(|place| has_voters(&view, place, up));
+            match (what, placed, next_placement(&view, up)) {
+                (0, ..) => prop_assert_eq!(company.run(ANN, add(1, "", &[])), Ok(())),
+                (1, ..) => prop_assert_eq!(company.run(ANN, add(1, "", &["boston", "paris"])), Ok(())),
+                (2, ..) => {
+                    let closed = company.set_weight(usize::from(random[0]) % view.shards.len(), 0);
+                    prop_assert!(matches!(closed, Ok(()) | Err(Refusal::LastOpenShard)));
+                }
+                (_, Some(place), _) => prop_assert_eq!(company.open(place.shard, &place.voters), Ok(())),
+                (.., Some((shard, voters))) => prop_assert_eq!(company.place(shard, &voters), Ok(())),
+                _ => {}
+            }
+            let (view, site) = (company.view(), node(down).site);
+            let (slots, base) = (HomeSlots::of(view), RoomId::from_bytes(random));
+            let room = slots.slot(&site, &random).map_or(base, |slot| base.in_slot(slot));
+            let user = slots.person(&site, PersonId::from_bytes(random));
+            let places = [view.shard_of(room), view.home_of(user)].map(|place| place.expect("an open shard"));
+            prop_assert!(places.iter().all(|place| place.weight > 0 && place.allows_site(&site)));
+            rooms.push((room, places[0].shard));
+            users.push((user, places[1].shard));
+            prop_assert!(rooms.iter().all(|(id, shard)| view.shard_of(*id).is_some_and(|now| now.shard == *shard)));
+            prop_assert!(users.iter().all(|(id, shard)| view.home_of(*id).is_some_and(|now| now.shard == *shard)));
+        }
+    }
+}

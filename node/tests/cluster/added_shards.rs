@@ -1,0 +1,78 @@
+//! Tests that added shards form and open although a voter is lost meanwhile.
+
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
+
+use hansard_domain::{Action, Content, PersonId, RequestId, RoomId, Visibility, limits::SLOTS};
+use hansard_proto::cluster::v1::{
+    AddShards, ReplicasRequest, Status, operate::Command, peer_service_client::PeerServiceClient,
+};
+use hansard_runtime::net::{Role, TcpTransport, channel};
+
+use crate::{
+    harness::{Cluster, eventually},
+    router::{Router, random_bytes},
+};
+
+const ALICE: PersonId = PersonId::from_bytes([1; 16]);
+const ADDED: usize = 9;
+
+fn status(cluster: &Cluster, at: usize) -> Status {
+    cluster.nodes[at].as_ref().unwrap().inspector().report().unwrap().cluster.unwrap_or_default()
+}
+
+/// Waits until a node has no replica of a shard that the cluster does not list.
+async fn wait_for_cleanup(cluster: &Cluster, at: usize, status: &Status) {
+    let open: BTreeSet<_> = status.shards.iter().map(|shard| &shard.shard).collect();
+    let mut peer =
+        PeerServiceClient::new(channel(Arc::new(TcpTransport), &cluster.address(at), None, Role::Node).unwrap());
+    for _ in 0..600 {
+        let response = peer.replicas(ReplicasRequest { cluster: status.cluster.clone() }).await.unwrap();
+        if response.get_ref().replicas.iter().all(|replica| open.contains(&replica.shard)) {
+            return;
+        }
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+    panic!("node {at} keeps a replica of an abandoned group");
+}
+
+// Promise moves-are-online.
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn added_shards_open_although_a_voter_is_lost_while_they_form() {
+    let mut cluster = Cluster::start(4).await;
+    let router = Router::new(&cluster);
+    let old_room = router.create_room(ALICE).await;
+    // This node is the only one at its site, so every forming shard gets a voter on it.
+    let lost = cluster.id(1);
+    router.operate(Command::AddShards(AddShards { count: ADDED as u32, ..AddShards::default() })).await.unwrap();
+    let is_placed = || status(&cluster, 0).forming.iter().any(|shard| shard.voters.contains(&lost));
+    eventually("a forming shard has a voter on the node", is_placed).await;
+    cluster.kill(1).await;
+    eventually("all shards are open", || status(&cluster, 0).forming.is_empty()).await;
+    cluster.wait_applied().await;
+    while router.placement().await.slots.len() < SLOTS + ADDED {
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+    let placement = router.placement().await;
+    assert_eq!(placement.slots[SLOTS..], Vec::from_iter(3..3 + ADDED as u32));
+    assert!(placement.shards.iter().all(|shard| shard.voters.len() == 3), "{placement:?}");
+    assert!(!placement.shards[2 + ADDED].voters.contains(&lost), "the last shard opened without the lost node");
+
+    let mut rooms = vec![old_room];
+    for slot in SLOTS..SLOTS + ADDED {
+        let room = RoomId::from_bytes(random_bytes()).in_slot(slot as u16);
+        let content = Content { name: Some("a room".to_owned()), ..Content::default() }.encode();
+        let action = Action::CreateRoom { room, visibility: Visibility::Public, peer: None };
+        router.propose(ALICE, RequestId::from_bytes(random_bytes()), action, content).await.unwrap();
+        rooms.push(room);
+    }
+    cluster.restart(1).await;
+    cluster.ready().await;
+    let now = status(&cluster, 0);
+    for at in 0..4 {
+        wait_for_cleanup(&cluster, at, &now).await;
+    }
+    for room in rooms {
+        assert_eq!(router.send_message(ALICE, room, "after the restart").await, 2);
+    }
+    cluster.shutdown().await;
+}
