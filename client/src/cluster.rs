@@ -1,13 +1,13 @@
 //! Cluster administration calls. All except the status call require the operator role.
 
 use hansard_proto::v1::{
-    Act, DecommissionNodeRequest, DecommissionNodeResponse, GetClusterStatusRequest, GetClusterStatusResponse,
-    JoinNodeRequest, JoinNodeResponse, ListUnreachedOfficesRequest, ListUnreachedOfficesResponse,
-    MeasureClusterRequest, MeasureClusterResponse, MoveReplicaRequest, MoveReplicaResponse, Office,
-    RebalanceShardRequest, RebalanceShardResponse, Rescue, RescueOfficeRequest, RescueOfficeResponse,
-    RevokeTokenRequest, RevokeTokenResponse, SetOfficeRequest, SetOfficeResponse, TransferLeaderRequest,
-    TransferLeaderResponse, UnreachedOffice, UpgradeClusterRequest, UpgradeClusterResponse,
-    revoke_token_request::Target,
+    Act, AddShardsRequest, AddShardsResponse, DecommissionNodeRequest, DecommissionNodeResponse,
+    GetClusterStatusRequest, GetClusterStatusResponse, JoinNodeRequest, JoinNodeResponse, ListUnreachedOfficesRequest,
+    ListUnreachedOfficesResponse, MeasureClusterRequest, MeasureClusterResponse, MoveReplicaRequest,
+    MoveReplicaResponse, Office, RebalanceShardRequest, RebalanceShardResponse, Rescue, RescueOfficeRequest,
+    RescueOfficeResponse, RevokeTokenRequest, RevokeTokenResponse, SetOfficeRequest, SetOfficeResponse,
+    SetShardWeightRequest, SetShardWeightResponse, TransferLeaderRequest, TransferLeaderResponse, UnreachedOffice,
+    UpgradeClusterRequest, UpgradeClusterResponse, revoke_token_request::Target,
 };
 
 use crate::{Client, ClientError, rooms::required};
@@ -62,6 +62,36 @@ impl Client {
     pub async fn rebalance_shard(&self, shard: &str) -> Result<RebalanceShardResponse, ClientError> {
         let request = RebalanceShardRequest { request_id: self.request_id().to_string(), shard: shard.to_owned() };
         self.call("hansard.v1.ClusterService/RebalanceShard", &request, Some(&request.request_id)).await
+    }
+
+    /// Adds `count` empty shards, and returns as soon as the request is recorded. They receive new rooms and users once
+    /// [`Client::cluster_status`] no longer lists them as forming. Shards cannot be removed.
+    ///
+    /// `office` is their home office, or empty to spread them over the sites. If `confined` is not empty, only those
+    /// sites store their content.
+    pub async fn add_shards(
+        &self,
+        count: u32,
+        office: &str,
+        confined: &[String],
+    ) -> Result<AddShardsResponse, ClientError> {
+        let request = AddShardsRequest {
+            request_id: self.request_id().to_string(),
+            count,
+            office: office.to_owned(),
+            confined: confined.to_vec(),
+        };
+        self.call("hansard.v1.ClusterService/AddShards", &request, Some(&request.request_id)).await
+    }
+
+    /// Sets a shard's share of new rooms and users. With 0, it keeps those that it has, and receives no new ones.
+    pub async fn set_shard_weight(&self, shard: &str, weight: u32) -> Result<SetShardWeightResponse, ClientError> {
+        let request = SetShardWeightRequest {
+            request_id: self.request_id().to_string(),
+            shard: shard.to_owned(),
+            weight: Some(weight),
+        };
+        self.call("hansard.v1.ClusterService/SetShardWeight", &request, Some(&request.request_id)).await
     }
 
     /// Requests that all of an office's settings be set. A second operator approves with [`Client::confirm_act`].

@@ -123,8 +123,8 @@ def replicas(company: Company) -> None:
     room = offices.create_room("talk")
     company.keep_sending(room, 1)
     chatter = company.keep_sending(room, 0.02)
-    # One account sends all messages, which would count as a flood.
-    company.ignored = {"DiskFillsUp", "AccountFloods"}
+    # One account sends all messages, which would count as a flood, and there are more nodes than shards.
+    company.ignored = {"DiskFillsUp", "AccountFloods", "TooFewShards"}
     company.expect_silence("no fault")
 
     # There is no fail point inside the measured interval, so delay the system call itself.
@@ -165,6 +165,13 @@ def replicas(company: Company) -> None:
     for node in ("denver", "bangalore"):
         set_fail_points(node, "")
     company.expect_silence("the nodes sign again")
+
+
+def growth(company: Company) -> None:
+    company.start()
+    company.expect("three nodes share two shards", "TooFewShards")
+    company.offices.run("cluster", "shards", "add", "1")
+    company.expect_silence("each node has a shard to lead")
 
 
 def feed(company: Company) -> None:
@@ -302,7 +309,7 @@ def disk(company: Company) -> None:
     company.expect_silence("the process stops writing")
 
 
-STEPS = {step.__name__: step for step in (replicas, feed, neighbours, backups, releases, clocks, disk)}
+STEPS = {step.__name__: step for step in (replicas, growth, feed, neighbours, backups, releases, clocks, disk)}
 
 
 def main(programs: Programs, chosen: list[str]) -> None:
@@ -310,7 +317,7 @@ def main(programs: Programs, chosen: list[str]) -> None:
         sys.exit(f"alerts_nightly_test.py: unknown step {', '.join(sorted(unknown))}; choose from: {' '.join(STEPS)}")
     seen = set()
     for name in chosen or STEPS:
-        nodes = ["boston", "denver", "bangalore"] if name == "replicas" else ["boston"]
+        nodes = ["boston", "denver", "bangalore"] if name in ("replicas", "growth") else ["boston"]
         print(name, flush=True)
         with contextlib.ExitStack() as cleanup:
             company = Company(cleanup, programs, nodes)

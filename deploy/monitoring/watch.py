@@ -14,7 +14,7 @@ from prometheus import RULES, Prometheus, wait
 NIGHTLY = {
     *("FsyncSlow", "LogQueueLong", "ApplyBehind", "ReplicaStuck", "CheckpointsBehind", "DiskFillsUp"),
     *("NoBackupsForADay", "BackupMissing", "BackupDrillMissing", "UnitFailed"),
-    *("FeedHoles", "ReleasesMixed", "ClocksNotBelieved", "SignaturesOld", "LeaversHeld"),
+    *("FeedHoles", "ReleasesMixed", "ClocksNotBelieved", "SignaturesOld", "LeaversHeld", "TooFewShards"),
 }
 # Alerts that depend on the machine's disk, which other tests share.
 MACHINE_ALERTS = {"FsyncSlow", "DiskFillsUp"}

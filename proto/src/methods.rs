@@ -142,6 +142,8 @@ macro_rules! with_methods {
             TransferLeaderRequest: Any, Small, Router;
             MoveReplicaRequest: Any, Small, Router;
             RebalanceShardRequest: Any, Small, Router;
+            AddShardsRequest: Any, Small, Router;
+            SetShardWeightRequest: Any, Small, Router;
             RescueOfficeRequest: Any, Small, Router;
             SetOfficeRequest: Any, Small, Router;
             ListUnreachedOfficesRequest: Any, List, Meta;

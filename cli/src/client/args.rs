@@ -342,6 +342,9 @@ pub(crate) enum ClusterCommand {
         /// The shard's id or name [default: all pinned shards].
         shard: Option<String>,
     },
+    /// Add shards, or set their share of new rooms and users.
+    #[command(subcommand)]
+    Shards(super::shards::ShardsCommand),
     /// List the offices, their settings, and how many of their shards have finished moving there.
     Offices,
     /// Configure an office.

@@ -9,7 +9,7 @@ use hansard_domain::limits::{CROWDED_NODES, MAX_NODES};
 use prost_types::Timestamp;
 
 use super::args::ClusterCommand;
-use super::{failover, forecast, offices, operator};
+use super::{failover, forecast, offices, operator, shards};
 use crate::connect::{ConnectArgs, RetryArgs};
 use crate::exit::Failure;
 use crate::output::{Output, print, render};
@@ -31,6 +31,7 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RetryArgs, command: Clus
         ClusterCommand::Forecast(args) => {
             return forecast::show(options.output, &client.measure_cluster().await?.shards, &args).await;
         }
+        ClusterCommand::Shards(command) => shards::run(&client, command).await?,
         ClusterCommand::Offices => return offices::show(options.output, &client.cluster_status().await?),
         ClusterCommand::Office(command) => {
             let approval = offices::request(&client, command).await?;
@@ -201,7 +202,10 @@ pub(crate) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow:
              Decommission nodes that no longer exist"
         ))?;
     }
-    let shards = status.shards.iter().map(|shard| {
+    for node in status.nodes.iter().filter(|node| !node.waits_for.is_empty()) {
+        print::line(&render::printable(&format!("decommissioning of {} pending: {}", node.name, node.waits_for)))?;
+    }
+    let rows = status.shards.iter().map(|shard| {
         let (applied, record) = (format_size(shard.applied_index), format_size(shard.record_size));
         let lagging = shard.replicas.iter().filter(|replica| replica.lacks > 0);
         let lagging: Vec<String> = lagging.map(|replica| format!("{}:{}", name(replica.node), replica.lacks)).collect();
@@ -221,12 +225,18 @@ pub(crate) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow:
             lagging,
             pinned,
             offices::home(shard),
+            shard.weight.map_or_else(|| "-".to_owned(), |weight| weight.to_string()),
+            if shard.confined.is_empty() { "-".to_owned() } else { shard.confined.join(",") },
         ]
     });
     render::table(
-        &["shard", "leader", "voters", "learners", "applied", "record", "behind", "ordered", "home"],
-        shards,
+        &[
+            "shard", "leader", "voters", "learners", "applied", "record", "behind", "ordered", "home", "weight",
+            "confined",
+        ],
+        rows,
     )?;
+    shards::status_lines(status).iter().try_for_each(|line| print::line(line))?;
     super::links::show(status)
 }
 

@@ -30,6 +30,7 @@ mod rooms;
 mod saved;
 mod schedule;
 mod search;
+mod shards;
 mod tail;
 mod threads;
 

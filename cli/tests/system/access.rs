@@ -79,6 +79,8 @@ const CALLS: &[(&str, &str)] = &[
     ("ClusterService/TransferLeader", r#"{"shard":"0","toNode":"9"}"#),
     ("ClusterService/MoveReplica", r#"{"shard":"0","fromNode":"8","toNode":"9"}"#),
     ("ClusterService/RebalanceShard", r#"{"shard":"0"}"#),
+    ("ClusterService/AddShards", r#"{"count":1,"office":"nowhere"}"#),
+    ("ClusterService/SetShardWeight", r#"{"shard":"0","weight":100}"#),
     ("ClusterService/RescueOffice", r#"{"rescue":{"office":"nowhere"}}"#),
     ("ClusterService/ListUnreachedOffices", r#"{}"#),
     ("ClusterService/SetOffice", r#"{"office":{"site":"nowhere","alone":"60s"}}"#),

@@ -9,9 +9,10 @@ use std::{
 };
 
 use hansard_client::v1::{GetClusterStatusResponse, Visibility};
+use hansard_domain::{RoomId, limits::SLOTS};
 
 use crate::{
-    harness::{Cluster, eventually, ready},
+    harness::{Cluster, eventually, metric, ready},
     traffic::{Traffic, client},
 };
 
@@ -147,6 +148,51 @@ async fn rolling_upgrade_can_be_rolled_back_until_the_level_rises() {
     mixed.replaced.push(("node2".to_owned(), child));
     traffic.wait_for_more(20).await;
     assert!(traffic.finish().await.acked > 200);
+}
+
+// Promise rolling-upgrades: An upgraded cluster can add shards, and no older router misroutes their rooms.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_upgraded_cluster_adds_shards_once_its_routers_are_upgraded() {
+    let Some(released) = std::env::var_os("RELEASED_HANSARD").map(PathBuf::from) else {
+        println!("SKIPPED: RELEASED_HANSARD is not set; see `make upgrade`");
+        return;
+    };
+    let args = ["--nodes", "1", "--routers", "2", "--shards", "1"];
+    let cluster = Cluster::start_with_command(Command::new(&released), &args);
+    let mut mixed = Mixed { cluster, replaced: Vec::new() };
+    let traffic = Traffic::start(&mixed.cluster, 2).await;
+    mixed.replace("router1", &current()).await;
+    eventually("the router is ready", || ready(&mixed.cluster.ready.routers[0].metrics)).await;
+    let refusal = |mixed: &Mixed, router, args: &[&str]| {
+        let output = mixed.cluster.try_run("alice", router, args);
+        assert!(!output.status.success(), "{output:?}");
+        String::from_utf8_lossy(&output.stderr).into_owned()
+    };
+    let add = ["cluster", "shards", "add", "1"];
+    assert!(refusal(&mixed, 0, &add).contains("LEVEL_TOO_LOW"));
+
+    mixed.replace("node1", &current()).await;
+    traffic.wait_for_more(20).await;
+    mixed.cluster.run("alice", 0, &["cluster", "upgrade"]);
+    let links = || metric(&mixed.cluster.ready.nodes[0].metrics, "hansard_node_links");
+    eventually("both routers are linked", || links() == 2).await;
+    let refused = refusal(&mixed, 0, &add);
+    assert!(refused.contains("UPGRADE_WAITS") && refused.contains("router2"), "{refused}");
+
+    mixed.replace("router2", &current()).await;
+    mixed.cluster.run("alice", 0, &add);
+    mixed.cluster.run("alice", 0, &["cluster", "shards", "weight", "0", "0"]);
+    traffic.wait_for_more(20).await;
+    traffic.finish().await;
+    let alice = client(&mixed.cluster, "alice").await;
+    let room = alice.create_room("added", "", Visibility::Private).await.expect("a room").id;
+    assert_eq!(usize::from(room.parse::<RoomId>().unwrap().slot()), SLOTS);
+    alice.send(&room, "in a new shard").await.expect("sent");
+
+    mixed.replace("router2", &released).await;
+    eventually("the router is ready", || ready(&mixed.cluster.ready.routers[1].metrics)).await;
+    let refused = refusal(&mixed, 1, &["send", &room, "misrouted"]);
+    assert!(refused.contains("ROUTER_TOO_OLD"), "{refused}");
 }
 
 // Promise rolling-upgrades.

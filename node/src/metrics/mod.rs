@@ -18,9 +18,11 @@ use crate::{counters::Counters, placement::leaders, raft::service::Stores, state
 
 mod office;
 mod peers;
+mod shard_capacity;
 mod shards;
 pub(crate) mod workers;
 
+pub(crate) use shard_capacity::ShardShortage;
 pub(crate) use shards::bytes as shard_bytes;
 
 pub(crate) fn register_counters(metrics: &Metrics) -> Counters {
@@ -60,6 +62,9 @@ impl Collector for NodeState {
             ("node_fsyncs", "Log fsyncs, across all shards", store.fsyncs),
             ("node_log_written_bytes", "Bytes written to the log", store.log_bytes_written),
             ("node_log_batches", "Log batches synced", store.batches),
+            ("node_own_signals_sent", "Read marks and own updates sent to routers", node.routers.links.own_sent()),
+            ("node_presence_signals_sent", "Presence signals sent to routers", node.routers.links.presence_sent()),
+            ("node_list_changes_sent", "Room list changes sent to routers", node.routers.fanout.changes.sent()),
             ("node_log_records", "Log records synced", store.records),
             ("node_state_written_bytes", "Bytes written to the state engine", store.state_bytes_written),
             ("node_state_flushes", "State engine flushes", store.flushes),
@@ -127,8 +132,10 @@ impl Collector for NodeState {
         }
         peers::encode(&node.member, &mut encoder)?;
         office::encode(&node.member, &mut encoder)?;
+        shard_capacity::encode(&node, &mut encoder)?;
         workers::encode(&node, &mut encoder)?;
         workers::searches(&node, &mut encoder)?;
+        workers::search_coverage(&node, &mut encoder)?;
         shards::encode(&node, state_bytes, &mut encoder)
     }
 }

@@ -67,6 +67,10 @@ impl Link {
             client_address: format!("http://{router}"),
             client_ws_address: "ws://x/v1/connect".to_owned(),
             protocol: 2,
+            // Other routers behave like those of release 0.3.
+            requests_revocations: router == SELECTIVE,
+            declares_interest: router == SELECTIVE,
+            knows_added_shards: true,
         };
         requests.send(LinkRequest { hello: Some(hello), ..LinkRequest::default() }).await.unwrap();
         let mut client = EdgeServiceClient::new(channel).max_decoding_message_size(4 << 20);

@@ -17,6 +17,8 @@ impl Status {
             shard.replicas.clear();
             shard.measures = None;
         }
+        self.shard_advice.clear();
+        self.older_peers.clear();
         self
     }
 }

@@ -14,6 +14,7 @@ mod outcome;
 pub mod people;
 mod propose;
 mod role;
+pub mod shards;
 mod time;
 
 pub use entry::{event, event_from_wire};

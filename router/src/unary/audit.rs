@@ -154,7 +154,7 @@ fn check_hold(extent: &Extent) -> Result<(), Fault> {
 /// Brings all shards up to date with the holds. Once it returns, no shard erases based on an older set of holds.
 pub(super) async fn sync_holds(cx: &Cx<'_>, time_us: i64) -> Result<(), Fault> {
     let notify = |shard| cx.call_node(Target::Ordinal(shard), Call::FollowHolds(wire::FollowHolds { time_us }));
-    stream::iter((0..cx.edge.directory().shards()).map(notify))
+    stream::iter((0..cx.confirmed_shards().await?).map(notify))
         .buffer_unordered(CONCURRENT_SHARDS)
         .try_for_each(|_| async { Ok(()) })
         .await

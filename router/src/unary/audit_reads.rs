@@ -47,7 +47,7 @@ impl Serve for v1::ListScopedRoomsRequest {
             let request = v1::ListScopedRoomsRequest { page_size, page_token, ..self.clone() };
             async move { cx.read(shard, &request).await.map(|page| (page.rooms, page.next_page_token)) }
         };
-        let walk = Walk { shards: cx.edge.directory().shards(), reads: RECORDED_READS, first_token: "" };
+        let walk = Walk { shards: cx.confirmed_shards().await?, reads: RECORDED_READS, first_token: "" };
         let (rooms, next_page_token) = walk.page(self.page_size, &self.page_token, read).await?;
         Ok(v1::ListScopedRoomsResponse { rooms, next_page_token })
     }

@@ -60,6 +60,8 @@ pub fn shown(view: Status, unconfirmed: bool) -> v1::GetClusterStatusResponse {
         offices: view.offices,
         strict_offices: view.strict_offices,
         failed_links: view.failed_links,
+        shard_advice: view.shard_advice,
+        forming: view.forming,
         cut_off: view.cut_off.into_iter().map(shown_partitioned_office).collect(),
         doubted_time: view.doubted_time.map(|doubted| v1::DoubtedTime {
             clocks: Some(wire::timestamp(doubted.said_us)),
@@ -244,7 +246,11 @@ fn revocation_result(approval_request: u64) -> Result<v1::RevokeTokenResponse, F
 
 /// Runs an operator's command, and refuses other callers. Returns the number of the approval request that it created,
 /// or 0 if there is none.
-async fn operate(cx: &Cx<'_>, request: &str, command: impl FnOnce() -> Result<Command, Fault>) -> Result<u64, Fault> {
+pub(super) async fn operate(
+    cx: &Cx<'_>,
+    request: &str,
+    command: impl FnOnce() -> Result<Command, Fault>,
+) -> Result<u64, Fault> {
     cx.only_operators()?;
     let request_id: Bytes = bytes(fields::request(request)?);
     let call = Call::Operate(Operate { request_id, command: Some(command()?) });
@@ -269,7 +275,7 @@ fn node(name: &str, id: u64) -> Result<u64, Fault> {
     Ok(id)
 }
 
-fn shard(text: &str) -> Result<String, Fault> {
+pub(super) fn shard(text: &str) -> Result<String, Fault> {
     if text.is_empty() || text.len() > MAX_SHARD_BYTES {
         return Err(field(
             reason::BAD_ID,
@@ -297,6 +303,7 @@ fn shown_node(status: &NodeStatus, shards: &[ShardStatus]) -> Option<v1::Node> {
         clock_ahead_ms: status.clock_ahead_us.map(|us| us / 1_000),
         release: status.release.clone(),
         newest_level: status.newest_level,
+        waits_for: status.waits_for.clone(),
     })
 }
 
@@ -318,6 +325,8 @@ fn shown_shard(shard: &ShardStatus) -> v1::Shard {
         home: shard.home.clone(),
         form: shard.form,
         observers: shard.observers.clone(),
+        weight: shard.weight,
+        confined: shard.confined.clone(),
     }
 }
 

@@ -23,7 +23,7 @@ impl Serve for v1::RehearsePolicyRequest {
             return Err(invalid_argument("days", "`days` must be 1 to 366"));
         }
         let wire::LookAtShard { case, reason, .. } = access_request(cx, self.look)?;
-        let (cursor, shards) = (PageCursor::read(&self.page_token)?, cx.edge.directory().shards());
+        let (cursor, shards) = (PageCursor::read(&self.page_token)?, cx.confirmed_shards().await?);
         let encoded_policy = policy::resolve(cx, &self.text).await?.encode().into();
         if cursor.shard >= shards {
             return Ok(v1::RehearsePolicyResponse::default());

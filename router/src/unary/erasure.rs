@@ -81,7 +81,8 @@ async fn next_room(
     person: PersonId,
     mut cursor: PageCursor,
 ) -> Result<Option<(PageCursor, RoomId, Option<PersonId>)>, Fault> {
-    while cursor.shard < cx.edge.directory().shards() {
+    let shards = cx.confirmed_shards().await?;
+    while cursor.shard < shards {
         let wanted = FindNextRoom { person: bytes(person), after: cursor.after_bytes() };
         let Outcome::NextRoom(found) = cx.call_node(Target::Ordinal(cursor.shard), Call::FindNextRoom(wanted)).await?
         else {

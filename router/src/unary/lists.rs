@@ -81,6 +81,12 @@ impl Source for Nodes<'_> {
 pub(super) async fn serve<M: List>(cx: &Cx<'_>, request: &M) -> Result<M::Response, Fault> {
     let incomplete = AtomicBool::new(false);
     let nodes = Nodes { cx, method: M::PATH, incomplete: Some(&incomplete) };
+    // The token may come from a router that has learned of a new shard earlier.
+    if matches!(M::ORDER, Order::ShardByShard(_))
+        && parse_token(request.paging().1).is_some_and(|(shard, _)| shard >= cx.edge.directory().shards())
+    {
+        cx.require_all_shards().await?;
+    }
     let page = read_page(&nodes, request).await?;
     Ok(M::response(page, incomplete.load(Ordering::Relaxed)))
 }
@@ -158,6 +164,10 @@ fn requests_from<M: List>(request: &M, size: usize, shards: &[usize], token: &st
     shards.iter().copied().map(Target::Ordinal).zip(encoded).collect()
 }
 
+fn parse_token(token: &str) -> Option<(usize, String)> {
+    token.split_once('.').and_then(|(shard, after)| Some((shard.parse().ok()?, after.to_owned())))
+}
+
 /// Lists one shard after the other. A pagination token is a shard's ordinal and that shard's token.
 ///
 /// If every node returned a full page, most items would be discarded. So each node is asked for a quarter more than an
@@ -169,9 +179,8 @@ async fn shard_by_shard<M: List>(
     token_after: fn(&M::Item) -> String,
 ) -> Result<Page<M::Item>, Fault> {
     let (leaders, token) = (source.leaders(), request.paging().1);
-    let start = token.split_once('.').and_then(|(shard, after)| Some((shard.parse::<usize>().ok()?, after.to_owned())));
     let (mut shard, mut after) =
-        if token.is_empty() { (0, String::new()) } else { start.ok_or_else(fields::bad_page_token)? };
+        if token.is_empty() { (0, String::new()) } else { parse_token(token).ok_or_else(fields::bad_page_token)? };
     let nodes = leaders.iter().skip(shard).collect::<BTreeSet<_>>().len().max(1);
     // Request one item more than the page size, to detect whether there is another page.
     let share = (size + 1).min(MIN_SHARE.max(5 * size / (4 * nodes)));
@@ -373,6 +382,18 @@ mod tests {
         let (items, next) = read_page(&rooms, &rooms.request.with_paging(2, "0.4")).await.unwrap();
         assert_eq!((items[0].id.as_str(), next.as_str()), ("2", "1.7"));
         assert!(read_page(&rooms, &rooms.request.with_paging(2, "x")).await.is_err());
+    }
+
+    #[tokio::test]
+    async fn list_continues_into_a_shard_that_was_added_between_pages() {
+        let mut rooms = Rooms::even(2, 4);
+        let (_, next) = read_page(&rooms, &rooms.request.with_paging(3, "")).await.unwrap();
+        rooms.shards.push(vec![9]);
+        let (rest, next) = read_page(&rooms, &rooms.request.with_paging(3, &next)).await.unwrap();
+        assert_eq!(
+            (rest.into_iter().map(|room| room.id).collect::<Vec<_>>().join(" "), next),
+            ("1 9".into(), "".into())
+        );
     }
 
     #[tokio::test]

@@ -31,6 +31,7 @@ mod reviews;
 mod room_ids;
 mod rooms;
 mod search;
+mod shards;
 mod social;
 mod timed;
 mod views;

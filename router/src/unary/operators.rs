@@ -88,8 +88,8 @@ async fn sent_page(
     page_token: &str,
 ) -> Result<(Vec<v1::SentInRoom>, String), Fault> {
     cx.only_operators()?;
-    let cursor = PageCursor::read(page_token)?;
-    if cursor.shard >= cx.edge.directory().shards() {
+    let (cursor, shards) = (PageCursor::read(page_token)?, cx.confirmed_shards().await?);
+    if cursor.shard >= shards {
         return Ok(Default::default());
     }
     let wanted = wire::LookAtSent { after: cursor.after_bytes(), ..wanted };
@@ -106,7 +106,7 @@ async fn sent_page(
         peer: if it.peer.is_empty() { String::new() } else { convert::person_text(&it.peer) },
         seqs: it.seqs,
     });
-    let last = next.shard >= cx.edge.directory().shards();
+    let last = next.shard >= shards;
     Ok((rooms.collect(), if last { String::new() } else { next.write() }))
 }
 

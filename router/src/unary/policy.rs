@@ -126,7 +126,8 @@ impl Serve for v1::CheckPolicyRequest {
             true => decode_policy(&query_policy(cx, About::Version(0)).await?.book)?,
             false => resolve(cx, &self.text).await?,
         };
-        if cursor.shard >= cx.edge.directory().shards() {
+        let shards = cx.confirmed_shards().await?;
+        if cursor.shard >= shards {
             return Ok(v1::CheckPolicyResponse::default());
         }
         let wanted = wire::CheckRooms { book: policy.encode().into(), after: cursor.after_bytes() };
@@ -149,7 +150,7 @@ impl Serve for v1::CheckPolicyRequest {
             true => PageCursor { shard: cursor.shard, after: convert::room(&page.last) },
             false => PageCursor { shard: cursor.shard + 1, after: None },
         };
-        let last = next.shard >= cx.edge.directory().shards();
+        let last = next.shard >= shards;
         let next_page_token = if last { String::new() } else { next.write() };
         let rule = |it: wire::EndingRule| v1::EndingRule {
             rule: it.rule,

@@ -32,7 +32,7 @@ impl Serve for v1::ListQuarantineRequest {
             let request = v1::ListQuarantineRequest { page_size, page_token };
             async move { cx.read(shard, &request).await.map(|page| (page.files, page.next_page_token)) }
         };
-        let walk = Walk { shards: cx.edge.directory().shards(), reads: usize::MAX, first_token: "" };
+        let walk = Walk { shards: cx.confirmed_shards().await?, reads: usize::MAX, first_token: "" };
         let (files, next_page_token) = walk.page(self.page_size, &self.page_token, read).await?;
         Ok(v1::ListQuarantineResponse { files, next_page_token })
     }

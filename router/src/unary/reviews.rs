@@ -31,7 +31,7 @@ impl Serve for v1::ListReviewsRequest {
             let request = v1::ListReviewsRequest { page_size, page_token, ..self.clone() };
             async move { cx.read(shard, &request).await.map(|page| (page.items, page.next_page_token)) }
         };
-        let walk = Walk { shards: cx.edge.directory().shards(), reads: RECORDED_READS, first_token: "0" };
+        let walk = Walk { shards: cx.confirmed_shards().await?, reads: RECORDED_READS, first_token: "0" };
         let (items, next_page_token) = walk.page(self.page_size, &self.page_token, read).await?;
         Ok(v1::ListReviewsResponse { items, next_page_token })
     }

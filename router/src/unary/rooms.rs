@@ -58,6 +58,7 @@ pub(super) async fn claim_and_create(
     let slot = claim(cx, request, Kind::RoomCreated.number().into(), claimed, wanted).await?;
     let drawn = || wanted_slot(cx, home, RoomId::from_bytes(cx.edge.entropy().id()));
     let slot = if bug::is(Bug::RetryDrawsSlot) { drawn()? } else { slot };
+    let slot = if bug::is(Bug::RetryDrawsNewShard) { wanted } else { slot };
     let in_slot = |cluster| slot.map_or_else(|| derive(cluster), |slot| derive(cluster).in_slot(slot));
     let creation = |room| {
         let action = Action::CreateRoom { room, visibility, peer: None };
@@ -133,7 +134,7 @@ impl Serve for v1::SetRoomNotifyRequest {
     }
 }
 
-/// Picks the slot for a new room, based on a random id. Returns `None` if no shard has a home office.
+/// Picks the slot for a new room, based on a random id. Returns `None` if the id's own slot will do.
 fn wanted_slot(cx: &Cx<'_>, home: &str, random: RoomId) -> Result<Option<u16>, Fault> {
     let births = cx.edge.directory().home_slots();
     let site = match home {

@@ -191,17 +191,16 @@ async fn wait_for(operator: &Client, done: impl Fn(&GetClusterStatusResponse) ->
     }
 }
 
-/// Returns whether a shard has reached its target placement: a replica in each office and, if it has a home office, its
-/// leader there.
+/// Returns whether a shard has reached its target placement: a replica in each office that it allows and, if it has a
+/// home office, its leader there.
 fn is_settled(shard: &Shard, status: &GetClusterStatusResponse) -> bool {
     let at = |site: &str, id: &u64| status.nodes.iter().any(|node| node.id == *id && node.site == site);
     let voters_at = |site: &str| shard.voters.iter().filter(|id| at(site, id)).count();
+    let mut offices =
+        OFFICES.iter().filter(|office| shard.confined.is_empty() || shard.confined.iter().any(|site| site == **office));
     if shard.home.is_empty() {
-        return shard.leader != 0 && OFFICES.iter().all(|office| voters_at(office) > 0);
+        return shard.leader != 0 && offices.all(|office| voters_at(office) > 0);
     }
     let has_copy = |office: &&str| voters_at(office) > 0 || shard.observers.iter().any(|id| at(office, id));
-    shard.voters.len() == 3
-        && voters_at(&shard.home) >= 2
-        && at(&shard.home, &shard.leader)
-        && OFFICES.iter().all(has_copy)
+    shard.voters.len() == 3 && voters_at(&shard.home) >= 2 && at(&shard.home, &shard.leader) && offices.all(has_copy)
 }

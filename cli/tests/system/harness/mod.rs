@@ -12,6 +12,7 @@ mod person;
 mod port;
 mod provider;
 mod router;
+mod shards;
 mod slapd;
 mod tls_router;
 

@@ -195,3 +195,17 @@ tests:
       - expr: ALERTS{alertname="HansardKeysEnd",alertstate="firing"}
         eval_time: 22h
         exp_samples: [{labels: 'ALERTS{alertname="HansardKeysEnd",alertstate="firing",severity="page"}', value: 1}]
+  # A node has nothing to lead in the first two hours. A shard is full from the fourth hour.
+  - interval: 5m
+    input_series:
+      - {series: 'hansard_node_surplus_nodes{instance="n0"}', values: '1x23 0x48'}
+      - {series: 'hansard_node_full_shards{instance="n0"}', values: '0x47 1x24'}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="HansardTooFewShards",alertstate="firing"}', eval_time: 30m, exp_samples: []}
+      - expr: count(ALERTS{alertname="HansardTooFewShards",alertstate="firing"})
+        eval_time: 90m
+        exp_samples: [{labels: '{}', value: 1}]
+      - {expr: 'ALERTS{alertname="HansardTooFewShards"}', eval_time: 3h, exp_samples: []}
+      - expr: count(ALERTS{alertname="HansardTooFewShards",alertstate="firing"})
+        eval_time: 330m
+        exp_samples: [{labels: '{}', value: 1}]

@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use futures_util::FutureExt;
-use hansard_domain::{PersonId, RoomId, ShardId, meta::MetaView};
+use hansard_domain::{PersonId, Refusal, RoomId, ShardId, meta::MetaView};
 use hansard_failpoint::{self as failpoint, Point};
 use hansard_proto::{
     cluster::v1::{self as wire, node_call::Call, node_reply::Outcome},
@@ -126,6 +126,10 @@ impl Reader<'_> {
             return Ok(());
         }
         let request = wire::LinkRequest::decode(request.slice_ref(rest))?;
+        if let Some(revision) = request.revocations_after {
+            self.link.outbox.send_revocations_after(revision);
+        }
+        self.node.routers.declare(&self.link, &request.declarations, request.declared_all);
         for call in request.calls {
             self.wait_for_capacity(&mut batch).await;
             self.call(call, &mut batch).await;
@@ -183,7 +187,8 @@ impl Reader<'_> {
         }
     }
 
-    /// Admits a call. Returns `None` if it was refused because its shard has too many calls in flight.
+    /// Admits a call. Returns `None` if it was refused, because its shard has too many calls in flight or the router is
+    /// too old.
     async fn admit(
         &mut self,
         id: u64,
@@ -194,6 +199,11 @@ impl Reader<'_> {
     ) -> Option<(PendingCall, Option<Page>)> {
         let outbox = self.link.outbox.clone();
         match self.bounds.acquire(shard, person, kib).await {
+            Ok((permit, _)) if self.is_router_too_old() => {
+                self.node.counters.refused(Refusal::RouterTooOld.reason());
+                outbox.reply(refuse(id, router_too_old()), Some(permit));
+                None
+            }
             Ok((permit, page)) => {
                 self.node.counters.called();
                 let span = calls::span(id, traceparent);
@@ -205,6 +215,11 @@ impl Reader<'_> {
                 None
             }
         }
+    }
+
+    /// Whether the router would send the rooms and users of added shards to the wrong shard.
+    fn is_router_too_old(&self) -> bool {
+        !self.link.knows_added_shards && self.node.member.view().is_some_and(|view| view.has_added_shards())
     }
 }
 
@@ -307,6 +322,13 @@ fn refuse(id: u64, status: Status) -> wire::NodeReply {
 fn overloaded() -> Status {
     let message = "too many requests in flight for this shard; nothing was done";
     status::retryable(Code::ResourceExhausted, reason::OVERLOADED, message, status::DEFAULT_RETRY)
+}
+
+/// The refusal is retryable, because it says nothing about an earlier attempt through another router.
+fn router_too_old() -> Status {
+    let message = "this router's release does not support the cluster's added shards: use another router, and ask an \
+                   operator to upgrade this one";
+    status::retryable(Code::FailedPrecondition, Refusal::RouterTooOld.reason(), message, Duration::from_secs(1))
 }
 
 fn timed_out() -> Status {

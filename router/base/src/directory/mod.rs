@@ -8,6 +8,7 @@ mod reports;
 mod revocations;
 mod revoked;
 mod routers;
+mod shards;
 mod state;
 #[cfg(test)]
 mod tests;
@@ -15,7 +16,7 @@ mod tests;
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 
 use hansard_domain::placement::HomeSlots;
-use hansard_domain::{ClusterId, NodeId, PersonId};
+use hansard_domain::{ClusterId, NodeId, PersonId, ShardId};
 use hansard_proto::cluster::v1 as edge;
 use hansard_proto::rpc::Status;
 use hansard_runtime::Clock;
@@ -108,6 +109,21 @@ impl Directory {
         self.read().home_slots()
     }
 
+    /// See [`State::target_of`].
+    pub fn target_of(&self, shard: ShardId) -> Option<Target> {
+        self.read().target_of(shard)
+    }
+
+    /// See [`State::confinement`].
+    pub fn confinement(&self, target: Target) -> Option<Vec<String>> {
+        self.read().confinement(target)
+    }
+
+    /// See [`State::lacks_shard_of`].
+    pub(crate) fn lacks_shard_of(&self, target: Target) -> bool {
+        self.read().lacks_shard_of(target)
+    }
+
     /// See [`State::nodes_at`].
     pub(crate) fn nodes_at(&self, site: &str) -> Vec<NodeId> {
         self.read().nodes_at(site)
@@ -133,7 +149,7 @@ impl Directory {
         self.read().feature_level
     }
 
-    /// Returns the number of shards, excluding `meta`.
+    /// Returns the number of shards that this router knows, excluding `meta`. It lacks a shard that has just opened.
     pub fn shards(&self) -> usize {
         self.read().shards()
     }

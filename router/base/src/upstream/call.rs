@@ -85,6 +85,9 @@ impl Upstream {
         first: Option<FailedAttempt>,
     ) -> Result<Outcome, Status> {
         let started = first.as_ref().map_or_else(Instant::now, |first| first.started);
+        if let Some(who) = who.filter(|_| self.directory.lacks_shard_of(target)) {
+            Box::pin(self.check_shard_exists(who, target)).await?;
+        }
         let traceparent = telemetry::traceparent(&tracing::Span::current());
         let template = NodeCall {
             principal: who.map(Principal::to_wire),
@@ -233,7 +236,7 @@ impl Upstream {
         failpoint::pass(Point::RouterAck);
     }
 
-    async fn retry_until(
+    pub(super) async fn retry_until(
         &self,
         deadline: Instant,
         target: Target,

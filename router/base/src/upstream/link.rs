@@ -67,7 +67,7 @@ impl Upstream {
 
     async fn handshake(&self, address: &str, outgoing: Arc<Outgoing>) -> Result<OpenLink, LinkError> {
         let channel = net::channel(self.relays.clone(), address, self.tls.clone(), Role::Node)?;
-        let hello = LinkHello { protocol: PROTOCOL, ..self.hello.clone() };
+        let hello = LinkHello { protocol: PROTOCOL, knows_added_shards: true, ..self.hello.clone() };
         let opened = open(channel, Writer::new(hello, outgoing.clone()));
         let (welcome, stream) =
             tokio::time::timeout(WELCOME_TIMEOUT, opened).await.map_err(|_| LinkError::Silent)??;

@@ -5,6 +5,7 @@ mod call;
 mod caller;
 mod conn;
 mod feeds;
+mod growth;
 mod link;
 mod near;
 mod pages;

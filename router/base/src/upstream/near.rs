@@ -85,7 +85,7 @@ impl Upstream {
     /// # Errors
     /// See [`Upstream::call`]. Also fails with `OUT_OF_REACH` if no reachable replica may serve the read.
     pub async fn call_as_of(&self, who: &Principal, target: Target, call: Call) -> Result<Outcome, Status> {
-        if !self.directory.has_homes() {
+        if !self.directory.has_homes() || self.directory.lacks_shard_of(target) {
             return self.call(Some(who), target, call).await;
         }
         if self.nearest(target).is_none() {

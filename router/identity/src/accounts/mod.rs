@@ -357,9 +357,6 @@ impl<'a> Accounts<'a> {
     async fn invitee_id(&self, invitation: CredentialId) -> Result<PersonId, Status> {
         let derived = PersonId::derive(PersonId::SYSTEM, RequestId::from_bytes(*invitation.as_bytes()));
         let slots = self.upstream.home_slots();
-        if slots.is_empty() {
-            return Ok(derived);
-        }
         // A password reset invitation resolves to an existing user, whose id was not derived by any earlier attempt.
         let earlier = self.known(OWN_ISSUER, &invitation.to_string()).await?.map(|holder| holder.person);
         let earlier = earlier.filter(|person| slots.can_derive(derived, *person));

@@ -70,7 +70,8 @@ impl Scim<'_> {
     /// Returns false only if every shard confirms that the user has never had a room or direct message there.
     async fn may_have_rooms(&self, user: &Holder) -> bool {
         let who = user.principal();
-        for shard in 0..self.identity.directory.shards() {
+        let Ok(shards) = self.identity.upstream.confirmed_shards(&self.who).await else { return true };
+        for shard in 0..shards {
             let call = Call::FindMembership(wire::Done::default());
             let response = self.identity.upstream.call(Some(&who), Target::Ordinal(shard), call).await;
             if !matches!(response, Ok(Outcome::NextRoom(found)) if found.room.is_empty()) {

@@ -2,16 +2,16 @@
 
 use std::sync::Arc;
 
-use hansard_domain::level::PLACEMENT_ORDERS;
+use hansard_domain::level::{ADDED_SHARDS, PLACEMENT_ORDERS};
 use hansard_domain::meta::compliance::approvals::{
     ApprovalAction, ApprovalState, approval_request, approval_requested_at, open_approval_requests,
 };
-use hansard_domain::meta::{self as domain, MetaAction, MetaOutcome, MetaView, NodeState, Order, Shift};
+use hansard_domain::meta::{self as domain, MetaAction, MetaOutcome, MetaView, NodeState, Order, ShardAction, Shift};
 use hansard_domain::placement::keeps_form;
 use hansard_domain::{NodeId, PersonId, Refusal, RequestId, ShardId};
 use hansard_proto::{
     cluster::v1::{self as wire, operate::Command},
-    convert::id_of_bytes,
+    convert::{id_of_bytes, shards},
     reason,
     rpc::Status,
     status,
@@ -96,6 +96,14 @@ pub(crate) async fn operate(
         }
         Command::RebalanceShard(shard) => {
             MetaAction::OrderPlacement { shard: shard_named(&view, shard)?, order: Order::Release }
+        }
+        Command::AddShards(_) | Command::SetShardWeight(_) if view.level() < ADDED_SHARDS => {
+            return Err(status::from_refusal(Refusal::LevelTooLow));
+        }
+        Command::AddShards(params) => MetaAction::Shards(shards::addition(params)?),
+        Command::SetShardWeight(params) => {
+            let (shard, weight) = (shard_named(&view, &params.shard)?, shards::weight(Some(params.weight))?);
+            MetaAction::Shards(ShardAction::SetWeight { shard, weight })
         }
         Command::Upgrade(_) => {
             let upgrade_blocked = |message| status::new(Code::FailedPrecondition, reason::UPGRADE_WAITS, message);
@@ -225,6 +233,9 @@ fn check_transfer(view: &MetaView, shard: ShardId, to: NodeId) -> Result<(), Sta
 /// Refuses a replica move that can never succeed. A move that an earlier attempt completed may be requested again.
 fn check_move(view: &MetaView, shard: ShardId, from: NodeId, to: NodeId) -> Result<(), Status> {
     let name = live_node_name(view, to)?;
+    if view.place(shard).is_some_and(|place| !view.allows_node(place, to)) {
+        return Err(status::from_refusal(Refusal::OutsideConfinement));
+    }
     let has = |node| view.place(shard).is_some_and(|place| place.voters.contains(&node));
     let undone = view.place(shard).filter(|place| !keeps_form(view, place, from, to));
     let shard = name_of(view, shard);

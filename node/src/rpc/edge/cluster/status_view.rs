@@ -6,17 +6,20 @@ use hansard_domain::{
     NodeId, ShardId,
     level::NODE_SLOT_REUSE,
     meta::{MetaView, Node as NodeRow, ShardPlace},
+    placement::{decommission_wait, forming_wait},
 };
 use hansard_proto::{
     cluster::v1 as wire,
     convert::{bytes, office},
     rpc::Status,
+    v1,
 };
 
 use super::{isolated_offices, shard_size};
 use crate::{
     member::{ReplicaReport, info_of},
     meta::levels,
+    metrics::ShardShortage,
     placement::{leaders, replica_reports},
     rpc::reply,
     shard::name_of,
@@ -59,6 +62,7 @@ fn build_status(node: &Arc<Node>, view: &MetaView) -> wire::Status {
         last_heard_us: last_heard_us(row.info.id),
         clock_ahead_us: clocks.get(&row.info.id).copied(),
         disk_free: replica_reports::disk_free(&node.member, row.info.id),
+        waits_for: decommission_wait(view, row.info.id).unwrap_or_default(),
         ..version_support(node, row.info.id)
     });
     let leaders = leaders(&node.member, &node.routers.directory);
@@ -70,6 +74,10 @@ fn build_status(node: &Arc<Node>, view: &MetaView) -> wire::Status {
             .places()
             .map(|place| shard(node, name_of(view, place.shard), place, leadership_of(place)))
             .collect(),
+        forming: view.forming.values().map(|place| forming_shard(node, view, place)).collect(),
+        shard_advice: ShardShortage::of(node, view).advice(),
+        has_added_shards: view.has_added_shards(),
+        older_peers: older_peers(node),
         revision: view.revision,
         level: levels::number(view.level()),
         level_since_us: view.raised_us,
@@ -86,6 +94,22 @@ fn build_status(node: &Arc<Node>, view: &MetaView) -> wire::Status {
             left_us: found.remaining_us,
         }),
     }
+}
+
+fn forming_shard(node: &Node, view: &MetaView, place: &ShardPlace) -> v1::FormingShard {
+    v1::FormingShard {
+        home: place.home.as_ref().map(|home| home.site.clone()).unwrap_or_default(),
+        confined: place.confined.clone(),
+        voters: place.voters.clone(),
+        waits_for: forming_wait(view, place, |id| node.member.reachable(id)).unwrap_or_default(),
+    }
+}
+
+/// Describes the routers and workers that are connected to this node and do not support added shards.
+fn older_peers(node: &Node) -> Vec<String> {
+    let routers = node.routers.links.all().into_iter().filter(|link| !link.knows_added_shards);
+    let worker = node.older_workers.is_linked().then(|| format!("a worker that calls {}", node.member.local.name));
+    routers.map(|link| format!("the router {} in {}", link.router, link.site)).chain(worker).collect()
 }
 
 /// Returns a node's release and newest supported feature level, if they are known.
@@ -113,6 +137,8 @@ fn shard(node: &Node, name: String, place: &ShardPlace, leadership: (u64, NodeId
         home: place.home.as_ref().map(|home| home.site.clone()).unwrap_or_default(),
         form: place.home.as_ref().map_or(0, |home| home.form as i32),
         observers: place.observers.clone(),
+        weight: (id != ShardId::META).then_some(place.weight),
+        confined: place.confined.clone(),
         ..wire::ShardStatus::default()
     };
     let mut reports = replica_reports::of_peers(&node.member, id);

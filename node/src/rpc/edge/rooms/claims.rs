@@ -16,7 +16,7 @@ use hansard_proto::{
 use super::proposals::proposed;
 use crate::{
     error::invalid,
-    rpc::{caller::Principal, reply},
+    rpc::{caller::Principal, reply, residency},
     shard::{ProposeRequest, ShardHandle},
     state::Node,
 };
@@ -34,8 +34,8 @@ pub(crate) async fn claim(
         None => Action::Claim { method: u16::try_from(params.method).map_err(|_| invalid("invalid method number"))? },
     };
     let Principal { person: actor, operator, .. } = principal;
-    let result =
-        shard.submit(ProposeRequest { request, actor, operator, action, content: params.content.clone() }).await;
+    let proposal = ProposeRequest { request, actor, operator, action, content: params.content.clone() };
+    let result = residency::submit_claim(node, shard, proposal).await;
     if !params.knows_slots && matches!(result, Ok(Answer::Committed { seq: 1.., .. })) {
         // A router that does not support slots would derive a second room id from the same request.
         return Err(status::unknown_outcome(

@@ -1,0 +1,148 @@
+//! `hansard cluster shards`: adds shards, and sets their weights.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use clap::{Args, Subcommand};
+use hansard_client::v1::{FormingShard, GetClusterStatusResponse};
+use hansard_client::{Client, ClientError};
+use serde_json::{Map, Value};
+
+use crate::output::render;
+
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+
+/// The subcommands of `hansard cluster shards`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum ShardsCommand {
+    /// Add empty shards for new rooms and users, and wait until they are open.
+    ///
+    /// Existing rooms and users stay in their shards. If you interrupt the command, the shards still open.
+    ///
+    /// WARNING: shards cannot be removed, and routers and workers of releases up to 0.3 can no longer use the cluster.
+    Add(AddArgs),
+    /// Set a shard's share of new rooms and users.
+    Weight {
+        /// The shard's id or name.
+        shard: String,
+        /// The weight, from 0 to 10000. Shards start with 100. With 0, the shard receives no new rooms or users.
+        weight: u32,
+    },
+}
+
+/// The shards to add.
+#[derive(Debug, Args)]
+pub(crate) struct AddArgs {
+    /// The number of shards to add.
+    count: u32,
+    /// The shards' home office [default: spread over all sites].
+    #[arg(long, value_name = "SITE")]
+    office: Option<String>,
+    /// Store the shards' content only at these sites, separated by commas. This cannot be changed later.
+    #[arg(long, value_name = "SITES", value_delimiter = ',')]
+    confined: Vec<String>,
+    /// Return as soon as the request is recorded.
+    #[arg(long)]
+    no_wait: bool,
+}
+
+/// Runs the command, and returns its result as text and as JSON.
+pub(super) async fn run(client: &Client, command: ShardsCommand) -> anyhow::Result<(String, Map<String, Value>)> {
+    match command {
+        ShardsCommand::Add(args) => add(client, &args).await,
+        ShardsCommand::Weight { shard, weight } => {
+            let response = client.set_shard_weight(&shard, weight).await?;
+            Ok((format!("shard {shard} has weight {weight}"), render::object(&response)?))
+        }
+    }
+}
+
+async fn add(client: &Client, args: &AddArgs) -> anyhow::Result<(String, Map<String, Value>)> {
+    let before = client.cluster_status().await?.shards.len();
+    client.add_shards(args.count, args.office.as_deref().unwrap_or_default(), &args.confined).await?;
+    let mut shown = Vec::new();
+    let (opened, forming) = loop {
+        // Do not fail: the operator would repeat the command, and add the shards twice.
+        let status = match client.cluster_status().await {
+            Ok(status) if !status.unconfirmed => status,
+            Ok(_) | Err(ClientError::Unknown { .. } | ClientError::Unreachable(_)) => {
+                tokio::time::sleep(POLL_INTERVAL).await;
+                continue;
+            }
+            Err(error) => {
+                let text = "the shards were added, but their progress is unknown: see `hansard cluster status`";
+                return Err(anyhow::Error::new(error).context(text));
+            }
+        };
+        let forming: Vec<_> =
+            status.forming.iter().filter(|shard| args.matches(&shard.home, &shard.confined)).collect();
+        if forming.is_empty() || args.no_wait {
+            let opened = status.shards.iter().skip(before).filter(|shard| args.matches(&shard.home, &shard.confined));
+            break (opened.map(|shard| shard.name.clone()).collect::<Vec<_>>(), forming.len());
+        }
+        let progress = forming_lines(forming);
+        if progress != shown {
+            progress.iter().for_each(|line| eprintln!("{line}"));
+            shown = progress;
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    };
+    let text = match (forming, opened.is_empty()) {
+        (0, true) => "an earlier attempt has already opened the shards".to_owned(),
+        (0, false) => format!("opened shards: {}", opened.join(", ")),
+        _ => format!("forming shards: {forming}; see `hansard cluster status`"),
+    };
+    Ok((text, [("shards".to_owned(), opened.into()), ("forming".to_owned(), forming.into())].into_iter().collect()))
+}
+
+impl AddArgs {
+    /// Whether a shard is of the requested kind. Another request's shards may wait for a site that is down.
+    fn matches(&self, home: &str, confined: &[String]) -> bool {
+        let sites = |sites: &[String]| sites.iter().map(|site| site.to_ascii_lowercase()).collect::<BTreeSet<_>>();
+        home.eq_ignore_ascii_case(self.office.as_deref().unwrap_or_default())
+            && sites(confined) == sites(&self.confined)
+    }
+}
+
+/// Returns the lines of `cluster status` about forming shards, and about the reasons to add more.
+pub(super) fn status_lines(status: &GetClusterStatusResponse) -> Vec<String> {
+    let advice = status.shard_advice.iter().map(|advice| format!("MORE SHARDS NEEDED: {}", render::printable(advice)));
+    forming_lines(&status.forming).into_iter().chain(advice).collect()
+}
+
+/// Describes forming shards, with one line for all that are alike.
+fn forming_lines<'a>(shards: impl IntoIterator<Item = &'a FormingShard>) -> Vec<String> {
+    let mut counts: BTreeMap<String, usize> = BTreeMap::new();
+    for FormingShard { home, confined, waits_for, .. } in shards {
+        let details = [("home", home.clone()), ("confined to", confined.join(",")), ("blocked:", waits_for.clone())];
+        let details = details.iter().filter(|(_, value)| !value.is_empty());
+        *counts.entry(details.map(|(label, value)| format!("; {label} {value}")).collect()).or_default() += 1;
+    }
+    counts.iter().map(|(details, count)| render::printable(&format!("forming shards: {count}{details}"))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn status_groups_forming_shards_and_shows_advice() {
+        let blocked = FormingShard {
+            home: "lyon".into(),
+            confined: vec!["lyon".into(), "paris".into()],
+            waits_for: "paris is down".into(),
+            ..FormingShard::default()
+        };
+        let status = GetClusterStatusResponse {
+            forming: vec![blocked.clone(), FormingShard::default(), blocked],
+            shard_advice: vec!["add 2".into()],
+            ..GetClusterStatusResponse::default()
+        };
+        let expected = [
+            "forming shards: 1",
+            "forming shards: 2; home lyon; confined to lyon,paris; blocked: paris is down",
+            "MORE SHARDS NEEDED: add 2",
+        ];
+        assert_eq!(status_lines(&status), expected);
+    }
+}
