@@ -10,7 +10,7 @@ use hansard_domain::meta::deferred::LOCKED_OUT;
 use hansard_domain::meta::{revoked_token, was_revoked};
 use hansard_domain::read::scheduled::{SendRequest, due_timers, send_request};
 use hansard_domain::{Outcome, PersonId, Refusal, RoomId, ShardId, Task, Timer, TokenHash};
-use hansard_proto::cluster::v1::{OwnNews, Signal, own_news::What};
+use hansard_proto::cluster::v1::{OwnNews, own_news::What};
 use hansard_proto::{convert::bytes, v1::OwnState};
 
 use crate::shard::{ProposeError, ProposeRequest, ShardHandle, unreadable};
@@ -115,7 +115,5 @@ fn is_revoked(node: &Node, token: TokenHash) -> Result<bool, ProposeError> {
 /// Notifies a user's devices that they should reload their saved or scheduled messages, as `state` says.
 fn notify(node: &Node, person: PersonId, room: RoomId, state: OwnState) {
     let own = OwnNews { person: bytes(person), room: bytes(room), what: Some(What::Changed(state.into())) };
-    for link in node.routers.links.all() {
-        link.outbox.signal(Signal { own: Some(own.clone()), ..Signal::default() });
-    }
+    node.routers.links.notify(own);
 }

@@ -18,6 +18,7 @@ pub mod methods;
 pub mod pool;
 pub mod reason;
 pub mod status;
+pub mod topic;
 pub mod visible;
 pub mod weight;
 

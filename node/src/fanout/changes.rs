@@ -2,25 +2,30 @@
 //! position (ADR 40).
 //!
 //! Every replica keeps them, so a router can resume at a new leader. A watch gets one response, so none is ever dropped
-//! for lack of space.
+//! for lack of space. The response has only the changes of users with sessions at that router (ADR 43).
 
 use std::{
     collections::{BTreeMap, VecDeque},
-    sync::Arc,
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
 };
 
 use hansard_domain::{
-    ShardId,
+    PersonId, ShardId,
     read::room_list::{ListChange, ListChangeKind},
 };
 use hansard_proto::{
-    cluster::v1::{OwnNews, ShardChanges, own_news::What},
+    cluster::v1::{OwnNews, ShardChanges, Signal, own_news::What},
     convert::bytes,
+    topic::Topic,
     v1::OwnState,
 };
+use tokio::time::Instant;
 
-use super::LinkFeed;
-use crate::{outbox::Outbox, sync::Mutex};
+use super::{LinkFeed, Origin, RecentUpdate, RecentUpdates};
+use crate::sync::Mutex;
 
 /// The changes kept per shard. They take 512 KiB, and fit into one response.
 const CAPACITY: usize = 8_192;
@@ -33,7 +38,12 @@ type Position = (u64, u64);
 
 /// The change logs of all shards on this node.
 #[derive(Default)]
-pub(crate) struct ChangeLogs(Mutex<BTreeMap<ShardId, Log>>);
+pub(crate) struct ChangeLogs {
+    logs: Mutex<BTreeMap<ShardId, Log>>,
+    /// A watch moves past the changes that are left out for it. These are for users who are declared just afterwards.
+    recent: Mutex<RecentUpdates>,
+    sent: AtomicU64,
+}
 
 #[derive(Default)]
 struct Log {
@@ -44,25 +54,32 @@ struct Log {
     /// a router that switches replicas may receive a change twice.
     changes: VecDeque<(Position, ListChange)>,
     /// The watches that are waiting for a response, by link id.
-    watches: BTreeMap<u64, (Position, Arc<Outbox>)>,
+    watches: BTreeMap<u64, (Position, Arc<LinkFeed>)>,
 }
 
 impl ChangeLogs {
     /// Registers a link's watch, replacing its previous one for this shard.
-    pub(crate) fn watch(&self, link: &LinkFeed, shard: ShardId, after: Position) {
+    pub(crate) fn watch(&self, link: &Arc<LinkFeed>, shard: ShardId, after: Position) {
         let is_over_limit = {
-            let logs = self.0.lock();
+            let logs = self.logs.lock();
             logs.len() >= MAX_LOGS && !logs.contains_key(&shard)
         };
         if is_over_limit {
             return;
         }
         self.update(shard, false, |log| {
-            log.watches.insert(link.id, (after, link.outbox.clone()));
+            log.watches.insert(link.id, (after, link.clone()));
         });
     }
 
     pub(super) fn append(&self, shard: ShardId, position: Position, changes: &[ListChange]) {
+        if !changes.is_empty() {
+            let (mut recent, now) = (self.recent.lock(), Instant::now());
+            for change in changes {
+                let update = RecentUpdate { room: Some(change.room), what: what(change), origin: Origin::RoomList };
+                recent.record(change.person, update, now);
+            }
+        }
         self.update(shard, false, |log| {
             log.end = position;
             for change in changes {
@@ -74,6 +91,16 @@ impl ChangeLogs {
                 log.changes.push_back((position, *change));
             }
         });
+    }
+
+    /// Returns the latest changes of a user whom a link has just declared.
+    pub(crate) fn late_signals(&self, person: PersonId, link: u64) -> Vec<Signal> {
+        self.recent.lock().late_signals(person, link, Instant::now()).collect()
+    }
+
+    /// The number of changes that were sent in responses.
+    pub(crate) fn sent(&self) -> u64 {
+        self.sent.load(Ordering::Relaxed)
     }
 
     /// Empties the log, which continues after `position`.
@@ -89,7 +116,7 @@ impl ChangeLogs {
     }
 
     pub(super) fn drop_link(&self, link: u64) {
-        for log in self.0.lock().values_mut() {
+        for log in self.logs.lock().values_mut() {
             log.watches.remove(&link);
         }
     }
@@ -97,11 +124,11 @@ impl ChangeLogs {
     /// Edits a log, then answers the watches that have changes or are from an earlier term. Other entries, such as
     /// plain messages, cause a response only with `report_position`.
     fn update(&self, shard: ShardId, report_position: bool, edit: impl FnOnce(&mut Log)) {
-        let mut logs = self.0.lock();
+        let mut logs = self.logs.lock();
         let log = logs.entry(shard).or_default();
         edit(log);
         let (start, (term, index), changes) = (log.start, log.end, &log.changes);
-        log.watches.retain(|_, (after, outbox)| {
+        log.watches.retain(|_, (after, link)| {
             let after = *after;
             let lost = after < start;
             let has_changes = changes.back().is_some_and(|(position, _)| *position > after);
@@ -110,26 +137,34 @@ impl ChangeLogs {
                 return true;
             }
             let first = changes.partition_point(|(position, _)| lost || *position <= after);
-            let changes = changes.range(first..).map(|(_, change)| to_wire(change)).collect();
-            outbox.changes(ShardChanges { shard: bytes(shard), term, index, changes, lost });
+            let changes: Vec<_> = {
+                let (interest, new) = (link.interest.lock(), changes.range(first..).map(|(_, change)| change));
+                new.filter(|change| interest.needs(Topic::Sessions(change.person))).map(to_wire).collect()
+            };
+            self.sent.fetch_add(changes.len() as u64, Ordering::Relaxed);
+            // Respond even if no change is left, so that the router's position does not fall out of the log.
+            link.outbox.changes(ShardChanges { shard: bytes(shard), term, index, changes, lost });
             false
         });
     }
 }
 
 fn to_wire(change: &ListChange) -> OwnNews {
-    let what = match change.kind {
+    OwnNews { person: bytes(change.person), room: bytes(change.room), what: Some(what(change)) }
+}
+
+fn what(change: &ListChange) -> What {
+    match change.kind {
         ListChangeKind::Membership => What::Changed(OwnState::Room.into()),
         ListChangeKind::ReadMark(seq) => What::ReadSeq(seq),
         ListChangeKind::Counts => What::Changed(OwnState::UnreadCounts.into()),
-    };
-    OwnNews { person: bytes(change.person), room: bytes(change.room), what: Some(what) }
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use futures_util::FutureExt;
-    use hansard_domain::{PersonId, RoomId};
+    use hansard_domain::RoomId;
 
     use super::*;
 
@@ -168,6 +203,21 @@ mod tests {
         assert_eq!(response(&link), None, "plain messages cause no traffic");
         logs.report_position(SHARD);
         assert_eq!(response(&link), Some((10_000, 0, false)));
+    }
+
+    #[test]
+    fn watch_gets_only_changes_of_declared_users_and_keeps_its_position_current() {
+        let (logs, link) = (ChangeLogs::default(), LinkFeed::new(1, Arc::default()));
+        let other = ListChange { person: PersonId::from_bytes([9; 16]), ..CHANGE };
+        link.interest.lock().declare(Topic::Sessions(CHANGE.person), false);
+        link.interest.lock().start_filtering();
+        logs.append(SHARD, (1, 5), &[other, CHANGE]);
+        logs.watch(&link, SHARD, (1, 4));
+        assert_eq!(response(&link), Some((5, 1, false)));
+        logs.watch(&link, SHARD, (1, 5));
+        logs.append(SHARD, (1, 6), &[other]);
+        assert_eq!(response(&link), Some((6, 0, false)));
+        assert_eq!((logs.sent(), logs.late_signals(other.person, link.id).len()), (1, 2));
     }
 
     #[test]

@@ -8,7 +8,9 @@
 //! Only a serving leader delivers entries. Its subscriptions end when it loses leadership.
 
 mod changes;
+mod interest;
 mod pump;
+mod recent;
 mod shard;
 mod sink;
 mod source;
@@ -16,6 +18,7 @@ mod source;
 mod tests;
 
 pub(crate) use pump::pump;
+pub(crate) use recent::{Origin, RecentUpdate, RecentUpdates};
 pub(crate) use source::{Page, RoomSource, StoredRooms};
 
 use std::{
@@ -30,6 +33,7 @@ use crate::{
     outbox::{MAX_SUBSCRIPTIONS, Outbox},
     sync::Mutex,
 };
+use interest::LinkInterest;
 use shard::ShardFeed;
 
 /// The subscriptions of one link.
@@ -38,6 +42,8 @@ pub(crate) struct LinkFeed {
     pub(crate) id: u64,
     /// The queue of messages to the router.
     pub(crate) outbox: Arc<Outbox>,
+    /// The signals and room list changes that the router needs. No other lock is taken while this one is held.
+    pub(crate) interest: Mutex<LinkInterest>,
     rooms: Mutex<HashMap<RoomId, ShardId>>,
     lagging: Mutex<std::collections::VecDeque<LaggingSubscription>>,
     wake: Notify,
@@ -54,8 +60,8 @@ pub(crate) struct LaggingSubscription {
 
 impl LinkFeed {
     pub(crate) fn new(id: u64, outbox: Arc<Outbox>) -> Arc<Self> {
-        let (rooms, lagging) = (Mutex::default(), Mutex::default());
-        Arc::new(Self { id, outbox, rooms, lagging, wake: Notify::new(), dequeued: Notify::new() })
+        let (interest, rooms, lagging) = (Mutex::default(), Mutex::default(), Mutex::default());
+        Arc::new(Self { id, outbox, interest, rooms, lagging, wake: Notify::new(), dequeued: Notify::new() })
     }
 
     /// Whether the router subscribes to this room's entries and typing indicators.

@@ -12,6 +12,8 @@ pub(crate) use registry::{Link, Links};
 
 use std::sync::Arc;
 
+use hansard_proto::cluster::v1::Declaration;
+
 use crate::fanout::Fanout;
 
 pub(crate) struct Routers {
@@ -27,5 +29,13 @@ impl Routers {
         let links = Arc::new(Links::default());
         let directory = DirectoryHub::new(links.clone());
         Self { fanout, links, directory, turns: Default::default(), provider_keys: Default::default() }
+    }
+
+    /// Applies the declarations in a router's request, if it has any.
+    pub(crate) fn declare(&self, link: &Link, declarations: &[Declaration], declared_all: bool) {
+        if declared_all || !declarations.is_empty() {
+            let list_changes = |person| self.fanout.changes.late_signals(person, link.id);
+            self.links.declare(link, declarations, declared_all, list_changes);
+        }
     }
 }

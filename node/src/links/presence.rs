@@ -14,7 +14,7 @@ const MAX_PRESENCES: usize = 131_072;
 /// The minimum interval between scans of a full table for expired presences.
 const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
 
-const OFFLINE: u32 = hansard_proto::v1::Availability::Offline as u32;
+pub(super) const OFFLINE: u32 = hansard_proto::v1::Availability::Offline as u32;
 
 struct Presence {
     /// The link that reported the presence.
@@ -22,6 +22,9 @@ struct Presence {
     /// When the presence expires unless it is refreshed. `None` for routers that report presence only once.
     until: Option<Instant>,
     signal: Signal,
+    /// The links that were sent the presence only because of its rooms. They may not have declared the user yet when
+    /// the user goes offline, and that signal lists no rooms.
+    undeclared: Vec<u64>,
 }
 
 impl Presence {
@@ -72,7 +75,7 @@ impl Presences {
         let Signal { availability, answer_at_s, holds_s, said_ms, .. } = *signal;
         let kept = Signal { person: person.clone(), availability, answer_at_s, holds_s, said_ms, ..Signal::default() };
         let until = (holds_s > 0).then(|| now + Duration::from_secs(holds_s.into()));
-        self.people.insert(person, Presence { link, until, signal: kept });
+        self.people.insert(person, Presence { link, until, signal: kept, undeclared: Vec::new() });
         true
     }
 
@@ -83,6 +86,24 @@ impl Presences {
             self.people.retain(|_, stored| stored.is_valid(now));
         }
         self.people.len() < MAX_PRESENCES
+    }
+
+    /// Returns a user's presence with its remaining time to live, unless the link `except` reported it.
+    pub(super) fn get(&self, person: &[u8], except: u64, now: Instant) -> Option<Signal> {
+        let stored = self.people.get(person).filter(|stored| stored.link != except && stored.is_valid(now))?;
+        let holds_s = stored.until.map_or(0, |until| (until - now).as_secs_f64().ceil() as u32);
+        Some(Signal { holds_s, ..stored.signal.clone() })
+    }
+
+    /// Returns the links that were last passed to [`Self::set_undeclared`] for a user.
+    pub(super) fn undeclared(&self, person: &[u8]) -> Vec<u64> {
+        self.people.get(person).map(|stored| stored.undeclared.clone()).unwrap_or_default()
+    }
+
+    pub(super) fn set_undeclared(&mut self, person: &[u8], links: Vec<u64>) {
+        if let Some(stored) = self.people.get_mut(person) {
+            stored.undeclared = links;
+        }
     }
 
     pub(super) fn all(&self, now: Instant) -> impl Iterator<Item = Signal> + '_ {

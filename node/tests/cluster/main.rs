@@ -9,6 +9,7 @@ mod router;
 mod wan_link;
 
 mod accounts;
+mod added_shards;
 mod addresses;
 mod audited_access;
 mod bootstrap;
@@ -25,4 +26,5 @@ mod mentions_and_absence;
 mod people;
 mod placement;
 mod roles;
+mod signals;
 mod status;

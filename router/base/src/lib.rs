@@ -7,6 +7,7 @@ pub mod convert;
 pub mod directory;
 pub mod http_util;
 pub mod inbox;
+pub mod interest;
 pub mod limits;
 pub mod metrics;
 pub mod own_update;

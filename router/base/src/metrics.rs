@@ -75,6 +75,8 @@ pub struct Metrics {
     pub rings_bytes: Gauge,
     /// Holes detected in room feeds. Each causes a new subscription.
     pub feed_holes: Counter,
+    /// Updates of users' own state that nodes have relayed to this router.
+    pub own_signals: Counter,
     /// Seconds since revocations were last confirmed as current.
     pub directory_age: Gauge<f64, std::sync::atomic::AtomicU64>,
     /// The revision of placement and revocations that this router has received.
@@ -118,6 +120,7 @@ impl Metrics {
             hubs: Gauge::default(),
             rings_bytes: Gauge::default(),
             feed_holes: Counter::default(),
+            own_signals: Counter::default(),
             directory_age: Gauge::default(),
             directory_revision: Gauge::default(),
             jwks_failures: Counter::default(),
@@ -156,6 +159,7 @@ impl Metrics {
             to.register("hubs", "Followed rooms", metrics.hubs.clone());
             to.register("rings_bytes", "Bytes of entries cached for followers", metrics.rings_bytes.clone());
             to.register("feed_holes", "Gaps detected in room feeds", metrics.feed_holes.clone());
+            to.register("own_signals", "Read marks and own updates received", metrics.own_signals.clone());
             to.register(
                 "directory_age_seconds",
                 "Time since the last revocation update",

@@ -1,6 +1,8 @@
 //! Dispatches the messages that nodes push to the directory, the hubs, the sessions and presence. Nothing here may
 //! block.
 
+use std::time::Duration;
+
 use hansard_proto::cluster::v1::{Directory as DirectoryMessage, RoomFeed, Signal};
 use hansard_router_base::conn_id::ConnId;
 use hansard_router_base::convert;
@@ -59,7 +61,12 @@ pub(super) fn feed(edge: &Edge, conn: ConnId, feed: RoomFeed) {
 /// Dispatches a signal: a change to a user's own state, typing in a room, or otherwise presence.
 pub(super) fn signal(edge: &Edge, signal: Signal) {
     if let Some((person, update)) = OwnUpdate::from_signal(&signal) {
-        return edge.sessions.notify(person, None, &SoftEvent::Own(update));
+        let event = SoftEvent::Own(update);
+        if let Some(late) = signal.late {
+            return edge.sessions.notify_late(person, Duration::from_micros(late.age_us), late.room_list, &event);
+        }
+        edge.metrics.own_signals.inc();
+        return edge.sessions.notify(person, None, &event);
     }
     let Some(person) = convert::person(&signal.person).filter(|_| signal.read_seq == 0) else { return };
     match convert::room(&signal.room) {

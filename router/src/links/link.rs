@@ -18,6 +18,9 @@ use crate::edge::Edge;
 /// Delay before retrying an address whose node is already linked under another address. A broken link ends it early.
 const ALIAS_PAUSE: Duration = Duration::from_secs(30);
 
+/// The pause after sending declarations, so that a busy router sends them in batches.
+const DECLARATION_PAUSE: Duration = Duration::from_millis(5);
+
 /// Maintains a link to the node at `address`, reconnecting for ever.
 pub(super) async fn maintain(edge: Arc<Edge>, revocations: Arc<RevocationRequests>, address: String) {
     let upstream = &edge.upstream;
@@ -66,7 +69,7 @@ async fn run_link(edge: &Edge, revocations: &RevocationRequests, address: &str) 
     let error = tokio::select! {
         biased;
         error = read(&conn, stream, edge, revocations) => error,
-        () = write(&conn, revocations) => unreachable!("it never returns"),
+        () = write(&conn, edge, revocations) => unreachable!("it never returns"),
         () = conn.measure_round_trips() => unreachable!("it never returns"),
     };
     tracing::info!(%address, node = conn.id.node, %error, "disconnected from node");
@@ -74,10 +77,18 @@ async fn run_link(edge: &Edge, revocations: &RevocationRequests, address: &str) 
 }
 
 /// Sends the node what it needs to know about this router. Never returns.
-async fn write(conn: &Conn, revocations: &RevocationRequests) {
+async fn write(conn: &Conn, edge: &Edge, revocations: &RevocationRequests) {
     let request = |revision| LinkRequest { revocations_after: Some(revision), ..LinkRequest::default() };
-    revocations.request(|revision| conn.send_reliably(request(revision))).await;
-    std::future::pending().await
+    tokio::join!(revocations.request(|revision| conn.send_reliably(request(revision))), declare(conn, edge));
+}
+
+/// Declares which signals this router needs: first all topics, then each change. Never returns.
+async fn declare(conn: &Conn, edge: &Edge) {
+    let mut declarations = edge.sessions.interest.declarations();
+    loop {
+        conn.send_reliably(declarations.next_request().await).await;
+        tokio::time::sleep(DECLARATION_PAUSE).await;
+    }
 }
 
 async fn read(conn: &Conn, mut stream: Streaming<Bytes>, edge: &Edge, revocations: &RevocationRequests) -> LinkError {

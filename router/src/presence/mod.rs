@@ -125,6 +125,11 @@ impl Presences {
         self.rate_limit(Change { person, presence: OFFLINE, notify_local: true, announce: true }, now)
     }
 
+    /// Drops a presence that would become stale, because this router no longer receives its changes.
+    pub(crate) fn forget(&mut self, person: PersonId) {
+        self.known.remove(&person);
+    }
+
     /// Returns the held-back changes whose delay has passed.
     pub(crate) fn due(&mut self, now: Instant) -> Vec<Change> {
         let mut due = Vec::new();

@@ -104,6 +104,10 @@ impl PresenceRelay {
         let rooms = signal.rooms.iter().zip(&signal.member_seqs).take(PRESENCE_ROOMS);
         let rooms = rooms.filter_map(|(room, seq)| Some((convert::room(room)?, *seq)));
         let new: Vec<_> = rooms.filter(|(room, seq)| self.hubs.observe_member(*room, person, *seq)).collect();
+        if !self.sessions.interest.covers_presence_of(person) {
+            // No session here would see the presence, and nodes would not report its end.
+            return;
+        }
         let holds = Duration::from_secs(signal.holds_s.into());
         let change = self.presences().set_remote(
             person,
@@ -119,6 +123,7 @@ impl PresenceRelay {
 
     /// Forwards held-back changes that are due, expires presences that were not repeated, and repeats local ones.
     pub(crate) fn tick(&self) {
+        self.withdraw_unused_interest();
         let now = Instant::now();
         let due = self.presences().due(now);
         self.forward(due);
@@ -136,6 +141,12 @@ impl PresenceRelay {
     /// Schedules all local presences for repetition, because a node may not know any of them yet.
     pub(crate) fn renew(&self) {
         self.repeats().renew(Instant::now());
+    }
+
+    fn withdraw_unused_interest(&self) {
+        // Hold the lock, so that a presence that arrives for a renewed declaration is not dropped.
+        let mut presences = self.presences();
+        self.sessions.interest.sweep().into_iter().for_each(|person| presences.forget(person));
     }
 
     fn next_repeat(&self, now: Instant) -> Option<PersonId> {

@@ -5,14 +5,17 @@ mod index;
 use std::collections::{BTreeSet, HashMap};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use hansard_domain::PersonId;
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
+use hansard_proto::topic::Topic;
 use tokio::time::Instant;
 use tonic::Code;
 
 use crate::inbox::{CloseOrder, Inbox, SoftEvent, Sweep};
+use crate::interest::Interest;
 use crate::limits::Rates;
 use crate::pace::{MessageRates, Pace};
 use crate::principal::Principal;
@@ -26,6 +29,7 @@ const LIMITER_EVICTION_THRESHOLD: usize = 65_536;
 struct OpenSession {
     principal: Arc<Principal>,
     inbox: Arc<Inbox>,
+    since: Instant,
 }
 
 #[derive(Debug, Default)]
@@ -46,6 +50,8 @@ struct State {
 pub struct Sessions {
     /// Wakes silent sessions for their liveness checks.
     pub sweep: Sweep,
+    /// The topics that this router needs, which include every user with a session.
+    pub interest: Arc<Interest>,
     state: Mutex<State>,
     next: AtomicU64,
     rates: Rates,
@@ -54,7 +60,8 @@ pub struct Sessions {
 
 impl Sessions {
     pub fn new(rates: Rates, messages: MessageRates) -> Self {
-        Self { sweep: Sweep::default(), state: Mutex::default(), next: AtomicU64::new(1), rates, messages }
+        let (sweep, interest, state) = (Sweep::default(), Arc::default(), Mutex::default());
+        Self { sweep, interest, state, next: AtomicU64::new(1), rates, messages }
     }
 
     pub fn rates(&self) -> &Rates {
@@ -89,7 +96,7 @@ impl Sessions {
                 let text = format!("{whose} can have at most {limit} sessions; try another router");
                 let metadata = [("limit", limit.to_string())];
                 let full = status::with_metadata(Code::ResourceExhausted, reason::TOO_MANY_SESSIONS, text, metadata);
-                return Err(status::add_retry(full, std::time::Duration::from_secs(5)));
+                return Err(status::add_retry(full, Duration::from_secs(5)));
             }
         }
         let session = inbox.session;
@@ -101,7 +108,9 @@ impl Sessions {
             state.by_owner.insert(owner, session);
         }
         state.expiries.insert((principal.expires_s, session));
-        state.open.insert(session, OpenSession { principal, inbox });
+        let since = Instant::now();
+        self.interest.add(Topic::Sessions(principal.person));
+        state.open.insert(session, OpenSession { principal, inbox, since });
         Ok(())
     }
 
@@ -117,7 +126,11 @@ impl Sessions {
             state.by_owner.remove(owner, session);
         }
         let person = open.principal.person;
-        state.by_person.remove(&person, session).then_some(person)
+        let was_last = state.by_person.remove(&person, session);
+        if was_last {
+            self.interest.release(Topic::Sessions(person));
+        }
+        was_last.then_some(person)
     }
 
     pub fn has(&self, person: PersonId) -> bool {
@@ -141,6 +154,17 @@ impl Sessions {
         let state = self.lock();
         for session in state.by_person.get(&person).filter(|session| Some(**session) != except) {
             if let Some(open) = state.open.get(session) {
+                open.inbox.soft(soft.clone());
+            }
+        }
+    }
+
+    /// Sends an event that a node had `age` ago to those of a user's sessions that may have been open by then. The time
+    /// in transit makes a session look older, never younger, so none misses the event.
+    pub fn notify_late(&self, person: PersonId, age: Duration, only_syncing: bool, soft: &SoftEvent) {
+        let state = self.lock();
+        for open in state.by_person.get(&person).filter_map(|session| state.open.get(session)) {
+            if open.since.elapsed() >= age && (!only_syncing || open.inbox.syncs_rooms()) {
                 open.inbox.soft(soft.clone());
             }
         }
@@ -180,7 +204,7 @@ impl Sessions {
         // The user's bots must reconnect. If their owner has been deactivated, the nodes then refuse them.
         let text = "the account of this bot's owner has changed: reconnect with the same token";
         let status = refuse::unavailable(reason::ROLE_CHANGED, text);
-        let order = CloseOrder { status, after: Some(std::time::Duration::ZERO) };
+        let order = CloseOrder { status, after: Some(Duration::ZERO) };
         let state = self.lock();
         for session in state.by_owner.get(&person) {
             if let Some(open) = state.open.get(session) {
@@ -194,7 +218,7 @@ impl Sessions {
     pub fn renew_person(&self, person: PersonId, epoch: u64) {
         let text = "your role has changed: reconnect with the same token";
         let status = refuse::unavailable(reason::ROLE_CHANGED, text);
-        self.close_before_epoch(person, epoch, &CloseOrder { status, after: Some(std::time::Duration::ZERO) });
+        self.close_before_epoch(person, epoch, &CloseOrder { status, after: Some(Duration::ZERO) });
     }
 
     fn close_before_epoch(&self, person: PersonId, epoch: u64, order: &CloseOrder) {
@@ -287,6 +311,34 @@ mod tests {
         assert_eq!(sessions.leave(a.session), None);
         assert_eq!(sessions.leave(b.session), Some(PersonId::from_bytes([1; 16])));
         assert_eq!((sessions.len(), sessions.lock().by_token.get("b").count()), (1, 0));
+    }
+
+    // Promise counts-are-right.
+    #[test]
+    fn late_update_reaches_only_sessions_that_are_as_old() {
+        let (sessions, person) =
+            (Sessions::new(Rates::default(), MessageRates::default()), PersonId::from_bytes([1; 16]));
+        let [old, new] = ["a", "b"].map(|token| enter(&sessions, principal(1, token, 0)));
+        let (age, event) = (Duration::from_secs(5), SoftEvent::Own(crate::own_update::OwnUpdate::RESYNC));
+        sessions.lock().open.get_mut(&old.session).unwrap().since -= age;
+        let received = |only_syncing| {
+            sessions.notify_late(person, age, only_syncing, &event);
+            [&old, &new].map(|inbox| inbox.take().soft.len())
+        };
+        assert_eq!([received(false), received(true)], [[1, 0], [0, 0]]);
+        old.start_room_sync();
+        assert_eq!(received(true), [1, 0]);
+    }
+
+    #[test]
+    fn user_is_declared_until_the_last_session_ends() {
+        let sessions = Sessions::new(Rates::default(), MessageRates::default());
+        let inboxes = ["a", "b"].map(|token| enter(&sessions, principal(1, token, 0)));
+        let withdrawn = inboxes.map(|inbox| {
+            sessions.leave(inbox.session);
+            sessions.interest.sweep()
+        });
+        assert_eq!(withdrawn, [vec![], vec![PersonId::from_bytes([1; 16])]]);
     }
 
     // Promise tokens-are-checked.

@@ -19,8 +19,10 @@ use std::time::Duration;
 
 use hansard_domain::{PersonId, RoomId};
 use hansard_proto::cluster::v1::RoomFeed;
+use hansard_proto::topic::Topic;
 use hansard_router_base::conn_id::ConnId;
 use hansard_router_base::inbox::{Inbox, SoftEvent};
+use hansard_router_base::interest::Interest;
 use hansard_router_base::limits::PRESENCE_ROOMS;
 use hansard_router_base::upstream::Feeds;
 use tokio::sync::Notify;
@@ -57,6 +59,8 @@ pub struct Hubs {
     /// The rooms that each user is known to be a member of, at most [`PRESENCE_ROOMS`] each. Followers of those rooms
     /// receive the user's presence.
     rooms_by_member: Mutex<HashMap<PersonId, Vec<RoomId>>>,
+    /// Includes the followed rooms, and the users in `rooms_by_member`.
+    interest: Arc<Interest>,
     /// The memory budget of all rings. Lock order: `rooms`, then a room, then `rooms_by_member` or this budget.
     budget: Budget,
     /// Presence is disabled in rooms with more followers than this.
@@ -79,6 +83,7 @@ impl Hubs {
             rooms,
             wanted,
             rooms_by_member,
+            interest: Arc::default(),
             budget: Budget::new(ring_bytes),
             presence_followers,
             wake: Notify::new(),
@@ -88,11 +93,17 @@ impl Hubs {
         }
     }
 
+    /// Declares the followed rooms and their known members in `interest`, so that nodes send their presence.
+    pub fn with_interest(self, interest: Arc<Interest>) -> Self {
+        Self { interest, ..self }
+    }
+
     /// Adds a follower, and creates the room's hub if it has none.
     pub fn attach(&self, id: RoomId, person: PersonId, inbox: Arc<Inbox>) {
         let mut rooms = self.rooms.write(id);
         let hub = rooms.entry(id).or_insert_with(|| {
             self.want(id);
+            self.interest.add(Topic::Room(id));
             let mut room = Room::new(id, self.presence_followers);
             room.ring = self.budget.ring();
             Arc::new(Mutex::new(room))
@@ -364,8 +375,8 @@ impl Hubs {
         changed.retain(|person| {
             let member = room.people.is_member(*person);
             match member {
-                true => add(&mut rooms_by_member, *person, id),
-                false => remove(&mut rooms_by_member, *person, id),
+                true => add(&mut rooms_by_member, &self.interest, *person, id),
+                false => remove(&mut rooms_by_member, &self.interest, *person, id),
             }
             member
         });
@@ -392,7 +403,8 @@ impl Hubs {
     fn forget(&self, id: RoomId, room: &Room) {
         room.ring.place.into_iter().for_each(|place| self.budget.forget(place));
         let mut rooms_by_member = lock(&self.rooms_by_member);
-        room.people.members().for_each(|person| remove(&mut rooms_by_member, person, id));
+        room.people.members().for_each(|person| remove(&mut rooms_by_member, &self.interest, person, id));
+        self.interest.release(Topic::Room(id));
     }
 
     fn want(&self, id: RoomId) {
@@ -401,8 +413,11 @@ impl Hubs {
     }
 }
 
-fn add(rooms_by_member: &mut HashMap<PersonId, Vec<RoomId>>, person: PersonId, id: RoomId) {
+fn add(rooms_by_member: &mut HashMap<PersonId, Vec<RoomId>>, interest: &Interest, person: PersonId, id: RoomId) {
     let rooms = rooms_by_member.entry(person).or_default();
+    if rooms.is_empty() {
+        interest.add(Topic::Member(person));
+    }
     if rooms.len() < PRESENCE_ROOMS && !rooms.contains(&id) {
         // Most users are seen in one or two rooms, and a plain `push` would allocate space for four.
         rooms.reserve_exact(1);
@@ -410,11 +425,12 @@ fn add(rooms_by_member: &mut HashMap<PersonId, Vec<RoomId>>, person: PersonId, i
     }
 }
 
-fn remove(rooms_by_member: &mut HashMap<PersonId, Vec<RoomId>>, person: PersonId, id: RoomId) {
+fn remove(rooms_by_member: &mut HashMap<PersonId, Vec<RoomId>>, interest: &Interest, person: PersonId, id: RoomId) {
     let Some(rooms) = rooms_by_member.get_mut(&person) else { return };
     rooms.retain(|known| *known != id);
     if rooms.is_empty() {
         rooms_by_member.remove(&person);
+        interest.release(Topic::Member(person));
     }
 }
 
