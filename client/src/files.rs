@@ -39,16 +39,32 @@ pub struct FilePlace<'a> {
 }
 
 impl Client {
-    /// Uploads a file, which must then be sent within a day.
+    /// Like [`Client::upload_to`], for any room that is not confined. The file goes to the cluster's default store.
+    pub async fn upload<R>(&self, name: &str, file: &mut R) -> Result<Attachment, ClientError>
+    where
+        R: AsyncRead + AsyncSeek + Unpin + Send,
+    {
+        self.upload_with(None, name, file).await
+    }
+
+    /// Uploads a file for the room with this id. It must then be sent within a day.
     ///
     /// If the connection breaks, the upload resumes at any router. It fails after `config.deadline` without progress.
-    pub async fn upload<R>(&self, name: &str, file: &mut R) -> Result<Attachment, ClientError>
+    pub async fn upload_to<R>(&self, room: &str, name: &str, file: &mut R) -> Result<Attachment, ClientError>
+    where
+        R: AsyncRead + AsyncSeek + Unpin + Send,
+    {
+        self.upload_with(Some(room), name, file).await
+    }
+
+    async fn upload_with<R>(&self, room: Option<&str>, name: &str, file: &mut R) -> Result<Attachment, ClientError>
     where
         R: AsyncRead + AsyncSeek + Unpin + Send,
     {
         let bytes = file.seek(SeekFrom::End(0)).await.map_err(io_error)?;
         let mut transfer = Transfer::new(self);
-        let metadata = format!("filename {}", BASE64.encode(name.as_bytes()));
+        let room = room.map(|room| format!(",room {}", BASE64.encode(room.as_bytes()))).unwrap_or_default();
+        let metadata = format!("filename {}{room}", BASE64.encode(name.as_bytes()));
         let begin = |request: Builder| {
             request.method("POST").uri(PATH).header("upload-length", bytes).header("upload-metadata", &metadata)
         };

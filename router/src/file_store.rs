@@ -1,12 +1,13 @@
-//! The file store, and this router's limits on concurrent uploads and downloads.
+//! The file stores, and this router's limits on concurrent uploads and downloads.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use hansard_domain::PersonId;
-use hansard_files::{Files, ObjectsError};
+use hansard_domain::{PersonId, RoomId};
+use hansard_files::{Files, ObjectsError, Stores};
 use hansard_proto::status;
 use hansard_router_base::config::RouterConfig;
+use hansard_router_base::directory::{Directory, Target};
 use hansard_router_base::reason;
 use hansard_router_base::refuse::{self, Fault};
 use hansard_runtime::shares::{Share, Shares};
@@ -24,7 +25,7 @@ const MAX_TRANSFERS_PER_PERSON: usize = 6;
 pub(crate) const SLOT_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub(crate) struct Store {
-    pub(crate) files: Files,
+    pub(crate) stores: Stores,
     pub(crate) max_bytes: u64,
     pub(crate) uploads: TransferSlots,
     pub(crate) downloads: TransferSlots,
@@ -54,35 +55,59 @@ impl TransferSlots {
 }
 
 impl Store {
-    /// Opens the file store at `location`. Returns `None` if no location is configured.
-    pub(crate) fn open(location: Option<&str>, max_bytes: u64) -> Result<Option<Self>, ObjectsError> {
-        let Some(location) = location.filter(|location| !location.is_empty()) else { return Ok(None) };
+    /// Opens the configured file stores. Returns `None` if there are none.
+    pub(crate) fn open(config: &RouterConfig) -> Result<Option<Self>, ObjectsError> {
+        let Some(location) = default_location(config)? else { return Ok(None) };
         let (uploads, downloads, creation_locks) =
             (TransferSlots::new(MAX_UPLOADS), TransferSlots::new(MAX_DOWNLOADS), Shares::new(1));
-        let files = Files::open(location)?;
-        // Probe the store now. Uploads would find a failure too, but an operator should learn of it at startup.
-        let probed = files.clone();
-        #[expect(clippy::disallowed_methods, reason = "tries the store once")]
-        tokio::spawn(async move {
-            if let Err(error) = probed.check_conditional_writes().await {
-                tracing::error!(%error, "file store is unavailable");
-            }
-        });
-        Ok(Some(Self { files, max_bytes, uploads, downloads, creation_locks }))
+        let stores = Stores::open(location, &config.site_files)?;
+        // Probe the stores now. Uploads would find a failure too, but an operator should learn of it at startup.
+        for probed in stores.all().into_iter().cloned() {
+            #[expect(clippy::disallowed_methods, reason = "tries the store once")]
+            tokio::spawn(async move {
+                if let Err(error) = probed.check_conditional_writes().await {
+                    tracing::error!(%error, store = probed.location(), "file store is unavailable");
+                }
+            });
+        }
+        Ok(Some(Self { stores, max_bytes: config.files_max_bytes, uploads, downloads, creation_locks }))
+    }
+
+    /// Returns the store for a room that is confined to these sites, or the default store if there are none.
+    pub(crate) fn files(&self, confined: &[String]) -> Result<&Files, Fault> {
+        self.stores.of(confined).map_err(|missing| {
+            let text = format!("{missing}: use another router, or ask an operator to add the store");
+            Fault::Router(status::new(Code::FailedPrecondition, reason::FILES_OFF, text))
+        })
     }
 
     /// See [`Files::failure_count`].
     pub(crate) fn error_count(&self) -> u64 {
-        self.files.failure_count()
+        self.stores.all().into_iter().map(Files::failure_count).sum()
     }
 }
 
-/// Checks that the configured file store could be opened, without contacting it.
+/// Returns the sites to which a room is confined, or none if it is not.
+pub(crate) fn confinement(directory: &Directory, room: RoomId) -> Result<Vec<String>, Fault> {
+    let text = "this router has not learned of the room's shard yet: try again";
+    let unknown = || Fault::Node(refuse::unavailable(reason::DIRECTORY_STALE, text));
+    directory.confinement(Target::Room(room)).ok_or_else(unknown)
+}
+
+fn default_location(config: &RouterConfig) -> Result<Option<&str>, ObjectsError> {
+    let location = config.files.as_deref().filter(|location| !location.is_empty());
+    if location.is_none() && !config.site_files.is_empty() {
+        return Err(ObjectsError::Location("site_files requires files; set files to the default store".to_owned()));
+    }
+    Ok(location)
+}
+
+/// Checks that the configured file stores could be opened, without contacting them.
 ///
 /// # Errors
-/// Fails if the router would not start with this store setting.
+/// Fails if the router would not start with these settings.
 pub fn check_files(config: &RouterConfig) -> Result<(), ObjectsError> {
-    config.files.as_deref().filter(|location| !location.is_empty()).map_or(Ok(()), Files::check)
+    default_location(config)?.map_or(Ok(()), |location| Stores::check(location, &config.site_files))
 }
 
 /// Returns the store, or a `FILES_OFF` refusal if none is configured.

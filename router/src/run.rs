@@ -168,16 +168,19 @@ pub(crate) async fn build(
         site: config.site.clone(),
         client_address: advertise,
         client_ws_address: advertise_ws.clone(),
+        requests_revocations: true,
+        declares_interest: true,
         ..LinkHello::default()
     };
     let Seams { transport, clock, entropy } = seams.clone();
     let auth = Auth::new(config, directory.clone(), transport.clone(), clock.clone(), metrics.clone()).await?;
     let upstream = Arc::new(Upstream::new(directory.clone(), seams.clone(), tls, hello, metrics.clone()));
     let threads = tokio::runtime::Handle::current().metrics().num_workers();
-    let hubs = Arc::new(Hubs::new(config.rings_bytes, config.capacity.presence_followers, threads));
+    let hubs = Hubs::new(config.rings_bytes, config.capacity.presence_followers, threads);
     let ldap = Ldap::new(&config.sign_in.ldap);
-    let store = Store::open(config.files.as_deref(), config.files_max_bytes)?;
+    let store = Store::open(&config)?;
     let sessions = Arc::new(Sessions::new(config.rates, config.message_rates));
+    let hubs = Arc::new(hubs.with_interest(sessions.interest.clone()));
     let refusals = Arc::new(Refusals::new(clock.clone(), entropy.clone(), metrics.clone()));
     let identity = Arc::new(Identity {
         auth,

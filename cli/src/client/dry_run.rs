@@ -116,6 +116,11 @@ pub(super) async fn run(record: &Record, text: &str, days: u32, output: Output) 
         rule_matches: BTreeMap::new(),
     };
     for shard in record.shards().await?.into_iter().filter(|shard| *shard != ShardId::META) {
+        if record.is_withheld(shard) {
+            let sites = record.confinement(shard).join(", ");
+            eprintln!("warning: the dry run omits shard {shard}, which is confined to {sites}; repeat it there");
+            continue;
+        }
         for_each_entry(record, shard, |entry| {
             if let Some(room) = entry.header.room.filter(|_| entry.header.refused.is_none()) {
                 apply_entry(room, rooms.entry(room).or_default(), &entry, from_us, &mut rules);

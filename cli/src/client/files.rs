@@ -110,12 +110,12 @@ fn safe_file_name(file: &File) -> PathBuf {
 }
 
 /// Uploads the files and attaches them to the draft.
-pub(super) async fn attach(client: &Client, mut draft: Draft, files: &[PathBuf]) -> Result<Draft> {
+pub(super) async fn attach(client: &Client, room: &str, mut draft: Draft, files: &[PathBuf]) -> Result<Draft> {
     for path in files {
         let shown = path.display();
         let mut file = tokio::fs::File::open(path).await.with_context(|| format!("cannot read {shown} (--file)"))?;
         let name = path.file_name().unwrap_or(Path::new("file").as_os_str()).to_string_lossy();
-        draft = draft.attaching(client.upload(&name, &mut file).await?);
+        draft = draft.attaching(client.upload_to(room, &name, &mut file).await?);
     }
     Ok(draft)
 }

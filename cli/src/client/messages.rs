@@ -33,7 +33,7 @@ pub(crate) async fn send(args: &SendArgs) -> anyhow::Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     let room = room_id(&client, &args.room).await?;
     let draft = args.mentions.draft(&client, text).await?;
-    let draft = files::attach(&client, draft, &args.file).await?;
+    let draft = files::attach(&client, &room, draft, &args.file).await?;
     let send_at = args.later.time(&client).await?;
     if text != "-" {
         return send_or_schedule(&client, &args.options, &room, &draft, send_at).await;

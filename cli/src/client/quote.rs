@@ -5,7 +5,8 @@ use anyhow::Result;
 use clap::Args;
 use hansard_client::Client;
 use hansard_client::v1::Event;
-use hansard_domain::limits::MAX_TEXT_BYTES;
+use hansard_domain::RoomId;
+use hansard_domain::limits::{MAX_TEXT_BYTES, SLOTS};
 
 use super::args::MentionArgs;
 use super::messages::send_or_schedule;
@@ -74,7 +75,28 @@ async fn send(args: &OriginalArgs, to: &str, comment: &str) -> Result<()> {
     let link = format!("{}/rooms/{room}/{}", args.url.as_deref().unwrap_or_default().trim_end_matches('/'), args.seq);
     let text = format_quote(&message, author.unwrap_or(&message.sender), &link, comment);
     let draft = args.mentions.draft(&client, &text).await?;
-    send_or_schedule(&client, &args.options, &room_id(&client, to).await?, &draft, None).await
+    let to = room_id(&client, to).await?;
+    check_confinement(&client, &room, &to).await?;
+    send_or_schedule(&client, &args.options, &to, &draft, None).await
+}
+
+/// Refuses to copy a message from a confined room to a room that is stored at other sites.
+async fn check_confinement(client: &Client, from: &str, to: &str) -> Result<()> {
+    // Only added shards can be confined. For other rooms, skip the lookup, which fails for some former members.
+    if from == to || from.parse::<RoomId>().is_ok_and(|room| usize::from(room.slot()) < SLOTS) {
+        return Ok(());
+    }
+    let sites = client.room(from).await?.confined;
+    if sites.is_empty() {
+        return Ok(());
+    }
+    let target_sites = client.room(to).await?.confined;
+    if !target_sites.is_empty() && target_sites.iter().all(|site| sites.contains(site)) {
+        return Ok(());
+    }
+    let sites = sites.join(", ");
+    Err(Failure::refused(format!("this message may be stored only at {sites}: forward it to a room confined there"))
+        .into())
 }
 
 /// Fetches a message with its latest text. Returns `None` if the caller cannot read it.

@@ -174,6 +174,11 @@ async fn show_rooms(client: &Client, options: &ConnectArgs, rooms: &[Room]) -> a
             Room { invited: 0, .. } => String::new(),
             Room { invited, .. } => format!("invited as {}", render::role(*invited)),
         };
+        let state = match (room.confined.join(", "), state) {
+            (sites, state) if sites.is_empty() => state,
+            (sites, state) if state.is_empty() => format!("confined to {sites}"),
+            (sites, state) => format!("{state}; confined to {sites}"),
+        };
         vec![room.id.clone(), titles[&room.id].clone(), visibility, role, members, head, room.topic.clone(), state]
     });
     render::table(&["id", "name", "visibility", "role", "members", "head", "topic", "state"], rows)

@@ -61,6 +61,11 @@ impl Layout {
         self.data.join("files")
     }
 
+    /// The directory of an office's store for the files of confined shards.
+    pub(crate) fn files_of(&self, office: &str) -> PathBuf {
+        self.data.join(format!("files-{office}"))
+    }
+
     pub(crate) fn log(&self, name: &str) -> PathBuf {
         self.logs().join(format!("{name}.log"))
     }

@@ -65,11 +65,11 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     let file_worker = settings
         .files
         .as_deref()
-        .map(|place| files::FileKeeper::new(format!("files@{}", config.name), place, unscanned));
+        .map(|place| files::FileKeeper::new(format!("files@{}", config.name), place, &settings.site_files, unscanned));
     let file_worker = file_worker.transpose()?;
     let scans = hansard_scan::Counters::default();
-    let scan =
-        scan::for_node(&config.name, scanner, settings.files.as_deref().zip(record.as_ref()), max_file_bytes, &scans)?;
+    let place = settings.files.as_deref().zip(record.as_ref());
+    let scan = scan::for_node(&config.name, scanner, place, &settings.site_files, max_file_bytes, &scans)?;
     let (export, search) = (settings.export_folder.clone(), settings.search_folder.clone());
     if args.check_config {
         if let Some(tls) = &config.tls {

@@ -48,6 +48,7 @@ settings! {
         push_config: Option<PathBuf>, "FILE", "", "Run the Web Push worker in this node, with the settings in this file";
         search_folder: Option<PathBuf>, "DIR", "", "Run the search worker in this node, with its index in this directory. One node per site is enough";
         files: Option<String>, "PLACE", "", "Run the worker that deletes erased and unsent files from this store. Use the routers' `files` value. One node per cluster is enough";
+        site_files: Vec<String>, "SITE=PLACE,...", "", "The routers' stores for the files of confined shards. The workers of this node handle those of the shards that allow its site";
         scan: Option<String>, "SCANNER", "", "Run the virus scan worker in this node, with this scanner: a clamd socket such as /run/clamav/clamd.ctl, clamd://HOST:3310, or icap://HOST:1344/SERVICE. `none` makes files available without scanning. If unset, files wait for `hansard worker scan`";
         files_max_bytes: u64, "BYTES", "268435456", "The routers' maximum file size. A self-test checks that the scanner inspects all of a file this large";
         worker_tls_cert: Option<PathBuf>, "FILE", "", "The certificate for workers that run in this node, with the DNS name worker.hansard.internal";

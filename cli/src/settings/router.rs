@@ -61,6 +61,7 @@ settings! {
         client_tls_key: Option<PathBuf>, "FILE", "", "The private key (PEM) for `client_tls_cert`";
         allow_plaintext: bool, "BOOL", "false", "Allow plaintext on non-loopback addresses. WARNING: anyone on the network path can read tokens and messages";
         files: Option<String>, "PLACE", "", "The store for attached files: a directory shared by all routers and workers, or s3://BUCKET/PREFIX?region=REGION with credentials in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY [default: uploads are disabled]";
+        site_files: Vec<String>, "SITE=PLACE,...", "", "Comma-separated stores for the files of confined shards, such as paris=s3://acme-paris/files?region=eu-west-3. A confined shard uses the store of its first site in alphabetical order";
         files_max_bytes: u64, "BYTES", "268435456", "The maximum size of an uploaded file";
         disable_presence: bool, "BOOL", "false", "Ignore the presence and typing indicators of this router's clients. They are not recorded, so users could signal with them";
         call_url: Option<String>, "URL", "", "The URL template for new meetings, such as https://meet.example.com/{meeting} for Jitsi. The provider must accept any meeting name. Hansard does not record calls [default: no meetings are created]";
@@ -148,6 +149,7 @@ pub(crate) fn config(settings: &mut RouterSettings) -> Result<RouterConfig> {
             },
         },
         files: settings.files.clone(),
+        site_files: settings.site_files.clone(),
         files_max_bytes: settings.files_max_bytes,
         calls: CallConfig {
             url: settings.call_url.clone(),

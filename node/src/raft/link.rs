@@ -37,6 +37,8 @@ pub(super) struct Link {
     capacity: Arc<Semaphore>,
     urgent_capacity: Arc<Semaphore>,
     next_id: AtomicU64,
+    /// The peer's verified site on this stream's connection, if it has one.
+    pub(super) site: Mutex<Option<String>>,
     /// `None` once the stream has closed.
     open: Mutex<Option<Open>>,
 }
@@ -84,6 +86,7 @@ impl Link {
             capacity: Arc::new(Semaphore::new(MAX_QUEUED_BYTES)),
             urgent_capacity: Arc::new(Semaphore::new(MAX_QUEUED_URGENT)),
             next_id: AtomicU64::new(1),
+            site: Mutex::default(),
             open: Mutex::new(Some(Open::default())),
         });
         (link.clone(), Outgoing(link))

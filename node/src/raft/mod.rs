@@ -8,6 +8,7 @@ pub(crate) mod abandoned_snapshots;
 mod admission;
 pub(crate) mod blocking;
 pub(crate) mod candidate_order;
+pub(crate) mod confinement;
 pub(crate) mod detector;
 pub mod entry;
 #[doc(hidden)]

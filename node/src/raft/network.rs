@@ -148,7 +148,7 @@ impl Client {
 fn rpc_error(error: PeerError) -> RPCError<Types> {
     match error {
         // `Unreachable` makes openraft back off from a node that is down or does not serve the shard.
-        PeerError::Down { .. } | PeerError::NotAdmitted | PeerError::Unavailable { .. } => {
+        PeerError::Down { .. } | PeerError::NotAdmitted | PeerError::Unavailable { .. } | PeerError::Withheld(_) => {
             RPCError::Unreachable(Unreachable::new(&error))
         }
         PeerError::TimedOut { .. } => RPCError::Network(NetworkError::new(&error)),

@@ -44,7 +44,8 @@ pub(super) struct SnapshotSender<'a> {
 impl<'a> SnapshotSender<'a> {
     /// Prepares the transfer. The connection is opened on first use.
     pub(super) fn new(shard: ShardId, peer: &'a Peer, meta: &'a SnapshotMeta) -> Result<Self, StreamingError<Types>> {
-        let channel = peer.channel().map_err(|error| StreamingError::Unreachable(Unreachable::new(&error)))?;
+        let channel =
+            peer.snapshot_channel(shard).map_err(|error| StreamingError::Unreachable(Unreachable::new(&error)))?;
         let client = PeerServiceClient::new(channel).max_encoding_message_size(MAX_MESSAGE_BYTES);
         Ok(SnapshotSender { shard, peer, meta, client })
     }

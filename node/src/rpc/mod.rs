@@ -19,6 +19,7 @@ mod refusals;
 mod relay;
 mod replicas;
 mod reply;
+mod residency;
 mod scopes;
 pub(crate) mod server;
 mod views;

@@ -134,6 +134,8 @@ pub enum HostError {
         /// The condition that the replica is waiting for.
         why: String,
     },
+    #[error("shard {shard} is confined to {sites}, and this node is at {site}")]
+    Confined { shard: ShardId, sites: String, site: String },
     #[error("invalid consensus timing: {0}; the election timeout must exceed twice the heartbeat")]
     Tuning(String),
     #[error("the node is shutting down")]

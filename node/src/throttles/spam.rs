@@ -181,9 +181,11 @@ async fn request_count(
     room: RoomId,
     requests: Vec<CountRequest>,
 ) -> Result<Option<Refusal>, ProposeError> {
+    // A block stores the link's host in `meta`, where no part of a confined room's message may go.
+    let may_name_host = node.view().is_some_and(|view| view.shard_of(room).is_some_and(|place| !place.is_confined()));
     let carried = requests.into_iter().map(|CountRequest { fingerprint: carried, rooms }| wire::Carried {
         what: carried.hash,
-        host: carried.host,
+        host: if may_name_host { carried.host } else { String::new() },
         rooms: rooms.iter().flat_map(|room| room.as_bytes()).copied().collect(),
     });
     let request = wire::CountSendingRequest {

@@ -22,6 +22,7 @@ mod icon;
 mod metadata;
 mod preview;
 mod reader;
+mod stores;
 #[cfg(test)]
 mod testkit;
 mod ticket;
@@ -39,6 +40,7 @@ pub use icon::{Icon, icon};
 pub use metadata::{Info, UploadMetadata};
 pub use preview::{has_preview, preview_type};
 pub use reader::FileReader;
+pub use stores::{NoStore, Stores};
 pub use ticket::Ticket;
 pub use upload::{MAX_PENDING_UPLOADS, Upload};
 

@@ -10,18 +10,18 @@ use hansard_router_base::reason;
 use hansard_router_base::refuse::{Fault, too_long};
 use hansard_router_base::requests::proposal::Proposal;
 use hansard_router_base::requests::proposals;
-use hansard_runtime::Clock;
 use tonic::Code;
 
 use super::fault;
-use super::uploads::{LIFETIME_S, ticket};
-use crate::file_store::{self, Store};
+use super::upload_id::UploadId;
+use super::uploads::LIFETIME_S;
+use crate::edge::Edge;
+use crate::file_store::confinement;
 
 /// Builds the proposal for a message with attachments. If the message has no text, the file names become its text, so
 /// that clients without file support still show something.
 pub(crate) async fn with_files(
-    store: Option<&Store>,
-    clock: &dyn Clock,
+    edge: &Edge,
     who: &Principal,
     mut send: v1::Send,
     refs: &[String],
@@ -32,10 +32,12 @@ pub(crate) async fn with_files(
     // Validate the message first, so that an invalid one claims no upload.
     let text = if send.text.is_empty() { "-" } else { &send.text };
     let Proposal { room, request, .. } = proposals::send(&v1::Send { text: text.to_owned(), ..send.clone() })?;
-    let (store, message) = (file_store::required(store)?, [room.as_bytes(), request.as_bytes()]);
+    let confined = confinement(edge.directory(), room)?;
+    edge.store()?.files(&confined)?;
+    let message = [room.as_bytes(), request.as_bytes()];
     let (mut found, mut taken) = (Vec::<File>::with_capacity(refs.len()), Vec::new());
     for upload in refs {
-        match claim_upload(store, clock, who, upload, &message).await {
+        match claim_upload(edge, who, upload, &confined, &message).await {
             Ok((file, claimed)) => {
                 taken.extend((claimed == ClaimOutcome::Acquired).then(|| upload.clone()));
                 if !found.iter().any(|other| other.id == file.id) {
@@ -44,7 +46,7 @@ pub(crate) async fn with_files(
             }
             Err(fault) => {
                 // Release the uploads claimed so far, so that they can be sent with another message.
-                release_files(Some(store), room, request, &taken).await;
+                release_files(edge, room, request, &taken).await;
                 return Err(fault);
             }
         }
@@ -59,32 +61,39 @@ pub(crate) async fn with_files(
 }
 
 /// Releases the files of a refused message, so that they can be attached to another message.
-pub(crate) async fn release_files(store: Option<&Store>, room: RoomId, request: RequestId, refs: &[String]) {
-    let Some(store) = store else { return };
-    for ticket in refs.iter().filter_map(|upload| ticket(upload).ok()) {
-        if let Err(error) = store.files.release(&ticket.id, &[room.as_bytes(), request.as_bytes()]).await {
+pub(crate) async fn release_files(edge: &Edge, room: RoomId, request: RequestId, refs: &[String]) {
+    for upload in refs {
+        let Ok(id) = UploadId::parse(upload) else { continue };
+        let Ok(files) = id.files(edge) else { continue };
+        if let Err(error) = files.release(&id.ticket.id, &[room.as_bytes(), request.as_bytes()]).await {
             tracing::warn!(%error, "failed to release a refused message's file; it must be uploaded again");
         }
     }
 }
 
-/// Claims one upload for a message. Refuses an upload that is another user's, has expired, or is attached to another
-/// message.
+/// Claims one upload for a message. Refuses an upload that is another user's, has expired, is attached to another
+/// message, or is not in the store of the message's room, which is confined to the sites in `confined`.
 async fn claim_upload(
-    store: &Store,
-    clock: &dyn Clock,
+    edge: &Edge,
     who: &Principal,
     upload: &str,
+    confined: &[String],
     message: &[&[u8; 16]; 2],
 ) -> Result<(File, ClaimOutcome), Fault> {
-    let ticket = ticket(upload)?;
-    let Info { metadata: about, sha256, media_type, .. } = store.files.info(&ticket).await.map_err(fault)?;
+    let id = UploadId::parse(upload)?;
+    if id.confinement(edge)?.first() != confined.first() {
+        let text = "this upload is not in the room's file store: upload the file again with the room's id as `room` in \
+                    `upload-metadata`, or use a newer client";
+        return Err(Fault::Router(status::new(Code::FailedPrecondition, Refusal::RoomConfined.reason(), text)));
+    }
+    let (ticket, files) = (id.ticket, id.files(edge)?);
+    let Info { metadata: about, sha256, media_type, .. } = files.info(&ticket).await.map_err(fault)?;
     if about.uploader != *who.person.as_bytes() {
         return Err(Fault::Router(status::from_refusal(Refusal::FileUnknown)));
     }
     // An expired upload is being deleted, unless this message has already claimed it: a retry may come much later.
-    let is_new = about.started_s.saturating_add(LIFETIME_S) > clock.now_us().div_euclid(1_000_000);
-    let claimed = store.files.claim(&ticket.id, message, is_new).await.map_err(fault)?;
+    let is_new = about.started_s.saturating_add(LIFETIME_S) > edge.clock().now_us().div_euclid(1_000_000);
+    let claimed = files.claim(&ticket.id, message, is_new).await.map_err(fault)?;
     if claimed == ClaimOutcome::Unavailable {
         let text = "this upload has expired or is attached to another message: upload the file again";
         return Err(Fault::Router(status::new(Code::AlreadyExists, reason::FILE_SENT, text)));

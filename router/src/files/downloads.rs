@@ -40,7 +40,7 @@ use tonic::Code;
 use super::range::{self, RequestedRange};
 use super::{export_fault, fault};
 use crate::edge::Edge;
-use crate::file_store::Store;
+use crate::file_store::{Store, confinement};
 
 /// Response headers that stop a file's content from running with the privileges of this origin.
 const SECURITY_HEADERS: [(HeaderName, &str); 4] = [
@@ -90,10 +90,11 @@ pub(super) async fn read(
     if has(IF_NONE_MATCH).is_some_and(|known| etag_matches(known, &tag)) {
         return Ok((StatusCode::NOT_MODIFIED, SECURITY_HEADERS, [(ETAG, tag)]).into_response());
     }
+    let source = store.files(&confinement(edge.directory(), room)?)?;
     let slots = store.downloads.wait(who.person).await?;
-    let info = store.files.info(&ticket).await.map_err(fault)?;
+    let info = source.info(&ticket).await.map_err(fault)?;
     if wants_preview {
-        let preview = store.files.preview(&ticket, &info).await.map_err(fault)?;
+        let preview = source.preview(&ticket, &info).await.map_err(fault)?;
         let about = [(CONTENT_TYPE, preview_type(&preview).to_owned()), (ETAG, tag)];
         return Ok((SECURITY_HEADERS, about, preview).into_response());
     }
@@ -110,7 +111,7 @@ pub(super) async fn read(
         }
     };
     let held = DownloadGuard { _slots: slots, sent: edge.metrics.file_bytes_out.clone() };
-    let pieces = store.files.reader(&ticket, &info).read(part.clone()).map(move |piece| {
+    let pieces = source.reader(&ticket, &info).read(part.clone()).map(move |piece| {
         held.count(&piece);
         piece
     });
@@ -140,9 +141,10 @@ pub(crate) async fn copy_in_scope(
     let store = edge.store()?;
     let file = audited_file(edge, who, place, access.case.clone(), Some(access.reason.clone())).await?;
     let ticket = Ticket { id: *file.id.as_bytes(), key: file.key.0 };
+    let source = store.files(&confinement(edge.directory(), place.0)?)?;
     let _slots = store.downloads.wait(who.person).await?;
-    let info = store.files.info(&ticket).await.map_err(fault)?;
-    let mut pieces = pin!(store.files.reader(&ticket, &info).read(0..file.bytes));
+    let info = source.info(&ticket).await.map_err(fault)?;
+    let mut pieces = pin!(source.reader(&ticket, &info).read(0..file.bytes));
     while let Some(piece) = pieces.next().await {
         into.write_all(&piece.map_err(fault)?).map_err(ExportError::from).map_err(export_fault)?;
     }

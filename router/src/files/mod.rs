@@ -10,6 +10,7 @@
 mod attachments;
 mod downloads;
 mod range;
+mod upload_id;
 mod uploads;
 
 use std::sync::Arc;
@@ -20,6 +21,7 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use axum::routing::any;
+use futures_util::future::try_join_all;
 use hansard_domain::Refusal;
 use hansard_export::ExportError;
 use hansard_files::{FilesError, Size};
@@ -101,8 +103,8 @@ async fn dispatch(edge: &Arc<Edge>, who: &Principal, head: &Parts, body: Body) -
     let done = async {
         match (head.method.as_str(), &path[..]) {
             ("POST", [] | [""]) => uploads::begin(edge, store, who, head).await,
-            ("HEAD", [upload]) => uploads::progress(store, who, upload).await,
-            ("DELETE", [upload]) => uploads::cancel(store, who, upload).await,
+            ("HEAD", [upload]) => uploads::progress(edge, who, upload).await,
+            ("DELETE", [upload]) => uploads::cancel(edge, who, upload).await,
             ("GET" | "HEAD", [room, seq, place]) => downloads::read(edge, store, who, head, [room, seq, place]).await,
             _ => Ok((
                 StatusCode::METHOD_NOT_ALLOWED,
@@ -115,12 +117,15 @@ async fn dispatch(edge: &Arc<Edge>, who: &Principal, head: &Parts, body: Body) -
     timeout(STORE_TIMEOUT, done).await.unwrap_or_else(|_| Err(Fault::Router(silent())))
 }
 
-/// Returns the store's total size, and how much of it was added since `since_s`.
+/// Returns the total size of the stores, and how much of it was added since `since_s`.
 pub(crate) async fn measure(store: &Store, since_s: i64) -> Result<Size, Fault> {
     let text = "too many files to count within one request: use `hansard cluster forecast --files` instead";
     let too_many = |_| Fault::Router(status::new(Code::InvalidArgument, reason::TOO_MANY_ITEMS, text));
-    let size = timeout(MEASURE_TIMEOUT, store.files.size(since_s)).await.map_err(too_many)?;
-    size.map_err(|error| fault(FilesError::Store(error)))
+    let sizes: Vec<_> = store.stores.all().into_iter().map(|files| files.size(since_s)).collect();
+    let sizes = timeout(MEASURE_TIMEOUT, try_join_all(sizes)).await.map_err(too_many)?;
+    let sizes = sizes.map_err(|error| fault(FilesError::Store(error)))?;
+    let (bytes, recent_bytes) = (sizes.iter().map(|size| size.bytes), sizes.iter().map(|size| size.recent_bytes));
+    Ok(Size { bytes: bytes.sum(), recent_bytes: recent_bytes.sum() })
 }
 
 pub(crate) fn export_fault(error: ExportError) -> Fault {

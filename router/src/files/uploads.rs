@@ -11,7 +11,7 @@ use data_encoding::BASE64;
 use futures_util::StreamExt;
 use hansard_domain::limits::MAX_FILE_NAME_BYTES;
 use hansard_files::{Abandoned, FilesError, Ticket, Upload, UploadMetadata};
-use hansard_proto::status;
+use hansard_proto::{fields, status};
 use hansard_router_base::principal::Principal;
 use hansard_router_base::reason;
 use hansard_router_base::refuse::{self, Fault, invalid_argument, too_long, unexpected_response};
@@ -22,9 +22,10 @@ use http::{HeaderName, StatusCode};
 use tokio::time::{Instant, timeout};
 use tonic::Code;
 
+use super::upload_id::UploadId;
 use super::{PATH, TUS, fault};
 use crate::edge::Edge;
-use crate::file_store::{SLOT_TIMEOUT, Store};
+use crate::file_store::{SLOT_TIMEOUT, Store, confinement};
 
 /// An upload's lifetime in seconds. After that, it can no longer be attached to a message, and is soon deleted.
 pub(super) const LIFETIME_S: i64 = 24 * 3_600;
@@ -59,16 +60,19 @@ pub(super) async fn begin(edge: &Edge, store: &Store, who: &Principal, head: &Pa
     let begun_s = edge.clock().now_us().div_euclid(1_000_000);
     let metadata = head.headers.get(&METADATA).and_then(|value| value.to_str().ok()).unwrap_or_default();
     let about = UploadMetadata { name: name(metadata), bytes, uploader: *who.person.as_bytes(), started_s: begun_s };
-    let ticket = Ticket::generate();
+    let room = value(metadata, &["room"]).map(|room| fields::room(&room)).transpose()?;
+    let confined = room.map_or(Ok(Vec::new()), |room| confinement(edge.directory(), room))?;
+    let files = store.files(&confined)?;
+    let id = UploadId { ticket: Ticket::generate(), room: room.filter(|_| !confined.is_empty()) };
     let turn = store.creation_locks.wait(who.person, Instant::now() + SLOT_TIMEOUT).await;
     let _turn = turn.ok_or_else(|| Fault::Router(refuse::overloaded("upload requests", 1)))?;
-    store.files.begin(&ticket, &about).await.map_err(fault)?;
-    let headers = [(LOCATION, format!("{PATH}/{ticket}")), (EXPIRES, expires(&about))];
+    files.begin(&id.ticket, &about).await.map_err(fault)?;
+    let headers = [(LOCATION, format!("{PATH}/{id}")), (EXPIRES, expires(&about))];
     Ok((StatusCode::CREATED, headers).into_response())
 }
 
-pub(super) async fn progress(store: &Store, who: &Principal, upload: &str) -> Result<Response, Fault> {
-    let upload = own_upload(store, who, upload).await?;
+pub(super) async fn progress(edge: &Edge, who: &Principal, upload: &str) -> Result<Response, Fault> {
+    let upload = own_upload(edge, who, upload).await?;
     let headers = [
         (OFFSET, upload.offset().to_string()),
         (LENGTH, upload.metadata().bytes.to_string()),
@@ -96,9 +100,8 @@ pub(super) async fn append(
     let (edge, who, upload) = (edge.clone(), who.clone(), upload.to_owned());
     #[expect(clippy::disallowed_methods, reason = "serves one request")]
     let stored = tokio::spawn(async move {
-        let store = edge.store()?;
-        let _slots = store.uploads.wait(who.person).await?;
-        let upload = match upload_at_offset(store, &who, &upload, offset).await {
+        let _slots = edge.store()?.uploads.wait(who.person).await?;
+        let upload = match upload_at_offset(&edge, &who, &upload, offset).await {
             Ok(upload) => upload,
             Err(refused) => {
                 discard(body).await;
@@ -114,8 +117,8 @@ pub(super) async fn append(
 }
 
 /// Returns the upload if its stored offset matches the one that the client gave.
-async fn upload_at_offset(store: &Store, who: &Principal, upload: &str, offset: u64) -> Result<Upload, Fault> {
-    let upload = own_upload(store, who, upload).await?;
+async fn upload_at_offset(edge: &Edge, who: &Principal, upload: &str, offset: u64) -> Result<Upload, Fault> {
+    let upload = own_upload(edge, who, upload).await?;
     if upload.offset() == offset {
         return Ok(upload);
     }
@@ -156,11 +159,11 @@ async fn store_body(mut upload: Upload, body: Body) -> Result<u64, Fault> {
 }
 
 /// Deletes an upload that is not attached to a message.
-pub(super) async fn cancel(store: &Store, who: &Principal, upload: &str) -> Result<Response, Fault> {
-    let ticket = ticket(upload)?;
-    own_upload(store, who, upload).await?;
-    let of = Abandoned { uploader: *who.person.as_bytes(), file: ticket.id };
-    match store.files.discard(&of, false).await.map_err(fault)? {
+pub(super) async fn cancel(edge: &Edge, who: &Principal, upload: &str) -> Result<Response, Fault> {
+    let id = UploadId::parse(upload)?;
+    own_upload(edge, who, upload).await?;
+    let of = Abandoned { uploader: *who.person.as_bytes(), file: id.ticket.id };
+    match id.files(edge)?.discard(&of, false).await.map_err(fault)? {
         true => Ok(StatusCode::NO_CONTENT.into_response()),
         false => {
             let text = "the file is attached to a message: delete the message instead";
@@ -170,14 +173,11 @@ pub(super) async fn cancel(store: &Store, who: &Principal, upload: &str) -> Resu
 }
 
 /// Returns the upload if it belongs to the caller. Nothing is revealed about other users' uploads.
-async fn own_upload(store: &Store, who: &Principal, upload: &str) -> Result<Upload, Fault> {
-    let upload = store.files.upload(&ticket(upload)?).await.map_err(fault)?;
+async fn own_upload(edge: &Edge, who: &Principal, upload: &str) -> Result<Upload, Fault> {
+    let id = UploadId::parse(upload)?;
+    let upload = id.files(edge)?.upload(&id.ticket).await.map_err(fault)?;
     let is_own = upload.metadata().uploader == *who.person.as_bytes();
     if is_own { Ok(upload) } else { Err(fault(FilesError::Missing)) }
-}
-
-pub(super) fn ticket(upload: &str) -> Result<Ticket, Fault> {
-    upload.parse().map_err(|()| fault(FilesError::Missing))
 }
 
 fn check_version(head: &Parts) -> Result<(), Fault> {
@@ -197,12 +197,17 @@ fn number(head: &Parts, name: &HeaderName) -> Result<u64, Fault> {
 const BIDI_CONTROLS: [RangeInclusive<char>; 4] =
     ['\u{61c}'..='\u{61c}', '\u{200e}'..='\u{200f}', '\u{202a}'..='\u{202e}', '\u{2066}'..='\u{2069}'];
 
-/// Extracts the file name from tus metadata, which is a list of keys with Base64 values.
-fn name(metadata: &str) -> String {
+/// Returns the first value with one of these keys in tus metadata, which is a list of keys with Base64 values. A value
+/// that is not Base64 is returned as empty.
+fn value(metadata: &str, keys: &[&str]) -> Option<String> {
     let mut pairs = metadata.split(',').filter_map(|pair| pair.trim().split_once(' '));
-    let named = pairs.find(|(key, _)| matches!(*key, "filename" | "name"));
-    let named = named.and_then(|(_, value)| BASE64.decode(value.trim().as_bytes()).ok());
-    let named = String::from_utf8_lossy(&named.unwrap_or_default()).into_owned();
+    let (_, value) = pairs.find(|(key, _)| keys.contains(key))?;
+    Some(String::from_utf8_lossy(&BASE64.decode(value.trim().as_bytes()).unwrap_or_default()).into_owned())
+}
+
+/// Extracts the file name from tus metadata.
+fn name(metadata: &str) -> String {
+    let named = value(metadata, &["filename", "name"]).unwrap_or_default();
     // Some clients send a full path.
     let last = named.rsplit(['/', '\\']).next().unwrap_or_default();
     let is_bidi_control = |character: &char| BIDI_CONTROLS.iter().any(|marks| marks.contains(character));

@@ -61,6 +61,7 @@ impl Calls {
             rates: Rates::default(),
             message_rates: Default::default(),
             files: None,
+            site_files: Vec::new(),
             files_max_bytes: 0,
             calls: hansard_router_base::config::CallConfig::default(),
             rings_bytes: 1 << 20,

@@ -46,7 +46,7 @@ impl Serve for v1::SendMessageRequest {
         };
         let proposal = match files.is_empty() {
             true => proposals::send(&send)?,
-            false => files::with_files(cx.edge.store.as_ref(), cx.edge.clock(), cx.who, send, &files).await?,
+            false => files::with_files(cx.edge, cx.who, send, &files).await?,
         };
         let (room, request) = (proposal.room, proposal.request);
         let commit = cx.commit(proposal).await;
@@ -56,7 +56,7 @@ impl Serve for v1::SendMessageRequest {
             // A held message keeps its files, as it may be released. So does an earlier message with this request id.
             && ![Refusal::HeldForReview, Refusal::RequestReused].iter().any(|of| status::has_reason(refused, of.reason()))
         {
-            files::release_files(cx.edge.store.as_ref(), room, request, &files).await;
+            files::release_files(cx.edge, room, request, &files).await;
         }
         Ok(v1::SendMessageResponse { commit: commit? })
     }
@@ -190,10 +190,15 @@ impl Serve for v1::ListUnreadRequest {
 
 /// Returns the unread counts of these rooms, in the given order.
 async fn unread_of(cx: &Cx<'_>, rooms: Vec<RoomId>) -> Result<v1::ListUnreadResponse, Fault> {
+    if rooms.iter().any(|room| cx.edge.directory().route(Target::Room(*room)).is_none()) {
+        cx.require_all_shards().await?;
+    }
     let mut by_shard: BTreeMap<_, Vec<RoomId>> = BTreeMap::new();
     for room in &rooms {
-        let shard = cx.edge.directory().route(Target::Room(*room)).map(|route| route.shard);
-        by_shard.entry(shard).or_default().push(*room);
+        // The shard of the remaining rooms does not exist, so they are omitted like any unknown room.
+        if let Some(route) = cx.edge.directory().route(Target::Room(*room)) {
+            by_shard.entry(route.shard).or_default().push(*room);
+        }
     }
     let mut requests = Vec::new();
     for rooms in by_shard.into_values() {

@@ -222,6 +222,7 @@ export class Rooms {
       postingRestricted: json.postingRestricted,
       outside: json.outside ?? false,
       home: json.home ?? '',
+      confined: json.confined?.length ? json.confined : undefined,
       origin: json.origin ?? '',
       // Each response computes a slightly different time, so keep the first.
       asOf: json.asOf ? Math.max(0, last?.asOf ?? 0) || Date.parse(json.asOf) : 0,

@@ -37,6 +37,8 @@ export interface Room {
   outside: boolean;
   /** The room's home office. Empty for a company-wide room. */
   home: string;
+  /** The only sites at which the room's content is stored. Undefined if the room is not confined. */
+  confined?: string[] | undefined;
   /** For a branch, the room that it continues. */
   origin: string;
   /**

@@ -140,7 +140,11 @@ impl Follow {
             self.failures += 1;
             return Ok(());
         };
-        let request = wire::FollowRecordRequest { shard: hansard_proto::convert::bytes(self.shard), from: self.next };
+        let request = wire::FollowRecordRequest {
+            shard: hansard_proto::convert::bytes(self.shard),
+            from: self.next,
+            without_content: self.record.without_content,
+        };
         let mut client = shared.connect(&address)?;
         match tokio::time::timeout(IDLE_TIMEOUT, client.follow_record(request)).await {
             Ok(Ok(feed)) => self.feed = Some((address, feed.into_inner())),

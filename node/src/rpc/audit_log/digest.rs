@@ -86,6 +86,8 @@ pub(super) async fn waiting(
     let shard: ShardId = id_of_bytes("shard", &params.shard)?;
     let ids: Vec<PersonId> = params.people.iter().map(|id| id_of_bytes("people", id)).collect::<Result<_, _>>()?;
     let replica = node.member.host.get(shard).ok_or(CallError::NoReplica)?;
+    let view = node.member.view().ok_or(CallError::NoReplica)?;
+    let is_confined = view.place(shard).ok_or(CallError::NoReplica)?.is_confined();
     let shard = replica.clone();
     let query = move |rows: &ShardRows| -> Result<Vec<_>, StoreError> {
         let waiting = |person| {
@@ -93,6 +95,8 @@ pub(super) async fn waiting(
             for room in &mut found.rooms {
                 let labels = [std::mem::take(&mut room.name), String::new()];
                 let [name, _] = shard.labels_for(rows, person, (room.room, u64::MAX), labels)?;
+                // An e-mail can be stored anywhere, so it must not contain the name of a confined room.
+                let name = if is_confined && !name.is_empty() { read::labels::placeholder(room.room) } else { name };
                 // Resolve the title here, because the worker would look up a peer's name without checking information
                 // barriers.
                 let others = room.peer.take().map(|peer| vec![peer]).or_else(|| room.group.take());

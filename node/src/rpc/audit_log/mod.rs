@@ -4,6 +4,7 @@ mod cursors;
 mod digest;
 mod exports;
 mod files;
+mod placement;
 mod push;
 mod search;
 mod unposted;
@@ -13,20 +14,17 @@ use std::{pin::Pin, sync::Arc, time::Duration};
 use bytes::Bytes;
 use futures_util::{Stream, stream};
 use hansard_domain::{
-    ShardId,
+    Body, ShardId,
     limits::{MAX_PAGE, MAX_PAGE_BYTES},
     read,
 };
-use hansard_proto::{
-    cluster::v1::{self as wire, record_service_server::RecordService},
-    convert::bytes,
-};
+use hansard_proto::cluster::v1::{self as wire, record_service_server::RecordService};
 use tokio::time::Instant;
 use tokio_stream::wrappers::ReceiverStream;
-use tonic::{Request, Response, Status, Streaming};
+use tonic::{Code, Request, Response, Status, Streaming};
 
-use super::{handshake, params::shard_id, redirect, replicas};
-use crate::{error::HandshakeError, shard::Replica, state::Node, ticks::TICK};
+use super::{handshake, params::shard_id, redirect, replicas, residency};
+use crate::{shard::Replica, state::Node, ticks::TICK};
 
 /// The interval between heartbeats on a worker's idle feed.
 const HEARTBEAT: Duration = Duration::from_secs(1);
@@ -46,9 +44,15 @@ type Searches = ReceiverStream<Result<wire::AnswerSearchesResponse, Status>>;
 type Feed = Pin<Box<dyn Stream<Item = Result<wire::FollowRecordResponse, Status>> + Send>>;
 
 impl Record {
-    /// Admits only callers with a worker certificate, which may read everything.
+    /// Admits only callers with a worker certificate.
     fn admit<T>(&self, request: &Request<T>) -> Result<(), Status> {
         Ok(handshake::worker(request.extensions(), &self.0)?)
+    }
+
+    /// Admits only workers that may read the content of `shard`.
+    fn admit_reader<T>(&self, request: &Request<T>, shard: &[u8]) -> Result<(), Status> {
+        self.admit(request)?;
+        residency::admit_reader(request.extensions(), &self.0, shard_id(shard)?)
     }
 }
 
@@ -62,29 +66,18 @@ impl RecordService for Record {
         request: Request<wire::ListReplicasRequest>,
     ) -> Result<Response<wire::ListReplicasResponse>, Status> {
         self.admit(&request)?;
-        let node = &self.0;
-        let view = node.member.view().filter(|view| view.cluster.is_some()).ok_or(HandshakeError::NotJoined)?;
-        let leaders = node.routers.directory.leaders();
-        let present = view.nodes.keys().filter(|id| !node.member.has_retired(**id));
-        let shards = view.places().map(|place| wire::ShardReplicas {
-            shard: bytes(place.shard),
-            nodes: place.voters.clone(),
-            leader: leaders.get(&place.shard).map_or(0, |(_, leader)| *leader),
-            rescued_term: view.shard_failovers.get(&place.shard).map_or(0, |rescued| rescued.successor.term),
-            observers: place.observers.clone(),
-        });
-        Ok(Response::new(wire::ListReplicasResponse {
-            cluster: node.member.binding.to_wire(),
-            nodes: present.filter_map(|id| node.member.lookup(*id)).map(Into::into).collect(),
-            shards: shards.collect(),
-            near_reads: !view.offices.is_empty(),
-        }))
+        placement::list(&self.0, &request).map(Response::new)
     }
 
     async fn follow_record(&self, request: Request<wire::FollowRecordRequest>) -> Result<Response<Feed>, Status> {
         self.admit(&request)?;
-        let wire::FollowRecordRequest { shard, from } = request.into_inner();
-        let follower = Follower { node: self.0.clone(), shard: shard_id(&shard)?, next: from, paused_until: None };
+        let (params, node) = (request.get_ref(), self.0.clone());
+        let shard = shard_id(&params.shard)?;
+        let has_content = match residency::admit_reader(request.extensions(), &node, shard) {
+            Err(refusal) if params.without_content && refusal.code() == Code::PermissionDenied => false,
+            admitted => admitted.map(|()| true)?,
+        };
+        let follower = Follower { node, shard, next: params.from, has_content, paused_until: None };
         live_replica(&self.0, follower.shard)?;
         Ok(Response::new(Box::pin(stream::try_unfold(follower, |mut follower| async move {
             let entries = follower.next().await?;
@@ -128,7 +121,7 @@ impl RecordService for Record {
         &self,
         request: Request<wire::ListUnsaidRequest>,
     ) -> Result<Response<wire::ListUnsaidResponse>, Status> {
-        self.admit(&request)?;
+        self.admit_reader(&request, &request.get_ref().shard)?;
         redirect::respond(unposted::messages(&self.0, request.get_ref()).await)
     }
 
@@ -152,7 +145,7 @@ impl RecordService for Record {
         &self,
         request: Request<wire::ReadMessagesRequest>,
     ) -> Result<Response<wire::ReadMessagesResponse>, Status> {
-        self.admit(&request)?;
+        self.admit_reader(&request, &request.get_ref().shard)?;
         redirect::respond(search::messages(&self.0, request.into_inner()).await)
     }
 
@@ -304,6 +297,8 @@ struct Follower {
     node: Arc<Node>,
     shard: ShardId,
     next: u64,
+    /// If not, entries are sent as if their content had been erased, which keeps their leaf hashes.
+    has_content: bool,
     /// A worker that is up to date gets at most one page per tick, so that a busy shard is not read for each entry.
     paused_until: Option<Instant>,
 }
@@ -327,7 +322,7 @@ impl Follower {
                 if !page.is_empty() {
                     self.next += page.len() as u64;
                     self.paused_until = (self.next >= size).then(|| ticks.after(Instant::now(), TICK));
-                    return Ok(page.iter().map(|entry| entry.encode().into()).collect());
+                    return Ok(page.into_iter().map(|entry| self.encode(entry)).collect());
                 }
             }
             match tokio::time::timeout_at(until, applied.changed()).await {
@@ -336,6 +331,13 @@ impl Follower {
                 Err(_) => return Ok(Vec::new()),
             }
         }
+    }
+
+    fn encode(&self, mut entry: read::RecordEntry) -> Bytes {
+        if !self.has_content {
+            entry.body = Body::Erased(entry.body.commitment());
+        }
+        entry.encode().into()
     }
 }
 

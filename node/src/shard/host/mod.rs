@@ -144,6 +144,9 @@ impl ShardHost {
             match self.open(*shard).await {
                 // A shard that is being failed over is opened later, when the failover is ready for it.
                 Ok(_) | Err(HostError::Failover { .. }) => {}
+                Err(error @ HostError::Confined { .. }) => {
+                    tracing::error!(%error, "not opening a stored replica; restore this node's former `site` setting");
+                }
                 Err(error) => return Err(error),
             }
         }
@@ -320,7 +323,11 @@ impl ShardHost {
         if *self.stopping.borrow() {
             return Err(HostError::ShuttingDown);
         }
-        let (store, failover_term) = self.seams.open_store(shard, &self.lease.view()).await?;
+        let (view, site) = (self.lease.view(), &self.seams.local.site);
+        if let Some(place) = view.place_or_forming(shard).filter(|place| !place.allows_site(site)) {
+            return Err(HostError::Confined { shard, sites: place.confined.join(", "), site: site.clone() });
+        }
+        let (store, failover_term) = self.seams.open_store(shard, &view).await?;
         let hosted = self.join(shard, store, failover_term).await?;
         {
             let mut shards = self.shards.lock().expect("lock not poisoned");
@@ -362,6 +369,7 @@ impl ShardHost {
         Ok(if shard == ShardId::META {
             tokio::spawn(self.rules.clone().follow(view.clone()));
             self.lease.follow(view.clone());
+            peers.confinement.follow(view.clone());
             Hosted::Meta(MetaShard::start(replica, seams, view))
         } else {
             let (store, pacer, rules) = (self.seams.store.clone(), self.pacer.clone(), self.rules.clone());

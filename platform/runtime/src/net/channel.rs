@@ -32,6 +32,30 @@ pub const LINK_FRAME: u32 = (64 << 10) - 9;
 /// # Errors
 /// Fails if `address` is not `host:port`.
 pub fn channel(transport: Arc<dyn Transport>, address: &str, tls: Option<Arc<Tls>>, role: Role) -> io::Result<Channel> {
+    open(transport, address, tls, role, None)
+}
+
+/// Examines the office in a server's certificate. An error closes the connection before any request is sent.
+pub type OfficeCheck = Arc<dyn Fn(Option<String>) -> io::Result<()> + Send + Sync>;
+
+/// Like [`channel`], and calls `check` for each connection. Without `tls`, it gets no office.
+pub fn checked_channel(
+    transport: Arc<dyn Transport>,
+    address: &str,
+    tls: Option<Arc<Tls>>,
+    role: Role,
+    check: OfficeCheck,
+) -> io::Result<Channel> {
+    open(transport, address, tls, role, Some(check))
+}
+
+fn open(
+    transport: Arc<dyn Transport>,
+    address: &str,
+    tls: Option<Arc<Tls>>,
+    role: Role,
+    check: Option<OfficeCheck>,
+) -> io::Result<Channel> {
     let uri: Uri = format!("http://{address}").parse().map_err(|error| {
         io::Error::new(io::ErrorKind::InvalidInput, format!("invalid address {address:?}, expected host:port: {error}"))
     })?;
@@ -48,13 +72,18 @@ pub fn channel(transport: Arc<dyn Transport>, address: &str, tls: Option<Arc<Tls
     }
     let address = address.to_owned();
     Ok(endpoint.connect_with_connector_lazy(service_fn(move |_: Uri| {
-        let (transport, tls, address) = (transport.clone(), tls.clone(), address.clone());
+        let (transport, tls, address, check) = (transport.clone(), tls.clone(), address.clone(), check.clone());
         async move {
             let connect = async {
                 let io = transport.connect(&address).await?;
-                match tls {
-                    Some(tls) => tls.connect(io, &address, role).await,
-                    None => Ok(io),
+                match (tls, check) {
+                    (Some(tls), Some(check)) => {
+                        let (io, office) = tls.connect_to_office(io, &address, role).await?;
+                        check(office).map(|()| io)
+                    }
+                    (Some(tls), None) => tls.connect(io, &address, role).await,
+                    (None, Some(check)) => check(None).map(|()| io),
+                    (None, None) => Ok(io),
                 }
             };
             let timed_out = |_| {

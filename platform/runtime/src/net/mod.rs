@@ -20,7 +20,7 @@ mod unadmitted;
 use std::fmt;
 use std::io;
 
-pub use channel::{LINK_FRAME, channel};
+pub use channel::{LINK_FRAME, OfficeCheck, channel, checked_channel};
 pub use coalesce::Coalesced;
 pub use futures_util::future::BoxFuture;
 pub use handshakes::{MAX_HANDSHAKES, MAX_HANDSHAKES_PER_ADDRESS};

@@ -12,6 +12,7 @@ use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
 use rustls::{ClientConfig, ServerConfig, SupportedProtocolVersion};
 use tokio::io::BufReader;
+use tokio_rustls::client::TlsStream;
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 use super::tls_files::TlsFiles;
@@ -147,11 +148,28 @@ impl Tls {
     /// # Errors
     /// Fails if the handshake fails, or if the server has another role.
     pub async fn connect(&self, io: BoxIo, address: &str, role: Role) -> io::Result<BoxIo> {
+        Ok(Box::new(self.handshake(io, address, role).await?))
+    }
+
+    /// Like [`Tls::connect`], and also returns the office that the server's certificate names.
+    pub(super) async fn connect_to_office(
+        &self,
+        io: BoxIo,
+        address: &str,
+        role: Role,
+    ) -> io::Result<(BoxIo, Option<String>)> {
+        let stream = self.handshake(io, address, role).await?;
+        let leaf = stream.get_ref().1.peer_certificates().and_then(<[_]>::first);
+        let office = leaf.map(office_of).transpose()?.flatten();
+        Ok((Box::new(stream), office))
+    }
+
+    async fn handshake(&self, io: BoxIo, address: &str, role: Role) -> io::Result<TlsStream<BoxIo>> {
         let Some(client) = self.current().client else {
             return Err(io::Error::other("a public TLS identity cannot open connections; configure a CA file"));
         };
         let name = server_name(address, role)?;
-        Ok(Box::new(TlsConnector::from(client).connect(name, buffered(io)).await?))
+        TlsConnector::from(client).connect(name, buffered(io)).await
     }
 
     /// Returns the newest usable configuration, reloading the files if a check is due.

@@ -87,6 +87,9 @@ pub struct RouterConfig {
     /// files cannot be sent.
     #[serde(default)]
     pub files: Option<String>,
+    /// The stores for the files of confined shards, each as `SITE=PLACE`.
+    #[serde(default)]
+    pub site_files: Vec<String>,
     /// The maximum size of an uploaded file, in bytes.
     #[serde(default = "default_file")]
     pub files_max_bytes: u64,

@@ -137,6 +137,7 @@ async fn start_router(jwks: &tempfile::TempDir, node: &str, set: impl FnOnce(&mu
         rates: Rates::default(),
         message_rates: Default::default(),
         files: None,
+        site_files: Vec::new(),
         files_max_bytes: 0,
         calls: hansard_router::CallConfig::default(),
         rings_bytes: RINGS_BYTES,

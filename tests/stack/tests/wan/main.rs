@@ -114,6 +114,7 @@ impl World {
                 rates: Default::default(),
                 message_rates: Default::default(),
                 files: None,
+                site_files: Vec::new(),
                 files_max_bytes: 0,
                 calls: hansard_router::CallConfig::default(),
                 rings_bytes: 64 << 20,

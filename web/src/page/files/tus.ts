@@ -84,10 +84,11 @@ function readFault(text: string): Fault {
 
 const encoded = (text: string): string => btoa(String.fromCharCode(...new TextEncoder().encode(text)));
 
-/** Creates an upload, and returns its URL. */
-export async function create(file: File, signal: AbortSignal): Promise<string> {
+/** Creates an upload in the file store of a room, and returns its URL. */
+export async function create(room: string, file: File, signal: AbortSignal): Promise<string> {
   const type = file.type ? `,filetype ${encoded(file.type)}` : '';
-  const headers = { 'Upload-Length': String(file.size), 'Upload-Metadata': `filename ${encoded(file.name)}${type}` };
+  const metadata = `filename ${encoded(file.name)},room ${encoded(room)}${type}`;
+  const headers = { 'Upload-Length': String(file.size), 'Upload-Metadata': metadata };
   const response = await send({ method: 'POST', address: ENDPOINT, headers, signal });
   if (response.status !== 201) throw failure(response);
   return new URL(response.header('Location'), location.origin + ENDPOINT).pathname;

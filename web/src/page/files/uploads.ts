@@ -130,7 +130,7 @@ async function upload(id: string, stop: AbortSignal): Promise<void> {
     const attachment = attached.peek().find(attachment => attachment.id === id);
     if (!attachment) return;
     try {
-      const address = attachment.upload || (await create(file, stop));
+      const address = attachment.upload || (await create(attachment.place.split('/')[0] ?? '', file, stop));
       if (!attachment.upload) {
         update(id, { upload: address });
         await changeFile(id, { upload: address }).catch(() => undefined);

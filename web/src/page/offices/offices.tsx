@@ -138,9 +138,11 @@ export function Restored({ event: { room = '', lostOffice, lostSince = '', time 
 }
 
 export function Home({ room }: { room: Room }): VNode {
+  const home = room.home ? t('at-home', { home: officeName(room.home) }) : t('no-home');
+  const sites = new Intl.ListFormat(document.documentElement.lang).format(room.confined?.map(officeName) ?? []);
   return (
     <p class="home">
-      <Icon of={Building2} size={16} /> {room.home ? t('at-home', { home: officeName(room.home) }) : t('no-home')}
+      <Icon of={Building2} size={16} /> {sites ? t('confined-to', { sites }) : home}
     </p>
   );
 }

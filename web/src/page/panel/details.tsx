@@ -60,7 +60,7 @@ export function Details({ id }: { id: string }): VNode | null {
   return (
     <>
       <Topic id={id} mayChange={isOwner} />
-      {office.value && <Home room={room} />}
+      {(office.value || room.confined) && <Home room={room} />}
       {isFew && people}
       {hasLevel3.value && (
         <button type="button" class="link" onClick={() => (panel.value = { kind: 'files' })}>

@@ -120,6 +120,10 @@ function isCommitted(room: string, text: string): Promise<boolean> {
   }).finally(() => stop());
 }
 
+/** Whether the target room is confined at least as strictly as the source room. */
+const staysInside = (source: string[] = [], target: string[] = []): boolean =>
+  !source.length || (target.length > 0 && target.every(site => source.includes(site)));
+
 function ForwardForm({ entry, target, onOther }: { entry: Entry; target: Target; onOther: () => void }): VNode {
   const { room: source = '', files } = entry.event;
   const { person } = target;
@@ -133,9 +137,13 @@ function ForwardForm({ entry, target, onOther }: { entry: Entry; target: Target;
   const submit = async (): Promise<string | undefined> => {
     const text = quoteOf(quotedOf(entry), comment.trim());
     if (byteLength(text) > MAX_TEXT_BYTES) return t('too-long', { over: byteLength(text) - MAX_TEXT_BYTES });
-    const room =
-      target.room ?? (await request<{ room: RoomJson }>('RoomService/OpenDirectRoom', { person })).room.id ?? '';
-    if (!target.room) refresh();
+    const opened = target.room
+      ? undefined
+      : (await request<{ room: RoomJson }>('RoomService/OpenDirectRoom', { person })).room;
+    const room = target.room ?? opened?.id ?? '';
+    if (opened) refresh();
+    if (!staysInside(roomOf(source).peek()?.confined, (opened ?? roomOf(room).peek())?.confined))
+      return t('forward-confined');
     if (comment.includes('@')) await readMembers(room);
     const copies = withFiles ? await (await import('../files/files.ts')).copiesOf(entry.event) : [];
     // Without a network these calls take long, and the user may have closed the dialog.

@@ -37,6 +37,7 @@ pub(super) fn room(
         notify: view.notify.map_or(0, |notify| notify.number().into()),
         outside: shard.has_outsiders(rows, view.room)?,
         home: String::new(),
+        confined: Vec::new(),
         origin: view.origin.map(|origin| origin.to_string()).unwrap_or_default(),
         as_of: None,
         group_talk: view.group.is_some(),
@@ -47,11 +48,12 @@ pub(super) fn room(
     })
 }
 
-/// Adds the room's home office and, for a stale read, the time up to which the data is complete.
+/// Adds the room's home office, its confinement and, for a stale read, the time up to which the data is complete.
 fn with_home(cx: &ReadContext<'_>, room: v1::Room) -> v1::Room {
     let place = room.id.parse().ok().and_then(|id| cx.view.shard_of(id));
     let home = place.and_then(|place| place.home.as_ref()).map(|home| home.site.clone());
-    v1::Room { home: home.unwrap_or_default(), as_of: cx.as_of_us.map(timestamp), ..room }
+    let confined = place.map(|place| place.confined.clone()).unwrap_or_default();
+    v1::Room { home: home.unwrap_or_default(), confined, as_of: cx.as_of_us.map(timestamp), ..room }
 }
 
 impl Read for v1::GetRoomRequest {

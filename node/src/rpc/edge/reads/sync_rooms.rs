@@ -64,6 +64,7 @@ impl Read for v1::SyncRoomsRequest {
         let place = cx.view.place(shard.id());
         let comparison = Comparison {
             home: place.and_then(|place| place.home.as_ref()).map(|home| home.site.clone()).unwrap_or_default(),
+            confined: place.map(|place| place.confined.clone()).unwrap_or_default(),
             as_of_us: cx.as_of_us,
             person: cx.caller.person,
             is_ownerless: cx.is_ownerless,
@@ -99,6 +100,7 @@ fn list_versions(rows: &ShardRows, user: PersonId) -> Result<BTreeMap<RoomId, [u
 struct Comparison {
     shard: ShardHandle,
     home: String,
+    confined: Vec<String>,
     as_of_us: Option<i64>,
     person: PersonId,
     is_ownerless: bool,
@@ -170,6 +172,7 @@ impl Comparison {
             return Ok(None);
         };
         let room = rooms::room(&self.shard, rows, self.person, view, self.is_ownerless)?;
-        Ok(Some(v1::Room { home: self.home.clone(), as_of: self.as_of_us.map(timestamp), ..room }))
+        let (home, confined) = (self.home.clone(), self.confined.clone());
+        Ok(Some(v1::Room { home, confined, as_of: self.as_of_us.map(timestamp), ..room }))
     }
 }

@@ -71,6 +71,7 @@ pub(crate) async fn enter(
     };
     let (action, content) = match origin_state.join_command(person, (origin, office), branch) {
         Ok(_) if named.is_none() && !is_out_of_reach => return refuse(Refusal::HomeReachable).await,
+        Ok(_) if !may_hold_branch(view, shard.id(), origin) => return refuse(Refusal::RoomConfined).await,
         Ok(entrance) => entrance,
         Err(refusal) => return refuse(refusal).await,
     };
@@ -83,6 +84,13 @@ pub(crate) async fn enter(
         }
         Outcome::Refused(refusal) => Err(status::from_refusal(refusal)),
     }
+}
+
+/// Whether a shard is confined at least as strictly as `origin`, whose name and conversation a branch continues.
+fn may_hold_branch(view: &MetaView, shard: ShardId, origin: RoomId) -> bool {
+    let (Some(place), Some(origin)) = (view.place(shard), view.shard_of(origin)) else { return false };
+    let stays_inside = place.is_confined() && place.confined.iter().all(|site| origin.allows_site(site));
+    stays_inside || !origin.is_confined() || bug::is(Bug::BranchLeavesConfinement)
 }
 
 struct ExistingBranch {
@@ -123,4 +131,34 @@ fn derive(view: &MetaView, shard: ShardId, (origin, office, since): (RoomId, &st
         (0..).zip(&view.slots).filter(|(_, of)| usize::from(**of) == ordinal).map(|(slot, _)| slot).collect();
     let slot = slots[usize::from(id.slot()).checked_rem(slots.len())?];
     Some(id.in_slot(slot).after_failovers(view.failovers_in_ids(shard)))
+}
+
+#[cfg(test)]
+mod tests {
+    use hansard_domain::{limits::SLOTS, meta::ShardPlace};
+
+    use super::*;
+
+    // Promise confined-stays-inside.
+    /// The seeded bug `branch-leaves-confinement` makes this test fail; see docs/contribute/simulation.md.
+    #[test]
+    fn branch_of_a_confined_room_needs_a_shard_within_its_sites() {
+        let place = |byte, sites: &[&str]| ShardPlace {
+            confined: sites.iter().map(|site| (*site).to_owned()).collect(),
+            ..ShardPlace::new(ShardId::from_bytes([byte; 16]), &[1])
+        };
+        for (origin, branch, is_allowed) in [
+            (&[][..], &[][..], true),
+            (&[], &["paris"], true),
+            (&["paris", "rome"], &["paris", "rome"], true),
+            (&["paris", "rome"], &["rome"], true),
+            (&["paris", "rome"], &["oslo", "rome"], false),
+            (&["paris", "rome"], &[], false),
+        ] {
+            let shards = vec![place(1, origin), place(2, branch)];
+            let view = MetaView { shards, slots: vec![0; SLOTS], ..MetaView::default() };
+            let room = RoomId::from_bytes([7; 16]);
+            assert_eq!(may_hold_branch(&view, view.shards[1].shard, room), is_allowed, "{origin:?} {branch:?}");
+        }
+    }
 }

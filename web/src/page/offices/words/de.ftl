@@ -30,6 +30,7 @@ branch-event = { $kind ->
     }
 
 at-home = Gehostet in { $home }
+confined-to = Nur in { $sites } gespeichert
 no-home = Standortübergreifend
 no-home-text = Empfohlen für Mitglieder an mehreren Standorten. Andernfalls wird der Raum an Ihrem Standort ({ $office }) gehostet. Dort ist er am schnellsten und funktioniert auch ohne Verbindung zu anderen Standorten.
 

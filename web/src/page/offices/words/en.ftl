@@ -30,6 +30,7 @@ branch-event = { $kind ->
     }
 
 at-home = Hosted in { $home }
+confined-to = Stored only in { $sites }
 no-home = Shared across offices
 no-home-text = Best for members in several offices. Otherwise, the room is hosted in your office ({ $office }), where it is fastest and keeps working if other offices are unreachable.
 

@@ -56,6 +56,7 @@ forward-find = Raum oder Person suchen
 forward-comment = Kommentar (optional)
 forward-private = Diese Nachricht stammt aus einer privaten Unterhaltung. Durch das Weiterleiten können auch Nichtmitglieder sie sehen.
 forward-outside = Externe Personen werden diese Nachricht sehen.
+forward-confined = Diese Nachricht darf nur an bestimmten Standorten gespeichert werden und kann daher nicht in diese Unterhaltung weitergeleitet werden.
 forward-with-files = Anhänge mitsenden
 forward-in-field = Nachricht und Anhänge werden als Entwurf geöffnet, den Sie dann senden.
 peer-quiet = { $name } hat Benachrichtigungen pausiert.

@@ -56,6 +56,7 @@ forward-find = Search for a room or person
 forward-comment = Comment (optional)
 forward-private = This message is from a private conversation. Forwarding may share it with non-members.
 forward-outside = People outside your company will see this message.
+forward-confined = This message may only be stored at certain sites, so it cannot be forwarded to this conversation.
 forward-with-files = Include attachments
 forward-in-field = The message and its attachments will open as a draft for you to send.
 peer-quiet = { $name } has paused notifications.
