@@ -43,7 +43,8 @@ impl Client {
         Ok(grown)
     }
 
-    /// Returns the number of new entries, and a refusal if an audit log is shorter than before or missing.
+    /// Returns the number of new entries, and a refusal if an audit log is shorter than before, missing, or not
+    /// signed with enough trusted keys.
     async fn compare_history(&self, history: &mut History) -> Result<(u64, Option<Refused>), HistoryError> {
         let before: Vec<Checkpoint> = history.checkpoints().collect();
         let known =
@@ -58,7 +59,8 @@ impl Client {
             match history.accept(&response.note, &voters, &proof) {
                 Ok(Accepted::First) => {}
                 Ok(Accepted::Grown(by)) => grown += by,
-                Err(refused @ Refused::Older { .. }) => older = Some(refused),
+                // In a growing cluster, the checkpoints of other shards may introduce the keys of the new voters.
+                Err(refused @ (Refused::Older { .. } | Refused::Unsigned { .. })) => older = Some(refused),
                 Err(error) => return Err(error.into()),
             }
             // Take the shard from the signed note, because the unsigned field beside it could name a different shard.

@@ -142,6 +142,7 @@ class Ledger:
         self.cluster = ""
         self.keys: dict[int, bytes] = {}
         self.voters: dict[str, list[int]] = {}
+        self.added: set[str] = set()
 
     def apply(self, line: Line) -> None:
         data = memoryview(content(line))
@@ -177,6 +178,11 @@ class Ledger:
             case "placement_set" | "replicas_set":
                 shard = take(16).hex()
                 self.voters[shard] = nodes()
+            case "shard_opened":
+                shard = take(16).hex()
+                take(2)
+                self.voters[shard] = nodes()
+                self.added.add(shard)
             case "shard_rescued":
                 take(count())
                 shard = take(16).hex()
@@ -193,20 +199,22 @@ class Ledger:
     def check(self, note: str, shard: str, known: Known) -> tuple[int, bytes]:
         """Checks that a majority of the shard's voters signed a checkpoint, and returns its size and root.
 
-        If any keys are known, only their signatures count.
+        If any keys are known, only their signatures count for `meta`. Its verified log vouches for all other keys.
         """
         text, _, lines = note.rpartition("\n\n")
         text += "\n"
         origin, size, root = text.splitlines()[:3]
         if origin != f"hansard/{self.cluster}/{shard}":
             raise VerificationError(f"the checkpoint of shard {shard} belongs to {origin}")
+        if shard not in self.voters:
+            raise VerificationError(f"shard {shard} was never opened")
         signatures = {name: base64.b64decode(data) for _, name, data in (line.split(" ") for line in lines.splitlines())}
         signed = 0
         for node in self.voters[shard]:
             name, key = f"hansard/{self.cluster}/node/{node}", self.keys.get(node, b"")
             identity = hashlib.sha256(name.encode() + b"\n\1" + key).digest()[:4]
             found = signatures.get(name, b"")
-            counts = not known.keys or key in known.keys
+            counts = shard != META or not known.keys or key in known.keys
             signed += counts and found[:4] == identity and ed25519.verify(key, text.encode(), found[4:])
         if signed <= len(self.voters[shard]) // 2:
             raise VerificationError(f"the checkpoint of shard {shard}: {signed} of {len(self.voters[shard])} nodes have signed it")
@@ -319,7 +327,7 @@ def check(folder: pathlib.Path, known: Known) -> str:
         raise VerificationError("the export is not complete")
     proof, ledger, count = folder / "proof", Ledger(), 0
     has_complete_rooms = manifest.get("person") is None and manifest.get("collection") is None
-    is_complete = has_complete_rooms and not manifest["rooms"]
+    is_complete = has_complete_rooms and not manifest["rooms"] and not manifest.get("skipped")
     for shard, part in manifest["shards"].items():
         if part["lines"] and shard not in manifest["proved"]:
             raise VerificationError(f"no checkpoint proves the audit log of shard {shard}")
@@ -348,7 +356,9 @@ def check(folder: pathlib.Path, known: Known) -> str:
         if (tree.size, tree.root()) != (size, root):
             raise VerificationError(f"{path.name}: the entries do not match the signed checkpoint")
         count += entries
-    if missing := ledger.voters.keys() - manifest["shards"].keys():
+    # An added shard is never empty, so a full export must prove it.
+    unproved = ledger.added - set(manifest["proved"]) if is_complete else set()
+    if missing := (ledger.voters.keys() - manifest["shards"].keys()) | unproved:
         raise VerificationError(f"the audit logs of these shards are missing: {', '.join(sorted(missing))}")
     if is_complete and known.entry_times:
         check_ends(folder, manifest, known)

@@ -8,10 +8,15 @@ use anyhow::Result;
 use hansard_domain::{PersonId, ShardId};
 use hansard_record::{Record, RecordError};
 
-/// Writes the held texts of the user who has the ids in `person`.
-pub(crate) async fn write(record: &Record, folder: &Path, person: &BTreeSet<PersonId>) -> Result<()> {
+/// Writes the held texts of the user who has the ids in `person`, from those of `shards` that the worker may read.
+pub(crate) async fn write(
+    record: &Record,
+    folder: &Path,
+    person: &BTreeSet<PersonId>,
+    shards: impl Iterator<Item = ShardId>,
+) -> Result<()> {
     let mut items = Vec::new();
-    for shard in record.shards().await?.into_iter().filter(|shard| *shard != ShardId::META) {
+    for shard in shards.filter(|shard| *shard != ShardId::META && !record.is_withheld(*shard)) {
         match record.held_messages(shard, person).await {
             Err(RecordError::Refused { why, .. }) => {
                 eprintln!(

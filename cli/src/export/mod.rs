@@ -5,6 +5,7 @@
 
 pub(crate) mod attachments;
 pub(crate) mod changes;
+pub(crate) mod confined;
 pub(crate) mod directory;
 pub(crate) mod format;
 pub(crate) mod held_texts;
@@ -24,9 +25,10 @@ use std::sync::{Mutex, PoisonError};
 use hansard_domain::read::RecordEntry;
 use hansard_domain::{Kind, PersonId, RoomId, ShardId};
 use hansard_export::{line, shard_file_path};
-use hansard_record::{RecordError, Worker};
+use hansard_record::{RecordError, ShardInfo, Worker};
 use tokio::task::block_in_place;
 
+use self::confined::ExportScope;
 use self::lines_file::LinesFile;
 use self::subject::Subject;
 
@@ -38,18 +40,25 @@ pub(crate) struct Export {
     rooms: BTreeSet<RoomId>,
     /// Limits the export to the data of one user and their bots.
     subjects: Option<Mutex<Vec<Subject>>>,
+    /// Whether a live export continues without the shards that are confined to other sites. Otherwise it fails when the
+    /// nodes refuse it such a shard.
+    may_skip: bool,
+    /// The shards whose omission has been logged.
+    skipped: Mutex<BTreeSet<ShardId>>,
     files: Mutex<BTreeMap<ShardId, LinesFile>>,
     read: AtomicU64,
 }
 
 impl Export {
     /// Creates an export that writes into `folder`, which must already be prepared.
-    pub(crate) fn new(name: String, folder: &Path, rooms: BTreeSet<RoomId>, accounts: Vec<BTreeSet<PersonId>>) -> Self {
+    pub(crate) fn new(name: String, folder: &Path, scope: &ExportScope, accounts: Vec<BTreeSet<PersonId>>) -> Self {
         Self {
             name,
             folder: folder.to_owned(),
-            rooms,
+            rooms: scope.rooms.clone(),
             subjects: (!accounts.is_empty()).then(|| Mutex::new(accounts.into_iter().map(Subject::new).collect())),
+            may_skip: scope.may_skip(),
+            skipped: Mutex::default(),
             files: Mutex::default(),
             read: AtomicU64::new(0),
         }
@@ -83,6 +92,17 @@ impl Export {
 impl Worker for Export {
     fn name(&self) -> &str {
         &self.name
+    }
+
+    fn follows(&self, shard: &ShardInfo) -> bool {
+        let skips = self.may_skip && shard.is_withheld;
+        if skips
+            && self.rooms.is_empty()
+            && self.skipped.lock().unwrap_or_else(PoisonError::into_inner).insert(shard.id)
+        {
+            tracing::warn!(worker = self.name, "the export omits {}", confined::describe(shard));
+        }
+        !skips
     }
 
     async fn start_index(&self, shard: ShardId) -> Result<Option<u64>, RecordError> {

@@ -7,7 +7,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail};
 use futures_util::future::join_all;
 use hansard_domain::ShardId;
 use hansard_domain::read::RecordEntry;
@@ -39,7 +39,7 @@ pub(crate) trait Checkpoints {
 
 impl Checkpoints for Record {
     async fn latest(&self) -> Result<BTreeMap<ShardId, ShardEnd>> {
-        latest_ends(self).await
+        latest_ends(self, false).await
     }
 
     async fn signers(&self, range: Range<u64>) -> Result<Vec<RecordEntry>> {
@@ -53,22 +53,46 @@ impl Checkpoints for Record {
     }
 }
 
+/// The checkpoints of the shards whose content a worker may read. All other shards count as empty, and are not asked.
+pub(crate) struct Readable<'a>(pub(crate) &'a Record);
+
+impl Checkpoints for Readable<'_> {
+    async fn latest(&self) -> Result<BTreeMap<ShardId, ShardEnd>> {
+        latest_ends(self.0, true).await
+    }
+
+    async fn signers(&self, range: Range<u64>) -> Result<Vec<RecordEntry>> {
+        self.0.signers(range).await
+    }
+}
+
 /// Finds a checkpoint for each shard that covers everything acknowledged before the call, and whose signers match the
-/// checkpoint of `meta`.
+/// checkpoint of `meta`. The result has every shard that has opened according to that checkpoint.
 pub(crate) async fn ends(nodes: &impl Checkpoints) -> Result<BTreeMap<ShardId, ShardEnd>> {
     let (mut ledger, mut next, mut deadline) = (Ledger::default(), 0, None);
+    let mut most_shards = 0;
     loop {
         let ends = nodes.latest().await?;
+        // Shards open one after the other, so wait for as long as the list grows. The number of shards is limited.
+        if ends.len() > most_shards {
+            (most_shards, deadline) = (ends.len(), None);
+        }
         let size = ends[&ShardId::META].size;
         for entry in nodes.signers(next..size).await? {
             // An invalid entry must still be exported, so that verification can report it.
             let _ = ledger.take(entry.header.kind, &entry.content().unwrap_or_default());
         }
         next = size.max(next);
-        if ends.values().filter_map(|end| end.note.as_deref()).all(|note| proofs::is_accepted(&ledger, note)) {
+        // A shard may have opened after the shards were listed, and before `meta` was signed.
+        let missing = ledger.shards().find(|shard| !ends.contains_key(shard));
+        let mut notes = ends.values().filter_map(|end| end.note.as_deref());
+        if missing.is_none() && notes.all(|note| proofs::is_accepted(&ledger, note)) {
             return Ok(ends);
         }
         if Instant::now() > *deadline.get_or_insert_with(|| Instant::now() + CHECKPOINT_TIMEOUT) {
+            if let Some(shard) = missing {
+                bail!("the result would be incomplete, because the nodes do not list shard {shard}; try again");
+            }
             eprintln!(
                 "note: this export will fail verification, because a checkpoint is not signed with the current keys \
                  of its voters; run it again with the same --folder"
@@ -80,11 +104,11 @@ pub(crate) async fn ends(nodes: &impl Checkpoints) -> Result<BTreeMap<ShardId, S
 }
 
 /// Returns the latest checkpoints. Reads `meta` last, since it defines which nodes may sign the other shards.
-async fn latest_ends(record: &Record) -> Result<BTreeMap<ShardId, ShardEnd>> {
-    let shards = record.shards().await?;
-    let others = shards.iter().filter(|shard| **shard != ShardId::META);
-    let mut ends = BTreeMap::new();
-    for found in join_all(others.map(|shard| end(record, *shard))).await {
+async fn latest_ends(record: &Record, skips_withheld: bool) -> Result<BTreeMap<ShardId, ShardEnd>> {
+    let shards = record.confirmed_room_shards().await?;
+    let (skipped, asked): (Vec<_>, Vec<_>) = shards.iter().partition(|shard| skips_withheld && shard.is_withheld);
+    let mut ends: BTreeMap<_, _> = skipped.iter().map(|shard| (shard.id, ShardEnd { size: 0, note: None })).collect();
+    for found in join_all(asked.iter().map(|shard| end(record, shard.id))).await {
         let (shard, end) = found?;
         ends.insert(shard, end);
     }

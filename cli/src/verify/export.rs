@@ -41,6 +41,9 @@ struct Export<'a> {
     cluster: ClusterId,
     known: &'a TrustedState,
     ledger: Ledger,
+    /// Whether the entries of `meta` match a checkpoint that enough trusted keys have signed. The keys that those
+    /// entries publish are then trusted too, which covers the nodes that joined after the user obtained the keys.
+    is_ledger_trusted: bool,
     /// The time of the audit event that recorded this export, in microseconds UTC.
     noted_us: Option<i64>,
     report: Report,
@@ -65,7 +68,8 @@ pub(super) fn check(folder: &Path, known: &TrustedState, until_us: Option<i64>) 
     }
     let cluster = manifest.cluster.parse()?;
     let ledger = Ledger::default();
-    let mut export = Export { folder, manifest, cluster, known, ledger, noted_us: None, report };
+    let mut export =
+        Export { folder, manifest, cluster, known, ledger, is_ledger_trusted: false, noted_us: None, report };
     let (mut clusters, mut records) = (vec![cluster], Vec::new());
     // `meta` comes first, since it defines which nodes may sign the checkpoints.
     let mut shards: Vec<ShardId> = read_to.keys().copied().collect();
@@ -81,6 +85,7 @@ pub(super) fn check(folder: &Path, known: &TrustedState, until_us: Option<i64>) 
     for shard in export.ledger.shards().filter(|shard| !read_to.contains_key(shard)) {
         export.report.findings.push(format!("the audit log of shard {shard} is missing; request the export again"));
     }
+    export.report_unknown_shards(&clusters);
     check_cluster_ids(&mut export.report, known, &clusters);
     let Export { manifest, mut report, .. } = export;
     derived_files::check(folder, &manifest, &mut report)?;
@@ -90,7 +95,7 @@ pub(super) fn check(folder: &Path, known: &TrustedState, until_us: Option<i64>) 
 /// Describes the selection of a partial export. Returns `None` for a full export.
 fn describe_selection(manifest: &Manifest) -> Option<String> {
     let named = |person: &String| manifest.people.get(person).map_or_else(String::new, |name| format!("{name}, "));
-    if let Some(collection) = &manifest.collection {
+    let selection = if let Some(collection) = &manifest.collection {
         Some(format!("the collection {collection:?}"))
     } else if let Some(person) = &manifest.person {
         Some(format!("actions by or affecting one user ({}{person}), and their direct messages", named(person)))
@@ -99,7 +104,12 @@ fn describe_selection(manifest: &Manifest) -> Option<String> {
         Some(format!("the rooms {}", rooms.join(", ")))
     } else {
         None
+    };
+    if manifest.skipped.is_empty() {
+        return selection;
     }
+    let skipped: Vec<&str> = manifest.skipped.iter().map(String::as_str).collect();
+    Some(format!("{}, without the shards {}", selection.as_deref().unwrap_or("everything"), skipped.join(", ")))
 }
 
 impl Export<'_> {
@@ -112,6 +122,7 @@ impl Export<'_> {
     /// Checks a shard's audit log. Returns `None` if the export has no entries of the shard.
     fn check_shard(&mut self, shard: ShardId) -> Result<Option<CheckedShard>> {
         let (is_full, has_lines) = (self.manifest.is_full_export(), self.manifest.shards[&shard.to_string()].lines > 0);
+        let earlier_findings = self.report.findings.len();
         let signed = self.checkpoint(shard)?;
         let is_ledger = shard == ShardId::META && !is_full;
         let path = if is_ledger { proofs::ledger_file(self.folder) } else { shard_file_path(self.folder, shard) };
@@ -162,7 +173,8 @@ impl Export<'_> {
         self.report.until_us = self.report.until_us.max(checked.last_us);
         self.report.details.extend(checked.restored.iter().map(|statement| restored::describe(shard, statement)));
         match &signed {
-            None if checked.entries > 0 => self.report.findings.push(format!(
+            // An added shard is never empty, so presenting it as empty is an omission too.
+            None if checked.entries > 0 || self.ledger.is_added(shard) => self.report.findings.push(format!(
                 "no checkpoint proves the audit log of shard {shard}; request a new export from a cluster whose \
                  nodes sign checkpoints"
             )),
@@ -178,6 +190,9 @@ impl Export<'_> {
         if is_ledger {
             let found = check_selected_meta_entries(shard_file_path(self.folder, shard), &selected.leaves)?;
             self.report.findings.extend(found);
+        }
+        if shard == ShardId::META {
+            self.is_ledger_trusted = signed.is_some() && self.report.findings.len() == earlier_findings;
         }
         Ok(Some(CheckedShard { shard, signed: signed.map(|(_, checkpoint)| checkpoint), checked, selected }))
     }
@@ -204,8 +219,8 @@ impl Export<'_> {
     }
 
     fn check_signatures(&mut self, note: &Note, checkpoint: &Checkpoint, last_us: Option<i64>) {
-        let history = &self.known.history;
-        let knows = |key: &Verifier| history.knows(key);
+        let (history, is_ledger_trusted) = (&self.known.history, self.is_ledger_trusted);
+        let knows = |key: &Verifier| is_ledger_trusted || history.knows(key);
         let is_trusted = history.has_keys().then_some(&knows as &dyn Fn(&Verifier) -> bool);
         let Checkpoint { origin, size, .. } = checkpoint;
         match self.ledger.check(note, checkpoint, is_trusted) {
@@ -290,6 +305,26 @@ impl Export<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Reports the shards that have a trusted checkpoint, but that the exported `meta` does not know. `clusters` lists
+    /// this cluster and the clusters that it was restored from.
+    fn report_unknown_shards(&mut self, clusters: &[ClusterId]) {
+        let opened: BTreeSet<ShardId> = self.ledger.shards().collect();
+        // A ledger that could not be read completely has its own finding.
+        for Checkpoint { origin, size, .. } in self.known.history.checkpoints().filter(|_| self.is_ledger_trusted) {
+            let Origin { cluster, shard } = origin;
+            if opened.contains(&shard) {
+                continue;
+            }
+            if cluster == self.cluster {
+                let what = format!("--known has {size} entries of shard {shard}, which was added after this export");
+                self.report.unchecked.push(what);
+            } else if clusters.contains(&cluster) {
+                let what = "were lost in the restore, because the shard was added after the backup";
+                self.report.details.push(format!("shard {shard}: all {size} known entries {what}"));
+            }
+        }
     }
 
     /// Reports an audit log that is shorter than a trusted checkpoint. Only the number of missing entries is known and,

@@ -14,6 +14,7 @@ mod legacy;
 mod lines;
 mod report;
 mod restored;
+mod signers;
 #[cfg(test)]
 mod tests;
 mod tiles;
@@ -22,5 +23,6 @@ pub(crate) mod watch;
 
 pub(crate) use self::entry_proof::proof_extra;
 pub(crate) use self::keys::read_ledger;
+pub(crate) use self::signers::vouched_keys;
 pub(crate) use self::trusted::learn;
 pub(crate) use self::watch::consistency_proof;

@@ -1,5 +1,6 @@
 //! Tests that verification detects tampered exports.
 
+mod growth;
 mod key_change;
 mod profiles;
 mod sample;

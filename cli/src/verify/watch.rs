@@ -100,6 +100,8 @@ struct Watch {
     seen: Mutex<BTreeMap<ShardId, RecordProgress>>,
     ledger: Mutex<Ledger>,
     history: Mutex<History>,
+    /// Held while the checkpoint of `meta` is compared, because concurrent comparisons would use outdated proofs.
+    meta_turn: tokio::sync::Mutex<()>,
 }
 
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -107,7 +109,8 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 pub(crate) async fn run(args: WatchArgs) -> Result<Exit> {
-    let (record, _) = args.common.connect()?;
+    // Hashes need only the commitments, so the watcher also covers shards that are confined to other sites.
+    let record = args.common.connect()?.0.without_content();
     await_leaders(&record, record.shards().await?).await?;
     let State { history, trees } = read(&args.state)?;
     let seen = trees.iter().map(|(shard, tree)| Ok((shard.parse()?, tree.seen()?)));
@@ -121,7 +124,7 @@ pub(crate) async fn run(args: WatchArgs) -> Result<Exit> {
         history.is_of(&found.origin).map_err(|error| Failure::refused(error.to_string()))?;
     }
     let (seen, ledger, history) = (Mutex::new(seen), Mutex::default(), Mutex::new(history));
-    let watch = Arc::new(Watch { name: args.name, seen, ledger, history });
+    let watch = Arc::new(Watch { name: args.name, seen, ledger, history, meta_turn: Default::default() });
     let ends: BTreeMap<ShardId, u64> =
         proofs::ends(&record).await?.into_iter().map(|(shard, end)| (shard, end.size)).collect();
     // Reading retries unreachable nodes indefinitely, so check separately that the leaders respond.
@@ -221,7 +224,39 @@ async fn compare(record: &Record, watch: &Watch) -> Result<()> {
 /// Waits for a checkpoint that covers all entries seen before the call, and is consistent with them.
 async fn await_coverage(record: &Record, watch: &Watch, shard: ShardId) -> Result<()> {
     let seen = locked(&watch.seen).get(&shard).map_or(0, |seen| seen.tree.size());
-    poll_checkpoint(shard, record.retry_timeout(), async || compare_shard(record, watch, shard, seen).await).await
+    poll_checkpoint(shard, record.retry_timeout(), async || {
+        if shard == ShardId::META {
+            let _turn = watch.meta_turn.lock().await;
+            return compare_shard(record, watch, shard, seen).await;
+        }
+        trust_new_voters(record, watch, shard).await?;
+        compare_shard(record, watch, shard, seen).await
+    })
+    .await
+}
+
+/// Trusts a shard's new voters, if a checkpoint of `meta` covers the entries that publish their keys. When a cluster
+/// grows, a majority of a shard's voters may be replaced between two comparisons.
+async fn trust_new_voters(record: &Record, watch: &Watch, shard: ShardId) -> Result<()> {
+    let is_needed = || {
+        let voters = locked(&watch.ledger).voters(shard);
+        voters.iter().any(|key| !locked(&watch.history).knows(key))
+    };
+    if !is_needed() {
+        return Ok(());
+    }
+    let _turn = watch.meta_turn.lock().await;
+    // The task of another shard may have done it meanwhile.
+    if !is_needed() {
+        return Ok(());
+    }
+    // The keys are read first, so that `seen` includes their entries.
+    let keys = locked(&watch.ledger).keys();
+    let seen = locked(&watch.seen).get(&ShardId::META).map_or(0, |seen| seen.tree.size());
+    if compare_shard(record, watch, ShardId::META, seen).await?.is_none() {
+        keys.iter().for_each(|key| locked(&watch.history).trust(key));
+    }
+    Ok(())
 }
 
 /// Waits until the leaders of these shards respond. The content of the responses is ignored.

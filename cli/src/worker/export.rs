@@ -5,22 +5,23 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use anyhow::{Result, bail};
+use anyhow::{Context, Result, bail};
 use aws_lc_rs::rand;
 use clap::Args;
 use hansard_domain::{PersonId, RequestId, RoomId, ShardId};
 use hansard_export::attached::Present;
 use hansard_export::people::{self, People};
 use hansard_export::{Manifest, formats, shard_file_path};
-use hansard_files::Files;
+use hansard_files::Stores;
 use hansard_record::{ExportNote, Record, RecordError, Until};
 use hansard_runtime::stop_signal;
 use tokio::task::block_in_place;
 
 use super::process;
 use crate::exit::Exit;
+use crate::export::confined::ExportScope;
 use crate::export::format::{self, FormatName};
-use crate::export::proofs::{self, ShardEnd};
+use crate::export::proofs::{self, Readable, ShardEnd};
 use crate::export::{Export, attachments, changes, directory, held_texts, members, profiles};
 use crate::output::print;
 use crate::output::progress::with_progress;
@@ -50,6 +51,12 @@ pub(crate) struct ExportArgs {
     /// Also export attached files from the routers' file store: a directory, or s3://BUCKET/PREFIX.
     #[arg(long, value_name = "PLACE", conflicts_with = "live")]
     files: Option<String>,
+    /// With --files: the stores for the files of confined shards, as in the routers' setting `site_files`.
+    #[arg(long, value_delimiter = ',', value_name = "SITE=PLACE,...", requires = "files")]
+    site_files: Vec<String>,
+    /// Omit the shards that are confined to other sites, instead of failing. The result is a partial export.
+    #[arg(long)]
+    skip_confined: bool,
     /// Keep exporting new entries until stopped.
     #[arg(long)]
     live: bool,
@@ -69,10 +76,13 @@ pub(crate) struct ExportArgs {
 pub(super) async fn run(args: ExportArgs) -> Result<Exit> {
     let (record, telemetry) = args.common.connect()?;
     let _telemetry = process::init_telemetry(&telemetry, &args.name)?;
-    let store = args.files.as_deref().map(open_file_store).transpose()?;
+    let stores = args.files.as_deref().map(|files| open_stores(files, &args.site_files)).transpose()?;
     let rooms: BTreeSet<RoomId> = args.rooms.into_iter().collect();
+    let scope =
+        ExportScope { rooms: rooms.clone(), is_personal: args.person.is_some(), skips_confined: args.skip_confined };
+    // Check this first, so that a refusal leaves an earlier export in the folder complete.
+    let skipped = scope.skipped(&record.room_shard_list().await?, &args.folder)?;
     let mut manifest = Manifest::begin(&args.folder, &record.cluster().await?, &rooms, args.person)?;
-    let is_partial = !manifest.is_full_export();
     let accounts = match args.person {
         Some(person) => directory::read(&record, record.size(ShardId::META).await?).await?.accounts_of(person),
         None => Vec::new(),
@@ -87,21 +97,22 @@ pub(super) async fn run(args: ExportArgs) -> Result<Exit> {
         (None, count) => format!("export of {count} rooms"),
     };
     // Add the worker's name, because the entry identifies the worker only by an id, which means nothing to a reader.
-    let description = format!("{description} by the worker {}", args.name);
+    let exception = if skipped.is_empty() { "" } else { ", without the shards confined to other sites," };
+    let description = format!("{description}{exception} by the worker {}", args.name);
     manifest.noted = record_export_event(&record, &args.name, (args.case, args.reason, description)).await?;
-    let worker = Arc::new(Export::new(args.name, &args.folder, rooms, accounts));
+    let worker = Arc::new(Export::new(args.name, &args.folder, &scope, accounts));
     let work = async {
         if args.live {
             // A live export returns only with an error. Otherwise it runs until the process stops.
             hansard_record::run(&record, worker.clone(), Until::Stopped).await?;
         }
-        let ends = read_to_end(&record, &worker, &args.folder, &manifest).await?;
+        let ends = read_to_end(&record, &worker, &args.folder, &scope, &mut manifest).await?;
         let read_to: BTreeMap<ShardId, u64> = ends.iter().map(|(shard, end)| (*shard, end.size)).collect();
-        let proved = proofs::write(&record, &args.folder, &ends, is_partial).await?;
+        let proved = proofs::write(&record, &args.folder, &ends, !manifest.is_full_export()).await?;
         // Export the attached files first, because some formats embed them.
-        let (present, files) = match &store {
-            Some(store) => {
-                let (present, counted) = export_attachments(&record, store, &args.folder, &read_to).await?;
+        let (present, files) = match &stores {
+            Some(stores) => {
+                let (present, counted) = export_attachments(&record, stores, &args.folder, &read_to).await?;
                 (present, Some(counted))
             }
             None => (BTreeMap::new(), None),
@@ -112,7 +123,7 @@ pub(super) async fn run(args: ExportArgs) -> Result<Exit> {
         }
         let people = write_people(&record, &args.folder, &mut manifest, &read_to).await?;
         if !person.is_empty() {
-            held_texts::write(&record, &args.folder, &person).await?;
+            held_texts::write(&record, &args.folder, &person, read_to.keys().copied()).await?;
         }
         formats::write(&args.folder, &manifest, &format::formats(&args.format), &people, &present).await?;
         anyhow::Ok((manifest, proved, files))
@@ -134,10 +145,22 @@ pub(super) async fn run(args: ExportArgs) -> Result<Exit> {
         manifest.last_seqs.len(),
         args.folder.display()
     ))?;
+    if !manifest.skipped.is_empty() {
+        let count = manifest.skipped.len();
+        print::line(&format!("this is a partial export: it omits {count} shards that are confined to other sites"))?;
+    }
     if let Some((written, left_out)) = files {
         print::line(&format!("exported {written} files, omitted {left_out}"))?;
     }
     Ok(Exit::Ok)
+}
+
+/// Opens the file stores. Each must exist, because a mistyped directory would look like a store without files.
+fn open_stores(files: &str, site_files: &[String]) -> Result<Stores> {
+    Stores::check(files, site_files).context("bad configuration: files")?;
+    let site_places = site_files.iter().filter_map(|item| Some(item.split_once('=')?.1));
+    site_places.chain([files]).try_for_each(|place| open_file_store(place).map(drop))?;
+    Stores::open(files, site_files).context("bad configuration: files")
 }
 
 /// Records the export as an audit event for records officers, and returns the request id of that entry. If the cluster
@@ -162,15 +185,20 @@ pub(super) async fn record_export_event(
 }
 
 /// Exports each shard's audit log up to its current end, and returns those ends. If a text is erased in the meantime,
-/// the entry that explains the erasure lies after the end, so another pass reads up to the new end.
+/// the entry that explains the erasure lies after the end, so another pass reads up to the new end. Lists the
+/// shards that it had to omit in the manifest.
 async fn read_to_end(
     record: &Record,
     worker: &Arc<Export>,
     folder: &Path,
-    manifest: &Manifest,
+    scope: &ExportScope,
+    manifest: &mut Manifest,
 ) -> Result<BTreeMap<ShardId, ShardEnd>> {
     for passes_left in (0..MAX_PASSES).rev() {
-        let ends = proofs::ends(record).await?;
+        let ends = proofs::ends(&Readable(record)).await?;
+        let mut shards = record.room_shard_list().await?;
+        shards.retain(|shard| ends.contains_key(&shard.id));
+        manifest.skipped = scope.skipped(&shards, folder)?.iter().map(ToString::to_string).collect();
         let read_to: BTreeMap<ShardId, u64> = ends.iter().map(|(shard, end)| (*shard, end.size)).collect();
         let entries: u64 = read_to.values().sum();
         let progress = || format!("read {} of {entries} entries", worker.read().min(entries));
@@ -219,13 +247,19 @@ async fn write_people(
 /// numbers of written and omitted files.
 async fn export_attachments(
     record: &Record,
-    store: &Files,
+    stores: &Stores,
     folder: &Path,
     read_to: &BTreeMap<ShardId, u64>,
 ) -> Result<(BTreeMap<ShardId, Present>, (u64, u64))> {
     let (written, mut left_out, mut present) = (AtomicU64::new(0), 0, BTreeMap::new());
     let progress = || format!("wrote {} files", written.load(Ordering::Relaxed));
     for (shard, end) in read_to.iter().filter(|(shard, _)| **shard != ShardId::META) {
+        // A shard without exported lines has no attachments, and its store need not be configured.
+        if shard_file_path(folder, *shard).metadata()?.len() == 0 {
+            continue;
+        }
+        let store = stores.of(&record.confinement(*shard));
+        let store = store.with_context(|| format!("cannot export the files of shard {shard}; add --site-files"))?;
         let (present_files, omitted) =
             with_progress(attachments::write(record, store, folder, (*shard, *end), &written), progress).await?;
         present.insert(*shard, present_files);
@@ -239,7 +273,9 @@ pub(crate) async fn host(record: Record, name: String, folder: PathBuf) {
     process::restart_forever(|| async {
         let attempt = async {
             Manifest::begin(&folder, &record.cluster().await?, &BTreeSet::new(), None)?;
-            let worker = Arc::new(Export::new(name.clone(), &folder, BTreeSet::new(), Vec::new()));
+            // A node has no operator to ask, and one confined shard must not stop the export of the others.
+            let scope = ExportScope { rooms: BTreeSet::new(), is_personal: false, skips_confined: true };
+            let worker = Arc::new(Export::new(name.clone(), &folder, &scope, Vec::new()));
             anyhow::Ok(hansard_record::run(&record, worker, Until::Stopped).await?)
         };
         if let Err(error) = attempt.await {

@@ -18,18 +18,18 @@ use crate::harness::{Cluster, eventually, hansard, request_id, shared};
 use crate::record::worker;
 use crate::traffic::client;
 
-fn output_text(output: &Output) -> String {
+pub fn output_text(output: &Output) -> String {
     String::from_utf8_lossy(&[&output.stdout[..], &output.stderr].concat()).into_owned()
 }
 
-fn succeeds(mut command: Command) -> String {
+pub fn succeeds(mut command: Command) -> String {
     let output = command.output().unwrap();
     assert!(output.status.success(), "{}", output_text(&output));
     output_text(&output)
 }
 
 /// Runs `hansard audit verify` without any connection to the cluster.
-fn verify(path: &Path, known: &[&Path]) -> Output {
+pub fn verify(path: &Path, known: &[&Path]) -> Output {
     let mut command = hansard();
     command.args(["audit", "verify"]).arg(path);
     for known in known {
@@ -44,13 +44,13 @@ pub fn read_with_python(folder: &Path) -> Output {
     Command::new("python3").arg("-B").arg(reader).arg(folder).output().expect("python3")
 }
 
-fn audit(cluster: &Cluster, args: &[&str]) -> Command {
+pub fn audit(cluster: &Cluster, args: &[&str]) -> Command {
     let mut command = hansard();
     command.arg("audit").args(args).arg("--config").arg(cluster.data().join("dev/worker.toml"));
     command
 }
 
-fn create_room(cluster: &Cluster, name: &str) -> String {
+pub fn create_room(cluster: &Cluster, name: &str) -> String {
     let room = cluster.run("alice", 0, &["room", "create", name, "--output", "json"]);
     let room: Value = serde_json::from_str(room.lines().next().unwrap()).unwrap();
     room["id"].as_str().or_else(|| room["room"]["id"].as_str()).expect("an id").to_owned()
@@ -69,7 +69,7 @@ fn create_sample_room(cluster: &Cluster, name: &str) -> String {
 
 /// Waits until `nodes` nodes have announced their checkpoint signing keys, which they do within a second of the
 /// bootstrap.
-async fn wait_for_signing_keys(cluster: &Cluster, nodes: usize) {
+pub async fn wait_for_signing_keys(cluster: &Cluster, nodes: usize) {
     let keys = || output_text(&audit(cluster, &["keys"]).output().unwrap()).matches("/node/").count();
     eventually("all nodes sign", || keys() == nodes).await;
 }

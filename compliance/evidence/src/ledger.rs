@@ -1,10 +1,10 @@
 //! Tracks the nodes' signing keys and each shard's voters from the audit log of `meta`. They determine which signatures
 //! on a checkpoint count.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use hansard_domain::meta::cluster::failover::FailoverAction;
-use hansard_domain::meta::{MetaAction, NodeKey};
+use hansard_domain::meta::{MetaAction, NodeKey, ShardAction};
 use hansard_domain::{ClusterId, CodecError, Kind, NodeId, ShardId};
 
 use crate::checkpoint::Checkpoint;
@@ -19,6 +19,8 @@ pub struct Ledger {
     /// Each node's keys, oldest first. The last key is the current one.
     keys: BTreeMap<NodeId, Vec<NodeKey>>,
     voters: BTreeMap<ShardId, Vec<NodeId>>,
+    /// The shards that were added after the bootstrap.
+    added: BTreeSet<ShardId>,
     /// The voters that each shard lost in forced failovers.
     lost: BTreeMap<ShardId, Vec<NodeId>>,
 }
@@ -42,6 +44,12 @@ pub enum LedgerError {
         /// The cluster named in the checkpoint.
         found: String,
     },
+    /// The audit log of `meta` does not name the checkpoint's shard.
+    #[error(
+        "shard {0} was never opened according to the audit log of `meta`: fetch the checkpoints again; if the error \
+         persists, this one may be forged"
+    )]
+    UnknownShard(ShardId),
     /// A node's signature does not match the checkpoint's text.
     #[error("the signature of {0} does not match this checkpoint: the checkpoint was changed, or is forged")]
     Forged(String),
@@ -76,6 +84,7 @@ impl Ledger {
                 | Kind::NodeKeySet
                 | Kind::Restored
                 | Kind::ShardRescued
+                | Kind::ShardOpened
         )
     }
 
@@ -99,6 +108,11 @@ impl Ledger {
             MetaAction::Failover(FailoverAction::HandOver { shard, successor, .. }) => {
                 self.voters.insert(shard, vec![successor.node]);
                 self.lost.entry(shard).or_default().extend(successor.lost);
+            }
+            // A forming shard has no rooms and no checkpoints, and gets a new id whenever it is placed again.
+            MetaAction::Shards(ShardAction::Open { shard, voters, .. }) => {
+                self.added.insert(shard);
+                self.voters.insert(shard, voters);
             }
             MetaAction::RegisterNode(node) => drop(self.names.insert(node.id, node.name)),
             MetaAction::SetPlacement { shard, voters, .. } | MetaAction::SetReplicas { shard, voters, .. } => {
@@ -126,8 +140,14 @@ impl Ledger {
         self.cluster
     }
 
+    /// Returns `meta`, the initial shards, and the added shards that have opened.
     pub fn shards(&self) -> impl Iterator<Item = ShardId> {
         self.voters.keys().copied()
+    }
+
+    /// Whether a shard was added after the bootstrap. Such a shard has entries from the moment that it opens.
+    pub fn is_added(&self, shard: ShardId) -> bool {
+        self.added.contains(&shard)
     }
 
     /// Returns the voters that a shard lost with their office, or `None` if it never had a forced failover.
@@ -160,7 +180,8 @@ impl Ledger {
     /// given, a signature counts only if `known` accepts its key or an earlier key of the same node.
     ///
     /// # Errors
-    /// Fails if the checkpoint belongs to another cluster, has an invalid signature, or has too few signatures.
+    /// Fails if the checkpoint belongs to another cluster or an unknown shard, has an invalid signature, or has too few
+    /// signatures.
     pub fn check(
         &self,
         note: &Note,
@@ -172,7 +193,8 @@ impl Ledger {
             let found = format!("cluster {}", checkpoint.origin.cluster);
             return Err(LedgerError::Foreign { wanted: cluster.to_string(), found });
         }
-        let voters = self.voters.get(&checkpoint.origin.shard).map(Vec::as_slice).unwrap_or_default();
+        let shard = checkpoint.origin.shard;
+        let voters = self.voters.get(&shard).ok_or(LedgerError::UnknownShard(shard))?;
         let mut signed = Vec::new();
         for &node in voters {
             let Some(verifier) = self.verifier(node) else { continue };
@@ -263,6 +285,21 @@ mod tests {
         assert!(
             matches!(ledger.check(&note, &checkpoint, None), Err(LedgerError::Forged(name)) if name.contains("node1"))
         );
+    }
+
+    #[test]
+    fn added_shard_is_known_from_its_opening_and_follows_a_restore() {
+        let (mut ledger, shard) = (ledger(), ShardId::from_bytes([2; 16]));
+        take(&mut ledger, MetaAction::Shards(ShardAction::Place { shard, voters: vec![1, 2] })).unwrap();
+        assert_eq!(ledger.shards().count(), 2, "a forming shard does not count");
+        let open = ShardAction::Open { shard, ordinal: 1, voters: vec![3], holds_revision: 0, policy_version: 0 };
+        assert!(Ledger::is_affected_by(open.kind()));
+        take(&mut ledger, MetaAction::Shards(open)).unwrap();
+        assert!(ledger.is_added(shard) && !ledger.is_added(SHARD));
+        assert_eq!(ledger.voters(shard), [signer(3, 3).verifier().clone()]);
+        let node = NodeInfo { id: 2, name: "node2".into(), ..NodeInfo::default() };
+        take(&mut ledger, MetaAction::Restore { cluster: CLUSTER, node, statement: String::new() }).unwrap();
+        assert_eq!(ledger.voters(shard), [signer(2, 2).verifier().clone()]);
     }
 
     // Promise tampering-is-found.

@@ -36,6 +36,9 @@ pub struct Manifest {
     /// If set, the export contains only the messages of this collection, with all their versions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub collection: Option<String>,
+    /// The shards that the export omits, because they are confined to other sites. Their files are empty.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub skipped: BTreeSet<String>,
     /// Whether the export finished, and so covers the audit log as of the start of its last run.
     pub complete: bool,
     /// How far each shard's audit log was read.
@@ -265,7 +268,7 @@ impl Manifest {
 
     /// Whether this is a full export, with all entries of all kinds.
     pub fn is_full_export(&self) -> bool {
-        self.rooms.is_empty() && self.has_whole_rooms()
+        self.rooms.is_empty() && self.skipped.is_empty() && self.has_whole_rooms()
     }
 
     /// Whether the export has all entries of each room that it includes.

@@ -152,7 +152,8 @@ pub(crate) fn voters(view: &MetaView, shard: ShardId) -> BTreeMap<NodeId, Option
 /// Returns the shards that need a new checkpoint because their audit log has grown or their voters have changed.
 fn due(node: &ClusterMember, checkpoints: &Checkpoints) -> BTreeMap<ShardId, PendingCheckpoint> {
     let Some(view) = node.view().filter(|view| view.level() >= PROOFS) else { return BTreeMap::new() };
-    let led = node.replicas().filter(|replica| replica.is_leader());
+    // A forming shard has no signers until it opens.
+    let led = node.replicas().filter(|replica| replica.is_leader() && view.place(replica.id()).is_some());
     led.filter_map(|replica| {
         let (shard, size) = (replica.id(), replica.progress().record_size());
         let voters = voters(&view, shard);

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use anyhow::Result;
 use clap::Args;
 use hansard_domain::ShardId;
-use hansard_evidence::{Accepted, Checkpoint, History, Ledger, Note, Origin, Refused};
+use hansard_evidence::{Accepted, Checkpoint, History, Ledger, Note, Origin, Refused, Verifier};
 use hansard_objects::Location;
 use hansard_record::Record;
 
@@ -25,7 +25,7 @@ use crate::connect::ConnectArgs;
 use crate::exit::{Exit, Failure, until_stopped};
 use crate::output::print;
 use crate::settings::worker::WorkerArgs;
-use crate::verify::{consistency_proof, read_ledger};
+use crate::verify::{consistency_proof, read_ledger, vouched_keys};
 
 /// How often `--once` polls while a shard's audit log is shorter than its witnessed size.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -63,7 +63,8 @@ pub(super) async fn run(args: WitnessArgs) -> Result<Exit> {
             (Destination::Room(Room::open(args.other.connect().await?, room).await?), format!("room {room}"), 3_600)
         }
     };
-    let mut witness = Witness { destination, record, behind: BTreeMap::new() };
+    // A witness stores no content, so it also covers shards that are confined to other sites.
+    let mut witness = Witness { destination, record: record.without_content(), behind: BTreeMap::new(), vouched: None };
     let every = Duration::from_secs(args.every.unwrap_or(every));
     let mut stalls = StallDetector::new(if args.once { Duration::ZERO } else { witness.record.retry_timeout() });
     let work = async {
@@ -117,15 +118,19 @@ impl Destination {
 struct Witness {
     destination: Destination,
     record: Record,
-    /// The shards whose audit log is shorter than its witnessed size, and the time when that was first seen.
+    /// The shards whose audit log is shorter than its witnessed size, or whose first checkpoint lacks signatures. Each
+    /// has the time when that was first seen.
     behind: BTreeMap<ShardId, Instant>,
+    /// A witnessed checkpoint of `meta`, and the keys that it vouches for.
+    vouched: Option<(Checkpoint, Vec<Verifier>)>,
 }
 
 impl Witness {
     /// Verifies and stores the new checkpoint of each shard. Returns the number of witnessed entries per shard.
     async fn round(&mut self, stalls: &mut StallDetector) -> Result<BTreeMap<ShardId, u64>> {
-        let (ledger, mut witnessed) = (read_ledger(&self.record).await?, BTreeMap::new());
+        // The ledger is read after the list, so that it has the voters of every listed shard.
         let mut shards: BTreeSet<ShardId> = self.record.shards().await?.into_iter().collect();
+        let (ledger, mut witnessed) = (read_ledger(&self.record).await?, BTreeMap::new());
         // Shards are never removed, so also check any shard that the cluster omits from its list.
         shards.extend(ledger.shards());
         for shard in shards {
@@ -149,17 +154,25 @@ impl Witness {
         history.follow_rescue(&origin, ledger);
         let keys = &ledger.voters(shard);
         let old = history.newest(&origin).map_or(0, |before| before.size);
+        if old > 0 && shard != ShardId::META && keys.iter().any(|key| !history.knows(key)) {
+            self.vouched_keys(origin).await?.iter().for_each(|key| history.trust(key));
+        }
         if old > size {
             // This happens briefly after a change of leader. It persists if the cluster was rolled back to an earlier
             // state.
-            let since = *self.behind.entry(shard).or_insert_with(Instant::now);
+            let is_overdue = self.note_behind(shard);
             return match history.accept(note, keys, &[]) {
-                Err(error) if since.elapsed() >= self.record.retry_timeout() => Err(refused(&error)),
+                Err(error) if is_overdue => Err(refused(&error)),
                 _ => Ok(old),
             };
         }
+        let accepted = history.accept(note, keys, &consistency_proof(&self.record, shard, old, size).await?);
+        // The voters of a shard that has just opened may have changed since the ledger was read.
+        if old == 0 && matches!(accepted, Err(Refused::Unsigned { .. })) && !self.note_behind(shard) {
+            return Ok(0);
+        }
         self.behind.remove(&shard);
-        match history.accept(note, keys, &consistency_proof(&self.record, shard, old, size).await?) {
+        match accepted {
             Ok(Accepted::Grown(0)) => return Ok(size),
             Ok(_) => {}
             // The signing keys have changed. The next round reads the new keys.
@@ -167,5 +180,26 @@ impl Witness {
             Err(error) => return Err(refused(&error)),
         }
         self.destination.store(&self.record, &Extension { origin, old, size, keys, note }).await.map(|()| size)
+    }
+
+    /// Records that a shard is behind, and returns whether it has been so for too long.
+    fn note_behind(&mut self, shard: ShardId) -> bool {
+        self.behind.entry(shard).or_insert_with(Instant::now).elapsed() >= self.record.retry_timeout()
+    }
+
+    /// Returns the keys that the witnessed audit log of `meta` publishes. `origin` is any audit log of the cluster.
+    async fn vouched_keys(&mut self, origin: Origin) -> Result<Vec<Verifier>> {
+        let origin = Origin { shard: ShardId::META, ..origin };
+        let Some(meta) = self.destination.history_of(&origin).await?.newest(&origin) else { return Ok(Vec::new()) };
+        if let Some((_, keys)) = self.vouched.as_ref().filter(|(known, _)| *known == meta) {
+            return Ok(keys.clone());
+        }
+        // A log that has become shorter cannot be read up to the checkpoint. That is reported for `meta` itself.
+        if self.record.size(ShardId::META).await? < meta.size {
+            return Ok(Vec::new());
+        }
+        let keys = vouched_keys(&self.record, &meta).await?;
+        self.vouched = Some((meta, keys.clone()));
+        Ok(keys)
     }
 }

@@ -62,6 +62,9 @@ impl Index {
             },
         };
         let mut page = format!("{HEAD}<title>{title}</title>\n<h1 dir=\"auto\">{title}</h1>\n");
+        if !context.manifest.skipped.is_empty() {
+            writeln!(page, "<p>This export is incomplete: it omits the rooms that are confined to other sites.")?;
+        }
         writeln!(page, "<table><caption>Rooms</caption><tr><th>name<th>entries<th>from<th>until")?;
         let mut rooms: Vec<(String, RoomSummary)> = self.rooms.into_iter().collect();
         rooms.sort_by_cached_key(|(room, listed)| (listed.name.to_lowercase(), room.clone()));
