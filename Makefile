@@ -59,13 +59,13 @@ fuzz: deps ## Fuzz every parser | SECONDS=60, SEED=number, TARGET=name; INPUT=he
 		$(if $(SECONDS),--seconds $(SECONDS)) $(if $(SEED),--seed $(SEED)) \
 		$(if $(TARGET),--target $(TARGET)) $(if $(FIRST),--first $(FIRST)) $(if $(INPUT),--input $(INPUT))
 
-sim: deps ## Simulate the whole stack under faults | SEEDS=50 seeds, starting at FIRST=0; FIRST=1000000000 simulates offices | SEED=7 replays one seed and prints its trace; TRACE=file saves the full trace | LIMITS=1 adds stale disks and large clock jumps, whose detection has known limits
-	@$(ENV) && scripts/cargo.sh build --bin hansard-sim && $(if $(LIMITS),HANSARD_SIM_LIMITS=1) exec "$(PROGRAMS)/hansard-sim" \
+sim: deps ## Simulate the whole stack under faults | SEEDS=50 seeds, starting at FIRST=0; FIRST=1000000000 simulates offices, and FIRST=2000000000 adds shards | SEED=7 replays one seed and prints its trace; TRACE=file saves the full trace | SEED=3000000000 grows to NODES=54 nodes | LIMITS=1 adds stale disks and large clock jumps, whose detection has known limits
+	@$(ENV) && scripts/cargo.sh build --bin hansard-sim && $(if $(LIMITS),HANSARD_SIM_LIMITS=1) $(if $(NODES),HANSARD_SIM_NODES=$(NODES)) exec "$(PROGRAMS)/hansard-sim" \
 		$(if $(SEED),--seed $(SEED) $(if $(TRACE),--trace $(TRACE)),--seeds $(or $(SEEDS),50) --first $(or $(FIRST),0))
 
-seeded-bugs: deps ## Plant known bugs one at a time, and print the invariant and seed that catch each
+seeded-bugs: deps ## Plant known bugs one at a time, and print the invariant and seed that catch each | ONLY=names of bugs, separated by commas
 	@$(ENV) && scripts/cargo.sh build --features hansard-sim/seeded-bugs --bin hansard-sim && exec \
-		"$(PROGRAMS)/hansard-sim" --bugs $(if $(SEEDS),--seeds $(SEEDS)) $(if $(FIRST),--first $(FIRST))
+		"$(PROGRAMS)/hansard-sim" --bugs $(if $(ONLY),--bug $(ONLY)) $(if $(SEEDS),--seeds $(SEEDS)) $(if $(FIRST),--first $(FIRST))
 
 failpoints: deps ## Crash, fail and delay real processes at every durable write and every ack | SEED=1, ONLY=fail points or scenarios
 	@$(ENV) && scripts/failpoints.sh

@@ -5,7 +5,7 @@ use std::{
     time::Duration,
 };
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use hansard_client::{Client, ClientError, v1::Visibility};
 use tokio::{
     sync::Semaphore,
@@ -32,13 +32,28 @@ pub(crate) const ROOMS_AT_ONCE: usize = 8;
 const SETTLE: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
-struct Tally {
-    acked: u64,
+pub(crate) struct Tally {
+    pub(crate) acked: u64,
     refused: u64,
-    unknown: u64,
+    pub(crate) unknown: u64,
     retried: u64,
     first_error: Option<String>,
-    foreign: u64,
+    pub(crate) foreign: u64,
+}
+
+impl Tally {
+    pub(crate) fn count_ack(&mut self, was_retried: bool) {
+        self.acked += 1;
+        self.retried += u64::from(was_retried);
+    }
+
+    pub(crate) fn count_error(&mut self, error: &ClientError) {
+        match error {
+            ClientError::Unknown { .. } => self.unknown += 1,
+            _ => self.refused += 1,
+        }
+        self.first_error.get_or_insert_with(|| error.to_string());
+    }
 }
 
 struct Load {
@@ -69,6 +84,8 @@ struct State {
 
 /// Runs the test; returns whether it passed.
 pub(crate) async fn run(args: AppendArgs) -> Result<bool> {
+    let knows_processes = args.common.dev || args.common.ready_file.is_some();
+    ensure!(args.idle.is_none() || knows_processes, "--idle measures the nodes' processes; add --dev or --ready-file");
     let report = with_target(&args.common, async |target| measure(&args, target).await).await?;
     report.print(args.common.output)
 }
@@ -95,6 +112,8 @@ async fn measure(args: &AppendArgs, target: &Target) -> Result<Report> {
     }
     sleep_until(measure_from).await;
     let before = target.meter.sample().await;
+    let work_before = if args.idle.is_some() { Some(target.work.sample().await?) } else { None };
+    let marks_before = readers.marks();
     let (acked_before, counted_from) = (lock(&load.tally).acked, Instant::now());
     while let Some(worker) = workers.join_next().await {
         worker?;
@@ -103,6 +122,12 @@ async fn measure(args: &AppendArgs, target: &Target) -> Result<Report> {
     let acked = lock(&load.tally).acked - acked_before;
     sleep(SETTLE).await;
     let costs = target.meter.sample().await.since(&before);
+    let (mut work, marks) = (None, readers.marks() - marks_before);
+    if let Some((before, idle_seconds)) = work_before.zip(args.idle) {
+        let after = target.work.sample().await?;
+        sleep(Duration::from_secs(idle_seconds)).await;
+        work = Some((after.since(&before), target.work.sample().await?.since(&after)));
+    }
 
     let reading = Instant::now();
     let findings = read_back(&publishers, &rooms, &load).await.context("cannot read the rooms back")?;
@@ -119,13 +144,16 @@ async fn measure(args: &AppendArgs, target: &Target) -> Result<Report> {
     report.add_rounded("drain_seconds", drained.saturating_duration_since(until).as_secs_f64());
     report.add_latencies("ack", lock(&load.latencies).percentiles());
     report.add_costs("message", acked, costs);
+    if let Some((loaded, idle)) = work {
+        loaded.report(&idle, acked, marks, &mut report);
+    }
     report.add_rounded("read_back_seconds", reading.elapsed().as_secs_f64());
     report_findings(&mut report, &lock(&load.tally), findings);
     report.check(&args.common, "rate", "ack_p99_ms", "server_cpu_us_per_message");
     Ok(report)
 }
 
-fn report_findings(report: &mut Report, tally: &Tally, findings: Findings) {
+pub(crate) fn report_findings(report: &mut Report, tally: &Tally, findings: Findings) {
     report.add("acked", tally.acked);
     report.add("lost", findings.lost);
     report.add("duplicated", findings.duplicated);
@@ -237,12 +265,9 @@ async fn publish_one(publisher: &Publisher, load: &Load, intended: Instant) -> b
         (ticket, state.writer.text(stamp, load.bytes))
     };
     let outcome = publisher.client.send(&publisher.rooms[ticket.room], text).await;
-    let mut tally = lock(&load.tally);
     match outcome {
         Ok(receipt) => {
-            tally.acked += 1;
-            tally.retried += u64::from(receipt.attempts > 1);
-            drop(tally);
+            lock(&load.tally).count_ack(receipt.attempts > 1);
             lock(&publisher.state).ledger.acked(ticket, receipt.seq);
             if intended >= load.measure_from {
                 lock(&load.latencies).record(intended.elapsed());
@@ -250,12 +275,9 @@ async fn publish_one(publisher: &Publisher, load: &Load, intended: Instant) -> b
             true
         }
         Err(error) => {
-            let unknown = matches!(error, ClientError::Unknown { .. });
-            tally.unknown += u64::from(unknown);
-            tally.refused += u64::from(!unknown);
-            tally.first_error.get_or_insert_with(|| error.to_string());
+            lock(&load.tally).count_error(&error);
             // Stop after a refusal, because further messages would be refused too.
-            unknown && publisher.client.ended().is_none()
+            matches!(error, ClientError::Unknown { .. }) && publisher.client.ended().is_none()
         }
     }
 }

@@ -26,6 +26,9 @@ pub enum LoadCommand {
     /// Kill nodes one at a time under load, and measure how long rooms are unavailable. Requires --dev.
     #[command(mut_args(hide_existing_cluster_option))]
     Failover(FailoverArgs),
+    /// Add nodes and shards under load, and verify every acked message. Requires --dev.
+    #[command(mut_args(hide_existing_cluster_option))]
+    Grow(GrowArgs),
     /// Measure history reads in both directions, and verify every page.
     History(HistoryArgs),
     /// Wipe a node under load, and measure catch-up time and its effect on latency. Requires --dev.
@@ -55,7 +58,7 @@ pub struct Common {
     #[arg(long)]
     pub dev: bool,
     /// With --dev: number of nodes.
-    #[arg(long, default_value_t = 3, value_parser = value_parser!(u16).range(1..=9))]
+    #[arg(long, default_value_t = 3, value_parser = value_parser!(u16).range(1..=64))]
     pub nodes: u16,
     /// With --dev: number of routers.
     #[arg(long, default_value_t = 1, value_parser = value_parser!(u16).range(1..=8))]
@@ -69,6 +72,12 @@ pub struct Common {
     /// With --dev: keep the data directory after the test.
     #[arg(long)]
     pub keep: bool,
+    /// With --dev: do not run the file and push workers. The first node hosts them, and they read every message.
+    #[arg(long)]
+    pub no_workers: bool,
+    /// With --dev: number of additional nodes that the test starts later.
+    #[arg(skip)]
+    pub spare_nodes: u16,
     /// Without --dev: ready file of a running `hansard dev`. The test also measures that cluster's processes.
     #[arg(long, value_name = "FILE")]
     pub ready_file: Option<PathBuf>,
@@ -137,6 +146,10 @@ pub struct AppendArgs {
     /// Number of messages to store before the test, spread over the preloaded rooms or else over 64 extra rooms.
     #[arg(long, default_value_t = 0, value_parser = value_parser!(u64).range(0..=1_000_000_000), value_name = "N")]
     pub preload_messages: u64,
+    /// After the load, measure the idle cluster for this many seconds. The report then adds the work per message without
+    /// the idle work, and compares the busiest node with the mean. Requires --dev or --ready-file.
+    #[arg(long, value_parser = value_parser!(u64).range(1..=3_600), value_name = "SECONDS")]
+    pub idle: Option<u64>,
 }
 
 /// `hansard load fanout`
@@ -191,6 +204,29 @@ pub struct FailoverArgs {
     /// Pause between an ack and the sender's next message, in milliseconds.
     #[arg(long, default_value_t = 50, value_parser = value_parser!(u64).range(0..=10_000), value_name = "MS")]
     pub pause_ms: u64,
+}
+
+/// `hansard load grow`
+#[derive(Debug, Args)]
+pub struct GrowArgs {
+    /// The initial cluster, which must be --dev, and how long the load runs before and after the growth.
+    #[command(flatten)]
+    pub common: Common,
+    /// Number of nodes after the growth.
+    #[arg(long, default_value_t = 12, value_parser = value_parser!(u16).range(1..=64), value_name = "N")]
+    pub to_nodes: u16,
+    /// Number of shards after the growth.
+    #[arg(long, default_value_t = 48, value_parser = value_parser!(u16).range(2..=256), value_name = "N")]
+    pub to_shards: u16,
+    /// Number of rooms before the test. The test then creates four rooms per second, until there are 1,000.
+    #[arg(long, default_value_t = 48, value_parser = value_parser!(u32).range(1..=200))]
+    pub rooms: u32,
+    /// Total messages per second. Half of them go to the new rooms.
+    #[arg(long, default_value_t = 100, value_parser = value_parser!(u32).range(1..=10_000))]
+    pub rate: u32,
+    /// Fail if shards are still forming or moving this many seconds after they were added.
+    #[arg(long, default_value_t = 150, value_parser = value_parser!(u64).range(5..=3_600), value_name = "SECONDS")]
+    pub timeout: u64,
 }
 
 /// `hansard load history`
@@ -287,7 +323,10 @@ mod tests {
             "load append --seconds 0",
             "load append --bytes 31",
             "load append --inflight 257",
+            "load append --idle 0",
             "load fanout --rate 0",
+            "load grow --rate 0",
+            "load grow --rooms 0",
         ] {
             assert!(parse(line).is_err(), "{line}");
         }

@@ -14,6 +14,7 @@ mod disk;
 mod failover;
 mod fanout;
 mod fill;
+mod grow;
 mod history;
 mod latency;
 mod ledger;
@@ -31,13 +32,15 @@ mod search;
 mod target;
 mod transcript;
 mod users;
+mod work;
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use anyhow::Result;
 
 pub use args::{
-    AppendArgs, ConnectArgs, FailoverArgs, FanoutArgs, HistoryArgs, LoadCommand, Output, RecoveryArgs, SearchArgs,
+    AppendArgs, ConnectArgs, FailoverArgs, FanoutArgs, GrowArgs, HistoryArgs, LoadCommand, Output, RecoveryArgs,
+    SearchArgs,
 };
 pub use scrape::metrics_page;
 
@@ -54,6 +57,7 @@ pub fn run(command: LoadCommand) -> Result<bool> {
             LoadCommand::Fanout(args) => fanout::run(args).await,
             LoadCommand::Connect(args) => connect::run(args).await,
             LoadCommand::Failover(args) => failover::run(args).await,
+            LoadCommand::Grow(args) => grow::run(args).await,
             LoadCommand::History(args) => history::run(args).await,
             LoadCommand::Recovery(args) => recovery::run(args).await,
             LoadCommand::Search(args) => search::run(args).await,

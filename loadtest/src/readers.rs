@@ -54,6 +54,11 @@ impl Readers {
         Ok(readers)
     }
 
+    /// Returns the number of read marks so far.
+    pub(crate) fn marks(&self) -> u64 {
+        self.marks.load(Ordering::Relaxed)
+    }
+
     /// Stops the readers and adds their figures to the report, if there are any readers.
     pub(crate) fn report(mut self, report: &mut Report) {
         if self.people == 0 {
@@ -66,7 +71,7 @@ impl Readers {
             }
         }
         report.add("readers_of_each_room", self.people);
-        report.add("read_marks", self.marks.load(Ordering::Relaxed));
+        report.add("read_marks", self.marks());
     }
 }
 

@@ -23,6 +23,7 @@ use crate::{
     dev::{Dev, STOP_TIMEOUT, Size},
     meter::Meter,
     process,
+    work::WorkMeter,
 };
 
 /// How long a user at a terminal has to react to the warning about a production cluster.
@@ -35,6 +36,7 @@ pub(crate) struct Target {
     token: String,
     ca: Option<Vec<u8>>,
     pub(crate) meter: Meter,
+    pub(crate) work: WorkMeter,
     dev: Option<Dev>,
 }
 
@@ -121,7 +123,8 @@ impl Target {
         if routers.is_empty() {
             bail!("no router specified: use --dev, --ready-file, or --router (or HANSARD_ROUTER)");
         }
-        let target = Self { routers, websocket: None, token, ca, meter: Meter::default(), dev: None };
+        let (meter, work) = (Meter::default(), WorkMeter::default());
+        let target = Self { routers, websocket: None, token, ca, meter, work, dev: None };
         target.warn_unless_for_load_tests().await?;
         Ok(target)
     }
@@ -222,8 +225,15 @@ impl Target {
 
 async fn start_dev(common: &Common) -> Result<Target> {
     let size = Size { nodes: common.nodes, routers: common.routers, shards: common.shards };
-    let flags: &[&str] = if common.search { &[] } else { &["--no-search"] };
-    let dev = Dev::start(&common.data, common.keep, size, flags).await?;
+    let spare_nodes = common.spare_nodes.to_string();
+    let mut flags = vec!["--spare-nodes", spare_nodes.as_str()];
+    if !common.search {
+        flags.push("--no-search");
+    }
+    if common.no_workers {
+        flags.extend(["--no-files", "--no-push"]);
+    }
+    let dev = Dev::start(&common.data, common.keep, size, &flags).await?;
     let mut target = from_ready(&dev.ready_file())?;
     target.meter.servers.extend(dev.pid().map(|pid| (pid, "dev".to_owned())));
     target.dev = Some(dev);
@@ -248,9 +258,13 @@ fn from_ready(path: &Path) -> Result<Target> {
         servers: servers.collect(),
         metrics: ready.nodes.iter().map(|node| node.metrics.clone()).filter(|url| !url.is_empty()).collect(),
     };
+    let work = WorkMeter {
+        nodes: ready.nodes.iter().filter(|node| node.pid != 0).map(|node| (node.pid, node.metrics.clone())).collect(),
+        routers: ready.routers.iter().map(|router| router.pid).filter(|pid| *pid != 0).collect(),
+    };
     let websocket = ready.routers.first().and_then(|router| router.ws.clone());
     let routers = ready.routers.into_iter().map(|router| router.grpc).collect();
-    Ok(Target { routers, websocket, token, ca: None, meter, dev: None })
+    Ok(Target { routers, websocket, token, ca: None, meter, work, dev: None })
 }
 
 #[cfg(test)]
@@ -269,5 +283,6 @@ mod tests {
         assert_eq!((target.routers, target.token.as_str()), (vec!["http://127.0.0.1:1".to_owned()], "ta"));
         assert_eq!(target.meter.servers, BTreeMap::from([(11, "router1".into()), (12, "node1".into())]));
         assert_eq!(target.meter.metrics.len(), 2);
+        assert_eq!((target.work.nodes.len(), target.work.routers), (1, vec![11]), "node2 is down");
     }
 }

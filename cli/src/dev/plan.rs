@@ -88,6 +88,8 @@ impl Server {
 pub(crate) struct Plan {
     pub(crate) nodes: Vec<Server>,
     pub(crate) routers: Vec<Server>,
+    /// The number of nodes at the end of `nodes` that take no part in the bootstrap.
+    pub(crate) spare_nodes: usize,
     _reservations: Arc<[ports::Reservation]>,
 }
 
@@ -119,8 +121,20 @@ impl Plan {
         Ok(Self {
             nodes: servers(Role::Node, nodes, &OFFICES),
             routers: servers(Role::Router, routers, router_sites),
+            spare_nodes: 0,
             _reservations: reservations.into(),
         })
+    }
+
+    /// Returns the nodes that bootstrap the cluster.
+    pub(crate) fn initial_nodes(&self) -> &[Server] {
+        &self.nodes[..self.nodes.len() - self.spare_nodes]
+    }
+
+    /// Whether this is a spare node that has never run. Such a node starts only on request.
+    pub(crate) fn is_unused_spare(&self, layout: &Layout, name: &str) -> bool {
+        let spares = &self.nodes[self.initial_nodes().len()..];
+        spares.iter().any(|node| node.name == name) && !layout.node_data(name).exists()
     }
 
     pub(crate) fn servers(&self) -> impl DoubleEndedIterator<Item = &Server> {
@@ -130,9 +144,9 @@ impl Plan {
     /// Writes the certificate and settings file of every process. The first node hosts the workers. In a cluster with
     /// offices, for which `reach` is given, the first node of each office hosts them.
     pub(super) fn write(&self, layout: &Layout, ca: &Ca, options: &Options, reach: Option<&OfficeReach>) -> Result<()> {
-        let nodes: Vec<String> = self.nodes.iter().map(|node| node.address("rpc")).collect();
+        let nodes: Vec<String> = self.initial_nodes().iter().map(|node| node.address("rpc")).collect();
         ca.ensure(layout, WORKER, Role::Worker, None)?;
-        files::write(&layout.config(WORKER), worker_settings(layout, &nodes).as_bytes())?;
+        files::write(&layout.config(WORKER), worker_settings(layout, &nodes, WORKER).as_bytes())?;
         for server in self.servers() {
             let office = reach.map(|_| server.site);
             ca.ensure(layout, &server.name, server.role, office)?;
@@ -155,10 +169,11 @@ impl Plan {
         }
         let Some(reach) = reach else { return Ok(()) };
         OFFICES.into_iter().try_for_each(|office| {
-            let mut text = worker_settings(layout, &nodes);
+            ca.ensure(layout, &worker_of(Some(office)), Role::Worker, Some(office))?;
+            let mut text = worker_settings(layout, &nodes, &worker_of(Some(office)));
             put(&mut text, "site", office);
             put(&mut text, "reach", &reach[office]);
-            files::write(&layout.config(&format!("{WORKER}-{office}")), text.as_bytes())
+            files::write(&layout.config(&worker_of(Some(office))), text.as_bytes())
         })
     }
 }
@@ -168,11 +183,19 @@ fn host_workers(text: &mut String, layout: &Layout, options: &Options, office: O
         put(text, "search_folder", &path(&office.map_or_else(|| layout.search(), |office| layout.search_of(office))));
     }
     if let Some(scan) = &options.scan {
-        put(text, "files", &path(&layout.files()));
+        put_file_stores(text, layout, office);
         put(text, "scan", scan);
     }
-    put(text, "worker_tls_cert", &path(&layout.cert(WORKER)));
-    put(text, "worker_tls_key", &path(&layout.key(WORKER)));
+    put(text, "worker_tls_cert", &path(&layout.cert(&worker_of(office))));
+    put(text, "worker_tls_key", &path(&layout.key(&worker_of(office))));
+}
+
+/// Appends the default file store and, for a process in an office, each office's store for confined shards.
+fn put_file_stores(text: &mut String, layout: &Layout, office: Option<&str>) {
+    put(text, "files", &path(&layout.files()));
+    if office.is_some() {
+        put(text, "site_files", &OFFICES.map(|site| format!("{site}={}", path(&layout.files_of(site)))));
+    }
 }
 
 /// The base name of the push worker's key file and settings file.
@@ -191,11 +214,16 @@ fn write_push_settings(layout: &Layout, extra: &str) -> Result<()> {
 /// The base name of the workers' certificate, key and settings files.
 const WORKER: &str = "worker";
 
-fn worker_settings(layout: &Layout, nodes: &[String]) -> String {
+/// Returns the base name for an office's workers, whose certificate names the office.
+fn worker_of(office: Option<&str>) -> String {
+    office.map_or_else(|| WORKER.to_owned(), |office| format!("{WORKER}-{office}"))
+}
+
+fn worker_settings(layout: &Layout, nodes: &[String], name: &str) -> String {
     let mut text = "# Written by `hansard dev` at every start.\n".to_owned();
     put(&mut text, "nodes", nodes);
-    put(&mut text, "tls_cert", &path(&layout.cert(WORKER)));
-    put(&mut text, "tls_key", &path(&layout.key(WORKER)));
+    put(&mut text, "tls_cert", &path(&layout.cert(name)));
+    put(&mut text, "tls_key", &path(&layout.key(name)));
     put(&mut text, "tls_ca", &path(&layout.ca_cert()));
     text
 }
@@ -233,7 +261,7 @@ fn router_settings(
     put(&mut text, "audience", AUDIENCE);
     put(&mut text, "demo_people", &office.map_or_else(|| people::DEMO_USERS.to_vec(), |_| PEOPLE.concat()));
     if options.scan.is_some() {
-        put(&mut text, "files", &path(&layout.files()));
+        put_file_stores(&mut text, layout, office);
     }
     if router.in_dmz {
         put(&mut text, "zone", "dmz");
@@ -279,7 +307,7 @@ mod tests {
         let layout = Layout::new(directory.path());
         files::private_directory(&layout.dev()).unwrap();
         let _guard = ports::TEST_LOCK.lock();
-        let plan = Plan::make(&layout, 4, 2).unwrap();
+        let mut plan = Plan::make(&layout, 4, 2).unwrap();
         let sites: Vec<&str> = plan.servers().map(|server| server.site).collect();
         assert_eq!(sites, ["boston", "denver", "bangalore", "boston", "boston", "denver"]);
         assert_eq!(plan.servers().map(|server| server.name.as_str()).next_back(), Some("router2"));
@@ -299,5 +327,13 @@ mod tests {
         assert!(text.contains("bootstrap_expect = 4\n") && text.contains("site = \"boston\"\n"), "{text}");
         let text = std::fs::read_to_string(layout.config("router1")).unwrap();
         assert!(text.contains(&format!("grpc_listen = {:?}\n", plan.routers[0].address("grpc"))), "{text}");
+
+        plan.spare_nodes = 1;
+        plan.write(&layout, &Ca::load_or_create(&layout).unwrap(), &options, None).unwrap();
+        let text = std::fs::read_to_string(layout.config("node4")).unwrap();
+        assert!(text.contains("bootstrap_expect = 3\n"), "{text}");
+        assert!(plan.is_unused_spare(&layout, "node4") && !plan.is_unused_spare(&layout, "node3"));
+        std::fs::create_dir(layout.node_data("node4")).unwrap();
+        assert!(!plan.is_unused_spare(&layout, "node4"), "a spare node with data may hold replicas");
     }
 }

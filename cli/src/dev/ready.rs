@@ -60,7 +60,7 @@ pub(super) async fn wait_until_serving(plan: Plan, token: String) -> ClusterInfo
     let mut last = ClusterInfo::default();
     for router in &plan.routers {
         loop {
-            match probe(&router.grpc_url(), &token, plan.nodes.len()).await {
+            match probe(&router.grpc_url(), &token, plan.initial_nodes().len()).await {
                 Ok(Some(info)) => {
                     last = info;
                     break;

@@ -34,6 +34,10 @@ pub(crate) struct RunArgs {
     /// The number of nodes. They are assigned in turn to the sites boston, denver and bangalore.
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..=64), value_name = "N")]
     nodes: u16,
+    /// Prepare N more nodes, to try growing the cluster. Start one with `hansard dev restart NAME`, and give it its
+    /// share of the shards with `hansard cluster join`.
+    #[arg(long, default_value_t = 0, value_parser = clap::value_parser!(u16).range(0..=63), value_name = "N")]
+    spare_nodes: u16,
     /// The number of routers. They are assigned in turn to the sites boston and denver.
     #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u16).range(1..=64), value_name = "N")]
     routers: u16,
@@ -42,7 +46,7 @@ pub(crate) struct RunArgs {
     dmz_routers: u16,
     /// Simulate three offices (boston, denver, bangalore) with round-trip times of 40, 220 and 240 ms. Each has two
     /// nodes, a router and its own rooms. Test failures with `hansard dev partition`, `join` and `burn`.
-    #[arg(long, conflicts_with_all = ["nodes", "routers", "dmz_routers"])]
+    #[arg(long, conflicts_with_all = ["nodes", "spare_nodes", "routers", "dmz_routers"])]
     offices: bool,
     /// The number of shards in a new cluster (4 by default with --offices). Ignored for an existing cluster.
     #[arg(long, default_value_t = 12, default_value_if("offices", "true", "4"))]
@@ -116,8 +120,9 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
     let tokens = people::issue_tokens(&layout)?;
     let mut plan = match args.offices {
         true => Plan::with_offices(&layout)?,
-        false => Plan::make(&layout, args.nodes.into(), args.routers.into())?,
+        false => Plan::make(&layout, (args.nodes + args.spare_nodes).into(), args.routers.into())?,
     };
+    plan.spare_nodes = args.spare_nodes.into();
     plan.routers.iter_mut().rev().take(args.dmz_routers.into()).for_each(|router| router.in_dmz = true);
     let offices = if args.offices { Some(Offices::start(&layout, &plan, &tokens).await?) } else { None };
     if args.sealed && !layout.cluster_key().exists() {
@@ -247,8 +252,9 @@ impl Cluster {
     /// Handles the exit of a process during startup. Fails if it was a router or the nodes have lost their quorum,
     /// because the cluster then never becomes ready.
     fn check_start(&self, name: &str) -> Result<()> {
-        let up = self.plan.nodes.iter().filter(|node| self.supervisor.pid(&node.name) != 0).count();
-        if name.starts_with("router") || up <= self.plan.nodes.len() / 2 {
+        let nodes = self.plan.initial_nodes();
+        let up = nodes.iter().filter(|node| self.supervisor.pid(&node.name) != 0).count();
+        if name.starts_with("router") || up <= nodes.len() / 2 {
             bail!("the cluster failed to start; see {}", self.layout.log(name).display());
         }
         Ok(())

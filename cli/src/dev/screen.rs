@@ -52,7 +52,7 @@ fn print_line(text: &str) {
 }
 
 pub(super) fn starting(plan: &Plan, layout: &Layout) {
-    let (nodes, routers) = (plan.nodes.len(), plan.routers.len());
+    let (nodes, routers) = (plan.initial_nodes().len(), plan.routers.len());
     print_line(&format!("Starting {nodes} nodes and {routers} routers on {} …", display_path(layout.data())));
 }
 
@@ -85,7 +85,7 @@ pub(super) fn ready(plan: &Plan, layout: &Layout, has_room: bool, took: Duration
     for router in &plan.routers {
         table.add_row([format!("  {}", router.name), router.site.to_owned(), router.grpc_url(), router.ws_url()]);
     }
-    for node in &plan.nodes {
+    for node in plan.nodes.iter().filter(|node| !plan.is_unused_spare(layout, &node.name)) {
         table.add_row([format!("  {}", node.name), node.site.to_owned(), node.address("rpc"), node.metrics_url()]);
     }
     // Reduce the padding so that lines fit into 80 columns.
@@ -93,7 +93,7 @@ pub(super) fn ready(plan: &Plan, layout: &Layout, has_room: bool, took: Duration
         column.set_padding((0, 2));
     }
     text.push_str(&table.to_string());
-    text.push_str(&example_commands(&styler, layout, has_room, plan.nodes.len() > 2));
+    text.push_str(&example_commands(&styler, layout, has_room, plan.initial_nodes().len() > 2));
     text.push_str(&format!("\n  {}\n", styler.dim(&format!("Logs are in {}.", display_path(&layout.logs())))));
     print_line(&text);
 }

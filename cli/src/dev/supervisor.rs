@@ -78,12 +78,15 @@ impl Supervisor {
         Self { layout, plan, states: BTreeMap::new(), restarts: BTreeMap::new(), events, sender }
     }
 
-    /// Starts all children, except those of the destroyed office.
+    /// Starts all children, except those of the destroyed office, and spare nodes that have never run.
     pub(super) fn start_all(&mut self, destroyed: Option<&str>) -> Result<()> {
         for server in self.plan.clone().servers() {
-            match Some(server.site) == destroyed {
-                true => drop(self.states.insert(server.name.clone(), State::Destroyed)),
-                false => self.start(&server.name, None)?,
+            if Some(server.site) == destroyed {
+                self.states.insert(server.name.clone(), State::Destroyed);
+            } else if self.plan.is_unused_spare(&self.layout, &server.name) {
+                self.states.insert(server.name.clone(), State::Down("has not been started".to_owned()));
+            } else {
+                self.start(&server.name, None)?;
             }
         }
         Ok(())

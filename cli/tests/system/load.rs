@@ -97,3 +97,34 @@ fn load_test_refuses_a_cluster_not_bootstrapped_for_it() {
         assert!(report["transport"] == transport && report["messages"] == 10 && report["lost"] == 0, "{report}");
     }
 }
+
+/// Runs a load on a temporary cluster, and returns its report.
+fn load_report(line: &str) -> Value {
+    let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    let flags = ["--dev", "--no-workers", "--output", "json"];
+    let output = hansard().arg("load").args(line.split(' ')).args(flags).current_dir(dir.path()).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    serde_json::from_slice(&output.stdout).unwrap()
+}
+
+/// With one message in flight, nothing is batched, so the count does not depend on the machine's speed. Requests without
+/// entries are left out, because timers decide how many there are.
+#[test]
+fn raft_appends_per_message_do_not_grow_with_nodes() {
+    let [three, six] = [3, 6].map(|nodes| {
+        let load = "--rooms 24 --publishers 1 --inflight 1 --rate 25 --warmup 2 --seconds 3 --idle 1";
+        let report = load_report(&format!("append --nodes {nodes} --shards {} {load}", 2 * nodes));
+        report["net_raft_appends_per_message"].as_f64().unwrap()
+    });
+    assert!((1.6..=2.4).contains(&three), "a message goes to two followers, but took {three} appends");
+    assert!(three.max(six) <= three.min(six) * 1.2, "{three} appends with 3 nodes, and {six} with 6");
+}
+
+#[test]
+fn growth_load_adds_nodes_and_shards_and_loses_nothing() {
+    let report =
+        load_report("grow --nodes 1 --shards 1 --to-nodes 3 --to-shards 4 --rooms 2 --rate 20 --warmup 0 --seconds 2");
+    assert!(report["nodes_after"] == 3 && report["shards_after"] == 4, "{report}");
+    assert!(report["rooms_in_added_shards"].as_u64() > Some(0) && report["acked"].as_u64() > Some(0), "{report}");
+    assert!(report["lost"] == 0 && report["duplicated"] == 0 && report["reordered"] == 0, "{report}");
+}

@@ -1,17 +1,24 @@
-//! Metrics about the other nodes: which are reachable, and the round trip to each site.
+//! Metrics about the other nodes: the Raft requests sent to them, which are reachable, and the round trip to each site.
 
-use std::{collections::BTreeMap, fmt};
+use std::{collections::BTreeMap, fmt, sync::atomic::Ordering};
 
 use hansard_domain::meta::NodeState;
 use prometheus_client::{
     encoding::{DescriptorEncoder, EncodeMetric},
-    metrics::gauge::ConstGauge,
+    metrics::{counter::ConstCounter, gauge::ConstGauge},
     registry::Unit,
 };
 
 use crate::member::ClusterMember;
 
 pub(super) fn encode(node: &ClusterMember, encoder: &mut DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
+    for (name, help, sent) in [
+        ("node_raft_requests", "Raft requests sent to other nodes", &node.peers.sent.all),
+        ("node_raft_appends", "Raft requests sent to other nodes that carried entries", &node.peers.sent.with_entries),
+    ] {
+        let counter = ConstCounter::new(sent.load(Ordering::Relaxed));
+        counter.encode(encoder.encode_descriptor(name, help, None, counter.metric_type())?)?;
+    }
     let Some(view) = node.view() else { return Ok(()) };
     let kind = ConstGauge::new(0i64).metric_type();
     let present = || view.nodes.values().filter(|row| row.state != NodeState::Decommissioned);

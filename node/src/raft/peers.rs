@@ -5,20 +5,21 @@
 //! shard.
 
 use std::collections::HashMap;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, RwLock};
 use std::time::Duration;
 
 use hansard_domain::ShardId;
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::peer_service_client::PeerServiceClient;
-use hansard_runtime::net::{Coalesced, Role, Tls, Transport, channel, is_wrong_reach};
+use hansard_runtime::net::{Coalesced, Role, Tls, Transport, channel, checked_channel, is_wrong_reach};
 use tokio::sync::Notify;
 use tokio::sync::oneshot::error::RecvError;
 use tokio::time::Instant;
 use tokio::time::error::Elapsed;
 use tonic::transport::Channel;
 
+use super::confinement::{Confinement, Withheld};
 use super::detector::{Detector, MISSED_HEARTBEATS};
 use super::handshake::Handshake;
 use super::link::{Link, Receipt};
@@ -59,6 +60,26 @@ pub enum PeerError {
     /// The node does not serve the shard, and did not process the request.
     #[error("node {node} does not serve the shard: {reason}")]
     Unavailable { node: u64, reason: String },
+    /// The node may not store the shard. Nothing was sent.
+    #[error(transparent)]
+    Withheld(#[from] Withheld),
+}
+
+/// Counts the Raft requests that this node has queued for other nodes. The streams' own heartbeats are not counted.
+#[derive(Default)]
+pub(crate) struct SentRequests {
+    pub(crate) all: AtomicU64,
+    /// The requests that carry log entries.
+    pub(crate) with_entries: AtomicU64,
+}
+
+impl SentRequests {
+    fn count(&self, call: &wire::consensus_request::Call) {
+        self.all.fetch_add(1, Ordering::Relaxed);
+        if matches!(call, wire::consensus_request::Call::Append(append) if !append.entries.is_empty()) {
+            self.with_entries.fetch_add(1, Ordering::Relaxed);
+        }
+    }
 }
 
 /// This node's streams to all other nodes.
@@ -68,6 +89,8 @@ pub struct Peers {
     detector: Arc<Detector>,
     heartbeat_interval: Duration,
     pub(crate) ticks: Ticks,
+    pub(crate) confinement: Arc<Confinement>,
+    pub(crate) sent: Arc<SentRequests>,
     peers: Mutex<HashMap<u64, Arc<Peer>>>,
 }
 
@@ -77,7 +100,16 @@ impl Peers {
     pub fn new(local: NodeInfo, dial: Dial, silence: Duration) -> Arc<Peers> {
         let ticks = Ticks::starting_now();
         let (detector, heartbeat_interval) = (Detector::start(silence, ticks), silence / MISSED_HEARTBEATS);
-        Arc::new(Peers { local, dial, detector, heartbeat_interval, ticks, peers: Mutex::default() })
+        Arc::new(Peers {
+            local,
+            dial,
+            detector,
+            heartbeat_interval,
+            ticks,
+            confinement: Arc::default(),
+            sent: Arc::default(),
+            peers: Mutex::default(),
+        })
     }
 
     pub fn local(&self) -> &NodeInfo {
@@ -136,7 +168,8 @@ impl Peers {
     pub(super) fn peer(&self, node: &NodeInfo) -> Arc<Peer> {
         let mut peers = self.peers.lock().expect("lock not poisoned");
         let peer = peers.entry(node.id).or_insert_with(|| {
-            let peer = Arc::new(Peer::new(self.local.id, node.clone(), self.dial.clone()));
+            let (sent, confinement) = (self.sent.clone(), self.confinement.clone());
+            let peer = Arc::new(Peer::new(self.local.id, node.clone(), self.dial.clone(), sent, confinement));
             tokio::spawn(keep_connected(peer.clone(), self.detector.clone(), self.ticks, self.heartbeat_interval));
             peer
         });
@@ -149,16 +182,18 @@ pub(super) struct Peer {
     id: u64,
     node: Mutex<NodeInfo>,
     dial: Dial,
+    confinement: Arc<Confinement>,
     link: RwLock<Option<Arc<Link>>>,
     /// Wakes the connection task when the address changes or the peer is closed.
     changed: Notify,
     closed: AtomicBool,
+    sent: Arc<SentRequests>,
 }
 
 impl Peer {
-    fn new(local: u64, node: NodeInfo, dial: Dial) -> Peer {
+    fn new(local: u64, node: NodeInfo, dial: Dial, sent: Arc<SentRequests>, confinement: Arc<Confinement>) -> Peer {
         let (id, node, closed) = (node.id, Mutex::new(node), AtomicBool::new(false));
-        Peer { local, id, node, dial, link: RwLock::default(), changed: Notify::new(), closed }
+        Peer { local, id, node, dial, confinement, link: RwLock::default(), changed: Notify::new(), closed, sent }
     }
 
     pub(super) fn id(&self) -> u64 {
@@ -170,8 +205,22 @@ impl Peer {
         self.node.lock().expect("lock not poisoned").clone()
     }
 
-    pub(super) fn channel(&self) -> std::io::Result<Channel> {
-        channel(self.dial.transport.clone(), &self.node().address, self.dial.tls.clone(), Role::Node)
+    /// Creates a channel that calls `check` with the peer's verified site for each connection: the office in its
+    /// certificate. Plaintext links verify nothing, so there the site that the peer has reported is used.
+    fn channel(
+        &self,
+        check: impl Fn(Option<String>) -> std::io::Result<()> + Send + Sync + 'static,
+    ) -> std::io::Result<Channel> {
+        let (NodeInfo { address, site, .. }, tls) = (self.node(), self.dial.tls.clone());
+        let reported = tls.is_none().then_some(site);
+        let check = Arc::new(move |office: Option<String>| check(office.or_else(|| reported.clone())));
+        checked_channel(self.dial.transport.clone(), &address, tls, Role::Node, check)
+    }
+
+    /// Creates a channel that connects only if the peer may store `shard`.
+    pub(super) fn snapshot_channel(&self, shard: ShardId) -> std::io::Result<Channel> {
+        let (confinement, id) = (self.confinement.clone(), self.id);
+        self.channel(move |site| confinement.check(shard, id, || site).map_err(std::io::Error::other))
     }
 
     /// Builds a streaming request to this peer, with the handshake headers.
@@ -211,6 +260,10 @@ impl Peer {
         timeout: Duration,
     ) -> Result<Pending, PeerError> {
         let link = self.link().ok_or(PeerError::Down { node: self.id })?;
+        if matches!(&call, wire::consensus_request::Call::Append(append) if !append.entries.is_empty()) {
+            self.confinement.check(shard, self.id, || link.site.lock().expect("lock not poisoned").clone())?;
+        }
+        self.sent.count(&call);
         let urgent = link.is_urgent(shard, &call);
         let started = Instant::now();
         let deadline = started + if urgent { timeout } else { MAX_QUEUE_TIME };
@@ -305,11 +358,16 @@ async fn run_link(
     ticks: Ticks,
     heartbeat_interval: Duration,
 ) -> Result<(), tonic::Status> {
-    let channel = peer.channel().map_err(|error| tonic::Status::invalid_argument(error.to_string()))?;
+    let (link, requests) = Link::new();
+    let connecting = link.clone();
+    let channel = peer.channel(move |site| {
+        *connecting.site.lock().expect("lock not poisoned") = site;
+        Ok(())
+    });
+    let channel = channel.map_err(|error| tonic::Status::invalid_argument(error.to_string()))?;
     let mut client = PeerServiceClient::new(channel)
         .max_decoding_message_size(MAX_MESSAGE_BYTES)
         .max_encoding_message_size(MAX_MESSAGE_BYTES);
-    let (link, requests) = Link::new();
     let mut responses = client.consensus(peer.request(Coalesced::new(requests))).await?.into_inner();
     tracing::info!(node = peer.id, address = %peer.node().address, "consensus link is up");
     *peer.link.write().expect("lock not poisoned") = Some(link.clone());
