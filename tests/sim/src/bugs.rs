@@ -13,23 +13,42 @@ use std::{
 use anyhow::{Context, Result, anyhow};
 use hansard_domain::bug::{self, Bug};
 
-use crate::{child_output::violations, offices::FIRST_SEED};
+use crate::{child_output::violations, growth, offices};
 
 /// The maximum number of seeds per bug. The rarest bug shows in about one seed in twenty.
 pub(crate) const SEEDS: u64 = 100;
 
 /// The bugs that the simulation may miss because another safeguard masks them, with the tests that detect each.
-const ELSEWHERE: [(Bug, &str); 6] = [
+const ELSEWHERE: [(Bug, &str); 15] = [
     (Bug::DamageTruncatesLog, "storage/tests/damage.rs"),
     (Bug::OwnRowsUnchecked, "storage/tests/snapshot.rs"),
     (Bug::LogPurgedDuringTransfer, "node/src/shard/tests/transfers.rs"),
     (Bug::NoteDeletesFile, "cli/src/worker/unsent.rs"),
     (Bug::RecoveryByOldVoters, "node/src/rebuild/remains.rs"),
     (Bug::RetiredNodeVotes, "node/tests/cluster/incarnations.rs"),
+    (Bug::ShardBootstrappedTwice, "domain/src/properties/shards.rs"),
+    (Bug::DifferenceSkippedOnRelink, "node/src/outbox/pending_directory.rs"),
+    (Bug::SnapshotInstallSendsNoDifference, "node/src/outbox/pending_directory.rs"),
+    (Bug::BranchLeavesConfinement, "node/src/rpc/edge/rooms/branches.rs"),
+    (Bug::WorkerKeepsOldShardList, "workers/record/src/locations.rs"),
+    (Bug::PartMissingLooksComplete, "node/src/search_workers/tests.rs"),
+    (Bug::ManifestWithoutNewShard, "cli/src/backup/point.rs"),
+    (Bug::ErasureOfOtherPartForgotten, "cli/src/backup/catalog_tests.rs"),
+    (Bug::RestoreDropsConfinement, "domain/src/properties/shards.rs"),
 ];
 
-/// The bugs that no seed can trigger: a run has no files, and ends before the log has waited for a copy.
-const OUT_OF_REACH: [Bug; 2] = [Bug::LogPurgedDuringTransfer, Bug::NoteDeletesFile];
+/// The bugs that no seed can trigger: a run has no files, workers, backups or branches of confined rooms, and ends
+/// before the log has waited for a copy.
+const OUT_OF_REACH: [Bug; 8] = [
+    Bug::LogPurgedDuringTransfer,
+    Bug::NoteDeletesFile,
+    Bug::BranchLeavesConfinement,
+    Bug::WorkerKeepsOldShardList,
+    Bug::PartMissingLooksComplete,
+    Bug::ManifestWithoutNewShard,
+    Bug::ErasureOfOtherPartForgotten,
+    Bug::RestoreDropsConfinement,
+];
 
 /// The bugs that show only under faults that the product detects within documented limits. A seed may exceed those
 /// limits without any bug, so it counts only if it passes when the bug is off.
@@ -54,12 +73,36 @@ const OFFICE_BUGS: [Bug; 15] = [
     Bug::StrictIgnored,
 ];
 
-/// Activates a bug in this process.
-pub(crate) fn plant(name: &str) -> Result<()> {
+/// The bugs that only the growth simulation can trigger.
+const GROWTH_BUGS: [Bug; 11] = [
+    Bug::RetryDrawsNewShard,
+    Bug::ShardOpensBeforeHolds,
+    Bug::ShardBootstrappedTwice,
+    Bug::TwoDirectRooms,
+    Bug::ObserverIgnoresConfinement,
+    Bug::SuccessorOutsideSites,
+    Bug::ClaimKeepsRoomName,
+    Bug::InterestLostOnNewLink,
+    Bug::InterestNeverDropped,
+    Bug::DifferenceSkippedOnRelink,
+    Bug::SnapshotInstallSendsNoDifference,
+];
+
+fn named(name: &str) -> Result<Bug> {
     let known = || Bug::ALL.iter().map(|bug| bug.name()).collect::<Vec<_>>().join(", ");
     let found = Bug::ALL.iter().find(|bug| bug.name() == name);
-    bug::choose(*found.ok_or_else(|| anyhow!("there is no bug {name:?}, but {}", known()))?);
+    found.copied().ok_or_else(|| anyhow!("there is no bug {name:?}, but {}", known()))
+}
+
+/// Activates a bug in this process.
+pub(crate) fn plant(name: &str) -> Result<()> {
+    bug::choose(named(name)?);
     Ok(())
+}
+
+/// Returns the bugs with these comma-separated names, or all bugs.
+pub(crate) fn select(names: Option<&str>) -> Result<Vec<Bug>> {
+    names.map_or_else(|| Ok(Bug::ALL.to_vec()), |names| names.split(',').map(named).collect())
 }
 
 /// The first seed that detected a bug.
@@ -70,13 +113,13 @@ struct Caught {
     invariants: String,
 }
 
-/// Searches for every bug, and prints the invariants that detected it. Returns whether all were detected, except those
-/// left to other tests.
-pub(crate) fn hunt_all(first: u64, seeds: u64, jobs: usize) -> Result<bool> {
+/// Searches for each of `bugs`, and prints the invariants that detected it. Returns whether all were detected, except
+/// those left to other tests.
+pub(crate) fn hunt_all(bugs: &[Bug], first: u64, seeds: u64, jobs: usize) -> Result<bool> {
     let (next, rows) = (AtomicUsize::new(0), Mutex::new(Vec::new()));
     thread::scope(|scope| {
         let work = || -> Result<()> {
-            while let Some(bug) = Bug::ALL.get(next.fetch_add(1, Ordering::SeqCst)) {
+            while let Some(bug) = bugs.get(next.fetch_add(1, Ordering::SeqCst)) {
                 let caught = hunt(*bug, first, seeds)?;
                 eprintln!("{} is {}", bug.name(), if caught.is_some() { "caught" } else { "not caught" });
                 rows.lock().unwrap_or_else(PoisonError::into_inner).push((*bug, caught));
@@ -114,7 +157,12 @@ fn hunt(bug: Bug, first: u64, seeds: u64) -> Result<Option<Caught>> {
         return Ok(None);
     }
     let limits = WITHIN_LIMITS.contains(&bug);
-    let first = first % FIRST_SEED + if OFFICE_BUGS.contains(&bug) { FIRST_SEED } else { 0 };
+    let range = match bug {
+        _ if GROWTH_BUGS.contains(&bug) => growth::FIRST_SEED,
+        _ if OFFICE_BUGS.contains(&bug) => offices::FIRST_SEED,
+        _ => 0,
+    };
+    let first = range + first % offices::FIRST_SEED;
     for seed in first..first + seeds {
         let Some(invariants) = violated(Some(bug), seed, limits)? else { continue };
         if !limits || violated(None, seed, limits)?.is_none() {

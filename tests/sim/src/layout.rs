@@ -32,7 +32,7 @@ const KEEP_MOVED: Duration = Duration::from_secs(9);
 static PORT: AtomicU16 = AtomicU16::new(7400);
 pub(crate) const OPERATOR: &str = "operator";
 
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 pub(crate) struct Size {
     pub(crate) nodes: usize,
     pub(crate) initial_nodes: usize,
@@ -40,12 +40,12 @@ pub(crate) struct Size {
     pub(crate) shards: usize,
 }
 
-/// The size for all seeds except those of the office simulation.
+/// The size for all seeds except those of the office and growth simulations.
 pub(crate) const USUAL: Size = Size { nodes: NODES, initial_nodes: INITIAL_NODES, routers: ROUTERS, shards: SHARDS };
 
-/// Whether this user stays in all rooms for the whole run.
+/// Whether this user stays in their rooms for the whole run.
 pub(crate) fn stays(client: usize) -> bool {
-    client < ROOMS
+    !(ROOMS..CLIENTS).contains(&client)
 }
 
 pub(crate) fn node_name(index: usize) -> String {
@@ -74,26 +74,29 @@ pub(crate) fn router_url(index: usize) -> String {
     format!("http://{}:7000", router_name(index))
 }
 
-/// Returns the site of a node or router. Once each site has two nodes, further nodes are at the last site.
+/// Returns the site of a node or router. The sites take turns, in reverse order once each has two nodes.
 pub(crate) fn site(index: usize) -> &'static str {
-    SITES[index.min(2 * SITES.len() - 1) % SITES.len()]
+    let turn = index % SITES.len();
+    SITES[if index < 2 * SITES.len() { turn } else { SITES.len() - 1 - turn }]
 }
 
-pub(crate) fn servers() -> Vec<String> {
-    (0..NODES).map(node_name).chain((0..ROUTERS).map(router_name)).collect()
-}
+impl Size {
+    pub(crate) fn servers(self) -> Vec<String> {
+        (0..self.nodes).map(node_name).chain((0..self.routers).map(router_name)).collect()
+    }
 
-pub(crate) fn all_hosts() -> Vec<String> {
-    servers().into_iter().chain((0..CLIENTS).map(client_name)).collect()
-}
+    pub(crate) fn all_hosts(self) -> Vec<String> {
+        self.servers().into_iter().chain((0..CLIENTS).map(client_name)).collect()
+    }
 
-/// Splits the hosts into those at a site and all others.
-pub(crate) fn split(site: usize) -> (Vec<String>, Vec<String>) {
-    let here = |host: &String| {
-        let number = host.trim_start_matches(char::is_alphabetic).parse::<usize>();
-        number.is_ok_and(|number| number % SITES.len() == site)
-    };
-    all_hosts().into_iter().partition(here)
+    /// Splits the hosts into those at a site and all others.
+    pub(crate) fn split(self, at: &str) -> (Vec<String>, Vec<String>) {
+        let here = |host: &String| {
+            let number = host.trim_start_matches(char::is_alphabetic).parse::<usize>();
+            number.is_ok_and(|number| site(number) == at)
+        };
+        self.all_hosts().into_iter().partition(here)
+    }
 }
 
 /// Returns a node's configuration. Each data directory of a machine gets a different node name.

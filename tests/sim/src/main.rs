@@ -2,8 +2,10 @@
 //! consensus, with a simulated network, disks and clocks. A seed determines everything, including the faults.
 //!
 //! `hansard-sim --seeds 50` runs many seeds, each in its own process. `hansard-sim --seed 7` replays one seed and
-//! prints its trace. Seeds from 1,000,000,000 on run the [`offices`] simulation.
+//! prints its trace. Seeds from 1,000,000,000 on run the [`offices`] simulation, and those from 2,000,000,000 on the
+//! [`growth`] simulation.
 
+mod bootstraps;
 #[cfg(feature = "seeded-bugs")]
 mod bugs;
 mod child_output;
@@ -13,6 +15,7 @@ mod evidence;
 mod faults;
 mod features;
 mod findings;
+mod growth;
 mod history;
 mod invariants;
 mod layout;
@@ -94,7 +97,8 @@ fn main() -> Result<ExitCode> {
     let jobs = args.jobs.unwrap_or_else(|| thread::available_parallelism().map_or(1, usize::from));
     #[cfg(feature = "seeded-bugs")]
     if args.bugs {
-        return Ok(verdict(bugs::hunt_all(args.first, args.seeds.unwrap_or(bugs::SEEDS), jobs)?));
+        let chosen = bugs::select(args.bug.as_deref())?;
+        return Ok(verdict(bugs::hunt_all(&chosen, args.first, args.seeds.unwrap_or(bugs::SEEDS), jobs)?));
     }
     let passed = match (args.seed, args.seeds) {
         (Some(seed), None) => replay(seed, args)?,
@@ -119,7 +123,11 @@ fn replay(seed: u64, args: Args) -> Result<bool> {
     findings::watch_panics();
     let simulation = thread::Builder::new().stack_size(STACK).spawn(move || {
         trace::begin(!args.quiet, args.packets || file.is_some(), file);
-        if seed < offices::FIRST_SEED { run::run(seed, args.lying) } else { offices::run(seed) }
+        match seed {
+            growth::FIRST_SEED.. => growth::run(seed),
+            offices::FIRST_SEED.. => offices::run(seed),
+            _ => run::run(seed, args.lying),
+        }
     })?;
     let Ok(report) = simulation.join() else {
         findings::take_panics().iter().for_each(|(host, what)| println!("VIOLATION no_panics: {host}: {what}"));

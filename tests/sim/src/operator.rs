@@ -34,6 +34,10 @@ pub(crate) struct OperatorState {
     pub(crate) gone: BTreeSet<u64>,
     /// Set when the faults have ended. The operator then makes no more random moves.
     pub(crate) faults_ended: bool,
+    /// Whether the operator makes no random moves at all.
+    pub(crate) is_calm: bool,
+    /// Set while shards are being added. They may need nodes that have yet to join, so the operator stays.
+    pub(crate) is_growing: bool,
     /// Set once the cluster is healthy and the operator has nothing left to do.
     pub(crate) is_done: bool,
 }
@@ -75,14 +79,14 @@ pub(crate) async fn run(seed: u64, orders: Orders, history: History) -> turmoil:
                 && set_retention(&client, Of::Room(room), HELD_ROOM_RETENTION, &mut rng).await?;
         }
         if !orders.borrow().faults_ended {
-            if is_stable && rng.random_ratio(1, 4) {
+            if is_stable && !orders.borrow().is_calm && rng.random_ratio(1, 4) {
                 make_random_move(&client, &status, &mut former, &mut rng).await;
             }
         } else if faults_ended && is_stable && !orders.borrow().is_done {
             note("the cluster is healthy");
             orders.borrow_mut().is_done = true;
         }
-        if orders.borrow().is_done && is_stable {
+        if orders.borrow().is_done && is_stable && !orders.borrow().is_growing {
             return Ok(());
         }
     }
@@ -185,7 +189,7 @@ async fn transfer(client: &Client, shard: &Shard, rng: &mut StdRng) {
     trace_result(&format!("hand {} over to {to}", shard.name), client.transfer_leader(&shard.id, *to).await);
 }
 
-fn trace_result<T>(what: &str, result: Result<T, ClientError>) {
+pub(crate) fn trace_result<T>(what: &str, result: Result<T, ClientError>) {
     match result {
         Ok(_) => note(&format!("OPERATOR {what}")),
         Err(error) => note(&format!("OPERATOR {what}: {error}")),

@@ -20,7 +20,7 @@ pub(crate) fn check(supervisor: &Supervisor, rng: &mut StdRng) -> Vec<String> {
     let left = supervisor.machines.iter().filter_map(|machine| Some((machine.index, machine.remains(rng.random())?)));
     let all: Vec<(usize, Store)> = left.collect();
     let mut violations = match assess(&all) {
-        Ok(remains) if remains.shards.len() > SHARDS => lacking(&all, &remains, &committed),
+        Ok(remains) if has_all_shards(&remains) => lacking(&all, &remains, &committed),
         Ok(remains) => vec![format!("all disks together have no more than {:?}", remains.shards.keys())],
         Err(error) => vec![format!("all disks together: {error}")],
     };
@@ -32,6 +32,11 @@ pub(crate) fn check(supervisor: &Supervisor, rng: &mut StdRng) -> Vec<String> {
         }
     }
     violations
+}
+
+fn has_all_shards(remains: &SurvivingData) -> bool {
+    let view = &remains.view;
+    view.shards.len() >= SHARDS && view.places().all(|place| remains.shards.contains_key(&place.shard))
 }
 
 fn assess(disks: &[(usize, Store)]) -> anyhow::Result<SurvivingData> {

@@ -11,14 +11,14 @@ use anyhow::{Context, Result, anyhow, ensure};
 use turmoil::{Builder, Sim};
 
 use crate::{
-    cluster,
+    bootstraps, cluster,
     evidence::{self, Evidence},
     faults::Faults,
     features,
     findings::Findings,
     history::History,
     invariants,
-    layout::{CLIENTS, INITIAL_NODES, OPERATOR, client_name},
+    layout::{CLIENTS, OPERATOR, client_name},
     leaders,
     operator::{self, Orders},
     os,
@@ -65,11 +65,15 @@ pub(crate) struct Report {
     pub(crate) violations: Vec<String>,
 }
 
+/// Inspects the machines regularly during a run, and receives the simulated time.
+pub(crate) type Observer = Box<dyn FnMut(&Supervisor, Duration)>;
+
 pub(crate) struct Run<'a> {
     pub(crate) sim: Sim<'a>,
     pub(crate) supervisor: Supervisor,
     pub(crate) history: History,
     pub(crate) findings: Findings,
+    pub(crate) observer: Option<Observer>,
     orders: Orders,
     recovery: Option<Recovery>,
     steps: u64,
@@ -83,12 +87,9 @@ pub(crate) fn run(seed: u64, lying: bool) -> Result<Report> {
         run.sim.client(client_name(index), workload::run(index, seed, run.history.clone()));
     }
     run.sim.client(OPERATOR, operator::run(seed, Rc::clone(&run.orders), run.history.clone()));
-    for (number, _) in plan.switched_on.iter().enumerate() {
-        run.supervisor.start_at(INITIAL_NODES + number, Duration::MAX);
-    }
     let mut faults = BTreeMap::new();
     let played = run.play(&plan, &mut faults);
-    let judged = run.verdict();
+    let judged = run.evidence().and_then(|evidence| run.verdict(evidence, |_| true));
     Ok(run.report(played, judged, faults))
 }
 
@@ -124,8 +125,9 @@ impl Run<'_> {
         let mut sim = builder(plan, tick).build();
         let (findings, history, orders) = (Findings::default(), History::default(), Orders::default());
         let machines = cluster::build(&mut sim, plan, &jwks, &findings);
-        let supervisor = Supervisor::new(plan, machines, Rc::clone(&orders), findings.clone());
-        Ok(Self { sim, supervisor, orders, history, findings, recovery: None, steps: 0 })
+        let mut supervisor = Supervisor::new(plan, machines, Rc::clone(&orders), findings.clone());
+        (plan.size.initial_nodes..plan.size.nodes).for_each(|node| supervisor.start_at(node, Duration::MAX));
+        Ok(Self { sim, supervisor, orders, history, findings, observer: None, recovery: None, steps: 0 })
     }
 
     /// Finishes the run. `played` is whether it reached its end, and `judged` has the invariants' violations.
@@ -153,11 +155,25 @@ impl Run<'_> {
     }
 
     fn play(&mut self, plan: &Plan, kinds: &mut BTreeMap<&'static str, usize>) -> Result<()> {
+        self.enter(plan)?;
+        self.inject_faults(plan, kinds)?;
+        self.finish_operations()?;
+        self.settle()
+    }
+
+    /// Waits until the users are in their rooms, and schedules the start of the remaining machines.
+    pub(crate) fn enter(&mut self, plan: &Plan) -> Result<()> {
         self.until("everybody is in the rooms", START, |run| Ok(run.history.with(|inner| inner.entered == CLIENTS)))?;
         let start = self.sim.elapsed();
         for (number, after) in plan.switched_on.iter().enumerate() {
-            self.supervisor.start_at(INITIAL_NODES + number, start + *after);
+            self.supervisor.start_at(plan.size.initial_nodes + number, start + *after);
         }
+        Ok(())
+    }
+
+    /// Runs the fault phase, and then repairs all faults. `kinds` receives the number of faults of each kind.
+    pub(crate) fn inject_faults(&mut self, plan: &Plan, kinds: &mut BTreeMap<&'static str, usize>) -> Result<()> {
+        let start = self.sim.elapsed();
         let mut faults = Faults::new(plan, start);
         let (mut disaster_at, mut rng) = (start, plan.rng("disasters", 0));
         while self.sim.elapsed() < start + FAULTS {
@@ -175,7 +191,13 @@ impl Run<'_> {
         faults.heal(&mut self.sim, &mut self.supervisor, now);
         self.recovery = Some(Recovery::begin(now, &faults.kinds));
         *kinds = std::mem::take(&mut faults.kinds);
-        self.history.with(|inner| (inner.leapt_us, inner.features.must_stop) = (faults.leapt_us, true));
+        self.history.with(|inner| inner.leapt_us = faults.leapt_us);
+        Ok(())
+    }
+
+    /// Waits until the users know all their outcomes, and the operator finds the cluster healthy.
+    pub(crate) fn finish_operations(&mut self) -> Result<()> {
+        self.history.with(|inner| inner.features.must_stop = true);
         self.until("all outcomes are known", LIVENESS, |run| {
             Ok(run.history.with(|inner| inner.clients_done.len() == CLIENTS))
         })?;
@@ -185,8 +207,7 @@ impl Run<'_> {
         self.until("all erasures are acknowledged", LIVENESS, |run| {
             Ok(run.history.with(|inner| inner.erasures.has_stopped))
         })?;
-        self.until("the cluster is healthy", LIVENESS, |run| Ok(run.orders.borrow().is_done))?;
-        self.settle()
+        self.until("the cluster is healthy", LIVENESS, |run| Ok(run.orders.borrow().is_done))
     }
 
     /// Waits until replicas are equal and followers have reached the end. No operation may be in progress.
@@ -222,6 +243,10 @@ impl Run<'_> {
         if let Some(recovery) = self.recovery.as_mut().filter(|_| self.steps.is_multiple_of(POLL_STEPS)) {
             self.history.with(|inner| recovery.poll(now, inner, &self.supervisor));
         }
+        if let Some(observe) = self.observer.as_mut().filter(|_| self.steps.is_multiple_of(POLL_STEPS)) {
+            observe(&self.supervisor, now);
+        }
+        bootstraps::take_repeats().iter().for_each(|repeat| self.findings.add("bootstrapped_once", repeat));
         leaders::take_disputes().iter().for_each(|dispute| self.findings.add("one_leader", dispute));
         Ok(done)
     }
@@ -254,12 +279,13 @@ impl Run<'_> {
         Ok(rooms.into_iter().map(|(room, held)| (room, held.entries.last().map_or(0, |entry| entry.seq))).collect())
     }
 
-    fn verdict(&self) -> Result<Vec<String>> {
-        let mut evidence = self.evidence()?;
+    /// Returns the violations of the features' checks and of the chosen invariants.
+    pub(crate) fn verdict(&self, mut evidence: Evidence, is_chosen: impl Fn(&str) -> bool) -> Result<Vec<String>> {
         let stores = self.supervisor.stores();
         self.history.with(|inner| {
             let erasure = features::erasure::check(&inner.erasures, &stores, &mut evidence)?;
-            Ok([erasure, features::check(&inner.features, &mut evidence), invariants::check(inner, &evidence)].concat())
+            let features = features::check(&inner.features, &mut evidence);
+            Ok([erasure, features, invariants::check_some(inner, &evidence, is_chosen)].concat())
         })
     }
 }

@@ -31,7 +31,7 @@ pub(crate) struct Plan {
     /// before the feature level rises.
     pub(crate) upgraded: bool,
     /// When each machine other than the initial nodes is switched on, counted from the start of the faults.
-    pub(crate) switched_on: [Duration; NODES - INITIAL_NODES],
+    pub(crate) switched_on: Vec<Duration>,
     /// Whether disks skip syncs, which is a planted bug.
     pub(crate) lying: bool,
     /// A simultaneous jump of all node clocks, as from a wrong time server: its time after the start of the faults, and
@@ -53,7 +53,7 @@ impl Plan {
             ops_per_user: rng.random_range(30..80),
             snapshot_entries: rng.random_range(10..60),
             quiet: rng.random_ratio(1, 3),
-            switched_on: std::array::from_fn(|_| Duration::from_millis(rng.random_range(0..15_000))),
+            switched_on: (INITIAL_NODES..NODES).map(|_| Duration::from_millis(rng.random_range(0..15_000))).collect(),
             upgraded: rng.random_ratio(1, 3),
             lying: false,
             leap: rng

@@ -85,6 +85,11 @@ impl Supervisor {
         (0..self.machines.len()).filter(|node| !self.down.contains_key(node)).collect()
     }
 
+    /// Returns the newest view of the cluster, as of the last poll.
+    pub(crate) fn view(&self) -> Option<&MetaView> {
+        self.view.as_ref()
+    }
+
     pub(crate) fn stores(&self) -> Vec<(usize, Store)> {
         self.machines.iter().filter_map(|machine| Some((machine.index, machine.store()?))).collect()
     }

@@ -15,7 +15,7 @@ use tracing::{
     span,
 };
 
-use crate::leaders;
+use crate::{bootstraps, leaders};
 
 struct Trace {
     hasher: DefaultHasher,
@@ -117,6 +117,7 @@ impl Subscriber for Tracer {
 
     fn event(&self, event: &Event<'_>) {
         leaders::observe(event);
+        bootstraps::observe(event);
         let network = event.metadata().target().starts_with("turmoil");
         let mut text = Text(String::new());
         event.record(&mut text);

@@ -44,6 +44,18 @@ fn more_office_seeds_pass_and_replay_to_the_same_trace() {
     pass(1_000_880_000, 3);
 }
 
+/// Shards are added under random faults with offices and confinement, around a forced failover, and without offices.
+#[test]
+fn three_growth_seeds_pass_and_replay_to_the_same_trace() {
+    pass(2_000_000_000, 3);
+}
+
+/// The first and the last seed grow the cluster while a site is lost.
+#[test]
+fn more_growth_seeds_pass_and_three_replay_to_the_same_trace() {
+    pass(2_000_000_003, 5);
+}
+
 #[test]
 fn different_seeds_produce_different_traces() {
     let hash = |seed: &str| {

@@ -6,12 +6,12 @@ use rand::Rng;
 use turmoil::Sim;
 
 use super::{Broken, Faults};
-use crate::layout::{SITES, all_hosts, servers, split};
+use crate::layout::SITES;
 
 impl Faults {
     /// Partitions a whole site, including its users, from the others.
     pub(super) fn partition_site(&mut self, sim: &mut Sim<'_>, now: Duration) {
-        let (here, there) = split(self.rng.random_range(0..SITES.len()));
+        let (here, there) = self.size.split(SITES[self.rng.random_range(0..SITES.len())]);
         let until = now + self.length();
         for a in &here {
             for b in &there {
@@ -33,7 +33,7 @@ impl Faults {
     }
 
     fn pair(&mut self) -> (String, String) {
-        let (from, to) = (servers(), all_hosts());
+        let (from, to) = (self.size.servers(), self.size.all_hosts());
         let a = self.rng.random_range(0..from.len());
         let b = (a + self.rng.random_range(1..to.len())) % to.len();
         (from[a].clone(), to[b].clone())

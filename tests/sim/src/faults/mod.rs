@@ -12,13 +12,7 @@ use std::{
 use rand::{Rng, rngs::StdRng};
 use turmoil::Sim;
 
-use crate::{
-    layout::{NODES, ROUTERS},
-    machine::Copied,
-    seed::Plan,
-    supervisor::Supervisor,
-    trace::note,
-};
+use crate::{layout::Size, machine::Copied, seed::Plan, supervisor::Supervisor, trace::note};
 
 /// The environment variable that enables the faults that the product detects only within documented limits.
 pub(crate) const LIMITS: &str = "HANSARD_SIM_LIMITS";
@@ -49,6 +43,7 @@ enum Broken {
 
 pub(crate) struct Faults {
     rng: StdRng,
+    size: Size,
     next: Duration,
     broken: BTreeSet<(Duration, Broken)>,
     latency: Duration,
@@ -78,6 +73,7 @@ impl Faults {
         let latency = Duration::from_millis(plan.latency_ms);
         Self {
             rng: plan.rng("faults", 0),
+            size: plan.size,
             next: from,
             broken: BTreeSet::new(),
             latency,
@@ -161,7 +157,7 @@ impl Faults {
 
     /// Chooses a random node, and returns it if it is running.
     fn some_node(&mut self, supervisor: &Supervisor) -> Option<usize> {
-        let node = self.rng.random_range(0..NODES);
+        let node = self.rng.random_range(0..self.size.nodes);
         supervisor.up().contains(&node).then_some(node)
     }
 
@@ -190,7 +186,7 @@ impl Faults {
     }
 
     fn crash_router(&mut self, sim: &mut Sim<'_>, now: Duration) {
-        let (router, until) = (self.rng.random_range(0..ROUTERS), now + self.length());
+        let (router, until) = (self.rng.random_range(0..self.size.routers), now + self.length());
         if self.is_broken(&Broken::Router(router)) {
             return;
         }
@@ -201,7 +197,7 @@ impl Faults {
     /// Either shifts a node's clock permanently by a few seconds, or sets it hours to decades ahead for a long while.
     /// At most one clock is far ahead.
     fn shift_clock(&mut self, supervisor: &Supervisor, now: Duration) {
-        let (node, far) = (self.rng.random_range(0..NODES), self.rng.random::<bool>() && self.limits);
+        let (node, far) = (self.rng.random_range(0..self.size.nodes), self.rng.random::<bool>() && self.limits);
         let by =
             if far { HOUR_US << self.rng.random_range(0..20) } else { self.rng.random_range(-30_000_000..30_000_000) };
         let until = now + FAR_AHEAD + self.length() * 3;

@@ -7,11 +7,7 @@ use rand::Rng;
 use turmoil::Sim;
 
 use super::{Broken, Faults};
-use crate::{
-    layout::{self, ROUTERS},
-    supervisor::Supervisor,
-    trace::note,
-};
+use crate::{layout, supervisor::Supervisor, trace::note};
 
 impl Faults {
     /// Kills one node, with or without a power failure.
@@ -70,7 +66,7 @@ impl Faults {
             supervisor.kill(sim, node, false, back);
         }
         layout::change_addresses();
-        for router in (0..ROUTERS).filter(|router| !self.is_broken(&Broken::Router(*router))).collect::<Vec<_>>() {
+        for router in (0..self.size.routers).filter(|router| !self.is_broken(&Broken::Router(*router))) {
             sim.crash(layout::router_name(router));
             sim.bounce(layout::router_name(router));
         }

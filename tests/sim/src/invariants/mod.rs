@@ -6,6 +6,7 @@
 //!   to start only with damaged or outdated data, and always with outdated data. A process exits after a disk error. No
 //!   id is reused, nothing panics, and each term has one leader.
 //! - [`crate::votes`]: no vote is forgotten.
+//! - [`crate::bootstraps`]: one node bootstraps each shard.
 //! - [`crate::remains`]: a recovery finds all surviving data, and reports where some may be missing.
 
 mod acked_once;
@@ -62,7 +63,8 @@ const ALL: [(&str, Check); 19] = [
     ("nothing_expires", nothing_expires::check),
 ];
 
-pub(crate) fn check(history: &History, evidence: &Evidence) -> Vec<String> {
+#[cfg(test)]
+fn check(history: &History, evidence: &Evidence) -> Vec<String> {
     check_some(history, evidence, |_| true)
 }
 

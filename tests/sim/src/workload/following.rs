@@ -14,7 +14,7 @@ use crate::{
 
 /// Follows a room across sessions, each resuming from the previous cursor. Stops at the room's final seq, or when that
 /// is known and the user is not a member.
-pub(super) async fn follow(index: usize, room: String, mut rng: StdRng, history: History) -> turmoil::Result {
+pub(crate) async fn follow(index: usize, room: String, mut rng: StdRng, history: History) -> turmoil::Result {
     loop {
         let client = connect(index, &mut rng).await?;
         let until = Instant::now() + Duration::from_millis(rng.random_range(2_000..20_000));

@@ -2,7 +2,7 @@
 //! any router.
 
 mod entering;
-mod following;
+pub(crate) mod following;
 pub(crate) mod ops;
 mod reading;
 mod room_list;
@@ -37,7 +37,7 @@ pub(crate) async fn run(index: usize, seed: u64, history: History) -> turmoil::R
     let plan = Plan::new(seed);
     let mut rng = plan.rng("client", index);
     let client = connect(index, &mut rng).await?;
-    let mut person = Person { index, client, rng, rooms: Vec::new(), history: history.clone() };
+    let mut person = Person::new(index, client, rng, history.clone());
     person.enter().await?;
     let follow = |room: &String| following::follow(index, room.clone(), plan.rng(room, index), history.clone());
     let follows: Vec<_> = person.rooms.iter().map(follow).collect();
@@ -84,6 +84,10 @@ pub(crate) async fn connect_as(token: String, rng: &mut StdRng) -> Result<Client
 }
 
 impl Person {
+    pub(crate) fn new(index: usize, client: Client, rng: StdRng, history: History) -> Self {
+        Self { index, client, rng, rooms: Vec::new(), history }
+    }
+
     async fn reconnect(&mut self) -> Result<(), ClientError> {
         self.client = connect(self.index, &mut self.rng).await?;
         Ok(())

@@ -20,7 +20,7 @@ use crate::{
 
 impl Person {
     /// Performs an operation. It is usually retried until its outcome is known, but sometimes abandoned early.
-    pub(super) async fn perform(&mut self, room: &str, op: Op, text: String) -> Result<(), ClientError> {
+    pub(crate) async fn perform(&mut self, room: &str, op: Op, text: String) -> Result<(), ClientError> {
         let id = RequestId::fresh();
         let patient = !self.rng.random_ratio(1, 8);
         self.settle(room, op, text, id, None, patient).await
@@ -32,7 +32,7 @@ impl Person {
     }
 
     /// Sends a message with the request id of an earlier one, with either the same or a different text.
-    pub(super) async fn reuse_request_id(&mut self, room: &str, text: String) -> Result<(), ClientError> {
+    pub(crate) async fn reuse_request_id(&mut self, room: &str, text: String) -> Result<(), ClientError> {
         let (mine, here) = (self.index, room.to_owned());
         let known: Vec<(usize, Operation)> = self.history.with(|inner| {
             let sends = inner.done.iter().enumerate().filter(|(_, done)| {

@@ -13,7 +13,7 @@ use crate::{
 
 impl Person {
     /// Reads a random page of the room's history, and records it for the checker.
-    pub(super) async fn read(&mut self, room: &str) -> Result<(), ClientError> {
+    pub(crate) async fn read(&mut self, room: &str) -> Result<(), ClientError> {
         let head = self.history.cursor(self.index, room);
         let (after, before) = match self.rng.random_range(0..3) {
             0 => (self.rng.random_range(0..=head), 0),
