@@ -34,6 +34,7 @@ pub use model::journal_map::{ChangedEntries, JournalMap};
 pub use model::office::{Form, FormerLease, Home, Office, OfficePlan, SiteName};
 pub use model::orders::{Order, Orders, Shift};
 pub use model::placement::{MovedRoom, Node, NodeInfo, NodeKey, NodeState, ShardPlace};
+pub use model::revoked_tokens::RevokedTokens;
 pub use outcome::MetaOutcome;
 pub use replay::Replay;
 pub use state::{Meta, MetaApplied};

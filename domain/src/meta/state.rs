@@ -143,7 +143,8 @@ fn load_view<R: Rows>(rows: &R) -> Result<MetaView, R::Error> {
         view.tokens.load(&token, expires_s, view.revision);
     })?;
     each(rows, Table::Epoch, |key, value| {
-        view.people.insert(PersonId::from_bytes(id(key)), expect_intact(decode_epoch(value), Table::Epoch));
+        let epoch = expect_intact(decode_epoch(value), Table::Epoch);
+        view.people.load(PersonId::from_bytes(id(key)), epoch, view.revision);
     })?;
     failover::load(rows, &mut view)?;
     view.notice = newest_notice(rows)?.map(|(version, notice)| NoticeHead::of(version, &notice));

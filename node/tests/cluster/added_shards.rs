@@ -14,7 +14,8 @@ use crate::{
 };
 
 const ALICE: PersonId = PersonId::from_bytes([1; 16]);
-const ADDED: usize = 9;
+/// Enough shards to keep some forming for several rounds of the controller.
+const ADDED: usize = 16;
 
 fn status(cluster: &Cluster, at: usize) -> Status {
     cluster.nodes[at].as_ref().unwrap().inspector().report().unwrap().cluster.unwrap_or_default()
@@ -55,7 +56,9 @@ async fn added_shards_open_although_a_voter_is_lost_while_they_form() {
     let placement = router.placement().await;
     assert_eq!(placement.slots[SLOTS..], Vec::from_iter(3..3 + ADDED as u32));
     assert!(placement.shards.iter().all(|shard| shard.voters.len() == 3), "{placement:?}");
-    assert!(!placement.shards[2 + ADDED].voters.contains(&lost), "the last shard opened without the lost node");
+    // The last byte of an added shard's id counts its placements.
+    let placed_again = placement.shards[3..].iter().find(|shard| shard.shard[15] > 1).expect("a shard lost a voter");
+    assert!(!placed_again.voters.contains(&lost));
 
     let mut rooms = vec![old_room];
     for slot in SLOTS..SLOTS + ADDED {
